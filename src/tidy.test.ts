@@ -81,6 +81,7 @@ const FROZEN_SQL = [
 /** These lie beside their frozen relatives, although no replica uses them. */
 const NOT_FROZEN_SQL = [
   'functions/set-returning.ts',
+  'schema/partitions.ts',
   'schema/routine-signature.ts',
   'expression/routine-access.ts',
   'types/postgres/binary-form.ts',

@@ -162,3 +162,6 @@ export const MATERIALIZED_VIEWS_LEVEL = 17
 
 /** F14: deferrable unique constraints. */
 export const DEFERRABLE_UNIQUE_LEVEL = 17
+
+/** The cluster version that added partitioned tables (F23). */
+export const PARTITIONS_LEVEL = 17

@@ -8,9 +8,11 @@ import {
   createdAfterTables,
   isAddedAfterRows,
   isTableCode,
+  type ObjectDdl,
+} from '../../sql/printer/ddl-objects.ts'
+import {
   latePrerequisites,
   nextValueAt,
-  type ObjectDdl,
   type SchemaDdl,
   withDependencies,
 } from '../../sql/printer/object-ddl.ts'

@@ -7,7 +7,8 @@ import { createHash, randomBytes } from 'node:crypto'
 import type { ByteString } from '../../lib/bytes.ts'
 import { DEFAULT_DATABASE } from '../../sql/environment.ts'
 import { printName } from '../../sql/names/print-name.ts'
-import { type DdlScript, dialectOf, SchemaDdl } from '../../sql/printer/object-ddl.ts'
+import type { DdlScript } from '../../sql/printer/ddl-objects.ts'
+import { dialectOf, SchemaDdl } from '../../sql/printer/object-ddl.ts'
 import type { StoredRow } from '../../sql/rows/row-codec.ts'
 import {
   type Definitions,
@@ -119,7 +120,11 @@ export class MissingTables {
       return found === null || (found !== 'taken' && !isSameTable(known(table), found))
     })
     await this.#objects.afterTables(recreated, isNamed)
-    await this.#addConstraints(new Set(recreated.map(({ oid }) => oid)))
+    const oids = new Set(recreated.map(({ oid }) => oid))
+    await this.#addConstraints(oids)
+    for (const ddl of definitions.tables.flatMap((table) => this.#ddl.attachment(table)))
+      if (ddl.dependsOn.some((oid) => oids.has(oid)))
+        await this.#create(`partition ${ddl.namespace}.${ddl.name}`, ddl)
     this.#task.users.noteSkipped()
   }
 

@@ -4,7 +4,7 @@
  */
 import { DEFAULT_DATABASE, type Dialect } from '../../sql/environment.ts'
 import { printName } from '../../sql/names/print-name.ts'
-import type { ObjectDdl } from '../../sql/printer/object-ddl.ts'
+import type { ObjectDdl } from '../../sql/printer/ddl-objects.ts'
 import { databaseOf } from '../../sql/schema/namespace-names.ts'
 import type { SqlType, TypeKind } from '../../sql/types/sql-type.ts'
 

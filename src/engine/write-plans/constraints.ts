@@ -44,6 +44,7 @@ export function checkViolation(
     const { name, constraint } = check.domain
     return new SqlFailure(constraint === '' ? 'DOMAIN_NOT_NULL' : 'DOMAIN_CHECK', [name, constraint])
   }
+  if (check.isBound) return rowViolation('ROW_OUTSIDE_PARTITION', shape, '', row)
   if (isPostgres) return rowViolation('ROW_FAILS_CHECK', shape, check.name, row)
   return new SqlFailure('CHECK_VIOLATION', [shape.table.name, check.name])
 }

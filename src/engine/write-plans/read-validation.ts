@@ -31,6 +31,8 @@ function hasChanged(context: CommandContext, owner: string, { table: id, seq, ra
   const { rows, tables, meter } = context
   const table = tables.definitions.tableById(id)
   if (table === null) return true
+  // F23: the transaction has not read the partitions that were attached since.
+  if (table.partitioning !== undefined) return table.floorSeq > seq
   checkOwnRows(context.sharding, table, owner)
   const keyspace = TableKeyspace.visibleTo(owner, table)
   // Tombstone GC may have removed the only trace of a deletion.

@@ -32,6 +32,7 @@ export interface BoundExpression {
 export interface CheckShape extends BoundExpression {
   readonly name: string
   readonly isNotValid: boolean
+  readonly isBound: boolean
   /** F10: the names of the domain and of its constraint, which has none if it is NOT NULL. */
   readonly domain: { readonly name: string; readonly constraint: string; readonly column: string } | undefined
 }
@@ -150,24 +151,26 @@ function byMethod(indexes: readonly IndexShape[]): Pick<TableShape, 'indexes' | 
   }
 }
 
-/** PostgreSQL tests domains first, and then the table's checks in the order of their names. */
+/** PostgreSQL tests domains first, then the table's checks in the order of their names, and then its bound. */
 export function orderedChecks({ checks, dialect }: TableDefinition): CheckDefinition[] {
   return checks
     .filter(({ state }) => state !== 'failed')
     .sort((a, b) => {
       if (a.copyOf || b.copyOf) return Number(!a.copyOf) - Number(!b.copyOf)
+      if (a.isBound || b.isBound) return Number(!b.isBound) - Number(!a.isBound)
       return dialect === 'postgres' ? Number(a.name > b.name) - Number(a.name < b.name) : 0
     })
 }
 
 export function checkShapeOf(
   table: TableDefinition,
-  { name, state, condition, copyOf }: CheckDefinition,
+  { name, state, condition, copyOf, isBound = false }: CheckDefinition,
 ): CheckShape {
   return {
     name,
     domain: copyOf && domainOf(columnOf(table, copyOf.column), copyOf),
     isNotValid: state === 'not valid',
+    isBound,
     ...boundOf(condition),
   }
 }

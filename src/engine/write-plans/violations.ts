@@ -55,7 +55,7 @@ export function qualifiedName({ namespace, name }: TableDefinition): string {
 
 /** `name` is that of the column or of the check. */
 export function rowViolation(
-  code: 'NOT_NULL_VIOLATION' | 'ROW_FAILS_CHECK',
+  code: 'NOT_NULL_VIOLATION' | 'ROW_FAILS_CHECK' | 'ROW_OUTSIDE_PARTITION',
   { table, columns }: { readonly table: TableDefinition; readonly columns: readonly ColumnDefinition[] },
   name: string,
   row: Tuple,

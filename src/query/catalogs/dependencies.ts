@@ -41,11 +41,12 @@ import {
   relationsOf,
 } from './objects.ts'
 import { operatorClassesOf } from './operator-classes.ts'
+import { parentConstraintOf, parentRelationOf } from './partition-rows.ts'
 import { isPortable } from './portability.ts'
 
 type Address = readonly [catalog: CatalogName, oid: number, column?: number]
 
-function dependency(from: Address, on: Address, deptype: 'n' | 'a' | 'i' | 'e' = 'n'): SystemRow {
+function dependency(from: Address, on: Address, deptype: 'n' | 'a' | 'i' | 'e' | 'P' | 'S' = 'n'): SystemRow {
   const [catalog, objid, objsubid = 0] = from
   const [refcatalog, refobjid, refobjsubid = 0] = on
   return {
@@ -182,6 +183,7 @@ function* ofTable(objects: CatalogObjects, table: TableDefinition): Generator<Sy
     if (!isPortable(stored)) yield dependency(from, rowType)
   }
 
+  if (table.partitionOf !== undefined) yield* ofPartition(objects, table)
   for (const column of columnsOf({ member: table }).filter(hasDefault)) {
     const from: Address = ['pg_attrdef', objects.defaultOid(table, column.id)]
     yield dependency(from, ['pg_class', oid, column.id], column.generated === undefined ? 'a' : 'i')
@@ -215,6 +217,21 @@ function* ofTable(objects: CatalogObjects, table: TableDefinition): Generator<Sy
       yield dependency(from, ['pg_class', objects.referencedIndex(key).oid])
     }
   }
+}
+
+/** F23: what a partition has inherited depends both on the parent's part and on the partition. */
+function* ofPartition(objects: CatalogObjects, table: TableDefinition): Generator<SystemRow> {
+  const whole: Address = ['pg_class', table.oid ?? 0]
+  function* onBoth(catalog: CatalogName, oid: number, parent: number | undefined): Generator<SystemRow> {
+    if (parent === undefined) return
+    yield dependency([catalog, oid], [catalog, parent], 'P')
+    yield dependency([catalog, oid], whole, 'S')
+  }
+  yield dependency(whole, ['pg_class', table.partitionOf?.parent ?? 0], 'a')
+  for (const index of relationsOf(table).slice(1))
+    yield* onBoth('pg_class', index.oid, parentRelationOf(objects, index))
+  for (const constraint of objects.constraintsOf(table))
+    yield* onBoth('pg_constraint', constraint.oid, parentConstraintOf(objects, constraint))
 }
 
 function* onObjects(

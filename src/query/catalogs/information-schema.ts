@@ -21,7 +21,7 @@ import { withoutModifiers } from '../../sql/types/postgres/cast-rules.ts'
 import { elementOf, type SqlType, type TypeKind } from '../../sql/types/sql-type.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import { tablePrivilegeRows } from './access.ts'
-import { nodeTree, SchemaLookup } from './lookup.ts'
+import { SchemaLookup } from './lookup.ts'
 import {
   type CatalogColumn,
   type CatalogConstraint,
@@ -29,6 +29,7 @@ import {
   columnsOf,
   constrainedColumns,
   hasDefault,
+  nodeTree,
   ROOT_OID,
 } from './objects.ts'
 import type { CatalogRows, RowParts } from './pg-catalog.ts'

@@ -7,10 +7,12 @@ import type { SqlEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type {
   CatalogLookup,
+  PartitionTree,
   PrivilegeQuestion,
   RoutinePart,
   SizePart,
 } from '../../sql/expression/catalog-lookup.ts'
+import { columnsOf as columnsUsedBy } from '../../sql/expression/expression.ts'
 import { namedType } from '../../sql/expression-binder/named-type.ts'
 import { quoteIdentifier } from '../../sql/functions/postgres/strings.ts'
 import {
@@ -26,6 +28,7 @@ import { printPolicyCondition } from '../../sql/printer/deparse/policy-text.ts'
 import { printView, type ViewStyle } from '../../sql/printer/deparse/view-text.ts'
 import { foreignKeyText, TIMINGS } from '../../sql/printer/foreign-key-text.ts'
 import { operatorClassClause, storageClause } from '../../sql/printer/index-clauses.ts'
+import { boundText, partitionKeyText } from '../../sql/printer/partition-text.ts'
 import { type PrintedTriggerParts, triggerText } from '../../sql/printer/trigger-text.ts'
 import { columnOf } from '../../sql/rows/layout.ts'
 import { builtInTriggerName } from '../../sql/schema/built-in-triggers.ts'
@@ -42,6 +45,7 @@ import { type ExtensionName, extensionOfOid, installedExtension } from '../../sq
 import { declaredMethodOf } from '../../sql/schema/index-keys.ts'
 import { isMaterialized, queryView } from '../../sql/schema/materialized-views.ts'
 import type { DomainDefinition } from '../../sql/schema/objects.ts'
+import { parentOf } from '../../sql/schema/partitions.ts'
 import { policiesOf } from '../../sql/schema/policies.ts'
 import {
   isVisible,
@@ -73,7 +77,8 @@ import type { SystemRow } from '../system/system-row.ts'
 import type { AccountDirectory } from './account-directory.ts'
 import { databaseComment, descriptionsOf, schemaDescriptions } from './descriptions.ts'
 import { extensionNamespace, UUID_FUNCTION } from './extensions.ts'
-import { type CatalogIndex, CatalogObjects, indexesOf, relationsOf } from './objects.ts'
+import { type CatalogIndex, CatalogObjects, indexesOf, nodeTree, relationsOf } from './objects.ts'
+import { partitionTreeOf } from './partition-lookup.ts'
 import { PrivilegeInquiry } from './privileges.ts'
 import { RoleDirectory } from './role-directory.ts'
 import { RoutineLookup } from './routine-lookup.ts'
@@ -82,15 +87,6 @@ import { printStored, printTriggerCondition } from './stored-text.ts'
 import { textSearchDescriptions } from './text-search-rows.ts'
 
 type Placed = Pick<NamespaceMember, 'namespace' | 'name'>
-
-/** A value of the type pg_node_tree, which is opaque to clients. It refers to an expression of the schema. */
-export function nodeTree(
-  kind: 'default' | 'check' | 'keys' | 'predicate' | 'when' | 'using' | 'defaults' | 'body',
-  oid: number,
-  column = 0,
-): string {
-  return `{${kind} ${oid} ${column}}`
-}
 
 export class SchemaLookup implements CatalogLookup {
   readonly #objects: CatalogObjects
@@ -294,6 +290,13 @@ export class SchemaLookup implements CatalogLookup {
         : null
     }
     if (table === null || !isTable(table)) return null
+    if (kind === 'bound') {
+      const { definitions, environment } = this.#objects.reader
+      const parent = parentOf(definitions, table)
+      return parent && table.partitionOf
+        ? boundText(table.partitionOf.bound, parent, environment.timeZone)
+        : null
+    }
     const trigger = triggersOf(table).find((each) => each.oid === Number(oid))
     if (trigger !== undefined) return this.triggerParts(trigger, table, isPretty).condition
     const policy = policiesOf(table).find((each) => each.oid === Number(oid))
@@ -315,6 +318,27 @@ export class SchemaLookup implements CatalogLookup {
       each ? [this.storedText(each, table, isPretty)] : [],
     )
     return texts.length === 0 ? null : texts.join(', ')
+  }
+
+  partitionText(oid: number, part: 'key' | 'constraint'): string | null {
+    const table = this.#objects.owner(oid)
+    if (table?.oid !== oid || !isTable(table)) return null
+    if (part === 'key')
+      return table.partitioning ? partitionKeyText(table, table.partitioning, quoteIdentifier) : null
+    const check = table.partitionOf && table.checks.find(({ isBound }) => isBound)
+    const keys = check ? [...columnsUsedBy(check.condition.expression)] : []
+    if (!check || keys.length === 0) return null
+    // A bound expression has no IS NOT NULL. These tests precede all constants.
+    return keys
+      .map((id) => quoteIdentifier(columnOf(table, id).name))
+      .reduce(
+        (text, name) => text.replace(`(NOT (${name} IS NULL))`, () => `(${name} IS NOT NULL)`),
+        this.storedText(check.condition, table, false),
+      )
+  }
+
+  partitionTree(oid: number): PartitionTree | null {
+    return partitionTreeOf(this.#objects, oid)
   }
 
   #style(isPretty: boolean): ViewStyle {
@@ -381,7 +405,7 @@ export class SchemaLookup implements CatalogLookup {
       return `${text}${operatorClass}${direction({ isDescending, nullsFirst })}`
     })
     const { name, table, isUnique, predicate } = index
-    const on = this.#qualified(table, !isPretty)
+    const on = (table.partitioning ? 'ONLY ' : '') + this.#qualified(table, !isPretty)
     const head = `CREATE ${isUnique ? 'UNIQUE ' : ''}INDEX ${quoteIdentifier(name)} ON ${on}`
     const where = predicate === undefined ? '' : ` WHERE ${this.storedText(predicate, table, isPretty)}`
     return `${head} USING ${declaredMethodOf(index)} ${keyList(keys, texts)}${storageClause(index)}${where}`

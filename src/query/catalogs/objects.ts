@@ -428,3 +428,12 @@ function declaredType(column: ColumnDefinition): SqlType {
     ? { kind: 'text', variant: 'varchar', modifiers: [maxLength] }
     : asPostgresType(columnType(column))
 }
+
+/** A value of the type pg_node_tree, which is opaque to clients. It refers to an expression of the schema. */
+export function nodeTree(
+  kind: 'default' | 'check' | 'keys' | 'predicate' | 'when' | 'using' | 'defaults' | 'body' | 'bound',
+  oid: number,
+  column = 0,
+): string {
+  return `{${kind} ${oid} ${column}}`
+}

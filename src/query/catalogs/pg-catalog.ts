@@ -26,7 +26,7 @@ import {
   schemaDescriptions,
 } from './descriptions.ts'
 import { availableExtensionRows, extensionRows } from './extensions.ts'
-import { nodeTree, SchemaLookup } from './lookup.ts'
+import { SchemaLookup } from './lookup.ts'
 import {
   type CatalogColumn,
   type CatalogConstraint,
@@ -37,10 +37,17 @@ import {
   databasesOf,
   hasDefault,
   indexesOf,
+  nodeTree,
   ROOT_OID,
   seesSession,
 } from './objects.ts'
 import { ACCESS_METHODS, operatorClassOid, operatorClassRows } from './operator-classes.ts'
+import {
+  inheritanceRows,
+  partitionClassColumns,
+  partitionConstraintColumns,
+  partitionedTableRows,
+} from './partition-rows.ts'
 import { policyRows, policyViewRows } from './policy-rows.ts'
 import { checkSchemaName } from './portability.ts'
 import { groupRows, memberRows, storedSettingRows } from './roles.ts'
@@ -116,10 +123,12 @@ export const pgCatalogRows: Readonly<
   pg_group: groupRows,
   pg_index: indexes,
   pg_indexes: indexView,
+  pg_inherits: inheritanceRows,
   pg_language: languageRows,
   pg_matviews: materializedViewView,
   pg_namespace: namespaces,
   pg_opclass: operatorClassRows,
+  pg_partitioned_table: partitionedTableRows,
   pg_policies: policyViewRows,
   pg_policy: policyRows,
   pg_proc: routineRows,
@@ -219,6 +228,7 @@ function* classes(objects: CatalogObjects): Generator<SystemRow> {
       relforcerowsecurity: table?.rowSecurity?.isForced === true,
       relispopulated: table?.materialized?.isPopulated ?? true,
       relreplident: table === null ? 'n' : 'd',
+      ...partitionClassColumns(objects, relation),
     }
   }
 }
@@ -241,6 +251,7 @@ function withDropped(relation: CatalogRelation): readonly CatalogColumn[] {
 
 function* attributes(objects: CatalogObjects): Generator<SystemRow> {
   for (const relation of objects.relations()) {
+    const isInherited = relation.kind === 'r' && 'partitionOf' in relation.member
     for (const column of withDropped(relation)) {
       const { id, name, type, isNullable, identity, generated, droppedIn = 0 } = column
       const { length, isByValue, alignment, storage } = storageOf(type)
@@ -262,7 +273,8 @@ function* attributes(objects: CatalogObjects): Generator<SystemRow> {
         attidentity: identity === undefined ? '' : identity === 'always' ? 'a' : 'd',
         attgenerated: generated === undefined ? '' : 's',
         attisdropped: droppedIn !== 0,
-        attislocal: true,
+        attislocal: !isInherited,
+        attinhcount: isInherited ? 1 : 0,
         attcollation: collationOf(type),
       }
     }
@@ -307,7 +319,7 @@ function* indexes(objects: CatalogObjects): Generator<SystemRow> {
       indisprimary: index.isPrimary,
       indimmediate: index.timing === undefined,
       // An index that is still being backfilled was validated by its transaction (P22).
-      indisvalid: state !== 'failed',
+      indisvalid: state !== 'failed' && !(index.isPrimary && index.table.partitioning?.isKeyInvalid),
       indisready: true,
       indislive: true,
       indkey: [...columns, ...included],
@@ -339,6 +351,7 @@ function* constraints(objects: CatalogObjects): Generator<SystemRow> {
       ...common,
       conkey: constrainedColumns(constraint),
       ...ownColumns(objects, constraint),
+      ...partitionConstraintColumns(objects, constraint),
     }
   }
 }

@@ -5,8 +5,9 @@ import { PUBLIC_ROLE } from '../../sql/schema/access.ts'
 import { isTable, type TableDefinition } from '../../sql/schema/definition.ts'
 import { type PolicyDefinition, policiesOf } from '../../sql/schema/policies.ts'
 import type { SystemRow } from '../system/system-row.ts'
-import { nodeTree, SchemaLookup } from './lookup.ts'
+import { SchemaLookup } from './lookup.ts'
 import type { CatalogObjects } from './objects.ts'
+import { nodeTree } from './objects.ts'
 
 const COMMAND_LETTERS = { all: '*', select: 'r', insert: 'a', update: 'w', delete: 'd' }
 

@@ -7,6 +7,9 @@ import type { RowSink } from '../../api/sql.ts'
 import type { OutputColumn } from '../../sql/binder/bound-query.ts'
 import { POSTGRES_SYSTEM_COLUMNS } from '../../sql/ddl/names.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { CallExpression } from '../../sql/expression/expression.ts'
+import { FUNCTION } from '../../sql/functions/function-numbers.ts'
+import { SEQUENCE } from '../../sql/functions/postgres/sequence-numbers.ts'
 import { printName } from '../../sql/names/print-name.ts'
 import { SqlTokens } from '../../sql/parser/lexer.ts'
 import type { StoredExpression } from '../../sql/schema/definition.ts'
@@ -35,8 +38,14 @@ function callsOwnFunction(text: string): boolean {
 
 /** Whether PostgreSQL surely accepts it. A call that `classic` has bound may have arguments that only it allows. */
 export function isPortable(stored: StoredExpression): boolean {
-  if (stored.source === undefined) return stored.expression.kind !== 'call'
+  if (stored.source === undefined) return stored.expression.kind !== 'call' || isSerial(stored.expression)
   return !callsOwnFunction(stored.source)
+}
+
+function isSerial({ function: called, args: [operand] }: CallExpression): boolean {
+  return called === FUNCTION.assignmentCast && operand?.kind === 'call'
+    ? isSerial(operand)
+    : called === SEQUENCE.next
 }
 
 export function isDump(session: SessionState): boolean {

@@ -5,8 +5,7 @@ import type { RoutineDefinition } from '../../sql/schema/objects.ts'
 import { isInput } from '../../sql/schema/routines.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import { aclOfObject } from './access.ts'
-import { nodeTree } from './lookup.ts'
-import { type CatalogObjects, ROOT_OID } from './objects.ts'
+import { type CatalogObjects, nodeTree, ROOT_OID } from './objects.ts'
 import { procedureRows } from './type-rows.ts'
 
 const LANGUAGES = { internal: 12, sql: 14, plpgsql: 13_563 } as const

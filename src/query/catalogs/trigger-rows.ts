@@ -9,8 +9,9 @@ import {
 } from '../../sql/schema/definition.ts'
 import { mayWrite } from '../privileges/object-access.ts'
 import type { SystemRow } from '../system/system-row.ts'
-import { nodeTree, SchemaLookup } from './lookup.ts'
+import { SchemaLookup } from './lookup.ts'
 import type { CatalogObjects } from './objects.ts'
+import { nodeTree } from './objects.ts'
 
 /** The bits of pg_trigger.tgtype. */
 const TYPE_BITS = {

@@ -2,7 +2,7 @@
 
 import { must } from '../../lib/assert.ts'
 import { bindStoredView } from '../../sql/binder/stored-view.ts'
-import { declaredType } from '../../sql/ddl/dependencies.ts'
+import { declaredType } from '../../sql/ddl/declared-type.ts'
 import type { SqlEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { type Definitions, liveColumns } from '../../sql/schema/definition.ts'

@@ -181,6 +181,8 @@ export class LivePlans {
       throw new LiveFailure('UNSUPPORTED', 'Live queries are not supported with row-level security')
     if ([...plan.tables.keys()].some(({ kind }) => kind === 'system'))
       throw new LiveFailure('UNSUPPORTED', 'Live queries on system tables are not supported')
+    if ([...plan.tables.keys()].some(({ partitioning }) => partitioning))
+      throw new LiveFailure('UNSUPPORTED', 'Live queries on partitioned tables are not supported')
     if (plan.views.length > 0) throw new LiveFailure('UNSUPPORTED', 'Live queries on views are not supported')
     if (query === null || query.grouping !== null || plan.isVolatile)
       throw new LiveFailure('INVALID_SQL', SYNTAX_HINT)

@@ -20,7 +20,7 @@ import {
   NO_ROOM_FOR_HOLDER,
   readConflicts,
 } from '../../engine/locks/lock-codec.ts'
-import { LOCK_KINDS, type LockRequest, OVERDRAFT_LOCK, objectLock } from '../../engine/locks/lock-request.ts'
+import { LOCK_KINDS, type LockRequest, OVERDRAFT_LOCK } from '../../engine/locks/lock-request.ts'
 import { releasedBy } from '../../engine/locks/lock-table.ts'
 import type { HolderRecord, LockScope } from '../../engine/locks/lock-view.ts'
 import type { Command } from '../../protocol/commands.ts'
@@ -28,7 +28,6 @@ import type { ErrorCode } from '../../protocol/errors.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
 import { LARGE_COMMITS_LEVEL } from '../../sql/environment.ts'
 import { type SqlErrorName, SqlFailure } from '../../sql/errors/failure.ts'
-import type { Definitions } from '../../sql/schema/definition.ts'
 import { hasServiceLimits } from '../privileges/holders.ts'
 import { absentShard } from '../runtime/outcome.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
@@ -36,7 +35,9 @@ import type { RunControl } from '../runtime/run-control.ts'
 import { StepLoop } from '../runtime/step-loop.ts'
 import { LockEscalation } from './escalation.ts'
 import type { HolderRegistry, RegisteredHolder } from './holder-registry.ts'
-import { failureOfResult, isDeadlock, lockedObject, tooManyHolders } from './lock-failures.ts'
+import { failureOfResult, isDeadlock, tooManyHolders } from './lock-failures.ts'
+import { withParentLocks } from './partition-locks.ts'
+import { withTableLocks } from './table-locks.ts'
 
 /** After these errors a command was certainly not applied, and the next attempt may succeed. */
 const TRANSIENT: ReadonlySet<ErrorCode> = new Set(['NO_LEADER', 'NO_QUORUM', 'NOT_READY', 'OVERLOADED'])
@@ -157,11 +158,12 @@ export class Holder implements RegisteredHolder {
    */
   lock(
     call: LockCaller,
-    requests: readonly LockRequest[],
+    given: readonly LockRequest[],
     wait: LockWait,
     done: LockDone,
     scope: LockScope = 'transaction',
   ): void {
+    const requests = this.#withParents(given)
     this.#owner.beforeLock(() =>
       this.#enqueue(done, (finish) => {
         this.#isOnlyForWrite = false
@@ -332,6 +334,10 @@ export class Holder implements RegisteredHolder {
     if (this.#ended !== null) return this.#ended
     if (control.failure !== null) return { kind: 'sql', failure: control.failure }
     return this.#registry.clock.monotonicMs() >= options.deadlineMs ? sqlError('QUERY_TIMEOUT') : null
+  }
+
+  #withParents(requests: readonly LockRequest[]): readonly LockRequest[] {
+    return withParentLocks(requests, this.group.state.tables.definitions, (lock) => this.holds(lock))
   }
 
   #take(
@@ -524,7 +530,7 @@ export class Holder implements RegisteredHolder {
     control.heldBytes += commandBytes
     // P13: all other users of a table would queue behind a request for its exclusive lock.
     const mayWait = hasServiceLimits(call.actor) || conflicts.every(({ mode }) => mode !== 'exclusive')
-    const requests = withTableLocks(conflicts, this.#registry.group.state.tables.definitions)
+    const requests = this.#withParents(withTableLocks(conflicts, this.group.state.tables.definitions))
     this.#take(call, requests, mayWait ? 'wait' : 'nowait', 'transaction', (error) => {
       control.heldBytes -= commandBytes
       if (error === null) return resend()
@@ -576,18 +582,6 @@ type OnResult = (result: ExecuteResult) => void
 
 const ACCOUNT_CHANGED: ExecuteResult = { reply: errorCodeReply('ACCOUNT_CHANGED'), error: 'ACCOUNT_CHANGED' }
 const UNKNOWN: ExecuteResult = { reply: errorCodeReply('UNKNOWN_OUTCOME'), error: 'UNKNOWN_OUTCOME' }
-
-/**
- * P13: whoever has a table exclusively takes no row locks there, so nobody may have one without the table's lock. That
- * also precedes the lock of a sequence, in the order in which TRUNCATE takes the two.
- */
-function withTableLocks(requests: readonly LockRequest[], definitions: Definitions): LockRequest[] {
-  const used = requests
-    .filter(({ mode }) => mode !== 'exclusive')
-    .map((it) => lockedObject(it, definitions)?.oid ?? 0)
-  const tables = new Set(used.filter((oid) => definitions.tableByOid(oid) !== null))
-  return [...[...tables].map((oid) => objectLock(oid, 'shared')), ...requests]
-}
 
 /** O16: advisory locks may not wait for room, because some of their functions promise never to wait. */
 function mayOverdraw({ client }: HolderRecord, { name }: LockRequest, { state }: Group): boolean {

@@ -23,7 +23,7 @@ DROP TRIGGER IF EXISTS touch ON cache;
 DROP FUNCTION IF EXISTS public.touch(a integer);
 CREATE TABLE typed OF pair;
 --> refused
-CREATE TABLE part PARTITION OF cache FOR VALUES IN (1);
+CREATE TABLE part PARTITION OF cache FOR VALUES WITH (MODULUS 2, REMAINDER 0);
 --> refused
 CREATE VIEW owned WITH (security_invoker='false') AS SELECT id FROM cache;
 --> refused

@@ -15,6 +15,7 @@ import {
 } from '../../sql/schema/definition.ts'
 import { databaseOf } from '../../sql/schema/namespace-names.ts'
 import type { SchemaObject } from '../../sql/schema/objects.ts'
+import { parentOf } from '../../sql/schema/partitions.ts'
 import { routineOf } from '../../sql/schema/routines.ts'
 import type {
   NamespaceReplacement,
@@ -128,6 +129,7 @@ class GrantedChange {
       const hasChild = this.#change.tables?.some((other) => other.id !== id)
       if (hasChild) return
     }
+    if (before !== null && this.#followsParent(before, after, privileges)) return
     this.#member(before, after, privileges)
     if (after === null) return
     if (hasStorageOptions(before, after) && !isService(this.#actor.role))
@@ -140,6 +142,14 @@ class GrantedChange {
       const routine = old?.routine === trigger.routine ? null : routineOf(this.#definitions, trigger.routine)
       if (routine !== null) authorizeExecution(this.#actor, routine)
     }
+  }
+
+  /** F23: the privilege to drop or truncate a partitioned table covers its partitions. */
+  #followsParent(table: TableDefinition, after: TableDefinition | null, privileges: number): boolean {
+    const parent = parentOf(this.#definitions, table)
+    const change = parent && this.#change.tables?.find(({ id }) => id === parent.id)
+    if (!change) return false
+    return after === null ? change.after === null : change.isEmptied && privileges === maskOf('truncate')
   }
 
   /** R20. */

@@ -58,6 +58,9 @@ export function withoutHiddenValues(
     case 'NOT_NULL_VIOLATION':
     case 'ROW_FAILS_CHECK':
       return unlessReadable(named(), values.slice(0, 3))
+    case 'NO_PARTITION_FOR_ROW':
+    case 'ROW_OUTSIDE_PARTITION':
+      return unlessReadable(named(), values.slice(0, 2))
     case 'ORPHAN_ROW':
       if (!values[3]?.startsWith('Key (')) return failure
       return unlessReadable(named(), values.with(3, `Key is not present in table "${values[4]}".`))

@@ -251,7 +251,7 @@ export const createIndex: RunnerOf<'create index', ReadDeps> = (host, call, stat
 }
 
 /** In `postgres`, the primary key is an index too. Its `index` is null. */
-function findIndex(
+export function findIndex(
   call: StatementCall,
   name: QualifiedName,
 ): { readonly table: TableDefinition; readonly index: IndexDefinition | null } | null {

@@ -28,6 +28,7 @@ import { topicRefusal } from '../../sql/schema/topics.ts'
 import type { ProposedChange } from '../authorize-change.ts'
 import type { TransactionCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
+import { leadingLocks } from '../locks/partition-locks.ts'
 import { type FailedOutcome, failed } from '../runtime/outcome.ts'
 import { holderOf } from '../session/session-holder.ts'
 import { isDeferredIn } from '../transactions/constraint-modes.ts'
@@ -138,7 +139,8 @@ export function checkUnused(
     if (table === null) continue
     const keepsRows = !isEmptied && after?.columns === table.columns && after.indexes === table.indexes
     const minds = ({ relation, use }: RelationUse): boolean =>
-      relation.oid === table.oid && (use !== 'read' || !keepsRows)
+      [table.oid, table.partitionOf?.parent ?? table.oid].includes(relation.oid) &&
+      (use !== 'read' || !keepsRows)
     if (control.isInside(({ relations }) => relations.some(minds)))
       throw new SqlFailure('TABLE_IN_USE', [table.name])
   }
@@ -177,6 +179,7 @@ function locksOf(
     .flatMap(({ oid }) => tablesUsing(definitions, oid).flatMap((table) => table.oid ?? []))
   const children = definitions.tablesReferencing(change.rewrite?.table.oid ?? 0)
   return [
+    ...leadingLocks(definitions, change.tables),
     ...[...new Set(drawing)].map((oid) => objectLock(oid, 'exclusive')),
     ...locksOfSchemaChange(definitions, change),
     ...created.map((oid) => objectLock(oid, 'exclusive')),

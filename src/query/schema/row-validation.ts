@@ -71,6 +71,11 @@ function checkRows(run: TransactionWork, planned: TableDefinition): WorkStep {
 function oldRowViolation(table: TableDefinition, broken: CheckShape): SqlFailure {
   if (broken.domain !== undefined)
     return domainViolation(table, broken.domain.column, broken.domain.constraint)
+  if (broken.isBound) {
+    const code =
+      table.partitionOf?.bound.kind === 'default' ? 'SOME_ROW_LEAVES_DEFAULT' : 'SOME_ROW_OUTSIDE_PARTITION'
+    return new SqlFailure(code, [schemaOf(table.namespace), table.name])
+  }
   const column = liveColumns(table).find(({ name }) => notNullName(name) === broken.name)
   return column === undefined
     ? new SqlFailure('SOME_ROW_FAILS_CHECK', [schemaOf(table.namespace), table.name, broken.name])

@@ -18,12 +18,14 @@ import { refusedWith, type StatementCallback } from '../runtime/outcome.ts'
 import { runQueryWrite, withQueryPlan } from '../writes/query-write.ts'
 import type { WriteDeps } from '../writes/statement-part.ts'
 import { inSchemaTransaction } from './own-transaction.ts'
+import { createPartition } from './partitions.ts'
 import { createTableLike } from './table-like.ts'
 import { createTable } from './tables.ts'
 
 /** The runner of every CREATE TABLE. */
 export const createAnyTable: RunnerOf<'create table', WriteDeps> = (host, call, statement, done, deps) => {
-  const { contents, likes } = statement
+  const { contents, likes, partitionOf } = statement
+  if (partitionOf !== undefined) return createPartition(deps, call, statement, partitionOf, done)
   if (likes !== undefined) return createTableLike(host, call, likes, done)
   if (contents === undefined) return createTable(host, call, statement, done)
   if (call.environment.clusterVersion < TRANSACTIONS_LEVEL) return done(refusedWith('UPGRADING'))

@@ -10,6 +10,7 @@ import { truncatedWith } from '../../sql/ddl/key-dependencies.ts'
 import { asMaterializedView } from '../../sql/ddl/materialized-views.ts'
 import { restarted } from '../../sql/ddl/sequences.ts'
 import { checkUserTable } from '../../sql/ddl/user-quota.ts'
+import { PARTITIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import { type Definitions, emptied, type TableDefinition } from '../../sql/schema/definition.ts'
@@ -18,7 +19,7 @@ import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { creationNamespace, lookUpRelation, searchedName } from '../../sql/schema/resolver.ts'
 import type { NamespaceReplacement } from '../../sql/schema/schema-change.ts'
 import { newTableKind } from '../authorization.ts'
-import { type RunnerOf, type StatementCall, tableOf } from '../call.ts'
+import { type RunnerOf, type StatementCall, type SyntaxOf, tableOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { failed, messageResult, refusedWith, type StatementCallback } from '../runtime/outcome.ts'
 import { waitForTable } from '../write-sets/table-wait.ts'
@@ -33,7 +34,14 @@ import {
 import { skipRelation } from './objects.ts'
 import { referencedTables } from './validation.ts'
 
-export const createTable: RunnerOf<'create table'> = (host, call, statement, done) => {
+/** `parent` is given for PARTITION OF. */
+export function createTable(
+  host: QueryHost,
+  call: StatementCall,
+  statement: SyntaxOf<'create table'>,
+  done: StatementCallback,
+  parent?: TableDefinition,
+): void {
   const { table, at } = statement
   const { definitions } = call
   const namespace = creationNamespace(call, table, at)
@@ -52,8 +60,12 @@ export const createTable: RunnerOf<'create table'> = (host, call, statement, don
   // R7: members of the previous cluster version do not support these kinds of tables.
   if (kind !== 'shared' && host.group.state.engineLevel < ACCOUNTS_LEVEL)
     return done(refusedWith('UPGRADING'))
+  if (statement.partitionBy && call.environment.clusterVersion < PARTITIONS_LEVEL)
+    return done(refusedWith('UPGRADING'))
+  if (parent !== undefined && kind !== 'shared')
+    throw new SqlFailure('NOT_SUPPORTED', [`a ${kind.toUpperCase()} table as a partition`, ''], at)
   const ddl = ddlContext(host, call, null)
-  const after = newTable(statement, kind, namespace, ddl, known?.id ?? 0)
+  const after = newTable(statement, kind, namespace, ddl, known?.id ?? 0, parent)
   checkStorage(host, after, at)
   if (known !== null) {
     // The same statement may be sent to every node of a cluster.
@@ -148,6 +160,8 @@ export function dropTables(
 /** Each table gets a new id, so the time does not depend on the number of rows. */
 export const truncate: RunnerOf<'truncate'> = (host, call, statement, done) => {
   const named = statement.tables.map((name) => tableOf(call, name))
+  if (named.some(({ partitioning }, at) => partitioning && statement.tables[at]?.isOnly))
+    throw new SqlFailure('WRONG_PARTITION_OBJECT', ['cannot truncate only a partitioned table'], statement.at)
   const tables = truncatedWith(call.definitions, named, statement.isCascade)
   const busy = [...tables].find(isBeingChanged)
   if (busy !== undefined) return waitForTable(host, call, busy, done)

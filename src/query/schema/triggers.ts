@@ -64,6 +64,12 @@ function changeTriggers(
     throw new SqlFailure('WRONG_OBJECT_KIND', [found.name, 'a table', ''], wanted.at)
   }
   const table = tableOf(call, wanted)
+  if (table.partitioning !== undefined && statement.kind === 'create trigger')
+    throw new SqlFailure(
+      'NOT_SUPPORTED',
+      ['a trigger on a partitioned table', 'create it on each partition'],
+      wanted.at,
+    )
   if (isBeingChanged(table)) return waitForTable(host, call, table, done)
   changeSchema(host, call, { tables: [replaced(table, change(nextVersion(table)))] }, done, () =>
     done(messageResult(`Trigger ${name.text} on ${table.namespace}.${table.name} ${verb}`)),

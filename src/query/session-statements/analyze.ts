@@ -5,6 +5,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import { isTable } from '../../sql/schema/definition.ts'
 import { canonicalDatabase, databaseOf } from '../../sql/schema/namespace-names.ts'
+import { withPartitions } from '../../sql/schema/partitions.ts'
 import { lookUpIndex, lookUpPrimaryKey, lookUpRelation } from '../../sql/schema/resolver.ts'
 import { isOtherTemporary } from '../../sql/schema/temporary.ts'
 import { authorizeNamedUse } from '../authorization.ts'
@@ -26,7 +27,7 @@ export const analyze: RunnerOf<'vacuum' | 'analyze'> = ({ hosts, clock }, call, 
   const database = canonicalDatabase(environment.database)
   const all =
     statement.tables.length > 0
-      ? named.filter(isTable)
+      ? named.filter(isTable).flatMap((table) => withPartitions(definitions, table))
       : definitions.tables.filter(
           ({ namespace }) => databaseOf(namespace) === database && !isOtherTemporary(environment, namespace),
         )

@@ -6,6 +6,7 @@ import { foldViews } from '../../sql/binder/view-inputs.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import { isTable } from '../../sql/schema/definition.ts'
+import { withPartitions } from '../../sql/schema/partitions.ts'
 import { lookUpRelation } from '../../sql/schema/resolver.ts'
 import { authorizeStatement } from '../authorization.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
@@ -79,5 +80,5 @@ function oidsOf(call: StatementCall, name: QualifiedName): readonly number[] {
   if (found.kind === 'view') return oidsOfView(call.definitions, found)
   if (!isTable(found) || found.kind === 'system' || found.oid === undefined)
     throw new SqlFailure('NOT_LOCKABLE', [found.name], name.at)
-  return [found.oid]
+  return (name.isOnly ? [found] : withPartitions(call.definitions, found)).map(({ oid = 0 }) => oid)
 }

@@ -6,6 +6,10 @@
 import { flag, INT_MAX, integer, oneOf, only, real, type SettingKind, text } from './setting-kinds.ts'
 
 export const IGNORED_SETTINGS: Readonly<Record<string, SettingKind>> = {
+  // pg-boss reads these in its maintenance. No table has dead rows, so none ever reaches the threshold.
+  autovacuum_naptime: only(integer(60, 1, 2_147_483, 's')),
+  autovacuum_vacuum_scale_factor: only(real(0.2, 0, 100)),
+  autovacuum_vacuum_threshold: only(integer(50, 0, INT_MAX)),
   check_function_bodies: flag('on'),
   client_connection_check_interval: integer(0, 0, INT_MAX, 'ms'),
   constraint_exclusion: oneOf('partition', 'on', 'off'),

@@ -127,6 +127,11 @@ function addSource(
 ): void {
   const { op, filter, options } = change
   const table = sourceTable(call, topic, change)
+  if (table.partitioning !== undefined)
+    throw new SqlFailure('NOT_SUPPORTED', [
+      'a partitioned table as the source of a topic',
+      'add each partition',
+    ])
   // A pending change may drop or retype a column of the filter.
   if (isBeingChanged(table)) return waitForTable(host, call, table, done)
   const ddl = ddlContext(host, call, table)

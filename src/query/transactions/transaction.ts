@@ -15,6 +15,7 @@ import { SchemaDraft } from '../../sql/ddl/schema-draft.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { tableAt } from '../../sql/rows/storage-keys.ts'
 import { type Definitions, isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
+import { withPartitions } from '../../sql/schema/partitions.ts'
 import type { SchemaCommit } from '../../sql/schema/schema-commit.ts'
 import type { TableReads } from '../../sql/write-format/commit-request.ts'
 import { isLargeCommit, type RowLimitName, tooExpensive } from '../../sql/write-format/row-limit.ts'
@@ -274,7 +275,8 @@ export class Transaction implements ReadingTransaction {
     meter: CostMeter,
   ): void {
     const batched = this.batchedTable
-    if (batched !== null && records.some(([key]) => tableAt(key) === batched.id))
+    const batchedIds = batched && new Set(withPartitions(definitions, batched).map(({ id }) => id))
+    if (batched !== null && records.some(([key]) => batchedIds?.has(tableAt(key))))
       throw new SqlFailure('NESTED_LARGE_WRITE', [batched.name, `${limits[this.rowLimit]}`])
     let writeSet = this.#state.writeSet.with(records, meter)
     for (const each of entries) {

@@ -21,6 +21,7 @@ import { type Definitions, emptied, type TableDefinition } from '../../sql/schem
 import type { DeferrableConstraint } from '../../sql/schema/definition-parts.ts'
 import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
 import { isDeferrable } from '../../sql/schema/index-keys.ts'
+import { partitionsOf, withPartitions } from '../../sql/schema/partitions.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { topicRefusal } from '../../sql/schema/topics.ts'
 import { isLargeCommit, rowLimitOf } from '../../sql/write-format/row-limit.ts'
@@ -69,22 +70,29 @@ function isEligible({ call }: TransactionWork, table: TableDefinition): boolean 
 }
 
 /** O17: whether the table is private already, or has hardly any committed rows. */
-export function hasLittleToCopy(
-  { transaction, tables }: StatementCall,
-  { id, kind }: TableDefinition,
-): boolean {
+export function hasLittleToCopy({ transaction, tables }: StatementCall, table: TableDefinition): boolean {
+  const { id, kind } = table
   const writeSet = transaction?.state.writeSet
   if (writeSet?.isPrivate(id)) return true
+  const stored = (each: TableDefinition): number =>
+    tables.rowsOf(each.id) - (writeSet?.addedRows(each.id) ?? 0)
   return (
     kind === 'shared' &&
-    tables.rowsOf(id) - (writeSet?.addedRows(id) ?? 0) <= NEARLY_EMPTY * limits.sqlChangedRows
+    withPartitions(tables.definitions, table).reduce((rows, each) => rows + stored(each), 0) <=
+      NEARLY_EMPTY * limits.sqlChangedRows
   )
 }
+
+/** F23: each partition takes commands of its own to copy, even if it is empty. */
+const CHEAP_PARTITIONS = 8
 
 /** O17: such a copy waits for nobody, and spares all clients the stall of a large commit. */
 export function isCopyCheap(run: TransactionWork, table: TableDefinition): boolean {
   const { host, call } = run
   if (!hasLittleToCopy(call, table) || !isCopyPossible(run, table)) return false
+  const partitions = partitionsOf(call.definitions, table)
+  if (partitions.length > CHEAP_PARTITIONS || !partitions.every((each) => isCopyCheap(run, each)))
+    return false
   // P17: with a snapshot, any concurrent change of the table would fail the copy.
   const { snapshot, state } = call.transaction
   if (snapshot !== null && !state.writeSet.isPrivate(table.id)) return false

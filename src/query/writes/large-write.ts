@@ -14,6 +14,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import { type Definitions, foreignKeysOf, type TableDefinition } from '../../sql/schema/definition.ts'
 import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
 import { isDeferrable } from '../../sql/schema/index-keys.ts'
+import { partitionsOf } from '../../sql/schema/partitions.ts'
 import { rowLimitOf } from '../../sql/write-format/row-limit.ts'
 import { failed } from '../runtime/outcome.ts'
 import { isDeferredIn } from '../transactions/constraint-modes.ts'
@@ -35,6 +36,11 @@ function cascadesOfOperation(
   write: WriteOperation,
 ): readonly TableDefinition[] | null {
   const { table, verb } = write
+  // F23: one partition's actions could reach the rows of another in a later batch.
+  const isReferenced = ({ oid = 0 }: TableDefinition): boolean =>
+    definitions.tablesReferencing(oid).length > 0
+  if ((verb !== 'insert' || write.conflict?.update) && partitionsOf(definitions, table).some(isReferenced))
+    return null
   const forms = verb === 'update' ? write.forms : (write.conflict?.update?.forms ?? [])
   const assigned = new Set(forms.flat().map(({ column }) => column))
   if (assigned.size > 0) for (const { id, generated } of table.columns) if (generated) assigned.add(id)
@@ -69,20 +75,23 @@ export function beginLargeWrite(
   const { transaction } = run.call
   const overflow =
     cause?.kind === 'sql' && cause.failure.code === 'CASCADE_EXCEEDS_COMMIT' ? cause.failure : null
-  const required = [table, ...cascades.filter(({ oid }) => `${oid}` === overflow?.values[2])]
+  const partitions = partitionsOf(transaction.schema.newest, table)
+  const required = [table, ...partitions, ...cascades.filter(({ oid }) => `${oid}` === overflow?.values[2])]
   for (const each of required) {
-    const refusal = mayBePrivate(run, each) ? copyRefusal(run, each, cascades) : overflow
+    const refusal = mayBePrivate(run, each)
+      ? copyRefusal(run, each, [...partitions, ...cascades])
+      : (overflow ?? notPrivate(each))
     if (refusal !== null) return (done) => done(failed(refusal))
   }
   const others = cascades.filter(
     (other) =>
       transaction.tables.rowsOf(other.id) > 0 && mayBePrivate(run, other) && copyRefusal(run, other) === null,
   )
-  const changed = new Set([table, ...cascades].map(({ oid }) => oid))
+  const changed = new Set([table, ...partitions, ...cascades].map(({ oid }) => oid))
   const postpone: WorkStep = (done) => {
     const { constraints } = transaction.state
     // A later batch may add the parent of a row, remove a row that has lost its parent, or free a unique value.
-    const keys = [table, ...others]
+    const keys = [table, ...partitions, ...others]
       .map(({ oid = 0 }) => must(transaction.schema.newest.tableByOid(oid), 'locked table'))
       .filter(({ id }) => transaction.state.writeSet.isPrivate(id))
       .flatMap((own) => [
@@ -97,10 +106,18 @@ export function beginLargeWrite(
   }
   return inSequence([
     ...required.map((each) => refuseFiles(run, each)),
-    makePrivate(run, must(table.oid, 'OID of a table')),
+    ...[table, ...partitions].map(({ oid }) => makePrivate(run, must(oid, 'OID of a table'))),
     ...others.map((other) => makePrivateUnlessLinked(run, other)),
     stageAll(run),
     postpone,
+  ])
+}
+
+function notPrivate({ name }: TableDefinition): SqlFailure {
+  const hint = 'write fewer rows in one statement'
+  return new SqlFailure('NOT_SUPPORTED', [
+    `a large write while the partition "${name}" cannot be copied`,
+    hint,
   ])
 }
 

@@ -32,6 +32,7 @@ import {
   SEQ_COLUMN,
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
+import { parentOf } from '../../sql/schema/partitions.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
 import { isLargeCommit, rowLimitOf, tooExpensive } from '../../sql/write-format/row-limit.ts'
 import type { TransactionCall } from '../call.ts'
@@ -215,7 +216,7 @@ export class TransactionWriter {
 
   needsLocks({ table, wait }: RowMark): boolean {
     this.isPoll ||= wait === 'skip locked'
-    return table.id !== this.#largeTable
+    return !this.#isBatched(table)
   }
 
   *lock(mark: LockTarget, keys: readonly ByteString[], most: number): Waits<readonly (Tuple | null)[]> {
@@ -255,9 +256,9 @@ export class TransactionWriter {
     throw new SqlFailure('TRIGGERED_CHANGE', [write.verb === 'delete' ? 'deleted' : 'updated'])
   }
 
-  #hasNestedChange({ id }: TableDefinition, key: ByteString): boolean {
+  #hasNestedChange(table: TableDefinition, key: ByteString): boolean {
     const { writeSet } = this.#call.transaction.state
-    if (writeSet === this.#foundWrites || id === this.#largeTable) return false
+    if (writeSet === this.#foundWrites || this.#isBatched(table)) return false
     const record = writeSet.get(key)
     return record !== undefined && record !== this.#foundWrites.get(key)
   }
@@ -367,8 +368,14 @@ export class TransactionWriter {
     return values.map(detached)
   }
 
-  #isFromEarlierBatch({ id }: TableDefinition, seq: number): boolean {
-    return id === this.#largeTable && seq > this.#lastSeq
+  /** Whether it is the table of a large statement, or one of its partitions. */
+  #isBatched(table: TableDefinition): boolean {
+    if (this.#largeTable === null) return false
+    return table.id === this.#largeTable || parentOf(this.definitions, table)?.id === this.#largeTable
+  }
+
+  #isFromEarlierBatch(table: TableDefinition, seq: number): boolean {
+    return this.#isBatched(table) && seq > this.#lastSeq
   }
 
   /** O16: reports a lack of CPU time or memory as a size error, if there are so many rows that batches may help. */
@@ -451,7 +458,7 @@ export class TransactionWriter {
       const deferring = { ...plan, conflict: plan.conflict && { ...plan.conflict, defer } }
       return { ...changeRows(tables, deferring, { ...NO_INPUTS, rows }, frame), conflicts }
     })
-    this.#count(write, returned.length)
+    this.count(write, returned.length)
     const outcomes: (Tuple | RowConflict)[] = returned.map((row) => this.#noteWritten(table, row))
     for (const { existing, excluded, position } of conflicts.toReversed()) {
       const key = this.#keyspaceOf(table).row(existing.key)
@@ -500,7 +507,7 @@ export class TransactionWriter {
           : ({ kind: 'update', target, assignments, rowCost: 0 } as const)
       return { ...changeRows(tables, plan, { ...NO_INPUTS, keys }, frame), found, replaced }
     })
-    this.#count(write, changed.length)
+    this.count(write, changed.length)
     for (const row of replaced) oldRows?.set(prefix + row.key, this.#kept(table, row))
     const written = new Map(
       found.map((key, i) => [key, this.#noteWritten(table, returned[i] as ReturnedRow)]),
@@ -509,7 +516,7 @@ export class TransactionWriter {
     return given.map(({ key }) => written.get(key) ?? null)
   }
 
-  #count(write: RowOperation, rows: number): void {
+  count(write: RowOperation, rows: number): void {
     this.#counts.set(write, this.countOf(write) + rows)
   }
 
@@ -537,7 +544,7 @@ export class TransactionWriter {
     const { table } = write
     const { value, changes } = yield* this.run((tables, frame) => {
       const rows = tables.open(table.id, table.version)
-      const isImmediate = table.id === this.#largeTable && !cascadesToTriggers(tables.definitions, write)
+      const isImmediate = this.#isBatched(table) && !cascadesToTriggers(tables.definitions, write)
       const changes = isImmediate ? [] : postponeKeys(rows)
       const value = work(tables, frame)
       if (isImmediate) tables.keys?.endStatement(frame.context)

@@ -33,12 +33,12 @@ export function arbiterOf(
     if (!isOptional && table.indexes.filter(isDeferrable).some(isArbiter))
       throw new SqlFailure('DEFERRABLE_ARBITER', [], at)
   }
+  const hasKey = table.primaryKey.length > 0 && !table.partitioning?.isKeyInvalid
   const { arbiter } = syntax
-  if (arbiter === PRIMARY_KEY ? table.primaryKey.length > 0 : unique.some(({ id }) => id === arbiter))
-    return arbiter as number
+  if (arbiter === PRIMARY_KEY ? hasKey : unique.some(({ id }) => id === arbiter)) return arbiter as number
   if (constraint !== '') {
     const key = { ...table, name: primaryKeyName(table) }
-    if (table.primaryKey.length > 0 && namesClash(key, { name: constraint, dialect })) return PRIMARY_KEY
+    if (hasKey && namesClash(key, { name: constraint, dialect })) return PRIMARY_KEY
     refuseDeferrable((each) => namesClash(each, { name: constraint, dialect }))
     const index = matchName(unique, constraint, dialect)
     if (index !== null && (index.isConstraint === true || index.dialect !== 'postgres')) return index.id
@@ -68,7 +68,7 @@ export function arbiterOf(
     )
   }
   refuseDeferrable(hasKeys)
-  if (table.primaryKey.length > 0 && hasKeys({ columns: table.primaryKey })) return PRIMARY_KEY
+  if (hasKey && hasKeys({ columns: table.primaryKey })) return PRIMARY_KEY
   const matching = unique
     .map((index) => boundIndex(table, index, inputs))
     .filter((index) => hasKeys(index) && coversRows(index, conditions, holds))

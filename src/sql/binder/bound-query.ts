@@ -139,6 +139,8 @@ export interface TableSource {
   readonly table: TableDefinition
   /** Reads the tombstones of deleted rows: WHERE _deleted = true. */
   readonly isDeleted: boolean
+  /** ONLY: a partitioned table has no rows then. */
+  readonly isOnly?: boolean | undefined
 }
 
 /** F28: the rows of a table that its policies allow. As a kind of its own, it gets no shortcut for tables. */

@@ -1,7 +1,8 @@
 /** CREATE VIEW: binds the query once, to learn its columns and what it depends on (P10). */
 
 import { limits } from '../../protocol/limits.ts'
-import { declaredType, viewsUsing } from '../ddl/dependencies.ts'
+import { declaredType } from '../ddl/declared-type.ts'
+import { viewsUsing } from '../ddl/dependencies.ts'
 import { isReadable, type TypedLiteral, withFixedLiterals } from '../ddl/source-text.ts'
 import { type SqlEnvironment, VIEW_ROWS_LEVEL } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'

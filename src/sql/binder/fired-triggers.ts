@@ -13,6 +13,7 @@ import {
   triggersOf,
 } from '../schema/definition.ts'
 import { ROOT_AUTHOR, type RoutineDefinition } from '../schema/objects.ts'
+import { partitionsOf } from '../schema/partitions.ts'
 import { routineOf } from '../schema/routines.ts'
 import type { BoundWrite } from './bound-write.ts'
 import { dueExpressions, type TableEvent } from './due-expressions.ts'
@@ -63,8 +64,9 @@ function runsCode(change: TableEvent): boolean {
   return firedTriggers(change).length > 0 || dueExpressions(change).size > 0
 }
 
+/** F23: routing needs that route too. */
 export function insertRunsCode(table: TableDefinition): boolean {
-  return runsCode({ table, event: 'insert', assigned: [] })
+  return table.partitioning !== undefined || runsCode({ table, event: 'insert', assigned: [] })
 }
 
 export function isBeforeRow({ timing, level }: TriggerDefinition): boolean {
@@ -86,12 +88,13 @@ function updatesAny({ table, assigned }: TableEvent, columns: readonly number[])
 /** Records the triggers that the changes of a write can fire. */
 export function noteTriggers(
   definitions: Definitions,
-  changes: readonly TableEvent[],
+  events: readonly TableEvent[],
   uses: ExpressionUses,
 ): void {
+  const changes = events.flatMap((change) => [change, ...inPartitions(definitions, change)])
   const reaches = (holds: (change: TableEvent) => boolean): boolean =>
     changes.some(holds) || actionsRunCode(definitions, changes, holds)
-  if (!reaches(runsCode)) return
+  if (events.every(({ table }) => table.partitioning === undefined) && !reaches(runsCode)) return
   uses.triggers = true
   const isStable = ({ oid }: { readonly oid: number }): boolean =>
     (routineOf(definitions, oid)?.volatility ?? 'volatile') !== 'volatile'
@@ -101,6 +104,15 @@ export function noteTriggers(
     ) ||
     [...dueExpressions(withTriggerAssignments(change))].some(({ dependsOn }) => dependsOn?.some(isStable))
   if (reaches(callsStable)) uses.stableTriggers = true
+}
+
+/** F23: the changes that one of a partitioned table can cause. They count as assigning every column. */
+function inPartitions(definitions: Definitions, { table, event }: TableEvent): readonly TableEvent[] {
+  return partitionsOf(definitions, table).map((partition) => ({
+    table: partition,
+    event,
+    assigned: partition.columns.map(({ id }) => id),
+  }))
 }
 
 /** Follows the foreign key actions that the changes can cause, including those of pending keys. */

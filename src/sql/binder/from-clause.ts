@@ -141,7 +141,7 @@ class FromBinder {
     context.observer?.source(syntax.table, table, relation)
     if (former !== undefined) statement.noteDropped(table, relation)
     const isPlain = table.kind === 'system' || isPostgresCompatible(table, context, syntax.table.namespace)
-    const source = { kind: 'table', relation, table, isDeleted: false } as const
+    const source = { kind: 'table', relation, table, isDeleted: false, isOnly: syntax.table.isOnly } as const
     const names = tableNames(table, relation, isPlain, this.#reference(table, syntax), former?.columns)
     statement.rowTypes.set(
       names,

@@ -135,7 +135,7 @@ export function tableNames(
   const system = SYSTEM_COLUMNS.filter(({ name }) => !declared.some(({ shown }) => shown.name === name)).map(
     (column) => named(column, false),
   )
-  if (table.namespace === PG_CATALOG) system.push(named(TABLE_OID_COLUMN, false))
+  if (table.namespace === PG_CATALOG || table.partitioning) system.push(named(TABLE_OID_COLUMN, false))
   return referencedNames(table, reference, isPlain ? own : [...own, ...system], isPlain ? system : [])
 }
 

@@ -65,7 +65,7 @@ export function tableColumn(table: TableDefinition, definition: ColumnDefinition
   return { column: id, name, type: columnType(definition), isKey, isRequired: !isNullable, isUnique, origin }
 }
 
-/** Only catalogs and trigger conditions have it. pg_dump identifies an object by this column and its OID. */
+/** Only catalogs, partitioned tables and trigger conditions have it. pg_dump identifies an object by it and an OID. */
 export const TABLE_OID_COLUMN: VisibleColumn = {
   column: SEQ_COLUMN - 1,
   name: 'tableoid',

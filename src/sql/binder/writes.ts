@@ -43,7 +43,7 @@ import { checkTargetCount, withAssignedTypes } from './selected-subscripts.ts'
 import { formerColumns, joinNames, NO_NAMES, type SourceNames, tableNames } from './source-names.ts'
 import type { Environment } from './statement.ts'
 import { bindFields } from './subqueries.ts'
-import { isPostgresCompatible } from './table-columns.ts'
+import { isPostgresCompatible, TABLE_OID_COLUMN } from './table-columns.ts'
 import { writableTable } from './written-table.ts'
 import { zonedDefault, zonedDefaults } from './zoned-defaults.ts'
 
@@ -214,7 +214,9 @@ class WriteBinder {
       ...scope,
       columnNames: own.columnNames,
       column: (table, name, at) =>
-        inRow(row, own.column(table, name)) ?? (table === '' ? null : scope.column(table, name, at)),
+        this.#table.partitioning && name === TABLE_OID_COLUMN.name
+          ? scope.column(table, name, at)
+          : (inRow(row, own.column(table, name)) ?? (table === '' ? null : scope.column(table, name, at))),
     }
   }
 
@@ -243,7 +245,7 @@ class WriteBinder {
     const scope = this.#rowScope(row)
     return {
       verb: syntax.kind,
-      target: { kind: 'table', relation: row.relation, table, isDeleted: false },
+      target: { kind: 'table', relation: row.relation, table, isDeleted: false, isOnly: syntax.table.isOnly },
       joined: joined?.source ?? null,
       where: syntax.where && bindCondition(syntax.where, scope),
       assignments: isUpdate ? this.#assignments(syntax.assignments, row, scope) : [],

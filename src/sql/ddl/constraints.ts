@@ -182,10 +182,7 @@ export function withIndex(
       throw new SqlFailure('INVALID_OPTION', ['a column is listed more than once'], at)
     if (ending === 'key') throw new SqlFailure('SAME_COLUMN', [keys.at(-1)?.text ?? ''], at)
   }
-  const declared = table.indexes.filter(({ isHidden, state }) => isHidden !== true && state !== 'dropped')
-  if (declared.length >= limits.sqlIndexes || table.indexes.length >= LISTED_INDEXES_MAX) {
-    throw new SqlFailure('SCHEMA_LIMIT', ['indexes on a table', `${limits.sqlIndexes}`, 'sqlIndexes'], at)
-  }
+  checkIndexCount(table, at)
   const names = [...keys.map(({ expression }) => keyName(expression)), ...included.map(({ text }) => text)]
   const keyed: IndexDefinition = {
     id: Math.max(0, ...table.indexes.map(({ id }) => id)) + 1,
@@ -212,6 +209,14 @@ function deferrableFields(
   if (kind === 'stream')
     throw new SqlFailure('NOT_SUPPORTED', ['UNIQUE … DEFERRABLE on a STREAM table', ''], at)
   return { isUnique: false, timing }
+}
+
+/** Throws SqlFailure if the table has no room for another index. */
+export function checkIndexCount(table: TableDefinition, at: number): void {
+  const declared = table.indexes.filter(({ isHidden, state }) => isHidden !== true && state !== 'dropped')
+  if (declared.length >= limits.sqlIndexes || table.indexes.length >= LISTED_INDEXES_MAX) {
+    throw new SqlFailure('SCHEMA_LIMIT', ['indexes on a table', `${limits.sqlIndexes}`, 'sqlIndexes'], at)
+  }
 }
 
 /** The B-tree operator classes that are not the default of a type. P26: they have no effect under the collation C. */

@@ -17,12 +17,14 @@ import { type TableDdlContext, withConstraint, withIndex, withPrimaryKey } from 
 import { withDomainCopies } from './domain-columns.ts'
 import { withGeneration } from './generated-columns.ts'
 import { checkName, checkQuotedName } from './names.ts'
-import { newTableOptions } from './options.ts'
+import { newTableOptions, tableOptions } from './options.ts'
+import { withPartitionKey } from './partition-bounds.ts'
+import { checkPartitioned, inheritedColumns } from './partition-inheritance.ts'
 import { onCommitOf } from './temporary-rules.ts'
 
 /**
  * Throws SqlFailure. `id` is that of an existing table of this name, for comparison. A new table passes 0, and gets its
- * id and times when the command is applied.
+ * id and times when the command is applied. A new partition starts with the columns and options of its `parent`.
  */
 export function newTable(
   statement: CreateTableSyntax,
@@ -30,6 +32,7 @@ export function newTable(
   namespace: NamespaceDefinition,
   ddl: TableDdlContext,
   id: number,
+  parent?: TableDefinition,
 ): TableDefinition {
   const { table, columns, constraints, at } = statement
   const { dialect } = ddl.inputs.environment
@@ -37,14 +40,16 @@ export function newTable(
   const isLenient = isPlain || allowsPlainTables(namespace)
   const check = isLenient ? checkQuotedName : checkName
   check({ text: table.name, at: table.at }, dialect)
-  const options = newTableOptions(statement, kind, isPlain)
+  const options = parent
+    ? tableOptions(kind, parent.options, statement.options)
+    : newTableOptions(statement, kind, isPlain)
   const all = [...columns.flatMap(columnConstraints), ...constraints]
   const keys = all.filter(({ kind }) => kind === 'primary key')
   if (keys.length > 1) throw new SqlFailure('MULTIPLE_PRIMARY_KEYS', [], at)
   if (keys.length === 0 && !isLenient && kind !== 'stream') {
     throw new SqlFailure('NO_PRIMARY_KEY', [namespace.name, kind === 'user' ? 'User' : 'Shared'], at)
   }
-  const made: ColumnDefinition[] = []
+  const made: ColumnDefinition[] = parent ? [...inheritedColumns(parent)] : []
   for (const column of columns) made.push(newColumn(column, made, 1, ddl))
   let definition: TableDefinition = {
     id,
@@ -67,6 +72,7 @@ export function newTable(
   const [key] = keys
   if (key?.kind === 'primary key') definition = withPrimaryKey(definition, key, ddl)
   for (const column of columns) definition = withGeneration(definition, column, ddl)
+  if (statement.partitionBy) definition = withPartitionKey(definition, statement.partitionBy)
   // PostgreSQL builds one index for keys on the same columns.
   const indexed = new Set([columnsText(key)])
   for (const constraint of all.filter((each) => !isForeignKey(each))) {
@@ -82,6 +88,7 @@ export function newTable(
     definition = withIndex(definition, { ...index, name: '' }, ddl, 'idx')
   // A foreign key may reference any unique constraint of its own table.
   for (const key of all.filter(isForeignKey)) definition = withConstraint(definition, key, ddl)
+  if (statement.partitionBy) checkPartitioned(definition)
   return withKeyIndexes(withDomainCopies(definition, ddl.definitions, 'none'), null, false)
 }
 

@@ -182,7 +182,15 @@ function renumbered(part: unknown, newOid: (oid: number) => number): unknown {
   return copy
 }
 
-const OID_FIELDS: ReadonlySet<string> = new Set(['oid', 'typeOid', 'parent', 'arrayOid', 'owner', 'routine'])
+const OID_FIELDS: ReadonlySet<string> = new Set([
+  'oid',
+  'typeOid',
+  'parent',
+  'arrayOid',
+  'owner',
+  'routine',
+  'inheritedFrom',
+])
 
 /** These hold SQL values, whose contents are up to the user, or roles, which all databases share. */
 const VALUE_FIELDS: ReadonlySet<string> = new Set(['value', 'values', 'initial', 'access'])

@@ -3,7 +3,6 @@
  * change's epoch ensures that no dependency appears before it is applied (schema-change.ts).
  */
 
-import { ByteWriter } from '../../lib/byte-writer.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import {
   type ColumnDefinition,
@@ -42,11 +41,10 @@ import { busyFailure } from '../schema/pending-change.ts'
 import { policiesOf, policyDependencies, withRowSecurity } from '../schema/policies.ts'
 import type { ObjectReplacement, SchemaChange, TableReplacement } from '../schema/schema-change.ts'
 import { topicName } from '../schema/topics.ts'
-import { declaredOid } from '../types/postgres/builtin-types.ts'
-import { identityOf, type SqlType } from '../types/sql-type.ts'
-import { writeType } from '../types/type-codec.ts'
 import { withoutColumn, withoutIndex } from './alter-table.ts'
+import { declaredType } from './declared-type.ts'
 import { LISTED_DEPENDENTS, withKeyDependents } from './key-dependencies.ts'
+import { checkPartitionChanges, withPartitionDependents } from './partition-dependencies.ts'
 import { routineLabel } from './routine-names.ts'
 
 type Replacements = Required<Pick<SchemaChange, 'tables' | 'objects'>>
@@ -60,9 +58,12 @@ export function withDependents(
   change: Partial<Replacements>,
   isCascade: boolean,
 ): Replacements {
-  const { tables = [], objects = [] } = change
-  const all = withObjectDependents(definitions, { tables, objects }, isCascade)
-  return { ...all, tables: withKeyDependents(definitions, all.tables, isCascade) }
+  const { objects = [] } = change
+  const given = withPartitionDependents(definitions, change.tables ?? [])
+  const all = withObjectDependents(definitions, { tables: given, objects }, isCascade)
+  const tables = withKeyDependents(definitions, all.tables, isCascade)
+  checkPartitionChanges(definitions, tables)
+  return { ...all, tables }
 }
 
 function withObjectDependents(
@@ -349,15 +350,6 @@ export function isRetyped(before: ColumnDefinition, after: ColumnDefinition): bo
     (after.maxLength !== before.maxLength ||
       declaredType(columnType(after)) !== declaredType(columnType(before)))
   )
-}
-
-/** A text that is equal for equal types. A user-defined type stays the same when it is altered. */
-export function declaredType(type: SqlType): string {
-  if (type.kind === 'enum' || identityOf(type) !== undefined) return `${declaredOid(type)}`
-  if (type.kind === 'array') return `${declaredType(type.element)}[]`
-  const writer = new ByteWriter()
-  writeType(writer, type)
-  return `:${writer.finish().toString('hex')}`
 }
 
 export const tablesUsing = reverseIndex(({ tables }) => tables, neededBy)

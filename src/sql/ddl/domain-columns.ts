@@ -13,7 +13,6 @@ import {
   type ColumnDefinition,
   type Definitions,
   liveColumns,
-  ownChecks,
   type TableDefinition,
 } from '../schema/definition.ts'
 import { isGateway } from '../schema/gateway-expressions.ts'
@@ -34,7 +33,7 @@ export function withDomainCopies(
   if (liveColumns(table).every(({ domain }) => domain === undefined)) return table
   checkCopiedBytes([table], definitions, 'sqlBytes')
   const old = new Map(table.checks.map((check) => [`${check.copyOf?.column} ${check.copyOf?.oid}`, check]))
-  const checks = [...ownChecks(table)]
+  const checks = table.checks.filter(({ copyOf }) => copyOf === undefined)
   for (const column of liveColumns(table)) {
     for (const [at, { oid, name, condition, isValid }] of constraintsFor(column, definitions).entries()) {
       const known = old.get(`${column.id} ${oid}`)

@@ -45,7 +45,7 @@ export function withForeignKey(
 ): TableDefinition {
   const { dialect } = ddl.inputs.environment
   const parent = referencedTable(table, references, ddl)
-  checkLimits(table, parent, names.length, ddl.definitions)
+  checkKeyLimits(table, parent, names.length, ddl.definitions)
   const columns = names.map((each) => keyColumnNamed(table, each, ddl))
   const deleteColumns = references.deleteColumns.map((each) => keyColumnNamed(table, each, ddl))
   const stray = deleteColumns.find((column) => !columns.includes(column))
@@ -116,6 +116,8 @@ function referencedTable(
   const found = isSelf ? table : findRelation(resolution, name)
   if (!isTable(found)) throw new SqlFailure('WRONG_OBJECT_KIND', [found.name, 'a table', ''], name.at)
   refuseMaterializedView(found, name.at)
+  if (found.partitioning !== undefined)
+    throw new SqlFailure('NOT_SUPPORTED', ['a foreign key to a partitioned table', ''], name.at)
   if (found.kind !== table.kind || table.kind === 'stream') {
     const values = [table, found].flatMap((each) => [each.kind.toUpperCase(), each.name])
     throw new SqlFailure('KEY_TABLE_KINDS', values, name.at)
@@ -125,7 +127,7 @@ function referencedTable(
   return found.id === table.id ? table : found
 }
 
-function checkLimits(
+export function checkKeyLimits(
   table: TableDefinition,
   parent: TableDefinition,
   columns: number,

@@ -14,6 +14,7 @@ import {
   withForeignKeys,
 } from '../schema/definition.ts'
 import { withKeyIndexes } from '../schema/key-indexes.ts'
+import { partitionsOf, withPartitions } from '../schema/partitions.ts'
 import { busyFailure } from '../schema/pending-change.ts'
 import type { TableReplacement } from '../schema/schema-change.ts'
 import { checkKeyTypes } from './foreign-keys.ts'
@@ -146,8 +147,9 @@ export function truncatedWith(
   named: readonly TableDefinition[],
   isCascade: boolean,
 ): ReadonlySet<TableDefinition> {
-  const tables = new Set(named)
+  const tables = new Set(named.flatMap((table) => withPartitions(definitions, table)))
   for (const parent of tables) {
+    for (const partition of partitionsOf(definitions, parent)) tables.add(partition)
     for (const child of definitions.tablesReferencing(parent.oid ?? 0)) {
       if (!isCascade && !tables.has(child))
         throw new SqlFailure('TRUNCATE_REFERENCED', [child.name, parent.name])

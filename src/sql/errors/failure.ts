@@ -24,6 +24,7 @@ import { namespaceErrors } from './subjects/namespaces.ts'
 import { numberErrors } from './subjects/numbers.ts'
 import { objectErrors } from './subjects/objects.ts'
 import { parameterErrors } from './subjects/parameters.ts'
+import { partitionErrors } from './subjects/partitions.ts'
 import { policyErrors } from './subjects/policies.ts'
 import { protocolErrors } from './subjects/protocols.ts'
 import { queryErrors } from './subjects/queries.ts'
@@ -88,6 +89,7 @@ const forms = {
   ...copyErrors,
   ...topicErrors,
   ...fileErrors,
+  ...partitionErrors,
   ...jobErrors,
 } as const
 

@@ -23,6 +23,9 @@ export interface CatalogLookup {
   constraintText(oid: number, isPretty: boolean): string | null
   viewText(oid: number, isPretty: boolean): string | null
   routineText(oid: number, part: RoutinePart): string | null
+  partitionText(oid: number, part: 'key' | 'constraint'): string | null
+  /** Null unless the table or index is partitioned, or is a partition. */
+  partitionTree(oid: number): PartitionTree | null
   /** An estimate in bytes. */
   size(oid: number, part: SizePart): number | null
   /** The same for a database, which is given by its name or its OID. */
@@ -33,6 +36,12 @@ export interface CatalogLookup {
   hasActivePolicies(oid: number): boolean
   /** Whether the user has any of the privileges. Throws SqlFailure if a name is unknown. */
   hasPrivilege(question: PrivilegeQuestion): boolean | null
+}
+
+/** OIDs. Only a partition has a parent. */
+export interface PartitionTree {
+  readonly parent: number | null
+  readonly children: readonly number[]
 }
 
 /** `identity` is the arguments without their defaults. A number selects the default of that parameter. */

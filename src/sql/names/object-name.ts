@@ -29,6 +29,8 @@ export interface QualifiedName {
   readonly name: string
   /** In stored text: the relation that it means, whatever its name is now. */
   readonly oid?: number
+  /** ONLY precedes it, so the statement does not reach its partitions. */
+  readonly isOnly?: boolean
   readonly at: number
 }
 

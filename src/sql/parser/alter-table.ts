@@ -12,6 +12,7 @@ import {
 import { parseTiming } from './foreign-keys.ts'
 import { EXACT_SEARCH } from './indexes.ts'
 import { parseOptions, parseTableSettings, parseValue } from './options.ts'
+import { parsePartitionChange } from './partitions.ts'
 import { parseRowSecurity } from './policies.ts'
 import type { Name } from './query-syntax.ts'
 import { parseRoleName } from './roles.ts'
@@ -33,17 +34,24 @@ const WITHOUT_EFFECT = [
 export function parseAlterTable(reader: TokenReader, at: number): StatementSyntax {
   if (reader.word !== 'table') reader.advance()
   reader.expect('table')
-  return parseTableChanges(reader, at)
+  const target = parseAlteredTable(reader, at)
+  const { table: parent, ifExists } = target
+  return parsePartitionChange(reader, { parent, ifExists, at }) ?? parseTableChanges(reader, at, target)
+}
+
+/** [IF EXISTS] name */
+function parseAlteredTable(reader: TokenReader, at: number) {
+  const ifExists = reader.takeAll('if exists')
+  if (reader.takeAll('all in tablespace')) reader.unsupported('a tablespace', '', at)
+  return { table: parseTableTarget(reader), ifExists }
 }
 
 /** [IF EXISTS] name change, … */
 export function parseTableChanges(
   reader: TokenReader,
   at: number,
+  { table, ifExists } = parseAlteredTable(reader, at),
 ): StatementSyntax & { readonly kind: 'alter table' } {
-  const ifExists = reader.takeAll('if exists')
-  if (reader.takeAll('all in tablespace')) reader.unsupported('a tablespace', '', at)
-  const table = parseTableTarget(reader)
   const changes: TableChange[] = []
   do changes.push(parseChange(reader))
   while (reader.take(','))

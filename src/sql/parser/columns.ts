@@ -18,11 +18,20 @@ type Writable<T> = { -readonly [K in keyof T]: T[K] }
 const SERIALS = new Set(['serial', 'serial2', 'serial4', 'serial8', 'smallserial', 'bigserial'])
 
 export function parseColumn(reader: TokenReader, name = reader.newName('a column name')): ColumnSyntax {
-  const { at } = name
   const type = parseType(reader)
   // P26: a compression method has no effect.
   if (reader.dialect === 'postgres' && reader.take('compression'))
     reader.expectOne(['pglz', 'lz4', 'default'])
+  return parseColumnParts(reader, name, type)
+}
+
+/** Parses what follows the type of a column. */
+export function parseColumnParts(
+  reader: TokenReader,
+  name: ColumnSyntax['name'],
+  type: ColumnSyntax['type'],
+): ColumnSyntax {
+  const { at } = name
   const checks: ConstraintSyntax[] = []
   const column: Writable<ColumnSyntax> = {
     name,

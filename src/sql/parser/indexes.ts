@@ -5,6 +5,7 @@ import { parseOptions } from './options.ts'
 import { parseOrderItem } from './queries.ts'
 import type { ExpressionSyntax, Name } from './query-syntax.ts'
 import type { IndexKeySyntax, OptionSyntax, StatementSyntax, WrittenExpression } from './syntax.ts'
+import { parseTableTarget } from './table-target.ts'
 import type { TokenReader } from './token-reader.ts'
 
 export const EXACT_SEARCH = 'leave the index out: vector searches are exact, and need none'
@@ -27,8 +28,7 @@ export function parseCreateIndex(reader: TokenReader, at: number): StatementSynt
   const ifNotExists = reader.takeAll('if not exists')
   const name = reader.word === 'on' ? '' : reader.name('an index name').text
   reader.expect('on')
-  reader.take('only')
-  const table = reader.qualified()
+  const table = parseTableTarget(reader)
   const method = reader.take('using') ? parseMethod(reader) : 'btree'
   const columns = parseIndexKeys(reader, method)
   const isPostgres = reader.dialect === 'postgres'

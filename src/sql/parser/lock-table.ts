@@ -2,6 +2,7 @@
 
 import type { QualifiedName } from '../names/object-name.ts'
 import type { StatementSyntax } from './syntax.ts'
+import { parseTableTarget } from './table-target.ts'
 import type { TokenReader } from './token-reader.ts'
 
 /** PostgreSQL's modes, by what they become (P13). SHARE UPDATE EXCLUSIVE admits writers, but not itself. */
@@ -21,12 +22,8 @@ export function parseLockTable(reader: TokenReader): StatementSyntax {
   reader.expect('lock')
   reader.take('table')
   const tables: QualifiedName[] = []
-  do {
-    // No table has children.
-    const isOnly = reader.take('only')
-    tables.push(reader.qualified())
-    if (!isOnly) reader.take('*')
-  } while (reader.take(','))
+  do tables.push(parseTableTarget(reader))
+  while (reader.take(','))
   const mode = reader.take('in')
     ? (MODES.find(([words]) => reader.takeAll(`${words} mode`))?.[1] ??
       reader.fail('a lock mode is expected'))

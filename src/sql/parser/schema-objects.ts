@@ -34,6 +34,8 @@ export function parseObjectStatement(reader: TokenReader): StatementSyntax | nul
       parseValue(reader)
       return withoutEffect('ALTER INDEX', at)
     }
+    if (reader.takeAll('attach partition'))
+      return { kind: 'attach index', parent: name, partition: reader.qualified(), ifExists, at }
     const isReset = reader.is('reset')
     if (reader.peek(1) === '(' && (reader.take('set') || reader.take('reset')))
       return { kind: 'alter index', name, ifExists, to: { parameters: parseOptions(reader), isReset }, at }

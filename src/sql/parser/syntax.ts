@@ -130,6 +130,9 @@ export interface CreateTableSyntax extends Positioned {
   /** For CREATE TABLE AS and SELECT INTO, whose `columns` are empty. */
   readonly contents?: TableContents
   readonly likes?: readonly LikeSyntax[]
+  readonly partitionBy?: PartitionKeySyntax
+  /** For PARTITION OF, whose own `columns` and `constraints` are empty. */
+  readonly partitionOf?: PartitionOfSyntax
   /** The indexes that LIKE copies, once it is expanded. They get new names. */
   readonly indexes?: readonly Extract<StatementSyntax, { readonly kind: 'create index' }>[]
 }
@@ -286,6 +289,7 @@ export type StatementSyntax = Positioned &
     | SetConstraintsSyntax
     | CreateTableSyntax
     | ObjectStatementSyntax
+    | PartitionStatementSyntax
     | CreateDomainSyntax
     | (Positioned & {
         readonly kind: 'alter domain'
@@ -468,3 +472,39 @@ export interface ExplainOptions {
   readonly showsCosts: boolean
   readonly showsSummary: boolean
 }
+
+export interface PartitionKeySyntax {
+  readonly strategy: 'list' | 'range'
+  readonly columns: readonly Name[]
+  readonly at: number
+}
+
+/** MINVALUE and MAXVALUE are parsed as columns. */
+export type BoundSyntax = { readonly at: number } & (
+  | { readonly kind: 'default' }
+  | { readonly kind: 'list'; readonly values: readonly WrittenExpression[] }
+  | {
+      readonly kind: 'range'
+      readonly from: readonly WrittenExpression[]
+      readonly to: readonly WrittenExpression[]
+    }
+)
+
+export interface PartitionOfSyntax {
+  readonly parent: QualifiedName
+  /** They have no types. */
+  readonly columns: readonly ColumnSyntax[]
+  readonly constraints: readonly ConstraintSyntax[]
+  readonly bound: BoundSyntax
+}
+
+export type PartitionStatementSyntax = {
+  readonly parent: QualifiedName
+  readonly partition: QualifiedName
+  readonly ifExists: boolean
+  readonly at: number
+} & (
+  | { readonly kind: 'attach partition'; readonly bound: BoundSyntax }
+  | { readonly kind: 'detach partition' }
+  | { readonly kind: 'attach index' }
+)

@@ -3,6 +3,7 @@
 import type { QualifiedName } from '../names/object-name.ts'
 import { isConstraintNext, parseColumn, parseConstraint } from './columns.ts'
 import { parseLegacyClause, parseTableSettings } from './options.ts'
+import { parsePartitionKey, parsePartitionOf } from './partitions.ts'
 import type { QueryBody, QuerySyntax } from './query-syntax.ts'
 import type {
   ColumnSyntax,
@@ -40,7 +41,11 @@ export function parseCreateTable(reader: TokenReader, at: number, isTemporary = 
       at,
     }
   if (reader.is('of')) reader.unsupported('a typed table')
-  if (reader.is('partition')) reader.unsupported('PARTITION in CREATE TABLE')
+  if (reader.dialect === 'postgres' && reader.takeAll('partition of')) {
+    const own = { partitionOf: parsePartitionOf(reader), options: parseTableOptions(reader) }
+    return { kind: 'create table', table, tableKind, ifNotExists, columns, constraints, ...own, at }
+  }
+  if (reader.is('partition')) reader.unsupported('PARTITION in CREATE TABLE', 'use the postgres dialect')
   if (reader.word !== '(')
     reader.fail('a column list in parentheses is expected, such as (id BIGINT PRIMARY KEY, …)')
   reader.advance()
@@ -56,6 +61,7 @@ export function parseCreateTable(reader: TokenReader, at: number, isTemporary = 
   const adopting = constraints.find((constraint) => 'index' in constraint)
   if (adopting !== undefined)
     reader.unsupported('USING INDEX in CREATE TABLE', 'name the columns instead', adopting.at)
+  const partitionBy = parsePartitionKey(reader)
   const options = parseTableOptions(reader)
   return {
     kind: 'create table',
@@ -66,6 +72,7 @@ export function parseCreateTable(reader: TokenReader, at: number, isTemporary = 
     constraints,
     options,
     ...(likes.length > 0 && { likes }),
+    ...(partitionBy && { partitionBy }),
     at,
   }
 }

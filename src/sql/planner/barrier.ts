@@ -67,8 +67,8 @@ export function mayEnterView(condition: Expression, { items }: BoundQuery): bool
   return isLeakproof(condition) && [...columnsOf(condition)].every(isPlain)
 }
 
-export function withoutPolicies({ relation, table, isDeleted }: SecuredSource): TableSource {
-  return { kind: 'table', relation, table, isDeleted }
+export function withoutPolicies({ relation, table, isDeleted, isOnly }: SecuredSource): TableSource {
+  return { kind: 'table', relation, table, isDeleted, isOnly }
 }
 
 /**

@@ -17,7 +17,7 @@ export function distinctItems(query: BoundQuery, planning: Planning): readonly n
   for (const source of leavesOf(from)) {
     // Nothing enforces the keys of a system table.
     if (source.kind !== 'table' || source.isDeleted || source.table.kind === 'system') continue
-    const key = source.table.primaryKey
+    const key = source.table.partitioning?.isKeyInvalid ? [] : source.table.primaryKey
     if (key.length > 0 && key.every((id) => compared.has(columnNumber(source.relation, id))))
       keys.set(source.relation, key)
   }

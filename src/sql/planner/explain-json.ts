@@ -96,6 +96,8 @@ function propertiesOf({ node, print }: ExplainedNode, plan: QueryPlan): Properti
       const { verb, table } = node.write
       return { 'Node Type': 'ModifyTable', Operation: capitalized(verb), 'Relation Name': table.name }
     }
+    case 'append':
+      return { 'Node Type': node.mergeKeys.length > 0 ? 'Merge Append' : 'Append' }
     case 'set':
       if (node.mergeKeys.length > 0) return { 'Node Type': 'Merge Append' }
       return { 'Node Type': node.operator === 'union' ? 'Append' : 'SetOp' }

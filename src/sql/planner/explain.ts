@@ -31,6 +31,7 @@ import { IS_NULL, type RangeBound } from './constraints.ts'
 import type { IndexRanges } from './index-ranges.ts'
 import {
   type AggregateNode,
+  type AppendNode,
   type ExpandNode,
   expressionsOf,
   inputsOf,
@@ -118,7 +119,8 @@ class Explainer {
   }
 
   define(node: PlanNode): void {
-    if (node.kind === 'scan') this.#tables.set(node.relation, node.table)
+    if (node.kind === 'append' || (node.kind === 'scan' && !this.#tables.get(node.relation)?.partitioning))
+      this.#tables.set(node.relation, node.table)
     if (node.kind === 'common table') {
       for (const [i, column] of node.table.columns.entries())
         this.#columns.set(columnNumber(node.relation, i), () => this.#print(column))
@@ -159,6 +161,7 @@ class Explainer {
 
   add(node: PlanNode, depth: number): void {
     if (node.kind === 'scan') return this.#addScan(node, depth)
+    if (node.kind === 'append') return this.#addPartitions(node, depth)
     if (node.kind === 'with') {
       this.add(node.input, depth)
       for (const { name, root } of node.tables) this.#addTree(`WITH ${printName(name)}`, root, depth + 1)
@@ -174,6 +177,19 @@ class Explainer {
     if (node.kind === 'join' && node.lookups !== null) this.#addLookups(node, below)
     else for (const input of inputsOf(node)) this.add(input, below)
     for (const expression of expressionsOf(node)) this.#addSubqueries(expression, Math.max(1, below))
+  }
+
+  /** Each scan has the column ids of its partition. */
+  #addPartitions(node: AppendNode, depth: number): void {
+    const order = node.mergeKeys.length === 0 ? '' : ` by ${orderText(node.mergeKeys, this.#print)}`
+    const text = `${order === '' ? 'Append' : 'Merge'} partitions of ${tableText(node.table)}${order}`
+    this.#reach(node, depth, text)
+    this.#line(`${text}, ${this.#rows(node, node.rows, 'rows')}`, depth)
+    for (const scan of node.inputs) {
+      this.#tables.set(node.relation, scan.table)
+      this.#addScan(scan, depth + 1)
+    }
+    this.#tables.set(node.relation, node.table)
   }
 
   #addLookups({ left, right, keys, lookups }: JoinNode, depth: number): void {
@@ -243,7 +259,7 @@ class Explainer {
   }
 
   /** The lines of a node. A projection has none: its expressions appear where their results are used. */
-  #texts(node: Exclude<PlanNode, { readonly kind: 'scan' | 'with' }>): readonly string[] {
+  #texts(node: Exclude<PlanNode, { readonly kind: 'scan' | 'append' | 'with' }>): readonly string[] {
     const print = this.#print
     const list = (all: readonly Expression[]): string => all.map(print).join(', ')
     switch (node.kind) {
@@ -407,7 +423,7 @@ function windowCallText({ callee, args, filter, frame }: WindowCall, print: Prin
 export function nameOf(table: TableDefinition, column: number): string {
   if (column === SEQ_COLUMN) return '_seq'
   if (column === DELETED_COLUMN) return '_deleted'
-  if (table.kind === 'system' && column === TABLE_OID_COLUMN.column) return TABLE_OID_COLUMN.name
+  if (column === TABLE_OID_COLUMN.column) return TABLE_OID_COLUMN.name
   return printName(
     must(
       table.columns.find(({ id }) => id === column),

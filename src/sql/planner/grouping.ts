@@ -104,7 +104,8 @@ function storedCount(
   { keys, relation, aggregates }: Grouping,
   { planning }: PlanScope,
 ): PlanNode | null {
-  if (from.kind !== 'table' || from.table.kind === 'system' || isOwned(from.table)) return null
+  if (from.kind !== 'table' || from.table.kind === 'system' || isOwned(from.table) || from.table.partitioning)
+    return null
   const countsRows = (one: Aggregate): boolean =>
     isNamed(one, 'count') && one.args.length === 0 && one.filter === null
   if (keys.length > 0 || aggregates.length === 0 || !aggregates.every(countsRows)) return null

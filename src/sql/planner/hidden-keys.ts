@@ -91,6 +91,8 @@ function hiddenIndexesOf(source: Source, inputs: StatementInputs): HiddenIndex[]
   if (source.kind !== 'table' || source.isDeleted || gatewayExpressionsOf(source.table).length === 0)
     return []
   const { table, relation } = source
+  // F23: the hidden columns of a partition are its own.
+  if (table.partitioning !== undefined) return []
   const inRelation = ({ expression, values }: StoredExpression): StoredExpression => ({
     expression: renumbered(expression, (id) => columnNumber(relation, id)),
     values,

@@ -13,6 +13,7 @@ import {
 import { isVolatile } from '../expression-binder/hoist.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { likePrefix } from '../functions/like.ts'
+import { withPartitions } from '../schema/partitions.ts'
 import { isSameType } from '../types/compatibility.ts'
 import type { Value } from '../types/value.ts'
 import { type AccessPath, type AccessRequest, chooseAccessPath } from './access-path.ts'
@@ -32,7 +33,9 @@ export function planScan(
   const byId = (expression: Expression): Expression =>
     relation === 0 ? expression : renumbered(expression, indexOf)
   const isSystem = table.kind === 'system'
-  const tableRows = isSystem ? systemRowCount(table, definitions) : rowsOf(table.id)
+  const tableRows = isSystem
+    ? systemRowCount(table, definitions)
+    : withPartitions(definitions, table).reduce((rows, { id }) => rows + rowsOf(id), 0)
   planning.sizes.set(relation, { rows: tableRows, table })
   const holds = testOfInputs(inputs, planning.taken)
   const conditions = withoutOptional(conjuncts.map(byId), table, holds, (rewrite) => planning.allows(rewrite))

@@ -9,6 +9,7 @@ import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
 import { isLazyCall } from '../expression-binder/hoist.ts'
 import type { QuerySyntax, WriteSyntax } from '../parser/query-syntax.ts'
+import type { TableDefinition } from '../schema/definition.ts'
 import { hasExactEquality } from '../types/descriptors.ts'
 import { withoutNeedlessBarrier } from './barrier.ts'
 import { hashedExists } from './hashed-exists.ts'
@@ -55,8 +56,12 @@ export function planBound({ query, statement, uses }: BoundStatement): QueryPlan
   const hasSubqueries = statement.subqueries.length > 0
   if (hasSubqueries) planSubqueries(root, 1, subqueries, planning)
   // What write plans and live queries accept must not depend on rewrites.
-  const isOneTable = query.from.kind === 'table' || query.from.kind === 'secured table'
+  const { from } = query
+  const isOneTable = (from.kind === 'table' || from.kind === 'secured table') && !from.table.partitioning
   const isFlat = isOneTable && !hasSubqueries && !uses.routines && views.length + locked.length === 0
+  const partitions = [...planning.partitions]
+  const isLocked = ({ partitionOf }: TableDefinition): boolean =>
+    locked.some(({ oid }) => oid === partitionOf?.parent)
   return {
     columns: query.columns,
     uses,
@@ -64,12 +69,12 @@ export function planBound({ query, statement, uses }: BoundStatement): QueryPlan
     relation,
     subqueries,
     tables: new Map(
-      tablesIn(uses.relations).map((table) => [
+      [...tablesIn(uses.relations), ...partitions].map((table) => [
         table,
         table.kind === 'system' ? 0 : context.rowsOf(table.id),
       ]),
     ),
-    locked,
+    locked: [...new Set([...locked, ...partitions.filter(isLocked)])],
     write: prepared.write,
     views,
     tableQuery: isFlat ? tableQueryOf(prepared, root) : null,

@@ -15,6 +15,7 @@ import {
 } from '../binder/bound-query.ts'
 import { callExpressions, type WindowCall } from '../binder/bound-window.ts'
 import type { ColumnExpression } from '../binder/column-numbers.ts'
+import type { PartitionMap } from '../binder/partition-map.ts'
 import type { RelationLabel } from '../binder/statement.ts'
 import type { StatementUses } from '../binder/uses.ts'
 import { type BlockWrite, writeExpressions } from '../binder/write-operation.ts'
@@ -27,6 +28,7 @@ import type { ViewDefinition } from '../schema/objects.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { AccessPath } from './access-path.ts'
 import type { EstimateBasis } from './estimate-basis.ts'
+import type { KeyConstraint } from './partition-pruning.ts'
 
 export interface QueryPlan {
   readonly columns: readonly OutputColumn[]
@@ -37,7 +39,7 @@ export interface QueryPlan {
   readonly relation: number
   /** The subqueries that are left in expressions, by the index in their calls. */
   readonly subqueries: ReadonlyMap<number, SubqueryPlan>
-  /** Every table that the statement names, with its row count at the time of planning. */
+  /** Every table that the statement names and partition that it scans, with its row count at the time of planning. */
   readonly tables: ReadonlyMap<TableDefinition, number>
   /** Those of them whose rows it locks or writes. If there are any, it must run in a transaction. */
   readonly locked: readonly TableDefinition[]
@@ -93,6 +95,7 @@ export interface Estimate {
 
 export type PlanNode =
   | ScanNode
+  | AppendNode
   | JoinNode
   | LateralNode
   | AggregateNode
@@ -147,6 +150,19 @@ export interface ScanNode extends Estimate {
   readonly filter: Expression | null
   /** A second scan returns the same rows. */
   readonly isRepeatable: boolean
+}
+
+/** F23: reads the partitions of a table, and returns their rows with the columns of that table. */
+export interface AppendNode extends Estimate {
+  readonly kind: 'append'
+  readonly relation: number
+  readonly table: TableDefinition
+  readonly inputs: readonly ScanNode[]
+  /** Each run prunes the inputs with these. */
+  readonly map: PartitionMap
+  readonly constraint: KeyConstraint
+  /** The inputs are sorted by these keys, and must be merged to keep that order. */
+  readonly mergeKeys: readonly ColumnOrder[]
 }
 
 export type JoinKey = readonly [left: Expression, right: Expression]

@@ -16,6 +16,7 @@ import { columnsOf, type Expression } from '../expression/expression.ts'
 import { conjunction, usesOuterValue } from '../expression-binder/conditions.ts'
 import { rewriteExpression } from '../expression-binder/hoist.ts'
 import type { TableDefinition } from '../schema/definition.ts'
+import { parentOf, withPartitions } from '../schema/partitions.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import { type AccessPath, MAX_UNION_WORK } from './access-path.ts'
 import { CatalogEstimator } from './catalog-estimator.ts'
@@ -74,6 +75,8 @@ export class Planning {
   readonly reorders = new Map<PlanNode, Reorder>()
   /** F28: the tables and views whose scans may return hidden rows, which a later operator removes. */
   readonly filteredLate = new Set<number>()
+  /** F23: those that pruning has left. */
+  readonly partitions = new Set<TableDefinition>()
   readonly shared = new Map<CommonTable, SharedTable>()
   /** The subquery that is being planned is in a branch of CASE or COALESCE, so its constants must not fail early. */
   isInBranch = false
@@ -99,7 +102,7 @@ export class Planning {
     const shared = tablesIn(statement.used).filter(({ kind }) => kind === 'shared')
     this.basis = new EstimateBasis(
       statement.context,
-      shared.map(({ id }) => id),
+      shared.flatMap((table) => withPartitions(statement.context.definitions, table)).map(({ id }) => id),
     )
   }
 
@@ -122,9 +125,12 @@ export class Planning {
     if (table.kind === 'system' && table.oid !== undefined)
       return new CatalogEstimator(table, this.statement.context.definitions)
     const { taken, basis } = this
-    const { inputs } = this.statement.context
+    const { inputs, definitions } = this.statement.context
     // F29: samples have the values of hidden rows.
-    if (table.kind !== 'shared' || inputs.uses.securedTables?.has(table)) return DEFAULT_ESTIMATOR
+    const isSecured = [table, parentOf(definitions, table) ?? table].some((each) =>
+      inputs.uses.securedTables?.has(each),
+    )
+    if (table.kind !== 'shared' || table.partitioning || isSecured) return DEFAULT_ESTIMATOR
     const estimator =
       this.#estimators.get(table.id) ??
       new TableEstimator(table, basis, { inputs: inputs.values, taken, holds: testOfInputs(inputs, taken) })

@@ -17,7 +17,8 @@ import type { AccessRequest } from './access-path.ts'
 import { correlatedConditions, partition } from './conjuncts.ts'
 import { hashJoin } from './join-methods.ts'
 import { orderedScan } from './ordered-sources.ts'
-import type { JoinKey, PlanNode } from './plan.ts'
+import { planPartitions } from './partition-scan.ts'
+import type { AppendNode, JoinKey, PlanNode } from './plan.ts'
 import { planScan } from './plan-scan.ts'
 import {
   columnsOfRelation,
@@ -66,6 +67,17 @@ function planRelation(...[source, conjuncts, request, scope]: Parameters<typeof 
   const { relation } = source
   switch (source.kind) {
     case 'table': {
+      if (source.table.partitioning !== undefined) {
+        const plan = (own: readonly Expression[]): AppendNode =>
+          planPartitions(source, own, request, planning)
+        const node = plan(conjuncts)
+        const isLookedUp = node.inputs.every(({ access }) => access.points.flat().some(usesOuterValue))
+        return (
+          (isLookedUp
+            ? null
+            : hashedByOuter(plan, planning.sizes.get(relation)?.rows ?? 0, conjuncts, scope)) ?? node
+        )
+      }
       const scan = planScan(source, conjuncts, request, planning)
       const { tableRows, points } = scan.access
       const plan = (own: readonly Expression[]): PlanNode => planScan(source, own, request, planning)

@@ -5,7 +5,7 @@
 
 import { must } from '../../lib/assert.ts'
 import { isIntact } from '../binder/view-inputs.ts'
-import { DEFAULT_DATABASE, type Dialect, type DialectChoice } from '../environment.ts'
+import { DEFAULT_DATABASE, type DialectChoice } from '../environment.ts'
 import type { SequenceCounter } from '../expression/sequence-access.ts'
 import { printName } from '../names/print-name.ts'
 import { databaseName } from '../privileges/stored-settings.ts'
@@ -42,64 +42,24 @@ import {
   viewOptions,
 } from '../schema/objects.ts'
 import { DEFAULT_DATABASE_OID, FIRST_OID } from '../schema/oids.ts'
+import { parentOf } from '../schema/partitions.ts'
 import { withRowSecurity } from '../schema/policies.ts'
 import { isPostgresOnly } from '../types/postgres/cast-rules.ts'
 import { hasPart, isComposite } from '../types/sql-type.ts'
 import { type AccessDdl, defaultPrivilegesDdl, roleStatements, roleText } from './access-ddl.ts'
 import { withViewMark } from './author-marks.ts'
 import { ownerOf, routineDdl, triggerDdl } from './code-ddl.ts'
+import type { DdlScript, ObjectDdl } from './ddl-objects.ts'
 import { exportedQuery } from './deparse/exported-view.ts'
 import { printText } from './expression.ts'
 import { DdlPrinter } from './expression-ddl.ts'
 import { foreignKeyText } from './foreign-key-text.ts'
 import { indexedQueryView, materializedViewStatements, refreshStatement } from './materialized-view-ddl.ts'
 import { ObjectAccessDdl } from './object-access-ddl.ts'
+import { boundText } from './partition-text.ts'
 import { rowSecurityDdl, rowSecuritySwitches } from './policy-ddl.ts'
 import { commentOn, expressionsOf, liveIndexes, sequenceOptionsText, TableDdl } from './table-ddl.ts'
 import { compositeStatements, domainStatements, notValidStatements } from './type-ddl.ts'
-
-/** Only an object from `classic`, which cannot grant, has separate `privileges`. */
-const AFTER_ROWS = [
-  'foreign key',
-  'check',
-  'row security',
-  'privileges',
-  'trigger',
-  'default privileges',
-  'refresh',
-] as const
-
-export interface ObjectDdl {
-  readonly kind: SchemaObject['kind'] | 'namespace' | 'table' | 'membership' | (typeof AFTER_ROWS)[number]
-  /** 0 in a schema from before cluster version 12. */
-  readonly oid: number
-  /** '' for a database or a namespace. */
-  readonly namespace: string
-  readonly name: string
-  /** The statements must run in this dialect and database. */
-  readonly dialect: Dialect
-  readonly database: string
-  /** The first creates the object. There are none for the sequence of an identity column, which its table creates. */
-  readonly statements: readonly string[]
-  /** The OIDs of the objects that it needs. For a foreign key they are its table and then the referenced one. */
-  readonly dependsOn: readonly number[]
-  /** A cluster version before 12 can run the statements. */
-  readonly isClassic: boolean
-  /** What the statements do not reproduce, or ''. */
-  readonly warning: string
-}
-
-export type DdlScript = Pick<ObjectDdl, 'statements' | 'dialect' | 'database'>
-
-/** Whether it is added to its first dependency after the rows, as a constraint or trigger is to its table. */
-export function isAddedAfterRows({ kind }: Pick<ObjectDdl, 'kind'>): boolean {
-  return AFTER_ROWS.some((each) => each === kind)
-}
-
-/** Triggers and policies, which may need any other object. */
-export function isTableCode({ kind }: Pick<ObjectDdl, 'kind'>): boolean {
-  return kind === 'trigger' || kind === 'row security'
-}
 
 /** M11: shards cannot validate a gateway check. It then stays NOT VALID, and holds for later writes. */
 function validation(table: TableDefinition, statement: string): string {
@@ -110,20 +70,6 @@ function validation(table: TableDefinition, statement: string): string {
 /** A NOT VALID check can reject existing rows, and so can one that depends on the time or on other rows. */
 function isLateCheck({ state, condition, copyOf }: CheckDefinition): boolean {
   return copyOf === undefined && (state === 'not valid' || condition.gateway?.isMutable === true)
-}
-
-/** The views and routines that follow the tables in `all`, and the objects that need one of those or a table. */
-export function createdAfterTables(all: readonly ObjectDdl[]): ReadonlySet<ObjectDdl> {
-  const late = new Set<ObjectDdl>()
-  const oids = new Set(all.flatMap(({ kind, oid }) => (kind === 'table' ? oid : [])))
-  for (const object of all.slice(all.findIndex(({ kind }) => kind === 'table') + 1)) {
-    const { kind, oid, dependsOn } = object
-    if (kind === 'table' || isAddedAfterRows(object)) continue
-    if (kind !== 'view' && kind !== 'routine' && !dependsOn.some((needed) => oids.has(needed))) continue
-    late.add(object)
-    oids.add(oid)
-  }
-  return late
 }
 
 /** The value that would be drawn next, if the sequence had no bounds. */
@@ -239,6 +185,7 @@ export class SchemaDdl {
     for (const table of this.#definitions.tables)
       for (const key of foreignKeysOf(table)) yield this.foreignKey(table, key)
     for (const table of this.#definitions.tables) yield* this.lateChecks(table)
+    for (const table of tables) yield* this.attachment(table)
     const late = [...members.filter((object) => !isEarly(object)), ...queries]
     yield* this.#ordered(late)
     for (const domain of domains) yield* this.#notValidDomainChecks(domain)
@@ -402,6 +349,19 @@ export class SchemaDdl {
         ],
       }
     })
+  }
+
+  /** F23: a partition is restored as an ordinary table. Attaching it then adopts its indexes and constraints. */
+  attachment(table: TableDefinition): ObjectDdl[] {
+    const { oid = 0, partitionOf } = table
+    const parent = parentOf(this.#definitions, table)
+    if (parent === null || partitionOf === undefined) return []
+    const [target, name] = [parent, table].map((each) => this.#postgres.qualified(each))
+    const statement = `ALTER TABLE ${target} ATTACH PARTITION ${name} ${boundText(partitionOf.bound, parent, 'UTC')}`
+    const member = this.#member({ kind: 'partition', namespace: table.namespace, name: table.name }, [
+      statement,
+    ])
+    return [{ ...member, dependsOn: [partitionOf.parent, oid] }]
   }
 
   /** Gives the table `from`, which is in the same namespace, the name of `table`. */

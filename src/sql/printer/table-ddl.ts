@@ -1,6 +1,7 @@
 /** DDL generation for tables: the statements that recreate a definition with its indexes and comments. */
 
 import { withoutDomainCopies } from '../ddl/domain-columns.ts'
+import { withoutBound } from '../ddl/partition-bounds.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { printName } from '../names/print-name.ts'
 import type { LikeSyntax } from '../parser/syntax.ts'
@@ -23,6 +24,7 @@ import { printText } from './expression.ts'
 import type { DdlPrinter } from './expression-ddl.ts'
 import { TIMINGS } from './foreign-key-text.ts'
 import { operatorClassClause, storageClause } from './index-clauses.ts'
+import { partitionKeyText } from './partition-text.ts'
 
 export function commentOn(target: string, comment: string | undefined): string[] {
   return comment === undefined ? [] : [`COMMENT ON ${target} IS ${printText(comment)}`]
@@ -67,7 +69,7 @@ export class TableDdl {
   /** `sequences` are those that the table's columns own. */
   constructor(printer: DdlPrinter, table: TableDefinition, sequences: readonly SequenceDefinition[]) {
     this.#printer = printer
-    this.#table = withoutDomainCopies(table)
+    this.#table = withoutBound(withoutDomainCopies(table))
     this.#name = printer.qualified(table)
     this.#sequences = sequences
   }
@@ -163,7 +165,10 @@ export class TableDdl {
     ]
     const options = Object.entries(JSON.parse(optionsText(table)) as Record<string, string | number>)
     const settings = options.map(([option, value]) => `${option} = ${printText(String(value))}`)
-    return `CREATE TABLE ${this.#name} (\n  ${parts.join(',\n  ')}\n) WITH (${settings.join(', ')})`
+    const key = table.partitioning
+      ? ` PARTITION BY ${partitionKeyText(table, table.partitioning, printName)}`
+      : ''
+    return `CREATE TABLE ${this.#name} (\n  ${parts.join(',\n  ')}\n)${key} WITH (${settings.join(', ')})`
   }
 
   #columnDefinition(column: ColumnDefinition): string {

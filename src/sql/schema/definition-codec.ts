@@ -55,6 +55,7 @@ import {
   U32,
   writeFields,
 } from './field-codec.ts'
+import { PARTITION_LINK, PARTITIONING } from './partition-codec.ts'
 import { CONDITION, ROW_SECURITY } from './policy-codec.ts'
 
 const FORMAT = 1
@@ -129,6 +130,7 @@ const FOREIGN_KEY = recordOf<ForeignKeyDefinition>({
   deleteColumns: [16, listOf(U32)],
   timing: [17, oneOf(KEY_TIMINGS)],
   state: [18, oneOf(['checking', 'ready', 'not valid'])],
+  inheritedFrom: [19, U32],
 })
 const GATEWAY_EXPRESSION = recordOf<GatewayExpression>({
   source: [1, STRING],
@@ -161,6 +163,8 @@ const TABLE_FIELDS: TaggedFields<TableDefinition> = {
   access: [15, ACCESS, 'note'],
   rowSecurity: [16, ROW_SECURITY],
   onCommit: [17, oneOf(['delete', 'drop'])],
+  partitioning: [19, PARTITIONING],
+  partitionOf: [20, PARTITION_LINK],
   materialized: [23, recordOf<Materialization>({ query: [1, CONDITION], isPopulated: [2, BOOLEAN] })],
 }
 const COLUMN_FIELDS: TaggedFields<ColumnDefinition> = {
@@ -190,10 +194,12 @@ const INDEX_FIELDS: TaggedFields<IndexDefinition> = {
   storageParameters: [22, listOf(STRING), 'note'],
   dependsOn: [23, listOf(DEPENDENCY), 'note'],
   timing: [24, oneOf(['deferrable', 'deferred'])],
+  parentIndex: [26, U32],
 }
 const CHECK_FIELDS: TaggedFields<CheckDefinition> = {
   ...NUMBERED,
   copyOf: [8, recordOf<DomainConstraint>({ column: [1, U32], oid: [2, U32], name: [3, STRING] })],
+  isBound: [9, BOOLEAN],
 }
 
 export function encodeNamespace(definition: NamespaceDefinition): Buffer {

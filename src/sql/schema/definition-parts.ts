@@ -78,3 +78,36 @@ export type TriggerMode = (typeof TRIGGER_MODES)[number]
 /** F19: how a GIN index turns a value into tokens. Positions are stored, and changed tokens need a new item. */
 export const TOKEN_EXTRACTORS = ['scalar', 'array', 'jsonb', 'jsonb path', 'tsvector', 'trigram'] as const
 export type TokenExtractor = (typeof TOKEN_EXTRACTORS)[number]
+
+export interface Partitioning {
+  readonly strategy: 'list' | 'range'
+  /** Column ids. */
+  readonly columns: readonly number[]
+  /** Increases whenever a partition is attached, detached or dropped. */
+  readonly revision: number
+  /** Its primary key was added with ONLY, and some partition has not attached its own yet. */
+  readonly isKeyInvalid?: boolean
+}
+
+/** One column of a range bound. `value` is NULL for MINVALUE and MAXVALUE. */
+export interface RangeLimit {
+  readonly kind: 'minvalue' | 'value' | 'maxvalue'
+  readonly value: Value
+}
+
+/** Only a list has `values`, and only a range has `from` and `to`. The others are empty. */
+export interface PartitionBound {
+  readonly kind: 'list' | 'range' | 'default'
+  readonly values: readonly Value[]
+  readonly from: readonly RangeLimit[]
+  /** It is excluded. */
+  readonly to: readonly RangeLimit[]
+}
+
+export interface PartitionLink {
+  /** The OID of the partitioned table. */
+  readonly parent: number
+  readonly bound: PartitionBound
+  /** Its primary key belongs to that of the parent. */
+  readonly inheritsKey?: boolean
+}

@@ -16,6 +16,8 @@ import type {
   GatewayExpression,
   KeyAction,
   KeyTiming,
+  Partitioning,
+  PartitionLink,
   SourceReference,
   StoredExpression,
   TokenExtractor,
@@ -129,6 +131,8 @@ export interface IndexDefinition extends Numbered {
   readonly dependsOn?: readonly Dependency[]
   /** P12: it has no name, and exists only while a foreign key needs it. From cluster version 13 on. */
   readonly isHidden?: boolean
+  /** F23: the id of the parent's index that it belongs to. From cluster version 17 on. */
+  readonly parentIndex?: number
   /** P17: it is ready, and only a transaction's snapshot shows it as filling. This is never stored. */
   readonly isAfterSnapshot?: boolean
 }
@@ -152,6 +156,8 @@ export interface CheckDefinition extends Numbered {
   readonly problem: string
   /** F10: it is a hidden copy of a constraint of a column's domain. From cluster version 17 on. */
   readonly copyOf?: DomainConstraint
+  /** F23: it is the hidden check of a partition or of a partitioned table. From cluster version 17 on. */
+  readonly isBound?: boolean
 }
 
 export interface DomainConstraint {
@@ -180,6 +186,8 @@ export interface ForeignKeyDefinition extends Numbered {
   readonly timing: KeyTiming
   /** checking: older rows are being validated. not valid: it is enforced on writes, but older rows may violate it. */
   readonly state: 'checking' | 'ready' | 'not valid'
+  /** F23: the OID of the partitioned table's key that it belongs to. From cluster version 17 on. */
+  readonly inheritedFrom?: number
 }
 
 /** F1. Replicas store it, and only the gateway node fires it. From cluster version 17 on. */
@@ -261,6 +269,8 @@ export interface TableDefinition extends Numbered {
   /** F11: ON COMMIT DELETE ROWS or DROP, for a temporary table. From cluster version 17 on. */
   readonly onCommit?: 'delete' | 'drop'
   readonly options: TableOptions
+  readonly partitioning?: Partitioning
+  readonly partitionOf?: PartitionLink
   /**
    * The last `_seq` when the table was created or truncated: changes up to it do not belong to these rows. From cluster
    * version 10, a change of the table's name or columns takes a `_seq` and sets it here, so that live queries can tell
@@ -441,9 +451,9 @@ export function columnType({ type, domain }: Pick<ColumnDefinition, 'type' | 'do
   return domain === undefined ? type : { ...type, domain }
 }
 
-/** Without the copies of domain constraints. */
+/** Without the copies of domain constraints, and the bound of a partition. */
 export function ownChecks({ checks }: TableDefinition): readonly CheckDefinition[] {
-  return checks.filter(({ copyOf }) => copyOf === undefined)
+  return checks.filter(({ copyOf, isBound }) => copyOf === undefined && !isBound)
 }
 
 /** The definition after TRUNCATE: no entries of dropped indexes are left to remove. */

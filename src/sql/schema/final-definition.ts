@@ -43,10 +43,11 @@ export function seqsOf(
   return { floorSeq, expiredSeq: expiredSeqOf(old) }
 }
 
-/** Whether both have the same name, and the same columns with the same names and types. */
+/** Whether both have the same name and partitions, and the same columns with the same names and types. */
 function looksSame(a: TableDefinition, b: TableDefinition): boolean {
   const [ours, theirs] = [liveColumns(a), liveColumns(b)]
   if (a.namespace !== b.namespace || a.name !== b.name || ours.length !== theirs.length) return false
+  if (a.partitioning?.revision !== b.partitioning?.revision) return false
   return ours.every(({ id, name, type }, at) => {
     const other = theirs[at]
     return other?.id === id && other.name === name && isSameType(other.type, type)

@@ -39,7 +39,7 @@ export function plainIndexes({ indexes }: TableDefinition): readonly IndexDefini
 export function uniqueKeysOf(table: TableDefinition | null): readonly (readonly number[])[] {
   if (table === null) return []
   const indexes = plainIndexes(table).filter(({ isUnique }) => isUnique)
-  return [table.primaryKey, ...indexes.map(({ columns }) => columns)]
+  return [table.partitioning?.isKeyInvalid ? [] : table.primaryKey, ...indexes.map(({ columns }) => columns)]
 }
 
 /** F14: whether it is the index of a deferrable unique constraint. */
@@ -66,6 +66,17 @@ export function indexedColumns(index: IndexDefinition): ReadonlySet<number> {
 
 /** The name is free at once. The entries are removed later, and then the definition. */
 export function droppedIndex(index: IndexDefinition): IndexDefinition {
-  const { keys, predicate, included, isConstraint, timing, isHidden, extractors, dependsOn, ...rest } = index
+  const {
+    keys,
+    predicate,
+    included,
+    isConstraint,
+    timing,
+    isHidden,
+    extractors,
+    dependsOn,
+    parentIndex,
+    ...rest
+  } = index
   return { ...rest, name: '', state: 'dropped', problem: '' }
 }

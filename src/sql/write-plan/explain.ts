@@ -189,7 +189,9 @@ function constraintsOf(plan: PreparedWrite): readonly string[] {
     ...liveColumns(table)
       .filter(({ id, maxLength }) => maxLength > 0 && isTouched([id]))
       .map((column) => `${nameOf(table, column.id)} ${columnTypeText(column)}`),
-    ...table.checks.filter(({ state }) => state !== 'failed').map((check) => checkText(check, table)),
+    ...table.checks
+      .filter(({ state, isBound }) => state !== 'failed' && !isBound)
+      .map((check) => checkText(check, table)),
     ...foreignKeysOf(table)
       .filter(({ columns }) => isTouched(columns))
       .map(

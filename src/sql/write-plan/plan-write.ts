@@ -33,6 +33,7 @@ export type MissingFeature =
   | 'more rows'
   | 'triggers'
   | 'policies'
+  | 'partitions'
 
 type PlannedParts = Pick<PreparedWrite, 'template' | 'rows' | 'access' | 'computed'>
 
@@ -50,6 +51,7 @@ export function planWrite(
   const around = statementEnvironment(context)
   const write = bindWrite(syntax, around, 0, 'write plan')
   if (context.inputs.uses.securedTables !== undefined) return 'policies'
+  if (around.statement.used.some(({ relation }) => 'partitioning' in relation)) return 'partitions'
   if (listed > limits.sqlChangedRows)
     throw new SqlFailure('TOO_MANY_ROWS', [`${listed}`, `${limits.sqlChangedRows}`], syntax.at)
   const plain = withoutTriggers(write, context)

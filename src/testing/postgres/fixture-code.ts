@@ -1,4 +1,4 @@
-/** A schema with routines, triggers, policies, materialized views and types, for dumps, exports and copies. */
+/** A schema with routines, triggers, policies, materialized views, types and partitions, for dumps and copies. */
 
 /** PostgreSQL accepts it too. Several objects use one that is younger, or that is not on the default search path. */
 export const FIXTURE_CODE = `CREATE SCHEMA code;
@@ -58,12 +58,19 @@ export const FIXTURE_CODE = `CREATE SCHEMA code;
   REFRESH MATERIALIZED VIEW summary;
   CREATE MATERIALIZED VIEW unfilled AS SELECT id / 0 AS n FROM tasks WITH NO DATA;
   COMMENT ON MATERIALIZED VIEW summary IS 'a materialized view';
+  CREATE TABLE shifts (state state, hours integer CHECK (hours > 0), line text REFERENCES history,
+    PRIMARY KEY (state, hours)) PARTITION BY LIST (state);
+  CREATE INDEX ON shifts (hours DESC);
+  CREATE TABLE open_shifts PARTITION OF shifts FOR VALUES IN ('open');
+  CREATE TABLE other_shifts PARTITION OF shifts DEFAULT;
+  INSERT INTO shifts VALUES ('open', 1), ('done', 2);
   RESET search_path`
 
 /** It uses every object, and can run once. Its answer also shows that loading the rows has fired no trigger. */
 export const FIXTURE_CODE_USE = `CALL code.add_task(2);
+  DO $$ BEGIN INSERT INTO code.shifts VALUES ('done', 2), ('done', 4) ON CONFLICT (state, hours) DO NOTHING; END $$;
   SELECT concat_ws(' / ', code.open_tasks(),
     (SELECT sum(days) FROM code.sizes(ARRAY(SELECT a FROM code.agenda a), '{}', 1)), string_agg(line, ','),
-    (SELECT short FROM code.tags), (SELECT line FROM code.summary))
+    (SELECT short FROM code.tags), (SELECT line FROM code.summary), (SELECT sum(hours) FROM code.shifts))
   FROM code.history`
-export const FIXTURE_CODE_ANSWER = "2 / 0.38 / it's new; 2 / new / plan1"
+export const FIXTURE_CODE_ANSWER = "2 / 0.38 / it's new; 2 / new / plan1 / 7"

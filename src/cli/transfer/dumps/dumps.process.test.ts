@@ -55,7 +55,7 @@ CREATE EXTENSION ltree; CREATE TYPE pair AS (a int, b text); CREATE TABLE pairs 
 CREATE TABLE entry (id serial PRIMARY KEY DEFERRABLE INITIALLY DEFERRED, n int DEFAULT 5 CHECK (n > 0),
   mail ltree NOT NULL DEFAULT '', " deferrable" int UNIQUE NULLS NOT DISTINCT, exclude ltree[]);
 CREATE TABLE refund (n int NOT NULL, why text, PRIMARY KEY (id) INCLUDE (why)) INHERITS (entry);
-CREATE TABLE log (at int, url text, CHECK (at > 0)) PARTITION BY LIST (at); CREATE INDEX ON log (at);
+CREATE TABLE log (at int, url text, CHECK (at > 0)) PARTITION BY LIST ((at + 0)); CREATE INDEX ON log (at);
 CREATE TABLE today PARTITION OF log (CONSTRAINT small CHECK (at < 9)) DEFAULT; CREATE INDEX own ON today (at DESC);
 CREATE INDEX urls ON log USING hash (url); CREATE INDEX hosts ON log (left(url, 20));
 CREATE MATERIALIZED VIEW total AS SELECT 1 AS n; CREATE INDEX ON total (n);
@@ -181,7 +181,7 @@ test('P26: what is unsupported is listed with its line before anything changes',
     dry.errors.map(({ line = 0 }) => text.split('\n')[line - 1]?.trim().split(' ', 3).join(' ')),
     [
       'CREATE FUNCTION public.touch()',
-      ...['PARTITION BY RANGE', 'id integer DEFAULT', 'words xml,', 'CONSTRAINT film_title_check CHECK'],
+      ...['id integer DEFAULT', 'words xml,', 'CONSTRAINT film_title_check CHECK'],
       ...['INHERITS (public.film);', ...Array(3).fill('CREATE TABLE public.short')],
       ...['ALTER TABLE ONLY', 'CREATE INDEX film_words_idx', 'CREATE TRIGGER film'],
     ],
@@ -193,7 +193,7 @@ test('P26: what is unsupported is listed with its line before anything changes',
     summary.left_out?.map(({ line }) => line),
     dry.errors.map(({ line }) => line),
   )
-  const rows = 'SELECT *, made + 1 FROM ONLY film; TABLE short; SELECT * FROM payment ORDER BY id'
+  const rows = 'SELECT *, made + 1 FROM ONLY film; TABLE short; SELECT * FROM payment ORDER BY id; TABLE late'
   assert.equal(await psql(inKvorum('postgres'), '-c', rows), await psql(inPostgres('films'), '-c', rows))
   assert.match(`${errorsOf(await files.import(path, { skipUnsupported: true }))}`, /"film" already exists/)
 })

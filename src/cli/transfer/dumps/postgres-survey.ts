@@ -1,7 +1,7 @@
 /**
  * PostgresSurvey: what the later statements of a dump say about its tables. A primary key moves into its CREATE TABLE,
- * because adding it after the rows would write each of them again. The rows of partitions go into their parent, and
- * a table that inherits gets the columns of its parents.
+ * because adding it after the rows would write each of them again. The rows of partitions that F23 cannot restore go
+ * into their parent, and a table that inherits gets the columns of its parents.
  */
 import type { FileContext } from '../tables/statement-file.ts'
 import {
@@ -24,7 +24,12 @@ const CREATE_TYPE = new RegExp(`^CREATE TYPE (${DUMPED_NAME}) AS \\(`)
 const ALTER_TABLE = `^ALTER TABLE (?:ONLY )?(${DUMPED_NAME})\\s+`
 const PRIMARY_KEY = new RegExp(`${ALTER_TABLE}ADD (CONSTRAINT ${DUMPED_NAME} PRIMARY KEY \\([^()\\n]+\\))$`)
 const ATTACH = new RegExp(`${ALTER_TABLE}ATTACH PARTITION (${DUMPED_NAME})`)
-const ATTACH_INDEX = new RegExp(`^ALTER INDEX ${DUMPED_NAME} ATTACH PARTITION (${DUMPED_NAME})`)
+const ATTACH_INDEX = new RegExp(`^ALTER INDEX (${DUMPED_NAME}) ATTACH PARTITION (${DUMPED_NAME})`)
+const PLAIN_KEY = new RegExp(`^\\s*PARTITION BY (?:LIST|RANGE) \\(${DUMPED_NAME}(?:, ${DUMPED_NAME})*\\)`)
+/** The table that a foreign key references, or that a trigger is on. */
+const KEY_OR_TRIGGER = new RegExp(
+  `^(?:ALTER TABLE [^]* FOREIGN KEY .* REFERENCES|CREATE (?:CONSTRAINT )?TRIGGER .*? ON) (${DUMPED_NAME})`,
+)
 const INDEX_OR_CONSTRAINT = new RegExp(
   `^(?:CREATE (?:UNIQUE )?INDEX|ALTER TABLE (?:ONLY )?${DUMPED_NAME}\\s+ADD CONSTRAINT) (${DUMPED_NAME})`,
 )
@@ -40,6 +45,9 @@ interface SurveyedTable {
   primaryKey?: string
   /** The table that it is a partition of. */
   parent?: SurveyedTable
+  isPartitioned?: boolean
+  /** If it is partitioned, it must become an ordinary table. */
+  isFlattened?: boolean
 }
 
 export class PostgresSurvey {
@@ -47,6 +55,8 @@ export class PostgresSurvey {
   readonly #tables = new Map<string, SurveyedTable>()
   /** The indexes of partitions that are parts of an index of their parent. */
   readonly #attached = new Set<string>()
+  /** The tables of indexes and constraints. */
+  readonly #indexed = new Map<string, SurveyedTable>()
   /** The statements that create superusers. */
   readonly #superusers = new Set<string>()
 
@@ -55,17 +65,25 @@ export class PostgresSurvey {
     const name = (CREATE_TABLE.exec(text) ?? CREATE_TYPE.exec(text))?.[1]
     if (name !== undefined) {
       const elements = this.#sourcesOf(statement, context)?.elements ?? []
-      this.#tables.set(objectKey(name, context), { name, elements })
+      const { end } = firstList(statement.tokens)
+      const isPartitioned = statement.tokens[end]?.word === 'partition'
+      const isFlattened = !PLAIN_KEY.test(text.slice(endOf(statement.tokens.slice(0, end))))
+      this.#tables.set(objectKey(name, context), { name, elements, isPartitioned, isFlattened })
     }
+    const used = this.#find(KEY_OR_TRIGGER.exec(text)?.[1], context)
+    if (used !== undefined) used.isFlattened = true
+    const indexed = this.#find(TABLE_OF.exec(text)?.[1], context)
+    if (indexed?.isPartitioned) this.#indexed.set(indexKey(indexed, text, context), indexed)
     const [, keyed, primaryKey] = PRIMARY_KEY.exec(text) ?? []
     const table = this.#find(keyed, context)
     if (table !== undefined && primaryKey !== undefined) table.primaryKey = primaryKey
     const [parent, partition] = (ATTACH.exec(text) ?? []).slice(1).map((one) => this.#find(one, context))
     if (parent !== undefined && partition !== undefined && rootOf(parent) !== partition)
       partition.parent = parent
+    if (parent !== undefined && partition?.isPartitioned) parent.isFlattened = true
     const superuser = SUPERUSER.exec(text)?.[1]
     if (superuser !== undefined) this.#superusers.add(`CREATE ROLE ${superuser}`)
-    const index = ATTACH_INDEX.exec(text)?.[1]
+    const index = ATTACH_INDEX.exec(text)?.[2]
     if (index !== undefined) this.#attached.add(objectKey(index, context))
   }
 
@@ -78,15 +96,18 @@ export class PostgresSurvey {
       ...{ line: at, text: '', lacks, instead },
     })
     // As an ordinary role it could not run its own code. Without it, its objects belong to root.
-    if (ATTACH_INDEX.test(text) || this.#superusers.has(text)) return []
+    if (this.#superusers.has(text)) return []
+    const indexed = this.#indexed.get(objectKey(ATTACH_INDEX.exec(text)?.[1] ?? '', context))
+    if (indexed !== undefined) return isFlattened(indexed) ? [] : [record]
     const table = this.#find(TABLE_OF.exec(text)?.[1], context)
     if (table === undefined) return [record]
     const { name, primaryKey } = table
-    if (table.parent !== undefined)
+    if (table.parent !== undefined && isFlattened(table))
       return this.#ownParts(table, statement, context).map((part) =>
         lacking(part.line, 'an index or constraint on a partition', `${part.text} of ${name} is left out`),
       )
-    if (PRIMARY_KEY.test(text) || this.#find(ATTACH.exec(text)?.[2], context) !== undefined) return []
+    if (PRIMARY_KEY.test(text) || (isFlattened(table) && this.#find(ATTACH.exec(text)?.[2], context)))
+      return []
     if (!CREATE_TABLE.test(text)) return [record]
     const sources = this.#sourcesOf(statement, context)
     if (sources === null) return [record]
@@ -95,8 +116,11 @@ export class PostgresSurvey {
     const key = primaryKey === undefined ? [] : [{ line: 0, text: primaryKey }]
     const list = listText([...sources.elements, ...key], line)
     const plain = { ...record, text: `${CREATE_TABLE.exec(text)?.[0]} ${list}` }
-    if (clause?.word === 'partition')
-      return [lacking(clause.line, 'PARTITION BY', `${name} gets the rows of all partitions`), plain]
+    if (clause?.word === 'partition' && isFlattened(table))
+      return [
+        lacking(clause.line, 'this use of PARTITION BY', `${name} gets the rows of all partitions`),
+        plain,
+      ]
     if (sources.names.length === 0)
       return [{ ...plain, text: plain.text + text.slice(endOf(tokens.slice(0, end))) }]
     const instead = `${name} becomes an ordinary table with all its columns and rows`
@@ -132,8 +156,7 @@ export class PostgresSurvey {
     if (CREATE_TABLE.test(text))
       return constraintsBeyond(partition.elements, partition.parent?.elements ?? [])
     const name = INDEX_OR_CONSTRAINT.exec(text)?.[1]
-    const schema = /^(?:"[^"]*"|[^".])+\./.exec(partition.name)?.[0] ?? ''
-    return name === undefined || this.#attached.has(objectKey(schema + name, context))
+    return name === undefined || this.#attached.has(indexKey(partition, text, context))
       ? []
       : [{ line, text: name }]
   }
@@ -141,7 +164,7 @@ export class PostgresSurvey {
   /** A partition can have its columns in another order than its parent. */
   redirected(target: RowTarget): RowTarget {
     const table = this.#find(target.table, target.context)
-    if (table?.parent === undefined) return target
+    if (table?.parent === undefined || !isFlattened(table)) return target
     return {
       ...target,
       table: rootOf(table).name,
@@ -153,6 +176,16 @@ export class PostgresSurvey {
   #find(name: string | undefined, context: FileContext): SurveyedTable | undefined {
     return name === undefined ? undefined : this.#tables.get(objectKey(name, context))
   }
+}
+
+/** The key of the index or constraint that a statement adds to a table. */
+function indexKey({ name }: SurveyedTable, text: string, context: FileContext): string {
+  const schema = /^(?:"[^"]*"|[^".])+\./.exec(name)?.[0] ?? ''
+  return objectKey(`${schema}${INDEX_OR_CONSTRAINT.exec(text)?.[1]}`, context)
+}
+
+function isFlattened(table: SurveyedTable): boolean {
+  return rootOf(table).isFlattened === true
 }
 
 function rootOf(table: SurveyedTable): SurveyedTable {

@@ -1,5 +1,5 @@
 /** Reader of `system.definitions`: the SQL that recreates the objects of a running cluster. */
-import type { ObjectDdl } from '../../../sql/printer/object-ddl.ts'
+import type { ObjectDdl } from '../../../sql/printer/ddl-objects.ts'
 import { CliError, exitCodes } from '../../exit.ts'
 import type { ClusterLink } from '../cluster-link.ts'
 import { runSql, SqlState } from './sql-requests.ts'

@@ -6,15 +6,10 @@
 import { DEFAULT_DATABASE } from '../../../sql/environment.ts'
 import { printName } from '../../../sql/names/print-name.ts'
 import { SqlTokens, SYMBOL } from '../../../sql/parser/lexer.ts'
+import { createdAfterTables, isAddedAfterRows, type ObjectDdl } from '../../../sql/printer/ddl-objects.ts'
 import { columnTypeText } from '../../../sql/printer/describe.ts'
 import { printText } from '../../../sql/printer/expression.ts'
-import {
-  createdAfterTables,
-  isAddedAfterRows,
-  latePrerequisites,
-  type ObjectDdl,
-  withDependencies,
-} from '../../../sql/printer/object-ddl.ts'
+import { latePrerequisites, withDependencies } from '../../../sql/printer/object-ddl.ts'
 import { ALIAS_OFF, aliasStatement } from '../../../sql/schema/namespace-names.ts'
 import { usageError } from '../../exit.ts'
 import { targetFor } from '../../sql/infinity.ts'
@@ -58,7 +53,11 @@ export async function* tablesAsSql(task: TransferTask, { table, query }: ExportO
   for (const name of table === undefined ? await allTables(link) : [tableNamed(table)]) {
     tables.push(await describeTable(link, name))
   }
-  const objects = wantedObjects(await readDefinitions(link), table === undefined ? null : tables)
+  const all = await readDefinitions(link)
+  if (table !== undefined)
+    for (const name of partitionsIn(all, tables[0] as TransferTable))
+      tables.push(await describeTable(link, name))
+  const objects = wantedObjects(all, table === undefined ? null : tables)
   const newer = objects.filter(({ isClassic }) => !isClassic)
   const late = new Set(createdAfterTables(objects))
   const prerequisites = latePrerequisites(objects, late)
@@ -93,6 +92,8 @@ export async function* tablesAsSql(task: TransferTask, { table, query }: ExportO
     if (object?.warning) task.tally.warn(`A table is not exported exactly: ${object.warning}`, tableText(one))
     if (object !== undefined) yield `\n${script.text(object)}`
     else yield `\n${script.switchTo(CLASSIC)}${await definitionOf(link, one, generated, options)}`
+    // F23: its partitions have the rows.
+    if (partitionsIn(all, one).length > 0) continue
     const stored = { ...one, columns: one.columns.filter((column) => !isGenerated(column)) }
     yield* insertsOf(one, tableRows(task, stored), generated.length > 0 || object !== undefined, script)
   }
@@ -105,6 +106,13 @@ export async function* tablesAsSql(task: TransferTask, { table, query }: ExportO
   yield* countersOf(link, newer, script)
   // They come last, because a foreign key fails if its parent is missing, or if the tables changed during the export.
   for (const object of newer) if (isAddedAfterRows(object)) yield `\n${script.text(object)}`
+}
+
+function partitionsIn(all: readonly DumpedObject[], table: TransferTableName): readonly TransferTableName[] {
+  const parent = all.find(
+    ({ kind, namespace, name }) => kind === 'table' && namespace === table.namespace && name === table.name,
+  )
+  return all.filter(({ kind, dependsOn }) => kind === 'partition' && dependsOn[0] === parent?.oid)
 }
 
 /** P3: whether making `public` an alias of `default` in the import would merge tables of the same name. */

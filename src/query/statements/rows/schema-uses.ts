@@ -7,8 +7,11 @@ import { walkSyntax } from '../../../sql/parser/walk.ts'
 import type { NamedUse } from '../../authorization.ts'
 import type { SyntaxOf } from '../../call.ts'
 
-export function createTableUses({ likes = [], columns, constraints }: SyntaxOf<'create table'>): NamedUse[] {
+export function createTableUses(statement: SyntaxOf<'create table'>): NamedUse[] {
+  const { likes = [], partitionOf } = statement
+  const { columns, constraints } = partitionOf ?? statement
   return [
+    ...(partitionOf ? [{ name: partitionOf.parent, use: 'alter' } as const] : []),
     ...likes.map(({ table }): NamedUse => ({ name: table, use: 'read' })),
     ...referenceUses([...columns.flatMap(({ checks }) => checks), ...constraints]),
   ]

@@ -14,6 +14,8 @@ import { alterDomain, createDomain } from '../../schema/domains.ts'
 import { alterExtension, createExtension, dropExtension } from '../../schema/extensions.ts'
 import { alterNamespace, createNamespace, dropNamespace, renameNamespace } from '../../schema/namespaces.ts'
 import { dropObjects } from '../../schema/objects.ts'
+import { repeatedOnPartitions } from '../../schema/partitioned-ddl.ts'
+import { attachIndex, attachPartition, detachPartition } from '../../schema/partitions.ts'
 import { alterSequence, createSequence } from '../../schema/sequences.ts'
 import { describe, show } from '../../schema/show.ts'
 import { createAnyTable } from '../../schema/table-as.ts'
@@ -48,6 +50,14 @@ const POLICY: Omit<StatementSpec<'create policy' | 'alter policy' | 'drop policy
   ...GRANTABLE,
   audit: { targets: ({ table }) => [table], details: ({ name }) => name.text },
   uses: ({ table }) => [{ name: table, use: 'alter' }],
+}
+
+const PARTITION: Omit<StatementSpec<'attach partition' | 'detach partition'>, 'run'> = {
+  role: ['service', 'change partitions'],
+  ...GRANTABLE,
+  tag: 'ALTER TABLE',
+  audit: { targets: ({ parent, partition }) => [parent, partition] },
+  uses: ({ parent, partition }) => [parent, partition].map((name) => ({ name, use: 'alter' })),
 }
 
 export const SCHEMA_ROWS = {
@@ -126,7 +136,16 @@ export const SCHEMA_ROWS = {
           .join(', '),
     },
     uses: alterTableUses,
-    run: alterTableKeepingOwner,
+    run: repeatedOnPartitions<'alter table'>(alterTableKeepingOwner),
+  },
+  'attach partition': { ...PARTITION, run: attachPartition },
+  'detach partition': { ...PARTITION, run: detachPartition },
+  'attach index': {
+    role: ['service', 'attach indexes'],
+    ...GRANTABLE,
+    tag: 'ALTER INDEX',
+    audit: { targets: ({ parent, partition }) => [parent, partition] },
+    run: attachIndex,
   },
   'drop table': {
     role: ['dba', 'DROP TABLE'],
@@ -148,7 +167,7 @@ export const SCHEMA_ROWS = {
     ...GRANTABLE,
     audit: { targets: ({ table }) => [table] },
     uses: ({ table }) => [{ name: table, use: 'alter' }],
-    run: createIndex,
+    run: repeatedOnPartitions<'create index'>(createIndex),
   },
   reindex: { role: ['service', 'rebuild indexes'], ...GRANTABLE, audit: BY_NAME, run: reindex },
   'alter index': { role: ['service', 'rename indexes'], ...GRANTABLE, audit: BY_NAME, run: alterIndex },

@@ -25,6 +25,7 @@ import { gatewayExpressionsOf } from '../../../sql/schema/gateway-expressions.ts
 import type { Tuple, Value } from '../../../sql/types/value.ts'
 import { type RowLimitName, rowLimitOf } from '../../../sql/write-format/row-limit.ts'
 import type { TransactionCall } from '../../call.ts'
+import { PartitionWriter } from '../partition-writer.ts'
 import { RowCompleter, rowTuple } from '../row-completer.ts'
 import type { TransactionWriter } from '../transaction-writer.ts'
 import type { EventTriggers } from './event-triggers.ts'
@@ -41,6 +42,8 @@ export class TriggerWriter implements RowWriter {
   readonly store: TransactionWriter
   readonly #call: TransactionCall
   readonly #drawsValues: boolean
+  /** F23: it takes the rows of partitioned tables, and passes them back as those of their partitions. */
+  readonly #partitions: PartitionWriter
   /** Null until the statement reaches a table with triggers or gateway expressions. */
   #triggers: TriggerRun | null = null
   /** Those of the writes that are in progress on such tables. The last one of an upsert is its update. */
@@ -59,6 +62,7 @@ export class TriggerWriter implements RowWriter {
   ) {
     this.#call = call
     this.store = store
+    this.#partitions = new PartitionWriter(call, this)
     this.isRowByRow = routines !== undefined && mayUseTables(call.transaction.schema.newest, routines)
     this.#drawsValues = sequences === true
   }
@@ -84,11 +88,12 @@ export class TriggerWriter implements RowWriter {
   }
 
   lock(mark: RowMark, keys: readonly ByteString[], most: number): Pauses<readonly (Tuple | null)[]> {
-    return this.store.lock(mark, keys, most)
+    return (mark.table.partitioning ? this.#partitions : this.store).lock(mark, keys, most)
   }
 
   *beginWrite(write: RowOperation, waiter: Waiter): Pauses<boolean> {
     this.store.beginWrite(write)
+    if (write.table.partitioning) return this.#partitions.beginWrite(write, waiter)
     const { triggers = [] } = write.table
     const hasChecks = write.checks !== undefined && write.verb !== 'delete'
     if (triggers.length + gatewayExpressionsOf(write.table).length === 0 && !hasChecks) return false
@@ -117,6 +122,7 @@ export class TriggerWriter implements RowWriter {
   *endWrite(write: RowOperation): Pauses {
     // Only a poll that finds no rows may end without its table lock.
     if (this.store.tableLocks !== null && !this.store.isPoll) yield* this.store.lockTable(write.table)
+    if (write.table.partitioning) yield* this.#partitions.endWrite(write)
     for (const event of this.#events.get(write)?.toReversed() ?? []) yield* this.#run.end(event)
     this.#events.delete(write)
   }
@@ -126,6 +132,7 @@ export class TriggerWriter implements RowWriter {
     rows: readonly NewRowValues[],
     check?: RowCheck,
   ): Pauses<readonly (Tuple | RowConflict)[]> {
+    if (write.table.partitioning) return this.#partitions.insert(write, rows, check)
     const [event, update] = this.#events.get(write) ?? []
     return event === undefined
       ? this.store.insert(write, rows)
@@ -137,6 +144,7 @@ export class TriggerWriter implements RowWriter {
     rows: readonly TargetRow[],
     check?: RowCheck,
   ): Pauses<readonly (Tuple | null)[]> {
+    if (write.table.partitioning) return this.#partitions.change(write, rows, check)
     const event = this.#events.get(write)?.at(-1)
     return event === undefined ? this.store.change(write, rows) : this.#change(write, rows, event, check)
   }

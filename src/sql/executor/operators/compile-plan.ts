@@ -10,6 +10,7 @@ import type { WriteNode } from '../../planner/plan.ts'
 import { expressionsOf, inputsOf, type PlanNode, type QueryPlan } from '../../planner/plan.ts'
 import type { Value } from '../../types/value.ts'
 import { ComputedRow, type Operator } from '../pipeline/operator.ts'
+import { compileAppend } from './append.ts'
 import { compileAggregate, compileSort } from './blocking.ts'
 import { compileCommonTable, compileRecursive, compileWith, compileWorkTable } from './common-tables.ts'
 import { compileExpand } from './expand.ts'
@@ -133,6 +134,8 @@ function compileNode(node: PlanNode, needed: Needed, compile: CompileNode): Comp
   switch (node.kind) {
     case 'scan':
       return compileScan(node, needed)
+    case 'append':
+      return compileAppend(node, needed, compile)
     case 'count':
       return compileCount(node)
     case 'values':

@@ -7,6 +7,7 @@
 import { must } from '../../../lib/assert.ts'
 import type { ByteString } from '../../../lib/bytes.ts'
 import type { RowMark } from '../../binder/bound-query.ts'
+import { rowsOfTable } from '../../binder/partition-columns.ts'
 import type { LockNode } from '../../planner/plan.ts'
 import { SEQ_COLUMN } from '../../schema/definition.ts'
 import type { Tuple, Value } from '../../types/value.ts'
@@ -194,7 +195,7 @@ function recheckOf(execution: Execution, versions: ReadonlyMap<number, Iterable<
     sources: (table, relation) => {
       const rows = versions.get(relation ?? -1)
       if (rows === undefined) return execution.sources(table, relation)
-      return { rowCount: 0, read: (_request, visit) => new InMemoryRows(rows, visit) }
+      return { rowCount: 0, read: (_request, visit) => new InMemoryRows(rowsOfTable(rows, table), visit) }
     },
     get slice() {
       return execution.slice

@@ -22,6 +22,7 @@ import { defineSet } from '../set-function.ts'
 import { defaultAcl, explodedAcl } from './acl-items.ts'
 import type { FunctionSet } from './function-set.ts'
 import { keywordList } from './keyword-list.ts'
+import { partitionSets } from './partition-sets.ts'
 
 const UTF8 = 6
 /** A lookup follows the search path, and a definition can be as long as a statement. */
@@ -287,7 +288,16 @@ export const catalogSet: FunctionSet = {
     toReg(3716, 'regproc'),
     toReg(3717, 'regprocedure'),
     hasPrivilege(3718, 'function'),
-    absent(2202, 'pg_get_partkeydef', 'oid -> text'),
+    catalogFunction<[number]>(2202, 'pg_get_partkeydef', 'oid -> text', (lookup, [oid]) =>
+      lookup.partitionText(oid, 'key'),
+    ),
+    catalogFunction<[number]>(5222, 'pg_get_partition_constraintdef', 'oid -> text', (lookup, [oid]) =>
+      lookup.partitionText(oid, 'constraint'),
+    ),
+    catalogFunction<[number]>(5223, 'pg_partition_root', 'regclass -> regclass', (lookup, [oid]) => {
+      const tree = lookup.partitionTree(oid)
+      return tree && (tree.parent ?? oid)
+    }),
     absent(3021, 'pg_operator_is_visible', 'oid -> boolean'),
     define(FUNCTION.nameByte, 'subscript', 'name int -> char', strict(nameByte), {
       isFrozen: false,
@@ -358,7 +368,6 @@ export const catalogSet: FunctionSet = {
     defineSet('pg_options_to_table', 'text[] -> text', optionRows, {
       columns: ['option_name', 'option_value'],
     }),
-    // No table is a partition.
-    defineSet('pg_partition_ancestors', 'regclass -> regclass', () => [], { columns: ['relid'] }),
+    ...partitionSets(lookupOf),
   ],
 }

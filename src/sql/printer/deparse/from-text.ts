@@ -124,7 +124,8 @@ export class FromPrinter {
     // Only a sequence has an OID but no input.
     if (input === null && source.table.oid !== undefined)
       return [this.#printer.build.style.relation(source.table.oid), alias]
-    const table = input === null ? quoteIdentifier(source.table.name) : this.#inputs.input(input)
+    const name = input === null ? quoteIdentifier(source.table.name) : this.#inputs.input(input)
+    const table = source.table.isOnly ? `ONLY ${name}` : name
     const former = this.#names
       .formerRowOf(source)
       ?.map(({ name, ownName }) => `${quoteIdentifier(ownName)} AS ${quoteIdentifier(name)}`)

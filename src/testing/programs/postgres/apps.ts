@@ -31,6 +31,7 @@ export const APPS: readonly Application[] = [
   app('mikro-orm', `${MODULES}@mikro-orm/postgresql`, NODE_22),
   app('better-auth', `${MODULES}better-auth`, NODE_22),
   app('graphile-worker', `${MODULES}graphile-worker`, NODE_22),
+  app('pg-boss', `${MODULES}pg-boss`, NODE_22),
 ]
 /** These count connections, list accounts, or disable foreign keys for fixtures. */
 const ADMINISTRATORS = ['postgres-exporter', 'pgcli', 'active-record']
@@ -57,7 +58,7 @@ export const GUIDES: Readonly<Record<string, GuideSetup>> = {
   },
 }
 /** How often the leader is killed, if more than once. */
-const KILLS: Readonly<Record<string, number>> = { 'graphile-worker': 5 }
+const KILLS: Readonly<Record<string, number>> = { 'graphile-worker': 5, 'pg-boss': 5 }
 
 export function runApp(
   program: Application,

@@ -83,3 +83,11 @@ COMMENT ON CONSTRAINT "not grim" ON shop.customers IS 'A check';
 COMMENT ON CONSTRAINT orders_pkey ON shop.orders IS 'A key';
 COMMENT ON CONSTRAINT notes_order ON shop.notes IS 'A foreign key';
 SELECT nextval('countdown'), setval('shop.owned', 42, false);
+CREATE TABLE shop.visits (id serial, day date NOT NULL, customer integer REFERENCES shop.customers,
+  hits integer DEFAULT 1 CHECK (hits > 0), PRIMARY KEY (day, id), UNIQUE (day, customer)) PARTITION BY RANGE (day);
+CREATE INDEX ON shop.visits (hits DESC) WHERE hits > 1;
+CREATE TABLE shop.visits_old PARTITION OF shop.visits (CHECK (hits < 99)) FOR VALUES FROM (MINVALUE) TO ('2024-01-01');
+CREATE TABLE a_visits (hits integer CONSTRAINT visits_hits_check CHECK (hits > 0), customer integer, day date NOT NULL,
+  id integer NOT NULL);
+ALTER TABLE shop.visits ATTACH PARTITION a_visits DEFAULT;
+INSERT INTO shop.visits (day) VALUES ('2020-02-02'), ('2025-05-05');

@@ -1,0 +1,155 @@
+/** ALTER TABLE and CREATE INDEX on a partitioned table (F23): they change the parent first, and then each partition. */
+
+import { alteredTable } from '../../sql/ddl/alter-table.ts'
+import { invalidChange } from '../../sql/ddl/partition-bounds.ts'
+import { withInherited } from '../../sql/ddl/partition-inheritance.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { matchName } from '../../sql/names/name-match.ts'
+import type { Name } from '../../sql/parser/query-syntax.ts'
+import type { TableChange } from '../../sql/parser/syntax.ts'
+import {
+  foreignKeysOf,
+  isPrimaryKeyName,
+  isTable,
+  liveColumns,
+  ownChecks,
+  primaryKeyName,
+  type TableDefinition,
+} from '../../sql/schema/definition.ts'
+import { partitionsOf } from '../../sql/schema/partitions.ts'
+import { lookUpRelation } from '../../sql/schema/resolver.ts'
+import type { RunnerOf, RunStatement, StatementCall } from '../call.ts'
+import type { ReadDeps } from '../scans/reads.ts'
+import { validityStep } from './partitions.ts'
+import { inTableSteps, newestOf, type TableSteps, tableStep } from './table-steps.ts'
+
+/** These actions concern only the table that they name. */
+const OWN_ACTIONS: readonly TableChange['kind'][] = [
+  'rename table',
+  'add identity',
+  'alter identity',
+  'drop identity',
+  'trigger mode',
+  'row security',
+  'no effect',
+]
+
+export function repeatedOnPartitions<Kind extends 'alter table' | 'create index'>(
+  run: RunnerOf<Kind, ReadDeps>,
+): RunnerOf<Kind, ReadDeps> {
+  return (host, given, statement, done, deps) => {
+    const parentIn = (call: StatementCall): TableDefinition | null => {
+      const found = lookUpRelation(call, statement.table)
+      return found !== null && isTable(found) && found.partitioning !== undefined ? found : null
+    }
+    const own: RunStatement = (call, end) => run(host, call, statement, end, deps)
+    const changes: readonly TableChange[] = 'changes' in statement ? statement.changes : []
+    const isOwn = changes.length > 0 && changes.every(({ kind }) => OWN_ACTIONS.includes(kind))
+    if (isOwn || parentIn(given) === null) return own(given, done)
+    if (given.environment.dialect !== 'postgres')
+      throw new SqlFailure('NOT_SUPPORTED', [
+        'changing a partitioned table in classic',
+        'use the postgres dialect',
+      ])
+    if ('isConcurrent' in statement)
+      throw new SqlFailure('NOT_SUPPORTED', [
+        'CREATE INDEX CONCURRENTLY on a partitioned table',
+        'create it ON ONLY the table, and attach an index of each partition',
+      ])
+    const plan = (call: StatementCall): TableSteps => {
+      const parent = parentIn(call)
+      if (parent === null) return { tables: [], steps: [own] }
+      const partitions = partitionsOf(call.definitions, parent)
+      if (statement.table.isOnly) {
+        if (partitions.length > 0) for (const change of changes) checkOnly(change, partitions)
+        return { tables: [parent], steps: [own, validityStep(host, parent)] }
+      }
+      const isCascade = changes.some((change) => 'isCascade' in change && change.isCascade)
+      const steps = partitions.map((partition) => {
+        const repeated = changes.flatMap((change) => repeatedChange(change, parent, partition) ?? [])
+        return tableStep(
+          host,
+          newestOf(partition),
+          (next, ddl) => {
+            const altered = repeated.length === 0 ? next : alteredTable(next, next, repeated, ddl).table
+            return withInherited(altered, newestOf(parent)(ddl), ddl, false)
+          },
+          { isCascade },
+        )
+      })
+      return { tables: [parent, ...partitions], steps: [own, ...steps, validityStep(host, parent)] }
+    }
+    inTableSteps(deps, given, plan, done)
+  }
+}
+
+/** Throws SqlFailure if the change would leave the parent with other columns or rules than its partitions. */
+function checkOnly(change: TableChange, partitions: readonly TableDefinition[]): void {
+  const isRequired = ({ text }: Name): boolean =>
+    partitions.every((table) => matchName(liveColumns(table), text, 'postgres')?.isNullable !== true)
+  if (OWN_ACTIONS.includes(change.kind) || change.kind === 'default' || change.kind === 'options') return
+  if (change.kind === 'nullable' && !change.isNullable && isRequired(change.column)) return
+  const added = change.kind === 'add constraint' ? change.constraint : null
+  if (added?.kind === 'unique' || (added?.kind === 'primary key' && added.columns.every(isRequired))) return
+  if (added?.kind === 'foreign key')
+    throw new SqlFailure(
+      'WRONG_PARTITION_OBJECT',
+      ['cannot use ONLY for foreign key on partitioned table'],
+      change.at,
+    )
+  throw invalidChange(
+    'this change must be made to the partitions too',
+    change.at,
+    'Do not specify the ONLY keyword.',
+  )
+}
+
+/**
+ * The action for a partition, or null if it needs none. New constraints and indexes are left to withInherited(), and
+ * dropped indexes and foreign keys to withPartitionDependents().
+ */
+function repeatedChange(
+  change: TableChange,
+  parent: TableDefinition,
+  partition: TableDefinition,
+): TableChange | null {
+  if (OWN_ACTIONS.includes(change.kind)) return null
+  switch (change.kind) {
+    case 'add constraint':
+      if (!('index' in change.constraint)) return null
+      throw new SqlFailure('NOT_SUPPORTED', ['USING INDEX on a partitioned table', ''], change.at)
+    case 'add column':
+      if (change.column.isGenerated || change.column.identity !== null)
+        throw new SqlFailure(
+          'NOT_SUPPORTED',
+          ['adding a serial or identity column to a table that has partitions', 'use DEFAULT nextval(…)'],
+          change.at,
+        )
+      return { ...change, column: { ...change.column, isPrimaryKey: false, isUnique: false, checks: [] } }
+    case 'drop constraint':
+    case 'rename constraint':
+    case 'validate constraint':
+    case 'alter constraint': {
+      const text = inheritedName(change, parent, partition)
+      return text === undefined ? null : { ...change, name: { ...change.name, text } }
+    }
+    default:
+      return change
+  }
+}
+
+/** The name of the partition's constraint that must undergo the same action as the parent's. */
+function inheritedName(
+  { kind, name: { text } }: TableChange & { readonly name: Name },
+  parent: TableDefinition,
+  partition: TableDefinition,
+): string | undefined {
+  if (matchName(ownChecks(parent), text, 'postgres') !== null) return text
+  if (kind === 'rename constraint') return undefined
+  if (kind === 'drop constraint')
+    return isPrimaryKeyName(parent, text) && partition.partitionOf?.inheritsKey
+      ? primaryKeyName(partition)
+      : undefined
+  const key = matchName(foreignKeysOf(parent), text, 'postgres')
+  return foreignKeysOf(partition).find(({ inheritedFrom }) => key !== null && inheritedFrom === key.oid)?.name
+}

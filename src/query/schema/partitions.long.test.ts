@@ -1,0 +1,231 @@
+/** Partitions (F23) on the routes and at the limits that PostgreSQL lacks. partitions.sql has the other cases. */
+import assert from 'node:assert/strict'
+import { after, test } from 'node:test'
+import { setImmediate } from 'node:timers/promises'
+import { SeededRandom } from '../../lib/random.ts'
+import { limits } from '../../protocol/limits.ts'
+import { lowerRowLimit } from '../../testing/node-sim/transactions/row-limit.ts'
+import { LocalSession } from '../../testing/postgres/local-session.ts'
+import { COPY_DONE, copyData, exchange, query } from '../../testing/postgres/messages.ts'
+import { postgresFixtureFor } from '../../testing/postgres/port-fixture.ts'
+import { fieldsOf } from '../../testing/postgres/wire-client.ts'
+
+after(lowerRowLimit())
+
+const MANY = 4 * limits.sqlChangedRows
+/** `high` has its columns in another order. */
+const TABLES = `CREATE TABLE t (id int PRIMARY KEY, n int DEFAULT 0) PARTITION BY RANGE (id);
+  CREATE TABLE low PARTITION OF t FOR VALUES FROM (0) TO (20);
+  CREATE TABLE high (n int, id int NOT NULL);
+  ALTER TABLE t ATTACH PARTITION high FOR VALUES FROM (20) TO (1000)`
+const COUNTS = 'SELECT (SELECT count(*) FROM low), (SELECT count(*) FROM high), sum(n) FROM t'
+
+/** The rows of the last result, or the SQLSTATE of the first error. */
+async function run(
+  session: Pick<LocalSession, 'query'>,
+  ...statements: string[]
+): Promise<string | undefined> {
+  let rows = ''
+  for (const text of statements) {
+    const answer = await session.query(text)
+    if ('error' in answer) return answer.error.C
+    rows = answer.rows.join(';')
+  }
+  return rows
+}
+
+async function sessionWith(...setup: string[]): Promise<LocalSession> {
+  const session = new LocalSession()
+  assert.equal(await run(session, TABLES, ...setup), '')
+  return session
+}
+
+test('F23: the classic dialect reads and writes through the parent', async () => {
+  const session = await sessionWith('CREATE TABLE plain (id int PRIMARY KEY)')
+  const { node } = session
+  await node.message('INSERT INTO t (id) VALUES (1), (21), (22)')
+  await node.message('UPDATE t SET n = 5 WHERE id = 21')
+  await node.message('DELETE FROM t WHERE id = 22')
+  await node.message('INSERT INTO plain SELECT id FROM t')
+  assert.deepEqual(await node.rows('SELECT n FROM t WHERE id = 21'), [[5]])
+  assert.deepEqual(await node.rows('SELECT COUNT(*) FROM t'), [[2]])
+  await node.answer('BEGIN; INSERT INTO t (id) VALUES (2); UPDATE t SET n = n + 1; COMMIT')
+  assert.equal(await run(session, COUNTS), '2,1,8')
+  assert.equal(await run(session, 'SELECT count(*) FROM plain'), '2')
+  assert.match(await node.message('INSERT INTO low (id) VALUES (30)'), /violates partition constraint/)
+  assert.match(await node.message('ALTER TABLE t ADD COLUMN x INT'), /not supported/)
+})
+
+test('P23: a large statement writes each row of each partition once, or none', async () => {
+  const session = await sessionWith()
+  assert.equal(await run(session, `INSERT INTO t SELECT generate_series(${MANY}, -1, -1)`), '23514')
+  assert.equal(
+    await run(session, `INSERT INTO t SELECT generate_series(1, ${MANY})`, COUNTS),
+    `19,${MANY - 19},0`,
+  )
+  const upsert = `INSERT INTO t SELECT generate_series(0, ${MANY}) ON CONFLICT (id) DO UPDATE SET n = t.n + 1`
+  assert.equal(await run(session, 'UPDATE t SET n = n + 1', upsert, COUNTS), `20,${MANY - 19},${2 * MANY}`)
+  assert.equal(await run(session, 'DELETE FROM t WHERE id > 1', COUNTS), '2,0,2')
+  assert.equal(await run(session, 'INSERT INTO low VALUES (20)'), '23514')
+  const inBatches = ["SET wide_statements = 'batches'", `INSERT INTO t SELECT generate_series(2, ${MANY})`]
+  assert.equal(await run(session, ...inBatches, COUNTS), `20,${MANY - 19},2`)
+})
+
+test('F23: a COPY of any size is routed, and an error names its line', async (t) => {
+  const client = await (await postgresFixtureFor(t)).root()
+  const copy = (ids: readonly number[]): Buffer[] => [
+    query('COPY t (id) FROM STDIN'),
+    copyData(ids.map((id) => `${id}\n`).join('')),
+    COPY_DONE,
+  ]
+  await run(client, TABLES)
+  for (const rows of [4, MANY]) {
+    const ids = Array.from({ length: rows }, (_none, at) => (at % 4 === 0 ? at / 4 : 20 + at))
+    for (const [last, state] of [
+      [-1, '23514'],
+      [21, '23505'],
+    ] as const) {
+      client.socket.write(Buffer.concat(copy([...ids, last])))
+      const errors = (await client.untilReady())
+        .filter(({ type }) => type === 'E')
+        .map(({ body }) => fieldsOf(body))
+      assert.deepEqual(
+        errors.map(({ C, W }) => [C, W]),
+        [[state, `COPY t, line ${rows + 1}`]],
+      )
+    }
+    assert.equal(await exchange(client, ...copy(ids)), `G C(COPY ${rows}) Z`)
+    assert.equal(await run(client, COUNTS), `${rows / 4},${rows - rows / 4},0`)
+    await run(client, 'TRUNCATE t')
+  }
+})
+
+test('F23: a query reads only the partitions that its values allow, through their indexes', async () => {
+  const session = await sessionWith(
+    'INSERT INTO t SELECT g, g FROM generate_series(0, 999) g',
+    'CREATE INDEX ON t (n)',
+  )
+  const plan = async (text: string): Promise<string> => `${await run(session, `EXPLAIN ANALYZE ${text}`)}`
+  const next = await plan('SELECT id FROM t WHERE id >= 20 ORDER BY n LIMIT 1 FOR UPDATE SKIP LOCKED')
+  assert.match(next, /high_n_idx/)
+  assert.doesNotMatch(next, /\blow\b|Sort/)
+  assert.doesNotMatch(await plan('SELECT id FROM t ORDER BY id DESC LIMIT 1'), /Sort|Merge/)
+  assert.match(await plan('SELECT id FROM t ORDER BY n LIMIT 1'), /Merge partitions/)
+  assert.match(await plan('SELECT id FROM t WHERE id < extract(month FROM now())::int'), /\bhigh\b[^;]*never/)
+})
+
+test('F23: pruning, ordering and routing agree with an ordinary table', async () => {
+  const random = new SeededRandom(23)
+  const pick = <T>(items: readonly T[]): T => items[random.below(items.length)] as T
+  const value = (): string => pick(['NULL', ...Array.from({ length: 12 }, (_none, at) => `${at - 1}`)])
+  const comparison = (): string =>
+    pick([
+      `a ${pick(['=', '<', '<=', '>', '>=', '<>'])} ${value()}`,
+      `a IN (${value()}, ${value()})`,
+      `a = ANY (ARRAY[${value()}, ${value()}]::int[])`,
+      `a ${pick(['=', '<', '>='])} (SELECT ${value()}::int)`,
+      `(a, b) > (${value()}, ${value()})`,
+      pick(['a IS NULL', 'a IS NOT NULL', 'b = 1', 'a < 2.5']),
+    ])
+  for (const [key, ...bounds] of [
+    ['LIST (a)', 'IN (1, 7)', 'IN (2, NULL)', 'IN (9)'],
+    ['RANGE (a)', 'FROM (MINVALUE) TO (1)', 'FROM (1) TO (4)', 'FROM (6) TO (8)'],
+    ['RANGE (a, b)', 'FROM (0, 1) TO (2, MAXVALUE)', 'FROM (4, MINVALUE) TO (4, 2)', 'FROM (4, 2) TO (8, 1)'],
+  ]) {
+    const session = await sessionWith(
+      `CREATE TABLE p (a int, b int) PARTITION BY ${key}; CREATE INDEX ON p (a, b)`,
+      'CREATE TABLE rest (b int, a int); ALTER TABLE p ATTACH PARTITION rest DEFAULT',
+      ...bounds.map((bound, at) => `CREATE TABLE p${at} PARTITION OF p FOR VALUES ${bound}`),
+      'CREATE TABLE plain AS SELECT nullif(a, 10) a, nullif(b, 3) b FROM generate_series(0, 10) a, generate_series(0, 3) b',
+      'INSERT INTO p TABLE plain',
+    )
+    for (let round = 0; round < 75; round++) {
+      if (round === 50) await run(session, 'DROP TABLE rest; TRUNCATE plain; INSERT INTO plain TABLE p')
+      const where = [comparison(), comparison()].slice(random.below(2)).join(pick([' AND ', ' OR ']))
+      const rest = `WHERE ${where} ORDER BY ${pick(['a, b', 'a DESC, b DESC', 'b, a'])} LIMIT ${pick([3, 99])}`
+      const expected = await run(session, `SELECT a, b FROM plain ${rest}`)
+      assert.equal(await run(session, `SELECT a, b FROM p ${rest}`), expected, `${key}: ${rest}`)
+    }
+  }
+})
+
+test('P17: a snapshot does not outlive a change of the partitions that it has relied on', async () => {
+  const session = await sessionWith('CREATE TABLE other (id int)')
+  const second = new LocalSession(session.node)
+  await run(session, 'BEGIN ISOLATION LEVEL SERIALIZABLE', 'SELECT count(*) FROM t')
+  await run(
+    second,
+    'CREATE TABLE rest PARTITION OF t DEFAULT',
+    'INSERT INTO t SELECT -1 - count(*) FROM other',
+  )
+  assert.equal(await run(session, 'INSERT INTO other VALUES (1)', 'COMMIT'), '40001')
+  await run(session, 'BEGIN ISOLATION LEVEL REPEATABLE READ', 'SELECT count(*) FROM t')
+  await run(second, 'CREATE TABLE newer PARTITION OF t FOR VALUES FROM (1000) TO (2000)')
+  assert.equal(await run(session, 'INSERT INTO t VALUES (1000)'), '40001')
+})
+
+test('F23: attaching a table with a foreign key does not deadlock with the writers of the partitions', async () => {
+  const session = await sessionWith(
+    'CREATE TABLE kinds (n int PRIMARY KEY); INSERT INTO kinds VALUES (0)',
+    'CREATE TABLE rest PARTITION OF t (n REFERENCES kinds INITIALLY DEFERRED) DEFAULT',
+  )
+  const { node } = session
+  await run(session, 'BEGIN', 'INSERT INTO rest VALUES (-1)')
+  const attached = run(
+    new LocalSession(node),
+    `CREATE TABLE newer (id int NOT NULL, n int REFERENCES kinds);
+      ALTER TABLE t ATTACH PARTITION newer FOR VALUES FROM (1000) TO (2000)`,
+  )
+  const observer = new LocalSession(node)
+  while ((await run(observer, 'SELECT count(*) FROM pg_locks WHERE NOT granted')) === '0')
+    await setImmediate()
+  assert.equal(await run(session, 'INSERT INTO t VALUES (1)', 'COMMIT'), '')
+  assert.equal(await attached, '')
+})
+
+test('F24: the privileges and policies of the parent govern access through it', async () => {
+  const session = await sessionWith(
+    'INSERT INTO t VALUES (1, 1), (2, 2), (21, 1), (22, 2)',
+    'CREATE ROLE web; GRANT CONNECT ON DATABASE kvorum TO web; GRANT CREATE ON SCHEMA public TO web',
+    'GRANT SELECT, INSERT, UPDATE, TRUNCATE ON t TO web',
+    'ALTER TABLE t ENABLE ROW LEVEL SECURITY; CREATE POLICY own ON t USING (n = 1)',
+    'SET ROLE web',
+  )
+  assert.equal(await run(session, 'INSERT INTO t VALUES (23, 1)', 'SELECT id FROM t ORDER BY id'), '1;21;23')
+  for (const text of [
+    'INSERT INTO t VALUES (24, 2)',
+    'UPDATE t SET n = 2 WHERE id = 21',
+    'INSERT INTO t VALUES (22, 1) ON CONFLICT (id) DO UPDATE SET n = 1',
+    'SELECT * FROM high',
+    'TRUNCATE high',
+    'CREATE TABLE mine PARTITION OF t DEFAULT',
+    'CREATE TABLE mine (LIKE t); ALTER TABLE t ATTACH PARTITION mine DEFAULT',
+    'CREATE TABLE mine (LIKE t) PARTITION BY LIST (id); ALTER TABLE mine ATTACH PARTITION high DEFAULT',
+    'ALTER TABLE t DETACH PARTITION high',
+  ])
+    assert.equal(await run(session, text), '42501', text)
+  assert.equal(await run(session, 'TRUNCATE t', 'RESET ROLE', COUNTS), '0,0,')
+})
+
+test('F23: what is missing is refused by name', async () => {
+  const session = await sessionWith(
+    'INSERT INTO t VALUES (1), (21)',
+    'CREATE FUNCTION f() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RETURN NEW; END $$',
+    'CREATE TOPIC changes',
+  )
+  for (const text of [
+    'CREATE TABLE p (a int) PARTITION BY HASH (a)',
+    'CREATE TABLE p (a int) PARTITION BY LIST ((a + 1))',
+    'CREATE TABLE p PARTITION OF t DEFAULT PARTITION BY LIST (n)',
+    'CREATE TABLE p (LIKE t) PARTITION BY LIST (n); ALTER TABLE t ATTACH PARTITION p DEFAULT',
+    'UPDATE t SET id = 30 WHERE id = 1',
+    'UPDATE t SET n = DEFAULT',
+    'CREATE TABLE p (a int REFERENCES t)',
+    'CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION f()',
+    'ALTER TOPIC changes ADD SOURCE t ON INSERT',
+    'ALTER TABLE t ADD COLUMN s serial',
+    'ALTER TABLE t DETACH PARTITION low CONCURRENTLY',
+  ])
+    assert.equal(await run(session, text), '0A000', text)
+  assert.equal(await run(session, COUNTS), '1,1,0')
+})

@@ -1,0 +1,211 @@
+/** CREATE TABLE … PARTITION OF, ATTACH PARTITION, DETACH PARTITION and ALTER INDEX … ATTACH PARTITION (F23). */
+
+import { must } from '../../lib/assert.ts'
+import { partitionMapOf } from '../../sql/binder/partition-map.ts'
+import { alteredTable } from '../../sql/ddl/alter-table.ts'
+import { columnConstraints } from '../../sql/ddl/create-table.ts'
+import { isRelationName } from '../../sql/ddl/default-names.ts'
+import {
+  checkBoundIsFree,
+  evaluateBound,
+  invalidPartitioning,
+  withBound,
+} from '../../sql/ddl/partition-bounds.ts'
+import { withNextRevision } from '../../sql/ddl/partition-dependencies.ts'
+import {
+  checkAttachable,
+  detached,
+  hasSameKey,
+  isSameIndex,
+  withIndexAttached,
+  withInherited,
+  withKeyAttached,
+  withValidity,
+} from '../../sql/ddl/partition-inheritance.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { QualifiedName } from '../../sql/names/object-name.ts'
+import type {
+  BoundSyntax,
+  CreateTableSyntax,
+  PartitionOfSyntax,
+  TableChange,
+} from '../../sql/parser/syntax.ts'
+import type { TableDefinition } from '../../sql/schema/definition.ts'
+import { partitionsOf } from '../../sql/schema/partitions.ts'
+import { creationNamespace, lookUpRelation } from '../../sql/schema/resolver.ts'
+import { type RunnerOf, type RunStatement, type StatementCall, tableOf } from '../call.ts'
+import type { QueryHost } from '../host.ts'
+import { authorizeAccess } from '../privileges/object-access.ts'
+import type { StatementCallback } from '../runtime/outcome.ts'
+import type { ReadDeps } from '../scans/reads.ts'
+import { findIndex } from './alter-table.ts'
+import { ddlContext } from './change-schema.ts'
+import { confirmUnchanged } from './objects.ts'
+import { inTableSteps, newestOf, type TableSteps, tableStep } from './table-steps.ts'
+import { createTable } from './tables.ts'
+
+function partitionedTable(call: StatementCall, name: QualifiedName): TableDefinition {
+  const table = tableOf(call, name)
+  if (table.partitioning !== undefined) return table
+  throw invalidPartitioning(`table "${table.name}" is not partitioned`, name.at)
+}
+
+/** The steps that make the table which `find` returns a partition. Throws SqlFailure if its bound is not free. */
+function attachment(
+  host: QueryHost,
+  call: StatementCall,
+  parent: TableDefinition,
+  name: string,
+  syntax: BoundSyntax,
+  find: (call: StatementCall) => TableDefinition,
+): TableSteps {
+  const siblings = partitionsOf(call.definitions, parent)
+  const bound = evaluateBound(syntax, parent, ddlContext(host, call, null))
+  checkBoundIsFree(name, bound, siblings)
+  const partitionOf = { parent: must(parent.oid, 'OID of a table'), bound }
+  const { defaultPartition } = partitionMapOf(call.definitions, parent)
+  const others = defaultPartition === null ? [] : [defaultPartition]
+  const steps = [
+    tableStep(host, newestOf(parent), withNextRevision, { message: `Partition ${name} attached` }),
+    tableStep(host, find, (table, ddl) =>
+      withBound(withInherited({ ...table, partitionOf }, parent, ddl, true), parent, siblings, ddl.hasRows),
+    ),
+    ...others.map((other) =>
+      tableStep(host, newestOf(other), (table, { definitions, hasRows }) =>
+        withBound(table, parent, partitionsOf(definitions, parent), hasRows),
+      ),
+    ),
+  ]
+  return { tables: [parent, ...others], steps }
+}
+
+export function createPartition(
+  deps: ReadDeps,
+  given: StatementCall,
+  statement: CreateTableSyntax,
+  syntax: PartitionOfSyntax,
+  done: StatementCallback,
+): void {
+  const { host } = deps
+  const { name } = statement.table
+  const plan = (call: StatementCall): TableSteps => {
+    const namespace = creationNamespace(call, statement.table, statement.at).name
+    // This reports the name, or skips the statement.
+    if (isRelationName(call.definitions, namespace, name))
+      return { tables: [], steps: [(own, end) => createTable(host, own, statement, end)] }
+    const parent = partitionedTable(call, syntax.parent)
+    const find = ({ definitions }: StatementCall): TableDefinition =>
+      must(definitions.table(namespace, name, 'postgres'), 'new partition')
+    const { tables, steps } = attachment(host, call, parent, name, syntax.bound, find)
+    const changes = changesOf(syntax)
+    const create: RunStatement = (own, end) => createTable(host, own, statement, end, parent)
+    const alter = tableStep(host, find, (table, ddl) => alteredTable(table, table, changes, ddl).table)
+    return { tables, steps: [create, ...(changes.length > 0 ? [alter] : []), ...steps] }
+  }
+  inTableSteps(deps, given, plan, done)
+}
+
+/** What PARTITION OF adds to the columns and constraints of the parent. */
+function changesOf({ columns, constraints }: PartitionOfSyntax): readonly TableChange[] {
+  const changes: TableChange[] = []
+  for (const { name: column, isNullable, default: value, defaultText: text, at } of columns) {
+    if (isNullable === false) changes.push({ kind: 'nullable', column, isNullable, at })
+    if (value !== null) changes.push({ kind: 'default', column, value, text, at })
+  }
+  for (const constraint of [...columns.flatMap(columnConstraints), ...constraints])
+    changes.push({ kind: 'add constraint', constraint, at: constraint.at })
+  return changes
+}
+
+export const attachPartition: RunnerOf<'attach partition', ReadDeps> = (
+  host,
+  given,
+  statement,
+  done,
+  deps,
+) => {
+  if (statement.ifExists && lookUpRelation(given, statement.parent) === null)
+    return confirmUnchanged(host, given, `Table ${statement.parent.name} does not exist (skipped)`, done)
+  const plan = (call: StatementCall): TableSteps => {
+    const parent = partitionedTable(call, statement.parent)
+    const table = tableOf(call, statement.partition)
+    const { at } = statement.partition
+    if (table.partitionOf !== undefined)
+      throw new SqlFailure('WRONG_PARTITION_OBJECT', [`"${table.name}" is already a partition`], at)
+    if (table.partitioning !== undefined)
+      throw new SqlFailure('NOT_SUPPORTED', ['a partition that is partitioned itself', ''], at)
+    if (table.kind !== 'shared')
+      throw new SqlFailure('NOT_SUPPORTED', [`a ${table.kind.toUpperCase()} table as a partition`, ''], at)
+    const { tables, steps } = attachment(host, call, parent, table.name, statement.bound, newestOf(table))
+    checkAttachable(table, parent)
+    return { tables: [...tables, table], steps }
+  }
+  inTableSteps(deps, given, plan, done)
+}
+
+/** withPartitionDependents() adds the changes of the parent and of its default partition. */
+export const detachPartition: RunnerOf<'detach partition', ReadDeps> = (
+  host,
+  given,
+  statement,
+  done,
+  deps,
+) => {
+  if (statement.ifExists && lookUpRelation(given, statement.parent) === null)
+    return confirmUnchanged(host, given, `Table ${statement.parent.name} does not exist (skipped)`, done)
+  const plan = (call: StatementCall): TableSteps => {
+    const parent = partitionedTable(call, statement.parent)
+    const table = tableOf(call, statement.partition)
+    if (table.partitionOf?.parent !== parent.oid)
+      throw new SqlFailure('NOT_A_PARTITION', [table.name, parent.name], statement.partition.at)
+    const step = tableStep(host, newestOf(table), detached, { message: `Partition ${table.name} detached` })
+    return { tables: [parent, table], steps: [step] }
+  }
+  inTableSteps(deps, given, plan, done)
+}
+
+/** The step that marks the indexes of a parent as valid or invalid. */
+export function validityStep(host: QueryHost, parent: TableDefinition): RunStatement {
+  return tableStep(host, newestOf(parent), (table, { definitions }) =>
+    withValidity(table, partitionsOf(definitions, table)),
+  )
+}
+
+export const attachIndex: RunnerOf<'attach index', ReadDeps> = (host, given, statement, done, deps) => {
+  if (statement.ifExists && findIndex(given, statement.parent) === null)
+    return confirmUnchanged(host, given, `Index ${statement.parent.name} does not exist (skipped)`, done)
+  const plan = (call: StatementCall): TableSteps => {
+    const named = (name: QualifiedName): NonNullable<ReturnType<typeof findIndex>> => {
+      const found = findIndex(call, name)
+      if (found === null) throw new SqlFailure('NO_SUCH_RELATION', [name.name], name.at)
+      authorizeAccess(call.actor, call.definitions, found.table, { use: 'alter' }, name.at)
+      return found
+    }
+    const refuse = (why: string): never => {
+      throw new SqlFailure('INDEX_NOT_ATTACHABLE', [statement.partition.name, statement.parent.name, why])
+    }
+    const { table: parent, index } = named(statement.parent)
+    if (parent.partitioning === undefined)
+      throw invalidPartitioning(`index "${statement.parent.name}" is not partitioned`, statement.parent.at)
+    const { table, index: own } = named(statement.partition)
+    if (table.partitionOf?.parent !== parent.oid)
+      refuse(`It is not an index on a partition of table "${parent.name}".`)
+    const isSame =
+      own && index ? isSameIndex(table, own, parent, index) : own === index && hasSameKey(table, parent)
+    if (!isSame)
+      throw invalidPartitioning(
+        `cannot attach index "${statement.partition.name}" as a partition of index "${statement.parent.name}": their definitions do not match`,
+      )
+    if ((own?.parentIndex ?? index?.id) !== index?.id) refuse('It is already attached to another index.')
+    if (index !== null && table.indexes.some((other) => other !== own && other.parentIndex === index.id))
+      refuse(`Another index is already attached for partition "${table.name}".`)
+    const attach = (next: TableDefinition): TableDefinition =>
+      own && index ? withIndexAttached(next, own, index.id) : withKeyAttached(next, true)
+    const message = `Index ${statement.partition.name} attached`
+    return {
+      tables: [parent, table],
+      steps: [tableStep(host, newestOf(table), attach, { message }), validityStep(host, parent)],
+    }
+  }
+  inTableSteps(deps, given, plan, done)
+}

@@ -1,0 +1,110 @@
+/**
+ * Table steps (F23): a statement that changes several tables, one after another in one transaction. Each step can
+ * validate or rewrite the rows of its table, and is planned with the schema that the earlier ones have left.
+ */
+
+import { errorOf } from '../../api/command-error.ts'
+import { objectLock } from '../../engine/locks/lock-request.ts'
+import { must } from '../../lib/assert.ts'
+import type { TableDdlContext } from '../../sql/ddl/constraints.ts'
+import type { TableDefinition } from '../../sql/schema/definition.ts'
+import { isBeingChanged } from '../../sql/schema/pending-change.ts'
+import { type RunStatement, type StatementCall, type TransactionCall, withNewestSchema } from '../call.ts'
+import type { QueryHost } from '../host.ts'
+import { failed, messageResult, type StatementCallback, type StatementOutcome } from '../runtime/outcome.ts'
+import type { ReadDeps } from '../scans/reads.ts'
+import { holderOf } from '../session/session-holder.ts'
+import { waitForTable } from '../write-sets/table-wait.ts'
+import { ddlContext, nextVersion } from './change-schema.ts'
+import { inSchemaTransaction } from './own-transaction.ts'
+import { replaceTable } from './validation.ts'
+
+export interface TableSteps {
+  /** They are locked exclusively before the first step, so that no step waits while it holds part of the change. */
+  readonly tables: readonly TableDefinition[]
+  /** The first gives the result, and carries the audit note. */
+  readonly steps: readonly RunStatement[]
+}
+
+/** `plan` throws SqlFailure. It is called again whenever the statement has had to wait. */
+export function inTableSteps(
+  { host, reads }: ReadDeps,
+  given: StatementCall,
+  plan: (call: StatementCall) => TableSteps,
+  done: StatementCallback,
+): void {
+  const run = (call: TransactionCall, end: StatementCallback): void => {
+    const { tables, steps } = plan(call)
+    const busy = tables.find(isBeingChanged)
+    if (busy !== undefined) return waitForTable(host, call, busy, end)
+    const holder = holderOf(host, call.session)
+    const missing = tables
+      .map(({ oid = 0 }) => objectLock(oid, 'exclusive'))
+      .filter((lock) => !holder.holds(lock))
+    if (missing.length === 0) runSteps(host, call, steps, end)
+    else
+      holder.lock(call, missing, 'wait', (error) => end(error ? { kind: 'error', error } : { kind: 'again' }))
+  }
+  inSchemaTransaction(host, reads, given, run, done)
+}
+
+function runSteps(
+  host: QueryHost,
+  call: TransactionCall,
+  steps: readonly RunStatement[],
+  done: StatementCallback,
+): void {
+  const { transaction, control } = call
+  const { state } = transaction
+  const { note: _note, ...options } = call.options
+  let result: StatementOutcome | null = null
+  const fail: StatementCallback = (outcome) => {
+    transaction.restore(state)
+    done(outcome)
+  }
+  const start = (at: number): void => {
+    const step = steps[at]
+    if (step === undefined) return done(must(result, 'result of the first step'))
+    if (control.failure !== null) return fail(failed(control.failure))
+    // A table can have thousands of partitions, whose steps must neither nest nor keep the node busy.
+    const end: StatementCallback = (outcome) =>
+      host.clock.defer(() => {
+        if (outcome.kind === 'error') return fail(outcome)
+        // Until a step has changed something, the statement can start again, and so be authorized again.
+        if (outcome.kind === 'again') return at === 0 ? done(outcome) : start(at)
+        result ??= outcome
+        start(at + 1)
+      })
+    try {
+      step(withNewestSchema(at === 0 ? call : { ...call, options }), end)
+    } catch (error) {
+      end({ kind: 'error', error: errorOf(host, error) })
+    }
+  }
+  start(0)
+}
+
+/** The step that replaces a table by what `change` makes of its next version. It does nothing if that is the same. */
+export function tableStep(
+  host: QueryHost,
+  find: (call: StatementCall) => TableDefinition,
+  change: (next: TableDefinition, ddl: TableDdlContext) => TableDefinition,
+  { message = '', isCascade = false } = {},
+): RunStatement {
+  return (call, done) => {
+    const table = find(call)
+    const ddl = ddlContext(host, call, table)
+    const next = nextVersion(table)
+    const after = change(next, ddl)
+    const answer = (): void => done(messageResult(message))
+    if (after === next) answer()
+    else replaceTable(host, call, { ...ddl, table, after, isCascade }, done, answer)
+  }
+}
+
+/** A locked table as the earlier steps have left it. */
+export function newestOf({
+  oid = 0,
+}: TableDefinition): (call: Pick<StatementCall, 'definitions'>) => TableDefinition {
+  return ({ definitions }) => must(definitions.tableByOid(oid), 'locked table')
+}

@@ -1,0 +1,120 @@
+/**
+ * PartitionMap (F23): finds the partition of a row, and those that a condition allows.
+ *
+ * The values that the bounds give for the first key column divide that column into slots: each such value is one, and
+ * so is each gap before, between and after them. All values of a slot can be in the same partitions.
+ */
+
+import type { Definitions, TableDefinition } from '../schema/definition.ts'
+import type { PartitionBound, RangeLimit } from '../schema/definition-parts.ts'
+import { partitionsOf } from '../schema/partitions.ts'
+import { compareValues } from '../types/compare.ts'
+import type { Value } from '../types/value.ts'
+
+export const NULL_SLOT = -1
+
+/** Both ends are included. */
+export type SlotRange = readonly [first: number, last: number]
+
+const RANKS = { minvalue: -1, value: 0, maxvalue: 1 } as const
+
+export function compareLimits(a: readonly RangeLimit[], b: readonly RangeLimit[]): number {
+  for (const [at, { kind, value }] of a.entries()) {
+    const other = b[at] as RangeLimit
+    if (kind !== 'value' || other.kind !== 'value') return RANKS[kind] - RANKS[other.kind]
+    const order = compareValues(value, other.value)
+    if (order !== 0) return order
+  }
+  return 0
+}
+
+export function boundOfPartition({ partitionOf }: TableDefinition): PartitionBound {
+  return (partitionOf as NonNullable<typeof partitionOf>).bound
+}
+
+const maps = new WeakMap<readonly TableDefinition[], PartitionMap>()
+
+export function partitionMapOf(definitions: Definitions, parent: TableDefinition): PartitionMap {
+  const partitions = partitionsOf(definitions, parent)
+  const map = maps.get(partitions) ?? new PartitionMap(partitions)
+  maps.set(partitions, map)
+  return map
+}
+
+export class PartitionMap {
+  readonly defaultPartition: TableDefinition | null
+  /** Sorted, and without duplicates. The value at index i is the slot 2i + 1. */
+  readonly #values: readonly Value[]
+  /** The partitions of each slot, in the order of their bounds. */
+  readonly #slots: TableDefinition[][]
+  readonly #ofNull: TableDefinition | null
+
+  constructor(partitions: readonly TableDefinition[]) {
+    const all = partitions.map((table) => ({ table, ...boundOfPartition(table) }))
+    const fallback = all.find(({ kind }) => kind === 'default')?.table ?? null
+    this.defaultPartition = fallback
+    this.#ofNull = all.find(({ values }) => values.includes(null))?.table ?? fallback
+    this.#values = all
+      .flatMap(({ values, from, to }) => [...values, from[0]?.value ?? null, to[0]?.value ?? null])
+      .filter((value) => value !== null)
+      .sort(compareValues)
+      .filter((value, at, sorted) => at === 0 || compareValues(sorted[at - 1] as Value, value) !== 0)
+    this.#slots = Array.from({ length: 2 * this.#values.length + 1 }, () => [])
+    for (const { table, values } of all)
+      for (const value of values) this.#slots[this.slotOf(value)]?.push(table)
+    const ranges = all.filter(({ kind }) => kind === 'range').sort((a, b) => compareLimits(a.from, b.from))
+    // With several columns, the others decide about a row whose first column equals that of a bound.
+    const isComposite = ranges.some(({ from }) => from.length > 1)
+    for (const { table, from, to } of ranges) {
+      const isOpen = !isComposite && to[0]?.kind === 'value'
+      const last = this.#slotOfLimit(to) - Number(isOpen)
+      for (let slot = this.#slotOfLimit(from); slot <= last; slot++) this.#slots[slot]?.push(table)
+    }
+    if (fallback !== null)
+      for (const slot of this.#slots) if (slot.length === 0 || isComposite) slot.push(fallback)
+  }
+
+  get lastSlot(): number {
+    return this.#slots.length - 1
+  }
+
+  slotOf(value: Value): number {
+    if (value === null) return NULL_SLOT
+    let [low, high] = [0, this.#values.length]
+    while (low < high) {
+      const middle = (low + high) >> 1
+      const order = compareValues(this.#values[middle] as Value, value)
+      if (order === 0) return 2 * middle + 1
+      if (order < 0) low = middle + 1
+      else high = middle
+    }
+    return 2 * low
+  }
+
+  #slotOfLimit([first]: readonly RangeLimit[]): number {
+    return first?.kind === 'value' ? this.slotOf(first.value) : first?.kind === 'minvalue' ? 0 : this.lastSlot
+  }
+
+  /** `key` has the values of the key columns. Returns null if no partition takes the row. */
+  route(key: readonly Value[]): TableDefinition | null {
+    if (key.includes(null)) return this.#ofNull
+    const candidates = this.#slots[this.slotOf(key[0] as Value)] ?? []
+    if (key.length === 1) return candidates[0] ?? null
+    const point = key.map((value): RangeLimit => ({ kind: 'value', value }))
+    const holds = ({ kind, from, to }: PartitionBound): boolean =>
+      kind === 'default' || (compareLimits(from, point) <= 0 && compareLimits(point, to) < 0)
+    return candidates.find((table) => holds(boundOfPartition(table))) ?? null
+  }
+
+  /** The partitions that can have rows in these slots, in the order of the slots. The default partition is last. */
+  select(ranges: readonly SlotRange[]): TableDefinition[] {
+    const found = new Set<TableDefinition>()
+    for (const [first, last] of ranges.toSorted(([a], [b]) => a - b))
+      for (let slot = Math.max(first, 0); slot <= last; slot++)
+        for (const table of this.#slots[slot] ?? []) found.add(table)
+    if (this.#ofNull !== null && ranges.some(([first]) => first === NULL_SLOT)) found.add(this.#ofNull)
+    if (this.defaultPartition !== null && found.delete(this.defaultPartition))
+      found.add(this.defaultPartition)
+    return [...found]
+  }
+}

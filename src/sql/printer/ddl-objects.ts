@@ -1,0 +1,62 @@
+/** The DDL of one object, and its place in a restore. */
+
+import type { Dialect } from '../environment.ts'
+import type { SchemaObject } from '../schema/objects.ts'
+
+/** Only an object from `classic`, which cannot grant, has separate `privileges`. */
+const AFTER_ROWS = [
+  'foreign key',
+  'check',
+  'partition',
+  'row security',
+  'privileges',
+  'trigger',
+  'default privileges',
+  'refresh',
+] as const
+
+export interface ObjectDdl {
+  readonly kind: SchemaObject['kind'] | 'namespace' | 'table' | 'membership' | (typeof AFTER_ROWS)[number]
+  /** 0 in a schema from before cluster version 12. */
+  readonly oid: number
+  /** '' for a database or a namespace. */
+  readonly namespace: string
+  readonly name: string
+  /** The statements must run in this dialect and database. */
+  readonly dialect: Dialect
+  readonly database: string
+  /** The first creates the object. There are none for the sequence of an identity column, which its table creates. */
+  readonly statements: readonly string[]
+  /** The OIDs of the objects that it needs. For a foreign key they are its table and then the referenced one. */
+  readonly dependsOn: readonly number[]
+  /** A cluster version before 12 can run the statements. */
+  readonly isClassic: boolean
+  /** What the statements do not reproduce, or ''. */
+  readonly warning: string
+}
+
+export type DdlScript = Pick<ObjectDdl, 'statements' | 'dialect' | 'database'>
+
+/** Whether it is added to its first dependency after the rows, as a constraint or trigger is to its table. */
+export function isAddedAfterRows({ kind }: Pick<ObjectDdl, 'kind'>): boolean {
+  return AFTER_ROWS.some((each) => each === kind)
+}
+
+/** Triggers and policies, which may need any other object. */
+export function isTableCode({ kind }: Pick<ObjectDdl, 'kind'>): boolean {
+  return kind === 'trigger' || kind === 'row security'
+}
+
+/** The views and routines that follow the tables in `all`, and the objects that need one of those or a table. */
+export function createdAfterTables(all: readonly ObjectDdl[]): ReadonlySet<ObjectDdl> {
+  const late = new Set<ObjectDdl>()
+  const oids = new Set(all.flatMap(({ kind, oid }) => (kind === 'table' ? oid : [])))
+  for (const object of all.slice(all.findIndex(({ kind }) => kind === 'table') + 1)) {
+    const { kind, oid, dependsOn } = object
+    if (kind === 'table' || isAddedAfterRows(object)) continue
+    if (kind !== 'view' && kind !== 'routine' && !dependsOn.some((needed) => oids.has(needed))) continue
+    late.add(object)
+    oids.add(oid)
+  }
+  return late
+}
