@@ -222,6 +222,23 @@ test('F11: a session whose node is cut off is closed before they are dropped', (
   assert.match(`${owner.closedBecause}`, /lost contact/)
 })
 
+test('F11: ON COMMIT also applies if the last trigger of a statement ends with an INSERT', async () => {
+  for (const [written, log] of [
+    ['emptied', 'kept'],
+    ['kept', 'emptied'],
+  ]) {
+    const session = new LocalSession()
+    await ask(
+      session,
+      `CREATE TEMP TABLE emptied (n int) ON COMMIT DELETE ROWS; CREATE TABLE kept (n int);
+      CREATE FUNCTION log() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO ${log} VALUES (1); RETURN NULL; END';
+      CREATE TRIGGER log AFTER INSERT ON ${written} FOR EACH ROW EXECUTE FUNCTION log()`,
+    )
+    assert.equal(await ask(session, `INSERT INTO ${written} VALUES (1)`), '')
+    assert.equal(await ask(session, 'SELECT (TABLE kept), count(*) FROM emptied'), '1 0', written)
+  }
+})
+
 test('M7: the shards know nothing of them, and a statement cannot use both', () => {
   const cluster = new TaskCluster({ names: ['n1'] })
   const node = must(cluster.gateway.node, 'node')

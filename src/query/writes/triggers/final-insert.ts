@@ -51,13 +51,15 @@ export function endLastTrigger({ control }: TransactionCall): LastTrigger['outco
 
 /** Returns the trigger that this write ends, if it is a final insert. The write must fire no triggers itself. */
 export function triggerEndedBy(
-  { control, executor, parsed, transaction }: TransactionCall,
+  { control, executor, parsed, session, transaction }: TransactionCall,
   { template, inputs }: WritePlan,
   inputBytes: () => number,
 ): LastTrigger | null {
   const last = control.outer && lastTriggers.get(control.outer)
   if (!last || executor.routine?.depth !== 1 || control.sleepMs > 0) return null
   if (template.kind !== 'insert' || template.conflict !== null || inputs.rows.length !== 1) return null
+  // F11: this commit would skip ON COMMIT.
+  if (session.temporarySchema !== null) return null
   const { host, snapshot, state } = transaction
   // The replicas of a shard cannot draw sequence values (M16).
   if (host !== host.hosts.meta || snapshot !== null || !state.draft.isEmpty) return null
