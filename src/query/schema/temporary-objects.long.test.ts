@@ -239,6 +239,36 @@ test('F11: ON COMMIT also applies if the last trigger of a statement ends with a
   }
 })
 
+test('F11: a schema change that was planned before a temporary one is planned again if that matters', () => {
+  const cluster = new SmallCluster()
+  const admin = new SimSqlConnection(cluster, cluster.leader)
+  admin.run('CREATE TABLE kept (n int); CREATE ROLE reader')
+  admin.run('CREATE DATABASE shop')
+  /** `change` waits for the locks of `temporary`, and is then sent again. */
+  const race = (owner: SimSqlConnection, temporary: string, change: string): string => {
+    owner.run(`BEGIN; ${temporary}`)
+    admin.send(change)
+    cluster.pass(200)
+    assert.equal(admin.answer, null)
+    assert.equal(owner.run('COMMIT'), 'COMMIT')
+    return admin.wait()
+  }
+  const owner = new SimSqlConnection(cluster, cluster.follower)
+  owner.run('CREATE TEMP VIEW v AS TABLE kept')
+  race(owner, 'CREATE OR REPLACE TEMP VIEW v AS SELECT 1 AS n', 'DROP TABLE kept CASCADE')
+  assert.equal(owner.run('TABLE v'), '1')
+  assert.equal(
+    race(owner, 'CREATE TEMP TABLE t (); GRANT SELECT ON t TO reader', 'DROP ROLE reader'),
+    'ERROR 2BP01',
+  )
+  race(
+    new SimSqlConnection(cluster, cluster.follower, 'shop'),
+    'CREATE TEMP TABLE t ()',
+    'DROP DATABASE shop',
+  )
+  assert.equal(temporaryCount(cluster.leader), 1)
+})
+
 test('M7: the shards know nothing of them, and a statement cannot use both', () => {
   const cluster = new TaskCluster({ names: ['n1'] })
   const node = must(cluster.gateway.node, 'node')

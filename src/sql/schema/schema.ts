@@ -47,7 +47,13 @@ import {
   routineKey,
 } from './schema-keys.ts'
 import { isTemporaryNamespace } from './temporary.ts'
-import { changesPermanent, isSelfContained, isTemporaryChange, permanentPart } from './temporary-changes.ts'
+import {
+  changesPermanent,
+  isSelfContained,
+  isTemporaryChange,
+  orphansTemporary,
+  permanentPart,
+} from './temporary-changes.ts'
 
 /** What a change stores for each definition that it carries. */
 interface Completion {
@@ -328,6 +334,7 @@ export class Schema implements Definitions, SavedObjects {
     })
     if (typeof changed === 'string') return changed
     const next = changed.schema
+    if (orphansTemporary(change, this, next)) return 'again'
     const isTemporary = isTemporaryChange(change, this)
     if (isTemporary && next.#nextOid === this.#nextOid && isSelfContained(change, this))
       [next.epoch, next.#objectEpoch] = [this.epoch, this.#objectEpoch]

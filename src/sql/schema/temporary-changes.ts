@@ -1,11 +1,13 @@
 /** Changes of temporary objects (F11): how they are recognized, and who has to know of them. */
 
+import { rolesNamedIn } from './access-changes.ts'
 import { type Definitions, isTable, type NamespaceDefinition, type TableDefinition } from './definition.ts'
+import { databaseOf } from './namespace-names.ts'
 import { neededBy } from './needed-objects.ts'
 import { dependenciesOf } from './object-kinds.ts'
 import type { SchemaObject } from './objects.ts'
 import type { SchemaChange } from './schema-change.ts'
-import { isTemporaryNamespace, isTemporaryObject } from './temporary.ts'
+import { isTemporaryNamespace, isTemporaryObject, temporaryNamespacesOf } from './temporary.ts'
 
 /** The namespace of each definition that the change creates, replaces or drops. */
 function namespacesOf(
@@ -49,12 +51,40 @@ export function oidsNeededBy(definition: TableDefinition | SchemaObject): readon
 /**
  * Whether a temporary change comes to depend on nothing that exists. No other session has to know of such a change, so
  * it leaves the epoch alone. Otherwise a stream of temporary tables could starve a migration (Q5).
+ *
+ * Another session may have planned to replace the same definitions, as CASCADE does. Only a table has a version that
+ * reveals this, and it covers the sequences that the table owns.
  */
 export function isSelfContained({ tables, objects = [] }: SchemaChange, before: Definitions): boolean {
   const created = new Set([...tables, ...objects].map(({ after }) => after?.oid))
   const isNew = (oid: number): boolean =>
     created.has(oid) && (before.tableByOid(oid) ?? before.objectByOid(oid)) === null
-  return [...tables, ...objects].every(({ after }) => after === null || oidsNeededBy(after).every(isNew))
+  const replaced = objects.flatMap(({ oid }) => before.objectByOid(oid) ?? [])
+  return (
+    replaced.every((old) => old.kind === 'sequence' && old.owner !== undefined) &&
+    [...tables, ...objects].every(({ after }) => after === null || oidsNeededBy(after).every(isNew))
+  )
+}
+
+/**
+ * Whether the change drops a role or a database that a temporary object still needs. Its epoch does not show that it
+ * was planned before that object existed.
+ */
+export function orphansTemporary(
+  { objects = [] }: SchemaChange,
+  before: Definitions,
+  after: Definitions,
+): boolean {
+  const dropped = objects
+    .flatMap((object) => (object.after === null && before.objectByOid(object.oid)) || [])
+    .filter(({ kind }) => kind === 'role' || kind === 'database')
+  return dropped.some(({ kind, name, oid }) =>
+    temporaryNamespacesOf(after).some((namespace) =>
+      kind === 'database'
+        ? databaseOf(namespace.name) === name
+        : after.membersOf(namespace.name).some((member) => rolesNamedIn(member, before).includes(oid)),
+    ),
+  )
 }
 
 /** The change that drops these temporary namespaces with their contents. Nothing else can depend on those. */
