@@ -20,6 +20,7 @@ import { routineOf } from '../../sql/schema/routines.ts'
 import { copiesNote, type SchemaChange } from '../../sql/schema/schema-change.ts'
 import { isService, withoutGrants } from './holders.ts'
 import { authorizeAccess, mayDrawFrom, mayExecute, mayWrite } from './object-access.ts'
+import { authorizeTemporaryRename } from './temporary-access.ts'
 
 /** R20: accounts below `service` may fill only half of the schema limits, which leaves room for operators. */
 export function schemaQuotaFailure({ role }: Actor, definitions: Definitions, at = -1): SqlFailure | null {
@@ -67,12 +68,14 @@ export function authorizeChangeByRole(
     if (old?.kind === 'routine' && (old.author !== SERVICE_AUTHOR || !isService(role)))
       throw new SqlFailure('NOT_OWNER', [`${old.isProcedure ? 'procedure' : 'function'} ${old.name}`], at)
     if (after?.kind === 'routine') authorizeOverload(definitions, after, at)
+    authorizeTemporaryRename(old, after, at)
   }
   for (const { id, after } of tables) {
     const table = definitions.tableById(id)
     if (after !== null) authorizeDefaults(actor, definitions, table, after, at)
     if (after !== null && isOwned(after)) authorizeOwnedExpressions(definitions, table, after, at)
     if (table === null) continue
+    authorizeTemporaryRename(table, after?.pending ?? after, at)
     if (after !== null) authorizeTriggers(actor, definitions, table, after, at)
     // CASCADE drops the foreign keys of tables that the statement does not name.
     if (after !== null && foreignKeysOf(after).length < foreignKeysOf(table).length)

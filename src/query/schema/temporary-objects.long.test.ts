@@ -269,6 +269,20 @@ test('F11: a schema change that was planned before a temporary one is planned ag
   assert.equal(temporaryCount(cluster.leader), 1)
 })
 
+test('F26: a service cannot rename the temporary table of an administrator to hide another', async () => {
+  const roles = new RoleNode()
+  await roles.node.rows("CREATE USER worker WITH PASSWORD 'a long password' ROLE service")
+  await roles.run(
+    'root',
+    `CREATE FUNCTION prepare() RETURNS void SECURITY DEFINER LANGUAGE plpgsql AS $$ BEGIN ${OBJECTS}; END $$`,
+    'GRANT CONNECT ON DATABASE kvorum TO worker',
+    'GRANT EXECUTE ON FUNCTION prepare TO worker',
+  )
+  await roles.run('worker', 'SELECT prepare()', 'CREATE TEMP TABLE own ()', 'ALTER TABLE own RENAME TO mine')
+  for (const object of ['TABLE t', 'VIEW v'])
+    assert.match(await roles.ask('worker', `ALTER ${object} RENAME TO secrets`), /^ERROR 42501/, object)
+})
+
 test('M7: the shards know nothing of them, and a statement cannot use both', () => {
   const cluster = new TaskCluster({ names: ['n1'] })
   const node = must(cluster.gateway.node, 'node')
