@@ -283,6 +283,14 @@ test('F26: a service cannot rename the temporary table of an administrator to hi
     assert.match(await roles.ask('worker', `ALTER ${object} RENAME TO secrets`), /^ERROR 42501/, object)
 })
 
+test('F11: the copy of a permanent namespace cannot get the name of a temporary one', async () => {
+  const node = new SqlNode()
+  const session = new LocalSession(node)
+  await node.rows('CREATE NAMESPACE pg_temp_1')
+  assert.equal(await ask(session, 'CREATE TABLE pg_temp_1.t AS SELECT 1; TABLE pg_temp_1.t'), '1')
+  assert.equal(await ask(session, 'CREATE DATABASE copy TEMPLATE kvorum'), '0A000')
+})
+
 test('M7: the shards know nothing of them, and a statement cannot use both', () => {
   const cluster = new TaskCluster({ names: ['n1'] })
   const node = must(cluster.gateway.node, 'node')

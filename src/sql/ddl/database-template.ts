@@ -33,6 +33,7 @@ import { oidsOfTable } from '../schema/oids.ts'
 import { schemasOf } from '../schema/resolver.ts'
 import type { SchemaChange } from '../schema/schema-change.ts'
 import { systemNamespaces } from '../schema/system-tables.ts'
+import { isTemporaryNamespace } from '../schema/temporary.ts'
 import { typeOwnerOf } from '../schema/user-types.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import { isList, type Value } from '../types/value.ts'
@@ -98,6 +99,10 @@ export class DatabaseTemplate {
     const database = created.name
     const definitions = this.#definitions
     const moved = (namespace: string): string => namespaceName(database, schemaName(definitions, namespace))
+    // F11: `classic` does not reserve the prefix `pg_`, and the leader would drop such a copy.
+    const reserved = this.#namespaces.find(({ name }) => isTemporaryNamespace(moved(name)))
+    if (reserved !== undefined)
+      throw new SqlFailure('NOT_COPYABLE', ['schema', reserved.name, 'has the name of a temporary schema'])
     const copied = <T extends Definition>(definition: T): T => {
       const newOid = (oid: number): number => {
         if (!this.#ranks.has(oid) && (definitions.tableByOid(oid) ?? definitions.objectByOid(oid)) !== null)
