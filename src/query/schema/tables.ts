@@ -13,11 +13,17 @@ import { checkUserTable } from '../../sql/ddl/user-quota.ts'
 import { PARTITIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
-import { type Definitions, emptied, type TableDefinition } from '../../sql/schema/definition.ts'
+import {
+  type Definitions,
+  emptied,
+  type TableDefinition,
+  withRestartedVersions,
+} from '../../sql/schema/definition.ts'
 import { ownedSequences } from '../../sql/schema/object-users.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { creationNamespace, lookUpRelation, searchedName } from '../../sql/schema/resolver.ts'
 import type { NamespaceReplacement } from '../../sql/schema/schema-change.ts'
+import { isTemporaryObject } from '../../sql/schema/temporary.ts'
 import { newTableKind } from '../authorization.ts'
 import { type RunnerOf, type StatementCall, type SyntaxOf, tableOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
@@ -166,7 +172,8 @@ export const truncate: RunnerOf<'truncate'> = (host, call, statement, done) => {
   const busy = [...tables].find(isBeingChanged)
   if (busy !== undefined) return waitForTable(host, call, busy, done)
   const changes = [...tables].map((table) => {
-    return { ...replaced(table, emptied(nextVersion(table))), isEmptied: true }
+    const after = emptied(nextVersion(isTemporaryObject(table) ? withRestartedVersions(table) : table))
+    return { ...replaced(table, after), isEmptied: true }
   })
   const names = [...tables].map(({ namespace, name }) => `${namespace}.${name}`)
   const answer = messageResult(`Table ${names.join(', ')} truncated successfully`)

@@ -4,10 +4,12 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { actorOf } from '../../api/actor.ts'
 import { ROOT } from '../../api/execute.ts'
+import { internalCommands } from '../../engine/commands/command-table.ts'
 import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import { POSTGRES } from '../../sql/environment.ts'
 import { parse } from '../../sql/parser/parse.ts'
+import { encodeSchemaChange } from '../../sql/schema/schema-change.ts'
 import { temporaryNamespacesOf } from '../../sql/schema/temporary.ts'
 import type { Machine } from '../../testing/node-sim/machine.ts'
 import { SmallCluster } from '../../testing/node-sim/small-cluster.ts'
@@ -17,6 +19,7 @@ import { RoleNode } from '../../testing/queries/role-node.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 import { TaskCluster } from '../../testing/queries/task-cluster.ts'
 import { PlanCache } from '../plan-cache.ts'
+import { replaced } from './change-schema.ts'
 
 const OBJECTS = `CREATE TEMP TABLE t (id serial PRIMARY KEY, n int); INSERT INTO t (n) VALUES (7);
   CREATE TEMP VIEW v AS TABLE t`
@@ -289,6 +292,26 @@ test('F11: the copy of a permanent namespace cannot get the name of a temporary 
   await node.rows('CREATE NAMESPACE pg_temp_1')
   assert.equal(await ask(session, 'CREATE TABLE pg_temp_1.t AS SELECT 1; TABLE pg_temp_1.t'), '1')
   assert.equal(await ask(session, 'CREATE DATABASE copy TEMPLATE kvorum'), '0A000')
+})
+
+test('F11: TRUNCATE does not use up the versions of a temporary table', async () => {
+  const session = new LocalSession()
+  const { executor } = session.node
+  const { engine } = executor
+  await ask(session, 'CREATE TEMP TABLE t (gone int, n int UNIQUE)')
+  await ask(session, 'ALTER TABLE t DROP gone, ALTER n TYPE bigint, ADD m int DEFAULT 5')
+  const table = must(engine.tables.definitions.tables[0], 'table')
+  const aged = { namespaces: [], tables: [replaced(table, { ...table, version: 64_999 })] }
+  const command = { spec: internalCommands.changeSchema, database: 0, args: [encodeSchemaChange(aged)] }
+  await new Promise((resolve) => executor.execute(command, session.node.options(), resolve))
+  assert.equal(engine.tables.definitions.tables[0]?.version, 64_999)
+  for (const round of [1, 2]) {
+    assert.equal(
+      await ask(session, `INSERT INTO t VALUES (9); TRUNCATE t; INSERT INTO t VALUES (${round})`),
+      '',
+    )
+    assert.equal(await ask(session, 'TABLE t'), `${round} 5`)
+  }
 })
 
 test('M7: the shards know nothing of them, and a statement cannot use both', () => {

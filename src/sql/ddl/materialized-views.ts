@@ -10,12 +10,11 @@ import {
   type MaterializedView,
   type NamespaceMember,
   type TableDefinition,
+  withRestartedVersions,
 } from '../schema/definition.ts'
 import { isMaterialized, queryView } from '../schema/materialized-views.ts'
 import { lookUpRelation, type NameResolution } from '../schema/resolver.ts'
 
-/** Rows store their table's version in two bytes, and every refresh uses up two versions. */
-const RESTARTED_VERSION = 30_000
 const ALLOWED_CHANGES: ReadonlySet<TableChange['kind']> = new Set([
   'rename table',
   'rename column',
@@ -74,17 +73,9 @@ export function withPopulated(view: MaterializedView, isPopulated: boolean): Mat
   return { ...view, version: view.version + 1, materialized: { ...view.materialized, isPopulated } }
 }
 
-/** The definition for a new table id. No row refers to an earlier version, so their numbers can start again. */
+/** The definition for a new table id. */
 export function unpopulated(view: MaterializedView): MaterializedView {
-  const next = { ...withPopulated(view, false), indexes: emptied(view).indexes }
-  if (next.version < RESTARTED_VERSION) return next
-  const columns = view.columns.map((column) => ({
-    ...column,
-    earlier: [],
-    addedIn: 1,
-    droppedIn: column.droppedIn === 0 ? 0 : 2,
-  }))
-  return { ...next, version: 2, columns }
+  return withRestartedVersions({ ...withPopulated(view, false), indexes: emptied(view).indexes })
 }
 
 /** PostgreSQL compares rows by a unique index. Nothing here needs one, but migrations must stay valid there. */

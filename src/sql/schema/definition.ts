@@ -461,6 +461,21 @@ export function emptied(table: TableDefinition): TableDefinition {
   return { ...table, indexes: table.indexes.filter(({ state }) => state !== 'dropped') }
 }
 
+/** Rows store their table's version in two bytes, and every refresh or TRUNCATE uses some up. */
+const RESTARTED_VERSION = 30_000
+
+/** For a table that gets a new id. No row refers to an earlier version, so their numbers can start again. */
+export function withRestartedVersions<Table extends TableDefinition>(table: Table): Table {
+  if (table.version < RESTARTED_VERSION) return table
+  const columns = table.columns.map((column) => ({
+    ...column,
+    earlier: [],
+    addedIn: 1,
+    droppedIn: column.droppedIn === 0 ? 0 : 2,
+  }))
+  return { ...table, version: 2, columns }
+}
+
 /** The old and new forms of the triggers that a planned change affects. Planning copies only those. */
 export function changedTriggers(before: TableDefinition, after: TableDefinition): TriggerDefinition[] {
   const [old, next] = [triggersOf(before), triggersOf(after)]
