@@ -314,6 +314,17 @@ test('F11: TRUNCATE does not use up the versions of a temporary table', async ()
   }
 })
 
+test('F11: a read-only transaction can write them, but cannot draw from a permanent sequence', async () => {
+  const session = new LocalSession()
+  await ask(session, `CREATE SEQUENCE s; CREATE TEMP TABLE u (n int DEFAULT nextval('s')); ${OBJECTS}`)
+  await ask(session, 'SET default_transaction_read_only = on')
+  for (const text of ['INSERT INTO u DEFAULT VALUES', "INSERT INTO u VALUES (nextval('s'))"]) {
+    assert.equal(await ask(session, text), '25006', text)
+    assert.equal(await ask(session, `${text}; SELECT 1`), '25006', text)
+  }
+  assert.equal(await ask(session, 'INSERT INTO t (n) VALUES (8) RETURNING id'), '2')
+})
+
 test('M7: the shards know nothing of them, and a statement cannot use both', () => {
   const cluster = new TaskCluster({ names: ['n1'] })
   const node = must(cluster.gateway.node, 'node')

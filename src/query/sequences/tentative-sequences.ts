@@ -12,6 +12,7 @@ import {
   noteDrawn,
   sequenceOf,
 } from '../../sql/schema/sequence-counter.ts'
+import { isTemporaryObject } from '../../sql/schema/temporary.ts'
 import { integerOf } from '../../sql/types/integer.ts'
 import type { Integer } from '../../sql/types/value.ts'
 import type { SequenceDraw } from '../../sql/write-format/draw-request.ts'
@@ -70,6 +71,11 @@ export class TentativeSequences implements SequenceAccess {
   /** The same, with the counters that the attempt has assumed. */
   get predictedDraws(): readonly SequenceDraw[] {
     return this.draws.map((draw) => ({ ...draw, expected: this.#uses.get(draw.oid)?.start ?? null }))
+  }
+
+  /** F11: whether a read-only transaction may draw from them. */
+  get areTemporary(): boolean {
+    return [...this.#uses.values()].every(({ sequence }) => isTemporaryObject(sequence))
   }
 
   /** Whether the attempt saw the granted counters, and drew no more than was granted. */

@@ -208,8 +208,10 @@ export class LocalRun<T> {
     const { outcome, context, locks, sequences, records } = attempt
     const { call } = this.options
     if (outcome.kind === 'again') return this.#done(outcome)
-    if (records !== null) this.#kept = attempt
     const { draws } = sequences
+    if (call.session.isReadOnly && !sequences.areTemporary)
+      return this.#done(failed(new SqlFailure('READ_ONLY', ['nextval() or setval()'])))
+    if (records !== null) this.#kept = attempt
     const drawLocks = keepsSequenceLocks(call) ? sequenceLocks(call, draws) : []
     for (const lock of drawLocks) locks.require(lock)
     const missing = [...locks.missing.values()]

@@ -4,7 +4,7 @@ import type { Meter } from '../../protocol/cost-meter.ts'
 import type { PlanContext } from '../../sql/binder/statement.ts'
 import type { StatementSyntax } from '../../sql/parser/syntax.ts'
 import { queryOf } from '../../sql/parser/walk.ts'
-import { isOtherTemporary } from '../../sql/schema/temporary.ts'
+import { isOtherTemporary, isTemporaryObject } from '../../sql/schema/temporary.ts'
 import { planWrite } from '../../sql/write-plan/plan-write.ts'
 import type { PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
 import type { QueryHost } from '../host.ts'
@@ -28,6 +28,8 @@ export class WritePlans {
     const planned = this.#cache.get(call, meter)
     // F3: replicas would not fire the triggers.
     if (planned.plan?.uses.triggers && !firesTriggers) return null
+    // F11: replicas would also draw from a permanent sequence, which a read-only transaction must not do.
+    if (planned.plan && call.session?.isReadOnly && isTemporaryObject(planned.plan.table)) return null
     // P6: replicas do not authorize the use of a sequence, whereas a query does so for each value.
     for (const oid of planned.plan?.uses.drawsFrom ?? [])
       if (!mayDrawFrom(call.actor, call.definitions, oid) || mayBeOfOtherSession(call, oid)) return null
