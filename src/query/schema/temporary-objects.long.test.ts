@@ -325,6 +325,22 @@ test('F11: a read-only transaction can write them, but cannot draw from a perman
   assert.equal(await ask(session, 'INSERT INTO t (n) VALUES (8) RETURNING id'), '2')
 })
 
+test('F11: a session that has lost them does not go on with the permanent tables that they hid', () => {
+  const cluster = new SmallCluster()
+  const { leader, follower } = cluster
+  const [admin, owner] = [new SimSqlConnection(cluster, leader), new SimSqlConnection(cluster, follower)]
+  admin.run('CREATE TABLE t AS SELECT 1 AS n')
+  owner.run('CREATE TEMP TABLE t (n int)')
+  // A real connection takes a moment to close, and may have received further statements by then.
+  owner.connection.close = () => {}
+  cluster.network.isolate(follower.name)
+  cluster.until('it is dropped', () => temporaryCount(leader) === 0)
+  cluster.network.heal()
+  cluster.until('its node knows that', () => temporaryCount(follower) === 0)
+  assert.match(owner.run('DELETE FROM t'), /^(ERROR|FATAL)/)
+  assert.equal(admin.run('TABLE t'), '1')
+})
+
 test('M7: the shards know nothing of them, and a statement cannot use both', () => {
   const cluster = new TaskCluster({ names: ['n1'] })
   const node = must(cluster.gateway.node, 'node')
