@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { encodeSchemaChange } from '../../sql/schema/schema-change.ts'
+import { until } from '../../testing/live/live-node.ts'
 import { RoleNode } from '../../testing/queries/role-node.ts'
 
 const DENIED = /^ERROR 42501/
@@ -100,6 +101,26 @@ test('F12: other sessions read the old rows until a refresh commits, and the nex
   await roles.run('app@shop', 'DELETE FROM t WHERE id = 1; COMMIT')
   assert.equal(await next, 'REFRESH MATERIALIZED VIEW')
   assert.equal(await count(), '24999')
+})
+
+test('F12: a schema change that has waited for a new view finds that the view needs its table', async () => {
+  const policy = 'CREATE TABLE p (id int); CREATE POLICY p ON p USING (id IN (SELECT id FROM t))'
+  for (const [creation, change, refusal] of [
+    ['CREATE MATERIALIZED VIEW m AS TABLE t', 'DROP TABLE t', /^ERROR 2BP01/],
+    [
+      'CREATE MATERIALIZED VIEW m AS TABLE t WITH NO DATA',
+      'ALTER TABLE t ALTER id TYPE text',
+      /^ERROR 0A000/,
+    ],
+    [policy, 'DROP TABLE t', /^ERROR 2BP01/],
+  ] as const) {
+    const roles = new RoleNode()
+    await roles.run('root', 'CREATE TABLE t (id int)', `BEGIN; ${creation}`)
+    const waiting = roles.ask('root@postgres', change)
+    await until(() => roles.node.executor.engine.locks.stats.waiters === 1)
+    await roles.run('root', 'COMMIT')
+    assert.match(await waiting, refusal)
+  }
 })
 
 test('F12: refreshes never use up the schema versions of a table', async () => {

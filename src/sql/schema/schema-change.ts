@@ -32,6 +32,11 @@ export interface TableReplacement {
   readonly isEmpty: boolean
 }
 
+/** Whether it creates a table whose query or policies can use other tables, whose versions do not show that. */
+export function isNewWithQueries({ id, after }: TableReplacement): boolean {
+  return id === 0 && (after?.materialized ?? after?.rowSecurity) !== undefined
+}
+
 export interface ObjectReplacement {
   readonly oid: number
   /** Null drops the object. */

@@ -31,6 +31,7 @@ import { DEFAULT_NAMESPACE_OID, FIRST_OID, LAST_OID, oidsFrom, oidsOfTable, with
 import { inputKey } from './routines.ts'
 import { changesPolicies, changesPrivileges, changesRules } from './rules-epoch.ts'
 import {
+  isNewWithQueries,
   SCHEMA_LIMITS,
   type SchemaChange,
   type SchemaLimit,
@@ -420,7 +421,8 @@ export class Schema implements Definitions, SavedObjects {
     const { namespaces, tables, objects = [] } = change
     const next = new Schema(this.epoch + 1, this)
     if (!changesPermanent(change, this)) next.permanentVersion = this.permanentVersion
-    if (!objects.every(({ after }) => isIndependent(after, this))) next.#objectEpoch = next.epoch
+    if (!objects.every(({ after }) => isIndependent(after, this)) || tables.some(isNewWithQueries))
+      next.#objectEpoch = next.epoch
     for (const { name, before, after } of namespaces) {
       const old = next.#namespaces.clashWith(after ?? { name, dialect: 'postgres' })
       if ((old?.definition.revision ?? 0) !== before) return 'again'
