@@ -104,6 +104,10 @@ export class BatchedInsert implements RowWriter {
     return true
   }
 
+  hasWritten(): boolean {
+    return false
+  }
+
   lock(): never {
     throw new SqlFailure('NOT_SUPPORTED', ['A locking clause in a statement that runs in batches', ''])
   }

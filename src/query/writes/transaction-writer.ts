@@ -219,6 +219,10 @@ export class TransactionWriter {
     return !this.#isBatched(table)
   }
 
+  hasWritten(key: ByteString): boolean {
+    return this.#written.has(key)
+  }
+
   *lock(mark: LockTarget, keys: readonly ByteString[], most: number): Waits<readonly (Tuple | null)[]> {
     const { table, strength, wait } = mark
     const tried = wait === 'wait' ? keys : yield* this.#tryLocks(mark, keys, most)

@@ -87,6 +87,10 @@ export class TriggerWriter implements RowWriter {
     return this.store.needsLocks(mark)
   }
 
+  hasWritten(key: ByteString): boolean {
+    return this.store.hasWritten(key)
+  }
+
   lock(mark: RowMark, keys: readonly ByteString[], most: number): Pauses<readonly (Tuple | null)[]> {
     return (mark.table.partitioning ? this.#partitions : this.store).lock(mark, keys, most)
   }

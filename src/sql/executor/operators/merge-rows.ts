@@ -196,8 +196,9 @@ class MergeRun {
     const { merge, input, seq, recheck } = this.#plan
     if (this.#pendingKeys.has(key)) yield* this.#write()
     const isChanged = newest?.at(SEQ_COLUMN) !== seq(row, operator.frame)
-    if (this.#affected.has(key) || (isChanged && this.#writer.isLarge))
-      throw new SqlFailure('SECOND_MERGE_ACTION')
+    // A query of WITH may have written the row too.
+    const isAffected = this.#affected.has(key) || this.#writer.hasWritten(key)
+    if (isAffected || (isChanged && this.#writer.isLarge)) throw new SqlFailure('SECOND_MERGE_ACTION')
     let action: CompiledAction | null = chosen
     if (isChanged) {
       row.columns = input.columns.map((column, at): Value[] => [

@@ -45,6 +45,8 @@ export interface RowWriter {
   readonly hasRivals: boolean
   /** False for the table of a large statement, which no other transaction can see. */
   needsLocks(mark: RowMark): boolean
+  /** Whether any write of the statement has changed the row with this storage key since the last endBatch(). */
+  hasWritten(key: ByteString): boolean
   /** The tuples of the batch are no longer needed. */
   endBatch(waiter: Waiter): Pauses
   /** Precedes the input of a write. Returns true if its triggers need the rows to be written one at a time. */
