@@ -206,8 +206,13 @@ SELECT relname FROM pg_class WHERE relkind IN ('m', 'v') AND relnamespace = 'pub
 --> relname name
 --> by_key
 --> untyped
+CREATE MATERIALIZED VIEW setter AS SELECT set_config('lock_timeout', '5s', false);
+REFRESH MATERIALIZED VIEW setter;
+SHOW lock_timeout;
+--> lock_timeout text
+--> 0
 DROP TABLE sale CASCADE;
-DROP MATERIALIZED VIEW untyped;
+DROP MATERIALIZED VIEW untyped, setter;
 SELECT count(*) FROM pg_matviews;
 --> count bigint
 --> 0

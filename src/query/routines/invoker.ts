@@ -136,7 +136,7 @@ export class RoutineInvoker implements RoutineAccess {
     session.isInRoutine = true
     const frame = run.executor.routine as RoutineFrame
     session.isConfined = frame.actor.isConfined === true
-    const keepsCallerSettings = session.isConfined && !isConfined
+    const keepsCallerSettings = routine.isRefresh === true || (session.isConfined && !isConfined)
     if (keepsCallerSettings) session.pushSettings()
     try {
       // Such a caller could otherwise put its own tables and functions first.

@@ -27,7 +27,7 @@ export function isTemporary({ namespace }: RoutineDefinition): boolean {
 /** The actor of a routine's statements. Throws SqlFailure to deny the call. */
 export function actorInRoutine(
   call: CodeCaller,
-  { definition, callerAuthors, isAuthorized }: ResolvedRoutine,
+  { definition, callerAuthors, isRefresh }: ResolvedRoutine,
   trigger: TriggerData | undefined,
 ): Actor {
   const { author, isSecurityDefiner } = definition
@@ -36,8 +36,7 @@ export function actorInRoutine(
   if (isTemporary(definition))
     return limitedByAccount(caller, actorOf(session.principal), executor.newestDefinitions)
   // The function of a trigger was authorized when the trigger was created.
-  if (trigger === undefined && !isAuthorized)
-    authorizeExecution(caller, definition, callerAuthors !== undefined)
+  if (trigger === undefined && !isRefresh) authorizeExecution(caller, definition, callerAuthors !== undefined)
   const actor = isSecurityDefiner ? asAuthor(author, caller, executor.newestDefinitions) : caller
   return actorOfCode({ actor, session, executor }, author)
 }

@@ -1,6 +1,6 @@
 /**
  * The query of a materialized view as stored code (F12). It runs as a SECURITY DEFINER function of its author would,
- * so it gains nothing from whoever refreshes the view, and cannot change that session's role or search path.
+ * so it gains nothing from whoever refreshes the view, and cannot change that session's role or settings.
  */
 
 import type { ResolvedRoutine } from '../../sql/expression/routine-access.ts'
@@ -59,7 +59,7 @@ function routineOf({ namespace, name, materialized }: MaterializedView): Resolve
   return {
     argumentTypes: [],
     resultType: ROW_COUNT,
-    isAuthorized: true,
+    isRefresh: true,
     definition: {
       ...{ kind: 'routine', oid: 0, namespace, name, dialect: 'postgres' },
       ...{ isProcedure: false, parameters: [], typeOid: declaredOid(ROW_COUNT), returnsSet: false },

@@ -22,8 +22,8 @@ export interface ResolvedRoutine {
   readonly resultType: SqlType
   /** F26: the authors of the views and parameter defaults that contain the call, if there are any. */
   readonly callerAuthors?: readonly number[] | undefined
-  /** The statement's own privileges cover the call. */
-  readonly isAuthorized?: true
+  /** F12: it is the query of a materialized view. The statement's own privileges cover the call. */
+  readonly isRefresh?: true
 }
 
 /** Why a trigger function is called. The rows have the fields of `rowType`. */
