@@ -44,6 +44,19 @@ test('F12: a refresh runs as the author, whoever asks for it', async () => {
   assert.equal(await roles.ask('app@shop', 'TABLE m'), '7')
 })
 
+test("F26: neither a role's view nor its SECURITY DEFINER function releases an administrator's lock", async () => {
+  const roles = await withShop()
+  await roles.run(
+    'app@shop',
+    'CREATE MATERIALIZED VIEW m AS SELECT pg_advisory_unlock(1) WITH NO DATA',
+    'CREATE FUNCTION unlock() RETURNS bool SECURITY DEFINER RETURN pg_advisory_unlock(1)',
+  )
+  await roles.run('root@shop', 'SELECT pg_advisory_lock(1)')
+  for (const text of ['REFRESH MATERIALIZED VIEW m', 'SELECT unlock()'])
+    assert.match(await roles.ask('root@shop', text), DENIED, text)
+  assert.equal(await roles.ask('app@shop', 'SELECT pg_try_advisory_lock(1)'), 'f')
+})
+
 test('F12: readers need a grant on the view only, and its owner needs none to refresh it', async () => {
   const roles = await withShop()
   await roles.run('app@shop', 'CREATE MATERIALIZED VIEW m AS TABLE t')

@@ -7,7 +7,7 @@ import { isAtLeast, type SqlRole } from '../../engine/accounts/account.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ResolvedRoutine, TriggerData } from '../../sql/expression/routine-access.ts'
 import { databaseOf } from '../../sql/schema/namespace-names.ts'
-import type { RoutineDefinition } from '../../sql/schema/objects.ts'
+import { ROOT_AUTHOR, type RoutineDefinition } from '../../sql/schema/objects.ts'
 import type { RoutineFrame } from '../call.ts'
 import { actorOfCode, type CodeCaller } from '../code-actor.ts'
 import { allows, asAuthor, isService, limitedByAccount } from '../privileges/holders.ts'
@@ -37,8 +37,12 @@ export function actorInRoutine(
     return limitedByAccount(caller, actorOf(session.principal), executor.newestDefinitions)
   // The function of a trigger was authorized when the trigger was created.
   if (trigger === undefined && !isRefresh) authorizeExecution(caller, definition, callerAuthors !== undefined)
-  const actor = isSecurityDefiner ? asAuthor(author, caller, executor.newestDefinitions) : caller
-  return actorOfCode({ actor, session, executor }, author)
+  const limited = actorOfCode({ actor: caller, session, executor }, author)
+  if (!isSecurityDefiner) return limited
+  const actor = asAuthor(author, caller, executor.newestDefinitions)
+  const definer = actorOfCode({ actor, session, executor }, author)
+  // It starts afresh with its author's privileges, but still runs in the session of an administrator.
+  return limited.isConfined && author !== ROOT_AUTHOR ? { ...definer, isConfined: true } : definer
 }
 
 /** F26: only a SECURITY DEFINER routine can have privileges that its caller lacks. */
