@@ -11,6 +11,7 @@ export interface ObjectDescription {
   readonly catalog:
     | 'pg_class'
     | 'pg_constraint'
+    | 'pg_extension'
     | 'pg_policy'
     | 'pg_trigger'
     | 'pg_type'

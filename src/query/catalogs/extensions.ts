@@ -10,6 +10,7 @@ import { LAST_OID } from '../../sql/schema/oids.ts'
 import { lookUpNamespace } from '../../sql/schema/resolver.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import { shownOwner } from './access.ts'
+import type { ObjectDescription } from './descriptions.ts'
 import { type CatalogObjects, cached, ROOT_OID } from './objects.ts'
 
 export const UUID_FUNCTION = 'uuid_generate_v4'
@@ -41,6 +42,14 @@ export function* extensionRows(objects: CatalogObjects): Generator<SystemRow> {
   }
   if ([...objects.members()].some(callsUuidFunction))
     yield { ...row(UUID_OSSP_OID, 'uuid-ossp', extensionNamespace(objects)), extrelocatable: true }
+}
+
+/** Each installed extension has the comment that it comes with. */
+export function extensionDescriptions(objects: CatalogObjects): ObjectDescription[] {
+  return Array.from(extensionRows(objects), ({ oid, extname }) => {
+    const text = AVAILABLE_EXTENSIONS.get(`${extname}`)?.comment ?? ''
+    return { catalog: 'pg_extension', oid: Number(oid), column: 0, text }
+  })
 }
 
 export function* availableExtensionRows(objects: CatalogObjects): Generator<SystemRow> {

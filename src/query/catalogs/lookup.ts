@@ -76,7 +76,7 @@ import { isUnderPolicies } from '../privileges/row-security.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import type { AccountDirectory } from './account-directory.ts'
 import { databaseComment, descriptionsOf, schemaDescriptions } from './descriptions.ts'
-import { extensionNamespace, UUID_FUNCTION } from './extensions.ts'
+import { extensionDescriptions, extensionNamespace, UUID_FUNCTION } from './extensions.ts'
 import { type CatalogIndex, CatalogObjects, indexesOf, nodeTree, relationsOf } from './objects.ts'
 import { partitionTreeOf } from './partition-lookup.ts'
 import { PrivilegeInquiry } from './privileges.ts'
@@ -261,11 +261,13 @@ export class SchemaLookup implements CatalogLookup {
         : undefined
     if (catalog === 'pg_database') return databaseComment(objects, oid)
     const described =
-      owner !== null
-        ? descriptionsOf(owner)
-        : schema === undefined
-          ? textSearchDescriptions
-          : schemaDescriptions(objects, schema)
+      catalog === 'pg_extension'
+        ? extensionDescriptions(objects)
+        : owner !== null
+          ? descriptionsOf(owner)
+          : schema === undefined
+            ? textSearchDescriptions
+            : schemaDescriptions(objects, schema)
     const found = described.find(
       (each) => each.oid === oid && each.column === column && (catalog ?? each.catalog) === each.catalog,
     )

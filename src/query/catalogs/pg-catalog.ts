@@ -25,7 +25,7 @@ import {
   type ObjectDescription,
   schemaDescriptions,
 } from './descriptions.ts'
-import { availableExtensionRows, extensionRows } from './extensions.ts'
+import { availableExtensionRows, extensionDescriptions, extensionRows } from './extensions.ts'
 import { SchemaLookup } from './lookup.ts'
 import {
   type CatalogColumn,
@@ -439,6 +439,7 @@ function* descriptions(objects: CatalogObjects): Generator<SystemRow> {
   }
   yield* textSearchDescriptions.map(rowOf)
   for (const name of objects.namespaces()) yield* schemaDescriptions(objects, name).map(rowOf)
+  yield* extensionDescriptions(objects).map(rowOf)
   for (const member of objects.members()) yield* descriptionsOf(member).map(rowOf)
   for (const { oid, comment } of objects.routines())
     if (comment !== undefined) yield { objoid: oid, classoid: CATALOG_OIDS.pg_proc, description: comment }

@@ -227,3 +227,10 @@ DROP EXTENSION IF EXISTS pg_trgm, ltree, unaccent, pgcrypto CASCADE;
 SELECT to_regclass('near'), to_regproc('folded'), count(*) FROM pg_extension;
 --> to_regclass regclass | to_regproc regproc | count bigint
 --> NULL | NULL | 1
+
+-- An extension comes with a comment, which pg_dump and psql read.
+CREATE EXTENSION pgcrypto SCHEMA public;
+SELECT extname, description, obj_description(e.oid, 'pg_extension') = description AS same FROM pg_extension e JOIN pg_description ON objoid = e.oid AND classoid = 'pg_extension'::regclass ORDER BY 1;
+--> extname name | description text | same boolean
+--> pgcrypto | cryptographic functions | t
+--> plpgsql | PL/pgSQL procedural language | t

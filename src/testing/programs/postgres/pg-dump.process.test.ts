@@ -34,10 +34,10 @@ function runFile(server: TestEndpoint, database: string, file: string): Promise<
   return run('psql', server, '-Xq', '-v', 'ON_ERROR_STOP=1', '-f', file, database)
 }
 
-/** The statements of a dump, without its random key and the comment that uuid-ossp comes with. */
+/** The statements of a dump, without its random key. */
 async function dump(server: TestEndpoint, ...args: readonly string[]): Promise<string> {
   const text = await run('pg_dump', server, ...args)
-  return text.replace(/^(--|\\(un)?restrict|COMMENT ON EXTENSION).*$/gm, '').replace(/\n+/g, '\n')
+  return text.replace(/^(--|\\(un)?restrict).*$/gm, '').replace(/\n+/g, '\n')
 }
 
 async function compare(t: TestContext, kvorum: TestEndpoint, postgres: TestEndpoint): Promise<void> {
