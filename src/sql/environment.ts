@@ -148,7 +148,7 @@ export const MAINTENANCE_LEVEL = 16
 /** The cluster version in which one command stages records of several tables, as the copy of a database does. */
 export const DATABASE_COPIES_LEVEL = 17
 
-/** The cluster version that adds CHECK … NOT VALID, and INCLUDE in primary keys. */
+/** The cluster version that adds CHECK … NOT VALID, NULLS NOT DISTINCT, and INCLUDE in primary keys. */
 export const CONSTRAINT_FORMS_LEVEL = 17
 
 /** The cluster version that adds composite types, row types and domains (F10). */

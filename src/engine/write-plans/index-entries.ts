@@ -55,9 +55,10 @@ export function entryWithValues(
   values: readonly Value[],
   key: ByteString,
 ): IndexEntry {
-  const { id, isUnique, keys } = index.definition
+  const { id, isUnique, isNullUnique, keys } = index.definition
   const prefix = keyspace.index(id) + checkKeySize(encodeDirected(index.types, keys, values))
-  if (isUnique && !values.includes(null)) return { index, key: prefix, holder: key, value: key }
+  if (isUnique && (isNullUnique || !values.includes(null)))
+    return { index, key: prefix, holder: key, value: key }
   return { index, key: prefix + key, holder: null, value: keys === undefined ? '' : key }
 }
 

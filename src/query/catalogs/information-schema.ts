@@ -431,7 +431,7 @@ function* constraints(objects: CatalogObjects): Generator<RowParts> {
           is_deferrable: yesOrNo(constraint.index.timing !== undefined),
           initially_deferred: yesOrNo(constraint.index.timing === 'deferred'),
         }),
-        nulls_distinct: constraint.kind === 'u' ? 'YES' : null,
+        nulls_distinct: constraint.kind === 'u' ? yesOrNo(!constraint.index.isNullUnique) : null,
       },
     ]
   for (const check of notNullChecks(objects))

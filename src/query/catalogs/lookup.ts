@@ -27,7 +27,7 @@ import { direction } from '../../sql/printer/deparse/calls.ts'
 import { printPolicyCondition } from '../../sql/printer/deparse/policy-text.ts'
 import { printView, type ViewStyle } from '../../sql/printer/deparse/view-text.ts'
 import { foreignKeyText, TIMINGS } from '../../sql/printer/foreign-key-text.ts'
-import { operatorClassClause, storageClause } from '../../sql/printer/index-clauses.ts'
+import { nullsClause, operatorClassClause, storageClause } from '../../sql/printer/index-clauses.ts'
 import { boundText, partitionKeyText } from '../../sql/printer/partition-text.ts'
 import { type PrintedTriggerParts, triggerText } from '../../sql/printer/trigger-text.ts'
 import { columnOf } from '../../sql/rows/layout.ts'
@@ -260,14 +260,14 @@ export class SchemaLookup implements CatalogLookup {
         ? [...objects.namespaces()].find((name) => objects.namespaceOid(name) === oid)
         : undefined
     if (catalog === 'pg_database') return databaseComment(objects, oid)
+    if (catalog === 'pg_extension')
+      return extensionDescriptions(objects).find((each) => each.oid === oid)?.text ?? null
     const described =
-      catalog === 'pg_extension'
-        ? extensionDescriptions(objects)
-        : owner !== null
-          ? descriptionsOf(owner)
-          : schema === undefined
-            ? textSearchDescriptions
-            : schemaDescriptions(objects, schema)
+      owner !== null
+        ? descriptionsOf(owner)
+        : schema === undefined
+          ? textSearchDescriptions
+          : schemaDescriptions(objects, schema)
     const found = described.find(
       (each) => each.oid === oid && each.column === column && (catalog ?? each.catalog) === each.catalog,
     )
@@ -410,7 +410,8 @@ export class SchemaLookup implements CatalogLookup {
     const on = (table.partitioning ? 'ONLY ' : '') + this.#qualified(table, !isPretty)
     const head = `CREATE ${isUnique ? 'UNIQUE ' : ''}INDEX ${quoteIdentifier(name)} ON ${on}`
     const where = predicate === undefined ? '' : ` WHERE ${this.storedText(predicate, table, isPretty)}`
-    return `${head} USING ${declaredMethodOf(index)} ${keyList(keys, texts)}${storageClause(index)}${where}`
+    const options = nullsClause(index) + storageClause(index)
+    return `${head} USING ${declaredMethodOf(index)} ${keyList(keys, texts)}${options}${where}`
   }
 
   constraintText(oid: number, isPretty: boolean): string | null {
@@ -438,7 +439,8 @@ export class SchemaLookup implements CatalogLookup {
     const texts = this.#keyTexts(found.index, isPretty)
     const keys = texts.slice(0, found.index.columns.length)
     const timing = TIMINGS[found.index.timing ?? 'immediate']
-    return `${found.kind === 'p' ? 'PRIMARY KEY' : 'UNIQUE'} ${keyList(keys, texts)}${timing}`
+    const kind = found.kind === 'p' ? 'PRIMARY KEY' : `UNIQUE${nullsClause(found.index)}`
+    return `${kind} ${keyList(keys, texts)}${timing}`
   }
 
   triggerText(oid: number, isPretty: boolean): string | null {

@@ -316,6 +316,7 @@ function* indexes(objects: CatalogObjects): Generator<SystemRow> {
       indnatts: columns.length + included.length,
       indnkeyatts: columns.length,
       indisunique: index.isUnique,
+      indnullsnotdistinct: index.isNullUnique === true,
       indisprimary: index.isPrimary,
       indimmediate: index.timing === undefined,
       // An index that is still being backfilled was validated by its transaction (P22).
@@ -438,8 +439,8 @@ function* descriptions(objects: CatalogObjects): Generator<SystemRow> {
     return { objoid: oid, classoid: CATALOG_OIDS[catalog], objsubid: column, description: text }
   }
   yield* textSearchDescriptions.map(rowOf)
-  for (const name of objects.namespaces()) yield* schemaDescriptions(objects, name).map(rowOf)
   yield* extensionDescriptions(objects).map(rowOf)
+  for (const name of objects.namespaces()) yield* schemaDescriptions(objects, name).map(rowOf)
   for (const member of objects.members()) yield* descriptionsOf(member).map(rowOf)
   for (const { oid, comment } of objects.routines())
     if (comment !== undefined) yield { objoid: oid, classoid: CATALOG_OIDS.pg_proc, description: comment }

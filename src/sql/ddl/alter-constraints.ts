@@ -141,8 +141,8 @@ export function withIndexAsConstraint(
   const key = { name, columns: names(index.columns), included: names(index.included), at }
   // F14: the entries of a deferrable constraint have another form, so it needs a new index.
   if (kind === 'unique' && constraint.timing !== undefined) {
-    const added = withConstraint(without, { ...key, kind, timing: constraint.timing }, ddl)
-    const { comment } = index
+    const { comment, isNullUnique } = index
+    const added = withConstraint(without, { ...key, kind, timing: constraint.timing, isNullUnique }, ddl)
     if (comment === undefined) return added
     return {
       ...added,

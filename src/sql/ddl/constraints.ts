@@ -54,6 +54,7 @@ interface IndexSyntax {
   readonly where?: WrittenExpression | null
   readonly method?: IndexMethod
   readonly isUnique: boolean
+  readonly isNullUnique?: boolean | undefined
   readonly timing?: KeyTiming | undefined
   readonly at: number
 }
@@ -162,8 +163,9 @@ export function withIndex(
   ddl: TableDdlContext,
   ending: 'key' | 'idx',
 ): TableDefinition {
-  const { columns: keys, included = [], isUnique, at } = syntax
+  const { columns: keys, included = [], isUnique, isNullUnique, at } = syntax
   const { dialect } = ddl.inputs.environment
+  if (isNullUnique) checkClusterVersion('NULLS NOT DISTINCT', ddl)
   const { method = 'btree' } = syntax
   const isOrdered = method === 'btree' || method === 'hash'
   const ids = keys.map(({ expression }) => {
@@ -190,6 +192,7 @@ export function withIndex(
     name: indexName(table, syntax, numbered(names), ending, ddl),
     columns: ids,
     isUnique,
+    ...(isNullUnique && { isNullUnique }),
     ...deferrableFields(table, syntax, ddl),
     state: ddl.hasRows ? 'filling' : 'ready',
     problem: '',
@@ -200,11 +203,12 @@ export function withIndex(
 
 function deferrableFields(
   { kind }: TableDefinition,
-  { timing = 'immediate', at }: IndexSyntax,
+  { timing = 'immediate', isNullUnique, at }: IndexSyntax,
   ddl: TableDdlContext,
 ): Partial<IndexDefinition> {
   if (timing === 'immediate') return {}
   checkClusterVersion('UNIQUE … DEFERRABLE', ddl, DEFERRABLE_UNIQUE_LEVEL)
+  if (isNullUnique) throw new SqlFailure('NOT_SUPPORTED', ['DEFERRABLE with NULLS NOT DISTINCT', ''], at)
   // Expired rows keep their entries for a while.
   if (kind === 'stream')
     throw new SqlFailure('NOT_SUPPORTED', ['UNIQUE … DEFERRABLE on a STREAM table', ''], at)

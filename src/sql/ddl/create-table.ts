@@ -43,7 +43,8 @@ export function newTable(
   const options = parent
     ? tableOptions(kind, parent.options, statement.options)
     : newTableOptions(statement, kind, isPlain)
-  const all = [...columns.flatMap(columnConstraints), ...constraints]
+  const written = [...columns.flatMap(columnConstraints), ...constraints]
+  const all = dialect === 'postgres' ? withoutRepeatedKeys(written) : written
   const keys = all.filter(({ kind }) => kind === 'primary key')
   if (keys.length > 1) throw new SqlFailure('MULTIPLE_PRIMARY_KEYS', [], at)
   if (keys.length === 0 && !isLenient && kind !== 'stream') {
@@ -73,17 +74,9 @@ export function newTable(
   if (key?.kind === 'primary key') definition = withPrimaryKey(definition, key, ddl)
   for (const column of columns) definition = withGeneration(definition, column, ddl)
   if (statement.partitionBy) definition = withPartitionKey(definition, statement.partitionBy)
-  // PostgreSQL builds one index for keys on the same columns.
-  const indexed = new Set([columnsText(key)])
-  for (const constraint of all.filter((each) => !isForeignKey(each))) {
-    const isRepeated =
-      dialect === 'postgres' &&
-      constraint.kind === 'unique' &&
-      constraint.name === '' &&
-      indexed.has(columnsText(constraint))
-    if (constraint !== key && !isRepeated) definition = withConstraint(definition, constraint, ddl)
-    indexed.add(columnsText(constraint))
-  }
+  for (const constraint of all)
+    if (constraint !== key && !isForeignKey(constraint))
+      definition = withConstraint(definition, constraint, ddl)
   for (const index of statement.indexes ?? [])
     definition = withIndex(definition, { ...index, name: '' }, ddl, 'idx')
   // A foreign key may reference any unique constraint of its own table.
@@ -96,10 +89,36 @@ function isForeignKey({ kind }: ConstraintSyntax): boolean {
   return kind === 'foreign key'
 }
 
-function columnsText(constraint: ConstraintSyntax | undefined): string {
+/**
+ * PostgreSQL builds one index for equal keys. It belongs to the primary key or else to the first of them, and takes the
+ * first name that was given. Unlike there, keys with different names all stay, because an export declares them so.
+ */
+function withoutRepeatedKeys(constraints: readonly ConstraintSyntax[]): readonly ConstraintSyntax[] {
+  const kept = constraints.map((constraint): ConstraintSyntax | null => constraint)
+  const primary = constraints.findIndex(({ kind }) => kind === 'primary key')
+  const firsts = new Map([[keyText(constraints[primary]), primary]])
+  for (const [position, constraint] of constraints.entries()) {
+    if (constraint.kind !== 'unique') continue
+    const text = keyText(constraint)
+    const at = firsts.get(text) ?? -1
+    const first = kept[at]
+    if (!first) firsts.set(text, position)
+    else if (first.name === '' || constraint.name === '') {
+      kept[at] = { ...first, name: first.name || constraint.name }
+      kept[position] = null
+    }
+  }
+  return kept.filter((constraint) => constraint !== null)
+}
+
+function keyText(constraint: ConstraintSyntax | undefined): string {
   if (constraint?.kind !== 'primary key' && constraint?.kind !== 'unique') return ''
-  const { columns, included = [], timing = 'immediate' } = constraint
-  return JSON.stringify([timing, [columns, included].map((names) => names.map(({ text }) => text))])
+  const { columns, included = [], timing = 'immediate', isNullUnique = false } = constraint
+  return JSON.stringify([
+    timing,
+    isNullUnique,
+    [columns, included].map((names) => names.map(({ text }) => text)),
+  ])
 }
 
 /** Whether the same statement would create both tables. */
@@ -120,10 +139,20 @@ export function isSameTable(a: TableDefinition, b: TableDefinition): boolean {
 
 /** The constraints in a column definition. */
 export function columnConstraints(column: ColumnSyntax): readonly ConstraintSyntax[] {
-  const { name, isPrimaryKey, primaryKeyName, isUnique, uniqueName, checks, at } = column
+  const {
+    name,
+    isPrimaryKey,
+    primaryKeyName,
+    isUnique,
+    uniqueName,
+    uniqueTiming: timing,
+    isNullUnique,
+    checks,
+    at,
+  } = column
   const constraints: ConstraintSyntax[] = []
   if (isPrimaryKey) constraints.push({ kind: 'primary key', name: primaryKeyName, columns: [name], at })
   if (isUnique)
-    constraints.push({ kind: 'unique', name: uniqueName, columns: [name], timing: column.uniqueTiming, at })
+    constraints.push({ kind: 'unique', name: uniqueName, columns: [name], timing, isNullUnique, at })
   return [...constraints, ...checks]
 }

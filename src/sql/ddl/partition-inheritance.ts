@@ -235,7 +235,8 @@ function shapeOfIndex(index: IndexDefinition): string {
   } = index
   const order = keys?.map((key) => [key.isDescending, key.isNullsFirst, meaningOf(key.expression)])
   const method = [isHash, declaredMethod, extractors, operatorClasses]
-  return JSON.stringify([columns, included, order, meaningOf(predicate), isUnique, method])
+  const uniqueness = [isUnique, index.isNullUnique]
+  return JSON.stringify([columns, included, order, meaningOf(predicate), uniqueness, method])
 }
 
 /** Whether `own`, an index of a partition, can belong to `index` of its parent. */

@@ -90,7 +90,7 @@ function parseColumnPart(
       return true
     case 'unique':
       reader.advance()
-      parseNulls(reader)
+      Object.assign(column, parseNulls(reader))
       column.isUnique = true
       if (reader.dialect === 'classic') return true
       column.uniqueName = name
@@ -245,7 +245,10 @@ function parseKeyColumns(reader: TokenReader): {
     return { columns: [], included: [], index: reader.name('an index name') }
   if (reader.is('using')) reader.unsupported('a constraint USING INDEX', 'name the columns instead')
   refuseTemporal(reader)
-  return { columns: reader.names(), included: parseIndexOptions(reader).included }
+  const columns = reader.names()
+  const { included, isNullUnique } = parseIndexOptions(reader)
+  if (isNullUnique) reader.fail('NULLS NOT DISTINCT must follow UNIQUE')
+  return { columns, included }
 }
 
 function parseConstraintBody(reader: TokenReader, name: string, at: number): ConstraintSyntax {
@@ -256,8 +259,7 @@ function parseConstraintBody(reader: TokenReader, name: string, at: number): Con
       return { kind: 'primary key', name, ...parseKeyColumns(reader), at }
     case 'unique':
       reader.advance()
-      parseNulls(reader)
-      return { kind: 'unique', name, ...parseKeyColumns(reader), at }
+      return { kind: 'unique', name, ...parseNulls(reader), ...parseKeyColumns(reader), at }
     case 'check':
       return parseCheck(reader, name, at)
     case 'foreign': {

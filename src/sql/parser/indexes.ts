@@ -32,7 +32,7 @@ export function parseCreateIndex(reader: TokenReader, at: number): StatementSynt
   const method = reader.take('using') ? parseMethod(reader) : 'btree'
   const columns = parseIndexKeys(reader, method)
   const isPostgres = reader.dialect === 'postgres'
-  const { included, parameters } = parseIndexOptions(reader)
+  const { included, parameters, isNullUnique } = parseIndexOptions(reader)
   const where = isPostgres && reader.take('where') ? parseWritten(reader) : null
   for (const word of ['include', 'nulls', 'with', 'tablespace', 'where']) {
     if (reader.word === word) reader.unsupported(`${word.toUpperCase()} in CREATE INDEX`)
@@ -47,6 +47,7 @@ export function parseCreateIndex(reader: TokenReader, at: number): StatementSynt
     method,
     ...(parameters.length > 0 && { parameters }),
     isUnique,
+    ...(isNullUnique && { isNullUnique }),
     ifNotExists,
     ...concurrency,
     at,
@@ -90,16 +91,19 @@ export function parseIndexKeys(
 export function parseIndexOptions(reader: TokenReader): {
   readonly included: readonly Name[]
   readonly parameters: readonly OptionSyntax[]
+  readonly isNullUnique?: boolean
 } {
   if (reader.dialect !== 'postgres') return { included: [], parameters: [] }
   const included = reader.take('include') ? reader.names() : []
-  parseNulls(reader)
+  const nulls = parseNulls(reader)
   const parameters = reader.take('with') ? parseOptions(reader) : []
   if (reader.takeAll('using index tablespace')) reader.unsupported('a tablespace')
-  return { included, parameters }
+  return { included, parameters, ...nulls }
 }
 
-export function parseNulls(reader: TokenReader): void {
-  if (reader.takeAll('nulls not distinct')) reader.unsupported('NULLS NOT DISTINCT')
-  reader.takeAll('nulls distinct')
+/** [NULLS [NOT] DISTINCT] */
+export function parseNulls(reader: TokenReader): { readonly isNullUnique?: boolean } {
+  if (reader.takeAll('nulls distinct') || !reader.takeAll('nulls not distinct')) return {}
+  if (reader.dialect === 'classic') reader.unsupported('NULLS NOT DISTINCT', 'use the dialect postgres')
+  return { isNullUnique: true }
 }

@@ -82,6 +82,7 @@ export interface ColumnSyntax extends Positioned {
   readonly primaryKeyName: string
   readonly uniqueName: string
   readonly uniqueTiming?: KeyTiming
+  readonly isNullUnique?: boolean
   /** The options of GENERATED … AS IDENTITY; null for other columns. */
   readonly identity: SequenceOptions | null
   /** GENERATED ALWAYS AS (…) STORED. */
@@ -101,8 +102,9 @@ export type ConstraintSyntax = Positioned & { readonly name: string } & (
         readonly included?: readonly Name[]
         /** USING INDEX, in which case `columns` is empty. */
         readonly index?: Name
-        /** Only a unique constraint can have one. */
+        /** Only a unique constraint can have these two. */
         readonly timing?: KeyTiming | undefined
+        readonly isNullUnique?: boolean | undefined
       }
     | {
         readonly kind: 'check'
@@ -366,6 +368,7 @@ export type StatementSyntax = Positioned &
         readonly method: IndexMethod
         readonly parameters?: readonly OptionSyntax[]
         readonly isUnique: boolean
+        readonly isNullUnique?: boolean
         readonly ifNotExists: boolean
       }
     | {

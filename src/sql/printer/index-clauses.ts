@@ -21,3 +21,7 @@ export function storageClause({ storageParameters }: IndexDefinition): string {
   const pairs = storageParameters?.map((pair) => pair.replace(/=(on|true|false|[^a-z].*)$/s, "='$1'"))
   return pairs === undefined ? '' : ` WITH (${pairs.join(', ')})`
 }
+
+export function nullsClause({ isNullUnique }: IndexDefinition): string {
+  return isNullUnique ? ' NULLS NOT DISTINCT' : ''
+}

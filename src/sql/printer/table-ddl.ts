@@ -23,7 +23,7 @@ import { columnTypeText, optionsText } from './describe.ts'
 import { printText } from './expression.ts'
 import type { DdlPrinter } from './expression-ddl.ts'
 import { TIMINGS } from './foreign-key-text.ts'
-import { operatorClassClause, storageClause } from './index-clauses.ts'
+import { nullsClause, operatorClassClause, storageClause } from './index-clauses.ts'
 import { partitionKeyText } from './partition-text.ts'
 
 export function commentOn(target: string, comment: string | undefined): string[] {
@@ -149,13 +149,16 @@ export class TableDdl {
       name === undefined ? '' : `CONSTRAINT ${printName(name)} `
     const list = (ids: readonly number[]): string => ids.map((id) => this.#column(id)).join(', ')
     const { primaryKey } = table
+    // In `postgres`, a primary key without a name would replace a unique constraint on the same columns.
+    const isRepeated =
+      this.#printer.dialect === 'postgres' &&
+      liveIndexes(table).some(({ columns }) => `${columns}` === `${primaryKey}`)
+    const keyName = isRepeated ? primaryKeyName(table) : table.primaryKeyName
     const parts = [
       ...liveColumns(table).map((column) => this.#columnDefinition(column)),
       ...(primaryKey.length === 0
         ? []
-        : [
-            `${named(table.primaryKeyName)}PRIMARY KEY (${list(primaryKey)})${this.#include(table.primaryKeyIncluded)}`,
-          ]),
+        : [`${named(keyName)}PRIMARY KEY (${list(primaryKey)})${this.#include(table.primaryKeyIncluded)}`]),
       ...liveIndexes(table)
         .filter((index) => this.#isConstraint(index))
         .map((index) => named(index.name) + this.#unique(index)),
@@ -193,9 +196,10 @@ export class TableDdl {
     return isUnique && keys === undefined && predicate === undefined
   }
 
-  #unique({ columns, included, timing }: IndexDefinition): string {
+  #unique(index: IndexDefinition): string {
+    const { columns, included, timing } = index
     const names = columns.map((id) => this.#column(id)).join(', ')
-    return `UNIQUE (${names})${this.#include(included)}${TIMINGS[timing ?? 'immediate']}`
+    return `UNIQUE${nullsClause(index)} (${names})${this.#include(included)}${TIMINGS[timing ?? 'immediate']}`
   }
 
   #index(index: IndexDefinition): string {
@@ -213,7 +217,8 @@ export class TableDdl {
     const head = `CREATE ${isUnique ? 'UNIQUE ' : ''}INDEX ${printName(name)} ON ${this.#name}`
     const method = declaredMethodOf(index)
     const using = method === 'btree' ? '' : ` USING ${method}`
-    return `${head}${using} (${items.join(', ')})${this.#include(included)}${storageClause(index)}${where}`
+    const options = this.#include(included) + nullsClause(index) + storageClause(index)
+    return `${head}${using} (${items.join(', ')})${options}${where}`
   }
 
   #include(ids: readonly number[] = []): string {

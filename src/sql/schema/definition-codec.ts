@@ -195,6 +195,7 @@ const INDEX_FIELDS: TaggedFields<IndexDefinition> = {
   dependsOn: [23, listOf(DEPENDENCY), 'note'],
   timing: [24, oneOf(['deferrable', 'deferred'])],
   parentIndex: [26, U32],
+  isNullUnique: [27, BOOLEAN],
 }
 const CHECK_FIELDS: TaggedFields<CheckDefinition> = {
   ...NUMBERED,

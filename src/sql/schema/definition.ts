@@ -101,6 +101,8 @@ export interface IndexDefinition extends Numbered {
   /** Column ids. */
   readonly columns: readonly number[]
   readonly isUnique: boolean
+  /** NULLS NOT DISTINCT: in a unique index, a NULL equals another NULL. From cluster version 17 on. */
+  readonly isNullUnique?: boolean
   /**
    * filling: the index is being backfilled; writes maintain it, but no query reads it yet. failed: existing rows
    * violate it, as `problem` describes. dropped: it has no name, and its entries await removal.

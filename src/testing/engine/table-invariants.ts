@@ -46,7 +46,8 @@ export function checkTable(store: Pick<MapStore, 'range'>, table: TableDefinitio
       const values = definition.columns.map((column) => row.at(column))
       const indexKey = keyspace.index(definition.id) + encodeIndexColumns(types, values)
       assert.ok(!indexed.has(indexKey), `A value occurs twice in index ${definition.name}`)
-      if (definition.isUnique && !values.includes(null)) indexed.set(indexKey, keySuffix(key))
+      if (definition.isUnique && (definition.isNullUnique || !values.includes(null)))
+        indexed.set(indexKey, keySuffix(key))
       else indexed.set(indexKey + keySuffix(key), '')
     }
   }

@@ -53,7 +53,7 @@ INSERT INTO payment VALUES (2, 1), (20, 1); REVOKE USAGE ON SCHEMA public FROM P
 const LEDGER = `
 CREATE EXTENSION ltree; CREATE TYPE pair AS (a int, b text); CREATE TABLE pairs OF pair (PRIMARY KEY (a));
 CREATE TABLE entry (id serial PRIMARY KEY DEFERRABLE INITIALLY DEFERRED, n int DEFAULT 5 CHECK (n > 0),
-  mail ltree NOT NULL DEFAULT '', " deferrable" int UNIQUE NULLS NOT DISTINCT, exclude ltree[]);
+  mail ltree NOT NULL DEFAULT '', " deferrable" int UNIQUE, exclude ltree[]);
 CREATE TABLE refund (n int NOT NULL, why text, PRIMARY KEY (id) INCLUDE (why)) INHERITS (entry);
 CREATE TABLE log (at int, url text, CHECK (at > 0)) PARTITION BY LIST ((at + 0)); CREATE INDEX ON log (at);
 CREATE TABLE today PARTITION OF log (CONSTRAINT small CHECK (at < 9)) DEFAULT; CREATE INDEX own ON today (at DESC);

@@ -14,9 +14,8 @@ type Tokens = readonly DumpToken[]
 /** A key, index or column is kept in a weaker form: the missing feature, its words, and what replaces them. */
 const WEAKER_FORMS: readonly (readonly [feature: RegExp, words: RegExp, by: string, consequence: string])[] =
   [
-    [/^DEFERRABLE$/, /\bdeferrable(?:\s+initially\s+\w+)?/, '', 'is checked after each statement'],
+    [/^DEFERRABLE\b/, /\bdeferrable(?:\s+initially\s+\w+)?/, '', 'is checked after each statement'],
     [/^INCLUDE /, /\binclude\s*\([^)]*\)/, '', 'is created without INCLUDE'],
-    [/^NULLS NOT DISTINCT$/, /\bnulls\s+not\s+distinct\b/, '', 'allows duplicates that contain NULL'],
     [/ in a primary key$/, /\bprimary\s+key\b/, 'UNIQUE', 'becomes a unique constraint'],
     [/^COLLATE /, /\bcollate\s+[\w."]+/, '', 'compares text by its bytes'],
     [/^a virtual generated column$/, /(?<=\))(?=[^)]*$)/, ' STORED', 'is stored'],
