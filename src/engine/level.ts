@@ -32,7 +32,7 @@
  *      `regprocedure`; `jsonpath` and its functions; corrected templates of to_char() and to_timestamp();
  *      a command that is certain to exceed the cost limit ends early; a large MSET counts less memory;
  *      a failed schema job keeps its error's number and values; shards;
- *      CHECK … NOT VALID, and INCLUDE in primary keys; `stage` takes several tables;
+ *      CHECK … NOT VALID, NULLS NOT DISTINCT, and INCLUDE in primary keys; `stage` takes several tables;
  *      triggers, DISABLE TRIGGER ALL and the rules epoch; generations of sequence counters;
  *      roles, owners and grants; temporary tables, materialized views, partitions and deferrable unique constraints
  */
