@@ -114,6 +114,19 @@ test('F23: a query reads only the partitions that its values allow, through thei
   assert.match(await plan('SELECT id FROM t WHERE id < extract(month FROM now())::int'), /\bhigh\b[^;]*never/)
 })
 
+test('F23: IN with a short subquery looks up its rows in the partitions', async () => {
+  const session = await sessionWith('INSERT INTO t SELECT g, g FROM generate_series(0, 999) g')
+  const next = 'SELECT id FROM t WHERE id >= 19 ORDER BY id LIMIT 2 FOR UPDATE SKIP LOCKED'
+  const repeated = 'SELECT x FROM (VALUES (5), (5), (NULL), (30), (2000)) v (x)'
+  for (const [text, rows] of [
+    [`UPDATE t SET n = 0 WHERE id IN (${next}) RETURNING id`, '19;20'],
+    [`SELECT n FROM t WHERE id IN (${repeated}) ORDER BY n`, '5;30'],
+  ] as const) {
+    assert.doesNotMatch(`${await run(session, `EXPLAIN ${text}`)}`, /semi join/)
+    assert.equal(await run(session, text), rows)
+  }
+})
+
 test('F23: pruning, ordering and routing agree with an ordinary table', async () => {
   const random = new SeededRandom(23)
   const pick = <T>(items: readonly T[]): T => items[random.below(items.length)] as T

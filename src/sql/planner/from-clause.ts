@@ -20,7 +20,7 @@ import {
 } from './conjuncts.ts'
 import { ROW_COST } from './costs.ts'
 import { equivalences, type JoinItem, joinItems } from './join-items.ts'
-import { lateralJoin, planJoin } from './join-methods.ts'
+import { distinctRight, lateralJoin, planJoin } from './join-methods.ts'
 import { type DependentItem, type JoinProblem, orderJoins, type Part } from './join-order.ts'
 import type { OrderGoal } from './order-goal.ts'
 import { orderedJoins } from './ordered-sources.ts'
@@ -235,15 +235,14 @@ function planDependent(item: JoinItem, filters: readonly Expression[], scope: Pl
   return {
     relations,
     requires,
-    joinTo: (left, keepsOrder) =>
-      parameterize(
-        planJoin(
-          { type, left: projected(left, computed), right: part.node, keepsOrder, ...conditions },
-          scope,
-        ),
-        left,
-        on,
-      ),
+    joinTo: (left, keepsOrder, parameterizeLeft) => {
+      const request = { type, left: projected(left, computed), right: part.node, keepsOrder, ...conditions }
+      const best = parameterize(planJoin(request, scope), left, on)
+      // F23: a lookup join cannot read a partitioned table, so its scan runs once for each key of the subquery.
+      const isFree = type === 'semi' && !keepsOrder && left.kind === 'append'
+      const keys = isFree && scope.planning.allows('swapped joins') ? distinctRight(request) : null
+      return (keys && parameterizeLeft?.(best, keys, keyed)) ?? best
+    },
   }
 }
 

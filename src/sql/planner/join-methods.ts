@@ -195,14 +195,14 @@ function probingCost(scan: ScanNode, keys: JoinInputs['keys'], rows: number, pla
 
 /** A semi-join equals an inner join with the subquery's distinct keys, which can then be looked up in the table. */
 function lookupsFromSubquery(request: JoinInputs, rows: number, planning: Planning): JoinNode | null {
-  const { left, right, keys, rest } = request
+  const right = distinctRight(request)
+  return right && lookupJoin(swapped({ ...request, type: 'inner', right }), rows, planning)
+}
+
+/** The right side with which an inner join has the rows of a semi-join, or null if there is none. */
+export function distinctRight({ right, keys, rest }: JoinInputs): PlanNode | null {
   const columns = keys.flatMap(([, column]) => (column.kind === 'column' ? [column] : []))
-  if (rest.length > 0 || columns.length < keys.length) return null
-  return lookupJoin(
-    swapped({ ...request, type: 'inner', left, right: distinctOn(right, columns) }),
-    rows,
-    planning,
-  )
+  return rest.length > 0 || columns.length < keys.length ? null : distinctOn(right, columns)
 }
 
 export function lateralJoin(

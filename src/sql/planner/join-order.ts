@@ -25,7 +25,7 @@ export interface Part {
 export interface DependentItem {
   readonly relations: ReadonlySet<number>
   readonly requires: readonly number[]
-  readonly joinTo: (left: PlanNode, keepsOrder: boolean) => PlanNode
+  readonly joinTo: (left: PlanNode, keepsOrder: boolean, parameterizeLeft?: Parameterize) => PlanNode
 }
 
 export interface JoinProblem {
@@ -196,7 +196,7 @@ class JoinOrder {
     const keepsOrder = this.#driver !== null
     const node =
       'joinTo' in right
-        ? filtered(right.joinTo(left.node, keepsOrder), conjuncts)
+        ? filtered(right.joinTo(left.node, keepsOrder, left.parameterize), conjuncts)
         : this.#join(left, right, conjuncts)
     // Reading a table is not paid for yet, because a lookup join would avoid it.
     const paid = joined.reduce((sum, part) => sum + part.node.cost, 0)
