@@ -127,6 +127,19 @@ test('F23: IN with a short subquery looks up its rows in the partitions', async 
   }
 })
 
+test('F23: a join on a range reads only that range of the partitions', async () => {
+  const session = await sessionWith('INSERT INTO t SELECT g, g FROM generate_series(0, 999) g', 'ANALYZE t')
+  const join = 'FROM generate_series(15, 35, 10) g LEFT JOIN t ON id >= g AND id < g + 10'
+  for (const [filter, rows] of [
+    ['', '10;10;10'],
+    ['AND n <> 26', '10;9;10'],
+  ]) {
+    const text = `SELECT count(id) ${join} ${filter} GROUP BY g ORDER BY g`
+    assert.match(`${await run(session, `EXPLAIN ${text}`)}`, /high as t where id >= /)
+    assert.equal(await run(session, text), rows)
+  }
+})
+
 test('F23: pruning, ordering and routing agree with an ordinary table', async () => {
   const random = new SeededRandom(23)
   const pick = <T>(items: readonly T[]): T => items[random.below(items.length)] as T

@@ -3,7 +3,7 @@
 import { type JoinSource, leavesOf, type Source } from '../binder/bound-query.ts'
 import { type ColumnExpression, columnNumber, relationOf, renumbered } from '../binder/column-numbers.ts'
 import { type CallExpression, columnsOf, type Expression, nodesOf } from '../expression/expression.ts'
-import { comparisonOf, conjunctsOf } from '../expression-binder/conditions.ts'
+import { comparisonOf, conjunction, conjunctsOf } from '../expression-binder/conditions.ts'
 import { isVolatile, maySuspend, rewriteExpression } from '../expression-binder/hoist.ts'
 import { chargeCopies } from '../expression-binder/plan-size.ts'
 import { withImpliedByOr } from './alternatives.ts'
@@ -340,22 +340,27 @@ function withRangeJoins(
   if (type !== 'inner' && type !== 'left') return join
   const on = conjunctsOf(condition)
   const rangeJoin = (outer: PlanNode, scan: PlanNode): PlanNode | null => {
-    if (scan.kind !== 'scan' || scan.access.tableRows < MIN_RANGE_JOIN_ROWS) return null
+    if (scan.kind !== 'scan' && scan.kind !== 'append') return null
+    const scans = scan.kind === 'scan' ? [scan] : scan.inputs
+    if (scans.reduce((rows, { access }) => rows + access.tableRows, 0) < MIN_RANGE_JOIN_ROWS) return null
     // F28: the join's conditions would pass the barrier.
     if (scope.planning.statement.secured.has(scan.relation)) return null
-    const filter = scan.filter && renumbered(scan.filter, (id) => columnNumber(scan.relation, id))
+    const filter =
+      scan.kind === 'scan'
+        ? scan.filter && renumbered(scan.filter, (id) => columnNumber(scan.relation, id))
+        : conjunction(scan.conjuncts)
     if (
       filter !== null &&
-      (!scan.isRepeatable ||
+      (scans.some(({ isRepeatable }) => !isRepeatable) ||
         nodesOf(filter) > MAX_RANGE_JOIN_FILTER ||
-        !scope.planning.estimatorOf(scan.table).hasStatistics)
+        !scans.some(({ table }) => scope.planning.estimatorOf(table).hasStatistics))
     )
       return null
     const source = {
       kind: 'table',
       relation: scan.relation,
       table: scan.table,
-      isDeleted: scan.isDeleted,
+      isDeleted: scans.some(({ isDeleted }) => isDeleted),
     } as const
     chargeCopies(scope.planning.statement.context.inputs, nodesOf(condition))
     const { inner, parameters } = lateralScope(source, on, scope)

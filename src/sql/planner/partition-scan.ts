@@ -67,7 +67,16 @@ export function planPartitions(
   })
   const scans = planned.map(({ scan }) => scan)
   planning.sizes.set(relation, { rows: sum(scans, ({ access }) => access.tableRows), table })
-  const node: AppendNode = { kind: 'append', relation, table, map, constraint, mergeKeys: [], ...over(scans) }
+  const node: AppendNode = {
+    kind: 'append',
+    relation,
+    table,
+    conjuncts,
+    map,
+    constraint,
+    mergeKeys: [],
+    ...over(scans),
+  }
   planning.reorders.set(node, (goal) => orderedPartitions(node, planned, goal, planning))
   return node
 }

@@ -158,6 +158,8 @@ export interface AppendNode extends Estimate {
   readonly relation: number
   readonly table: TableDefinition
   readonly inputs: readonly ScanNode[]
+  /** The conditions that the inputs apply, with the columns of the parent. */
+  readonly conjuncts: readonly Expression[]
   /** Each run prunes the inputs with these. */
   readonly map: PartitionMap
   readonly constraint: KeyConstraint
