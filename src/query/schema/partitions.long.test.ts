@@ -209,6 +209,19 @@ test('F23: attaching a table with a foreign key does not deadlock with the write
   assert.equal(await attached, '')
 })
 
+test('P12: SET CONSTRAINTS reaches the foreign keys that partitions have under other names', async () => {
+  const session = await sessionWith(
+    'CREATE TABLE target (n int PRIMARY KEY)',
+    'ALTER TABLE high ADD CONSTRAINT own FOREIGN KEY (n) REFERENCES target DEFERRABLE',
+    'ALTER TABLE t ADD CONSTRAINT shared FOREIGN KEY (n) REFERENCES target DEFERRABLE',
+  )
+  assert.equal(
+    await run(session, 'BEGIN', 'SET CONSTRAINTS shared DEFERRED', 'INSERT INTO t VALUES (30, 1)'),
+    '',
+  )
+  assert.equal(await run(session, 'SET CONSTRAINTS shared IMMEDIATE'), '23503')
+})
+
 test('F24: the privileges and policies of the parent govern access through it', async () => {
   const session = await sessionWith(
     'INSERT INTO t VALUES (1, 1), (2, 2), (21, 1), (22, 2)',

@@ -7,6 +7,7 @@ import type { QualifiedName } from '../../sql/names/object-name.ts'
 import { foreignKeysOf } from '../../sql/schema/definition.ts'
 import type { DeferrableConstraint } from '../../sql/schema/definition-parts.ts'
 import { isDeferrable } from '../../sql/schema/index-keys.ts'
+import { partitionsOf } from '../../sql/schema/partitions.ts'
 import { lookUpNamespace, pathNamespaces } from '../../sql/schema/resolver.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
 import { maySee } from '../privileges/object-access.ts'
@@ -53,13 +54,15 @@ function keysNamed(
       .filter(
         (table) => isConstraintName(table, name, environment.dialect) && maySee(actor, definitions, table),
       )
-      .map((table) =>
-        matchName(
-          [...foreignKeysOf(table), ...table.indexes.filter(isDeferrable)],
-          name,
-          environment.dialect,
-        ),
-      )
+      .flatMap((table) => {
+        const own = [...foreignKeysOf(table), ...table.indexes.filter(isDeferrable)]
+        const key = matchName(own, name, environment.dialect)
+        // F23: a partition can be in another schema, and can have another name for its parent's key.
+        const inherited = partitionsOf(definitions, table)
+          .flatMap(foreignKeysOf)
+          .filter(({ inheritedFrom }) => key !== null && inheritedFrom === key.oid)
+        return [key, ...inherited]
+      })
     if (isDeferred && keys.some((key) => key === null || key.timing === 'immediate'))
       throw new SqlFailure('WRONG_CONSTRAINT_KIND', [name, 'is not deferrable'], at)
     if (keys.length > 0) return keys.filter((key) => key !== null)
