@@ -222,6 +222,10 @@ test('P12: SET CONSTRAINTS reaches the foreign keys that partitions have under o
   assert.equal(await run(session, 'SET CONSTRAINTS shared IMMEDIATE'), '23503')
 })
 
+test('F23: the view that pg-boss reads before it rebuilds indexes exists', async () => {
+  assert.equal(await run(new LocalSession(), 'SELECT count(relid) FROM pg_stat_progress_create_index'), '0')
+})
+
 test('F24: the privileges and policies of the parent govern access through it', async () => {
   const session = await sessionWith(
     'INSERT INTO t VALUES (1, 1), (2, 2), (21, 1), (22, 2)',

@@ -9,7 +9,7 @@ import { type NameResolution, searchedFor } from '../schema/resolver.ts'
 const IN_CATALOG = new WordList(`pg_available_extension_versions pg_backend_memory_contexts pg_config
   pg_file_settings pg_group pg_hba_file_rules pg_ident_file_mappings pg_prepared_statements pg_replication_origin
   pg_replication_origin_status pg_shmem_allocations pg_stat_gssapi pg_stat_progress_analyze
-  pg_stat_progress_basebackup pg_stat_progress_cluster pg_stat_progress_create_index pg_stat_recovery_prefetch
+  pg_stat_progress_basebackup pg_stat_progress_cluster pg_stat_recovery_prefetch
   pg_stat_replication_slots pg_stat_slru pg_stat_ssl pg_stat_subscription_stats pg_stat_sys_indexes
   pg_stat_sys_tables pg_stat_wal pg_stat_xact_all_tables pg_stat_xact_sys_tables pg_stat_xact_user_functions
   pg_stat_xact_user_tables pg_statio_all_sequences pg_statio_sys_indexes pg_statio_sys_sequences pg_statio_sys_tables
