@@ -684,6 +684,8 @@ MERGE INTO stock t USING (SELECT s, g FROM unnest('{a,b}'::text[]) s, generate_s
 --> MERGE 10
 MERGE INTO stock USING (SELECT 'c' AS s) x ON site = s WHEN NOT MATCHED THEN INSERT VALUES (s, 1);
 --> error 23514
+MERGE INTO ONLY stock USING (SELECT 'a' AS s) x ON site = s WHEN MATCHED THEN DELETE;
+--> MERGE 0
 CREATE MATERIALIZED VIEW stocked AS SELECT tableoid::regclass::text AS part, * FROM stock;
 SELECT * FROM stocked ORDER BY site, id;
 --> part text | site text | id integer | n integer | note text

@@ -86,7 +86,7 @@ export function mergeBlock(syntax: MergeSyntax, environment: Environment, first:
   })
   noteTriggers(definitions, writes.flatMap(eventsOfOperation), inputs.uses)
 
-  const scan = { kind: 'table', relation, table, isDeleted: false } as const
+  const scan = { kind: 'table', relation, table, isDeleted: false, isOnly: syntax.table.isOnly } as const
   const { key, seq } = rowMarkOf(scan, { strength: 'update', wait: 'wait' })
   const type = verbs.includes('insert') ? 'left' : 'inner'
   if (type === 'left') statement.markers.set(relation, seq)
