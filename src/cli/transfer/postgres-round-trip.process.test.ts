@@ -119,3 +119,29 @@ test('an overload does not capture the calls of a built-in function in the outpu
   assert.deepEqual(errorsOf(await target.files.import(target.files.write('joins.sql', dump))), [])
   assert.deepEqual(await target.run('TABLE joins', POSTGRES), [['ab', 'cd']])
 })
+
+test('F14: an import skips the duplicates of a deferrable constraint, but not those of a trigger', async () => {
+  const { files, run } = target
+  await run('CREATE TABLE seats (id int PRIMARY KEY, n int UNIQUE INITIALLY DEFERRED, day date)', POSTGRES)
+  const load = (rows: string) =>
+    files.import(files.write('seats.csv', `id,n,day\n${rows}`), { table: 'seats', onConflict: 'skip' })
+  for (const rows of ['1,1,\n2,1,\n1,2,\n3,3,\n', '4,4,infinity\n5,4,infinity\n4,5,infinity\n6,6,\n']) {
+    const summary = await load(rows)
+    assert.deepEqual([errorsOf(summary), summary.written, summary.skipped], [[], 2, 2])
+  }
+  await run(
+    `CREATE TABLE booked (n int UNIQUE);
+    CREATE FUNCTION book() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO booked VALUES (1); RETURN NEW; END';
+    CREATE TRIGGER book AFTER INSERT ON seats FOR EACH ROW EXECUTE FUNCTION book()`,
+    POSTGRES,
+  )
+  assert.match(`${errorsOf(await load('7,7,\n8,8,\n'))}`, /booked/)
+})
+
+test('F12: a SQL export of one materialized view says how to get its rows', async () => {
+  const { files, run } = target
+  await run('CREATE MATERIALIZED VIEW one AS SELECT 1 AS n', POSTGRES)
+  await assert.rejects(files.export('one.sql', { table: 'one' }), /is a view/)
+  await files.export('one.sql', { table: 'one', query: 'SELECT n FROM one' })
+  assert.match(files.read('one.sql'), /INSERT INTO/)
+})

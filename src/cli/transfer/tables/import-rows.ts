@@ -5,7 +5,7 @@ import { printName } from '../../../sql/names/print-name.ts'
 import { printText } from '../../../sql/printer/expression.ts'
 import { dialectOf } from '../../../sql/printer/object-ddl.ts'
 import { usageError } from '../../exit.ts'
-import { targetFor } from '../../sql/infinity.ts'
+import { type RowsTarget, targetFor, targetIn } from '../../sql/infinity.ts'
 import { BadInput, mapRecords, quoteValue, withInputPosition } from '../bad-input.ts'
 import { NULL_MARK, openCsv } from '../files/csv.ts'
 import type { ImportInput } from '../files/input.ts'
@@ -22,6 +22,7 @@ import { RowMapper, type TableRow } from './row-reader.ts'
 import { inferSchema, localeOf } from './schema-inference.ts'
 import {
   runSql,
+  type SqlRefusal,
   SqlState,
   type SqlText,
   type TransferSqlRequest,
@@ -33,6 +34,9 @@ import { describeTable, findTable, namesText, type TransferTable, tableNamed } f
 const STATEMENT_ROWS = 1_000
 const STATEMENT_VALUES = 20_000
 const STATEMENT_LENGTH = 256 * 1024
+
+const DEFERRABLE_KEYS =
+  "SELECT conname FROM pg_constraint WHERE conrelid = $1::regclass AND contype = 'u' AND condeferrable"
 
 export async function importRows(
   task: TransferTask,
@@ -120,6 +124,8 @@ class InsertSink implements ImportSink<TableRow> {
   readonly #rule: ConflictRule
   /** False in the dry run of --create. */
   readonly #tableExists: boolean
+  /** F14: the names of the table's deferrable unique constraints. They are read when one may have refused a row. */
+  #deferrable: readonly string[] | null = null
 
   constructor(task: TransferTask, table: TransferTable, rule: ConflictRule, tableExists: boolean) {
     if (rule === 'replace' && table.primaryKey.length === 0) {
@@ -153,6 +159,10 @@ class InsertSink implements ImportSink<TableRow> {
     const { tally, isDryRun } = this.#task
     const outcome = await (isDryRun ? this.#try(rows) : this.#write(rows))
     if (outcome?.refusal != null) {
+      if (this.#rule === 'skip') {
+        const skipped = await this.#skipDeferrable(rows, outcome.refusal)
+        if (skipped !== null) return skipped
+      }
       const { message, hint, state } = outcome.refusal
       const isDuplicate = state === SqlState.duplicate && this.#rule === 'error'
       return {
@@ -167,6 +177,28 @@ class InsertSink implements ImportSink<TableRow> {
     tally.written += written
     tally.skipped += rows.length - written
     return { done: rows.length, refusal: null }
+  }
+
+  /**
+   * F14: ON CONFLICT cannot skip a duplicate in a deferrable constraint, so the loader has to narrow the request down
+   * to that row. Returns null if the refusal stands, as it does for a duplicate that a trigger has caused elsewhere.
+   */
+  async #skipDeferrable(
+    rows: readonly TableRow[],
+    { cause, message }: SqlRefusal,
+  ): Promise<SendResult | null> {
+    if (cause?.name !== 'DEFERRABLE_ARBITER' && cause?.name !== 'UNIQUE_VIOLATION') return null
+    if (this.#deferrable === null) {
+      const target = targetIn('postgres', this.#table)
+      const request = { sql: DEFERRABLE_KEYS, params: [target.table], ...dialectOf(target) }
+      const { results } = await runSql(this.#task.link, request, 'read')
+      this.#deferrable = (results[0]?.rows ?? []).map(([name]) => `${name}`)
+      if (cause.name === 'DEFERRABLE_ARBITER') return this.send(rows)
+    }
+    if (rows.length > 1 || !this.#deferrable.some((name) => message.includes(`constraint "${name}"`)))
+      return null
+    this.#task.tally.skipped++
+    return { done: 1, refusal: null }
   }
 
   #write(rows: readonly TableRow[]): Promise<TransferSqlResult> {
@@ -203,13 +235,19 @@ class InsertSink implements ImportSink<TableRow> {
       return `(${texts.join(',')})`
     })
     const head = `INSERT INTO ${target.table} (${namesText(names)}) OVERRIDING SYSTEM VALUE`
-    return { sql: `${head} VALUES ${tuples.join(',')}${this.#conflictText(names)}`, ...dialectOf(target) }
+    return {
+      sql: `${head} VALUES ${tuples.join(',')}${this.#conflictText(names, target)}`,
+      ...dialectOf(target),
+    }
   }
 
-  #conflictText(names: readonly string[]): string {
+  #conflictText(names: readonly string[], { dialect }: RowsTarget): string {
     if (this.#rule === 'error') return ''
-    if (this.#rule === 'skip') return ' ON CONFLICT DO NOTHING'
     const { primaryKey } = this.#table
+    if (this.#rule === 'skip') {
+      if (dialect === 'classic' || !this.#deferrable?.length) return ' ON CONFLICT DO NOTHING'
+      return primaryKey.length === 0 ? '' : ` ON CONFLICT (${namesText(primaryKey)}) DO NOTHING`
+    }
     const others = names.filter((name) => !primaryKey.includes(name)).map(printName)
     const change = others.map((name) => `${name} = excluded.${name}`).join(', ')
     return ` ON CONFLICT (${namesText(primaryKey)}) DO ${change === '' ? 'NOTHING' : `UPDATE SET ${change}`}`

@@ -55,7 +55,7 @@ export async function* tablesAsSql(task: TransferTask, { table, query }: ExportO
   }
   const all = await readDefinitions(link)
   if (table !== undefined)
-    for (const name of partitionsIn(all, tables[0] as TransferTable))
+    for (const name of exportedWith(all, tables[0] as TransferTable))
       tables.push(await describeTable(link, name))
   const objects = wantedObjects(all, table === undefined ? null : tables)
   const newer = objects.filter(({ isClassic }) => !isClassic)
@@ -108,10 +108,26 @@ export async function* tablesAsSql(task: TransferTask, { table, query }: ExportO
   for (const object of newer) if (isAddedAfterRows(object)) yield `\n${script.text(object)}`
 }
 
-function partitionsIn(all: readonly DumpedObject[], table: TransferTableName): readonly TransferTableName[] {
-  const parent = all.find(
-    ({ kind, namespace, name }) => kind === 'table' && namespace === table.namespace && name === table.name,
+/** The other tables that belong to the export of one table. Throws if it is a view. */
+function exportedWith(all: readonly DumpedObject[], table: TransferTable): readonly TransferTableName[] {
+  if (objectNamed(all, 'view', table) === undefined) return partitionsIn(all, table)
+  const name = tableText(table)
+  throw usageError(
+    `${name} is a view or a materialized view, which a SQL export of one table cannot recreate`,
+    `omit --table to export it with its sources, or add --query 'SELECT * FROM ${name}' to export its rows`,
   )
+}
+
+function objectNamed(
+  all: readonly DumpedObject[],
+  kind: DumpedObject['kind'],
+  { namespace, name }: TransferTableName,
+): DumpedObject | undefined {
+  return all.find((one) => one.kind === kind && one.namespace === namespace && one.name === name)
+}
+
+function partitionsIn(all: readonly DumpedObject[], table: TransferTableName): readonly TransferTableName[] {
+  const parent = objectNamed(all, 'table', table)
   return all.filter(({ kind, dependsOn }) => kind === 'partition' && dependsOn[0] === parent?.oid)
 }
 
