@@ -110,8 +110,18 @@ WITH RECURSIVE r AS (SELECT 1) MERGE INTO stock USING r ON true WHEN MATCHED THE
 --> error 42601
 WITH m AS (MERGE INTO stock USING moves ON true WHEN MATCHED THEN DELETE) SELECT 1;
 --> error 0A000
-CREATE PROCEDURE atomic() BEGIN ATOMIC MERGE INTO stock USING moves ON true WHEN MATCHED THEN DELETE; END;
---> refused
+BEGIN READ ONLY;
+MERGE INTO stock USING moves ON true WHEN MATCHED THEN DO NOTHING WHEN NOT MATCHED THEN DO NOTHING;
+--> MERGE 0
+COMMIT;
+BEGIN READ ONLY;
+WITH w AS (DELETE FROM moves RETURNING 1) MERGE INTO stock USING w ON true WHEN MATCHED THEN DO NOTHING;
+--> error 25006
+ROLLBACK;
+BEGIN READ ONLY;
+MERGE INTO stock USING (SELECT 1 FROM moves FOR UPDATE) s ON true WHEN MATCHED THEN DO NOTHING;
+--> error 25006
+ROLLBACK;
 BEGIN READ ONLY;
 MERGE INTO stock USING moves ON false WHEN MATCHED THEN DELETE;
 --> error 25006
@@ -274,3 +284,43 @@ SELECT * FROM doc;
 --> 9 | 9
 DROP OWNED BY merge_clerk;
 DROP ROLE merge_clerk;
+
+-- An unquoted body follows renames, and depends on the columns that it uses.
+CREATE TABLE goal (gone int, id int GENERATED ALWAYS AS IDENTITY, n int DEFAULT 7, tags text[], note text, spare int);
+ALTER TABLE goal DROP gone;
+CREATE TABLE feed (id int, n int);
+INSERT INTO feed VALUES (10, 1), (20, 2), (30, 3), (40, 4);
+--> INSERT 0 4
+CREATE PROCEDURE absorb(step int) BEGIN ATOMIC MERGE INTO goal g USING feed ON g.id = feed.id
+  WHEN MATCHED AND g.n = 2 THEN DELETE WHEN MATCHED THEN UPDATE SET n = g.n + step, tags[1] = 'x'
+  WHEN NOT MATCHED AND n < 3 THEN INSERT OVERRIDING SYSTEM VALUE VALUES (id, n)
+  WHEN NOT MATCHED AND n = 3 THEN INSERT (note, n, tags[1]) VALUES ('new', DEFAULT, 'y') WHEN NOT MATCHED THEN INSERT DEFAULT VALUES; END;
+CREATE FUNCTION skim() RETURNS void BEGIN ATOMIC WITH w AS (SELECT id FROM feed) MERGE INTO ONLY goal USING w JOIN feed f USING (id) ON goal.id = f.id
+  WHEN MATCHED THEN UPDATE SET (n, tags) = (SELECT goal.n + f.n, goal.tags) WHEN NOT MATCHED THEN DO NOTHING; DELETE FROM ONLY feed WHERE false; END;
+CALL absorb(100);
+ALTER TABLE goal RENAME note TO remark;
+ALTER TABLE goal RENAME n TO amount;
+ALTER TABLE goal RENAME TO aim;
+ALTER TABLE feed RENAME TO goal;
+ALTER TABLE aim DROP spare, ADD note text, ADD n int;
+ALTER TABLE aim DROP amount;
+--> error 2BP01
+DROP TABLE goal;
+--> error 2BP01
+CALL absorb(100);
+SELECT skim();
+--> skim void
+--> NULL
+SELECT id >= 10, amount, tags, remark, note, n FROM aim;
+--> ?column? boolean | amount integer | tags text[] | remark text | note text | n integer
+--> f | 7 | NULL | NULL | NULL | NULL
+--> f | 7 | NULL | NULL | NULL | NULL
+--> f | 7 | {y} | new | NULL | NULL
+--> f | 7 | {y} | new | NULL | NULL
+--> t | 102 | {x} | NULL | NULL | NULL
+SELECT pg_get_functiondef('absorb'::regproc);
+--> pg_get_functiondef text
+--> 'CREATE OR REPLACE PROCEDURE public.absorb(IN step integer)\n LANGUAGE sql\nBEGIN ATOMIC\n MERGE INTO aim g\n    USING goal\n    ON (g.id = goal.id)\n    WHEN MATCHED\n     AND (g.amount = 2)\n     THEN DELETE\n    WHEN MATCHED\n     THEN UPDATE SET amount = (g.amount + absorb.step), tags[1] = 'x'::text\n    WHEN NOT MATCHED\n     AND (goal.n < 3)\n     THEN INSERT (id, amount) OVERRIDING SYSTEM VALUE\n      VALUES (goal.id, goal.n)\n    WHEN NOT MATCHED\n     AND (goal.n = 3)\n     THEN INSERT (remark, amount, tags[1])\n      VALUES ('new'::text, DEFAULT, 'y'::text)\n    WHEN NOT MATCHED\n     THEN INSERT DEFAULT VALUES;\nEND\n'
+SELECT pg_get_functiondef('skim'::regproc);
+--> pg_get_functiondef text
+--> 'CREATE OR REPLACE FUNCTION public.skim()\n RETURNS void\n LANGUAGE sql\nBEGIN ATOMIC\n WITH w AS (\n          SELECT goal.id\n            FROM goal\n         )\n  MERGE INTO ONLY aim\n    USING (w\n      JOIN goal f USING (id))\n    ON (aim.id = f.id)\n    WHEN MATCHED\n     THEN UPDATE SET (amount, tags) = ( SELECT (aim.amount + f.n),\n             aim.tags)\n    WHEN NOT MATCHED\n     THEN DO NOTHING;\n DELETE FROM ONLY goal\n   WHERE false;\nEND\n'

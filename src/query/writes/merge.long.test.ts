@@ -69,3 +69,15 @@ test('F13: in a request, MERGE is a write of the postgres dialect', async () => 
   const reading = 'MERGE INTO notes USING t ON true WHEN MATCHED THEN DO NOTHING'
   assert.equal(await run(user, reading), '42501')
 })
+
+test('F1: an unquoted body needs the columns that its MERGE only assigns', async () => {
+  const session = new LocalSession()
+  await session.query(`CREATE TABLE t (a int, b int, c int, d int, unused int);
+    CREATE PROCEDURE p() BEGIN ATOMIC MERGE INTO t USING (SELECT 1 AS x, 2 AS y) s ON true
+      WHEN MATCHED THEN UPDATE SET c = 1
+      WHEN NOT MATCHED AND x = 1 THEN INSERT VALUES (s.*) WHEN NOT MATCHED THEN INSERT (d) VALUES (DEFAULT); END`)
+  for (const column of 'abcd')
+    assert.match(JSON.stringify(await session.query(`ALTER TABLE t DROP ${column}`)), /2BP01/, column)
+  const printed = await session.query("ALTER TABLE t DROP unused; SELECT pg_get_functiondef('p'::regproc)")
+  assert.match(JSON.stringify(printed), /INSERT \(a, b\).*VALUES \(s.x, s.y\)/)
+})

@@ -16,8 +16,8 @@ import type { ExpressionSyntax, MergeAction, MergeSyntax } from '../parser/query
 import { isExpanded, valuesOf } from '../parser/walk.ts'
 import { maskOf } from '../privileges/securable.ts'
 import { columnOf } from '../rows/layout.ts'
-import { type ColumnDefinition, liveColumns, type TableDefinition } from '../schema/definition.ts'
-import { namedColumns, refuseGenerated } from './assigned-columns.ts'
+import type { ColumnDefinition, TableDefinition } from '../schema/definition.ts'
+import { refuseGenerated } from './assigned-columns.ts'
 import { blockScope } from './block-scope.ts'
 import { blockOver, type QueryBlock } from './bound-query.ts'
 import { type BoundAssignment, withDefaults } from './bound-write.ts'
@@ -31,7 +31,7 @@ import { joinNames, type SourceNames } from './source-names.ts'
 import type { Environment } from './statement.ts'
 import { assigned } from './write-block.ts'
 import type { MergeClause, MergeOperation, WriteOperation, WrittenCell } from './write-operation.ts'
-import { bindMergeTarget } from './writes.ts'
+import { bindMergeTarget, type MergeTarget } from './writes.ts'
 import { zonedDefaults } from './zoned-defaults.ts'
 
 /** The order in which PostgreSQL fires the BEFORE statement triggers. */
@@ -46,9 +46,7 @@ interface BoundClause extends Omit<MergeClause, 'action'> {
 /** `environment` has the statement's WITH queries, and `first` is the number of its first relation. */
 export function mergeBlock(syntax: MergeSyntax, environment: Environment, first: number): QueryBlock {
   const { statement } = environment
-  const { definitions, inputs, observer } = statement.context
-  if (observer !== undefined)
-    throw new SqlFailure('NOT_SUPPORTED', ['MERGE in an unquoted body', 'quote the body'], syntax.at)
+  const { definitions, inputs } = statement.context
   const target = bindMergeTarget(syntax, environment, first)
   const { table, relation } = target
   const verbs = VERBS.filter((verb) => syntax.clauses.some(({ action }) => action?.verb === verb))
@@ -70,7 +68,7 @@ export function mergeBlock(syntax: MergeSyntax, environment: Environment, first:
     chargeCopies(inputs, table.columns.length)
     if (action === null) return { ...head, verb: null, assignments: [] }
     const { verb } = action
-    if (verb === 'insert') return { ...head, verb, assignments: insertedValues(action, table, scope, at) }
+    if (verb === 'insert') return { ...head, verb, assignments: insertedValues(action, target, scope, at) }
     if (verb === 'delete') return { ...head, verb, assignments: [] }
     if (table.kind === 'stream') throw new SqlFailure('STREAM_CHANGE', ['UPDATE'], at)
     return { ...head, verb, assignments: target.assignments(action.assignments, scope) }
@@ -100,16 +98,16 @@ export function mergeBlock(syntax: MergeSyntax, environment: Environment, first:
 
 function insertedValues(
   action: Extract<MergeAction, { readonly verb: 'insert' }>,
-  table: TableDefinition,
+  target: MergeTarget,
   scope: NameScope,
   at: number,
 ): readonly BoundAssignment[] {
   const { inputs } = scope
   const insert = { ...action, at }
-  const columns =
-    action.columns.length === 0 ? liveColumns(table) : namedColumns(table, action.columns, 'postgres')
+  const columns = target.insertedColumns(action.columns)
   const [row = []] = valuesOf(insert) ?? []
-  const defaults = zonedDefaults(table, inputs, at)
+  const defaults = zonedDefaults(target.table, inputs, at)
+  target.depend(columns.slice(0, row.length))
   if (!row.some(isExpanded))
     return withDefaults<BoundAssignment>(
       bindListedRows(insert, [row], columns, scope, false).rows[0]?.cells ?? [],
@@ -125,6 +123,7 @@ function insertedValues(
     columns,
     values.map(([cell]) => cell),
   )
+  target.depend(columns.slice(0, values.length))
   const cells = values.flatMap(([cell, value], position) => {
     if (value === null) return []
     const column = columns[position] as ColumnDefinition

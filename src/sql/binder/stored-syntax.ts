@@ -60,6 +60,7 @@ class Meanings {
       case 'insert':
       case 'update':
       case 'delete':
+      case 'merge':
         return this.#table(node)
       case 'function': {
         const rows = this.#names.functionRows?.filter((row) => row.at === at) ?? []

@@ -66,10 +66,12 @@ export function bindWrite(
   return new WriteBinder(syntax, environment, first, purpose).bind(syntax)
 }
 
-/** The target of MERGE, whose UPDATE actions follow the rules of the statement. */
+/** The target of MERGE, whose actions follow the rules of INSERT and UPDATE. */
 export interface MergeTarget extends TableRow {
   readonly table: TableDefinition
   assignments(list: readonly Assignment[], scope: NameScope): readonly BoundAssignment[]
+  insertedColumns(names: InsertSyntax['columns']): readonly ColumnDefinition[]
+  depend(columns: readonly ColumnDefinition[]): void
 }
 
 export function bindMergeTarget(syntax: MergeSyntax, environment: Environment, first: number): MergeTarget {
@@ -122,7 +124,13 @@ class WriteBinder {
 
   mergeTarget(): MergeTarget {
     const row = this.#row()
-    return { ...row, table: this.#current, assignments: (list, scope) => this.#assignments(list, row, scope) }
+    return {
+      ...row,
+      table: this.#current,
+      assignments: (list, scope) => this.#assignments(list, row, scope),
+      insertedColumns: (names) => this.#insertedColumns(names),
+      depend: (columns) => this.#depend(columns),
+    }
   }
 
   bind(syntax: Exclude<WriteSyntax, MergeSyntax>): BoundWrite {
@@ -295,13 +303,17 @@ class WriteBinder {
     return bindFields(syntax, types, { ...environment, outer, omitsSystemColumns: true })
   }
 
-  #insert(syntax: InsertSyntax): InsertClauses {
-    const { dialect, context } = this.#environment.statement
+  #insertedColumns(names: InsertSyntax['columns']): readonly ColumnDefinition[] {
     const table = this.#table
+    if (names.length > 0) return namedColumns(table, names, this.#environment.statement.dialect)
     // The values of stored text must not move up into the position of a dropped column.
-    const dropped = syntax.stored ? table.columns.findIndex(({ droppedIn }) => droppedIn !== 0) : -1
-    const all = dropped === -1 ? liveColumns(table) : liveColumns(table).slice(0, dropped)
-    const columns = syntax.columns.length === 0 ? all : namedColumns(table, syntax.columns, dialect)
+    const dropped = this.#syntax.stored ? table.columns.findIndex(({ droppedIn }) => droppedIn !== 0) : -1
+    return dropped === -1 ? liveColumns(table) : liveColumns(table).slice(0, dropped)
+  }
+
+  #insert(syntax: InsertSyntax): InsertClauses {
+    const { context } = this.#environment.statement
+    const columns = this.#insertedColumns(syntax.columns)
     const source = this.#source(syntax, columns)
     // The source may leave out the columns that get DEFAULT.
     this.#depend([...source.columns, ...columns.slice(0, valuesOf(syntax)?.[0]?.length ?? 0)])

@@ -135,10 +135,10 @@ export interface QueryEffects {
   readonly locking: LockingSyntax | null
 }
 
-const effectsCache = new WeakMap<QuerySyntax, QueryEffects | null>()
+const effectsCache = new WeakMap<QuerySyntax | WriteSyntax, QueryEffects | null>()
 
 /** Returns null if the query only reads. */
-export function effectsOf(query: QuerySyntax): QueryEffects | null {
+export function effectsOf(query: QuerySyntax | WriteSyntax): QueryEffects | null {
   let effects = effectsCache.get(query)
   if (effects !== undefined) return effects
   const writes = writesInWith(query)

@@ -1,4 +1,4 @@
-/** WritePrinter (F1): prints an INSERT, UPDATE or DELETE of an unquoted body as PostgreSQL does. */
+/** WritePrinter (F1): prints an INSERT, UPDATE, DELETE or MERGE of an unquoted body as PostgreSQL does. */
 
 import type { ViewInput } from '../../binder/view-inputs.ts'
 import { quoteIdentifier } from '../../functions/postgres/strings.ts'
@@ -8,6 +8,8 @@ import type {
   ConflictSyntax,
   ExpressionSyntax,
   InsertSyntax,
+  MergeAction,
+  MergeSyntax,
   Name,
   QuerySyntax,
   SelectItem,
@@ -43,12 +45,10 @@ interface Target {
   readonly at: number
 }
 
-/** The binder refuses MERGE in the bodies that are printed. */
-type PrintedWrite = Exclude<WriteSyntax, { readonly kind: 'merge' }>
 type Assigned = readonly [target: TextLayout, value: TextLayout]
 
 export class WritePrinter {
-  readonly #write: PrintedWrite
+  readonly #write: WriteSyntax
   readonly #parts: QueryParts
   readonly #target: SourceSyntax
   readonly #table: TableDefinition
@@ -56,7 +56,7 @@ export class WritePrinter {
   readonly #rows: readonly SourceSyntax[]
 
   constructor(write: WriteSyntax, parts: QueryParts) {
-    this.#write = write.kind === 'merge' ? unprintable() : write
+    this.#write = write
     this.#parts = parts
     this.#target = { ...write, kind: 'table', columns: [] }
     this.#table = (parts.names.inputOf(this.#target) ?? unprintable()) as TableDefinition
@@ -66,17 +66,22 @@ export class WritePrinter {
   text(): TextLayout {
     const write = this.#write
     const { names, input, returning } = this.#parts
-    const joined = write.kind === 'insert' ? null : write.kind === 'update' ? write.from : write.using
+    const joined = joinedSource(write)
     const excluded = (write.kind === 'insert' && this.#rows[1]) || null
     const others = joined === null ? [] : [joined]
     return names.labeling([excluded, this.#target, joined], () => {
       const label = names.labelOf(this.#target)
       for (const row of this.#rows) if (row !== excluded) names.setLabel(row, label)
       const alias = `${write.kind === 'insert' ? ' AS' : ''} ${quoteIdentifier(label)}`
-      const table = input(this.#table) + (label === this.#table.name ? '' : alias)
+      const only = write.table.isOnly ? 'ONLY ' : ''
+      const table = only + input(this.#table) + (label === this.#table.name ? '' : alias)
       return [
         { indent: STEP },
-        write.kind === 'insert' ? this.#insert(write, table) : this.#change(write, table, others),
+        write.kind === 'insert'
+          ? this.#insert(write, table)
+          : write.kind === 'merge'
+            ? this.#merge(write, table)
+            : this.#change(write, table, others),
         write.returning.length === 0
           ? ''
           : clause([' RETURNING ', returning(write.returning, [...this.#rows.slice(-1), ...others])], 1),
@@ -84,7 +89,11 @@ export class WritePrinter {
     })
   }
 
-  #change(write: Exclude<PrintedWrite, InsertSyntax>, table: string, others: SourceSyntax[]): TextLayout {
+  #change(
+    write: Exclude<WriteSyntax, InsertSyntax | MergeSyntax>,
+    table: string,
+    others: SourceSyntax[],
+  ): TextLayout {
     const { names, from } = this.#parts
     const word = write.kind === 'update' ? ' FROM ' : ' USING '
     const joined = others.map((source) => clause([word, from.text(source)], 2))
@@ -95,14 +104,47 @@ export class WritePrinter {
     ])
   }
 
+  #merge({ source, on, clauses }: MergeSyntax, table: string): TextLayout {
+    const { names, from, printer } = this.#parts
+    const both = [...this.#rows, source]
+    return [
+      [' MERGE INTO ', table],
+      clause([' USING ', from.text(source)], 2),
+      names.seeing(both, () => clause([' ON ', printer.typed(on, BOOLEAN).text], 2)),
+      clauses.map(({ isMatched, condition, action }) =>
+        names.seeing(isMatched ? both : [source], () => [
+          clause(isMatched ? ' WHEN MATCHED' : ' WHEN NOT MATCHED', 2),
+          condition === null ? '' : clause([' AND ', printer.typed(condition, BOOLEAN).text], 3),
+          clause([' THEN ', this.#action(action)], 3),
+        ]),
+      ),
+    ]
+  }
+
+  #action(action: MergeAction | null): TextLayout {
+    if (action === null) return 'DO NOTHING'
+    if (action.verb === 'delete') return 'DELETE'
+    if (action.verb === 'update') return ['UPDATE', this.#set(action.assignments)]
+    if (action.source === 'default') return 'INSERT DEFAULT VALUES'
+    const row = this.#row(valuesOf(action)?.[0] ?? unprintable(), this.#insertedColumns(action.columns))
+    return [
+      ['INSERT (', separated(row.map(([target]) => target)), ')'],
+      action.isOverriding ? ' OVERRIDING SYSTEM VALUE' : '',
+      clause([' VALUES (', separated(row.map(([, value]) => value)), ')'], 4),
+    ]
+  }
+
+  #insertedColumns(names: readonly Name[]): readonly ColumnDefinition[] {
+    return names.length > 0
+      ? names.map((name) => this.#named(name))
+      : (this.#write.stored?.().columns ?? []).map(({ id }) => this.#column(id))
+  }
+
   #insert(insert: InsertSyntax, table: string): TextLayout {
     const { source, conflict, isOverriding, targetCount } = insert
     const rest = conflict === null ? '' : this.#conflict(conflict)
     if (source === 'default') return [' INSERT INTO ', table, ' DEFAULT VALUES', rest]
-    const columns =
-      insert.columns.length > 0
-        ? insert.columns.map((name) => this.#named(name))
-        : (insert.stored?.().columns ?? []).map(({ id }) => this.#column(id))
+    const columns = this.#insertedColumns(insert.columns)
     const start = (targets: readonly TextLayout[]): TextLayout => [
       [' INSERT INTO ', table, ' (', separated(targets), ') '],
       isOverriding ? 'OVERRIDING SYSTEM VALUE ' : '',
@@ -238,6 +280,12 @@ export class WritePrinter {
   #column(id: number | undefined): ColumnDefinition {
     return this.#table.columns.find((column) => column.id === id) ?? unprintable()
   }
+}
+
+function joinedSource(write: WriteSyntax): SourceSyntax | null {
+  if (write.kind === 'insert') return null
+  if (write.kind === 'merge') return write.source
+  return write.kind === 'update' ? write.from : write.using
 }
 
 function nameOf({ name }: ColumnDefinition): string {
