@@ -249,10 +249,14 @@ export const limits = {
   sqlShapeLength: 2_048,
   /** Namespaces in a cluster. */
   sqlNamespaces: 1_000,
-  /** Tables in a cluster. The role `user` can use half of this limit. */
+  /** Permanent tables in a cluster. The role `user` can use half of this limit. */
   sqlTables: 10_000,
   /** Databases, views, sequences, types, functions and procedures in a cluster. */
   sqlObjects: 20_000,
+  /** Temporary tables, views, sequences and types in a cluster. Roles below `service` can use half of this limit. */
+  sqlTemporaryObjects: 5_000, // F11
+  /** Total size of their definitions. Roles below `service` can use half of this limit. */
+  sqlTemporarySchemaBytes: 8 * MiB, // F11
   /** Partitions of a topic. */
   topicPartitions: 256,
   /** Topics that one table feeds with one kind of change. Each gets its own copy of a changed row. */
@@ -275,7 +279,7 @@ export const limits = {
   sqlViewNesting: 32,
   /** Size of a comment on a table or another object. */
   sqlCommentBytes: 16 * KiB,
-  /** Total size of all schema definitions, with earlier versions and each shard's copy. The role `user` gets half. */
+  /** Total size of permanent definitions, with earlier versions and each shard's copy. The role `user` gets half. */
   sqlSchemaBytes: 32 * MiB,
   /** Size of the definitions that one transaction replaces, and of the audit records of its schema changes. */
   sqlTransactionSchemaBytes: 4 * MiB,

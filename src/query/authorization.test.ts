@@ -129,7 +129,11 @@ describe('what roles may do', () => {
     const [parsed] = parse('CREATE USER TABLE mine (id INT PRIMARY KEY)')
     const { statement } = must(parsed, 'statement')
     const tryWith = (role: AccountRole, tableCount: number, bytes: number): void => {
-      const definitions = { tableCount, bytes, table: () => null } as unknown as Definitions
+      const definitions = {
+        usage: { sqlTables: tableCount },
+        bytes,
+        table: () => null,
+      } as unknown as Definitions
       const actor = { user: 'ann', owner: 'ann', role, revision: 1 }
       authorizeStatement(actor, statement, { definitions, namespace: 'default' })
     }

@@ -20,7 +20,7 @@ import {
   withoutGrants,
 } from './privileges/holders.ts'
 import { withFirstAccess } from './privileges/new-objects.ts'
-import { authorizeChangeByRole } from './privileges/schema-changes.ts'
+import { authorizeChangeByRole, temporaryQuotaFailure } from './privileges/schema-changes.ts'
 import { removedNames } from './privileges/temporary-access.ts'
 
 export interface ProposedChange extends SchemaChange {
@@ -57,6 +57,8 @@ export function authorizedChange<Change extends Partial<ProposedChange>>(
 ): Change {
   const { actor, definitions, environment, parsed } = call
   const { kind, at } = parsed.statement
+  const overQuota = temporaryQuotaFailure(actor, change, definitions)
+  if (overQuota !== null) throw overQuota
   if (change.isAuthorized) return change
   if (isAllowedByRole(call, change, committed)) {
     // F11: a temporary object belongs to its creator.

@@ -23,7 +23,7 @@ import type {
   SchemaChange,
   TableReplacement,
 } from '../../sql/schema/schema-change.ts'
-import { temporaryNamespacesOf } from '../../sql/schema/temporary.ts'
+import { isTemporaryChange } from '../../sql/schema/temporary-changes.ts'
 import { type DeniedRole, databaseDenial, deniedRole, objectDenial, schemaDenial } from './denials.ts'
 import { actingRole, allows, isAdministrator, isService } from './holders.ts'
 import { authorizeExecution } from './object-access.ts'
@@ -156,19 +156,14 @@ class GrantedChange {
   quota(): void {
     const definitions = this.#definitions
     const { namespaces = [], tables = [], objects = [] } = this.#change
-    if (isService(this.#actor.role)) return
+    if (isService(this.#actor.role) || isTemporaryChange(this.#change, definitions)) return
     const added = {
       sqlNamespaces: namespaces.filter(({ before }) => before === 0).length,
       sqlTables: tables.filter(({ id }) => id === 0).length,
       sqlObjects: objects.filter(({ oid }) => definitions.objectByOid(oid) === null).length,
     }
-    const counts = {
-      sqlNamespaces: definitions.namespaces.length - temporaryNamespacesOf(definitions).length,
-      sqlTables: definitions.tableCount,
-      sqlObjects: definitions.objects.length,
-    }
     for (const limit of ['sqlNamespaces', 'sqlTables', 'sqlObjects'] as const)
-      if (added[limit] > 0) checkObjectQuota(limit, counts[limit] + added[limit], this.#at)
+      if (added[limit] > 0) checkObjectQuota(limit, definitions.usage[limit] + added[limit], this.#at)
     const failure = schemaQuotaFailure(this.#actor, definitions, this.#at)
     if (failure !== null) throw failure
   }

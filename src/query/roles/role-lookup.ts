@@ -129,7 +129,8 @@ export function withRoles(
       (one) => !isRoot(one) && definitions.role(one.name)?.account !== ownerOf(one),
     )
     if (unknown.length > 0) {
-      if (!isService(actor.role)) checkObjectQuota('sqlObjects', definitions.objects.length + unknown.length)
+      if (!isService(actor.role))
+        checkObjectQuota('sqlObjects', definitions.usage.sqlObjects + unknown.length)
       const objects = unknown.flatMap((account, at) => {
         const after = newRole(definitions.nextOid + at, account.name, account)
         return [...vacatedName(definitions, account.name), { oid: after.oid, after }]

@@ -17,12 +17,8 @@ import { inputsOf } from '../../sql/expression-binder/inputs.ts'
 import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
 import { dependenciesOf } from '../../sql/schema/object-kinds.ts'
 import { policiesOf, policyDependencies } from '../../sql/schema/policies.ts'
-import {
-  encodeSchemaChange,
-  limitFailure,
-  SCHEMA_LIMITS,
-  type TableReplacement,
-} from '../../sql/schema/schema-change.ts'
+import { encodeSchemaChange, limitFailure, type TableReplacement } from '../../sql/schema/schema-change.ts'
+import { SCHEMA_LIMITS } from '../../sql/schema/schema-usage.ts'
 import { isTemporaryChange } from '../../sql/schema/temporary-changes.ts'
 import { authorizedChange, authorOf } from '../authorize-change.ts'
 import type { StatementCall } from '../call.ts'

@@ -81,7 +81,7 @@ export function createTable(
     const exists = messageResult(`Table ${known.namespace}.${known.name} already exists (IF NOT EXISTS)`)
     return confirmSchema(host, call, (newest) => newest.table(namespaceName, table.name), exists, done)
   }
-  if (!isAtLeast(call.actor.role, 'service'))
+  if (!isAtLeast(call.actor.role, 'service') && !isTemporaryObject(after))
     checkUserTable(definitions, after, ddl.effects.objects.length, at)
   const created = messageResult(
     `${kind[0]?.toUpperCase()}${kind.slice(1)} table ${after.namespace}.${after.name} created successfully`,
@@ -172,7 +172,7 @@ export const truncate: RunnerOf<'truncate'> = (host, call, statement, done) => {
   const busy = [...tables].find(isBeingChanged)
   if (busy !== undefined) return waitForTable(host, call, busy, done)
   const changes = [...tables].map((table) => {
-    const after = emptied(nextVersion(isTemporaryObject(table) ? withRestartedVersions(table) : table))
+    const after = emptied(nextVersion(withRestartedVersions(table)))
     return { ...replaced(table, after), isEmptied: true }
   })
   const names = [...tables].map(({ namespace, name }) => `${namespace}.${name}`)

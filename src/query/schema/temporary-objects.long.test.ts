@@ -294,24 +294,52 @@ test('F11: the copy of a permanent namespace cannot get the name of a temporary 
   assert.equal(await ask(session, 'CREATE DATABASE copy TEMPLATE kvorum'), '0A000')
 })
 
-test('F11: TRUNCATE does not use up the versions of a temporary table', async () => {
-  const session = new LocalSession()
-  const { executor } = session.node
-  const { engine } = executor
-  await ask(session, 'CREATE TEMP TABLE t (gone int, n int UNIQUE)')
-  await ask(session, 'ALTER TABLE t DROP gone, ALTER n TYPE bigint, ADD m int DEFAULT 5')
-  const table = must(engine.tables.definitions.tables[0], 'table')
-  const aged = { namespaces: [], tables: [replaced(table, { ...table, version: 64_999 })] }
-  const command = { spec: internalCommands.changeSchema, database: 0, args: [encodeSchemaChange(aged)] }
-  await new Promise((resolve) => executor.execute(command, session.node.options(), resolve))
-  assert.equal(engine.tables.definitions.tables[0]?.version, 64_999)
-  for (const round of [1, 2]) {
-    assert.equal(
-      await ask(session, `INSERT INTO t VALUES (9); TRUNCATE t; INSERT INTO t VALUES (${round})`),
-      '',
-    )
-    assert.equal(await ask(session, 'TABLE t'), `${round} 5`)
+for (const kind of ['TEMP TABLE', 'TABLE'])
+  test(`TRUNCATE does not use up the versions of a ${kind}`, async () => {
+    const session = new LocalSession()
+    const { executor } = session.node
+    const { engine } = executor
+    await ask(session, `CREATE ${kind} t (gone int, n int UNIQUE)`)
+    await ask(session, 'ALTER TABLE t DROP gone, ALTER n TYPE bigint, ADD m int DEFAULT 5')
+    const table = must(engine.tables.definitions.tables[0], 'table')
+    const aged = { namespaces: [], tables: [replaced(table, { ...table, version: 64_999 })] }
+    const command = { spec: internalCommands.changeSchema, database: 0, args: [encodeSchemaChange(aged)] }
+    await new Promise((resolve) => executor.execute(command, session.node.options(), resolve))
+    await ask(session, 'INSERT INTO t VALUES (8); ALTER TABLE t ADD late int DEFAULT 6')
+    assert.equal(engine.tables.definitions.tables[0]?.version, 65_000)
+    assert.equal(await ask(session, 'BEGIN; TRUNCATE t; ROLLBACK; TABLE t'), '8 5 6')
+    for (const round of [1, 2]) {
+      assert.equal(
+        await ask(session, `INSERT INTO t VALUES (9); TRUNCATE t; INSERT INTO t VALUES (${round}, 5, 7)`),
+        '',
+      )
+      assert.equal(await ask(session, 'TABLE t'), `${round} 5 7`)
+    }
+  })
+
+test('F11: temporary objects have limits of their own, and leave room for permanent ones', async () => {
+  const node = await new RoleNode().run(
+    'root',
+    "CREATE ROLE ann LOGIN PASSWORD 'a long password'",
+    'GRANT CONNECT, TEMPORARY ON DATABASE kvorum TO ann; GRANT ALL ON SCHEMA public TO ann',
+  )
+  const usage = () => node.node.executor.engine.tables.definitions.usage
+  const before = usage()
+  const wide = (name: string): string =>
+    `CREATE TEMP TABLE ${name} (id serial, a text DEFAULT '${'x'.repeat(400_000)}')`
+  const fill = async (who: string): Promise<string> => {
+    let answer = ''
+    for (let at = 0; !answer.startsWith('ERROR'); at++) answer = await node.ask(who, wide(`t${at}`))
+    return answer
   }
+  assert.match(await fill('ann'), /temporary objects for roles below service/)
+  await node.run('root', wide('spare'))
+  assert.match(await fill('root'), /sqlTemporarySchemaBytes/)
+  assert.deepEqual({ ...usage(), sqlTemporaryObjects: 0, sqlTemporarySchemaBytes: 0 }, before)
+  await node.run('ann', 'CREATE TABLE kept (id serial); DROP TABLE t0', 'DISCARD TEMP')
+  await node.run('root', 'TRUNCATE spare', 'DISCARD TEMP')
+  assert.equal(usage().sqlTemporaryObjects, 0)
+  await node.run('ann', wide('again'))
 })
 
 test('F11: a read-only transaction can write them, but cannot draw from a permanent sequence', async () => {

@@ -13,7 +13,6 @@ import {
 } from '../../engine/cluster/settings.ts'
 import { limits } from '../../protocol/limits.ts'
 import { META_GROUP } from '../../protocol/shards.ts'
-import { permanentSchema } from '../../sql/ddl/permanent-schema.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import type { QueryHost } from '../host.ts'
 import { type ShardFacts, shardFact } from '../shards/shard-facts.ts'
@@ -139,7 +138,7 @@ function* stats(
     total_namespaces: definitions.namespaces.length,
     total_tables: count,
     ...(!Number.isNaN(rows) && { total_rows: rows }),
-    temporary_tables: tables.definitions.tableCount - permanentSchema(tables.definitions).tableCount,
+    temporary_tables: tables.definitions.tableCount - tables.definitions.usage.sqlTables,
     schema_bytes: tables.definitions.bytes,
     last_seq: tables.lastSeq,
     revision,

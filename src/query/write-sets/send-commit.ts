@@ -24,7 +24,7 @@ import {
 } from '../../sql/write-format/commit-request.ts'
 import { encodeNotifications } from '../../sql/write-format/committed-notifications.ts'
 import type { QueryHost } from '../host.ts'
-import { schemaQuotaFailure } from '../privileges/schema-changes.ts'
+import { schemaQuotaFailure, temporaryQuotaFailure } from '../privileges/schema-changes.ts'
 import { errorOfReply } from '../runtime/write-errors.ts'
 import { type HolderCaller, sendWrite } from '../session/session-holder.ts'
 import { scopeOf } from '../transactions/notifications.ts'
@@ -42,8 +42,12 @@ export function sendCommit(
   const send = (command: Command | null): void => {
     if (command === null) return done('empty')
     // The statements did not see what other transactions have added to the schema since.
+    const { definitions } = host.group.state.tables
     const failure =
-      control.failure ?? (content.schema && schemaQuotaFailure(actor, host.group.state.tables.definitions))
+      control.failure ??
+      (content.schema &&
+        (schemaQuotaFailure(actor, definitions) ??
+          temporaryQuotaFailure(actor, content.schema.change, definitions)))
     if (failure !== null) return done({ kind: 'sql', failure })
     control.isWriting = true
     // The schema section has the audit notes.

@@ -24,6 +24,7 @@ import {
   type TableReplacement,
 } from '../schema/schema-change.ts'
 import { rebased } from '../schema/schema-commit.ts'
+import { exceededLimit } from '../schema/schema-usage.ts'
 
 export interface IdCounts {
   readonly oids: number
@@ -196,7 +197,7 @@ export class SchemaDraft {
     next.#ids = remainder(this.#ids, used)
     const schema = current.overlaid(change, next.#ids.firstOid)
     if (schema === null) throw new SqlFailure('SCHEMA_CONFLICT')
-    const limit = schema.excess(current)
+    const limit = exceededLimit(schema.usage, current.usage)
     if (limit !== null) throw limitFailure(limit, current)
     next.#overlay = { base, schema }
     next.#merge(change, current, base)

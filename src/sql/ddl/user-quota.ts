@@ -15,12 +15,12 @@ import { writeValue } from '../types/value-codec.ts'
 
 /** Throws SqlFailure when a new table would take the schema beyond the half that users may fill. */
 export function checkUserTable(
-  { bytes, copies, objects }: Definitions,
+  { bytes, copies, usage }: Definitions,
   table: TableDefinition,
   sequences: number,
   at: number,
 ): void {
-  if (sequences > 0 && objects.length + sequences > limits.sqlObjects / 2)
+  if (sequences > 0 && usage.sqlObjects + sequences > limits.sqlObjects / 2)
     throw new SqlFailure(
       'SCHEMA_LIMIT',
       ['sequences for role user', `${limits.sqlObjects / 2}`, 'sqlObjects / 2'],

@@ -33,6 +33,7 @@ import type {
   TopicDefinition,
 } from './objects.ts'
 import type { PolicyCondition, RowSecurity } from './policies.ts'
+import type { SchemaUsage } from './schema-usage.ts'
 
 export type { SourceReference, StoredExpression }
 
@@ -329,7 +330,8 @@ export interface Definitions {
   /** F2: the epoch of the last committed change that could outdate a route or an authorization (rules-epoch.ts). */
   readonly rulesEpoch: number
   readonly tableCount: number
-  /** The encoded size of all definitions. */
+  readonly usage: SchemaUsage
+  /** The encoded size of all permanent definitions. */
   readonly bytes: number
   /** M7: each group of a node keeps the schema in memory, and `bytes` counts all these copies. */
   readonly copies: number

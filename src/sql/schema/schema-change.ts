@@ -10,6 +10,7 @@ import type { Definitions, NamespaceDefinition, TableDefinition } from './defini
 import { decodeNamespace, decodeTable, encodeNamespace, encodeTable } from './definition-codec.ts'
 import { decodeObject, encodeObject } from './object-codec.ts'
 import type { SchemaObject } from './objects.ts'
+import type { SchemaLimit } from './schema-usage.ts'
 
 export interface NamespaceReplacement {
   readonly name: string
@@ -63,15 +64,13 @@ export interface SchemaChange {
 
 const NOTHING = Buffer.alloc(0)
 
-/** The limits that a change may exceed. The order must never change, because replies carry the index. */
-export const SCHEMA_LIMITS = ['sqlNamespaces', 'sqlTables', 'sqlSchemaBytes', 'sqlObjects'] as const
-export type SchemaLimit = (typeof SCHEMA_LIMITS)[number]
-
 const LIMIT_NAMES: Readonly<Record<SchemaLimit, string>> = {
   sqlNamespaces: 'namespaces in the cluster',
   sqlTables: 'tables in the cluster',
   sqlSchemaBytes: 'bytes in schema definitions',
   sqlObjects: 'databases, views, sequences and types in the cluster',
+  sqlTemporaryObjects: 'temporary objects in the cluster',
+  sqlTemporarySchemaBytes: 'bytes in the definitions of temporary objects',
 }
 
 export function limitFailure(limit: SchemaLimit, { copies }: Definitions): SqlFailure {

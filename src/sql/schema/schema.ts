@@ -32,9 +32,7 @@ import { inputKey } from './routines.ts'
 import { changesPolicies, changesPrivileges, changesRules } from './rules-epoch.ts'
 import {
   isNewWithQueries,
-  SCHEMA_LIMITS,
   type SchemaChange,
-  type SchemaLimit,
   type SchemaRefusal,
   type TableReplacement,
 } from './schema-change.ts'
@@ -47,6 +45,7 @@ import {
   parentsOf,
   routineKey,
 } from './schema-keys.ts'
+import { exceededLimit, NO_USAGE, type SchemaLimit } from './schema-usage.ts'
 import { isTemporaryNamespace } from './temporary.ts'
 import {
   changesPermanent,
@@ -96,9 +95,8 @@ export class Schema implements Definitions, SavedObjects {
   #objectEpoch: number
   #rulesEpoch: number
   #nextOid: number
-  #bytes: number
+  readonly usage: Record<SchemaLimit, number>
   #group: GroupIdentity
-  #namespaceCount: number
   /** The number of permanent definitions that have an owner or grants. */
   #accessCount: number
   readonly #namespaces: NameMap<NamespaceEntry>
@@ -129,9 +127,8 @@ export class Schema implements Definitions, SavedObjects {
     this.#objectEpoch = from?.objectEpoch ?? 0
     this.#rulesEpoch = from?.rulesEpoch ?? 0
     this.#nextOid = from?.nextOid ?? 0
-    this.#bytes = from === null ? 0 : from.#bytes
+    this.usage = { ...(from?.usage ?? NO_USAGE) }
     this.#group = from === null ? UNSHARDED : from.#group
-    this.#namespaceCount = from === null ? 0 : from.#namespaceCount
     this.#accessCount = from === null ? 0 : from.#accessCount
     this.#roles = new SharedMap(from === null ? null : from.#roles)
     this.#namespaces = new NameMap(from === null ? null : from.#namespaces)
@@ -179,7 +176,7 @@ export class Schema implements Definitions, SavedObjects {
   }
 
   get bytes(): number {
-    return this.#bytes * this.copies
+    return this.usage.sqlSchemaBytes
   }
 
   get copies(): number {
@@ -345,7 +342,7 @@ export class Schema implements Definitions, SavedObjects {
     if (isOfPrivileges || (!isTemporary && changesRules(change, this, next))) next.#rulesEpoch = next.epoch
     // A pending change must always be able to end. Both of its definitions were counted when it began.
     const endsPending = change.tables.some(({ id }) => this.tableById(id)?.pending !== undefined)
-    return endsPending ? changed : (next.excess(this) ?? changed)
+    return endsPending ? changed : (exceededLimit(next.usage, this.usage) ?? changed)
   }
 
   /**
@@ -401,8 +398,7 @@ export class Schema implements Definitions, SavedObjects {
     next.#nextOid = recorded.nextOid
     for (const old of tables.flatMap(({ id }) => this.tableById(id) ?? [])) {
       next.#forgetTable(old)
-      next.#versions.delete(old.id)
-      next.#bytes -= bytesOf(this.versionsOf(old.id))
+      next.#removeVersions(old.id)
     }
     for (const old of objects.flatMap(({ oid }) => this.objectByOid(oid) ?? [])) next.#removeObject(old)
     for (const { name, after } of namespaces) if (after === null) next.#removeNamespace(name)
@@ -437,8 +433,7 @@ export class Schema implements Definitions, SavedObjects {
       const old = this.versionsOf(replacement.id)
       const table = complete.table(replacement, old.at(-1) ?? null)
       if (complete.nextOid() > LAST_OID) return 'sqlObjects'
-      next.#versions.delete(replacement.id)
-      next.#bytes -= bytesOf(old)
+      next.#removeVersions(replacement.id)
       if (replacement.id !== 0 && table?.id !== replacement.id) left.push(replacement.id)
       if (table === null) continue
       if (table.id !== replacement.id) made.push(table.id)
@@ -462,9 +457,9 @@ export class Schema implements Definitions, SavedObjects {
   }
 
   #putNamespace(definition: NamespaceDefinition, old: NamespaceEntry | null): void {
-    if (old === null) this.#namespaceCount += Number(!isTemporaryNamespace(definition.name))
-    else this.#namespaces.delete(old.name)
-    this.#bytes += namespaceBytes(definition) - namespaceBytes(old?.definition)
+    if (old !== null) this.#namespaces.delete(old.name)
+    const growth = namespaceBytes(definition) - namespaceBytes(old?.definition)
+    this.#count('sqlNamespaces', definition.name, Number(old === null), growth)
     this.#accessCount += Number(hasAccess(definition)) - Number(hasAccess(old?.definition))
     this.#namespaces.set(entryOf(definition, old?.members ?? new NameMap()))
   }
@@ -474,14 +469,14 @@ export class Schema implements Definitions, SavedObjects {
     const old = this.#namespaces.get(name, 'postgres')
     if (old === null) return true
     this.#namespaces.delete(old.name)
-    this.#namespaceCount -= Number(!isTemporaryNamespace(old.name))
-    this.#bytes -= namespaceBytes(old.definition)
+    this.#count('sqlNamespaces', old.name, -1, -namespaceBytes(old.definition))
     this.#accessCount -= Number(hasAccess(old.definition))
     return old.members.isEmpty
   }
 
   #addVersion(old: Versions, table: TableDefinition): boolean {
-    const history = this.bytes < HISTORY_BYTES ? old.filter(({ version }) => version < table.version) : []
+    const hasHistory = this.bytes < HISTORY_BYTES && !isTemporaryNamespace(table.namespace)
+    const history = hasHistory ? old.filter(({ version }) => version < table.version) : []
     return this.#addTable([...history.map(withoutPending), table].slice(-VERSIONS_MAX))
   }
 
@@ -489,7 +484,7 @@ export class Schema implements Definitions, SavedObjects {
   #addTable(versions: Versions): boolean {
     const table = versions.at(-1) as TableDefinition
     this.#versions.set(table.id, versions)
-    this.#bytes += bytesOf(versions)
+    this.#count('sqlTables', table.namespace, 1, bytesOf(versions))
     for (const key of indexKeys(table))
       this.#byIndexName.set(key, [...(this.#byIndexName.get(key) ?? []), table])
     for (const parent of parentsOf(table)) {
@@ -498,6 +493,12 @@ export class Schema implements Definitions, SavedObjects {
       this.#byParent.set(parent, children.toSpliced(at, 0, table))
     }
     return this.#register(table, oidsOfTable(table))
+  }
+
+  #removeVersions(id: number): void {
+    const table = this.tableById(id)
+    if (table !== null) this.#count('sqlTables', table.namespace, -1, -bytesOf(this.versionsOf(id)))
+    this.#versions.delete(id)
   }
 
   #forgetTable(table: TableDefinition): void {
@@ -516,13 +517,13 @@ export class Schema implements Definitions, SavedObjects {
 
   #addObject(object: SchemaObject): boolean {
     this.#objectsByOid.set(object.oid, object)
-    this.#bytes += encodeObject(object).length
+    this.#count('sqlObjects', object.namespace, 1, encodeObject(object).length)
     return this.#register(object, oidsOfObject(object))
   }
 
   #removeObject(object: SchemaObject): void {
     this.#objectsByOid.delete(object.oid)
-    this.#bytes -= encodeObject(object).length
+    this.#count('sqlObjects', object.namespace, -1, -encodeObject(object).length)
     this.#forget(object, oidsOfObject(object))
   }
 
@@ -583,15 +584,13 @@ export class Schema implements Definitions, SavedObjects {
     return members
   }
 
-  /** The first limit that this schema exceeds while also having grown since `before`. */
-  excess(before: Schema): SchemaLimit | null {
-    const sizes = (schema: Schema): Readonly<Record<SchemaLimit, number>> => ({
-      sqlNamespaces: schema.#namespaceCount,
-      sqlTables: schema.tableCount,
-      sqlSchemaBytes: schema.bytes,
-      sqlObjects: schema.#objectsByOid.size,
-    })
-    const [now, then] = [sizes(this), sizes(before)]
-    return SCHEMA_LIMITS.find((name) => now[name] > limits[name] && now[name] > then[name]) ?? null
+  #count(limit: SchemaLimit, namespace: string, count: number, bytes: number): void {
+    if (isTemporaryNamespace(namespace)) {
+      if (limit !== 'sqlNamespaces') this.usage.sqlTemporaryObjects += count
+      this.usage.sqlTemporarySchemaBytes += bytes
+    } else {
+      this.usage[limit] += count
+      this.usage.sqlSchemaBytes += bytes * this.copies
+    }
   }
 }
