@@ -31,18 +31,13 @@ export class EffectfulQuery {
   readonly #sequences: QuerySequences
   readonly #locks: AdvisoryCalls | undefined
 
-  constructor(
-    deps: ReadDeps,
-    call: StatementCall,
-    { uses, hasEffects }: QueryPlan,
-    context: StatementContext,
-  ) {
+  constructor(deps: ReadDeps, call: StatementCall, plan: QueryPlan, context: StatementContext) {
     const { host, reads } = deps
     this.#call = call
     this.#context = context
     this.#requests = new QueryRequests(reads.paused, call, this.#query)
-    this.#sequences = new QuerySequences(host, call, this.#requests, !hasEffects)
-    this.#locks = uses.advisoryLocks && advisoryCalls(deps, call, this.#requests)
+    this.#sequences = new QuerySequences(host, call, this.#requests, plan)
+    this.#locks = plan.uses.advisoryLocks && advisoryCalls(deps, call, this.#requests)
   }
 
   run(query: RunQuery, done: StatementCallback, attempt = 1): void {

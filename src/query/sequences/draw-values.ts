@@ -148,15 +148,22 @@ function hasLocksIn({ group }: QueryHost, { session: { holder } }: StatementCall
   return holder?.isIdle === false && holder.group === group
 }
 
-/** Takes the locks that a query must have before it draws. `host` is that of the meta group. */
+/**
+ * Takes the locks that a query must have before it draws. `host` is that of the meta group. A query that sends rows
+ * between its draws cannot start again if a sequence is altered, so it needs them outside a transaction too.
+ */
 export function lockSequences(
   host: QueryHost,
   call: StatementCall,
   draws: readonly SequenceDraw[],
+  isStreamed: boolean,
   done: LockDone,
 ): void {
   const { engineLevel } = host.group.state
-  const isNeeded = keepsSequenceLocks(call) || (engineLevel < SEQUENCE_LOCKS_LEVEL && hasLocksIn(host, call))
+  const isNeeded =
+    keepsSequenceLocks(call) ||
+    (isStreamed && (call.transaction ?? call.session.transaction) === null) ||
+    (engineLevel < SEQUENCE_LOCKS_LEVEL && hasLocksIn(host, call))
   if (!isNeeded || engineLevel < TRANSACTIONS_LEVEL) return done(null)
   const holder = holderOf(host, call.session)
   holder.lock(

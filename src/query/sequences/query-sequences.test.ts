@@ -47,3 +47,23 @@ test('F4: without generations, a long query leaves the rest of its block as a ga
   const query = "SELECT max(nextval('s')) FROM generate_series(1, 101)"
   assert.equal(await nextAfter(SEQUENCE_GENERATIONS_LEVEL - 1, query, 'SELECT 1'), '103')
 })
+
+test('P6: a query that has sent rows keeps others from altering its sequence until it ends', async () => {
+  const other = new LocalSession()
+  await other.query('CREATE SEQUENCE s')
+  const connection = await new LocalSession(other.node, { processId: 2 }).connection()
+  const output = new RecordedOutput(connection)
+  output.limit = 10
+  const run = connection.query("SELECT nextval('s') FROM generate_series(1, 5000)", output)
+  while (!output.isFull) await tick()
+  let hasRestarted = false
+  const restart = other.query('ALTER SEQUENCE s RESTART').then(() => (hasRestarted = true))
+  while (!hasRestarted && !other.node.executor.engine.locks.holders().some(({ waiting }) => waiting))
+    await tick()
+  output.limit = Number.POSITIVE_INFINITY
+  run.resume()
+  assert.equal(await output.ended, null)
+  assert.deepEqual(output.rows.at(-1), ['5000'])
+  await restart
+  assert.equal(answerText(await other.query("SELECT nextval('s')")), '1')
+})

@@ -14,6 +14,7 @@ import type { ErrorCode } from '../../protocol/errors.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { SequenceCounter, WaitingSequences } from '../../sql/expression/sequence-access.ts'
+import type { PlanNode, QueryPlan } from '../../sql/planner/plan.ts'
 import { canonicalDatabase, databaseOf } from '../../sql/schema/namespace-names.ts'
 import { encodeObject } from '../../sql/schema/object-codec.ts'
 import type { SequenceDefinition } from '../../sql/schema/objects.ts'
@@ -66,17 +67,19 @@ export class QuerySequences implements WaitingSequences {
   readonly #call: StatementCall
   readonly #requests: QueryRequests
   readonly #mayRetry: boolean
+  readonly #isStreamed: boolean
   readonly #blocks = new Map<number, Block>()
   /** How many values an attempt has tried to reserve with setval(). The next one draws them at once. */
   readonly #ranges = new Map<number, number>()
   #draws = 0
   #isFresh = false
 
-  constructor(host: QueryHost, call: StatementCall, requests: QueryRequests, mayRetry: boolean) {
+  constructor(host: QueryHost, call: StatementCall, requests: QueryRequests, plan: QueryPlan) {
     this.#host = host.hosts.meta
     this.#call = call
     this.#requests = requests
-    this.#mayRetry = mayRetry
+    this.#mayRetry = !plan.hasEffects
+    this.#isStreamed = call.control.output !== null && !hasOneRow(plan.root)
   }
 
   *next(oid: number): Pauses<Integer> {
@@ -168,7 +171,7 @@ export class QuerySequences implements WaitingSequences {
     // The query keeps its blocks of other sequences through its own requests.
     if (session.returnUnusedValues === this.returnUnused) session.returnUnusedValues = null
     const error = yield* requests.send<StatementError | null>((done) =>
-      lockSequences(host, call, [draw], done),
+      lockSequences(host, call, [draw], this.#isStreamed, done),
     )
     if (error !== null) throw requests.stop({ kind: 'error', error })
     const hasGenerations = host.group.state.engineLevel >= SEQUENCE_GENERATIONS_LEVEL
@@ -190,6 +193,11 @@ export class QuerySequences implements WaitingSequences {
     session.returnUnusedValues = this.returnUnused
     return block
   }
+}
+
+/** True for a query without FROM, such as the frequent `SELECT nextval(…)`, which must cost only one command. */
+function hasOneRow(node: PlanNode): boolean {
+  return node.kind === 'project' ? hasOneRow(node.input) : node.kind === 'values' && node.values.length === 1
 }
 
 /** How many values of the block remain after `counter`; null if that is no position in the block. */
