@@ -18,7 +18,7 @@ export const protocolErrors = {
     number: 545,
     state: '25001',
     text: '{0} cannot run inside a batch',
-    hint: 'a batch is already a transaction, and may contain only INSERT, UPDATE, DELETE, SELECT and DO',
+    hint: 'a batch is already a transaction, and may contain only INSERT, UPDATE, DELETE, MERGE, SELECT, CALL and DO',
   },
   PROTOCOL_VIOLATION: { number: 1100, state: '08P01', text: '{0}' },
   UNSUPPORTED_PROTOCOL: {
