@@ -6,8 +6,9 @@ const PRIVILEGES = `WITH me AS (SELECT oid FROM pg_catalog.pg_roles WHERE rolnam
   objects (rank, kind, name, owner, acl) AS (
     SELECT 2, 'database', datname::text, datdba, datacl FROM pg_catalog.pg_database
     UNION ALL SELECT 3, 'schema', nspname::text, nspowner, nspacl FROM pg_catalog.pg_namespace
-    UNION ALL SELECT 4, CASE relkind WHEN 'r' THEN 'table' WHEN 'S' THEN 'sequence' ELSE 'view' END,
-      oid::regclass::text, relowner, relacl FROM pg_catalog.pg_class WHERE relkind IN ('r', 'v', 'm', 'S')
+    UNION ALL SELECT 4,
+      CASE relkind WHEN 'v' THEN 'view' WHEN 'm' THEN 'materialized view' WHEN 'S' THEN 'sequence' ELSE 'table' END,
+      oid::regclass::text, relowner, relacl FROM pg_catalog.pg_class WHERE relkind IN ('r', 'p', 'v', 'm', 'S')
     UNION ALL SELECT 5, 'routine', oid::regprocedure::text, proowner, proacl FROM pg_catalog.pg_proc
     UNION ALL SELECT 6, 'type', oid::regtype::text, typowner, typacl FROM pg_catalog.pg_type
       WHERE typtype IN ('e', 'd') OR typacl IS NOT NULL),

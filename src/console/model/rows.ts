@@ -35,6 +35,7 @@ export type CellChange = readonly [column: string, value: CellValue]
 /** Returns null if rows can be added and deleted. */
 export function whyReadOnly(relation: Relation): string | null {
   if (relation.kind === 'view') return 'Views are read-only.'
+  if (relation.kind === 'materialized view') return 'Only REFRESH MATERIALIZED VIEW changes these rows.'
   if (!relation.mayWrite) return 'This account may only read this table.'
   return hasVersions(relation)
     ? null
@@ -45,8 +46,8 @@ export function isEditable(relation: Relation, column: RelationColumn): boolean 
   return whyReadOnly(relation) === null && relation.kind !== 'stream table' && !column.isGenerated
 }
 
-function hasVersions({ kind, columns }: Relation): boolean {
-  return kind !== 'view' && !columns.some(({ name }) => name === VERSION_COLUMN)
+function hasVersions({ query, columns }: Relation): boolean {
+  return query === null && !columns.some(({ name }) => name === VERSION_COLUMN)
 }
 
 export async function readPage(

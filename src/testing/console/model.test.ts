@@ -6,6 +6,7 @@ import { type Principal, ROOT } from '../../api/execute.ts'
 import { type CellValue, type RunText, readRelation, readRelations } from '../../console/model/catalog.ts'
 import { cellText } from '../../console/model/cell-text.ts'
 import { KeyTree } from '../../console/model/key-tree.ts'
+import { readPrivileges } from '../../console/model/privileges.ts'
 import { resultFile } from '../../console/model/result-file.ts'
 import { type RowFilter, rowQueryOf, whereParam } from '../../console/model/row-query.ts'
 import {
@@ -60,6 +61,35 @@ test('the structure of a relation has its triggers, functions and types', async 
       ['code.note()', 'integer DEFAULT 1 CHECK (VALUE > 0) CHECK (VALUE < 9) NOT VALID'],
       ['code.ranking(code.state,numeric)', '(rank bigint, task code.tasks)'],
     ],
+  )
+})
+
+test('partitioned tables and materialized views are listed, with their structure and grants', async () => {
+  const { run, sql, relation, cells, first } =
+    await open(`CREATE TABLE t (k int, v text) PARTITION BY LIST (k);
+    CREATE TABLE t1 PARTITION OF t FOR VALUES IN (1); CREATE TABLE t2 PARTITION OF t DEFAULT;
+    INSERT INTO t VALUES (1, 'a'), (2, 'a'); CREATE MATERIALIZED VIEW m AS TABLE t`)
+  const read = async (table: string) =>
+    must(await readRelation(run, 'kvorum', { schema: 'public', table }), table)
+  assert.deepEqual(
+    (await readRelations(run)).map(({ table }) => table),
+    ['m', 't', 't1', 't2'],
+  )
+  assert.deepEqual(
+    relation.partitioning.map(({ table, definition }) => `${table} ${definition}`),
+    ['t PARTITION BY LIST (k)', 't1 FOR VALUES IN (1)', 't2 DEFAULT'],
+  )
+  assert.deepEqual(
+    (await read('t2')).partitioning.map(({ table }) => table),
+    ['t', 't2'],
+  )
+  assert(await updateRow(run, relation, await first(), [['v', 'b']]))
+  assert.deepEqual((await cells({ sort: 'k' })).flat(), ['1', 'b', '2', 'a'])
+  assert.match(whyReadOnly(await read('m')) ?? '', /REFRESH/)
+  await sql('CREATE ROLE reader; GRANT SELECT ON t, m TO reader')
+  assert.deepEqual(
+    (await readPrivileges(run, 'reader')).map(([kind, name]) => `${kind} ${name}`),
+    ['materialized view m', 'table t'],
   )
 })
 

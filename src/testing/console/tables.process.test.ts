@@ -65,6 +65,18 @@ describe('the page of tables', { skip: skipWithoutBrowser }, () => {
     await sees('1–1 of 1 row')
   })
 
+  test('a partition leads to its parent, and a materialized view shows its indexes', async () => {
+    await client.query(`CREATE TABLE events (day int) PARTITION BY RANGE (day);
+      CREATE TABLE early PARTITION OF events FOR VALUES FROM (1) TO (9);
+      CREATE MATERIALIZED VIEW days AS TABLE events; CREATE INDEX by_day ON days (day)`)
+    await visit.go('tables?table=early&view=structure')
+    await sees('FOR VALUES FROM (1) TO (9)')
+    await page.getByRole('link', { name: 'public.events' }).click()
+    await sees('partitioned table')
+    await visit.go('tables?table=days&view=structure')
+    await sees('CREATE INDEX by_day')
+  })
+
   test("an edit keeps what was not typed, and stops at another's change", async () => {
     await visit.go('tables?table=people')
     await cell('xxx').dblclick()

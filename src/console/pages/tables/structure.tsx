@@ -25,7 +25,7 @@ const TRIGGERS: readonly TableColumn<Relation['triggers'][number]>[] = [
 
 export function Structure({ database, relation }: { database: string; relation: Relation }) {
   const { columns, indexes, constraints, references, referrers, key, comment, query } = relation
-  const { triggers, functions, types } = relation
+  const { triggers, functions, types, partitioning, kind } = relation
   const linkTo = (link: RelationLink) => (
     <a key={link.name} href={tableHref(database, link, { view: 'structure' })}>
       <Text of={`${link.schema}.${link.table} (${link.otherColumns.join(', ')})`} />
@@ -61,6 +61,18 @@ export function Structure({ database, relation }: { database: string; relation: 
     { title: 'Constraint', kind: 'wide', cell: ({ name }) => <Text of={name} /> },
     { title: 'On delete', kind: 'code', cell: ({ onDelete }) => onDelete },
   ]
+  const ofPartitioning: TableColumn<Relation['partitioning'][number]>[] = [
+    {
+      title: 'Table',
+      kind: 'code',
+      cell: (one) => (
+        <a href={tableHref(database, one, { view: 'structure' })}>
+          <Text of={`${one.schema}.${one.table}`} />
+        </a>
+      ),
+    },
+    { title: 'Key or bound', kind: 'wide', cell: ({ definition }) => <Text of={definition} /> },
+  ]
   return (
     <div class="structure">
       {comment !== null && (
@@ -70,11 +82,10 @@ export function Structure({ database, relation }: { database: string; relation: 
       )}
       <Part title="Columns" columns={ofColumns} rows={columns} />
       {types.length > 0 && <Part title="Types" columns={DEFINITIONS} rows={types} />}
+      {partitioning.length > 0 && <Part title="Partitioning" columns={ofPartitioning} rows={partitioning} />}
+      {kind !== 'view' && <Part title="Indexes" columns={DEFINITIONS} rows={indexes} />}
       {query === null ? (
-        <>
-          <Part title="Indexes" columns={DEFINITIONS} rows={indexes} />
-          <Part title="Constraints" columns={DEFINITIONS} rows={constraints} />
-        </>
+        <Part title="Constraints" columns={DEFINITIONS} rows={constraints} />
       ) : (
         <Source title="Query" text={query} />
       )}

@@ -26,6 +26,8 @@ import { Structure } from './structure.tsx'
 const KIND_NOTES = {
   table: '',
   view: '',
+  'materialized view': '',
+  'partitioned table': 'Its partitions store these rows.',
   'user table': 'Each account has its own rows in this table. These are yours.',
   'stream table': 'Each account has its own rows in this table. They expire, and cannot be edited.',
 }
