@@ -166,3 +166,8 @@ function tableIdOf({ name }: LockRequest): number | null {
 function tableLock({ oid }: TableDefinition): LockRequest {
   return objectLock(must(oid, 'OID of a table'), 'exclusive')
 }
+
+/** O16: advisory locks may not wait for room, because some of their functions promise never to wait. */
+export function mayOverdraw({ client }: HolderRecord, { name }: LockRequest, { state }: Group): boolean {
+  return state.engineLevel >= LARGE_COMMITS_LEVEL && !client.isLimited && name[0] !== LOCK_KINDS.advisory
+}

@@ -19,6 +19,8 @@ const CUT_OFF_MS = limits.sqlHolderLeaseMs / 2
 
 /** A holder as the registry sees it. */
 export interface RegisteredHolder {
+  /** It only awaits the write that releases all its locks, which is refused if they were lost. */
+  readonly isCommitting: boolean
   /** Its record, its client or the node may have changed. */
   review(): void
   /** Its locks are gone, or soon will be. */
@@ -38,6 +40,8 @@ export class HolderRegistry implements EffectsListener {
   #lastNumber = 0
   /** When the newest command that is known to be applied was sent, or else when the first holder was added. */
   #confirmedMs = 0
+  /** The last applied stamp that a tick has seen, and when it first saw it. */
+  #progress = { stampMs: 0, seenMs: 0 }
   #isRenewing = false
   #timer: Timer | null = null
   #onEnded: (() => void) | null = null
@@ -126,16 +130,24 @@ export class HolderRegistry implements EffectsListener {
 
   #tick(): void {
     this.#timer = null
+    const nowMs = this.clock.monotonicMs()
+    const { stampMs } = this.group.state
+    if (stampMs !== this.#progress.stampMs) this.#progress = { stampMs, seenMs: nowMs }
     // Unlike in R15, a pause of this process counts, because the lease runs out during it.
-    const silentMs = this.clock.monotonicMs() - this.#confirmedMs
-    if (silentMs >= CUT_OFF_MS + this.#extensionMs)
-      for (const holder of [...this.#holders.values()]) holder.lose()
+    const silentMs = nowMs - this.#confirmedMs
+    if (silentMs >= CUT_OFF_MS + this.#extensionMs) this.#giveUp(nowMs)
     this.#reviewAll()
     for (const { number } of this.group.state.locks.holders(this.group.nodeSession))
       if (!this.#holders.has(number) && !this.#ending.has(number)) this.end(number)
     if (this.#holders.size === 0) return
     if (silentMs >= RENEW_MS && !this.#isRenewing) this.#renew()
     this.watch()
+  }
+
+  /** A node that still applies entries may only have a backlog, so its commits can wait for their outcome. */
+  #giveUp(nowMs: number): void {
+    const isApplying = nowMs - this.#progress.seenMs < CUT_OFF_MS
+    for (const holder of [...this.#holders.values()]) if (!isApplying || !holder.isCommitting) holder.lose()
   }
 
   /** Without a lease, the holders only wait for their first command. */

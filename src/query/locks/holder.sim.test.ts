@@ -88,6 +88,23 @@ test('P18: a node that is cut off closes an idle connection before anyone else g
   assert.equal(bystander.closedBecause, null)
 })
 
+test('P18: a commit behind a backlog gets its answer, unless its session has other locks or is cut off', () => {
+  for (const event of ['none', 'session lock', 'cut off']) {
+    const { cluster, owner, ownerNode } = setUp()
+    const { leader, network, world } = cluster
+    if (event === 'session lock') owner.run('SELECT pg_advisory_lock(1)')
+    network.setLink(leader.name, ownerNode.name, { bytesPerMs: 50 })
+    for (let key = 0; key < 90; key++) cluster.run(leader, ['set', `k${key}`, 'v'.repeat(4_000)])
+    const sentMs = world.nowMs
+    owner.send('COMMIT')
+    if (event === 'cut off') world.schedule(2_000, event, () => network.isolate(ownerNode.name))
+    const answer = owner.wait()
+    assert.ok(world.nowMs - sentMs > 4_000 && world.nowMs - sentMs < limits.sqlHolderLeaseMs)
+    assert.match(answer, event === 'none' ? /^COMMIT$/ : /08007/)
+    assert.equal(owner.closedBecause === null, event === 'none')
+  }
+})
+
 test('P18: a node that returns before its lease expires ends the holders that it has given up', () => {
   const { cluster, owner, ownerNode, other, sendAndQueue } = setUp()
   sendAndQueue(INCREMENT)

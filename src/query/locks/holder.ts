@@ -20,22 +20,21 @@ import {
   NO_ROOM_FOR_HOLDER,
   readConflicts,
 } from '../../engine/locks/lock-codec.ts'
-import { LOCK_KINDS, type LockRequest, OVERDRAFT_LOCK } from '../../engine/locks/lock-request.ts'
+import { type LockRequest, OVERDRAFT_LOCK } from '../../engine/locks/lock-request.ts'
 import { releasedBy } from '../../engine/locks/lock-table.ts'
 import type { HolderRecord, LockScope } from '../../engine/locks/lock-view.ts'
 import type { Command } from '../../protocol/commands.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
-import { LARGE_COMMITS_LEVEL } from '../../sql/environment.ts'
-import { type SqlErrorName, SqlFailure } from '../../sql/errors/failure.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
 import { hasServiceLimits } from '../privileges/holders.ts'
 import { absentShard } from '../runtime/outcome.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import type { RunControl } from '../runtime/run-control.ts'
 import { StepLoop } from '../runtime/step-loop.ts'
-import { LockEscalation } from './escalation.ts'
+import { LockEscalation, mayOverdraw } from './escalation.ts'
 import type { HolderRegistry, RegisteredHolder } from './holder-registry.ts'
-import { failureOfResult, isDeadlock, tooManyHolders } from './lock-failures.ts'
+import { failureOfResult, isDeadlock, sqlError, tooManyHolders } from './lock-failures.ts'
 import { withParentLocks } from './partition-locks.ts'
 import { withTableLocks } from './table-locks.ts'
 
@@ -88,6 +87,8 @@ export class Holder implements RegisteredHolder {
   #isCreated = false
   /** All locks were taken for a write that met a conflict (P14), so nothing relies on them. */
   #isOnlyForWrite = false
+  /** The unresolved command is a write that ends the record. */
+  #isLastWrite = false
   /** It grows across records, so that a savepoint can outlive one. */
   #lastCommand: number
   /** The options of the last statement that took a lock. */
@@ -116,6 +117,10 @@ export class Holder implements RegisteredHolder {
 
   get isEnded(): boolean {
     return this.#ended !== null
+  }
+
+  get isCommitting(): boolean {
+    return this.#isLastWrite && this.#record !== null
   }
 
   /** M8: whether its shard has ended it. Its transaction must fail, but its session may continue. */
@@ -486,6 +491,7 @@ export class Holder implements RegisteredHolder {
     const order = { holder: this.#number, command: ++this.#lastCommand, after } as const
     const sent = this.#number === 0 ? command : heldCommand(order, command)
     const options = { awaitsOutcome: this.#number !== 0, ...call.options }
+    this.#isLastWrite = after === 'end'
     this.#send(
       call,
       // The authorization stamp has the account as it is at this attempt, and not as it was when the write was planned.
@@ -494,6 +500,7 @@ export class Holder implements RegisteredHolder {
           ? group.execute(sent, options, onResult)
           : onResult(ACCOUNT_CHANGED),
       (result) => {
+        this.#isLastWrite = false
         const conflicts = readConflicts(result.reply)
         if (conflicts !== null && waits) return this.#resolve(call, command, conflicts, done, keepsLocks)
         if (result.reply.equals(HOLDER_ENDED)) {
@@ -582,12 +589,3 @@ type OnResult = (result: ExecuteResult) => void
 
 const ACCOUNT_CHANGED: ExecuteResult = { reply: errorCodeReply('ACCOUNT_CHANGED'), error: 'ACCOUNT_CHANGED' }
 const UNKNOWN: ExecuteResult = { reply: errorCodeReply('UNKNOWN_OUTCOME'), error: 'UNKNOWN_OUTCOME' }
-
-/** O16: advisory locks may not wait for room, because some of their functions promise never to wait. */
-function mayOverdraw({ client }: HolderRecord, { name }: LockRequest, { state }: Group): boolean {
-  return state.engineLevel >= LARGE_COMMITS_LEVEL && !client.isLimited && name[0] !== LOCK_KINDS.advisory
-}
-
-function sqlError(failure: SqlErrorName | SqlFailure): StatementError {
-  return { kind: 'sql', failure: typeof failure === 'string' ? new SqlFailure(failure) : failure }
-}

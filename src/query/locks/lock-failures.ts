@@ -5,7 +5,7 @@ import { LOCK_KINDS, type LockRequest } from '../../engine/locks/lock-request.ts
 import type { LockLimit, LockResult } from '../../engine/locks/lock-view.ts'
 import { readBigEndian32 } from '../../lib/big-endian.ts'
 import { limits } from '../../protocol/limits.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
+import { type SqlErrorName, SqlFailure } from '../../sql/errors/failure.ts'
 import { tableAt } from '../../sql/rows/storage-keys.ts'
 import type { Definitions, NamespaceMember } from '../../sql/schema/definition.ts'
 
@@ -64,4 +64,8 @@ function targetText(request: LockRequest, definitions: Definitions): string {
   const object = lockedObject(request, definitions)
   if (object === null) return 'a schema object'
   return `${request.name[0] === LOCK_KINDS.row ? 'row in ' : ''}relation "${object.name}"`
+}
+
+export function sqlError(failure: SqlErrorName | SqlFailure): StatementError {
+  return { kind: 'sql', failure: typeof failure === 'string' ? new SqlFailure(failure) : failure }
 }

@@ -103,7 +103,7 @@ export const lockBugs = {
         const review = (): void => {
           if (heard.get(self)?.delete(number) === true) holder.review()
         }
-        const number = original({ review, lose: () => holder.lose() })
+        const number = original({ isCommitting: false, review, lose: () => holder.lose() })
         return number
       }),
     )
