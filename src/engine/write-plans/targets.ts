@@ -25,7 +25,7 @@ import { CommandAborted } from '../state/abort.ts'
 import { TableFeed } from '../topics/table-feed.ts'
 import { COST, OBJECT_BYTES, type WriteBudget } from './budget.ts'
 import type { CompiledTarget } from './compiled.ts'
-import { ForeignKeys } from './foreign-keys.ts'
+import { KeyConstraints } from './key-constraints.ts'
 import { hasLinks } from './key-link.ts'
 import type { ReturnedRow } from './returned-rows.ts'
 import { TableRows } from './table-rows.ts'
@@ -43,7 +43,7 @@ export class WritePlanTables {
   readonly #rows = new Map<number, TableRows>()
   /** The change counters when the write plan opened each table, which exclude its own changes. */
   readonly #changes = new Map<number, number>()
-  #keys: ForeignKeys | null = null
+  #keys: KeyConstraints | null = null
 
   /** Q12: in tables with owners, the plan reaches only the rows of `owner`. */
   constructor(
@@ -74,7 +74,7 @@ export class WritePlanTables {
   }
 
   /** Null until a table is opened that has foreign keys or deferrable unique constraints, or is referenced. */
-  get keys(): ForeignKeys | null {
+  get keys(): KeyConstraints | null {
     return this.#keys
   }
 
@@ -98,7 +98,7 @@ export class WritePlanTables {
       this.#isPostgres,
     )
     if (hasLinks(tables.definitions, table) || table.indexes.some(isDeferrable)) {
-      this.#keys ??= new ForeignKeys(this.#context, this.#owner, this.budget, (other) =>
+      this.#keys ??= new KeyConstraints(this.#context, this.#owner, this.budget, (other) =>
         this.open(other.id, other.version),
       )
       rows.onChange = (changes) => this.#keys?.note(rows, changes)

@@ -22,15 +22,16 @@ import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { creationNamespace } from '../../sql/schema/resolver.ts'
 import type { TableReplacement } from '../../sql/schema/schema-change.ts'
 import { authorOf } from '../authorize-change.ts'
-import { type RunnerOf, type SyntaxOf, type TransactionCall, withNewestSchema } from '../call.ts'
+import type { RunnerOf, SyntaxOf, TransactionCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import type { QueryHost } from '../host.ts'
-import { refusedWith, type StatementCallback } from '../runtime/outcome.ts'
+import { messageResult, refusedWith, type StatementCallback } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { changeSchema, checkStorage, ddlContext, replaced } from '../schema/change-schema.ts'
 import { skipRelation } from '../schema/objects.ts'
 import { inSchemaTransaction } from '../schema/own-transaction.ts'
 import { resultColumn } from '../schema/table-as.ts'
+import { runSteps, type SchemaStep } from '../schema/table-steps.ts'
 import { waitForTable } from '../write-sets/table-wait.ts'
 import { insertQueryRows } from './view-query.ts'
 
@@ -113,23 +114,24 @@ function replaceRows(
   done: StatementCallback,
 ): void {
   const { host } = deps
-  const { transaction } = call
-  const { state } = transaction
   const { namespace, name } = change.after
-  const current = (): MaterializedView =>
-    transaction.schema.newest.table(namespace, name, 'postgres') as MaterializedView
+  const current = ({ definitions }: TransactionCall): MaterializedView =>
+    definitions.table(namespace, name, 'postgres') as MaterializedView
   const message = `Materialized view ${namespace}.${name} ${verb} successfully`
-  const succeed = (count: number): void => done({ kind: 'result', result: { kind: 'done', message, count } })
-  const fail: StatementCallback = (outcome) => {
-    if (transaction.canRestore(state)) transaction.restore(state)
-    done(outcome)
+  let count = 0
+  const replace = (own: TransactionCall, table: TableReplacement, end: StatementCallback): void =>
+    changeSchema(host, own, { tables: [table] }, end, () => end(messageResult(message)))
+  const empty: SchemaStep = (_own, end) => replace(call, change, end)
+  const fill: SchemaStep = (own, end) => {
+    const filled = (rows: number): void => {
+      count = rows
+      end(messageResult(message))
+    }
+    insertQueryRows(deps, call, current(own), filled, end)
   }
-  const populate = (count: number): void => {
-    const tables = [replaced(current(), withPopulated(current(), true))]
-    const retry: StatementCallback = (outcome) => (outcome.kind === 'again' ? populate(count) : fail(outcome))
-    changeSchema(host, withNewestSchema(call), { tables }, retry, () => succeed(count))
-  }
-  changeSchema(host, call, { tables: [change] }, done, () =>
-    hasData ? insertQueryRows(deps, call, current(), populate, fail) : succeed(0),
+  const populate: SchemaStep = (own, end) =>
+    replace(own, replaced(current(own), withPopulated(current(own), true)), end)
+  runSteps(host, call, hasData ? [empty, fill, populate] : [empty], (outcome) =>
+    done(outcome.kind === 'result' ? { kind: 'result', result: { kind: 'done', message, count } } : outcome),
   )
 }

@@ -1,7 +1,6 @@
 /** TRUNCATE with triggers (F7): they fire before and after all its tables are emptied, in one transaction. */
 
 import type { StatementResult } from '../../api/sql.ts'
-import { objectLock } from '../../engine/locks/lock-request.ts'
 import { must } from '../../lib/assert.ts'
 import { firedTriggers, type TableEvent } from '../../sql/binder/fired-triggers.ts'
 import { truncatedWith } from '../../sql/ddl/key-dependencies.ts'
@@ -10,8 +9,8 @@ import { type RunnerOf, type RunStatement, type TransactionCall, tableOf, withNe
 import { declined } from '../routing/route.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { checkUnused } from '../schema/draft-change.ts'
+import { waitsForLocks } from '../schema/table-steps.ts'
 import { truncate } from '../schema/tables.ts'
-import { holderOf } from '../session/session-holder.ts'
 import type { EventTriggers } from '../writes/triggers/event-triggers.ts'
 import { TriggerRun } from '../writes/triggers/trigger-run.ts'
 import { triggerWaiter } from '../writes/triggers/trigger-waiter.ts'
@@ -27,16 +26,9 @@ export const truncateWithTriggers: RunnerOf<'truncate', ReadDeps> = (host, call,
     return empty(call, done)
   const { transaction } = call
   if (transaction === null) return done(declined('transaction'))
-  checkUnused({ ...call, transaction }, { tables })
-  const holder = holderOf(transaction.host, call.session)
-  const missing = tables
-    .map(({ oid }) => objectLock(must(oid, 'OID of a table'), 'exclusive'))
-    .filter((lock) => !holder.holds(lock))
-  if (missing.length > 0)
-    return holder.lock(call, missing, 'wait', (error) =>
-      done(error ? { kind: 'error', error } : { kind: 'again' }),
-    )
   const own = { ...call, transaction }
+  checkUnused(own, { tables })
+  if (waitsForLocks(own, tables, done)) return
   function* body(run: RoutineRun): Routine<() => void> {
     const result = yield* betweenTriggers(run, own, changes, empty)
     return () => done({ kind: 'result', result })

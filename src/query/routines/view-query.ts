@@ -5,8 +5,8 @@
 
 import type { ResolvedRoutine } from '../../sql/expression/routine-access.ts'
 import { printName } from '../../sql/names/print-name.ts'
-import { parseViewQuery } from '../../sql/parser/parse.ts'
-import type { InsertSyntax, QuerySyntax, SelectSyntax } from '../../sql/parser/query-syntax.ts'
+import { NO_TABLES, plainSelect, queryOf } from '../../sql/parser/queries.ts'
+import type { InsertSyntax } from '../../sql/parser/query-syntax.ts'
 import type { Definitions, MaterializedView } from '../../sql/schema/definition.ts'
 import { schemaName } from '../../sql/schema/namespace-names.ts'
 import { declaredOid } from '../../sql/types/postgres/builtin-types.ts'
@@ -48,9 +48,8 @@ export function insertQueryRows(
 function refreshStatement(definitions: Definitions, view: MaterializedView): ExecutableStatement {
   const table = { namespace: schemaName(definitions, view.namespace), name: view.name, at: -1 }
   const text = `SELECT * FROM ${printName(table.namespace)}.${printName(table.name)}`
-  const { query } = parseViewQuery(text, 'postgres')
   const from = { kind: 'table', table, alias: '', columns: [], isRefresh: true, at: -1 } as const
-  const source: QuerySyntax = { ...query, body: { ...(query.body as SelectSyntax), from } }
+  const source = queryOf(NO_TABLES, plainSelect([{ kind: 'star', table: '', at: -1 }], from, -1), -1)
   const statement: InsertSyntax = { ...insertOf(table, source), isRefresh: true }
   return { statement, text, literals: [], parameters: 0, values: [], isInternal: true }
 }

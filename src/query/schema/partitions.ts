@@ -33,7 +33,7 @@ import type {
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { partitionsOf } from '../../sql/schema/partitions.ts'
 import { creationNamespace, lookUpRelation } from '../../sql/schema/resolver.ts'
-import { type RunnerOf, type RunStatement, type StatementCall, tableOf } from '../call.ts'
+import { type RunnerOf, type RunStatement, type StatementCall, type SyntaxOf, tableOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { authorizeAccess } from '../privileges/object-access.ts'
 import type { StatementCallback } from '../runtime/outcome.ts'
@@ -117,52 +117,48 @@ function changesOf({ columns, constraints }: PartitionOfSyntax): readonly TableC
   return changes
 }
 
-export const attachPartition: RunnerOf<'attach partition', ReadDeps> = (
-  host,
-  given,
-  statement,
-  done,
-  deps,
-) => {
-  if (statement.ifExists && lookUpRelation(given, statement.parent) === null)
-    return confirmUnchanged(host, given, `Table ${statement.parent.name} does not exist (skipped)`, done)
-  const plan = (call: StatementCall): TableSteps => {
-    const parent = partitionedTable(call, statement.parent)
-    const table = tableOf(call, statement.partition)
-    const { at } = statement.partition
-    if (table.partitionOf !== undefined)
-      throw new SqlFailure('WRONG_PARTITION_OBJECT', [`"${table.name}" is already a partition`], at)
-    if (table.partitioning !== undefined)
-      throw new SqlFailure('NOT_SUPPORTED', ['a partition that is partitioned itself', ''], at)
-    if (table.kind !== 'shared')
-      throw new SqlFailure('NOT_SUPPORTED', [`a ${table.kind.toUpperCase()} table as a partition`, ''], at)
-    const { tables, steps } = attachment(host, call, parent, table.name, statement.bound, newestOf(table))
-    checkAttachable(table, parent)
-    return { tables: [...tables, table], steps }
+/** The runner of a statement that names a partitioned table and another table. */
+function partitionChange<Kind extends 'attach partition' | 'detach partition'>(
+  stepsOf: (
+    host: QueryHost,
+    call: StatementCall,
+    statement: SyntaxOf<Kind>,
+    parent: TableDefinition,
+    table: TableDefinition,
+  ) => TableSteps,
+): RunnerOf<Kind, ReadDeps> {
+  return (host, given, statement, done, deps) => {
+    const { parent, partition, ifExists } = statement
+    if (ifExists && lookUpRelation(given, parent) === null)
+      return confirmUnchanged(host, given, `Table ${parent.name} does not exist (skipped)`, done)
+    const plan = (call: StatementCall): TableSteps =>
+      stepsOf(host, call, statement, partitionedTable(call, parent), tableOf(call, partition))
+    inTableSteps(deps, given, plan, done)
   }
-  inTableSteps(deps, given, plan, done)
 }
 
+export const attachPartition = partitionChange<'attach partition'>((host, call, statement, parent, table) => {
+  const { at } = statement.partition
+  if (table.partitionOf !== undefined)
+    throw new SqlFailure('WRONG_PARTITION_OBJECT', [`"${table.name}" is already a partition`], at)
+  if (table.partitioning !== undefined)
+    throw new SqlFailure('NOT_SUPPORTED', ['a partition that is partitioned itself', ''], at)
+  if (table.kind !== 'shared')
+    throw new SqlFailure('NOT_SUPPORTED', [`a ${table.kind.toUpperCase()} table as a partition`, ''], at)
+  const { tables, steps } = attachment(host, call, parent, table.name, statement.bound, newestOf(table))
+  checkAttachable(table, parent)
+  return { tables: [...tables, table], steps }
+})
+
 /** withPartitionDependents() adds the changes of the parent and of its default partition. */
-export const detachPartition: RunnerOf<'detach partition', ReadDeps> = (
-  host,
-  given,
-  statement,
-  done,
-  deps,
-) => {
-  if (statement.ifExists && lookUpRelation(given, statement.parent) === null)
-    return confirmUnchanged(host, given, `Table ${statement.parent.name} does not exist (skipped)`, done)
-  const plan = (call: StatementCall): TableSteps => {
-    const parent = partitionedTable(call, statement.parent)
-    const table = tableOf(call, statement.partition)
+export const detachPartition = partitionChange<'detach partition'>(
+  (host, _call, statement, parent, table) => {
     if (table.partitionOf?.parent !== parent.oid)
       throw new SqlFailure('NOT_A_PARTITION', [table.name, parent.name], statement.partition.at)
     const step = tableStep(host, newestOf(table), detached, { message: `Partition ${table.name} detached` })
     return { tables: [parent, table], steps: [step] }
-  }
-  inTableSteps(deps, given, plan, done)
-}
+  },
+)
 
 /** The step that marks the indexes of a parent as valid or invalid. */
 export function validityStep(host: QueryHost, parent: TableDefinition): RunStatement {

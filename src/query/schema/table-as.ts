@@ -8,7 +8,7 @@ import { inputsOf } from '../../sql/expression-binder/inputs.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import type { InsertSyntax, Name, QuerySyntax } from '../../sql/parser/query-syntax.ts'
 import type { ColumnSyntax, CreateTableSyntax, TableContents } from '../../sql/parser/syntax.ts'
-import { tablesInFrom, writesInWith } from '../../sql/parser/walk.ts'
+import { mapSyntax, tablesInFrom, writesInWith } from '../../sql/parser/walk.ts'
 import { schemaName } from '../../sql/schema/namespace-names.ts'
 import { creationNamespace, lookUpRelation } from '../../sql/schema/resolver.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
@@ -133,14 +133,9 @@ function withHiddenNames(call: StatementCall, insert: InsertSyntax): InsertSynta
     const found = name.namespace === '' && name.name === insert.table.name ? lookUpRelation(call, name) : null
     if (found !== null) qualified.set(name, { ...name, namespace: schemaName(definitions, found.namespace) })
   }
-  const copy = (node: unknown): unknown => {
-    if (typeof node !== 'object' || node === null) return node
-    if (Array.isArray(node)) return node.map(copy)
-    return (
-      qualified.get(node) ?? Object.fromEntries(Object.entries(node).map(([key, part]) => [key, copy(part)]))
-    )
-  }
-  return qualified.size === 0 ? insert : (copy(insert) as InsertSyntax)
+  return qualified.size === 0
+    ? insert
+    : mapSyntax(insert, (node, original) => qualified.get(original) ?? node)
 }
 
 /** `before` has the schema without the new table. */

@@ -37,21 +37,33 @@ export function inTableSteps(
     const { tables, steps } = plan(call)
     const busy = tables.find(isBeingChanged)
     if (busy !== undefined) return waitForTable(host, call, busy, end)
-    const holder = holderOf(host, call.session)
-    const missing = tables
-      .map(({ oid = 0 }) => objectLock(oid, 'exclusive'))
-      .filter((lock) => !holder.holds(lock))
-    if (missing.length === 0) runSteps(host, call, steps, end)
-    else
-      holder.lock(call, missing, 'wait', (error) => end(error ? { kind: 'error', error } : { kind: 'again' }))
+    if (!waitsForLocks(call, tables, end)) runSteps(host, call, steps, end)
   }
   inSchemaTransaction(host, reads, given, run, done)
 }
 
-function runSteps(
+/** Returns false if the transaction has all tables exclusively. Otherwise it locks them, and then reports 'again'. */
+export function waitsForLocks(
+  call: TransactionCall,
+  tables: readonly TableDefinition[],
+  done: StatementCallback,
+): boolean {
+  const holder = holderOf(call.transaction.host, call.session)
+  const missing = tables
+    .map(({ oid }) => objectLock(must(oid, 'OID of a table'), 'exclusive'))
+    .filter((lock) => !holder.holds(lock))
+  if (missing.length === 0) return false
+  holder.lock(call, missing, 'wait', (error) => done(error ? { kind: 'error', error } : { kind: 'again' }))
+  return true
+}
+
+export type SchemaStep = (call: TransactionCall, done: StatementCallback) => void
+
+/** Reports the result of the first step. After a failure, the transaction's state is as before. */
+export function runSteps(
   host: QueryHost,
   call: TransactionCall,
-  steps: readonly RunStatement[],
+  steps: readonly SchemaStep[],
   done: StatementCallback,
 ): void {
   const { transaction, control } = call

@@ -49,7 +49,10 @@ export function walkSyntax<State>(
 }
 
 /** Copies a tree, and passes each copied node except literals through `replace`, children first. */
-export function mapSyntax<Root extends object>(root: Root, replace: (node: SyntaxNode) => object): Root {
+export function mapSyntax<Root extends object>(
+  root: Root,
+  replace: (node: SyntaxNode, original: object) => object,
+): Root {
   // Nodes that occur twice must stay identical.
   const copies = new Map<object, object>()
   const copy = (node: unknown): unknown => {
@@ -59,7 +62,7 @@ export function mapSyntax<Root extends object>(root: Root, replace: (node: Synta
     if (made !== undefined) return made
     const fields: Record<string, unknown> = { ...node }
     for (const key of Object.keys(fields)) fields[key] = copy(fields[key])
-    made = replace(fields)
+    made = replace(fields, node)
     copies.set(node, made)
     return made
   }

@@ -4,7 +4,11 @@
  */
 
 import { NestedError } from '../../../api/command-error.ts'
-import { type DueAction, type ForeignKeys, isRestricted } from '../../../engine/write-plans/foreign-keys.ts'
+import {
+  type DueAction,
+  isRestricted,
+  type KeyConstraints,
+} from '../../../engine/write-plans/key-constraints.ts'
 import type { WritePlanTables } from '../../../engine/write-plans/targets.ts'
 import type { RowOperation } from '../../../sql/binder/write-operation.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
@@ -87,7 +91,7 @@ class KeyActions {
     }
   }
 
-  #keysOf(tables: WritePlanTables, { write: { table }, changes }: UncheckedChanges): ForeignKeys | null {
+  #keysOf(tables: WritePlanTables, { write: { table }, changes }: UncheckedChanges): KeyConstraints | null {
     const rows = tables.open(table.id, table.version)
     tables.keys?.beginActions(this.#isAdministrator)
     rows.onChange?.(changes)

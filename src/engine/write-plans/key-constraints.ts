@@ -1,11 +1,10 @@
 /**
- * Foreign key enforcement (P12). Row changes are noted as they happen. At the end of a statement, the keys that parents
- * have lost are processed in a queue, to which the cascades add their own. Then the new references are checked.
+ * Enforcement of the constraints that are due after a statement: foreign keys (P12) and deferrable unique ones (F14).
+ * Row changes are noted as they happen. At the end of a statement, the keys that parents have lost are processed in a
+ * queue, to which the cascades add their own. Then the new unique values and references are checked.
  *
  * A child locks its parent's key FOR KEY SHARE, which conflicts with deleting or changing it. A parent locks each child
  * that it acts on or fails for, and so waits for a transaction that is deleting that child.
- *
- * Deferrable unique constraints (F14) are due at the same points, so their checks are run from here too.
  */
 
 import type { ByteString } from '../../lib/bytes.ts'
@@ -71,7 +70,7 @@ const RESOLVE_COST = 5_000
 const LINK_COST = 200
 const ASSIGNMENT = { timeZone: 'UTC', isExplicit: false }
 
-export class ForeignKeys {
+export class KeyConstraints {
   readonly #context: WriteContext
   readonly #owner: string
   readonly #budget: WriteBudget
