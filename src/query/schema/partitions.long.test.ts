@@ -1,9 +1,11 @@
 /** Partitions (F23) on the routes and at the limits that PostgreSQL lacks. partitions.sql has the other cases. */
+
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
 import { SeededRandom } from '../../lib/random.ts'
 import { limits } from '../../protocol/limits.ts'
+import { Schema } from '../../sql/schema/schema.ts'
 import { lowerRowLimit } from '../../testing/node-sim/transactions/row-limit.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { COPY_DONE, copyData, exchange, query } from '../../testing/postgres/messages.ts'
@@ -271,4 +273,16 @@ test('F23: what is missing is refused by name', async () => {
   ])
     assert.equal(await run(session, text), '0A000', text)
   assert.equal(await run(session, COUNTS), '1,1,0')
+})
+
+test('F23: CREATE INDEX on the parent does not overlay all earlier partitions again for each one', async (t) => {
+  const ids = Array.from({ length: 30 }, (_, at) => 1000 + at)
+  const session = await sessionWith(
+    ...ids.map((id) => `CREATE TABLE p${id} PARTITION OF t FOR VALUES FROM (${id}) TO (${id + 1})`),
+    ...ids.map((id) => `INSERT INTO t VALUES (${id}, 1)`),
+  )
+  const { mock } = t.mock.method(Schema.prototype, 'overlaid')
+  assert.equal(await run(session, 'CREATE INDEX ON t (n)', 'SELECT count(*) FROM t WHERE n = 1'), '30')
+  const overlaid = mock.calls.flatMap(({ arguments: [change] }) => change.tables).length
+  assert.ok(overlaid < 5 * ids.length, `${overlaid} tables were overlaid`)
 })

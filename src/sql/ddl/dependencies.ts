@@ -71,8 +71,6 @@ function withObjectDependents(
   change: Replacements,
   isCascade: boolean,
 ): Replacements {
-  if (definitions.objects.length === 0 && !definitions.tables.some((it) => it.rowSecurity ?? it.materialized))
-    return change
   const cascade = new Cascade(definitions, change)
   const [first] = cascade.dropped
   cascade.run()
@@ -352,7 +350,12 @@ export function isRetyped(before: ColumnDefinition, after: ColumnDefinition): bo
   )
 }
 
-export const tablesUsing = reverseIndex(({ tables }) => tables, neededBy)
+/** Sorted by OID. */
+export const tablesUsing = reverseIndex(
+  ({ unsortedTables }) =>
+    unsortedTables.filter((table) => neededBy(table).size > 0).sort((a, b) => (a.oid ?? 0) - (b.oid ?? 0)),
+  neededBy,
+)
 
 /** As PostgreSQL names an object in its messages. */
 function describe(definitions: Definitions, { oid, column }: Dependency): string {

@@ -127,8 +127,29 @@ export class SchemaDraft {
     const last = this.#overlay
     if (last === null) return schemaOf(base)
     if (last.base === base) return last.schema
-    this.#overlay = { base, schema: this.#overlaid(base, this.change) ?? last.schema }
+    const schema = this.#hidesChanges(last.base, base)
+      ? last.schema.withEpochsOf(base)
+      : this.#overlaid(base, this.change)
+    this.#overlay = { base, schema: schema ?? last.schema }
     return this.#overlay.schema
+  }
+
+  /**
+   * Whether `base` differs only by listing the indexes that this draft is building (P22). That happens once for each
+   * index, so overlaying the whole draft again would make a transaction with many of them quadratic.
+   */
+  #hidesChanges(earlier: Definitions, base: Definitions): boolean {
+    const { namespaces, tables, objects } = schemaOf(base).differenceFrom(schemaOf(earlier))
+    const isHidden = (table: TableDefinition | null): boolean => {
+      const own = this.#tables.get(table?.oid ?? 0)
+      if (table === null || own?.id !== table.id || own.before !== table.version) return false
+      return table.indexes.every(({ id }) => own.after?.indexes.some((index) => index.id === id))
+    }
+    return (
+      this.#ids.firstOid !== 0 &&
+      namespaces.length + objects.length === 0 &&
+      tables.every(({ id, after }) => isHidden(earlier.tableById(id)) && isHidden(after))
+    )
   }
 
   /**

@@ -340,6 +340,8 @@ export interface Definitions {
   namespace(name: string, dialect?: Dialect): NamespaceDefinition | null
   /** All tables except system tables, sorted by namespace and name. */
   readonly tables: readonly TableDefinition[]
+  /** The same in an order that can differ between nodes. It is much cheaper for a schema that has just changed. */
+  readonly unsortedTables: readonly TableDefinition[]
   /** Sorted by name. */
   tablesOf(namespace: string): readonly TableDefinition[]
   table(namespace: string, name: string, dialect?: Dialect): TableDefinition | null

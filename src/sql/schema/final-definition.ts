@@ -1,7 +1,7 @@
 /** The parts of a table's definition that depend on the state to which a schema change is applied. */
 
 import { isSameType } from '../types/compatibility.ts'
-import { liveColumns, type TableDefinition } from './definition.ts'
+import { liveColumns, type NamespaceDefinition, type TableDefinition } from './definition.ts'
 import type { TableReplacement } from './schema-change.ts'
 
 /** What a schema change needs from the state that it is applied to. */
@@ -13,6 +13,13 @@ export interface SchemaApplyContext {
   readonly rowsOf: (id: number) => number
   readonly expiredSeqOf: (table: TableDefinition) => number
   readonly takeId: (after: TableDefinition) => number
+}
+
+/** What a change stores for each definition that it carries. */
+export interface DefinitionCompletion {
+  readonly namespace: (after: NamespaceDefinition, old: NamespaceDefinition | null) => NamespaceDefinition
+  readonly table: (replacement: TableReplacement, old: TableDefinition | null) => TableDefinition | null
+  readonly nextOid: () => number
 }
 
 /** The new definition with its id, seqs and times filled in; null if the table is dropped. */

@@ -1,9 +1,11 @@
 /** What a Schema derives from each definition: its keys in the lookup tables, its OIDs and its size. */
 
-import { foldName } from '../names/name-match.ts'
+import type { Dialect } from '../environment.ts'
+import { foldName, matchName, type Named, namedIn } from '../names/name-match.ts'
 import { hasAccess } from './access-changes.ts'
 import {
   foreignKeysOf,
+  type NamedIndex,
   type NamespaceDefinition,
   primaryKeyName,
   type TableDefinition,
@@ -29,6 +31,23 @@ export function indexKeys(table: TableDefinition): ReadonlySet<string> {
     .filter((name) => name !== '')
   if (primaryKey.length > 0) names.push(primaryKeyName(table))
   return new Set(names.map((name) => indexKey(namespace, name)))
+}
+
+/** The index that a name means, among the tables that have its key. */
+export function indexAmong(
+  tables: readonly TableDefinition[],
+  name: string,
+  dialect: Dialect,
+): NamedIndex | null {
+  const candidates: (NamedIndex & Named)[] = []
+  for (const table of tables) {
+    const index =
+      matchName(table.indexes, name, dialect) ?? matchName(table.pending?.indexes ?? [], name, dialect)
+    if (index !== null)
+      candidates.push({ name: index.name, ...namedIn(index.dialect ?? 'classic'), table, index })
+  }
+  const found = matchName(candidates, name, dialect)
+  return found && { table: found.table, index: found.index }
 }
 
 export function parentsOf(table: TableDefinition): ReadonlySet<number> {

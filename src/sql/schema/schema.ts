@@ -4,7 +4,7 @@ import { SharedMap } from '../../lib/shared-map.ts'
 import { limits } from '../../protocol/limits.ts'
 import { type GroupIdentity, UNSHARDED } from '../../protocol/shards.ts'
 import type { Dialect } from '../environment.ts'
-import { matchName, type Named, namedIn } from '../names/name-match.ts'
+import type { Named } from '../names/name-match.ts'
 import { hasAccess } from './access-changes.ts'
 import {
   type Definitions,
@@ -15,7 +15,12 @@ import {
   type TableDefinition,
   withoutPending,
 } from './definition.ts'
-import { finalDefinition, type SchemaApplyContext, seqsOf } from './final-definition.ts'
+import {
+  type DefinitionCompletion,
+  finalDefinition,
+  type SchemaApplyContext,
+  seqsOf,
+} from './final-definition.ts'
 import { NameMap } from './name-map.ts'
 import { entryOf, type NamespaceEntry, systemEntries } from './namespace-entry.ts'
 import { encodeObject } from './object-codec.ts'
@@ -30,15 +35,11 @@ import type {
 import { DEFAULT_NAMESPACE_OID, FIRST_OID, LAST_OID, oidsFrom, oidsOfTable, withOids } from './oids.ts'
 import { inputKey } from './routines.ts'
 import { changesPolicies, changesPrivileges, changesRules } from './rules-epoch.ts'
-import {
-  isNewWithQueries,
-  type SchemaChange,
-  type SchemaRefusal,
-  type TableReplacement,
-} from './schema-change.ts'
+import { isNewWithQueries, type SchemaChange, type SchemaRefusal } from './schema-change.ts'
 import {
   bytesOf,
   firstFreeOid,
+  indexAmong,
   indexKey,
   indexKeys,
   namespaceBytes,
@@ -54,13 +55,6 @@ import {
   orphansTemporary,
   permanentPart,
 } from './temporary-changes.ts'
-
-/** What a change stores for each definition that it carries. */
-interface Completion {
-  readonly namespace: (after: NamespaceDefinition, old: NamespaceDefinition | null) => NamespaceDefinition
-  readonly table: (replacement: TableReplacement, old: TableDefinition | null) => TableDefinition | null
-  readonly nextOid: () => number
-}
 
 export interface ChangedSchema {
   readonly schema: Schema
@@ -205,6 +199,10 @@ export class Schema implements Definitions, SavedObjects {
     return this.#tables
   }
 
+  get unsortedTables(): readonly TableDefinition[] {
+    return Array.from(this.#versions.values(), (versions) => versions.at(-1) as TableDefinition)
+  }
+
   get objects(): readonly SchemaObject[] {
     this.#objects ??= [...this.#objectsByOid.values()].sort((a, b) => a.oid - b.oid)
     return this.#objects
@@ -275,15 +273,7 @@ export class Schema implements Definitions, SavedObjects {
   }
 
   indexNamed(namespace: string, name: string, dialect: Dialect = 'classic'): NamedIndex | null {
-    const candidates: (NamedIndex & Named)[] = []
-    for (const table of this.tablesWithIndex(this.#find(namespace, dialect)?.name ?? '', name)) {
-      const index =
-        matchName(table.indexes, name, dialect) ?? matchName(table.pending?.indexes ?? [], name, dialect)
-      if (index !== null)
-        candidates.push({ name: index.name, ...namedIn(index.dialect ?? 'classic'), table, index })
-    }
-    const found = matchName(candidates, name, dialect)
-    return found && { table: found.table, index: found.index }
+    return indexAmong(this.tablesWithIndex(this.#find(namespace, dialect)?.name ?? '', name), name, dialect)
   }
 
   table(namespace: string, name: string, dialect: Dialect = 'classic'): TableDefinition | null {
@@ -368,8 +358,16 @@ export class Schema implements Definitions, SavedObjects {
     return next
   }
 
-  /** M7: the change that takes a shard from `earlier` to this schema; null if no permanent definition differs. */
-  changesSince(earlier: Schema): Required<SchemaChange> | null {
+  /** P21: the same overlay, for a newer `base` that differs only in what the overlay hides. */
+  withEpochsOf(base: Definitions): Schema {
+    const next = new Schema(Math.max(this.epoch, base.epoch) + 1, this)
+    next.#rulesEpoch = base.rulesEpoch
+    if (next.#rulesEpoch === this.#rulesEpoch) next.permanentVersion = this.permanentVersion
+    return next
+  }
+
+  /** The definitions that differ from those of `earlier`, as replacements without preconditions. */
+  differenceFrom(earlier: Schema): Required<Omit<SchemaChange, 'epoch' | 'recorded'>> {
     const namespaces = this.#namespaces
       .changesSince(earlier.#namespaces)
       .filter(({ before, after }) => before?.definition !== after?.definition)
@@ -381,7 +379,12 @@ export class Schema implements Definitions, SavedObjects {
     const objects = this.#objectsByOid
       .keysChangedSince(earlier.#objectsByOid)
       .map((oid) => ({ oid, after: this.objectByOid(oid) }))
-    const change = permanentPart({ namespaces, tables, objects }, earlier)
+    return { namespaces, tables, objects }
+  }
+
+  /** M7: the change that takes a shard from `earlier` to this schema; null if no permanent definition differs. */
+  changesSince(earlier: Schema): Required<SchemaChange> | null {
+    const change = permanentPart(this.differenceFrom(earlier), earlier)
     const { epoch, objectEpoch, rulesEpoch, nextOid } = this
     return change && { ...change, epoch, recorded: { epoch, objectEpoch, rulesEpoch, nextOid } }
   }
@@ -413,7 +416,7 @@ export class Schema implements Definitions, SavedObjects {
     return { schema: next, left, made }
   }
 
-  #replaced(change: SchemaChange, complete: Completion): ChangedSchema | SchemaRefusal {
+  #replaced(change: SchemaChange, complete: DefinitionCompletion): ChangedSchema | SchemaRefusal {
     const { namespaces, tables, objects = [] } = change
     const next = new Schema(this.epoch + 1, this)
     if (!changesPermanent(change, this)) next.permanentVersion = this.permanentVersion
