@@ -287,3 +287,36 @@ DISCARD ALL;
 SELECT count(*) FROM item;
 --> count bigint
 --> 5
+
+-- A parent and its partitions are all temporary, or all permanent.
+CREATE TEMP TABLE split (k int PRIMARY KEY, n serial) PARTITION BY LIST (k);
+CREATE TEMP TABLE split1 PARTITION OF split FOR VALUES IN (1);
+CREATE TEMP TABLE split2 (LIKE split);
+INSERT INTO split VALUES (2);
+--> error 23514
+ALTER TABLE split ATTACH PARTITION split2 DEFAULT;
+BEGIN READ ONLY;
+INSERT INTO split VALUES (1, 1), (2, 2);
+--> INSERT 0 2
+COMMIT;
+CREATE INDEX ON split (n);
+SELECT tableoid::regclass::text, k FROM split;
+--> tableoid text | k integer
+--> split1 | 1
+--> split2 | 2
+CREATE TABLE public.split3 PARTITION OF split FOR VALUES IN (3);
+--> error 42809
+CREATE TABLE public.lasting (k int) PARTITION BY LIST (k);
+CREATE TEMP TABLE split3 PARTITION OF public.lasting DEFAULT;
+--> error 42809
+CREATE TEMP TABLE split3 PARTITION OF split FOR VALUES IN (3) ON COMMIT DROP;
+--> refused
+CREATE TEMP TABLE brief_split (k int) PARTITION BY LIST (k) ON COMMIT DELETE ROWS;
+--> refused
+DROP TABLE split1;
+SELECT tableoid::regclass::text, k FROM split;
+--> tableoid text | k integer
+--> split2 | 2
+DISCARD TEMP;
+TABLE split2;
+--> error 42P01

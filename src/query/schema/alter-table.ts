@@ -148,16 +148,12 @@ function alterOtherRelation(
   const change = changes.length === 1 ? changes[0] : undefined
   const changeView = (change: ViewChange): void =>
     alterView(host, call, { kind: 'alter view', view: name, ifExists, change, at }, done)
-  if (change?.kind === 'rename table') {
-    const { to } = change
-    if (kind === 'view') return changeView({ kind: 'rename', to })
-    if (kind === 'index') return alterIndex(host, call, { kind: 'alter index', name, ifExists, to, at }, done)
-    return alterSequence(
-      host,
-      call,
-      { kind: 'alter sequence', name, ifExists, change: { kind: 'rename', to }, at },
-      done,
-    )
+  if (change?.kind === 'rename table' && kind === 'index')
+    return alterIndex(host, call, { kind: 'alter index', name, ifExists, to: change.to, at }, done)
+  if ((change?.kind === 'rename table' || change?.kind === 'set schema') && kind !== 'index') {
+    const own = { kind: change.kind === 'set schema' ? 'set schema' : 'rename', to: change.to } as const
+    if (kind === 'view') return changeView(own)
+    return alterSequence(host, call, { kind: 'alter sequence', name, ifExists, change: own, at }, done)
   }
   if (kind === 'view' && change?.kind === 'rename column') return changeView(change)
   const validInPostgres = {

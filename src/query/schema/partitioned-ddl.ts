@@ -26,6 +26,7 @@ import { inTableSteps, newestOf, type TableSteps, tableStep } from './table-step
 /** These actions concern only the table that they name. */
 const OWN_ACTIONS: readonly TableChange['kind'][] = [
   'rename table',
+  'set schema',
   'add identity',
   'alter identity',
   'drop identity',

@@ -4,6 +4,7 @@ import { findRelation } from '../../sql/binder/find-table.ts'
 import { columnNamed } from '../../sql/ddl/columns.ts'
 import { isRelationName } from '../../sql/ddl/default-names.ts'
 import { alteredSequence, newSequence, withResolvedType } from '../../sql/ddl/sequences.ts'
+import { movedRelation } from '../../sql/ddl/set-schema.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { SequenceOptions } from '../../sql/parser/object-syntax.ts'
 import type { SequenceDefinition } from '../../sql/schema/objects.ts'
@@ -43,14 +44,20 @@ export const alterSequence: RunnerOf<'alter sequence'> = (host, call, { name, if
     if (isRelationName(call.definitions, sequence.namespace, text))
       throw new SqlFailure('NAME_TAKEN', [text], at)
     after = { ...sequence, name: text }
-  } else {
+  } else if (change.kind === 'options') {
     const counter = call.tables.sequences.counterOf(sequence)
     after = withOwner(
       call,
       alteredSequence(sequence, withResolvedType(change.options, call), counter),
       change.options,
     )
-  }
+  } else if (sequence.owner === undefined) after = movedRelation(call, sequence, change.to)
+  else
+    throw new SqlFailure(
+      'NOT_SUPPORTED',
+      ['moving an owned sequence into another schema', 'move its table'],
+      name.at,
+    )
   changeObjects(host, call, { objects: [{ oid: after.oid, after }] }, `Sequence ${name.name} altered`, done)
 }
 

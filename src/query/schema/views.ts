@@ -8,6 +8,7 @@ import { isRelationName } from '../../sql/ddl/default-names.ts'
 import { queriesUsing, viewsUsing, withDependents } from '../../sql/ddl/dependencies.ts'
 import { checkQuotedName } from '../../sql/ddl/names.ts'
 import { withTable } from '../../sql/ddl/schema-draft.ts'
+import { movedRelation } from '../../sql/ddl/set-schema.ts'
 import { temporaryAmong } from '../../sql/ddl/temporary-rules.ts'
 import { POSTGRES_LEVEL, ROLES_LEVEL, ROUTINES_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -19,7 +20,6 @@ import type { Name } from '../../sql/parser/query-syntax.ts'
 import { temporaryName } from '../../sql/parser/temporary.ts'
 import { markedAuthor } from '../../sql/printer/author-marks.ts'
 import { type Definitions, primaryKeyName, type TableDefinition } from '../../sql/schema/definition.ts'
-import { databaseOf } from '../../sql/schema/namespace-names.ts'
 import type { ViewDefinition } from '../../sql/schema/objects.ts'
 import { creationNamespace, lookUpRelation } from '../../sql/schema/resolver.ts'
 import type { ObjectReplacement } from '../../sql/schema/schema-change.ts'
@@ -181,11 +181,7 @@ function altered(call: StatementCall, view: ViewDefinition, change: ViewChange):
     checkNewName(call, view.namespace, to)
     return { ...view, name: to.text, dialect }
   }
-  const { name: namespace } = creationNamespace(call, { namespace: to.text, name: view.name, at: to.at })
-  if (databaseOf(namespace) !== databaseOf(view.namespace))
-    throw new SqlFailure('OTHER_DATABASE', [namespace], to.at)
-  if (namespace !== view.namespace) checkNewName(call, namespace, { text: view.name, at: to.at })
-  return { ...view, namespace }
+  return movedRelation(call, view, to)
 }
 
 function viewNamed(call: StatementCall, name: QualifiedName): ViewDefinition {

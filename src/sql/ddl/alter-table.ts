@@ -26,6 +26,7 @@ import {
 import { declaredIndex } from '../schema/gateway-expressions.ts'
 import { droppedIndex, indexedColumns } from '../schema/index-keys.ts'
 import { allowsPlainTables } from '../schema/namespace-names.ts'
+import { ownedSequences } from '../schema/object-users.ts'
 import { notNullName } from '../schema/pending-change.ts'
 import { castValue } from '../types/cast.ts'
 import { storedFileIn } from '../types/file-ref.ts'
@@ -63,6 +64,7 @@ import { withHiddenNames, withoutHiddenColumns } from './hidden-columns.ts'
 import { checkColumnName, checkName, checkQuotedName } from './names.ts'
 import { tableOptions } from './options.ts'
 import { securedTable } from './policies.ts'
+import { movedRelation } from './set-schema.ts'
 import { valueForExistingRows } from './stored-expression.ts'
 import { withTriggerMode } from './triggers.ts'
 
@@ -102,6 +104,7 @@ export function alteredTable(
   altered = withDomainCopies(altered, ddl.definitions, ddl.hasRows ? 'of new columns' : 'none')
   const isChanged =
     altered.name !== table.name ||
+    altered.namespace !== table.namespace ||
     !isSameTable(table, altered) ||
     ddl.effects.objects.length > 0 ||
     ddl.effects.adoptedIndexes.size > 0 ||
@@ -123,6 +126,8 @@ function apply(table: TableDefinition, change: TableChange, ddl: TableDdlContext
       return dropColumn(table, change, ddl)
     case 'rename column':
       return renameColumn(table, change, dialectOf(ddl))
+    case 'set schema':
+      return setSchema(table, change.to, ddl)
     case 'rename table':
       return renameTable(table, change.to, ddl)
     case 'column type':
@@ -310,6 +315,19 @@ function withRenamedSources(index: IndexDefinition, from: string, to: string): I
     return { ...key, expression: { ...expression, source: expression.source.replace(SOURCE_TOKEN, rename) } }
   })
   return keys === undefined ? index : { ...index, keys }
+}
+
+/** The sequences that the table owns move with it. */
+function setSchema(
+  table: TableDefinition,
+  to: Name,
+  { definitions, inputs, effects }: TableDdlContext,
+): Step {
+  const resolution = { definitions, environment: inputs.environment }
+  const moved = movedRelation(resolution, table, to)
+  for (const sequence of ownedSequences(definitions, table))
+    effects.replace(sequence.oid, movedRelation(resolution, sequence, to))
+  return { table: moved, said: `SET SCHEMA ${to.text}` }
 }
 
 function renameTable(table: TableDefinition, to: Name, ddl: TableDdlContext): Step {

@@ -3,6 +3,7 @@
 import { SqlFailure } from '../errors/failure.ts'
 import { namedIn } from '../names/name-match.ts'
 import type { ColumnSyntax, ConstraintSyntax, CreateTableSyntax } from '../parser/syntax.ts'
+import { ON_COMMIT } from '../parser/temporary.ts'
 import type {
   ColumnDefinition,
   NamespaceDefinition,
@@ -19,7 +20,7 @@ import { withGeneration } from './generated-columns.ts'
 import { checkName, checkQuotedName } from './names.ts'
 import { newTableOptions, tableOptions } from './options.ts'
 import { withPartitionKey } from './partition-bounds.ts'
-import { checkPartitioned, inheritedColumns } from './partition-inheritance.ts'
+import { checkPartitioned, checkPersistence, inheritedColumns } from './partition-inheritance.ts'
 import { onCommitOf } from './temporary-rules.ts'
 
 /**
@@ -41,7 +42,11 @@ export function newTable(
   const check = isLenient ? checkQuotedName : checkName
   check({ text: table.name, at: table.at }, dialect)
   const options = parent
-    ? tableOptions(kind, parent.options, statement.options)
+    ? tableOptions(
+        kind,
+        parent.options,
+        statement.options.filter(({ name }) => name !== ON_COMMIT),
+      )
     : newTableOptions(statement, kind, isPlain)
   const written = [...columns.flatMap(columnConstraints), ...constraints]
   const all = dialect === 'postgres' ? withoutRepeatedKeys(written) : written
@@ -70,6 +75,7 @@ export function newTable(
     createdMs: 0,
     updatedMs: 0,
   }
+  if (parent) checkPersistence(definition, parent)
   const [key] = keys
   if (key?.kind === 'primary key') definition = withPrimaryKey(definition, key, ddl)
   for (const column of columns) definition = withGeneration(definition, column, ddl)

@@ -17,6 +17,7 @@ import { lookUpRelation, type NameResolution } from '../schema/resolver.ts'
 
 const ALLOWED_CHANGES: ReadonlySet<TableChange['kind']> = new Set([
   'rename table',
+  'set schema',
   'rename column',
   'options',
   'no effect',

@@ -52,6 +52,14 @@ export function parseTableChanges(
   at: number,
   { table, ifExists } = parseAlteredTable(reader, at),
 ): StatementSyntax & { readonly kind: 'alter table' } {
+  if (reader.dialect === 'postgres' && reader.takeAll('set schema'))
+    return {
+      kind: 'alter table',
+      table,
+      ifExists,
+      changes: [{ kind: 'set schema', to: reader.namespace(), at }],
+      at,
+    }
   const changes: TableChange[] = []
   do changes.push(parseChange(reader))
   while (reader.take(','))

@@ -24,7 +24,7 @@ export interface SequenceOptions {
 
 export type SequenceChange =
   | { readonly kind: 'options'; readonly options: SequenceOptions }
-  | { readonly kind: 'rename'; readonly to: Name }
+  | { readonly kind: 'rename' | 'set schema'; readonly to: Name }
 
 export type EnumChange =
   | {

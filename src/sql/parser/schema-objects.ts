@@ -52,6 +52,7 @@ export function parseObjectStatement(reader: TokenReader): StatementSyntax | nul
 
 function parseSequenceChange(reader: TokenReader): SequenceChange {
   if (reader.takeAll('rename to')) return { kind: 'rename', to: reader.name() }
+  if (reader.takeAll('set schema')) return { kind: 'set schema', to: reader.namespace() }
   if (reader.takeAll('set logged') || reader.takeAll('set unlogged')) return { kind: 'options', options: {} }
   if (reader.is('set')) reader.unsupported(`ALTER SEQUENCE … SET ${reader.peek().toUpperCase()}`)
   if (reader.isEnd()) reader.fail('an option is expected')

@@ -202,6 +202,7 @@ export type TableChange = Positioned &
       }
     | { readonly kind: 'rename column'; readonly column: Name; readonly to: Name }
     | { readonly kind: 'rename table'; readonly to: Name }
+    | { readonly kind: 'set schema'; readonly to: Name }
     /** MODIFY COLUMN c type [NOT NULL | NULL] and ALTER COLUMN c TYPE type. */
     | {
         readonly kind: 'column type'

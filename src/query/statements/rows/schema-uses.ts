@@ -29,7 +29,7 @@ export function alterTableUses({ table, changes }: SyntaxOf<'alter table'>): Nam
 }
 
 export function alterSequenceUses({ name, change }: SyntaxOf<'alter sequence'>): NamedUse[] {
-  return [{ name, use: 'alter' }, ...(change.kind === 'rename' ? [] : ownerUses(change.options))]
+  return [{ name, use: 'alter' }, ...(change.kind === 'options' ? ownerUses(change.options) : [])]
 }
 
 /** %TYPE reveals the type of a column. */
