@@ -154,3 +154,8 @@ test('F12: refreshes never use up the schema versions of a table', async () => {
   assert.equal(node.table('m').version, 3)
   assert.equal(await roles.ask('root', "SELECT v FROM m WHERE v ~ 'a'"), 'a')
 })
+
+test('F12: the audit action of a materialized view has no spaces', async () => {
+  const roles = await new RoleNode().run('root', 'CREATE MATERIALIZED VIEW m AS SELECT 1')
+  assert.equal(await roles.ask('root', 'SELECT action FROM system.audit_log'), 'CREATE_MATERIALIZED_VIEW')
+})

@@ -35,7 +35,7 @@ export function auditNoteOf(
   const { actor, address } = about
   const names = targets(statement).map((target) => targetName(of, target, about))
   return encodeNote({
-    action: statement.kind.toUpperCase().replace(' ', '_'),
+    action: statement.kind.toUpperCase().replaceAll(' ', '_'),
     actor,
     subject: of === 'user' ? (names[0] ?? '') : '',
     target: names.join(', ').slice(0, DETAILS_LENGTH),
