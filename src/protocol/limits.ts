@@ -251,7 +251,7 @@ export const limits = {
   sqlNamespaces: 1_000,
   /** Permanent tables in a cluster. The role `user` can use half of this limit. */
   sqlTables: 10_000,
-  /** Databases, views, sequences, types, functions and procedures in a cluster. */
+  /** Databases, roles, and permanent views, sequences, types, functions and procedures in a cluster. */
   sqlObjects: 20_000,
   /** Temporary tables, views, sequences and types in a cluster. Roles below `service` can use half of this limit. */
   sqlTemporaryObjects: 5_000, // F11
@@ -323,7 +323,7 @@ export const limits = {
   userExportBytes: 1024 * MiB,
   /** Parquet files and uploaded files in one archive of EXPORT USER DATA. Each takes 1.3 KB of the leader's memory. */
   userExportEntries: 20_000,
-  /** The total size of the archives of EXPORT USER DATA. Every node stores all of them. */
+  /** The total size of the archives of EXPORT USER DATA. A node may store all of them. */
   clusterExportBytes: 8 * 1024 * MiB,
   /** Parquet export destinations (CREATE STORAGE) in a cluster. */
   storages: 1_000,

@@ -123,8 +123,9 @@ export const settings = {
     'shards',
     values.countOrNone(SHARDS_MAX),
     0,
-    'Number of Raft groups over which a new cluster spreads the rows of USER and STREAM tables. Use the same number ' +
-      'on every node. It has no effect after bootstrap. If empty, the cluster is not sharded.',
+    'Number of Raft groups over which a new cluster spreads the rows of USER and STREAM tables, and the keys of ' +
+      'Redis Cluster. Use the same number on every node. It has no effect after bootstrap. ' +
+      'If empty, the cluster is not sharded.',
   ),
   replicas: visible(
     'replicas',
