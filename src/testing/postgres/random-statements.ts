@@ -13,6 +13,7 @@ export interface DigitColumn {
 export interface DigitTable {
   readonly name: string
   readonly columns: readonly DigitColumn[]
+  readonly isTemporary?: boolean
 }
 
 export const TABLE_NAMES = ['p', 'c', 'g', 'h']
@@ -34,26 +35,29 @@ const ACTIONS = ['NO ACTION', 'RESTRICT', 'CASCADE', 'CASCADE', 'SET NULL', 'SET
 export class RandomStatements {
   readonly #random: SeededChoices
   readonly #tables: readonly DigitTable[]
+  /** Some conditions are those that a GIN index serves. */
+  readonly #usesTokens: boolean
 
-  constructor(random: SeededChoices, tables: readonly DigitTable[]) {
+  constructor(random: SeededChoices, tables: readonly DigitTable[], usesTokens: boolean) {
+    this.#usesTokens = usesTokens
     this.#random = random
     this.#tables = tables.length > 0 ? tables : [{ name: 'p', columns: [{ name: 'id', type: 'int' }] }]
   }
 
   write(): string {
     const random = this.#random
-    const [t, o] = [this.#table(), this.#table()]
-    const [own, other] = [this.#column(t), this.#column(o)]
-    const where = this.#condition(t, 't')
-    const set = `SET ${random.some(t.columns, 2).map((column) => `${column.name} = ${this.#value(column, t, 't')}`)}`
+    const [t, o] = [this.table(), this.table()]
+    const [own, other] = [this.column(t), this.column(o)]
+    const where = this.condition(t, 't')
+    const set = `SET ${random.some(t.columns, 2).map((column) => `${column.name} = ${this.value(column, t, 't')}`)}`
     const joined = `${number('t', own)} = ${number('o', other)}`
     const returning = random.pick(['', ' RETURNING t.*'])
     const insert = `INSERT INTO ${t.name} AS t`
     const values = `VALUES ${[this.#row(t), ...random.times(1, () => this.#row(t))]}`
     const copied = (from: string): string =>
-      `SELECT ${t.columns.map((column) => this.#value(column, o, 'o').replace('DEFAULT', 'NULL'))} FROM ${from} o`
+      `SELECT ${t.columns.map((column) => this.value(column, o, 'o').replace('DEFAULT', 'NULL'))} FROM ${from} o`
     const update = `UPDATE ${t.name} t`
-    const greatest = `(SELECT max(${number('o', other)}) FROM ${o.name} o WHERE ${this.#condition(o, 'o')})`
+    const greatest = `(SELECT max(${number('o', other)}) FROM ${o.name} o WHERE ${this.condition(o, 'o')})`
     const statement = random.weighted(
       [6, () => `${insert} ${values}`],
       [4, () => `${insert} ${values} ON CONFLICT DO NOTHING`],
@@ -64,17 +68,17 @@ export class RandomStatements {
         () =>
           `${insert} ${values} ON CONFLICT (${own.name}) DO UPDATE SET ${own.name} = ${greatest}::text::${own.type}`,
       ],
-      [2, () => `${insert} ${copied(o.name)} WHERE ${this.#condition(o, 'o')}`],
+      [2, () => `${insert} ${copied(o.name)} WHERE ${this.condition(o, 'o')}`],
       [7, () => `${update} ${set} WHERE ${where}`],
-      [2, () => `${update} ${set} FROM ${o.name} o WHERE ${joined} AND ${this.#condition(o, 'o')}`],
+      [2, () => `${update} ${set} FROM ${o.name} o WHERE ${joined} AND ${this.condition(o, 'o')}`],
       [2, () => `${update} SET ${own.name} = ${greatest}::text::${own.type} WHERE ${where}`],
       [3, () => `DELETE FROM ${t.name} t WHERE ${where}`],
-      [1, () => `DELETE FROM ${t.name} t USING ${o.name} o WHERE ${joined} AND ${this.#condition(o, 'o')}`],
+      [1, () => `DELETE FROM ${t.name} t USING ${o.name} o WHERE ${joined} AND ${this.condition(o, 'o')}`],
       [1, () => `DELETE FROM ${t.name} t WHERE NOT EXISTS (SELECT FROM ${o.name} o WHERE ${joined})`],
       [
         2,
         () =>
-          `WITH w AS (DELETE FROM ${o.name} o WHERE ${this.#condition(o, 'o')} RETURNING *) ${insert} ${copied('w')}`,
+          `WITH w AS (DELETE FROM ${o.name} o WHERE ${this.condition(o, 'o')} RETURNING *) ${insert} ${copied('w')}`,
       ],
     )
     return statement + returning
@@ -82,11 +86,11 @@ export class RandomStatements {
 
   read(): string {
     const random = this.#random
-    const [t, o] = [this.#table(), this.#table()]
-    const [own, other] = [this.#column(t).name, this.#column(o).name]
+    const [t, o] = [this.table(), this.table()]
+    const [own, other] = [this.column(t).name, this.column(o).name]
     const order = random.pick(['', ' DESC'])
     return random.pick([
-      `SELECT * FROM ${t.name} t WHERE ${this.#condition(t, 't')}${random.pick(['', ' FOR UPDATE'])}`,
+      `SELECT * FROM ${t.name} t WHERE ${this.condition(t, 't')}${random.pick(['', ' FOR UPDATE'])}`,
       `SELECT ${own} FROM ${t.name} ORDER BY ${own}${order} LIMIT 3`,
       `SELECT min(${own}), max(${own}) FROM ${t.name}`,
       `SELECT t.*, o.${other} FROM ${t.name} t LEFT JOIN ${o.name} o ON o.${other} = t.${own}`,
@@ -96,11 +100,11 @@ export class RandomStatements {
 
   schemaChange(): string {
     const random = this.#random
-    const t = this.#table()
-    const { name } = this.#column(t)
+    const t = this.table()
+    const { name } = this.column(t)
     const [table, index, type] = [random.pick(TABLE_NAMES), `i${random.below(4)}`, random.pick(TYPES)]
     const cascade = random.pick(['', ' CASCADE'])
-    const keys = random.pick([this.#names(t), this.#names(t), `(${name} IS NULL), ${this.#column(t).name}`])
+    const keys = random.pick([this.names(t), this.names(t), `(${name} IS NULL), ${this.column(t).name}`])
     const partial = random.chance(25) ? ` WHERE ${name} IS NOT NULL` : ''
     const key = random.pick(['PRIMARY KEY', 'PRIMARY KEY', 'UNIQUE', ''])
     return random.weighted(
@@ -117,7 +121,7 @@ export class RandomStatements {
       [1, () => `DROP TABLE ${t.name}${cascade}`],
       [3, () => `CREATE TABLE ${table} (id int ${key}, a int ${this.#reference()}, b ${type})`],
       [1, () => `CREATE TABLE ${table} AS SELECT * FROM ${t.name}`],
-      [1, () => `CREATE VIEW v AS SELECT ${this.#names(t)} FROM ${t.name}`],
+      [1, () => `CREATE VIEW v AS SELECT ${this.names(t)} FROM ${t.name}`],
       [1, () => 'DROP VIEW v'],
       [1, () => `ALTER SEQUENCE s RESTART ${random.below(10)}`],
     )
@@ -125,7 +129,7 @@ export class RandomStatements {
 
   #alteration(t: DigitTable): string {
     const random = this.#random
-    const column = this.#column(t)
+    const column = this.column(t)
     const { name } = column
     const [added, constraint, type] = [random.pick(COLUMN_NAMES), `k${random.below(4)}`, random.pick(TYPES)]
     const digit = random.pick(DIGITS)
@@ -142,8 +146,8 @@ export class RandomStatements {
       [2, () => `ALTER ${name} TYPE ${type} USING ${this.#shifted({ name, type }, t.name, column)}`],
       [2, () => `ALTER ${name} ${random.pick(['SET', 'DROP'])} NOT NULL`],
       [2, () => `ALTER ${name} ${random.pick([`SET DEFAULT ${digit}`, 'DROP DEFAULT'])}`],
-      [2, () => `ADD CONSTRAINT ${constraint} UNIQUE (${this.#names(t)})`],
-      [1, () => `ADD PRIMARY KEY (${this.#names(t)})`],
+      [2, () => `ADD CONSTRAINT ${constraint} UNIQUE (${this.names(t)})`],
+      [1, () => `ADD PRIMARY KEY (${this.names(t)})`],
       [2, () => `ADD CONSTRAINT ${constraint} CHECK (${name}::text <> ${digit})${validity}`],
       [
         4,
@@ -158,22 +162,27 @@ export class RandomStatements {
   /** Our commit checks a deferrable key for all rows that it stores, so one that is NOT VALID can fail only here. */
   #reference(isDeferrable = true): string {
     const random = this.#random
-    const parent = this.#table()
-    const columns = random.chance(25) ? ` (${this.#column(parent).name})` : ''
+    const parent = this.table()
+    const columns = random.chance(25) ? ` (${this.column(parent).name})` : ''
     const timing = isDeferrable ? random.pick(['', ' DEFERRABLE', ' DEFERRABLE INITIALLY DEFERRED']) : ''
     const actions = `ON DELETE ${random.pick(ACTIONS)} ON UPDATE ${random.pick(ACTIONS)}`
     return `REFERENCES ${parent.name}${columns} ${actions}${timing}`
   }
 
-  #condition(table: DigitTable, alias: string): string {
+  condition(table: DigitTable, alias: string): string {
     const random = this.#random
-    const column = `${alias}.${this.#column(table).name}`
+    const { name, type } = this.column(table)
+    const column = `${alias}.${name}`
     const digit = random.pick(DIGITS)
     return random.weighted(
       [5, () => `${column} = ${digit}`],
       [2, () => `${column} IN (${random.some(DIGITS, 4)})`],
       [2, () => `${column} ${random.pick(['<', '>='])} ${digit}`],
       [1, () => `${column} IS NULL`],
+      [
+        this.#usesTokens ? 6 : 0,
+        () => random.pick(tokenConditions({ name: column, type }, random.some(DIGITS, 3))),
+      ],
     )
   }
 
@@ -182,30 +191,39 @@ export class RandomStatements {
     return `(${columns.map(() => random.pick([...DIGITS, ...DIGITS.slice(0, 5), 'NULL', 'DEFAULT']))})`
   }
 
-  #value(target: DigitColumn, source: DigitTable, alias: string): string {
+  value(target: DigitColumn, source: DigitTable, alias: string): string {
     const random = this.#random
     if (random.chance(50)) return random.pick([...DIGITS, 'NULL', 'DEFAULT'])
-    return this.#shifted(target, alias, this.#column(source))
+    return this.#shifted(target, alias, this.column(source))
   }
 
   #shifted(target: DigitColumn, alias: string, source: DigitColumn): string {
     return `((${number(alias, source)} + ${this.#random.pick([0, 1, 5])}) % 10)::text::${target.type}`
   }
 
-  #table(): DigitTable {
+  table(): DigitTable {
     return this.#random.pick(this.#tables)
   }
 
-  #column({ columns }: DigitTable): DigitColumn {
+  column({ columns }: DigitTable): DigitColumn {
     return this.#random.pick(columns)
   }
 
-  #names({ columns }: DigitTable): string {
+  names({ columns }: DigitTable): string {
     return this.#random
       .some(columns, 2)
       .map(({ name }) => name)
       .join(', ')
   }
+}
+
+/** Conditions that the column has one of `digits`, for each kind of GIN index on an expression. */
+export function tokenConditions({ name, type }: DigitColumn, digits: readonly string[]): string[] {
+  const query = digits.join('|').replaceAll("'", '')
+  return [
+    `ARRAY[${name}] && ARRAY[${digits}]::${type}[]`,
+    `to_tsvector('simple', ${name}::text) @@ '${query}'`,
+  ]
 }
 
 function number(alias: string, { name, type }: DigitColumn): string {

@@ -5,15 +5,26 @@
 
 import { must } from '../../lib/assert.ts'
 import { postgresTypeText, typeOfOid } from '../../sql/types/postgres/builtin-types.ts'
+import { forceSpilling } from '../queries/spill-disk.ts'
 import { SqlNode } from '../queries/sql-node.ts'
 import { SeededChoices } from '../random-choice.ts'
 import { LocalSession } from './local-session.ts'
-import { DIGIT_SCHEMA, DIGITS, type DigitTable, RandomStatements, TABLE_NAMES } from './random-statements.ts'
+import { FEATURES, PARTITION_NAMES, POLICY_ROLE, type SessionFeature } from './random-features.ts'
+import {
+  DIGIT_SCHEMA,
+  DIGITS,
+  type DigitColumn,
+  type DigitTable,
+  RandomStatements,
+  TABLE_NAMES,
+  tokenConditions,
+} from './random-statements.ts'
 import type { ReferenceServer } from './reference-server.ts'
 import { answerLines, type ScriptSession } from './scripts.ts'
 import type { WireAnswer } from './wire-client.ts'
 
 const TRANSACTIONS = 12
+const KINDS = ['write', 'write', 'write', 'schemaChange', 'schemaChange', 'read'] as const
 const LOOKUPS = [`IN (${DIGITS})`, "BETWEEN '0' AND '9'", 'IS NULL']
 
 class AnswersDiffer extends Error {}
@@ -24,19 +35,28 @@ function codeOf(answer: WireAnswer): string {
 
 /**
  * PostgreSQL checks uniqueness after each row and not after the statement, and cannot alter a table that has deferred
- * checks pending. Neither can it give a column that a view uses the type that it has.
+ * checks pending. Neither can it give a column that a view, trigger, policy or partition key uses the type that it has.
  */
 function failsOnlyInPostgres(sql: string, answer: WireAnswer): boolean {
   return (
-    ['55006', '0A000'].includes(codeOf(answer)) ||
-    (codeOf(answer) === '23505' && /(^|; )(UPDATE|WITH)/.test(sql))
+    codeOf(answer) === '55006' ||
+    isUnsupported(answer) ||
+    (codeOf(answer) === '42P16' && /ALTER \w+ TYPE \w+(,|$)/.test(sql)) ||
+    (codeOf(answer) === '23505' && /(^|; )(UPDATE|WITH|MERGE)/.test(sql))
   )
+}
+
+/** PostgreSQL rejects a deferrable arbiter only when a row reaches it, and Kvorum only in the table that is named. */
+function isUnsupported(answer: WireAnswer): boolean {
+  return 'error' in answer && (answer.error.C === '0A000' || answer.error.M?.endsWith('as arbiters') === true)
 }
 
 /** A statement that has several faults may report any of them. */
 function hasSeveralFaults(sql: string, codes: readonly string[]): boolean {
-  const isCompound = /^(ALTER|CREATE) TABLE .*(,[A-Z]|REFERENCES)/.test(sql)
-  return codes.every((code) => (isCompound ? /^[24]/ : /^2[13]/).test(code))
+  const isCompound =
+    /^(ALTER|CREATE) TABLE .*(,[A-Z]|REFERENCES|PARTITION)/.test(sql) ||
+    codes.some((code) => /42P1[67]|42809/.test(code))
+  return codes.every((code) => (isCompound ? /^[24]/ : /^(2[13]|42501)/).test(code))
 }
 
 class TransactionComparison {
@@ -46,6 +66,7 @@ class TransactionComparison {
   readonly #theirs: ScriptSession
   /** The expression that counts rows. */
   readonly #count: string
+  readonly #features: readonly SessionFeature[]
   #tables: readonly DigitTable[] = []
   #isInBlock = false
   #versionsAtBegin = ''
@@ -53,16 +74,39 @@ class TransactionComparison {
   constructor(seed: number, ours: LocalSession, theirs: ScriptSession, count: string) {
     this.#count = count
     this.#random = new SeededChoices(seed)
+    this.#features = (Object.keys(FEATURES) as SessionFeature[]).filter(() => this.#random.chance(40))
     this.#ours = ours
     this.#theirs = theirs
   }
 
   async run(replica: SqlNode): Promise<void> {
+    this.transcript.push(`-- with ${this.#features.join(', ')}`)
+    const restore = this.#features.includes('spilling')
+      ? forceSpilling(this.#random.pick([200, 1_000]))
+      : null
+    try {
+      await this.#setUp()
+      await this.#transactions(replica)
+    } finally {
+      restore?.()
+    }
+  }
+
+  async #setUp(): Promise<void> {
+    const features = this.#features.map((name) => FEATURES[name])
+    await this.#theirs.query(`DROP ROLE IF EXISTS ${POLICY_ROLE}`)
+    for (const sql of [...DIGIT_SCHEMA, ...features.flatMap(({ setUp = [] }) => setUp)]) await this.#both(sql)
+    await this.#readSchema()
+    for (const { schemaChange } of [...features, ...features, ...features])
+      if (schemaChange && (await this.#attempt(schemaChange(this.#random, this.#statements()))))
+        await this.#readSchema()
+  }
+
+  async #transactions(replica: SqlNode): Promise<void> {
     const other = new LocalSession(this.#ours.node, { processId: 2 })
-    for (const sql of DIGIT_SCHEMA) await this.#both(sql)
     for (let count = 0; count < TRANSACTIONS; count++) {
       await this.#readSchema()
-      const reads = this.#fullReads()
+      const reads = this.#fullReads(this.#tables.filter(({ isTemporary }) => !isTemporary))
       const committed: WireAnswer[] = []
       for (const sql of reads) committed.push(await this.#both(sql, false))
       const compareWith = async (session: ScriptSession, who: string): Promise<void> => {
@@ -92,27 +136,39 @@ class TransactionComparison {
         [1, () => this.#cursor()],
       )
     }
-    for (const sql of this.#fullReads()) await this.#both(sql, false)
+    for (const sql of this.#fullReads(this.#tables)) await this.#both(sql, false)
     await beforeEnd()
     await this.#both(random.chance(85) ? 'COMMIT' : 'ROLLBACK')
     this.#isInBlock = false
   }
 
   async #statement(): Promise<void> {
-    const statements = new RandomStatements(this.#random, this.#tables)
-    const kind = this.#random.pick([
-      'write',
-      'write',
-      'write',
-      'schemaChange',
-      'schemaChange',
-      'read',
-    ] as const)
+    const kind = this.#random.pick(KINDS)
     if (kind === 'schemaChange' && (await this.#hasPendingViolation())) return
     // Several writes in one message can become one command.
-    const more = kind === 'write' && !this.#isInBlock ? this.#random.times(2, () => statements.write()) : []
-    if ((await this.#attempt([statements[kind](), ...more].join('; '))) && kind === 'schemaChange')
-      await this.#readSchema()
+    const more = kind === 'write' && !this.#isInBlock ? this.#random.times(2, () => this.#generate(kind)) : []
+    const isRestricted =
+      kind !== 'schemaChange' && this.#features.includes('policies') && this.#random.chance(60)
+    if (isRestricted) await this.#both(`SET ROLE ${POLICY_ROLE}`)
+    const hasSucceeded = await this.#attempt([this.#generate(kind), ...more].join('; '))
+    if (isRestricted) await this.#both('RESET ROLE')
+    if (!hasSucceeded) return
+    if (kind === 'schemaChange') await this.#readSchema()
+    if (this.#features.includes('triggers')) await this.#both('SELECT * FROM log', false)
+  }
+
+  #statements(): RandomStatements {
+    // The partitioned table stands for several, so it is chosen more often.
+    const tables = this.#tables.flatMap((table) => (table.name === 'r' ? [table, table, table] : table))
+    return new RandomStatements(this.#random, tables, this.#features.includes('gin'))
+  }
+
+  #generate(kind: (typeof KINDS)[number]): string {
+    const [random, statements] = [this.#random, this.#statements()]
+    const optional = this.#features.flatMap((name) => FEATURES[name][kind] ?? [])
+    return optional.length > 0 && random.chance(40)
+      ? random.pick(optional)(random, statements)
+      : statements[kind]()
   }
 
   /** A schema change then fails at once here, and can make PostgreSQL forget the check. */
@@ -131,10 +187,9 @@ class TransactionComparison {
 
   /** A cursor must not see the writes between its declaration and its fetch. */
   async #cursor(): Promise<void> {
-    const statements = new RandomStatements(this.#random, this.#tables)
-    const query = statements.read().replace(' FOR UPDATE', '')
+    const query = this.#generate('read').replace(' FOR UPDATE', '')
     if (!(await this.#attempt(`DECLARE r CURSOR FOR ${query}`))) return
-    await this.#attempt(statements.write())
+    await this.#attempt(this.#generate('write'))
     await this.#both('FETCH ALL r')
     await this.#both('CLOSE r')
   }
@@ -155,7 +210,7 @@ class TransactionComparison {
     this.transcript.push(hasFailed ? `-- ${codeOf(found)}: ${sql}` : `${sql};`)
     // The removal of a dropped index is a schema change that a snapshot does not have.
     const isRefused =
-      codeOf(found) === '0A000' || (codeOf(found) === '40001' && this.#versions() !== this.#versionsAtBegin)
+      isUnsupported(found) || (codeOf(found) === '40001' && this.#versions() !== this.#versionsAtBegin)
     if (!isRefused && !hasSeveralFaults(sql, codes)) this.#compare(sql, expected, found)
     if (isInBlock) await this.#both(`${hasFailed ? 'ROLLBACK TO attempt; ' : ''}RELEASE attempt`, false)
     else await theirs.query(hasFailed ? 'ROLLBACK' : 'COMMIT')
@@ -184,25 +239,30 @@ class TransactionComparison {
 
   async #readSchema(): Promise<void> {
     const tables: DigitTable[] = []
-    for (const name of TABLE_NAMES) {
-      const found = await this.#theirs.query(`SELECT to_regclass('${name}')`)
+    for (const name of [...TABLE_NAMES, ...PARTITION_NAMES]) {
+      const found = await this.#theirs.query(`SELECT to_regclass('${name}'), to_regclass('pg_temp.${name}')`)
       if ('error' in found || found.rows[0]?.[0] === null) continue
       const answer = await this.#both(`SELECT * FROM ${name}`, false)
       const columns = ('error' in answer ? [] : (answer.columns ?? [])).map(({ name, oid }) => {
         const type = typeOfOid(oid)
         return { name, type: type === null ? 'digit' : postgresTypeText(type) }
       })
-      if (columns.length > 0) tables.push({ name, columns })
+      if (columns.length > 0) tables.push({ name, columns, isTemporary: found.rows[0]?.[1] !== null })
     }
     this.#tables = tables
   }
 
   /** Reads each table by a scan, and by every index that it may have. */
-  #fullReads(): string[] {
-    return this.#tables.flatMap(({ name, columns }) => [
+  #fullReads(tables: readonly DigitTable[]): string[] {
+    const lookups = (column: DigitColumn): string[] => [
+      `${column.name} ${this.#random.pick(LOOKUPS)}`,
+      ...(this.#features.includes('gin') ? tokenConditions(column, DIGITS) : []),
+    ]
+    return tables.flatMap(({ name, columns }) => [
       `SELECT *, (SELECT ${this.#count} FROM ${name}) FROM ${name}`,
       columns
-        .map((column) => `SELECT * FROM ${name} WHERE ${column.name} ${this.#random.pick(LOOKUPS)}`)
+        .flatMap(lookups)
+        .map((condition) => `SELECT * FROM ${name} WHERE ${condition}`)
         .join(' UNION ALL '),
     ])
   }
