@@ -104,8 +104,10 @@ function changeType(scope: ChoiceScope): ModelAction {
     apply(execution, table) {
       const { model } = execution
       const column = model.named('column', name, table)
-      if (model.all('view').some(({ columns }) => columns.includes(column.id)))
-        execution[type === column.type ? 'permitted' : 'errors'].add('0A000')
+      const refusals = execution[type === column.type ? 'permitted' : 'errors']
+      if (model.entries.some(({ kind, needs }) => kind !== 'key' && needs?.includes(column.id)))
+        refusals.add('0A000')
+      if (name === 'id' && model.get<'table'>(table)?.isPartitioned) refusals.add('42P16')
       execution.put({ ...column, type })
       execution.replaced.push(table)
       if (shift === 0) return

@@ -1,6 +1,6 @@
 /** Constraint checks of the model. They compare two states, so the same code serves writes, DDL and commits. */
 import type { ModelExecution } from './execution.ts'
-import { cellOf, type DatabaseEntry, type DatabaseModel } from './model.ts'
+import { cellOf, type DatabaseEntry, type DatabaseModel, partitionOf } from './model.ts'
 
 type Key = DatabaseEntry<'key'>
 type Row = DatabaseEntry<'row'>
@@ -9,10 +9,13 @@ type Row = DatabaseEntry<'row'>
 export function checkConstraints(execution: ModelExecution, isDeferred: (key: Key) => boolean): void {
   const { model, errors } = execution
   const changed = new Set([...execution.changes.values()].map((entry) => entry?.owner))
-  for (const { id } of model.all('table').filter((table) => changed.has(table.id))) {
+  for (const { id, isPartitioned } of model.all('table').filter((table) => changed.has(table.id))) {
     const rows = model.all('row', id)
     checkRows(execution, id, rows)
     for (const index of model.all('index', id)) {
+      const hasKey =
+        !index.isOnExpression && index.columns.some((column) => model.column(column).name === 'id')
+      if (isPartitioned && index.role !== 'INDEX' && !hasKey) errors.add('0A000')
       const keys = rows.flatMap((row) => uniqueKeyOf(model, index, row) ?? [])
       if (new Set(keys).size < keys.length) errors.add('23505')
     }
@@ -24,6 +27,8 @@ export function checkConstraints(execution: ModelExecution, isDeferred: (key: Ke
 export function checkRows({ model, errors }: ModelExecution, table: string, rows: readonly Row[]): void {
   for (const column of model.all('column', table))
     if (column.isNotNull && rows.some((row) => cellOf(row, column) === null)) errors.add('23502')
+  if (model.get<'table'>(table)?.isPartitioned && rows.some((row) => !partitionOf(model, row)))
+    errors.add('23514')
   for (const check of model.all('check', table))
     if (rows.some((row) => cellOf(row, model.column(check.column)) === check.forbidden)) errors.add('23514')
 }
@@ -47,6 +52,8 @@ function checkKey(execution: ModelExecution, key: Key, isDeferred: boolean): voi
   const { model, before, errors, permitted, replaced } = execution
   const [column, parent] = [model.column(key.column), model.column(key.parentColumn)]
   if (column.type === 'numeric' && parent.type !== 'numeric') errors.add('42804')
+  if (model.get<'table'>(parent.owner)?.isPartitioned) errors.add('0A000')
+  if (model.get<'table'>(key.owner)?.isPartitioned && !key.isValid) errors.add('42809')
   const orphans = orphansOf(model, key)
   if (orphans.length === 0) return
   const old = before.get<'key'>(key.id)

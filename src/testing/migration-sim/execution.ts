@@ -1,17 +1,23 @@
 /** Execution: what one statement does to the model, and which answers the database may therefore give. */
 import { isDeepStrictEqual } from 'node:util'
-import { type DatabaseEntry, type DatabaseModel, ModelRefusal, refuse } from './model.ts'
+import { cellOf, type DatabaseEntry, type DatabaseModel, ModelRefusal, partitionOf, refuse } from './model.ts'
 
 export type ModelResult = readonly string[] | string | undefined
 
 export interface ModeledStatement {
   readonly sql: string
   readonly kind: 'query' | 'write' | 'ddl' | 'draw'
+  /** It runs under the role to which policies apply. */
+  readonly isRestricted?: boolean
   /**
    * Returns the rows or the command tag, unless they do not matter. It runs many times and on other states than the one
    * that it was generated for, so it must look up objects by name and make no random choices.
    */
   readonly apply: ((execution: ModelExecution) => ModelResult) | ((execution: ModelExecution) => void)
+}
+
+export function ddl(sql: string, apply: ModeledStatement['apply']): ModeledStatement {
+  return { kind: 'ddl', sql, apply }
 }
 
 export class ModelExecution {
@@ -29,12 +35,37 @@ export class ModelExecution {
   readonly permitted = new Set<string>()
   /** The sequence whose values it returns. */
   drawsFrom: DatabaseEntry<'sequence'> | null = null
+  isRestricted = false
 
   constructor(model: DatabaseModel, searched = model, isRepeatable = false) {
     this.before = model
     this.model = model
     this.searched = searched
     this.isRepeatable = isRepeatable
+  }
+
+  /** Whether the policies let the statement read and write this row. */
+  allows(row: DatabaseEntry<'row'>): boolean {
+    const { model } = this
+    if (!this.isRestricted || model.all('security', row.owner).length === 0) return true
+    return model
+      .all('policy', row.owner)
+      .some(({ column, above }) => Number(cellOf(row, model.column(column))) > above)
+  }
+
+  rowsOf(table: string): DatabaseEntry<'row'>[] {
+    return this.model.all('row', table).filter((row) => this.allows(row))
+  }
+
+  /** Stores the rows of an INSERT or UPDATE. */
+  write(rows: readonly DatabaseEntry<'row'>[]): void {
+    const { model, errors } = this
+    for (const row of rows) {
+      if (!this.allows(row)) errors.add('42501')
+      const old = model.get<'row'>(row.id)
+      if (old && partitionOf(model, old) !== partitionOf(model, row)) errors.add('0A000')
+    }
+    this.put(...rows)
   }
 
   /** Records a refusal instead of throwing it. */

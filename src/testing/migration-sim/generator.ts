@@ -4,20 +4,24 @@
  */
 import type { SeededChoices } from '../random-choice.ts'
 import { ALTER_ACTIONS, addKey, alterTable } from './alter-table.ts'
-import type { ModeledStatement } from './execution.ts'
+import { ddl, type ModelExecution, type ModeledStatement } from './execution.ts'
 import { DatabaseModel, type ModelChanges, ModelRefusal } from './model.ts'
+import { addPartition, BOUNDS } from './partitions.ts'
+import { CREATE_TENANT, createPolicy, switchSecurity } from './policies.ts'
 import { insert, ROW_STATEMENTS, selectThrough } from './row-statements.ts'
 import {
   CHECK_DATABASE,
   CREATE_TICKETS,
   createEnum,
+  createIndex,
   createTable,
   LIST_CONSTRAINTS,
   SCHEMA_STATEMENTS,
 } from './schema-statements.ts'
-import { ChoiceScope, TABLE_NAMES, type WeightedGenerators } from './scope.ts'
-import { type DirectedStatement, type MigrationTheme, THEMES } from './themes.ts'
+import { ChoiceScope, type MigrationFeature, TABLE_NAMES, type WeightedGenerators } from './scope.ts'
+import { type DirectedStatement, FEATURE_STATEMENTS, type MigrationTheme, THEMES } from './themes.ts'
 import { COMMIT, execute, type ModelTransaction, ROLLBACK, type SessionStatement } from './transactions.ts'
+import { createAudit, createTrigger, fireTriggers } from './triggers.ts'
 
 type Weighted<T> = WeightedGenerators<T>[string][]
 
@@ -38,6 +42,7 @@ const { addCheck, addUnique, setNotNull } = ALTER_ACTIONS
 export class SessionGenerator {
   readonly #choices: SeededChoices
   readonly #theme: MigrationTheme
+  readonly #features: readonly MigrationFeature[]
   readonly #rowStatements: Weighted<ModeledStatement>
   readonly #ddl: Weighted<ModeledStatement>
   readonly #weights: Readonly<Record<'commit' | 'savepoint', number>>
@@ -46,7 +51,8 @@ export class SessionGenerator {
   readonly #readIndexes = new Set<string>()
   #names = 0
 
-  constructor(choices: SeededChoices, theme: MigrationTheme) {
+  constructor(choices: SeededChoices, theme: MigrationTheme, features: readonly MigrationFeature[]) {
+    this.#features = features
     this.#choices = choices
     this.#theme = theme
     const favored: readonly string[] = THEMES[theme]
@@ -71,6 +77,11 @@ export class SessionGenerator {
           return alterTable(scope, ...actions)
         },
       ])
+    for (const feature of features) {
+      const statements = FEATURE_STATEMENTS[feature]
+      this.#rowStatements.push(...swarm(statements?.rows ?? {}, [12], 12))
+      this.#ddl.push(...swarm(statements?.ddl ?? {}, theme === 'none' ? [30] : [150, 500], 500))
+    }
     this.#styles = choices.pick([
       [MIXED],
       [APPLICATION, MIGRATOR, MIXED],
@@ -83,6 +94,10 @@ export class SessionGenerator {
 
   /** The first statements. `current` returns the state after those so far. */
   *setUp(current: () => DatabaseModel): Generator<ModeledStatement> {
+    const features = this.#features
+    if (features.includes('policies')) yield* CREATE_TENANT
+    if (features.includes('triggers')) yield createAudit(this.#scope(current()))
+    if (features.includes('userTables')) yield ddl('CREATE USER TABLE anchor (n int PRIMARY KEY)', () => {})
     yield CREATE_TICKETS
     yield createEnum(this.#scope(current()))
     const rows = this.#choices.pick([3, 8, 8, 15])
@@ -90,11 +105,16 @@ export class SessionGenerator {
     const names = TABLE_NAMES.slice(0, hasKey || this.#theme === 'keys' ? 2 : this.#choices.pick([1, 1, 2]))
     for (const name of names) {
       yield createTable(this.#scope(current()), name)
+      if (current().named('table', name).isPartitioned)
+        for (const bound of BOUNDS.slice(0, 3)) yield addPartition(this.#scope(current()), bound)
       const alone = current().entries.filter((entry) => entry.kind !== 'table' || entry.name === name)
       yield insert(this.#scope(DatabaseModel.of(alone)), rows, 1)
     }
     const scope = this.#scope(current())
     if (hasKey) yield alterTable(scope, addKey(scope))
+    if (scope.uses('triggers', 70)) yield createTrigger(scope)
+    if (scope.uses('gin', 50)) yield createIndex(scope, true)
+    if (scope.uses('policies', 80)) yield* [createPolicy(scope), switchSecurity(scope)]
   }
 
   next(session: number, committed: DatabaseModel, transaction: ModelTransaction | null): SessionStatement {
@@ -168,7 +188,8 @@ export class SessionGenerator {
   #begin(level = this.#choices.pick(LEVELS)): SessionStatement {
     const isRepeatable = level !== 'READ COMMITTED'
     // The query takes the snapshot, so that the oracle knows its time.
-    const sql = `BEGIN ISOLATION LEVEL ${level}${isRepeatable ? '; SELECT FROM tickets WHERE n = 0' : ''}`
+    const table = this.#features.includes('userTables') ? 'anchor' : 'tickets'
+    const sql = `BEGIN ISOLATION LEVEL ${level}${isRepeatable ? `; SELECT FROM ${table} WHERE n = 0` : ''}`
     return { kind: 'begin', isRepeatable, sql }
   }
 
@@ -184,7 +205,9 @@ export class SessionGenerator {
       const scope = this.#scope(model, transaction?.work.changes)
       try {
         const statement = this.#choices.weighted(
-          ...generators.map(([weight, generate]) => [weight, () => generate(scope)] as const),
+          ...generators.map(
+            ([weight, generate]) => [weight, () => withFeatures(scope, generate(scope))] as const,
+          ),
         )
         if (
           this.#choices.chance(30) ||
@@ -198,7 +221,30 @@ export class SessionGenerator {
   }
 
   #scope(model: DatabaseModel, changes: ModelChanges | null = null): ChoiceScope {
-    return new ChoiceScope(this.#choices, model, changes, (prefix) => `${prefix}${++this.#names}`)
+    return new ChoiceScope(
+      this.#choices,
+      model,
+      changes,
+      (prefix) => `${prefix}${++this.#names}`,
+      this.#features,
+    )
+  }
+}
+
+/** Chooses the role of a query or write, and lets a write fire its triggers. */
+function withFeatures(scope: ChoiceScope, statement: ModeledStatement): ModeledStatement {
+  const { kind, apply } = statement
+  const isRestricted = (kind === 'query' || kind === 'write') && scope.uses('policies', 60)
+  if (kind !== 'write' || !scope.features.includes('triggers')) return { ...statement, isRestricted }
+  const id = scope.fresh('write')
+  return {
+    ...statement,
+    isRestricted,
+    apply(execution: ModelExecution) {
+      const result = apply(execution)
+      fireTriggers(execution, id)
+      return result
+    },
   }
 }
 

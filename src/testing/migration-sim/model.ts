@@ -18,7 +18,16 @@ interface Common {
 }
 
 interface Fields {
-  table: unknown
+  table: { isPartitioned: boolean }
+  /** The default partition has no range. */
+  partition: { range: readonly [from: number, below: number] | null }
+  /** It needs the column that its condition tests. */
+  trigger: { events: string; isEnabled: boolean }
+  /** The owner of the rows that triggers write. */
+  audit: unknown
+  /** Its owner has row-level security enabled. */
+  security: unknown
+  policy: { column: string; above: number }
   /** `type` is the name of a number type or the id of an enum. Rows that are older than the column read `initial`. */
   column: { type: string; initial: ModelValue; byDefault: ModelValue; isNotNull: boolean }
   row: { values: Readonly<Record<string, ModelValue>> }
@@ -27,6 +36,7 @@ interface Fields {
     columns: readonly string[]
     /** It indexes the absolute values. */
     isOnExpression: boolean
+    isGin?: boolean
     /** It has only the rows in which this column is positive. */
     filter: string | null
   }
@@ -51,6 +61,7 @@ export class ModelRefusal extends Error {}
 
 const NOT_FOUND: Partial<Record<ModelKind, string>> = {
   table: '42P01',
+  partition: '42P01',
   view: '42P01',
   sequence: '42P01',
   column: '42703',
@@ -149,6 +160,19 @@ export function uniqueIndexesOn(model: DatabaseModel, column: string): DatabaseE
   return model
     .all('index')
     .filter((it) => it.role !== 'INDEX' && !it.isOnExpression && !it.filter && it.columns.join() === column)
+}
+
+export function partitionOf(
+  model: DatabaseModel,
+  row: DatabaseEntry<'row'>,
+): DatabaseEntry<'partition'> | undefined {
+  const partitions = model.all('partition', row.owner)
+  if (partitions.length === 0) return undefined
+  const key = Number(cellOf(row, model.named('column', 'id', row.owner)))
+  return (
+    partitions.find(({ range }) => range !== null && key >= range[0] && key < range[1]) ??
+    partitions.find(({ range }) => range === null)
+  )
 }
 
 export function primaryKeyOf(model: DatabaseModel, table: string): DatabaseEntry<'index'> | undefined {

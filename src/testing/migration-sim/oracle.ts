@@ -22,6 +22,8 @@ export interface SessionAnswer {
   readonly error: string | null
   readonly rows: readonly string[]
   readonly tag: string
+  /** It was refused because it needs both a shard and the meta group. The model does not predict that. */
+  readonly isCrossGroup: boolean
 }
 
 export interface SessionCall {
@@ -50,6 +52,12 @@ export class SessionOracle {
   readonly #overtaken = new Set<number>()
   /** What the model expected instead of the answers of this round. */
   readonly #mismatches = new Set<string>()
+
+  readonly #hasUserTables: boolean
+
+  constructor(hasUserTables: boolean) {
+    this.#hasUserTables = hasUserTables
+  }
 
   /** One of the possible states. */
   get committed(): DatabaseModel {
@@ -147,7 +155,14 @@ export class SessionOracle {
     if (error === '40P01') return others.length > 0 && call.statement.kind !== 'query'
     const transaction = state.transactions.get(call.session)
     const snapshot = transaction?.snapshot
-    if (error === '40001') return snapshot != null && this.#overtaken.has(call.session)
+    if (call.answer?.isCrossGroup)
+      return this.#hasUserTables && (transaction !== undefined || call.statement.kind === 'ddl')
+    // Altering a sharded table does not wait for its writers, but makes them fail.
+    if (error === '40001')
+      return (
+        (snapshot != null || (this.#hasUserTables && transaction !== undefined)) &&
+        this.#overtaken.has(call.session)
+      )
     const failsIn = (committed: DatabaseModel): boolean =>
       outcomesOf(state, call, committed).some(
         ({ execution }) => execution.errors.has(error) || execution.permitted.has(error),

@@ -7,6 +7,7 @@ import {
   type DatabaseEntry,
   type DatabaseModel,
   type ModelValue,
+  partitionOf,
   primaryKeyOf,
   refuse,
   uniqueIndexesOn,
@@ -15,9 +16,11 @@ import {
 import {
   type ChoiceScope,
   ENUM_COLUMN,
+  PARITY_TOKENS,
   SERIAL,
   sqlOf,
   storedValue,
+  tokensOf,
   type WeightedGenerators,
 } from './scope.ts'
 
@@ -38,7 +41,7 @@ export const ROW_STATEMENTS = {
     ({ table: { name } }) => ({
       kind: 'query',
       sql: `SELECT count(*) FROM ${name}`,
-      apply: ({ model }) => [String(model.all('row', model.named('table', name).id).length)],
+      apply: (execution) => [String(execution.rowsOf(execution.model.named('table', name).id).length)],
     }),
   ],
   insert: [8, (scope) => insert(scope, 1 + scope.choices.below(2))],
@@ -55,13 +58,34 @@ export function select(name: string, where = ALL_ROWS): ModeledStatement {
   return {
     kind: 'query',
     sql: `SELECT * FROM ${name}${where.sql}`,
-    apply({ model }) {
+    apply(execution) {
+      const { model } = execution
       const { id } = model.named('table', name)
       const columns = model.all('column', id)
-      return model
-        .all('row', id)
+      return execution
+        .rowsOf(id)
         .filter(where.bind(model, id))
         .map((row) => model.print(row, columns))
+    },
+  }
+}
+
+/** A join, a grouping and a sort, each of which can spill. */
+export function selectJoined(scope: ChoiceScope): ModeledStatement {
+  const [left, right] = [scope.table.name, scope.any('table').name]
+  return {
+    kind: 'query',
+    sql: `SELECT l.id, count(*) FROM ${left} l JOIN ${right} r ON l.id % 3 = r.id % 3 GROUP BY 1 ORDER BY 2`,
+    apply(execution) {
+      const keysOf = (name: string): number[] => {
+        const column = execution.model.named('column', 'id', execution.model.named('table', name).id)
+        return execution.rowsOf(column.owner).map((row) => Number(cellOf(row, column)))
+      }
+      const others = keysOf(right)
+      const counts = new Map<number, number>()
+      for (const key of keysOf(left))
+        for (const other of others) if (key % 3 === other % 3) counts.set(key, (counts.get(key) ?? 0) + 1)
+      return [...counts].map(String)
     },
   }
 }
@@ -101,8 +125,11 @@ function inRange(
   const filter = index?.filter ? model.column(index.filter).name : null
   const term = index?.isOnExpression ? `abs(${name})` : name
   const range = low === high ? `= ${low}` : `BETWEEN ${low} AND ${high}`
+  const tokens =
+    low === WHOLE_RANGE[0] ? PARITY_TOKENS : Array.from({ length: high - low + 1 }, (_, at) => low + at)
+  const test = index?.isGin ? `${tokensOf(name)} && ARRAY[${tokens}]` : `${term} ${range}`
   return {
-    sql: ` WHERE ${term} ${range}${filter ? ` AND ${filter} > 0` : ''}`,
+    sql: ` WHERE ${test}${filter ? ` AND ${filter} > 0` : ''}`,
     bind(current, table) {
       const column = current.named('column', name, table)
       const positive = filter && current.named('column', filter, table)
@@ -135,8 +162,7 @@ function proposal(scope: ChoiceScope, count: number, first?: number) {
   const list = tuples.map(({ literals }) => `(${literals.map(sqlOf)})`)
   return {
     sql: `INSERT INTO ${table.name} (${columns.map(({ name }) => name)}) VALUES ${list}`,
-    rowsIn(model: DatabaseModel): Row[] {
-      const owner = model.named('table', table.name).id
+    rowsIn(model: DatabaseModel, owner = model.named('table', table.name).id): Row[] {
       const defaults = model.all('column', owner).map(({ id, byDefault }) => [id, byDefault])
       const targets = columns.map(({ name }) => model.named('column', name, owner))
       return tuples.map(({ id, literals }) => {
@@ -154,8 +180,25 @@ export function insert(scope: ChoiceScope, count: number, first?: number): Model
     kind: 'write',
     sql,
     apply(execution) {
-      execution.put(...rowsIn(execution.model))
+      execution.write(rowsIn(execution.model))
       return `INSERT 0 ${count}`
+    },
+  }
+}
+
+/** Unlike a write through the parent, this one can be a single command. The parent's policies do not apply. */
+export function insertIntoPartition(scope: ChoiceScope): ModeledStatement {
+  const { name, owner } = scope.any('partition', scope.table.id)
+  const { sql, rowsIn } = proposal(scope, 1)
+  return {
+    kind: 'write',
+    sql: sql.replace(/INTO \w+/, `INTO ${name}`),
+    apply(execution) {
+      const { model, errors } = execution
+      const partition = model.named('partition', name)
+      const rows = rowsIn(model, owner)
+      if (rows.some((row) => partitionOf(model, row) !== partition)) errors.add('23514')
+      execution.put(...rows)
     },
   }
 }
@@ -183,9 +226,10 @@ function upsert(scope: ChoiceScope): ModeledStatement {
       const old = model
         .all('row', owner)
         .find((row) => key !== null && uniqueKeyOf(model, index, row) === key)
+      if (!execution.allows(proposed) || (old && !execution.allows(old))) errors.add('42501')
       if (old && execution.isRepeatable && execution.searched.get(old.id) !== old) refuse('40001')
       const row = old ? withCell(old, column.id, cellOf(proposed, column)) : proposed
-      execution.put(row)
+      execution.write([row])
       return [model.print(row, model.all('column', owner))]
     },
   }
@@ -198,7 +242,11 @@ function update(scope: ChoiceScope): ModeledStatement {
   const literal = scope.literal(target)
   const where = condition(scope, shift === null ? 90 : 40)
   // A subquery makes it a query write instead of a write plan.
-  const operand = choices.chance(25) ? `(SELECT ${shift})` : shift
+  const operand = scope.uses('spilling', 50)
+    ? `(SELECT max(${shift}) FROM (SELECT DISTINCT n FROM generate_series(1, 20) n) s)`
+    : choices.chance(25)
+      ? `(SELECT ${shift})`
+      : shift
   return {
     kind: 'write',
     sql: `UPDATE ${table.name} SET ${target.name} = ${shift === null ? sqlOf(literal) : `${target.name} + ${operand}`}${where.sql}`,
@@ -210,13 +258,16 @@ function update(scope: ChoiceScope): ModeledStatement {
       const constant = storedValue(model, column.type, literal)
       const next = (old: ModelValue): ModelValue =>
         shift === null ? constant : old === null ? null : Number(old) + shift
-      execution.put(...rows.map((row) => withCell(row, column.id, next(cellOf(row, column)))))
+      execution.write(rows.map((row) => withCell(row, column.id, next(cellOf(row, column)))))
       // P23: batches are checked one by one, so a new value can meet an old one that a later batch would change.
       const old = new Set(rows.map((row) => cellOf(row, column)))
       const isKey = model
         .all('index', id)
         .some(({ role, columns }) => role !== 'INDEX' && columns.includes(column.id))
-      if (isKey && rows.length > LOW_ROW_LIMIT && [...old].some((value) => old.has(next(value))))
+      // A BEFORE trigger with a statement makes each row a batch.
+      const isBatched =
+        rows.length > LOW_ROW_LIMIT || model.all('trigger').some(({ events }) => events.startsWith('BEFORE'))
+      if (isKey && isBatched && [...old].some((value) => old.has(next(value))))
         execution.permitted.add('23505').add('23503')
       return `UPDATE ${rows.length}`
     },
@@ -256,12 +307,10 @@ function deleteRows(execution: ModelExecution, rows: readonly Row[]): void {
 }
 
 /** P15, P17: the newest versions of the rows that the search finds. A primary key identifies its row. */
-function targetsOf(
-  { model, searched, isRepeatable }: ModelExecution,
-  table: string,
-  where: Condition,
-): Row[] {
-  const matches = where.bind(model, table)
+function targetsOf(execution: ModelExecution, table: string, where: Condition): Row[] {
+  const { model, searched, isRepeatable } = execution
+  const holds = where.bind(model, table)
+  const matches = (row: Row): boolean => holds(row) && execution.allows(row)
   const found = searched.all('row', table).filter(matches)
   if (isRepeatable) return found.every((row) => model.get(row.id) === row) ? found : refuse('40001')
   const key = primaryKeyOf(model, table)

@@ -1,13 +1,15 @@
 /** Generators of the statements on tables, indexes, views, sequences and enums, each with its effect on the model. */
 import { addUnique, alterTable, anyConstraint, plainColumn } from './alter-table.ts'
-import type { ModeledStatement } from './execution.ts'
+import { ddl, type ModeledStatement } from './execution.ts'
 import { type DatabaseEntry, type DatabaseModel, primaryKeyOf, refuse } from './model.ts'
 import {
   type ChoiceScope,
   COLUMN_NAMES,
   ENUM_COLUMN,
   SERIAL,
+  sqlOf,
   TABLE_NAMES,
+  tokensOf,
   type WeightedGenerators,
 } from './scope.ts'
 
@@ -19,7 +21,7 @@ export const CHECK_DATABASE: ModeledStatement = { kind: 'query', sql: 'CHECK DAT
 
 export const LIST_CONSTRAINTS: ModeledStatement = {
   kind: 'query',
-  sql: `SELECT conname::text, convalidated FROM pg_constraint WHERE contype IN ('c', 'f') UNION ALL SELECT indexname::text, true FROM pg_indexes WHERE schemaname = 'public'`,
+  sql: `SELECT conname::text, convalidated FROM pg_constraint WHERE contype IN ('c', 'f') AND conrelid::regclass::text !~ '^partition' UNION ALL SELECT indexname::text, true FROM pg_indexes WHERE schemaname = 'public' AND tablename IN (${TABLE_NAMES.map(sqlOf)})`,
   apply: ({ model }) => [
     ...model.all('key').map(({ name, isValid }) => `${name},${isValid ? 't' : 'f'}`),
     ...[...model.all('check'), ...model.all('index')].map(({ name }) => `${name},t`),
@@ -53,10 +55,6 @@ export const SCHEMA_STATEMENTS = {
   renameObject: [1, (scope) => rename(anyObject(scope, 'index'), scope.fresh('renamed'))],
   dropObject: [2, (scope) => drop(scope, anyObject(scope, 'view'))],
 } satisfies WeightedGenerators
-
-function ddl(sql: string, apply: ModeledStatement['apply']): ModeledStatement {
-  return { kind: 'ddl', sql, apply }
-}
 
 function anyObject(scope: ChoiceScope, further: 'index' | 'view'): DatabaseEntry {
   const kind = scope.choices.pick(['view', 'sequence', 'enum', further] as const)
@@ -98,8 +96,10 @@ function renamePart(scope: ChoiceScope, { kind, name: old }: DatabaseEntry, name
 export function createTable(scope: ChoiceScope, name = scope.choices.pick(TABLE_NAMES)): ModeledStatement {
   const id = scope.fresh('table')
   const key = addUnique(scope, 'PRIMARY KEY', 'id')
-  return ddl(`CREATE TABLE ${name} (id int, a int, b int, ${key.sql.replace('ADD ', '')})`, (execution) => {
-    execution.define({ kind: 'table', id, name, owner: '' })
+  const isPartitioned = scope.features.includes('partitions') && name === TABLE_NAMES[0]
+  const definition = `(id int, a int, b int, ${key.sql.replace('ADD ', '')})${isPartitioned ? ' PARTITION BY RANGE (id)' : ''}`
+  return ddl(`CREATE ${scope.tableKind} ${name} ${definition}`, (execution) => {
+    execution.define({ kind: 'table', id, name, owner: '', isPartitioned })
     execution.put(...['id', 'a', 'b'].map((column) => plainColumn(`${id}.${column}`, column, id)))
     key.apply(execution, id)
   })
@@ -121,24 +121,37 @@ function truncate(scope: ChoiceScope): ModeledStatement {
   })
 }
 
-function createIndex(scope: ChoiceScope): ModeledStatement {
+export function createIndex(scope: ChoiceScope, isGin = false): ModeledStatement {
   const { choices, table } = scope
   const id = scope.fresh('index')
-  const role = choices.pick(['INDEX', 'UNIQUE INDEX'] as const)
+  const role = isGin ? 'INDEX' : choices.pick(['INDEX', 'UNIQUE INDEX'] as const)
   const first = scope.columnToIndex()
   const names = choices.chance(20) ? [first, scope.column(first).name] : [first]
-  const isOnExpression = names.length === 1 && choices.chance(20)
+  const isOnExpression = !isGin && names.length === 1 && choices.chance(20)
   const positive = choices.chance(20) ? scope.column(ENUM_COLUMN).name : null
   const concurrently = scope.changes ? '' : scope.maybe(50, 'CONCURRENTLY')
   const terms = `${isOnExpression ? `abs(${first})` : names}${scope.maybe(15, 'DESC')}`
+  const keys = isGin ? `USING gin (${names.map((name) => `(${tokensOf(name)})`)})` : `(${terms})`
   const where = positive ? ` WHERE ${positive} > 0` : ''
-  return ddl(`CREATE ${role}${concurrently} ${id} ON ${table.name} (${terms})${where}`, (execution) => {
-    const owner = execution.model.named('table', table.name).id
+  return ddl(`CREATE ${role}${concurrently} ${id} ON ${table.name} ${keys}${where}`, (execution) => {
+    const { id: owner, isPartitioned } = execution.model.named('table', table.name)
+    if (isPartitioned && concurrently) execution.errors.add('0A000')
     const idOf = (name: string): string => execution.model.named('column', name, owner).id
     const columns = names.map(idOf)
     const filter = positive && idOf(positive)
     const partOf = filter ? [...columns, filter] : columns
-    execution.put({ kind: 'index', id, name: id, owner, role, columns, partOf, isOnExpression, filter })
+    execution.put({
+      kind: 'index',
+      id,
+      name: id,
+      owner,
+      role,
+      columns,
+      partOf,
+      isOnExpression,
+      isGin,
+      filter,
+    })
   })
 }
 

@@ -23,6 +23,17 @@ export const COLUMN_NAMES = ['a', 'b', 'c', 'd']
 export const ENUM_COLUMN = 'mood'
 /** The sequence of the table `tickets`, whose rows are not modeled. Neither is ever dropped or renamed. */
 export const SERIAL = 'tickets_n_seq'
+export const PARITY_TOKENS = [1_000, 1_001]
+
+/** What a seed uses besides plain tables. With `userTables`, the cluster has shards and all tables are in one of them. */
+export type MigrationFeature =
+  | 'triggers'
+  | 'gin'
+  | 'policies'
+  | 'partitions'
+  | 'spilling'
+  | 'shards'
+  | 'userTables'
 
 export class ChoiceScope {
   readonly choices: SeededChoices
@@ -31,6 +42,7 @@ export class ChoiceScope {
   readonly changes: ModelChanges | null
   /** Returns a name or id that has never been used. */
   readonly fresh: (prefix: string) => string
+  readonly features: readonly MigrationFeature[]
   #table: DatabaseEntry<'table'> | undefined
 
   constructor(
@@ -38,11 +50,22 @@ export class ChoiceScope {
     model: DatabaseModel,
     changes: ModelChanges | null,
     fresh: ChoiceScope['fresh'],
+    features: readonly MigrationFeature[],
   ) {
     this.choices = choices
     this.model = model
     this.changes = changes
     this.fresh = fresh
+    this.features = features
+  }
+
+  get tableKind(): string {
+    return this.features.includes('userTables') ? 'USER TABLE' : 'TABLE'
+  }
+
+  /** True in `percent` of 100 calls if the seed has the feature. */
+  uses(feature: MigrationFeature, percent: number): boolean {
+    return this.features.includes(feature) && this.choices.chance(percent)
   }
 
   /** The table that the statement is about. A transaction tends to stay with those that it has changed. */
@@ -97,6 +120,11 @@ export class ChoiceScope {
   maybe(percent: number, clause: string): string {
     return this.choices.chance(percent) ? ` ${clause}` : ''
   }
+}
+
+/** The key of a GIN index. Each number also has one of PARITY_TOKENS, which an update can keep or change. */
+export function tokensOf(column: string): string {
+  return `ARRAY[${column}::int, ${PARITY_TOKENS[0]} + abs(${column}::int) % 2]`
 }
 
 export function sqlOf(literal: ModelValue): string {

@@ -14,14 +14,18 @@ import { leftoversOf } from '../node-sim/transactions/workload.ts'
 import { check, Violation } from '../node-sim/violation.ts'
 import { undoAll } from '../patch.ts'
 import { SimSqlConnection } from '../postgres/sim-connection.ts'
+import { forceSpilling } from '../queries/spill-disk.ts'
 import { SeededChoices } from '../random-choice.ts'
 import { SessionGenerator } from './generator.ts'
 import { JobGate } from './job-gate.ts'
 import { printResult, type SessionCall, SessionOracle } from './oracle.ts'
+import { TENANT } from './policies.ts'
 import { select, selectView } from './row-statements.ts'
 import { CHECK_DATABASE, LIST_CONSTRAINTS } from './schema-statements.ts'
-import { type MigrationSchedule, type MigrationTheme, THEMES } from './themes.ts'
+import type { MigrationFeature } from './scope.ts'
+import { FEATURE_SETS, type MigrationSchedule, type MigrationTheme, THEMES } from './themes.ts'
 import { COMMIT, ROLLBACK, type SessionStatement } from './transactions.ts'
+import { SELECT_AUDIT } from './triggers.ts'
 
 const ROUNDS = 60
 /** A statement counts as waiting after this long without progress. Statements poll for jobs every 200 ms at most. */
@@ -51,20 +55,23 @@ interface Client {
   call: SessionCall | null
 }
 
-/** The seeds take turns through the themes, unless one is given. */
+/** The seeds take turns through the themes and the sets of features. A given theme has no features. */
 export function runMigrationSeed(
   seed: number,
-  theme = themeOf(seed),
+  theme?: MigrationTheme,
   schedule?: MigrationSchedule,
 ): MigrationReport {
   const choices = new SeededChoices(seed)
+  const features = theme === undefined ? must(FEATURE_SETS[seed % FEATURE_SETS.length], 'features') : []
   const gate = new JobGate()
   const undo = undoAll(
     gate.install(choices.pick([2, 5, 20])),
-    choices.chance(75) ? lowerRowLimit() : () => {},
+    // USER tables have no large transactions.
+    choices.chance(75) && !features.includes('userTables') ? lowerRowLimit() : () => {},
+    features.includes('spilling') ? forceSpilling(choices.pick([400, 2_000])) : () => {},
   )
   try {
-    return new MigrationSimulation(seed, theme, choices, gate).run(schedule)
+    return new MigrationSimulation(seed, theme ?? themeOf(seed), features, choices, gate).run(schedule)
   } finally {
     undo()
   }
@@ -80,19 +87,34 @@ class MigrationSimulation {
   readonly #gate: JobGate
   readonly #cluster: SmallCluster
   readonly #generator: SessionGenerator
-  readonly #oracle = new SessionOracle()
+  readonly #oracle: SessionOracle
+  readonly #features: readonly MigrationFeature[]
   readonly #lines: string[] = []
   readonly #counts = { statements: 0, errors: 0, waits: 0, faults: 0 }
   #clients: Client[] = []
   #sessions = 0
 
-  constructor(seed: number, theme: MigrationTheme, choices: SeededChoices, gate: JobGate) {
+  constructor(
+    seed: number,
+    theme: MigrationTheme,
+    features: readonly MigrationFeature[],
+    choices: SeededChoices,
+    gate: JobGate,
+  ) {
     this.#choices = choices
     this.#gate = gate
-    this.#generator = new SessionGenerator(choices, theme)
+    this.#generator = new SessionGenerator(choices, theme, features)
+    this.#features = features
+    this.#oracle = new SessionOracle(features.includes('userTables'))
+    this.#lines.push(`-- ${[theme, ...features].join(', ')}`)
+    const shards = features.includes('shards') ? choices.pick([1, 2]) : 0
     const names = choices.chance(15) ? ['n1', 'n2', 'n3'] : ['n1']
     const memory = choices.chance(20) ? {} : AMPLE_MEMORY
-    this.#cluster = new SmallCluster({ seed, names, params: { ...memory, latencyMs: 0.1, syncMs: 0.1 } })
+    this.#cluster = new SmallCluster({
+      seed,
+      names,
+      params: { ...memory, shards, latencyMs: 0.1, syncMs: 0.1 },
+    })
   }
 
   run(schedule: MigrationSchedule | undefined): MigrationReport {
@@ -183,7 +205,8 @@ class MigrationSimulation {
       const { committed } = this.#oracle
       const tables = committed.all('table').map(({ name }) => select(name))
       const views = committed.all('view').map(({ name }) => selectView(name))
-      for (const statement of [CHECK_DATABASE, LIST_CONSTRAINTS, ...tables, ...views])
+      const audits = committed.all('audit').map(() => SELECT_AUDIT)
+      for (const statement of [CHECK_DATABASE, LIST_CONSTRAINTS, ...tables, ...views, ...audits])
         this.#runAlone(client, statement)
     }
   }
@@ -248,7 +271,12 @@ class MigrationSimulation {
 
   #send(client: Client, statement: SessionStatement): void {
     this.#counts.statements++
-    this.#lines.push(`${client.session}: ${statement.sql}`)
+    const role = 'apply' in statement && statement.isRestricted ? TENANT : null
+    if ('apply' in statement && this.#features.includes('policies')) {
+      const answer = client.connection.run(`SET ROLE ${role ?? 'NONE'}`)
+      check(answer === 'SET', () => `SET ROLE answered ${answer}`)
+    }
+    this.#lines.push(`${client.session}${role === null ? '' : ` as ${role}`}: ${statement.sql}`)
     client.call = { session: client.session, statement, answer: null }
     this.#oracle.sent(client.call)
     client.connection.send(statement.sql)
@@ -298,7 +326,8 @@ class MigrationSimulation {
     )
     if (call === null || connection.answer === null) return
     const { error, rows, tags } = must(connection.result, 'result')
-    call.answer = { error: error?.code ?? null, rows: rows.map(String), tag: tags.at(-1) ?? '' }
+    const isCrossGroup = error?.code === '0A000' && error.message.includes('shard')
+    call.answer = { error: error?.code ?? null, rows: rows.map(String), tag: tags.at(-1) ?? '', isCrossGroup }
     client.call = null
     if (error !== null) this.#counts.errors++
     const success = rows.length > 0 ? printResult(call.answer.rows) : call.answer.tag

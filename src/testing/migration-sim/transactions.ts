@@ -70,6 +70,7 @@ export function execute(
   const seen = earlier.with(work.changes)
   const newest = statement.kind === 'query' || earlier === committed ? seen : committed.with(work.changes)
   const execution = new ModelExecution(newest, seen, transaction?.snapshot != null)
+  execution.isRestricted = statement.isRestricted === true
   const result = execution.attempt(() => statement.apply(execution) ?? undefined)
   const isDeferred = ({ timing }: DatabaseEntry<'key'>): boolean =>
     transaction !== null &&
