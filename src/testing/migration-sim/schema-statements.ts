@@ -97,7 +97,8 @@ export function createTable(scope: ChoiceScope, name = scope.choices.pick(TABLE_
   const id = scope.fresh('table')
   const key = addUnique(scope, 'PRIMARY KEY', 'id')
   const isPartitioned = scope.features.includes('partitions') && name === TABLE_NAMES[0]
-  const definition = `(id int, a int, b int, ${key.sql.replace('ADD ', '')})${isPartitioned ? ' PARTITION BY RANGE (id)' : ''}`
+  const partitioning = isPartitioned ? ' PARTITION BY RANGE (id)' : ''
+  const definition = `(id int, a int, b int, ${key.sql.replace('ADD ', '')})${partitioning}`
   return ddl(`CREATE ${scope.tableKind} ${name} ${definition}`, (execution) => {
     execution.define({ kind: 'table', id, name, owner: '', isPartitioned })
     execution.put(...['id', 'a', 'b'].map((column) => plainColumn(`${id}.${column}`, column, id)))

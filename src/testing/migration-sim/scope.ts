@@ -25,7 +25,7 @@ export const ENUM_COLUMN = 'mood'
 export const SERIAL = 'tickets_n_seq'
 export const PARITY_TOKENS = [1_000, 1_001]
 
-/** What a seed uses besides plain tables. With `userTables`, the cluster has shards and all tables are in one of them. */
+/** What a seed uses besides plain tables. With `userTables`, all modeled tables are in a shard. */
 export type MigrationFeature =
   | 'triggers'
   | 'gin'

@@ -180,7 +180,8 @@ function createTemporary(random: SeededChoices, statements: RandomStatements): s
 
 function changeMaterializedView(random: SeededChoices, statements: RandomStatements): string {
   const t = statements.table()
-  const query = `SELECT DISTINCT ${statements.names(t)} FROM ${t.name} t WHERE (${statements.condition(t, 't')}) IS NOT TRUE`
+  const excluded = statements.condition(t, 't')
+  const query = `SELECT DISTINCT ${statements.names(t)} FROM ${t.name} t WHERE (${excluded}) IS NOT TRUE`
   const data = random.chance(10) ? ' WITH NO DATA' : ''
   return random.weighted(
     [4, () => `CREATE MATERIALIZED VIEW m (id) AS ${query}${data}`],
