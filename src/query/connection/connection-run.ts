@@ -53,7 +53,8 @@ export type RunKind = 'query' | 'sync' | 'open' | 'pipeline' | 'cursor'
 const SLICE_MS = 5
 /** The objects of a run whose rows wait. */
 const RUN_BYTES = 2_048
-const FOREIGN_KEY_VIOLATION = '23503'
+/** Foreign keys and unique constraints. */
+const DEFERRABLE_VIOLATION = /^2350[35]$/
 
 export class ConnectionRun implements StatementRun {
   readonly #state: ConnectionState
@@ -546,7 +547,7 @@ export class ConnectionRun implements StatementRun {
   #isRepeatedStepwise(count: number, code: string): boolean {
     const { session, block, hasTransactions } = this.#state
     if (!hasTransactions || session.transaction !== null) return false
-    return count > 1 ? !ENDED_WAIT.test(code) : block.status === 'open' && code === FOREIGN_KEY_VIOLATION
+    return count > 1 ? !ENDED_WAIT.test(code) : block.status === 'open' && DEFERRABLE_VIOLATION.test(code)
   }
 
   #bufferOf(result: StatementResult, index: number): ResultBuffer {
