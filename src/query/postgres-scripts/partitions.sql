@@ -359,6 +359,9 @@ ALTER TABLE job DROP COLUMN name;
 ALTER TABLE job ALTER COLUMN name TYPE varchar(9);
 --> error 42P16
 
+ALTER TABLE job ALTER COLUMN name TYPE text USING name || '';
+--> error 42P16
+
 ALTER TABLE ONLY job ADD COLUMN x int;
 --> error 42P16
 

@@ -34,6 +34,7 @@ import { checkOrdered, withColumn } from './columns.ts'
 import type { TableDdlContext } from './constraints.ts'
 import { alterIdentitySequence } from './generated-columns.ts'
 import { withOperatorClasses } from './index-methods.ts'
+import { invalidChange } from './partition-bounds.ts'
 import { currentSource } from './source-text.ts'
 import { rowScope, storedCheck, storedComputation, storedDefault } from './stored-expression.ts'
 
@@ -72,15 +73,7 @@ export function withPostgresType(
   const { type } = declared
   const { at } = change
   const { effects, inputs } = ddl
-  const isSource = liveColumns(table).some(
-    ({ generated }) => generated && columnsOf(generated.expression).has(id),
-  )
-  if (isSource && !isSameType(from, type))
-    throw new SqlFailure(
-      'NOT_SUPPORTED',
-      ['changing the type of a column that a generated column uses', ''],
-      at,
-    )
+  checkOtherUses(table, column, type, at)
   if (column.generated !== undefined && change.using !== undefined)
     throw new SqlFailure('NOT_SUPPORTED', ['USING for a generated column', ''], at)
   if (ddl.hasRows && (effects.newValues.has(id) || effects.narrowings.has(id)))
@@ -130,6 +123,30 @@ export function withPostgresType(
     condition: { ...check.condition, expression: rewriteExpression(check.condition.expression, retyped) },
   }))
   return withClasses({ ...after, checks })
+}
+
+/** Throws SqlFailure if the partition key or a generated column prevents the change. */
+function checkOtherUses(
+  table: TableDefinition,
+  { id, name, type: from }: ColumnDefinition,
+  type: SqlType,
+  at: number,
+): void {
+  // F23: even with the same type, USING could give a row the key of another partition.
+  if (table.partitioning?.columns.includes(id))
+    throw invalidChange(
+      `cannot alter column "${name}" because it is part of the partition key of relation "${table.name}"`,
+      at,
+    )
+  const isSource = liveColumns(table).some(
+    ({ generated }) => generated && columnsOf(generated.expression).has(id),
+  )
+  if (isSource && !isSameType(from, type))
+    throw new SqlFailure(
+      'NOT_SUPPORTED',
+      ['changing the type of a column that a generated column uses', ''],
+      at,
+    )
 }
 
 /** Widening keeps the values, so only the checks that can tell the two types apart are validated again. */
