@@ -107,7 +107,7 @@ function changeType(scope: ChoiceScope): ModelAction {
       const refusals = execution[type === column.type ? 'permitted' : 'errors']
       if (model.entries.some(({ kind, needs }) => kind !== 'key' && needs?.includes(column.id)))
         refusals.add('0A000')
-      if (name === 'id' && model.get<'table'>(table)?.isPartitioned) refusals.add('42P16')
+      if (name === 'id' && model.get<'table'>(table)?.isPartitioned) execution.errors.add('42P16')
       execution.put({ ...column, type })
       execution.replaced.push(table)
       if (shift === 0) return

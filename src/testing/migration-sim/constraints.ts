@@ -53,7 +53,6 @@ function checkKey(execution: ModelExecution, key: Key, isDeferred: boolean): voi
   const [column, parent] = [model.column(key.column), model.column(key.parentColumn)]
   if (column.type === 'numeric' && parent.type !== 'numeric') errors.add('42804')
   if (model.get<'table'>(parent.owner)?.isPartitioned) errors.add('0A000')
-  if (model.get<'table'>(key.owner)?.isPartitioned && !key.isValid) errors.add('42809')
   const orphans = orphansOf(model, key)
   if (orphans.length === 0) return
   const old = before.get<'key'>(key.id)

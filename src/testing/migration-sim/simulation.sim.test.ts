@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { runMigrationSeed } from './simulation.ts'
-import { THEMES } from './themes.ts'
+import { FEATURE_SETS } from './themes.ts'
 
-test('concurrent migrations and writes get the answers of the model, in three seeds of each theme', () => {
-  for (let seed = 1; seed <= 3 * Object.keys(THEMES).length; seed++)
+test('concurrent migrations and writes get the answers of the model, in one seed of each set of features', () => {
+  for (let seed = 1; seed <= FEATURE_SETS.length; seed++)
     assert.equal(runMigrationSeed(seed).violation, null, `seed ${seed}`)
 })
 

@@ -62,6 +62,8 @@ const features = {
     schemaChange: changePartitions,
   },
   spilling: { read: blockingQuery },
+  /** Outside transaction blocks, a write of a few rows copies its table (P23). */
+  large: {},
   temporary: { schemaChange: createTemporary },
   materialized: { schemaChange: changeMaterializedView, read: () => 'SELECT * FROM m' },
   merge: { write: merge },

@@ -14,6 +14,8 @@ export interface DigitTable {
   readonly name: string
   readonly columns: readonly DigitColumn[]
   readonly isTemporary?: boolean
+  /** The definitions of its indexes. */
+  readonly indexes?: string
 }
 
 export const TABLE_NAMES = ['p', 'c', 'g', 'h']

@@ -5,6 +5,7 @@
 
 import { must } from '../../lib/assert.ts'
 import { postgresTypeText, typeOfOid } from '../../sql/types/postgres/builtin-types.ts'
+import { lowerLimits } from '../node-sim/transactions/row-limit.ts'
 import { forceSpilling } from '../queries/spill-disk.ts'
 import { SqlNode } from '../queries/sql-node.ts'
 import { SeededChoices } from '../random-choice.ts'
@@ -13,7 +14,6 @@ import { FEATURES, PARTITION_NAMES, POLICY_ROLE, type SessionFeature } from './r
 import {
   DIGIT_SCHEMA,
   DIGITS,
-  type DigitColumn,
   type DigitTable,
   RandomStatements,
   TABLE_NAMES,
@@ -23,9 +23,17 @@ import type { ReferenceServer } from './reference-server.ts'
 import { answerLines, type ScriptSession } from './scripts.ts'
 import type { WireAnswer } from './wire-client.ts'
 
-const TRANSACTIONS = 12
+const TRANSACTIONS = 8
 const KINDS = ['write', 'write', 'write', 'schemaChange', 'schemaChange', 'read'] as const
 const LOOKUPS = [`IN (${DIGITS})`, "BETWEEN '0' AND '9'", 'IS NULL']
+/**
+ * Kvorum lets a partition give a column the type that it has, and a parent have a key that is NOT VALID. It also
+ * reports recursive policies only if their expansion would not end.
+ */
+const STRICTER_RULES = /^(cannot alter inherited column|cannot add NOT VALID|infinite recursion)/
+const LIST_TABLES = `
+  SELECT relname, relpersistence, array(SELECT pg_get_indexdef(indexrelid) FROM pg_index WHERE indrelid = oid)
+  FROM unnest('{${TABLE_NAMES},${PARTITION_NAMES}}'::text[]) name JOIN pg_class ON oid = to_regclass(name) ORDER BY 1`
 
 class AnswersDiffer extends Error {}
 
@@ -35,13 +43,13 @@ function codeOf(answer: WireAnswer): string {
 
 /**
  * PostgreSQL checks uniqueness after each row and not after the statement, and cannot alter a table that has deferred
- * checks pending. Neither can it give a column that a view, trigger, policy or partition key uses the type that it has.
+ * checks pending. Neither can it give a column that a view, trigger or policy uses the type that it has.
  */
 function failsOnlyInPostgres(sql: string, answer: WireAnswer): boolean {
   return (
     codeOf(answer) === '55006' ||
     isUnsupported(answer) ||
-    (codeOf(answer) === '42P16' && /ALTER \w+ TYPE \w+(,|$)/.test(sql)) ||
+    ('error' in answer && STRICTER_RULES.test(answer.error.M ?? '')) ||
     (codeOf(answer) === '23505' && /(^|; )(UPDATE|WITH|MERGE)/.test(sql))
   )
 }
@@ -68,6 +76,8 @@ class TransactionComparison {
   readonly #count: string
   readonly #features: readonly SessionFeature[]
   #tables: readonly DigitTable[] = []
+  /** Queries and writes that have succeeded. Repeating one tries its cached plan with another schema or role. */
+  readonly #repeatable: string[] = []
   #isInBlock = false
   #versionsAtBegin = ''
 
@@ -114,7 +124,8 @@ class TransactionComparison {
           this.#compare(`/* ${who} */ ${sql}`, must(committed[at], 'answer'), await session.query(sql))
       }
       await compareWith(new LocalSession(replica), 'replica')
-      if (this.#random.chance(40)) for (let left = 5; left > 0; left--) await this.#statement()
+      if (this.#random.chance(this.#features.includes('large') ? 75 : 40))
+        for (let left = 12; left > 0; left--) await this.#statement()
       else await this.#block(() => compareWith(other, 'other session'))
     }
   }
@@ -150,10 +161,17 @@ class TransactionComparison {
     const isRestricted =
       kind !== 'schemaChange' && this.#features.includes('policies') && this.#random.chance(60)
     if (isRestricted) await this.#both(`SET ROLE ${POLICY_ROLE}`)
-    const hasSucceeded = await this.#attempt([this.#generate(kind), ...more].join('; '))
+    const isRepeated = kind !== 'schemaChange' && this.#repeatable.length > 0 && this.#random.chance(20)
+    const sql = isRepeated
+      ? this.#random.pick(this.#repeatable.slice(-8))
+      : [this.#generate(kind), ...more].join('; ')
+    const isNested =
+      kind !== 'read' && !isRepeated && !/RETURNING|DISCARD/.test(sql) && this.#random.chance(20)
+    const hasSucceeded = await this.#attempt(sql, isNested ? `DO $$BEGIN ${sql}; END$$` : sql)
     if (isRestricted) await this.#both('RESET ROLE')
     if (!hasSucceeded) return
     if (kind === 'schemaChange') await this.#readSchema()
+    else this.#repeatable.push(sql)
     if (this.#features.includes('triggers')) await this.#both('SELECT * FROM log', false)
   }
 
@@ -194,8 +212,8 @@ class TransactionComparison {
     await this.#both('CLOSE r')
   }
 
-  /** Runs a statement that may fail, and leaves the block usable. Returns whether it has succeeded. */
-  async #attempt(sql: string): Promise<boolean> {
+  /** Sends a statement that may fail as `sql`, and leaves the block usable. Returns whether it has succeeded. */
+  async #attempt(statement: string, sql = statement): Promise<boolean> {
     const [ours, theirs, isInBlock] = [this.#ours, this.#theirs, this.#isInBlock]
     if (isInBlock) await this.#both('SAVEPOINT attempt', false)
     else await theirs.query('BEGIN')
@@ -204,14 +222,19 @@ class TransactionComparison {
       const deferred = await theirs.query('SET CONSTRAINTS ALL IMMEDIATE')
       if ('error' in deferred) expected = deferred
     }
-    const found = failsOnlyInPostgres(sql, expected) ? expected : await ours.query(sql)
+    const isLarge = !isInBlock && this.#features.includes('large')
+    const restore = lowerLimits(isLarge ? { sqlChangedRows: 2, sqlCommitRows: 2 } : {})
+    const found = failsOnlyInPostgres(statement, expected) ? expected : await ours.query(sql)
+    restore()
     const codes = [expected, found].map(codeOf)
     const hasFailed = codeOf(found) !== ''
     this.transcript.push(hasFailed ? `-- ${codeOf(found)}: ${sql}` : `${sql};`)
     // The removal of a dropped index is a schema change that a snapshot does not have.
     const isRefused =
-      isUnsupported(found) || (codeOf(found) === '40001' && this.#versions() !== this.#versionsAtBegin)
-    if (!isRefused && !hasSeveralFaults(sql, codes)) this.#compare(sql, expected, found)
+      isUnsupported(found) ||
+      (isLarge && codeOf(found) === '54000') ||
+      (codeOf(found) === '40001' && this.#versions() !== this.#versionsAtBegin)
+    if (!isRefused && !hasSeveralFaults(statement, codes)) this.#compare(sql, expected, found)
     if (isInBlock) await this.#both(`${hasFailed ? 'ROLLBACK TO attempt; ' : ''}RELEASE attempt`, false)
     else await theirs.query(hasFailed ? 'ROLLBACK' : 'COMMIT')
     // A failed write draws no values here.
@@ -239,32 +262,32 @@ class TransactionComparison {
 
   async #readSchema(): Promise<void> {
     const tables: DigitTable[] = []
-    for (const name of [...TABLE_NAMES, ...PARTITION_NAMES]) {
-      const found = await this.#theirs.query(`SELECT to_regclass('${name}'), to_regclass('pg_temp.${name}')`)
-      if ('error' in found || found.rows[0]?.[0] === null) continue
+    const found = await this.#theirs.query(LIST_TABLES)
+    if ('error' in found) throw new Error(found.error.M)
+    for (const [name, persistence, indexes] of found.rows as [string, string, string][]) {
       const answer = await this.#both(`SELECT * FROM ${name}`, false)
       const columns = ('error' in answer ? [] : (answer.columns ?? [])).map(({ name, oid }) => {
         const type = typeOfOid(oid)
         return { name, type: type === null ? 'digit' : postgresTypeText(type) }
       })
-      if (columns.length > 0) tables.push({ name, columns, isTemporary: found.rows[0]?.[1] !== null })
+      if (columns.length > 0) tables.push({ name, columns, isTemporary: persistence === 't', indexes })
     }
     this.#tables = tables
   }
 
-  /** Reads each table by a scan, and by every index that it may have. */
+  /** Reads each table by a scan, and by every index that it has. */
   #fullReads(tables: readonly DigitTable[]): string[] {
-    const lookups = (column: DigitColumn): string[] => [
-      `${column.name} ${this.#random.pick(LOOKUPS)}`,
-      ...(this.#features.includes('gin') ? tokenConditions(column, DIGITS) : []),
-    ]
-    return tables.flatMap(({ name, columns }) => [
-      `SELECT *, (SELECT ${this.#count} FROM ${name}) FROM ${name}`,
-      columns
-        .flatMap(lookups)
+    return tables.flatMap(({ name, columns, indexes = '' }) => {
+      const lookups = columns
+        .filter((column) => indexes.split(/\W/).includes(column.name))
+        .flatMap((column) => [
+          `${column.name} ${this.#random.pick(LOOKUPS)}`,
+          ...(indexes.includes('gin') ? [this.#random.pick(tokenConditions(column, DIGITS))] : []),
+        ])
         .map((condition) => `SELECT * FROM ${name} WHERE ${condition}`)
-        .join(' UNION ALL '),
-    ])
+      const scan = `SELECT *, (SELECT ${this.#count} FROM ${name}) FROM ${name}`
+      return lookups.length === 0 ? scan : [scan, lookups.join(' UNION ALL ')]
+    })
   }
 }
 
