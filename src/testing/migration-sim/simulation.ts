@@ -6,13 +6,14 @@
 
 import { workOf } from '../../engine/write-plans/backfill.ts'
 import { must } from '../../lib/assert.ts'
+import { EstimateBasis } from '../../sql/planner/estimate-basis.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import type { Machine } from '../node-sim/machine.ts'
 import { SmallCluster } from '../node-sim/small-cluster.ts'
 import { lowerRowLimit } from '../node-sim/transactions/row-limit.ts'
 import { leftoversOf } from '../node-sim/transactions/workload.ts'
 import { check, Violation } from '../node-sim/violation.ts'
-import { undoAll } from '../patch.ts'
+import { intercept, undoAll } from '../patch.ts'
 import { SimSqlConnection } from '../postgres/sim-connection.ts'
 import { forceSpilling } from '../queries/spill-disk.ts'
 import { SeededChoices } from '../random-choice.ts'
@@ -68,6 +69,7 @@ export function runMigrationSeed(
     gate.install(choices.pick([2, 5, 20])),
     // USER tables have no large transactions.
     choices.chance(75) && !features.includes('userTables') ? lowerRowLimit() : () => {},
+    features.includes('gin') ? overstateRowEstimates() : () => {},
     features.includes('spilling') ? forceSpilling(choices.pick([400, 2_000])) : () => {},
   )
   try {
@@ -75,6 +77,11 @@ export function runMigrationSeed(
   } finally {
     undo()
   }
+}
+
+/** The planner chooses no GIN index for a few rows. Returns a function that undoes it. */
+function overstateRowEstimates(): () => void {
+  return intercept(EstimateBasis.prototype, 'rowsOf', ({ original }, table) => original(table) + 1_000)
 }
 
 function themeOf(seed: number): MigrationTheme {
