@@ -34,7 +34,7 @@ export class HolderRegistry implements EffectsListener {
   isRemoved = false
   readonly group: Group
   readonly clock: Clock
-  readonly #holders = new Map<number, RegisteredHolder>()
+  readonly #holders = new Map<number, { readonly holder: RegisteredHolder; readonly addedMs: number }>()
   /** The holders for which a command that ends them is unresolved. */
   readonly #ending = new Set<number>()
   #lastNumber = 0
@@ -53,8 +53,9 @@ export class HolderRegistry implements EffectsListener {
 
   /** Returns the holder's number. */
   add(holder: RegisteredHolder): number {
-    if (this.#holders.size === 0) this.#confirmedMs = this.clock.monotonicMs()
-    this.#holders.set(++this.#lastNumber, holder)
+    const addedMs = this.clock.monotonicMs()
+    if (this.#holders.size === 0) this.#confirmedMs = addedMs
+    this.#holders.set(++this.#lastNumber, { holder, addedMs })
     this.watch()
     return this.#lastNumber
   }
@@ -94,7 +95,7 @@ export class HolderRegistry implements EffectsListener {
   effects({ holders }: Effects): void {
     if (this.#holders.size === 0) return
     for (const { session, number } of holders) {
-      const holder = session === this.group.nodeSession ? this.#holders.get(number) : undefined
+      const holder = session === this.group.nodeSession ? this.#holders.get(number)?.holder : undefined
       if (holder !== undefined) this.clock.defer(() => holder.review())
     }
   }
@@ -107,7 +108,7 @@ export class HolderRegistry implements EffectsListener {
   /** R17: calls `done` when all holders have ended, so that nobody has to wait for their lease to expire. */
   close(done: () => void): void {
     this.isLeaving = true
-    for (const holder of [...this.#holders.values()]) holder.lose()
+    for (const { holder } of [...this.#holders.values()]) holder.lose()
     this.#timer?.cancel()
     if (this.#ending.size === 0) done()
     else this.#onEnded = done
@@ -125,7 +126,7 @@ export class HolderRegistry implements EffectsListener {
   }
 
   #reviewAll(): void {
-    for (const holder of [...this.#holders.values()]) holder.review()
+    for (const { holder } of [...this.#holders.values()]) holder.review()
   }
 
   #tick(): void {
@@ -147,7 +148,10 @@ export class HolderRegistry implements EffectsListener {
   /** A node that still applies entries may only have a backlog, so its commits can wait for their outcome. */
   #giveUp(nowMs: number): void {
     const isApplying = nowMs - this.#progress.seenMs < CUT_OFF_MS
-    for (const holder of [...this.#holders.values()]) if (!isApplying || !holder.isCommitting) holder.lose()
+    const limitMs = CUT_OFF_MS + this.#extensionMs
+    // The command that creates a record renews the lease, so the silence before a holder was added does not count.
+    for (const { holder, addedMs } of [...this.#holders.values()])
+      if (nowMs - addedMs >= limitMs && !(isApplying && holder.isCommitting)) holder.lose()
   }
 
   /** Without a lease, the holders only wait for their first command. */

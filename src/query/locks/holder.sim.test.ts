@@ -105,6 +105,20 @@ test('P18: a commit behind a backlog gets its answer, unless its session has oth
   }
 })
 
+test('P18: a commit behind a backlog does not shorten the wait of a new transaction on its node', () => {
+  const { cluster, owner, ownerNode } = setUp()
+  const { leader, network } = cluster
+  const late = new SimSqlConnection(cluster, ownerNode)
+  late.run('BEGIN; TABLE t')
+  network.setLink(leader.name, ownerNode.name, { bytesPerMs: 50 })
+  for (let key = 0; key < 90; key++) cluster.run(leader, ['set', `k${key}`, 'v'.repeat(4_000)])
+  owner.send('COMMIT')
+  cluster.pass(5_500)
+  assert.equal(late.run('INSERT INTO t VALUES (2, 0)'), 'INSERT 0 1')
+  assert.equal(owner.wait(), 'COMMIT')
+  assert.equal(late.run('COMMIT'), 'COMMIT')
+})
+
 test('P18: a node that returns before its lease expires ends the holders that it has given up', () => {
   const { cluster, owner, ownerNode, other, sendAndQueue } = setUp()
   sendAndQueue(INCREMENT)
