@@ -74,7 +74,7 @@ export class RunControl {
   /** How long pg_sleep() has asked the query to pause. The query's task resets it. */
   sleepMs = 0
   /** The receiver of the rows that the current statement streams, if it does. */
-  output: Pick<RunOutput, 'isFull' | 'isSuspended'> | null = null
+  output: Pick<RunOutput, 'isFull' | 'isSuspended' | 'isHoldable'> | null = null
   /** F22: they outlast the attempts of one statement. */
   longConstants: KnownCalls | undefined
   /** Resumes the task that is paused, if there is one. */

@@ -136,11 +136,17 @@ export function sequenceLocks({ transaction }: StatementCall, draws: readonly Se
 }
 
 /** M16: drawing fixes no home, so only a transaction that belongs to the meta group keeps the locks of sequences. */
-export function keepsSequenceLocks({ transaction, session }: StatementCall): boolean {
-  if (transaction === null) return false
+export function keepsSequenceLocks(call: StatementCall): boolean {
+  const { transaction, session } = call
+  if (transaction === null || isHeldCursor(call)) return false
   const { hasShards, meta } = transaction.host.hosts
   const mayMove = transaction === session.transaction && transaction.anchor === null
   return !hasShards || (transaction.host === meta && !mayMove)
+}
+
+/** A cursor WITH HOLD outside its transaction must keep no lock, because no commit would release it. */
+function isHeldCursor({ control, transaction }: StatementCall): boolean {
+  return control.output?.isHoldable === true && (transaction === null || transaction.isEnded)
 }
 
 /** An ordinary write would release the locks that the session has, such as an advisory lock of the same query. */
@@ -162,7 +168,7 @@ export function lockSequences(
   const { engineLevel } = host.group.state
   const isNeeded =
     keepsSequenceLocks(call) ||
-    (isStreamed && (call.transaction ?? call.session.transaction) === null) ||
+    (isStreamed && !isHeldCursor(call) && (call.transaction ?? call.session.transaction) === null) ||
     (engineLevel < SEQUENCE_LOCKS_LEVEL && hasLocksIn(host, call))
   if (!isNeeded || engineLevel < TRANSACTIONS_LEVEL) return done(null)
   const holder = holderOf(host, call.session)
@@ -187,6 +193,14 @@ function sendDraw(
   // The session's holder is in the shard. No holder of the meta group waits for that, so there can be no deadlock.
   else if ((call.transaction?.host ?? host) !== host) newHolder(host, call.session).write(call, command, done)
   else if (hasLocksIn(host, call)) holderOf(host, call.session).writeKeepingLocks(call, command, done)
+  // CLOSE does not wait for the cursor's last draw, which must not release the locks of later statements.
+  else if (isHeldCursor(call))
+    newHolder(host, call.session).write(
+      call,
+      command,
+      done,
+      engineLevel < SEQUENCE_LOCKS_LEVEL ? locks : undefined,
+    )
   else if (engineLevel >= SEQUENCE_LOCKS_LEVEL) sendWrite(host, call, command, done)
   // The replicas would not report a conflict, so the locks come first.
   else holderOf(host, call.session).write(call, command, done, locks)

@@ -67,3 +67,13 @@ test('P6: a query that has sent rows keeps others from altering its sequence unt
   await restart
   assert.equal(answerText(await other.query("SELECT nextval('s')")), '1')
 })
+
+for (const isInBlock of [false, true])
+  test(`P6: a cursor WITH HOLD leaves no lock${isInBlock ? ' after its transaction' : ''}`, async () => {
+    const session = new LocalSession()
+    await session.query('CREATE SEQUENCE s')
+    const declare = "DECLARE c CURSOR WITH HOLD FOR SELECT nextval('s') FROM generate_series(1, 9000)"
+    for (const text of isInBlock ? ['BEGIN', declare, 'COMMIT'] : [declare]) await session.query(text)
+    assert.equal(answerText(await session.query('FETCH ABSOLUTE 3000 c')), '3000')
+    assert.equal(answerText(await session.query('SELECT count(*) FROM pg_locks')), '0')
+  })

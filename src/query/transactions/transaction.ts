@@ -204,6 +204,10 @@ export class Transaction implements ReadingTransaction {
     this.update({ notifications: this.#state.notifications.with(channel, payload) })
   }
 
+  get isEnded(): boolean {
+    return this.#isEnded
+  }
+
   /** P23: false if rows have been staged that `state` does not have. */
   canRestore(state: TransactionState): boolean {
     return this.stagings.current(state.writeSet) !== null
