@@ -1,7 +1,7 @@
 /**
- * Fault scenario runner (`npm run faults -- [scenario …] [--rounds N] [--clients N] [--json]`): the long versions of
- * the scenarios with real processes and clients. It prints the measurements and exits with status 1 if a scenario
- * fails.
+ * Fault scenario runner (`npm run faults -- [scenario …] [--rounds N] [--clients N] [--minutes N] [--json]`): the long
+ * versions of the scenarios with real processes and clients. It prints the measurements and exits with status 1 if a
+ * scenario fails.
  */
 
 import { parseArgs } from 'node:util'
@@ -36,6 +36,7 @@ import { clusterClientPauses, clusterHistories } from './scenarios/redis-cluster
 import { scaleOut } from './scenarios/scale-out.ts'
 import { shardFaults } from './scenarios/shards.ts'
 import { leaving } from './scenarios/shutdown.ts'
+import { soak } from './scenarios/soak.ts'
 import { sqlMajority } from './scenarios/sql-cluster.ts'
 import { stalls } from './scenarios/stall.ts'
 import { topicFailover } from './scenarios/topic-failover.ts'
@@ -46,6 +47,8 @@ import { watches } from './scenarios/watches.ts'
 interface Size {
   readonly rounds: number
   readonly clients: number
+  /** The duration of the soak scenario. */
+  readonly minutes: number
   /** Node.js binaries of different versions. */
   readonly runtimes: readonly string[]
 }
@@ -54,6 +57,7 @@ interface Size {
 type Outcome = object | string
 
 const WRITES_MISSED = 200_000
+const SOAK_CYCLE_MINUTES = 2
 
 const scenarios: Readonly<Record<string, (size: Size) => Promise<Outcome>>> = {
   basics: async () => (hasRedisTools() ? basics(50_000) : 'redis-tools is not installed'),
@@ -114,6 +118,11 @@ const scenarios: Readonly<Record<string, (size: Size) => Promise<Outcome>>> = {
       )
     return reports
   },
+  soak: async ({ minutes }) => {
+    if (!(minutes > 0)) throw new Error('--minutes must be a positive number')
+    const cycles = Math.ceil(minutes / SOAK_CYCLE_MINUTES)
+    return soak({ cycles, cycleMs: (minutes * 60_000) / cycles, spills: true, log: console.error })
+  },
   'mixed-runtimes': async ({ runtimes }) =>
     runtimes.length === 3
       ? mixedRuntimes(runtimes)
@@ -139,11 +148,12 @@ async function main(): Promise<number> {
     options: {
       rounds: { type: 'string', default: '20' },
       clients: { type: 'string', default: '32' },
+      minutes: { type: 'string', default: '1' },
       runtime: { type: 'string', multiple: true, default: [] },
       json: { type: 'boolean', default: false },
     },
   })
-  const size = { rounds: Number(values.rounds), clients: Number(values.clients), runtimes: values.runtime }
+  const size = { rounds: Number(values.rounds), clients: Number(values.clients), minutes: Number(values.minutes), runtimes: values.runtime }
   const names = positionals.length > 0 ? positionals : Object.keys(scenarios)
   let failures = 0
   for (const name of names) if (!(await runOne(name, size, values.json))) failures++

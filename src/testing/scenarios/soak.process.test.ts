@@ -1,0 +1,7 @@
+/** One short cycle of the soak scenario, which checks only correctness. `npm run soak` runs the long version. */
+import { test } from 'node:test'
+import { soak } from './soak.ts'
+
+test('a mixed load keeps every acknowledged write through migrations, a kill and a restore', async (t) => {
+  await soak({ cycles: 1, cycleMs: 3_000, spills: false, log: (line) => t.diagnostic(line) })
+})
