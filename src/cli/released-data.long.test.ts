@@ -29,7 +29,7 @@ import { rowsOf } from '../testing/clients/sql-request.ts'
 import { command } from '../testing/node-sim/commands.ts'
 import type { NodeEndpoint } from '../testing/processes/node-process.ts'
 import { until } from '../testing/processes/wait.ts'
-import { BACKUP_LEVEL, LAST_STORED_LEVEL } from '../testing/released/fixtures.ts'
+import { BACKUP_LEVEL, LAST_STORED_LEVEL, readFixture } from '../testing/released/fixtures.ts'
 import { type FixtureRunner, verifyBackup, verifyDirectory } from '../testing/released/stored-data.ts'
 import { openForWriting } from './backup/open-destination.ts'
 import { fromCallback } from './from-callback.ts'
@@ -155,16 +155,16 @@ const throughShards: FixtureRunner = {
 }
 
 for (let level = FIRST_LEVEL; level <= LAST_STORED_LEVEL; level++) {
-  test(`R7: a data folder of engine level ${level} opens whole, twice`, () =>
-    verifyDirectory(inProcess, level))
+  test(`R7: a data folder of engine level ${level} opens whole, twice`, async () =>
+    verifyDirectory(inProcess, level, await readFixture('folder', level)))
   if (level < BACKUP_LEVEL) continue
-  test(`R7: a backup of engine level ${level} is restored whole`, () =>
-    verifyBackup(inProcess, 'backup', level))
-  test(`R7: an encrypted backup of engine level ${level} is restored whole`, () =>
-    verifyBackup(inProcess, 'encrypted', level))
+  test(`R7: a backup of engine level ${level} is restored whole`, async () =>
+    verifyBackup(inProcess, level, await readFixture('backup', level)))
+  test(`R7: an encrypted backup of engine level ${level} is restored whole`, async () =>
+    verifyBackup(inProcess, level, await readFixture('encrypted', level)))
 }
 
 for (const level of [BACKUP_LEVEL, LEASES_LEVEL, LAST_STORED_LEVEL]) {
-  test(`M22: a backup of engine level ${level} is restored whole to four shards, and from there to eight`, () =>
-    verifyBackup(throughShards, 'backup', level))
+  test(`M22: a backup of engine level ${level} is restored whole to four shards, and from there to eight`, async () =>
+    verifyBackup(throughShards, level, await readFixture('backup', level)))
 }

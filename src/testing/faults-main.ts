@@ -153,7 +153,12 @@ async function main(): Promise<number> {
       json: { type: 'boolean', default: false },
     },
   })
-  const size = { rounds: Number(values.rounds), clients: Number(values.clients), minutes: Number(values.minutes), runtimes: values.runtime }
+  const size = {
+    rounds: Number(values.rounds),
+    clients: Number(values.clients),
+    minutes: Number(values.minutes),
+    runtimes: values.runtime,
+  }
   const names = positionals.length > 0 ? positionals : Object.keys(scenarios)
   let failures = 0
   for (const name of names) if (!(await runOne(name, size, values.json))) failures++

@@ -3,6 +3,8 @@
  * family or series may appear twice, and histogram buckets must be cumulative and end at the count.
  */
 import assert from 'node:assert/strict'
+import type { HttpEndpoint } from '../processes/line-stream.ts'
+import { httpRequest } from './http-client.ts'
 
 export interface ParsedMetrics {
   /** Family names, in order of appearance. */
@@ -31,6 +33,16 @@ export function parseMetrics(text: string): ParsedMetrics {
   }
   checkHistograms(samples)
   return { families, samples }
+}
+
+/** Scrapes a node, and returns a function that adds up all series of the given metrics. */
+export async function readMetrics(node: HttpEndpoint): Promise<(...names: string[]) => number> {
+  const samples = [...parseMetrics((await httpRequest(node.options.httpPort, '/metrics')).text).samples]
+  return (...names) =>
+    samples
+      .filter(([series]) => names.includes(series.replace(/\{.*/, '')))
+      .map(([, value]) => value)
+      .reduce((sum, value) => sum + value)
 }
 
 function addSample(samples: Map<string, number>, line: string, family: string, type: string): void {

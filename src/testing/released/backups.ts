@@ -2,15 +2,18 @@
 import { mkdir, readdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { LEASES_LEVEL, ORDERS_LEVEL, SLOTS_LEVEL, SQL_LEVEL } from '../../engine/level.ts'
-import { TOPICS_LEVEL, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
+import { ROUTINES_LEVEL, TOPICS_LEVEL, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
+import { readMetrics } from '../clients/metrics-text.ts'
 import { withCluster } from '../processes/cluster.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 import { withTemporaryFolder } from '../processes/temporary-folder.ts'
 import { until } from '../processes/wait.ts'
 import { fill, fillPart, SMALL_FILES } from './contents.ts'
-import { pack, writeFixture } from './fixtures.ts'
+import { type Fixture, type FixtureWriter, pack } from './fixtures.ts'
 import { fillLeases } from './leases.ts'
 import { fillOrderedCollections } from './ordered-collections.ts'
+import { fillFeatures } from './schema-features.ts'
+import { fillShards, shardFlags } from './shards.ts'
 import { fillSlotsAndLocks } from './slots-and-locks.ts'
 import { type NodeContents, readNodeContents } from './stored-data.ts'
 import { fillTables } from './tables.ts'
@@ -18,14 +21,14 @@ import { fillTopicsAndFiles } from './topics-and-files.ts'
 import { fillTransactions } from './transactions.ts'
 
 const KEY = 'a key that everybody may know: it encrypts nothing of value'
-const LOG_FILE = /^\d{16}-(\d{16})\.log$/
 
-/** `entry` is the binary that takes the backup. It must be at this cluster version. */
 export async function makeBackup(
-  kind: 'backup' | 'encrypted',
-  { entry, level, writtenBy }: { readonly entry: string; readonly level: number; readonly writtenBy: string },
-): Promise<void> {
-  await withTemporaryFolder('backups', async (folder) => {
+  kind: 'backup' | 'encrypted' | 'sharded-backup',
+  { entry, level, writtenBy }: FixtureWriter,
+): Promise<Fixture<'backup'>> {
+  const isSharded = kind === 'sharded-backup'
+  const flags = { ...SMALL_FILES, ...(isSharded && (await shardFlags())) }
+  return withTemporaryFolder('backups', async (folder) => {
     const data = join(folder, 'data')
     const destination = join(folder, 'place')
     const keyFile = join(folder, 'key')
@@ -39,7 +42,7 @@ export async function makeBackup(
     }
     await writeFile(keyFile, key)
     await mkdir(destination)
-    await withCluster({ ...node, flags: SMALL_FILES }, async (cluster) => {
+    await withCluster({ ...node, flags }, async (cluster) => {
       if (level >= ORDERS_LEVEL) await fillOrderedCollections(cluster.node(0), level, 'table')
       if (level >= LEASES_LEVEL) await fillLeases(cluster.node(0), 'table')
       if (level >= SLOTS_LEVEL) await fillSlotsAndLocks(cluster.node(0), 'table')
@@ -47,12 +50,14 @@ export async function makeBackup(
       if (level >= SQL_LEVEL) await fillTables(cluster.node(0), level)
       if (level >= TRANSACTIONS_LEVEL) await fillTransactions(cluster.node(0), 'early', level)
       if (level >= TOPICS_LEVEL) await fillTopicsAndFiles(cluster.node(0), 'early')
+      if (level >= ROUTINES_LEVEL) await fillFeatures(cluster.node(0), 'early')
+      if (isSharded) await fillShards(cluster.node(0), 'early')
     })
-    const held = await withCluster({ ...node, flags: { ...SMALL_FILES, ...backups } }, (cluster) =>
-      awaitBackupAndLog(cluster.node(0), level, destination),
+    const held = await withCluster({ ...node, flags: { ...flags, ...backups } }, (cluster) =>
+      awaitBackupAndLog(cluster.node(0), level, destination, isSharded),
     )
     // Pack only after the node has stopped, because a running node merges small log files.
-    await writeFixture(kind, level, { writtenBy, key, files: await pack(destination), ...held })
+    return { writtenBy, key, files: await pack(destination), ...held }
   })
 }
 
@@ -60,6 +65,7 @@ async function awaitBackupAndLog(
   node: NodeProcess,
   level: number,
   destination: string,
+  isSharded: boolean,
 ): Promise<NodeContents> {
   await until('a backup', async () => (await filesIn(destination)).some((name) => name.endsWith('.backup')))
   await fillPart(node, level, 'later')
@@ -68,11 +74,12 @@ async function awaitBackupAndLog(
   if (level >= SLOTS_LEVEL) await fillSlotsAndLocks(node, 'later')
   if (level >= TRANSACTIONS_LEVEL) await fillTransactions(node, 'late', level)
   if (level >= TOPICS_LEVEL) await fillTopicsAndFiles(node, 'late')
-  const { commitIndex } = await node.status()
-  await until('the log to be there', async (saw) => {
-    const names = await filesIn(destination)
-    saw(names)
-    return names.some((name) => Number(LOG_FILE.exec(name)?.[1]) >= commitIndex)
+  if (level >= ROUTINES_LEVEL) await fillFeatures(node, 'late')
+  if (isSharded) await fillShards(node, 'late')
+  const writtenMs = Date.now()
+  await until('the log to be archived', async () => {
+    const metric = await readMetrics(node)
+    return metric('kvorum_backup_log_timestamp_seconds') * 1_000 > writtenMs
   })
   return readNodeContents(node, level)
 }

@@ -1,7 +1,7 @@
 /**
  * Compatibility fixtures: what released versions wrote and replied, stored in the repository as small gzipped JSON
- * files. There is one of each kind per cluster version; backups and SQL write plans exist from version 6 on.
- * `released-main.ts` generates them.
+ * files. There is one of each kind per cluster version; backups and SQL write plans exist from version 6 on, and
+ * sharded data from version 17 on. `released-main.ts` generates them.
  */
 import { existsSync } from 'node:fs'
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
@@ -43,6 +43,15 @@ interface Kinds {
   readonly backup: StoredBackups
   /** The same, encrypted. */
   readonly encrypted: StoredBackups
+  readonly 'sharded-folder': Kinds['folder']
+  readonly 'sharded-backup': StoredBackups
+}
+
+export interface FixtureWriter {
+  /** The binary that writes the data. It must be at this cluster version. */
+  readonly entry: string
+  readonly level: number
+  readonly writtenBy: string
 }
 
 interface StoredBackups {

@@ -1,23 +1,26 @@
 /** Tests of released data directories and backups on real processes. cli/released-data.long.test.ts has them all. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ENGINE_LEVEL, FIRST_LEVEL, LEASES_LEVEL, WALL_TIME_LEVEL } from '../../engine/level.ts'
+import { ENGINE_LEVEL, FIRST_LEVEL, LEASES_LEVEL, SHARDS_LEVEL, WALL_TIME_LEVEL } from '../../engine/level.ts'
 import { POSTGRES_LEVEL } from '../../sql/environment.ts'
 import { httpRequest } from '../clients/http-client.ts'
 import { withCluster } from '../processes/cluster.ts'
 import { runOrThrow } from '../processes/executables.ts'
-import { type NodeProcess, WRONG_CLOCK_ENTRY } from '../processes/node-process.ts'
+import { ENTRY, type NodeProcess, WRONG_CLOCK_ENTRY } from '../processes/node-process.ts'
 import { until } from '../processes/wait.ts'
+import { makeBackup } from './backups.ts'
 import { FAR_MS, plain } from './contents.ts'
+import { makeDirectory } from './directories.ts'
 import { BACKUP_LEVEL, LAST_STORED_LEVEL, readFixture } from './fixtures.ts'
 import { leasedKeys, leasesOf } from './leases.ts'
 import { EARLY_RELEASE } from './released-build.ts'
+import { shardFlags, verifyShards } from './shards.ts'
 import { type FixtureRunner, verifyBackup, verifyDirectory, withUnpacked } from './stored-data.ts'
 
 const DAY_MS = 86_400_000
 /** These changed the stored format of the clock and of table definitions. */
 const FORMAT_CHANGES = [WALL_TIME_LEVEL, POSTGRES_LEVEL]
-const LEVELS = [...FORMAT_CHANGES, LAST_STORED_LEVEL - 1, LAST_STORED_LEVEL]
+const LEVELS = [...new Set([...FORMAT_CHANGES, ENGINE_LEVEL - 1, LAST_STORED_LEVEL])]
 
 const processes: FixtureRunner = {
   withNode,
@@ -27,18 +30,38 @@ const processes: FixtureRunner = {
   },
 }
 
+const sharded: FixtureRunner = {
+  ...processes,
+  withNode: async (data, aheadMs, use) =>
+    withNode(data, aheadMs, (node) => verifyShards(node).then(() => use(node)), await shardFlags()),
+}
+
+// An open version has no stored fixtures, so this build writes them. Sharded ones have all the contents of the others.
+for (let level = SHARDS_LEVEL; level <= ENGINE_LEVEL; level++) {
+  const isOpen = level > LAST_STORED_LEVEL
+  const writer = { entry: ENTRY, level, writtenBy: 'this build' }
+  test(`R7: a sharded data directory of cluster version ${level} opens whole, and again after a kill`, async () => {
+    const fixture = isOpen ? makeDirectory('sharded-folder', writer) : readFixture('sharded-folder', level)
+    await verifyDirectory(sharded, level, await fixture)
+  })
+  test(`R7: kvorum restore restores a sharded backup of cluster version ${level}`, async () => {
+    const fixture = isOpen ? makeBackup('sharded-backup', writer) : readFixture('sharded-backup', level)
+    await verifyBackup(sharded, level, await fixture)
+  })
+}
+
 for (const level of [FIRST_LEVEL, ...LEVELS])
-  test(`R7: a data folder of engine level ${level} opens whole, and again after a kill`, () =>
-    verifyDirectory(processes, level))
+  test(`R7: a data folder of engine level ${level} opens whole, and again after a kill`, async () =>
+    verifyDirectory(processes, level, await readFixture('folder', level)))
 
 for (const level of [BACKUP_LEVEL, ...LEVELS.filter((one) => one > BACKUP_LEVEL)])
-  test(`R7: kvorum restore restores a backup of engine level ${level}`, () =>
-    verifyBackup(processes, 'backup', level))
+  test(`R7: kvorum restore restores a backup of engine level ${level}`, async () =>
+    verifyBackup(processes, level, await readFixture('backup', level)))
 
 // Encryption has had only one format.
 for (const level of [BACKUP_LEVEL, LAST_STORED_LEVEL])
-  test(`R7: kvorum restore restores an encrypted backup of engine level ${level}`, () =>
-    verifyBackup(processes, 'encrypted', level))
+  test(`R7: kvorum restore restores an encrypted backup of engine level ${level}`, async () =>
+    verifyBackup(processes, level, await readFixture('encrypted', level)))
 
 // The clock has had two stored formats. The current one is used from WALL_TIME_LEVEL on.
 for (const level of [FIRST_LEVEL, EARLY_RELEASE.engineLevel]) {
@@ -76,7 +99,7 @@ async function withDirectory(
   level: number,
   laterMs: number,
   use: (node: NodeProcess, aheadMs: number) => Promise<void>,
-  flags: Readonly<Record<string, string>> = {},
+  flags: Readonly<Record<string, string | number>> = {},
 ): Promise<void> {
   await withUnpacked(await readFixture('folder', level), laterMs, (data, aheadMs) =>
     withNode(data, aheadMs, (node) => use(node, aheadMs), flags),
@@ -87,7 +110,7 @@ function withNode(
   data: string,
   aheadMs: number,
   use: (node: NodeProcess) => Promise<void>,
-  flags: Readonly<Record<string, string>> = {},
+  flags: Readonly<Record<string, string | number>> = {},
 ): Promise<void> {
   const host = { host: '127.0.0.1', prefix: ['env', `CLOCK_AHEAD_MS=${aheadMs}`] }
   const options = { size: 1, dataFolders: [data], hosts: [host], entry: WRONG_CLOCK_ENTRY, flags }

@@ -13,15 +13,16 @@ import {
   SLOTS_LEVEL,
   SQL_LEVEL,
 } from '../../engine/level.ts'
-import { TOPICS_LEVEL, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
+import { ROUTINES_LEVEL, TOPICS_LEVEL, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { rowsOf } from '../clients/sql-request.ts'
 import type { NodeEndpoint } from '../processes/node-process.ts'
 import { withTemporaryFolder } from '../processes/temporary-folder.ts'
 import { contentsOf, type FixtureContents, lastWriteMs, withoutFooters } from './contents.ts'
-import { type Fixture, readFixture, unpack } from './fixtures.ts'
+import { type Fixture, unpack } from './fixtures.ts'
 import { useFunctions } from './functions.ts'
 import { leasesOf, renewAndRevoke } from './leases.ts'
 import { orderedCollectionsOf } from './ordered-collections.ts'
+import { featuresOf, useFeatures } from './schema-features.ts'
 import { useSlotsAndLocks } from './slots-and-locks.ts'
 import { tablesOf } from './tables.ts'
 import { hasExport, topicsAndFilesOf, useTopicsAndFiles } from './topics-and-files.ts'
@@ -44,8 +45,11 @@ export interface NodeContents {
   readonly leases: FixtureContents
 }
 
-export async function verifyDirectory(runner: FixtureRunner, level: number): Promise<void> {
-  const fixture = await readFixture('folder', level)
+export async function verifyDirectory(
+  runner: FixtureRunner,
+  level: number,
+  fixture: Fixture<'folder'>,
+): Promise<void> {
   const verify = async (node: NodeEndpoint): Promise<void> => {
     await assertContents(node, level, fixture)
     if (level >= SQL_LEVEL) assert.deepEqual(await rowsOf(node, 'CHECK DATABASE'), [])
@@ -65,10 +69,9 @@ export async function verifyDirectory(runner: FixtureRunner, level: number): Pro
 /** The restore includes the archived log. */
 export async function verifyBackup(
   runner: FixtureRunner,
-  kind: 'backup' | 'encrypted',
   level: number,
+  fixture: Fixture<'backup'>,
 ): Promise<void> {
-  const fixture = await readFixture(kind, level)
   await withUnpacked(fixture, HOUR_MS, (backup, aheadMs) =>
     withTemporaryFolder('restored', async (folder) => {
       const [data, keyFile] = [join(folder, 'data'), join(folder, 'key')]
@@ -119,6 +122,7 @@ async function useContents(
   if (level >= SLOTS_LEVEL) await useSlotsAndLocks(node, ['table', logPart])
   if (level >= TRANSACTIONS_LEVEL) await useTransactions(node, level)
   if (level >= TOPICS_LEVEL) await useTopicsAndFiles(node)
+  if (level >= ROUTINES_LEVEL) await useFeatures(node)
 }
 
 export async function readNodeContents(node: NodeEndpoint, level: number): Promise<NodeContents> {
@@ -128,6 +132,7 @@ export async function readNodeContents(node: NodeEndpoint, level: number): Promi
       ...(level >= SQL_LEVEL && (await tablesOf(node, level))),
       ...(level >= TRANSACTIONS_LEVEL && (await transactionsOf(node, level))),
       ...(level >= TOPICS_LEVEL && (await topicsAndFilesOf(node))),
+      ...(level >= ROUTINES_LEVEL && (await featuresOf(node))),
     },
     orders: level >= ORDERS_LEVEL ? await orderedCollectionsOf(node) : {},
     leases: await leasesOf(node),

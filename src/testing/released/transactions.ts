@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import type { DecodedCommand } from '../../protocol/commands.ts'
-import { BULK_LOAD_LEVEL, TOPICS_LEVEL } from '../../sql/environment.ts'
+import { BULK_LOAD_LEVEL, ROUTINES_LEVEL, TEMPORARY_LEVEL, TOPICS_LEVEL } from '../../sql/environment.ts'
 import { rowsOf, runSql } from '../clients/sql-request.ts'
 import type { FakeExecutor } from '../frontends/fake-executor.ts'
 import type { LocalSession } from '../postgres/local-session.ts'
@@ -12,6 +12,7 @@ import type { ScriptSession } from '../postgres/scripts.ts'
 import { WireClient } from '../postgres/wire-client.ts'
 import type { NodeEndpoint } from '../processes/node-process.ts'
 import { digestOf } from './replies.ts'
+import { featureStatements } from './schema-features.ts'
 import { topicStatements } from './topics-and-files.ts'
 import type { RecordedSqlSession } from './write-plans.ts'
 
@@ -52,9 +53,10 @@ function load(part: Part): string {
   return `INSERT INTO ${part}.loaded SELECT n % 4 FROM generate_series(0, 20000) n ON CONFLICT DO NOTHING`
 }
 
-/** Takes a lock of each kind, and never commits. */
+/** Creates a temporary table, takes a lock of each kind, and never commits. */
 function unfinished(level: number): string {
-  return `SELECT pg_advisory_lock(13); COMMIT; BEGIN;
+  const temporary = 'CREATE TEMP TABLE held (id serial); INSERT INTO held DEFAULT VALUES; '
+  return `${level >= TEMPORARY_LEVEL ? temporary : ''}SELECT pg_advisory_lock(13); COMMIT; BEGIN;
   UPDATE early.customers SET email = 'uncommitted' WHERE id = 2; SELECT FROM early.customers WHERE id = 1 FOR SHARE;
   ${level >= BULK_LOAD_LEVEL ? load('early') : ''}`
 }
@@ -116,6 +118,7 @@ export async function playTransactions(
   }
   for (const sql of transactions('early', level)) await succeed(session, sql)
   if (level >= TOPICS_LEVEL) for (const sql of topicStatements('early')) await succeed(session, sql)
+  if (level >= ROUTINES_LEVEL) for (const sql of featureStatements('early')) await succeed(session, sql)
   await succeed(
     session,
     `BEGIN ISOLATION LEVEL SERIALIZABLE; TABLE early.orders; NOTIFY news, 'text';

@@ -75,7 +75,7 @@ export async function fillUsers(node: NodeEndpoint, level: number): Promise<void
 async function flush(node: NodeEndpoint): Promise<void> {
   for (const table of ['pairs', 'notes']) await runSql(node, `FLUSH TABLE shop.${table}`)
   await until('the end of the flushes', async (saw) => {
-    const rows = await rowsOf(node, 'SELECT status FROM system.jobs')
+    const rows = await rowsOf(node, "SELECT status FROM system.jobs WHERE job_type = 'flush'")
     saw(rows)
     return rows.length >= 2 && rows.every(([status]) => status === 'completed')
   })

@@ -1,7 +1,6 @@
 /** Resource samples of the soak scenario, and the comparison of early with late ones. */
 import { fileURLToPath } from 'node:url'
-import { httpRequest } from '../clients/http-client.ts'
-import { parseMetrics } from '../clients/metrics-text.ts'
+import { readMetrics } from '../clients/metrics-text.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 import { cpuUs, summarize } from '../processes/statistics.ts'
 import { until } from '../processes/wait.ts'
@@ -23,16 +22,6 @@ const TOLERANCES: Readonly<Record<string, number>> = {
 }
 
 export type SoakSample = Readonly<Record<string, number>>
-
-/** Returns a function that adds up all series of the given metrics. */
-export async function readMetrics(node: NodeProcess): Promise<(...names: string[]) => number> {
-  const samples = [...parseMetrics((await httpRequest(node.options.httpPort, '/metrics')).text).samples]
-  return (...names) =>
-    samples
-      .filter(([series]) => names.includes(series.replace(/\{.*/, '')))
-      .map(([, value]) => value)
-      .reduce((sum, value) => sum + value)
-}
 
 /** Measures the node during `period`, which returns the number of steps that the clients have made in it. */
 export async function takeSample(node: NodeProcess, period: () => Promise<number>): Promise<SoakSample> {

@@ -164,7 +164,8 @@ const seats = transactions({
     'UPDATE seats SET seat = seat + 1 WHERE id > 1',
     `REFRESH MATERIALIZED VIEW ${n % 2 === 0 ? 'CONCURRENTLY' : ''} seating`,
   ],
-  checks: (n) => ['seats', 'seating'].map((table) => [`SELECT count(*) FROM ${table} WHERE seat = id + ${n}`, 5]),
+  checks: (n) =>
+    ['seats', 'seating'].map((table) => [`SELECT count(*) FROM ${table} WHERE seat = id + ${n}`, 5]),
 })
 
 export const sorts = transactions({
@@ -185,12 +186,18 @@ export const sorts = transactions({
 /** Changes of tables that other workloads use. The first of each pair cannot run in a transaction. */
 const MIGRATIONS: readonly (readonly [alone: string, inTransaction: string])[] = [
   ['DROP INDEX IF EXISTS by_balance', 'DROP VIEW extras; ALTER TABLE documents DROP extra'],
-  ['ALTER TABLE notes ADD IF NOT EXISTS extra int DEFAULT 7', 'ALTER TABLE documents ADD extra int DEFAULT 7'],
+  [
+    'ALTER TABLE notes ADD IF NOT EXISTS extra int DEFAULT 7',
+    'ALTER TABLE documents ADD extra int DEFAULT 7',
+  ],
   [
     'CREATE INDEX IF NOT EXISTS by_total ON notes (total)',
     `CREATE INDEX ON documents (extra, total); ${AUDIT_FUNCTION}`,
   ],
-  ['CREATE INDEX CONCURRENTLY IF NOT EXISTS by_balance ON accounts (balance)', 'ALTER TABLE documents ALTER extra TYPE text'],
+  [
+    'CREATE INDEX CONCURRENTLY IF NOT EXISTS by_balance ON accounts (balance)',
+    'ALTER TABLE documents ALTER extra TYPE text',
+  ],
   [
     'DROP INDEX IF EXISTS by_total',
     `ALTER POLICY own ON documents ${TENANT_ROWS}; ALTER TABLE documents ADD CHECK (extra = '7')`,
@@ -205,7 +212,10 @@ const migrations = transactions({
   before: (n) => MIGRATIONS[n % MIGRATIONS.length]?.slice(0, 1) ?? [],
   transaction: (n) => MIGRATIONS[n % MIGRATIONS.length]?.slice(1) ?? [],
   checks: (n) => [
-    [`SELECT count(*) FROM documents d WHERE to_jsonb(d) ->> 'extra' = '7'`, n % MIGRATIONS.length === 0 ? 0 : ROWS],
+    [
+      `SELECT count(*) FROM documents d WHERE to_jsonb(d) ->> 'extra' = '7'`,
+      n % MIGRATIONS.length === 0 ? 0 : ROWS,
+    ],
   ],
 })
 

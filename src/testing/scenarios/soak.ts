@@ -6,6 +6,7 @@
 import assert from 'node:assert/strict'
 import { setMaxListeners } from 'node:events'
 import { join } from 'node:path'
+import { readMetrics } from '../clients/metrics-text.ts'
 import { rowsOf, runSql } from '../clients/sql-request.ts'
 import { NO_REFUSALS, type TestCluster } from '../processes/cluster.ts'
 import { askKvorum, runKvorumOrThrow } from '../processes/kvorum.ts'
@@ -13,7 +14,7 @@ import { NodeProcess } from '../processes/node-process.ts'
 import { namesInShards } from '../processes/shard-names.ts'
 import { pause, until } from '../processes/wait.ts'
 import { SoakClient, SoakGateway } from './soak-client.ts'
-import { compareSamples, readMetrics, SAMPLED_ENTRY, type SoakSample, takeSample } from './soak-samples.ts'
+import { compareSamples, SAMPLED_ENTRY, type SoakSample, takeSample } from './soak-samples.ts'
 import { sorts, sqlWorkloads } from './soak-sql.ts'
 import { otherWorkloads } from './soak-workloads.ts'
 import { withPostgresCluster } from './transactions.ts'
@@ -45,7 +46,10 @@ interface SoakOptions {
 
 export function soak(options: SoakOptions): Promise<object> {
   const flags = { ...NO_REFUSALS, ...SIZES, shards: SHARDS }
-  return withPostgresCluster(({ nodes }) => new SoakRun(nodes, options).run(), { flags, entry: SAMPLED_ENTRY })
+  return withPostgresCluster(({ nodes }) => new SoakRun(nodes, options).run(), {
+    flags,
+    entry: SAMPLED_ENTRY,
+  })
 }
 
 class SoakRun {
@@ -68,9 +72,7 @@ class SoakRun {
     const context = { rotation, servingPids: this.#servingPids, fail: this.#fail.bind(this) }
     const workloads = [...sqlWorkloads(namesInShards(SHARDS, SHARDS)), ...otherWorkloads()]
     if (options.spills) workloads.push(sorts)
-    this.#clients = workloads.map(
-      (workload) => new SoakClient(workload, context),
-    )
+    this.#clients = workloads.map((workload) => new SoakClient(workload, context))
   }
 
   async run(): Promise<object> {
@@ -100,7 +102,9 @@ class SoakRun {
     setMaxListeners(this.#clients.length, stop.signal)
     const loops = this.#clients.map((client) => client.run(stop.signal))
     try {
-      await until('a step of each client', () => this.#clients.every(({ workload, steps }) => steps > 0 || workload === sorts))
+      await until('a step of each client', () =>
+        this.#clients.every(({ workload, steps }) => steps > 0 || workload === sorts),
+      )
       for (let cycle = 1; cycle <= cycles; cycle++) {
         const endMs = performance.now() + cycleMs
         const sample = await takeSample(this.#survivor, () => this.#countSteps(cycleMs * SAMPLED_SHARE))
@@ -164,7 +168,9 @@ class SoakRun {
 
   async #verify(node: NodeProcess, bounds: readonly (readonly [number, number])[]): Promise<void> {
     for (const [at, client] of this.#clients.entries())
-      await this.#attempt(`${client.workload.name} at ${node.name}`, () => client.verify(node, ...(bounds[at] ?? [])))
+      await this.#attempt(`${client.workload.name} at ${node.name}`, () =>
+        client.verify(node, ...(bounds[at] ?? [])),
+      )
     await this.#attempt(`the database check at ${node.name}`, async () =>
       assert.deepEqual(await rowsOf(node, 'CHECK DATABASE'), []),
     )
@@ -173,10 +179,14 @@ class SoakRun {
   /** Once the clients have left, nothing of theirs may remain. */
   async #checkCleanup(): Promise<void> {
     const node = this.#survivor
-    if (this.#options.spills) assert.ok((await readMetrics(node))('kvorum_sql_spilled_bytes_total') > 0, 'no query has spilled')
+    if (this.#options.spills)
+      assert.ok((await readMetrics(node))('kvorum_sql_spilled_bytes_total') > 0, 'no query has spilled')
     await until('the removal of expired keys, locks, and temporary files and tables', async (saw) => {
       const metric = await readMetrics(node)
-      const tables = await rowsOf(node, "SELECT metric_value FROM system.stats WHERE metric_name = 'temporary_tables'")
+      const tables = await rowsOf(
+        node,
+        "SELECT metric_value FROM system.stats WHERE metric_name = 'temporary_tables'",
+      )
       const names = ['kvorum_expiring_keys', 'kvorum_sql_locks', 'kvorum_sql_temporary_bytes']
       const left = [...names.map((name) => metric(name)), Number(tables[0]?.[0])]
       saw(left)

@@ -22,6 +22,7 @@ import { throttled } from '../processes/throttle.ts'
 import { until } from '../processes/wait.ts'
 import { type KeyWriter, writeAll } from '../processes/writer.ts'
 import { type Release, releasedEntry } from '../released/released-build.ts'
+import { inSchema, readFeature, TABLE_FEATURES, useFeature } from '../released/schema-features.ts'
 import { type AroundRestart, withOpenTransactions } from './open-transactions.ts'
 import { withPostgresCluster } from './transactions.ts'
 
@@ -43,6 +44,8 @@ export interface UpgradeReport extends UpgradeOptions {
   readonly sqlAcknowledged: number
   /** Commands of a later cluster version that were refused while an older node was a member. */
   readonly refused: number
+  /** How an upgraded node answered the newest SQL features during that time. */
+  readonly mixedFeatures: Readonly<Record<string, string>>
 }
 
 const VALUE_BYTES = 100
@@ -99,7 +102,7 @@ async function upgradeNodes(
   await Promise.all([load.stop(), tables.stop()])
   await verify(cluster, load, data)
   await tables.verify(cluster.nodes)
-  const { refused } = traffic
+  const { refused, mixedFeatures } = traffic
   const from = release.commit
   return {
     ...options,
@@ -108,6 +111,7 @@ async function upgradeNodes(
     acknowledged: load.acknowledged,
     sqlAcknowledged: tables.acknowledged,
     refused,
+    mixedFeatures,
   }
 }
 
@@ -144,6 +148,7 @@ class Traffic {
   readonly #commands: number
   #seed = 1
   refused = 0
+  readonly mixedFeatures: Record<string, string> = {}
 
   constructor(cluster: TestCluster, release: Release, commands: number) {
     this.#release = release
@@ -168,6 +173,7 @@ class Traffic {
       await this.#useUsers(node)
       await this.#useTransactions(node, isMixed)
     }
+    await this.#useTableFeatures(isMixed)
     await this.#compare()
   }
 
@@ -204,6 +210,23 @@ class Traffic {
       const { error } = await askSql(node, sql, { dialect: 'postgres' })
       const isAllowed = !isMixed || this.#release.engineLevel >= TRANSACTIONS_LEVEL
       assert.equal(error === null, isAllowed, `${sql} at ${node.name}: ${error?.message}`)
+    }
+  }
+
+  /** An upgraded node must refuse each feature until the version is raised, unless all nodes can read its result. */
+  async #useTableFeatures(isMixed: boolean): Promise<void> {
+    const { nodes } = this.#cluster
+    const node = nodes.findLast(({ entry }) => entry === ENTRY)
+    if (node === undefined) return
+    const schema = `features_${this.#seed}`
+    await runSql(node, `CREATE NAMESPACE ${schema}`)
+    for (const [name, feature] of Object.entries(TABLE_FEATURES)) {
+      const { error } = await askSql(node, inSchema(schema, feature.create), { dialect: 'postgres' })
+      if (isMixed) this.mixedFeatures[name] = error?.message ?? 'works'
+      if (isMixed && error?.code === 'UPGRADING') continue
+      assert.equal(error, null, `${name} at ${node.name}: ${JSON.stringify(error)}`)
+      await useFeature(node, schema, feature)
+      for (const reader of nodes) assert.equal(await readFeature(reader, schema, feature), feature.answer)
     }
   }
 

@@ -1,0 +1,65 @@
+/** Generator of the data directory fixtures: a node writes one part into SSTables and one into its log, and is killed. */
+import assert from 'node:assert/strict'
+import { LEASES_LEVEL, ORDERS_LEVEL, SLOTS_LEVEL } from '../../engine/level.ts'
+import { ROUTINES_LEVEL, TOPICS_LEVEL, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
+import { runSql } from '../clients/sql-request.ts'
+import { freePorts } from '../free-ports.ts'
+import { withCluster } from '../processes/cluster.ts'
+import { fill, SMALL_FILES } from './contents.ts'
+import { type Fixture, type FixtureWriter, pack } from './fixtures.ts'
+import { fillLeases } from './leases.ts'
+import { fillOrderedCollections } from './ordered-collections.ts'
+import { fillFeatures } from './schema-features.ts'
+import { fillShards, shardFlags } from './shards.ts'
+import { fillSlotsAndLocks } from './slots-and-locks.ts'
+import { readNodeContents } from './stored-data.ts'
+import { fillTables } from './tables.ts'
+import { fillTopicsAndFiles } from './topics-and-files.ts'
+import { fillTransactions, holdLocks } from './transactions.ts'
+
+/** The memtable is large enough for everything that must stay in the log. */
+const FOLDER_FLAGS = { ...SMALL_FILES, 'memtable-bytes': 2 ** 21, 'memtable-log-bytes': 2 ** 21 }
+
+export async function makeDirectory(
+  kind: 'folder' | 'sharded-folder',
+  { entry, level, writtenBy }: FixtureWriter,
+): Promise<Fixture<'folder'>> {
+  const port = await freePorts(1)
+  const hasTransactions = level >= TRANSACTIONS_LEVEL
+  const isSharded = kind === 'sharded-folder'
+  const flags = {
+    ...FOLDER_FLAGS,
+    ...(hasTransactions && { 'postgres-port': port }),
+    ...(isSharded && (await shardFlags())),
+  }
+  return withCluster({ size: 1, entry, flags }, async (cluster) => {
+    const node = cluster.node(0)
+    if (level >= ORDERS_LEVEL) await fillOrderedCollections(node, level, 'table')
+    if (level >= LEASES_LEVEL) await fillLeases(node, 'table')
+    if (level >= SLOTS_LEVEL) await fillSlotsAndLocks(node, 'table')
+    if (hasTransactions) await fillTransactions(node, 'early', level)
+    if (level >= TOPICS_LEVEL) await fillTopicsAndFiles(node, 'early')
+    if (level >= ROUTINES_LEVEL) await fillFeatures(node, 'early')
+    if (isSharded) {
+      await fillShards(node, 'early')
+      await runSql(node, 'CLUSTER SNAPSHOT')
+    }
+    const holder = hasTransactions ? await holdLocks(port, level) : null
+    await fill(node, level)
+    const { flushes } = (await node.status()).counters
+    if (hasTransactions) await fillTransactions(node, 'late', level)
+    if (level >= TOPICS_LEVEL) await fillTopicsAndFiles(node, 'late')
+    if (level >= ROUTINES_LEVEL) await fillFeatures(node, 'late')
+    if (isSharded) await fillShards(node, 'late')
+    await fillTables(node, level)
+    if (level >= ORDERS_LEVEL) await fillOrderedCollections(node, level, 'log', 'table')
+    if (level >= LEASES_LEVEL) await fillLeases(node, 'log')
+    if (level >= SLOTS_LEVEL) await fillSlotsAndLocks(node, 'log')
+    const held = await readNodeContents(node, level)
+    assert.equal((await node.status()).counters.flushes, flushes, 'only the first part is in tables')
+    // Kill it without a clean shutdown, so that the newest writes are only in the log.
+    await node.kill()
+    holder?.close()
+    return { writtenBy, node: node.name, files: await pack(node.options.data), ...held }
+  })
+}
