@@ -147,6 +147,13 @@ export function joined(first: Buffer, second: Buffer): Buffer {
   return out
 }
 
+/** A copy that retains no other memory, for bytes that far outlive those allocated around them. */
+export function unpooledCopy(source: Buffer, start = 0, end = source.length): Buffer {
+  const copy = Buffer.allocUnsafeSlow(end - start)
+  source.copy(copy, 0, start, end)
+  return copy
+}
+
 /** Small copies share slabs of this size. A slab stays alive while any part of it is referenced. */
 const SLAB_BYTES = 8 * 1024
 /** Longer copies get their own buffer, because they would waste much of a slab. */
@@ -160,11 +167,7 @@ let slabOffset = 0
  */
 export function copyToKeep(source: Buffer, start: number, end: number): Buffer {
   const length = end - start
-  if (length > SHARED_BYTES) {
-    const own = Buffer.allocUnsafeSlow(length)
-    source.copy(own, 0, start, end)
-    return own
-  }
+  if (length > SHARED_BYTES) return unpooledCopy(source, start, end)
   if (length > slab.length - slabOffset) {
     slab = Buffer.allocUnsafeSlow(SLAB_BYTES)
     slabOffset = 0

@@ -3,6 +3,7 @@
 import { assert, must } from '../../lib/assert.ts'
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
+import { unpooledCopy } from '../../lib/bytes.ts'
 import { readExpression, writeExpression } from '../expression/codec.ts'
 import type { TypeIdentity } from '../types/sql-type.ts'
 import { readType, writeType } from '../types/type-codec.ts'
@@ -246,7 +247,7 @@ export function encodeTable(table: TableDefinition): Buffer {
   const known = encoded.get(table)
   if (known !== undefined) return known
   // The bytes are cached, so copy them out of the writer's oversized buffer.
-  const bytes = Buffer.from(
+  const bytes = unpooledCopy(
     table.pending === undefined ? encodeCurrent(table, true) : encodeBoth(table, table.pending),
   )
   encoded.set(table, bytes)

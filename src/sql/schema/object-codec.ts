@@ -2,6 +2,7 @@
 
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
+import { unpooledCopy } from '../../lib/bytes.ts'
 import { ACCESS_KINDS, type DefaultPrivileges, type RoleMembership } from './access.ts'
 import { ACCESS, GRANT, STORED } from './definition-codec.ts'
 import {
@@ -212,7 +213,7 @@ export function encodeObject(object: SchemaObject): Buffer {
   const codec: FieldCodec<unknown> = CODECS[object.kind]
   KIND.write(writer, object.kind)
   codec.write(writer, object)
-  const bytes = Buffer.from(writer.finish())
+  const bytes = unpooledCopy(writer.finish())
   encoded.set(object, bytes)
   return bytes
 }
