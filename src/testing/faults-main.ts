@@ -121,7 +121,13 @@ const scenarios: Readonly<Record<string, (size: Size) => Promise<Outcome>>> = {
   soak: async ({ minutes }) => {
     if (!(minutes > 0)) throw new Error('--minutes must be a positive number')
     const cycles = Math.ceil(minutes / SOAK_CYCLE_MINUTES)
-    return soak({ cycles, cycleMs: (minutes * 60_000) / cycles, spills: true, log: console.error })
+    return soak({
+      cycles,
+      cycleMs: (minutes * 60_000) / cycles,
+      spills: true,
+      toleratesStalls: false,
+      log: console.error,
+    })
   },
   'mixed-runtimes': async ({ runtimes }) =>
     runtimes.length === 3

@@ -1,4 +1,4 @@
-/** Generator of the data directory fixtures: a node writes one part into SSTables and one into its log, and is killed. */
+/** Generator of the data directory fixtures: a node writes to SSTables, then only to its log, and is killed. */
 import assert from 'node:assert/strict'
 import { LEASES_LEVEL, ORDERS_LEVEL, SLOTS_LEVEL } from '../../engine/level.ts'
 import { ROUTINES_LEVEL, TOPICS_LEVEL, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'

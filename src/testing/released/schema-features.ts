@@ -81,8 +81,7 @@ const OTHER_FEATURES: Readonly<Record<string, SchemaFeature>> = {
       CREATE TABLE orphans (id int REFERENCES quotas); ALTER TABLE orphans DISABLE TRIGGER ALL`,
     read: `SELECT pg_get_constraintdef(oid), (SELECT max(id) FROM quotas) FROM pg_constraint
       WHERE conrelid = 'quotas'::regclass AND contype = 'p'`,
-    write:
-      "INSERT INTO quotas VALUES (nextval('tickets'), 1)",
+    write: "INSERT INTO quotas VALUES (nextval('tickets'), 1)",
     answer: 'PRIMARY KEY (id) INCLUDE (n),5',
     refused: { 23505: 'INSERT INTO quotas VALUES (1, NULL)', 23514: 'INSERT INTO quotas VALUES (-1, 2)' },
   },
@@ -93,7 +92,8 @@ const OTHER_FEATURES: Readonly<Record<string, SchemaFeature>> = {
       CREATE INDEX ON tasks (twice(doubled)) WHERE twice(id) > 0; CREATE TABLE history (line text);
       CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER SET search_path FROM CURRENT
         AS 'BEGIN INSERT INTO history VALUES (concat(TG_ARGV[0], NEW.doubled)); RETURN NULL; END';
-      CREATE TRIGGER noted AFTER INSERT OR UPDATE OF id ON tasks FOR EACH ROW WHEN (NEW.id > 0) EXECUTE FUNCTION note('row');
+      CREATE TRIGGER noted AFTER INSERT OR UPDATE OF id ON tasks FOR EACH ROW WHEN (NEW.id > 0)
+        EXECUTE FUNCTION note('row');
       CREATE TRIGGER whole AFTER INSERT ON tasks EXECUTE FUNCTION note('all');
       CREATE TRIGGER paused BEFORE INSERT ON tasks FOR EACH ROW EXECUTE FUNCTION note('paused');
       ALTER TABLE tasks DISABLE TRIGGER paused;
@@ -116,7 +116,8 @@ const OTHER_FEATURES: Readonly<Record<string, SchemaFeature>> = {
     refused: { 23514: 'UPDATE kinds SET e = 0', 23505: "INSERT INTO kinds (name) VALUES ('ann')" },
   },
   search: {
-    create: `CREATE TABLE pages (id int PRIMARY KEY, title text, tags text[] DEFAULT '{a}', body jsonb DEFAULT '{"k": 1}',
+    create: `CREATE TABLE pages (id int PRIMARY KEY, title text, tags text[] DEFAULT '{a}',
+        body jsonb DEFAULT '{"k": 1}',
         words tsvector GENERATED ALWAYS AS (to_tsvector('english', title)) STORED,
         hash bytea DEFAULT digest(unaccent('é'), 'sha1'));
       INSERT INTO pages VALUES (1, 'running dogs'), (2, 'running cats');

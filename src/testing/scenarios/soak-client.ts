@@ -6,6 +6,9 @@ import { answerText, WireClient } from '../postgres/wire-client.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 import { pause, until } from '../processes/wait.ts'
 
+/** A stall of several seconds can end a session that holds locks, or lose the result of a commit. */
+const STALL_ERROR = /^Error: (57P01|08007) /
+
 /** A sequence of steps, numbered from 1. The data must show how many have taken effect, and stay bounded in size. */
 export interface SoakWorkload {
   readonly name: string
@@ -66,6 +69,7 @@ export interface SoakContext {
   readonly rotation: readonly NodeProcess[]
   /** The processes that are ready. One is removed just before it is killed. */
   readonly servingPids: ReadonlySet<number>
+  readonly toleratesStalls: boolean
   fail(what: string, error: unknown): void
 }
 
@@ -73,7 +77,7 @@ export class SoakClient {
   readonly workload: SoakWorkload
   /** The number of steps that are known to have taken effect. */
   steps = 0
-  /** The number of steps whose gateway node was killed. */
+  /** The number of steps that a kill or a tolerated stall has interrupted. */
   interrupted = 0
   readonly #context: SoakContext
   readonly #gateways = new Map<NodeProcess, SoakGateway>()
@@ -108,7 +112,7 @@ export class SoakClient {
   }
 
   async #step(node: NodeProcess): Promise<void> {
-    const { servingPids, fail } = this.#context
+    const { servingPids, toleratesStalls, fail } = this.#context
     let gateway = this.#gateways.get(node)
     if (gateway?.pid !== node.pid) {
       gateway?.close()
@@ -120,7 +124,8 @@ export class SoakClient {
       this.steps++
     } catch (error) {
       gateway.close()
-      if (servingPids.has(gateway.pid) || error instanceof assert.AssertionError)
+      const isExpected = !servingPids.has(gateway.pid) || (toleratesStalls && STALL_ERROR.test(`${error}`))
+      if (!isExpected || error instanceof assert.AssertionError)
         fail(`step ${this.steps + 1} of ${this.workload.name} at ${node.name}`, error)
       else this.interrupted++
       // A write of a killed node can still commit until its restart closes the old session.

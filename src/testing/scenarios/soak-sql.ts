@@ -48,7 +48,8 @@ function transactions({ before, transaction, checks, ...workload }: TransactionW
         ['COMMIT', 'COMMIT'],
       ]),
     async verify(gateway) {
-      const n = Number(await gateway.sql(`SELECT n FROM progress WHERE name = '${name}'`))
+      // The lock waits for a commit whose connection has ended.
+      const n = Number(await gateway.sql(`SELECT n FROM progress WHERE name = '${name}' FOR SHARE`))
       await runAll(gateway, checks(n))
       return n
     },
@@ -77,7 +78,8 @@ function transfers(name: string, direction: number): SoakWorkload {
     checks: () => [
       ['SELECT sum(balance) FROM accounts', 0],
       [
-        `SELECT balance - (SELECT sum(n::bigint * (n + 1) / 2 * CASE name WHEN 'deposits' THEN 1 WHEN 'withdrawals' THEN -1 END)
+        `SELECT balance - (SELECT sum(n::bigint * (n + 1) / 2
+          * CASE name WHEN 'deposits' THEN 1 WHEN 'withdrawals' THEN -1 END)
           FROM progress) FROM accounts WHERE id = 0`,
         0,
       ],

@@ -3,5 +3,11 @@ import { test } from 'node:test'
 import { soak } from './soak.ts'
 
 test('a mixed load keeps every acknowledged write through migrations, a kill and a restore', async (t) => {
-  await soak({ cycles: 1, cycleMs: 3_000, spills: false, log: (line) => t.diagnostic(line) })
+  await soak({
+    cycles: 1,
+    cycleMs: 3_000,
+    spills: false,
+    toleratesStalls: true,
+    log: (line) => t.diagnostic(line),
+  })
 })

@@ -40,6 +40,8 @@ interface SoakOptions {
   readonly cycleMs: number
   /** Adds a query that spills to disk, which takes seconds of CPU time. */
   readonly spills: boolean
+  /** Accepts the errors that a stalled machine causes. The data must be correct even so. */
+  readonly toleratesStalls: boolean
   /** Receives samples and errors as they occur. */
   log(line: string): void
 }
@@ -69,7 +71,12 @@ class SoakRun {
     this.#survivor = cluster.node(0)
     this.#servingPids = new Set(cluster.nodes.map(({ pid }) => pid))
     const rotation = [0, 1, 0, 2, 0].map((at) => cluster.node(at))
-    const context = { rotation, servingPids: this.#servingPids, fail: this.#fail.bind(this) }
+    const context = {
+      rotation,
+      servingPids: this.#servingPids,
+      toleratesStalls: options.toleratesStalls,
+      fail: this.#fail.bind(this),
+    }
     const workloads = [...sqlWorkloads(namesInShards(SHARDS, SHARDS)), ...otherWorkloads()]
     if (options.spills) workloads.push(sorts)
     this.#clients = workloads.map((workload) => new SoakClient(workload, context))
@@ -200,6 +207,8 @@ class SoakRun {
 
   #fail(what: string, error: unknown): void {
     this.#errors.push(`${what}: ${error}`)
-    this.#options.log(`error in ${what}: ${error}`)
+    this.#options.log(`${new Date().toISOString()} error in ${what}: ${error}`)
+    // The logs of this time will be gone at the end of the run.
+    void this.#cluster.show()
   }
 }
