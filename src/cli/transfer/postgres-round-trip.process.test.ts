@@ -138,6 +138,14 @@ test('F14: an import skips the duplicates of a deferrable constraint, but not th
   assert.match(`${errorsOf(await load('7,7,\n8,8,\n'))}`, /booked/)
 })
 
+test('F14: an import skips other duplicates in a table with a deferrable constraint too', async () => {
+  const { files, run } = target
+  await run('CREATE TABLE desks (id int PRIMARY KEY, n int UNIQUE DEFERRABLE, day date UNIQUE)', POSTGRES)
+  const file = files.write('desks.csv', 'id,n,day\n1,1,infinity\n2,2,infinity\n')
+  const summary = await files.import(file, { table: 'desks', onConflict: 'skip' })
+  assert.deepEqual([errorsOf(summary), summary.written, summary.skipped], [[], 1, 1])
+})
+
 test('F12: a SQL export of one materialized view says how to get its rows', async () => {
   const { files, run } = target
   await run('CREATE MATERIALIZED VIEW one AS SELECT 1 AS n', POSTGRES)

@@ -35,8 +35,10 @@ const STATEMENT_ROWS = 1_000
 const STATEMENT_VALUES = 20_000
 const STATEMENT_LENGTH = 256 * 1024
 
-const DEFERRABLE_KEYS =
-  "SELECT conname FROM pg_constraint WHERE conrelid = $1::regclass AND contype = 'u' AND condeferrable"
+/** If a table has a deferrable constraint, ON CONFLICT names its primary key, and so covers no other unique index. */
+const UNCOVERED_KEYS = `SELECT relname FROM pg_index JOIN pg_class ON pg_class.oid = indexrelid
+  WHERE indrelid = $1::regclass AND indisunique AND NOT indisprimary
+    AND EXISTS (SELECT FROM pg_index WHERE indrelid = $1::regclass AND NOT indimmediate)`
 
 export async function importRows(
   task: TransferTask,
@@ -124,8 +126,8 @@ class InsertSink implements ImportSink<TableRow> {
   readonly #rule: ConflictRule
   /** False in the dry run of --create. */
   readonly #tableExists: boolean
-  /** F14: the names of the table's deferrable unique constraints. They are read when one may have refused a row. */
-  #deferrable: readonly string[] | null = null
+  /** F14: the result of UNCOVERED_KEYS. It is read when a deferrable constraint may have refused a row. */
+  #uncovered: readonly string[] | null = null
 
   constructor(task: TransferTask, table: TransferTable, rule: ConflictRule, tableExists: boolean) {
     if (rule === 'replace' && table.primaryKey.length === 0) {
@@ -188,14 +190,14 @@ class InsertSink implements ImportSink<TableRow> {
     { cause, message }: SqlRefusal,
   ): Promise<SendResult | null> {
     if (cause?.name !== 'DEFERRABLE_ARBITER' && cause?.name !== 'UNIQUE_VIOLATION') return null
-    if (this.#deferrable === null) {
+    if (this.#uncovered === null) {
       const target = targetIn('postgres', this.#table)
-      const request = { sql: DEFERRABLE_KEYS, params: [target.table], ...dialectOf(target) }
+      const request = { sql: UNCOVERED_KEYS, params: [target.table], ...dialectOf(target) }
       const { results } = await runSql(this.#task.link, request, 'read')
-      this.#deferrable = (results[0]?.rows ?? []).map(([name]) => `${name}`)
+      this.#uncovered = (results[0]?.rows ?? []).map(([name]) => `${name}`)
       if (cause.name === 'DEFERRABLE_ARBITER') return this.send(rows)
     }
-    if (rows.length > 1 || !this.#deferrable.some((name) => message.includes(`constraint "${name}"`)))
+    if (rows.length > 1 || !this.#uncovered.some((name) => message.includes(`constraint "${name}"`)))
       return null
     this.#task.tally.skipped++
     return { done: 1, refusal: null }
@@ -245,7 +247,7 @@ class InsertSink implements ImportSink<TableRow> {
     if (this.#rule === 'error') return ''
     const { primaryKey } = this.#table
     if (this.#rule === 'skip') {
-      if (dialect === 'classic' || !this.#deferrable?.length) return ' ON CONFLICT DO NOTHING'
+      if (dialect === 'classic' || !this.#uncovered?.length) return ' ON CONFLICT DO NOTHING'
       return primaryKey.length === 0 ? '' : ` ON CONFLICT (${namesText(primaryKey)}) DO NOTHING`
     }
     const others = names.filter((name) => !primaryKey.includes(name)).map(printName)
