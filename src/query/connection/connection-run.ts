@@ -53,8 +53,7 @@ export type RunKind = 'query' | 'sync' | 'open' | 'pipeline' | 'cursor'
 const SLICE_MS = 5
 /** The objects of a run whose rows wait. */
 const RUN_BYTES = 2_048
-/** Foreign keys and unique constraints. */
-const DEFERRABLE_VIOLATION = /^2350[35]$/
+const [FOREIGN_KEY_VIOLATION, UNIQUE_VIOLATION] = ['23503', '23505']
 
 export class ConnectionRun implements StatementRun {
   readonly #state: ConnectionState
@@ -512,7 +511,7 @@ export class ConnectionRun implements StatementRun {
       const { error, statement = 0 } = outcome
       const effect = this.#isChange ? effectOfError(error) : 'none'
       const report = reportOf(error, this.#statements[first + Math.max(statement, 0)]?.source)
-      if (error.kind !== 'sql' || effect !== 'none' || !this.#isRepeatedStepwise(count, report.code))
+      if (error.kind !== 'sql' || effect !== 'none' || !this.#isRepeatedStepwise(count, report))
         return this.#answer(reportOfWrite(report, effect))
       this.#at = first
       this.#stepwiseUntil = first + count
@@ -544,10 +543,15 @@ export class ConnectionRun implements StatementRun {
   }
 
   /** One command does not tell the results before its error, nor whether that was due only at the COMMIT. */
-  #isRepeatedStepwise(count: number, code: string): boolean {
-    const { session, block, hasTransactions } = this.#state
+  #isRepeatedStepwise(count: number, { code, constraint }: ErrorReport): boolean {
+    const { session, block, hasTransactions, definitions } = this.#state
     if (!hasTransactions || session.transaction !== null) return false
-    return count > 1 ? !ENDED_WAIT.test(code) : block.status === 'open' && DEFERRABLE_VIOLATION.test(code)
+    if (count > 1) return !ENDED_WAIT.test(code)
+    if (block.status !== 'open') return false
+    if (code !== UNIQUE_VIOLATION) return code === FOREIGN_KEY_VIOLATION
+    return definitions.tables.some(({ indexes }) =>
+      indexes.some(({ name, timing }) => name === constraint && timing !== undefined),
+    )
   }
 
   #bufferOf(result: StatementResult, index: number): ResultBuffer {

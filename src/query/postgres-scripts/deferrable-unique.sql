@@ -199,3 +199,11 @@ INSERT INTO one_message VALUES (1, 1);
 --> INSERT 0 1
 
 BEGIN; INSERT INTO one_message VALUES (2, 1); ROLLBACK;
+
+-- A write that violates an immediate constraint is not repeated, which would draw other values.
+CREATE TABLE drawn (id serial PRIMARY KEY);
+INSERT INTO drawn VALUES (1);
+--> INSERT 0 1
+BEGIN; INSERT INTO drawn SELECT nextval('drawn_id_seq') FROM generate_series(1, 2); COMMIT;
+--> error 23505
+ROLLBACK;
