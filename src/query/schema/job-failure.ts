@@ -33,6 +33,11 @@ export function asPostgresFailure(failure: SqlFailure, table: TableDefinition): 
   const isCheck = cause.code === 'OLD_ROW_VIOLATION' || cause.code === 'CHECK_VIOLATION'
   const { copyOf } = table.checks.find(({ name }) => isCheck && name === cause.values[1]) ?? {}
   if (copyOf !== undefined) return domainViolation(table, columnOf(table, copyOf.column).name, copyOf.name)
-  const column = table.columns.find(({ name }) => isCheck && notNullName(name) === cause.values[1])
+  // The job of a USER table does not name the check, so that is known only if there is no other.
+  const validated = table.checks.filter(({ state }) => state === 'checking')
+  const isOnlyCheck =
+    code === 'ROW_BREAKS_CHECK' && cause.code === 'ROW_OF_ONE_USER' && validated.length === 1
+  const violated = isCheck ? cause.values[1] : isOnlyCheck ? validated[0]?.name : undefined
+  const column = table.columns.find(({ name }) => notNullName(name) === violated)
   return column === undefined ? failure : new SqlFailure('COLUMN_HAS_NULLS', [column.name, table.name])
 }
