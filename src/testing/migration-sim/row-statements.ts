@@ -341,6 +341,10 @@ function draw(scope: ChoiceScope): ModeledStatement {
       : `SELECT nextval('${name}') FROM generate_series(1, 2)`,
     apply(execution) {
       execution.drawsFrom = execution.model.named('sequence', name)
+      // M16: such a transaction may not keep the sequence's lock, and a query that has sent a row cannot start again.
+      const mayLoseLock = scope.features.includes('shards') && scope.changes !== null && !isByDefault
+      if (mayLoseLock && execution.drawsFrom !== scope.model.named('sequence', name))
+        execution.permitted.add('72000')
     },
   }
 }

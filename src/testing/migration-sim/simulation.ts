@@ -279,13 +279,12 @@ class MigrationSimulation {
   #send(client: Client, statement: SessionStatement): void {
     this.#counts.statements++
     const role = 'apply' in statement && statement.isRestricted ? TENANT : null
-    if ('apply' in statement && this.#features.includes('policies')) {
-      const answer = client.connection.run(`SET ROLE ${role ?? 'NONE'}`)
-      check(answer === 'SET', () => `SET ROLE answered ${answer}`)
-    }
     this.#lines.push(`${client.session}${role === null ? '' : ` as ${role}`}: ${statement.sql}`)
     client.call = { session: client.session, statement, answer: null }
     this.#oracle.sent(client.call)
+    // Any statement can report a duplicate in a new index, so an error of SET ROLE counts as the answer.
+    const setsRole = 'apply' in statement && this.#features.includes('policies')
+    if (setsRole && client.connection.run(`SET ROLE ${role ?? 'NONE'}`) !== 'SET') return
     client.connection.send(statement.sql)
   }
 

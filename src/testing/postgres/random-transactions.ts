@@ -28,9 +28,10 @@ const KINDS = ['write', 'write', 'write', 'schemaChange', 'schemaChange', 'read'
 const LOOKUPS = [`IN (${DIGITS})`, "BETWEEN '0' AND '9'", 'IS NULL']
 /**
  * Kvorum lets a partition give a column the type that it has, and a parent have a key that is NOT VALID. It also
- * reports recursive policies only if their expansion would not end.
+ * reports recursive policies only if their expansion would not end, and keeps a cast from text to text in an index.
  */
-const STRICTER_RULES = /^(cannot alter inherited column|cannot add NOT VALID|infinite recursion)/
+const STRICTER_RULES =
+  /^(cannot alter inherited column|cannot add NOT VALID|infinite recursion|function to_tsvector)/
 const LIST_TABLES = `
   SELECT relname, relpersistence, array(SELECT pg_get_indexdef(indexrelid) FROM pg_index WHERE indrelid = oid)
   FROM unnest('{${TABLE_NAMES},${PARTITION_NAMES}}'::text[]) name JOIN pg_class ON oid = to_regclass(name) ORDER BY 1`
@@ -234,7 +235,9 @@ class TransactionComparison {
       isUnsupported(found) ||
       (isLarge && codeOf(found) === '54000') ||
       (codeOf(found) === '40001' && this.#versions() !== this.#versionsAtBegin)
-    if (!isRefused && !hasSeveralFaults(statement, codes)) this.#compare(sql, expected, found)
+    // A repeated statement can disagree with the newer schema in several ways.
+    const isOutdated = this.#repeatable.includes(statement) && codes.every((code) => code.startsWith('42'))
+    if (!isRefused && !isOutdated && !hasSeveralFaults(statement, codes)) this.#compare(sql, expected, found)
     if (isInBlock) await this.#both(`${hasFailed ? 'ROLLBACK TO attempt; ' : ''}RELEASE attempt`, false)
     else await theirs.query(hasFailed ? 'ROLLBACK' : 'COMMIT')
     // A failed write draws no values here.
