@@ -65,7 +65,7 @@ function hasSeveralFaults(sql: string, codes: readonly string[]): boolean {
   const isCompound =
     /^(ALTER|CREATE) TABLE .*(,[A-Z]|REFERENCES|PARTITION)/.test(sql) ||
     codes.some((code) => /42P1[67]|42809/.test(code))
-  return codes.every((code) => (isCompound ? /^[24]/ : /^(2[13]|42501)/).test(code))
+  return codes.every((code) => (isCompound ? /^([24]|55000)/ : /^(2[13]|42501)/).test(code))
 }
 
 class TransactionComparison {
