@@ -50,6 +50,8 @@ export interface UpgradeReport extends UpgradeOptions {
 
 const VALUE_BYTES = 100
 const ANSWERS = 20
+/** On a slow machine, many more commands at once would delay the lease renewals of the open transactions (P18). */
+const PIPELINE = 100
 /** The database of the random commands. The load's counters are in another one. */
 const DATABASE = 5
 /** These commands would affect the counters. */
@@ -164,8 +166,9 @@ class Traffic {
       await connection.command('SELECT', DATABASE)
       const commands = [...everyCommand(), ...randomCommands(this.#seed++, this.#commands)]
       const sent = commands.filter(([name]) => !FAR_REACHING.test(String(name)))
-      // Use one pipeline, because each command waits for a majority.
-      const replies = await Promise.all(sent.map((words) => connection.send(words)))
+      const replies: Reply[] = []
+      while (sent.length > 0)
+        replies.push(...(await Promise.all(sent.splice(0, PIPELINE).map((words) => connection.send(words)))))
       const refused = replies.filter((reply) => reply.kind === 'error' && UPGRADING.test(reply.text))
       assert.ok(isMixed || refused.length === 0, 'Commands were refused although all nodes know them')
       this.refused += refused.length
