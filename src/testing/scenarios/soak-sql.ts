@@ -185,16 +185,24 @@ export const sorts = transactions({
   checks: () => [],
 })
 
-/** Changes of tables that other workloads use. The first of each pair cannot run in a transaction. */
+/**
+ * Changes of tables that other workloads use. The first of each pair cannot run in a transaction. A definition keeps its
+ * dropped columns, so only a table that is dropped too may lose one, or the schema would grow.
+ */
 const MIGRATIONS: readonly (readonly [alone: string, inTransaction: string])[] = [
-  ['DROP INDEX IF EXISTS by_balance', 'DROP VIEW extras; ALTER TABLE documents DROP extra'],
   [
-    'ALTER TABLE notes ADD IF NOT EXISTS extra int DEFAULT 7',
-    'ALTER TABLE documents ADD extra int DEFAULT 7',
+    'DROP INDEX IF EXISTS by_balance',
+    `DROP VIEW extras; DROP TABLE remarks; DROP INDEX by_extra; ALTER TABLE documents DROP CONSTRAINT seven;
+      ALTER TABLE documents ALTER extra TYPE int USING extra::int; ALTER TABLE documents RENAME extra TO spare`,
+  ],
+  [
+    'ALTER TABLE notes ALTER total SET NOT NULL',
+    `ALTER TABLE documents RENAME spare TO extra; CREATE TABLE remarks AS SELECT id, total FROM documents;
+      ALTER TABLE remarks DROP total, ADD text text DEFAULT ''`,
   ],
   [
     'CREATE INDEX IF NOT EXISTS by_total ON notes (total)',
-    `CREATE INDEX ON documents (extra, total); ${AUDIT_FUNCTION}`,
+    `CREATE INDEX by_extra ON documents (extra, total); ${AUDIT_FUNCTION}`,
   ],
   [
     'CREATE INDEX CONCURRENTLY IF NOT EXISTS by_balance ON accounts (balance)',
@@ -202,15 +210,15 @@ const MIGRATIONS: readonly (readonly [alone: string, inTransaction: string])[] =
   ],
   [
     'DROP INDEX IF EXISTS by_total',
-    `ALTER POLICY own ON documents ${TENANT_ROWS}; ALTER TABLE documents ADD CHECK (extra = '7')`,
+    `ALTER POLICY own ON documents ${TENANT_ROWS}; ALTER TABLE documents ADD CONSTRAINT seven CHECK (extra = '7')`,
   ],
-  ['ALTER TABLE notes DROP IF EXISTS extra', 'CREATE VIEW extras AS SELECT extra FROM documents'],
+  ['ALTER TABLE notes ALTER total DROP NOT NULL', 'CREATE VIEW extras AS SELECT extra FROM documents'],
 ]
 
 const migrations = transactions({
   name: 'migrations',
   intervalMs: 6_666,
-  schema: [],
+  schema: ['ALTER TABLE documents ADD spare int', 'UPDATE documents SET spare = 7'],
   before: (n) => MIGRATIONS[n % MIGRATIONS.length]?.slice(0, 1) ?? [],
   transaction: (n) => MIGRATIONS[n % MIGRATIONS.length]?.slice(1) ?? [],
   checks: (n) => [
