@@ -149,7 +149,7 @@ test('F14: an import skips other duplicates in a table with a deferrable constra
 test('F12: a SQL export of one materialized view says how to get its rows', async () => {
   const { files, run } = target
   await run('CREATE MATERIALIZED VIEW one AS SELECT 1 AS n', POSTGRES)
-  await assert.rejects(files.export('one.sql', { table: 'one' }), /is a view/)
-  await files.export('one.sql', { table: 'one', query: 'SELECT n FROM one' })
-  assert.match(files.read('one.sql'), /INSERT INTO/)
+  await assert.rejects(files.export('matview.sql', { table: 'one' }), /is a view/)
+  await files.export('matview.sql', { table: 'one', query: 'SELECT n FROM one' })
+  assert.match(files.read('matview.sql'), /INSERT INTO/)
 })
