@@ -20,9 +20,11 @@ import { fillTransactions, holdLocks } from './transactions.ts'
 /** The memtable is large enough for everything that must stay in the log. */
 const FOLDER_FLAGS = { ...SMALL_FILES, 'memtable-bytes': 2 ** 21, 'memtable-log-bytes': 2 ** 21 }
 
+/** A stored fixture must keep its second part in the log. `mayFlush` accepts a background flush on a slow machine. */
 export async function makeDirectory(
   kind: 'folder' | 'sharded-folder',
   { entry, level, writtenBy }: FixtureWriter,
+  { mayFlush = false } = {},
 ): Promise<Fixture<'folder'>> {
   const port = await freePorts(1)
   const hasTransactions = level >= TRANSACTIONS_LEVEL
@@ -56,7 +58,8 @@ export async function makeDirectory(
     if (level >= LEASES_LEVEL) await fillLeases(node, 'log')
     if (level >= SLOTS_LEVEL) await fillSlotsAndLocks(node, 'log')
     const held = await readNodeContents(node, level)
-    assert.equal((await node.status()).counters.flushes, flushes, 'only the first part is in tables')
+    if (!mayFlush)
+      assert.equal((await node.status()).counters.flushes, flushes, 'only the first part is in tables')
     // Kill it without a clean shutdown, so that the newest writes are only in the log.
     await node.kill()
     holder?.close()

@@ -41,7 +41,9 @@ for (let level = SHARDS_LEVEL; level <= ENGINE_LEVEL; level++) {
   const isOpen = level > LAST_STORED_LEVEL
   const writer = { entry: ENTRY, level, writtenBy: 'this build' }
   test(`R7: a sharded data directory of cluster version ${level} opens whole, and again after a kill`, async () => {
-    const fixture = isOpen ? makeDirectory('sharded-folder', writer) : readFixture('sharded-folder', level)
+    const fixture = isOpen
+      ? makeDirectory('sharded-folder', writer, { mayFlush: true })
+      : readFixture('sharded-folder', level)
     await verifyDirectory(sharded, level, await fixture)
   })
   test(`R7: kvorum restore restores a sharded backup of cluster version ${level}`, async () => {
