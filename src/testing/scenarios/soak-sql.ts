@@ -186,8 +186,8 @@ export const sorts = transactions({
 })
 
 /**
- * Changes of tables that other workloads use. The first of each pair cannot run in a transaction. A definition keeps its
- * dropped columns, so only a table that is dropped too may lose one, or the schema would grow.
+ * Changes of tables that other workloads use. The first of each pair cannot run in a transaction. A definition keeps
+ * its dropped columns, so only a table that is dropped too may lose one, or the schema would grow.
  */
 const MIGRATIONS: readonly (readonly [alone: string, inTransaction: string])[] = [
   [
