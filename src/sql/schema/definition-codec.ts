@@ -340,7 +340,7 @@ function writeTable(writer: ByteWriter, table: TableDefinition): void {
 
 export function decodeTable(bytes: Buffer): TableDefinition {
   // Copy the bytes, because decoded values may be views of them and are retained.
-  const own = Buffer.from(bytes)
+  const own = unpooledCopy(bytes)
   const reader = new ByteReader(own)
   const format = reader.u8()
   const table =
