@@ -155,6 +155,8 @@ export interface SessionExecutor
   readonly routine: RoutineFrame | null
   /** The open transaction that its statements belong to. */
   readonly transaction: Transaction | null
+  /** The statement follows the BEGIN of a connection, which can open a transaction for it. */
+  readonly isInBlock: boolean
   /** Set while the current statement runs in a transaction of its own. */
   ownTransaction: Transaction | null
   /** Set while the current statement shares its snapshot with its routines. */

@@ -26,6 +26,7 @@ import { StepLoop } from '../runtime/step-loop.ts'
 import { BEGIN, COMMIT, ROLLBACK } from '../session-statements/transaction-control.ts'
 import { isChange } from '../statements/changes.ts'
 import {
+  avoidsWriteSet,
   groupingBeforeUpgrade,
   groupingOf,
   isPlainQuery,
@@ -35,6 +36,7 @@ import {
 } from '../statements/grouping.ts'
 import { Lookahead } from '../statements/lookahead.ts'
 import { checkUndoable, commandOf, endsTransaction, isRefusedIn, specOf, tagOf } from '../statements/table.ts'
+import { violatesDeferred } from '../write-sets/deferred-checks.ts'
 import type { ActionCall } from './action-call.ts'
 import { performAction } from './connection-actions.ts'
 import type { ConnectionState, ConnectionStatement } from './connection-state.ts'
@@ -53,7 +55,6 @@ export type RunKind = 'query' | 'sync' | 'open' | 'pipeline' | 'cursor'
 const SLICE_MS = 5
 /** The objects of a run whose rows wait. */
 const RUN_BYTES = 2_048
-const [FOREIGN_KEY_VIOLATION, UNIQUE_VIOLATION] = ['23503', '23505']
 
 export class ConnectionRun implements StatementRun {
   readonly #state: ConnectionState
@@ -463,7 +464,7 @@ export class ConnectionRun implements StatementRun {
 
   /** `count` is the number of the client's statements among `statements`. */
   #run(statements: readonly ExecutableStatement[], count: number): void {
-    const { session, options } = this.#state
+    const { session, options, block } = this.#state
     this.#running = count
     this.#isChange =
       session.transaction === null && statements.at(-1) !== ROLLBACK && statements.some(isChange)
@@ -475,6 +476,7 @@ export class ConnectionRun implements StatementRun {
     this.#revision = actorOf(options.principal)?.revision
     const executor = this.#state.executor(this.#control, this.#openSink)
     executor.endTransaction = this.#commits?.end ?? null
+    executor.isInBlock = block.status === 'open' && !statements.some(avoidsWriteSet)
     executor.execute(statements, (outcome) => this.#onOutcome(outcome, executor.workMs))
   }
 
@@ -542,16 +544,15 @@ export class ConnectionRun implements StatementRun {
     return isAlone && this.#kind === 'open' && this.#state.block.needsCommit
   }
 
-  /** One command does not tell the results before its error, nor whether that was due only at the COMMIT. */
-  #isRepeatedStepwise(count: number, { code, constraint }: ErrorReport): boolean {
-    const { session, block, hasTransactions, definitions } = this.#state
+  /**
+   * A command reports neither the results before its error, nor whether that was due only at the COMMIT. It leaves no
+   * trace if it fails, so its statements can run again.
+   */
+  #isRepeatedStepwise(count: number, report: ErrorReport): boolean {
+    const { session, block, hasTransactions } = this.#state
     if (!hasTransactions || session.transaction !== null) return false
-    if (count > 1) return !ENDED_WAIT.test(code)
-    if (block.status !== 'open') return false
-    if (code !== UNIQUE_VIOLATION) return code === FOREIGN_KEY_VIOLATION
-    return definitions.tables.some(({ indexes }) =>
-      indexes.some(({ name, timing }) => name === constraint && timing !== undefined),
-    )
+    if (count > 1) return !ENDED_WAIT.test(report.code)
+    return block.status === 'open' && violatesDeferred(this.#state, report)
   }
 
   #bufferOf(result: StatementResult, index: number): ResultBuffer {

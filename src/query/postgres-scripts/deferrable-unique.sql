@@ -207,3 +207,39 @@ INSERT INTO drawn VALUES (1);
 BEGIN; INSERT INTO drawn SELECT nextval('drawn_id_seq') FROM generate_series(1, 2); COMMIT;
 --> error 23505
 ROLLBACK;
+
+-- Nor is one that violates a foreign key or a deferred constraint. Only the latter fails at the COMMIT.
+CREATE TABLE once (id serial, now int REFERENCES drawn, later int REFERENCES drawn INITIALLY DEFERRED, rank int UNIQUE INITIALLY DEFERRED);
+INSERT INTO once (id) SELECT nextval('once_id_seq') FROM generate_series(1, 2); INSERT INTO drawn VALUES (1);
+--> error 23505
+SELECT nextval('once_id_seq');
+--> nextval bigint
+--> 3
+BEGIN; INSERT INTO once (id, now) SELECT nextval('once_id_seq'), 7 FROM generate_series(1, 2); COMMIT;
+--> error 23503
+ROLLBACK;
+SELECT nextval('once_id_seq');
+--> nextval bigint
+--> 6
+BEGIN; INSERT INTO once (id, later) SELECT nextval('once_id_seq'), 7 FROM generate_series(1, 2); COMMIT;
+--> error 23503
+SELECT nextval('once_id_seq');
+--> nextval bigint
+--> 9
+BEGIN; INSERT INTO once (id, later) SELECT nextval('once_id_seq'), 7 FROM drawn; COMMIT;
+--> error 23503
+SELECT nextval('once_id_seq');
+--> nextval bigint
+--> 11
+BEGIN; INSERT INTO once (later) VALUES (7); COMMIT;
+--> error 23503
+SELECT nextval('once_id_seq');
+--> nextval bigint
+--> 13
+CREATE FUNCTION draw() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM nextval('once_id_seq'); RETURN NULL; END $$;
+CREATE TRIGGER draw AFTER INSERT ON once FOR EACH ROW EXECUTE FUNCTION draw();
+BEGIN; INSERT INTO once (rank) VALUES (1), (1); COMMIT;
+--> error 23505
+SELECT nextval('once_id_seq');
+--> nextval bigint
+--> 18

@@ -18,15 +18,18 @@ import type { PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
 export class CommandFit {
   readonly #definitions: Definitions
   readonly #hasWriteSets: boolean
+  readonly #isRequest: boolean
   /** The ids of the tables that the statements so far may change. */
   readonly #written = new Set<number>()
 
-  constructor(definitions: Definitions, clusterVersion: number) {
+  constructor(definitions: Definitions, clusterVersion: number, isRequest: boolean) {
+    this.#isRequest = isRequest
     this.#definitions = definitions
     this.#hasWriteSets = clusterVersion >= TRANSACTIONS_LEVEL
   }
 
-  addWrite({ verb, table, template, computed, uses }: PreparedWrite): SqlFailure | null {
+  addWrite(plan: PreparedWrite): SqlFailure | null {
+    const { verb, table, template, computed, uses } = plan
     const written = this.#written
     // The rows are computed before the transaction runs, so they would miss its own changes.
     if (computed?.table && written.has(computed.table.id))
@@ -42,7 +45,9 @@ export class CommandFit {
           written.add(child.id)
       }
     }
-    return this.#hasWriteSets && (usesSession(uses) || writesUntilCommit(uses)) ? noWritePlan(verb) : null
+    const needsWriteSet =
+      usesSession(uses) || writesUntilCommit(uses) || (!this.#isRequest && drawsAtGateway(plan))
+    return this.#hasWriteSets && needsWriteSet ? noWritePlan(verb) : null
   }
 
   addQuery(plan: QueryPlan, statement: StatementSyntax): SqlFailure | null {
@@ -82,6 +87,11 @@ export function noWritePlan(kind: string): SqlFailure {
 export function usesSession(uses: StatementUses): boolean {
   const { notifications, advisoryLocks, changesSettings, routines } = uses
   return notifications ?? advisoryLocks ?? changesSettings ?? routines !== undefined
+}
+
+/** Such values stay drawn if the write plan fails, so a connection could not run the statement again unnoticed. */
+export function drawsAtGateway({ computed, uses }: PreparedWrite): boolean {
+  return Boolean(computed && uses.sequences)
 }
 
 /** F11: whether it writes a table with ON COMMIT DELETE ROWS. Only a write set can hold those rows. */

@@ -13,7 +13,7 @@ import type { PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
 import type { StatementCall } from '../call.ts'
 import { type FailedOutcome, failed } from '../runtime/outcome.ts'
 import { hasLittleToCopy, mayBeLarge } from '../write-sets/private-tables.ts'
-import { usesSession, writesUntilCommit } from './command-fit.ts'
+import { drawsAtGateway, usesSession, writesUntilCommit } from './command-fit.ts'
 import { needsFewerKeys, obstacleOf } from './obstacles.ts'
 
 export type SqlWriteRoute =
@@ -46,6 +46,8 @@ export interface RoutingState {
   /** 'unopened' is a transaction of a connection whose statements have needed no write set so far. */
   readonly transaction: 'none' | 'unopened' | 'open'
   readonly isRequest: boolean
+  /** It follows the BEGIN of a connection. */
+  readonly isInBlock: boolean
   /** SET wide_statements = 'batches'. */
   readonly allowsBatches: boolean
   /** The idempotency key. Once it has reached the log, a failure may be its stored answer. */
@@ -70,6 +72,7 @@ export function routingStateOf(call: StatementCall): RoutingState {
     clusterVersion: environment.clusterVersion,
     transaction: transaction !== null ? 'open' : session.transactionMs === null ? 'none' : 'unopened',
     isRequest: call.isRequest,
+    isInBlock: call.executor.isInBlock,
     allowsBatches: session.allowsBatches,
     key: record === null ? 'none' : record.isChecked ? 'sent' : 'unsent',
     mayBeLarge: mayBeLarge(call),
@@ -131,8 +134,9 @@ function firstRoute(statement: RoutedStatement, state: RoutingState): ChosenRout
   if (writesUntilCommit(uses) && mayOpenTransaction(state)) return 'transaction'
   if (statement.kind === 'write plan' && statement.foreignUse !== 'rows') {
     if (isOpen) return 'local run'
+    if (state.isInBlock && drawsAtGateway(statement.plan) && mayOpenTransaction(state)) return 'transaction'
     if (statement.foreignUse !== 'sequences' && !uses.triggers) return 'write plan'
-    return state.isRequest ? 'transaction' : 'local run'
+    return callerCommits(state) ? 'transaction' : 'local run'
   }
   if (statement.kind === 'write plan' || statement.plan.locked.length > 0)
     return insertsInBatches(statement, state) ? 'batched insert' : queryWrite(state)
@@ -180,10 +184,14 @@ function hasFallbacks({ dialect, clusterVersion }: RoutingState): boolean {
   return dialect === 'postgres' && clusterVersion >= TRANSACTIONS_LEVEL
 }
 
-function queryWrite({ clusterVersion, isRequest, transaction }: RoutingState): ChosenRoute | StatementError {
-  if (clusterVersion < TRANSACTIONS_LEVEL) return clusterError('UPGRADING')
-  // A request retries conflicts, so it must own the transaction.
-  return isRequest && transaction !== 'open' ? 'transaction' : 'query write'
+/** A request retries conflicts, and a transaction block reports the errors of a commit as those of its COMMIT. */
+function callerCommits({ isRequest, isInBlock }: RoutingState): boolean {
+  return isRequest || isInBlock
+}
+
+function queryWrite(state: RoutingState): ChosenRoute | StatementError {
+  if (state.clusterVersion < TRANSACTIONS_LEVEL) return clusterError('UPGRADING')
+  return callerCommits(state) && state.transaction !== 'open' ? 'transaction' : 'query write'
 }
 
 /** Batches cannot be taken back, but sequence and advisory lock functions make a query run several times. */

@@ -113,6 +113,7 @@ export class StatementExecutor implements SessionExecutor {
   /** The current step has called a stored routine. */
   hasRunRoutines = false
   routine: RoutineFrame | null = null
+  isInBlock = false
   ownTransaction: Transaction | null = null
   snapshot: SharedSnapshot | null = null
   endTransaction: EndTransaction | null = null

@@ -95,7 +95,7 @@ function isWrite(statement: Pick<StatementSyntax, 'kind'>): boolean {
 }
 
 /** Whether `session.transaction` would refuse the statement. */
-function avoidsWriteSet({ statement }: ParsedStatement): boolean {
+export function avoidsWriteSet({ statement }: ParsedStatement): boolean {
   const { transaction } = specOf(statement)
   const isImmediate =
     transaction === 'forbidden' || transaction === 'unsupported' || 'isConcurrent' in statement

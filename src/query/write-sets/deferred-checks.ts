@@ -5,9 +5,12 @@ import { linksOf } from '../../engine/write-plans/key-link.ts'
 import type { PrivateContext } from '../../engine/write-plans/private-context.ts'
 import { WritePlanTables } from '../../engine/write-plans/targets.ts'
 import { must } from '../../lib/assert.ts'
+import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
+import { foreignKeysOf, isTable } from '../../sql/schema/definition.ts'
 import type { DeferrableConstraint } from '../../sql/schema/definition-parts.ts'
 import { isDeferrable } from '../../sql/schema/index-keys.ts'
+import { lookUpRelation, type NameResolution } from '../../sql/schema/resolver.ts'
 import type { CommittedTable } from '../../sql/write-format/commit-request.ts'
 import { checkPrivateKeys } from './private-tables.ts'
 import { committedTables } from './send-commit.ts'
@@ -29,6 +32,17 @@ export function checkDeferred(run: TransactionWork, isDue: (key: DeferrableConst
   }
   const steps = changed.length === 0 ? [] : [locally(run, verify, false)]
   return inSequence([...steps, checkPrivateKeys(run, isDue)])
+}
+
+/** Whether the error is the violation of a constraint that is INITIALLY DEFERRED. */
+export function violatesDeferred(resolution: NameResolution, report: ErrorReport): boolean {
+  const { schema, table: name, constraint } = report
+  if (!schema || !name) return false
+  const table = lookUpRelation(resolution, { namespace: schema, name, at: -1 })
+  if (table === null || !isTable(table)) return false
+  return [...foreignKeysOf(table), ...table.indexes].some(
+    (key) => key.name === constraint && key.timing === 'deferred',
+  )
 }
 
 function noteChanges(

@@ -170,7 +170,7 @@ export class SqlDispatcher {
     const context = new GatewayContext(this.#deps.host, first)
     const deps = this.#deps.host.hosts.hasShards ? this.#enterCommand(calls, context, done) : this.#deps
     if (deps === null) return
-    const fit = new CommandFit(first.definitions, first.environment.clusterVersion)
+    const fit = new CommandFit(first.definitions, first.environment.clusterVersion, first.isRequest)
     const parts: StatementPart[] = []
     for (const [index, call] of calls.entries()) {
       const part = atPart(index, call, () => this.#routePart(deps, inHome(deps, call), context, fit))
