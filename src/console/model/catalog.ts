@@ -76,7 +76,7 @@ const RELATIONS = `SELECT n.nspname::text, c.relname::text, c.relkind::text
   WHERE c.relkind IN ('r', 'p', 'v', 'm') AND n.nspname NOT IN ('pg_catalog', 'information_schema') ORDER BY 1, 2`
 const RELATION = `SELECT c.oid::text, c.relkind::text, obj_description(c.oid, 'pg_class'),
     CASE WHEN c.relkind IN ('v', 'm') THEN pg_get_viewdef(c.oid, true) END, has_table_privilege(c.oid, 'INSERT')::text,
-    pg_table_size(c.oid)::text, has_table_privilege(c.oid, 'TRUNCATE')::text
+    pg_table_size(c.oid)::text, has_table_privilege(c.oid, 'TRUNCATE')::text, c.relispartition::text
   FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
   WHERE n.nspname = $1 AND c.relname = $2 AND c.relkind IN ('r', 'p', 'v', 'm')`
 const COLUMNS = `SELECT a.attname::text, format_type(a.atttypid, a.atttypmod), a.attnotnull::text,
@@ -109,7 +109,7 @@ const TYPES = `SELECT format_type(t.oid, NULL), CASE t.typtype
 const PARTITIONING = `SELECT n.nspname::text, c.relname::text,
     coalesce('PARTITION BY ' || pg_get_partkeydef(c.oid), pg_get_expr(c.relpartbound, c.oid))
   FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
-  WHERE (c.relkind = 'p' OR c.relispartition) AND c.oid IN (SELECT $1::oid
+  WHERE c.oid IN (SELECT $1::oid
     UNION SELECT inhrelid FROM pg_catalog.pg_inherits WHERE inhparent = $1
     UNION SELECT inhparent FROM pg_catalog.pg_inherits WHERE inhrelid = $1) ORDER BY c.relispartition, 1, 2`
 const REFERENCES = linksQuery(['conrelid', 'conkey'], ['confrelid', 'confkey'])
@@ -171,7 +171,8 @@ export async function readRelation(
 ): Promise<Relation | null> {
   const [found] = await run({ sql: RELATION, params: [schema, table] })
   if (found === undefined) return null
-  const [oid = null, relkind, comment = null, query = null, mayWrite, size, isAdministrator] = found
+  const [oid = null, relkind, comment = null, query = null, mayWrite, size, isAdministrator, isPartition] =
+    found
   const about = (sql: string) => run({ sql, params: [oid] })
   const namespace = database === MAIN_DATABASE ? schema : `${database}.${schema}`
   const names = [namespace, table, namespace === 'public' ? 'default' : namespace]
@@ -195,7 +196,7 @@ export async function readRelation(
     about(TRIGGERS),
     about(FUNCTIONS),
     about(TYPES),
-    about(PARTITIONING),
+    relkind === 'p' || isPartition === 'true' ? about(PARTITIONING) : [],
     isAdministrator === 'true' ? run({ sql: TABLE_TYPE, params: names }) : [],
   ])
   // Other accounts are not told the size of a table that holds the rows of several users.
