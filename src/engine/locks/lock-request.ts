@@ -3,6 +3,7 @@
  * its own modes.
  */
 
+import { must } from '../../lib/assert.ts'
 import { bigEndian32 } from '../../lib/big-endian.ts'
 import { type ByteString, utf8Of } from '../../lib/bytes.ts'
 
@@ -46,6 +47,11 @@ export function rowLock(storageKey: ByteString, mode: RowLockMode): LockRequest 
 /** On a table or another schema object. */
 export function objectLock(oid: number, mode: ObjectLockMode): LockRequest {
   return { name: LOCK_KINDS.object + bigEndian32(oid), mode }
+}
+
+/** Every table has an OID in the cluster versions that have locks. */
+export function tableLock({ oid }: { readonly oid?: number }, mode: ObjectLockMode): LockRequest {
+  return objectLock(must(oid, 'OID of a table'), mode)
 }
 
 /** On a name that CREATE or RENAME is about to take. `namespace` is '' for a namespace or a database. */

@@ -15,7 +15,7 @@ import { isGinIndex } from '../../sql/schema/index-keys.ts'
 import { limitFailure } from '../../sql/schema/schema-change.ts'
 import { failedReply } from '../../sql/write-format/outcome.ts'
 import type { CommandContext } from '../context.ts'
-import { objectLock } from '../locks/lock-request.ts'
+import { tableLock } from '../locks/lock-request.ts'
 import { CommandAborted } from '../state/abort.ts'
 import { DEFINITION_BYTE_COST, replaceDefinitions } from '../tables/change-schema.ts'
 import { processRows } from './backfill.ts'
@@ -45,7 +45,7 @@ export function buildIndex(context: CommandContext, [definition, ...keys]: reado
   try {
     if (table === null || listed?.state !== (keys.length === 0 ? undefined : 'dropped'))
       throw new SqlFailure('SCHEMA_CONFLICT')
-    context.locks.require(objectLock(must(table.oid, 'OID of a table'), 'exclusive'))
+    context.locks.require(tableLock(table, 'exclusive'))
     if (keys.length === 0) listAsDropped(context, table, id)
     return integerReply(processRows(context, drafted, { kind: 'fill', position: 0 }, keys.map(toByteString)))
   } catch (error) {

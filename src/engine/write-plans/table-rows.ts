@@ -18,7 +18,7 @@ import type { Tuple } from '../../sql/types/value.ts'
 import { isLargeCommit } from '../../sql/write-format/row-limit.ts'
 import type { CommandContext } from '../context.ts'
 import { changedReferences, relinkFiles } from '../files/file-links.ts'
-import { objectLock, type RowLockMode, rowLock } from '../locks/lock-request.ts'
+import { type RowLockMode, rowLock, tableLock } from '../locks/lock-request.ts'
 import { removalMs, retentionMs, scheduleSweep } from '../owners/retention-queue.ts'
 import { countChanges } from '../tables/parquet/owner-records.ts'
 import type { TableFeed } from '../topics/table-feed.ts'
@@ -127,7 +127,7 @@ export class TableRows {
     const { locks } = this.#context
     if (!locks.isChecking || this.#isLocked) return
     this.#isLocked = true
-    locks.require(objectLock(must(this.shape.table.oid, 'OID of a table'), 'shared'))
+    locks.require(tableLock(this.shape.table, 'shared'))
   }
 
   lock(key: ByteString, mode: RowLockMode): void {

@@ -7,10 +7,9 @@ import type { Actor } from '../../api/actor.ts'
 import type { Group } from '../../api/group.ts'
 import type { StatementError } from '../../api/sql.ts'
 import { HOLDER_HEADROOM } from '../../engine/locks/lock-limits.ts'
-import { LOCK_KINDS, type LockRequest, objectLock } from '../../engine/locks/lock-request.ts'
+import { LOCK_KINDS, type LockRequest, tableLock } from '../../engine/locks/lock-request.ts'
 import { CLAIM_BYTES } from '../../engine/locks/lock-store.ts'
 import type { HolderRecord } from '../../engine/locks/lock-view.ts'
-import { must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { limits } from '../../protocol/limits.ts'
 import { LARGE_COMMITS_LEVEL } from '../../sql/environment.ts'
@@ -57,7 +56,7 @@ export class LockEscalation {
   /** Whether it is a row lock that an escalation has made unnecessary. */
   covers(request: LockRequest): boolean {
     const table = this.#hasEscalated ? this.#tableOf(request) : null
-    return table !== null && this.#holder.holds(tableLock(table))
+    return table !== null && this.#holder.holds(tableLock(table, 'exclusive'))
   }
 
   /** The holder has no locks left. */
@@ -134,7 +133,7 @@ export class LockEscalation {
     let rest = requests
     for (const { table, share } of candidates) {
       if (shareWith(rest) <= (share < MINOR_SHARE ? HOLDER_HEADROOM - MINOR_SHARE : THRESHOLD)) break
-      chosen.push(tableLock(table))
+      chosen.push(tableLock(table, 'exclusive'))
       rest = rest.filter((lock) => tableIdOf(lock) !== table.id)
     }
     return chosen.sort((a, b) => (a.name < b.name ? -1 : 1))
@@ -161,10 +160,6 @@ function shareOf(locks: readonly LockRequest[], count = 0, bytes = 0): number {
 /** Null unless it is a row lock. */
 function tableIdOf({ name }: LockRequest): number | null {
   return name[0] === LOCK_KINDS.row ? tableAt(name.slice(1)) : null
-}
-
-function tableLock({ oid }: TableDefinition): LockRequest {
-  return objectLock(must(oid, 'OID of a table'), 'exclusive')
 }
 
 /** O16: advisory locks may not wait for room, because some of their functions promise never to wait. */

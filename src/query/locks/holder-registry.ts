@@ -134,9 +134,8 @@ export class HolderRegistry implements EffectsListener {
     const nowMs = this.clock.monotonicMs()
     const { stampMs } = this.group.state
     if (stampMs !== this.#progress.stampMs) this.#progress = { stampMs, seenMs: nowMs }
-    // Unlike in R15, a pause of this process counts, because the lease runs out during it.
     const silentMs = nowMs - this.#confirmedMs
-    if (silentMs >= CUT_OFF_MS + this.#extensionMs) this.#giveUp(nowMs)
+    this.#giveUpSilent(nowMs)
     this.#reviewAll()
     for (const { number } of this.group.state.locks.holders(this.group.nodeSession))
       if (!this.#holders.has(number) && !this.#ending.has(number)) this.end(number)
@@ -146,12 +145,14 @@ export class HolderRegistry implements EffectsListener {
   }
 
   /** A node that still applies entries may only have a backlog, so its commits can wait for their outcome. */
-  #giveUp(nowMs: number): void {
+  #giveUpSilent(nowMs: number): void {
+    // Unlike in R15, a pause of this process counts, because the lease runs out during it.
+    const cutOffMs = nowMs - CUT_OFF_MS - this.#extensionMs
+    if (this.#confirmedMs > cutOffMs) return
     const isApplying = nowMs - this.#progress.seenMs < CUT_OFF_MS
-    const limitMs = CUT_OFF_MS + this.#extensionMs
     // The command that creates a record renews the lease, so the silence before a holder was added does not count.
     for (const { holder, addedMs } of [...this.#holders.values()])
-      if (nowMs - addedMs >= limitMs && !(isApplying && holder.isCommitting)) holder.lose()
+      if (addedMs <= cutOffMs && !(isApplying && holder.isCommitting)) holder.lose()
   }
 
   /** Without a lease, the holders only wait for their first command. */

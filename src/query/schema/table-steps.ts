@@ -4,7 +4,7 @@
  */
 
 import { errorOf } from '../../api/command-error.ts'
-import { objectLock } from '../../engine/locks/lock-request.ts'
+import { tableLock } from '../../engine/locks/lock-request.ts'
 import { must } from '../../lib/assert.ts'
 import type { TableDdlContext } from '../../sql/ddl/constraints.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
@@ -49,9 +49,7 @@ export function waitsForLocks(
   done: StatementCallback,
 ): boolean {
   const holder = holderOf(call.transaction.host, call.session)
-  const missing = tables
-    .map(({ oid }) => objectLock(must(oid, 'OID of a table'), 'exclusive'))
-    .filter((lock) => !holder.holds(lock))
+  const missing = tables.map((table) => tableLock(table, 'exclusive')).filter((lock) => !holder.holds(lock))
   if (missing.length === 0) return false
   holder.lock(call, missing, 'wait', (error) => done(error ? { kind: 'error', error } : { kind: 'again' }))
   return true

@@ -188,20 +188,15 @@ function sendDraw(
   done: HeldWriteDone,
 ): void {
   const { engineLevel } = host.group.state
+  // Replicas of earlier versions would not report a conflict, so the locks come first there.
+  const firstLocks = engineLevel < SEQUENCE_LOCKS_LEVEL ? locks : undefined
   if (locks.length === 0 || engineLevel < TRANSACTIONS_LEVEL) host.group.execute(command, call.options, done)
   else if (keepsSequenceLocks(call)) holderOf(host, call.session).writeKeepingLocks(call, command, done)
   // The session's holder is in the shard. No holder of the meta group waits for that, so there can be no deadlock.
   else if ((call.transaction?.host ?? host) !== host) newHolder(host, call.session).write(call, command, done)
   else if (hasLocksIn(host, call)) holderOf(host, call.session).writeKeepingLocks(call, command, done)
   // CLOSE does not wait for the cursor's last draw, which must not release the locks of later statements.
-  else if (isHeldCursor(call))
-    newHolder(host, call.session).write(
-      call,
-      command,
-      done,
-      engineLevel < SEQUENCE_LOCKS_LEVEL ? locks : undefined,
-    )
-  else if (engineLevel >= SEQUENCE_LOCKS_LEVEL) sendWrite(host, call, command, done)
-  // The replicas would not report a conflict, so the locks come first.
-  else holderOf(host, call.session).write(call, command, done, locks)
+  else if (isHeldCursor(call)) newHolder(host, call.session).write(call, command, done, firstLocks)
+  else if (firstLocks === undefined) sendWrite(host, call, command, done)
+  else holderOf(host, call.session).write(call, command, done, firstLocks)
 }

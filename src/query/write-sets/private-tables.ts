@@ -4,7 +4,7 @@
  */
 
 import { errorOf } from '../../api/command-error.ts'
-import { objectLock, privateTableLock } from '../../engine/locks/lock-request.ts'
+import { objectLock, privateTableLock, tableLock } from '../../engine/locks/lock-request.ts'
 import { WriteBudget } from '../../engine/write-plans/budget.ts'
 import { linksOf } from '../../engine/write-plans/key-link.ts'
 import { TableRows } from '../../engine/write-plans/table-rows.ts'
@@ -245,7 +245,7 @@ export function makePrivate(run: TransactionWork, oid: number): WorkStep {
         else step(done)
       })
     const missing = linkedTables(definitions, table)
-      .map((each) => objectLock(must(each.oid, 'OID of a table'), 'exclusive'))
+      .map((each) => tableLock(each, 'exclusive'))
       .filter((lock) => !holder.holds(lock))
     if (missing.length > 0)
       return holder.lock(call, missing, 'wait', (error) =>

@@ -6,8 +6,7 @@
 
 import type { Group } from '../../api/group.ts'
 import type { StatementError } from '../../api/sql.ts'
-import { type LockRequest, objectLock } from '../../engine/locks/lock-request.ts'
-import { must } from '../../lib/assert.ts'
+import { type LockRequest, tableLock } from '../../engine/locks/lock-request.ts'
 import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
 import type { Holder, LockCaller } from '../locks/holder.ts'
 
@@ -25,7 +24,7 @@ export class LateTableLocks {
   constructor(holder: Holder, tables: readonly TableDefinition[]) {
     this.#holder = holder
     this.#group = holder.group
-    this.#requests = tables.map(({ oid }) => objectLock(must(oid, 'OID of a table'), 'shared'))
+    this.#requests = tables.map((table) => tableLock(table, 'shared'))
     this.#exclusiveGrants = holder.group.state.locks.exclusiveObjectGrants
     this.#definitions = holder.group.state.tables.definitions
     this.isTooLate = this.#requests.some((request) => holder.isBlocked(request))
