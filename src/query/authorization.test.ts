@@ -130,8 +130,7 @@ describe('what roles may do', () => {
     const { statement } = must(parsed, 'statement')
     const tryWith = (role: AccountRole, tableCount: number, bytes: number): void => {
       const definitions = {
-        usage: { sqlTables: tableCount },
-        bytes,
+        usage: { sqlTables: tableCount, sqlSchemaBytes: bytes },
         table: () => null,
       } as unknown as Definitions
       const actor = { user: 'ann', owner: 'ann', role, revision: 1 }

@@ -48,7 +48,7 @@ import {
   type RelationAccess,
   roleMayEnter,
 } from './privileges/object-access.ts'
-import { schemaQuotaFailure } from './privileges/schema-changes.ts'
+import { quotaFailure, SOME_GROWTH } from './privileges/schema-quota.ts'
 import { authorizeTemporary } from './privileges/temporary-access.ts'
 
 /** The use of a relation that a statement names. */
@@ -118,7 +118,7 @@ export function authorizeStatement(
   if (isRepeatable && wasAllowed(actor, statement, names)) return
   const resolution = { environment: CLASSIC, ...names }
   const isGrowth = statement.kind === 'create table' || statement.kind === 'alter table'
-  const overQuota = isGrowth ? schemaQuotaFailure(actor, resolution.definitions, statement.at) : null
+  const overQuota = isGrowth ? quotaFailure(actor, resolution.definitions, SOME_GROWTH, statement.at) : null
   if (overQuota !== null) throw overQuota
   if (statement.kind === 'create table' && !isService(role)) authorizeNewTable(actor, statement, resolution)
   if (!isService(role) && drawsValues(statement) && !usesGrantsIn(actor, resolution.environment))

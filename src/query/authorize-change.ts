@@ -20,7 +20,8 @@ import {
   withoutGrants,
 } from './privileges/holders.ts'
 import { withFirstAccess } from './privileges/new-objects.ts'
-import { authorizeChangeByRole, temporaryQuotaFailure } from './privileges/schema-changes.ts'
+import { authorizeChangeByRole } from './privileges/schema-changes.ts'
+import { changeQuotaFailure } from './privileges/schema-quota.ts'
 import { removedNames } from './privileges/temporary-access.ts'
 
 export interface ProposedChange extends SchemaChange {
@@ -57,7 +58,9 @@ export function authorizedChange<Change extends Partial<ProposedChange>>(
 ): Change {
   const { actor, definitions, environment, parsed } = call
   const { kind, at } = parsed.statement
-  const overQuota = temporaryQuotaFailure(actor, change, definitions)
+  // A REVOKE can enlarge a definition, and must work in a full schema.
+  if (change.isAuthorized && !isTemporaryChange(change, definitions)) return change
+  const overQuota = changeQuotaFailure(actor, definitions, change, at)
   if (overQuota !== null) throw overQuota
   if (change.isAuthorized) return change
   if (isAllowedByRole(call, change, committed)) {

@@ -27,12 +27,8 @@ import { isTemporaryChange } from '../../sql/schema/temporary-changes.ts'
 import { type DeniedRole, databaseDenial, deniedRole, objectDenial, schemaDenial } from './denials.ts'
 import { actingRole, allows, isAdministrator, isService } from './holders.ts'
 import { authorizeExecution } from './object-access.ts'
-import {
-  authorizeDefaults,
-  authorizeOverload,
-  checkObjectQuota,
-  schemaQuotaFailure,
-} from './schema-changes.ts'
+import { authorizeDefaults, authorizeOverload } from './schema-changes.ts'
+import { quotaFailure, SOME_GROWTH } from './schema-quota.ts'
 
 const CREATE = maskOf('create')
 
@@ -155,16 +151,8 @@ class GrantedChange {
   /** R20. */
   quota(): void {
     const definitions = this.#definitions
-    const { namespaces = [], tables = [], objects = [] } = this.#change
-    if (isService(this.#actor.role) || isTemporaryChange(this.#change, definitions)) return
-    const added = {
-      sqlNamespaces: namespaces.filter(({ before }) => before === 0).length,
-      sqlTables: tables.filter(({ id }) => id === 0).length,
-      sqlObjects: objects.filter(({ oid }) => definitions.objectByOid(oid) === null).length,
-    }
-    for (const limit of ['sqlNamespaces', 'sqlTables', 'sqlObjects'] as const)
-      if (added[limit] > 0) checkObjectQuota(limit, definitions.usage[limit] + added[limit], this.#at)
-    const failure = schemaQuotaFailure(this.#actor, definitions, this.#at)
+    if (isTemporaryChange(this.#change, definitions)) return
+    const failure = quotaFailure(this.#actor, definitions, SOME_GROWTH, this.#at)
     if (failure !== null) throw failure
   }
 

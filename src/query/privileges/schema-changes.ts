@@ -2,7 +2,6 @@
 
 import type { Actor } from '../../api/actor.ts'
 import { isAtLeast } from '../../engine/accounts/account.ts'
-import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { columnsOf } from '../../sql/expression/expression.ts'
 import { sequencesIn } from '../../sql/expression-binder/bind-sequence-call.ts'
@@ -11,80 +10,16 @@ import {
   type Definitions,
   foreignKeysOf,
   isOwned,
-  isTable,
   liveColumns,
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
-import { encodeTable } from '../../sql/schema/definition-codec.ts'
 import { gatewayExpressionsOf, routinesUsedBy } from '../../sql/schema/gateway-expressions.ts'
-import { encodeObject } from '../../sql/schema/object-codec.ts'
-import {
-  ROOT_AUTHOR,
-  type RoutineDefinition,
-  type SchemaObject,
-  SERVICE_AUTHOR,
-} from '../../sql/schema/objects.ts'
+import { ROOT_AUTHOR, type RoutineDefinition, SERVICE_AUTHOR } from '../../sql/schema/objects.ts'
 import { routineOf } from '../../sql/schema/routines.ts'
-import { copiesNote, type SchemaChange } from '../../sql/schema/schema-change.ts'
-import { isTemporaryObject } from '../../sql/schema/temporary.ts'
+import type { SchemaChange } from '../../sql/schema/schema-change.ts'
 import { isService, withoutGrants } from './holders.ts'
 import { authorizeAccess, mayDrawFrom, mayExecute, mayWrite } from './object-access.ts'
 import { authorizeTemporaryRename } from './temporary-access.ts'
-
-/** R20: accounts below `service` may fill only half of the schema limits, which leaves room for operators. */
-export function schemaQuotaFailure({ role }: Actor, definitions: Definitions, at = -1): SqlFailure | null {
-  if (isService(role)) return null
-  const { usage, bytes, copies } = definitions
-  if (usage.sqlTables < limits.sqlTables / 2 && bytes < limits.sqlSchemaBytes / 2) return null
-  const half = [
-    `tables or schema bytes for role user${usage.sqlTables < limits.sqlTables / 2 ? copiesNote(copies) : ''}`,
-    'half of the cluster limit',
-    'sqlTables, sqlSchemaBytes',
-  ]
-  return new SqlFailure('SCHEMA_LIMIT', half, at)
-}
-
-/** F11: the same share of the limits on temporary objects, for a change that adds to those. */
-export function temporaryQuotaFailure(
-  { role }: Actor,
-  { tables = [], objects = [] }: Partial<SchemaChange>,
-  definitions: Definitions,
-): SqlFailure | null {
-  if (isService(role)) return null
-  const growth = { sqlTemporaryObjects: 0, sqlTemporarySchemaBytes: 0 }
-  const count = (definition: TableDefinition | SchemaObject | null, sign: number): void => {
-    if (definition === null || !isTemporaryObject(definition)) return
-    const { length } = isTable(definition) ? encodeTable(definition) : encodeObject(definition)
-    growth.sqlTemporaryObjects += sign
-    growth.sqlTemporarySchemaBytes += sign * length
-  }
-  for (const { after } of [...tables, ...objects]) count(after, 1)
-  for (const { id } of tables) count(definitions.tableById(id), -1)
-  for (const { oid } of objects) count(definitions.objectByOid(oid), -1)
-  const limit = (['sqlTemporaryObjects', 'sqlTemporarySchemaBytes'] as const).find(
-    (name) => growth[name] > 0 && definitions.usage[name] + growth[name] > limits[name] / 2,
-  )
-  if (limit === undefined) return null
-  return new SqlFailure('SCHEMA_LIMIT', [
-    'temporary objects for roles below service',
-    'half of the cluster limit',
-    limit,
-  ])
-}
-
-/** R20: the same share of a limit on the number of objects. Throws SqlFailure. */
-export function checkObjectQuota(
-  limit: 'sqlNamespaces' | 'sqlTables' | 'sqlObjects',
-  count: number,
-  at = -1,
-): void {
-  if (count > limits[limit] / 2)
-    throw new SqlFailure(
-      'SCHEMA_LIMIT',
-      ['objects for roles below service', 'half of the cluster limit', limit],
-      at,
-    )
-}
 
 /** The rules for account roles. `committed` is null outside a transaction. Throws SqlFailure. */
 export function authorizeChangeByRole(

@@ -14,8 +14,8 @@ import { ROOT_AUTHOR, type RoleDefinition } from '../../sql/schema/objects.ts'
 import type { ObjectReplacement } from '../../sql/schema/schema-change.ts'
 import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
-import { isAdministrator, isService } from '../privileges/holders.ts'
-import { checkObjectQuota } from '../privileges/schema-changes.ts'
+import { isAdministrator } from '../privileges/holders.ts'
+import { quotaFailure } from '../privileges/schema-quota.ts'
 import { refusedWith, type StatementCallback } from '../runtime/outcome.ts'
 import { changeSchema } from '../schema/change-schema.ts'
 import { dependentOf } from './role-dependents.ts'
@@ -129,8 +129,8 @@ export function withRoles(
       (one) => !isRoot(one) && definitions.role(one.name)?.account !== ownerOf(one),
     )
     if (unknown.length > 0) {
-      if (!isService(actor.role))
-        checkObjectQuota('sqlObjects', definitions.usage.sqlObjects + unknown.length)
+      const overQuota = quotaFailure(actor, definitions, { sqlObjects: unknown.length })
+      if (overQuota !== null) throw overQuota
       const objects = unknown.flatMap((account, at) => {
         const after = newRole(definitions.nextOid + at, account.name, account)
         return [...vacatedName(definitions, account.name), { oid: after.oid, after }]

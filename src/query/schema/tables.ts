@@ -1,6 +1,5 @@
 /** CREATE, DROP and TRUNCATE TABLE. */
 
-import { isAtLeast } from '../../engine/accounts/account.ts'
 import { ACCOUNTS_LEVEL, ATOMIC_SCHEMA_LEVEL } from '../../engine/level.ts'
 import { findRelation } from '../../sql/binder/find-table.ts'
 import { isSameTable, newTable } from '../../sql/ddl/create-table.ts'
@@ -9,7 +8,6 @@ import { withDependents } from '../../sql/ddl/dependencies.ts'
 import { truncatedWith } from '../../sql/ddl/key-dependencies.ts'
 import { asMaterializedView } from '../../sql/ddl/materialized-views.ts'
 import { restarted } from '../../sql/ddl/sequences.ts'
-import { checkUserTable } from '../../sql/ddl/user-quota.ts'
 import { PARTITIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
@@ -23,7 +21,6 @@ import { ownedSequences } from '../../sql/schema/object-users.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { creationNamespace, lookUpRelation, searchedName } from '../../sql/schema/resolver.ts'
 import type { NamespaceReplacement } from '../../sql/schema/schema-change.ts'
-import { isTemporaryObject } from '../../sql/schema/temporary.ts'
 import { newTableKind } from '../authorization.ts'
 import { type RunnerOf, type StatementCall, type SyntaxOf, tableOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
@@ -81,8 +78,6 @@ export function createTable(
     const exists = messageResult(`Table ${known.namespace}.${known.name} already exists (IF NOT EXISTS)`)
     return confirmSchema(host, call, (newest) => newest.table(namespaceName, table.name), exists, done)
   }
-  if (!isAtLeast(call.actor.role, 'service') && !isTemporaryObject(after))
-    checkUserTable(definitions, after, ddl.effects.objects.length, at)
   const created = messageResult(
     `${kind[0]?.toUpperCase()}${kind.slice(1)} table ${after.namespace}.${after.name} created successfully`,
   )

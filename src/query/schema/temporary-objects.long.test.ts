@@ -332,7 +332,7 @@ test('F11: temporary objects have limits of their own, and leave room for perman
     for (let at = 0; !answer.startsWith('ERROR'); at++) answer = await node.ask(who, wide(`t${at}`))
     return answer
   }
-  assert.match(await fill('ann'), /temporary objects for roles below service/)
+  assert.match(await fill('ann'), /temporary objects: .* for roles below service/)
   await node.run('root', wide('spare'))
   assert.match(await fill('root'), /sqlTemporarySchemaBytes/)
   assert.deepEqual({ ...usage(), sqlTemporaryObjects: 0, sqlTemporarySchemaBytes: 0 }, before)

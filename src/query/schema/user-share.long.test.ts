@@ -66,7 +66,7 @@ test('one table of a user cannot take the schema beyond half of its bytes', asyn
   const create = (name: string) =>
     `CREATE USER TABLE ${name} (id INT PRIMARY KEY, a TEXT DEFAULT REPEAT('x', ${limits.sqlSchemaBytes * 0.375}))`
   await ann(create('a'))
-  await assert.rejects(ann(create('b')), /sqlSchemaBytes \/ 2/)
+  await assert.rejects(ann(create('b')), /half of .*sqlSchemaBytes/)
 })
 
 test('R20: the checks of a table and the actions of a statement are limited', async () => {

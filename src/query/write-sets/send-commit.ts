@@ -24,7 +24,7 @@ import {
 } from '../../sql/write-format/commit-request.ts'
 import { encodeNotifications } from '../../sql/write-format/committed-notifications.ts'
 import type { QueryHost } from '../host.ts'
-import { schemaQuotaFailure, temporaryQuotaFailure } from '../privileges/schema-changes.ts'
+import { changeQuotaFailure, quotaFailure, SOME_GROWTH } from '../privileges/schema-quota.ts'
 import { errorOfReply } from '../runtime/write-errors.ts'
 import { type HolderCaller, sendWrite } from '../session/session-holder.ts'
 import { scopeOf } from '../transactions/notifications.ts'
@@ -46,8 +46,8 @@ export function sendCommit(
     const failure =
       control.failure ??
       (content.schema &&
-        (schemaQuotaFailure(actor, definitions) ??
-          temporaryQuotaFailure(actor, content.schema.change, definitions)))
+        (quotaFailure(actor, definitions, SOME_GROWTH) ??
+          changeQuotaFailure(actor, definitions, content.schema.change)))
     if (failure !== null) return done({ kind: 'sql', failure })
     control.isWriting = true
     // The schema section has the audit notes.

@@ -1,39 +1,16 @@
 /**
- * Schema quota: how much role `user` may add to the schema. New columns use up the slots of a table in which others
+ * Column quota: how much role `user` may add to a table. New columns use up the slots of a table in which others
  * have rows, and their defaults are copied into every row that anyone writes.
  */
 
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import { type Definitions, liveColumns, type TableDefinition } from '../schema/definition.ts'
+import { liveColumns, type TableDefinition } from '../schema/definition.ts'
 import { encodeTable } from '../schema/definition-codec.ts'
-import { copiesNote } from '../schema/schema-change.ts'
 import { paddedLength } from '../types/postgres/text-growth.ts'
 import { isList } from '../types/value.ts'
 import { writeValue } from '../types/value-codec.ts'
-
-/** Throws SqlFailure when a new table would take the schema beyond the half that users may fill. */
-export function checkUserTable(
-  { bytes, copies, usage }: Definitions,
-  table: TableDefinition,
-  sequences: number,
-  at: number,
-): void {
-  if (sequences > 0 && usage.sqlObjects + sequences > limits.sqlObjects / 2)
-    throw new SqlFailure(
-      'SCHEMA_LIMIT',
-      ['sequences for role user', `${limits.sqlObjects / 2}`, 'sqlObjects / 2'],
-      at,
-    )
-  const most = limits.sqlSchemaBytes / 2
-  if (bytes + copies * encodeTable(table).length <= most) return
-  throw new SqlFailure(
-    'SCHEMA_LIMIT',
-    [`bytes in schema definitions for role user${copiesNote(copies)}`, `${most}`, 'sqlSchemaBytes / 2'],
-    at,
-  )
-}
 
 /** Throws SqlFailure when the columns that `after` adds exceed the quota. */
 export function checkUserQuota(before: TableDefinition, after: TableDefinition, at: number): void {

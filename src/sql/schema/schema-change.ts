@@ -73,14 +73,14 @@ const LIMIT_NAMES: Readonly<Record<SchemaLimit, string>> = {
   sqlTemporarySchemaBytes: 'bytes in the definitions of temporary objects',
 }
 
-export function limitFailure(limit: SchemaLimit, { copies }: Definitions): SqlFailure {
-  const note = limit === 'sqlSchemaBytes' ? copiesNote(copies) : ''
-  return new SqlFailure('SCHEMA_LIMIT', [LIMIT_NAMES[limit] + note, `${limits[limit]}`, limit])
+export function limitFailure(limit: SchemaLimit, definitions: Definitions): SqlFailure {
+  return new SqlFailure('SCHEMA_LIMIT', [limitName(limit, definitions), `${limits[limit]}`, limit])
 }
 
-/** M7: explains why a sharded cluster reaches the limit on bytes with a smaller schema. */
-export function copiesNote(copies: number): string {
-  return copies === 1 ? '' : `, counting the copy in each of the ${copies} Raft groups`
+/** M7: it explains why a sharded cluster reaches the limit on bytes with a smaller schema. */
+export function limitName(limit: SchemaLimit, { copies }: Definitions): string {
+  const hasCopies = limit === 'sqlSchemaBytes' && copies > 1
+  return LIMIT_NAMES[limit] + (hasCopies ? `, counting the copy in each of the ${copies} Raft groups` : '')
 }
 
 /** Why a change was refused. 'again' means that its preconditions no longer hold (Q5). */

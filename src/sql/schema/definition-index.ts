@@ -1,0 +1,222 @@
+/**
+ * DefinitionIndex: the lookup tables of a Schema, and its usage of the limits. Its methods keep them
+ * consistent with each other, and may be called only on a copy that nobody else has seen yet.
+ */
+
+import { SharedMap } from '../../lib/shared-map.ts'
+import { limits } from '../../protocol/limits.ts'
+import { hasAccess } from './access-changes.ts'
+import {
+  type NamespaceDefinition,
+  type NamespaceMember,
+  type TableDefinition,
+  withoutPending,
+} from './definition.ts'
+import { NameMap } from './name-map.ts'
+import { entryOf, type NamespaceEntry } from './namespace-entry.ts'
+import { encodeObject } from './object-codec.ts'
+import { oidsOfObject } from './object-kinds.ts'
+import type {
+  DatabaseDefinition,
+  RoleDefinition,
+  RoutineDefinition,
+  SchemaObject,
+  TopicDefinition,
+} from './objects.ts'
+import { oidsOfTable } from './oids.ts'
+import { inputKey } from './routines.ts'
+import { bytesOf, indexKey, indexKeys, namespaceBytes, parentsOf, routineKey } from './schema-keys.ts'
+import { NO_USAGE, type SchemaLimit } from './schema-usage.ts'
+import { isTemporaryNamespace } from './temporary.ts'
+
+export type TableVersions = readonly TableDefinition[]
+
+/** The versions kept per table for DESCRIBE … HISTORY, as long as all definitions stay below HISTORY_BYTES. */
+const VERSIONS_MAX = 100
+const HISTORY_BYTES = limits.sqlSchemaBytes / 2
+
+export class DefinitionIndex {
+  readonly usage: Record<SchemaLimit, number>
+  /** M7: the number of Raft groups, each of which has a copy of the permanent definitions. */
+  readonly copies: number
+  /** The number of permanent definitions that have an owner or grants. */
+  accessCount: number
+  readonly namespaces: NameMap<NamespaceEntry>
+  readonly databases: SharedMap<string, DatabaseDefinition>
+  readonly roles: SharedMap<string, RoleDefinition>
+  /** Keyed by indexKey(). */
+  readonly topics: SharedMap<string, TopicDefinition>
+  /** Keyed by routineKey(). */
+  readonly routines: SharedMap<string, readonly RoutineDefinition[]>
+  /** Keyed by table id. */
+  readonly versions: SharedMap<number, TableVersions>
+  readonly objectsByOid: SharedMap<number, SchemaObject>
+  /** Has an entry for every OID that a table or object occupies. */
+  readonly byOid: SharedMap<number, TableDefinition | SchemaObject>
+  /** Keyed by indexKey(). */
+  readonly byIndexName: SharedMap<string, readonly TableDefinition[]>
+  /** Keyed by the OID of the referenced table. */
+  readonly byParent: SharedMap<number, readonly TableDefinition[]>
+  /** The members of namespaces that this schema shares with no earlier one. */
+  readonly #ownMembers = new WeakSet<NameMap<NamespaceMember>>()
+
+  constructor(from: DefinitionIndex | null, copies: number) {
+    this.usage = { ...(from?.usage ?? NO_USAGE) }
+    this.copies = copies
+    this.accessCount = from === null ? 0 : from.accessCount
+    this.roles = new SharedMap(from === null ? null : from.roles)
+    this.namespaces = new NameMap(from === null ? null : from.namespaces)
+    this.databases = new SharedMap(from === null ? null : from.databases)
+    this.topics = new SharedMap(from === null ? null : from.topics)
+    this.routines = new SharedMap(from === null ? null : from.routines)
+    this.versions = new SharedMap(from === null ? null : from.versions)
+    this.objectsByOid = new SharedMap(from === null ? null : from.objectsByOid)
+    this.byOid = new SharedMap(from === null ? null : from.byOid)
+    this.byIndexName = new SharedMap(from === null ? null : from.byIndexName)
+    this.byParent = new SharedMap(from === null ? null : from.byParent)
+  }
+
+  putNamespace(definition: NamespaceDefinition, old: NamespaceEntry | null): void {
+    if (old !== null) this.namespaces.delete(old.name)
+    const growth = namespaceBytes(definition) - namespaceBytes(old?.definition)
+    addUsage(this, 'sqlNamespaces', definition.name, Number(old === null), growth)
+    this.accessCount += Number(hasAccess(definition)) - Number(hasAccess(old?.definition))
+    this.namespaces.set(entryOf(definition, old?.members ?? new NameMap()))
+  }
+
+  /** Returns false if it is not empty. */
+  removeNamespace(name: string): boolean {
+    const old = this.namespaces.get(name, 'postgres')
+    if (old === null) return true
+    this.namespaces.delete(old.name)
+    addUsage(this, 'sqlNamespaces', old.name, -1, -namespaceBytes(old.definition))
+    this.accessCount -= Number(hasAccess(old.definition))
+    return old.members.isEmpty
+  }
+
+  addVersion(old: TableVersions, table: TableDefinition): boolean {
+    const hasHistory = this.usage.sqlSchemaBytes < HISTORY_BYTES && !isTemporaryNamespace(table.namespace)
+    const history = hasHistory ? old.filter(({ version }) => version < table.version) : []
+    return this.addTable([...history.map(withoutPending), table].slice(-VERSIONS_MAX))
+  }
+
+  /** Returns false if its namespace is missing or its name is taken. */
+  addTable(versions: TableVersions): boolean {
+    const table = versions.at(-1) as TableDefinition
+    this.versions.set(table.id, versions)
+    addUsage(this, 'sqlTables', table.namespace, 1, bytesOf(versions))
+    for (const key of indexKeys(table))
+      this.byIndexName.set(key, [...(this.byIndexName.get(key) ?? []), table])
+    for (const parent of parentsOf(table)) {
+      const children = this.byParent.get(parent) ?? []
+      const at = children.findLastIndex(({ oid = 0 }) => oid < (table.oid ?? 0)) + 1
+      this.byParent.set(parent, children.toSpliced(at, 0, table))
+    }
+    return this.#register(table, oidsOfTable(table))
+  }
+
+  removeVersions(id: number): void {
+    const versions = this.versions.get(id) ?? []
+    const table = versions.at(-1)
+    if (table !== undefined) addUsage(this, 'sqlTables', table.namespace, -1, -bytesOf(versions))
+    this.versions.delete(id)
+  }
+
+  forgetTable(table: TableDefinition): void {
+    for (const key of indexKeys(table)) {
+      const others = this.byIndexName.get(key)?.filter((other) => other !== table) ?? []
+      if (others.length > 0) this.byIndexName.set(key, others)
+      else this.byIndexName.delete(key)
+    }
+    for (const parent of parentsOf(table)) {
+      const others = (this.byParent.get(parent) ?? []).filter((other) => other !== table)
+      if (others.length > 0) this.byParent.set(parent, others)
+      else this.byParent.delete(parent)
+    }
+    this.#forget(table, oidsOfTable(table))
+  }
+
+  addObject(object: SchemaObject): boolean {
+    this.objectsByOid.set(object.oid, object)
+    addUsage(this, 'sqlObjects', object.namespace, 1, encodeObject(object).length)
+    return this.#register(object, oidsOfObject(object))
+  }
+
+  removeObject(object: SchemaObject): void {
+    this.objectsByOid.delete(object.oid)
+    addUsage(this, 'sqlObjects', object.namespace, -1, -encodeObject(object).length)
+    this.#forget(object, oidsOfObject(object))
+  }
+
+  #register(definition: TableDefinition | SchemaObject, oids: readonly number[]): boolean {
+    for (const oid of oids) this.byOid.set(oid, definition)
+    this.accessCount += Number(hasAccess(definition) && !isTemporaryNamespace(definition.namespace))
+    if (definition.kind === 'role') {
+      const isFree = this.roles.get(definition.name) === undefined
+      this.roles.set(definition.name, definition)
+      return isFree
+    }
+    if (definition.kind === 'database') {
+      const isFree = this.databases.get(definition.name) === undefined
+      this.databases.set(definition.name, definition)
+      return isFree
+    }
+    if (definition.kind === 'topic') {
+      const { namespace, name } = definition
+      const isFree = this.topics.get(indexKey(namespace, name)) === undefined
+      this.topics.set(indexKey(namespace, name), definition)
+      return isFree && this.namespaces.get(namespace, 'postgres') !== null
+    }
+    if (definition.kind === 'routine') {
+      const others = this.routines.get(routineKey(definition)) ?? []
+      const at = others.findLastIndex(({ oid }) => oid < definition.oid) + 1
+      this.routines.set(routineKey(definition), others.toSpliced(at, 0, definition))
+      const isFree = others.every((other) => inputKey(other) !== inputKey(definition))
+      return isFree && this.namespaces.get(definition.namespace, 'postgres') !== null
+    }
+    const members = this.#mutableMembers(definition.namespace)
+    if (members === null || members.clashWith(definition) !== null) return false
+    members.set(definition)
+    return true
+  }
+
+  #forget(definition: TableDefinition | SchemaObject, oids: readonly number[]): void {
+    for (const oid of oids) this.byOid.delete(oid)
+    this.accessCount -= Number(hasAccess(definition) && !isTemporaryNamespace(definition.namespace))
+    if (definition.kind === 'role') this.roles.delete(definition.name)
+    else if (definition.kind === 'database') this.databases.delete(definition.name)
+    else if (definition.kind === 'topic') this.topics.delete(indexKey(definition.namespace, definition.name))
+    else if (definition.kind === 'routine') {
+      const others = (this.routines.get(routineKey(definition)) ?? []).filter((each) => each !== definition)
+      if (others.length > 0) this.routines.set(routineKey(definition), others)
+      else this.routines.delete(routineKey(definition))
+    } else this.#mutableMembers(definition.namespace)?.delete(definition.name)
+  }
+
+  /** The members of a namespace are copied when they are first modified. */
+  #mutableMembers(namespace: string): NameMap<NamespaceMember> | null {
+    const entry = this.namespaces.get(namespace, 'postgres')
+    if (entry === null || this.#ownMembers.has(entry.members)) return entry?.members ?? null
+    const members = new NameMap(entry.members)
+    this.#ownMembers.add(members)
+    this.namespaces.set({ ...entry, members })
+    return members
+  }
+}
+
+/** Counts `count` more definitions of `namespace`. M7: each copy of a permanent one counts with its bytes. */
+export function addUsage(
+  { usage, copies }: { readonly usage: Record<SchemaLimit, number>; readonly copies: number },
+  limit: 'sqlNamespaces' | 'sqlTables' | 'sqlObjects',
+  namespace: string,
+  count: number,
+  bytes: number,
+): void {
+  if (isTemporaryNamespace(namespace)) {
+    if (limit !== 'sqlNamespaces') usage.sqlTemporaryObjects += count
+    usage.sqlTemporarySchemaBytes += bytes
+  } else {
+    usage[limit] += count
+    usage.sqlSchemaBytes += bytes * copies
+  }
+}
