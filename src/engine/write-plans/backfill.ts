@@ -22,6 +22,7 @@ import { foreignKeysOf, isOwned, type TableDefinition } from '../../sql/schema/d
 import { isUnvalidated } from '../../sql/schema/pending-change.ts'
 import { failedReply, PLAN_AGAIN, readOutcome } from '../../sql/write-format/outcome.ts'
 import type { CommandContext } from '../context.ts'
+import { JOB_CAUSE_LEVEL } from '../level.ts'
 import { objectLock } from '../locks/lock-request.ts'
 import { CommandAborted } from '../state/abort.ts'
 import { ApplyStatementContext } from './apply-statement-context.ts'
@@ -156,7 +157,10 @@ function runForOwners(
     return count
   } catch (error) {
     if (!(error instanceof SqlFailure) || error.form.isStatementLevel === true) throw error
-    throw new SqlFailure('ROW_OF_ONE_USER')
+    // The names of the table and the check are not part of the row. They let the gateway recognize NOT NULL.
+    const isCheck = error.code === 'OLD_ROW_VIOLATION' || error.code === 'CHECK_VIOLATION'
+    const names = isCheck && context.engineLevel >= JOB_CAUSE_LEVEL ? error.values.slice(0, 2) : []
+    throw new SqlFailure('ROW_OF_ONE_USER', names)
   }
 }
 

@@ -54,8 +54,10 @@ test('a NULL in a USER table fails SET NOT NULL with 23502, and a check with 235
     ['ALTER a SET NOT NULL', '23502'],
     ['ADD CHECK (a IS NOT NULL)', '23514'],
     ['ALTER b SET NOT NULL, ADD CHECK (b > 1)', '23514'],
-  ]) {
-    const answer = await session.query(`ALTER TABLE u ${action}`)
-    assert.equal('error' in answer && answer.error.C, code, action)
-  }
+    ['ALTER b SET NOT NULL, ALTER a SET NOT NULL, ADD CHECK (b > 0)', '23502'],
+  ])
+    for (const sql of [`ALTER TABLE u ${action}`, `ALTER TABLE u ${action}; SELECT 'in a transaction'`]) {
+      const answer = await session.query(sql)
+      assert.equal('error' in answer && answer.error.C, code, sql)
+    }
 })

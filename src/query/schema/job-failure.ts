@@ -30,14 +30,10 @@ export function asPostgresFailure(failure: SqlFailure, table: TableDefinition): 
   if (code !== 'ROW_BREAKS_CHECK' && code !== 'ROW_BREAKS_INDEX') return failure
   if (cause?.form.state.startsWith('22') || cause?.code === 'ROW_TOO_LARGE_FOR_GIN') return cause
   if (!cause?.form.state.startsWith('23')) return new SqlFailure('ROW_NOT_EVALUATED', values).causedBy(cause)
-  const isCheck = cause.code === 'OLD_ROW_VIOLATION' || cause.code === 'CHECK_VIOLATION'
-  const { copyOf } = table.checks.find(({ name }) => isCheck && name === cause.values[1]) ?? {}
+  const namesCheck = ['OLD_ROW_VIOLATION', 'CHECK_VIOLATION', 'ROW_OF_ONE_USER'].includes(cause.code)
+  const violated = namesCheck ? cause.values[1] : undefined
+  const { copyOf } = table.checks.find(({ name }) => name === violated) ?? {}
   if (copyOf !== undefined) return domainViolation(table, columnOf(table, copyOf.column).name, copyOf.name)
-  // The job of a USER table does not name the check, so that is known only if there is no other.
-  const validated = table.checks.filter(({ state }) => state === 'checking')
-  const isOnlyCheck =
-    code === 'ROW_BREAKS_CHECK' && cause.code === 'ROW_OF_ONE_USER' && validated.length === 1
-  const violated = isCheck ? cause.values[1] : isOnlyCheck ? validated[0]?.name : undefined
   const column = table.columns.find(({ name }) => notNullName(name) === violated)
   return column === undefined ? failure : new SqlFailure('COLUMN_HAS_NULLS', [column.name, table.name])
 }

@@ -45,9 +45,12 @@ import {
 
 /** Reports violations as those of an existing row, and reveals nothing about the rows of other owners (Q12). */
 export function blamingRows(table: TableDefinition, step: WorkStep, index = ''): WorkStep {
-  const translated = (failure: SqlFailure): SqlFailure => {
+  const translated = (failure: SqlFailure, isOfRoutine: boolean): SqlFailure => {
     const { code, values, form } = failure
     if (form.isStatementLevel === true || /^(0A|40|5|72)/.test(form.state)) return failure
+    if (code === 'COLUMN_HAS_NULLS' && !isOfRoutine) return failure
+    if (code === 'NOT_NULL_VIOLATION' && !isOfRoutine)
+      return new SqlFailure('COLUMN_HAS_NULLS', [values[2] ?? '', table.name])
     if (isOwned(table)) {
       const hidden = new SqlFailure('ROW_OF_ONE_USER')
       if (form.state === '23503') return new SqlFailure('HIDDEN_ORPHAN', [hidden.message])
@@ -56,15 +59,13 @@ export function blamingRows(table: TableDefinition, step: WorkStep, index = ''):
     if (code === 'UNIQUE_VIOLATION') return new SqlFailure('INDEX_HAS_DUPLICATES', values)
     if (code === 'DUPLICATE_VALUE')
       return new SqlFailure('INDEX_HAS_DUPLICATES', [schemaOf(table.namespace), table.name, index, ...values])
-    if (code === 'NOT_NULL_VIOLATION')
-      return new SqlFailure('COLUMN_HAS_NULLS', [values[2] ?? '', table.name])
     return new SqlFailure(code === 'ROW_FAILS_CHECK' ? 'SOME_ROW_FAILS_CHECK' : code, values)
   }
   return (done) =>
     step((outcome) => {
       // The error of a routine has a report, which can quote the row.
       if (outcome?.error.kind !== 'sql' || (outcome.error.report && !isOwned(table))) done(outcome)
-      else done(failed(translated(outcome.error.failure)))
+      else done(failed(translated(outcome.error.failure, outcome.error.report !== undefined)))
     })
 }
 

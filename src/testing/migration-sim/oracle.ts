@@ -169,10 +169,6 @@ export class SessionOracle {
       )
     const versions = must(state.running.get(call.session), 'versions')
     if (versions.some(failsIn)) return true
-    // The validation of a USER table does not tell which of several constraints has failed.
-    const validated = call.statement.sql.match(/SET NOT NULL|CHECK/g) ?? []
-    if (error === '23514' && this.#hasUserTables && validated.length > 1)
-      return this.#mayFail(state, call, '23502')
     // DROP TABLE cancels the job of a pending change.
     if (error === '40000')
       return (
