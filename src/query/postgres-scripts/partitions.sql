@@ -361,6 +361,10 @@ ALTER TABLE job ALTER COLUMN name TYPE varchar(9);
 
 ALTER TABLE job ALTER COLUMN name TYPE text USING name || '';
 --> error 42P16
+ALTER TABLE job_a ALTER COLUMN name TYPE text USING name || 'x';
+--> error 42P16
+ALTER TABLE job_a ALTER COLUMN absent TYPE text;
+--> error 42703
 
 ALTER TABLE ONLY job ADD COLUMN x int;
 --> error 42P16

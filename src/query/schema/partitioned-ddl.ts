@@ -5,6 +5,7 @@ import { invalidChange } from '../../sql/ddl/partition-bounds.ts'
 import { withInherited } from '../../sql/ddl/partition-inheritance.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { matchName } from '../../sql/names/name-match.ts'
+import type { QualifiedName } from '../../sql/names/object-name.ts'
 import type { Name } from '../../sql/parser/query-syntax.ts'
 import type { TableChange } from '../../sql/parser/syntax.ts'
 import {
@@ -46,6 +47,8 @@ export function repeatedOnPartitions<Kind extends 'alter table' | 'create index'
     const own: RunStatement = (call, end) => run(host, call, statement, end, deps)
     const changes: readonly TableChange[] = 'changes' in statement ? statement.changes : []
     const isOwn = changes.length > 0 && changes.every(({ kind }) => OWN_ACTIONS.includes(kind))
+    for (const change of changes)
+      if (change.kind === 'column type') checkOwnColumn(given, statement.table, change.column)
     if (isOwn || parentIn(given) === null) return own(given, done)
     if (given.environment.dialect !== 'postgres')
       throw new SqlFailure('NOT_SUPPORTED', [
@@ -82,6 +85,14 @@ export function repeatedOnPartitions<Kind extends 'alter table' | 'create index'
     }
     inTableSteps(deps, given, plan, done)
   }
+}
+
+/** Throws SqlFailure for a column of a partition, whose type changes only through the parent. */
+function checkOwnColumn(call: StatementCall, name: QualifiedName, { text, at }: Name): void {
+  const table = lookUpRelation(call, name)
+  if (table === null || !isTable(table) || table.partitionOf === undefined) return
+  if (matchName(liveColumns(table), text, call.environment.dialect) !== null)
+    throw invalidChange(`cannot alter inherited column "${text}"`, at)
 }
 
 /** Throws SqlFailure if the change would leave the parent with other columns or rules than its partitions. */
