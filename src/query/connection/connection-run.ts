@@ -18,6 +18,7 @@ import type { SettingChange } from '../../sql/parser/session-syntax.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import { lookUpRelation } from '../../sql/schema/resolver.ts'
 import type { ExecutableStatement } from '../call.ts'
+import { mayEmptyOnCommit } from '../routing/command-fit.ts'
 import { COUNTED_BYTES, SYNTAX_BYTES } from '../runtime/kept-values.ts'
 import { ENDED_WAIT, type StepOutcome } from '../runtime/outcome.ts'
 import { reportOf, reportOfWrite, warning } from '../runtime/reports.ts'
@@ -340,8 +341,7 @@ export class ConnectionRun implements StatementRun {
   #copiesInBatches({ statement }: ConnectionStatement): boolean {
     const { session, block } = this.#state
     if (!session.allowsBatches || statement.kind !== 'copy from') return false
-    // F11: only a write set can hold the rows of a table with ON COMMIT DELETE ROWS.
-    if (statement.table && 'onCommit' in (lookUpRelation(this.#state, statement.table) ?? {})) return false
+    if (statement.table && mayEmptyOnCommit(lookUpRelation(this.#state, statement.table))) return false
     const isLast = !this.#staysOpen() && this.#at === this.#statements.length - 1
     return isLast && block.status === 'idle' && session.transaction === null
   }

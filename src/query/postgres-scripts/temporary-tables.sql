@@ -309,14 +309,68 @@ CREATE TABLE public.split3 PARTITION OF split FOR VALUES IN (3);
 CREATE TABLE public.lasting (k int) PARTITION BY LIST (k);
 CREATE TEMP TABLE split3 PARTITION OF public.lasting DEFAULT;
 --> error 42809
-CREATE TEMP TABLE split3 PARTITION OF split FOR VALUES IN (3) ON COMMIT DROP;
---> refused
-CREATE TEMP TABLE brief_split (k int) PARTITION BY LIST (k) ON COMMIT DELETE ROWS;
---> refused
+
+-- A dropped partition leaves its values to the default partition.
+BEGIN;
+CREATE TEMP TABLE split3 PARTITION OF split FOR VALUES IN (30) ON COMMIT DROP;
+INSERT INTO split VALUES (30, 0), (31, 0);
+--> INSERT 0 2
+COMMIT;
+INSERT INTO split VALUES (30, 1);
+--> INSERT 0 1
+SELECT *, to_regclass('split3') FROM split2 WHERE k >= 30 ORDER BY k;
+--> k integer | n integer | to_regclass regclass
+--> 30 | 1 | NULL
+--> 31 | 0 | NULL
+
+-- DELETE ROWS of a parent does not reach its partitions.
+BEGIN;
+CREATE TEMP TABLE mixed (k int) PARTITION BY LIST (k) ON COMMIT DELETE ROWS;
+CREATE TEMP TABLE mixed1 PARTITION OF mixed FOR VALUES IN (1);
+CREATE TEMP TABLE mixed2 PARTITION OF mixed FOR VALUES IN (2) ON COMMIT DELETE ROWS;
+CREATE TEMP TABLE mixed3 PARTITION OF mixed DEFAULT ON COMMIT DROP;
+INSERT INTO mixed VALUES (1), (2), (3);
+--> INSERT 0 3
+SELECT count(*) FROM mixed;
+--> count bigint
+--> 3
+COMMIT;
+INSERT INTO mixed VALUES (1), (2);
+--> INSERT 0 2
+INSERT INTO mixed VALUES (3);
+--> error 23514
+TABLE mixed;
+--> k integer
+--> 1
+--> 1
+
+-- DROP of a parent does, also for a table of an earlier transaction, but only after the deferred checks.
+ALTER TABLE mixed DETACH PARTITION mixed1;
+BEGIN;
+CREATE TEMP TABLE brief_split (k int) PARTITION BY LIST (k) ON COMMIT DROP;
+CREATE TEMP TABLE brief2 PARTITION OF brief_split (UNIQUE (k) INITIALLY DEFERRED) DEFAULT;
+INSERT INTO brief_split VALUES (2), (2);
+--> INSERT 0 2
+COMMIT;
+--> error 23505
+BEGIN;
+CREATE TEMP TABLE brief_split (k int) PARTITION BY LIST (k) ON COMMIT DROP;
+ALTER TABLE brief_split ATTACH PARTITION mixed1 FOR VALUES IN (1);
+CREATE TEMP TABLE brief2 PARTITION OF brief_split FOR VALUES IN (2) ON COMMIT DELETE ROWS;
+CREATE TEMP TABLE brief3 PARTITION OF brief_split DEFAULT;
+INSERT INTO brief_split VALUES (1), (2), (3);
+--> INSERT 0 3
+COMMIT;
+SELECT relname FROM pg_class WHERE relname ~ '^(mixed|brief[_23])' ORDER BY 1;
+--> relname name
+--> mixed
+--> mixed2
 DROP TABLE split1;
 SELECT tableoid::regclass::text, k FROM split;
 --> tableoid text | k integer
 --> split2 | 2
+--> split2 | 30
+--> split2 | 31
 DISCARD TEMP;
 TABLE split2;
 --> error 42P01

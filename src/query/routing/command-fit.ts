@@ -11,6 +11,7 @@ import type { StatementSyntax } from '../../sql/parser/syntax.ts'
 import { firstFeature } from '../../sql/parser/walk.ts'
 import type { QueryPlan, TableQuery } from '../../sql/planner/plan.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
+import { isTemporaryObject } from '../../sql/schema/temporary.ts'
 import { isResultQuery } from '../../sql/write-plan/encode-result-query.ts'
 import { fitsTarget } from '../../sql/write-plan/plan-target.ts'
 import type { PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
@@ -94,9 +95,16 @@ export function drawsAtGateway({ computed, uses }: PreparedWrite): boolean {
   return Boolean(computed && uses.sequences)
 }
 
-/** F11: whether it writes a table with ON COMMIT DELETE ROWS. Only a write set can hold those rows. */
+/** F11: whether it, or a partition of it, may have ON COMMIT DELETE ROWS. Only a write set can hold those rows. */
+export function mayEmptyOnCommit(relation: { readonly namespace: string } | null): boolean {
+  return (
+    relation !== null &&
+    ('onCommit' in relation || ('partitioning' in relation && isTemporaryObject(relation)))
+  )
+}
+
 export function writesUntilCommit({ relations }: StatementUses): boolean {
-  return relations.some(({ relation, use }) => use === 'write to' && 'onCommit' in relation)
+  return relations.some(({ relation, use }) => use === 'write to' && mayEmptyOnCommit(relation))
 }
 
 /** Replicas find the rows of a query as they find those of a write. */

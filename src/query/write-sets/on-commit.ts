@@ -13,6 +13,7 @@ import {
   foreignKeysOf,
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
+import { parentOf, partitionsOf } from '../../sql/schema/partitions.ts'
 import type { SchemaChange } from '../../sql/schema/schema-change.ts'
 import { isTemporaryObject, temporaryNamespacesOf } from '../../sql/schema/temporary.ts'
 import { temporaryRemoval } from '../../sql/schema/temporary-changes.ts'
@@ -26,10 +27,13 @@ export function applyOnCommit(run: TransactionWork): WorkStep {
   const { writeSet, draft } = transaction.state
   const definitions = transaction.schema.newest
   const ids = new Set([...writeSet.tableIds, ...draft.change.tables.flatMap(({ after }) => after?.id ?? [])])
-  const tables = [...ids]
+  const own = [...ids]
     .flatMap((id) => definitions.tableById(id) ?? [])
     .filter((table) => (isRequest ? isTemporaryObject(table) : table.onCommit !== undefined))
-  if (tables.length === 0 && !isRequest) return inSequence([])
+  if (own.length === 0 && !isRequest) return inSequence([])
+  // As in PostgreSQL, only DROP reaches the partitions of a table.
+  const reached = own.flatMap((table) => (table.onCommit === 'drop' ? partitionsOf(definitions, table) : []))
+  const tables = [...new Set([...own, ...reached])]
   const due = new Set(tables.flatMap((table) => constraintsOn(definitions, table)))
   const check = checkDeferred(run, ({ oid }) => due.has(oid))
   return inSequence([check, (done) => removeFromCommit(run, tables, done)])
@@ -86,7 +90,8 @@ function removalOf({ transaction }: TransactionCall, tables: readonly TableDefin
   const definitions = transaction.schema.newest
   const replacements = tables.flatMap((table) => {
     const replacement = { id: table.id, before: table.version, isEmpty: false }
-    if (table.onCommit === 'drop') return { ...replacement, after: null, isEmptied: false }
+    if (table.onCommit === 'drop' || parentOf(definitions, table)?.onCommit === 'drop')
+      return { ...replacement, after: null, isEmptied: false }
     checkChildren(definitions, table)
     // P23: a private table has stored rows already. They go with its id.
     if (!transaction.state.writeSet.isPrivate(table.id)) return []

@@ -385,20 +385,16 @@ export function checkPartitioned(table: TableDefinition, before = table): void {
         `add the column "${missing.name}"`,
       ])
   }
-  if (table.onCommit !== undefined)
-    throw new SqlFailure('NOT_SUPPORTED', ['ON COMMIT for a partitioned table', ''])
   if (table.indexes.some(isDeferrable))
     throw new SqlFailure('NOT_SUPPORTED', ['UNIQUE … DEFERRABLE on a partitioned table', ''])
   if (fileColumnsOf(table).length > 0)
     throw new SqlFailure('NOT_SUPPORTED', ['a FILE column in a partitioned table', ''])
 }
 
-/** F11: a partition must last as long as its parent. Throws SqlFailure. */
+/** F11: a partition is temporary exactly if its parent is. Throws SqlFailure. */
 export function checkPersistence(partition: TableDefinition, parent: TableDefinition): void {
   if (isTemporaryObject(partition) !== isTemporaryObject(parent))
     throw new SqlFailure('WRONG_PARTITION_OBJECT', [
       `"${partition.name}" and its parent "${parent.name}" must both be temporary or both be permanent`,
     ])
-  if (partition.onCommit !== undefined)
-    throw new SqlFailure('NOT_SUPPORTED', ['ON COMMIT for a partition', ''])
 }
