@@ -165,3 +165,6 @@ export const DEFERRABLE_UNIQUE_LEVEL = 17
 
 /** The cluster version that added partitioned tables (F23). */
 export const PARTITIONS_LEVEL = 17
+
+/** The cluster version from which rows have three bytes for the schema version, instead of two. */
+export const WIDE_VERSIONS_LEVEL = 17

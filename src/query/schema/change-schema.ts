@@ -11,7 +11,7 @@ import { isRetyped } from '../../sql/ddl/dependencies.ts'
 import { DdlSideEffects } from '../../sql/ddl/side-effects.ts'
 import { checkTemporaryRules } from '../../sql/ddl/temporary-rules.ts'
 import { checkTypeUsers } from '../../sql/ddl/type-users.ts'
-import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
+import { TRANSACTIONS_LEVEL, WIDE_VERSIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { inputsOf } from '../../sql/expression-binder/inputs.ts'
 import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
@@ -59,6 +59,7 @@ export function changeSchema(
   let change: Partial<PlannedChange>
   try {
     change = authorizedChange(call, planned, transaction && host.group.state.tables.definitions)
+    checkVersions(call, change)
     checkTypeUsers(call, change)
     checkTemporaryRules(definitions, change)
   } catch (error) {
@@ -161,17 +162,16 @@ function withSkipNotice(
   return messageResult(message, { severity: 'NOTICE', code, message })
 }
 
-/** Rows store the version in two bytes. Some versions are kept in reserve for validating existing rows. */
-const VERSION_MAX = 65_000
+/** A version must fit into the header of a row. Some are kept in reserve for validating existing rows. */
+function checkVersions({ environment }: StatementCall, { tables = [] }: Partial<PlannedChange>): void {
+  const most = environment.clusterVersion < WIDE_VERSIONS_LEVEL ? 65_000 : 16_000_000
+  if (tables.some(({ after }) => after !== null && (after.pending ?? after).version > most))
+    throw new SqlFailure('SCHEMA_LIMIT', ['schema changes to one table', `${most}`, 'of the storage format'])
+}
 
 /** Copies a definition with the next version number, to be modified. */
 export function nextVersion(table: TableDefinition): TableDefinition {
-  if (table.version < VERSION_MAX) return { ...table, version: table.version + 1 }
-  throw new SqlFailure('SCHEMA_LIMIT', [
-    'schema changes to one table',
-    `${VERSION_MAX}`,
-    'of the storage format',
-  ])
+  return { ...table, version: table.version + 1 }
 }
 
 /** Replaces `table` with a new definition, or drops it if `after` is null. */

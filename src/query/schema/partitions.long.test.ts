@@ -5,12 +5,15 @@ import { after, test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
 import { SeededRandom } from '../../lib/random.ts'
 import { limits } from '../../protocol/limits.ts'
+import { WIDE_VERSIONS_LEVEL } from '../../sql/environment.ts'
 import { Schema } from '../../sql/schema/schema.ts'
 import { lowerRowLimit } from '../../testing/node-sim/transactions/row-limit.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { COPY_DONE, copyData, exchange, query } from '../../testing/postgres/messages.ts'
 import { postgresFixtureFor } from '../../testing/postgres/port-fixture.ts'
 import { fieldsOf } from '../../testing/postgres/wire-client.ts'
+import { SqlNode } from '../../testing/queries/sql-node.ts'
+import { setTableVersions } from '../../testing/queries/table-versions.ts'
 
 after(lowerRowLimit())
 
@@ -285,4 +288,39 @@ test('F23: CREATE INDEX on the parent does not overlay all earlier partitions ag
   assert.equal(await run(session, 'CREATE INDEX ON t (n)', 'SELECT count(*) FROM t WHERE n = 1'), '30')
   const overlaid = mock.calls.flatMap(({ arguments: [change] }) => change.tables).length
   assert.ok(overlaid < 5 * ids.length, `${overlaid} tables were overlaid`)
+})
+
+test('F11: ON COMMIT acts on the partitions that a large or batched write has reached through the parent', async () => {
+  const session = new LocalSession()
+  const create = (onCommit: string): string => `CREATE TEMP TABLE t (id int PRIMARY KEY, n int DEFAULT 0)
+    PARTITION BY RANGE (id) ON COMMIT ${onCommit};
+    CREATE TEMP TABLE low PARTITION OF t FOR VALUES FROM (0) TO (20);
+    CREATE TEMP TABLE high PARTITION OF t DEFAULT ON COMMIT DELETE ROWS`
+  const fill = `INSERT INTO t SELECT generate_series(0, ${MANY})`
+  assert.equal(await run(session, `${create('DROP')}; ${fill}`, "SELECT to_regclass('low') IS NULL"), 't')
+  assert.equal(await run(session, create('PRESERVE ROWS'), fill, COUNTS), '20,0,0')
+  assert.equal(await run(session, 'TRUNCATE t', "SET wide_statements = 'batches'", fill, COUNTS), '20,0,0')
+  assert.deepEqual(await session.node.rows('CHECK DATABASE'), [])
+})
+
+test('F23: partitions come and go, and rows keep their layouts, beyond 65,535 versions', async () => {
+  const session = await sessionWith('CREATE TABLE rest PARTITION OF t DEFAULT; INSERT INTO t VALUES (-1, 1)')
+  await setTableVersions(session.node, 65_533)
+  for (const n of [2, 3, 4]) {
+    const churn = 'CREATE TABLE brief PARTITION OF t FOR VALUES FROM (1000) TO (2000); DROP TABLE brief'
+    assert.equal(await run(session, churn, `ALTER TABLE t ADD c${n} int DEFAULT 0`), '')
+    assert.equal(await run(session, `INSERT INTO t (id, n, c${n}) VALUES (-${n}, ${n}, 9)`), '')
+  }
+  assert.equal(await run(session, 'TABLE t ORDER BY n'), '-1,1,0,0,0;-2,2,9,0,0;-3,3,0,9,0;-4,4,0,0,9')
+  await setTableVersions(session.node, 16_000_000)
+  assert.equal(await run(session, 'ALTER TABLE t DROP c2'), '54000')
+  assert.equal(await run(session, 'UPDATE t SET c4 = 1', 'SELECT sum(c4) FROM rest'), '4')
+})
+
+test('R7: no table exceeds 65,000 versions while a member may read only two bytes of them', async () => {
+  const session = new LocalSession(new SqlNode({ engineLevel: WIDE_VERSIONS_LEVEL - 1 }))
+  await run(session, 'CREATE TABLE t (id int)')
+  await setTableVersions(session.node, 64_999)
+  assert.equal(await run(session, 'ALTER TABLE t ADD a int'), '')
+  assert.equal(await run(session, 'ALTER TABLE t ADD b int'), '54000')
 })

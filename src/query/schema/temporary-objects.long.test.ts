@@ -4,12 +4,10 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { actorOf } from '../../api/actor.ts'
 import { ROOT } from '../../api/execute.ts'
-import { internalCommands } from '../../engine/commands/command-table.ts'
 import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import { POSTGRES } from '../../sql/environment.ts'
 import { parse } from '../../sql/parser/parse.ts'
-import { encodeSchemaChange } from '../../sql/schema/schema-change.ts'
 import { temporaryNamespacesOf } from '../../sql/schema/temporary.ts'
 import type { Machine } from '../../testing/node-sim/machine.ts'
 import { SmallCluster } from '../../testing/node-sim/small-cluster.ts'
@@ -17,9 +15,9 @@ import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { SimSqlConnection } from '../../testing/postgres/sim-connection.ts'
 import { RoleNode } from '../../testing/queries/role-node.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
+import { setTableVersions } from '../../testing/queries/table-versions.ts'
 import { TaskCluster } from '../../testing/queries/task-cluster.ts'
 import { PlanCache } from '../plan-cache.ts'
-import { replaced } from './change-schema.ts'
 
 const OBJECTS = `CREATE TEMP TABLE t (id serial PRIMARY KEY, n int); INSERT INTO t (n) VALUES (7);
   CREATE TEMP VIEW v AS TABLE t`
@@ -297,16 +295,12 @@ test('F11: the copy of a permanent namespace cannot get the name of a temporary 
 for (const kind of ['TEMP TABLE', 'TABLE'])
   test(`TRUNCATE does not use up the versions of a ${kind}`, async () => {
     const session = new LocalSession()
-    const { executor } = session.node
-    const { engine } = executor
+    const { engine } = session.node.executor
     await ask(session, `CREATE ${kind} t (gone int, n int UNIQUE)`)
     await ask(session, 'ALTER TABLE t DROP gone, ALTER n TYPE bigint, ADD m int DEFAULT 5')
-    const table = must(engine.tables.definitions.tables[0], 'table')
-    const aged = { namespaces: [], tables: [replaced(table, { ...table, version: 64_999 })] }
-    const command = { spec: internalCommands.changeSchema, database: 0, args: [encodeSchemaChange(aged)] }
-    await new Promise((resolve) => executor.execute(command, session.node.options(), resolve))
+    await setTableVersions(session.node, 15_999_999)
     await ask(session, 'INSERT INTO t VALUES (8); ALTER TABLE t ADD late int DEFAULT 6')
-    assert.equal(engine.tables.definitions.tables[0]?.version, 65_000)
+    assert.equal(engine.tables.definitions.tables[0]?.version, 16_000_000)
     assert.equal(await ask(session, 'BEGIN; TRUNCATE t; ROLLBACK; TABLE t'), '8 5 6')
     for (const round of [1, 2]) {
       assert.equal(

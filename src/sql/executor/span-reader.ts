@@ -6,7 +6,7 @@
 import type { ByteString } from '../../lib/bytes.ts'
 import { type RowSpan, SPAN_ROWS } from '../../lib/row-span.ts'
 import { type ColumnSlot, FORM, layoutOf, type RowLayout } from '../rows/layout.ts'
-import { FORMAT, type RowBytes, StoredRow, VERSION_AT } from '../rows/row-codec.ts'
+import { FORMAT, type RowBytes, StoredRow, schemaVersionAt } from '../rows/row-codec.ts'
 import { readText } from '../rows/short-texts.ts'
 import { suffixStartIn } from '../rows/storage-keys.ts'
 import type { TableDefinition } from '../schema/definition.ts'
@@ -74,9 +74,9 @@ export class SpanReader {
   constructor(table: TableDefinition, span: RowSpan) {
     const { bytes, starts } = span
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
-    // The first four bytes of a row are its format, flags and version.
+    // The first four bytes of a row are its format and version.
     const header = view.getInt32(starts[0] as number, true)
-    const version = view.getUint16((starts[0] as number) + VERSION_AT, true)
+    const version = schemaVersionAt(bytes, starts[0] as number)
     const offered = (header & 0xff) === FORMAT ? span.count : 0
     let count = 0
     for (; count < offered && view.getInt32(starts[count] as number, true) === header; count++)

@@ -8,7 +8,7 @@ import type { SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import { isSameInKeys } from '../types/widening.ts'
 
-/** format u8, flags u8, schema version u16, seq u56, born u56. */
+/** format u8, schema version u24, seq u56, born u56. */
 export const HEADER_SIZE = 18
 
 /** How a column is decoded. These are numbers because every read switches on them. */

@@ -1,10 +1,11 @@
 /**
  * Row codec. Rows are read in place: a reader decodes only the columns that it needs.
  *
- *   format u8 = 1 | flags u8 = 0 | schema version u16 | seq u56 | born u56 | NULLs, a bit each | slots | texts
+ *   format u8 = 1 | schema version u8, u16 | seq u56 | born u56 | NULLs, a bit each | slots | texts
  *
  * All numbers are little-endian. The slot of a variable-length value holds its end offset; it starts where the previous
  * one ends. Columns of the primary key are read from the key. `born` is the seq at which the key was inserted.
+ * The version's highest byte comes first, and is 0 below cluster version 17.
  */
 
 import { assert } from '../../lib/assert.ts'
@@ -38,7 +39,6 @@ import { readText } from './short-texts.ts'
 import { SHARED_START, suffixStart, suffixStartIn } from './storage-keys.ts'
 
 export const FORMAT = 1
-export const VERSION_AT = 2
 const HIGH = 2 ** 32
 /** Longer strings use Node's native encoder, which has a higher fixed cost. */
 const SHORT_TEXT = 40
@@ -60,6 +60,11 @@ export function encodeRow(
   return row
 }
 
+/** The schema version of the row that begins at `start`. */
+export function schemaVersionAt(bytes: Buffer, start: number): number {
+  return ((bytes[start + 1] as number) << 16) | readU16(bytes, start + 2)
+}
+
 /** Like encodeRow(), but the row is the start of a buffer that the next call overwrites. */
 export function assembleRow(
   table: TableDefinition,
@@ -70,8 +75,8 @@ export function assembleRow(
   const { stored, textsAt } = layoutOf(table, table.version)
   let row: Buffer = textsAt > SCRATCH_SIZE ? Buffer.allocUnsafe(textsAt) : scratch
   row[0] = FORMAT
-  row[1] = 0
-  writeU16(row, VERSION_AT, table.version)
+  row[1] = table.version >>> 16
+  writeU16(row, 2, table.version)
   writeU56(row, 4, seq)
   writeU56(row, 11, born)
   for (let at = HEADER_SIZE; at < HEADER_SIZE + Math.ceil(stored.length / 8); at++) row[at] = 0
@@ -266,7 +271,7 @@ export class StoredRow implements Tuple {
   /** `row` must stay unchanged until the next call. */
   read(table: TableDefinition, row: RowBytes): this {
     const { bytes, start } = row
-    const version = readU16(bytes, start + VERSION_AT)
+    const version = schemaVersionAt(bytes, start)
     if (this.#table !== table || this.#version !== version) this.#setLayout(table, version, bytes[start])
     this.#row = row
     this.#bytes = bytes

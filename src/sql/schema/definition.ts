@@ -467,7 +467,7 @@ export function emptied(table: TableDefinition): TableDefinition {
   return { ...table, indexes: table.indexes.filter(({ state }) => state !== 'dropped') }
 }
 
-/** Rows store their table's version in two bytes, and every refresh or TRUNCATE uses some up. */
+/** A table has a limited number of versions, and every refresh or TRUNCATE uses some up. */
 const RESTARTED_VERSION = 30_000
 
 /** For a table that gets a new id. No row refers to an earlier version, so their numbers can start again. */
