@@ -24,6 +24,7 @@ import type { ExecutableStatement } from './call.ts'
 import { ConnectionSession } from './connection/connection.ts'
 import { type ConnectionDeps, executeOptionsOf } from './connection/connection-state.ts'
 import { PreparedPools } from './connection/prepared-statements.ts'
+import { UnnamedCache } from './connection/unnamed-cache.ts'
 import { destinationOf, fallbackOf, isUnavailable, onlyReads } from './forwarding/destination.ts'
 import { ForwardingServer, type SessionSource } from './forwarding/forwarding-server.ts'
 import { RemoteRun } from './forwarding/remote-run.ts'
@@ -68,6 +69,7 @@ export class QueryService implements SqlExecutor {
       host,
       services,
       describer: new Describer(services),
+      unnamed: new UnnamedCache(),
       prepared,
       open: new OpenTransactions(),
       hub: new NotificationHub(host),

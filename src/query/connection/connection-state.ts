@@ -32,12 +32,14 @@ import type { StatementServices } from '../statements/services.ts'
 import { specOf } from '../statements/table.ts'
 import { scopeOf } from '../transactions/notifications.ts'
 import { type PreparedPools, PreparedStatements } from './prepared-statements.ts'
+import type { UnnamedCache } from './unnamed-cache.ts'
 
 /** What all connections of a node share. */
 export interface ConnectionDeps {
   readonly host: QueryHost
   readonly services: StatementServices
   readonly describer: Describer
+  readonly unnamed: UnnamedCache
   readonly prepared: PreparedPools
   readonly open: OpenTransactions
   readonly hub: NotificationHub
@@ -67,6 +69,7 @@ export class ConnectionState {
   readonly host: QueryHost
   readonly services: StatementServices
   readonly describer: Describer
+  readonly unnamed: UnnamedCache
   readonly session: SessionState
   readonly block: TransactionBlock
   readonly statements: PreparedStatements
@@ -84,12 +87,13 @@ export class ConnectionState {
 
   /** Throws SqlFailure if a setting is invalid. */
   constructor(
-    { host, services, describer, prepared, open, hub }: ConnectionDeps,
+    { host, services, describer, unnamed, prepared, open, hub }: ConnectionDeps,
     client: SqlConnectionOptions,
   ) {
     this.host = host
     this.services = services
     this.describer = describer
+    this.unnamed = unnamed
     this.options = executeOptionsOf(client)
     this.statements = new PreparedStatements(prepared, client.principal)
     const session = new SessionState(client.principal, host.backends.statements, host.hosts.tables, {

@@ -13,6 +13,7 @@ import { realClock } from '../../testing/frontends/real-clock.ts'
 import { LocalSession, RecordedOutput } from '../../testing/postgres/local-session.ts'
 import { TestAccount } from '../../testing/queries/accounts.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
+import { Describer } from '../statements/describe.ts'
 
 const INT8 = 20
 
@@ -83,6 +84,46 @@ test('a connection needs an existing database and valid settings', async () => {
   await run(connection, 'RESET ALL')
   assert.deepEqual(connection.takeChangedSettings(), [['TimeZone', 'Asia/Tokyo']])
   assert.equal(await run(connection, `SET a.b = '${'x'.repeat(limits.sqlSettingsLength)}'`), '54000')
+})
+
+test('P7: a repeated Parse is described again only if its answer may differ', async (t) => {
+  const { node, connection } = await open()
+  const { mock } = t.mock.method(Describer.prototype, 'describe')
+  const text = 'SELECT *, $1 FROM t'
+  const types = async (on = connection, oids?: number[]): Promise<string | undefined> =>
+    (await tryPrepare(on, '', text, oids))?.code ??
+    on
+      .statement('')
+      ?.columns?.map(({ type }) => postgresTypeText(type))
+      .join()
+  await run(connection, 'CREATE ROLE guest')
+  await run(connection, 'CREATE SCHEMA s; CREATE TABLE s.t (flag boolean)')
+  assert.equal(await types(), 'integer,text,text')
+  assert.equal(await types(await new LocalSession(node).connection()), 'integer,text,text')
+  assert.equal(mock.callCount(), 1)
+  assert.equal(await types(connection, [INT8]), 'integer,text,bigint')
+  for (const [change, expected, undo] of [
+    ['SET search_path = s', 'boolean,text', 'RESET search_path'],
+    ['SET ROLE guest', '42501', 'RESET ROLE'],
+    ['BEGIN; SELECT 1 / 0', '25P02', 'ROLLBACK'],
+    ['BEGIN; ALTER TABLE t DROP name', 'integer,text', 'ROLLBACK'],
+    ['ALTER TABLE t DROP name', 'integer,text', 'ALTER TABLE t ADD name text'],
+    ['CREATE TEMP TABLE t (day date)', 'date,text', 'DROP TABLE t'],
+  ] as const) {
+    assert.equal(await types(), 'integer,text,text')
+    await run(connection, change)
+    assert.equal(await types(), expected, change)
+    await run(connection, undo)
+  }
+  const [ann, bob] = [new TestAccount('ann', 'service'), new TestAccount('bob', 'user')]
+  const typesFor = async ({ principal }: TestAccount): Promise<string | undefined> => {
+    const own = await new LocalSession(node, { principal }).connection()
+    await run(own, 'SET search_path = public')
+    return types(own)
+  }
+  assert.deepEqual([await typesFor(ann), await typesFor(bob)], ['integer,text,text', '42501'])
+  ann.change({ role: 'user' })
+  assert.equal(await typesFor(ann), '42501')
 })
 
 test('P7: statements are described without values, and without running', async () => {

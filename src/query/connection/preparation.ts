@@ -1,5 +1,6 @@
 /** Preparation (P7): describes the statements that a connection prepares, and again when they may have changed. */
 
+import { actorOf } from '../../api/actor.ts'
 import { clusterError } from '../../api/sql.ts'
 import type { DescribedColumn } from '../../api/sql-connection.ts'
 import { isSameEnvironment } from '../../sql/environment.ts'
@@ -17,6 +18,7 @@ import type { Description } from '../statements/describe.ts'
 import { endsTransaction } from '../statements/table.ts'
 import type { ConnectionState } from './connection-state.ts'
 import { Prepared } from './prepared-statements.ts'
+import { areSameInputs, type ParseInputs } from './unnamed-cache.ts'
 
 type ReportDone = (error: ErrorReport | null) => void
 
@@ -28,13 +30,12 @@ export function prepare(
   oids: readonly number[],
   done: ReportDone,
 ): void {
-  const { statements } = state
+  const { statements, unnamed } = state
+  const known = unnamed.get(text)
   let parsed: ParsedStatement | undefined
   if (name === '') statements.remove(name)
   try {
-    const all = parseMessage(text)
-    if (all.length > 1) throw new SqlFailure('PREPARED_SEVERAL')
-    parsed = all[0]
+    parsed = known?.parsed ?? parseOne(text)
     state.checkUsable(parsed)
     if (statements.get(name) !== null) throw new SqlFailure('PREPARED_EXISTS', [name])
   } catch (error) {
@@ -42,6 +43,18 @@ export function prepare(
   }
   const keep = (description: Description): void =>
     statements.add(name, new Prepared(text, parsed, description, borrowedColumns(state, parsed)))
+  const start = (): void => {
+    const inputs = name === '' ? cacheableInputs(state, oids) : null
+    if (known !== undefined && areSameInputs(known.inputs, inputs))
+      return complete(state, known.description, keep, done)
+    const cacheAndKeep = (description: Description): void => {
+      // Describing may have waited for a read barrier.
+      if (parsed !== undefined && inputs !== null && areSameInputs(inputs, cacheableInputs(state, oids)))
+        unnamed.add(text, { parsed, inputs, description })
+      keep(description)
+    }
+    describe(state, text, parsed, oids, cacheAndKeep, done)
+  }
   const { group } = state.host
   // The description of a follower that lags behind a schema change would make the first execution fail.
   if (
@@ -49,11 +62,27 @@ export function prepare(
     group.leaderTimeMs() !== null ||
     (state.session.consistency ?? 'linearizable') !== 'linearizable'
   )
-    return describe(state, text, parsed, oids, keep, done)
+    return start()
   group.readBarrier(state.options, (code) => {
-    if (code === null) describe(state, text, parsed, oids, keep, done)
+    if (code === null) start()
     else done(reportOf(clusterError(code)))
   })
+}
+
+/** Undefined if the text is empty. Throws SqlFailure. */
+function parseOne(text: string): ParsedStatement | undefined {
+  const all = parseMessage(text)
+  if (all.length > 1) throw new SqlFailure('PREPARED_SEVERAL')
+  return all[0]
+}
+
+/** Null if the session has no account, or sees another schema than the node's other sessions. */
+function cacheableInputs(state: ConnectionState, oids: readonly number[]): ParseInputs | null {
+  const { definitions, environment, session, host } = state
+  const account = actorOf(session.principal)
+  const hasTemporary = (environment.temporaryRoutines ?? environment.temporary) !== undefined
+  if (account === null || hasTemporary || definitions !== host.hosts.tables.definitions) return null
+  return { definitions, environment, oids, account, role: session.role }
 }
 
 /** Checks that a statement can still run, and has the same result type. */
@@ -115,14 +144,8 @@ function describe(
   const { definitions, environment } = state
   let found: Description = { parameters: [], columns: null, definitions, environment }
   const finish = (outcome?: StepOutcome): void => {
-    if (state.isClosed) return
-    if (outcome?.kind === 'error') return done(reportOf(outcome.error, text))
-    try {
-      use(found)
-    } catch (thrown) {
-      return done(state.reportOf(thrown))
-    }
-    done(null)
+    if (outcome?.kind !== 'error') complete(state, found, use, done)
+    else if (!state.isClosed) done(reportOf(outcome.error, text))
   }
   if (parsed === undefined || !dependsOnSchema(parsed)) return finish()
   const keep = (description: Description): void => {
@@ -130,4 +153,19 @@ function describe(
   }
   const work: RunStatement = (call, onOutcome) => state.describer.describe(call, oids, keep, onOutcome)
   state.executor(new RunControl()).withCall({ values: [], ...parsed }, work, finish)
+}
+
+function complete(
+  state: ConnectionState,
+  description: Description,
+  use: (description: Description) => void,
+  done: ReportDone,
+): void {
+  if (state.isClosed) return
+  try {
+    use(description)
+  } catch (thrown) {
+    return done(state.reportOf(thrown))
+  }
+  done(null)
 }

@@ -79,6 +79,8 @@ export class Prepared implements PreparedStatement {
 
 export class PreparedStatements {
   readonly #byName = new Map<string, Prepared>()
+  /** It is replaced for nearly every execution, which would make the Map reallocate its table. */
+  #unnamed: Prepared | null = null
   readonly #pool: AccountPool
   readonly #shared: PoolClaim
   readonly #keptLength: PoolClaim
@@ -91,7 +93,7 @@ export class PreparedStatements {
   }
 
   get(name: string): Prepared | null {
-    return this.#byName.get(name) ?? null
+    return name === '' ? this.#unnamed : (this.#byName.get(name) ?? null)
   }
 
   /** The name must be free. Throws SqlFailure. */
@@ -110,23 +112,26 @@ export class PreparedStatements {
     const { length } = statement.text
     if (statement.tree !== null && (length > limits.sqlPreparedLength || !this.#keptLength.tryAdd(length)))
       statement.tree = null
-    this.#byName.set(name, statement)
+    if (name === '') this.#unnamed = statement
+    else this.#byName.set(name, statement)
     this.#bytes += bytes
   }
 
   /** Null stands for all named statements. Returns false if there is no such statement. */
   remove(name: string | null): boolean {
     if (name === null) {
-      for (const each of this.#byName.keys()) if (each !== '') this.remove(each)
+      for (const each of this.#byName.keys()) this.remove(each)
       return true
     }
-    const statement = this.#byName.get(name)
-    if (statement === undefined) return false
+    const statement = this.get(name)
+    if (statement === null) return false
     const bytes = bytesOf(name, statement)
     this.#bytes -= bytes
     if (!isExempt(name, bytes)) this.#shared.add(-bytes)
     if (statement.tree !== null) this.#keptLength.add(-statement.text.length)
-    return this.#byName.delete(name)
+    if (name === '') this.#unnamed = null
+    else this.#byName.delete(name)
+    return true
   }
 }
 
