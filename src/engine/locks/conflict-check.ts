@@ -52,10 +52,9 @@ export class ConflictCheck implements LockCheck {
   require(request: LockRequest): void {
     if (!this.isChecking) return
     const { name, mode } = request
-    const known = this.#conflicts.get(name)
+    const known = this.hasConflicts ? this.#conflicts.get(name) : undefined
     if (known !== undefined && modeCovers(known.mode, mode)) return
-    this.#table.chargeCheck(request)
-    if (!this.#table.conflicts(request, this.holder)) return
+    if (!this.#table.check(request, this.holder)) return
     if (known === undefined) this.#bytes += ENCODED_REQUEST_BYTES + name.length
     if (this.#bytes <= KEPT_CONFLICTS_BYTES || this.#conflicts.size === 0) this.#conflicts.set(name, request)
   }

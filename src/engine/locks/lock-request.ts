@@ -44,9 +44,17 @@ export function rowLock(storageKey: ByteString, mode: RowLockMode): LockRequest 
   return { name: LOCK_KINDS.row + storageKey, mode }
 }
 
+/** The names of recently used objects, by the last bits of their OIDs. V8 would hash each new string again. */
+const objectNames = Array.from({ length: 256 }, () => ({ oid: -1, name: '' }))
+
 /** On a table or another schema object. */
 export function objectLock(oid: number, mode: ObjectLockMode): LockRequest {
-  return { name: LOCK_KINDS.object + bigEndian32(oid), mode }
+  const slot = objectNames[oid & 0xff] as (typeof objectNames)[number]
+  if (slot.oid !== oid) {
+    slot.oid = oid
+    slot.name = LOCK_KINDS.object + bigEndian32(oid)
+  }
+  return { name: slot.name, mode }
 }
 
 /** Every table has an OID in the cluster versions that have locks. */
@@ -82,5 +90,5 @@ export function modesConflict(a: LockMode, b: LockMode): boolean {
 
 /** Whether a grant in `held` makes one in `wanted`, on the same name, unnecessary. */
 export function modeCovers(held: LockMode, wanted: LockMode): boolean {
-  return LOCK_MODES.indexOf(held) >= LOCK_MODES.indexOf(wanted)
+  return held === wanted || LOCK_MODES.indexOf(held) >= LOCK_MODES.indexOf(wanted)
 }

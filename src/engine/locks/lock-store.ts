@@ -141,8 +141,9 @@ export class LockStore {
     })
   }
 
-  grantAtOnce(holder: StoredHolder, request: LockClaim): void {
-    this.#addGrant(this.#claim(holder, this.#open(request.name), request, 0))
+  /** `known` is what lock() returns for the request. */
+  grantAtOnce(holder: StoredHolder, request: LockClaim, known: StoredLock | null): void {
+    this.#addGrant(this.#claim(holder, known ?? this.#create(request.name), request, 0))
   }
 
   /** Adds a request to the queue of its lock. */
@@ -253,8 +254,10 @@ export class LockStore {
   }
 
   #open(name: ByteString): StoredLock {
-    const known = this.#locks.get(name)
-    if (known !== undefined) return known
+    return this.#locks.get(name) ?? this.#create(name)
+  }
+
+  #create(name: ByteString): StoredLock {
     const lock = { name, grants: [], queue: [] }
     this.#locks.set(name, lock)
     this.#undo.push(() => this.#locks.delete(name))
@@ -278,6 +281,7 @@ export class LockStore {
     const at = endOfGrants(lock, holder)
     // Most locks have one grant, and an array that has grown reserves room for many.
     if (lock.grants.length === 0) lock.grants = [claim]
+    else if (at === lock.grants.length) lock.grants.push(claim)
     else lock.grants.splice(at, 0, claim)
     holder.grants.push(claim)
     if (claim.mode === 'exclusive' && claim.name.startsWith(LOCK_KINDS.object)) this.exclusiveObjectGrants++

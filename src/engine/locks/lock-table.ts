@@ -49,6 +49,7 @@ const REPORTED_HOLDERS = 16
 
 type Outcome = Pick<LockResult, 'status' | 'cycle'>
 
+const NO_CLAIMS: readonly StoredClaim[] = []
 const DONE: Outcome = { status: 'done', cycle: [] }
 
 export class LockTable implements LocksView {
@@ -105,16 +106,12 @@ export class LockTable implements LocksView {
     return nowMs - renewedMs >= limits.sqlHolderLeaseMs + this.busy.extensionMs(renewedMs)
   }
 
-  /** Each mode of a session lock is released separately, so there only the same mode will do. */
   holds(holder: HolderId, { name, mode }: LockRequest, scope: LockScope = 'transaction'): boolean {
-    const lock = this.store.lock(name)
-    const suffices = (grant: LockClaim): boolean =>
-      grant.scope === scope && (scope === 'session' ? grant.mode === mode : modeCovers(grant.mode, mode))
-    return lock !== null && hasGrant(lock, holder, suffices)
+    return isHeld(this.store.lock(name), holder, mode, scope)
   }
 
-  conflicts(request: LockRequest, holder: HolderId | null = null): boolean {
-    return this.#grantsToCheck(request).some((grant) => blocks(grant, request.mode, holder))
+  conflicts({ name, mode }: LockRequest, holder: HolderId | null = null): boolean {
+    return anyBlocks(grantsToCheck(this.store.lock(name), mode), mode, holder)
   }
 
   blockers({ session, number }: HolderId): readonly StoredHolder[] {
@@ -134,12 +131,12 @@ export class LockTable implements LocksView {
   }
 
   /** Takes the requests in order until one cannot be granted. What was granted before that stays granted. */
-  lock(holder: StoredHolder, order: Required<LockOrder>, stampMs: number): void {
+  lock(holder: StoredHolder, order: Required<LockOrder>, stampMs: number, wanted = order.wanted): void {
     const { command, scope, policy, requests } = order
     if (holder.waiting !== null) this.#free([holder], () => false)
     let outcome = DONE
     let index = 0
-    for (let granted = 0; index < requests.length && granted < order.wanted; index++) {
+    for (let granted = 0; index < requests.length && granted < wanted; index++) {
       const { name, mode } = requests[index] as LockRequest
       const taken = this.take(holder, { name, mode, scope, command }, policy === 'wait', stampMs)
       if (taken === DONE) granted++
@@ -177,9 +174,11 @@ export class LockTable implements LocksView {
       this.end(this.holders(session))
   }
 
-  /** Charges for a call of conflicts(). */
-  chargeCheck(request: LockRequest): void {
-    this.#meter.charge(STEP_COST * (2 + this.#grantsToCheck(request).length) + request.name.length)
+  /** Like conflicts(), with a charge. */
+  check({ name, mode }: LockRequest, holder: HolderId | null, lock = this.store.lock(name)): boolean {
+    const grants = grantsToCheck(lock, mode)
+    this.#meter.charge(STEP_COST * (2 + grants.length) + name.length)
+    return anyBlocks(grants, mode, holder)
   }
 
   commit(): void {
@@ -197,17 +196,16 @@ export class LockTable implements LocksView {
   take(holder: StoredHolder, request: LockClaim, mayWait: boolean, stampMs: number): Outcome {
     const lock = this.store.lock(request.name)
     this.#meter.charge(CLAIM_COST + STEP_COST * (lock?.queue.length ?? 0))
-    this.chargeCheck(request)
-    if (this.holds(holder, request, request.scope)) return DONE
+    const hasConflict = this.check(request, holder, lock)
+    if (isHeld(lock, holder, request.mode, request.scope)) return DONE
     const isFirst = lock !== null && this.goesFirst(holder, lock)
-    const ahead = isFirst || lock === null ? [] : lock.queue
     const isBlocked =
-      this.conflicts(request, holder) || ahead.some((one) => blocks(one, request.mode, holder))
+      hasConflict || (!isFirst && lock !== null && anyBlocks(lock.queue, request.mode, holder))
     if (isBlocked && !mayWait) return { status: 'busy', cycle: [] }
     const limit = this.#limits.exceededBy(holder, request)
     if (limit !== null) return { status: limit, cycle: [] }
     if (!isBlocked) {
-      this.store.grantAtOnce(holder, request)
+      this.store.grantAtOnce(holder, request, lock)
       return DONE
     }
     this.store.enqueue(holder, request, isFirst, stampMs)
@@ -265,16 +263,6 @@ export class LockTable implements LocksView {
     if (free.length > 0) this.#wake(lock, free)
   }
 
-  /**
-   * The weakest modes conflict only with a mode that excludes all other holders, so a lock with several holders is
-   * free for them. A write therefore does not get slower with the number of transactions that use its table.
-   */
-  #grantsToCheck({ name, mode }: LockRequest): readonly StoredClaim[] {
-    const grants = this.store.lock(name)?.grants ?? []
-    const isWeakest = mode === 'shared' || mode === 'key share'
-    return isWeakest && grants[0]?.holder !== grants.at(-1)?.holder ? [] : grants
-  }
-
   #wake(lock: StoredLock, requests: readonly StoredClaim[]): void {
     this.#meter.charge(requests.length * CLAIM_COST + sizeOf(lock) * STEP_COST)
     this.store.grant(lock, requests)
@@ -297,8 +285,31 @@ export class LockTable implements LocksView {
   }
 }
 
+/** Each mode of a session lock is released separately, so there only the same mode will do. */
+function isHeld(lock: StoredLock | null, holder: HolderId, mode: LockMode, scope: LockScope): boolean {
+  if (lock === null) return false
+  const suffices = (grant: LockClaim): boolean =>
+    grant.scope === scope && (grant.mode === mode || (scope !== 'session' && modeCovers(grant.mode, mode)))
+  return hasGrant(lock, holder, suffices)
+}
+
+/**
+ * The weakest modes conflict only with a mode that excludes all other holders, so a lock with several holders is
+ * free for them. A write therefore does not get slower with the number of transactions that use its table.
+ */
+function grantsToCheck(lock: StoredLock | null, mode: LockMode): readonly StoredClaim[] {
+  if (lock === null) return NO_CLAIMS
+  const { grants } = lock
+  const isWeakest = mode === 'shared' || mode === 'key share'
+  return isWeakest && grants[0]?.holder !== grants.at(-1)?.holder ? NO_CLAIMS : grants
+}
+
+function anyBlocks(claims: readonly StoredClaim[], mode: LockMode, holder: HolderId | null): boolean {
+  return claims.some((claim) => blocks(claim, mode, holder))
+}
+
 function blocks(claim: StoredClaim, mode: LockMode, holder: HolderId | null): boolean {
-  return modesConflict(mode, claim.mode) && (holder === null || compareHolders(claim.holder, holder) !== 0)
+  return (holder === null || compareHolders(claim.holder, holder) !== 0) && modesConflict(mode, claim.mode)
 }
 
 function sizeOf({ grants, queue }: StoredLock): number {
