@@ -118,6 +118,8 @@ export const STREAM_NODES_LEVEL = 15
 export const SEQUENCE_LOCKS_LEVEL = 17
 /** The `lock` command can also draw from sequences (O15). */
 export const LOCK_DRAWS_LEVEL = 17
+/** A foreign key check reads each parent once, and is charged for one read. */
+export const SINGLE_PARENT_READ_LEVEL = 17
 /** A sequence counter records how often it was replaced (F4). */
 export const SEQUENCE_GENERATIONS_LEVEL = 17
 /** Expensive commands extend the leases of lock holders (P18). */

@@ -32,7 +32,7 @@ interface NewValues {
 
 export class DeferrableKeys {
   readonly #context: WriteContext
-  readonly #unchecked = new Map<IndexShape, NewValues>()
+  #unchecked: Map<IndexShape, NewValues> | null = null
 
   constructor(context: WriteContext) {
     this.#context = context
@@ -44,7 +44,8 @@ export class DeferrableKeys {
     for (const index of rows.shape.btrees) {
       const constraint = index.definition
       if (!isDeferrable(constraint)) continue
-      const noted = this.#unchecked.get(index) ?? { rows, constraint, prefixes: new Set() }
+      this.#unchecked ??= new Map()
+      const noted: NewValues = this.#unchecked.get(index) ?? { rows, constraint, prefixes: new Set() }
       this.#unchecked.set(index, noted)
       for (const [at, { before, after, key }] of changes.entries()) {
         const prefix = after && this.#prefixOf(rows, index, after)
@@ -71,6 +72,7 @@ export class DeferrableKeys {
 
   /** Runs the checks that `isDue` selects. Returns the first violation and its table, or null if there is none. */
   check(isDue: (constraint: DeferrableConstraint) => boolean): readonly [TableShape, SqlFailure] | null {
+    if (this.#unchecked === null) return null
     const { rows: store, meter, locks } = this.#context
     for (const [index, { rows, constraint, prefixes }] of this.#unchecked) {
       if (!isDue(constraint)) continue

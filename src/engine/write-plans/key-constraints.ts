@@ -78,11 +78,11 @@ export class KeyConstraints {
   readonly #lookups: KeyLookups
   readonly #unique: DeferrableKeys
   readonly #resolved = new Set<TableDefinition>()
-  readonly #queue: Losses[] = []
+  #queue: Losses[] = []
   /** The primary keys of the rows whose parents have yet to be checked. */
-  readonly #unchecked = new Map<KeyLink, Set<ByteString>>()
+  #unchecked = new Map<KeyLink, Set<ByteString>>()
   /** The lost keys that wait for a deferred check. */
-  readonly #deferred = new Map<KeyLink, LostKey[]>()
+  #deferred: Map<KeyLink, LostKey[]> | null = null
   #isCascading = false
   /** That of the running action. */
   #origin: CascadeOrigin | null = null
@@ -110,7 +110,7 @@ export class KeyConstraints {
       keyspace,
     } = rows
     const { meter, tables, replicated } = this.#context
-    const { outgoing, incoming } = linksOf(tables.definitions, table, replicated === null)
+    const { outgoing, incoming, referenced } = linksOf(tables.definitions, table, replicated === null)
     if (!this.#resolved.has(table)) meter.charge(RESOLVE_COST * (outgoing.length + incoming.length))
     this.#resolved.add(table)
     this.#notedRows += changes.length
@@ -130,7 +130,7 @@ export class KeyConstraints {
         : { links: incoming, byIndex: new Map(), origin: this.#origin }
     if (losses !== last) this.#queue.push(losses)
     meter.charge(LINK_COST * incoming.length)
-    for (const [index, columns] of new Map(incoming.map(({ key }) => [key.parentIndex, key.parentColumns]))) {
+    for (const [index, columns] of referenced) {
       const lost: LostKey[] = losses.byIndex.get(index) ?? []
       losses.byIndex.set(index, lost)
       for (const [at, { before: stored, after }] of changes.entries()) {
@@ -248,7 +248,7 @@ export class KeyConstraints {
   /** Runs the deferred checks. Throws SqlFailure. */
   endCommand(): void {
     this.#checkUnique(() => true)
-    for (const [link, lost] of this.#deferred) this.#restrict(link, lost, true)
+    for (const [link, lost] of this.#deferred ?? []) this.#restrict(link, lost, true)
     this.#checkReferences(() => true)
   }
 
@@ -289,7 +289,7 @@ export class KeyConstraints {
         if (lost.length > 0) handle(link, lost, origin)
       }
     }
-    this.#queue.length = 0
+    this.#queue = []
   }
 
   /** Runs or defers a check. Returns true if the action changes the children instead, which is left to the caller. */
@@ -302,7 +302,8 @@ export class KeyConstraints {
       this.#lockTable(link)
       if (link.children === null) throw link.notReadyFailure()
       this.#context.meter.hold(8 * lost.length)
-      const deferred = this.#deferred.get(link) ?? []
+      this.#deferred ??= new Map()
+      const deferred: LostKey[] = this.#deferred.get(link) ?? []
       const keyspace = TableKeyspace.visibleTo(this.#owner, link.parent)
       for (const each of lost) {
         deferred.push(each)
@@ -407,9 +408,14 @@ export class KeyConstraints {
     const { meter } = this.#context
     const referencing: ReferencingRow[] = []
     meter.charge(LINK_COST * this.#unchecked.size)
-    for (const [link, keys] of this.#unchecked) {
-      if (!isDue(link)) continue
-      this.#unchecked.delete(link)
+    // Each deletion would make the Map reallocate its table.
+    const unchecked = this.#unchecked
+    this.#unchecked = new Map()
+    for (const [link, keys] of unchecked) {
+      if (!isDue(link)) {
+        this.#unchecked.set(link, keys)
+        continue
+      }
       const rows = this.#open(link.table)
       meter.hold(2 * OBJECT_BYTES * keys.size)
       for (const key of keys) {

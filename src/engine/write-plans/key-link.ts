@@ -182,6 +182,8 @@ export interface TableLinks {
   readonly outgoing: readonly KeyLink[]
   /** The keys that reference it. */
   readonly incoming: readonly KeyLink[]
+  /** The columns that those reference, by the id of their index. */
+  readonly referenced: ReadonlyMap<number, readonly number[]>
 }
 
 export function hasLinks(
@@ -198,7 +200,9 @@ const localCache: typeof replicatedCache = new WeakMap()
 export function linksOf(definitions: Definitions, table: TableDefinition, isLocal = false): TableLinks {
   const cache = isLocal ? localCache : replicatedCache
   const known = cache.get(definitions) ?? new Map<TableDefinition, TableLinks>()
-  const links = known.get(table) ?? resolve(definitions, table, isLocal)
+  const cached = known.get(table)
+  if (cached !== undefined) return cached
+  const links = resolve(definitions, table, isLocal)
   cache.set(definitions, known.set(table, links))
   return links
 }
@@ -214,11 +218,13 @@ function resolve(definitions: Definitions, table: TableDefinition, isLocal: bool
       )
       .map((key) => new KeyLink(child, key, table, table.defersKeys)),
   )
+  incoming.sort((a, b) => (a.key.oid ?? 0) - (b.key.oid ?? 0))
   return {
     outgoing: enforcedKeys(table, isLocal).map(
       (key) => new KeyLink(table, key, parentOf(key), table.defersKeys),
     ),
-    incoming: incoming.sort((a, b) => (a.key.oid ?? 0) - (b.key.oid ?? 0)),
+    incoming,
+    referenced: new Map(incoming.map(({ key }) => [key.parentIndex, key.parentColumns])),
   }
 }
 

@@ -9,6 +9,7 @@ import { limits } from '../../protocol/limits.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { keySuffix, kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
+import { SINGLE_PARENT_READ_LEVEL } from '../level.ts'
 import { objectLock, rowLock } from '../locks/lock-request.ts'
 import { COST, OBJECT_BYTES } from './budget.ts'
 import type { KeyLink } from './key-link.ts'
@@ -37,24 +38,29 @@ export class KeyLookups {
 
   /** The first of `rows` whose parent is missing, or null. `locksParents` locks the parents FOR KEY SHARE. */
   firstOrphan(rows: readonly ReferencingRow[], locksParents: boolean): ReferencingRow | null {
-    const { rows: store, locks } = this.#context
+    if (rows.length === 0) return null
+    const { rows: store, locks, replicated } = this.#context
     const wanted = new Map<ByteString, ReferencingRow>()
     for (const each of rows) {
       const key = this.#built(each.link, () => each.link.parentKeyOf(each.row, this.#owner))
       if (key !== null && !wanted.has(key)) wanted.set(key, each)
     }
-    store.needEach([...wanted], ([key, { link }]) => this.#exists(link, key))
+    let readsAgain = replicated !== null && replicated.engineLevel < SINGLE_PARENT_READ_LEVEL
+    store.needEach([...wanted.keys()], (key) => {
+      if (!this.#exists((wanted.get(key) as ReferencingRow).link, key)) readsAgain = true
+    })
     for (const [key, each] of wanted) {
       const { link } = each
       const isLocking = locksParents && locks.isChecking
       if (isLocking) locks.require(objectLock(link.key.parent, 'shared'))
       // As in PostgreSQL, a parent that another transaction has yet to commit is not waited for.
-      if (!this.#exists(link, key)) return each
+      if (readsAgain && !this.#exists(link, key)) return each
       if (!isLocking) continue
       locks.require(rowLock(key, 'key share'))
       const row = link.key.parentIndex === 0 ? null : store.get(key)
+      if (row === null) continue
       const keyspace = TableKeyspace.visibleTo(this.#owner, link.parent)
-      if (row !== null) locks.require(rowLock(keyspace.row(row.toString('latin1')), 'key share'))
+      locks.require(rowLock(keyspace.row(row.toString('latin1')), 'key share'))
     }
     return null
   }
