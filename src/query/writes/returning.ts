@@ -18,6 +18,26 @@ import { withObjectNames } from '../catalogs/rows.ts'
 import type { QueryExecution } from '../scans/query-task.ts'
 import { withoutProvisionalSeq } from '../transactions/provisional-seq.ts'
 
+interface CompiledReturning {
+  /** Frontends cache their row formats by this list. */
+  readonly columns: readonly ResultColumn[]
+  readonly evaluates: readonly Evaluate[]
+}
+
+const compiled = new WeakMap<PreparedWrite, CompiledReturning>()
+
+function compiledReturning(write: PreparedWrite): CompiledReturning {
+  let known = compiled.get(write)
+  if (known === undefined) {
+    known = {
+      columns: write.returning.map(({ shown }) => shown),
+      evaluates: write.returning.map(({ expression }) => compileOutput(expression)),
+    }
+    compiled.set(write, known)
+  }
+  return known
+}
+
 export class Returning implements QueryExecution {
   /** Complete once the execution is done. */
   readonly result: {
@@ -35,18 +55,14 @@ export class Returning implements QueryExecution {
   readonly #cells: Value[] = []
   #at = 0
 
-  constructor(
-    { table, returning }: PreparedWrite,
-    call: StatementCall,
-    frame: EvalFrame,
-    rows: readonly ReturnedRow[],
-  ) {
-    const columns = returning.map(({ shown }) => shown)
+  constructor(write: PreparedWrite, call: StatementCall, frame: EvalFrame, rows: readonly ReturnedRow[]) {
+    const { table } = write
+    const { columns, evaluates } = compiledReturning(write)
     this.result = { columns, sink: call.rows(columns), count: rows.length }
     this.#sink = withoutProvisionalSeq(withObjectNames(this.result.sink, columns, call), columns, call)
     this.#table = table
     this.#keyspace = TableKeyspace.visibleTo(call.actor.owner, table)
-    this.#evaluates = returning.map(({ expression }) => compileOutput(expression))
+    this.#evaluates = evaluates
     this.#frame = frame
     this.#row = new StoredRow(frame.context.meter)
     this.#rows = rows
