@@ -3,6 +3,7 @@
  * its process.nextTick queue are done. They are then sent in one write, with small chunks coalesced.
  */
 import type { Socket } from 'node:net'
+import { writeDirectly } from '../../frontends/connection/direct-write.ts'
 import { readShared } from '../../frontends/connection/shared-reads.ts'
 import { copyToKeep } from '../../lib/bytes.ts'
 import type { Connection, PeerIdentity } from '../../transport/network.ts'
@@ -69,7 +70,7 @@ export class RealConnection implements Connection {
     this.#pendingBytes += bytes.length
     if (this.#flushing) return
     this.#flushing = true
-    process.nextTick(this.flush)
+    process.nextTick(this.#onTick)
   }
 
   pause(): void {
@@ -97,15 +98,23 @@ export class RealConnection implements Connection {
     else if (!this.#tcpSocket.destroyed) this.#tcpSocket.resetAndDestroy()
   }
 
-  readonly flush = (): void => {
+  /** A direct write has no callback, and the drain handler must not run inside flush(). */
+  readonly #onTick = (): void => {
     this.#flushing = false
+    this.flush()
+    this.#onWritten()
+  }
+
+  flush(): void {
     const pending = this.#pending
     if (pending.length === 0 || this.#closed) return
     this.#pending = []
     this.#pendingBytes = 0
     const chunks = pending.length === 1 ? pending : coalesce(pending)
     if (chunks.length === 1) {
-      this.#socket.write(chunks[0] as Buffer, this.#onWritten)
+      const bytes = chunks[0] as Buffer
+      const written = writeDirectly(this.#socket, bytes, bytes.length)
+      if (written < bytes.length) this.#socket.write(bytes.subarray(written), this.#onWritten)
       return
     }
     this.#socket.cork()
