@@ -17,6 +17,10 @@ export class ByteReader {
     this.#end = end
   }
 
+  get isAtEnd(): boolean {
+    return this.#at === this.#end
+  }
+
   u8(): number {
     return this.#bytes[this.#take(1)] as number
   }

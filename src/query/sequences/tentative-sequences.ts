@@ -59,18 +59,12 @@ export class TentativeSequences implements SequenceAccess {
   }
 
   get draws(): readonly SequenceDraw[] {
-    return [...this.#uses.values()].map(({ sequence, count }) => ({
-      oid: sequence.oid,
-      definition: encodeObject(sequence),
-      expected: null,
-      replacement: null,
-      count,
-    }))
+    return this.#draws(false)
   }
 
   /** The same, with the counters that the attempt has assumed. */
   get predictedDraws(): readonly SequenceDraw[] {
-    return this.draws.map((draw) => ({ ...draw, expected: this.#uses.get(draw.oid)?.start ?? null }))
+    return this.#draws(true)
   }
 
   /** F11: whether a read-only transaction may draw from them. */
@@ -80,12 +74,27 @@ export class TentativeSequences implements SequenceAccess {
 
   /** Whether the attempt saw the granted counters, and drew no more than was granted. */
   isCoveredBy(granted: ReadonlyMap<number, Reservation>): boolean {
-    return [...this.#uses].every(([oid, { start, count }]) => {
-      const reservation = granted.get(oid)
-      return (
-        reservation !== undefined && count <= reservation.count && isSameCounter(start, reservation.start)
-      )
-    })
+    for (const { sequence, start, count } of this.#uses.values()) {
+      const reservation = granted.get(sequence.oid)
+      if (reservation === undefined || count > reservation.count || !isSameCounter(start, reservation.start))
+        return false
+    }
+    return true
+  }
+
+  #draws(isPredicted: boolean): readonly SequenceDraw[] {
+    const draws: SequenceDraw[] = []
+    for (const { sequence, start, count } of this.#uses.values()) {
+      const expected = isPredicted ? start : null
+      draws.push({
+        oid: sequence.oid,
+        definition: encodeObject(sequence),
+        expected,
+        replacement: null,
+        count,
+      })
+    }
+    return draws
   }
 
   #use(oid: number): SequenceUse {

@@ -29,11 +29,14 @@ export function inTransaction(
   done: Done,
 ): void {
   // A write must not miss rows, whatever the session has chosen for its reads.
-  const options = { ...call.options, consistency: 'linearizable' } as const
+  const options: StatementCall['options'] =
+    call.options.consistency === 'linearizable'
+      ? call.options
+      : { ...call.options, consistency: 'linearizable' }
   const open = call.transaction
   if (open !== null) {
     const { state } = open
-    const inner = { ...call, options, transaction: open }
+    const inner = (options === call.options ? call : { ...call, options }) as TransactionCall
     // P23: a savepoint outlives this staging, but not one after the statement.
     if (isStagingDue(open)) return stageAll(workOf(inner))((failure) => done(failure ?? { kind: 'again' }))
     return runWithinLimits(inner, run, (outcome) => {

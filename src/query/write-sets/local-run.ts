@@ -46,6 +46,7 @@ import { NeededLocks } from './needed-locks.ts'
 export const KEPT_BYTES = 32 * 1024
 /** O15: only short transactions draw with their locks, because a wrong prediction sends all requests twice. */
 const DRAWING_LOCKS_MAX = 256
+const NOT_RESERVED: ReadonlyMap<number, Reservation> = new Map()
 
 /** May run many times, and must have no effect outside `context`. It throws SqlFailure, and passes all else on. */
 export type LocalWork<T> = (context: PrivateContext, statement: StatementContext) => T
@@ -107,7 +108,7 @@ export class LocalRun<T> {
   readonly #nowMicros: number
   #isFresh: boolean
   #taken: readonly LockRequest[] = []
-  #reserved: ReadonlyMap<number, Reservation> = new Map()
+  #reserved: ReadonlyMap<number, Reservation> = NOT_RESERVED
   #draws: readonly SequenceDraw[] = []
   #hasPredicted = false
   #kept: LocalAttempt<T> | null = null
@@ -212,17 +213,17 @@ export class LocalRun<T> {
     if (call.session.isReadOnly && !sequences.areTemporary)
       return this.#done(failed(new SqlFailure('READ_ONLY', ['nextval() or setval()'])))
     if (records !== null) this.#kept = attempt
-    const drawLocks = keepsSequenceLocks(call) ? sequenceLocks(call, draws) : []
+    const drawLocks = draws.length > 0 && keepsSequenceLocks(call) ? sequenceLocks(call, draws) : []
     for (const lock of drawLocks) locks.require(lock)
     const missing = [...locks.missing.values()]
-    const objects = missing.filter(({ mode }) => mode === 'shared')
+    const objects = missing.filter(isOnObject)
     if (!sequences.isCoveredBy(this.#reserved)) {
       // Whoever has locked a table or sequence may be about to set the counter.
-      this.#reserved = new Map()
+      this.#reserved = NOT_RESERVED
       if (objects.some((lock) => this.#holder.isBlocked(lock))) return this.#lock(objects)
       const hasFewLocks = missing.length > 0 && this.#holder.lockCount + missing.length <= DRAWING_LOCKS_MAX
       if (this.#hasPredicted || !hasFewLocks || !mayDrawWithLocks(call)) return this.#draw(draws)
-      return this.#drawWithLocks(sequences.predictedDraws, [...new Set([...objects, ...missing])])
+      return this.#drawWithLocks(sequences.predictedDraws, objectsFirst(missing))
     }
     if (objects.length > 0 && drawLocks.length > 0) return this.#lockAfterDraw(objects, missing)
     if (missing.length > 0) return this.#lock(missing)
@@ -289,10 +290,10 @@ export class LocalRun<T> {
   #lockAfterDraw(objects: readonly LockRequest[], requests: readonly LockRequest[]): void {
     this.#isFresh = true
     this.#taken = this.#taken.concat(requests)
-    this.#holder.lock(this.options.call, [...new Set([...objects, ...requests])], 'nowait', (error) => {
+    this.#holder.lock(this.options.call, objectsFirst(requests), 'nowait', (error) => {
       const isBusy = isLockBusy(error)
       const mustWait = isBusy && !objects.every((lock) => this.#holder.holds(lock))
-      if (mustWait || !this.#draws.every((draw) => this.#isStillReserved(draw))) this.#reserved = new Map()
+      if (mustWait || !this.#draws.every((draw) => this.#isStillReserved(draw))) this.#reserved = NOT_RESERVED
       if (mustWait) this.#lock(objects)
       else this.#next(isBusy ? null : error, false)
     })
@@ -309,6 +310,16 @@ export class LocalRun<T> {
     const lead = (value - afterDraw(sequence, start, draw).value) * sequence.increment
     return sequence.isCyclic || lead > 0n || (lead === 0n && isCalled)
   }
+}
+
+function isOnObject({ mode }: LockRequest): boolean {
+  return mode === 'shared'
+}
+
+function objectsFirst(requests: readonly LockRequest[]): readonly LockRequest[] {
+  const ordered = requests.filter(isOnObject)
+  for (const request of requests) if (!isOnObject(request)) ordered.push(request)
+  return ordered
 }
 
 function isLockBusy(error: StatementError | null): boolean {

@@ -17,9 +17,9 @@ import type { Holder } from '../locks/holder.ts'
 export class NeededLocks implements LockCheck {
   readonly isChecking = true
   /** By name, in the order in which they were first needed. */
-  readonly missing = new Map<ByteString, LockRequest>()
+  missing = new Map<ByteString, LockRequest>()
   readonly #required = new Set<ByteString>()
-  readonly #momentary = new Set<ByteString>()
+  #momentary: Set<ByteString> | null = null
   readonly #holder: Holder
   readonly #definitions: Definitions
   #hasSkippedWork = false
@@ -36,16 +36,19 @@ export class NeededLocks implements LockCheck {
 
   /** O15: whether the attempt could have gone differently with other grants. */
   get hasAffectedAttempt(): boolean {
-    return this.#hasSkippedWork || this.#momentary.size > 0
+    return this.#hasSkippedWork || this.#momentary !== null
   }
 
   removeGranted(): void {
-    for (const [name, request] of this.missing) if (this.#holder.holds(request)) this.missing.delete(name)
+    const requests = this.missing.values()
+    this.missing = new Map()
+    for (const request of requests) if (!this.#holder.holds(request)) this.missing.set(request.name, request)
   }
 
   require(request: LockRequest, isMomentary = false): void {
     const { name, mode } = request
-    ;(isMomentary ? this.#momentary : this.#required).add(name)
+    if (isMomentary) this.#momentary = (this.#momentary ?? new Set<ByteString>()).add(name)
+    else this.#required.add(name)
     const known = this.missing.get(name)
     if (known !== undefined && modeCovers(known.mode, mode)) return
     if (name.startsWith(LOCK_KINDS.row) && this.#isPrivate(name.slice(1))) return
@@ -73,7 +76,7 @@ export class NeededLocks implements LockCheck {
    */
   isUnneeded({ name }: LockRequest, exists: (storageKey: ByteString) => boolean): boolean {
     if (!name.startsWith(LOCK_KINDS.row) || this.#required.has(name)) return false
-    return this.#momentary.has(name) || !exists(name.slice(1))
+    return this.#momentary?.has(name) || !exists(name.slice(1))
   }
 
   /** No other session can lock or change a new row's hidden key, or a table that this one has locked exclusively. */

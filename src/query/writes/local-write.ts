@@ -21,7 +21,7 @@ import { hasOutdatedGrants } from '../privileges/holders.ts'
 import { failed, type StatementOutcome } from '../runtime/outcome.ts'
 import { KEPT_BYTES, type LocalOutcome, runLocally } from '../write-sets/local-run.ts'
 import { keptBatchBytes, PlanBatches, type RunPlanWork } from './plan-batches.ts'
-import { type FinderDone, isFinder, type StatementPart, type WriteDeps } from './statement-part.ts'
+import { isFinder, type StatementPart, type WriteDeps } from './statement-part.ts'
 import { fireAfterLocalRun } from './triggers/after-local-run.ts'
 import { commitWithInsert, triggerEndedBy } from './triggers/final-insert.ts'
 
@@ -77,14 +77,14 @@ export function runWritePlanLocally(
     call.control.heldBytes -= inputBytes
     done(outcome)
   }
-  const local = { ...inputs, found: null }
+  const local = inputs.found === null ? inputs : { ...inputs, found: null }
   if (isBatched) new PlanBatches(call, plan, local, run).run(end)
   else run((tables, frame) => runStatement(tables, plan, local, frame), end)
 }
 
 /** A row that has not changed since the search still matches, and its condition can be a list of thousands of rows. */
 function localPlan(plan: CompiledWritePlan, found: SearchSnapshot | null): CompiledWritePlan {
-  if (plan.kind === 'insert') return { ...plan, basis: null }
+  if (plan.kind === 'insert') return plan.basis === null ? plan : { ...plan, basis: null }
   const matches = plan.target.condition
   if (found === null || matches === null) return plan
   const condition: Evaluate = (row, frame) => Number(row.at(SEQ_COLUMN)) <= found.seq || matches(row, frame)
@@ -128,22 +128,19 @@ export function runPartLocally(
       done({ kind: 'error', error: errorOf(host, error) })
     }
   }
-  const write: FinderDone = (found) => {
-    if (found.kind !== 'found') return done(found)
-    runWritePlanLocally(
-      call,
-      { template, inputs: { values, ...found.inputs } },
-      isFinder(inputs),
-      answer,
-      afterEvent && nowMs,
-    )
-  }
-  if (isFinder(inputs)) return inputs.begin(write)
-  const plan = { template, inputs: { values, ...inputs } }
+  const planWith = ({ rows, keys, found }: Omit<WritePlan['inputs'], 'values'>): WritePlan => ({
+    template,
+    inputs: { values, rows, keys, found },
+  })
+  const write = (plan: WritePlan): void =>
+    runWritePlanLocally(call, plan, isFinder(inputs), answer, afterEvent && nowMs)
+  if (isFinder(inputs))
+    return inputs.begin((found) => (found.kind === 'found' ? write(planWith(found.inputs)) : done(found)))
+  const plan = planWith(inputs)
   const isPlain = afterEvent === undefined && output === null
   const last = isPlain ? triggerEndedBy(call, plan, () => sizeOfInputs(plan.inputs)) : null
-  if (last === null) return write({ kind: 'found', inputs })
+  if (last === null) return write(plan)
   commitWithInsert(last, call, plan, nowMs, () =>
-    last.outcome === null ? write({ kind: 'found', inputs }) : part.answer({ count: 1, rows: null }, done),
+    last.outcome === null ? write(plan) : part.answer({ count: 1, rows: null }, done),
   )
 }

@@ -73,7 +73,7 @@ export function encodeSection(
 }
 
 export function sectionReader(section: Buffer): ByteReader {
-  return new ByteReader(section.subarray(1))
+  return new ByteReader(section, 1)
 }
 
 /** The lengths and the `_seq` of a row. The head of its section takes less. */
@@ -108,9 +108,7 @@ export function readCommittedTable(reader: ByteReader): CommittedTable {
     const [key, replacedSeq, bytes] = [reader.byteString(), reader.u64(), reader.bytes()]
     return { key, replacedSeq, bytes: bytes.length === 0 ? null : bytes }
   })
-  const rest = reader.rest()
-  const more = new ByteReader(rest)
-  const lost = rest.length === 0 ? [] : more.list(() => ({ key: more.byteString(), bytes: more.bytes() }))
+  const lost = reader.isAtEnd ? [] : reader.list(() => ({ key: reader.byteString(), bytes: reader.bytes() }))
   return { table, rows, lost }
 }
 

@@ -11,6 +11,8 @@ import { readOptional, writeOptional } from './codec.ts'
 const IS_CALLED = 1
 const HAS_GENERATION = 2
 
+const LINE_FEED = 0x0a
+
 export interface SequenceDraw {
   readonly oid: number
   /** The encoded definition. If it has changed, the statement must be planned again. */
@@ -59,7 +61,7 @@ export function encodeDrawReply({ isApplied, counters }: DrawReply): Buffer {
 }
 
 export function decodeDrawReply(reply: Buffer): DrawReply {
-  const reader = new ByteReader(reply.subarray(reply.indexOf('\n') + 1, -2))
+  const reader = new ByteReader(reply, reply.indexOf(LINE_FEED) + 1, reply.length - 2)
   return { isApplied: reader.u8() === 1, counters: reader.list(() => readCounter(reader)) }
 }
 
