@@ -194,9 +194,26 @@ function sendDraw(
   else if (keepsSequenceLocks(call)) holderOf(host, call.session).writeKeepingLocks(call, command, done)
   // The session's holder is in the shard. No holder of the meta group waits for that, so there can be no deadlock.
   else if ((call.transaction?.host ?? host) !== host) newHolder(host, call.session).write(call, command, done)
-  else if (hasLocksIn(host, call)) holderOf(host, call.session).writeKeepingLocks(call, command, done)
+  else if (hasLocksIn(host, call)) drawKeepingOtherLocks(host, call, command, locks, done)
   // CLOSE does not wait for the cursor's last draw, which must not release the locks of later statements.
   else if (isHeldCursor(call)) newHolder(host, call.session).write(call, command, done, firstLocks)
   else if (firstLocks === undefined) sendWrite(host, call, command, done)
   else holderOf(host, call.session).write(call, command, done, firstLocks)
+}
+
+function drawKeepingOtherLocks(
+  host: QueryHost,
+  call: StatementCall,
+  command: Command,
+  locks: readonly LockRequest[],
+  done: HeldWriteDone,
+): void {
+  const holder = holderOf(host, call.session)
+  holder.writeKeepingLocks(call, command, (result) => {
+    // Outside a transaction, nothing else would release the locks that a cursor has waited for.
+    const mustRelease = isHeldCursor(call) && call.session.transaction === null
+    const taken = mustRelease ? locks.filter((lock) => holder.holds(lock)) : []
+    if (taken.length === 0) done(result)
+    else holder.releaseUnneeded(taken, () => done(result))
+  })
 }
