@@ -127,7 +127,9 @@ export function createIndex(scope: ChoiceScope, isGin = false): ModeledStatement
   const id = scope.fresh('index')
   const role = isGin ? 'INDEX' : choices.pick(['INDEX', 'UNIQUE INDEX'] as const)
   const first = scope.columnToIndex()
-  const names = choices.chance(20) ? [first, scope.column(first).name] : [first]
+  // The tokens of a GIN index are computed from numbers.
+  const excluded = isGin ? [first, ENUM_COLUMN] : [first]
+  const names = choices.chance(20) ? [first, scope.column(...excluded).name] : [first]
   const isOnExpression = !isGin && names.length === 1 && choices.chance(20)
   const positive = choices.chance(20) ? scope.column(ENUM_COLUMN).name : null
   const concurrently = scope.changes ? '' : scope.maybe(50, 'CONCURRENTLY')
