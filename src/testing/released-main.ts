@@ -23,6 +23,7 @@ import type * as sessions from './postgres/local-session.ts'
 import { makeBackup } from './released/backups.ts'
 import { makeDirectory } from './released/directories.ts'
 import { writeFixture } from './released/fixtures.ts'
+import type * as groupLogs from './released/group-logs.ts'
 import { play } from './released/replies.ts'
 import { playTransactions } from './released/transactions.ts'
 import { playSql, type RecordedSqlSession } from './released/write-plans.ts'
@@ -55,6 +56,13 @@ async function recordTransactions(): Promise<RecordedSqlSession> {
   return playTransactions((other) => new LocalSession(other?.node), level)
 }
 
+async function recordGroups(): Promise<RecordedSqlSession[]> {
+  const { playGroups }: typeof groupLogs = await import(
+    pathToFileURL(resolve(dist, 'testing/released/group-logs.js')).href
+  )
+  return playGroups()
+}
+
 const kinds: Readonly<Record<string, () => Promise<void>>> = {
   replies: async () => {
     const { EngineClient }: typeof clients = await import(
@@ -69,7 +77,8 @@ const kinds: Readonly<Record<string, () => Promise<void>>> = {
     )
     const session = playSql(() => new SqlEngine(undefined, level))
     const later = level >= TRANSACTIONS_LEVEL && { transactions: await recordTransactions() }
-    await writeFixture('programs', level, { writtenBy, ...session, ...later })
+    const sharded = level >= SHARDS_LEVEL && { groups: await recordGroups() }
+    await writeFixture('programs', level, { writtenBy, ...session, ...later, ...sharded })
   },
   folder: () => storeDirectory('folder'),
   backup: () => storeBackup('backup'),

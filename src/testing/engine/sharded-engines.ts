@@ -106,10 +106,10 @@ function assumingRows({ code, args }: OwnCommand): OwnCommand {
   return { code, args: [encodeSchemaChange({ ...change, tables }), ...args.slice(1)] }
 }
 
-function groupEngine(group: number, count: number): SqlEngine {
+export function groupEngine(group: number, count: number, level = ENGINE_LEVEL): SqlEngine {
   const sql = new SqlEngine(
     new MapStore({ random: new SeededRandom(group) }),
-    group === 0 ? ENGINE_LEVEL : FIRST_LEVEL,
+    group === 0 ? level : FIRST_LEVEL,
   )
   sql.engine.assignGroup({ group, count })
   return sql

@@ -1,9 +1,11 @@
 /** Generator of the backup fixtures: a node takes a scheduled backup and archives the log of later writes. */
+
 import { mkdir, readdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { LEASES_LEVEL, ORDERS_LEVEL, SLOTS_LEVEL, SQL_LEVEL } from '../../engine/level.ts'
-import { ROUTINES_LEVEL, TOPICS_LEVEL, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
+import { ROUTINES_LEVEL, TEMPORARY_LEVEL, TOPICS_LEVEL, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { readMetrics } from '../clients/metrics-text.ts'
+import { freePorts } from '../free-ports.ts'
 import { withCluster } from '../processes/cluster.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 import { withTemporaryFolder } from '../processes/temporary-folder.ts'
@@ -18,7 +20,7 @@ import { fillSlotsAndLocks } from './slots-and-locks.ts'
 import { type NodeContents, readNodeContents } from './stored-data.ts'
 import { fillTables } from './tables.ts'
 import { fillTopicsAndFiles } from './topics-and-files.ts'
-import { fillTransactions } from './transactions.ts'
+import { fillTransactions, holdLocks } from './transactions.ts'
 
 const KEY = 'a key that everybody may know: it encrypts nothing of value'
 
@@ -27,7 +29,11 @@ export async function makeBackup(
   { entry, level, writtenBy }: FixtureWriter,
 ): Promise<Fixture<'backup'>> {
   const isSharded = kind === 'sharded-backup'
-  const flags = { ...SMALL_FILES, ...(isSharded && (await shardFlags())) }
+  const flags = {
+    ...SMALL_FILES,
+    ...(level >= TEMPORARY_LEVEL && { 'postgres-port': await freePorts(1) }),
+    ...(isSharded && (await shardFlags())),
+  }
   return withTemporaryFolder('backups', async (folder) => {
     const data = join(folder, 'data')
     const destination = join(folder, 'place')
@@ -76,12 +82,18 @@ async function awaitBackupAndLog(
   if (level >= TOPICS_LEVEL) await fillTopicsAndFiles(node, 'late')
   if (level >= ROUTINES_LEVEL) await fillFeatures(node, 'late')
   if (isSharded) await fillShards(node, 'late')
+  // A restore must end this session, with its locks and its temporary table.
+  const port = Number(node.options.flags['postgres-port'])
+  const holder = level >= TEMPORARY_LEVEL ? await holdLocks(port, level) : null
   const writtenMs = Date.now()
   await until('the log to be archived', async () => {
     const metric = await readMetrics(node)
     return metric('kvorum_backup_log_timestamp_seconds') * 1_000 > writtenMs
   })
-  return readNodeContents(node, level)
+  const contents = await readNodeContents(node, level)
+  await node.kill()
+  holder?.close()
+  return contents
 }
 
 async function filesIn(destination: string): Promise<string[]> {

@@ -10,7 +10,7 @@ import { type Fixture, type FixtureWriter, pack } from './fixtures.ts'
 import { fillLeases } from './leases.ts'
 import { fillOrderedCollections } from './ordered-collections.ts'
 import { fillFeatures } from './schema-features.ts'
-import { fillShards, shardFlags } from './shards.ts'
+import { fillShards, moveShard, shardFlags } from './shards.ts'
 import { fillSlotsAndLocks } from './slots-and-locks.ts'
 import { readNodeContents } from './stored-data.ts'
 import { fillTables } from './tables.ts'
@@ -34,7 +34,11 @@ export async function makeDirectory(
     ...(hasTransactions && { 'postgres-port': port }),
     ...(isSharded && (await shardFlags())),
   }
-  return withCluster({ size: 1, entry, flags }, async (cluster) => {
+  const spare = isSharded && {
+    spares: 1,
+    nodeFlags: [{}, { ...(await shardFlags()), 'postgres-port': 'off' }],
+  }
+  return withCluster({ size: 1, entry, flags, ...spare }, async (cluster) => {
     const node = cluster.node(0)
     if (level >= ORDERS_LEVEL) await fillOrderedCollections(node, level, 'table')
     if (level >= LEASES_LEVEL) await fillLeases(node, 'table')
@@ -43,6 +47,7 @@ export async function makeDirectory(
     if (level >= TOPICS_LEVEL) await fillTopicsAndFiles(node, 'early')
     if (level >= ROUTINES_LEVEL) await fillFeatures(node, 'early')
     if (isSharded) {
+      await moveShard(node, cluster.node(1))
       await fillShards(node, 'early')
       await runSql(node, 'CLUSTER SNAPSHOT')
     }

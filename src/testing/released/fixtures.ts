@@ -38,6 +38,8 @@ interface Kinds {
   readonly programs: RecordedSqlSession & {
     /** Locks and commits, from the cluster version that introduced them. */
     readonly transactions?: RecordedSqlSession
+    /** The groups of a sharded cluster, likewise. */
+    readonly groups?: readonly RecordedSqlSession[]
   }
   /** A backup destination with one backup and the log after it. */
   readonly backup: StoredBackups

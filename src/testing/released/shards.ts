@@ -1,8 +1,12 @@
 /** Fixtures of what only a sharded cluster stores: in each shard, Redis Cluster keys and rows that feed a topic. */
+
 import assert from 'node:assert/strict'
+import { readdir } from 'node:fs/promises'
+import { join } from 'node:path'
 import { keySlot, shardOfSlot } from '../../protocol/shards.ts'
 import { rowsOf, runSql } from '../clients/sql-request.ts'
 import { freePorts } from '../free-ports.ts'
+import { askKvorum, peerAddress } from '../processes/kvorum.ts'
 import { NodeProcess } from '../processes/node-process.ts'
 import { namesInShards } from '../processes/shard-names.ts'
 import { until } from '../processes/wait.ts'
@@ -16,7 +20,7 @@ const OWNERS = namesInShards(SHARDS, SHARDS)
 const HASH_TAGS = ['{a}', '{b}']
 
 export async function shardFlags(): Promise<Readonly<Record<string, number>>> {
-  return { shards: SHARDS, 'redis-cluster-port': await freePorts(SHARDS) }
+  return { shards: SHARDS, replicas: 1, 'redis-cluster-port': await freePorts(SHARDS) }
 }
 
 async function onKey(
@@ -43,6 +47,18 @@ export async function fillShards(node: NodeProcess, part: (typeof PARTS)[number]
   }
   await runSql(node, `CREATE UNIQUE INDEX ${part}_by_name ON ${table} (name)`)
   for (const tag of HASH_TAGS) await onKey(node, 'SET', tag + part, tag, 'PXAT', `${FAR_MS}`)
+}
+
+/** Moves a shard to `spare` and back, so that `node` has deleted a replica and has one of a later generation. */
+export async function moveShard(node: NodeProcess, spare: NodeProcess): Promise<void> {
+  spare.start()
+  await askKvorum(node, 'node', 'add', spare.name, peerAddress(spare))
+  await until(
+    'the move of a shard',
+    async () => (await readdir(join(node.options.data, 'shards'))).length < SHARDS,
+  )
+  await askKvorum(node, 'node', 'remove', spare.name)
+  await spare.kill()
 }
 
 export async function verifyShards(node: NodeProcess): Promise<void> {

@@ -2,15 +2,24 @@
  * Fixtures of cluster version 13: foreign keys, commits with schema changes, and lock holders in the stored data
  * directories, backups and logs. Version 14 adds large transactions.
  */
+
 import assert from 'node:assert/strict'
+import { JOB_CAUSE_LEVEL } from '../../engine/level.ts'
 import type { DecodedCommand } from '../../protocol/commands.ts'
-import { BULK_LOAD_LEVEL, ROUTINES_LEVEL, TEMPORARY_LEVEL, TOPICS_LEVEL } from '../../sql/environment.ts'
+import {
+  BULK_LOAD_LEVEL,
+  ROUTINES_LEVEL,
+  TEMPORARY_LEVEL,
+  TOPICS_LEVEL,
+  WIDE_VERSIONS_LEVEL,
+} from '../../sql/environment.ts'
 import { rowsOf, runSql } from '../clients/sql-request.ts'
 import type { FakeExecutor } from '../frontends/fake-executor.ts'
 import type { LocalSession } from '../postgres/local-session.ts'
 import type { ScriptSession } from '../postgres/scripts.ts'
 import { WireClient } from '../postgres/wire-client.ts'
 import type { NodeEndpoint } from '../processes/node-process.ts'
+import { setTableVersions } from '../queries/table-versions.ts'
 import { digestOf } from './replies.ts'
 import { featureStatements } from './schema-features.ts'
 import { topicStatements } from './topics-and-files.ts'
@@ -119,6 +128,15 @@ export async function playTransactions(
   for (const sql of transactions('early', level)) await succeed(session, sql)
   if (level >= TOPICS_LEVEL) for (const sql of topicStatements('early')) await succeed(session, sql)
   if (level >= ROUTINES_LEVEL) for (const sql of featureStatements('early')) await succeed(session, sql)
+  if (level >= JOB_CAUSE_LEVEL) {
+    await succeed(
+      session,
+      'CREATE USER TABLE owned (id int PRIMARY KEY, n int); INSERT INTO owned VALUES (1)',
+    )
+    assert.ok('error' in (await session.query('ALTER TABLE owned ALTER n SET NOT NULL')))
+  }
+  // The rows that follow use all three bytes of their version.
+  if (level >= WIDE_VERSIONS_LEVEL) await setTableVersions(session.node, 0x010203)
   await succeed(
     session,
     `BEGIN ISOLATION LEVEL SERIALIZABLE; TABLE early.orders; NOTIFY news, 'text';

@@ -2,14 +2,16 @@
  * Tests that SQL write plans from released versions still have the same effects, because nodes of two versions execute
  * the same log.
  */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { SQL_LEVEL } from '../../engine/level.ts'
+import { ENGINE_LEVEL, SHARDS_LEVEL, SQL_LEVEL } from '../../engine/level.ts'
 import { must } from '../../lib/assert.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlEngine } from '../engine/sql-engine.ts'
 import { FakeExecutor } from '../frontends/fake-executor.ts'
 import { LAST_STORED_LEVEL, readFixture } from './fixtures.ts'
+import { playGroups, replayGroup } from './group-logs.ts'
 import { replayTransactions } from './transactions.ts'
 import { runWritePlans } from './write-plans.ts'
 
@@ -26,5 +28,15 @@ for (let level = TRANSACTIONS_LEVEL; level <= LAST_STORED_LEVEL; level++) {
   test(`R7: locks and commits do at engine level ${level} what they did when it was released`, async () => {
     const { commands, ...then } = must((await readFixture('programs', level)).transactions, 'transactions')
     assert.deepEqual(replayTransactions(new FakeExecutor({ engineLevel: level }), commands), then)
+  })
+}
+
+// An open version has no stored fixtures, so this build records them.
+for (let level = SHARDS_LEVEL; level <= ENGINE_LEVEL; level++) {
+  test(`R7: the groups of a sharded cluster replay their logs of cluster version ${level}`, async () => {
+    const groups =
+      level > LAST_STORED_LEVEL ? await playGroups() : (await readFixture('programs', level)).groups
+    for (const [group, { commands, ...then }] of must(groups, 'logs of groups').entries())
+      assert.deepEqual(replayGroup(group, level, commands), then, `group ${group}`)
   })
 }
