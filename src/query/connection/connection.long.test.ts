@@ -115,6 +115,14 @@ test('P7: a repeated Parse is described again only if its answer may differ', as
     assert.equal(await types(), expected, change)
     await run(connection, undo)
   }
+  await run(connection, 'CREATE ROLE reader')
+  await run(connection, 'GRANT CONNECT ON DATABASE kvorum TO reader; GRANT SELECT ON t TO reader')
+  // A session that has had a temporary table bypasses the cache.
+  const other = await new LocalSession(node).connection()
+  await run(other, 'SET search_path = public; SET ROLE reader')
+  assert.equal(await types(other), 'integer,text,text')
+  await run(other, 'SET ROLE guest')
+  assert.equal(await types(other), '42501')
   const [ann, bob] = [new TestAccount('ann', 'service'), new TestAccount('bob', 'user')]
   const typesFor = async ({ principal }: TestAccount): Promise<string | undefined> => {
     const own = await new LocalSession(node, { principal }).connection()
