@@ -324,3 +324,14 @@ test('R7: no table exceeds 65,000 versions while a member may read only two byte
   assert.equal(await run(session, 'ALTER TABLE t ADD a int'), '')
   assert.equal(await run(session, 'ALTER TABLE t ADD b int'), '54000')
 })
+
+test('F23: a large write goes on if a partition is dropped while it waits for the parent', async () => {
+  const session = await sessionWith()
+  const other = new LocalSession(session.node, { processId: 2 })
+  await run(other, 'BEGIN; DROP TABLE low')
+  const rows = Array.from({ length: MANY }, (_, at) => `(${20 + at}, 1)`)
+  const written = run(session, 'BEGIN', `INSERT INTO t VALUES ${rows}`, 'COMMIT', 'SELECT sum(n) FROM t')
+  while (!session.node.executor.engine.locks.holders().some(({ waiting }) => waiting)) await setImmediate()
+  await run(other, 'COMMIT')
+  assert.equal(await written, `${MANY}`)
+})

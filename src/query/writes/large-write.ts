@@ -104,13 +104,20 @@ export function beginLargeWrite(
     transaction.restore({ ...transaction.state, constraints: { ...constraints, postponed } })
     done(null)
   }
-  return inSequence([
-    ...required.map((each) => refuseFiles(run, each)),
-    ...[table, ...partitions].map(({ oid }) => makePrivate(run, must(oid, 'OID of a table'))),
-    ...others.map((other) => makePrivateUnlessLinked(run, other)),
-    stageAll(run),
-    postpone,
-  ])
+  const oid = must(table.oid, 'OID of a table')
+  const copyOthers: WorkStep = (done) => {
+    // F23: partitions can come and go until their parent is locked.
+    const locked = must(transaction.schema.newest.tableByOid(oid), 'locked table')
+    if (locked.partitioning?.revision !== table.partitioning?.revision)
+      return beginLargeWrite(run, locked, cascades, cause)(done)
+    inSequence([
+      ...partitions.map((each) => makePrivate(run, must(each.oid, 'OID of a table'))),
+      ...others.map((other) => makePrivateUnlessLinked(run, other)),
+      stageAll(run),
+      postpone,
+    ])(done)
+  }
+  return inSequence([...required.map((each) => refuseFiles(run, each)), makePrivate(run, oid), copyOthers])
 }
 
 function notPrivate({ name }: TableDefinition): SqlFailure {
