@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { POSTGRES_LEVEL, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
-import { LocalSession } from '../../testing/postgres/local-session.ts'
+import { LocalSession, RecordedOutput } from '../../testing/postgres/local-session.ts'
 import { answerText } from '../../testing/postgres/wire-client.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 import { SqlDispatcher } from '../writes/dispatcher.ts'
@@ -38,6 +38,20 @@ for (const level of [POSTGRES_LEVEL, TRANSACTIONS_LEVEL]) {
     const returned = await run('SELECT 1; INSERT INTO t VALUES (3) RETURNING _seq')
     assert.equal(returned, await run('SELECT _seq FROM t WHERE id = 3'))
   })
+
+  for (const text of [
+    'BEGIN; $ RETURNING _seq; COMMIT',
+    '$; SELECT _seq FROM t',
+    '$; UPDATE t SET n = 0 RETURNING _seq',
+  ])
+    test(`R7: at version ${level}, "${text}" sees the final _seq if $ draws in a query`, async (t) => {
+      const session = new LocalSession(new SqlNode({ engineLevel: level }))
+      await session.query('CREATE TABLE t (id serial PRIMARY KEY, n int)')
+      const { mock } = t.mock.method(RecordedOutput.prototype, 'row')
+      await session.query(text.replace('$', "INSERT INTO t SELECT nextval('t_id_seq')"))
+      const shown = `${mock.calls[0]?.arguments[0]}`
+      assert.equal(shown, answerText(await session.query('SELECT _seq FROM t')))
+    })
 
   test(`R7: at version ${level}, ALTER TABLE can widen a column that it adds`, async () => {
     const run = await open(level)

@@ -19,14 +19,19 @@ import type { PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
 export class CommandFit {
   readonly #definitions: Definitions
   readonly #hasWriteSets: boolean
-  readonly #isRequest: boolean
   /** The ids of the tables that the statements so far may change. */
   readonly #written = new Set<number>()
+  #drawsAtGateway = false
+  #usesRowVersions = false
 
-  constructor(definitions: Definitions, clusterVersion: number, isRequest: boolean) {
-    this.#isRequest = isRequest
+  constructor(definitions: Definitions, clusterVersion: number) {
     this.#definitions = definitions
     this.#hasWriteSets = clusterVersion >= TRANSACTIONS_LEVEL
+  }
+
+  /** Whether a connection should use a write set although all statements fit. R7: that has no final `_seq`. */
+  get prefersWriteSet(): boolean {
+    return this.#hasWriteSets && this.#drawsAtGateway && !this.#usesRowVersions
   }
 
   addWrite(plan: PreparedWrite): SqlFailure | null {
@@ -46,13 +51,14 @@ export class CommandFit {
           written.add(child.id)
       }
     }
-    const needsWriteSet =
-      usesSession(uses) || writesUntilCommit(uses) || (!this.#isRequest && drawsAtGateway(plan))
-    return this.#hasWriteSets && needsWriteSet ? noWritePlan(verb) : null
+    this.#drawsAtGateway ||= drawsAtGateway(plan)
+    this.#usesRowVersions ||= uses.rowVersions === true
+    return this.#hasWriteSets && (usesSession(uses) || writesUntilCommit(uses)) ? noWritePlan(verb) : null
   }
 
   addQuery(plan: QueryPlan, statement: StatementSyntax): SqlFailure | null {
     const { tableQuery, uses, columns } = plan
+    this.#usesRowVersions ||= uses.rowVersions === true
     const misfit = tableQuery === null ? this.#earlyMisfit(plan, statement) : applyMisfit(tableQuery)
     // Without write sets, the remaining cases fail only when they are reached.
     if (misfit !== null || !this.#hasWriteSets) return misfit

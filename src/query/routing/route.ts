@@ -134,7 +134,9 @@ function firstRoute(statement: RoutedStatement, state: RoutingState): ChosenRout
   if (writesUntilCommit(uses) && mayOpenTransaction(state)) return 'transaction'
   if (statement.kind === 'write plan' && statement.foreignUse !== 'rows') {
     if (isOpen) return 'local run'
-    if (state.isInBlock && drawsAtGateway(statement.plan) && mayOpenTransaction(state)) return 'transaction'
+    // R7: a write set has no final `_seq` to show.
+    const prefersWriteSet = state.isInBlock && drawsAtGateway(statement.plan) && !uses.rowVersions
+    if (prefersWriteSet && mayOpenTransaction(state)) return 'transaction'
     if (statement.foreignUse !== 'sequences' && !uses.triggers) return 'write plan'
     return callerCommits(state) ? 'transaction' : 'local run'
   }

@@ -170,13 +170,14 @@ export class SqlDispatcher {
     const context = new GatewayContext(this.#deps.host, first)
     const deps = this.#deps.host.hosts.hasShards ? this.#enterCommand(calls, context, done) : this.#deps
     if (deps === null) return
-    const fit = new CommandFit(first.definitions, first.environment.clusterVersion, first.isRequest)
+    const fit = new CommandFit(first.definitions, first.environment.clusterVersion)
     const parts: StatementPart[] = []
     for (const [index, call] of calls.entries()) {
       const part = atPart(index, call, () => this.#routePart(deps, inHome(deps, call), context, fit))
       if (part === 'transaction') return done(declined(part))
       parts.push(part)
     }
+    if (!first.isRequest && fit.prefersWriteSet) return done(declined('transaction'))
     holdValues(deps, first, context)
     sendTransaction(deps, parts, { call: first, context, isKept, messages }, (outcome) => {
       if (outcome.kind !== 'error') return done(outcome)
