@@ -28,7 +28,7 @@ import { type DeniedRole, databaseDenial, deniedRole, objectDenial, schemaDenial
 import { actingRole, allows, isAdministrator, isService } from './holders.ts'
 import { authorizeExecution } from './object-access.ts'
 import { authorizeDefaults, authorizeOverload } from './schema-changes.ts'
-import { quotaFailure, SOME_GROWTH } from './schema-quota.ts'
+import { onlyDrops, quotaFailure, SOME_GROWTH } from './schema-quota.ts'
 
 const CREATE = maskOf('create')
 
@@ -45,7 +45,7 @@ export function authorizeChangeByGrants(
   for (const replacement of objects) check.object(replacement)
   for (const replacement of namespaces) check.namespace(replacement)
   for (const replacement of tables) check.table(replacement, onTables)
-  if ([...namespaces, ...tables, ...objects].some(({ after }) => after !== null)) check.quota()
+  if (!onlyDrops(change)) check.quota()
 }
 
 class GrantedChange {

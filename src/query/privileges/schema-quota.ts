@@ -15,6 +15,11 @@ import { isService } from './holders.ts'
 /** The room that a statement needs if its growth is unknown, or may lie in the history of a table. */
 export const SOME_GROWTH: Partial<SchemaUsage> = { sqlTables: 1, sqlSchemaBytes: 1 }
 
+/** Such a change needs no room, so that an account can always make some. */
+export function onlyDrops({ namespaces = [], tables = [], objects = [] }: Partial<SchemaChange>): boolean {
+  return [...namespaces, ...tables, ...objects].every(({ after }) => after === null)
+}
+
 /** Null if the account may add `growth` to the schema. */
 export function quotaFailure(
   { role }: Actor,

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'
 import { TestAccount } from '../../testing/queries/accounts.ts'
+import { RoleNode } from '../../testing/queries/role-node.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 
 async function setUp() {
@@ -74,4 +75,20 @@ test('R20: the checks of a table and the actions of a statement are limited', as
   const checks = Array.from({ length: limits.sqlChecks + 1 }, (_, i) => `CONSTRAINT k${i} CHECK (id > 0)`)
   await assert.rejects(ann(`CREATE USER TABLE u (id INT PRIMARY KEY, ${checks})`), /sqlChecks/)
   await assert.rejects(node.rows(dropColumns(limits.sqlAlterActions + 1)), /sqlAlterActions/)
+})
+
+test('a role whose share of the schema is full can drop a table in a transaction', async () => {
+  const node = new RoleNode()
+  await node.run(
+    'root',
+    "CREATE ROLE ann LOGIN PASSWORD 'a long password'",
+    'GRANT CONNECT ON DATABASE kvorum TO ann; GRANT ALL ON SCHEMA public TO ann',
+  )
+  await node.run('ann', 'CREATE TABLE own (id serial PRIMARY KEY)', 'BEGIN', 'ALTER TABLE own RENAME TO new')
+  const { tables } = node.node.executor.engine
+  for (let at = 0; tables.definitions.usage.sqlSchemaBytes < limits.sqlSchemaBytes / 2; at++)
+    await node.run('root', `CREATE TABLE t${at} (a text DEFAULT '${'x'.repeat(400_000)}')`)
+  assert.match(await node.ask('ann', 'COMMIT'), /sqlSchemaBytes/)
+  await node.run('ann', 'BEGIN', 'DROP TABLE own', 'COMMIT')
+  assert.match(await node.ask('ann', 'TABLE own'), /does not exist/)
 })

@@ -24,7 +24,7 @@ import {
 } from '../../sql/write-format/commit-request.ts'
 import { encodeNotifications } from '../../sql/write-format/committed-notifications.ts'
 import type { QueryHost } from '../host.ts'
-import { changeQuotaFailure, quotaFailure, SOME_GROWTH } from '../privileges/schema-quota.ts'
+import { changeQuotaFailure, onlyDrops, quotaFailure, SOME_GROWTH } from '../privileges/schema-quota.ts'
 import { errorOfReply } from '../runtime/write-errors.ts'
 import { type HolderCaller, sendWrite } from '../session/session-holder.ts'
 import { scopeOf } from '../transactions/notifications.ts'
@@ -46,7 +46,7 @@ export function sendCommit(
     const failure =
       control.failure ??
       (content.schema &&
-        (quotaFailure(actor, definitions, SOME_GROWTH) ??
+        (quotaFailure(actor, definitions, onlyDrops(content.schema.change) ? {} : SOME_GROWTH) ??
           changeQuotaFailure(actor, definitions, content.schema.change)))
     if (failure !== null) return done({ kind: 'sql', failure })
     control.isWriting = true
