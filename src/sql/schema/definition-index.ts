@@ -5,6 +5,7 @@
 
 import { SharedMap } from '../../lib/shared-map.ts'
 import { limits } from '../../protocol/limits.ts'
+import type { GroupIdentity } from '../../protocol/shards.ts'
 import { hasAccess } from './access-changes.ts'
 import {
   type NamespaceDefinition,
@@ -37,8 +38,8 @@ const HISTORY_BYTES = limits.sqlSchemaBytes / 2
 
 export class DefinitionIndex {
   readonly usage: Record<SchemaLimit, number>
-  /** M7: the number of Raft groups, each of which has a copy of the permanent definitions. */
-  readonly copies: number
+  /** An engine that loads a saved state learns its group only after it has loaded the schema. */
+  readonly #group: GroupIdentity
   /** The number of permanent definitions that have an owner or grants. */
   accessCount: number
   readonly namespaces: NameMap<NamespaceEntry>
@@ -60,9 +61,9 @@ export class DefinitionIndex {
   /** The members of namespaces that this schema shares with no earlier one. */
   readonly #ownMembers = new WeakSet<NameMap<NamespaceMember>>()
 
-  constructor(from: DefinitionIndex | null, copies: number) {
+  constructor(from: DefinitionIndex | null, group: GroupIdentity) {
     this.usage = { ...(from?.usage ?? NO_USAGE) }
-    this.copies = copies
+    this.#group = group
     this.accessCount = from === null ? 0 : from.accessCount
     this.roles = new SharedMap(from === null ? null : from.roles)
     this.namespaces = new NameMap(from === null ? null : from.namespaces)
@@ -74,6 +75,11 @@ export class DefinitionIndex {
     this.byOid = new SharedMap(from === null ? null : from.byOid)
     this.byIndexName = new SharedMap(from === null ? null : from.byIndexName)
     this.byParent = new SharedMap(from === null ? null : from.byParent)
+  }
+
+  /** M7: the number of Raft groups, each of which has a copy of the permanent definitions. */
+  get copies(): number {
+    return this.#group.count + 1
   }
 
   putNamespace(definition: NamespaceDefinition, old: NamespaceEntry | null): void {

@@ -79,7 +79,7 @@ export class Schema implements Definitions, SavedObjects {
     from: Schema | null,
     group: GroupIdentity = from === null ? UNSHARDED : from.#group,
   ) {
-    this.#index = new DefinitionIndex(from === null ? null : from.#index, group.count + 1)
+    this.#index = new DefinitionIndex(from === null ? null : from.#index, group)
     this.#group = group
     this.epoch = epoch
     this.#objectEpoch = from?.objectEpoch ?? 0
