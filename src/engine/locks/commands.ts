@@ -60,7 +60,7 @@ function lockAndDraw(
 ): Buffer {
   const objects = order.requests.filter(({ mode }) => mode === 'shared').length
   const wanted = areAsExpected(context, draws) ? order.wanted : objects
-  context.lockTable.lock(holder, order, context.stampMs, wanted)
+  context.lockTable.lock(holder, { ...order, wanted }, context.stampMs)
   if (holder.result.index < objects) return OK_REPLY
   context.locks.holder = holder
   const reply = applyDraws(

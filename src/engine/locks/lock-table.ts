@@ -131,12 +131,12 @@ export class LockTable implements LocksView {
   }
 
   /** Takes the requests in order until one cannot be granted. What was granted before that stays granted. */
-  lock(holder: StoredHolder, order: Required<LockOrder>, stampMs: number, wanted = order.wanted): void {
+  lock(holder: StoredHolder, order: Required<LockOrder>, stampMs: number): void {
     const { command, scope, policy, requests } = order
     if (holder.waiting !== null) this.#free([holder], () => false)
     let outcome = DONE
     let index = 0
-    for (let granted = 0; index < requests.length && granted < wanted; index++) {
+    for (let granted = 0; index < requests.length && granted < order.wanted; index++) {
       const { name, mode } = requests[index] as LockRequest
       const taken = this.take(holder, { name, mode, scope, command }, policy === 'wait', stampMs)
       if (taken === DONE) granted++
