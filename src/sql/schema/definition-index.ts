@@ -39,7 +39,7 @@ const HISTORY_BYTES = limits.sqlSchemaBytes / 2
 export class DefinitionIndex {
   readonly usage: Record<SchemaLimit, number>
   /** An engine that loads a saved state learns its group only after it has loaded the schema. */
-  readonly #group: GroupIdentity
+  readonly group: GroupIdentity
   /** The number of permanent definitions that have an owner or grants. */
   accessCount: number
   readonly namespaces: NameMap<NamespaceEntry>
@@ -63,7 +63,7 @@ export class DefinitionIndex {
 
   constructor(from: DefinitionIndex | null, group: GroupIdentity) {
     this.usage = { ...(from?.usage ?? NO_USAGE) }
-    this.#group = group
+    this.group = group
     this.accessCount = from === null ? 0 : from.accessCount
     this.roles = new SharedMap(from === null ? null : from.roles)
     this.namespaces = new NameMap(from === null ? null : from.namespaces)
@@ -79,7 +79,7 @@ export class DefinitionIndex {
 
   /** M7: the number of Raft groups, each of which has a copy of the permanent definitions. */
   get copies(): number {
-    return this.#group.count + 1
+    return this.group.count + 1
   }
 
   putNamespace(definition: NamespaceDefinition, old: NamespaceEntry | null): void {

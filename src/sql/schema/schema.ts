@@ -67,7 +67,6 @@ export class Schema implements Definitions, SavedObjects {
   #objectEpoch: number
   #rulesEpoch: number
   #nextOid: number
-  readonly #group: GroupIdentity
   readonly #index: DefinitionIndex
   /** Computed on first use. */
   #sortedNamespaces: readonly NamespaceDefinition[] | null = null
@@ -77,10 +76,9 @@ export class Schema implements Definitions, SavedObjects {
   private constructor(
     epoch: number,
     from: Schema | null,
-    group: GroupIdentity = from === null ? UNSHARDED : from.#group,
+    group: GroupIdentity = from === null ? UNSHARDED : from.#index.group,
   ) {
     this.#index = new DefinitionIndex(from === null ? null : from.#index, group)
-    this.#group = group
     this.epoch = epoch
     this.#objectEpoch = from?.objectEpoch ?? 0
     this.#rulesEpoch = from?.rulesEpoch ?? 0
@@ -116,7 +114,13 @@ export class Schema implements Definitions, SavedObjects {
       ...this.versionsOf(table.id).slice(0, -1),
       withOids(table, null, take),
     ])
-    return Schema.of(this.epoch + 1, namespaces, tables, { ...NO_OBJECTS, nextOid: take(0) }, this.#group)
+    return Schema.of(
+      this.epoch + 1,
+      namespaces,
+      tables,
+      { ...NO_OBJECTS, nextOid: take(0) },
+      this.#index.group,
+    )
   }
 
   get nextOid(): number {
