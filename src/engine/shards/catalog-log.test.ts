@@ -51,6 +51,7 @@ test('M7: each change of the catalog stores one record, after which the shards h
     const restarted = new KvEngine(store)
     restarted.load(engine.save())
     assert.equal(restarted.setting('set-max-intset-entries'), '7')
+    assert.deepEqual(restarted.tables.definitions.usage, engine.tables.definitions.usage)
     for (const field of ['group', 'count', 'head', 'reports'] as const)
       assert.deepEqual(restarted.sharding[field], engine.sharding[field])
   }

@@ -9,7 +9,7 @@ import { addUsage } from '../../sql/schema/definition-index.ts'
 import { encodeObject } from '../../sql/schema/object-codec.ts'
 import type { SchemaObject } from '../../sql/schema/objects.ts'
 import { limitName, type SchemaChange } from '../../sql/schema/schema-change.ts'
-import { NO_USAGE, SCHEMA_LIMITS, type SchemaUsage } from '../../sql/schema/schema-usage.ts'
+import { NO_USAGE, SCHEMA_LIMITS, type SchemaUsage, usageOfCopies } from '../../sql/schema/schema-usage.ts'
 import { isService } from './holders.ts'
 
 /** The room that a statement needs if its growth is unknown, or may lie in the history of a table. */
@@ -45,7 +45,7 @@ export function changeQuotaFailure(
   at = -1,
 ): SqlFailure | null {
   if (isService(actor.role)) return null
-  const growth = { usage: { ...NO_USAGE }, copies: definitions.copies }
+  const growth = { ...NO_USAGE }
   const count = (definition: TableDefinition | SchemaObject | null, sign: number): void => {
     if (definition === null) return
     const { length } = isTable(definition) ? encodeTable(definition) : encodeObject(definition)
@@ -61,5 +61,5 @@ export function changeQuotaFailure(
   for (const { after } of [...tables, ...objects]) count(after, 1)
   for (const { id } of tables) count(definitions.tableById(id), -1)
   for (const { oid } of objects) count(definitions.objectByOid(oid), -1)
-  return quotaFailure(actor, definitions, growth.usage, at)
+  return quotaFailure(actor, definitions, usageOfCopies(growth, definitions.copies), at)
 }

@@ -27,7 +27,7 @@ import type {
 import { oidsOfTable } from './oids.ts'
 import { inputKey } from './routines.ts'
 import { bytesOf, indexKey, indexKeys, namespaceBytes, parentsOf, routineKey } from './schema-keys.ts'
-import { NO_USAGE, type SchemaLimit } from './schema-usage.ts'
+import { NO_USAGE, type SchemaLimit, type SchemaUsage, usageOfCopies } from './schema-usage.ts'
 import { isTemporaryNamespace } from './temporary.ts'
 
 export type TableVersions = readonly TableDefinition[]
@@ -37,7 +37,8 @@ const VERSIONS_MAX = 100
 const HISTORY_BYTES = limits.sqlSchemaBytes / 2
 
 export class DefinitionIndex {
-  readonly usage: Record<SchemaLimit, number>
+  /** That of one copy. */
+  readonly #usage: Record<SchemaLimit, number>
   /** An engine that loads a saved state learns its group only after it has loaded the schema. */
   readonly group: GroupIdentity
   /** The number of permanent definitions that have an owner or grants. */
@@ -62,7 +63,7 @@ export class DefinitionIndex {
   readonly #ownMembers = new WeakSet<NameMap<NamespaceMember>>()
 
   constructor(from: DefinitionIndex | null, group: GroupIdentity) {
-    this.usage = { ...(from?.usage ?? NO_USAGE) }
+    this.#usage = { ...(from === null ? NO_USAGE : from.#usage) }
     this.group = group
     this.accessCount = from === null ? 0 : from.accessCount
     this.roles = new SharedMap(from === null ? null : from.roles)
@@ -82,10 +83,14 @@ export class DefinitionIndex {
     return this.group.count + 1
   }
 
+  get usage(): SchemaUsage {
+    return usageOfCopies(this.#usage, this.copies)
+  }
+
   putNamespace(definition: NamespaceDefinition, old: NamespaceEntry | null): void {
     if (old !== null) this.namespaces.delete(old.name)
     const growth = namespaceBytes(definition) - namespaceBytes(old?.definition)
-    addUsage(this, 'sqlNamespaces', definition.name, Number(old === null), growth)
+    addUsage(this.#usage, 'sqlNamespaces', definition.name, Number(old === null), growth)
     this.accessCount += Number(hasAccess(definition)) - Number(hasAccess(old?.definition))
     this.namespaces.set(entryOf(definition, old?.members ?? new NameMap()))
   }
@@ -95,7 +100,7 @@ export class DefinitionIndex {
     const old = this.namespaces.get(name, 'postgres')
     if (old === null) return true
     this.namespaces.delete(old.name)
-    addUsage(this, 'sqlNamespaces', old.name, -1, -namespaceBytes(old.definition))
+    addUsage(this.#usage, 'sqlNamespaces', old.name, -1, -namespaceBytes(old.definition))
     this.accessCount -= Number(hasAccess(old.definition))
     return old.members.isEmpty
   }
@@ -110,7 +115,7 @@ export class DefinitionIndex {
   addTable(versions: TableVersions): boolean {
     const table = versions.at(-1) as TableDefinition
     this.versions.set(table.id, versions)
-    addUsage(this, 'sqlTables', table.namespace, 1, bytesOf(versions))
+    addUsage(this.#usage, 'sqlTables', table.namespace, 1, bytesOf(versions))
     for (const key of indexKeys(table))
       this.byIndexName.set(key, [...(this.byIndexName.get(key) ?? []), table])
     for (const parent of parentsOf(table)) {
@@ -124,7 +129,7 @@ export class DefinitionIndex {
   removeVersions(id: number): void {
     const versions = this.versions.get(id) ?? []
     const table = versions.at(-1)
-    if (table !== undefined) addUsage(this, 'sqlTables', table.namespace, -1, -bytesOf(versions))
+    if (table !== undefined) addUsage(this.#usage, 'sqlTables', table.namespace, -1, -bytesOf(versions))
     this.versions.delete(id)
   }
 
@@ -144,13 +149,13 @@ export class DefinitionIndex {
 
   addObject(object: SchemaObject): boolean {
     this.objectsByOid.set(object.oid, object)
-    addUsage(this, 'sqlObjects', object.namespace, 1, encodeObject(object).length)
+    addUsage(this.#usage, 'sqlObjects', object.namespace, 1, encodeObject(object).length)
     return this.#register(object, oidsOfObject(object))
   }
 
   removeObject(object: SchemaObject): void {
     this.objectsByOid.delete(object.oid)
-    addUsage(this, 'sqlObjects', object.namespace, -1, -encodeObject(object).length)
+    addUsage(this.#usage, 'sqlObjects', object.namespace, -1, -encodeObject(object).length)
     this.#forget(object, oidsOfObject(object))
   }
 
@@ -210,9 +215,9 @@ export class DefinitionIndex {
   }
 }
 
-/** Counts `count` more definitions of `namespace`. M7: each copy of a permanent one counts with its bytes. */
+/** Counts `count` more definitions of `namespace`. */
 export function addUsage(
-  { usage, copies }: { readonly usage: Record<SchemaLimit, number>; readonly copies: number },
+  usage: Record<SchemaLimit, number>,
   limit: 'sqlNamespaces' | 'sqlTables' | 'sqlObjects',
   namespace: string,
   count: number,
@@ -223,6 +228,6 @@ export function addUsage(
     usage.sqlTemporarySchemaBytes += bytes
   } else {
     usage[limit] += count
-    usage.sqlSchemaBytes += bytes * copies
+    usage.sqlSchemaBytes += bytes
   }
 }

@@ -20,6 +20,11 @@ export type SchemaUsage = Readonly<Record<SchemaLimit, number>>
 
 export const NO_USAGE = Object.fromEntries(SCHEMA_LIMITS.map((limit) => [limit, 0])) as SchemaUsage
 
+/** M7: each copy of a permanent definition counts with its bytes. */
+export function usageOfCopies(usage: SchemaUsage, copies: number): SchemaUsage {
+  return { ...usage, sqlSchemaBytes: usage.sqlSchemaBytes * copies }
+}
+
 /** The first limit that `now` exceeds while also having grown since `before`. */
 export function exceededLimit(now: SchemaUsage, before: SchemaUsage): SchemaLimit | null {
   return SCHEMA_LIMITS.find((name) => now[name] > limits[name] && now[name] > before[name]) ?? null
