@@ -158,9 +158,19 @@ function readInteger(reader: ByteReader): Integer {
 export function sizeOfValue(value: Value): number {
   if (typeof value === 'string') return 24 + 2 * value.length
   if (typeof value !== 'object' || value === null) return 8
-  if (isList(value)) return value.reduce((sum: number, item) => sum + sizeOfValue(item), 32)
+  if (isList(value)) return sizeOfList(value)
   if (isObjectValue(value)) return value.memory
   if (Buffer.isBuffer(value)) return 96 + value.length
   if (value instanceof Float32Array) return 96 + 4 * value.length
   return 'units' in value && isLongNumeric(value) ? 64 + NUMERIC_DIGITS / 2 : 64
+}
+
+/** A list can have half a million numbers, and a call for each would hold up other requests. */
+function sizeOfList(list: readonly Value[]): number {
+  let bytes = 32
+  for (let at = 0; at < list.length; at++) {
+    const item = list[at] as Value
+    bytes += typeof item === 'number' ? 8 : sizeOfValue(item)
+  }
+  return bytes
 }
