@@ -27,8 +27,8 @@ interface TpcbTarget extends PortTarget {
 }
 
 const CLIENTS = [1, 8, 64]
-/** The first run is this much longer, because V8 needs about 20,000 transactions to optimize their code. */
-const WARM_UP_FACTOR = 7
+/** V8 needs about 20,000 transactions to optimize their code, however slow the machine is. A quick run gets fewer. */
+const WARM_UP_PER_SECOND = 7_000
 const SUMS = [
   'SELECT sum(abalance) FROM pgbench_accounts',
   'SELECT sum(tbalance) FROM pgbench_tellers',
@@ -47,7 +47,8 @@ export function tpcbBench(options: TpcbOptions, print: Print): Promise<object[]>
         print(`${target.name}: pgbench -i took ${((performance.now() - beganMs) / 1000).toFixed(1)} s`)
       }
       for (const target of targets)
-        await measure(target, Math.max(...CLIENTS), WARM_UP_FACTOR * options.seconds, options.protocol)
+        while (target.committed + target.failed < WARM_UP_PER_SECOND * options.seconds)
+          await measure(target, Math.max(...CLIENTS), options.seconds, options.protocol)
       const results = await compare(targets, options, print)
       for (const target of targets) {
         await checkBalances(target)
