@@ -6,6 +6,7 @@ import { must } from '../../lib/assert.ts'
 import { postgresTypeText } from '../../sql/types/postgres/builtin-types.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
+import { RoleNode } from '../../testing/queries/role-node.ts'
 import { type RowList, SqlNode } from '../../testing/queries/sql-node.ts'
 
 /** The values of the last result, or the name of the error. */
@@ -104,4 +105,17 @@ test('P4: values that multiply are refused before they are built', async () => {
     [nested(20, 'ROW(r, r)')]: 'NOT_SUPPORTED',
   }
   for (const [query, code] of Object.entries(refusals)) assert.equal(await answer(node, query), code, query)
+})
+
+test('a commit holds no memory for the replaced rows on which a concatenation in a new index fails', async () => {
+  const node = await new RoleNode().run(
+    'root',
+    'CREATE TABLE t (id int PRIMARY KEY, n int)',
+    'INSERT INTO t SELECT g, 9000000 FROM generate_series(1, 6) g',
+    'BEGIN',
+    'UPDATE t SET n = 1',
+    "CREATE INDEX ON t (cardinality(ARRAY[repeat('x', n)] || ARRAY[repeat('y', n)]))",
+    'COMMIT',
+  )
+  assert.equal(await node.ask('root', 'SELECT sum(n) FROM t'), '6')
 })

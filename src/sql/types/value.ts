@@ -75,7 +75,10 @@ function extentOfList(list: readonly Value[]): number {
   const isLong = list.length > SHORT_LIST
   let extent = (isLong && extents.get(list)) || 0
   if (extent > 0) return extent
-  for (const item of list) extent += ELEMENT_EXTENT + extentOf(item)
+  extent = ELEMENT_EXTENT * list.length
+  // A call for each of a million numbers would hold up other requests.
+  for (let at = 0; at < list.length; at++)
+    if (typeof list[at] !== 'number') extent += extentOf(list[at] as Value)
   if (isLong) extents.set(list, extent)
   return extent
 }

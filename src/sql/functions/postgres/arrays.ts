@@ -120,12 +120,9 @@ const split = nonStrict((args) => {
 
 const append = nonStrict(([items, item = null]) => ((items ?? []) as ValueList).concat([item]))
 const prepend = nonStrict(([item = null, items]) => [item].concat((items ?? []) as ValueList))
-const concatenate = nonStrict(([a = null, b = null]) => {
-  if (a === null || b === null) return a ?? b
-  // Building and measuring an array of twice the limit would hold up other requests.
-  checkLength(extentOf(a) + extentOf(b))
-  return (a as ValueList).concat(b as ValueList)
-})
+const concatenate = nonStrict(([a = null, b = null]) =>
+  a === null || b === null ? (a ?? b) : (a as ValueList).concat(b as ValueList),
+)
 
 const PAIR = 'anyarray anyarray -> boolean'
 const SEARCH = 'anycompatiblearray anycompatible'
