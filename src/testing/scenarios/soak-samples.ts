@@ -7,7 +7,10 @@ import { until } from '../processes/wait.ts'
 
 /** A node must run this to be sampled. */
 export const SAMPLED_ENTRY = fileURLToPath(new URL('../processes/live-bytes-main.js', import.meta.url))
+export const SHARDS = 2
 const MiB = 2 ** 20
+/** What a schema change of the workloads adds to the catalog log (M7) and the audit log, which keep it beyond the run. */
+const SCHEMA_CHANGE_BYTES = 1_024
 /** With fewer samples, the caches are still filling during the early ones. */
 const LEAST_SAMPLES = 12
 /** The factors by which late samples may exceed early ones. The other measures are only reported. */
@@ -31,11 +34,12 @@ export async function takeSample(node: NodeProcess, period: () => Promise<number
   const after = await readMetrics(node)
   const perStep = (...names: string[]): number => (after(...names) - before(...names)) / steps
   const cpuMsPerStep = perStep('process_cpu_seconds_total') * 1_000
+  const keptBytes = (after('kvorum_group_catalog_version') / (SHARDS + 1)) * SCHEMA_CHANGE_BYTES
   const sample = {
     steps,
     rssMiB: after('process_resident_memory_bytes') / MiB,
     descriptors: after('process_open_fds'),
-    diskMiB: after('kvorum_store_table_bytes', 'kvorum_log_bytes') / MiB,
+    diskMiB: (after('kvorum_store_table_bytes', 'kvorum_log_bytes') - keptBytes) / MiB,
     cpuMsPerStep,
     // The clients' work per step is constant, and a busy machine slows them like the node.
     cpuPerClientCpu: (cpuMsPerStep * steps * 1_000) / (cpuUs([process.pid]) - clientUs),

@@ -14,12 +14,11 @@ import { NodeProcess } from '../processes/node-process.ts'
 import { namesInShards } from '../processes/shard-names.ts'
 import { pause, until } from '../processes/wait.ts'
 import { SoakClient, SoakGateway } from './soak-client.ts'
-import { compareSamples, SAMPLED_ENTRY, type SoakSample, takeSample } from './soak-samples.ts'
+import { compareSamples, SAMPLED_ENTRY, SHARDS, type SoakSample, takeSample } from './soak-samples.ts'
 import { sorts, sqlWorkloads } from './soak-sql.ts'
 import { otherWorkloads } from './soak-workloads.ts'
 import { withPostgresCluster } from './transactions.ts'
 
-const SHARDS = 2
 /** Caches, memtables and the log reach these sizes within minutes. */
 const SIZES = {
   memory: '512mb',
