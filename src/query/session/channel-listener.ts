@@ -6,6 +6,7 @@
 import type { ChannelNotification, SqlConnectionOptions } from '../../api/sql-connection.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import { detachedText } from '../../sql/functions/characters.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import type { HubListener, NotificationHub, QueuedCommit } from './notification-hub.ts'
 
@@ -51,7 +52,7 @@ export class ChannelListener implements HubListener {
       throw new SqlFailure('CONNECTION_LIMIT', [`${limits.sqlChannels} channels`, 'sqlChannels'])
     this.#memory.take(CHANNEL_BYTES, 'LISTEN')
     // A substring would keep its whole message in memory.
-    this.wanted = new Set([...this.wanted, structuredClone(channel)])
+    this.wanted = new Set([...this.wanted, detachedText(channel)])
   }
 
   /** Null stands for all channels. */

@@ -18,6 +18,7 @@ import {
 } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { GatewaySession, ListedSetting, SessionSocket } from '../../sql/expression/gateway-state.ts'
+import { detachedText } from '../../sql/functions/characters.ts'
 import { quoteName } from '../../sql/functions/quotes.ts'
 import { readNameList } from '../../sql/names/object-name.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
@@ -375,7 +376,7 @@ export class SessionState implements GatewaySession {
     if (spec !== undefined && isTransactionMode(key))
       this.#checkMode(key, canonical ?? this.#afterRollback.get(`default_${key}`) ?? spec.initial)
     // A substring would keep its whole message in memory. The maps share one copy, because it is counted once.
-    canonical = structuredClone(canonical)
+    canonical &&= detachedText(canonical)
     const values = withValue(this.#values, key, canonical)
     this.connection.holdSettings(lengthOfSettings(values))
     if (!isLocal && !isTransactionMode(key)) this.#afterCommit = withValue(this.#afterCommit, key, canonical)
@@ -556,7 +557,7 @@ function withValue(values: SettingValues, key: string, value: string | undefined
   if (values.get(key) === value) return values
   const changed = new Map(values)
   if (value === undefined) changed.delete(key)
-  else changed.set(structuredClone(key), value)
+  else changed.set(detachedText(key), value)
   checkLength(lengthOfSettings(changed))
   return changed
 }

@@ -9,6 +9,7 @@ import type { Actor } from '../../api/actor.ts'
 import type { SqlConnection } from '../../api/sql-connection.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import { detachedText } from '../../sql/functions/characters.ts'
 import type { SettingChange } from '../../sql/parser/session-syntax.ts'
 import type { QueryHost } from '../host.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
@@ -117,7 +118,7 @@ export class TransactionBlock {
     const work = session.transaction?.savepoint() ?? null
     // A substring would keep its whole message in memory.
     savepoints.push({
-      name: structuredClone(name),
+      name: detachedText(name),
       work,
       settings,
       channels,
