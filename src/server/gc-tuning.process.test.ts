@@ -46,6 +46,25 @@ test('objects are allocated in the young generation, however many of their kind 
 const MiB = 1024 * 1024
 const MEMORY = 1024 * MiB
 
+test('with little memory, the young generation grows, but not beyond 32 MiB', () => {
+  const script = `
+    const tuning = await import(${JSON.stringify(new URL('./gc-tuning.js', import.meta.url).href)})
+    const { getHeapSpaceStatistics } = await import('node:v8')
+    tuning.allocateYoung()
+    tuning.collectWithin(${MEMORY / 2})
+    const kept = []
+    let peak = 0
+    for (let i = 0; i < 2_000; i++) {
+      kept[i % 300] = new Array(10_000).fill(i)
+      await new Promise(setImmediate)
+      peak = Math.max(peak, getHeapSpaceStatistics().find((it) => it.space_name === 'new_space').space_size)
+    }
+    console.log(peak)`
+  const flags = ['--input-type=module', '--eval', script]
+  const peak = Number(execFileSync(process.execPath, flags, { encoding: 'utf8' })) / MiB
+  assert.ok(peak > 4 && peak <= 32, `${peak} MiB`)
+})
+
 test('garbage is collected near the bound, where buffers came since the last time', () => {
   const need = new GcTrigger(MEMORY)
   assert.equal(need.isDue(900 * MiB, 400 * MiB), false, 'there is room')

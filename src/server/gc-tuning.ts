@@ -8,7 +8,8 @@
  * large heap takes long to collect, and data that clients wait for is not garbage, so the next forced GC waits for as
  * long as the last one took.
  */
-import { setFlagsFromString } from 'node:v8'
+import { PerformanceObserver } from 'node:perf_hooks'
+import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 
 const MiB = 1024 * 1024
@@ -19,6 +20,8 @@ const GROWTH_PERCENT = 200
 /** One command can fill the heap while no timer runs, so with little memory V8 itself must collect early. */
 const SMALL_MEMORY_BYTES = 1024 * MiB
 const SMALL_GROWTH_PERCENT = 15
+/** Each half of the young generation, as in Node.js 20 and 22. Node.js 24 allows four times as much. */
+const SEMI_SPACE_BYTES = 16 * MiB
 
 /** The process is near its limit when less than this remains. */
 const NEAR_BYTES = 96 * MiB
@@ -42,9 +45,27 @@ export function allocateYoung(): void {
   setFlagsFromString('--no-allocation-site-pretenuring')
 }
 
+/**
+ * V8 reads the maximum size of the young generation only at startup, but the growth factor whenever it grows. The
+ * observer runs between commands, so a single large command can still make it larger.
+ */
+function limitYoungGeneration(): void {
+  let factor = 2
+  new PerformanceObserver(() => {
+    const young = getHeapSpaceStatistics().find((space) => space.space_name === 'new_space')
+    const capacity = young === undefined ? 0 : young.space_used_size + young.space_available_size
+    const wanted = 2 * capacity > SEMI_SPACE_BYTES ? 1 : 2
+    if (wanted !== factor) setFlagsFromString(`--semi-space-growth-factor=${wanted}`)
+    factor = wanted
+  }).observe({ type: 'gc' })
+}
+
 /** Forces a GC whenever the process nears its limit of `memory` bytes. */
 export function collectWithin(memory: number): void {
-  if (memory < SMALL_MEMORY_BYTES) setFlagsFromString(`--heap-growing-percent=${SMALL_GROWTH_PERCENT}`)
+  if (memory < SMALL_MEMORY_BYTES) {
+    setFlagsFromString(`--heap-growing-percent=${SMALL_GROWTH_PERCENT}`)
+    if (Number.parseInt(process.versions.node, 10) > 22) limitYoungGeneration()
+  }
   const need = new GcTrigger(memory)
   let collect: (() => void) | null = null
   const poll = (): void => {
