@@ -47,8 +47,8 @@ export function allocateYoung(): void {
 
 /**
  * V8 reads the maximum size of the young generation only at startup, but the growth factor whenever it grows. The
- * observer runs between commands, so a single large command can still make it larger. The factor applies to all threads,
- * which costs the workers little, because their data is in buffers.
+ * observer runs between commands, so a single large command can still make it larger. The factor applies to all
+ * threads, which costs the workers little, because their data is in buffers.
  */
 function limitYoungGeneration(): void {
   let factor = 2

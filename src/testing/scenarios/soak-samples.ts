@@ -9,7 +9,7 @@ import { until } from '../processes/wait.ts'
 export const SAMPLED_ENTRY = fileURLToPath(new URL('../processes/live-bytes-main.js', import.meta.url))
 export const SHARDS = 2
 const MiB = 2 ** 20
-/** What a schema change of the workloads adds to the catalog log (M7) and the audit log, which keep it beyond the run. */
+/** What a schema change adds to the catalog log (M7) and the audit log, which keep it beyond the run. */
 const SCHEMA_CHANGE_BYTES = 1_024
 /** With fewer samples, the caches are still filling during the early ones. */
 const LEAST_SAMPLES = 12
