@@ -16,7 +16,7 @@ const program = buildProgram()
 const settings = ['config', ...settingRows().map(([, setting]) => setting.flag)]
 const flagsOf = (command: Command): string[] => command.options.flatMap(({ long }) => long?.slice(2) ?? [])
 
-/** Flags of PostgreSQL's tools, npm, redis-cli, etcdctl, Prometheus and our scripts that the docs mention. */
+/** Flags of PostgreSQL's tools, Node.js, npm, redis-cli, etcdctl, Prometheus and our scripts that the docs mention. */
 const OTHER_FLAGS = [
   'clean',
   'enable-row-security',
@@ -26,6 +26,7 @@ const OTHER_FLAGS = [
   'statistics',
   'scale',
   'protocol',
+  'max-semi-space-size',
   'ignore-scripts',
   'engine-strict',
   'rdb',
