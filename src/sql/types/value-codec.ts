@@ -158,7 +158,7 @@ function readInteger(reader: ByteReader): Integer {
 export function sizeOfValue(value: Value): number {
   if (typeof value === 'string') return 24 + 2 * value.length
   if (typeof value !== 'object' || value === null) return 8
-  if (isList(value)) return sizeOfList(value)
+  if (isList(value)) return 32 + sizeOfItems(value)
   if (isObjectValue(value)) return value.memory
   if (Buffer.isBuffer(value)) return 96 + value.length
   if (value instanceof Float32Array) return 96 + 4 * value.length
@@ -166,8 +166,8 @@ export function sizeOfValue(value: Value): number {
 }
 
 /** A list can have half a million numbers, and a call for each would hold up other requests. */
-function sizeOfList(list: readonly Value[]): number {
-  let bytes = 32
+export function sizeOfItems(list: readonly Value[]): number {
+  let bytes = 0
   for (let at = 0; at < list.length; at++) {
     const item = list[at] as Value
     bytes += typeof item === 'number' ? 8 : sizeOfValue(item)

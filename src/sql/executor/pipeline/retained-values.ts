@@ -2,7 +2,7 @@
 
 import { copyToKeep } from '../../../lib/bytes.ts'
 import type { Value } from '../../types/value.ts'
-import { sizeOfValue } from '../../types/value-codec.ts'
+import { sizeOfItems } from '../../types/value-codec.ts'
 
 /** The memory of a row, without its values. */
 const ROW_OVERHEAD = 64
@@ -16,7 +16,5 @@ export function retainValue(value: Value): Value {
 
 /** The memory of retained values, in bytes. */
 export function sizeOfValues(values: readonly Value[]): number {
-  let bytes = ROW_OVERHEAD
-  for (const value of values) bytes += sizeOfValue(value)
-  return bytes
+  return ROW_OVERHEAD + sizeOfItems(values)
 }
