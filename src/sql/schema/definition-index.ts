@@ -37,7 +37,7 @@ const VERSIONS_MAX = 100
 const HISTORY_BYTES = limits.sqlSchemaBytes / 2
 
 export class DefinitionIndex {
-  /** That of one copy. */
+  /** The usage of one copy of the schema. */
   readonly #usage: Record<SchemaLimit, number>
   /** An engine that loads a saved state learns its group only after it has loaded the schema. */
   readonly group: GroupIdentity
