@@ -34,7 +34,8 @@
  *      a failed schema job keeps its error's number and values; shards;
  *      CHECK … NOT VALID, NULLS NOT DISTINCT, and INCLUDE in primary keys; `stage` takes several tables;
  *      triggers, DISABLE TRIGGER ALL and the rules epoch; generations of sequence counters;
- *      roles, owners and grants; temporary tables, materialized views, partitions and deferrable unique constraints
+ *      roles, owners and grants; temporary tables, materialized views, partitions and deferrable unique constraints;
+ *      the earlier versions of a table must fit into half of the schema
  */
 
 /** The version of a new cluster, and of a node that reports none. */
@@ -45,7 +46,7 @@ export const ENGINE_LEVEL = 17
  * The draft of ENGINE_LEVEL while that version is open, and 0 once it is closed. It must rise whenever the version's
  * formats or behavior change, because data and nodes of another draft are refused.
  */
-export const ENGINE_DRAFT = 13
+export const ENGINE_DRAFT = 14
 
 /** The only draft of a cluster version that this binary executes. */
 export function draftOf(level: number): number {

@@ -6,7 +6,13 @@ import { findRelation } from '../sql/binder/find-table.ts'
 import type { RelationUse, StatementUses } from '../sql/binder/uses.ts'
 import { foldViews } from '../sql/binder/view-inputs.ts'
 import { requestedKind } from '../sql/ddl/options.ts'
-import { CLASSIC, DEFAULT_DATABASE, type Dialect, type SqlEnvironment } from '../sql/environment.ts'
+import {
+  BOUNDED_HISTORY_LEVEL,
+  CLASSIC,
+  DEFAULT_DATABASE,
+  type Dialect,
+  type SqlEnvironment,
+} from '../sql/environment.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import type { GatewaySession } from '../sql/expression/gateway-state.ts'
 import { lookUpType } from '../sql/expression-binder/named-type.ts'
@@ -117,7 +123,10 @@ export function authorizeStatement(
   const isRepeatable = declared.length === 0 && !isEarly && REPEATED_KINDS.has(statement.kind)
   if (isRepeatable && wasAllowed(actor, statement, names)) return
   const resolution = { environment: CLASSIC, ...names }
-  const isGrowth = statement.kind === 'create table' || statement.kind === 'alter table'
+  // Unless the history of a table is bounded, any change of it can take room.
+  const isGrowth =
+    statement.kind === 'create table' ||
+    (statement.kind === 'alter table' && resolution.environment.clusterVersion < BOUNDED_HISTORY_LEVEL)
   const overQuota = isGrowth ? quotaFailure(actor, resolution.definitions, SOME_GROWTH, statement.at) : null
   if (overQuota !== null) throw overQuota
   if (statement.kind === 'create table' && !isService(role)) authorizeNewTable(actor, statement, resolution)

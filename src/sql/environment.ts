@@ -168,3 +168,6 @@ export const PARTITIONS_LEVEL = 17
 
 /** The cluster version from which rows have three bytes for the schema version, instead of two. */
 export const WIDE_VERSIONS_LEVEL = 17
+
+/** The cluster version from which a table keeps its earlier versions only if they fit into half of the schema. */
+export const BOUNDED_HISTORY_LEVEL = 17

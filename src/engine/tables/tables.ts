@@ -7,6 +7,7 @@ import { assert } from '../../lib/assert.ts'
 import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
 import { firstOwnNumber, type GroupIdentity, UNSHARDED } from '../../protocol/shards.ts'
+import { BOUNDED_HISTORY_LEVEL } from '../../sql/environment.ts'
 import type { Definitions, NamespaceDefinition, TableDefinition } from '../../sql/schema/definition.ts'
 import {
   decodeNamespace,
@@ -251,7 +252,8 @@ export class Tables {
     const endsTable = change.tables.some(({ after, isEmptied }) => after === null || isEmptied)
     const lastSeq = this.#lastSeq + Number(endsTable && level >= DROP_SEQ_LEVEL)
     const alterSeq = level >= ALTER_SEQ_LEVEL ? lastSeq + 1 : null
-    const circumstances = { nowMs, lastSeq, alterSeq, rowsOf, expiredSeqOf, takeId }
+    const isHistoryBounded = level >= BOUNDED_HISTORY_LEVEL
+    const circumstances = { nowMs, lastSeq, alterSeq, isHistoryBounded, rowsOf, expiredSeqOf, takeId }
     const changed = this.#schema.changed(change, circumstances)
     if (typeof changed === 'string') return changed
     this.#lastSeq = lastSeq

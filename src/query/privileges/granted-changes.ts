@@ -23,12 +23,10 @@ import type {
   SchemaChange,
   TableReplacement,
 } from '../../sql/schema/schema-change.ts'
-import { isTemporaryChange } from '../../sql/schema/temporary-changes.ts'
 import { type DeniedRole, databaseDenial, deniedRole, objectDenial, schemaDenial } from './denials.ts'
 import { actingRole, allows, isAdministrator, isService } from './holders.ts'
 import { authorizeExecution } from './object-access.ts'
 import { authorizeDefaults, authorizeOverload } from './schema-changes.ts'
-import { onlyDrops, quotaFailure, SOME_GROWTH } from './schema-quota.ts'
 
 const CREATE = maskOf('create')
 
@@ -45,7 +43,6 @@ export function authorizeChangeByGrants(
   for (const replacement of objects) check.object(replacement)
   for (const replacement of namespaces) check.namespace(replacement)
   for (const replacement of tables) check.table(replacement, onTables)
-  if (!onlyDrops(change)) check.quota()
 }
 
 class GrantedChange {
@@ -146,14 +143,6 @@ class GrantedChange {
     const change = parent && this.#change.tables?.find(({ id }) => id === parent.id)
     if (!change) return false
     return after === null ? change.after === null : change.isEmptied && privileges === maskOf('truncate')
-  }
-
-  /** R20. */
-  quota(): void {
-    const definitions = this.#definitions
-    if (isTemporaryChange(this.#change, definitions)) return
-    const failure = quotaFailure(this.#actor, definitions, SOME_GROWTH, this.#at)
-    if (failure !== null) throw failure
   }
 
   #member(

@@ -3,22 +3,27 @@
 import type { Actor } from '../../api/actor.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { type Definitions, isTable, type TableDefinition } from '../../sql/schema/definition.ts'
-import { encodeTable } from '../../sql/schema/definition-codec.ts'
+import type { Access } from '../../sql/schema/access.ts'
+import {
+  type Definitions,
+  isTable,
+  type NamespaceDefinition,
+  type TableDefinition,
+} from '../../sql/schema/definition.ts'
+import { encodeNamespace, encodeTable } from '../../sql/schema/definition-codec.ts'
 import { addUsage } from '../../sql/schema/definition-index.ts'
 import { encodeObject } from '../../sql/schema/object-codec.ts'
 import type { SchemaObject } from '../../sql/schema/objects.ts'
+import { oidsFrom, withOids } from '../../sql/schema/oids.ts'
 import { limitName, type SchemaChange } from '../../sql/schema/schema-change.ts'
 import { NO_USAGE, SCHEMA_LIMITS, type SchemaUsage, usageOfCopies } from '../../sql/schema/schema-usage.ts'
 import { isService } from './holders.ts'
 
-/** The room that a statement needs if its growth is unknown, or may lie in the history of a table. */
+/** The room that a statement needs if its growth is unknown. */
 export const SOME_GROWTH: Partial<SchemaUsage> = { sqlTables: 1, sqlSchemaBytes: 1 }
 
-/** Such a change needs no room, so that an account can always make some. */
-export function onlyDrops({ namespaces = [], tables = [], objects = [] }: Partial<SchemaChange>): boolean {
-  return [...namespaces, ...tables, ...objects].every(({ after }) => after === null)
-}
+/** The first REVOKE on an object stores its default grants, which are those of its owner and of PUBLIC. */
+const DEFAULT_GRANTS = 2
 
 /** Null if the account may add `growth` to the schema. */
 export function quotaFailure(
@@ -37,7 +42,7 @@ export function quotaFailure(
   return new SqlFailure('SCHEMA_LIMIT', [limitName(limit, definitions), most, limit], at)
 }
 
-/** The same for what a change adds to the current definitions. */
+/** The same for what a change adds to the current definitions. A change that adds nothing needs no room. */
 export function changeQuotaFailure(
   actor: Actor,
   definitions: Definitions,
@@ -48,7 +53,8 @@ export function changeQuotaFailure(
   const growth = { ...NO_USAGE }
   const count = (definition: TableDefinition | SchemaObject | null, sign: number): void => {
     if (definition === null) return
-    const { length } = isTable(definition) ? encodeTable(definition) : encodeObject(definition)
+    const counted = { ...definition, access: countedAccess(definition.access) }
+    const { length } = isTable(counted) ? encodeTable(counted) : encodeObject(counted)
     addUsage(
       growth,
       isTable(definition) ? 'sqlTables' : 'sqlObjects',
@@ -57,9 +63,29 @@ export function changeQuotaFailure(
       sign * length,
     )
   }
-  for (const { name, before } of namespaces) addUsage(growth, 'sqlNamespaces', name, Number(before === 0), 0)
-  for (const { after } of [...tables, ...objects]) count(after, 1)
-  for (const { id } of tables) count(definitions.tableById(id), -1)
+  for (const { name, before, after } of namespaces) {
+    const old = before === 0 ? null : definitions.namespace(name, 'postgres')
+    addUsage(growth, 'sqlNamespaces', name, Number(before === 0), countedBytes(after) - countedBytes(old))
+  }
+  for (const { id, after } of tables) {
+    const old = definitions.tableById(id)
+    // New constraints get their OIDs at apply. Without them, each replacement could be a little longer than the last.
+    count(after && old?.oid ? withOids(after, old, oidsFrom(definitions.nextOid)) : after, 1)
+    count(old, -1)
+  }
+  for (const { after } of objects) count(after, 1)
   for (const { oid } of objects) count(definitions.objectByOid(oid), -1)
   return quotaFailure(actor, definitions, usageOfCopies(growth, definitions.copies), at)
+}
+
+/** A REVOKE must work in a full schema, so a list that is no longer than the default one is free. */
+function countedAccess(access: Access = {}): Access {
+  return (access.grants?.length ?? 0) > DEFAULT_GRANTS ? access : {}
+}
+
+function countedBytes(namespace: NamespaceDefinition | null): number {
+  if (namespace === null) return 0
+  const [access, databaseAccess] = [countedAccess(namespace.access), countedAccess(namespace.databaseAccess)]
+  // DROP SCHEMA public only sets the flag, which must not count as growth.
+  return encodeNamespace({ ...namespace, access, databaseAccess, isDropped: true }).length
 }

@@ -1,4 +1,4 @@
-/** Tests that role `user` can add columns to a USER table, but cannot break the table for others. */
+/** Tests that role `user` cannot break a USER table or fill the schema for others, and can always make room. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'
@@ -77,18 +77,86 @@ test('R20: the checks of a table and the actions of a statement are limited', as
   await assert.rejects(node.rows(dropColumns(limits.sqlAlterActions + 1)), /sqlAlterActions/)
 })
 
-test('a role whose share of the schema is full can drop a table in a transaction', async () => {
-  const node = new RoleNode()
-  await node.run(
+const HALF = limits.sqlSchemaBytes / 2
+const FULL = /^ERROR 54000 .*sqlSchemaBytes/
+
+async function withOwner(...statements: string[]) {
+  const node = await new RoleNode().run(
     'root',
-    "CREATE ROLE ann LOGIN PASSWORD 'a long password'",
-    'GRANT CONNECT ON DATABASE kvorum TO ann; GRANT ALL ON SCHEMA public TO ann',
+    'CREATE ROLE ann LOGIN',
+    'CREATE ROLE bob',
+    'GRANT CONNECT, CREATE ON DATABASE kvorum TO ann; GRANT ALL ON SCHEMA public TO ann',
   )
-  await node.run('ann', 'CREATE TABLE own (id serial PRIMARY KEY)', 'BEGIN', 'ALTER TABLE own RENAME TO new')
-  const { tables } = node.node.executor.engine
-  for (let at = 0; tables.definitions.usage.sqlSchemaBytes < limits.sqlSchemaBytes / 2; at++)
-    await node.run('root', `CREATE TABLE t${at} (a text DEFAULT '${'x'.repeat(400_000)}')`)
-  assert.match(await node.ask('ann', 'COMMIT'), /sqlSchemaBytes/)
-  await node.run('ann', 'BEGIN', 'DROP TABLE own', 'COMMIT')
-  assert.match(await node.ask('ann', 'TABLE own'), /does not exist/)
+  await node.run('ann', ...statements)
+  const used = () => node.node.executor.engine.tables.definitions.usage.sqlSchemaBytes
+  const fill = (name: string, bytes: number) =>
+    node.node.rows(`CREATE TABLE ${name} (id INT PRIMARY KEY, a TEXT DEFAULT REPEAT('x', ${bytes}))`)
+  return { node, used, fill }
+}
+
+for (const [where, wrap] of [
+  ['outside', (text: string) => [text]],
+  ['inside', (text: string) => ['BEGIN', text, 'COMMIT']],
+] as const) {
+  test(`R20: a role whose share is full can make room ${where} a transaction`, async () => {
+    const { node, fill } = await withOwner(
+      'CREATE TABLE own (id serial PRIMARY KEY, a int, b int CHECK (b > 0)); CREATE INDEX i ON own (b)',
+      'CREATE TABLE child (id int REFERENCES own); GRANT SELECT ON child TO bob',
+      'CREATE TABLE whole (id int) PARTITION BY LIST (id); CREATE TABLE part PARTITION OF whole DEFAULT',
+      "CREATE SCHEMA app; CREATE FUNCTION f() RETURNS int LANGUAGE sql AS 'SELECT 1'",
+      'INSERT INTO own (a, b) VALUES (1, 1)',
+    )
+    await fill('wide', HALF)
+    const refused: string[] = []
+    for (const text of [
+      'DROP INDEX i',
+      'ALTER TABLE own DROP COLUMN a',
+      'ALTER TABLE own DROP CONSTRAINT own_b_check',
+      'TRUNCATE own RESTART IDENTITY CASCADE',
+      'REVOKE SELECT ON child FROM bob',
+      'REVOKE DELETE ON own FROM ann',
+      'REVOKE ALL ON FUNCTION f FROM PUBLIC',
+      'REVOKE ALL ON SCHEMA app FROM PUBLIC',
+      'DROP TABLE part',
+      'DROP TABLE own CASCADE',
+      'DROP TABLE child',
+    ]) {
+      await node.run('ann', ...wrap(text)).catch(() => refused.push(text))
+      await node.run('ann', 'ROLLBACK')
+    }
+    assert.deepEqual(refused, [])
+  })
+
+  test(`R20: earlier versions of a table do not exceed the share ${where} a transaction`, async () => {
+    const { node, used, fill } = await withOwner(`CREATE TABLE own (a text DEFAULT '${'x'.repeat(10_000)}')`)
+    await fill('wide', HALF - 100_000)
+    for (let round = 0; round < 12; round++) {
+      await node.run('ann', ...wrap(`ALTER TABLE own RENAME ${round % 2 ? 'b TO a' : 'a TO b'}`))
+      assert.ok(used() <= HALF)
+    }
+  })
+}
+
+test('R20: a role whose share is full cannot add to it, even in a transaction that began earlier', async () => {
+  const { node, fill } = await withOwner(
+    'CREATE SCHEMA app; CREATE TABLE own (a int CONSTRAINT c CHECK (a > 0))',
+  )
+  for (const text of [
+    'ALTER TABLE own DROP CONSTRAINT c, ADD CONSTRAINT cc CHECK (a > 0)',
+    "COMMENT ON SCHEMA app IS 'more'",
+    'CREATE SCHEMA more',
+    'GRANT SELECT ON own TO bob, PUBLIC',
+  ]) {
+    await node.run('ann', 'BEGIN', text)
+    await fill('wide', HALF)
+    assert.match(await node.ask('ann', 'COMMIT'), FULL, text)
+    assert.match(await node.ask('ann', text), FULL, text)
+    await node.run('root', 'DROP TABLE wide')
+  }
+})
+
+test('earlier versions of a table do not keep root from changing it', async () => {
+  const { node, fill } = await withOwner()
+  await fill('wide', HALF * 0.75)
+  await node.run('root', 'ALTER TABLE wide ADD b int', 'ALTER TABLE wide DROP COLUMN b')
 })

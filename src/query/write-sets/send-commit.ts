@@ -24,7 +24,7 @@ import {
 } from '../../sql/write-format/commit-request.ts'
 import { encodeNotifications } from '../../sql/write-format/committed-notifications.ts'
 import type { QueryHost } from '../host.ts'
-import { changeQuotaFailure, onlyDrops, quotaFailure, SOME_GROWTH } from '../privileges/schema-quota.ts'
+import { changeQuotaFailure } from '../privileges/schema-quota.ts'
 import { errorOfReply } from '../runtime/write-errors.ts'
 import { type HolderCaller, sendWrite } from '../session/session-holder.ts'
 import { scopeOf } from '../transactions/notifications.ts'
@@ -44,10 +44,7 @@ export function sendCommit(
     // The statements did not see what other transactions have added to the schema since.
     const { definitions } = host.group.state.tables
     const failure =
-      control.failure ??
-      (content.schema &&
-        (quotaFailure(actor, definitions, onlyDrops(content.schema.change) ? {} : SOME_GROWTH) ??
-          changeQuotaFailure(actor, definitions, content.schema.change)))
+      control.failure ?? (content.schema && changeQuotaFailure(actor, definitions, content.schema.change))
     if (failure !== null) return done({ kind: 'sql', failure })
     control.isWriting = true
     // The schema section has the audit notes.

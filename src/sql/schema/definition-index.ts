@@ -105,10 +105,12 @@ export class DefinitionIndex {
     return old.members.isEmpty
   }
 
-  addVersion(old: TableVersions, table: TableDefinition): boolean {
-    const hasHistory = this.usage.sqlSchemaBytes < HISTORY_BYTES && !isTemporaryNamespace(table.namespace)
-    const history = hasHistory ? old.filter(({ version }) => version < table.version) : []
-    return this.addTable([...history.map(withoutPending), table].slice(-VERSIONS_MAX))
+  /** Unless `isHistoryBounded`, only the other definitions count toward HISTORY_BYTES. */
+  addVersion(old: TableVersions, table: TableDefinition, isHistoryBounded = true): boolean {
+    const history = old.filter(({ version }) => version < table.version)
+    const versions = [...history.map(withoutPending), table].slice(-VERSIONS_MAX)
+    const bytes = this.usage.sqlSchemaBytes + (isHistoryBounded ? bytesOf(versions) * this.copies : 0)
+    return this.addTable(bytes < HISTORY_BYTES && !isTemporaryNamespace(table.namespace) ? versions : [table])
   }
 
   /** Returns false if its namespace is missing or its name is taken. */

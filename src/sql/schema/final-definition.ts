@@ -10,6 +10,8 @@ export interface SchemaApplyContext {
   readonly lastSeq: number
   /** The `_seq` for a change of a table's name or columns; null before cluster version 10. */
   readonly alterSeq: number | null
+  /** Whether the cluster has reached BOUNDED_HISTORY_LEVEL. */
+  readonly isHistoryBounded: boolean
   readonly rowsOf: (id: number) => number
   readonly expiredSeqOf: (table: TableDefinition) => number
   readonly takeId: (after: TableDefinition) => number
@@ -20,6 +22,7 @@ export interface DefinitionCompletion {
   readonly namespace: (after: NamespaceDefinition, old: NamespaceDefinition | null) => NamespaceDefinition
   readonly table: (replacement: TableReplacement, old: TableDefinition | null) => TableDefinition | null
   readonly nextOid: () => number
+  readonly isHistoryBounded: boolean
 }
 
 /** The new definition with its id, seqs and times filled in; null if the table is dropped. */

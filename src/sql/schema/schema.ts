@@ -293,6 +293,7 @@ export class Schema implements Definitions, SavedObjects {
         return final && take ? withOids(final, old, take) : final
       },
       nextOid: () => take?.(0) ?? 0,
+      isHistoryBounded: context.isHistoryBounded,
     })
     if (typeof changed === 'string') return changed
     const next = changed.schema
@@ -319,6 +320,7 @@ export class Schema implements Definitions, SavedObjects {
       namespace: (after) => after,
       table: ({ after }) => after,
       nextOid: () => nextOid,
+      isHistoryBounded: true,
     })
     return typeof changed === 'string' ? null : changed.schema
   }
@@ -401,7 +403,7 @@ export class Schema implements Definitions, SavedObjects {
       if (replacement.id !== 0 && table?.id !== replacement.id) left.push(replacement.id)
       if (table === null) continue
       if (table.id !== replacement.id) made.push(table.id)
-      if (!next.#index.addVersion(old, table)) return 'again'
+      if (!next.#index.addVersion(old, table, complete.isHistoryBounded)) return 'again'
     }
     for (const { after } of objects) if (after !== null && !next.#index.addObject(after)) return 'again'
     for (const { name, after } of namespaces)
