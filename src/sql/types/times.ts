@@ -1,5 +1,6 @@
 /** Parsing and printing of dates, times and timestamps. A timestamp is microseconds since 1970 in UTC. */
 
+import { byteStringAt, writeByteString } from '../../lib/bytes.ts'
 import { dateOf, daysOf } from '../../lib/calendar.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { checkDays, checkYear, isDate } from './calendar.ts'
@@ -140,40 +141,75 @@ function infinityText(value: Integer): string {
 }
 
 export function dateText(days: number): string {
-  return isFiniteDate(days) ? dateWith(days, '') : infinityText(days)
-}
-
-/** `time` stands between the day and the era. */
-function dateWith(days: number, time: string): string {
-  const { year, month, day } = dateOf(days)
-  const shown = year > 0 ? year : 1 - year
-  const digits = shown < 1_000 ? `${shown}`.padStart(4, '0') : `${shown}`
-  return `${digits}${twoFields('-', month, day)}${time}${year > 0 ? '' : ' BC'}`
-}
-
-/** Two numbers below 100, each after the separator. One call is much faster than joining their strings. */
-function twoFields(separator: string, a: number, b: number): string {
-  const code = separator.charCodeAt(0)
-  return String.fromCharCode(code, 0x30 + a / 10, 0x30 + (a % 10), code, 0x30 + b / 10, 0x30 + (b % 10))
+  return isFiniteDate(days) ? printed(putEra(putDate(0, days), days)) : infinityText(days)
 }
 
 export function timeText(micros: number): string {
-  const seconds = Math.floor(micros / SECOND)
-  const minutes = Math.floor(seconds / 60)
-  const clock = `${twoDigits(Math.floor(minutes / 60))}${twoFields(':', minutes % 60, seconds % 60)}`
-  return `${clock}${fractionText(micros % SECOND)}`
+  return printed(putTime(0, micros))
 }
 
 /** `.5`, or nothing. */
 export function fractionText(micros: number): string {
-  return micros === 0 ? '' : `.${String(micros).padStart(6, '0').replace(/0+$/, '')}`
+  return printed(putFraction(0, micros))
 }
 
 /** `zone` is appended to the time: '+00' for a DATETIME. */
 export function timestampText(value: Integer, zone: string): string {
   if (!isFiniteTimestamp(value)) return infinityText(value)
   const { days, micros } = splitMicros(value)
-  return dateWith(days, ` ${timeText(micros)}${zone}`)
+  const timeAt = putText(putDate(0, days), ' ')
+  return printed(putEra(putText(putTime(timeAt, micros), zone), days))
+}
+
+/** Printing into this is twice as fast as joining strings. The functions that put something there return its end. */
+const scratch = Buffer.alloc(64)
+const [ZERO, DASH, COLON] = [0x30, 0x2d, 0x3a]
+const FIRST_DAY_AD = daysOf(1, 1, 1)
+
+function printed(end: number): string {
+  return byteStringAt(scratch, 0, end)
+}
+
+function putDate(at: number, days: number): number {
+  const { year, month, day } = dateOf(days)
+  const shown = year > 0 ? year : 1 - year
+  return putFields(putDigits(at, shown, shown < 10_000 ? 4 : `${shown}`.length), DASH, month, day)
+}
+
+function putEra(at: number, days: number): number {
+  return days < FIRST_DAY_AD ? putText(at, ' BC') : at
+}
+
+function putTime(at: number, micros: number): number {
+  const seconds = (micros / SECOND) | 0
+  const minutes = (seconds / 60) | 0
+  const end = putFields(putDigits(at, (minutes / 60) | 0, 2), COLON, minutes % 60, seconds % 60)
+  return putFraction(end, micros - seconds * SECOND)
+}
+
+function putFraction(at: number, micros: number): number {
+  if (micros === 0) return at
+  let end = putDigits(putText(at, '.'), micros, 6)
+  while (scratch[end - 1] === ZERO) end--
+  return end
+}
+
+/** Two numbers below 100, each after the separator. */
+function putFields(at: number, separator: number, a: number, b: number): number {
+  scratch[at] = separator
+  scratch[putDigits(at + 1, a, 2)] = separator
+  return putDigits(at + 4, b, 2)
+}
+
+function putDigits(at: number, value: number, width: number): number {
+  for (let to = at + width - 1, rest = value | 0; to >= at; to--, rest = (rest / 10) | 0)
+    scratch[to] = ZERO + (rest % 10)
+  return at + width
+}
+
+function putText(at: number, text: string): number {
+  writeByteString(scratch, at, text)
+  return at + text.length
 }
 
 export function twoDigits(value: number): string {
