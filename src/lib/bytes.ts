@@ -60,6 +60,7 @@ export function align8(size: number): number {
 const latin1Slice: (start: number, end: number) => string = Buffer.prototype.latin1Slice
 const utf8Slice: typeof latin1Slice = Buffer.prototype.utf8Slice
 const latin1Write: (text: string, at: number, length: number) => number = Buffer.prototype.latin1Write
+const utf8Write: typeof latin1Write = Buffer.prototype.utf8Write
 
 export function toByteString(bytes: Buffer): ByteString {
   return byteStringAt(bytes, 0, bytes.length)
@@ -117,6 +118,11 @@ export function writeByteString(to: Buffer, at: number, text: ByteString): void 
   assert(at + text.length <= to.length, 'The text does not fit in the buffer')
   if (text.length > LOOP_CHARACTERS) latin1Write.call(to, text, at, text.length)
   else for (let i = 0; i < text.length; i++) to[at + i] = text.charCodeAt(i)
+}
+
+/** Returns the number of bytes, for which there must be room. */
+export function writeUtf8(to: Buffer, at: number, text: string): number {
+  return utf8Write.call(to, text, at, to.length - at)
 }
 
 /** Copies all of `from` to `at`; Buffer.copy() does the same and costs more. */

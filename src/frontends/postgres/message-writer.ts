@@ -1,6 +1,6 @@
 /** MessageWriter: builds the server's PostgreSQL messages in one growing buffer. */
 import type { Socket } from 'node:net'
-import { copyInto } from '../../lib/bytes.ts'
+import { copyInto, writeUtf8 } from '../../lib/bytes.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import { writeDirectly } from '../connection/direct-write.ts'
 
@@ -32,6 +32,7 @@ export const ServerMessage = {
 
 const NOTHING: Buffer = Buffer.alloc(0)
 const FIRST_SIZE = 512
+const LARGE_SIZE = 32 * 1024
 /** A buffer up to this size is reused. A larger one is released, so that idle connections hold little. */
 const KEPT_SIZE = 4_096
 /** Up to this length, copying ASCII in a loop is faster than the native call. */
@@ -41,6 +42,8 @@ export class MessageWriter {
   /** Lowering it discards what was written last. */
   length = 0
   #bytes = NOTHING
+  /** After a large write, the next buffer starts large, so that it need not grow again for each part of a result. */
+  #leastSize = FIRST_SIZE
 
   /** Starts a message, and returns the position to pass to end(). */
   begin(type: number): number {
@@ -84,7 +87,7 @@ export class MessageWriter {
       this.length = start
     }
     const at = this.#grow(text.length > KEPT_SIZE ? Buffer.byteLength(text) : 3 * text.length)
-    this.length = at + this.#bytes.write(text, at)
+    this.length = at + writeUtf8(this.#bytes, at, text)
   }
 
   /** Writes text with a terminator. A zero byte in it, which `classic` can store, would end it early. */
@@ -153,6 +156,7 @@ export class MessageWriter {
   sendTo(socket: Socket): void {
     const written = writeDirectly(socket, this.#bytes, this.length)
     if (written < this.length) socket.write(this.view(written))
+    this.#leastSize = this.length > LARGE_SIZE / 2 ? LARGE_SIZE : FIRST_SIZE
     this.length = 0
     // Unless the write completed at once, the socket still refers to the buffer.
     if (socket.writableLength > 0 || this.#bytes.length > KEPT_SIZE) this.#bytes = NOTHING
@@ -171,7 +175,7 @@ export class MessageWriter {
     const at = this.length
     this.length += size
     if (this.length <= this.#bytes.length) return at
-    const grown = Buffer.allocUnsafeSlow(Math.max(FIRST_SIZE, 2 * at, this.length + 16))
+    const grown = Buffer.allocUnsafeSlow(Math.max(this.#leastSize, 2 * at, this.length + 16))
     this.#bytes.copy(grown, 0, 0, at)
     this.#bytes = grown
     return at
