@@ -56,7 +56,7 @@ export class StepSort<Item> {
 
 /** A stable merge of two sorted runs. */
 class Merge<Item> {
-  readonly items: Item[] = []
+  readonly items: Item[]
   readonly #first: readonly Item[]
   readonly #second: readonly Item[]
   readonly #compare: Compare<Item>
@@ -64,6 +64,7 @@ class Merge<Item> {
   #j = 0
 
   constructor(first: readonly Item[], second: readonly Item[], compare: Compare<Item>) {
+    this.items = new Array(first.length + second.length)
     this.#first = first
     this.#second = second
     this.#compare = compare
@@ -73,13 +74,16 @@ class Merge<Item> {
   step(slice: Slice): boolean {
     const first = this.#first
     const second = this.#second
-    while (this.#i < first.length || this.#j < second.length) {
-      if (!slice.shouldContinue()) return false
+    const { items } = this
+    let i = this.#i
+    let j = this.#j
+    while (i + j < items.length && slice.shouldContinue()) {
       const takesFirst =
-        this.#j === second.length ||
-        (this.#i < first.length && this.#compare(first[this.#i] as Item, second[this.#j] as Item) <= 0)
-      this.items.push((takesFirst ? first[this.#i++] : second[this.#j++]) as Item)
+        j === second.length || (i < first.length && this.#compare(first[i] as Item, second[j] as Item) <= 0)
+      items[i + j] = (takesFirst ? first[i++] : second[j++]) as Item
     }
-    return true
+    this.#i = i
+    this.#j = j
+    return i + j === items.length
   }
 }

@@ -1,13 +1,11 @@
 /** Sorted runs (O13): sequences of rows in a temporary file, and their merge. A run is read once, which frees it. */
 
 import { must } from '../../../lib/assert.ts'
-import { ByteReader } from '../../../lib/byte-reader.ts'
-import { ByteWriter } from '../../../lib/byte-writer.ts'
 import { Suspension } from '../../expression/suspension.ts'
 import type { Value } from '../../types/value.ts'
 import type { OperatorRun, Pauses } from '../operators/operator-run.ts'
 import type { CompareRows } from '../pipeline/row-order.ts'
-import { readSpilled, writeSpilled } from './spill-codec.ts'
+import { SpillReader, SpillWriter } from './spill-codec.ts'
 import type { SpilledBlock, SpillSpace } from './spill-space.ts'
 
 /** Its sort keys come first. */
@@ -36,7 +34,7 @@ export class SpilledRun implements SortedRows {
   /** Those that have not been read. */
   readonly #blocks: { readonly block: SpilledBlock; readonly rows: number }[] = []
   #largestBlock = 0
-  #reader: ByteReader | null = null
+  #reader: SpillReader | null = null
   #rowsInReader = 0
   /** The mean weight of a row in this block. A very long row ends its block, so a pause follows it anyway. */
   #rowWeight = 0
@@ -60,13 +58,13 @@ export class SpilledRun implements SortedRows {
     const buffer = Buffer.allocUnsafe(blockBytes + SLACK_BYTES)
     this.largestRowBytes = source.largestRowBytes
     for (;;) {
-      const writer = new ByteWriter(buffer)
+      const writer = new SpillWriter(buffer)
       let rows = 0
       yield* this.#operator.drive(null, () => {
         const row = source.peek()
         if (row === null) return false
         const start = writer.size
-        writeSpilled(writer, row)
+        writer.write(row)
         execution.slice.weigh?.(ENCODED_WEIGHT * (writer.size - start))
         rows++
         source.advance()
@@ -85,7 +83,7 @@ export class SpilledRun implements SortedRows {
       if (this.#blocks.length === 0) return null
       throw new Suspension(this.#readBlock())
     }
-    this.#row = readSpilled(this.#reader)
+    this.#row = this.#reader.read()
     this.#operator.execution.slice.weigh?.(this.#rowWeight)
     if (--this.#rowsInReader === 0) this.#reader = null
     return this.#row
@@ -97,7 +95,7 @@ export class SpilledRun implements SortedRows {
 
   *#readBlock(): Pauses {
     const { block, rows } = must(this.#blocks.shift(), 'block of a run')
-    this.#reader = new ByteReader(yield* this.#space.read(block))
+    this.#reader = new SpillReader(yield* this.#space.read(block))
     this.#rowsInReader = rows
     this.#rowWeight = Math.ceil((ENCODED_WEIGHT * block.length) / rows)
     this.#space.free(block)
