@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { CountedSlice } from '../../testing/counted-slice.ts'
 import { boundExpression, frameOf } from '../../testing/sql/expressions.ts'
-import { accumulators } from '../expression/accumulate.ts'
+import { compileAccumulator } from '../expression/accumulate.ts'
 import type { Aggregate } from '../functions/aggregate.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Tuple, Value } from '../types/value.ts'
@@ -84,17 +84,17 @@ function aggregated(text: string): Value {
   const { inputs } = boundExpression(text, [], scopeWith(aggregates))
   const [aggregate] = aggregates
   assert.ok(aggregate !== undefined)
-  const accumulator = accumulators(aggregate)()
+  const accumulator = compileAccumulator(aggregate)
+  const state = accumulator.start()
   const frame = frameOf(inputs)
   for (const values of ROWS) {
     const row: Tuple = { at: (column) => values[column] as Value }
-    accumulator.add(row, frame)
+    accumulator.add(state, row, frame)
   }
-  assert.ok(accumulator.bytes > 0)
   let slices = 1
-  while (!accumulator.finish(new CountedSlice(1))) slices++
+  while (!accumulator.finish(state, new CountedSlice(1))) slices++
   assert.ok(slices < 50)
-  return accumulator.result()
+  return state.result()
 }
 
 test('aggregates leave out NULLs, and know DISTINCT, FILTER and ORDER BY', () => {

@@ -10,80 +10,54 @@ import type { Accumulator, Aggregate, Collector } from '../functions/aggregate.t
 import { isPostgresOnly } from '../types/postgres/cast-rules.ts'
 import { printValue } from '../types/print.ts'
 import type { SqlType } from '../types/sql-type.ts'
-import type { Tuple, Value } from '../types/value.ts'
+import type { Value } from '../types/value.ts'
 import { sizeOfValue } from '../types/value-codec.ts'
 import { compileOutput } from './compile.ts'
-import type { EvalFrame, Evaluate, Expression } from './expression.ts'
+import type { Evaluate, Expression } from './expression.ts'
 
-/** The memory of an accumulator and its collector. */
-const OWN_BYTES = 128
 /** The memory of one entry in a set or array. */
 const ENTRY_BYTES = 48
 
 const NOTHING: Evaluate = () => null
 
-/** The parts of an aggregate that all its groups share. */
-interface Compiled {
-  readonly first: Evaluate
-  readonly second: Evaluate
-  readonly filter: Evaluate | null
-  /** COUNT(*) has no argument that could be NULL. */
-  readonly takesNulls: boolean
-}
-
-/** Compiles the aggregate once, and returns a factory for the accumulator of each group. */
-export function accumulators(
+export function compileAccumulator(
   aggregate: Aggregate,
   compile: (expression: Expression) => Evaluate = compileOutput,
-): () => Accumulator {
-  const { args, filter, order, isDistinct } = aggregate
-  const [first, second] = args
-  const compiled: Compiled = {
-    first: first === undefined ? NOTHING : compile(first),
-    second: second === undefined ? NOTHING : compile(second),
-    filter: filter === null ? null : compile(filter),
-    takesNulls: first === undefined || aggregate.aggregate.takesNulls,
-  }
+): Accumulator {
+  const { args, order, isDistinct } = aggregate
+  const [argument] = args
+  const [first = NOTHING, second = NOTHING] = args.slice(0, 2).map((one) => compile(one))
+  const filter = aggregate.filter === null ? null : compile(aggregate.filter)
+  // COUNT(*) has no argument that could be NULL.
+  const takesNulls = argument === undefined || aggregate.aggregate.takesNulls
   const collectors = aggregate.aggregate.collectors(aggregate)
-  const make = isDistinct && first !== undefined ? () => new Distinct(collectors(), first.type) : collectors
-  if (order.length > 0 && aggregate.aggregate.dependsOnOrder) {
-    const ordered = {
-      ...compiled,
-      keys: aggregate.aggregate.isOrderedSet ? null : order.map(({ expression }) => compile(expression)),
-      order: rowOrder(order),
+  const start =
+    isDistinct && argument !== undefined ? () => new Distinct(collectors(), argument.type) : collectors
+  if (order.length === 0 || !aggregate.aggregate.dependsOnOrder) {
+    return {
+      start,
+      add(collector, row, frame) {
+        if (filter !== null && filter(row, frame) !== true) return
+        const value = first(row, frame)
+        if (value !== null || takesNulls) collector.add(value, second(row, frame))
+      },
+      finish: () => true,
     }
-    return () => new OrderedAccumulator(ordered, make())
   }
-  return () => new PlainAccumulator(compiled, make())
-}
-
-class PlainAccumulator implements Accumulator {
-  readonly #compiled: Compiled
-  readonly collector: Collector
-
-  constructor(compiled: Compiled, collector: Collector) {
-    this.#compiled = compiled
-    this.collector = collector
+  const keys = aggregate.aggregate.isOrderedSet ? null : order.map(({ expression }) => compile(expression))
+  const compare = rowOrder(order)
+  const ordered: Accumulator<Ordered> = {
+    start: () => new Ordered(start()),
+    add(collector, row, frame) {
+      if (filter !== null && filter(row, frame) !== true) return
+      const value = retainValue(first(row, frame))
+      if (value === null && !takesNulls) return
+      const sortedBy = keys?.map((key) => retainValue(key(row, frame)))
+      collector.add(value, retainValue(second(row, frame)), sortedBy)
+    },
+    finish: (collector, slice) => collector.finish(compare, slice),
   }
-
-  add(row: Tuple, frame: EvalFrame): void {
-    const { first, second, filter, takesNulls } = this.#compiled
-    if (filter !== null && filter(row, frame) !== true) return
-    const value = first(row, frame)
-    if (value !== null || takesNulls) this.collector.add(value, second(row, frame))
-  }
-
-  finish(): boolean {
-    return true
-  }
-
-  result(): Value {
-    return this.collector.result()
-  }
-
-  get bytes(): number {
-    return OWN_BYTES + this.collector.heldBytes
-  }
+  return ordered
 }
 
 /**
@@ -130,16 +104,9 @@ interface BufferedRow {
   readonly keys: readonly Value[]
 }
 
-interface Ordered extends Compiled {
-  /** Null if the values are their own sort keys. */
-  readonly keys: readonly Evaluate[] | null
-  readonly order: CompareRows
-}
-
 /** Buffers its input, and sorts it at the end. */
-class OrderedAccumulator implements Accumulator {
-  readonly #ordered: Ordered
-  readonly collector: Collector
+class Ordered implements Collector {
+  readonly #collector: Collector
   readonly #held: BufferedRow[] = []
   #heldBytes = 0
   /** Progress of finish(): first the rows added to #sort, then the rows passed to the collector. */
@@ -147,25 +114,18 @@ class OrderedAccumulator implements Accumulator {
   #sort: StepSort<BufferedRow> | null = null
   #sorted: readonly BufferedRow[] | null = null
 
-  constructor(ordered: Ordered, collector: Collector) {
-    this.#ordered = ordered
-    this.collector = collector
+  constructor(collector: Collector) {
+    this.#collector = collector
   }
 
-  add(row: Tuple, frame: EvalFrame): void {
-    const { first, second, filter, takesNulls, keys } = this.#ordered
-    if (filter !== null && filter(row, frame) !== true) return
-    const value = retainValue(first(row, frame))
-    if (value === null && !takesNulls) return
-    const order = keys === null ? [value] : keys.map((key) => retainValue(key(row, frame)))
-    const held = { value, second: retainValue(second(row, frame)), keys: order }
-    this.#held.push(held)
-    this.#heldBytes += ENTRY_BYTES + sizeOfValue(value) + sizeOfValue(held.second)
-    if (keys !== null) for (const key of order) this.#heldBytes += sizeOfValue(key)
+  /** It keeps its arguments. Without `keys`, the value is its own sort key. */
+  add(value: Value, second: Value, keys?: readonly Value[]): void {
+    this.#held.push({ value, second, keys: keys ?? [value] })
+    this.#heldBytes += ENTRY_BYTES + sizeOfValue(value) + sizeOfValue(second)
+    if (keys !== undefined) for (const key of keys) this.#heldBytes += sizeOfValue(key)
   }
 
-  finish(slice: Slice): boolean {
-    const { order } = this.#ordered
+  finish(order: CompareRows, slice: Slice): boolean {
     this.#sort ??= new StepSort((a, b) => order(a.keys, b.keys))
     if (this.#sorted === null) {
       while (this.#at < this.#held.length) {
@@ -179,16 +139,16 @@ class OrderedAccumulator implements Accumulator {
     while (this.#at < this.#sorted.length) {
       if (!slice.shouldContinue()) return false
       const { value, second } = this.#sorted[this.#at++] as BufferedRow
-      this.collector.add(value, second)
+      this.#collector.add(value, second)
     }
     return true
   }
 
   result(): Value {
-    return this.collector.result()
+    return this.#collector.result()
   }
 
-  get bytes(): number {
-    return OWN_BYTES + this.#heldBytes + this.collector.heldBytes
+  get heldBytes(): number {
+    return this.#heldBytes + this.#collector.heldBytes
   }
 }

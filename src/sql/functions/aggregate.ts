@@ -22,16 +22,12 @@ export interface Aggregate {
   readonly order: readonly AggregateOrder[]
 }
 
-/** The running state of an aggregate for one group. */
-export interface Accumulator {
-  /** Where the argument values of the qualifying rows end up. */
-  readonly collector: Collector
-  add(row: Tuple, frame: EvalFrame): void
-  /** Ends the input. Returns false if the time slice ran out: call it again. Once true, call result(). */
-  finish(slice: Slice): boolean
-  result(): Value
-  /** The approximate memory in use. */
-  readonly bytes: number
+/** Feeds rows to an aggregate. All groups share it, and each has a state of its own. */
+export interface Accumulator<State extends Collector = Collector> {
+  start(): State
+  add(state: State, row: Tuple, frame: EvalFrame): void
+  /** Ends the input. Returns false if the time slice ran out: call it again. Once true, the state has its result. */
+  finish(state: State, slice: Slice): boolean
 }
 
 /** The transition state of an aggregate. It receives the argument values of each qualifying row. */

@@ -51,7 +51,7 @@ export function compileAggregate(node: AggregateNode, compile: CompileNode): Com
   const spec: GroupingSpec = {
     node,
     grouped,
-    isArgument: input.columns.map((column) => read.has(column)),
+    aggregated: layout.keep(read).positions,
     presorted: node.presorted.map(({ expression }) => layout.positionOf(expression.column)),
   }
   const wanted = isFirst ? 1 : Number.POSITIVE_INFINITY

@@ -15,7 +15,7 @@ import { type CompiledGrouping, HashAggregate } from '../pipeline/hash-aggregate
 import { hashKeyOfRow } from '../pipeline/hash-key.ts'
 import { ComputedRow } from '../pipeline/operator.ts'
 import { retainValue } from '../pipeline/retained-values.ts'
-import { ASCENDING, ExternalSort, retainMetered, type SortOwner } from '../spill/external-sort.ts'
+import { ASCENDING, ExternalSort, type SortOwner } from '../spill/external-sort.ts'
 import { hashOfKey } from '../spill/key-hash.ts'
 import type { SortedRows } from '../spill/sorted-runs.ts'
 import { SHARES, WorkMemory } from '../spill/work-memory.ts'
@@ -26,17 +26,17 @@ import type { Input, OperatorRun, Pauses, Steps } from './operator-run.ts'
 export interface GroupingSpec {
   readonly node: AggregateNode
   readonly grouped: CompiledGrouping
-  /** For each column of the input, whether an aggregate reads it. */
-  readonly isArgument: readonly boolean[]
+  /** The input positions of the columns that the aggregates read. */
+  readonly aggregated: readonly number[]
   /** The input positions of the node's presorted keys, whose order the groups must keep. */
   readonly presorted: readonly number[]
 }
 
 /**
- * A sorted row starts with its set, and ends with its rank, the list of its keys and that of its columns. The rank is
- * the number of a resident group, or else the hash, which the presorted keys precede.
+ * A sorted row has its set, its rank and the aggregated columns. The rank is the number of a resident group, or else
+ * the hash, which has the presorted keys before it and all keys after it.
  */
-const [SET, RANK, KEYS, COLUMNS] = [0, -3, -2, -1]
+const SET = 0
 const ALL_GROUPS = Number.POSITIVE_INFINITY
 
 export class GroupTables {
@@ -83,19 +83,20 @@ export class GroupTables {
     if (!this.isFull) return this.table.add(row)
     this.#ofResidentGroups?.makeRoom()
     this.#ofNewGroups?.makeRoom()
-    const { node, grouped, presorted } = this.#spec
+    const { node, grouped, presorted, aggregated } = this.#spec
     const keys = this.table.keysOf(row)
     const key = hashKeyOfRow(keys)
     const group = this.table.numberOf(key)
     if (group === undefined) {
       this.#ofNewGroups ??= new ExternalSort(this.#owner, [ASCENDING, ...node.presorted, ASCENDING])
-      const sorted: Value[] = [this.#set, hashOfKey(key), keys.map(retainValue), this.#argumentsOf(row)]
-      if (presorted.length > 0)
-        sorted.splice(1, 0, ...presorted.map((position) => retainValue(row.at(position))))
-      this.#ofNewGroups.add(sorted)
+      const head: Value[] = [this.#set]
+      for (const position of presorted) head.push(retainValue(row.at(position)))
+      head.push(hashOfKey(key))
+      for (const value of keys) head.push(retainValue(value))
+      this.#ofNewGroups.addColumns(head, row, aggregated)
     } else if (grouped.grows) {
       this.#ofResidentGroups ??= new ExternalSort(this.#owner, [ASCENDING, ASCENDING])
-      this.#ofResidentGroups.add([this.#set, group, null, this.#argumentsOf(row)])
+      this.#ofResidentGroups.addColumns([this.#set, group], row, aggregated)
     } else this.table.addToGroup(group, row)
     return true
   }
@@ -105,7 +106,7 @@ export class GroupTables {
     const ofResident = this.#ofResidentGroups && (yield* this.#ofResidentGroups.finish())
     for (this.#set = 0; this.#set < this.#setCount; this.#set++) {
       for (let next = 0; next !== ALL_GROUPS; ) {
-        next = ofResident === null ? ALL_GROUPS : yield* this.#addSegment(ofResident)
+        next = ofResident === null ? ALL_GROUPS : yield* this.#addSegment(ofResident, true)
         yield* this.#emit(next)
       }
     }
@@ -116,27 +117,31 @@ export class GroupTables {
       // The only group of the empty set is resident, and a new table would have it again.
       if (this.#spec.node.sets?.keys[this.#set]?.length === 0) continue
       for (let next = 0; next !== ALL_GROUPS; this.#clear()) {
-        next = yield* this.#addSegment(ofNew)
+        next = yield* this.#addSegment(ofNew, false)
         yield* this.#emit(ALL_GROUPS)
       }
     }
   }
 
   /** Adds all rows of a few ranks of the current set. Returns the next rank, or ALL_GROUPS at the end of the set. */
-  *#addSegment(rows: SortedRows): Pauses<number> {
+  *#addSegment(rows: SortedRows, isResident: boolean): Pauses<number> {
+    const { presorted, aggregated } = this.#spec
     const { operator } = this.#owner
     const maxBytes = this.#memory.bytes + new WorkMemory(operator, SHARES.segment).limit
-    const columns = new ComputedRow()
+    const rankAt = isResident ? 1 : 1 + presorted.length
+    const values: Value[] = []
+    const columns = new ComputedRow(values)
     let rank = ALL_GROUPS
     yield* operator.drive(null, () => {
       const row = rows.peek()
       const previous = rank
-      rank = row?.[SET] === this.#set ? (row.at(RANK) as number) : ALL_GROUPS
+      rank = row?.[SET] === this.#set ? (row[rankAt] as number) : ALL_GROUPS
       if (row === null || rank === ALL_GROUPS) return false
       if (rank !== previous && this.#memory.bytes > maxBytes) return false
-      const keys = row.at(KEYS) as readonly Value[] | null
-      columns.values = row.at(COLUMNS) as readonly Value[]
-      this.table.addToGroup(keys === null ? rank : this.table.openGroup(keys), columns)
+      const from = row.length - aggregated.length
+      for (let i = 0; i < aggregated.length; i++) values[aggregated[i] as number] = row[from + i] as Value
+      const { table } = this
+      table.addToGroup(isResident ? rank : table.openGroup(row, rankAt + 1, rank !== previous), columns)
       rows.advance()
       return true
     })
@@ -145,12 +150,6 @@ export class GroupTables {
 
   #emit(end: number): Steps {
     return this.#sink.batches((slice) => this.table.emit(slice, end))
-  }
-
-  #argumentsOf(row: Tuple): readonly Value[] {
-    return this.#spec.isArgument.map((isRead, position) =>
-      isRead ? retainMetered(this.#owner.operator, row.at(position)) : null,
-    )
   }
 
   #openTable(): HashAggregate {

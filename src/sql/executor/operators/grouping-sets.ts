@@ -21,12 +21,12 @@ export function tableOfSet(
   context: Pick<OperatorRun, 'frame' | 'memory' | 'execution'>,
   next: Operator<ComputedRow>,
 ): HashAggregate {
-  const { keys, factories } = grouped
+  const { keys, accumulators } = grouped
   const { groupings } = sets
   const set = sets.keys[index] as readonly number[]
   context.memory.take(SET_BYTES + KEY_BYTES * set.length, 'GROUP BY')
   const add = ({ values }: ComputedRow): boolean => {
-    const all = new Array<Value>(keys.length + factories.length).fill(null)
+    const all = new Array<Value>(keys.length + accumulators.length).fill(null)
     const isGrouped = groupings.size === 0 ? null : new Set(set)
     context.execution.slice.weigh?.(COLUMN_BYTES * all.length)
     for (let i = 0; i < values.length; i++) all[set[i] ?? keys.length + i - set.length] = values[i] as Value

@@ -1,13 +1,14 @@
-/** Tests of GROUP BY memory accounting: a group is charged in full until its row is emitted. */
+/** Tests of hash aggregation: its memory accounting, and the groups of spilled rows. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../../lib/assert.ts'
 import { CountedSlice } from '../../../testing/counted-slice.ts'
 import { fixedStatementContext } from '../../../testing/sql/expressions.ts'
-import { accumulators } from '../../expression/accumulate.ts'
+import { compileAccumulator } from '../../expression/accumulate.ts'
 import type { Expression } from '../../expression/expression.ts'
 import { aggregatesNamed } from '../../functions/function-table.ts'
+import type { Value } from '../../types/value.ts'
 import { HashAggregate } from './hash-aggregate.ts'
 import { ComputedRow } from './operator.ts'
 
@@ -16,7 +17,7 @@ const ROWS = 50
 
 test('Q11: what a group makes at its end is counted, and given back with its row', () => {
   const text: Expression = { kind: 'column', type: { kind: 'text' }, column: 1 }
-  const makeList = accumulators({
+  const list = compileAccumulator({
     aggregate: must(aggregatesNamed('array_agg')[0], 'aggregate'),
     type: { kind: 'json' },
     args: [text],
@@ -39,7 +40,7 @@ test('Q11: what a group makes at its end is counted, and given back with its row
     finish: () => true,
   }
   const groups = new HashAggregate(
-    { keys: [(row) => row.at(0)], factories: [makeList], first: null, grows: true },
+    { keys: [(row) => row.at(0)], accumulators: [list], first: null, grows: true },
     { frame: { values: [], context: fixedStatementContext() }, memory: { take } },
     next,
   )
@@ -52,4 +53,18 @@ test('Q11: what a group makes at its end is counted, and given back with its row
     assert.ok(at === 0 || bytes < (whenPassed[at - 1] as number) - ROWS * 100)
   }
   assert.ok(held < GROUPS * 300, `${held}`)
+})
+
+test('O14: keys with the same hash get their own groups, and equal keys share one', () => {
+  const groups = new HashAggregate(
+    { keys: [(row) => row.at(0)], accumulators: [], first: null, grows: false },
+    { frame: { values: [], context: fixedStatementContext() }, memory: { take: () => null } },
+    { add: () => true, finish: () => true },
+  )
+  const ones = [1, 2].map((scale) => ({ units: 10n ** BigInt(scale), scale }))
+  const byHash: Value[][] = [['a', 'a'], ['b', 'c', 'b', 'd', 'c'], [null], ones, [NaN, NaN]]
+  assert.deepEqual(
+    byHash.map((keys) => keys.map((key, at) => groups.openGroup([0, key], 1, at === 0))),
+    [[0, 0], [1, 2, 1, 3, 2], [4], [5, 5], [6, 6]],
+  )
 })

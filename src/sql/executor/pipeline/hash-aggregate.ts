@@ -3,7 +3,7 @@
 import { must } from '../../../lib/assert.ts'
 import { GrowingMap } from '../../../lib/growing-map.ts'
 import type { Slice } from '../../../lib/slice.ts'
-import { accumulators } from '../../expression/accumulate.ts'
+import { compileAccumulator } from '../../expression/accumulate.ts'
 import type { Evaluate, Expression } from '../../expression/expression.ts'
 import type { Accumulator, Aggregate, Collector } from '../../functions/aggregate.ts'
 import { LONG_KINDS } from '../../types/descriptors.ts'
@@ -15,8 +15,7 @@ import { retainValue, sizeOfValues } from './retained-values.ts'
 /** What all groups share. */
 export interface CompiledGrouping {
   readonly keys: readonly Evaluate[]
-  /** Create the accumulators of a group. */
-  readonly factories: readonly (() => Accumulator)[]
+  readonly accumulators: readonly Accumulator[]
   /** If set, the input can stop at the first row for which this is not NULL. */
   readonly first: Evaluate | null
   /** Whether the memory of some aggregate can grow with each row. */
@@ -32,7 +31,7 @@ export function compileGrouping(
 ): CompiledGrouping {
   return {
     keys: keys.map(compile),
-    factories: aggregates.map((aggregate) => accumulators(aggregate, compile)),
+    accumulators: aggregates.map((aggregate) => compileAccumulator(aggregate, compile)),
     first: isFirst ? compile(must(aggregates[0]?.args[0], 'argument')) : null,
     grows: aggregates.some(
       ({ isDistinct, aggregate, type }) =>
@@ -46,16 +45,20 @@ interface Group {
   readonly number: number
   readonly keys: readonly Value[]
   /** Emptied once the group's row is emitted. */
-  accumulators: readonly Accumulator[]
-  /** The memory of the accumulators when they were last measured. */
+  collectors: readonly Collector[]
+  /** The memory of the collectors when they were last measured. */
   bytes: number
 }
 
 /** The memory of a Map entry and a group, without its keys. */
 const GROUP_BYTES = 96
+/** The memory of a collector, without what it holds. */
+const COLLECTOR_BYTES = 128
 const RECENT_GROUPS = 256
 /** addColumns() returns once it has hashed this many characters. */
 const MAX_KEYS_LENGTH = 64 * 1024
+
+const EMITTED: readonly Collector[] = []
 
 type Values = readonly Value[]
 
@@ -88,6 +91,8 @@ export class HashAggregate implements Operator {
   readonly #values: Value[]
   /** A direct-mapped cache of groups, which saves building and hashing a key. */
   #recent: (Group | undefined)[] | null = null
+  /** The only group of the current hash in openGroup(). */
+  #unmapped: Group | null = null
   #at = 0
   #isEmitted = false
 
@@ -121,10 +126,19 @@ export class HashAggregate implements Operator {
     return this.#groups.get(key)?.number
   }
 
-  /** Finds or creates the group with these keys, and returns its number. */
-  openGroup(keys: Values): number {
-    for (let i = 0; i < keys.length; i++) this.#values[i] = keys[i] as Value
-    return this.#findGroup().number
+  /**
+   * Finds or creates the group whose keys are in `row` from index `from` on, and returns its number. The rows must be
+   * sorted by the hash of their keys. Most hashes have only one group, which then needs no entry in the map.
+   */
+  openGroup(row: Values, from: number, isNewHash: boolean): number {
+    const values = this.#values
+    for (let i = 0; i < values.length; i++) values[i] = row[from + i] as Value
+    if (isNewHash) this.#unmapped = this.#newGroup()
+    else if (this.#unmapped !== null && !isIdentical(this.#unmapped.keys, values)) {
+      this.#groups.add(hashKeyOfRow(this.#unmapped.keys), this.#unmapped)
+      this.#unmapped = null
+    }
+    return (this.#unmapped ?? this.#findGroup()).number
   }
 
   addToGroup(number: number, row: Tuple): void {
@@ -137,7 +151,7 @@ export class HashAggregate implements Operator {
    */
   addColumns(keys: readonly Values[], args: readonly (Values | null)[], from: number, to: number): number {
     if (keys.length === 0) {
-      this.#inOrder[0]?.accumulators.forEach(({ collector }, a) => {
+      this.#inOrder[0]?.collectors.forEach((collector, a) => {
         addValues(collector, args[a] as Values | null, from, to)
       })
       return to
@@ -147,7 +161,7 @@ export class HashAggregate implements Operator {
       const values = args[a] as Values | null
       for (let i = 0; i < groups.length; i++) {
         const value = values === null ? true : (values[from + i] as Value)
-        if (value !== null) ((groups[i] as Group).accumulators[a] as Accumulator).collector.add(value, null)
+        if (value !== null) ((groups[i] as Group).collectors[a] as Collector).add(value, null)
       }
     }
     return from + groups.length
@@ -192,8 +206,9 @@ export class HashAggregate implements Operator {
 
   #accumulate(group: Group, row: Tuple): void {
     const { frame } = this.#context
-    const { accumulators: all } = group
-    for (let i = 0; i < all.length; i++) (all[i] as Accumulator).add(row, frame)
+    const { accumulators: all } = this.#grouped
+    for (let i = 0; i < all.length; i++)
+      (all[i] as Accumulator).add(group.collectors[i] as Collector, row, frame)
     if (this.#grouped.grows) this.#accountMemory(group)
   }
 
@@ -214,7 +229,7 @@ export class HashAggregate implements Operator {
     const group = {
       number: this.#inOrder.length,
       keys,
-      accumulators: this.#grouped.factories.map((make) => make()),
+      collectors: this.#grouped.accumulators.map((accumulator) => accumulator.start()),
       bytes: 0,
     }
     this.#accountMemory(group)
@@ -224,7 +239,7 @@ export class HashAggregate implements Operator {
 
   #accountMemory(group: Group): void {
     let bytes = 0
-    for (const accumulator of group.accumulators) bytes += accumulator.bytes
+    for (const collector of group.collectors) bytes += COLLECTOR_BYTES + collector.heldBytes
     if (bytes === group.bytes) return
     this.#context.memory.take(bytes - group.bytes, 'GROUP BY')
     group.bytes = bytes
@@ -232,24 +247,26 @@ export class HashAggregate implements Operator {
 
   /** Emits the remaining groups whose numbers are below `end`. Returns false if the time slice ran out. */
   emit(slice: Slice, end = Number.POSITIVE_INFINITY): boolean {
+    const { accumulators } = this.#grouped
     const row = new ComputedRow()
     for (;;) {
       if (!slice.shouldContinue()) return false
       const group = this.#inOrder[this.#at]
       if (group === undefined || this.#at >= end) return true
-      const { keys, accumulators: all } = group
+      const { keys, collectors: all } = group
       let isFinished = true
-      for (let i = 0; isFinished && i < all.length; i++) isFinished = (all[i] as Accumulator).finish(slice)
+      for (let i = 0; isFinished && i < all.length; i++)
+        isFinished = (accumulators[i] as Accumulator).finish(all[i] as Collector, slice)
       this.#accountMemory(group)
       if (!isFinished) return false
       this.#at++
       this.#context.frame.context.beginRow?.()
       const values = new Array<Value>(keys.length + all.length)
       for (let i = 0; i < keys.length; i++) values[i] = keys[i] as Value
-      for (let i = 0; i < all.length; i++) values[keys.length + i] = (all[i] as Accumulator).result()
+      for (let i = 0; i < all.length; i++) values[keys.length + i] = (all[i] as Collector).result()
       row.values = values
       const goesOn = this.#next.add(row)
-      group.accumulators = []
+      group.collectors = EMITTED
       this.#accountMemory(group)
       if (!goesOn) return true
     }

@@ -197,7 +197,7 @@ class BufferedRows implements SortedRows {
 export const NO_VALUES: SortRow = []
 
 /** A row may repeat one long value in all its columns, so each copy counts toward the limit of the step (Q11). */
-export function retainMetered({ frame }: OperatorRun, value: Value): Value {
+function retainMetered({ frame }: OperatorRun, value: Value): Value {
   if (typeof value !== 'number') frame.context.meter?.hold(extentOf(value))
   return retainValue(value)
 }

@@ -221,7 +221,7 @@ const functions: readonly SqlFunction[] = [
 
 /** Collects an array, and refuses one that is too long. */
 export class Elements implements Collector {
-  readonly #items: Value[] = []
+  #items: Value[] = []
   readonly #type: SqlType
   #extent = 0
   heldBytes = 0
@@ -232,7 +232,9 @@ export class Elements implements Collector {
 
   add(value: Value): void {
     this.#extent += ELEMENT_EXTENT + extentOf(value) + growthOf(value, this.#type)
-    checkElements(this.#items.push(retainValue(value)))
+    // The first push() would reserve room for 17 elements in each group.
+    if (this.#items.length === 0) this.#items = [retainValue(value)]
+    else checkElements(this.#items.push(retainValue(value)))
     checkLength(this.#extent)
     this.heldBytes += 8 + sizeOfValue(value)
   }
