@@ -127,7 +127,7 @@ describe('Bull', { concurrency: true, timeout: 200_000 }, () => {
       isLost = true
       return new Promise(() => {})
     })
-    const queue = open(t, 'stalled', { settings })
+    const queue = open(t, 'stalled', { settings: { stalledInterval: settings.stalledInterval } })
     const job = await queue.add({})
     await until('the first worker', () => isLost)
     queue.process(async () => 'done by another')
