@@ -30,7 +30,7 @@ import { hasOutdatedGrants } from '../privileges/holders.ts'
 import { SchemaIdPool } from '../runtime/id-pool.ts'
 import { SMALL_VALUES_BYTES } from '../runtime/kept-values.ts'
 import { NodeIds } from '../runtime/node-ids.ts'
-import { absentShard, failed, refusedWith } from '../runtime/outcome.ts'
+import { absentShard, type FailedOutcome, failed, refusedWith } from '../runtime/outcome.ts'
 import { PausedQueries } from '../runtime/paused-queries.ts'
 import { queryMemoryPool, type SqlMemoryPool } from '../runtime/query-memory.ts'
 import type { RunControl } from '../runtime/run-control.ts'
@@ -41,7 +41,7 @@ import type { SharedSnapshot } from './shared-snapshot.ts'
 import { scanByAccess } from './table-scan.ts'
 import { withoutExpiredRows } from './unexpired-rows.ts'
 
-/** 'again' means that the table's definition has changed since the statement was planned. */
+/** 'again' means that the read is incomplete, and that its statement must be planned again. */
 export type SqlReadOutcome =
   | { readonly kind: 'done' }
   | { readonly kind: 'again' }
@@ -117,6 +117,19 @@ export class SqlReads {
       { caller, tables, meta: null, begin: (stateOf, ready) => begin(stateOf(table), ready), done },
       false,
     )
+  }
+
+  /**
+   * Like pinned(), for a step that copies or checks records in the middle of a statement. That statement has been
+   * authorized and cannot start again, so the read either completes or fails. It must call no routine.
+   */
+  pinnedStep(caller: ReadCaller, begin: BeginRead, done: (failure: FailedOutcome | null) => void): void {
+    const end = (outcome: SqlReadOutcome): void => {
+      assert(outcome.kind !== 'again', 'A step of a statement cannot start it again')
+      done(outcome.kind === 'done' ? null : outcome)
+    }
+    const start: PinnedRead['begin'] = (stateOf, ready) => begin(stateOf(null), ready)
+    this.#attempt({ caller, tables: [], meta: null, isStep: true, begin: start, done: end }, false)
   }
 
   /**
@@ -364,12 +377,12 @@ export class SqlReads {
   }
 
   #start(read: PinnedRead, snapshots: QuerySnapshots, wasEvicted: boolean): void {
-    const { caller, tables, begin, done, shared } = read
+    const { caller, tables, begin, done, shared, isStep } = read
     const { transaction, control } = caller
     const { release, expired } = snapshots
     shared?.fix(transaction?.tables ?? this.#host.hosts.tables, transaction?.state.writeSet)
     const seen = shared?.tables ?? transaction?.tables
-    const isOutdated = hasOutdatedGrants(caller.actor, this.#host.hosts.tables.definitions)
+    const isOutdated = !isStep && hasOutdatedGrants(caller.actor, this.#host.hosts.tables.definitions)
     if (isOutdated || !tables.every((table) => this.#isCurrent(table, seen))) {
       release()
       return done({ kind: 'again' })
@@ -393,7 +406,8 @@ export class SqlReads {
       if (failure === null) return done({ kind: 'done' })
       if (errorCode(failure) !== 'GONE' || wasEvicted || control?.wasEvicted)
         return done({ kind: 'error', error: this.errorOf(failure) })
-      if (control === undefined || (!control.hasCalledRoutine && !shared)) return this.#attempt(read, true)
+      if (isStep || control === undefined || (!control.hasCalledRoutine && !shared))
+        return this.#attempt(read, true)
       // F6: only the statement as a whole can undo what its routines have done.
       control.wasEvicted = true
       done({ kind: 'again' })
@@ -430,6 +444,7 @@ interface PinnedRead {
   /** Set if a read in a shard also has tables of the meta group. */
   readonly meta: Group | null
   readonly shared?: SharedSnapshot | null
+  readonly isStep?: true
   readonly begin: (
     stateOf: (table: TableDefinition | null) => ReadableState,
     ready: () => void,

@@ -195,17 +195,11 @@ function copyRecords(run: TransactionWork, copies: ReadonlyMap<number, TableDefi
         if (writer.hasCommand) rest = copyFrom(`${key}\0`)
         return !writer.hasCommand
       }
-      run.reads.pinned(
+      run.reads.pinnedStep(
         run.call,
-        null,
         (state, ready) => new RangeScan(state, ranges, visit, ready),
-        (outcome) => {
-          if (outcome.kind === 'error') return done(outcome)
-          sendStages(
-            run,
-            writer.finish().values(),
-          )((failure) => (failure === null ? rest(done) : done(failure)))
-        },
+        (failure) =>
+          failure ? done(failure) : inSequence([sendStages(run, writer.finish().values()), rest])(done),
       )
     }
   return copyFrom('')

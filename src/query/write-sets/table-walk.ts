@@ -131,15 +131,14 @@ export class TableWalk {
       return !isWanted || visit(record)
     }
     return (done) =>
-      this.#reads.pinned(
+      this.#reads.pinnedStep(
         { ...this.#call, transaction: null },
-        null,
         (stored, ready) => {
           const state = withWriteSet(stored, this.#writeSet)
           const scan = new RangeScan(state, [{ ...this.#range, reverse: false }], visitRecord, ready)
           return context === null ? scan : metered(scan, context)
         },
-        (outcome) => done(outcome.kind === 'error' ? outcome : null),
+        done,
       )
   }
 }

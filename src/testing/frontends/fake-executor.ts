@@ -76,6 +76,7 @@ export class FakeExecutor implements Executor {
   readonly listings: Listings
   readonly hosts: NodeServices['hosts']
   readonly sql: QueryService
+  readonly group: Group
   readonly live: LiveService
   readonly topics: TopicApi
   readonly fileStore: FileService
@@ -136,7 +137,8 @@ export class FakeExecutor implements Executor {
       defer: setImmediate,
     }
     this.scheduler = new Scheduler(clock)
-    const services = new NodeServices(this.#group(), {
+    this.group = this.#group()
+    const services = new NodeServices(this.group, {
       clock,
       blockingClock: realClock,
       scheduler: this.scheduler,
