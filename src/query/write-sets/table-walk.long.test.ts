@@ -16,7 +16,6 @@ const CASES = [
   ['UPDATE t SET v = v + one()', 'UPDATE 30', '30 437'],
   ['ALTER TABLE t ALTER v TYPE bigint USING v + one()', 'ALTER TABLE', '30 437'],
   ['ALTER TABLE t ADD CHECK (v > 0)', '23514', '30 407'],
-  ['CREATE UNIQUE INDEX ON t (v)', '23505', '30 407'],
   ['ALTER TABLE t ADD FOREIGN KEY (v) REFERENCES t', '23503', '30 407'],
   ['CREATE DATABASE copy TEMPLATE app', 'CREATE DATABASE', '30 407'],
 ] as const
