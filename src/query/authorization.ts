@@ -123,10 +123,10 @@ export function authorizeStatement(
   const isRepeatable = declared.length === 0 && !isEarly && REPEATED_KINDS.has(statement.kind)
   if (isRepeatable && wasAllowed(actor, statement, names)) return
   const resolution = { environment: CLASSIC, ...names }
-  // Unless the history of a table is bounded, any change of it can take room.
+  // Once the history of a table is bounded, changeQuotaFailure() knows all that a change adds.
   const isGrowth =
-    statement.kind === 'create table' ||
-    (statement.kind === 'alter table' && resolution.environment.clusterVersion < BOUNDED_HISTORY_LEVEL)
+    (statement.kind === 'create table' || statement.kind === 'alter table') &&
+    resolution.environment.clusterVersion < BOUNDED_HISTORY_LEVEL
   const overQuota = isGrowth ? quotaFailure(actor, resolution.definitions, SOME_GROWTH, statement.at) : null
   if (overQuota !== null) throw overQuota
   if (statement.kind === 'create table' && !isService(role)) authorizeNewTable(actor, statement, resolution)

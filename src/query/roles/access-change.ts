@@ -17,7 +17,7 @@ import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import type { SchemaChange } from '../../sql/schema/schema-change.ts'
 import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
-import { quotaFailure, SOME_GROWTH } from '../privileges/schema-quota.ts'
+import { changeQuotaFailure } from '../privileges/schema-quota.ts'
 import { messageResult, type StatementCallback } from '../runtime/outcome.ts'
 import { changeSchema, confirmSchema, nextVersion, replaced } from '../schema/change-schema.ts'
 import { waitForTable } from '../write-sets/table-wait.ts'
@@ -117,7 +117,7 @@ export class AccessChange {
       statement.kind === 'set default'
         ? statement.setting.values !== null
         : ['grant', 'grant role', 'default privileges'].includes(statement.kind)
-    const overQuota = grows ? quotaFailure(call.actor, call.definitions, SOME_GROWTH) : null
+    const overQuota = grows ? changeQuotaFailure(call.actor, call.definitions, change) : null
     if (overQuota !== null) throw overQuota
     changeSchema(host, call, { ...change, isAuthorized: true }, done, () => done(outcome))
   }

@@ -160,3 +160,31 @@ test('earlier versions of a table do not keep root from changing it', async () =
   await fill('wide', HALF * 0.75)
   await node.run('root', 'ALTER TABLE wide ADD b int', 'ALTER TABLE wide DROP COLUMN b')
 })
+
+test('R20: earlier versions do not take the room of the views that change with their table', async () => {
+  const { node, used, fill } = await withOwner(
+    `CREATE SCHEMA app; CREATE TABLE app.own (a text DEFAULT '${'x'.repeat(10_000)}')`,
+    `CREATE VIEW app.long AS SELECT '${'x'.repeat(50_000)}' c`,
+    'GRANT ALL ON ALL TABLES IN SCHEMA app TO bob',
+  )
+  await fill('wide', HALF - used() - 5_000)
+  for (const privilege of ['INSERT', 'UPDATE', 'DELETE']) {
+    await node.run('ann', `REVOKE ${privilege} ON ALL TABLES IN SCHEMA app FROM bob`)
+    assert.ok(used() <= HALF)
+  }
+})
+
+test('R20: a grant needs room for all that it adds, and a temporary table needs none', async () => {
+  const { node, used, fill } = await withOwner(
+    'CREATE SCHEMA app; ALTER DEFAULT PRIVILEGES GRANT SELECT ON SEQUENCES TO bob',
+    ...Array.from({ length: 40 }, (_, n) => `CREATE VIEW app.v${n} AS SELECT 1`),
+  )
+  await node.run('root', 'GRANT TEMPORARY ON DATABASE kvorum TO ann')
+  await fill('wide', HALF - used() - 700)
+  assert.ok(used() < HALF)
+  assert.match(await node.ask('ann', 'GRANT SELECT ON ALL TABLES IN SCHEMA app TO bob, PUBLIC'), FULL)
+  await fill('more', 1_000)
+  await node.run('ann', 'ALTER DEFAULT PRIVILEGES REVOKE SELECT ON SEQUENCES FROM bob')
+  await node.run('ann', 'CREATE TEMPORARY TABLE mine (id int)')
+  assert.match(await node.ask('ann', 'CREATE TABLE mine (id int)'), FULL)
+})

@@ -105,12 +105,21 @@ export class DefinitionIndex {
     return old.members.isEmpty
   }
 
-  /** Unless `isHistoryBounded`, only the other definitions count toward HISTORY_BYTES. */
-  addVersion(old: TableVersions, table: TableDefinition, isHistoryBounded = true): boolean {
-    const history = old.filter(({ version }) => version < table.version)
-    const versions = [...history.map(withoutPending), table].slice(-VERSIONS_MAX)
-    const bytes = this.usage.sqlSchemaBytes + (isHistoryBounded ? bytesOf(versions) * this.copies : 0)
-    return this.addTable(bytes < HISTORY_BYTES && !isTemporaryNamespace(table.namespace) ? versions : [table])
+  addVersion(old: TableVersions, table: TableDefinition): boolean {
+    const hasHistory = this.usage.sqlSchemaBytes < HISTORY_BYTES && !isTemporaryNamespace(table.namespace)
+    const history = hasHistory ? old.filter(({ version }) => version < table.version) : []
+    return this.addTable([...history.map(withoutPending), table].slice(-VERSIONS_MAX))
+  }
+
+  /** addVersion() does not count the history that it adds, nor the rest of the change. This follows all of that. */
+  boundHistory(changedIds: readonly number[]): void {
+    for (const id of changedIds) {
+      const versions = this.versions.get(id) ?? []
+      const table = versions.at(-1)
+      if (table === undefined || this.usage.sqlSchemaBytes < HISTORY_BYTES) continue
+      addUsage(this.#usage, 'sqlTables', table.namespace, 0, bytesOf([table]) - bytesOf(versions))
+      this.versions.set(id, [table])
+    }
   }
 
   /** Returns false if its namespace is missing or its name is taken. */

@@ -22,7 +22,6 @@ export interface DefinitionCompletion {
   readonly namespace: (after: NamespaceDefinition, old: NamespaceDefinition | null) => NamespaceDefinition
   readonly table: (replacement: TableReplacement, old: TableDefinition | null) => TableDefinition | null
   readonly nextOid: () => number
-  readonly isHistoryBounded: boolean
 }
 
 /** The new definition with its id, seqs and times filled in; null if the table is dropped. */

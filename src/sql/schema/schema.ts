@@ -293,10 +293,10 @@ export class Schema implements Definitions, SavedObjects {
         return final && take ? withOids(final, old, take) : final
       },
       nextOid: () => take?.(0) ?? 0,
-      isHistoryBounded: context.isHistoryBounded,
     })
     if (typeof changed === 'string') return changed
     const next = changed.schema
+    if (context.isHistoryBounded) next.#boundHistory(change.tables, changed.made)
     if (orphansTemporary(change, this, next)) return 'again'
     const isTemporary = isTemporaryChange(change, this)
     if (isTemporary && next.#nextOid === this.#nextOid && isSelfContained(change, this))
@@ -320,9 +320,10 @@ export class Schema implements Definitions, SavedObjects {
       namespace: (after) => after,
       table: ({ after }) => after,
       nextOid: () => nextOid,
-      isHistoryBounded: true,
     })
-    return typeof changed === 'string' ? null : changed.schema
+    if (typeof changed === 'string') return null
+    changed.schema.#boundHistory(change.tables, changed.made)
+    return changed.schema
   }
 
   /** Sets `count` OIDs aside. A change that was planned before may have counted on them, and is planned again. */
@@ -376,7 +377,12 @@ export class Schema implements Definitions, SavedObjects {
     for (const { after } of objects) if (after !== null) next.#index.addObject(after)
     const left = tables.filter(({ after }) => after === null).map(({ id }) => id)
     const made = tables.flatMap(({ id, after }) => (id === 0 && after !== null ? [after.id] : []))
+    next.#boundHistory(tables, made)
     return { schema: next, left, made }
+  }
+
+  #boundHistory(tables: SchemaChange['tables'], made: readonly number[]): void {
+    this.#index.boundHistory([...tables.map(({ id }) => id), ...made])
   }
 
   #replaced(change: SchemaChange, complete: DefinitionCompletion): ChangedSchema | SchemaRefusal {
@@ -403,7 +409,7 @@ export class Schema implements Definitions, SavedObjects {
       if (replacement.id !== 0 && table?.id !== replacement.id) left.push(replacement.id)
       if (table === null) continue
       if (table.id !== replacement.id) made.push(table.id)
-      if (!next.#index.addVersion(old, table, complete.isHistoryBounded)) return 'again'
+      if (!next.#index.addVersion(old, table)) return 'again'
     }
     for (const { after } of objects) if (after !== null && !next.#index.addObject(after)) return 'again'
     for (const { name, after } of namespaces)
