@@ -23,10 +23,10 @@ export function inSchemaTransaction(
   if (transaction !== null) return run(withNewestSchema({ ...call, transaction }), done)
   const record = call.record?.isStoredBySchemaChange ? call.record : null
   const attempt = (own: TransactionCall, end: StatementCallback): void => {
-    const current = withNewestSchema(own)
     let isOver = false
     own.transaction.schema.idempotency = record?.idempotency ?? null
     try {
+      const current = call.executor.withNewestGrants(withNewestSchema(own))
       call.executor.authorizeNames(current, current)
       run(current, (outcome) => {
         isOver = true

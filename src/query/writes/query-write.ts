@@ -144,7 +144,13 @@ function firstStep(deps: WriteDeps, prepared: PreparedQuery['prepared']): typeof
 
 function runLarge(deps: WriteDeps, planned: TransactionCall, first: BlockWrite, done: Done): void {
   const { tables } = planned.transaction
-  const call = { ...planned, tables, definitions: tables.definitions }
+  let call = { ...planned, tables, definitions: tables.definitions }
+  try {
+    // Otherwise any grant during the copy would start the statement again, with another copy.
+    call = call.executor.withNewestGrants(call)
+  } catch (error) {
+    return done({ kind: 'error', error: errorOf(deps.host, error) })
+  }
   withQueryPlan(deps, call, done, (query) => {
     // While it waited for the lock, another table may have taken the name, or a new key may have closed a cycle.
     const write = must(query.prepared.plan.write, 'write')

@@ -1,0 +1,75 @@
+/** A role's statement of several steps must survive unrelated changes of privileges, and obey those that concern it. */
+import assert from 'node:assert/strict'
+import { type TestContext, test } from 'node:test'
+import { lowerRowLimit } from '../../testing/node-sim/transactions/row-limit.ts'
+import { intercept } from '../../testing/patch.ts'
+import { LocalSession } from '../../testing/postgres/local-session.ts'
+import { answerText } from '../../testing/postgres/wire-client.ts'
+import { SqlReads } from '../scans/reads.ts'
+
+const COPY_TABLE = 'CREATE TABLE copy AS SELECT * FROM t'
+const UPDATE = 'UPDATE t SET v = v + 1'
+
+async function run(session: LocalSession, sql: string) {
+  const answer = await session.query(sql)
+  return 'error' in answer ? answer.error.C : answerText(answer)
+}
+
+/** Root runs `change` before each of the first `times` calls of `read`. By default, that is unrelated to the role. */
+async function disturbedRole(
+  t: TestContext,
+  read: 'pinnedTables' | 'pinnedStep',
+  times: number,
+  change?: string,
+) {
+  const admin = new LocalSession()
+  for (const sql of [
+    'CREATE ROLE writers',
+    'CREATE ROLE app IN ROLE writers',
+    'CREATE DATABASE app OWNER app',
+  ])
+    await run(admin, sql)
+  const root = new LocalSession(admin.node, { processId: 2, database: 'app' })
+  await run(
+    root,
+    `CREATE TABLE other (id int); CREATE TABLE t (id int PRIMARY KEY, v int);
+    INSERT INTO t SELECT n, 0 FROM generate_series(1, 30) n; GRANT ALL ON t TO writers`,
+  )
+  const app = new LocalSession(admin.node, { processId: 3, database: 'app' })
+  await run(app, 'SET ROLE app')
+  let calls = 0
+  t.after(lowerRowLimit())
+  t.after(
+    intercept(SqlReads.prototype, read, async ({ original }, ...args) => {
+      const unrelated = calls % 2 === 0 ? 'GRANT ALL ON other TO writers' : 'REVOKE ALL ON other FROM writers'
+      if (calls++ < times) assert.match(`${await run(root, change ?? unrelated)}`, /^(GRANT|REVOKE)/)
+      assert.ok(calls < 500, 'The statement starts again without end')
+      Reflect.apply(original, null, args)
+    }),
+  )
+  return { root, app }
+}
+
+test('CREATE TABLE AS ends after an unrelated grant', async (t) => {
+  const { app } = await disturbedRole(t, 'pinnedTables', 1)
+  await run(app, COPY_TABLE)
+  assert.equal(await run(app, 'SELECT count(*) FROM copy'), '30')
+})
+
+test('CREATE TABLE AS fails if the role loses its source', async (t) => {
+  const { root, app } = await disturbedRole(t, 'pinnedTables', 1, 'REVOKE ALL ON t FROM writers')
+  assert.equal(await run(app, COPY_TABLE), '42501')
+  assert.equal(await run(root, 'TABLE copy'), '42P01')
+})
+
+test('a large write succeeds although privileges change whenever it copies its table', async (t) => {
+  const { root, app } = await disturbedRole(t, 'pinnedStep', Number.POSITIVE_INFINITY)
+  assert.equal(await run(app, UPDATE), 'UPDATE 30')
+  assert.equal(await run(root, 'SELECT sum(v) FROM t'), '30')
+})
+
+test('a large write fails if the role loses its privilege during the copy', async (t) => {
+  const { root, app } = await disturbedRole(t, 'pinnedStep', 1, 'REVOKE writers FROM app')
+  assert.equal(await run(app, UPDATE), '42501')
+  assert.equal(await run(root, 'SELECT sum(v) FROM t'), '0')
+})
