@@ -15,11 +15,11 @@ async function run(session: LocalSession, sql: string) {
   return 'error' in answer ? answer.error.C : answerText(answer)
 }
 
-/** Root runs `change` before each of the first `times` calls of `read`. By default, that is unrelated to the role. */
+/** Root runs `change` before the calls of `read` that are due. By default, that is unrelated to the role. */
 async function disturbedRole(
   t: TestContext,
-  read: 'pinnedTables' | 'pinnedStep',
-  times: number,
+  read: 'pinned' | 'pinnedTables' | 'pinnedStep',
+  isDue: (call: number) => boolean,
   change?: string,
 ) {
   const admin = new LocalSession()
@@ -42,7 +42,7 @@ async function disturbedRole(
   t.after(
     intercept(SqlReads.prototype, read, async ({ original }, ...args) => {
       const unrelated = calls % 2 === 0 ? 'GRANT ALL ON other TO writers' : 'REVOKE ALL ON other FROM writers'
-      if (calls++ < times) assert.match(`${await run(root, change ?? unrelated)}`, /^(GRANT|REVOKE)/)
+      if (isDue(++calls)) assert.match(`${await run(root, change ?? unrelated)}`, /^(GRANT|REVOKE)/)
       assert.ok(calls < 500, 'The statement starts again without end')
       Reflect.apply(original, null, args)
     }),
@@ -51,25 +51,43 @@ async function disturbedRole(
 }
 
 test('CREATE TABLE AS ends after an unrelated grant', async (t) => {
-  const { app } = await disturbedRole(t, 'pinnedTables', 1)
+  const { app } = await disturbedRole(t, 'pinnedTables', (call) => call === 1)
   await run(app, COPY_TABLE)
   assert.equal(await run(app, 'SELECT count(*) FROM copy'), '30')
 })
 
 test('CREATE TABLE AS fails if the role loses its source', async (t) => {
-  const { root, app } = await disturbedRole(t, 'pinnedTables', 1, 'REVOKE ALL ON t FROM writers')
+  const { root, app } = await disturbedRole(
+    t,
+    'pinnedTables',
+    (call) => call === 1,
+    'REVOKE ALL ON t FROM writers',
+  )
   assert.equal(await run(app, COPY_TABLE), '42501')
   assert.equal(await run(root, 'TABLE copy'), '42P01')
 })
 
 test('a large write succeeds although privileges change whenever it copies its table', async (t) => {
-  const { root, app } = await disturbedRole(t, 'pinnedStep', Number.POSITIVE_INFINITY)
+  const { root, app } = await disturbedRole(t, 'pinnedStep', () => true)
   assert.equal(await run(app, UPDATE), 'UPDATE 30')
   assert.equal(await run(root, 'SELECT sum(v) FROM t'), '30')
 })
 
 test('a large write fails if the role loses its privilege during the copy', async (t) => {
-  const { root, app } = await disturbedRole(t, 'pinnedStep', 1, 'REVOKE writers FROM app')
+  const { root, app } = await disturbedRole(t, 'pinnedStep', (call) => call === 1, 'REVOKE writers FROM app')
   assert.equal(await run(app, UPDATE), '42501')
   assert.equal(await run(root, 'SELECT sum(v) FROM t'), '0')
 })
+
+for (const [change, answer, sum] of [
+  ['GRANT ALL ON other TO writers', 'UPDATE 30', '30'],
+  ['REVOKE writers FROM app', '57014', '12'],
+]) {
+  test(`a batched write answers ${answer} if ${change} follows its first batch`, async (t) => {
+    // The first read finds that the statement is too large.
+    const { root, app } = await disturbedRole(t, 'pinned', (call) => call === 3, change)
+    await run(app, "SET wide_statements = 'batches'")
+    assert.equal(await run(app, UPDATE), answer)
+    assert.equal(await run(root, 'SELECT sum(v) FROM t'), sum)
+  })
+}

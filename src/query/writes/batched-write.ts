@@ -15,6 +15,7 @@ import type { StoredRow } from '../../sql/rows/row-codec.ts'
 import { keySuffix } from '../../sql/rows/storage-keys.ts'
 import { hasSameRules } from '../../sql/schema/rules-epoch.ts'
 import type { PreparedWrite, TargetAccess } from '../../sql/write-plan/prepared-write.ts'
+import { authorizeUses } from '../authorization.ts'
 import type { StatementCall } from '../call.ts'
 import type { GatewayContext } from '../gateway-context.ts'
 import { needsFewerKeys, obstacleOf } from '../routing/obstacles.ts'
@@ -89,7 +90,7 @@ export class BatchedWrite {
       },
     }
     this.#deps.reads.searchRows(search, (outcome) => {
-      if (outcome.kind === 'again') return this.#onSchemaChange()
+      if (outcome.kind === 'again') return this.#adoptRulesEpoch() ? this.next() : this.#onSchemaChange()
       if (outcome.kind === 'error') return this.#fail(outcome.error)
       // Statement triggers fire even if there are no rows.
       if (keys.length === 0 && (!this.#plan.uses.triggers || this.#batches > 0)) this.#end()
@@ -123,17 +124,29 @@ export class BatchedWrite {
     else sendWritePlans(this.#deps.host, this.#call, sent, answer)
   }
 
-  /** F2: a change of unrelated triggers or routines must not end the statement halfway. */
+  /** F2: a change of unrelated triggers, routines or privileges must not end the statement halfway. */
   #adoptRulesEpoch(): boolean {
-    const { definitions: planned, tables } = this.#call
+    const { definitions: planned, tables, actor, executor } = this.#call
     const { definitions } = tables
     if (
       planned.rulesEpoch === definitions.rulesEpoch ||
       !hasSameRules(this.#plan.table, planned, definitions)
     )
       return false
-    this.#call = { ...this.#call, definitions }
-    return true
+    const { table, uses } = this.#plan
+    // Only planning can tell which policies apply to a role, and whether it may use a view or a sequence.
+    const needsPlan =
+      table.rowSecurity || uses.drawsFrom?.size || uses.relations.some(({ relation }) => relation !== table)
+    if (actor.holders !== undefined && needsPlan) return false
+    try {
+      const call = executor.withNewestGrants({ ...this.#call, definitions })
+      authorizeUses(call.actor, uses, definitions, -1)
+      this.#call = call
+      return true
+    } catch (error) {
+      if (error instanceof SqlFailure) return false
+      throw error
+    }
   }
 
   #end(): void {
