@@ -99,7 +99,7 @@ const QUERY_LAYERS: readonly (readonly string[])[] = [
   ['session'],
   ['call.ts'],
   ['authorization.ts', 'execute-as.ts', 'file-placeholders.ts'],
-  ['authorize-change.ts', 'code-actor.ts'],
+  ['authorize-change.ts', 'code-actor.ts', 'newest-grants.ts'],
   ['plan-cache.ts', 'system'],
   ['catalogs'],
   ['gateway-context.ts', 'results'],

@@ -174,8 +174,6 @@ export interface SessionExecutor
   authorizeNames(call: Pick<StatementCall, 'actor' | 'parsed'>, resolution: NameResolution): void
   /** Like authorizeNames(), and also if the actor may not run statements of this kind. */
   authorizeCall(call: Pick<StatementCall, 'actor' | 'parsed'>, resolution: NameResolution): void
-  /** F2: authorizes a call again if privileges have changed, without which it could not read. Throws SqlFailure. */
-  withNewestGrants<Call extends StatementCall>(call: Call): Call
   /** An executor for one statement inside the current one. Throws SqlFailure if that is nested too deeply. */
   nested(rows: SqlRequest['rows']): SessionExecutor
   /** The routines that the expressions and triggers of `call` invoke. */

@@ -3,6 +3,7 @@
 import { errorOf } from '../../api/command-error.ts'
 import { type StatementCall, type TransactionCall, withNewestSchema } from '../call.ts'
 import type { QueryHost } from '../host.ts'
+import { withNewestGrants } from '../newest-grants.ts'
 import { SCHEMA_CHANGE } from '../routing/home.ts'
 import type { StatementCallback } from '../runtime/outcome.ts'
 import type { SqlReads } from '../scans/reads.ts'
@@ -26,7 +27,7 @@ export function inSchemaTransaction(
     let isOver = false
     own.transaction.schema.idempotency = record?.idempotency ?? null
     try {
-      const current = call.executor.withNewestGrants(withNewestSchema(own))
+      const current = withNewestGrants(withNewestSchema(own))
       call.executor.authorizeNames(current, current)
       run(current, (outcome) => {
         isOver = true

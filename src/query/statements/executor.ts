@@ -43,7 +43,7 @@ import { checkFileTargets } from '../file-placeholders.ts'
 import { routeStep } from '../forwarding/forward-step.ts'
 import type { CatalogView, QueryHost } from '../host.ts'
 import { withoutHiddenValues } from '../privileges/hidden-values.ts'
-import { hasOutdatedGrants, refreshed, sessionActor } from '../privileges/holders.ts'
+import { refreshed, sessionActor } from '../privileges/holders.ts'
 import { RoutineInvoker } from '../routines/invoker.ts'
 import { SessionMark } from '../routines/session-mark.ts'
 import { crossGroup, SCHEMA_CHANGE } from '../routing/home.ts'
@@ -509,17 +509,6 @@ export class StatementExecutor implements SessionExecutor {
     if (effective.note !== null) checkOwned(statement, resolution)
     this.authorizeCall(effective, resolution, isEarly)
     return effective
-  }
-
-  withNewestGrants<Call extends StatementCall>(call: Call): Call {
-    if (!hasOutdatedGrants(call.actor, this.#host.hosts.tables.definitions)) return call
-    const actor = this.currentActor()
-    if (actor === null || !isUnchanged(call.actor, this.options.principal))
-      throw new SqlFailure('PRIVILEGES_CHANGED')
-    const current = { ...call, actor }
-    checkDatabase(actor, call.parsed.statement, call, this.routine !== null)
-    this.authorizeCall(current, current)
-    return current
   }
 
   authorizeCall(

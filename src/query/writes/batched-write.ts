@@ -18,6 +18,7 @@ import type { PreparedWrite, TargetAccess } from '../../sql/write-plan/prepared-
 import { authorizeUses } from '../authorization.ts'
 import type { StatementCall } from '../call.ts'
 import type { GatewayContext } from '../gateway-context.ts'
+import { withNewestGrants } from '../newest-grants.ts'
 import { needsFewerKeys, obstacleOf } from '../routing/obstacles.ts'
 import type { StatementOutcome } from '../runtime/outcome.ts'
 import { sendWritePlans, type WritePlansOutcome } from './send.ts'
@@ -126,7 +127,7 @@ export class BatchedWrite {
 
   /** F2: a change of unrelated triggers, routines or privileges must not end the statement halfway. */
   #adoptRulesEpoch(): boolean {
-    const { definitions: planned, tables, actor, executor } = this.#call
+    const { definitions: planned, tables, actor } = this.#call
     const { definitions } = tables
     if (
       planned.rulesEpoch === definitions.rulesEpoch ||
@@ -139,7 +140,7 @@ export class BatchedWrite {
       table.rowSecurity || uses.drawsFrom?.size || uses.relations.some(({ relation }) => relation !== table)
     if (actor.holders !== undefined && needsPlan) return false
     try {
-      const call = executor.withNewestGrants({ ...this.#call, definitions })
+      const call = withNewestGrants({ ...this.#call, definitions })
       authorizeUses(call.actor, uses, definitions, -1)
       this.#call = call
       return true

@@ -10,6 +10,7 @@ import { type BlockWrite, operationsOf } from '../../sql/binder/write-operation.
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
 import type { StatementCall, TransactionCall } from '../call.ts'
+import { withNewestGrants } from '../newest-grants.ts'
 import { type PreparedQuery, prepare, runSelect } from '../reads/select.ts'
 import type { OpenWriter } from '../reads/select-run.ts'
 import { usesSession } from '../routing/command-fit.ts'
@@ -147,7 +148,7 @@ function runLarge(deps: WriteDeps, planned: TransactionCall, first: BlockWrite, 
   let call = { ...planned, tables, definitions: tables.definitions }
   try {
     // Otherwise any grant during the copy would start the statement again, with another copy.
-    call = call.executor.withNewestGrants(call)
+    call = withNewestGrants(call)
   } catch (error) {
     return done({ kind: 'error', error: errorOf(deps.host, error) })
   }
