@@ -24,6 +24,7 @@ def third_time(name):
 
 
 def sleep(seconds):
+    note('sleep', 'begun')
     time.sleep(seconds)
 
 

@@ -100,6 +100,8 @@ class Uses(unittest.TestCase):
     def test_a_running_job_is_stopped(self):
         queue = Queue('high', connection=connection)
         job = queue.enqueue(sleep, 3600)
+        # RQ kills the job's process group, which is still ours until the job has begun.
+        until('it to begin', lambda: notes('sleep'))
 
         def stop():
             """A worker that has only just begun takes no notice, so it is asked until it does."""
