@@ -7,7 +7,7 @@ import { LOW_ROW_LIMIT } from '../node-sim/transactions/row-limit.ts'
 import { DEFERRED, NOT_DEFERRABLE } from './alter-table.ts'
 import { checkConstraints, orphansOf } from './constraints.ts'
 import { ModelExecution, type ModeledStatement, type ModelResult } from './execution.ts'
-import { type DatabaseEntry, DatabaseModel, type ModelChanges } from './model.ts'
+import { type DatabaseEntry, DatabaseModel, type ModelChanges, partitionOf } from './model.ts'
 
 type Control = { readonly sql: string } & (
   | { readonly kind: 'begin'; readonly isRepeatable: boolean }
@@ -121,7 +121,10 @@ export function snapshotsOf(
   committed: DatabaseModel,
 ): DatabaseModel[] {
   if (snapshot === committed) return [snapshot]
-  let rowSets = [snapshot.all('row')]
+  // A partition that it has dropped takes along the rows that only the snapshot has.
+  const isDropped = (row: DatabaseEntry<'row'>): boolean =>
+    work.changes.get(partitionOf(snapshot, row)?.id ?? '') === null
+  let rowSets = [snapshot.all('row').filter((row) => !isDropped(row))]
   // Not every change of a type rewrites its table.
   for (const table of new Set(work.replaced))
     rowSets = rowSets.flatMap((rows) => [
