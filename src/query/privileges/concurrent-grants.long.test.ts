@@ -50,13 +50,13 @@ async function disturbedRole(
   return { root, app }
 }
 
-test('CREATE TABLE AS ends after an unrelated grant', async (t) => {
+test('F2: CREATE TABLE AS ends after an unrelated grant', async (t) => {
   const { app } = await disturbedRole(t, 'pinnedTables', (call) => call === 1)
   await run(app, COPY_TABLE)
   assert.equal(await run(app, 'SELECT count(*) FROM copy'), '30')
 })
 
-test('CREATE TABLE AS fails if the role loses its source', async (t) => {
+test('F2: CREATE TABLE AS fails if the role loses its source', async (t) => {
   const { root, app } = await disturbedRole(
     t,
     'pinnedTables',
@@ -67,13 +67,13 @@ test('CREATE TABLE AS fails if the role loses its source', async (t) => {
   assert.equal(await run(root, 'TABLE copy'), '42P01')
 })
 
-test('a large write succeeds although privileges change whenever it copies its table', async (t) => {
+test('F2: a large write succeeds although privileges change whenever it copies its table', async (t) => {
   const { root, app } = await disturbedRole(t, 'pinnedStep', () => true)
   assert.equal(await run(app, UPDATE), 'UPDATE 30')
   assert.equal(await run(root, 'SELECT sum(v) FROM t'), '30')
 })
 
-test('a large write fails if the role loses its privilege during the copy', async (t) => {
+test('F2: a large write fails if the role loses its privilege during the copy', async (t) => {
   const { root, app } = await disturbedRole(t, 'pinnedStep', (call) => call === 1, 'REVOKE writers FROM app')
   assert.equal(await run(app, UPDATE), '42501')
   assert.equal(await run(root, 'SELECT sum(v) FROM t'), '0')
@@ -83,7 +83,7 @@ for (const [change, answer, sum] of [
   ['GRANT ALL ON other TO writers', 'UPDATE 30', '30'],
   ['REVOKE writers FROM app', '57014', '12'],
 ]) {
-  test(`a batched write answers ${answer} if ${change} follows its first batch`, async (t) => {
+  test(`F2: a batched write answers ${answer} if ${change} follows its first batch`, async (t) => {
     // The first read finds that the statement is too large.
     const { root, app } = await disturbedRole(t, 'pinned', (call) => call === 3, change)
     await run(app, "SET wide_statements = 'batches'")
