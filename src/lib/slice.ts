@@ -28,3 +28,19 @@ export class WeighedSlice implements Slice {
     this.#left -= bytes
   }
 }
+
+const COARSE_STEPS = 16
+
+/** For steps that cost less than asking `slice`. Several of them count as one. */
+export class CoarseSlice implements Slice {
+  readonly #slice: Slice
+  #steps = 0
+
+  constructor(slice: Slice) {
+    this.#slice = slice
+  }
+
+  shouldContinue(): boolean {
+    return ++this.#steps % COARSE_STEPS !== 0 || this.#slice.shouldContinue()
+  }
+}

@@ -29,6 +29,11 @@ export class AbbreviatedKeys {
     this.#exact = this.#directions.length
   }
 
+  /** Whether the numbers decide every comparison. */
+  get isExact(): boolean {
+    return this.#exact === this.#keyCount
+  }
+
   /** Rows are numbered from 0. Other values may follow the keys. */
   add(keys: readonly Value[]): void {
     this.#keys.push(keys)
@@ -50,7 +55,7 @@ export class AbbreviatedKeys {
       if (left > right) return 1
     }
     const keys = this.#keys
-    if (this.#exact === this.#keyCount) return 0
+    if (this.isExact) return 0
     return this.#order(keys[a] as readonly Value[], keys[b] as readonly Value[])
   }
 }

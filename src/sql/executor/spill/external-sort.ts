@@ -3,6 +3,7 @@
  * Otherwise it writes sorted runs, and merges them at the end. Rows with equal keys keep their order.
  */
 
+import { CoarseSlice } from '../../../lib/slice.ts'
 import { StepSort } from '../../../lib/step-sort.ts'
 import { Suspension } from '../../expression/suspension.ts'
 import type { PlanNode } from '../../planner/plan.ts'
@@ -118,7 +119,8 @@ export class ExternalSort {
     const buffer = this.#buffer
     this.#buffer = this.#newBuffer()
     for (;;) {
-      const order = buffer.numbers.finish(this.#owner.operator.execution.slice)
+      const { slice } = this.#owner.operator.execution
+      const order = buffer.numbers.finish(buffer.keys.isExact ? new CoarseSlice(slice) : slice)
       if (order !== null) return new BufferedRows(buffer, order, this.#memory)
       yield 'again'
     }
