@@ -34,13 +34,14 @@ const COARSE_STEPS = 16
 /** For steps that cost less than asking `slice`. Several of them count as one. */
 export class CoarseSlice implements Slice {
   readonly #slice: Slice
-  #steps = 0
+  #left = 0
 
   constructor(slice: Slice) {
     this.#slice = slice
   }
 
   shouldContinue(): boolean {
-    return ++this.#steps % COARSE_STEPS !== 0 || this.#slice.shouldContinue()
+    if (this.#left === 0 && this.#slice.shouldContinue()) this.#left = COARSE_STEPS
+    return this.#left-- > 0
   }
 }
