@@ -38,7 +38,11 @@ export function changesBench(rounds: number, print: Print): Promise<object[]> {
     await untilIdle(target)
     const term = await termOf(cluster)
     let first = 0
-    const measured = await interleave(rounds, SIZES, (rows) => {
+    const measured = await interleave(rounds, SIZES, async (rows) => {
+      // Otherwise one statement in each round would pay for flushing the rows of all the others.
+      for (const { options } of cluster.nodes)
+        await ask({ ...target, port: Number(options.flags['postgres-port']) }, 'CLUSTER SNAPSHOT')
+      await untilIdle(target)
       first += limits.sqlCommitRows
       return measure(target, first, rows)
     })
