@@ -336,13 +336,14 @@ test('F23: a large write goes on if a partition is dropped while it waits for th
   assert.equal(await written, `${MANY}`)
 })
 
-test('P17, F23: a query fails if the partitions of its snapshot lack the columns of their parent', async () => {
+test('P17, F23: a transaction cannot alter a parent or partition that has changed since its snapshot', async () => {
   for (const [concurrent, own, answer] of [
     ['DROP TABLE low', 'ALTER TABLE t ADD d int', '40001'],
     ['ALTER TABLE t ADD d int', 'ALTER TABLE t DETACH PARTITION high', '40001'],
     ['ALTER TABLE t DROP n', 'CREATE INDEX ON low (id)', '40001'],
     ['ALTER TABLE t DETACH PARTITION low', 'ALTER TABLE t ALTER n TYPE text', '40001'],
-    ['ALTER TABLE t DROP n', 'ALTER TABLE t ADD d int DEFAULT 7', '1,7'],
+    ['ALTER TABLE t DROP n; ALTER TABLE t ADD n int DEFAULT 7', 'CREATE INDEX ON low (id)', '40001'],
+    ['INSERT INTO t VALUES (2)', 'ALTER TABLE t ADD d int DEFAULT 7', '1,0,7'],
   ] as const) {
     const session = await sessionWith('INSERT INTO t VALUES (1)')
     await run(session, 'BEGIN ISOLATION LEVEL REPEATABLE READ', 'SELECT FROM t')

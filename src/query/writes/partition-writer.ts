@@ -8,7 +8,7 @@ import { must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import type { RowMark } from '../../sql/binder/bound-query.ts'
 import { dueExpressions } from '../../sql/binder/due-expressions.ts'
-import { type ColumnMapping, checkedMapping, PartitionRow } from '../../sql/binder/partition-columns.ts'
+import { type ColumnMapping, columnMapping, PartitionRow } from '../../sql/binder/partition-columns.ts'
 import { partitionMapOf } from '../../sql/binder/partition-map.ts'
 import type { RowOperation, WrittenCell } from '../../sql/binder/write-operation.ts'
 import { hasSameDefault } from '../../sql/ddl/partition-inheritance.ts'
@@ -100,7 +100,7 @@ export class PartitionWriter {
     for (const positions of isSkipping ? runsOf(keys.map(tableAt)) : groupsOf(keys.map(tableAt))) {
       const own = positions.map((at) => keys[at] as ByteString)
       const table = this.#partitionAt(own[0] as ByteString)
-      const idOf = checkedMapping(mark.table, table)
+      const idOf = columnMapping(mark.table, table)
       // F7: a write must fail on a row that a nested statement has changed, so it has to begin first.
       for (const write of this.#writes.keys())
         if (write.table === mark.table && write.verb !== 'insert') yield* this.#partOf(write, table)
@@ -210,7 +210,7 @@ export class PartitionWriter {
     const { waiter, parts } = must(this.#writes.get(write), 'write that has begun')
     const known = parts.get(partition.id)
     if (known !== undefined) return known
-    const idOf = checkedMapping(write.table, partition)
+    const idOf = columnMapping(write.table, partition)
     // Rows that share their cells must still share them afterward.
     const mapped = new WeakMap<readonly WrittenCell[], readonly WrittenCell[]>()
     const inPartition: PartitionWrite['inPartition'] = (cells) => {

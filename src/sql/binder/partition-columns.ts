@@ -1,8 +1,6 @@
 /** Partition columns (F23): a partition has the columns of its parent by name, but possibly with other ids. */
 
-import { SqlFailure } from '../errors/failure.ts'
 import { liveColumns, SEQ_COLUMN, type TableDefinition } from '../schema/definition.ts'
-import { isSameType } from '../types/compatibility.ts'
 import type { Tuple, Value } from '../types/value.ts'
 import { TABLE_OID_COLUMN } from './table-columns.ts'
 
@@ -15,20 +13,6 @@ export function columnMapping(parent: TableDefinition, partition: TableDefinitio
   for (const { id, name } of liveColumns(parent)) ids[id] = byName.get(name) ?? 0
   // System columns have the same ids in all tables.
   return (id) => (id >= SEQ_COLUMN ? id : (ids[id] ?? 0))
-}
-
-/**
- * The mapping for reading or writing rows. P17: a transaction that has changed only one of the two tables sees the
- * other as it is in its snapshot, where the columns may differ. Throws SqlFailure.
- */
-export function checkedMapping(parent: TableDefinition, partition: TableDefinition): ColumnMapping {
-  const types = new Map(liveColumns(partition).map(({ name, type }) => [name, type]))
-  for (const { name, type } of liveColumns(parent)) {
-    const own = types.get(name)
-    if (own === undefined || !isSameType(own, type))
-      throw new SqlFailure('CONCURRENT_UPDATE', ['schema change'])
-  }
-  return columnMapping(parent, partition)
 }
 
 /** A row of a partition, read by the column ids of the parent. */

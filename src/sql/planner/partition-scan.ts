@@ -5,7 +5,7 @@
 
 import type { TableSource } from '../binder/bound-query.ts'
 import { columnNumber, indexOf, relationOf, renumbered } from '../binder/column-numbers.ts'
-import { checkedMapping } from '../binder/partition-columns.ts'
+import { columnMapping } from '../binder/partition-columns.ts'
 import { partitionMapOf } from '../binder/partition-map.ts'
 import { TABLE_OID_COLUMN } from '../binder/table-columns.ts'
 import { type Expression, nodesOf, type SortKey } from '../expression/expression.ts'
@@ -100,7 +100,7 @@ function translation(
   { relation, table }: TableSource,
   partition: TableDefinition,
 ): (expression: Expression) => Expression {
-  const idOf = checkedMapping(table, partition)
+  const idOf = columnMapping(table, partition)
   return (expression) =>
     rewriteExpression(expression, (part) => {
       if (part.kind !== 'column' || relationOf(part.column) !== relation) return null

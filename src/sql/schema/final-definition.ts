@@ -53,7 +53,7 @@ export function seqsOf(
 }
 
 /** Whether both have the same name and partitions, and the same columns with the same names and types. */
-function looksSame(a: TableDefinition, b: TableDefinition): boolean {
+export function looksSame(a: TableDefinition, b: TableDefinition): boolean {
   const [ours, theirs] = [liveColumns(a), liveColumns(b)]
   if (a.namespace !== b.namespace || a.name !== b.name || ours.length !== theirs.length) return false
   if (a.partitioning?.revision !== b.partitioning?.revision) return false

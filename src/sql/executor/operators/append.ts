@@ -1,7 +1,7 @@
 /** The operator that reads a partitioned table (F23). Each run opens only the partitions that its values allow. */
 
 import { columnNumber, indexOf, relationOf } from '../../binder/column-numbers.ts'
-import { checkedMapping } from '../../binder/partition-columns.ts'
+import { columnMapping } from '../../binder/partition-columns.ts'
 import { TABLE_OID_COLUMN } from '../../binder/table-columns.ts'
 import { slotsOfRun } from '../../planner/partition-pruning.ts'
 import type { AppendNode, ScanNode } from '../../planner/plan.ts'
@@ -41,7 +41,7 @@ function compilePartition(
   columns: readonly number[],
   compile: CompileNode,
 ): CompiledNode {
-  const idOf = checkedMapping(table, scan.table)
+  const idOf = columnMapping(table, scan.table)
   const isStored = (column: number): boolean =>
     relationOf(column) === relation && indexOf(column) !== TABLE_OID_COLUMN.column
   const own = (column: number): number => columnNumber(relation, idOf(indexOf(column)))
