@@ -7,6 +7,7 @@ import assert from 'node:assert/strict'
 import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import { termOf } from '../processes/stable-leader.ts'
+import { SqlHttp } from '../sql/sql-http.ts'
 import { interleave } from './interleave.ts'
 import { type Print, printTable, withCommas } from './markdown-table.ts'
 import { ask, type PortTarget, untilIdle, withKvorum } from './port-targets.ts'
@@ -40,8 +41,7 @@ export function changesBench(rounds: number, print: Print): Promise<object[]> {
     let first = 0
     const measured = await interleave(rounds, SIZES, async (rows) => {
       // Otherwise one statement in each round would pay for flushing the rows of all the others.
-      for (const { options } of cluster.nodes)
-        await ask({ ...target, port: Number(options.flags['postgres-port']) }, 'CLUSTER SNAPSHOT')
+      await Promise.all(cluster.nodes.map(({ options }) => flush(options.httpPort)))
       await untilIdle(target)
       first += limits.sqlCommitRows
       return measure(target, first, rows)
@@ -67,6 +67,12 @@ export function changesBench(rounds: number, print: Print): Promise<object[]> {
     assert.ok(elections === 0 && Math.max(...ratios) <= HIGHEST_RATIO)
     return results
   })
+}
+
+async function flush(httpPort: number): Promise<void> {
+  const http = new SqlHttp(httpPort)
+  const answer = await http.ask('CLUSTER SNAPSHOT', 'default').finally(() => http.close())
+  if (answer.kind === 'error') assert.fail(answer.message)
 }
 
 /** The CPU time of all nodes for each statement, from BEGIN until they are idle after its COMMIT. */
