@@ -22,7 +22,6 @@ import {
   foreignKeysOf,
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
-import { looksSame } from '../../sql/schema/final-definition.ts'
 import { committed, isUnvalidated, unvalidatedOf } from '../../sql/schema/pending-change.ts'
 import type { TableReplacement } from '../../sql/schema/schema-change.ts'
 import { topicRefusal } from '../../sql/schema/topics.ts'
@@ -228,30 +227,13 @@ function settleKeys(run: TransactionWork, { tables, rewrite }: PlannedChange): W
     })
 }
 
-/**
- * P17, F23: a transaction sees the tables that it alters as they are now, and the others as in its snapshot. A parent
- * and its partitions would no longer match if one of them had changed in between.
- */
-function hasNewerPartitioning(table: TableDefinition | null, snapshot: Definitions): boolean {
-  const old = snapshot.tableByOid(table?.oid ?? 0)
-  if (table === null || old === null) return false
-  if (table.partitionOf?.parent !== old.partitionOf?.parent) return true
-  return (table.partitioning ?? table.partitionOf) !== undefined && !looksSame(old, table)
-}
-
 /** Makes `draft` the transaction's, and returns what remains to be done to the rows. Throws SqlFailure. */
 function adopt(run: TransactionWork, planned: PlannedChange, draft: SchemaDraft): readonly WorkStep[] {
   const { definitions, transaction, session } = run.call
   const { rewrite, objects = [] } = planned
   const applied = run.host.group.state.tables.definitions
   const schema = draft.over(applied)
-  const { snapshot } = transaction
-  if (
-    snapshot !== null &&
-    (draft.overSnapshot(snapshot.definitions, snapshot.rowCounts) === null ||
-      planned.tables.some(({ id }) => hasNewerPartitioning(applied.tableById(id), snapshot.definitions)))
-  )
-    throw new SqlFailure('CONCURRENT_UPDATE', ['schema change'])
+  transaction.snapshot?.checkDraft(draft, applied, planned.tables)
   const steps: WorkStep[] = []
   const keyed: [TableDefinition, ForeignKeyDefinition][] = []
   let { writeSet } = transaction.state

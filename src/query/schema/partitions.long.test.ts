@@ -336,13 +336,24 @@ test('F23: a large write goes on if a partition is dropped while it waits for th
   assert.equal(await written, `${MANY}`)
 })
 
-test('P17, F23: a transaction cannot alter a parent or partition that has changed since its snapshot', async () => {
+test('P17, F23: partitions that have changed since the snapshot cannot be altered or copied', async () => {
   for (const [concurrent, own, answer] of [
     ['DROP TABLE low', 'ALTER TABLE t ADD d int', '40001'],
     ['ALTER TABLE t ADD d int', 'ALTER TABLE t DETACH PARTITION high', '40001'],
     ['ALTER TABLE t DROP n', 'CREATE INDEX ON low (id)', '40001'],
     ['ALTER TABLE t DETACH PARTITION low', 'ALTER TABLE t ALTER n TYPE text', '40001'],
     ['ALTER TABLE t DROP n; ALTER TABLE t ADD n int DEFAULT 7', 'CREATE INDEX ON low (id)', '40001'],
+    [
+      'DROP TABLE low; ALTER TABLE t ADD d int',
+      `INSERT INTO t SELECT generate_series(20, ${20 + MANY})`,
+      '40001',
+    ],
+    [
+      `ALTER TABLE t DETACH PARTITION low; DELETE FROM low;
+        ALTER TABLE t ATTACH PARTITION low FOR VALUES FROM (5) TO (9)`,
+      'CREATE INDEX ON low (n)',
+      '40001',
+    ],
     ['INSERT INTO t VALUES (2)', 'ALTER TABLE t ADD d int DEFAULT 7', '1,0,7'],
   ] as const) {
     const session = await sessionWith('INSERT INTO t VALUES (1)')
@@ -350,4 +361,13 @@ test('P17, F23: a transaction cannot alter a parent or partition that has change
     assert.equal(await run(new LocalSession(session.node), concurrent), '')
     assert.equal(await run(session, own, 'SELECT * FROM t'), answer, own)
   }
+})
+
+test('F16, F23: a function cannot read a parent while its partitions are rewritten', async () => {
+  const session = await sessionWith(
+    'INSERT INTO t VALUES (1), (20)',
+    "CREATE FUNCTION counted() RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN (SELECT count(*) FROM t); END'",
+  )
+  for (const action of ['ALTER n TYPE int USING counted()', 'ADD d int DEFAULT counted()'])
+    assert.equal(await run(session, `ALTER TABLE t ${action}`), '0A000', action)
 })

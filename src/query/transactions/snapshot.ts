@@ -11,11 +11,14 @@ import type { ByteString } from '../../lib/bytes.ts'
 import type { Clock, Timer } from '../../lib/clock.ts'
 import { limits } from '../../protocol/limits.ts'
 import { isSameTable } from '../../sql/ddl/create-table.ts'
+import type { SchemaDraft } from '../../sql/ddl/schema-draft.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { seqOf } from '../../sql/rows/row-codec.ts'
 import { tableAt } from '../../sql/rows/storage-keys.ts'
 import type { Definitions, IndexDefinition, TableDefinition } from '../../sql/schema/definition.ts'
+import { looksSame } from '../../sql/schema/final-definition.ts'
 import { isGateway } from '../../sql/schema/gateway-expressions.ts'
+import { parentOf } from '../../sql/schema/partitions.ts'
 import type { PinnedState } from '../../storage/lsm/types.ts'
 import type { CatalogView } from '../host.ts'
 import type { PausedQueries, PausedQuery } from '../runtime/paused-queries.ts'
@@ -84,6 +87,27 @@ export class TransactionSnapshot implements PausedQuery {
   checkUnchanged(row: Buffer): void {
     const seq = seqOf(row)
     if (seq > this.lastSeq && seq < PROVISIONAL_SEQ) throw new SqlFailure('CONCURRENT_UPDATE', ['update'])
+  }
+
+  /** Throws SqlFailure unless `draft`, which has just replaced these tables, can be overlaid on the snapshot. */
+  checkDraft(draft: SchemaDraft, applied: Definitions, replaced: readonly { readonly id: number }[]): void {
+    if (
+      draft.overSnapshot(this.definitions, this.rowCounts) === null ||
+      replaced.some(({ id }) => this.#hasNewerPartitioning(applied, applied.tableById(id)))
+    )
+      throw new SqlFailure('CONCURRENT_UPDATE', ['schema change'])
+  }
+
+  /**
+   * F23: a transaction sees the tables that it replaces as they are now, and the others as in its snapshot. A parent
+   * and its partitions would no longer match if their columns or bounds had changed in between.
+   */
+  #hasNewerPartitioning(applied: Definitions, table: TableDefinition | null): boolean {
+    const old = this.definitions.tableByOid(table?.oid ?? 0)
+    if (table === null || old === null) return false
+    if (table.partitioning !== undefined) return !looksSame(old, table)
+    if (table.partitionOf?.parent !== old.partitionOf?.parent) return true
+    return this.#hasNewerPartitioning(applied, parentOf(applied, table))
   }
 
   /** The check of a local run. It skips private tables, which no other transaction can have changed (P23). */

@@ -263,8 +263,12 @@ export class Transaction implements ReadingTransaction {
 
   /** Throws SqlFailure. */
   checkNotRewritten(uses: readonly RelationUse[]): void {
-    for (const { oid, name } of this.rewrittenTables)
-      if (uses.some(({ relation }) => relation.oid === oid))
+    for (const { oid, name, partitionOf } of this.rewrittenTables)
+      if (
+        uses.some(
+          ({ relation }) => relation.oid === oid || (partitionOf && relation.oid === partitionOf.parent),
+        )
+      )
         throw new SqlFailure('NOT_SUPPORTED', [
           `a function that uses table "${name}" while that is rewritten`,
           'compute the values with UPDATE instead',

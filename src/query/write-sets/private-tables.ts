@@ -296,8 +296,7 @@ function beginCopy(run: TransactionWork, table: TableDefinition, id: number): Wo
     throw new SqlFailure('CONCURRENT_UPDATE', ['update'])
   const walk = new TableWalk(run, table)
   const next = draft.withCopy(applied.definitions, table, { ...emptied(table), id })
-  if (snapshot !== null && next.overSnapshot(snapshot.definitions, snapshot.rowCounts) === null)
-    throw new SqlFailure('CONCURRENT_UPDATE', ['schema change'])
+  snapshot?.checkDraft(next, applied.definitions, [table])
   const writes = { ...NO_WRITES, hasReplaced: writeSet.writesOf(table.id).hasReplaced, stagings: 0 }
   transaction.update({ draft: next, writeSet: writeSet.withWrites(table.id, null).withWrites(id, writes) })
   const copy = must(transaction.schema.newest.tableById(id), 'copy of a table')
