@@ -32,6 +32,8 @@ test('objects are allocated in the young generation, however many of their kind 
       console.log(%InYoungGeneration(kept.at(-1)))`
     const flags = [
       '--allow-natives-syntax',
+      // V8 pretenures only once the young generation has its full size.
+      '--min-semi-space-size=2',
       '--max-semi-space-size=2',
       '--no-concurrent-recompilation',
       '--input-type=module',
