@@ -22,6 +22,7 @@ export class ElectionLog {
   /** The last leader there was, and why it counts as lost. */
   #lastLeader: PeerId = 0
   #cause = ''
+  #wasLastLeader = false
   /** Elections that this node began, and changes of the leader that it saw. */
   elections = 0
   leaderChanges = 0
@@ -47,7 +48,10 @@ export class ElectionLog {
     this.#last = { role, term, leader }
     if (role === last.role && leader === last.leader) return
     if (last.role === 'leader' && role !== 'leader') this.#ledUntilMs = this.#nowMs()
-    if (last.leader !== 0) this.#lastLeader = last.leader
+    if (last.leader !== 0) {
+      this.#lastLeader = last.leader
+      this.#wasLastLeader = last.role === 'leader'
+    }
     if (isCampaigning(role) && !isCampaigning(last.role)) return this.#began(role, term)
     if (leader === 0 || (leader === last.leader && role === last.role)) return
     this.#cause = ''
@@ -75,6 +79,7 @@ export class ElectionLog {
 
   #reason(role: Role): string {
     if (this.#lastLeader === 0) return 'no leader has been known since this node started'
+    if (this.#wasLastLeader) return 'this node stepped down, and has not heard of a new leader'
     const name = this.#nameOf(this.#lastLeader)
     if (role === 'candidate') return `${name} transferred leadership to this node`
     return `lost contact with the leader ${name}: ${this.#cause || 'no message within the election timeout'}`

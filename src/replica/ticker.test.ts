@@ -27,6 +27,12 @@ function pass(clock: ManualClock, ms: number): void {
   for (let i = 0; i < ms; i++) clock.pass(1)
 }
 
+/** Time passes, but no timer fires. */
+function stall(clock: ManualClock, ms: number): void {
+  const monotonicMs = clock.monotonicMs.bind(clock)
+  clock.monotonicMs = () => monotonicMs() + ms
+}
+
 test('while each tick counts one comes every 10 ms', () => {
   const { clock, calls } = started(1)
   assert.deepEqual(calls, [0])
@@ -73,6 +79,25 @@ test('of a time in which the process stood still one tick is made up for, beyond
   const resting = started(5)
   resting.clock.pass(3_000)
   assert.deepEqual(resting.calls, [0, 6])
+})
+
+test('a stall does not count if the work that caused it wakes the ticker', () => {
+  const { clock, ticker, calls } = started(5)
+  stall(clock, 3_000)
+  ticker.wake()
+  pass(clock, 10)
+  assert.deepEqual(calls, [0, 6])
+})
+
+test('a stall inside a tick does not count', () => {
+  const clock = new ManualClock()
+  const calls: number[] = []
+  const tick = (ticks: number): void => {
+    if (calls.push(ticks) === 1) stall(clock, 3_000)
+  }
+  new Ticker({ clock, ticksAhead: () => 1, tick }).start()
+  pass(clock, 10)
+  assert.deepEqual(calls, [0, 2])
 })
 
 test('nothing comes after stop(), not even when a tick itself stops the ticker', () => {

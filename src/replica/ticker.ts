@@ -9,7 +9,10 @@ import { TICK_MS } from './timing.ts'
 
 /** Short enough not to affect any deadline or failure detection. */
 export const IDLE_TICKS_MAX = 5
-/** After a process stall, at most this many missed ticks are added to those that were scheduled. */
+/**
+ * After a stall, at most this many missed ticks are added to those that were scheduled. The node has not read its
+ * peers' messages meanwhile, so counting the whole stall would start an election.
+ */
 const LATE_TICKS_MAX = 1
 
 export interface TickerOptions {
@@ -24,7 +27,8 @@ export class Ticker {
   readonly #options: TickerOptions
   /** The last tick that counted. */
   #lastMs: number
-  #dueMs: number
+  /** The length of the current sleep as it was scheduled, even if wake() has ended it. */
+  #scheduledTicks = 0
   #isIdle = false
   #isStopped = false
   #timer: Timer | null = null
@@ -32,7 +36,6 @@ export class Ticker {
   constructor(options: TickerOptions) {
     this.#options = options
     this.#lastMs = options.clock.monotonicMs()
-    this.#dueMs = this.#lastMs
   }
 
   /** The first tick comes at once. */
@@ -56,19 +59,17 @@ export class Ticker {
   readonly #tick = (): void => {
     const nowMs = this.#options.clock.monotonicMs()
     const passed = Math.floor((nowMs - this.#lastMs) / TICK_MS)
-    const due = Math.round((this.#dueMs - this.#lastMs) / TICK_MS)
     if (passed > 0) this.#lastMs = nowMs
     this.#isIdle = false
-    this.#options.tick(Math.min(passed, due + LATE_TICKS_MAX))
-    if (!this.#isStopped) this.#arm(Math.min(this.#options.ticksAhead(), IDLE_TICKS_MAX))
+    this.#options.tick(Math.min(passed, this.#scheduledTicks + LATE_TICKS_MAX))
+    if (this.#isStopped) return
+    this.#scheduledTicks = Math.min(this.#options.ticksAhead(), IDLE_TICKS_MAX)
+    this.#arm(this.#scheduledTicks)
   }
 
   #arm(ticks: number): void {
     assert(ticks >= 1, () => `The next tick must be at least 1 tick away, not ${ticks}`)
-    const { clock } = this.#options
-    const waitMs = ticks * TICK_MS
     this.#isIdle = ticks > 1
-    this.#dueMs = clock.monotonicMs() + waitMs
-    this.#timer = clock.setTimer(waitMs, this.#tick)
+    this.#timer = this.#options.clock.setTimer(ticks * TICK_MS, this.#tick)
   }
 }
