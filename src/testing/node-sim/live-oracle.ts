@@ -18,16 +18,16 @@ const NAME = 'live'
 /** The number of compared columns: those that the table always has. */
 const SHOWN = 3
 
-interface Written {
-  readonly key: ByteString
+interface RowVersion {
+  readonly seq: number
   /** Its first columns and `_seq`; null: it was deleted. */
   readonly row: readonly Value[] | null
 }
 
 interface TableHistory {
   readonly floorSeq: number
-  /** By `_seq`. */
-  readonly written: Map<number, Written>
+  /** The versions of each key, oldest first. */
+  readonly written: Map<ByteString, RowVersion[]>
 }
 
 export class LiveOracle {
@@ -49,13 +49,12 @@ export class LiveOracle {
       if (table === null || value === null || readBigEndian32(storageKey, 0) !== table.id) return
       const kind = kindAt(storageKey)
       if (kind !== kinds.row && kind !== kinds.deleted) return
-      const { written } = this.#table(table)
       const key = keySuffix(storageKey)
-      if (kind === kinds.deleted) written.set(readTombstone(value).seq, { key, row: null })
+      if (kind === kinds.deleted) this.#record(table, key, { seq: readTombstone(value).seq, row: null })
       else {
         const row = stored.set(table, storageKey, value)
         const columns = table.columns.slice(0, SHOWN).map(({ id }) => row.at(id))
-        written.set(row.seq, { key, row: [...columns, row.seq] })
+        this.#record(table, key, { seq: row.seq, row: [...columns, row.seq] })
       }
     })
     // Reads run between the commands of an entry, so they can see a truncation before the entry ends.
@@ -77,13 +76,17 @@ export class LiveOracle {
     // The states before and after a truncation share one `_seq`.
     if (table === undefined || table.floorSeq === seq) return null
     if (seq < Number.POSITIVE_INFINITY && !this.#ends.has(seq)) return null
-    const rows = new Map<ByteString, readonly Value[]>()
-    const until = [...table.written].filter(([at]) => at <= seq).sort(([a], [b]) => a - b)
-    for (const [, { key, row }] of until) {
-      if (row === null) rows.delete(key)
-      else rows.set(key, row)
-    }
-    return [...rows.values()]
+    return [...table.written.values()]
+      .map((versions) => versions.findLast((version) => version.seq <= seq)?.row ?? null)
+      .filter((row) => row !== null)
+  }
+
+  #record(table: TableDefinition, key: ByteString, version: RowVersion): void {
+    const { written } = this.#table(table)
+    const versions = written.get(key) ?? []
+    // Every node writes each version, and does so again when it replays its log.
+    if (version.seq > (versions.at(-1)?.seq ?? 0)) versions.push(version)
+    written.set(key, versions)
   }
 
   #table({ id, floorSeq }: TableDefinition): TableHistory {
