@@ -8,9 +8,10 @@ import type { SqlRole } from '../../engine/accounts/account.ts'
 import type { Clock, Timer } from '../../lib/clock.ts'
 import type { Slice } from '../../lib/slice.ts'
 import { limits } from '../../protocol/limits.ts'
-import type { RelationUse } from '../../sql/binder/uses.ts'
+import { locksRows, type RelationUse, reachesTable } from '../../sql/binder/uses.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { KnownCalls } from '../../sql/expression/expression.ts'
+import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { RowType } from '../../sql/types/sql-type.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { QueryMemory } from './query-memory.ts'
@@ -151,9 +152,9 @@ export class RunControl {
   }
 
   /** Whether an enclosing statement writes or locks the table. */
-  isOuterTarget(oid: number | undefined): boolean {
+  isOuterTarget(table: TableDefinition): boolean {
     return this.isInside(({ relations }) =>
-      relations.some(({ relation, use }) => use !== 'read' && relation.oid === oid),
+      relations.some((use) => locksRows(use) && reachesTable(use, table)),
     )
   }
 

@@ -371,3 +371,21 @@ test('F16, F23: a function cannot read a parent while its partitions are rewritt
   for (const action of ['ALTER n TYPE int USING counted()', 'ADD d int DEFAULT counted()'])
     assert.equal(await run(session, `ALTER TABLE t ${action}`), '0A000', action)
 })
+
+test('F5, F23: a function does not copy a partition while its caller writes or locks the parent', async () => {
+  const session = await sessionWith(
+    'INSERT INTO t VALUES (20)',
+    `CREATE FUNCTION fill() RETURNS int LANGUAGE plpgsql AS
+      'BEGIN FOR i IN 1..${limits.sqlCommitRows + 1} LOOP
+        INSERT INTO high VALUES (1, 100 + i); END LOOP; RETURN 0; END'`,
+  )
+  for (const text of [
+    'INSERT INTO t VALUES (21, fill())',
+    'UPDATE t SET n = 0 WHERE n = fill()',
+    'MERGE INTO t USING (SELECT 21 AS i) s ON id = i WHEN NOT MATCHED THEN INSERT VALUES (i, fill())',
+    'SELECT FROM t WHERE n = fill() FOR UPDATE',
+  ]) {
+    assert.equal(await run(session, text, 'SELECT sum(n) FROM t'), `${limits.sqlCommitRows + 1}`, text)
+    await run(session, 'DELETE FROM t WHERE id > 20')
+  }
+})

@@ -37,6 +37,11 @@ export function viewsIn(relations: readonly RelationUse[]): readonly ViewDefinit
   return [...new Set(relations.map(({ relation }) => relation).filter((each) => each.kind === 'view'))]
 }
 
+/** F23: whoever uses a parent uses its partitions too. */
+export function reachesTable({ relation }: RelationUse, { oid, partitionOf }: TableDefinition): boolean {
+  return relation.oid === oid || (partitionOf !== undefined && relation.oid === partitionOf.parent)
+}
+
 /** A write locks its rows too. */
 export function locksRows({ use }: RelationUse): boolean {
   return use !== 'read'
