@@ -35,6 +35,12 @@ const OWN_ACTIONS: readonly TableChange['kind'][] = [
   'row security',
   'no effect',
 ]
+const COLUMN_ACTIONS: readonly TableChange['kind'][] = [
+  'add column',
+  'drop column',
+  'rename column',
+  'column type',
+]
 
 export function repeatedOnPartitions<Kind extends 'alter table' | 'create index'>(
   run: RunnerOf<Kind, ReadDeps>,
@@ -81,7 +87,11 @@ export function repeatedOnPartitions<Kind extends 'alter table' | 'create index'
           { isCascade },
         )
       })
-      return { tables: [parent, ...partitions], steps: [own, ...steps, validityStep(host, parent)] }
+      return {
+        tables: [parent, ...partitions],
+        steps: [own, ...steps, validityStep(host, parent)],
+        changesColumns: changes.some(({ kind }) => COLUMN_ACTIONS.includes(kind)),
+      }
     }
     inTableSteps(deps, given, plan, done)
   }

@@ -389,3 +389,31 @@ test('F5, F23: a function does not copy a partition while its caller writes or l
     await run(session, 'DELETE FROM t WHERE id > 20')
   }
 })
+
+const functionOf = (body: string): string =>
+  `CREATE OR REPLACE FUNCTION f() RETURNS int LANGUAGE plpgsql AS 'BEGIN ${body}; RETURN 1; END'`
+
+test('F16, F23: a function cannot use a parent or its partitions while their columns change', async () => {
+  const session = await sessionWith('INSERT INTO t VALUES (1), (20)')
+  for (const [body, action, name] of [
+    ['PERFORM sum(n) FROM t', 'DROP n, ADD n int DEFAULT 7, ADD CHECK (f() = 1)', 't'],
+    ['PERFORM count(z) FROM t', 'ADD z int, ADD CHECK (f() = 1)', 't'],
+    ['UPDATE t SET z = 9 WHERE id = 1', 'ADD z int DEFAULT 5 CHECK (id = 1 OR f() = 1)', 't'],
+    ['PERFORM n FROM low', 'DROP n, ADD CHECK (id = 1 OR f() = 1)', 'low'],
+    ['PERFORM n FROM low', 'ALTER n TYPE int USING CASE id WHEN 20 THEN f() END', 'low'],
+  ] as const) {
+    await run(session, functionOf(body))
+    const answer = await session.query(`ALTER TABLE t ${action}`)
+    assert.ok('error' in answer, action)
+    assert.match(`${answer.error.C} ${answer.error.M}`, new RegExp(`^0A000 .* table "${name}"`), action)
+  }
+  assert.equal(await run(session, 'BEGIN; SAVEPOINT s', 'ALTER TABLE t ADD z int CHECK (f() = 1)'), '0A000')
+  const allowed = 'ALTER TABLE t ADD z int; ALTER TABLE t ADD CHECK (f() = 1)'
+  assert.equal(await run(session, 'ROLLBACK TO s', allowed, COUNTS), '1,1,0')
+})
+
+test('F5, F23: a function cannot change the partitions of a parent that its caller alters', async () => {
+  const session = await sessionWith('INSERT INTO t VALUES (1)')
+  for (const body of ['ALTER TABLE t DETACH PARTITION high', 'DROP TABLE high'])
+    assert.equal(await run(session, functionOf(body), 'ALTER TABLE t ADD CHECK (f() = 1)'), '55006', body)
+})

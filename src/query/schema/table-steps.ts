@@ -24,6 +24,8 @@ export interface TableSteps {
   readonly tables: readonly TableDefinition[]
   /** The first gives the result, and carries the audit note. */
   readonly steps: readonly RunStatement[]
+  /** The tables do not match each other until the last step, so no routine may use them meanwhile. */
+  readonly changesColumns?: boolean
 }
 
 /** `plan` throws SqlFailure. It is called again whenever the statement has had to wait. */
@@ -34,10 +36,22 @@ export function inTableSteps(
   done: StatementCallback,
 ): void {
   const run = (call: TransactionCall, end: StatementCallback): void => {
-    const { tables, steps } = plan(call)
+    const { tables, steps, changesColumns } = plan(call)
     const busy = tables.find(isBeingChanged)
     if (busy !== undefined) return waitForTable(host, call, busy, end)
-    if (!waitsForLocks(call, tables, end)) runSteps(host, call, steps, end)
+    if (waitsForLocks(call, tables, end)) return
+    const { control } = call
+    const { relations } = control
+    const { rewrittenTables } = call.transaction
+    const outerCount = rewrittenTables.length
+    // F5: a routine that one step calls must not alter or drop the table of another.
+    control.relations = relations.concat(tables.map((relation) => ({ relation, use: 'write to', at: -1 })))
+    if (changesColumns) rewrittenTables.push(...tables)
+    runSteps(host, call, steps, (outcome) => {
+      control.relations = relations
+      rewrittenTables.length = outerCount
+      end(outcome)
+    })
   }
   inSchemaTransaction(host, reads, given, run, done)
 }

@@ -10,7 +10,7 @@ import { PROVISIONAL_SEQ, type PrivateState } from '../../engine/write-plans/pri
 import { WriteSet, type WrittenEntries, type WrittenRecords } from '../../engine/write-plans/write-set.ts'
 import type { CostMeter } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
-import type { RelationUse } from '../../sql/binder/uses.ts'
+import { type RelationUse, reachesTable } from '../../sql/binder/uses.ts'
 import { SchemaDraft } from '../../sql/ddl/schema-draft.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { tableAt } from '../../sql/rows/storage-keys.ts'
@@ -90,7 +90,7 @@ export class Transaction implements ReadingTransaction {
   rowLimit: RowLimitName = 'sqlChangedRows'
   /** F7: a large statement is writing this table, and could not tell the rows of a nested write from its own. */
   batchedTable: TableDefinition | null = null
-  /** F16: the tables whose rewrites are calling a routine. They have only some of their rows. */
+  /** F16, F23: these tables have only some of their rows, or other columns than their parent or partitions. */
   readonly rewrittenTables: TableDefinition[] = []
   readonly #session: TransactionOwner
   readonly #memory: QueryMemory
@@ -263,15 +263,11 @@ export class Transaction implements ReadingTransaction {
 
   /** Throws SqlFailure. */
   checkNotRewritten(uses: readonly RelationUse[]): void {
-    for (const { oid, name, partitionOf } of this.rewrittenTables)
-      if (
-        uses.some(
-          ({ relation }) => relation.oid === oid || (partitionOf && relation.oid === partitionOf.parent),
-        )
-      )
+    for (const use of uses)
+      if (this.rewrittenTables.some((table) => reachesTable(use, table)))
         throw new SqlFailure('NOT_SUPPORTED', [
-          `a function that uses table "${name}" while that is rewritten`,
-          'compute the values with UPDATE instead',
+          `a function that uses table "${use.relation.name}" while that is altered`,
+          'call the function in a separate statement, such as UPDATE',
         ])
   }
 
