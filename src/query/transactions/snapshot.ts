@@ -93,7 +93,7 @@ export class TransactionSnapshot implements PausedQuery {
   checkDraft(draft: SchemaDraft, applied: Definitions, replaced: readonly { readonly id: number }[]): void {
     if (
       draft.overSnapshot(this.definitions, this.rowCounts) === null ||
-      replaced.some(({ id }) => this.#hasNewerPartitioning(applied, applied.tableById(id)))
+      this.#hasNewerPartitioning(applied, replaced)
     )
       throw new SqlFailure('CONCURRENT_UPDATE', ['schema change'])
   }
@@ -102,12 +102,17 @@ export class TransactionSnapshot implements PausedQuery {
    * F23: a transaction sees the tables that it replaces as they are now, and the others as in its snapshot. A parent
    * and its partitions would no longer match if their columns or bounds had changed in between.
    */
-  #hasNewerPartitioning(applied: Definitions, table: TableDefinition | null): boolean {
-    const old = this.definitions.tableByOid(table?.oid ?? 0)
-    if (table === null || old === null) return false
-    if (table.partitioning !== undefined) return !looksSame(old, table)
-    if (table.partitionOf?.parent !== old.partitionOf?.parent) return true
-    return this.#hasNewerPartitioning(applied, parentOf(applied, table))
+  #hasNewerPartitioning(applied: Definitions, replaced: readonly { readonly id: number }[]): boolean {
+    const tables = new Set(replaced.map(({ id }) => applied.tableById(id)))
+    // The loop also visits the parents that it adds, once each.
+    for (const table of tables) {
+      const old = this.definitions.tableByOid(table?.oid ?? 0)
+      if (table === null || old === null) continue
+      if (table.partitioning !== undefined && !looksSame(old, table)) return true
+      if (table.partitionOf?.parent !== old.partitionOf?.parent) return true
+      tables.add(parentOf(applied, table))
+    }
+    return false
   }
 
   /** The check of a local run. It skips private tables, which no other transaction can have changed (P23). */
