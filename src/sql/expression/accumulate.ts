@@ -11,7 +11,7 @@ import { isPostgresOnly } from '../types/postgres/cast-rules.ts'
 import { printValue } from '../types/print.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
-import { sizeOfValue } from '../types/value-codec.ts'
+import { sizeOfItems, sizeOfValue } from '../types/value-codec.ts'
 import { compileOutput } from './compile.ts'
 import type { Evaluate, Expression } from './expression.ts'
 
@@ -122,7 +122,7 @@ class Ordered implements Collector {
   add(value: Value, second: Value, keys?: readonly Value[]): void {
     this.#held.push({ value, second, keys: keys ?? [value] })
     this.#heldBytes += ENTRY_BYTES + sizeOfValue(value) + sizeOfValue(second)
-    if (keys !== undefined) for (const key of keys) this.#heldBytes += sizeOfValue(key)
+    if (keys !== undefined) this.#heldBytes += sizeOfItems(keys)
   }
 
   finish(order: CompareRows, slice: Slice): boolean {

@@ -111,7 +111,10 @@ export class DefinitionIndex {
     return this.addTable([...history.map(withoutPending), table].slice(-VERSIONS_MAX))
   }
 
-  /** addVersion() does not count the history that it adds, nor the rest of the change. This follows all of that. */
+  /**
+   * Drops the older versions of changed tables while the schema has HISTORY_BYTES or more. Call it after the whole
+   * change, because addVersion() sees only the size before its own table.
+   */
   boundHistory(changedIds: readonly number[]): void {
     for (const id of changedIds) {
       const versions = this.versions.get(id) ?? []

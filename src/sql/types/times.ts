@@ -161,7 +161,7 @@ export function timestampText(value: Integer, zone: string): string {
   return printed(putEra(putText(putTime(timeAt, micros), zone), days))
 }
 
-/** Printing into this is twice as fast as joining strings. The functions that put something there return its end. */
+/** Printing into this is faster than joining strings. The functions that put something there return its end. */
 const scratch = Buffer.alloc(64)
 const [ZERO, DASH, COLON] = [0x30, 0x2d, 0x3a]
 const FIRST_DAY_AD = daysOf(1, 1, 1)

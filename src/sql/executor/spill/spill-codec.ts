@@ -3,7 +3,7 @@
  *
  * Rows also carry hash keys, which the codec of stored values would alter: it replaces lone surrogates, limits a bigint
  * to 64 bits, and turns a small one into a number. Its byte strings would also keep their whole block in memory.
- * Numbers and strings are written in place, which is twice as fast as through a ByteWriter.
+ * Numbers and strings are written in place, which is faster than through a ByteWriter.
  */
 
 import { ByteReader } from '../../../lib/byte-reader.ts'
