@@ -6,6 +6,7 @@ import { ROOT } from '../../api/execute.ts'
 import type { LiveSubscription } from '../../api/live.ts'
 import { KvEngine } from '../../engine/engine.ts'
 import { SeededRandom } from '../../lib/random.ts'
+import { Scheduler } from '../../lib/scheduler.ts'
 import { limits } from '../../protocol/limits.ts'
 import { LiveNode, until } from '../../testing/live/live-node.ts'
 import { LiveQueryMirror, textOf } from '../../testing/live/mirror.ts'
@@ -237,6 +238,25 @@ test('a slow client is told the newest when it has room again; others do not wai
   await node.rows("UPDATE chat SET text = 'at once' WHERE id = 1")
   await until(() => slow.changes.length === 3)
   assert.equal(slow.changes[2]?.before?.[1], 'now 4')
+})
+
+test('Q13: a subscription is not sent a queued change that it has already read', async (t) => {
+  const node = await withRooms()
+  const early = await node.subscribed(ROOM_A)
+  const deliveries: (() => void)[] = []
+  const restore = patch(Scheduler.prototype, 'wake', (wake) => {
+    return function (this: Scheduler, task, priority) {
+      if (priority === 'high') deliveries.push(() => wake.call(this, task, priority))
+      else wake.call(this, task, priority)
+    }
+  })
+  t.after(restore)
+  await node.rows("INSERT INTO chat VALUES (4, 'a', 'four')")
+  const late = await node.subscribed(ROOM_A)
+  assert.equal(early.changes.length, 0)
+  for (const deliver of deliveries) deliver()
+  await until(() => early.changes.length === 1)
+  assert.deepEqual(late.calls, ['opened 3', 'batch 0: 3, last', 'settled'])
 })
 
 test('of many live queries a change asks those alone that it may concern', async () => {

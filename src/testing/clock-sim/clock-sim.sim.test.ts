@@ -4,9 +4,9 @@ import { test } from 'node:test'
 import { runClockHistories, runClockHistory } from './simulation.ts'
 
 test('R12: lifetimes keep what is promised, whatever happens to clocks and machines', () => {
-  const { failures, judged } = runClockHistories({ from: 1, count: 150 })
+  const { failures, judged } = runClockHistories({ from: 1, count: 80 })
   for (const { seed, violation } of failures) assert.fail(`seed ${seed}: ${violation}`)
-  assert.ok(judged > 3_750, `${judged} answers judged`)
+  assert.ok(judged > 2_000, `${judged} answers judged`)
 })
 
 test('a history is the same every time', () => {

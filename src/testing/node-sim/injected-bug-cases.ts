@@ -225,21 +225,6 @@ export const INJECTED_BUG_CASES: readonly InjectedBugCase[] = [
   }),
   // It shows only after a TRUNCATE near the end, when clients no longer reconnect.
   ...inNodes({ ...LIVE, nodes: 1, faultyMs: 600 }, { schemaNotTold: /A copy from|copies are whole/ }),
-  // A subscription must catch up while a broadcast is queued, which takes many subscriptions and frequent writes.
-  ...inNodes(
-    {
-      ...LIVE,
-      ...NO_FAULTS,
-      mirrors: 40,
-      nodes: 1,
-      thinkMs: 2,
-      faultyMs: 1_000,
-      valueBytes: 20,
-      latencyMs: 0.1,
-      syncMs: 0.1,
-    },
-    { changesToldAgain: /is told behind/ },
-  ),
   ...inNodes(USERS, {
     warrantsNotCompared: /took effect in/,
     namesOwnRows: /begins with the rows of another one/,

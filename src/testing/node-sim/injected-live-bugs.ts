@@ -5,7 +5,6 @@ import { EffectsStage } from '../../engine/effects/effects.ts'
 import { Rows } from '../../engine/state/rows.ts'
 import { LiveHub } from '../../query/live/live-hub.ts'
 import { LiveQuery } from '../../query/live/live-query.ts'
-import { Subscription } from '../../query/live/subscription.ts'
 import { readTombstone } from '../../sql/rows/changes.ts'
 import { writeU56 } from '../../sql/rows/row-codec.ts'
 import { kindAt, kinds } from '../../sql/rows/storage-keys.ts'
@@ -27,18 +26,6 @@ export const liveBugs = {
       query.members.delete(member)
       self.host.clock.setTimer(1, () => query.members.add(member))
       return query
-    }),
-  /** Q13: changes that a subscription has already read are sent again when they are broadcast. */
-  changesToldAgain: () =>
-    intercept(Subscription.prototype, 'notify', ({ original }, change) => {
-      let isAsked = false
-      const { seq } = change
-      const passing = () => {
-        const reported = isAsked ? seq : Number.POSITIVE_INFINITY
-        isAsked = true
-        return reported
-      }
-      original(Object.defineProperty({ ...change }, 'seq', { get: passing }))
     }),
   /** Q13: the filter is evaluated only on the new row, as in KalamDB. */
   oldImageNotJudged: () =>

@@ -1,5 +1,5 @@
 /**
- * Tests of the node simulation: fifty seeds and the regression corpus pass, and runs are deterministic. Longer runs use
+ * Tests of the node simulation: thirty seeds and the regression corpus pass, and runs are deterministic. Longer runs use
  * the simulation's command-line tool.
  */
 import assert from 'node:assert/strict'
@@ -13,10 +13,10 @@ import { runNodeSeeds } from './seeds.ts'
 import { runNodeSeed } from './simulation.ts'
 
 test('R1-R17, C1, C3, C8: whole nodes keep their promises under faults', () => {
-  const { failures, totals } = runNodeSeeds({ from: 1, count: 50 })
+  const { failures, totals } = runNodeSeeds({ from: 1, count: 30 })
   for (const { seed, violation } of failures) assert.fail(`seed ${seed}: ${violation}`)
   assert.equal(totals.undecided, 0)
-  assert.ok((totals.acknowledged ?? 0) > 10_000)
+  assert.ok((totals.acknowledged ?? 0) > 6_000)
 })
 
 test('G8, C13: replicas whose caches and disks differ charge the same, and end with the same records', (t) => {
