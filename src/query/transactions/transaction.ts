@@ -266,8 +266,8 @@ export class Transaction implements ReadingTransaction {
     for (const use of uses)
       if (this.rewrittenTables.some((table) => reachesTable(use, table)))
         throw new SqlFailure('NOT_SUPPORTED', [
-          `a function that uses table "${use.relation.name}" while that is altered`,
-          'call the function in a separate statement, such as UPDATE',
+          `a function that uses table "${use.relation.name}" while that table is being altered`,
+          'call the function in a separate statement, such as UPDATE, or drop its constraint and add it again afterward',
         ])
   }
 

@@ -1,5 +1,5 @@
 /**
- * Tests of the node simulation: thirty seeds and the regression corpus pass, and runs are deterministic. Longer runs use
+ * Tests of the node simulation: 30 seeds and the regression corpus pass, and runs are deterministic. Longer runs use
  * the simulation's command-line tool.
  */
 import assert from 'node:assert/strict'
