@@ -180,7 +180,7 @@ export interface SessionExecutor
   routinesOf(call: StatementCall, nowMs: number): RoutineAccess
   /** The executor for the body of such a routine. */
   enter(routine: RoutineFrame): SessionExecutor
-  /** F6: undoes what the routines of the current statement have done to the session. Returns why it cannot, or null. */
+  /** F6: undoes what the statement and its routines have done to the session. Returns why it cannot, or null. */
   restartRoutines(): SqlFailure | null
   /** An authorized call of a statement, which is not run. Throws SqlFailure. */
   callOf(parsed: ExecutableStatement): StatementCall

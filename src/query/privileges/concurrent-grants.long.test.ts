@@ -5,6 +5,7 @@ import { lowerRowLimit } from '../../testing/node-sim/transactions/row-limit.ts'
 import { intercept } from '../../testing/patch.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { answerText } from '../../testing/postgres/wire-client.ts'
+import { until } from '../../testing/processes/wait.ts'
 import { SqlReads } from '../scans/reads.ts'
 
 const COPY_TABLE = 'CREATE TABLE copy AS SELECT * FROM t'
@@ -91,3 +92,22 @@ for (const [change, answer, sum] of [
     assert.equal(await run(root, 'SELECT sum(v) FROM t'), sum)
   })
 }
+
+test('F6: a statement that starts again undoes its own set_config()', async (t) => {
+  const { root, app } = await disturbedRole(t, 'pinnedStep', () => false)
+  await run(root, 'CREATE TABLE log (who text, n text); GRANT ALL ON log TO writers')
+  await run(root, 'GRANT CONNECT ON DATABASE app TO writers')
+  await run(root, 'SELECT pg_advisory_lock(1)')
+  await run(app, 'SET my.n = 0')
+  const inserted = run(
+    app,
+    `INSERT INTO log SELECT current_user, set_config('my.n', current_setting('my.n') || '+', false)
+      || set_config('role', 'writers', false) || pg_advisory_xact_lock(1)::text`,
+  )
+  const waiting = 'SELECT count(*) FROM pg_locks WHERE NOT granted'
+  await until('the statement waits', async () => (await run(root, waiting)) === '1')
+  await run(root, 'GRANT ALL ON other TO writers')
+  await run(root, 'SELECT pg_advisory_unlock(1)')
+  assert.equal(await inserted, 'INSERT 0 1')
+  assert.equal(await run(root, "SELECT who || ' ' || n FROM log"), 'app 0+writers')
+})

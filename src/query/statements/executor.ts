@@ -45,6 +45,7 @@ import type { CatalogView, QueryHost } from '../host.ts'
 import { withoutHiddenValues } from '../privileges/hidden-values.ts'
 import { refreshed, sessionActor } from '../privileges/holders.ts'
 import { RoutineInvoker } from '../routines/invoker.ts'
+import { routineEnvironment } from '../routines/routine-environment.ts'
 import { SessionMark } from '../routines/session-mark.ts'
 import { crossGroup, SCHEMA_CHANGE } from '../routing/home.ts'
 import {
@@ -62,7 +63,7 @@ import {
 import type { RunControl } from '../runtime/run-control.ts'
 import type { SharedSnapshot } from '../scans/shared-snapshot.ts'
 import { changeSettings } from '../session/change-settings.ts'
-import type { SessionState } from '../session/session-state.ts'
+import type { SavedSettings, SessionState } from '../session/session-state.ts'
 import { isInShard, type Transaction } from '../transactions/transaction.ts'
 import { catchesUp } from '../write-sets/index-catch-up.ts'
 import { isSchemaChange, mayRunCatalogStatement } from './changes.ts'
@@ -127,6 +128,8 @@ export class StatementExecutor implements SessionExecutor {
   #outer: StatementExecutor | null = null
   /** Null until the current statement calls a routine. */
   #mark: SessionMark | null = null
+  /** F6: those before the current query or write, which may call set_config() without any routine. */
+  #settings: SavedSettings | null = null
   /** The current step has run a catalog statement, at any depth. */
   #hasCatalogStatement = false
 
@@ -186,7 +189,10 @@ export class StatementExecutor implements SessionExecutor {
   }
 
   restartRoutines(): SqlFailure | null {
-    return this.#mark?.restart() ?? null
+    const obstacle = this.#mark?.restart() ?? null
+    if (obstacle === null && this.#settings !== null && !this.control.mayPause)
+      this.session.restoreSettings(this.#settings)
+    return obstacle
   }
 
   execute(step: readonly ExecutableStatement[], done: StepCallback): void {
@@ -350,16 +356,14 @@ export class StatementExecutor implements SessionExecutor {
     }
     // M14: a query or write must be bound to know the group of its snapshot.
     const knowsHome = !hasShards || isSchemaChange(parsed)
-    if (
-      transaction?.isStarted === false &&
-      knowsHome &&
-      propertyOf(specOf(statement).takesSnapshot, statement)
-    ) {
+    const takesSnapshot = propertyOf(specOf(statement).takesSnapshot, statement)
+    if (transaction?.isStarted === false && knowsHome && takesSnapshot) {
       if (this.#outer?.endTransaction) session.hasQueried = true
       return transaction.start(this.isRequest ? 'serializable' : session.isolation, this.options, (error) =>
         error === null ? this.run(parsed, end) : end({ kind: 'error', error }),
       )
     }
+    if (takesSnapshot) this.#settings = session.saveSettings()
     const measured = parsed.isInternal ? end : this.#measured([parsed], end)
     this.#attempt((actor, done) => {
       if (this.#outer !== null) checkNestable(parsed, this)
@@ -420,6 +424,7 @@ export class StatementExecutor implements SessionExecutor {
     const end: StepCallback = (outcome) => {
       const mark = this.#mark
       this.#mark = null
+      this.#settings = null
       this.control.endQuery()
       if (mark === null) done(outcome)
       else mark.end(() => done(outcome))
@@ -583,14 +588,6 @@ export class StatementExecutor implements SessionExecutor {
     const { routine, session } = this
     const { engineLevel } = this.#host.group.state
     if (routine === null) return session.environment(dialect, database, namespace, engineLevel)
-    const environment = session.environment(
-      'postgres',
-      routine.database,
-      namespace,
-      engineLevel,
-      routine.actor,
-    )
-    const { bodyForm, dependsOn } = routine.definition
-    return bodyForm === 'string' ? environment : { ...environment, dependsOn }
+    return routineEnvironment(routine, session, namespace, engineLevel)
   }
 }
