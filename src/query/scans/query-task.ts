@@ -69,6 +69,8 @@ export class QueryTask implements Task, PausedQuery {
   #earlierPausesMs = 0
   #sleepsUntilMs = 0
   #timer: Timer | null = null
+  /** A task of the same statement may be waiting for this one, as a large write does for the check of its keys. */
+  #outerReady: RunControl['ready'] = null
 
   /** `done` gets the error, or null on success. */
   constructor(
@@ -105,6 +107,7 @@ export class QueryTask implements Task, PausedQuery {
       return this.#done(error as Error)
     }
     const { control } = this.#caller
+    this.#outerReady = control?.ready ?? null
     if (control !== undefined) control.ready = this.#ready
     // A routine may run a statement for each row, and each would otherwise queue behind all other queries.
     const slice = control?.outer ? this.#host.scheduler.currentSlice : null
@@ -173,7 +176,7 @@ export class QueryTask implements Task, PausedQuery {
     // An evicted cursor stays open, and must not keep its query's values reachable through this task.
     const { control } = this.#caller
     if (control?.wake === this.#ready) control.wake = null
-    if (control?.ready === this.#ready) control.ready = null
+    if (control?.ready === this.#ready) control.ready = this.#outerReady
     this.#done(error)
   }
 

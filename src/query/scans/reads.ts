@@ -394,6 +394,7 @@ export class SqlReads {
       const expiredSeq = expired.get(table)
       return expiredSeq === undefined ? state : withoutExpiredRows(state, expiredSeq)
     }
+    const releaseOuter = control?.releaseSnapshot ?? null
     const giveUp = shared?.release ?? release
     if (control !== undefined && transaction?.snapshot == null) {
       control.releaseSnapshot = giveUp
@@ -402,7 +403,8 @@ export class SqlReads {
     }
     new QueryTask(this.#host, this.paused, caller, true, (failure) => {
       release()
-      if (control !== undefined) control.releaseSnapshot = null
+      // A step can run inside the statement's query, which may have been canceled meanwhile.
+      if (control?.releaseSnapshot) control.releaseSnapshot = releaseOuter
       if (failure === null) return done({ kind: 'done' })
       if (errorCode(failure) !== 'GONE' || wasEvicted || control?.wasEvicted)
         return done({ kind: 'error', error: this.errorOf(failure) })

@@ -86,6 +86,19 @@ test('F7: a large statement fires each trigger once, and its AFTER triggers see 
   assert.equal(await run(session, 'SELECT n, count(*) FROM t GROUP BY 1 ORDER BY 1'), `1,${MANY};7,${MANY}`)
 })
 
+test('F7: AFTER triggers continue when a large statement has checked its postponed keys', async () => {
+  for (const key of ['FOREIGN KEY (n) REFERENCES t', 'UNIQUE (n) DEFERRABLE']) {
+    const session = await sessionWith(
+      `ALTER TABLE t ADD ${key}`,
+      // This takes several time slices, so the statement must be woken afterward.
+      trigger('b', 'AFTER INSERT ON t', 'FOR i IN 1..200000 LOOP NULL; END LOOP'),
+      logging('a', 'AFTER INSERT ON t FOR EACH ROW'),
+    )
+    const insert = `INSERT INTO t SELECT n, n FROM generate_series(1, ${MANY}) n`
+    assert.equal(await run(session, insert, LOGGED), `a,${MANY},${MANY},${MANY}`, key)
+  }
+})
+
 test('F5: a transaction of small writes with triggers can become large', async () => {
   const count = 'UPDATE log SET n = n + 1'
   const inserts = Array.from({ length: MANY }, (_none, id) => `INSERT INTO t VALUES (${id})`)
