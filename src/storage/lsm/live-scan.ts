@@ -66,9 +66,8 @@ export class LiveScan {
     return this.#hasEnded || this.rows.length >= this.#limit
   }
 
-  /** Whether this scan can also answer the given read. */
-  covers(from: ByteString, to: ByteString | null, limit: number, valueBytes: number): boolean {
-    if (from !== this.#from || to !== this.#to || valueBytes > this.#valueBytes) return false
+  /** Whether it has the first `limit` rows of its range. */
+  covers(limit: number): boolean {
     return this.#hasEnded || limit <= this.rows.length
   }
 

@@ -9,6 +9,7 @@ import type { ByteString } from '../../lib/bytes.ts'
 import type { Clock } from '../../lib/clock.ts'
 import type { Callback } from '../disk.ts'
 import { StoreClosedError } from './errors.ts'
+import { FetchedRanges, rangeName } from './fetched-ranges.ts'
 import { LiveScan } from './live-scan.ts'
 import type { LsmState } from './state.ts'
 import type { Pin, Row, RowRange } from './types.ts'
@@ -16,6 +17,8 @@ import { loadMissing } from './version.ts'
 
 /** The keys that a scan examines in one time slice. */
 const SLICE = 2_000
+/** Starting a scan counts as this many keys. */
+const SEEK_KEYS = 20
 const NO_ROWS: Row[] = []
 
 /** A null `to` means no upper bound. */
@@ -24,8 +27,7 @@ type OpenRange = Omit<RowRange, 'to'> & { readonly to: ByteString | null }
 export class LiveScans {
   readonly #state: LsmState
   readonly #clock: Clock
-  readonly #open = new Set<LiveScan>()
-  readonly #pinned = new Set<LiveScan>()
+  readonly #open = new Set<LiveScan | FetchedRanges>()
   #closed = false
 
   constructor(state: LsmState, clock: Clock) {
@@ -40,8 +42,11 @@ export class LiveScans {
 
   /** The rows of a pinned scan that covers the read, or null if there is none. */
   pinnedRows(from: ByteString, to: ByteString | null, limit: number, valueBytes: number): Row[] | null {
-    for (const scan of this.#pinned) {
-      if (scan.covers(from, to, limit, valueBytes)) return scan.rows.slice(0, limit)
+    if (to === null || this.areIdle) return null
+    const name = rangeName(from, to, valueBytes)
+    for (const each of this.#open) {
+      const scan = each instanceof FetchedRanges ? each.pinnedScan(name) : undefined
+      if (scan?.covers(limit)) return scan.rows.slice(0, limit)
     }
     return null
   }
@@ -51,7 +56,7 @@ export class LiveScans {
     const scan = new LiveScan(this.#state, from, to, limit, valueBytes)
     this.#open.add(scan)
     this.#clock.defer(() =>
-      this.#run(scan, (error) => {
+      this.#run([scan], (error) => {
         this.#open.delete(scan)
         done(error, error === null ? scan.rows : NO_ROWS)
       }),
@@ -60,25 +65,21 @@ export class LiveScans {
 
   /** Loads all the ranges, which then answer range() until the pin is released. Takes ownership of `keys`. */
   pin(ranges: readonly RowRange[], keys: Pin, done: Callback<Pin>): void {
-    const scans = ranges.map(({ from, to, limit, valueBytes }) => {
-      return new LiveScan(this.#state, from, to, limit, valueBytes)
-    })
-    for (const scan of scans) this.#open.add(scan)
-    const next = (): void => {
-      // A scan that was complete may need more rows by now, and all must be complete at the same time.
-      const scan = scans.find(({ isWhole }) => !isWhole)
-      if (scan === undefined) {
-        for (const one of scans) this.#pinned.add(one)
-        return done(null, new RangePin(scans, keys, this.#open, this.#pinned))
-      }
-      this.#run(scan, (error) => {
-        if (error === null) return next()
-        for (const one of scans) this.#open.delete(one)
-        keys.release()
-        done(error, null as unknown as Pin)
-      })
+    const fetched = new FetchedRanges(this.#state, ranges)
+    this.#open.add(fetched)
+    const release = (): void => {
+      const wasHeld = this.#open.delete(fetched)
+      assert(wasHeld, 'Pin is released twice')
+      keys.release()
     }
-    next()
+    this.#run(fetched.scans, (error) => {
+      if (error !== null) {
+        release()
+        return done(error, null as unknown as Pin)
+      }
+      fetched.isPinned = true
+      done(null, { release })
+    })
   }
 
   /** `key` was put, or deleted when `value` is null. */
@@ -92,7 +93,6 @@ export class LiveScans {
 
   /** Unpins and restarts all scans after the whole state was replaced. */
   restart(): void {
-    this.#pinned.clear()
     for (const scan of this.#open) scan.restart()
   }
 
@@ -100,34 +100,26 @@ export class LiveScans {
     this.#closed = true
   }
 
-  /** Runs the scan in time slices until it is complete. */
-  #run(scan: LiveScan, done: Callback): void {
-    if (this.#closed) return done(new StoreClosedError())
-    const step = scan.step(SLICE)
-    if (step.kind === 'done') {
-      scan.releaseBlocks()
-      done(null)
-    } else if (step.kind === 'again') this.#clock.defer(() => this.#run(scan, done))
-    else loadMissing(scan, step.blocks, (error) => (error === null ? this.#run(scan, done) : done(error)))
-  }
-}
-
-class RangePin implements Pin {
-  readonly #scans: readonly LiveScan[]
-  readonly #keys: Pin
-  readonly #sets: readonly Set<LiveScan>[]
-  #held = true
-
-  constructor(scans: readonly LiveScan[], keys: Pin, ...sets: readonly Set<LiveScan>[]) {
-    this.#scans = scans
-    this.#keys = keys
-    this.#sets = sets
-  }
-
-  release(): void {
-    assert(this.#held, 'Pin is released twice')
-    this.#held = false
-    this.#keys.release()
-    for (const set of this.#sets) for (const scan of this.#scans) set.delete(scan)
+  /** Runs the scans in time slices until all are complete at the same time. */
+  #run(scans: readonly LiveScan[], done: Callback): void {
+    let pending = scans.toReversed()
+    const advance = (error: Error | null = null): void => {
+      if (error !== null || this.#closed) return done(error ?? new StoreClosedError())
+      for (let left = SLICE; left > 0; ) {
+        const scan = pending.at(-1) as LiveScan
+        const hadRows = scan.rows.length
+        const step = scan.step(SLICE)
+        if (step.kind === 'missing') return loadMissing(scan, step.blocks, advance)
+        if (step.kind === 'again') break
+        scan.releaseBlocks()
+        pending.pop()
+        left -= SEEK_KEYS + scan.rows.length - hadRows
+        // A scan that was complete may have lost rows since.
+        if (pending.length === 0) pending = scans.filter(({ isWhole }) => !isWhole)
+        if (pending.length === 0) return done(null)
+      }
+      this.#clock.defer(advance)
+    }
+    advance()
   }
 }
