@@ -27,6 +27,8 @@ export type ScanStep =
 
 export class LiveScan {
   readonly rows: Row[] = []
+  /** How many keys it has examined, including deleted ones. */
+  examined = 0
   readonly #state: LsmState
   readonly #from: ByteString
   readonly #to: ByteString | null
@@ -157,6 +159,7 @@ export class LiveScan {
         const isDropped = drops.size > 0 && drops.covers(key, top.version())
         const value = isDropped ? null : top.value()
         last = key
+        this.examined++
         if (value !== null) {
           rows.push({ key, value: this.#kept(value) })
           finder.onRow(key)

@@ -107,13 +107,13 @@ export class LiveScans {
       if (error !== null || this.#closed) return done(error ?? new StoreClosedError())
       for (let left = SLICE; left > 0; ) {
         const scan = pending.at(-1) as LiveScan
-        const hadRows = scan.rows.length
+        const { examined } = scan
         const step = scan.step(SLICE)
         if (step.kind === 'missing') return loadMissing(scan, step.blocks, advance)
         if (step.kind === 'again') break
         scan.releaseBlocks()
         pending.pop()
-        left -= SEEK_KEYS + scan.rows.length - hadRows
+        left -= SEEK_KEYS + scan.examined - examined
         // A scan that was complete may have lost rows since.
         if (pending.length === 0) pending = scans.filter(({ isWhole }) => !isWhole)
         if (pending.length === 0) return done(null)
