@@ -5,6 +5,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { TransactionCall } from '../call.ts'
 import { type FailedOutcome, failed } from '../runtime/outcome.ts'
+import { StepLoop } from '../runtime/step-loop.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { type LocalWork, runLocally } from './local-run.ts'
 import { hasTooManyTokens } from './size-errors.ts'
@@ -27,13 +28,15 @@ export function workOf(call: TransactionCall): TransactionWork {
 }
 
 export function inSequence(steps: readonly WorkStep[]): WorkStep {
-  const from =
-    (at: number): WorkStep =>
-    (done) =>
-      at === steps.length
-        ? done(null)
-        : steps[at]?.((failure) => (failure ? done(failure) : from(at + 1)(done)))
-  return from(0)
+  return (done) => {
+    let at = 0
+    const loop = new StepLoop(() => {
+      const step = steps[at++]
+      if (step === undefined) done(null)
+      else step((failure) => (failure ? done(failure) : loop.next()))
+    })
+    loop.next()
+  }
 }
 
 /**

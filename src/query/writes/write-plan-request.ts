@@ -12,6 +12,7 @@ import type { WriteInputs, WritePlan } from '../../sql/write-format/write-plan.t
 import type { StatementCall } from '../call.ts'
 import type { GatewayContext } from '../gateway-context.ts'
 import { failed } from '../runtime/outcome.ts'
+import { StepLoop } from '../runtime/step-loop.ts'
 import { type AppliedWritePlans, type ReplayedWrite, sendWritePlans } from './send.ts'
 import {
   type FinderDone,
@@ -63,23 +64,32 @@ export class WritePlanRequest {
 
   begin(): void {
     if (!this.#steps.every((_step, at) => this.#fits(at))) return
-    this.#find(0, (finder, done) => finder.begin(done))
+    this.#findAll((finder, done) => finder.begin(done))
   }
 
-  /** Finds the missing inputs of the steps from `at` on, in order, and then sends the write plans. */
-  #find(at: number, findInputs: FindInputs): void {
-    const next = this.#steps.findIndex(({ inputs }, i) => i >= at && isFinder(inputs))
-    if (next < 0) return this.#send()
+  /** Finds the missing inputs of the steps, in order, and then sends the write plans. */
+  #findAll(findInputs: FindInputs): void {
+    let at = 0
+    const loop = new StepLoop(() => {
+      if (at === this.#steps.length) this.#send()
+      else this.#find(at++, findInputs, loop)
+    })
+    loop.next()
+  }
+
+  #find(at: number, findInputs: FindInputs, loop: StepLoop): void {
+    const { inputs } = this.#steps[at] as WriteStep
+    if (!isFinder(inputs)) return loop.next()
     let isAnswered = false
     const onFound: FinderDone = (outcome) => {
       isAnswered = true
-      if (outcome.kind === 'error') return this.#done({ ...outcome, statement: next })
+      if (outcome.kind === 'error') return this.#done({ ...outcome, statement: at })
       if (outcome.kind === 'again') return this.#done(outcome)
-      this.#inputs[next] = outcome.inputs
-      if (this.#fits(next)) this.#find(next + 1, findInputs)
+      this.#inputs[at] = outcome.inputs
+      if (this.#fits(at)) loop.next()
     }
     try {
-      findInputs((this.#steps[next] as WriteStep).inputs as InputFinder, onFound)
+      findInputs(inputs, onFound)
     } catch (error) {
       // The original caller may have returned long ago, so nothing else would catch this. An exception from after the
       // search is not the search's error, and has been answered already.
@@ -124,7 +134,7 @@ export class WritePlanRequest {
     sendWritePlans(deps.host, call, sent, (outcome) => {
       if (outcome.kind === 'plan') this.#done({ kind: 'again' })
       else if (outcome.kind !== 'search') this.#done(outcome)
-      else this.#find(0, (finder, done) => finder.follow(done))
+      else this.#findAll((finder, done) => finder.follow(done))
     })
   }
 }
