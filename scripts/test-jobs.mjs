@@ -106,7 +106,7 @@ function longestFirst(files) {
   return [...new Set([...LONGEST.filter((file) => files.includes(file)), ...files])]
 }
 
-export function needsOwnProcess(file) {
+function needsOwnProcess(file) {
   if (/\.(docs|timing|smoke)\.test\.ts$/.test(file)) return true
   return CANNOT_SHARE.test(readFileSync(join(ROOT, file), 'utf8'))
 }
@@ -161,6 +161,14 @@ export async function runJob(first, { isLive, next }) {
 
 export function hasFailed({ status, results }) {
   return status !== 0 || results.some(({ failed }) => failed)
+}
+
+/** Whether only waits or measurements failed. Other jobs delay a test, and they also inflate its CPU time. */
+export function mayBeDueToLoad({ file, results }) {
+  const failures = results.filter(({ failed }) => failed)
+  if (failures.length === 0) return false
+  if (tierOf(file) === 'timing') return true
+  return (tierOf(file) === 'process' || needsOwnProcess(file)) && failures.every(({ timedOut }) => timedOut)
 }
 
 function spawnJob(file, report, isWorker) {

@@ -9,7 +9,7 @@ import { writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { parseArgs } from 'node:util'
 import { ensureBuilt, ensureInstalled, filesUnder, ROOT, say, seconds } from './prepare.mjs'
-import { BUDGETS, hasFailed, needsOwnProcess, runFiles, runJob, TIERS, tierOf } from './test-jobs.mjs'
+import { BUDGETS, hasFailed, mayBeDueToLoad, runFiles, runJob, TIERS, tierOf } from './test-jobs.mjs'
 
 /** If more jobs than this fail, a stalled machine is not the reason. */
 const MAX_RETRIED_JOBS = 3
@@ -92,15 +92,11 @@ function reportFailures(outcomes) {
   return !outcomes.some(hasFailed)
 }
 
-/** A shared machine may stall, so a few jobs in which only waits timed out run once more, one at a time. */
+/** A few jobs that a busy machine may have failed run once more, one at a time. */
 async function passesOnRetry(outcomes) {
-  const onlyTimedOut = ({ file, results }) =>
-    (needsOwnProcess(file) || tierOf(file) === 'process') &&
-    results.some(({ failed }) => failed) &&
-    results.every(({ failed, timedOut }) => !failed || timedOut)
-  if (outcomes.length > MAX_RETRIED_JOBS || !outcomes.every(onlyTimedOut)) return false
+  if (outcomes.length > MAX_RETRIED_JOBS || !outcomes.every(mayBeDueToLoad)) return false
   const failed = outcomes.map(({ file }) => file)
-  say(`all failures were timeouts; retrying one at a time: ${failed.join(' ')}`)
+  say(`all failures were timeouts or measurements; retrying one at a time: ${failed.join(' ')}`)
   const retries = []
   for (const file of failed) retries.push(await runJob(file, { isLive: true }))
   const passed = reportFailures(retries)

@@ -53,3 +53,15 @@ for (const [name, source] of Object.entries(FAULTS)) {
     assert.match(await outputOfJob(PASSES, source, PASSES), /failed .*file2.mjs\n$/)
   })
 }
+
+test('only a timeout of a process test, or a failed measurement, is worth another run', async () => {
+  const { mayBeDueToLoad } = await import(join(ROOT, 'scripts', 'test-jobs.mjs'))
+  const [passed, failed, timedOut] = [{}, { failed: true }, { failed: true, timedOut: true }]
+  const isRetried = (file: string, ...results: object[]) => mayBeDueToLoad({ file, results })
+  assert.equal(isRetried('a.timing.test.ts', passed, failed), true)
+  assert.equal(isRetried('a.process.test.ts', passed, timedOut), true)
+  assert.equal(isRetried('a.process.test.ts', timedOut, failed), false)
+  assert.equal(isRetried('src/tidy.test.ts', timedOut), false)
+  // The process has crashed.
+  assert.equal(isRetried('a.timing.test.ts', passed), false)
+})
