@@ -7,7 +7,8 @@ import { type TransactionCase, transactionCases } from './transaction-cases.ts'
 import { measureTransactions } from './transaction-costs.ts'
 
 const CASES = transactionCases(1_500)
-const RUNS = 4
+/** Some commands occur once in a case, so V8 needs several runs to compile them. */
+const RUNS = 10
 
 /** The commands that are too slow in every run, since compilation and garbage collection only ever add time. */
 async function slowCommands(one: TransactionCase): Promise<string[]> {
