@@ -10,7 +10,7 @@ import { type LockRequest, objectLock } from '../../engine/locks/lock-request.ts
 import { locksOfSchemaChange } from '../../engine/locks/schema-locks.ts'
 import { linksOf } from '../../engine/write-plans/key-link.ts'
 import { must } from '../../lib/assert.ts'
-import { type RelationUse, reachesTable } from '../../sql/binder/uses.ts'
+import { locksRows, type RelationUse, reachesTable } from '../../sql/binder/uses.ts'
 import { tablesUsing } from '../../sql/ddl/dependencies.ts'
 import { type IdBlock, SchemaDraft } from '../../sql/ddl/schema-draft.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -139,7 +139,7 @@ export function checkUnused(
     if (table === null) continue
     const keepsRows = !isEmptied && after?.columns === table.columns && after.indexes === table.indexes
     const minds = (each: RelationUse): boolean =>
-      reachesTable(each, table) && (each.use !== 'read' || !keepsRows)
+      reachesTable(each, table) && (locksRows(each) || !keepsRows)
     if (control.isInside(({ relations }) => relations.some(minds)))
       throw new SqlFailure('TABLE_IN_USE', [table.name])
   }
