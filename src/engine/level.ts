@@ -28,7 +28,7 @@
  *  15  consumer groups, functions and HyperLogLog; scripts have the alias `server` for `redis`; ZSCAN takes NOSCORES;
  *      a password can be set by its hash; streams have larger nodes
  *  16  topics, files in tables, the type `vector`, and maintenance jobs (TOPICS_LEVEL and others in sql/environment.ts)
- *  17  (open) draws respect the locks of sequences; expensive commands extend the leases of lock holders (code 99);
+ *  17  draws respect the locks of sequences; expensive commands extend the leases of lock holders (code 99);
  *      `regprocedure`; `jsonpath` and its functions; corrected templates of to_char() and to_timestamp();
  *      a command that is certain to exceed the cost limit ends early; a large MSET counts less memory;
  *      a failed schema job keeps its error's number and values; shards;
@@ -46,7 +46,7 @@ export const ENGINE_LEVEL = 17
  * The draft of ENGINE_LEVEL while that version is open, and 0 once it is closed. It must rise whenever the version's
  * formats or behavior change, because data and nodes of another draft are refused.
  */
-export const ENGINE_DRAFT = 14
+export const ENGINE_DRAFT = 0
 
 /** The only draft of a cluster version that this binary executes. */
 export function draftOf(level: number): number {

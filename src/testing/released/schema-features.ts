@@ -1,6 +1,6 @@
 /**
- * Fixtures of cluster version 17: code, types, indexes, constraints, partitions and privileges. Once that version is
- * closed, the queries here must keep matching its stored fixtures.
+ * Fixtures of cluster version 17: code, types, indexes, constraints, partitions and privileges. The queries here must
+ * keep matching its stored fixtures.
  */
 import assert from 'node:assert/strict'
 import { askSql, rowsOf, runSql } from '../clients/sql-request.ts'

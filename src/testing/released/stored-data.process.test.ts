@@ -20,7 +20,8 @@ import { type FixtureRunner, verifyBackup, verifyDirectory, withUnpacked } from 
 const DAY_MS = 86_400_000
 /** These changed the stored format of the clock and of table definitions. */
 const FORMAT_CHANGES = [WALL_TIME_LEVEL, POSTGRES_LEVEL]
-const LEVELS = [...new Set([...FORMAT_CHANGES, ENGINE_LEVEL - 1, LAST_STORED_LEVEL])]
+/** The newest version has the sharded tests below. */
+const LEVELS = [...FORMAT_CHANGES, ENGINE_LEVEL - 1]
 
 const processes: FixtureRunner = {
   withNode,
