@@ -113,6 +113,8 @@ INSERT INTO latest (id) VALUES (1);
 --> error 42809
 UPDATE latest SET id = 1;
 --> error 42809
+MERGE INTO latest USING sale ON true WHEN MATCHED THEN DELETE;
+--> error 0A000
 WITH gone AS (DELETE FROM latest RETURNING id) TABLE gone;
 --> error 42809
 SELECT * FROM latest FOR SHARE;

@@ -20,6 +20,8 @@ export function writableTable(
   const table = findRelation({ definitions, namespace, environment: inputs.environment }, name, columns)
   if (table.kind === 'view') throw new SqlFailure('READ_ONLY_VIEW', [table.name], name.at)
   if (!isTable(table)) throw new SqlFailure('WRONG_OBJECT_KIND', [table.name, 'a table', ''], name.at)
+  if (isMaterialized(table) && command === 'merge')
+    throw new SqlFailure('NOT_SUPPORTED', ['MERGE into a materialized view', 'use REFRESH'], name.at)
   if (isMaterialized(table) && !isRefresh)
     throw new SqlFailure('MATERIALIZED_WRITE', ['change', table.name], name.at)
   if (table.kind !== 'system') return table
