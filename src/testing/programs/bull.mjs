@@ -118,8 +118,11 @@ describe('Bull', { concurrency: true, timeout: 200_000 }, () => {
   })
 
   test('a job whose worker stopped holding it goes to another one', async (t) => {
-    const settings = { lockDuration: 500, lockRenewTime: 100_000, stalledInterval: 300 }
-    const lost = new Queue('stalled', url, { settings })
+    // Bull activates a job and locks it in two requests. If two checks fall between them, that is a stall too.
+    const settings = { stalledInterval: 300, maxStalledCount: 100 }
+    const lost = new Queue('stalled', url, {
+      settings: { ...settings, lockDuration: 500, lockRenewTime: 100_000 },
+    })
     lost.on('error', () => {})
     t.after(() => lost.close(true))
     let isLost = false
@@ -127,7 +130,7 @@ describe('Bull', { concurrency: true, timeout: 200_000 }, () => {
       isLost = true
       return new Promise(() => {})
     })
-    const queue = open(t, 'stalled', { settings: { stalledInterval: settings.stalledInterval } })
+    const queue = open(t, 'stalled', { settings })
     const job = await queue.add({})
     await until('the first worker', () => isLost)
     queue.process(async () => 'done by another')
