@@ -62,6 +62,6 @@ async function main(): Promise<number> {
 function runTests(files: readonly string[], ...flags: readonly string[]): boolean {
   const paths = files.map((file) => fileURLToPath(new URL(file, import.meta.url)))
   const args = ['--test', '--test-concurrency=1', '--test-reporter=spec', ...flags, ...paths]
-  const env = { ...process.env, KVORUM_LONG_DOCUMENTS: 'true' }
+  const env = { ...process.env, TEST_LONG_DOCUMENTS: 'true' }
   return spawnSync(process.execPath, args, { stdio: 'inherit', env }).status === 0
 }

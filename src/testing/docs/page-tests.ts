@@ -74,7 +74,7 @@ export async function testPages(root: string, part: DocsPart): Promise<void> {
   }
   for (const group of groups) test(`every command of ${group.join(', ')}`, { skip }, () => run(group))
   // For npm run test:deploy.
-  if (part === 'disasters' && process.env.KVORUM_LONG_DOCUMENTS !== undefined)
+  if (part === 'disasters' && process.env.TEST_LONG_DOCUMENTS !== undefined)
     test(`every command of ${DISASTERS}, with a bucket`, { skip: skip || skipWithoutS3() }, () =>
       run([DISASTERS], { [DISASTERS]: disastersWithBucket() }),
     )

@@ -35,7 +35,7 @@ export function isRunnable({ language, marks }: CodeBlock): boolean {
   const isLeftOut = marks.some((mark) =>
     ['checkout', 'install', 'orm', 'docker', 'kubernetes', 'systemd'].includes(mark),
   )
-  if (isLeftOut || (marks.includes('deploy') && process.env.KVORUM_LONG_DOCUMENTS === undefined)) return false
+  if (isLeftOut || (marks.includes('deploy') && process.env.TEST_LONG_DOCUMENTS === undefined)) return false
   return ['console', 'sh', 'ts', 'toml', 'yaml', 'lua'].includes(language)
 }
 
