@@ -704,3 +704,22 @@ SELECT * FROM stocked ORDER BY site, id;
 --> stock_b | b | 3 | 3 | merged
 --> stock_b | b | 4 | 9 | NULL
 --> stock_b | b | 5 | 0 | new
+
+-- Rows stay readable when their partition loses an expression index together with its parent.
+CREATE TABLE note (id int, title text, body text, n int) PARTITION BY LIST (id);
+CREATE TABLE note_all PARTITION OF note DEFAULT;
+CREATE INDEX note_words ON note USING gin (to_tsvector('simple', title));
+INSERT INTO note VALUES (1, 'first title', 'first body', 10);
+--> INSERT 0 1
+DROP INDEX note_words;
+TABLE note;
+--> id integer | title text | body text | n integer
+--> 1 | first title | first body | 10
+CREATE INDEX ON note USING gin (to_tsvector('simple', title));
+INSERT INTO note VALUES (2, 'second title', 'second body', 20);
+--> INSERT 0 1
+ALTER TABLE note DROP COLUMN title;
+SELECT * FROM note ORDER BY id;
+--> id integer | body text | n integer
+--> 1 | first body | 10
+--> 2 | second body | 20

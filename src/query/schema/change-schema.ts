@@ -3,6 +3,7 @@
 import { errorOf, errorOfResult } from '../../api/command-error.ts'
 import type { StatementResult } from '../../api/sql.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
+import { assert } from '../../lib/assert.ts'
 import type { Command } from '../../protocol/commands.ts'
 import { decodeOnceReply, encodeIdempotency } from '../../protocol/once.ts'
 import { integerReply } from '../../protocol/reply.ts'
@@ -14,7 +15,7 @@ import { checkTypeUsers } from '../../sql/ddl/type-users.ts'
 import { TRANSACTIONS_LEVEL, WIDE_VERSIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { inputsOf } from '../../sql/expression-binder/inputs.ts'
-import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
+import type { ColumnDefinition, Definitions, TableDefinition } from '../../sql/schema/definition.ts'
 import { dependenciesOf } from '../../sql/schema/object-kinds.ts'
 import { policiesOf, policyDependencies } from '../../sql/schema/policies.ts'
 import { encodeSchemaChange, limitFailure, type TableReplacement } from '../../sql/schema/schema-change.ts'
@@ -60,6 +61,7 @@ export function changeSchema(
   try {
     change = authorizedChange(call, planned, transaction && host.group.state.tables.definitions)
     checkVersions(call, change)
+    assertSameLayouts(definitions, change)
     checkTypeUsers(call, change)
     checkTemporaryRules(definitions, change)
   } catch (error) {
@@ -167,6 +169,18 @@ function checkVersions({ environment }: StatementCall, { tables = [] }: Partial<
   const most = environment.clusterVersion < WIDE_VERSIONS_LEVEL ? 65_000 : 16_000_000
   if (tables.some(({ after }) => after !== null && (after.pending ?? after).version > most))
     throw new SqlFailure('SCHEMA_LIMIT', ['schema changes to one table', `${most}`, 'of the storage format'])
+}
+
+/** Stored rows are decoded by their version, so a column can only be added or dropped in a version that has none yet. */
+function assertSameLayouts(definitions: Definitions, { tables = [] }: Partial<PlannedChange>): void {
+  for (const { id, after, isEmptied } of tables) {
+    const old = definitions.tableById(id)
+    if (old === null || after === null || isEmptied) continue
+    const isKept = ({ addedIn, droppedIn }: ColumnDefinition, at: number): boolean =>
+      (addedIn > old.version || addedIn === old.columns[at]?.addedIn) &&
+      (droppedIn === 0 || droppedIn > old.version || droppedIn === old.columns[at]?.droppedIn)
+    assert(after.columns.every(isKept), 'A schema change would alter the layout of stored rows')
+  }
 }
 
 /** Copies a definition with the next version number, to be modified. */

@@ -138,8 +138,7 @@ export function checkUnused(
     const table = definitions.tableById(id)
     if (table === null) continue
     const keepsRows = !isEmptied && after?.columns === table.columns && after.indexes === table.indexes
-    const minds = (each: RelationUse): boolean =>
-      reachesTable(each, table) && (locksRows(each) || !keepsRows)
+    const minds = (each: RelationUse): boolean => reachesTable(each, table) && (locksRows(each) || !keepsRows)
     if (control.isInside(({ relations }) => relations.some(minds)))
       throw new SqlFailure('TABLE_IN_USE', [table.name])
   }

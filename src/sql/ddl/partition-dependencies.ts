@@ -44,11 +44,13 @@ export function withPartitionDependents(
   ): void => {
     const { id, version } = table
     const current = latest(table)
-    const after = current && change(current)
-    if (after === current) return
+    // A column that is dropped records this version as the first whose rows lack it.
+    const next = current && { ...current, version: version + 1 }
+    const after = next && change(next)
+    if (after === next) return
     if (after?.pending !== undefined) throw busyFailure(table)
     const common = { id, before: version, isEmptied: false, isEmpty: false, ...changes.get(id) }
-    changes.set(id, { ...common, after: after && { ...after, version: version + 1 } })
+    changes.set(id, { ...common, after })
   }
   const shrunk = new Set<TableDefinition | null>()
   for (const { id, after } of tables) {
