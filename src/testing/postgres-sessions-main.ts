@@ -9,8 +9,14 @@ const differenceOf = process.argv[2] === 'privileges' ? privilegeDifference : tr
 const [count = 100, first = 1] = process.argv.slice(3).map(Number)
 const server = must(await startReferenceServer(), 'installation of PostgreSQL')
 let differing = 0
+let seed = first
+// An internal error of the node is thrown outside the comparison.
+process.on('uncaughtExceptionMonitor', () => {
+  process.stdout.write(`Seed ${seed} has crashed:\n`)
+  server.stop()
+})
 try {
-  for (let seed = first; seed < first + count; seed++) {
+  for (; seed < first + count; seed++) {
     const difference = await differenceOf(server, seed)
     if (difference === null) continue
     differing++

@@ -252,7 +252,9 @@ class TransactionComparison {
   async #both(sql: string, isShown = true): Promise<WireAnswer> {
     const [expected, found] = await Promise.all([this.#theirs.query(sql), this.#ours.query(sql)])
     if (isShown) this.transcript.push(`${sql};`)
-    this.#compare(sql, expected, found)
+    // Several deferred constraints may be violated.
+    if (sql !== 'COMMIT' || !hasSeveralFaults(sql, [expected, found].map(codeOf)))
+      this.#compare(sql, expected, found)
     return found
   }
 
