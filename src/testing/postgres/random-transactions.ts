@@ -267,6 +267,8 @@ class TransactionComparison {
 
   async #readSchema(): Promise<void> {
     const tables: DigitTable[] = []
+    // PostgreSQL's cached plans would go on using a table that a new temporary one hides.
+    await this.#theirs.query('DISCARD PLANS')
     const found = await this.#theirs.query(LIST_TABLES)
     if ('error' in found) throw new Error(found.error.M)
     for (const [name, persistence, indexes] of found.rows as [string, string, string][]) {
