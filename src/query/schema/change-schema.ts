@@ -171,7 +171,7 @@ function checkVersions({ environment }: StatementCall, { tables = [] }: Partial<
     throw new SqlFailure('SCHEMA_LIMIT', ['schema changes to one table', `${most}`, 'of the storage format'])
 }
 
-/** Stored rows are decoded by their version, so a column can only be added or dropped in a version that has none yet. */
+/** Stored rows are decoded by their version, so no column may be added or dropped in an existing one. */
 function assertSameLayouts(definitions: Definitions, { tables = [] }: Partial<PlannedChange>): void {
   for (const { id, after, isEmptied } of tables) {
     const old = definitions.tableById(id)
