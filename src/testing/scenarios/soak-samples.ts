@@ -45,19 +45,21 @@ export async function takeSample(node: NodeProcess, period: () => Promise<number
     cpuPerClientCpu: (cpuMsPerStep * steps * 1_000) / (cpuUs([process.pid]) - clientUs),
     commandsPerStep: perStep('kvorum_raft_commands_applied_total'),
     blocksPerStep: perStep('kvorum_store_cache_hits_total', 'kvorum_store_cache_misses_total'),
-    liveMiB: (await liveBytesOf(node)) / MiB,
+    ...(await liveMemoryOf(node)),
   }
   return Object.fromEntries(Object.entries(sample).map(([name, value]) => [name, Number(value.toFixed(2))]))
 }
 
-function liveBytesOf(node: NodeProcess): Promise<number> {
+/** V8 optimizes rarely used functions for hours. Their code is counted apart, so that it cannot mask a leak. */
+async function liveMemoryOf(node: NodeProcess): Promise<SoakSample> {
   const lastReport = (): string | undefined => node.output.match(/\{"liveBytes".*\}/g)?.at(-1)
   const previous = lastReport()
   node.signal('SIGUSR2')
-  return until('a garbage collection', () => {
+  const { liveBytes, codeBytes } = await until('a garbage collection', () => {
     const report = lastReport()
-    return report !== undefined && report !== previous && JSON.parse(report).liveBytes
+    return report !== undefined && report !== previous && JSON.parse(report)
   })
+  return { liveMiB: (liveBytes - codeBytes) / MiB, codeMiB: codeBytes / MiB }
 }
 
 /** Compares the medians of the second and the last quarter of the samples. The first quarter is the warm-up. */
