@@ -3,11 +3,11 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { indexAt, kindAt, kinds, tableRange } from '../../sql/rows/storage-keys.ts'
-import type { TableDefinition } from '../../sql/schema/definition.ts'
+import { nextVersion, type TableDefinition } from '../../sql/schema/definition.ts'
 import { encodeSchemaChange } from '../../sql/schema/schema-change.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { SqlReads } from '../scans/reads.ts'
-import { nextVersion, replaced } from '../schema/change-schema.ts'
+import { replaced } from '../schema/change-schema.ts'
 
 class Database extends LocalSession {
   readonly store = this.node.executor.store

@@ -10,7 +10,12 @@ import {
   securableSchema,
 } from '../../sql/privileges/securable.ts'
 import type { Access } from '../../sql/schema/access.ts'
-import { isTable, type NamespaceDefinition, type TableDefinition } from '../../sql/schema/definition.ts'
+import {
+  isTable,
+  type NamespaceDefinition,
+  nextVersion,
+  type TableDefinition,
+} from '../../sql/schema/definition.ts'
 import { DEFAULT_NAMESPACE } from '../../sql/schema/namespace-names.ts'
 import type { SchemaObject } from '../../sql/schema/objects.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
@@ -19,7 +24,7 @@ import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { changeQuotaFailure } from '../privileges/schema-quota.ts'
 import { messageResult, type StatementCallback } from '../runtime/outcome.ts'
-import { changeSchema, confirmSchema, nextVersion, replaced } from '../schema/change-schema.ts'
+import { changeSchema, confirmSchema, replaced } from '../schema/change-schema.ts'
 import { waitForTable } from '../write-sets/table-wait.ts'
 
 /** An object that has an owner. A string is the canonical name of a database. */

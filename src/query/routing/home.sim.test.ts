@@ -1,4 +1,5 @@
 /** SQL on a cluster with shards. Whatever is not refused must answer as it does without them. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { SqlRequest } from '../../api/sql.ts'
@@ -7,12 +8,13 @@ import { must } from '../../lib/assert.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
 import { groupOfOwner } from '../../protocol/shards.ts'
 import type { RaftGroup } from '../../replica/raft-group.ts'
+import { nextVersion } from '../../sql/schema/definition.ts'
 import { encodeSchemaChange } from '../../sql/schema/schema-change.ts'
 import { SmallCluster } from '../../testing/node-sim/small-cluster.ts'
 import { lowerLimits } from '../../testing/node-sim/transactions/row-limit.ts'
 import { type ClusterSqlClient, clientOf } from '../../testing/queries/cluster-client.ts'
 import type { ReadDeps } from '../scans/reads.ts'
-import { nextVersion, replaced } from '../schema/change-schema.ts'
+import { replaced } from '../schema/change-schema.ts'
 import { type HomeAnchor, Transaction } from '../transactions/transaction.ts'
 
 const SHARDS = 2

@@ -18,6 +18,7 @@ import {
   type Definitions,
   type IndexDefinition,
   liveColumns,
+  nextVersion,
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
 import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
@@ -35,14 +36,7 @@ import {
 } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { waitForTable } from '../write-sets/table-wait.ts'
-import {
-  changeSchema,
-  checkStorage,
-  confirmSchema,
-  ddlContext,
-  nextVersion,
-  replaced,
-} from './change-schema.ts'
+import { changeSchema, checkStorage, confirmSchema, ddlContext, replaced } from './change-schema.ts'
 import { confirmUnchanged, skipRelation } from './objects.ts'
 import { inSchemaTransaction } from './own-transaction.ts'
 import { alterSequence } from './sequences.ts'

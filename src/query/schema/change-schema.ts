@@ -183,11 +183,6 @@ function assertSameLayouts(definitions: Definitions, { tables = [] }: Partial<Pl
   }
 }
 
-/** Copies a definition with the next version number, to be modified. */
-export function nextVersion(table: TableDefinition): TableDefinition {
-  return { ...table, version: table.version + 1 }
-}
-
 /** Replaces `table` with a new definition, or drops it if `after` is null. */
 export function replaced(table: TableDefinition, after: TableDefinition | null): TableReplacement {
   return { id: table.id, before: table.version, after, isEmptied: false, isEmpty: false }

@@ -3,14 +3,14 @@
 import { limits } from '../../protocol/limits.ts'
 import { type Commented, withComment } from '../../sql/ddl/comments.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { isTable } from '../../sql/schema/definition.ts'
+import { isTable, nextVersion } from '../../sql/schema/definition.ts'
 import { AVAILABLE_EXTENSIONS } from '../../sql/schema/extensions.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import type { SchemaChange } from '../../sql/schema/schema-change.ts'
 import type { RunnerOf } from '../call.ts'
 import { messageResult } from '../runtime/outcome.ts'
 import { waitForTable } from '../write-sets/table-wait.ts'
-import { changeSchema, nextVersion, replaced } from './change-schema.ts'
+import { changeSchema, replaced } from './change-schema.ts'
 
 export const comment: RunnerOf<'comment'> = (host, call, { target, text, at }, done) => {
   const { sqlCommentBytes } = limits

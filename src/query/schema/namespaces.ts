@@ -15,6 +15,7 @@ import {
   isTable,
   type NamespaceDefinition,
   type NamespaceMember,
+  nextVersion,
 } from '../../sql/schema/definition.ts'
 import {
   ALIAS_OFF,
@@ -37,7 +38,7 @@ import type { RunnerOf, StatementCall, SyntaxOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { messageResult, type StatementCallback } from '../runtime/outcome.ts'
 import { waitForTable } from '../write-sets/table-wait.ts'
-import { changeSchema, confirmSchema, nextVersion, replaced } from './change-schema.ts'
+import { changeSchema, confirmSchema, replaced } from './change-schema.ts'
 import { dropTables } from './tables.ts'
 
 type Properties = Omit<NamespaceDefinition, 'name' | 'revision' | 'createdMs'>

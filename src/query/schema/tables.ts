@@ -14,6 +14,7 @@ import type { QualifiedName } from '../../sql/names/object-name.ts'
 import {
   type Definitions,
   emptied,
+  nextVersion,
   type TableDefinition,
   withRestartedVersions,
 } from '../../sql/schema/definition.ts'
@@ -26,14 +27,7 @@ import { type RunnerOf, type StatementCall, type SyntaxOf, tableOf } from '../ca
 import type { QueryHost } from '../host.ts'
 import { failed, messageResult, refusedWith, type StatementCallback } from '../runtime/outcome.ts'
 import { waitForTable } from '../write-sets/table-wait.ts'
-import {
-  changeSchema,
-  checkStorage,
-  confirmSchema,
-  ddlContext,
-  nextVersion,
-  replaced,
-} from './change-schema.ts'
+import { changeSchema, checkStorage, confirmSchema, ddlContext, replaced } from './change-schema.ts'
 import { skipRelation } from './objects.ts'
 import { referencedTables } from './validation.ts'
 

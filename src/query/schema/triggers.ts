@@ -5,7 +5,7 @@ import { findTrigger, triggerNamed, withCreatedTrigger, withTrigger } from '../.
 import { ROUTINES_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { markedAuthor } from '../../sql/printer/author-marks.ts'
-import { isTable, type TableDefinition } from '../../sql/schema/definition.ts'
+import { isTable, nextVersion, type TableDefinition } from '../../sql/schema/definition.ts'
 import { SERVICE_AUTHOR } from '../../sql/schema/objects.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { lookUpRelation } from '../../sql/schema/resolver.ts'
@@ -14,7 +14,7 @@ import { type RunnerOf, type StatementCall, type SyntaxOf, tableOf } from '../ca
 import type { QueryHost } from '../host.ts'
 import { messageResult, refusedWith, type StatementCallback } from '../runtime/outcome.ts'
 import { waitForTable } from '../write-sets/table-wait.ts'
-import { changeSchema, ddlContext, nextVersion, replaced } from './change-schema.ts'
+import { changeSchema, ddlContext, replaced } from './change-schema.ts'
 import { confirmUnchanged } from './objects.ts'
 
 export const createTrigger: RunnerOf<'create trigger'> = (host, call, statement, done) => {

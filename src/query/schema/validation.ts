@@ -13,7 +13,13 @@ import { withDependents } from '../../sql/ddl/dependencies.ts'
 import { newParentsOf, withMovedKeys } from '../../sql/ddl/key-dependencies.ts'
 import { ROUTINES_LEVEL, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { changedTriggers, emptied, foreignKeysOf, type TableDefinition } from '../../sql/schema/definition.ts'
+import {
+  changedTriggers,
+  emptied,
+  foreignKeysOf,
+  nextVersion,
+  type TableDefinition,
+} from '../../sql/schema/definition.ts'
 import { isGateway } from '../../sql/schema/gateway-expressions.ts'
 import { isDeferrable } from '../../sql/schema/index-keys.ts'
 import {
@@ -34,7 +40,7 @@ import {
   unknownOutcome,
 } from '../runtime/outcome.ts'
 import { poll, type WaitingCaller, waitForTable } from '../write-sets/table-wait.ts'
-import { changeSchema, nextVersion, replaced, stillValidating } from './change-schema.ts'
+import { changeSchema, replaced, stillValidating } from './change-schema.ts'
 import { asPostgresFailure, failureOfJob } from './job-failure.ts'
 import { viewsLosingKey } from './views.ts'
 

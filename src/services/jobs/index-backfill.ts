@@ -20,7 +20,7 @@ import { encodeStep } from '../../engine/tables/parquet/job-steps.ts'
 import { batchFailureOf, encodeBackfill, type TableWork, workOf } from '../../engine/write-plans/backfill.ts'
 import { must } from '../../lib/assert.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
-import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
+import { type Definitions, nextVersion, type TableDefinition } from '../../sql/schema/definition.ts'
 import { encodeSchemaChange } from '../../sql/schema/schema-change.ts'
 
 /** The pause after a command that had no effect. */
@@ -180,7 +180,7 @@ function endedTable(table: TableDefinition, { kind, position }: TableWork, probl
   const state = problem === '' ? 'ready' : 'failed'
   const ended = <T extends object>(items: readonly T[]): T[] =>
     items.map((item, i) => (i === position ? { ...item, state, problem } : item))
-  const after = { ...table, version: table.version + 1 }
+  const after = nextVersion(table)
   if (kind === 'check') return { ...after, checks: ended(table.checks) }
   if (kind === 'fill') return { ...after, indexes: ended(table.indexes) }
   return { ...after, indexes: table.indexes.filter((_index, i) => i !== position) }

@@ -10,6 +10,7 @@ import {
   type Definitions,
   isTable,
   liveColumns,
+  nextVersion,
   primaryKeyNeeds,
   type StoredExpression,
   type TableDefinition,
@@ -230,7 +231,7 @@ class Cascade {
   /** Null if the table is dropped. */
   #nextVersionOf(table: TableDefinition): TableDefinition | null {
     const replacement = this.#tables.get(table.id)
-    return replacement === undefined ? { ...table, version: table.version + 1 } : replacement.after
+    return replacement === undefined ? nextVersion(table) : replacement.after
   }
 
   #replace({ id, version }: TableDefinition, after: TableDefinition): void {

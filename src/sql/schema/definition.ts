@@ -433,6 +433,11 @@ export function isOwned({ kind }: Pick<TableDefinition, 'kind'>): boolean {
   return kind === 'user' || kind === 'stream'
 }
 
+/** Copies a definition with the next version number, to be modified. */
+export function nextVersion(table: TableDefinition): TableDefinition {
+  return { ...table, version: table.version + 1 }
+}
+
 export function withoutPending(table: TableDefinition): TableDefinition {
   const { pending, ...current } = table
   return pending === undefined ? table : current
