@@ -723,3 +723,22 @@ SELECT * FROM note ORDER BY id;
 --> id integer | body text | n integer
 --> 1 | first body | 10
 --> 2 | second body | 20
+
+-- The CASCADE of one action does not let another drop what depends on a partition's column.
+CREATE TABLE meter (id int PRIMARY KEY, reading int, unit text) PARTITION BY LIST (id);
+CREATE TABLE meter_all PARTITION OF meter DEFAULT;
+CREATE VIEW readings AS SELECT reading FROM meter_all;
+CREATE VIEW units AS SELECT unit FROM meter_all;
+ALTER TABLE meter DROP reading, DROP unit CASCADE;
+--> error 2BP01
+TABLE readings;
+--> reading integer
+DROP VIEW readings;
+ALTER TABLE meter DROP reading, DROP unit CASCADE;
+TABLE units;
+--> error 42P01
+
+-- A new check cannot take the name of a different one in a partition.
+ALTER TABLE meter_all ADD CONSTRAINT plausible CHECK (id > 0);
+ALTER TABLE meter ADD CONSTRAINT plausible CHECK (id > 1);
+--> error 42710

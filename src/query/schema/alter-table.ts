@@ -186,7 +186,7 @@ function vectorIndexMessage(
 }
 
 /** The CASCADE of one action does not extend to the others. Throws SqlFailure. */
-function checkRestrictedDrops(
+export function checkRestrictedDrops(
   host: QueryHost,
   call: StatementCall,
   table: TableDefinition,

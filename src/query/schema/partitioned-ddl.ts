@@ -21,6 +21,7 @@ import { partitionsOf } from '../../sql/schema/partitions.ts'
 import { lookUpRelation } from '../../sql/schema/resolver.ts'
 import type { RunnerOf, RunStatement, StatementCall } from '../call.ts'
 import type { ReadDeps } from '../scans/reads.ts'
+import { checkRestrictedDrops } from './alter-table.ts'
 import { validityStep } from './partitions.ts'
 import { inTableSteps, newestOf, type TableSteps, tableStep } from './table-steps.ts'
 
@@ -75,9 +76,9 @@ export function repeatedOnPartitions<Kind extends 'alter table' | 'create index'
         return { tables: [parent], steps: [own, validityStep(host, parent)] }
       }
       const isCascade = changes.some((change) => 'isCascade' in change && change.isCascade)
-      const steps = partitions.map((partition) => {
+      const steps = partitions.map((partition): RunStatement => {
         const repeated = changes.flatMap((change) => repeatedChange(change, parent, partition) ?? [])
-        return tableStep(
+        const step = tableStep(
           host,
           newestOf(partition),
           (next, ddl) => {
@@ -86,6 +87,10 @@ export function repeatedOnPartitions<Kind extends 'alter table' | 'create index'
           },
           { isCascade },
         )
+        return (newest, end) => {
+          if (isCascade) checkRestrictedDrops(host, newest, newestOf(partition)(newest), repeated)
+          step(newest, end)
+        }
       })
       return {
         tables: [parent, ...partitions],

@@ -120,7 +120,7 @@ export function withInherited(
 ): TableDefinition {
   checkPersistence(partition, parent)
   const idOf = columnMapping(parent, partition)
-  let table = withInheritedChecks(partition, parent, idOf, ddl)
+  let table = withInheritedChecks(partition, parent, idOf, ddl, isNew)
   if (isNew || !parent.partitioning?.isKeyInvalid) table = withInheritedKey(table, parent, idOf, ddl)
   for (const index of partitionedIndexes(parent))
     if (isNew || index.state === 'ready') table = withInheritedIndex(table, parent, index, ddl)
@@ -138,12 +138,14 @@ function withInheritedChecks(
   parent: TableDefinition,
   idOf: ColumnMapping,
   { hasRows }: TableDdlContext,
+  isNew: boolean,
 ): TableDefinition {
   const checks = [...table.checks]
   for (const { oid: _oid, comment: _comment, ...check } of ownChecks(parent)) {
     const condition = translated(check.condition, idOf)
     const own = ownChecks(table).find(({ name }) => name === check.name)
-    if (own === undefined && isConstraintName(table, check.name, 'postgres'))
+    const isDifferent = own !== undefined && meaningOf(own.condition) !== meaningOf(condition)
+    if (own === undefined ? isConstraintName(table, check.name, 'postgres') : isDifferent && !isNew)
       throw new SqlFailure('CONSTRAINT_EXISTS', [check.name, table.name])
     if (own === undefined)
       checks.push({
@@ -151,10 +153,7 @@ function withInheritedChecks(
         condition,
         state: hasRows && check.state === 'ready' ? 'checking' : check.state,
       })
-    else if (
-      meaningOf(own.condition) !== meaningOf(condition) ||
-      (own.state === 'not valid' && check.state === 'ready')
-    )
+    else if (isDifferent || (own.state === 'not valid' && check.state === 'ready'))
       throw new SqlFailure('PARTITION_MISMATCH', [
         `child table "${table.name}" has different definition for check constraint "${check.name}"`,
       ])
