@@ -374,3 +374,9 @@ SELECT tableoid::regclass::text, k FROM split;
 DISCARD TEMP;
 TABLE split2;
 --> error 42P01
+
+-- A temporary table also hides a new table from that table's own foreign key.
+CREATE TEMP TABLE hidden_tree (id int PRIMARY KEY);
+CREATE TABLE hidden_tree (id int PRIMARY KEY, parent int REFERENCES hidden_tree);
+--> error 42P16
+CREATE TABLE hidden_tree (id int PRIMARY KEY, parent int REFERENCES public.hidden_tree);
