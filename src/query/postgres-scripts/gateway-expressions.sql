@@ -281,3 +281,12 @@ INSERT INTO unsigned_widths VALUES (-1);
 --> INSERT 0 1
 ALTER TABLE unsigned_widths ALTER a TYPE bigint;
 --> error 22003
+
+-- An index expression must still be immutable with the new type of its column. Labels can be renamed.
+CREATE TYPE ripeness AS ENUM ('green', 'ripe');
+CREATE TABLE fruit (state varchar(10), kind varchar(10));
+CREATE INDEX ON fruit USING gin (to_tsvector('simple', state::text));
+CREATE INDEX ON fruit USING gin (to_tsvector('simple', kind::text));
+ALTER TABLE fruit ALTER state TYPE ripeness USING state::ripeness;
+--> error 42P17
+ALTER TABLE fruit ALTER kind TYPE int USING length(kind);

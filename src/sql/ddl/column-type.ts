@@ -36,7 +36,13 @@ import { alterIdentitySequence } from './generated-columns.ts'
 import { withOperatorClasses } from './index-methods.ts'
 import { invalidChange } from './partition-bounds.ts'
 import { currentSource } from './source-text.ts'
-import { rowScope, storedCheck, storedComputation, storedDefault } from './stored-expression.ts'
+import {
+  checkStillImmutable,
+  rowScope,
+  storedCheck,
+  storedComputation,
+  storedDefault,
+} from './stored-expression.ts'
 
 type TypeChange = Extract<TableChange, { readonly kind: 'column type' }>
 type Declaration = Pick<ColumnDefinition, 'type' | 'maxLength'>
@@ -174,12 +180,13 @@ function withGatewayInput(
     if (!isGateway(stored) || !columnsOf(stored.expression).has(input.column)) return stored
     const args = stored.expression.args.map((arg) => (columnsOf(arg).has(input.column) ? input : arg))
     const expression = { ...stored.expression, args }
-    const { type } = bindGateway(
+    const bound = bindGateway(
       { ...stored, expression },
       inputs,
       isKey ? undefined : expression.type,
     ).expression
-    return { ...stored, expression: { ...expression, type: withoutDomain(type) } }
+    if (isKey) checkStillImmutable(bound, inputs, at)
+    return { ...stored, expression: { ...expression, type: withoutDomain(bound.type) } }
   }
   const columns = table.columns.map((column) => {
     if (!column.isHidden || column.generated === undefined) return column

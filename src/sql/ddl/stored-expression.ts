@@ -160,10 +160,20 @@ export function storedComputation(
   const bound = bindWith(own)
   const stored = isMutableCall(bound, own) ? null : keep(bound, written, table, ddl, `the ${what}`)
   if (stored === null || dependsOnZone(bindWith, ddl.inputs) || usesLabels(stored.expression))
-    throw new SqlFailure('INVALID_DEFINITION', [`functions in ${what} must be marked IMMUTABLE`], syntax.at)
+    throw notImmutable(what, syntax.at)
   if (isFrozen(stored.expression)) return stored
   if (what === 'topic filter') throw notFrozen(`the ${what}`, syntax.at)
   return keepText({ written, bound, own, bindWith, table, what: `the ${what}`, isMutable: false }, ddl)
+}
+
+/** Throws SqlFailure if a column's new type has made an index expression mutable. */
+export function checkStillImmutable(bound: Expression, inputs: StatementInputs, at: number): void {
+  if (isMutableCall(bound, { ...inputs, uses: {} }) || usesLabels(bound))
+    throw notImmutable('index expression', at)
+}
+
+function notImmutable(what: string, at: number): SqlFailure {
+  return new SqlFailure('INVALID_DEFINITION', [`functions in ${what} must be marked IMMUTABLE`], at)
 }
 
 function isMutableCall(bound: Expression, inputs: StatementInputs): boolean {
