@@ -742,3 +742,10 @@ TABLE units;
 ALTER TABLE meter_all ADD CONSTRAINT plausible CHECK (id > 0);
 ALTER TABLE meter ADD CONSTRAINT plausible CHECK (id > 1);
 --> error 42710
+
+-- Next to an action with CASCADE, a column or constraint can be dropped and added again.
+ALTER TABLE meter ADD reading int, ADD unit text, ADD spare int;
+ALTER TABLE meter DROP reading, ADD reading text, DROP unit CASCADE;
+ALTER TABLE meter DROP CONSTRAINT meter_pkey, ADD PRIMARY KEY (id, reading), DROP spare CASCADE;
+TABLE meter_all;
+--> id integer | reading text

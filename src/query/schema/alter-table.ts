@@ -87,7 +87,7 @@ export const alterTable: RunnerOf<'alter table', ReadDeps> = (host, call, statem
   const isByUser = !isAtLeast(call.actor.role, 'service') && table.kind !== 'shared'
   if (isByUser) checkUserChange(call, statement, table, after)
   const isCascade = changes.some((change) => 'isCascade' in change && change.isCascade)
-  if (isCascade) checkRestrictedDrops(host, call, table, changes)
+  if (isCascade) checkRestrictedDrops(host, call, [table], () => changes)
   const inTransaction = (): void =>
     inSchemaTransaction(
       host,
@@ -189,14 +189,17 @@ function vectorIndexMessage(
 export function checkRestrictedDrops(
   host: QueryHost,
   call: StatementCall,
-  table: TableDefinition,
-  changes: readonly TableChange[],
+  tables: readonly TableDefinition[],
+  changesOf: (table: TableDefinition) => readonly TableChange[],
 ): void {
-  const drops = changes.filter((change) => 'isCascade' in change && !change.isCascade)
-  if (drops.length === 0) return
-  const { table: after } = alteredTable(table, nextVersion(table), drops, ddlContext(host, call, table))
-  withDependents(call.definitions, { tables: [replaced(table, after)] }, false)
-  viewsLosingKey(call, table, after, false)
+  const replacements = tables.flatMap((table) => {
+    const drops = changesOf(table).filter((change) => 'isCascade' in change && !change.isCascade)
+    if (drops.length === 0) return []
+    const { table: after } = alteredTable(table, nextVersion(table), drops, ddlContext(host, call, table))
+    viewsLosingKey(call, table, after, false)
+    return replaced(table, after)
+  })
+  withDependents(call.definitions, { tables: replacements }, false)
 }
 
 export const createIndex: RunnerOf<'create index', ReadDeps> = (host, call, statement, done, { reads }) => {

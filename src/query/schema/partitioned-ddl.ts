@@ -76,9 +76,15 @@ export function repeatedOnPartitions<Kind extends 'alter table' | 'create index'
         return { tables: [parent], steps: [own, validityStep(host, parent)] }
       }
       const isCascade = changes.some((change) => 'isCascade' in change && change.isCascade)
-      const steps = partitions.map((partition): RunStatement => {
-        const repeated = changes.flatMap((change) => repeatedChange(change, parent, partition) ?? [])
-        const step = tableStep(
+      const repeatedOn = (partition: TableDefinition): TableChange[] =>
+        changes.flatMap((change) => repeatedChange(change, parent, partition) ?? [])
+      if (isCascade)
+        checkRestrictedDrops(host, call, [parent, ...partitions], (table) =>
+          table === parent ? changes : repeatedOn(table),
+        )
+      const steps = partitions.map((partition) => {
+        const repeated = repeatedOn(partition)
+        return tableStep(
           host,
           newestOf(partition),
           (next, ddl) => {
@@ -87,10 +93,6 @@ export function repeatedOnPartitions<Kind extends 'alter table' | 'create index'
           },
           { isCascade },
         )
-        return (newest, end) => {
-          if (isCascade) checkRestrictedDrops(host, newest, newestOf(partition)(newest), repeated)
-          step(newest, end)
-        }
       })
       return {
         tables: [parent, ...partitions],
