@@ -380,3 +380,11 @@ CREATE TEMP TABLE hidden_tree (id int PRIMARY KEY);
 CREATE TABLE hidden_tree (id int PRIMARY KEY, parent int REFERENCES hidden_tree);
 --> error 42P16
 CREATE TABLE hidden_tree (id int PRIMARY KEY, parent int REFERENCES public.hidden_tree);
+SET search_path = public, pg_temp;
+DROP TABLE hidden_tree;
+CREATE TABLE hidden_tree (id int PRIMARY KEY, parent int REFERENCES hidden_tree);
+DROP TABLE pg_temp.hidden_tree;
+CREATE TEMP TABLE hidden_tree (id int PRIMARY KEY, parent int REFERENCES hidden_tree);
+--> error 42P16
+RESET search_path;
+CREATE TEMP TABLE hidden_tree (id int PRIMARY KEY, parent int REFERENCES hidden_tree);

@@ -20,8 +20,7 @@ import {
 } from '../schema/definition.ts'
 import { isPlainIndex } from '../schema/index-keys.ts'
 import { databaseOf } from '../schema/namespace-names.ts'
-import { lookUpRelation, type NameResolution, targetNamespace } from '../schema/resolver.ts'
-import { isTemporaryObject } from '../schema/temporary.ts'
+import { isVisible, type NameResolution, targetNamespace } from '../schema/resolver.ts'
 import { postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { canCast } from '../types/postgres/cast-rules.ts'
 import { canReference } from '../types/referenced-values.ts'
@@ -111,8 +110,9 @@ function referencedTable(
   const isSelf =
     isNew &&
     matchName([table], name.name, inputs.environment.dialect) !== null &&
-    ((targetNamespace(resolution, name)?.name === table.namespace && !findsTemporary(resolution, name)) ||
-      (name.namespace === '' && isTemporaryObject(table)))
+    (name.namespace === ''
+      ? isVisible(resolution, table)
+      : targetNamespace(resolution, name)?.name === table.namespace)
   const found = isSelf ? table : findRelation(resolution, name)
   if (!isTable(found)) throw new SqlFailure('WRONG_OBJECT_KIND', [found.name, 'a table', ''], name.at)
   refuseMaterializedView(found, name.at)
@@ -125,11 +125,6 @@ function referencedTable(
   if (databaseOf(found.namespace) !== databaseOf(table.namespace))
     throw new SqlFailure('OTHER_DATABASE', [`${found.namespace}.${found.name}`], name.at)
   return found.id === table.id ? table : found
-}
-
-function findsTemporary(resolution: NameResolution, name: ReferenceSyntax['table']): boolean {
-  const found = lookUpRelation(resolution, name)
-  return found !== null && isTemporaryObject(found)
 }
 
 export function checkKeyLimits(
