@@ -290,3 +290,12 @@ CREATE INDEX ON fruit USING gin (to_tsvector('simple', kind::text));
 ALTER TABLE fruit ALTER state TYPE ripeness USING state::ripeness;
 --> error 42P17
 ALTER TABLE fruit ALTER kind TYPE int USING length(kind);
+-- Nor may it come to depend on the time zone. Only the types at the end of the statement count.
+ALTER TABLE fruit ADD picked timestamp, ADD sold timestamp;
+CREATE INDEX ON fruit (kind) WHERE state ~ 'ripe' AND picked < sold;
+ALTER TABLE fruit ALTER picked TYPE timestamptz;
+--> error 42P17
+ALTER TABLE fruit ALTER picked TYPE timestamptz, ALTER sold TYPE timestamptz;
+CREATE UNIQUE INDEX ON fruit (((picked AT TIME ZONE 'Europe/Berlin')::date));
+ALTER TABLE fruit ALTER picked TYPE timestamp, ALTER sold TYPE timestamp;
+--> error 42P17

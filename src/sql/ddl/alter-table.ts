@@ -40,7 +40,12 @@ import {
   withIndexAsConstraint,
   withoutPrimaryKey,
 } from './alter-constraints.ts'
-import { isClassicColumn, withPostgresType, withRevalidatedChecks } from './column-type.ts'
+import {
+  checkRetypedIndexes,
+  isClassicColumn,
+  withPostgresType,
+  withRevalidatedChecks,
+} from './column-type.ts'
 import {
   checkOrdered,
   clashingColumn,
@@ -100,6 +105,8 @@ export function alteredTable(
     altered = step.table
     said.set(change, step.said)
   }
+  const retyping = changes.find(({ kind }) => kind === 'column type')
+  if (retyping !== undefined) checkRetypedIndexes(table, altered, ddl, retyping.at)
   if (ddl.hasRows && !ddl.effects.isRewritten) altered = withNotNullChecks(table, altered, ddl)
   altered = withDomainCopies(altered, ddl.definitions, ddl.hasRows ? 'of new columns' : 'none')
   const isChanged =

@@ -169,6 +169,20 @@ export function withRevalidatedChecks(table: TableDefinition, column: number): T
   }
 }
 
+/** Runs after all actions, because an expression may compare columns that change together. Throws SqlFailure. */
+export function checkRetypedIndexes(
+  before: TableDefinition,
+  after: TableDefinition,
+  { inputs }: TableDdlContext,
+  at: number,
+): void {
+  for (const [position, { isHidden, generated, droppedIn }] of after.columns.entries()) {
+    const isChanged = generated !== before.columns[position]?.generated
+    if (isHidden && isChanged && droppedIn === 0 && isGateway(generated))
+      checkStillImmutable(generated, inputs, at)
+  }
+}
+
 /** F15: gives the column its new type in the gateway expressions that use it. Throws SqlFailure. */
 function withGatewayInput(
   table: TableDefinition,
@@ -180,13 +194,12 @@ function withGatewayInput(
     if (!isGateway(stored) || !columnsOf(stored.expression).has(input.column)) return stored
     const args = stored.expression.args.map((arg) => (columnsOf(arg).has(input.column) ? input : arg))
     const expression = { ...stored.expression, args }
-    const bound = bindGateway(
+    const { type } = bindGateway(
       { ...stored, expression },
       inputs,
       isKey ? undefined : expression.type,
     ).expression
-    if (isKey) checkStillImmutable(bound, inputs, at)
-    return { ...stored, expression: { ...expression, type: withoutDomain(bound.type) } }
+    return { ...stored, expression: { ...expression, type: withoutDomain(type) } }
   }
   const columns = table.columns.map((column) => {
     if (!column.isHidden || column.generated === undefined) return column

@@ -2,7 +2,7 @@
 
 import { must } from '../../lib/assert.ts'
 import { columnAt } from '../binder/column-numbers.ts'
-import { bindStored, withoutDraws } from '../binder/gateway-expression.ts'
+import { bindGateway, bindStored, withoutDraws } from '../binder/gateway-expression.ts'
 import { GATEWAY_EXPRESSIONS_LEVEL } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { evaluateOnce } from '../expression/compile.ts'
@@ -45,7 +45,7 @@ import type { WrittenExpression } from '../parser/syntax.ts'
 import { typesNamedIn } from '../parser/walk.ts'
 import { markedAuthor } from '../printer/author-marks.ts'
 import { SEQ_COLUMN, type StoredExpression, type TableDefinition } from '../schema/definition.ts'
-import { isGateway } from '../schema/gateway-expressions.ts'
+import { isGateway, type StoredGatewayExpression } from '../schema/gateway-expressions.ts'
 import { enumOf, typeDependency } from '../schema/needed-objects.ts'
 import { ROOT_AUTHOR, SERVICE_AUTHOR, type SequenceDefinition } from '../schema/objects.ts'
 import { LONG_KINDS } from '../types/descriptors.ts'
@@ -166,9 +166,17 @@ export function storedComputation(
   return keepText({ written, bound, own, bindWith, table, what: `the ${what}`, isMutable: false }, ddl)
 }
 
-/** Throws SqlFailure if a column's new type has made an index expression mutable. */
-export function checkStillImmutable(bound: Expression, inputs: StatementInputs, at: number): void {
-  if (isMutableCall(bound, { ...inputs, uses: {} }) || usesLabels(bound))
+/** Throws SqlFailure if new types of its columns have made an index expression mutable. */
+export function checkStillImmutable(
+  stored: StoredGatewayExpression,
+  inputs: StatementInputs,
+  at: number,
+): void {
+  // Only a mutable expression is bound in the session's zone.
+  const zoned = { ...stored, gateway: { ...stored.gateway, isMutable: true } }
+  const { expression } = bindGateway(stored, inputs)
+  const bindWith = (other: StatementInputs): Expression => bindGateway(zoned, other).expression
+  if (hasMutableBuiltIn(expression) || usesLabels(expression) || dependsOnZone(bindWith, inputs))
     throw notImmutable('index expression', at)
 }
 
@@ -179,8 +187,12 @@ function notImmutable(what: string, at: number): SqlFailure {
 function isMutableCall(bound: Expression, inputs: StatementInputs): boolean {
   return (
     [...(inputs.uses.routines ?? [])].some(({ volatility }) => volatility !== 'immutable') ||
-    hasCall(bound, (call) => !['always', 'subquery'].includes(functionOf(call.function).stability))
+    hasMutableBuiltIn(bound)
   )
+}
+
+function hasMutableBuiltIn(bound: Expression): boolean {
+  return hasCall(bound, (call) => !['always', 'subquery'].includes(functionOf(call.function).stability))
 }
 
 function mayKeepText({ text }: WrittenExpression, { inputs: { environment } }: DdlContext): boolean {
