@@ -388,3 +388,6 @@ CREATE TEMP TABLE hidden_tree (id int PRIMARY KEY, parent int REFERENCES hidden_
 --> error 42P16
 RESET search_path;
 CREATE TEMP TABLE hidden_tree (id int PRIMARY KEY, parent int REFERENCES hidden_tree);
+-- A type hides no table.
+CREATE DOMAIN pg_temp.typed_tree AS int;
+CREATE TABLE typed_tree (id int PRIMARY KEY, parent int REFERENCES typed_tree);

@@ -15,12 +15,14 @@ import {
   type ForeignKeyDefinition,
   foreignKeysOf,
   isTable,
+  type NamespaceDefinition,
   type TableDefinition,
   withForeignKeys,
 } from '../schema/definition.ts'
 import { isPlainIndex } from '../schema/index-keys.ts'
 import { databaseOf } from '../schema/namespace-names.ts'
-import { isVisible, type NameResolution, targetNamespace } from '../schema/resolver.ts'
+import { isTypeObject } from '../schema/objects.ts'
+import { type NameResolution, searchedFor } from '../schema/resolver.ts'
 import { postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { canCast } from '../types/postgres/cast-rules.ts'
 import { canReference } from '../types/referenced-values.ts'
@@ -107,12 +109,15 @@ function referencedTable(
   const { definitions, namespace, inputs } = ddl
   const resolution = { definitions, namespace, environment: inputs.environment }
   const isNew = table.oid === undefined || definitions.tableByOid(table.oid) === null
+  const { dialect } = inputs.environment
+  const endsSearch = (searched: NamespaceDefinition): boolean => {
+    const member = definitions.member(searched.name, name.name, dialect)
+    return searched.name === table.namespace || (member !== null && !isTypeObject(member))
+  }
   const isSelf =
     isNew &&
-    matchName([table], name.name, inputs.environment.dialect) !== null &&
-    (name.namespace === ''
-      ? isVisible(resolution, table)
-      : targetNamespace(resolution, name)?.name === table.namespace)
+    matchName([table], name.name, dialect) !== null &&
+    searchedFor(resolution, name).find(endsSearch)?.name === table.namespace
   const found = isSelf ? table : findRelation(resolution, name)
   if (!isTable(found)) throw new SqlFailure('WRONG_OBJECT_KIND', [found.name, 'a table', ''], name.at)
   refuseMaterializedView(found, name.at)
