@@ -299,3 +299,15 @@ ALTER TABLE fruit ALTER picked TYPE timestamptz, ALTER sold TYPE timestamptz;
 CREATE UNIQUE INDEX ON fruit (((picked AT TIME ZONE 'Europe/Berlin')::date));
 ALTER TABLE fruit ALTER picked TYPE timestamp, ALTER sold TYPE timestamp;
 --> error 42P17
+-- A constant that had no zone must not be read in one.
+SET TimeZone = 'Asia/Tokyo';
+CREATE TABLE harvest (kind varchar(10), began timestamp, ended timestamptz);
+CREATE UNIQUE INDEX ON harvest (kind) WHERE kind ~ 'a' AND began > '2020-01-01';
+CREATE UNIQUE INDEX ON harvest (kind) WHERE kind ~ 'b' AND ended > '2020-01-01' AND extract(hour FROM began) > 1;
+ALTER TABLE harvest ALTER began TYPE timestamptz;
+--> error 42P17
+ALTER TABLE harvest ALTER kind TYPE text, ALTER ended TYPE timestamptz(3);
+DROP INDEX harvest_kind_idx1;
+ALTER TABLE harvest ALTER began TYPE timestamptz;
+--> error 42P17
+RESET TimeZone;

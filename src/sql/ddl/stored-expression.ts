@@ -176,8 +176,20 @@ export function checkStillImmutable(
   const zoned = { ...stored, gateway: { ...stored.gateway, isMutable: true } }
   const { expression } = bindGateway(stored, inputs)
   const bindWith = (other: StatementInputs): Expression => bindGateway(zoned, other).expression
-  if (hasMutableBuiltIn(expression) || usesLabels(expression) || dependsOnZone(bindWith, inputs))
+  // The text of a literal has an offset only if it was a timestamptz when it was stored.
+  const hasZonedLiteral = instantsIn(expression) !== instantsIn(bindWith(inOtherZone(inputs)))
+  if (
+    hasMutableBuiltIn(expression) ||
+    usesLabels(expression) ||
+    hasZonedLiteral ||
+    dependsOnZone(bindWith, inputs)
+  )
     throw notImmutable('index expression', at)
+}
+
+function instantsIn(expression: Expression): string {
+  if (expression.kind === 'call') return expression.args.map(instantsIn).join('')
+  return expression.kind === 'constant' && expression.type.kind === 'datetime' ? `${expression.value} ` : ''
 }
 
 function notImmutable(what: string, at: number): SqlFailure {
