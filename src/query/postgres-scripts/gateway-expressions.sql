@@ -311,3 +311,10 @@ DROP INDEX harvest_kind_idx1;
 ALTER TABLE harvest ALTER began TYPE timestamptz;
 --> error 42P17
 RESET TimeZone;
+SET TimeZone = 'Asia/Tokyo';
+DROP INDEX harvest_kind_idx;
+CREATE UNIQUE INDEX ON harvest (kind) WHERE kind ~ 'a' AND began = ANY('{2020-01-01}') AND ended = ANY('{2020-01-01,2021-01-01}');
+ALTER TABLE harvest ALTER began TYPE timestamptz;
+--> error 42P17
+ALTER TABLE harvest ALTER kind TYPE varchar(20);
+RESET TimeZone;
