@@ -172,18 +172,13 @@ export function checkStillImmutable(
   inputs: StatementInputs,
   at: number,
 ): void {
-  // Only a mutable expression is bound in the session's zone.
-  const zoned = { ...stored, gateway: { ...stored.gateway, isMutable: true } }
   const { expression } = bindGateway(stored, inputs)
-  const bindWith = (other: StatementInputs): Expression => bindGateway(zoned, other).expression
+  // Only a mutable expression is bound in the session's zone.
+  const mutable = { ...stored, gateway: { ...stored.gateway, isMutable: true } }
+  const zoned = bindGateway(mutable, inOtherZone(inputs)).expression
   // The text of a literal has an offset only if it was a timestamptz when it was stored.
-  const hasZonedLiteral = instantsIn(expression) !== instantsIn(bindWith(inOtherZone(inputs)))
-  if (
-    hasMutableBuiltIn(expression) ||
-    usesLabels(expression) ||
-    hasZonedLiteral ||
-    dependsOnZone(bindWith, inputs)
-  )
+  const usesZone = instantsIn(expression) !== instantsIn(zoned) || usesSessionZone(hoist(zoned, []))
+  if (hasMutableBuiltIn(expression) || usesLabels(expression) || usesZone)
     throw notImmutable('index expression', at)
 }
 
