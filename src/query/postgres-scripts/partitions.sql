@@ -743,6 +743,15 @@ ALTER TABLE meter_all ADD CONSTRAINT plausible CHECK (id > 0);
 ALTER TABLE meter ADD CONSTRAINT plausible CHECK (id > 1);
 --> error 42710
 
+-- A generated name avoids those of the partitions.
+ALTER TABLE meter_all ADD CONSTRAINT meter_id_check CHECK (id < 100);
+ALTER TABLE meter ADD CHECK (id > 1);
+SELECT conrelid::regclass::text, conname FROM pg_constraint WHERE conname LIKE 'meter_id_check%' ORDER BY 1, 2;
+--> conrelid text | conname name
+--> meter | meter_id_check1
+--> meter_all | meter_id_check
+--> meter_all | meter_id_check1
+
 -- Next to an action with CASCADE, a column or constraint can be dropped and added again.
 ALTER TABLE meter ADD reading int, ADD unit text, ADD spare int;
 ALTER TABLE meter DROP reading, ADD reading text, DROP unit CASCADE;

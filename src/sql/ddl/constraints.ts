@@ -2,12 +2,7 @@
 
 import { limits } from '../../protocol/limits.ts'
 import { nameOf } from '../binder/select-list.ts'
-import {
-  CONSTRAINT_FORMS_LEVEL,
-  DEFERRABLE_UNIQUE_LEVEL,
-  type Dialect,
-  TRANSACTIONS_LEVEL,
-} from '../environment.ts'
+import { CONSTRAINT_FORMS_LEVEL, DEFERRABLE_UNIQUE_LEVEL, TRANSACTIONS_LEVEL } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { columnsOf, type Expression } from '../expression/expression.ts'
 import type { SequenceCounter } from '../expression/sequence-access.ts'
@@ -25,6 +20,7 @@ import {
 import type { KeyTiming } from '../schema/definition-parts.ts'
 import type { IndexMethod } from '../schema/index-keys.ts'
 import type { SequenceDefinition } from '../schema/objects.ts'
+import { withPartitions } from '../schema/partitions.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import { checkOrdered, columnNamed, keyColumn } from './columns.ts'
 import { defaultName, isConstraintName, isIndexNameOf, isRelationName } from './default-names.ts'
@@ -328,7 +324,7 @@ export function withCheck(
   const isSkipped = isNotValid && table.version > 1
   if (isSkipped) checkClusterVersion('CHECK … NOT VALID', ddl)
   const check: CheckDefinition = {
-    name: name === '' ? checkNameFor(table, stored.expression, dialect) : name,
+    name: name === '' ? checkNameFor(table, stored.expression, ddl) : name,
     ...namedIn(dialect),
     condition: stored,
     state: isSkipped ? 'not valid' : ddl.hasRows ? 'checking' : 'ready',
@@ -337,8 +333,13 @@ export function withCheck(
   return { ...table, checks: [...table.checks, check] }
 }
 
-function checkNameFor(table: TableDefinition, condition: Expression, dialect: Dialect): string {
+function checkNameFor(table: TableDefinition, condition: Expression, ddl: TableDdlContext): string {
+  const { dialect } = ddl.inputs.environment
   const ids = columnsOf(condition)
   const names = ids.size === 1 ? table.columns.filter(({ id }) => ids.has(id)).map(({ name }) => name) : []
-  return defaultName(table.name, names, 'check', dialect, (name) => isConstraintName(table, name, dialect))
+  // The partitions inherit the check with its name.
+  const tables = withPartitions(ddl.definitions, table)
+  return defaultName(table.name, names, 'check', dialect, (name) =>
+    tables.some((each) => isConstraintName(each, name, dialect)),
+  )
 }
