@@ -55,7 +55,7 @@ export class Listener {
     this.#text = new TextClients(frontend)
     this.#service = service
     this.#sockets = sockets
-    this.#server = createTcpServer((socket) => this.#accept(socket))
+    this.#server = createTcpServer(frontend.clock, (socket) => this.#accept(socket))
   }
 
   /** Resolves to the bound port. */

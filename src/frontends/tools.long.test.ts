@@ -63,6 +63,8 @@ describe('CONFIG', () => {
       const text = `-ERR CONFIG SET failed ${related} - can't set immutable config\r\n`
       assert.equal(await client.replies(`CONFIG SET ${name}`), text)
     }
+    for (const value of [511, 4096])
+      assert.equal(await client.replies(`CONFIG SET tcp-backlog ${value}`), '+OK\r\n')
   })
 
   test('a setting of the cluster is replicated before it is answered', async () => {

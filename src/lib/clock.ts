@@ -22,6 +22,8 @@ export interface Clock {
   setTimer(delayMs: number, fn: () => void): Timer
   /** Runs `fn` once after the I/O callbacks of this event-loop iteration (setImmediate). */
   defer(fn: () => void): void
+  /** From an I/O callback: more input may be waiting, so poll for it before timers and deferred calls run. A hint. */
+  pollAgain?(): void
 }
 
 /** Wraps a clock so that its wall time starts at `wallMs` and advances from there. */

@@ -1,8 +1,11 @@
 /** The TCP server of a client port, and the rule for which remote addresses it may serve. */
 import { BlockList, createServer, isIPv6, type Server, type Socket } from 'node:net'
+import type { Clock } from '../../lib/clock.ts'
 import type { FrontendContext } from '../context.ts'
 
 const KEEP_ALIVE_MS = 300_000
+/** Linux's default maximum. A client that finds the accept queue full tries again only after a second. */
+export const TCP_BACKLOG = 4_096
 
 /** What a client is told if isTrusted() is false. */
 export const REMOTE_DENIED =
@@ -14,14 +17,18 @@ loopback.addSubnet('127.0.0.0', 8, 'ipv4')
 loopback.addAddress('::1', 'ipv6')
 loopback.addSubnet('::ffff:127.0.0.0', 104, 'ipv6')
 
-export function createTcpServer(accept: (socket: Socket) => void): Server {
+export function createTcpServer(clock: Clock, accept: (socket: Socket) => void): Server {
   const options = {
     allowHalfOpen: true,
     noDelay: true,
     keepAlive: true,
     keepAliveInitialDelay: KEEP_ALIVE_MS,
   }
-  return createServer(options, accept)
+  return createServer(options, (socket) => {
+    // Each poll accepts only one connection, and after a failover all clients of a node arrive together.
+    clock.pollAgain?.()
+    accept(socket)
+  })
 }
 
 /** Resolves to the bound port. */
@@ -33,7 +40,7 @@ export function listenOn(
 ): Promise<number> {
   return new Promise((resolve, reject) => {
     server.once('error', reject)
-    server.listen({ host, port, backlog: 511 }, () => {
+    server.listen({ host, port, backlog: TCP_BACKLOG }, () => {
       server.removeListener('error', reject)
       server.on('error', (error) =>
         frontend.log('error', 'Listener failed', { event: 'listener_failed', error: String(error) }),

@@ -30,7 +30,7 @@ export class PostgresListener {
     this.#frontend = frontend
     this.#sockets = sockets
     this.#tls = tls
-    this.#server = createTcpServer((socket) => this.#accept(socket))
+    this.#server = createTcpServer(frontend.clock, (socket) => this.#accept(socket))
     const { tunnels, shardMap } = frontend.executor
     tunnels.serve(
       POSTGRES_SERVICE,

@@ -5,6 +5,7 @@
 import { canonicalSetting, type SettingName } from '../../engine/cluster/settings.ts'
 import { limits } from '../../protocol/limits.ts'
 import { parseOutputLimits } from '../connection/output-limits.ts'
+import { TCP_BACKLOG } from '../connection/tcp-server.ts'
 import type { FrontendContext } from '../context.ts'
 import { ACL_LOG_LENGTH_MAX } from '../stats/acl-log.ts'
 import type { ConfigParameter } from './config-parameter.ts'
@@ -46,10 +47,11 @@ function fixed(
   name: string,
   value: string | ((frontend: FrontendContext) => string),
   why = AT_START,
+  alsoAccepted: string | null = null,
 ): ConfigParameter {
   const get = typeof value === 'string' ? () => value : value
   const isAlready = (frontend: FrontendContext, given: string): boolean =>
-    !ALWAYS_IMMUTABLE.has(name) && get(frontend).toLowerCase() === given.toLowerCase()
+    !ALWAYS_IMMUTABLE.has(name) && [get(frontend).toLowerCase(), alsoAccepted].includes(given.toLowerCase())
   return { name, get, change: { kind: 'refused', why, literal: literalOf(name), isAlready } }
 }
 
@@ -235,7 +237,8 @@ const parameters: readonly ConfigParameter[] = [
     },
   ),
   fixed('supervised', 'no'),
-  fixed('tcp-backlog', '511', 'the value is fixed'),
+  // A program that asks for Redis's default gets at least that.
+  fixed('tcp-backlog', String(TCP_BACKLOG), 'the value is fixed', '511'),
   fixed('tcp-keepalive', '300', 'the value is fixed'),
   number(
     'timeout',

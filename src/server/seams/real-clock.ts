@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { uptime } from 'node:os'
 import type { Clock, Timer } from '../../lib/clock.ts'
+import { PollExtension } from './poll-extension.ts'
 
 /** Longest delay that setTimeout takes. */
 const TIMEOUT_MS_MAX = 2 ** 31 - 1
@@ -9,6 +10,8 @@ const TIMEOUT_MS_MAX = 2 ** 31 - 1
 const LONG_MS = 5
 
 export class RealClock implements Clock {
+  readonly #extension = new PollExtension()
+
   monotonicMs(): number {
     return performance.now()
   }
@@ -22,11 +25,15 @@ export class RealClock implements Clock {
   }
 
   setTimer(delayMs: number, fn: () => void): Timer {
-    return new RealTimer(delayMs, fn)
+    return new RealTimer(delayMs, fn, this.#extension)
   }
 
   defer(fn: () => void): void {
-    setImmediate(fn)
+    setImmediate(this.#extension.run, fn)
+  }
+
+  pollAgain(): void {
+    this.#extension.request()
   }
 }
 
@@ -46,11 +53,13 @@ function linuxUptimeMs(): number {
 class RealTimer implements Timer {
   readonly #dueMs: number
   readonly #fn: () => void
+  readonly #extension: PollExtension
   #timeout: NodeJS.Timeout | null = null
 
-  constructor(delayMs: number, fn: () => void) {
+  constructor(delayMs: number, fn: () => void, extension: PollExtension) {
     this.#dueMs = performance.now() + delayMs
     this.#fn = fn
+    this.#extension = extension
     this.#arm(delayMs)
   }
 
@@ -62,10 +71,17 @@ class RealTimer implements Timer {
 
   #arm(delayMs: number): void {
     const wholeMs = delayMs < LONG_MS ? Math.ceil(delayMs) : Math.floor(delayMs) + 1
-    this.#timeout = setTimeout(this.#fire, Math.min(wholeMs, TIMEOUT_MS_MAX))
+    this.#timeout = setTimeout(
+      this.#extension.run,
+      Math.min(wholeMs, TIMEOUT_MS_MAX),
+      this.#fire,
+      this.#dueMs,
+    )
   }
 
   readonly #fire = (): void => {
+    // It may have been cancelled while it was held.
+    if (this.#timeout === null) return
     const remainingMs = this.#dueMs - performance.now()
     if (remainingMs > 0) {
       this.#arm(remainingMs)
