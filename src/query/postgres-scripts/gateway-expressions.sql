@@ -318,3 +318,16 @@ ALTER TABLE harvest ALTER began TYPE timestamptz;
 --> error 42P17
 ALTER TABLE harvest ALTER kind TYPE varchar(20);
 RESET TimeZone;
+-- Nor may a constant lose its zone, because the rows are converted in the session's.
+ALTER TABLE harvest ALTER ended TYPE timestamp;
+--> error 42P17
+DROP INDEX harvest_kind_idx;
+CREATE UNIQUE INDEX ON harvest (kind) WHERE kind ~ 'a' AND ended = '2020-01-01';
+ALTER TABLE harvest ALTER ended TYPE timestamp;
+--> error 42P17
+ALTER TABLE harvest ALTER ended TYPE date;
+--> error 42P17
+DROP INDEX harvest_kind_idx;
+CREATE UNIQUE INDEX ON harvest (kind) WHERE kind ~ 'a' AND coalesce(ended, NULL) IS NULL;
+ALTER TABLE harvest ALTER ended TYPE timestamp;
+--> error 42P17

@@ -177,9 +177,9 @@ export function checkRetypedIndexes(
   at: number,
 ): void {
   for (const [position, { isHidden, generated, droppedIn }] of after.columns.entries()) {
-    const isChanged = generated !== before.columns[position]?.generated
-    if (isHidden && isChanged && droppedIn === 0 && isGateway(generated))
-      checkStillImmutable(generated, inputs, at)
+    const former = before.columns[position]?.generated
+    if (isHidden && generated !== former && droppedIn === 0 && isGateway(generated))
+      checkStillImmutable(isGateway(former) ? former : generated, generated, inputs, at)
   }
 }
 

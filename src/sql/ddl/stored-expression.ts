@@ -168,6 +168,7 @@ export function storedComputation(
 
 /** Throws SqlFailure if new types of its columns have made an index expression mutable. */
 export function checkStillImmutable(
+  former: StoredGatewayExpression,
   stored: StoredGatewayExpression,
   inputs: StatementInputs,
   at: number,
@@ -176,8 +177,10 @@ export function checkStillImmutable(
   // Only a mutable expression is bound in the session's zone.
   const mutable = { ...stored, gateway: { ...stored.gateway, isMutable: true } }
   const zoned = bindGateway(mutable, inOtherZone(inputs)).expression
-  // The text of a literal has an offset only if it was a timestamptz when it was stored.
-  const usesZone = instantsIn(expression) !== instantsIn(zoned) || usesSessionZone(hoist(zoned, []))
+  // A literal takes the type of its column. It cannot gain or lose a zone, because the rows use the session's for that.
+  const usesZone =
+    instantsIn(bindGateway(former, inputs).expression) !== instantsIn(zoned) ||
+    usesSessionZone(hoist(zoned, []))
   if (hasMutableBuiltIn(expression) || usesLabels(expression) || usesZone)
     throw notImmutable('index expression', at)
 }
