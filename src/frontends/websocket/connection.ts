@@ -5,8 +5,9 @@
 import type { Socket } from 'node:net'
 import type { WebSocket } from 'ws'
 import type { ExecuteOptions, Session } from '../../api/execute.ts'
-import type { Clock, Timer } from '../../lib/clock.ts'
+import type { Timer } from '../../lib/clock.ts'
 import { setPauseTolerantTimer } from '../../lib/pause-tolerant-timer.ts'
+import { TokenBucket } from '../../lib/token-bucket.ts'
 import { errorMeaning } from '../../protocol/errors.ts'
 import { limits } from '../../protocol/limits.ts'
 import { TOO_MANY_OF_ACCOUNT } from '../connection/clients.ts'
@@ -53,7 +54,8 @@ export class SocketConnection implements Flushable, SubscriptionSocket {
   readonly #frontend: FrontendContext
   readonly #parts: SocketParts
   readonly #subscriptions = new Map<string, SocketSubscription | SocketWatch>()
-  readonly #rate: MessageRate
+  /** R20: the rate limit for this client's messages. */
+  readonly #rate = new TokenBucket(MESSAGE_BURST, MESSAGES_PER_SECOND)
   readonly #claim: MemoryClaim
   readonly #waiter: MemoryWaiter = { bytes: 1, go: () => this.#hasRoomAgain() }
   #identity = AS_UNAUTHENTICATED
@@ -72,7 +74,6 @@ export class SocketConnection implements Flushable, SubscriptionSocket {
     const { webSocket, socket } = parts
     this.#frontend = frontend
     this.#parts = parts
-    this.#rate = new MessageRate(frontend.clock)
     this.#claim = frontend.responseBudget.large.openFor(socket)
     this.#beat = this.#nextBeat()
     webSocket.on('message', (data, isBinary) => this.#onMessage(data as Buffer, isBinary))
@@ -140,7 +141,7 @@ export class SocketConnection implements Flushable, SubscriptionSocket {
     // The connection is already closing.
     if (this.#parts.webSocket.readyState !== OPEN) return
     if (this.#held !== null) return this.#hold(data, isBinary)
-    if (!this.#rate.allows()) {
+    if (!this.#rate.take(this.#frontend.clock.monotonicMs())) {
       return this.#refuse(
         'rate_limit',
         'RATE_LIMIT_EXCEEDED',
@@ -285,29 +286,4 @@ export class SocketConnection implements Flushable, SubscriptionSocket {
 function reasonOf({ code, detail }: RequestRejection): string {
   if (detail !== '') return detail
   return code === 'WRONG_PASSWORD' ? 'Invalid credentials' : errorMeaning(code)
-}
-
-/** Rate limit for one client's messages (R20): a token bucket. */
-class MessageRate {
-  readonly #clock: Clock
-  #credit = MESSAGE_BURST
-  #sinceMs: number
-
-  constructor(clock: Clock) {
-    this.#clock = clock
-    this.#sinceMs = clock.monotonicMs()
-  }
-
-  /** Takes a token for one message, if there is one. */
-  allows(): boolean {
-    const nowMs = this.#clock.monotonicMs()
-    this.#credit = Math.min(
-      MESSAGE_BURST,
-      this.#credit + ((nowMs - this.#sinceMs) * MESSAGES_PER_SECOND) / 1000,
-    )
-    this.#sinceMs = nowMs
-    if (this.#credit < 1) return false
-    this.#credit--
-    return true
-  }
 }

@@ -1,9 +1,10 @@
+/** Tests of the poll extension, mostly with real sockets and the real clock. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { type AddressInfo, connect } from 'node:net'
 import { type TestContext, test } from 'node:test'
 import { createTcpServer } from '../../frontends/connection/tcp-server.ts'
-import { EXTENSION_MS } from './poll-extension.ts'
+import { EXTENSION_MS, POLL_BURST, POLLS_PER_SECOND, PollExtension } from './poll-extension.ts'
 import { RealClock } from './real-clock.ts'
 
 const CLIENTS = 50
@@ -82,4 +83,24 @@ test('a timer that a long poll has made late does not wait for another poll', as
     burst.nowMs += EXTENSION_MS
   })
   assert.equal(acceptedBefore, 1)
+})
+
+test('connections that keep arriving get extra polls only at a limited rate', async (t) => {
+  let nowMs = 0
+  t.mock.method(performance, 'now', () => nowMs)
+  const extension = new PollExtension()
+  const countExtensions = async (requests: number) => {
+    let count = 0
+    for (let n = 0; n < requests; n++) {
+      let isHeld = true
+      extension.request()
+      extension.run(() => (isHeld = false))
+      if (isHeld) count++
+      await new Promise<void>((resolve) => extension.run(resolve))
+    }
+    return count
+  }
+  assert.equal(await countExtensions(2 * POLL_BURST), POLL_BURST)
+  nowMs += 1_000
+  assert.equal(await countExtensions(POLL_BURST), POLLS_PER_SECOND)
 })
