@@ -10,7 +10,10 @@ import { TokenBucket } from '../../lib/token-bucket.ts'
 
 /** No further poll begins once a callback is this late, so a flood of connections cannot hold back heartbeats. */
 export const EXTENSION_MS = 20
-/** Long work gets a fixed time per iteration, so clients that keep reconnecting must not lengthen every one. */
+/**
+ * The rate limit for extra polls. Long work gets a fixed time per iteration, so clients that keep reconnecting must not
+ * lengthen every iteration.
+ */
 export const POLL_BURST = 4_096
 export const POLLS_PER_SECOND = 100
 
@@ -22,7 +25,7 @@ export class PollExtension {
   readonly #held: (() => void)[] = []
   readonly #polls = new TokenBucket(POLL_BURST, POLLS_PER_SECOND)
 
-  /** From an I/O callback: asks for one more poll. */
+  /** From an I/O callback: asks for one more poll. Requests above the rate limit are ignored. */
   request(): void {
     const nowMs = performance.now()
     if (!this.#polls.take(nowMs)) return
