@@ -318,7 +318,7 @@ ALTER TABLE harvest ALTER began TYPE timestamptz;
 --> error 42P17
 ALTER TABLE harvest ALTER kind TYPE varchar(20);
 RESET TimeZone;
--- Nor may a constant lose its zone, because the rows are converted in the session's.
+-- Nor may a column without a zone be compared with a constant that has one.
 ALTER TABLE harvest ALTER ended TYPE timestamp;
 --> error 42P17
 DROP INDEX harvest_kind_idx;
@@ -327,7 +327,34 @@ ALTER TABLE harvest ALTER ended TYPE timestamp;
 --> error 42P17
 ALTER TABLE harvest ALTER ended TYPE date;
 --> error 42P17
-DROP INDEX harvest_kind_idx;
-CREATE UNIQUE INDEX ON harvest (kind) WHERE kind ~ 'a' AND coalesce(ended, NULL) IS NULL;
-ALTER TABLE harvest ALTER ended TYPE timestamp;
---> error 42P17
+
+-- Constants keep their types, so converted rows stay in a partial index.
+CREATE TABLE crate (kind text, weight real, packed date, grade char(3));
+CREATE UNIQUE INDEX ON crate (kind) WHERE weight = ANY('{0.1}') AND packed = '2020-01-01 12:00' AND grade = 'a ' AND kind ~ 'a';
+INSERT INTO crate VALUES ('a', 0.1, '2020-01-01', 'a');
+--> INSERT 0 1
+ALTER TABLE crate ALTER weight TYPE float8, ALTER packed TYPE timestamp, ALTER grade TYPE text;
+ALTER TABLE crate RENAME kind TO sort;
+INSERT INTO crate TABLE crate;
+--> error 23505
+ALTER TABLE crate ALTER weight TYPE text;
+--> error 42883
+
+-- A check then compares them in the session's zone.
+SET TimeZone = 'Asia/Tokyo';
+CREATE TABLE shipment (kind text, sent timestamp, due timestamptz);
+ALTER TABLE shipment ADD CHECK (sent >= '2020-01-01' AND kind ~ 'a'), ADD CHECK (due >= '2020-01-01' AND kind ~ 'a');
+ALTER TABLE shipment ALTER sent TYPE timestamptz, ALTER due TYPE timestamp;
+INSERT INTO shipment (sent) VALUES ('2020-01-01 01:00');
+--> INSERT 0 1
+INSERT INTO shipment (sent) VALUES ('2019-12-31 23:00');
+--> error 23514
+INSERT INTO shipment (due) VALUES ('2020-01-01 01:00');
+--> INSERT 0 1
+INSERT INTO shipment (due) VALUES ('2019-12-31 23:00');
+--> error 23514
+SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'shipment'::regclass ORDER BY conname;
+--> pg_get_constraintdef text
+--> CHECK (((sent >= '2020-01-01 00:00:00'::timestamp without time zone) AND (kind ~ 'a'::text)))
+--> CHECK (((due >= '2020-01-01 00:00:00+09'::timestamp with time zone) AND (kind ~ 'a'::text)))
+RESET TimeZone;

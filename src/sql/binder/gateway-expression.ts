@@ -88,6 +88,31 @@ export function bindGateway(
   around: Surroundings,
   type?: SqlType,
 ): StoredExpression {
+  return bindText(stored, around, {}, (bound, inputs) =>
+    folded(withoutDraws(type ? coerce(bound, type, 'assignment', -1, inputs) : bound), inputs),
+  )
+}
+
+/** The type that each string or NULL gets from its context, by literal index. The strings are not read. */
+export function literalTypes(
+  stored: StoredGatewayExpression,
+  around: Surroundings,
+): ReadonlyMap<number, SqlType> {
+  const types = new Map<number, SqlType>()
+  return bindText(
+    stored,
+    around,
+    { onLiteral: ({ index }, type) => types.set(index, withoutModifiers(type)) },
+    () => types,
+  )
+}
+
+function bindText<Result>(
+  stored: StoredGatewayExpression,
+  around: Surroundings,
+  listeners: Pick<StatementInputs, 'onLiteral'>,
+  finish: (bound: Expression, inputs: StatementInputs) => Result,
+): Result {
   const { author, isMutable } = stored.gateway
   const definitions = must(around.definitions, 'schema of a stored expression')
   const columns = stored.expression.args.flatMap((arg) =>
@@ -106,13 +131,13 @@ export function bindGateway(
   const text = withCurrentNames(stored, { columns }, definitions)
   try {
     const parsed = parseStoredText(text, definitions, environment, around.meter)
-    const inputs = { ...parsed.inputs, authors: author === ROOT_AUTHOR ? undefined : [author] }
+    const inputs = { ...parsed.inputs, ...listeners, authors: author === ROOT_AUTHOR ? undefined : [author] }
     const bound = bind(parsed.syntax, {
       ...emptyScope(inputs),
       hasClock: true,
       column: (_table, name) => columns.find((column) => column.name === name)?.arg ?? null,
     })
-    return folded(withoutDraws(type ? coerce(bound, type, 'assignment', -1, inputs) : bound), inputs)
+    return finish(bound, inputs)
   } catch (error) {
     // Its position would not be one in the statement.
     throw error instanceof SqlFailure ? new SqlFailure(error.code, error.values) : error

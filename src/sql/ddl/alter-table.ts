@@ -40,12 +40,7 @@ import {
   withIndexAsConstraint,
   withoutPrimaryKey,
 } from './alter-constraints.ts'
-import {
-  checkRetypedIndexes,
-  isClassicColumn,
-  withPostgresType,
-  withRevalidatedChecks,
-} from './column-type.ts'
+import { isClassicColumn, withPostgresType, withRevalidatedChecks } from './column-type.ts'
 import {
   checkOrdered,
   clashingColumn,
@@ -69,6 +64,7 @@ import { withHiddenNames, withoutHiddenColumns } from './hidden-columns.ts'
 import { checkColumnName, checkName, checkQuotedName } from './names.ts'
 import { tableOptions } from './options.ts'
 import { securedTable } from './policies.ts'
+import { withNewMutability } from './retyped-expressions.ts'
 import { movedRelation } from './set-schema.ts'
 import { valueForExistingRows } from './stored-expression.ts'
 import { withTriggerMode } from './triggers.ts'
@@ -106,7 +102,7 @@ export function alteredTable(
     said.set(change, step.said)
   }
   const retyping = changes.find(({ kind }) => kind === 'column type')
-  if (retyping !== undefined) checkRetypedIndexes(table, altered, ddl, retyping.at)
+  if (retyping !== undefined) altered = withNewMutability(table, altered, ddl, retyping.at)
   if (ddl.hasRows && !ddl.effects.isRewritten) altered = withNotNullChecks(table, altered, ddl)
   altered = withDomainCopies(altered, ddl.definitions, ddl.hasRows ? 'of new columns' : 'none')
   const isChanged =

@@ -1,6 +1,6 @@
 /** ALTER COLUMN … TYPE by PostgreSQL's rules. Anything but widening rewrites the table (P22). */
 
-import { type ColumnExpression, columnAt } from '../binder/column-numbers.ts'
+import { columnAt } from '../binder/column-numbers.ts'
 import { bindGateway } from '../binder/gateway-expression.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { columnsOf, type Expression } from '../expression/expression.ts'
@@ -28,21 +28,16 @@ import { indexExpressions } from '../schema/index-keys.ts'
 import { isSameType } from '../types/compatibility.ts'
 import { postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { canCast, isPostgresOnly, withoutModifiers } from '../types/postgres/cast-rules.ts'
-import { elementOf, type SqlType, withoutDomain } from '../types/sql-type.ts'
+import type { SqlType } from '../types/sql-type.ts'
 import { isWidening } from '../types/widening.ts'
 import { checkOrdered, withColumn } from './columns.ts'
 import type { TableDdlContext } from './constraints.ts'
 import { alterIdentitySequence } from './generated-columns.ts'
 import { withOperatorClasses } from './index-methods.ts'
 import { invalidChange } from './partition-bounds.ts'
+import { withGatewayInput } from './retyped-expressions.ts'
 import { currentSource } from './source-text.ts'
-import {
-  checkStillImmutable,
-  rowScope,
-  storedCheck,
-  storedComputation,
-  storedDefault,
-} from './stored-expression.ts'
+import { rowScope, storedCheck, storedComputation, storedDefault } from './stored-expression.ts'
 
 type TypeChange = Extract<TableChange, { readonly kind: 'column type' }>
 type Declaration = Pick<ColumnDefinition, 'type' | 'maxLength'>
@@ -167,55 +162,6 @@ export function withRevalidatedChecks(table: TableDefinition, column: number): T
       check.state === 'ready' && mayDiffer(check.condition) ? { ...check, state: 'checking' } : check,
     ),
   }
-}
-
-/** Runs after all actions, because an expression may compare columns that change together. Throws SqlFailure. */
-export function checkRetypedIndexes(
-  before: TableDefinition,
-  after: TableDefinition,
-  { inputs }: TableDdlContext,
-  at: number,
-): void {
-  for (const [position, { isHidden, generated, droppedIn }] of after.columns.entries()) {
-    const former = before.columns[position]?.generated
-    if (isHidden && generated !== former && droppedIn === 0 && isGateway(generated))
-      checkStillImmutable(isGateway(former) ? former : generated, generated, inputs, at)
-  }
-}
-
-/** F15: gives the column its new type in the gateway expressions that use it. Throws SqlFailure. */
-function withGatewayInput(
-  table: TableDefinition,
-  input: ColumnExpression,
-  { inputs, effects }: TableDdlContext,
-  at: number,
-): TableDefinition {
-  const follow = (stored: StoredExpression, isKey: boolean): StoredExpression => {
-    if (!isGateway(stored) || !columnsOf(stored.expression).has(input.column)) return stored
-    const args = stored.expression.args.map((arg) => (columnsOf(arg).has(input.column) ? input : arg))
-    const expression = { ...stored.expression, args }
-    const { type } = bindGateway(
-      { ...stored, expression },
-      inputs,
-      isKey ? undefined : expression.type,
-    ).expression
-    return { ...stored, expression: { ...expression, type: withoutDomain(type) } }
-  }
-  const columns = table.columns.map((column) => {
-    if (!column.isHidden || column.generated === undefined) return column
-    const generated = follow(column.generated, true)
-    const { type } = generated.expression
-    if (elementOf(type).kind !== elementOf(column.type).kind)
-      throw new SqlFailure(
-        'NOT_SUPPORTED',
-        [`changing the type of the index expression ${column.name}`, 'drop the index first'],
-        at,
-      )
-    if (!isSameType(type, column.type)) effects.rewrite('changing the type of an index expression', at)
-    return { ...column, type, generated }
-  })
-  const checks = table.checks.map((check) => ({ ...check, condition: follow(check.condition, false) }))
-  return { ...table, columns, checks }
 }
 
 /** USING sees the row as it was before the statement. Throws SqlFailure if the value cannot have the new type. */

@@ -166,23 +166,18 @@ export function storedComputation(
   return keepText({ written, bound, own, bindWith, table, what: `the ${what}`, isMutable: false }, ddl)
 }
 
-/** Throws SqlFailure if new types of its columns have made an index expression mutable. */
-export function checkStillImmutable(
-  former: StoredGatewayExpression,
-  stored: StoredGatewayExpression,
-  inputs: StatementInputs,
-  at: number,
-): void {
+/** Whether new types of its columns have made an immutable expression depend on the session or on an enum's labels. */
+export function hasBecomeMutable(stored: StoredGatewayExpression, inputs: StatementInputs): boolean {
   const { expression } = bindGateway(stored, inputs)
-  // Only a mutable expression is bound in the session's zone.
-  const mutable = { ...stored, gateway: { ...stored.gateway, isMutable: true } }
-  const zoned = bindGateway(mutable, inOtherZone(inputs)).expression
-  // A literal takes the type of its column. It cannot gain or lose a zone, because the rows use the session's for that.
-  const usesZone =
-    instantsIn(bindGateway(former, inputs).expression) !== instantsIn(zoned) ||
-    usesSessionZone(hoist(zoned, []))
-  if (hasMutableBuiltIn(expression) || usesLabels(expression) || usesZone)
-    throw notImmutable('index expression', at)
+  const zoned = bindGateway(asMutable(stored), inOtherZone(inputs)).expression
+  // Constants are already folded, so only their values show that they were converted in a zone.
+  const usesZone = instantsIn(expression) !== instantsIn(zoned) || usesSessionZone(hoist(zoned, []))
+  return hasMutableBuiltIn(expression) || usesLabels(expression) || usesZone
+}
+
+/** Only a mutable expression is bound with the session's settings. */
+export function asMutable(stored: StoredGatewayExpression): StoredGatewayExpression {
+  return { ...stored, gateway: { ...stored.gateway, isMutable: true } }
 }
 
 function instantsIn(expression: Expression): string {
@@ -192,7 +187,7 @@ function instantsIn(expression: Expression): string {
     : ''
 }
 
-function notImmutable(what: string, at: number): SqlFailure {
+export function notImmutable(what: string, at: number): SqlFailure {
   return new SqlFailure('INVALID_DEFINITION', [`functions in ${what} must be marked IMMUTABLE`], at)
 }
 

@@ -48,6 +48,13 @@ export function walkSyntax<State>(
   }
 }
 
+/** The literals below the root, which walkSyntax() leaves out. */
+export function literalNodes(root: object): Extract<ExpressionSyntax, { readonly kind: 'literal' }>[] {
+  const children: (ExpressionSyntax | null)[][] = []
+  walkSyntax(root, 0, (node) => children.push(Object.values(node).flat(Number.POSITIVE_INFINITY)))
+  return children.flat().filter((child) => child?.kind === 'literal')
+}
+
 /** Copies a tree, and passes each copied node except literals through `replace`, children first. */
 export function mapSyntax<Root extends object>(
   root: Root,
