@@ -358,3 +358,17 @@ SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'shipment':
 --> CHECK (((sent >= '2020-01-01 00:00:00'::timestamp without time zone) AND (kind ~ 'a'::text)))
 --> CHECK (((due >= '2020-01-01 00:00:00+09'::timestamp with time zone) AND (kind ~ 'a'::text)))
 RESET TimeZone;
+
+-- After widening, an unchanged ON CONFLICT still finds its index.
+CREATE TABLE pallet (kind text, size int, due date, low real, high real);
+CREATE UNIQUE INDEX ON pallet (kind) WHERE kind ~ 'a' AND size = '1' AND coalesce(size, NULL) > 0 AND coalesce(due, 'infinity') IS NOT NULL;
+ALTER TABLE pallet ALTER size TYPE bigint, ALTER due TYPE timestamp;
+INSERT INTO pallet VALUES ('a', 1), ('a', 1) ON CONFLICT (kind) WHERE kind ~ 'a' AND size = '1' AND coalesce(size, NULL) > 0 AND coalesce(due, 'infinity') IS NOT NULL DO NOTHING;
+--> INSERT 0 1
+-- One constant can be compared with two columns.
+CREATE UNIQUE INDEX ON pallet (kind) WHERE kind ~ 'b' AND '0.1' BETWEEN low AND high;
+INSERT INTO pallet (kind, low, high) VALUES ('b', 0.1, 1);
+--> INSERT 0 1
+ALTER TABLE pallet ALTER low TYPE float8;
+INSERT INTO pallet SELECT * FROM pallet WHERE kind = 'b';
+--> error 23505

@@ -93,18 +93,18 @@ export function bindGateway(
   )
 }
 
-/** The type that each string or NULL gets from its context, by literal index. The strings are not read. */
+/** The types of each untyped literal, by its index. It has one for each use, such as two before BETWEEN. */
 export function literalTypes(
   stored: StoredGatewayExpression,
   around: Surroundings,
-): ReadonlyMap<number, SqlType> {
-  const types = new Map<number, SqlType>()
-  return bindText(
-    stored,
-    around,
-    { onLiteral: ({ index }, type) => types.set(index, withoutModifiers(type)) },
-    () => types,
-  )
+): ReadonlyMap<number, readonly SqlType[]> {
+  const types = new Map<number, SqlType[]>()
+  const onLiteral: StatementInputs['onLiteral'] = ({ index }, type) => {
+    const uses = types.get(index) ?? []
+    uses.push(withoutModifiers(type))
+    types.set(index, uses)
+  }
+  return bindText(stored, around, { onLiteral }, () => types)
 }
 
 function bindText<Result>(

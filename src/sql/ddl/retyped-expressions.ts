@@ -5,6 +5,7 @@ import { bindGateway, literalTypes } from '../binder/gateway-expression.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { columnsOf } from '../expression/expression.ts'
 import type { StatementInputs } from '../expression-binder/inputs.ts'
+import { isIntegerType } from '../functions/function.ts'
 import { parseExpressionText } from '../parser/name-text.ts'
 import { replaceTokens } from '../parser/replace-tokens.ts'
 import { literalNodes } from '../parser/walk.ts'
@@ -16,7 +17,9 @@ import {
 } from '../schema/gateway-expressions.ts'
 import { isSameType } from '../types/compatibility.ts'
 import { builtinOf, postgresTypeText } from '../types/postgres/builtin-types.ts'
+import { postgresText, readPostgresText } from '../types/postgres/text-form.ts'
 import { elementOf, type SqlType, UNKNOWN, withoutDomain } from '../types/sql-type.ts'
+import { isWidening } from '../types/widening.ts'
 import type { TableDdlContext } from './constraints.ts'
 import { asMutable, hasBecomeMutable, notImmutable } from './stored-expression.ts'
 
@@ -58,29 +61,49 @@ export function withGatewayInput(
 }
 
 /**
- * Casts each string that would get another type to its former one, as in PostgreSQL. Otherwise '0.1' would become
- * another number, and '2020-01-01' another time, than the rows that were equal to it.
+ * Casts each string whose meaning would change to its former type, as in PostgreSQL. Otherwise '0.1' or '2020-01-01'
+ * would no longer equal the converted values. Throws SqlFailure unless one cast to a built-in type can do that.
  */
 function withLiteralTypes(
   stored: StoredGatewayExpression,
-  former: ReadonlyMap<number, SqlType>,
+  former: ReadonlyMap<number, readonly SqlType[]>,
   inputs: StatementInputs,
   at: number,
 ): StoredGatewayExpression {
   const current = literalTypes(stored, inputs)
   const casts = new Map<number, string>()
-  for (const literal of literalNodes(parseExpressionText(stored.source).expression)) {
-    const type = former.get(literal.index)
-    if (type === undefined || isSameType(type, current.get(literal.index) ?? UNKNOWN)) continue
+  const { expression, literals } = parseExpressionText(stored.source)
+  for (const { index, at: token } of literalNodes(expression)) {
+    const literal = literals[index]
+    if (literal?.kind !== 'text') continue
+    const types = former.get(index) ?? []
+    const type = types.find((each, use) =>
+      needsCast(literal.text, each, current.get(index)?.[use] ?? UNKNOWN),
+    )
+    if (type === undefined) continue
     const builtin = builtinOf(elementOf(type))
-    if (STRING_TYPES.includes(builtin?.name ?? '')) continue
-    if (builtin === null || builtin.extension !== undefined) {
+    if (
+      builtin === null ||
+      builtin.extension !== undefined ||
+      !types.every((each) => isSameType(each, type))
+    ) {
       const what = `changing the type of a column that is compared with a constant of type ${postgresTypeText(type)}`
       throw new SqlFailure('NOT_SUPPORTED', [what, 'drop the check or index first'], at)
     }
-    casts.set(literal.at, `::"${type.kind === 'array' ? '_' : ''}${builtin.name}"`)
+    casts.set(token, `::"${type.kind === 'array' ? '_' : ''}${builtin.name}"`)
   }
   return withCasts(stored, casts)
+}
+
+/** A needless cast would keep queries and ON CONFLICT clauses, which do not have it, from matching the index. */
+function needsCast(text: string, former: SqlType, current: SqlType): boolean {
+  const [from, to] = [elementOf(former), elementOf(current)]
+  if (isSameType(former, current) || STRING_TYPES.includes(builtinOf(from)?.name ?? '')) return false
+  if (isIntegerType(from)) return to.kind !== 'numeric' && !(isIntegerType(to) && isWidening(from, to))
+  if (former.kind !== 'date' || current.kind !== 'timestamp') return true
+  // A date ignores the time of day in its text.
+  const day = postgresText(readPostgresText(text, former, 'UTC'), former, 'UTC')
+  return readPostgresText(day, current, 'UTC') !== readPostgresText(text, current, 'UTC')
 }
 
 /** Appends each cast to the token with that number, and renumbers the references after it. */
