@@ -213,3 +213,14 @@ test('F15: gateway expressions require their cluster version', async () => {
   for (const check of ["v ~ 'a'", 'v < now()::text'])
     assert.equal(await run(session, `CREATE TABLE t (v text CHECK (${check}))`), '0A000')
 })
+
+test('F15: a new column type is refused if no cast keeps the meaning of a constant', async () => {
+  const session = await sessionWith(
+    "CREATE TYPE level AS ENUM ('low', 'high')",
+    'CREATE TABLE tasks (name text, urgency level, began timestamp, due date)',
+    "CREATE INDEX ON tasks (name) WHERE name ~ 'a' AND urgency > 'low' AND '2020-01-01 12:00' BETWEEN began AND due",
+  )
+  for (const change of ['urgency TYPE text', 'due TYPE timestamp'])
+    assert.equal(await run(session, `ALTER TABLE tasks ALTER ${change}`), '0A000')
+  assert.equal(await run(session, 'ALTER TABLE tasks ALTER name TYPE varchar(9)'), '')
+})
