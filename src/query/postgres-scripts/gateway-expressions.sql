@@ -372,3 +372,8 @@ INSERT INTO pallet (kind, low, high) VALUES ('b', 0.1, 1);
 ALTER TABLE pallet ALTER low TYPE float8;
 INSERT INTO pallet SELECT * FROM pallet WHERE kind = 'b';
 --> error 23505
+-- The type of a constant also chooses its operator.
+CREATE TABLE carton (kind text, size bigint, code char(3), CHECK (kind ~ 'a' AND size * '1000' > 0 AND code = 'ab'));
+ALTER TABLE carton ALTER size TYPE int, ALTER code TYPE varchar;
+INSERT INTO carton VALUES ('a', 5000000, 'ab ');
+--> INSERT 0 1
