@@ -10,7 +10,7 @@ import unittest
 from datetime import timedelta
 
 from rq import Callback, Queue, Repeat, Retry
-from rq.command import send_stop_job_command
+from rq.command import PUBSUB_CHANNEL_TEMPLATE, send_stop_job_command
 from rq.group import Group
 from rq.job import Dependency, Job
 from rq_tasks import add, connection, note, sleep, tell, third_time
@@ -102,15 +102,11 @@ class Uses(unittest.TestCase):
         job = queue.enqueue(sleep, 3600)
         # RQ kills the job's process group, which is still ours until the job has begun.
         until('it to begin', lambda: notes('sleep'))
-
-        def stop():
-            """A worker that has only just begun takes no notice, so it is asked until it does."""
-            status = job.get_status(refresh=True)
-            if status == 'started' and Job.fetch(job.id, connection=connection).worker_name:
-                send_stop_job_command(connection, job.id)
-            return status == 'stopped'
-
-        until('it to be stopped', stop)
+        job.refresh()
+        until('its worker to subscribe', lambda: connection.pubsub_channels(PUBSUB_CHANNEL_TEMPLATE % job.worker_name))
+        # A second request could arrive just after the job's process has ended, and would kill our group too.
+        send_stop_job_command(connection, job.id)
+        until('it to be stopped', lambda: job.get_status(refresh=True) == 'stopped')
 
 
 if __name__ == '__main__':
