@@ -86,6 +86,24 @@ test('a request is sent again while the store fails for the moment', async () =>
   assert.equal(asked.length, 3)
 })
 
+test('a timeout on the last attempt does not hide the previous network error', async (t) => {
+  const refused = new Error('connect ECONNREFUSED')
+  const timeout = new DOMException('timed out', 'TimeoutError')
+  let nowMs = 0
+  let errors: Error[] = []
+  t.mock.method(performance, 'now', () => nowMs)
+  t.mock.method(globalThis, 'fetch', () => {
+    if (errors.length === 1) nowMs += limit.allMs
+    return Promise.reject(errors.shift())
+  })
+  errors = [refused, timeout]
+  await assert.rejects(list(), { code: 'UNREACHABLE', message: /ECONNREFUSED$/ })
+  errors = [refused, new Error('other side closed')]
+  await assert.rejects(list(), { code: 'UNREACHABLE', message: /closed$/ })
+  errors = [timeout]
+  await assert.rejects(list(), { code: 'UNREACHABLE', message: /timed out$/ })
+})
+
 test('a listing that is an error, cut off or truncated is never taken for complete', async () => {
   const { body = '' } = page(['place/log/a'])
   const error = '<Error><Code>InternalError</Code></Error>'

@@ -67,6 +67,7 @@ export class S3Client {
   async call(request: S3Request): Promise<S3Response> {
     const endMs = performance.now() + request.timeouts.allMs
     let falseSuccesses = 0
+    let previousError: Error | null = null
     for (let retries = 0; ; retries++) {
       const answer = await this.#try(request, endMs).catch((error: Error) => error)
       if (!(answer instanceof Error) && isSuccess(request, answer)) return answer
@@ -76,8 +77,9 @@ export class S3Client {
         (answer.status < 300 && ++falseSuccesses < FALSE_SUCCESS_TRIES)
       const waitMs = withJitter(backoffMs(BACKOFF, retries), this.#random.float())
       if (isRetryable && performance.now() + waitMs < endMs) await pause(waitMs)
-      else if (answer instanceof Error) throw this.#unreachable(answer)
+      else if (answer instanceof Error) throw this.#unreachable(answer, previousError)
       else throw this.#refused(request, answer)
+      previousError = answer instanceof Error ? answer : null
     }
   }
 
@@ -151,7 +153,9 @@ export class S3Client {
     return { status, headers: response.headers, body: await bodyOf(response, request.bytesMax) }
   }
 
-  #unreachable(error: Error): Error {
+  /** The last attempt may have had almost no time, so its timeout says less than the previous attempt's error. */
+  #unreachable(last: Error, previous: Error | null): Error {
+    const error = last.name === 'TimeoutError' ? (previous ?? last) : last
     const { cause } = error
     const reason = cause instanceof Error && cause.message !== '' ? cause.message : error.message
     return new DestinationError('UNREACHABLE', `No response from ${this.#settings.endpoint}: ${reason}`)
