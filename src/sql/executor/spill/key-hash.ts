@@ -8,12 +8,12 @@ import { fnv1a } from '../../../lib/fnv.ts'
 import type { HashKey } from '../pipeline/hash-key.ts'
 
 /** Up to this length, a loop is faster than the native call. */
-const LOOP_LENGTH = 256
+const LOOP_LENGTH = 48
 
 /** The result is finite. A number is its own hash, so rows that arrive in the order of their ids stay sorted. */
 export function hashOfKey(key: HashKey): number {
   if (typeof key === 'number' && Number.isFinite(key)) return key
   const text = `${key}`
-  if (text.length > LOOP_LENGTH) return crc32(Buffer.from(text)) | 0
+  if (text.length > LOOP_LENGTH) return crc32(text) | 0
   return fnv1a(text, text.length) | 0
 }
