@@ -40,15 +40,8 @@ export function compileGrouping(
   }
 }
 
-interface Group {
-  /** Its position in the order of first appearance. */
-  readonly number: number
-  readonly keys: readonly Value[]
-  /** Emptied once the group's row is emitted. */
-  collectors: readonly Collector[]
-  /** The memory of the collectors when they were last measured. */
-  bytes: number
-}
+/** The position of a group in the order of first appearance. */
+type Group = number
 
 /** The memory of a Map entry and a group, without its keys. */
 const GROUP_BYTES = 96
@@ -57,8 +50,6 @@ const COLLECTOR_BYTES = 128
 const RECENT_GROUPS = 256
 /** addColumns() returns once it has hashed this many characters. */
 const MAX_KEYS_LENGTH = 64 * 1024
-
-const EMITTED: readonly Collector[] = []
 
 type Values = readonly Value[]
 
@@ -76,18 +67,17 @@ function addValues(collector: Collector, values: Values | null, from: number, to
   }
 }
 
-function isIdentical(a: Values, b: Values): boolean {
-  for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return false
-  return true
-}
-
 export class HashAggregate implements Operator {
   readonly #grouped: CompiledGrouping
   readonly #context: RunContext
   readonly #next: Operator<ComputedRow>
   readonly #groups = new GrowingMap<HashKey, Group>()
-  /** The groups in order of first appearance. */
-  readonly #inOrder: Group[] = []
+  /** The keys of all groups, one group after another. Arrays for each group would burden the garbage collector. */
+  readonly #keys: Value[] = []
+  /** Their collectors, likewise. Those of a group are null once its row is emitted. */
+  readonly #collectors: (Collector | null)[] = []
+  /** For each group, the memory of its collectors when they were last measured. */
+  readonly #bytes: number[] = []
   readonly #values: Value[]
   /** A direct-mapped cache of groups, which saves building and hashing a key. */
   #recent: (Group | undefined)[] | null = null
@@ -107,7 +97,7 @@ export class HashAggregate implements Operator {
 
   add(row: Tuple): boolean {
     this.keysOf(row)
-    this.#accumulate(this.#findGroup(), row)
+    this.addToGroup(this.#findGroup(), row)
     const { first } = this.#grouped
     return first === null || first(row, this.#context.frame) === null
   }
@@ -123,7 +113,7 @@ export class HashAggregate implements Operator {
 
   /** The number of the group with this key, if there is one. */
   numberOf(key: HashKey): number | undefined {
-    return this.#groups.get(key)?.number
+    return this.#groups.get(key)
   }
 
   /**
@@ -134,15 +124,19 @@ export class HashAggregate implements Operator {
     const values = this.#values
     for (let i = 0; i < values.length; i++) values[i] = row[from + i] as Value
     if (isNewHash) this.#unmapped = this.#newGroup()
-    else if (this.#unmapped !== null && !isIdentical(this.#unmapped.keys, values)) {
-      this.#groups.add(hashKeyOfRow(this.#unmapped.keys), this.#unmapped)
+    else if (this.#unmapped !== null && !this.#hasCurrentKeys(this.#unmapped)) {
+      const start = this.#unmapped * values.length
+      this.#groups.add(hashKeyOfRow(this.#keys.slice(start, start + values.length)), this.#unmapped)
       this.#unmapped = null
     }
-    return (this.#unmapped ?? this.#findGroup()).number
+    return this.#unmapped ?? this.#findGroup()
   }
 
-  addToGroup(number: number, row: Tuple): void {
-    this.#accumulate(this.#inOrder[number] as Group, row)
+  addToGroup(group: Group, row: Tuple): void {
+    const { frame } = this.#context
+    const { accumulators: all } = this.#grouped
+    for (let i = 0; i < all.length; i++) (all[i] as Accumulator).add(this.#collector(group, i), row, frame)
+    if (this.#grouped.grows) this.#accountMemory(group)
   }
 
   /**
@@ -151,17 +145,17 @@ export class HashAggregate implements Operator {
    */
   addColumns(keys: readonly Values[], args: readonly (Values | null)[], from: number, to: number): number {
     if (keys.length === 0) {
-      this.#inOrder[0]?.collectors.forEach((collector, a) => {
-        addValues(collector, args[a] as Values | null, from, to)
-      })
+      for (let a = 0; a < args.length; a++)
+        addValues(this.#collector(0, a), args[a] as Values | null, from, to)
       return to
     }
     const groups = this.#groupsOf(keys, from, to)
+    const collectors = this.#collectors
     for (let a = 0; a < args.length; a++) {
       const values = args[a] as Values | null
       for (let i = 0; i < groups.length; i++) {
         const value = values === null ? true : (values[from + i] as Value)
-        if (value !== null) ((groups[i] as Group).collectors[a] as Collector).add(value, null)
+        if (value !== null) (collectors[(groups[i] as Group) * args.length + a] as Collector).add(value, null)
       }
     }
     return from + groups.length
@@ -188,7 +182,7 @@ export class HashAggregate implements Operator {
       if (length > MAX_KEYS_LENGTH) this.#context.frame.context.meter?.hold(length)
       const slot = hash & (RECENT_GROUPS - 1)
       let group = this.#recent[slot]
-      if (group === undefined || !isIdentical(group.keys, values)) {
+      if (group === undefined || !this.#hasCurrentKeys(group)) {
         group = this.#findGroup()
         this.#recent[slot] = group
       }
@@ -204,12 +198,16 @@ export class HashAggregate implements Operator {
     return this.#next.finish(slice)
   }
 
-  #accumulate(group: Group, row: Tuple): void {
-    const { frame } = this.#context
-    const { accumulators: all } = this.#grouped
-    for (let i = 0; i < all.length; i++)
-      (all[i] as Accumulator).add(group.collectors[i] as Collector, row, frame)
-    if (this.#grouped.grows) this.#accountMemory(group)
+  #collector(group: Group, aggregate: number): Collector {
+    return this.#collectors[group * this.#grouped.accumulators.length + aggregate] as Collector
+  }
+
+  /** Whether its keys are identical to those that were just computed. Equal objects may not be. */
+  #hasCurrentKeys(group: Group): boolean {
+    const values = this.#values
+    const start = group * values.length
+    for (let i = 0; i < values.length; i++) if (this.#keys[start + i] !== values[i]) return false
+    return true
   }
 
   /** The group of the keys that were just computed. */
@@ -224,50 +222,50 @@ export class HashAggregate implements Operator {
 
   /** Creates the group for the keys that were just computed. */
   #newGroup(): Group {
-    const keys = this.#values.map(retainValue)
-    this.#context.memory.take(GROUP_BYTES + sizeOfValues(keys), 'GROUP BY')
-    const group = {
-      number: this.#inOrder.length,
-      keys,
-      collectors: this.#grouped.accumulators.map((accumulator) => accumulator.start()),
-      bytes: 0,
-    }
+    this.#context.memory.take(GROUP_BYTES + sizeOfValues(this.#values), 'GROUP BY')
+    for (const value of this.#values) this.#keys.push(retainValue(value))
+    for (const accumulator of this.#grouped.accumulators) this.#collectors.push(accumulator.start())
+    const group = this.#bytes.push(0) - 1
     this.#accountMemory(group)
-    this.#inOrder.push(group)
     return group
   }
 
   #accountMemory(group: Group): void {
     let bytes = 0
-    for (const collector of group.collectors) bytes += COLLECTOR_BYTES + collector.heldBytes
-    if (bytes === group.bytes) return
-    this.#context.memory.take(bytes - group.bytes, 'GROUP BY')
-    group.bytes = bytes
+    for (let i = 0; i < this.#grouped.accumulators.length; i++)
+      bytes += COLLECTOR_BYTES + this.#collector(group, i).heldBytes
+    this.#resize(group, bytes)
+  }
+
+  #resize(group: Group, bytes: number): void {
+    const growth = bytes - (this.#bytes[group] as number)
+    if (growth === 0) return
+    this.#context.memory.take(growth, 'GROUP BY')
+    this.#bytes[group] = bytes
   }
 
   /** Emits the remaining groups whose numbers are below `end`. Returns false if the time slice ran out. */
   emit(slice: Slice, end = Number.POSITIVE_INFINITY): boolean {
-    const { accumulators } = this.#grouped
+    const { keys, accumulators: all } = this.#grouped
     const row = new ComputedRow()
     for (;;) {
       if (!slice.shouldContinue()) return false
-      const group = this.#inOrder[this.#at]
-      if (group === undefined || this.#at >= end) return true
-      const { keys, collectors: all } = group
+      const group = this.#at
+      if (group === this.#bytes.length || group >= end) return true
       let isFinished = true
       for (let i = 0; isFinished && i < all.length; i++)
-        isFinished = (accumulators[i] as Accumulator).finish(all[i] as Collector, slice)
+        isFinished = (all[i] as Accumulator).finish(this.#collector(group, i), slice)
       this.#accountMemory(group)
       if (!isFinished) return false
       this.#at++
       this.#context.frame.context.beginRow?.()
       const values = new Array<Value>(keys.length + all.length)
-      for (let i = 0; i < keys.length; i++) values[i] = keys[i] as Value
-      for (let i = 0; i < all.length; i++) values[keys.length + i] = (all[i] as Collector).result()
+      for (let i = 0; i < keys.length; i++) values[i] = this.#keys[group * keys.length + i] as Value
+      for (let i = 0; i < all.length; i++) values[keys.length + i] = this.#collector(group, i).result()
       row.values = values
       const goesOn = this.#next.add(row)
-      group.collectors = EMITTED
-      this.#accountMemory(group)
+      for (let i = 0; i < all.length; i++) this.#collectors[group * all.length + i] = null
+      this.#resize(group, 0)
       if (!goesOn) return true
     }
   }
