@@ -89,10 +89,12 @@ export class GroupTables {
     const group = this.table.numberOf(key)
     if (group === undefined) {
       this.#ofNewGroups ??= new ExternalSort(this.#owner, [ASCENDING, ...node.presorted, ASCENDING])
-      const head: Value[] = [this.#set]
-      for (const position of presorted) head.push(retainValue(row.at(position)))
-      head.push(hashOfKey(key))
-      for (const value of keys) head.push(retainValue(value))
+      const head = new Array<Value>(2 + presorted.length + keys.length)
+      let at = SET
+      head[at++] = this.#set
+      for (const position of presorted) head[at++] = retainValue(row.at(position))
+      head[at++] = hashOfKey(key)
+      for (const value of keys) head[at++] = retainValue(value)
       this.#ofNewGroups.addColumns(head, row, aggregated)
     } else if (grouped.grows) {
       this.#ofResidentGroups ??= new ExternalSort(this.#owner, [ASCENDING, ASCENDING])

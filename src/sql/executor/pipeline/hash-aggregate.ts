@@ -222,10 +222,12 @@ export class HashAggregate implements Operator {
 
   /** Creates the group for the keys that were just computed. */
   #newGroup(): Group {
-    this.#context.memory.take(GROUP_BYTES + sizeOfValues(this.#values), 'GROUP BY')
+    const { accumulators } = this.#grouped
+    const collectorBytes = COLLECTOR_BYTES * accumulators.length
+    this.#context.memory.take(GROUP_BYTES + sizeOfValues(this.#values) + collectorBytes, 'GROUP BY')
     for (const value of this.#values) this.#keys.push(retainValue(value))
-    for (const accumulator of this.#grouped.accumulators) this.#collectors.push(accumulator.start())
-    const group = this.#bytes.push(0) - 1
+    for (const accumulator of accumulators) this.#collectors.push(accumulator.start())
+    const group = this.#bytes.push(collectorBytes) - 1
     this.#accountMemory(group)
     return group
   }
