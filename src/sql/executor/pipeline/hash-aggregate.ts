@@ -43,7 +43,7 @@ export function compileGrouping(
 /** The position of a group in the order of first appearance. */
 type Group = number
 
-/** The memory of a Map entry and a group, without its keys. */
+/** The memory of a group, without its keys. Both sizes can fail a statement at apply, so all versions must agree. */
 const GROUP_BYTES = 96
 /** The memory of a collector, without what it holds. */
 const COLLECTOR_BYTES = 128
@@ -72,9 +72,9 @@ export class HashAggregate implements Operator {
   readonly #context: RunContext
   readonly #next: Operator<ComputedRow>
   readonly #groups = new GrowingMap<HashKey, Group>()
-  /** The keys of all groups, one group after another. Arrays for each group would burden the garbage collector. */
+  /** For each group, its only key or the list of its keys. Every object per group burdens the garbage collector. */
   readonly #keys: Value[] = []
-  /** Their collectors, likewise. Those of a group are null once its row is emitted. */
+  /** The collectors of one group after another. Those of a group are null once its row is emitted. */
   readonly #collectors: (Collector | null)[] = []
   /** For each group, the memory of its collectors when they were last measured. */
   readonly #bytes: number[] = []
@@ -112,7 +112,7 @@ export class HashAggregate implements Operator {
   }
 
   /** The number of the group with this key, if there is one. */
-  numberOf(key: HashKey): number | undefined {
+  numberOf(key: HashKey): Group | undefined {
     return this.#groups.get(key)
   }
 
@@ -120,13 +120,13 @@ export class HashAggregate implements Operator {
    * Finds or creates the group whose keys are in `row` from index `from` on, and returns its number. The rows must be
    * sorted by the hash of their keys. Most hashes have only one group, which then needs no entry in the map.
    */
-  openGroup(row: Values, from: number, isNewHash: boolean): number {
+  openGroup(row: Values, from: number, isNewHash: boolean): Group {
     const values = this.#values
     for (let i = 0; i < values.length; i++) values[i] = row[from + i] as Value
     if (isNewHash) this.#unmapped = this.#newGroup()
     else if (this.#unmapped !== null && !this.#hasCurrentKeys(this.#unmapped)) {
-      const start = this.#unmapped * values.length
-      this.#groups.add(hashKeyOfRow(this.#keys.slice(start, start + values.length)), this.#unmapped)
+      const group = this.#unmapped
+      this.#groups.add(hashKeyOfRow(values.map((_value, i) => this.#key(group, i))), group)
       this.#unmapped = null
     }
     return this.#unmapped ?? this.#findGroup()
@@ -150,12 +150,11 @@ export class HashAggregate implements Operator {
       return to
     }
     const groups = this.#groupsOf(keys, from, to)
-    const collectors = this.#collectors
     for (let a = 0; a < args.length; a++) {
       const values = args[a] as Values | null
       for (let i = 0; i < groups.length; i++) {
         const value = values === null ? true : (values[from + i] as Value)
-        if (value !== null) (collectors[(groups[i] as Group) * args.length + a] as Collector).add(value, null)
+        if (value !== null) this.#collector(groups[i] as Group, a).add(value, null)
       }
     }
     return from + groups.length
@@ -198,15 +197,19 @@ export class HashAggregate implements Operator {
     return this.#next.finish(slice)
   }
 
+  #key(group: Group, index: number): Value {
+    const keys = this.#keys[group] as Value
+    return this.#values.length === 1 ? keys : ((keys as Values)[index] as Value)
+  }
+
   #collector(group: Group, aggregate: number): Collector {
     return this.#collectors[group * this.#grouped.accumulators.length + aggregate] as Collector
   }
 
-  /** Whether its keys are identical to those that were just computed. Equal objects may not be. */
+  /** Compares with `===`, so it can return false for equal objects and NaN. Callers then use the map. */
   #hasCurrentKeys(group: Group): boolean {
     const values = this.#values
-    const start = group * values.length
-    for (let i = 0; i < values.length; i++) if (this.#keys[start + i] !== values[i]) return false
+    for (let i = 0; i < values.length; i++) if (this.#key(group, i) !== values[i]) return false
     return true
   }
 
@@ -223,9 +226,10 @@ export class HashAggregate implements Operator {
   /** Creates the group for the keys that were just computed. */
   #newGroup(): Group {
     const { accumulators } = this.#grouped
+    const values = this.#values
     const collectorBytes = COLLECTOR_BYTES * accumulators.length
-    this.#context.memory.take(GROUP_BYTES + sizeOfValues(this.#values) + collectorBytes, 'GROUP BY')
-    for (const value of this.#values) this.#keys.push(retainValue(value))
+    this.#context.memory.take(GROUP_BYTES + sizeOfValues(values) + collectorBytes, 'GROUP BY')
+    this.#keys.push(values.length === 1 ? retainValue(values[0] as Value) : values.map(retainValue))
     for (const accumulator of accumulators) this.#collectors.push(accumulator.start())
     const group = this.#bytes.push(collectorBytes) - 1
     this.#accountMemory(group)
@@ -262,7 +266,7 @@ export class HashAggregate implements Operator {
       this.#at++
       this.#context.frame.context.beginRow?.()
       const values = new Array<Value>(keys.length + all.length)
-      for (let i = 0; i < keys.length; i++) values[i] = this.#keys[group * keys.length + i] as Value
+      for (let i = 0; i < keys.length; i++) values[i] = this.#key(group, i)
       for (let i = 0; i < all.length; i++) values[keys.length + i] = this.#collector(group, i).result()
       row.values = values
       const goesOn = this.#next.add(row)
