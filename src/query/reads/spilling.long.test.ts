@@ -4,6 +4,7 @@ import { afterEach, before, type TestContext, test } from 'node:test'
 import { PoolClaim } from '../../api/account-pool.ts'
 import { codedError } from '../../lib/coded-error.ts'
 import { limits } from '../../protocol/limits.ts'
+import { hashOfKey } from '../../sql/executor/spill/key-hash.ts'
 import { eventually } from '../../testing/frontends/frontend-fixture.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { TYPE_SAMPLES } from '../../testing/postgres/type-samples.ts'
@@ -82,6 +83,14 @@ test('O14: groups see their rows in order, and set operations count duplicates',
     ),
   ])
     await assertSameWhenSpilled(text)
+})
+
+test('O14: different keys with the same hash stay in separate groups', async () => {
+  const [first, second] = ['plumless'.padStart(60), 'buckeroo'.padStart(60)]
+  assert.equal(hashOfKey(first), hashOfKey(second))
+  const key = `CASE WHEN id = 1 THEN 'resident' WHEN id % 2 = 0 THEN '${first}' ELSE '${second}' END`
+  for (const keys of [key, `id / 10, ${key}`])
+    await assertSameWhenSpilled(`SELECT ${keys}, array_agg(id) FROM t WHERE id < 30 GROUP BY ${keys}`, [1])
 })
 
 test('O14: all types of join handle NULLs, frequent keys and conditions', async () => {
