@@ -43,7 +43,10 @@ export function compileGrouping(
 /** The position of a group in the order of first appearance. */
 type Group = number
 
-/** The memory of a group, without its keys. Both sizes can fail a statement at apply, so all versions must agree. */
+/**
+ * The memory of a group, without its keys. This and COLLECTOR_BYTES decide whether a statement fails at apply, so all
+ * versions must agree on them.
+ */
 const GROUP_BYTES = 96
 /** The memory of a collector, without what it holds. */
 const COLLECTOR_BYTES = 128
@@ -72,7 +75,7 @@ export class HashAggregate implements Operator {
   readonly #context: RunContext
   readonly #next: Operator<ComputedRow>
   readonly #groups = new GrowingMap<HashKey, Group>()
-  /** For each group, its only key or the list of its keys. Every object per group burdens the garbage collector. */
+  /** The keys of each group. A single key has no list, which saves the garbage collector one object per group. */
   readonly #keys: Value[] = []
   /** The collectors of one group after another. Those of a group are null once its row is emitted. */
   readonly #collectors: (Collector | null)[] = []
