@@ -4,7 +4,7 @@
  */
 import { crc32 as nativeCrc32 } from 'node:zlib'
 
-/** The checksum of `bytes` or of a string's UTF-8, continued from (or salted with) `seed`; an unsigned 32-bit integer. */
+/** The unsigned 32-bit checksum of `bytes` or of a string's UTF-8, continued from (or salted with) `seed`. */
 export function crc32(bytes: Uint8Array | string, seed = 0): number {
   return nativeCrc32(bytes, seed)
 }

@@ -1,7 +1,7 @@
 /** Resource samples of the soak scenario, and the comparison of early with late ones. */
 import { fileURLToPath } from 'node:url'
-import { exposeGc } from '../../server/gc-tuning.ts'
 import { readMetrics } from '../clients/metrics-text.ts'
+import { collectGarbage } from '../garbage.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 import { cpuUs, summarize } from '../processes/statistics.ts'
 import { until } from '../processes/wait.ts'
@@ -30,7 +30,7 @@ export type SoakSample = Readonly<Record<string, number>>
 /** Measures the node during `period`, which returns the number of steps that the clients have made in it. */
 export async function takeSample(node: NodeProcess, period: () => Promise<number>): Promise<SoakSample> {
   // V8 would otherwise run a full GC of the clients in about every other period, which adds a third to their CPU time.
-  exposeGc()()
+  collectGarbage()
   const before = await readMetrics(node)
   const clientUs = cpuUs([process.pid])
   const steps = await period()
