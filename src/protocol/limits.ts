@@ -307,7 +307,7 @@ export const limits = {
   sqlReferences: 2_000,
   /** Actions in one ALTER TABLE. */
   sqlAlterActions: 5_000,
-  /** Characters in the name of a namespace, table, column, index or constraint. */
+  /** Characters in the name of a namespace, table, column, index or constraint. `postgres` cuts names at 63 bytes. */
   sqlNameLength: 64,
   /** Finished jobs shown in system.jobs. The oldest are evicted. */
   sqlJobs: 1_000,
@@ -386,7 +386,7 @@ export const limits = {
   sqlHolderLocks: 20_000, // P13
   /** The same limit on their size. A lock counts as its key plus about 130 bytes. */
   sqlHolderLockBytes: 4 * MiB, // P13
-  /** Size of the SQL locks of one account with the role `user`. */
+  /** Size of the SQL locks of one account with the role `user`, unless it has CONNECT on a database. */
   sqlUserLockBytes: MiB, // P13
   /** Size of all SQL locks at which transactions with many locks take turns. The role `user` gets three quarters. */
   sqlLockTableBytes: 16 * MiB, // P13
