@@ -388,7 +388,7 @@ export const limits = {
   sqlHolderLockBytes: 4 * MiB, // P13
   /** Size of the SQL locks of one account with the role `user`, unless it has CONNECT on a database. */
   sqlUserLockBytes: MiB, // P13
-  /** Size of all SQL locks at which transactions with many locks take turns. A `user` without CONNECT stops at 75%. */
+  /** Size of all SQL locks at which holders of many locks take turns. `user` accounts without CONNECT share 75%. */
   sqlLockTableBytes: 16 * MiB, // P13
   /** How long the SQL locks of a node's clients outlast the last sign of life from that node. */
   sqlHolderLeaseMs: 10_000, // P18
