@@ -377,3 +377,25 @@ CREATE TABLE carton (kind text, size bigint, code char(3), CHECK (kind ~ 'a' AND
 ALTER TABLE carton ALTER size TYPE int, ALTER code TYPE varchar;
 INSERT INTO carton VALUES ('a', 5000000, 'ab ');
 --> INSERT 0 1
+-- A constant in a later argument of CASE is not folded, and would be converted in the session's zone too.
+SET TimeZone = 'Asia/Tokyo';
+CREATE DOMAIN local_time AS timestamp;
+CREATE DOMAIN instant AS timestamptz;
+CREATE TABLE picking (kind text, a timestamp CHECK (CASE WHEN kind ~ 'a' THEN a >= '2020-01-01' END), b timestamp, c timestamp, d timestamp, e timestamptz);
+CREATE UNIQUE INDEX ON picking (kind) WHERE CASE WHEN kind ~ 'a' THEN b >= '2020-01-01' END;
+CREATE UNIQUE INDEX ON picking (kind) WHERE kind ~ 'a' AND c = '2020-01-01'::local_time;
+CREATE UNIQUE INDEX ON picking (coalesce(d, '2020-01-01')) WHERE kind ~ 'a';
+CREATE INDEX ON picking (kind) WHERE kind ~ 'a' AND e = '2020-01-01'::instant;
+ALTER TABLE picking ALTER b TYPE timestamptz;
+--> error 42P17
+ALTER TABLE picking ALTER c TYPE timestamptz;
+--> error 42P17
+ALTER TABLE picking ALTER d TYPE timestamptz;
+--> error 42P17
+ALTER TABLE picking ALTER kind TYPE varchar(20);
+ALTER TABLE picking ALTER a TYPE timestamptz;
+INSERT INTO picking (kind, a) VALUES ('a', '2020-01-01 05:00');
+--> INSERT 0 1
+INSERT INTO picking (kind, a, d) VALUES ('aa', '2019-12-31 23:00', '2021-01-01');
+--> error 23514
+RESET TimeZone;

@@ -171,7 +171,7 @@ export function hasBecomeMutable(stored: StoredGatewayExpression, inputs: Statem
   const { expression } = bindGateway(stored, inputs)
   const zoned = bindGateway(asMutable(stored), inOtherZone(inputs)).expression
   // Constants are already folded, so only their values show that they were converted in a zone.
-  const usesZone = instantsIn(expression) !== instantsIn(zoned) || usesSessionZone(hoist(zoned, []))
+  const usesZone = instantsIn(expression) !== instantsIn(zoned) || convertsInZone(zoned)
   return hasMutableBuiltIn(expression) || usesLabels(expression) || usesZone
 }
 
@@ -262,20 +262,23 @@ function dependsOnZone(bindWith: (inputs: StatementInputs) => Expression, inputs
   return usesSessionZone(hoist(bindWith(inOtherZone(inputs)), []))
 }
 
-/** Whether folding would fix a conversion in the author's zone. Only a literal is meant to be read in that zone. */
+/** Whether folding would fix a conversion in the author's zone. */
 function hasZonedConstant(
   bindWith: (inputs: StatementInputs) => Expression,
   inputs: StatementInputs,
 ): boolean {
   const constants: Expression[] = []
   hoist(bindWith(inOtherZone(inputs)), constants)
-  return constants.some((constant) =>
-    usesSessionZone(
-      rewriteExpression(constant, (part) =>
-        part.kind === 'call' && part.args[0]?.type.kind === 'unknown' && isLiteral(part)
-          ? { kind: 'constant', type: part.type, value: null }
-          : null,
-      ),
+  return constants.some(convertsInZone)
+}
+
+/** Like usesSessionZone(), but an untyped literal does not count, because it is meant to be read in its author's zone. */
+function convertsInZone(expression: Expression): boolean {
+  return usesSessionZone(
+    rewriteExpression(expression, (part) =>
+      part.kind === 'call' && part.args[0]?.type.kind === 'unknown' && isLiteral(part)
+        ? { kind: 'constant', type: part.type, value: null }
+        : null,
     ),
   )
 }
