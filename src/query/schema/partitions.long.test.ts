@@ -354,6 +354,11 @@ test('P17, F23: partitions that have changed since the snapshot cannot be altere
       'CREATE INDEX ON low (n)',
       '40001',
     ],
+    [
+      'CREATE UNIQUE INDEX ON t (id, n)',
+      'ALTER TABLE t DETACH PARTITION high; INSERT INTO t VALUES (2) ON CONFLICT (id, n) DO NOTHING',
+      '40001',
+    ],
     ['INSERT INTO t VALUES (2)', 'ALTER TABLE t ADD d int DEFAULT 7', '1,0,7'],
   ] as const) {
     const session = await sessionWith('INSERT INTO t VALUES (1)')

@@ -326,8 +326,8 @@ function assignedCell(
 
 function arbiterIn({ indexes }: TableDefinition, arbiter: number): number {
   if (arbiter === ANY_CONSTRAINT || arbiter === PRIMARY_KEY) return arbiter
-  return must(
-    indexes.find(({ parentIndex }) => parentIndex === arbiter),
-    'index of a partition',
-  ).id
+  const index = indexes.find(({ parentIndex }) => parentIndex === arbiter)
+  // F23: a transaction that has changed the parent sees its newest indexes, but the partitions of its snapshot.
+  if (index === undefined) throw new SqlFailure('CONCURRENT_UPDATE', ['schema change'])
+  return index.id
 }
