@@ -160,6 +160,7 @@ export class ConnectionRun implements StatementRun {
     this.#heldInputs?.release()
     this.#control.isDropped = true
     if (this.#running > 0) this.#control.cancel(new SqlFailure('CANCELED'))
+    this.#control.onDrop?.()
   }
 
   /** Fails a read at once, whatever it is waiting for. */

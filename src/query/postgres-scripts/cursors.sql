@@ -169,3 +169,21 @@ DECLARE writing CURSOR WITH HOLD FOR WITH d AS (DELETE FROM guarded RETURNING id
 --> error 0A000
 DECLARE locking CURSOR WITH HOLD FOR SELECT * FROM guarded FOR UPDATE;
 --> error 0A000
+
+-- A cursor WITH HOLD has no transaction lock after its transaction.
+BEGIN;
+DECLARE locking CURSOR WITH HOLD FOR SELECT pg_try_advisory_xact_lock(n) FROM generate_series(1, 3) n;
+COMMIT;
+FETCH 2 locking;
+--> pg_try_advisory_xact_lock boolean
+--> t
+--> t
+DECLARE alone CURSOR WITH HOLD FOR SELECT pg_try_advisory_xact_lock(n) FROM generate_series(4, 6) n;
+FETCH 2 alone;
+--> pg_try_advisory_xact_lock boolean
+--> t
+--> t
+SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid();
+--> count bigint
+--> 0
+CLOSE ALL;

@@ -1,5 +1,6 @@
 /** EffectfulQuery: gives a query its sequences and advisory locks (F4), and cleans up after them when it ends. */
 
+import { SEQUENCE_LOCKS_LEVEL } from '../../engine/level.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
 import type { QueryPlan } from '../../sql/planner/plan.ts'
@@ -49,6 +50,7 @@ export class EffectfulQuery {
     }
     const requests = this.#requests
     requests.failure = null
+    this.#call.control.onDrop = () => this.#releaseLocks(() => {})
     query(this.#onAttempt, (own) =>
       requests.close(() =>
         this.#sequences.returnUnused(() => {
@@ -71,8 +73,9 @@ export class EffectfulQuery {
   }
 
   #end(outcome: StatementOutcome, done: StatementCallback): void {
-    const { transaction, session } = this.#call
+    const { control } = this.#call
     const locks = this.#locks
+    control.onDrop = null
     this.#context.waitingSequences = undefined
     this.#context.advisoryLocks = undefined
     // As in PostgreSQL, a query that fails keeps its session locks. One that may be repeated must not have them twice.
@@ -81,12 +84,19 @@ export class EffectfulQuery {
     const isStuck = outcome.kind === 'again' && locks?.hasUnlocked
     const answer = (): void =>
       done(isStuck ? failed(new SqlFailure('CONCURRENT_UPDATE', ['schema change'])) : outcome)
-    const release = (): void =>
-      (transaction ?? session.transaction) === null && session.holder !== null
-        ? session.holder.release(0, answer)
-        : answer()
+    // P13: by now, the locks of a dropped query's session are those of later statements.
+    const release = (): void => (control.isDropped ? answer() : this.#releaseLocks(answer))
     if (locks === undefined) release()
     else locks.close(release)
+  }
+
+  /** Outside a transaction, the query's transaction locks end with it. */
+  #releaseLocks(done: () => void): void {
+    const { transaction, session, control, environment } = this.#call
+    // P6: a cursor WITH HOLD has none, and may end while another statement is running.
+    const hasNone = control.output?.isHoldable && environment.clusterVersion >= SEQUENCE_LOCKS_LEVEL
+    if (hasNone || (transaction ?? session.transaction) !== null || session.holder === null) done()
+    else session.holder.release(0, done)
   }
 }
 

@@ -72,6 +72,8 @@ export class RunControl {
   mustRewrite = false
   /** The client has closed the cursor, portal or connection, and wants no more results. */
   isDropped = false
+  /** Called when it does so. The statement ends later, when the next one may already be running. */
+  onDrop: (() => void) | null = null
   /** How long pg_sleep() has asked the query to pause. The query's task resets it. */
   sleepMs = 0
   /** The receiver of the rows that the current statement streams, if it does. */

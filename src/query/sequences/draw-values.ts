@@ -195,8 +195,9 @@ function sendDraw(
   // The session's holder is in the shard. No holder of the meta group waits for that, so there can be no deadlock.
   else if ((call.transaction?.host ?? host) !== host) newHolder(host, call.session).write(call, command, done)
   else if (hasLocksIn(host, call)) drawKeepingOtherLocks(host, call, command, locks, done)
-  // CLOSE does not wait for the cursor's last draw, which must not release the locks of later statements.
-  else if (isHeldCursor(call)) newHolder(host, call.session).write(call, command, done, firstLocks)
+  // Nothing waits for the last draw of a closed cursor or portal, which must not release the locks of later statements.
+  else if (isHeldCursor(call) || call.control.isDropped)
+    newHolder(host, call.session).write(call, command, done, firstLocks)
   else if (firstLocks === undefined) sendWrite(host, call, command, done)
   else holderOf(host, call.session).write(call, command, done, firstLocks)
 }

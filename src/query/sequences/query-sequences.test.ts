@@ -91,3 +91,60 @@ test('P6: a cursor WITH HOLD keeps no lock that it has waited for, even if its s
   assert.equal(answerText(await fetched), '3000')
   assert.equal(answerText(await other.query("SELECT string_agg(locktype, ' ') FROM pg_locks")), 'advisory')
 })
+
+const MANY_VALUES = "SELECT nextval('s') FROM generate_series(1, 9000)"
+
+/** The types of all locks while `session` has an advisory lock that it requested just after `drop`. */
+async function locksAfter(session: LocalSession, drop: () => unknown): Promise<string> {
+  const { executor } = session.node
+  const connection = await session.connection()
+  const output = new RecordedOutput(connection)
+  output.limit = 1
+  // The dropped query ends only when it has given back its unused values.
+  executor.isHolding = true
+  drop()
+  while (executor.held === 0) await tick()
+  executor.isHolding = false
+  connection.query(
+    'SELECT pg_advisory_xact_lock(7) UNION ALL SELECT NULL FROM generate_series(1, 9000)',
+    output,
+  )
+  // The request may queue behind the held command, so there is no grant to wait for.
+  for (let step = 0; step < 10; step++) await tick()
+  executor.release()
+  while (!output.isFull) await tick()
+  const other = new LocalSession(session.node, { processId: 2 })
+  return answerText(await other.query("SELECT string_agg(locktype, ' ') FROM pg_locks"))
+}
+
+test('P13: closing a cursor WITH HOLD releases no lock of the next statement', async () => {
+  const session = new LocalSession()
+  for (const text of ['CREATE SEQUENCE s', `DECLARE c CURSOR WITH HOLD FOR ${MANY_VALUES}`, 'FETCH 2 c'])
+    await session.query(text)
+  assert.equal(await locksAfter(session, () => session.query('CLOSE c')), 'advisory')
+})
+
+test('P13: a query that is dropped releases its own locks, and none of the next statement', async () => {
+  const session = new LocalSession()
+  await session.query('CREATE SEQUENCE s')
+  const connection = await session.connection()
+  const output = new RecordedOutput(connection)
+  output.limit = 2
+  const run = connection.query(MANY_VALUES, output)
+  while (!output.isFull) await tick()
+  assert.equal(await locksAfter(session, () => run.drop()), 'advisory')
+})
+
+for (const isInBlock of [false, true])
+  test(`F4: the unused values of a cursor WITH HOLD${isInBlock ? ' from a block' : ''} delay no statement`, async () => {
+    const session = new LocalSession()
+    await session.query('CREATE SEQUENCE s')
+    const start = [`DECLARE c CURSOR WITH HOLD FOR ${MANY_VALUES}`, 'FETCH 2 c']
+    for (const text of isInBlock ? ['BEGIN', ...start, 'COMMIT'] : start) await session.query(text)
+    await new LocalSession(session.node, { processId: 2 }).query('BEGIN; ALTER SEQUENCE s RESTART')
+    let answer = ''
+    session.query('SELECT pg_try_advisory_lock(4)').then((given) => (answer = answerText(given)))
+    while (answer === '' && !session.node.executor.engine.locks.holders().some(({ waiting }) => waiting))
+      await tick()
+    assert.equal(answer, 't')
+  })
