@@ -6,6 +6,8 @@ export interface ErrorCause {
   readonly name: SqlErrorName | undefined
   /** For NOT_SUPPORTED: what is not supported. */
   readonly feature?: string | undefined
+  /** For a violated constraint: the schema of its table. */
+  readonly schema?: string | undefined
 }
 
 /** Releases up to cluster version 16 send only the message. */
@@ -17,7 +19,8 @@ const OLDER_MESSAGES: readonly (readonly [SqlErrorName, RegExp])[] = [
 ]
 
 export function causeOf({ cause, message }: Pick<SqlApiError, 'cause' | 'message'>): ErrorCause {
-  if (cause !== undefined) return { name: errorNameOf(cause.number), feature: cause.feature }
+  if (cause !== undefined)
+    return { name: errorNameOf(cause.number), feature: cause.feature, schema: cause.schema }
   const [name, pattern] = OLDER_MESSAGES.find(([, each]) => each.test(message)) ?? []
   return { name, feature: pattern?.exec(message)?.[1] }
 }

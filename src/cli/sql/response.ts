@@ -26,7 +26,11 @@ export interface SqlApiError {
   readonly context?: string
   readonly sqlstate?: string
   /** Read it with causeOf(), because older nodes leave it out. */
-  readonly cause?: { readonly number: number; readonly feature?: string | undefined }
+  readonly cause?: {
+    readonly number: number
+    readonly feature?: string | undefined
+    readonly schema?: string | undefined
+  }
   readonly line?: number
   readonly column?: number
   /** Older nodes leave it out. */

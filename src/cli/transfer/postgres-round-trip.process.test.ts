@@ -130,12 +130,15 @@ test('F14: an import skips the duplicates of a deferrable constraint, but not th
     assert.deepEqual([errorsOf(summary), summary.written, summary.skipped], [[], 2, 2])
   }
   await run(
-    `CREATE TABLE booked (n int UNIQUE);
-    CREATE FUNCTION book() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO booked VALUES (1); RETURN NEW; END';
+    `CREATE SCHEMA booked;
+    CREATE TABLE booked.seats (n int UNIQUE);
+    CREATE FUNCTION book() RETURNS trigger LANGUAGE plpgsql
+      AS 'BEGIN INSERT INTO booked.seats VALUES (1); RETURN NEW; END';
     CREATE TRIGGER book AFTER INSERT ON seats FOR EACH ROW EXECUTE FUNCTION book()`,
     POSTGRES,
   )
-  assert.match(`${errorsOf(await load('7,7,\n8,8,\n'))}`, /booked/)
+  // Both tables have a constraint of this name.
+  assert.match(`${errorsOf(await load('7,7,\n8,8,\n'))}`, /seats_n_key/)
 })
 
 test('F14: an import skips other duplicates in a table with a deferrable constraint too', async () => {

@@ -1,5 +1,6 @@
 /** The row import pipeline: loads CSV, JSON Lines or Parquet into a table. */
 
+import { schemaOf } from '../../../engine/write-plans/violations.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { printName } from '../../../sql/names/print-name.ts'
 import { printText } from '../../../sql/printer/expression.ts'
@@ -197,8 +198,9 @@ class InsertSink implements ImportSink<TableRow> {
       this.#uncovered = (results[0]?.rows ?? []).map(([name]) => `${name}`)
       if (cause.name === 'DEFERRABLE_ARBITER') return this.send(rows)
     }
-    if (rows.length > 1 || !this.#uncovered.some((name) => message.includes(`constraint "${name}"`)))
-      return null
+    // The name of an index is unique only within its schema.
+    if (rows.length > 1 || cause.schema !== schemaOf(this.#table.namespace)) return null
+    if (!this.#uncovered.some((name) => message.includes(`constraint "${name}"`))) return null
     this.#task.tally.skipped++
     return { done: 1, refusal: null }
   }

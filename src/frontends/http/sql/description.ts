@@ -32,7 +32,7 @@ const problem: JsonSchema = {
       details: text,
       hint: text,
       context: text,
-      cause: object({ number: count, feature: text }, ['number']),
+      cause: object({ number: count, feature: text, schema: text }, ['number']),
       sqlstate: text,
       line: count,
       column: count,

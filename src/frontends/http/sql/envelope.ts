@@ -24,8 +24,15 @@ export interface EnvelopeError {
   readonly hint?: string | undefined
   /** The routines that were running, each on a line, the innermost one first. */
   readonly context?: string | undefined
-  /** The number of the error, or of the one that it reports. `feature` is what is not supported. */
-  readonly cause?: { readonly number: number; readonly feature?: string | undefined }
+  /**
+   * The number of the error, or of the one that it reports. `feature` is what is not supported, and `schema` is that of
+   * the table whose constraint is violated.
+   */
+  readonly cause?: {
+    readonly number: number
+    readonly feature?: string | undefined
+    readonly schema?: string | undefined
+  }
   /** PostgreSQL's five-character SQLSTATE. */
   readonly sqlstate?: string | undefined
   /** The position of the error in the text, 1-based. Columns count characters. */

@@ -150,7 +150,7 @@ function sqlFailure(
       message: `${prefix}${message}`,
       details: text,
       hint: hint === '' ? undefined : hint,
-      cause: { number: cause.form.number, feature: cause.feature },
+      cause: { number: cause.form.number, feature: cause.feature, schema: cause.fields.schema },
       sqlstate: report?.code ?? form.state,
       context: report?.context,
       line: position?.line,
