@@ -113,3 +113,46 @@ SELECT indexdef FROM pg_indexes WHERE tablename LIKE 'visit%' ORDER BY 1;
 --> CREATE UNIQUE INDEX visit_2_day_who_key ON public.visit_2 USING btree (day, who)
 --> CREATE UNIQUE INDEX visit_2_day_who_key1 ON public.visit_2 USING btree (day, who) NULLS NOT DISTINCT
 --> CREATE UNIQUE INDEX visit_day_who_key ON ONLY public.visit USING btree (day, who) NULLS NOT DISTINCT
+
+-- Of two indexes on the same keys, only the one with NULLS NOT DISTINCT finds a conflict of NULLs.
+CREATE TABLE stricter (id int PRIMARY KEY, a int UNIQUE, n int DEFAULT 0);
+CREATE UNIQUE INDEX ON stricter (a) NULLS NOT DISTINCT;
+INSERT INTO stricter VALUES (1, NULL), (2, 2);
+--> INSERT 0 2
+INSERT INTO stricter VALUES (3, NULL), (4, 2) ON CONFLICT (a) DO NOTHING;
+--> INSERT 0 0
+INSERT INTO stricter VALUES (3, NULL), (4, 2) ON CONFLICT (a) DO UPDATE SET n = stricter.n + 1 RETURNING *;
+--> id integer | a integer | n integer
+--> 1 | NULL | 1
+--> 2 | 2 | 1
+
+-- An existing index cannot get the clause.
+CREATE UNIQUE INDEX stricter_id ON stricter (id);
+ALTER TABLE stricter ADD UNIQUE NULLS NOT DISTINCT USING INDEX stricter_id;
+--> error 42601
+
+-- The keys that LIKE copies are not merged with others.
+CREATE TABLE original (a int PRIMARY KEY, b int UNIQUE);
+ALTER TABLE original ADD UNIQUE (b);
+CREATE TABLE alike (LIKE original INCLUDING ALL, CONSTRAINT own UNIQUE (a), UNIQUE NULLS NOT DISTINCT (b));
+SELECT conname, pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'alike'::regclass ORDER BY 1;
+--> conname name | pg_get_constraintdef text
+--> alike_b_key | UNIQUE NULLS NOT DISTINCT (b)
+--> alike_b_key1 | UNIQUE (b)
+--> alike_b_key2 | UNIQUE (b)
+--> alike_pkey | PRIMARY KEY (a)
+--> own | UNIQUE (a)
+ALTER TABLE alike DROP CONSTRAINT own;
+INSERT INTO alike VALUES (1, 1), (1, 2);
+--> error 23505
+
+-- One column can declare several keys.
+CREATE TABLE twice (a int CONSTRAINT a_strict UNIQUE NULLS NOT DISTINCT CONSTRAINT a_late UNIQUE DEFERRABLE, b int UNIQUE UNIQUE);
+ALTER TABLE twice ADD c int PRIMARY KEY CONSTRAINT c_key UNIQUE, ADD d int UNIQUE UNIQUE;
+SELECT conname, pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'twice'::regclass ORDER BY 1;
+--> conname name | pg_get_constraintdef text
+--> a_late | UNIQUE (a) DEFERRABLE
+--> a_strict | UNIQUE NULLS NOT DISTINCT (a)
+--> c_key | PRIMARY KEY (c)
+--> twice_b_key | UNIQUE (b)
+--> twice_d_key | UNIQUE (d)

@@ -154,7 +154,7 @@ function repeatedChange(
           ['adding a serial or identity column to a table that has partitions', 'use DEFAULT nextval(…)'],
           change.at,
         )
-      return { ...change, column: { ...change.column, isPrimaryKey: false, isUnique: false, checks: [] } }
+      return { ...change, column: { ...change.column, isPrimaryKey: false, uniqueKeys: [], checks: [] } }
     case 'drop constraint':
     case 'rename constraint':
     case 'validate constraint':

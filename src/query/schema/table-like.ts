@@ -25,12 +25,14 @@ export function createTableLike(
   done: StatementCallback,
 ): void {
   let { text } = call.parsed
+  const keyTexts: string[] = []
   const indexTexts: string[] = []
   for (const like of likes.toReversed()) {
-    const { elements, indexes } = expansionOf(call, like)
+    const { elements, keys, indexes } = expansionOf(call, like)
+    keyTexts.unshift(...keys)
     indexTexts.unshift(...indexes)
     text = text.slice(0, like.start) + elements.join(', ') + text.slice(like.end)
-    if (text.length + indexTexts.join('').length > limits.sqlBytes)
+    if (text.length + keyTexts.join('').length + indexTexts.join('').length > limits.sqlBytes)
       throw new SqlFailure('STATEMENT_TOO_LONG', [`${limits.sqlBytes}`])
   }
   try {
@@ -43,7 +45,10 @@ export function createTableLike(
       for (const literal of index.literals) literals.push(literal)
       return withLiteralsFrom(first, index.statement)
     })
-    const statement = { ...parsed.statement, indexes } as CreateTableSyntax
+    // As in PostgreSQL, the copied keys are not merged with equal ones, so they stay apart from those of the text.
+    const [keys] = parse(`CREATE TABLE copied (${keyTexts.join(', ')})`, 'postgres') as [ParsedStatement]
+    const copiedKeys = (keys.statement as CreateTableSyntax).constraints
+    const statement = { ...parsed.statement, copiedKeys, indexes } as CreateTableSyntax
     createTable(host, { ...call, parsed: { ...parsed, literals } }, statement, done)
   } catch (error) {
     // A position in the expanded text means nothing to the client.
@@ -62,14 +67,14 @@ function withLiteralsFrom(first: number, node: unknown): unknown {
 function expansionOf(
   call: StatementCall,
   like: LikeSyntax,
-): Record<'elements' | 'indexes', readonly string[]> {
+): Record<'elements' | 'keys' | 'indexes', readonly string[]> {
   const { definitions, environment } = call
   const { name, at } = like.table
   const source = findRelation(call, like.table)
   const printer = new DdlPrinter(definitions, 'postgres', environment.database)
   if (isTable(source)) {
     const ddl = new TableDdl(printer, source, ownedSequences(definitions, source))
-    const indexes = like.included.includes('indexes') ? ddl.indexes() : []
+    const [keys, indexes] = like.included.includes('indexes') ? [ddl.unnamedKeys(), ddl.indexes()] : [[], []]
     // The role `user` may not run CREATE INDEX either.
     if (
       indexes.length > 0 &&
@@ -77,11 +82,11 @@ function expansionOf(
       !usesGrantsIn(call.actor, environment)
     )
       throw new SqlFailure('NOT_PERMITTED', [`copy the indexes of table '${name}'`], at)
-    return { elements: ddl.likeElements(like), indexes }
+    return { elements: ddl.likeElements(like), keys, indexes }
   }
   if (source.kind !== 'view') throw new SqlFailure('WRONG_OBJECT_KIND', [name, 'a table or view', ''], at)
   if (like.included.includes('comments') && source.columns.some(({ comment }) => comment !== undefined))
     throw new SqlFailure('NOT_SUPPORTED', ['LIKE with comments', 'add EXCLUDING COMMENTS'], at)
   const elements = source.columns.map((column) => `${printName(column.name)} ${printer.type(column.type)}`)
-  return { elements, indexes: [] }
+  return { elements, keys: [], indexes: [] }
 }

@@ -72,8 +72,10 @@ export function arbiterOf(
   const matching = unique
     .map((index) => boundIndex(table, index, inputs))
     .filter((index) => hasKeys(index) && coversRows(index, conditions, holds))
-  // An index of all rows finds every conflict that a partial one on the same keys does.
-  const index = matching.find(({ predicate }) => predicate === undefined) ?? matching[0]
+  // An index of all rows finds the conflicts of the others on the same keys, but those of NULLs only if it has
+  // NULLS NOT DISTINCT.
+  const full = matching.filter(({ predicate }) => predicate === undefined)
+  const index = full.find(({ isNullUnique }) => isNullUnique) ?? full[0] ?? matching[0]
   if (index === undefined && isOptional) return ANY_CONSTRAINT
   if (index === undefined) throw new SqlFailure('NO_CONSTRAINT', [], at)
   if (index.predicate === undefined || matching.length === 1) return index.id

@@ -55,7 +55,7 @@ import {
   withoutField,
 } from './columns.ts'
 import { type TableDdlContext, withCheck, withConstraint } from './constraints.ts'
-import { columnConstraints, isSameTable } from './create-table.ts'
+import { columnConstraints, isSameTable, withoutRepeatedKeys } from './create-table.ts'
 import { isRelationName } from './default-names.ts'
 import { withDomainCopies, withoutDomainCopies } from './domain-columns.ts'
 import { withAlteredKey } from './foreign-keys.ts'
@@ -234,7 +234,8 @@ function addColumn(
   // The snapshot of another transaction may have rows that have been deleted since.
   const initial = ddl.hasRows || dialectOf(ddl) === 'postgres' ? value : null
   let altered = withGeneration({ ...table, columns: [...table.columns, { ...made, initial }] }, column, ddl)
-  for (const constraint of columnConstraints(column)) altered = withConstraint(altered, constraint, ddl)
+  for (const constraint of withoutRepeatedKeys(columnConstraints(column), dialectOf(ddl)))
+    altered = withConstraint(altered, constraint, ddl)
   return { table: altered, said: `ADD COLUMN ${made.name} ${columnTypeText(made)}` }
 }
 

@@ -1,5 +1,6 @@
 /** CREATE TABLE: builds the table definition. */
 
+import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { namedIn } from '../names/name-match.ts'
 import type { ColumnSyntax, ConstraintSyntax, CreateTableSyntax } from '../parser/syntax.ts'
@@ -49,7 +50,7 @@ export function newTable(
       )
     : newTableOptions(statement, kind, isPlain)
   const written = [...columns.flatMap(columnConstraints), ...constraints]
-  const all = dialect === 'postgres' ? withoutRepeatedKeys(written) : written
+  const all = [...withoutRepeatedKeys(written, dialect), ...(statement.copiedKeys ?? [])]
   const keys = all.filter(({ kind }) => kind === 'primary key')
   if (keys.length > 1) throw new SqlFailure('MULTIPLE_PRIMARY_KEYS', [], at)
   if (keys.length === 0 && !isLenient && kind !== 'stream') {
@@ -99,7 +100,11 @@ function isForeignKey({ kind }: ConstraintSyntax): boolean {
  * PostgreSQL builds one index for equal keys. It belongs to the primary key or else to the first of them, and takes the
  * first name that was given. Unlike there, keys with different names all stay, because an export declares them so.
  */
-function withoutRepeatedKeys(constraints: readonly ConstraintSyntax[]): readonly ConstraintSyntax[] {
+export function withoutRepeatedKeys(
+  constraints: readonly ConstraintSyntax[],
+  dialect: Dialect,
+): readonly ConstraintSyntax[] {
+  if (dialect === 'classic') return constraints
   const kept = constraints.map((constraint): ConstraintSyntax | null => constraint)
   const primary = constraints.findIndex(({ kind }) => kind === 'primary key')
   const firsts = new Map([[keyText(constraints[primary]), primary]])
@@ -145,20 +150,7 @@ export function isSameTable(a: TableDefinition, b: TableDefinition): boolean {
 
 /** The constraints in a column definition. */
 export function columnConstraints(column: ColumnSyntax): readonly ConstraintSyntax[] {
-  const {
-    name,
-    isPrimaryKey,
-    primaryKeyName,
-    isUnique,
-    uniqueName,
-    uniqueTiming: timing,
-    isNullUnique,
-    checks,
-    at,
-  } = column
-  const constraints: ConstraintSyntax[] = []
-  if (isPrimaryKey) constraints.push({ kind: 'primary key', name: primaryKeyName, columns: [name], at })
-  if (isUnique)
-    constraints.push({ kind: 'unique', name: uniqueName, columns: [name], timing, isNullUnique, at })
-  return [...constraints, ...checks]
+  const { name, isPrimaryKey, primaryKeyName, uniqueKeys, checks, at } = column
+  const primary = { kind: 'primary key', name: primaryKeyName, columns: [name], at } as const
+  return [...(isPrimaryKey ? [primary] : []), ...uniqueKeys, ...checks]
 }

@@ -33,6 +33,7 @@ export function parseColumnParts(
 ): ColumnSyntax {
   const { at } = name
   const checks: ConstraintSyntax[] = []
+  const uniqueKeys: ConstraintSyntax[] = []
   const column: Writable<ColumnSyntax> = {
     name,
     type,
@@ -40,9 +41,8 @@ export function parseColumnParts(
     default: null,
     defaultText: '',
     isPrimaryKey: false,
-    isUnique: false,
     primaryKeyName: '',
-    uniqueName: '',
+    uniqueKeys,
     identity: null,
     computed: null,
     isGenerated: SERIALS.has(type.name),
@@ -50,7 +50,7 @@ export function parseColumnParts(
     checks,
     at,
   }
-  while (parseColumnPart(reader, column, checks)) {}
+  while (parseColumnPart(reader, column, checks, uniqueKeys)) {}
   return column
 }
 
@@ -59,6 +59,7 @@ function parseColumnPart(
   reader: TokenReader,
   column: Writable<ColumnSyntax>,
   checks: ConstraintSyntax[],
+  uniqueKeys: ConstraintSyntax[],
 ): boolean {
   const { at } = reader
   const name = reader.take('constraint') ? reader.name('a constraint name').text : ''
@@ -88,14 +89,13 @@ function parseColumnPart(
       column.primaryKeyName = name
       if (reader.dialect === 'postgres') parseColumnKeyOptions(reader, false)
       return true
-    case 'unique':
+    case 'unique': {
       reader.advance()
-      Object.assign(column, parseNulls(reader))
-      column.isUnique = true
-      if (reader.dialect === 'classic') return true
-      column.uniqueName = name
-      column.uniqueTiming = parseColumnKeyOptions(reader, true)
+      const key = { kind: 'unique', columns: [column.name], ...parseNulls(reader), at: column.at } as const
+      if (reader.dialect === 'classic') uniqueKeys[0] = { ...key, name: '' }
+      else uniqueKeys.push({ ...key, name, timing: parseColumnKeyOptions(reader, true) })
       return true
+    }
     case 'auto_increment':
     case 'autoincrement':
       reader.advance()
@@ -257,9 +257,13 @@ function parseConstraintBody(reader: TokenReader, name: string, at: number): Con
       reader.advance()
       reader.expect('key')
       return { kind: 'primary key', name, ...parseKeyColumns(reader), at }
-    case 'unique':
+    case 'unique': {
       reader.advance()
-      return { kind: 'unique', name, ...parseNulls(reader), ...parseKeyColumns(reader), at }
+      const nulls = parseNulls(reader)
+      if (nulls.isNullUnique && reader.is('using'))
+        reader.fail('NULLS NOT DISTINCT requires a list of columns')
+      return { kind: 'unique', name, ...nulls, ...parseKeyColumns(reader), at }
+    }
     case 'check':
       return parseCheck(reader, name, at)
     case 'foreign': {

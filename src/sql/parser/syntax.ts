@@ -77,12 +77,9 @@ export interface ColumnSyntax extends Positioned {
   readonly default: ExpressionSyntax | null
   readonly defaultText: string
   readonly isPrimaryKey: boolean
-  readonly isUnique: boolean
-  /** The names that CONSTRAINT gives to these two; otherwise ''. */
+  /** The name that CONSTRAINT gives to the primary key; otherwise ''. */
   readonly primaryKeyName: string
-  readonly uniqueName: string
-  readonly uniqueTiming?: KeyTiming
-  readonly isNullUnique?: boolean
+  readonly uniqueKeys: readonly ConstraintSyntax[]
   /** The options of GENERATED … AS IDENTITY; null for other columns. */
   readonly identity: SequenceOptions | null
   /** GENERATED ALWAYS AS (…) STORED. */
@@ -135,7 +132,8 @@ export interface CreateTableSyntax extends Positioned {
   readonly partitionBy?: PartitionKeySyntax
   /** For PARTITION OF, whose own `columns` and `constraints` are empty. */
   readonly partitionOf?: PartitionOfSyntax
-  /** The indexes that LIKE copies, once it is expanded. They get new names. */
+  /** The keys and indexes that LIKE copies, once it is expanded. They get new names. */
+  readonly copiedKeys?: readonly ConstraintSyntax[]
   readonly indexes?: readonly Extract<StatementSyntax, { readonly kind: 'create index' }>[]
 }
 

@@ -109,7 +109,7 @@ function parseDomain(reader: TokenReader, at: number): StatementSyntax {
   const declaration = parseColumn(reader, { text: name.name, at: name.at })
   if (
     declaration.isPrimaryKey ||
-    declaration.isUnique ||
+    declaration.uniqueKeys.length > 0 ||
     declaration.isGenerated ||
     declaration.computed !== null
   )

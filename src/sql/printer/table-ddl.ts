@@ -84,11 +84,10 @@ export class TableDdl {
     return liveIndexes(this.#table).flatMap((index) => (this.#isConstraint(index) ? [] : this.#index(index)))
   }
 
-  /** The columns and constraints that LIKE copies. Throws SqlFailure for what a CREATE TABLE cannot declare. */
+  /** The columns and checks that LIKE copies. Throws SqlFailure for what a CREATE TABLE cannot declare. */
   likeElements({ included, table: { at } }: LikeSyntax): string[] {
     const table = this.#table
     const has = (option: string): boolean => included.includes(option)
-    const indexes = liveIndexes(table).filter((index) => has('indexes') && this.#isConstraint(index))
     if (has('comments') && this.comments().length > commentOn('', table.comment).length)
       throw new SqlFailure('NOT_SUPPORTED', ['LIKE with comments', 'add EXCLUDING COMMENTS'], at)
     const columns = liveColumns(table).map((original) => {
@@ -102,16 +101,21 @@ export class TableDdl {
       if (!has('identity') || identity === undefined || sequence === undefined) return text
       return `${text} GENERATED ${identity.toUpperCase()} AS IDENTITY (${sequenceOptionsText(sequence)})`
     })
-    const list = (ids: readonly number[]): string => ids.map((id) => this.#column(id)).join(', ')
     return [
       ...columns,
-      ...(has('indexes') && table.primaryKey.length > 0
-        ? [`PRIMARY KEY (${list(table.primaryKey)})${this.#include(table.primaryKeyIncluded)}`]
-        : []),
-      ...indexes.map((index) => this.#unique(index)),
       ...table.checks
         .filter(({ state }) => has('constraints') && state !== 'failed')
         .map(({ name, condition }) => `CONSTRAINT ${printName(name)} CHECK (${this.#expression(condition)})`),
+    ]
+  }
+
+  /** The primary key and the unique constraints, without their names. */
+  unnamedKeys(): string[] {
+    const table = this.#table
+    const primary = table.primaryKey.map((id) => this.#column(id)).join(', ')
+    return [
+      ...(primary === '' ? [] : [`PRIMARY KEY (${primary})${this.#include(table.primaryKeyIncluded)}`]),
+      ...liveIndexes(table).flatMap((index) => (this.#isConstraint(index) ? this.#unique(index) : [])),
     ]
   }
 

@@ -59,8 +59,17 @@ function referenceUses(constraints: readonly ConstraintSyntax[]): NamedUse[] {
  */
 function isExtension(change: TableChange): boolean {
   if (change.kind !== 'add column') return false
-  const { isNullable, isPrimaryKey, isUnique, isGenerated, computed, checks, default: value } = change.column
-  const isFree = isNullable !== false && !isPrimaryKey && !isUnique && !isGenerated && checks.length === 0
+  const {
+    isNullable,
+    isPrimaryKey,
+    uniqueKeys,
+    isGenerated,
+    computed,
+    checks,
+    default: value,
+  } = change.column
+  const isFree =
+    isNullable !== false && !isPrimaryKey && !isGenerated && uniqueKeys.length + checks.length === 0
   const constant = value?.kind === 'unary' ? value.operand : value
   return isFree && computed === null && (constant === null || constant.kind === 'literal')
 }
