@@ -17,7 +17,8 @@ test('an error has the same cause without its text as without its number', () =>
     [new SqlFailure('NOT_SUPPORTED', ['DEFERRABLE', '']), 'NOT_SUPPORTED', 'DEFERRABLE'],
   ] as const) {
     const error = sent(failure)
-    assert.deepEqual(causeOf({ ...error, message: '' }), { name, feature })
+    const schema = name === 'ORPHAN_ROW' ? 'public' : undefined
+    assert.deepEqual(causeOf({ ...error, message: '' }), { name, feature, schema })
     assert.deepEqual(causeOf({ message: error.message }), { name, feature })
   }
 })

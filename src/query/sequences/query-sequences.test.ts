@@ -136,7 +136,7 @@ test('P13: a query that is dropped releases its own locks, and none of the next 
 })
 
 for (const isInBlock of [false, true])
-  test(`F4: the unused values of a cursor WITH HOLD${isInBlock ? ' from a block' : ''} delay no statement`, async () => {
+  test(`F4: a cursor WITH HOLD${isInBlock ? ' from a block' : ''} delays no other statement`, async () => {
     const session = new LocalSession()
     await session.query('CREATE SEQUENCE s')
     const start = [`DECLARE c CURSOR WITH HOLD FOR ${MANY_VALUES}`, 'FETCH 2 c']

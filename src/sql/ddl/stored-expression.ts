@@ -272,7 +272,7 @@ function hasZonedConstant(
   return constants.some(convertsInZone)
 }
 
-/** Like usesSessionZone(), but an untyped literal does not count, because it is meant to be read in its author's zone. */
+/** Like usesSessionZone(), but ignores untyped literals, which are meant to be read in their author's zone. */
 function convertsInZone(expression: Expression): boolean {
   return usesSessionZone(
     rewriteExpression(expression, (part) =>
