@@ -156,3 +156,9 @@ SELECT conname, pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 't
 --> c_key | PRIMARY KEY (c)
 --> twice_b_key | UNIQUE (b)
 --> twice_d_key | UNIQUE (d)
+CREATE TABLE spread (a int, b int CONSTRAINT spread_b UNIQUE CONSTRAINT spread_b UNIQUE) PARTITION BY LIST (b);
+CREATE TABLE spread_rest PARTITION OF spread (a UNIQUE UNIQUE, UNIQUE (a)) DEFAULT;
+SELECT conname FROM pg_constraint WHERE conrelid = 'spread_rest'::regclass ORDER BY 1;
+--> conname name
+--> spread_rest_a_key
+--> spread_rest_b_key

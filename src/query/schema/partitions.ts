@@ -3,7 +3,7 @@
 import { must } from '../../lib/assert.ts'
 import { partitionMapOf } from '../../sql/binder/partition-map.ts'
 import { alteredTable } from '../../sql/ddl/alter-table.ts'
-import { columnConstraints } from '../../sql/ddl/create-table.ts'
+import { columnConstraints, withoutRepeatedKeys } from '../../sql/ddl/create-table.ts'
 import { isRelationName } from '../../sql/ddl/default-names.ts'
 import {
   checkBoundIsFree,
@@ -112,7 +112,10 @@ function changesOf({ columns, constraints }: PartitionOfSyntax): readonly TableC
     if (isNullable === false) changes.push({ kind: 'nullable', column, isNullable, at })
     if (value !== null) changes.push({ kind: 'default', column, value, text, at })
   }
-  for (const constraint of [...columns.flatMap(columnConstraints), ...constraints])
+  for (const constraint of withoutRepeatedKeys(
+    [...columns.flatMap(columnConstraints), ...constraints],
+    'postgres',
+  ))
     changes.push({ kind: 'add constraint', constraint, at: constraint.at })
   return changes
 }

@@ -114,7 +114,7 @@ export function withoutRepeatedKeys(
     const at = firsts.get(text) ?? -1
     const first = kept[at]
     if (!first) firsts.set(text, position)
-    else if (first.name === '' || constraint.name === '') {
+    else if (first.name === '' || constraint.name === '' || first.name === constraint.name) {
       kept[at] = { ...first, name: first.name || constraint.name }
       kept[position] = null
     }
