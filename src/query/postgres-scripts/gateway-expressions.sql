@@ -399,3 +399,12 @@ INSERT INTO picking (kind, a) VALUES ('a', '2020-01-01 05:00');
 INSERT INTO picking (kind, a, d) VALUES ('aa', '2019-12-31 23:00', '2021-01-01');
 --> error 23514
 RESET TimeZone;
+-- A new index or generated column cannot convert a constant in the session's zone either. A NULL needs no zone.
+CREATE UNIQUE INDEX ON picking (kind) WHERE kind ~ 'a' AND e >= date '2020-01-01';
+--> error 42P17
+ALTER TABLE picking ADD is_new boolean GENERATED ALWAYS AS (kind ~ 'a' AND e >= timestamp '2020-01-01') STORED;
+--> error 42P17
+CREATE INDEX ON picking (kind) WHERE kind ~ 'a' AND e >= '2020-01-01' AND e < timestamptz '2021-01-01';
+ALTER TABLE picking ADD f timestamp;
+CREATE INDEX ON picking (kind) WHERE (CASE WHEN kind ~ 'a' THEN f ELSE NULL::timestamp END) IS NOT NULL;
+ALTER TABLE picking ALTER f TYPE timestamptz;

@@ -36,7 +36,7 @@ import {
   tableScope,
 } from '../expression-binder/scope.ts'
 import { inSessionZone, usesSessionZone } from '../expression-binder/session-zone.ts'
-import { FUNCTION } from '../functions/function-numbers.ts'
+import { CASTS, FUNCTION } from '../functions/function-numbers.ts'
 import { functionOf } from '../functions/function-table.ts'
 import { STATEMENT_TIMESTAMP } from '../functions/postgres/connection.ts'
 import { SEQUENCE } from '../functions/postgres/sequence-numbers.ts'
@@ -163,6 +163,8 @@ export function storedComputation(
     throw notImmutable(what, syntax.at)
   if (isFrozen(stored.expression)) return stored
   if (what === 'topic filter') throw notFrozen(`the ${what}`, syntax.at)
+  // The text is bound again in UTC, so it cannot keep a conversion in its author's zone.
+  if (hasZonedConstant(bindWith, ddl.inputs)) throw notImmutable(what, syntax.at)
   return keepText({ written, bound, own, bindWith, table, what: `the ${what}`, isMutable: false }, ddl)
 }
 
@@ -272,15 +274,22 @@ function hasZonedConstant(
   return constants.some(convertsInZone)
 }
 
-/** Like usesSessionZone(), but ignores untyped literals, which are meant to be read in their author's zone. */
+/** Like usesSessionZone(), but ignores NULLs, and untyped literals, which are read in their author's zone. */
 function convertsInZone(expression: Expression): boolean {
   return usesSessionZone(
     rewriteExpression(expression, (part) =>
-      part.kind === 'call' && part.args[0]?.type.kind === 'unknown' && isLiteral(part)
+      isNullLiteral(part) ||
+      (part.kind === 'call' && part.args[0]?.type.kind === 'unknown' && isLiteral(part))
         ? { kind: 'constant', type: part.type, value: null }
         : null,
     ),
   )
+}
+
+/** NULL, with any number of casts. */
+function isNullLiteral(expression: Expression | undefined): boolean {
+  if (expression?.kind === 'call') return CASTS.has(expression.function) && isNullLiteral(expression.args[0])
+  return expression?.kind === 'constant' && expression.value === null
 }
 
 /** In UTC the binder leaves some conversions out, so the tests for them bind the expression in another zone. */
