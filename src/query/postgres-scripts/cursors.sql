@@ -187,3 +187,27 @@ SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_p
 --> count bigint
 --> 0
 CLOSE ALL;
+
+-- Nor does it touch its sequence afterward.
+BEGIN;
+CREATE SEQUENCE held_numbers;
+DECLARE numbers CURSOR WITH HOLD FOR SELECT nextval('held_numbers') FROM generate_series(1, 3000);
+COMMIT;
+FETCH ABSOLUTE 2000 numbers;
+--> nextval bigint
+--> 2000
+SELECT nextval('held_numbers');
+--> nextval bigint
+--> 3001
+BEGIN;
+DECLARE restarted CURSOR WITH HOLD FOR SELECT nextval('held_numbers') FROM generate_series(1, 3000);
+FETCH ABSOLUTE 1500 restarted;
+--> nextval bigint
+--> 4501
+ALTER SEQUENCE held_numbers RESTART 100000;
+CLOSE restarted;
+COMMIT;
+SELECT nextval('held_numbers');
+--> nextval bigint
+--> 100000
+CLOSE ALL;

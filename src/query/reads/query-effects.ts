@@ -1,6 +1,5 @@
 /** EffectfulQuery: gives a query its sequences and advisory locks (F4), and cleans up after them when it ends. */
 
-import { SEQUENCE_LOCKS_LEVEL } from '../../engine/level.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
 import type { QueryPlan } from '../../sql/planner/plan.ts'
@@ -34,6 +33,8 @@ export class EffectfulQuery {
 
   constructor(deps: ReadDeps, call: StatementCall, plan: QueryPlan, context: StatementContext) {
     const { host, reads } = deps
+    // F4: a cursor WITH HOLD must not draw or lock after its transaction, so it runs to its end and its rows wait.
+    if (call.control.output?.isHoldable) call.control.output = null
     this.#call = call
     this.#context = context
     this.#requests = new QueryRequests(reads.paused, call, this.#query)
@@ -92,10 +93,8 @@ export class EffectfulQuery {
 
   /** Outside a transaction, the query's transaction locks end with it. */
   #releaseLocks(done: () => void): void {
-    const { transaction, session, control, environment } = this.#call
-    // P6: a cursor WITH HOLD has none, and may end while another statement is running.
-    const hasNone = control.output?.isHoldable && environment.clusterVersion >= SEQUENCE_LOCKS_LEVEL
-    if (hasNone || (transaction ?? session.transaction) !== null || session.holder === null) done()
+    const { transaction, session } = this.#call
+    if ((transaction ?? session.transaction) !== null || session.holder === null) done()
     else session.holder.release(0, done)
   }
 }

@@ -488,3 +488,18 @@ test('Q14: a live query does not resume on a table that has replaced one of the 
     assert.deepEqual(subscribe(cluster, ann, 'tags', seq).events, ['RESUME_TOO_OLD'], kind)
   }
 })
+
+test('M16: a cursor that gives back sequence values after its commit leaves no lock in a shard', () => {
+  const { cluster, root, ann } = start(SHARDS, ['n1', 'n2', 'n3'])
+  succeed(
+    ann,
+    'INSERT INTO notes VALUES (1)',
+    'BEGIN',
+    "DECLARE c CURSOR FOR SELECT nextval('counted_id_seq') FROM generate_series(1, 9000)",
+    'FETCH 2 c',
+  )
+  cluster.pass(200)
+  succeed(ann, 'COMMIT; SELECT * FROM notes FOR UPDATE')
+  cluster.pass(200)
+  assert.equal(root.query('SELECT count(*) FROM pg_locks'), root.query('SELECT 0'))
+})

@@ -136,17 +136,12 @@ export function sequenceLocks({ transaction }: StatementCall, draws: readonly Se
 }
 
 /** M16: drawing fixes no home, so only a transaction that belongs to the meta group keeps the locks of sequences. */
-export function keepsSequenceLocks(call: StatementCall): boolean {
-  const { transaction, session } = call
-  if (transaction === null || isHeldCursor(call)) return false
+export function keepsSequenceLocks({ transaction, session, control }: StatementCall): boolean {
+  // A dropped query gives back its unused values later, when the session's holder may serve another transaction.
+  if (transaction === null || (control.isDropped && transaction.isEnded)) return false
   const { hasShards, meta } = transaction.host.hosts
   const mayMove = transaction === session.transaction && transaction.anchor === null
   return !hasShards || (transaction.host === meta && !mayMove)
-}
-
-/** A cursor WITH HOLD outside its transaction must keep no lock, because no commit would release it. */
-function isHeldCursor({ control, transaction }: StatementCall): boolean {
-  return control.output?.isHoldable === true && (transaction === null || transaction.isEnded)
 }
 
 /** An ordinary write would release the locks that the session has, such as an advisory lock of the same query. */
@@ -168,7 +163,7 @@ export function lockSequences(
   const { engineLevel } = host.group.state
   const isNeeded =
     keepsSequenceLocks(call) ||
-    (isStreamed && !isHeldCursor(call) && (call.transaction ?? call.session.transaction) === null) ||
+    (isStreamed && (call.transaction ?? call.session.transaction) === null) ||
     (engineLevel < SEQUENCE_LOCKS_LEVEL && hasLocksIn(host, call))
   if (!isNeeded || engineLevel < TRANSACTIONS_LEVEL) return done(null)
   const holder = holderOf(host, call.session)
@@ -194,27 +189,9 @@ function sendDraw(
   else if (keepsSequenceLocks(call)) holderOf(host, call.session).writeKeepingLocks(call, command, done)
   // The session's holder is in the shard. No holder of the meta group waits for that, so there can be no deadlock.
   else if ((call.transaction?.host ?? host) !== host) newHolder(host, call.session).write(call, command, done)
-  else if (hasLocksIn(host, call)) drawKeepingOtherLocks(host, call, command, locks, done)
-  // Nothing waits for the last draw of a closed cursor or portal, which must not release the locks of later statements.
-  else if (isHeldCursor(call) || call.control.isDropped)
-    newHolder(host, call.session).write(call, command, done, firstLocks)
+  else if (hasLocksIn(host, call)) holderOf(host, call.session).writeKeepingLocks(call, command, done)
+  // Nothing waits for the last draw of a dropped query, which must not release the locks of later statements.
+  else if (call.control.isDropped) newHolder(host, call.session).write(call, command, done, firstLocks)
   else if (firstLocks === undefined) sendWrite(host, call, command, done)
   else holderOf(host, call.session).write(call, command, done, firstLocks)
-}
-
-function drawKeepingOtherLocks(
-  host: QueryHost,
-  call: StatementCall,
-  command: Command,
-  locks: readonly LockRequest[],
-  done: HeldWriteDone,
-): void {
-  const holder = holderOf(host, call.session)
-  holder.writeKeepingLocks(call, command, (result) => {
-    // Outside a transaction, nothing else would release the locks that a cursor has waited for.
-    const mustRelease = isHeldCursor(call) && call.session.transaction === null
-    const taken = mustRelease ? locks.filter((lock) => holder.holds(lock)) : []
-    if (taken.length === 0) done(result)
-    else holder.releaseUnneeded(taken, () => done(result))
-  })
 }

@@ -78,61 +78,32 @@ for (const isInBlock of [false, true])
     assert.equal(answerText(await session.query('SELECT count(*) FROM pg_locks')), '0')
   })
 
-test('P6: a cursor WITH HOLD keeps no lock that it has waited for, even if its session has another', async () => {
-  const session = new LocalSession()
-  const other = new LocalSession(session.node, { processId: 2 })
-  await session.query('CREATE SEQUENCE s; SELECT pg_advisory_lock(1)')
-  await session.query("DECLARE c CURSOR WITH HOLD FOR SELECT nextval('s') FROM generate_series(1, 9000)")
-  await session.query('FETCH c')
-  await other.query('BEGIN; ALTER SEQUENCE s RESTART')
-  const fetched = session.query('FETCH ABSOLUTE 3000 c')
-  while (!session.node.executor.engine.locks.holders().some(({ waiting }) => waiting)) await tick()
-  await other.query('ROLLBACK')
-  assert.equal(answerText(await fetched), '3000')
-  assert.equal(answerText(await other.query("SELECT string_agg(locktype, ' ') FROM pg_locks")), 'advisory')
-})
-
 const MANY_VALUES = "SELECT nextval('s') FROM generate_series(1, 9000)"
 
-/** The types of all locks while `session` has an advisory lock that it requested just after `drop`. */
-async function locksAfter(session: LocalSession, drop: () => unknown): Promise<string> {
+test('P13: a query that is dropped releases its own locks, and none of the next statement', async () => {
+  const session = new LocalSession()
   const { executor } = session.node
+  await session.query('CREATE SEQUENCE s')
   const connection = await session.connection()
-  const output = new RecordedOutput(connection)
-  output.limit = 1
+  const [first, second] = [new RecordedOutput(connection), new RecordedOutput(connection)]
+  first.limit = second.limit = 2
+  const run = connection.query(MANY_VALUES, first)
+  while (!first.isFull) await tick()
   // The dropped query ends only when it has given back its unused values.
   executor.isHolding = true
-  drop()
+  run.drop()
   while (executor.held === 0) await tick()
   executor.isHolding = false
   connection.query(
     'SELECT pg_advisory_xact_lock(7) UNION ALL SELECT NULL FROM generate_series(1, 9000)',
-    output,
+    second,
   )
   // The request may queue behind the held command, so there is no grant to wait for.
   for (let step = 0; step < 10; step++) await tick()
   executor.release()
-  while (!output.isFull) await tick()
+  while (!second.isFull) await tick()
   const other = new LocalSession(session.node, { processId: 2 })
-  return answerText(await other.query("SELECT string_agg(locktype, ' ') FROM pg_locks"))
-}
-
-test('P13: closing a cursor WITH HOLD releases no lock of the next statement', async () => {
-  const session = new LocalSession()
-  for (const text of ['CREATE SEQUENCE s', `DECLARE c CURSOR WITH HOLD FOR ${MANY_VALUES}`, 'FETCH 2 c'])
-    await session.query(text)
-  assert.equal(await locksAfter(session, () => session.query('CLOSE c')), 'advisory')
-})
-
-test('P13: a query that is dropped releases its own locks, and none of the next statement', async () => {
-  const session = new LocalSession()
-  await session.query('CREATE SEQUENCE s')
-  const connection = await session.connection()
-  const output = new RecordedOutput(connection)
-  output.limit = 2
-  const run = connection.query(MANY_VALUES, output)
-  while (!output.isFull) await tick()
-  assert.equal(await locksAfter(session, () => run.drop()), 'advisory')
+  assert.equal(answerText(await other.query("SELECT string_agg(locktype, ' ') FROM pg_locks")), 'advisory')
 })
 
 for (const isInBlock of [false, true])

@@ -5,7 +5,6 @@
  * Invariant: the rest of each block is given up before the session requests a lock or draws elsewhere. Values that are
  * drawn under a lock therefore follow its order, and a session that is alone sees no gaps. Only the counter's
  * generation shows that no setval() came in between, so a cluster without generations takes no values back.
- * A cursor WITH HOLD is the exception, and keeps its blocks until it ends.
  */
 
 import type { StatementError } from '../../api/sql.ts'
@@ -191,8 +190,7 @@ export class QuerySequences implements WaitingSequences {
       left: count,
     }
     this.#blocks.set(oid, block)
-    // A cursor WITH HOLD may outlast the sequence's lock, and no other statement must wait for it to get that again.
-    if (call.control.output?.isHoldable !== true) session.returnUnusedValues = this.returnUnused
+    session.returnUnusedValues = this.returnUnused
     return block
   }
 }

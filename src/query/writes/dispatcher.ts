@@ -340,8 +340,6 @@ export class SqlDispatcher {
     const { prepared, frame } = query
     call.resultType?.check(prepared.plan.columns)
     checkRowSecurity(call.session, prepared.plan.tables.keys())
-    // P13: nothing would release a transaction lock that a cursor WITH HOLD took after its transaction.
-    if (prepared.plan.uses.transactionLocks && call.control.output?.isHoldable) call.control.output = null
     if (!prepared.plan.uses.volatileRoutines || call.transaction === null || call.executor.routine?.snapshot)
       return runSelect(deps.host, deps.reads, call, prepared, frame, done)
     // F3: like any write, it must be over before the next statement begins, so its rows wait in memory.
