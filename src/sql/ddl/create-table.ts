@@ -108,6 +108,7 @@ export function withoutRepeatedKeys(
   const kept = constraints.map((constraint): ConstraintSyntax | null => constraint)
   const primary = constraints.findIndex(({ kind }) => kind === 'primary key')
   const firsts = new Map([[keyText(constraints[primary]), primary]])
+  const namedKeys = new Set<string>()
   for (const [position, constraint] of constraints.entries()) {
     if (constraint.kind !== 'unique') continue
     const text = keyText(constraint)
@@ -117,7 +118,8 @@ export function withoutRepeatedKeys(
     else if (first.name === '' || constraint.name === '' || first.name === constraint.name) {
       kept[at] = { ...first, name: first.name || constraint.name }
       kept[position] = null
-    }
+    } else if (namedKeys.has(text + constraint.name)) kept[position] = null
+    else namedKeys.add(text + constraint.name)
   }
   return kept.filter((constraint) => constraint !== null)
 }
