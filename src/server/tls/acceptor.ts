@@ -35,7 +35,7 @@ const REFUSED_MS = 1_000
 interface Pending {
   readonly socket: Socket
   readonly remote: string
-  readonly timer: Timer
+  timer: Timer
   readonly done: (secured: TLSSocket) => void
 }
 
@@ -81,20 +81,28 @@ export class TlsAcceptor {
     const key = keyOf(socket)
     if (key === null) return void socket.destroy()
     this.#makeRoom()
-    const remote = remoteOf(socket)
-    const timer = this.setHandshakeTimer(() => {
+    const pending = { socket, remote: remoteOf(socket), timer: this.#refuseWhenLate(key), done }
+    this.#pending.set(key, pending)
+    socket.on('error', () => socket.destroy())
+    socket.once('close', () => this.#forget(key, socket))
+    whenReadable(socket, () => {
+      // The wait in the queue must not count, or a burst of other handshakes could use up this one's time.
+      pending.timer.cancel()
+      startPaced(() => this.#begin(key, pending))
+    })
+  }
+
+  #refuseWhenLate(key: string): Timer {
+    return this.setHandshakeTimer(() => {
       const hint = "the other side may not trust this node's certificate"
       this.#refuse(key, `the TLS handshake did not complete within ${this.#options.handshakeMs} ms; ${hint}`)
     })
-    this.#pending.set(key, { socket, remote, timer, done })
-    socket.on('error', () => socket.destroy())
-    socket.once('close', () => this.#forget(key, socket))
-    whenReadable(socket, () => startPaced(() => this.#begin(key, socket)))
   }
 
-  #begin(key: string, socket: Socket): boolean {
-    if (this.#pending.get(key)?.socket !== socket || socket.destroyed) return false
-    this.#server.emit('connection', socket)
+  #begin(key: string, pending: Pending): boolean {
+    if (this.#pending.get(key) !== pending || pending.socket.destroyed) return false
+    pending.timer = this.#refuseWhenLate(key)
+    this.#server.emit('connection', pending.socket)
     return true
   }
 
