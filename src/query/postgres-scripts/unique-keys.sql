@@ -163,7 +163,7 @@ SELECT conname FROM pg_constraint WHERE conrelid = 'spread_rest'::regclass ORDER
 --> spread_rest_a_key
 --> spread_rest_b_key
 
--- A key that repeats any earlier one, including its name, is ignored.
+-- A column can repeat its key, with the same name or another.
 CREATE TABLE thrice (a int CONSTRAINT thrice_first UNIQUE CONSTRAINT thrice_second UNIQUE CONSTRAINT thrice_second UNIQUE);
 INSERT INTO thrice VALUES (1), (1);
 --> error 23505

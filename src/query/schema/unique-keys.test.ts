@@ -46,3 +46,11 @@ test('an export keeps each of several equal keys', async () => {
     't_id_key,UNIQUE (id);t_id_key1,UNIQUE (id);t_id_key2,UNIQUE NULLS NOT DISTINCT (id);t_pkey,PRIMARY KEY (id)',
   )
 })
+
+test('of the equal keys in one column definition, only the last stays', async () => {
+  const node = new SqlNode()
+  const statements = `CREATE TABLE t (a int CONSTRAINT x UNIQUE CONSTRAINT y UNIQUE, b int CONSTRAINT y UNIQUE UNIQUE);
+    ALTER TABLE t ADD c int CONSTRAINT y UNIQUE CONSTRAINT x UNIQUE;
+    SELECT conname, pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 't'::regclass ORDER BY 1`
+  assert.equal(await run(node, statements), 't_b_key,UNIQUE (b);x,UNIQUE (c);y,UNIQUE (a)')
+})

@@ -108,7 +108,6 @@ export function withoutRepeatedKeys(
   const kept = constraints.map((constraint): ConstraintSyntax | null => constraint)
   const primary = constraints.findIndex(({ kind }) => kind === 'primary key')
   const firsts = new Map([[keyText(constraints[primary]), primary]])
-  const namedKeys = new Set<string>()
   for (const [position, constraint] of constraints.entries()) {
     if (constraint.kind !== 'unique') continue
     const text = keyText(constraint)
@@ -118,8 +117,7 @@ export function withoutRepeatedKeys(
     else if (first.name === '' || constraint.name === '' || first.name === constraint.name) {
       kept[at] = { ...first, name: first.name || constraint.name }
       kept[position] = null
-    } else if (namedKeys.has(text + constraint.name)) kept[position] = null
-    else namedKeys.add(text + constraint.name)
+    }
   }
   return kept.filter((constraint) => constraint !== null)
 }
@@ -150,9 +148,13 @@ export function isSameTable(a: TableDefinition, b: TableDefinition): boolean {
   return shape(a).equals(shape(b))
 }
 
-/** The constraints in a column definition. */
+/**
+ * The constraints in a column definition. Of its equal unique keys only the last stays. PostgreSQL keeps the first name,
+ * but programs written for a release rely on the last.
+ */
 export function columnConstraints(column: ColumnSyntax): readonly ConstraintSyntax[] {
   const { name, isPrimaryKey, primaryKeyName, uniqueKeys, checks, at } = column
   const primary = { kind: 'primary key', name: primaryKeyName, columns: [name], at } as const
-  return [...(isPrimaryKey ? [primary] : []), ...uniqueKeys, ...checks]
+  const unique = new Map(uniqueKeys.map((key) => [keyText(key), key]))
+  return [...(isPrimaryKey ? [primary] : []), ...unique.values(), ...checks]
 }
