@@ -328,9 +328,8 @@ describe('hostile clients', () => {
         socket.on('error', () => {})
         socket.on('close', () => closed++)
         socket.resume()
-        // A third of the clients send nothing, a third stop mid-hello, and a third stop after the hello.
-        if (i % 3 === 1) socket.write(hello.subarray(0, 40))
-        if (i % 3 === 2) socket.write(hello)
+        // The clients send nothing, too little to be recognized as TLS, part of the hello, or the whole hello.
+        socket.write(hello.subarray(0, [0, 2, 40, hello.length][i % 4]))
         sockets.push(socket)
       }
     }

@@ -33,13 +33,14 @@ export class TlsNegotiator {
   enter(socket: Socket, serve: (socket: Socket) => void): void {
     const port = this.#port
     if (port === null) return serve(socket)
-    if (!port.takesPlain && socket.readableLength === 0) this.#awaitBytes(socket)
+    const cancelTimeout = port.takesPlain ? null : this.#closeWhenLate(socket)
     let seen: Buffer = Buffer.alloc(0)
     const fail = (): void => void socket.destroy()
     const data = (chunk: Buffer): void => {
       seen = seen.length === 0 ? chunk : Buffer.concat([seen, chunk])
       const isSecure = isTls(seen)
       if (isSecure === null) return
+      cancelTimeout?.()
       socket.off('data', data)
       socket.off('error', fail)
       socket.off('end', fail)
@@ -74,16 +75,15 @@ export class TlsNegotiator {
     refuseConnection(this.#frontend.clock, socket, answer)
   }
 
-  /** A silent connection gets the handshake timeout. */
-  #awaitBytes(socket: Socket): void {
+  /** Limits the wait for the bytes that show whether the client uses TLS. Returns a function that cancels the timer. */
+  #closeWhenLate(socket: Socket): () => void {
     const { clock, config } = this.#frontend
     const cut = setPauseTolerantTimer(clock, config.tlsHandshakeMs, () => socket.destroy())
     const cancel = (): void => {
       cut.cancel()
-      socket.off('data', cancel)
       socket.off('close', cancel)
     }
-    socket.on('data', cancel)
     socket.on('close', cancel)
+    return cancel
   }
 }
