@@ -441,7 +441,7 @@ export const settings = {
     'tls-handshake-ms',
     values.milliseconds(100, 60_000),
     10_000,
-    'Time limit for the TLS handshake of a client.',
+    'Time limit for the first bytes of a TLS client, and again for its handshake.',
   ),
   heartbeatMs: hidden(
     'heartbeat-ms',
