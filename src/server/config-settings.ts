@@ -441,7 +441,7 @@ export const settings = {
     'tls-handshake-ms',
     values.milliseconds(100, 60_000),
     10_000,
-    'Time limit for the first bytes of a TLS client, and again for its handshake.',
+    'Time limit for a client to start its TLS handshake, and again to finish it. For a PostgreSQL client, it applies after the request for TLS.',
   ),
   heartbeatMs: hidden(
     'heartbeat-ms',
