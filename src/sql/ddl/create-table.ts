@@ -149,8 +149,8 @@ export function isSameTable(a: TableDefinition, b: TableDefinition): boolean {
 }
 
 /**
- * The constraints in a column definition. Of its equal unique keys only the last stays. PostgreSQL keeps the first name,
- * but applications written for Kvorum may rely on the last.
+ * The constraints in a column definition. Of its equal unique keys only the last stays. PostgreSQL keeps the
+ * first name, but applications written for Kvorum may rely on the last.
  */
 export function columnConstraints(column: ColumnSyntax): readonly ConstraintSyntax[] {
   const { name, isPrimaryKey, primaryKeyName, uniqueKeys, checks, at } = column
