@@ -278,16 +278,30 @@ test('F23: what is missing is refused by name', async () => {
   assert.equal(await run(session, COUNTS), '1,1,0')
 })
 
+const SMALL_IDS = Array.from({ length: 30 }, (_, at) => 1000 + at)
+const SMALL_PARTITIONS = SMALL_IDS.flatMap((id) => [
+  `CREATE TABLE p${id} PARTITION OF t FOR VALUES FROM (${id}) TO (${id + 1})`,
+  `INSERT INTO t VALUES (${id}, 1)`,
+])
+
 test('F23: CREATE INDEX on the parent does not overlay all earlier partitions again for each one', async (t) => {
-  const ids = Array.from({ length: 30 }, (_, at) => 1000 + at)
-  const session = await sessionWith(
-    ...ids.map((id) => `CREATE TABLE p${id} PARTITION OF t FOR VALUES FROM (${id}) TO (${id + 1})`),
-    ...ids.map((id) => `INSERT INTO t VALUES (${id}, 1)`),
-  )
+  const session = await sessionWith(...SMALL_PARTITIONS)
   const { mock } = t.mock.method(Schema.prototype, 'overlaid')
   assert.equal(await run(session, 'CREATE INDEX ON t (n)', 'SELECT count(*) FROM t WHERE n = 1'), '30')
   const overlaid = mock.calls.flatMap(({ arguments: [change] }) => change.tables).length
-  assert.ok(overlaid < 5 * ids.length, `${overlaid} tables were overlaid`)
+  assert.ok(overlaid < 5 * SMALL_IDS.length, `${overlaid} tables were overlaid`)
+})
+
+test('F23, P17: a large write under a snapshot does not overlay all earlier copies again for each one', async (t) => {
+  const session = await sessionWith(...SMALL_PARTITIONS)
+  assert.equal(await run(session, 'BEGIN ISOLATION LEVEL REPEATABLE READ', 'SAVEPOINT s'), '')
+  const { mock } = t.mock.method(Schema.prototype, 'overlaid')
+  const fill = `INSERT INTO t SELECT generate_series(1, ${MANY})`
+  assert.equal(await run(session, fill, COUNTS), `19,${MANY - 19},30`)
+  const overlaid = mock.calls.flatMap(({ arguments: [change] }) => change.tables).length
+  assert.ok(overlaid < 5 * SMALL_IDS.length, `${overlaid} tables were overlaid`)
+  assert.equal(await run(session, 'ROLLBACK TO s', COUNTS), '0,0,30')
+  assert.equal(await run(session, fill, 'COMMIT', COUNTS), `19,${MANY - 19},30`)
 })
 
 test('F11: ON COMMIT acts on the partitions that a large or batched write has reached through the parent', async () => {

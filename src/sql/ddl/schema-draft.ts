@@ -231,11 +231,16 @@ export class SchemaDraft {
   /** P23: replaces `table` with `after`, whose id has been reserved and has no records yet. */
   withCopy(base: Definitions, table: TableDefinition, after: TableDefinition): SchemaDraft {
     const current = this.over(base)
-    const tables = [{ id: table.id, before: table.version, after, isEmptied: true, isEmpty: false }]
+    const copy = { id: table.id, before: table.version, after, isEmptied: true, isEmpty: false }
     const next = new SchemaDraft(this)
-    const schema = current.overlaid({ namespaces: [], tables }, current.nextOid)
+    const schema = current.overlaid({ namespaces: [], tables: [copy] }, current.nextOid)
     next.#overlay = { base, schema: must(schema, 'schema of a transaction') }
-    next.#merge({ namespaces: [], tables }, current, base)
+    next.#merge({ namespaces: [], tables: [copy] }, current, base)
+    // F23: a large write copies every partition, so overlaying the whole draft again for each would be quadratic.
+    const seen = this.#inSnapshot
+    const before = seen?.tableById(table.id)?.version
+    if (seen !== null && before !== undefined)
+      next.#inSnapshot = seen.overlaid({ namespaces: [], tables: [{ ...copy, before }] }, seen.nextOid)
     return next
   }
 
