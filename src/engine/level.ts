@@ -36,17 +36,18 @@
  *      triggers, DISABLE TRIGGER ALL and the rules epoch; generations of sequence counters;
  *      roles, owners and grants; temporary tables, materialized views, partitions and deferrable unique constraints;
  *      the earlier versions of a table must fit into half of the schema
+ *  18  corrected results and costs
  */
 
 /** The version of a new cluster, and of a node that reports none. */
 export const FIRST_LEVEL = 1
 /** The highest version that this binary can execute. */
-export const ENGINE_LEVEL = 17
+export const ENGINE_LEVEL = 18
 /**
  * The draft of ENGINE_LEVEL while that version is open, and 0 once it is closed. It must rise whenever the version's
  * formats or behavior change, because data and nodes of another draft are refused.
  */
-export const ENGINE_DRAFT = 0
+export const ENGINE_DRAFT = 1
 
 /** The only draft of a cluster version that this binary executes. */
 export function draftOf(level: number): number {

@@ -9,7 +9,7 @@ import { withCluster } from './processes/cluster.ts'
 import { hasNamespaces } from './processes/network-namespaces.ts'
 import { machineInfo } from './processes/statistics.ts'
 import { findRedisServer } from './redis-server.ts'
-import { EARLY_RELEASE, LATEST_RELEASE } from './released/released-build.ts'
+import { EARLY_RELEASE, LATEST_RELEASE, PREVIOUS_RELEASE } from './released/released-build.ts'
 import { backupDrill } from './scenarios/backup.ts'
 import { basics, hasRedisTools } from './scenarios/basics.ts'
 import { catchUp } from './scenarios/catch-up.ts'
@@ -111,7 +111,7 @@ const scenarios: Readonly<Record<string, (size: Size) => Promise<Outcome>>> = {
   connections: () => connections({ idle: 10_000, deaf: 10, slow: 10 }),
   upgrade: async ({ clients }) => {
     const reports = []
-    for (const release of [LATEST_RELEASE, EARLY_RELEASE])
+    for (const release of [LATEST_RELEASE, PREVIOUS_RELEASE, EARLY_RELEASE])
       reports.push(
         (await upgrade(release, { clients, writes: 10_000, commands: 500, rollsBack: true })) ??
           `the released program is built from the history, which does not have ${release.commit} here`,
