@@ -102,7 +102,7 @@ test('P26: no name of PostgreSQL looks like a typing error', async (t) => {
     for (const [title, list] of Object.entries(LISTS))
       await t.test(title, async () => {
         const found = await differences(postgres, ours, list)
-        assert.ok(found.length === 0, found.join('\n'))
+        server.assertNoDifference(found.join('\n'))
       })
   })
 })

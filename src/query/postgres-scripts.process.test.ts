@@ -1,5 +1,4 @@
 /** The answers in postgres-scripts/ are those of a real PostgreSQL server. */
-import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SeededRandom } from '../lib/random.ts'
 import { LocalSession } from '../testing/postgres/local-session.ts'
@@ -11,12 +10,15 @@ test('PostgreSQL gives the recorded answers', async (t) => {
   const server = await startReferenceServer()
   if (server === null) return t.skip('PostgreSQL is not installed')
   t.after(() => server.stop())
-  for (const name of await server.withDatabase(scriptsFor))
-    assert.deepEqual(
-      await server.withDatabase((client) => scriptDifferences(name, client, 'postgres'), ctypeOf(name)),
-      [],
-      name,
+  const differences: string[] = []
+  for (const name of await server.withDatabase(scriptsFor)) {
+    const found = await server.withDatabase(
+      (client) => scriptDifferences(name, client, 'postgres'),
+      ctypeOf(name),
     )
+    differences.push(...found.map((difference) => `${name}: ${difference}`))
+  }
+  server.assertNoDifference(differences.join('\n'))
 
   await t.test('P1: and the same answers as ours to random calls of every function, operator and cast', () =>
     server.withDatabase(async (client) => {
@@ -24,7 +26,7 @@ test('PostgreSQL gives the recorded answers', async (t) => {
       const calls = new RandomCalls(new SeededRandom(1), client, new LocalSession())
       for (let left = 1_500; left > 0; left--) {
         const { difference } = await calls.next()
-        assert.notEqual(difference?.kind, 'result', difference?.text)
+        server.assertNoDifference(difference?.kind === 'result' ? difference.text : null)
       }
     }),
   )

@@ -98,8 +98,8 @@ SELECT json_populate_record(NULL::spot, '[1]');
 SELECT json_populate_record(NULL::spot, '{"label": "too long"}');
 --> error 22001
 CREATE VIEW whole AS SELECT item, ROW(id, 'p', 1.5)::spot AS spot FROM item;
-CREATE VIEW typed AS SELECT NULL::item AS nothing, '(1,a,1)'::spot AS constant;
 ALTER TABLE item ADD COLUMN stock int DEFAULT 3;
+CREATE VIEW typed AS SELECT NULL::item AS nothing, '(1,a,1)'::spot AS constant;
 SELECT whole, (item).stock, pg_typeof(whole) FROM whole ORDER BY 1;
 --> whole user-defined | stock integer | pg_typeof regtype
 --> ("(1,""a """"b"""""",2020-01-02,3)","(1,p,1.50)") | 3 | whole
@@ -161,6 +161,10 @@ SELECT '(1)'::brief;
 --> error 42704
 CREATE VIEW fields AS SELECT (NULL::place).*;
 ALTER TYPE place RENAME ATTRIBUTE y TO z;
+CREATE TABLE part (id int);
+CREATE VIEW no_part AS SELECT NULL::part AS nothing;
+-- Newer minor versions refuse this, because the view has a constant of the row type.
+ALTER TABLE part ADD COLUMN stock int DEFAULT 3;
 CREATE TABLE places (p place);
 --> refused
 CREATE TABLE checked (a int CHECK (checked IS NOT NULL));

@@ -8,12 +8,11 @@ CREATE VIEW numbered AS SELECT * FROM ROWS FROM (items(), generate_series(7, 8))
 CREATE VIEW aliased AS SELECT z FROM items() i (x, y, z);
 CREATE VIEW whole AS SELECT to_json(i) FROM items() i;
 CREATE VIEW joined AS SELECT id, c FROM items() NATURAL JOIN (SELECT 1 AS id, 9 AS c) other;
-CREATE VIEW filled AS SELECT * FROM json_populate_record(NULL::item, '{"a": 5, "c": 6}');
 ALTER TABLE item ADD c int DEFAULT 4;
 ALTER TABLE item RENAME a TO renamed;
-SELECT * FROM starred, aliased, whole, joined, filled;
---> id integer | a integer | b integer | z integer | to_json json | id integer | c integer | id integer | a integer | b integer
---> 1 | 2 | 3 | 3 | {"id":1,"renamed":2,"b":3,"c":4} | 1 | 9 | NULL | NULL | NULL
+SELECT * FROM starred, aliased, whole, joined;
+--> id integer | a integer | b integer | z integer | to_json json | id integer | c integer
+--> 1 | 2 | 3 | 3 | {"id":1,"renamed":2,"b":3,"c":4} | 1 | 9
 TABLE numbered;
 --> id integer | a integer | b integer | generate_series integer | ordinality bigint
 --> 1 | 2 | 3 | 7 | 1
@@ -32,6 +31,14 @@ CREATE OR REPLACE VIEW aliased AS SELECT z FROM items() i (x, y, z);
 TABLE aliased;
 --> z integer
 --> 4
+CREATE TABLE form (id int, a int, b int);
+CREATE VIEW filled AS SELECT * FROM json_populate_record(NULL::form, '{"a": 5, "c": 6}');
+-- Newer minor versions refuse this, because the view has a constant of the row type.
+ALTER TABLE form ADD c int DEFAULT 4;
+ALTER TABLE form RENAME a TO renamed;
+TABLE filled;
+--> id integer | a integer | b integer
+--> NULL | NULL | NULL
 CREATE TYPE triple AS (x int, y int, z int);
 CREATE FUNCTION made() RETURNS triple LANGUAGE sql AS $$ SELECT json_populate_record(NULL::triple, '{"x": 1, "y": 2, "z": 3}') $$;
 CREATE VIEW fields AS SELECT * FROM made() WITH ORDINALITY;

@@ -318,6 +318,7 @@ SELECT id >= 10, amount, tags, remark, note, n FROM aim;
 --> f | 7 | {y} | new | NULL | NULL
 --> f | 7 | {y} | new | NULL | NULL
 --> t | 102 | {x} | NULL | NULL | NULL
+-- Newer minor versions print AS before the alias.
 SELECT pg_get_functiondef('absorb'::regproc);
 --> pg_get_functiondef text
 --> 'CREATE OR REPLACE PROCEDURE public.absorb(IN step integer)\n LANGUAGE sql\nBEGIN ATOMIC\n MERGE INTO aim g\n    USING goal\n    ON (g.id = goal.id)\n    WHEN MATCHED\n     AND (g.amount = 2)\n     THEN DELETE\n    WHEN MATCHED\n     THEN UPDATE SET amount = (g.amount + absorb.step), tags[1] = 'x'::text\n    WHEN NOT MATCHED\n     AND (goal.n < 3)\n     THEN INSERT (id, amount) OVERRIDING SYSTEM VALUE\n      VALUES (goal.id, goal.n)\n    WHEN NOT MATCHED\n     AND (goal.n = 3)\n     THEN INSERT (remark, amount, tags[1])\n      VALUES ('new'::text, DEFAULT, 'y'::text)\n    WHEN NOT MATCHED\n     THEN INSERT DEFAULT VALUES;\nEND\n'

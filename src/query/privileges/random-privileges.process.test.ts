@@ -11,5 +11,5 @@ test('F24: generated statements are allowed and denied as in PostgreSQL', {
   skip: server === null,
 }, async () => {
   assert.ok(server)
-  for (let seed = 1; seed <= 3; seed++) assert.equal(await privilegeDifference(server, seed), null)
+  for (let seed = 1; seed <= 3; seed++) server.assertNoDifference(await privilegeDifference(server, seed))
 })

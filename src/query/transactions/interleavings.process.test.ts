@@ -11,6 +11,6 @@ for (const isolation of ['read committed', 'repeatable read', 'serializable'] as
   test(`P15, P17: generated interleavings under ${isolation}`, { skip: server === null }, async () => {
     assert.ok(server)
     for (let seed = 1; seed <= 10; seed++)
-      assert.equal(await interleavingDifference(server, seed, isolation), null)
+      server.assertNoDifference(await interleavingDifference(server, seed, isolation))
   })
 }

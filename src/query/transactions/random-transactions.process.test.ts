@@ -11,5 +11,5 @@ test('P11, P21: generated transactions that mix schema changes and writes', {
   skip: server === null,
 }, async () => {
   assert.ok(server)
-  for (let seed = 1; seed <= 3; seed++) assert.equal(await transactionDifference(server, seed), null)
+  for (let seed = 1; seed <= 3; seed++) server.assertNoDifference(await transactionDifference(server, seed))
 })

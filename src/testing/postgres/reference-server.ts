@@ -1,6 +1,9 @@
 /** The reference server: a real PostgreSQL, in which each test gets an empty database. */
 
+import assert from 'node:assert/strict'
+import { SERVER_VERSION } from '../../sql/expression/gateway-state.ts'
 import { startPostgres } from '../bench/postgres.ts'
+import { versionOf } from './scripts.ts'
 import { WireClient } from './wire-client.ts'
 
 export interface ReferenceServer {
@@ -9,6 +12,8 @@ export interface ReferenceServer {
     use: (client: WireClient, connect: (user?: string) => Promise<WireClient>) => Promise<T>,
     ctype?: string,
   ): Promise<T>
+  /** Fails the test with a difference, unless it is null or empty. The message names another version of the server. */
+  assertNoDifference(difference: string | null): void
   stop(): void
 }
 
@@ -23,7 +28,9 @@ export async function startReferenceServer(): Promise<ReferenceServer | null> {
   const to = server === undefined ? { path: path as string } : { host: '127.0.0.1', port: server.port }
   const admin = await WireClient.open(to, { user: 'postgres', database: 'postgres' })
   await admin.query('CREATE ROLE root SUPERUSER LOGIN')
+  const version = await versionOf(admin)
   return {
+    assertNoDifference: (difference) => assert.ok(!difference, difference + versionNoteOf(version)),
     withDatabase: async (use, ctype) => {
       await admin.query('DROP DATABASE IF EXISTS kvorum WITH (FORCE)')
       const locale = ctype === undefined ? '' : `TEMPLATE template0 LC_CTYPE '${ctype}'`
@@ -42,4 +49,12 @@ export async function startReferenceServer(): Promise<ReferenceServer | null> {
       server?.stop()
     },
   }
+}
+
+function versionNoteOf(version: string): string {
+  if (version === SERVER_VERSION) return ''
+  return (
+    `\nThis server is PostgreSQL ${version}, whereas Kvorum follows ${SERVER_VERSION}. The difference may come from ` +
+    `that alone: set POSTGRES_BIN to the programs of ${SERVER_VERSION} to find out.`
+  )
 }

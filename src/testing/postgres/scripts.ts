@@ -6,10 +6,14 @@
  * of the columns and then the rows, or the number of changed rows, or the SQLSTATE of the error. Rows are sorted unless
  * the statement has ORDER BY. An answer that starts with `--> refused` is written by hand, and says that we refuse the
  * statement with 0A000. It is not sent to PostgreSQL.
+ *
+ * A statement after a comment that starts with `-- Newer minor versions` has the answer of the version that we report.
+ * Another server runs it, but its answer is neither compared nor recorded, so no other statement may depend on it.
  */
 
 import { readdirSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
+import { SERVER_VERSION } from '../../sql/expression/gateway-state.ts'
 import { extensionOfType } from '../../sql/schema/extensions.ts'
 import { postgresTypeText, typeOfOid, withModifier } from '../../sql/types/postgres/builtin-types.ts'
 import type { WireAnswer, WireClient, WireColumn } from './wire-client.ts'
@@ -17,6 +21,7 @@ import type { WireAnswer, WireClient, WireColumn } from './wire-client.ts'
 export const SCRIPTS = fileURLToPath(new URL('../../../src/query/postgres-scripts/', import.meta.url))
 const MARK = '-->'
 const REFUSED = `${MARK} refused`
+const DIFFERS_IN_NEWER = /^-- Newer minor versions/m
 /** The OIDs of types that users create differ between servers. */
 const FIRST_USER_OID = 16_384
 
@@ -83,6 +88,15 @@ function isRefused({ answer }: ScriptStatement): boolean {
   return answer[0]?.startsWith(REFUSED) === true
 }
 
+export async function versionOf(session: ScriptSession): Promise<string> {
+  const answer = await session.query('SHOW server_version')
+  return 'rows' in answer ? String(answer.rows[0]).replace(/ .*/, '') : 'unknown'
+}
+
+async function mayDiffer({ text }: ScriptStatement, session: ScriptSession): Promise<boolean> {
+  return DIFFERS_IN_NEWER.test(text) && (await versionOf(session)) !== SERVER_VERSION
+}
+
 /** Runs a script, and describes each answer that differs. */
 export async function scriptDifferences(
   name: string,
@@ -96,6 +110,7 @@ export async function scriptDifferences(
     const answer = await session.query(step.text)
     const found = answerLines(step.text, answer)
     if (found.join('\n') === expected.join('\n')) continue
+    if (server === 'postgres' && (await mayDiffer(step, session))) continue
     const message = 'error' in answer ? [answer.error.M] : []
     differences.push([step.text.trim(), ...expected, 'but found:', ...found, ...message].join('\n'))
   }
@@ -106,8 +121,9 @@ export async function scriptDifferences(
 export async function recordedScript(name: string, session: ScriptSession): Promise<string> {
   const lines: string[] = []
   for (const step of readScript(name)) {
-    const { text, answer } = step
-    lines.push(text, ...(isRefused(step) ? answer : answerLines(text, await session.query(text))))
+    const answer = isRefused(step) ? null : await session.query(step.text)
+    const isKept = answer === null || (await mayDiffer(step, session))
+    lines.push(step.text, ...(isKept ? step.answer : answerLines(step.text, answer)))
   }
   return `${lines.join('\n')}\n`
 }
