@@ -71,7 +71,7 @@ export class BackupAttempt {
   }
 
   #openTarget(done: Callback<BackupTarget>): void {
-    const fail = (error: Error): void => done(error, undefined as never)
+    const fail = (error: Error): void => done(error, undefined)
     const { node, disk } = this.#options
     const root = this.#options.root()
     if (root === null) return fail(new Error(`${node} has no --backup-root`))

@@ -140,7 +140,7 @@ export class BackupJob {
     const before = this.#backups?.at(-1)?.id
     this.#options.confirm((error) => {
       if (error !== null) return done(error)
-      this.#listBackups((failure) => {
+      this.#listBackups((failure, _) => {
         const isNewest = this.#backups?.at(-1)?.id === before
         if (failure !== null || isNewest) done(failure)
         else done(codedError(NOT_WANTED, 'another backup was taken in the meantime'))

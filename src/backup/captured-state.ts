@@ -14,7 +14,7 @@ import { META_GROUP } from '../protocol/shards.ts'
 import { logTailName } from '../storage/backup/names.ts'
 import { encodeShardedManifest } from '../storage/backup/sharded-manifest.ts'
 import type { BackupHeader, BackupSource } from '../storage/backup/types.ts'
-import type { Callback } from '../storage/disk.ts'
+import { asCallback, type Callback } from '../storage/disk.ts'
 import { decodeManifest, manifestSSTables } from '../storage/lsm/manifest.ts'
 import { type CallbackStep, steps } from '../storage/steps.ts'
 import {
@@ -37,7 +37,7 @@ export interface CaptureOptions {
 export function captureState(options: CaptureOptions, done: Callback<BackupSource>): void {
   // A node that is still starting knows its shards only when the meta group answers.
   passBarrier(options.groups.meta, options.barrier, (error) => {
-    if (error !== null) done(error, undefined as never)
+    if (error !== null) done(error, undefined)
     else if (options.groups.shardCount === 0) captureCheckpoint(options, done)
     else new ShardedCapture(options).run(done)
   })
@@ -45,7 +45,7 @@ export function captureState(options: CaptureOptions, done: Callback<BackupSourc
 
 function captureCheckpoint({ groups, identity }: CaptureOptions, done: Callback<BackupSource>): void {
   groups.meta.checkpoint((checkpoint) => {
-    if (checkpoint === null) return done(notFlushed(), undefined as never)
+    if (checkpoint === null) return done(notFlushed(), undefined)
     const { snapshot, lastChecksum, engineState } = checkpoint
     const { index, term, manifest, files } = snapshot
     done(null, {
@@ -94,7 +94,7 @@ class ShardedCapture {
       (error) => {
         if (error === null) return done(null, this.#source())
         this.#release()
-        done(error, undefined as never)
+        done(error, undefined)
       },
     )
   }
@@ -108,11 +108,15 @@ class ShardedCapture {
       let left = this.#captures.length
       let failure: Error | null = null
       for (const [id, capture] of this.#captures.entries()) {
-        work(capture, id, (error, result) => {
-          failure ??= error
-          results[id] = result
-          if (--left === 0) done(failure)
-        })
+        work(
+          capture,
+          id,
+          asCallback<T>((error, result) => {
+            if (error === null) results[id] = result
+            else failure ??= error
+            if (--left === 0) done(failure)
+          }),
+        )
       }
     }
   }

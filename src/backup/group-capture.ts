@@ -8,7 +8,7 @@ import { type ErrorCode, errorMeaning } from '../protocol/errors.ts'
 import { META_GROUP } from '../protocol/shards.ts'
 import type { LogTail } from '../storage/backup/sharded-manifest.ts'
 import type { BackupSource } from '../storage/backup/types.ts'
-import type { Callback } from '../storage/disk.ts'
+import type { Callback, ValueCallback } from '../storage/disk.ts'
 import { SnapshotGoneError } from '../storage/lsm/errors.ts'
 import { LogTailSource } from './log-tail-source.ts'
 
@@ -64,7 +64,7 @@ export class ReplicaCapture implements GroupCapture {
   #tail: LogTailSource | null = null
   #ended: Error | null = null
   /** Answers the call in progress, which a deleted replica might never do. */
-  #pending: Callback<never> | null = null
+  #pending: ((error: Error, value: undefined) => void) | null = null
 
   constructor(options: ReplicaCaptureOptions) {
     this.#options = options
@@ -74,12 +74,13 @@ export class ReplicaCapture implements GroupCapture {
     const { group, barrier } = this.#options
     this.#run(done, (answer) =>
       passBarrier(group, barrier, (error) => {
-        if (error !== null || this.#ended !== null) return answer(error, undefined as never)
+        const failure = error ?? this.#ended
+        if (failure !== null) return answer(failure, undefined)
         this.#log = group.retainLog()
         this.#watchRecords(this.#log)
         group.checkpoint((checkpoint) => {
           if (this.#ended !== null) return checkpoint?.snapshot.release()
-          if (checkpoint === null) return answer(notFlushed(), undefined as never)
+          if (checkpoint === null) return answer(notFlushed(), undefined)
           this.#checkpoint = checkpoint
           answer(null, checkpoint.snapshot.manifest)
         })
@@ -101,7 +102,7 @@ export class ReplicaCapture implements GroupCapture {
           ? "did not reach the backup's restore point in time"
           : 'installed a Raft snapshot during the backup'
         const who = group.id === META_GROUP ? 'the meta group' : `shard ${group.id}`
-        return answer(backupRefusal('BEHIND', `${who} ${what}`), undefined as never)
+        return answer(backupRefusal('BEHIND', `${who} ${what}`), undefined)
       }
       const tail = new LogTailSource(name, must(this.#log, 'log'), mark.index)
       this.#tail = tail
@@ -127,15 +128,16 @@ export class ReplicaCapture implements GroupCapture {
     this.#checkpoint?.snapshot.release()
     this.#log?.release()
     this.#options.onEnd()
-    this.#options.clock.defer(() => this.#pending?.(reason, undefined as never))
+    this.#options.clock.defer(() => this.#pending?.(reason, undefined))
   }
 
-  #run<T>(done: Callback<T>, work: (answer: Callback<T>) => void): void {
-    if (this.#ended !== null) return done(this.#ended, undefined as never)
-    const answer: Callback<T> = (error, value) => {
+  #run<T>(done: ValueCallback<T>, work: (answer: ValueCallback<T>) => void): void {
+    if (this.#ended !== null) return done(this.#ended, undefined)
+    const answer: ValueCallback<T> = (...completion) => {
       if (this.#pending !== answer) return
       this.#pending = null
-      done(this.#ended ?? error, value)
+      if (this.#ended === null) done(...completion)
+      else done(this.#ended, undefined)
     }
     this.#pending = answer
     work(answer)

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { errorCode } from '../lib/coded-error.ts'
 import { backupName, cleanupMarkerName } from '../storage/backup/names.ts'
 import type { ObjectWriter } from '../storage/backup/types.ts'
-import type { Callback } from '../storage/disk.ts'
+import { asCallback, type Callback, type Completion } from '../storage/disk.ts'
 import { MemoryTarget } from '../testing/storage/memory-target.ts'
 import { LeaderDestination, NOT_WANTED } from './leader-destination.ts'
 
@@ -27,10 +27,10 @@ function fixture() {
     for (let call = calls.shift(); call !== undefined; call = calls.shift()) call()
   }
   const answer = <T>(run: (done: Callback<T>) => void): T => {
-    const found: { error: Error | null; value: T }[] = []
-    run((error, value) => found.push({ error, value }))
+    const found: Completion<T>[] = []
+    run(asCallback<T>((...completion) => found.push(completion)))
     settle()
-    const [{ error, value }] = found as [{ error: Error | null; value: T }]
+    const [error, value] = found[0] as Completion<T>
     if (error !== null) throw error
     return value
   }
@@ -72,7 +72,7 @@ test('writes for a leader only, at every step; what was begun leaves nothing', (
   for (const step of [
     (done: Callback) => writer.append(Buffer.from('x'), done),
     (done: Callback) => writer.commit(done),
-    (done: Callback) => destination.write('tables/b', (error) => done(error)),
+    (done: Callback) => destination.write('tables/b', (error, _) => done(error)),
   ]) {
     assert.throws(
       () => answer<void>(step),

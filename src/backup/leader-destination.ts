@@ -3,11 +3,13 @@
  * shutdown), or if the node needs the disk space itself. Calls run one at a time, so a destination that hangs blocks
  * only one thread of this process.
  */
+
 import type { Clock } from '../lib/clock.ts'
 import { codedError } from '../lib/coded-error.ts'
 import { idOfBackup, isCleanupMarker, isSSTableObject } from '../storage/backup/names.ts'
 import type { BackupTarget, ObjectWriter, StoredObject } from '../storage/backup/types.ts'
-import type { Callback } from '../storage/disk.ts'
+import { asCallback, type Callback, type ValueCallback } from '../storage/disk.ts'
+import { mapValue } from '../storage/steps.ts'
 
 /** Free space is checked again after this many bytes. */
 const SPACE_CHECK_BYTES = 16 * 1024 * 1024
@@ -51,11 +53,11 @@ export class LeaderDestination implements BackupTarget {
   }
 
   list(prefix: string, done: Callback<readonly StoredObject[]>): void {
-    this.#call((next) => this.#options.target.list(prefix, next), done)
+    this.#call<readonly StoredObject[]>((next) => this.#options.target.list(prefix, next), done)
   }
 
   read(name: string, offset: number, length: number, done: Callback<Buffer>): void {
-    this.#call((next) => this.#options.target.read(name, offset, length, next), done)
+    this.#call<Buffer>((next) => this.#options.target.read(name, offset, length, next), done)
   }
 
   remove(name: string, done: Callback): void {
@@ -79,10 +81,10 @@ export class LeaderDestination implements BackupTarget {
 
   write(name: string, done: Callback<ObjectWriter>): void {
     const begin = (refusal: Error | null): void => {
-      if (refusal !== null) return done(refusal, undefined as never)
+      if (refusal !== null) return done(refusal, undefined)
       this.#change<ObjectWriter>(
         (next) => this.#options.target.write(name, next),
-        (error, writer) => done(error, error === null ? this.#guarded(writer) : writer),
+        mapValue(done, (writer: ObjectWriter) => this.#guarded(writer)),
       )
     }
     // Removing old backups frees space, so its marker needs no check.
@@ -119,21 +121,23 @@ export class LeaderDestination implements BackupTarget {
     this.#call(this.#options.hasRoom, done)
   }
 
-  #change<T>(call: (next: Callback<T>) => void, done: Callback<T>): void {
-    this.#call((next) => {
+  #change<T = void>(call: (next: Callback<T>) => void, done: NoInfer<ValueCallback<T>>): void {
+    this.#call<T>((next) => {
       if (this.#options.leads()) call(next)
-      else next(notLeading(), undefined as never)
+      else next(notLeading(), undefined)
     }, done)
   }
 
-  #call<T>(call: (next: Callback<T>) => void, done: Callback<T>): void {
+  #call<T = void>(call: (next: Callback<T>) => void, done: NoInfer<ValueCallback<T>>): void {
     const begin = (): void => {
       this.#calledMs = this.#options.clock.monotonicMs()
-      call((error, value) => {
-        this.#calledMs = null
-        this.#waiting.shift()?.()
-        done(error, value)
-      })
+      call(
+        asCallback<T>((...completion) => {
+          this.#calledMs = null
+          this.#waiting.shift()?.()
+          done(...completion)
+        }),
+      )
     }
     if (this.#calledMs === null) begin()
     else this.#waiting.push(begin)

@@ -46,7 +46,7 @@ describe('the archive of the log', () => {
     runOn<RestoreResult>(copy, (seams, done) => {
       const target = directoryTarget({ ...seams, disk: fixture.shared.mount(seams.process), folder: FOLDER })
       readBackup(target, must(fixture.ids()[0], 'oldest backup'), (error, backup) => {
-        if (error !== null) return done(error, undefined as never)
+        if (error !== null) return done(error, undefined)
         const entries = readArchive({ target, head: backup.head })
         const nodes = [{ name: copy.name, folder: DATA_DIRECTORY, peerAddress: '' }]
         const untilMs = Number.POSITIVE_INFINITY

@@ -189,8 +189,9 @@ export class LogArchiver {
   /** Fails if the newest segment is from another history. Gives null if that cannot be determined yet. */
   #ownSegments(target: BackupTarget, done: Callback<readonly ArchiveSegment[] | null>): void {
     listSegmentsOfLog(target, this.#identity, (error, segments) => {
+      if (error !== null) return done(error, undefined)
       const newest = segments.toSorted((a, b) => a.last - b.last).at(-1)
-      if (error !== null || newest === undefined) return done(error, segments)
+      if (newest === undefined) return done(null, segments)
       if (this.#isBehind(segments)) return done(null, null)
       readSummary(target, newest, (failure, summary) => {
         if (failure !== null) return done(failure, [])
@@ -236,8 +237,9 @@ export class LogArchiver {
     const range = { first, last, sinceMs: small?.fromMs ?? this.untilMs }
     const read: typeof groupLog.read = (low, high, maxBytes, then) =>
       groupLog.read(low, high, maxBytes, (error, entries) => {
-        if (error === null) for (const { frame } of entries) bytes += frame.length
-        then(error, entries)
+        if (error !== null) return then(error, undefined)
+        for (const { frame } of entries) bytes += frame.length
+        then(null, entries)
       })
     const source = { ...this.#identity, engineLevel: log.engineLevel, read }
     const timeOf = this.#isShard ? restorePointMs : undefined
@@ -286,9 +288,10 @@ export class LogArchiver {
     const groupLog = log.group(group)
     if (last < groupLog.firstIndex()) return done(true)
     if (last > groupLog.lastIndex()) return done(false)
-    groupLog.read(last, last + 1, 1, (error, [entry]) => {
+    groupLog.read(last, last + 1, 1, (error, entries) => {
       // The log reports read errors itself.
       if (error !== null) return done(true)
+      const [entry] = entries
       assert(entry !== undefined, () => `The log returned no entry ${last}`)
       done(entry.term === lastTerm && entryChecksum(entry) === lastChecksum)
     })

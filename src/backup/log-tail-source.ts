@@ -70,10 +70,11 @@ export class LogTailSource implements LogTail {
 
   #entries(index: number, done: Callback<readonly Entry[]>): void {
     this.#log.read(index, this.lastIndex + 1, READ_BYTES, (error, entries) => {
+      if (error === null) return done(null, entries)
       const isGone = errorCode(error) === 'COMPACTED'
       done(
         isGone ? codedError('GONE', 'the node discarded its log before the backup had copied it') : error,
-        entries,
+        undefined,
       )
     })
   }

@@ -77,7 +77,7 @@ test('a restore runs nothing of the history that ended, though terms and entries
   const restored = runOn<RestoreResult>(copy, (seams, done) => {
     const target = destinationOf(seams)
     readBackup(target, newest(), (error, backup) => {
-      if (error !== null) return done(error, undefined as never)
+      if (error !== null) return done(error, undefined)
       const entries = readArchive({ target, head: backup.head })
       const nodes = [{ name: copy.name, folder: DATA_DIRECTORY, peerAddress: '' }]
       const untilMs = Number.POSITIVE_INFINITY

@@ -10,6 +10,7 @@ import type { BackupSource } from '../storage/backup/types.ts'
 import { BackupScheduleFixture, EVERY_MS, LITTLE_LOG } from '../testing/node-sim/backup-schedule-fixture.ts'
 import type { Machine } from '../testing/node-sim/machine.ts'
 import { SmallCluster } from '../testing/node-sim/small-cluster.ts'
+import { orThrow } from '../testing/or-throw.ts'
 import { ReplicaCapture } from './group-capture.ts'
 
 const REFUSAL = /shard \d moved to another node during the backup/
@@ -25,7 +26,7 @@ function spread(cluster: SmallCluster): void {
 function failedReads(cluster: SmallCluster, machine: Machine, source: BackupSource): Error[] {
   return must(shardedManifestOf(source), 'manifest').groups.flatMap(({ tail }) =>
     cluster.ask<Error[]>(machine, (_node, answer) =>
-      source.read(tail.name, 0, 1, (error) => answer(error === null ? [] : [error])),
+      source.read(tail.name, 0, 1, (error, _) => answer(error === null ? [] : [error])),
     ),
   )
 }
@@ -65,7 +66,7 @@ test('M21, M26: a backup names the shard whose node dies, and the others release
   spread(cluster)
   const [gateway, lost] = [cluster.leaderOf(1), cluster.leaderOf(2)]
   const source = cluster.ask<BackupSource>(gateway, (node, answer) =>
-    node.backups.open(node.group.ownReadOptions('linearizable'), (_error, opened) => answer(opened)),
+    node.backups.open(node.group.ownReadOptions('linearizable'), orThrow(answer)),
   )
   lost.crash()
   assert.match(

@@ -74,11 +74,9 @@ export class NodeArchiver {
   archive(target: BackupTarget, backups: readonly OwnBackup[], done: Callback<ArchiveOutcome>): void {
     this.poll(() =>
       this.#archiveAll(target, backups, (error, outcome) => {
+        if (error !== null) return done(error, undefined)
         const lost = this.#archivers.findIndex((archiver) => archiver.goal().index === 0)
-        done(
-          error ?? (lost > 0 ? codedError('GONE', `no replica of shard ${lost} is reachable`) : null),
-          outcome,
-        )
+        done(lost > 0 ? codedError('GONE', `no replica of shard ${lost} is reachable`) : null, outcome)
       }),
     )
   }
@@ -95,7 +93,8 @@ export class NodeArchiver {
       const bases = this.#basesOf(group, backups)
       if (bases.length === 0 && backups.length > 0) return done(null, 'gap')
       const next: Callback<ArchiveOutcome> = (error, outcome) => {
-        if (error !== null || outcome === 'gap' || outcome === 'unknown') done(error, outcome)
+        if (error !== null) done(error, undefined)
+        else if (outcome === 'gap' || outcome === 'unknown') done(null, outcome)
         else from(group + 1, outcome === 'behind' ? outcome : soFar)
       }
       archiver.archive(target, bases, next, goals[group])

@@ -110,7 +110,7 @@ export class BackupPlanRunner {
       done()
     }
     const timer = clock.setTimer(FLUSH_MS, () => end('late', `not finished within ${FLUSH_MS / 1000} s`))
-    this.#log.flush((error, outcome) => end('none', error?.message ?? FLUSH_PROBLEMS[outcome]))
+    this.#log.flush((error, outcome) => end('none', error === null ? FLUSH_PROBLEMS[outcome] : error.message))
   }
 
   /** Releases the local files that work in progress holds, whether or not the destination responds. */
@@ -155,17 +155,17 @@ export class BackupPlanRunner {
     if (this.#destination !== null && this.#isChecked) return done(null, this.#destination)
     this.#waiting.push(done)
     if (this.#waiting.length > 1) return
-    const end: Callback<LeaderDestination> = (error, destination) => {
-      this.#isChecked = error === null
-      for (const next of this.#waiting.splice(0)) next(error, destination)
+    const end: Callback<LeaderDestination> = (...completion) => {
+      this.#isChecked = completion[0] === null
+      for (const next of this.#waiting.splice(0)) next(...completion)
     }
     const refused = mayOpen()
-    if (refused !== null) return end(refused, undefined as never)
+    if (refused !== null) return end(refused, undefined)
     this.#openedMs = clock.monotonicMs()
     // Opened again each time, because the key may have changed.
     plan.open((error, target) => {
       this.#openedMs = null
-      if (error !== null) return end(error, undefined as never)
+      if (error !== null) return end(error, undefined)
       const destination = new LeaderDestination({
         target,
         clock,

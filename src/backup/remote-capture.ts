@@ -1,7 +1,10 @@
 /** Remote capture (M21, M26): a group capture on another node, which holds its files while the tunnel is open. */
+
 import type { AcceptedTunnel } from '../api/shard-tunnels.ts'
+import type { Callback } from '../storage/disk.ts'
+import { mapValue } from '../storage/steps.ts'
 import type { CapturedTail, GroupCapture } from './group-capture.ts'
-import { answerCalls, TunnelCaller, type TunnelCallerOptions } from './tunnel-calls.ts'
+import { answerCalls, type CallAnswer, TunnelCaller, type TunnelCallerOptions } from './tunnel-calls.ts'
 
 export const CAPTURE_SERVICE = 'backup'
 const TIMEOUT_MS = 60_000
@@ -21,14 +24,16 @@ export function remoteCapture(
     timeoutMs: TIMEOUT_MS,
     target,
   })
+  const bytesOf = (answer: CallAnswer): Buffer => answer.bytes
   return {
-    checkpoint: (done) => caller.call({ kind: 'checkpoint' }, (error, answer) => done(error, answer?.bytes)),
+    checkpoint: (done) => caller.call({ kind: 'checkpoint' }, mapValue(done, bytesOf)),
     tail: (restorePoint, name, done) =>
-      caller.call<CapturedTail>({ kind: 'tail', restorePoint, name }, (error, answer) =>
-        done(error, answer?.value),
+      caller.call<CapturedTail>(
+        { kind: 'tail', restorePoint, name },
+        mapValue(done, (answer: CallAnswer<CapturedTail>) => answer.value),
       ),
     read: (name, offset, length, done) =>
-      caller.call({ kind: 'read', name, offset, length }, (error, answer) => done(error, answer?.bytes)),
+      caller.call({ kind: 'read', name, offset, length }, mapValue(done, bytesOf)),
     release: () => caller.close(),
   }
 }
@@ -36,7 +41,8 @@ export function remoteCapture(
 export function serveCapture({ tunnel, payload }: AcceptedTunnel, capture: GroupCapture): void {
   tunnel.onClose(() => capture.release())
   answerCalls<CaptureCall>(tunnel, payload, (call, answer) => {
-    const withBytes = (error: Error | null, bytes: Buffer): void => answer(error, null, bytes)
+    const withBytes: Callback<Buffer> = (error, bytes) =>
+      error === null ? answer(null, null, bytes) : answer(error)
     if (call.kind === 'checkpoint') capture.checkpoint(withBytes)
     else if (call.kind === 'tail') capture.tail(call.restorePoint, call.name, answer)
     else capture.read(call.name, call.offset, call.length, withBytes)

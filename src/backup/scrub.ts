@@ -102,9 +102,9 @@ export class BackupScrubber {
         void clock.setTimer(PAUSE_MS, () => {
           const none = Buffer.alloc(0)
           if (!leads()) return answer(notLeading(), none)
-          destination.read(name, offset, length, (error, bytes) => {
-            isGone ||= errorCode(error) === 'ENOENT'
-            answer(error, bytes)
+          destination.read(name, offset, length, (...completion) => {
+            isGone ||= errorCode(completion[0]) === 'ENOENT'
+            answer(...completion)
           })
         }),
     }

@@ -142,7 +142,8 @@ export class ShardLogs implements ArchivableLog {
     })
     caller.call(call, (error, result) => {
       caller.close()
-      answer(error, result?.value, result?.bytes)
+      if (error === null) answer(null, result.value, result.bytes)
+      else answer(error)
     })
   }
 }

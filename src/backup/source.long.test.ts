@@ -1,4 +1,5 @@
 /** Tests of backups from running nodes: any member gives a linearizable state, whatever it is doing. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ENGINE_LEVEL, FIRST_LEVEL } from '../engine/level.ts'
@@ -12,6 +13,7 @@ import { decodeManifest, manifestSSTables } from '../storage/lsm/manifest.ts'
 import { command } from '../testing/node-sim/commands.ts'
 import { addressOf, LOW_SPACE_BYTES, type Machine } from '../testing/node-sim/machine.ts'
 import { optionsOf, SmallCluster } from '../testing/node-sim/small-cluster.ts'
+import { orThrow } from '../testing/or-throw.ts'
 import { BackupContent } from '../testing/storage/backup-content.ts'
 
 type Opened = BackupSource | Error
@@ -78,7 +80,7 @@ test('every member gives all that was acknowledged, and tells which state it is'
     const { timeMs } = head
     const { log } = must(machine.node, 'node').storage
     const [last] = cluster.ask<readonly Entry[]>(machine, (_node, answer) =>
-      log.group(0).read(index, index + 1, 1, (_error, entries) => answer(entries)),
+      log.group(0).read(index, index + 1, 1, orThrow(answer)),
     )
     const lastChecksum = entryChecksum(must(last, 'entry'))
     assert.deepEqual(head, { ...writer, revision, index, term, lastChecksum, timeMs, keys: 2, rows: 0 })

@@ -52,7 +52,7 @@ export class BackupSources implements BackupApi {
 
   open(options: ExecuteOptions, done: Callback<BackupSource>): void {
     if (this.#open >= limits.openBackups)
-      return done(backupRefusal('OVERLOADED', 'too many backups are in progress'), undefined as never)
+      return done(backupRefusal('OVERLOADED', 'too many backups are in progress'), undefined)
     this.#open++
     const { shardMap, groups } = this.#options
     const captureOf = (shard: number): GroupCapture =>
@@ -123,8 +123,8 @@ class HeldSource implements BackupSource {
   read(table: string, offset: number, length: number, done: Callback<Buffer>): void {
     const { pace, captured } = this.#options
     pace.run((ended) => {
-      const answer: Callback<Buffer> = (error, value) => {
-        done(error, value)
+      const answer: Callback<Buffer> = (...completion) => {
+        done(...completion)
         ended()
       }
       if (this.#ended !== null) answer(this.#ended, Buffer.alloc(0))

@@ -46,7 +46,7 @@ export class TunnelCaller<Call extends { readonly kind: string }> {
 
   call<Value>(call: Call, done: Callback<CallAnswer<Value>>): void {
     const { clock, timeoutMs } = this.#options
-    if (this.#ended !== null) return done(this.#ended, undefined as never)
+    if (this.#ended !== null) return done(this.#ended, undefined)
     const timer = clock.setTimer(timeoutMs, () =>
       this.close(`it did not answer within ${timeoutMs / 1000} s`),
     )
@@ -60,9 +60,10 @@ export class TunnelCaller<Call extends { readonly kind: string }> {
   }
 
   close(reason = 'the connection was closed'): void {
-    this.#ended ??= codedError('GONE', `cannot read ${this.#options.target}: ${reason}`)
+    const ended = this.#ended ?? codedError('GONE', `cannot read ${this.#options.target}: ${reason}`)
+    this.#ended = ended
     this.#tunnel?.destroy()
-    this.#options.clock.defer(() => this.#pending?.(this.#ended, undefined as never))
+    this.#options.clock.defer(() => this.#pending?.(ended, undefined))
   }
 
   #open(call: Call): void {

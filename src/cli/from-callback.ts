@@ -1,8 +1,8 @@
 /** Promise adapter for the callback-style functions of the lower layers. */
-import type { Callback } from '../storage/disk.ts'
+import { asCallback, type Callback } from '../storage/disk.ts'
 
 export function fromCallback<T = void>(start: (done: Callback<T>) => void): Promise<T> {
   return new Promise((resolve, reject) => {
-    start((error, value) => (error === null ? resolve(value) : reject(error)))
+    start(asCallback<T>((error, value) => (error === null ? resolve(value) : reject(error))))
   })
 }

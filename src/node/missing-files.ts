@@ -44,10 +44,10 @@ export function readManifests(disk: Disk, folder: string, done: Callback<PartsBe
   const manifests = new Map<number, Buffer | null>()
   const read = (group: number, next: Callback): void => {
     const store = `${groupFolder(folder, group)}/store`
-    disk.entry(store, (error) => {
+    disk.entry(store, (error, _) => {
       if (error !== null) return next(errorCode(error) === 'ENOENT' ? null : error)
       readManifestFile(disk, store, (failure, bytes) => {
-        manifests.set(group, bytes)
+        if (failure === null) manifests.set(group, bytes)
         next(failure)
       })
     })

@@ -68,7 +68,7 @@ export interface NodeStorage extends GroupStorage {
 }
 
 export function openNodeStorage(options: NodeStorageOptions, done: Callback<NodeStorage>): void {
-  const fail = (error: Error): void => done(error, undefined as never)
+  const fail = (error: Error): void => done(error, undefined)
   openDataDirectory({ ...options, wallMs: options.clock.wallMs() }, (error, dataFolder) => {
     if (error !== null) return fail(error)
     const { lock } = dataFolder
@@ -88,7 +88,7 @@ function openParts(
   done: Callback<NodeStorage>,
 ): void {
   const { disk, folder, peerAddress } = options
-  const fail = (error: Error): void => done(error, undefined as never)
+  const fail = (error: Error): void => done(error, undefined)
   loadBootstrapRecord(disk, folder, selfMember(dataFolder, peerAddress), (error, bootstrap) => {
     if (error !== null) return fail(error)
     readManifests(disk, folder, (failure, manifests) => {
@@ -108,7 +108,7 @@ function openBoth(
   const damage = new DamageRegistry({ logger, folder, advice: adviceFor(dataFolder, options.peerAddress) })
   const refuse = (error: Error): void => {
     damage.report(error)
-    done(error, undefined as never)
+    done(error, undefined)
   }
   const logOptions = {
     folder: `${folder}/log`,

@@ -23,7 +23,7 @@ export function openNode(options: NodeOptions, done: Callback<Node>): void {
   const storageOptions = { ...seams, ...settings, scheduler, node: settings.name, logger, onFatal }
   openNodeStorage(storageOptions, (error, storage) => {
     if (error === null) openPeers(options, { scheduler, storage }, done)
-    else done(error, undefined as never)
+    else done(error, undefined)
   })
 }
 
@@ -69,7 +69,7 @@ function openPeers(
       },
     },
     (error, transport) => {
-      if (error !== null) return storage.close(() => done(error, undefined as never))
+      if (error !== null) return storage.close(() => done(error, undefined))
       node = new Node(options, { scheduler, storage, transport, self, bootId })
       node.start()
       done(null, node)

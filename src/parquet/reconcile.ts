@@ -49,7 +49,7 @@ export function reconcileDirectory(host: ReconcileHost, desired: DesiredDirector
     const { orphans, missing } = compareDirectory(desired, names)
     steps(
       [
-        (after) => (orphans.length === 0 ? after(null) : root.folder(folder, (failure) => after(failure))),
+        (after) => (orphans.length === 0 ? after(null) : root.folder(folder, (failure, _) => after(failure))),
         // Another node that shares the directory may have removed them already.
         ...orphans.map(
           (name): CallbackStep =>

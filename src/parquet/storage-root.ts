@@ -59,8 +59,8 @@ export class StorageRoot {
   list(relative: string, done: Callback<string[]>): void {
     this.#open((error) => {
       if (error !== null) return done(error, [])
-      this.#options.disk.list(`${this.path}/${relative}`, (failure, names) =>
-        errorCode(failure) === 'ENOENT' ? done(null, []) : done(failure, names),
+      this.#options.disk.list(`${this.path}/${relative}`, (...completion) =>
+        errorCode(completion[0]) === 'ENOENT' ? done(null, []) : done(...completion),
       )
     })
   }
@@ -122,7 +122,7 @@ export class StorageRoot {
           ),
         (next) =>
           readFileIfPresent(disk, path, (failure, bytes) => {
-            can.read = bytes?.equals(text) ?? false
+            can.read = failure === null && bytes?.equals(text) === true
             next(failure)
           }),
         (next) =>

@@ -7,6 +7,7 @@ import { SqlFailure } from '../sql/errors/failure.ts'
 import { TableKeyspace } from '../sql/rows/storage-keys.ts'
 import { SmallCluster } from '../testing/node-sim/small-cluster.ts'
 import { runSql } from '../testing/node-sim/sql-client.ts'
+import { orThrow } from '../testing/or-throw.ts'
 import { TestAccount } from '../testing/queries/accounts.ts'
 import { SqlNode } from '../testing/queries/sql-node.ts'
 
@@ -133,9 +134,14 @@ test('Q15: without any write rows end at every node, and are removed everywhere'
   const { prefix } = TableKeyspace.of(table, 'root')
   for (const { node } of machines) {
     let left: readonly string[] | null = null
-    must(node, 'node').storage.store.fetchRange(prefix, `${prefix}\xff`, 10, (_error, rows) => {
-      left = rows.map(({ key }) => key)
-    })
+    must(node, 'node').storage.store.fetchRange(
+      prefix,
+      `${prefix}\xff`,
+      10,
+      orThrow((rows) => {
+        left = rows.map(({ key }) => key)
+      }),
+    )
     cluster.until('it is read', () => left !== null)
     assert.deepEqual(left, [])
   }

@@ -17,6 +17,7 @@ import type { DecodedCommand } from '../protocol/commands.ts'
 import { type Entry, EntryKind, entryPayload } from '../protocol/entry.ts'
 import { decodeStamp, type RunHeader } from '../protocol/runs.ts'
 import { decodeTick } from '../protocol/tick.ts'
+import type { Callback } from '../storage/disk.ts'
 import { MISS, type Pin, type Store } from '../storage/lsm/types.ts'
 import type { LogGroup } from '../storage/wal/types.ts'
 import type { ApplyTrace, LogPosition } from './apply-trace.ts'
@@ -317,7 +318,7 @@ export class Applier {
     const missed = engine.missedKeys.length + engine.missedRanges.length
     assert(missed > 0, 'A command had a cache miss but recorded nothing to fetch')
     const { keys, lastIndex } = this.#lookAhead()
-    const fetched = (error: Error | null, pin: Pin): void => {
+    const fetched: Callback<Pin> = (error, pin) => {
       if (error !== null) return this.#failed(error, generation)
       if (generation !== this.#generation) return pin.release()
       resume(() => {

@@ -272,7 +272,8 @@ export class RaftGroup implements Group {
         if (!isDurable) return done(null)
         const snapshot = store.snapshot()
         const engineState = decodeMeta(store.manifestMeta).engine
-        log.group(this.id).read(snapshot.index, snapshot.index + 1, 1, (_error, [entry]) => {
+        log.group(this.id).read(snapshot.index, snapshot.index + 1, 1, (error, entries) => {
+          const entry = error === null ? entries[0] : undefined
           const lastChecksum = entry === undefined ? null : entryChecksum(entry)
           done({ snapshot, engineState, lastChecksum, read: store.readFile.bind(store) })
         })

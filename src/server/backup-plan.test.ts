@@ -15,7 +15,7 @@ function configOf(flags: Record<string, string>): NodeConfig {
 }
 
 function openError(plan: BackupPlan | null): Promise<string> {
-  return new Promise((done) => plan?.open((error) => done(error?.message ?? '')))
+  return new Promise((done) => plan?.open((error, _) => done(error?.message ?? '')))
 }
 
 test('a plan holds until one of its own settings changes', async () => {

@@ -60,9 +60,9 @@ export function writeAndSyncFile(disk: Disk, path: string, bytes: Buffer, done: 
 }
 
 function readWhole(file: DiskFile, done: Callback<Buffer | null>): void {
-  const finish = (error: Error | null, bytes: Buffer | null): void => file.close(() => done(error, bytes))
+  const finish: Callback<Buffer> = (...completion) => file.close(() => done(...completion))
   file.size((error, size) => {
-    if (error !== null) finish(error, null)
+    if (error !== null) finish(error, undefined)
     else file.read(0, size, finish)
   })
 }

@@ -87,7 +87,7 @@ export interface DataDirectory {
  */
 export function openDataDirectory(options: DataDirectoryOptions, done: Callback<DataDirectory>): void {
   const { disk, folder } = options
-  const fail = (error: Error): void => done(error, undefined as never)
+  const fail = (error: Error): void => done(error, undefined)
   steps(
     [(next) => disk.makeFolder(folder, next), (next) => disk.syncFolder(directoryOf(folder), next)],
     (error) => {
@@ -124,12 +124,13 @@ function openIdentity(options: DataDirectoryOptions, done: Callback<Opened>): vo
 function makeIdentity(options: DataDirectoryOptions, path: string, done: Callback<Opened>): void {
   const { disk, folder, node, random, wallMs } = options
   disk.list(folder, (error, names) => {
-    const present = names?.filter((name) => CONTENTS.includes(name)) ?? []
-    if (error !== null || present.length > 0) {
+    if (error !== null) return done(error, undefined)
+    const present = names.filter((name) => CONTENTS.includes(name))
+    if (present.length > 0) {
       const what =
         `${path} is missing, but ${folder} contains ${present.join(' and ')}: ` +
         'restore the file, or start with an empty directory'
-      done(error ?? codedError('CORRUPT', what), null)
+      done(codedError('CORRUPT', what), undefined)
       return
     }
     const identity = newIdentity(node, random, wallMs)

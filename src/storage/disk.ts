@@ -5,7 +5,24 @@
  * (ENOENT, EIO, ENOSPC…).
  */
 
-export type Callback<T = void> = (error: Error | null, value: T) => void
+/**
+ * The arguments of a callback. The value is unknown after an error, so the compiler lets a callback use it only after
+ * checking the error. A callback must declare both parameters, and passes them on with `(...completion)`.
+ */
+export type Completion<T> = [error: Error, value: unknown] | [error: null, value: T]
+
+export type ValueCallback<T> = (...completion: Completion<T>) => void
+
+/** The callback of an operation that yields a `T`. Without a `T`, it receives only the error. */
+// biome-ignore lint/suspicious/noConfusingVoidType: The brackets keep a union from being distributed.
+export type Callback<T = void> = [T] extends [void]
+  ? (error: Error | null, ignored?: unknown) => void
+  : ValueCallback<T>
+
+/** For generic code, in which the compiler cannot know whether `T` is void. */
+export function asCallback<T>(handler: ValueCallback<T>): Callback<T> {
+  return handler as Callback<T>
+}
 
 /**
  * The result of a synchronous read. 'warm': the buffer is filled. 'cold': it is filled, but reads are slow. 'none': the

@@ -2,9 +2,14 @@
  * Sequential execution of callback steps, which storage code uses instead of `await`. Each step costs a closure, so
  * this is not for the hot path.
  */
-import type { Callback } from './disk.ts'
+import type { Callback, ValueCallback } from './disk.ts'
 
 export type CallbackStep = (next: Callback) => void
+
+/** Returns a callback that passes an error on to `done` as it is, and a value through `map`. */
+export function mapValue<From, To>(done: ValueCallback<To>, map: (value: From) => To): ValueCallback<From> {
+  return (error, value) => (error === null ? done(null, map(value)) : done(error, undefined))
+}
 
 /** Runs the steps in order until one fails; then, or at the end, calls `done` once. */
 export function steps(list: readonly CallbackStep[], done: (error: Error | null) => void): void {

@@ -2,6 +2,7 @@
  * LSM store benchmark on the real disk: loading, overwrites, reads from memory and disk, and ranges. It reports speed,
  * memory, and write and space amplification. Run it by hand: node dist/testing/store-bench-main.js [keys] [folder].
  */
+
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -11,6 +12,7 @@ import { jobCatalogModule } from '../server/job-catalog.ts'
 import { RealClock } from '../server/seams/real-clock.ts'
 import { RealDisk } from '../server/seams/real-disk.ts'
 import { RealJobs } from '../server/seams/real-jobs.ts'
+import type { ValueCallback } from '../storage/disk.ts'
 import { openStore } from '../storage/lsm/lsm-tree.ts'
 import { MISS, type Store } from '../storage/lsm/types.ts'
 
@@ -23,7 +25,7 @@ const random = new SeededRandom(1)
 let index = 0
 let slowestIterationMs = 0
 
-function promised<T>(action: (done: (error: Error | null, value: T) => void) => void): Promise<T> {
+function promised<T>(action: (done: ValueCallback<T>) => void): Promise<T> {
   return new Promise((resolve, reject) => {
     action((error, value) => (error === null ? resolve(value) : reject(error)))
   })

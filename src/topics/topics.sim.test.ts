@@ -10,6 +10,7 @@ import { InMemoryBackup } from '../testing/node-sim/in-memory-backup.ts'
 import type { Machine } from '../testing/node-sim/machine.ts'
 import { restoreOn } from '../testing/node-sim/restore-helpers.ts'
 import { SmallCluster } from '../testing/node-sim/small-cluster.ts'
+import { orThrow } from '../testing/or-throw.ts'
 import { SimSqlConnection } from '../testing/postgres/sim-connection.ts'
 
 const PARTITIONS = [0, 1, 2]
@@ -30,7 +31,7 @@ function messagesOn(cluster: SmallCluster, machine: Machine): (readonly Row[])[]
   return PARTITIONS.map((partition) => {
     const { from, to } = messageRange(oid, partition, 0, Number.MAX_SAFE_INTEGER)
     return cluster.ask<readonly Row[]>(machine, ({ storage }, answer) =>
-      storage.store.fetchRange(from, to, 10_000, (_error, rows) => answer(rows)),
+      storage.store.fetchRange(from, to, 10_000, orThrow(answer)),
     )
   })
 }

@@ -51,7 +51,7 @@ export function openTransport(options: TransportOptions, done: Callback<Transpor
     return options.clock.defer(() => done(null, new NodeTransport(options, listener)))
   }
   options.network.listen(options.listen, accept, (error, listener) => {
-    if (error !== null) return done(error, undefined as never)
+    if (error !== null) return done(error, undefined)
     transport = new NodeTransport(options, listener)
     done(null, transport)
   })

@@ -45,8 +45,8 @@ import { withoutCompaction } from './without-compaction.ts'
 const REQUEST_TIMEOUT_MS = 600_000
 
 const noNetwork: Network = {
-  listen: (_address, _onConnection, done) => setImmediate(() => done(unreachable(), undefined as never)),
-  connect: (_address, _timeoutMs, done) => setImmediate(() => done(unreachable(), undefined as never)),
+  listen: (_address, _onConnection, done) => setImmediate(() => done(unreachable(), undefined)),
+  connect: (_address, _timeoutMs, done) => setImmediate(() => done(unreachable(), undefined)),
   findHosts: (_name, done) => setImmediate(() => done(unreachable(), [])),
   findService: (_name, done) => setImmediate(() => done(unreachable(), [])),
 }

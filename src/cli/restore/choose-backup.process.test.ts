@@ -167,13 +167,13 @@ test('a cleaner that runs between the copy and the log takes nothing of either',
     const last = must(source.tables.at(-1), 'table')
     const read: BackupSource['read'] = (name, offset, length, done) => {
       const isLast = name === last.name && offset + length === last.size
-      source.read(name, offset, length, (error, bytes) => {
+      source.read(name, offset, length, (...completion) => {
         if (isLast)
           clean().then(
-            () => done(error, bytes),
-            (failure) => done(failure, bytes),
+            () => done(...completion),
+            (failure) => done(failure, undefined),
           )
-        else done(error, bytes)
+        else done(...completion)
       })
     }
     const options = { backup: { ...source, read }, entries, untilMs, nodes }

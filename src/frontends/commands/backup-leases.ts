@@ -41,7 +41,7 @@ export class BackupLeases {
   begin(client: RedisClient, done: Callback<LeasedBackup>): void {
     const { clock, gate, log } = this.#options
     gate.openBackup(client, (error, source) => {
-      if (error !== null) return done(error, null as unknown as LeasedBackup)
+      if (error !== null) return done(error, undefined)
       const id = this.#nextId++
       const sinceMs = clock.monotonicMs()
       this.#leases.set(id, { id, client, source, sinceMs, bytes: 0, idle: this.#idleTimer(id) })
@@ -67,12 +67,13 @@ export class BackupLeases {
     done: Callback<Buffer>,
   ): void {
     const lease = this.#of(client, id)
-    if (lease === null) return done(missing(id), Buffer.alloc(0))
+    if (lease === null) return done(missing(id), undefined)
     lease.source.read(range.table, range.offset, range.length, (error, bytes) => {
-      lease.bytes += bytes.length
       lease.idle.cancel()
       if (this.#leases.has(id)) lease.idle = this.#idleTimer(id)
-      done(error, bytes)
+      if (error !== null) return done(error, undefined)
+      lease.bytes += bytes.length
+      done(null, bytes)
     })
   }
 

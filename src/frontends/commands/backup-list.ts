@@ -61,8 +61,9 @@ export class BackupList {
     this.#isReading = true
     plan.open((error, target) => {
       if (error !== null) return end(error)
-      listBackups(target, (failure, { backups, unreadable }) => {
+      listBackups(target, (failure, listing) => {
         if (failure !== null) return end(failure)
+        const { backups, unreadable } = listing
         const { destination, everyMs, keep, log } = plan
         end({
           ...{ place: destination, everyMs, keep, log },

@@ -194,9 +194,9 @@ export class Gate {
   openBackup({ session, principal }: RedisClient, done: Callback<BackupSource>): void {
     this.inFlight.add(0)
     const options = this.executeOptions(session, principal, this.#options.clock.monotonicMs())
-    this.#executor.backups.open(options, (error, source) => {
+    this.#executor.backups.open(options, (...completion) => {
       this.inFlight.remove(0)
-      done(error, source)
+      done(...completion)
     })
   }
 

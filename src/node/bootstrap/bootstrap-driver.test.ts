@@ -105,7 +105,8 @@ test('R8: a node that slept through the forming is told by any founder, after an
   const late = world.host('node1').start()
   let written = false
   const bytes = encodeBootstrapFile({ state: 'accepted', members })
-  late.disk.open(`${FOLDER}/formation`, 'create', (_error, file) => {
+  late.disk.open(`${FOLDER}/formation`, 'create', (openError, file) => {
+    if (openError !== null) throw openError
     file.truncate(0, () => file.write(0, [bytes], () => file.sync(() => (written = true))))
   })
   world.world.runUntil(() => written, 'written')
@@ -172,9 +173,10 @@ test('R8: a formation file that is damaged, or another node’s, is refused', ()
   for (const bytes of contents) {
     let error: Error | null = null
     disk.makeFolder(FOLDER, () => {
-      disk.open(`${FOLDER}/formation`, 'create', (_openError, file) => {
+      disk.open(`${FOLDER}/formation`, 'create', (openError, file) => {
+        if (openError !== null) throw openError
         file.write(0, [bytes], () => {
-          loadBootstrapRecord(disk, FOLDER, member('node1'), (failure) => {
+          loadBootstrapRecord(disk, FOLDER, member('node1'), (failure, _) => {
             error = failure
           })
         })

@@ -26,7 +26,7 @@ export function copyState(copy: StateCopy, done: Callback): void {
   const tables = manifestSSTables(decodeManifest(from.manifest))
   steps(
     [
-      (next) => to.filesPresent(from.manifest, (error) => next(error)),
+      (next) => to.filesPresent(from.manifest, (error, _) => next(error)),
       (next) => eachInSeries(tables, (table, then) => copySSTable(copy, table, 0, then), next),
       (next) =>
         to.receiveComplete(from.manifest, (error) =>

@@ -29,7 +29,7 @@ export function finishInitialMembers(disk: Disk, folders: readonly string[], don
   const members: InitialMember[] = []
   const read = (folder: string, next: Callback): void =>
     readProgress(disk, folder, (error, member) => {
-      members.push(member)
+      if (error === null) members.push(member)
       next(error)
     })
   eachInSeries(folders, read, (error) => {
@@ -46,11 +46,12 @@ export function finishInitialMembers(disk: Disk, folders: readonly string[], don
 
 function readProgress(disk: Disk, folder: string, done: Callback<InitialMember>): void {
   readIdentity(disk, folder, (error, identity) => {
-    if (error !== null) return done(error, { folder, identity: null, clusterId: '' })
+    if (error !== null) return done(error, undefined)
     readFileIfPresent(disk, `${folder}/formation`, (failure, bytes) => {
+      if (failure !== null) return done(failure, undefined)
       const record = bytes === null ? null : decodeBootstrapFile(bytes)
       const clusterId = typeof record === 'string' ? '' : bootstrappedClusterId(record)
-      done(failure, { folder, identity, clusterId })
+      done(null, { folder, identity, clusterId })
     })
   })
 }
@@ -71,14 +72,14 @@ export function readInitialState(disk: Disk, folders: readonly string[], done: C
   const files = new Map<number, Buffer | null>()
   const read = (folder: string, next: Callback): void =>
     readManifests(disk, folder, (error, found) => {
-      for (const [group, bytes] of found) files.set(group, bytes)
+      if (error === null) for (const [group, bytes] of found) files.set(group, bytes)
       next(error)
     })
   eachInSeries(folders, read, (error) => {
     const manifests = [...files.values()].flatMap((bytes) => (bytes === null ? [] : decodeManifest(bytes)))
     const [first] = manifests
     if (error !== null || first === undefined)
-      return done(error ?? new Error(`${folders[0]} has no manifest`), undefined as never)
+      return done(error ?? new Error(`${folders[0]} has no manifest`), undefined)
     const { members } = decodeMeta(first.meta)
     const { keys, rows, revision } = summarizeGroups(
       manifests.map(({ meta }) => summarizeState(decodeMeta(meta).engine)),

@@ -108,7 +108,7 @@ export function setExportAside(
     if (error !== null && errorCode(error) !== 'ENOENT') return done(error, '')
     disk.syncFolder(folder, (failure) => {
       if (failure !== null) return done(failure, '')
-      disk.realPath(to, (missing) => done(null, missing === null ? to : ''))
+      disk.realPath(to, (missing, _) => done(null, missing === null ? to : ''))
     })
   })
 }

@@ -94,8 +94,9 @@ function forgetFiles(state: OfflineState, table: TableDefinition): CallbackStep 
   const { from, to } = TableKeyspace.ofRecord(table.id, '').range(kinds.file)
   const forget = (cursor: ByteString, next: Callback): void =>
     store.fetchRange(cursor, to, BATCH_ROWS, (error, rows) => {
-      const last = rows?.at(-1)
-      if (error !== null || last === undefined) return next(error)
+      if (error !== null) return next(error)
+      const last = rows.at(-1)
+      if (last === undefined) return next(null)
       for (const { key } of rows) store.put(key, null)
       forget(`${last.key}\0`, next)
     })
@@ -109,8 +110,9 @@ function forgetOwners({ store }: OfflineState, table: TableDefinition): Callback
   const { from, to } = records.range('folder')
   const forget = (cursor: ByteString, next: Callback): void =>
     store.fetchRange(cursor, to, BATCH_ROWS, (error, folders) => {
-      const last = folders?.at(-1)
-      if (error !== null || last === undefined) return next(error)
+      if (error !== null) return next(error)
+      const last = folders.at(-1)
+      if (last === undefined) return next(null)
       const look = ({ key }: Row, after: Callback): void => {
         const owner = ownerOfRecord(key)
         const counts = records.counts(ownerPart(owner))

@@ -81,13 +81,13 @@ export function openOfflineState(options: OfflineStateOptions, done: Callback<Of
     },
   }
   openStore(storeOptions, (error, store) => {
-    if (error !== null) return done(error, undefined as never)
+    if (error !== null) return done(error, undefined)
     const ids = new CollectionIds(options.collectionShape)
     const engine = new KvEngine(store, undefined, undefined, ids)
     const voters = confOfVoters(initialMembers.map(({ peerId }) => peerId))
     const state = { store, engine, configuration: new Configuration(voters, initialMembers), damage }
     const refusal = tryLoadAppliedState(state)
     if (refusal === null) done(null, state)
-    else store.close(() => done(refusal, undefined as never))
+    else store.close(() => done(refusal, undefined))
   })
 }

@@ -40,8 +40,8 @@ function restore(machine: Machine, options: Partial<RestoreOptions>): RestoreRes
     collectionShape: SMALL_COLLECTIONS,
   }
   const result = runOn<RestoreResult>(machine, (seams, done) =>
-    readBackup(destination.targetOf(seams), id, (_error, backup) =>
-      restoreInto({ ...fixed, backup, seams, ...options }, done),
+    readBackup(destination.targetOf(seams), id, (error, backup) =>
+      error !== null ? done(error, undefined) : restoreInto({ ...fixed, backup, seams, ...options }, done),
     ),
   )
   return must(result, 'result')

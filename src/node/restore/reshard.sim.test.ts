@@ -1,4 +1,5 @@
 /** Tests of M22: restores to another number of shards, from backups that catch work in progress. */
+
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { describe, test } from 'node:test'
@@ -21,6 +22,7 @@ import { openRemotely } from '../../testing/node-sim/remote-backup.ts'
 import { type ProcessInterruption, runOn } from '../../testing/node-sim/restore-helpers.ts'
 import { optionsOf, SmallCluster } from '../../testing/node-sim/small-cluster.ts'
 import { askSql, runSql } from '../../testing/node-sim/sql-client.ts'
+import { orThrow } from '../../testing/or-throw.ts'
 import { type RestoreOptions, type RestoreResult, restoreInto } from './restore.ts'
 
 /** They are in at least three of four shards. */
@@ -94,7 +96,7 @@ class ReshardedCluster {
   stored(from: string, to: string | null): number {
     const read = (group: number): Row[] =>
       this.cluster.ask<Row[]>(this.machine, ({ stores }, answer) =>
-        stores[group]?.fetchRange(from, to, 100_000, (_error, rows) => answer(rows)),
+        stores[group]?.fetchRange(from, to, 100_000, orThrow(answer)),
       )
     return numbers(this.node.shardCount).flatMap((at) => read(at + 1)).length
   }
@@ -192,7 +194,12 @@ describe('M22: an unsharded cluster that is restored to two shards, and then to 
   test('has no secrets in its shards, follows catalog changes, and deletes the rows of dropped tables', () => {
     const verifiers = it.node.stores.map((store) =>
       it.cluster.ask<number>(it.machine, (_node, answer) =>
-        store.fetchRange('\0\0\0\0\x07ann', null, 1, (_error, [row]) => answer(row?.value.length ?? 0)),
+        store.fetchRange(
+          '\0\0\0\0\x07ann',
+          null,
+          1,
+          orThrow(([row]) => answer(row?.value.length ?? 0)),
+        ),
       ),
     )
     assert.ok(verifiers.slice(1).every((size) => size > 0 && size < Number(verifiers[0])))

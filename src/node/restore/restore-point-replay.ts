@@ -74,9 +74,10 @@ export class RestorePointReplay {
       findRestorePoints(
         { log: this.#logOf(group, archive), offsetMs, after, untilMs, onEntries },
         (error, found) => {
+          if (error !== null) return next(error)
           this.#points = commonPoints(this.#points ?? found, found)
           newestMs = Math.max(newestMs, found.at(-1)?.markedMs ?? 0)
-          next(error)
+          next(null)
         },
       )
     }
@@ -145,8 +146,9 @@ export class RestorePointReplay {
     const next = (done: Callback<readonly Entry[]>): void => {
       if (archived !== null) return archived.next(done)
       tailReader.next((error, entries) => {
+        if (error !== null) return done(error, undefined)
         last = entries.at(-1) ?? last
-        if (error !== null || entries.length > 0 || last === undefined) return done(error, entries)
+        if (entries.length > 0 || last === undefined) return done(null, entries)
         const { index, term } = last
         const head = { clusterId: backup.head.clusterId, index, term, lastChecksum: entryChecksum(last) }
         archived = readArchive({ target, group, head })

@@ -116,7 +116,7 @@ test('a second restore to one folder is refused, and the first comes to its end'
   const answers: string[] = []
   const begin = (seams: SimSeams, who: string): void => {
     const options = { entries: null, untilMs: 0, nodes, seams, collectionShape: SMALL_COLLECTIONS }
-    restoreInto({ ...options, backup: backup.source(seams.process) }, (error) => {
+    restoreInto({ ...options, backup: backup.source(seams.process) }, (error, _) => {
       answers.push(`${who}: ${error?.message.split(' ')[0] ?? 'done'}`)
     })
   }
@@ -207,7 +207,7 @@ test('what an interrupted restore has left takes no room from the next one', () 
     interrupt()
     // Its space is freed when its last reader closes it.
     const reader = cluster.world.spawn('reader')
-    disk.mount(reader).open('/a/log/log-0000000001.seg', 'read', (error) => {
+    disk.mount(reader).open('/a/log/log-0000000001.seg', 'read', (error, _) => {
       assert.equal(error, null)
       cluster.world.schedule(5_000, 'the reader ends', () => reader.kill())
     })
@@ -230,7 +230,7 @@ test('what was copied stays when a place hangs for longer than a link between no
   const nodes = [{ name: 'new', folder: '/data', peerAddress: '' }]
   const options = { entries: null, untilMs: 0, nodes, seams, collectionShape: SMALL_COLLECTIONS }
   const answers: (Error | null)[] = []
-  restoreInto({ ...options, backup: { ...stored, read: hanging } }, (error) => answers.push(error))
+  restoreInto({ ...options, backup: { ...stored, read: hanging } }, (error, _) => answers.push(error))
   cluster.world.runUntil(() => answers.length > 0, 'the answer', { timeoutMs: 100 * HANG_MS })
   assert.deepEqual(answers, [null])
   machine.kill()

@@ -84,26 +84,28 @@ export function restoreInto(options: RestoreOptions, done: Callback<RestoreResul
     restore = new Restore(options, recovery)
   } catch (error) {
     if (!(error instanceof CorruptError)) throw error
-    return clock.defer(() => done(error, undefined as never))
+    return clock.defer(() => done(error, undefined))
   }
   const run = (attempt: Restore): void =>
     attempt.run((error) => {
       if (errorCode(error) === EARLIER_POINT) run(new Restore(options, recovery))
-      else done(error, error === null ? attempt.result() : (undefined as never))
+      else if (error === null) done(null, attempt.result())
+      else done(error, undefined)
     })
   const folders = options.nodes.map(({ folder }) => folder)
-  finishInitialMembers(options.seams.disk, folders, (_error, isWhole) => {
-    if (isWhole) {
+  finishInitialMembers(options.seams.disk, folders, (failure, isWhole) => {
+    if (failure === null && isWhole) {
       return readInitialState(options.seams.disk, folders, (error, found) => {
-        done(error, { ...found, timeMs: Number.NaN, skipped: [] })
+        if (error === null) done(null, { ...found, timeMs: Number.NaN, skipped: [] })
+        else done(error, undefined)
       })
     }
     if (options.asMember === undefined) return run(restore)
     const refusal = checkRestoreTime(options.asMember, clock.wallMs()) ?? restore.refusal()
-    if (refusal !== null) return done(refusal, undefined as never)
+    if (refusal !== null) return done(refusal, undefined)
     // The members' identities depend on the restore point.
     restore.choosePoint((error) =>
-      error === null ? run(new Restore(options, recovery)) : done(error, undefined as never),
+      error === null ? run(new Restore(options, recovery)) : done(error, undefined),
     )
   })
 }

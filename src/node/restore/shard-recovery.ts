@@ -52,7 +52,7 @@ export class ShardRecovery {
         (next) => next(this.unfinishedTaskError()),
       ],
       (error) => {
-        if (error !== null) return done(error, undefined as never)
+        if (error !== null) return done(error, undefined)
         done(null, {
           shard: id,
           source: this.#shard.directory.identity.node,
@@ -146,8 +146,9 @@ export class ShardRecovery {
   /** The next user of the name would inherit the rows of an account that is removed before its purge has ended. */
   #checkPurges(former: readonly ByteString[], done: Callback): void {
     this.purgesWithoutAccount((error, entries) => {
+      if (error !== null) return done(error)
       const entry = entries.find((one) => !former.includes(one))
-      if (error !== null || entry === undefined) return done(error)
+      if (entry === undefined) return done(null)
       const { name } = accountOf(ownerOfPurge(entry))
       done(this.#unfit(`has not finished the purge of user ${name}, which the meta group has ended`))
     })
@@ -160,7 +161,7 @@ export class ShardRecovery {
     const look = ({ key }: Row, next: Callback): void => {
       const account = accountKey(accountOf(ownerOfPurge(key)).name)
       store.fetchRange(account, `${account}\0`, 1, (error, rows) => {
-        if (rows?.length === 0) entries.push(key)
+        if (error === null && rows.length === 0) entries.push(key)
         next(error)
       })
     }

@@ -275,7 +275,7 @@ test('M23: a recovery resumes after a crash at every step that follows the confi
       endAt = world.eventCount + delay
       answer(true)
     }
-    it.run(it.survivor.sim.start(), { confirm }, (error) => {
+    it.run(it.survivor.sim.start(), { confirm }, (error, _) => {
       assert.ifError(error)
       isDone = true
     })
@@ -396,9 +396,9 @@ const BUGS: Record<string, readonly [() => () => void, DisasterName, RegExp]> = 
     () =>
       intercept(ShardRecovery.prototype, 'metaHasRecord', ({ original }, number, digest, done) => {
         const undo = patch(Buffer.prototype, 'equals', () => () => true)
-        original(number, digest, (error, isKnown) => {
+        original(number, digest, (...completion) => {
           undo()
-          done(error, isKnown)
+          done(...completion)
         })
       }),
     'an uncommitted record has the number of another',

@@ -77,8 +77,9 @@ class SingleShardRecovery {
         (next) =>
           new ShardRecovery(this.#shard, this.#meta.state).run(
             (error, survey) => {
+              if (error !== null) return next(error)
               this.#survey = survey
-              next(error ?? this.#checkQuorum(survey) ?? this.#checkBackfills())
+              next(this.#checkQuorum(survey) ?? this.#checkBackfills())
             },
             (then) => this.#skipDeliveredItems(then),
           ),

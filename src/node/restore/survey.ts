@@ -75,7 +75,7 @@ export function readLogEnd(
   const readFrom = (low: number): void => {
     if (low > log.lastIndex()) return done(null, { configuration, stampMs })
     log.read(low, log.lastIndex() + 1, READ_BYTES, (error, entries) => {
-      if (error !== null) return done(error, undefined as never)
+      if (error !== null) return done(error, undefined)
       for (const entry of entries) take(entry)
       readFrom(low + entries.length)
     })

@@ -102,7 +102,7 @@ export class SurvivingDirectory {
       if (typeof formation === 'string')
         return done(codedError('CORRUPT', `Cannot use ${path}: ${formation}`))
       readManifests(this.#seams.disk, folder, (failure, manifests) => {
-        this.parts = { bootstrap: formation, manifests }
+        if (failure === null) this.parts = { bootstrap: formation, manifests }
         done(failure)
       })
     })

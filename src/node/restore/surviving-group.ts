@@ -123,8 +123,8 @@ export class SurvivingGroup {
   #openTrace(done: Callback): void {
     const { seams, skips = [], onEarlierFailure } = this.#options
     const range = { applied: this.state.store.manifestIndex, last: this.log.lastIndex() }
-    readFileIfPresent(seams.disk, `${this.#folder}/${TRACE_FILE}`, (_error, bytes) => {
-      this.#formerTrace = bytes
+    readFileIfPresent(seams.disk, `${this.#folder}/${TRACE_FILE}`, (error, bytes) => {
+      this.#formerTrace = error === null ? bytes : null
       openApplyTrace({ ...seams, folder: this.#folder, ...range }, (trace) => {
         this.#trace = trace
         reportEarlierFailure(trace, {

@@ -33,8 +33,8 @@ export function requireEmpty(disk: Disk, folder: string, done: Callback): void {
     if (error !== null) return done(error)
     const found = names.filter((name) => !isIgnoredName(name)).sort()
     if (found.length === 0) return done(null)
-    readIdentity(disk, folder, (_error, identity) => {
-      const command = identity?.unfinished?.command
+    readIdentity(disk, folder, (failure, identity) => {
+      const command = failure === null ? identity?.unfinished?.command : undefined
       if (command === 'restore') return done(null)
       const what =
         command === undefined

@@ -218,7 +218,7 @@ test('a recovery that finds no room says so and comes to rest; with room it goes
   let message = ''
   const seams = survivor.sim.start()
   const options = { folder: DATA_DIRECTORY, seams, collectionShape: SMALL_COLLECTIONS }
-  unsafeRecover({ ...options, confirm: (_survey, answer) => answer(true) }, (error) => {
+  unsafeRecover({ ...options, confirm: (_survey, answer) => answer(true) }, (error, _) => {
     message = error?.message ?? 'done'
   })
   world.runUntil(() => message !== '', 'an answer')

@@ -129,8 +129,9 @@ class UnsafeRecovery {
         (next) => this.#initializeMember(next),
       ],
       (error) => {
-        const result = error === null ? this.#result() : (undefined as never)
-        this.#close(() => done(error, result))
+        const completion: Parameters<typeof done> =
+          error === null ? [null, this.#result()] : [error, undefined]
+        this.#close(() => done(...completion))
       },
     )
   }
@@ -347,7 +348,7 @@ class UnsafeRecovery {
         (next) => eachInSeries(this.#groups, begin, next),
         (next) =>
           setExportAside(disk, folder, self.incarnation, (error, path) => {
-            this.#filesIn = path
+            if (error === null) this.#filesIn = path
             next(error)
           }),
         ...this.#groups.map(({ id }) => traceRemoved(disk, groupFolder(folder, id))),

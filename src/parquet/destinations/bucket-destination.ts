@@ -126,7 +126,7 @@ export class BucketDestination implements ExportDestination {
             ),
           (next) =>
             objects.get(key, (error, found) => {
-              can.read = found?.bytes.equals(text) ?? false
+              can.read = error === null && found?.bytes.equals(text) === true
               next(error)
             }),
           (next) =>
@@ -204,7 +204,8 @@ export class BucketDestination implements ExportDestination {
     attempt = 1,
   ): void {
     this.#objects.get(name, (error, found) => {
-      const wanted = error ?? change(found?.bytes ?? null)
+      if (error !== null) return done(error)
+      const wanted = change(found?.bytes ?? null)
       if (wanted === null || wanted instanceof Error) return done(wanted)
       this.#objects.swap(name, found?.tag ?? null, wanted, (failure) => {
         if (errorCode(failure) !== 'CONFLICT' || attempt === SWAP_ATTEMPTS) done(failure)

@@ -83,7 +83,7 @@ export class DiskDestination implements ExportDestination {
   }
 
   prepare(folder: string, done: Callback): void {
-    this.#options.root.folder(folder, (error) => done(error))
+    this.#options.root.folder(folder, (error, _) => done(error))
   }
 
   probe(folder: string, done: (probe: DirectoryProbe) => void): void {

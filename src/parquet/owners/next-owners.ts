@@ -79,6 +79,7 @@ export function findOwners(search: OwnerSearch, done: Callback<NextOwners>): voi
         ...parts.map((part) => records.counts(part)),
       ]
       lookUp(pin, keys, (failure, values) => {
+        if (failure !== null) return done(failure, undefined)
         const owners = names.map((name, i) => {
           const folder = readOwnerDirectory(values[i] ?? null)
           return {
@@ -88,7 +89,7 @@ export function findOwners(search: OwnerSearch, done: Callback<NextOwners>): voi
             counts: readCounts(values[names.length + i] ?? null),
           }
         })
-        done(failure, { owners, next })
+        done(null, { owners, next })
       })
     },
     'high',

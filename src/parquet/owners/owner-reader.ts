@@ -82,8 +82,9 @@ export class OwnerReader {
       const keyspace = TableKeyspace.of(snapshot.table, owner.name)
       const { mark, count } = batch
       const options = { pin, keyspace, batch, afterSeq, forgottenSeq, limits: this.#limits }
-      readChangedRows(options, (error, { seq, isAll }) => {
-        if (error !== null) return done(error, { owners: [], size: 0 })
+      readChangedRows(options, (error, read) => {
+        if (error !== null) return done(error, undefined)
+        const { seq, isAll } = read
         found.push({
           owner,
           count: batch.count - count,

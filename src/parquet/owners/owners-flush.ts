@@ -82,14 +82,17 @@ export class OwnersFlush {
       findOwners(
         { pin, archive, list, from: this.#cursor, limit, isCompaction, rewritesAll },
         (error, found) => {
-          const end = (failure: Error | null, read: OwnersRead): void => {
+          const fail = (failure: Error): void => {
             pin.release()
             if (this.#lease.shouldRetry(failure)) this.#next()
-            else if (failure === null) this.#write(snapshot, found, read)
             else this.#fail(failure.message)
           }
-          if (error === null) this.#reader.read({ pin, snapshot, targetSeq, owners: found.owners }, end)
-          else end(error, { owners: [], size: 0 })
+          if (error !== null) return fail(error)
+          this.#reader.read({ pin, snapshot, targetSeq, owners: found.owners }, (failure, read) => {
+            if (failure !== null) return fail(failure)
+            pin.release()
+            this.#write(snapshot, found, read)
+          })
         },
       )
     })

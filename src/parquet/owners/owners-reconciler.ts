@@ -208,8 +208,9 @@ export class OwnersReconciler {
     const records = new OwnerRecords(tableId)
     const part = ownerPart(owner)
     const key = records.folder(part)
-    group.readRange({ from: key, to: `${key}\0` }, 1, (error, [record]) => {
+    group.readRange({ from: key, to: `${key}\0` }, 1, (error, found) => {
       if (error !== null) return done(error)
+      const [record] = found
       const { from, to } = records.files(part)
       group.readRange({ from, to }, FILES_MAX, (failure, rows) => {
         if (failure !== null) return done(failure)

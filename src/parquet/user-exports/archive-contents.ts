@@ -66,8 +66,9 @@ export class ArchiveContents {
       afterSeq,
       forgottenSeq: Number.POSITIVE_INFINITY,
     }
-    readChangedRows({ ...range, pin, batch, limits: fileLimits }, (error, { seq, isAll }) => {
+    readChangedRows({ ...range, pin, batch, limits: fileLimits }, (error, read) => {
       if (error !== null || batch.count === 0) return done(error)
+      const { seq, isAll } = read
       if (number === 0) this.#tables++
       this.#rows += batch.count
       const spec: EncodeEachSpec = { kind: ENCODE_EACH_JOB, table, files: [batch.chunks] }
@@ -115,9 +116,11 @@ export class ArchiveContents {
   }
 
   #read(key: ByteString, fail: Callback, then: (value: Buffer) => void): void {
-    lookUp(this.#options.pin, [key], (error, [value = null]) => {
-      if (error === null && value !== null) then(value)
-      else fail(error ?? new Error('a part of an uploaded file is missing'))
+    lookUp(this.#options.pin, [key], (error, values) => {
+      if (error !== null) return fail(error)
+      const [value = null] = values
+      if (value !== null) then(value)
+      else fail(new Error('a part of an uploaded file is missing'))
     })
   }
 }

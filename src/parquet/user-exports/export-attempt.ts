@@ -105,7 +105,7 @@ export class ExportAttempt {
           if (error !== null) return done(error)
           this.#message = contents.summary
           zip.finish((failure, archive) => {
-            this.#archive = archive
+            if (failure === null) this.#archive = archive
             done(failure)
           })
         },

@@ -129,7 +129,7 @@ export class UserArchives {
       steps(
         [
           (next) =>
-            orphans.length === 0 ? next(null) : root.folder(ARCHIVES_FOLDER, (refused) => next(refused)),
+            orphans.length === 0 ? next(null) : root.folder(ARCHIVES_FOLDER, (refused, _) => next(refused)),
           (next) => eachInSeries(orphans, (name, after) => root.clear(`${folder}/${name}`, after), next),
           (next) => eachInSeries(missing, fetch, next),
         ],

@@ -17,7 +17,14 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { MemoryAccount } from '../../sql/executor/pipeline/operator.ts'
 import type { SpilledBlock, SpillSpace } from '../../sql/executor/spill/spill-space.ts'
 import { awaited, type Pauses } from '../../sql/expression/suspension.ts'
-import type { Callback, Disk, DiskFile, SpaceReport } from '../../storage/disk.ts'
+import {
+  asCallback,
+  type Callback,
+  type Completion,
+  type Disk,
+  type DiskFile,
+  type ValueCallback,
+} from '../../storage/disk.ts'
 import type { QueryMemory } from './query-memory.ts'
 
 const FILE_NAME = 'spill.tmp'
@@ -64,9 +71,9 @@ export class TemporaryFiles {
 
   create(done: Callback<SpillFile>): void {
     this.#creations.add((finished) =>
-      this.#createUnlinked((error, file) => {
+      this.#createUnlinked((...completion) => {
         finished()
-        done(error, file)
+        done(...completion)
       }),
     )
   }
@@ -78,7 +85,7 @@ export class TemporaryFiles {
   /** The free space beyond the reserve, if every file grows as far as it may without asking again. */
   spareBytes(done: Callback<number>): void {
     const { disk, folder, reserveBytes } = this.#options
-    disk.space(folder, (error, space: SpaceReport) =>
+    disk.space(folder, (error, space) =>
       done(error, error === null ? space.freeBytes - reserveBytes - this.#open * GROWTH_BYTES : 0),
     )
   }
@@ -189,10 +196,11 @@ export class QuerySpillSpace implements SpillSpace {
   }
 
   #create(done: Callback<SpillFile>): void {
-    this.#files.create((error, file) => {
+    this.#files.create((...completion) => {
+      const [error, file] = completion
       if (error === null) this.#file = file
       if (this.#isClosed) this.close()
-      else done(error, file)
+      else done(...completion)
     })
   }
 
@@ -214,20 +222,22 @@ export class QuerySpillSpace implements SpillSpace {
 
   /** If the file is closed before its turn, the transfer fails, and nothing waits for it any more. */
   #transfer<Result>(queue: SerialQueue, start: (done: Callback<Result>) => void): Pauses<Result> {
-    return this.#io<Result>((done) =>
+    return this.#io<Result>((done: ValueCallback<Result>) =>
       queue.add((finished) =>
-        start((error, result) => {
-          finished()
-          if (!this.#isClosed) done(error, result)
-        }),
+        start(
+          asCallback<Result>((...completion) => {
+            finished()
+            if (!this.#isClosed) done(...completion)
+          }),
+        ),
       ),
     )
   }
 
   /** The client gets only the code of a system error, because its message has the path. */
   *#io<Result>(start: (done: Callback<Result>) => void): Pauses<Result> {
-    const [error, result] = yield* awaited<Parameters<Callback<Result>>>(this, (done) =>
-      start((...outcome) => done(outcome)),
+    const [error, result] = yield* awaited<Completion<Result>>(this, (done) =>
+      start(asCallback<Result>((...completion) => done(completion))),
     )
     if (error === null) return result
     const code = errorCode(error)

@@ -8,6 +8,7 @@ import type { Row } from '../../storage/lsm/types.ts'
 import { checkAllTables } from '../../testing/engine/table-invariants.ts'
 import type { Machine } from '../../testing/node-sim/machine.ts'
 import { SmallCluster } from '../../testing/node-sim/small-cluster.ts'
+import { orThrow } from '../../testing/or-throw.ts'
 import { SimSqlConnection } from '../../testing/postgres/sim-connection.ts'
 
 const COPY = 'CREATE DATABASE copy TEMPLATE source'
@@ -35,7 +36,7 @@ function checkRecords(cluster: SmallCluster): void {
   cluster.until('the locks to be gone', () => cluster.machines.every(isAtRest))
   for (const machine of cluster.machines) {
     const records = cluster.ask<readonly Row[]>(machine, ({ storage }, answer) =>
-      storage.store.fetchRange('', null, 100_000, (_error, rows) => answer(rows)),
+      storage.store.fetchRange('', null, 100_000, orThrow(answer)),
     )
     checkAllTables(records, nodeOf(machine).engine.tables)
   }

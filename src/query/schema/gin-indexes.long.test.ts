@@ -8,6 +8,7 @@ import { limits } from '../../protocol/limits.ts'
 import { decodeMessage } from '../../raft/message-codec.ts'
 import { indexAt, tableRange } from '../../sql/rows/storage-keys.ts'
 import { checkTable } from '../../testing/engine/table-invariants.ts'
+import { orThrow } from '../../testing/or-throw.ts'
 import { intercept, patch } from '../../testing/patch.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { SimSqlConnection } from '../../testing/postgres/sim-connection.ts'
@@ -232,8 +233,10 @@ test('F19: shards fill an index, and expiry and a purge remove its entries', () 
     const range = tableRange(must(gateway.node?.engine.tables.definitions.table('default', name), name).id)
     return [1, 2].map((shard) =>
       nodes.ask(gateway, ({ groups }, done) =>
-        groups.all[shard]?.readRange(range, 1_000, (_error, rows) =>
-          done(rows.filter(({ key }) => indexAt(key) !== null).length),
+        groups.all[shard]?.readRange(
+          range,
+          1_000,
+          orThrow((rows) => done(rows.filter(({ key }) => indexAt(key) !== null).length)),
         ),
       ),
     )

@@ -13,6 +13,7 @@ import { SchemaDdl } from '../../sql/printer/object-ddl.ts'
 import { indexAt, type StorageKeyRange, tableRange } from '../../sql/rows/storage-keys.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { optionsOf } from '../../testing/node-sim/small-cluster.ts'
+import { orThrow } from '../../testing/or-throw.ts'
 import { SimSqlConnection } from '../../testing/postgres/sim-connection.ts'
 import { clientOf } from '../../testing/queries/cluster-client.ts'
 import { ANN, BOB, TaskCluster } from '../../testing/queries/task-cluster.ts'
@@ -29,7 +30,7 @@ function stored(
   range: StorageKeyRange = tableRange(notesOf(cluster).id),
 ): Row[] {
   return cluster.nodes.ask(cluster.gateway, ({ groups }, done) =>
-    groups.all[group]?.readRange(range, 1_000, (_error, rows) => done(rows)),
+    groups.all[group]?.readRange(range, 1_000, orThrow(done)),
   )
 }
 

@@ -10,6 +10,7 @@ import { exportedRows, exportFilesIn, settleFlushes } from '../../testing/node-s
 import { optionsOf, SmallCluster, type SmallClusterOptions } from '../../testing/node-sim/small-cluster.ts'
 import { runSql } from '../../testing/node-sim/sql-client.ts'
 import { LOW_ROW_LIMIT, lowerRowLimit } from '../../testing/node-sim/transactions/row-limit.ts'
+import { orThrow } from '../../testing/or-throw.ts'
 import { SimSqlConnection } from '../../testing/postgres/sim-connection.ts'
 
 // Other test files share this process, and are loaded before any test runs.
@@ -151,7 +152,12 @@ test('P23: tombstone GC removes the deletions that follow a load', () => {
   const { from, to } = TableKeyspace.of(table, '').range(kinds.deleted)
   const tombstones = (): number =>
     cluster.ask(cluster.leader, (_node, answer) =>
-      storage.store.fetchRange(from, to, ROWS, (_error, rows) => answer(rows.length)),
+      storage.store.fetchRange(
+        from,
+        to,
+        ROWS,
+        orThrow((rows) => answer(rows.length)),
+      ),
     )
   assert.equal(tombstones(), 1)
   cluster.pass(61_000)

@@ -14,6 +14,7 @@ import { Survivor } from '../../testing/node-sim/recovered-cluster.ts'
 import { recoverOn, restoreOn } from '../../testing/node-sim/restore-helpers.ts'
 import { SmallCluster } from '../../testing/node-sim/small-cluster.ts'
 import { lowerRowLimit } from '../../testing/node-sim/transactions/row-limit.ts'
+import { orThrow } from '../../testing/or-throw.ts'
 import { SimSqlConnection } from '../../testing/postgres/sim-connection.ts'
 
 // Other test files share this process, and are loaded before any test runs.
@@ -112,7 +113,7 @@ function verify(cluster: SmallCluster, load: Load): boolean {
   if (content !== load.before) assert.equal(content, load.after)
   const replicas = machines.map((machine) => {
     const records = cluster.ask<readonly Row[]>(machine, ({ storage }, answer) =>
-      storage.store.fetchRange('', null, 100_000, (_error, rows) => answer(rows)),
+      storage.store.fetchRange('', null, 100_000, orThrow(answer)),
     )
     return checkAllTables(records, nodeOf(machine).engine.tables)
   })

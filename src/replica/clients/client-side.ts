@@ -226,7 +226,7 @@ export class ClientSide {
     const { engine, store } = this.#options
     store.fetch(engine.missedKeys, [], (error, pin) => {
       const reply = error === null ? this.#storedReply(sequence) : errorCodeReply('REPLY_NOT_KEPT')
-      pin?.release()
+      if (error === null) pin.release()
       if (reply === 'missing') this.#fetchReply(sequence, index, nowMs)
       else if (reply !== null) this.forwarder.resolve(sequence, reply, index, this.ranMs(nowMs))
     })

@@ -187,8 +187,9 @@ export class ReadRunner {
     this.#fetching.add(read)
     const fetched: Callback<Pin> = (error, pin) => {
       this.#fetching.delete(read)
-      if (read.done === null) pin?.release()
-      else if (error !== null) this.#failCorrupt(read)
+      if (read.done === null) {
+        if (error === null) pin.release()
+      } else if (error !== null) this.#failCorrupt(read)
       else if (answered === null && !this.#options.queue.hasTime())
         this.#enqueue(read, () => this.#serve(read, nowMs), pin)
       else {

@@ -58,7 +58,7 @@ export class RealDisk implements Disk {
 
   open(path: string, mode: OpenMode, done: Callback<DiskFile>): void {
     open(path, OPEN_FLAGS[mode], 0o600, (error, fd) => {
-      if (error) done(error, undefined as never)
+      if (error) done(error, undefined)
       else done(null, new RealFile(path, fd, this.#logWriter, this.#warmReads))
     })
   }
@@ -69,7 +69,7 @@ export class RealDisk implements Disk {
 
   entry(path: string, done: Callback<DiskEntry>): void {
     lstat(path, (error, stats) => {
-      if (error) return done(error, undefined as never)
+      if (error) return done(error, undefined)
       const kind = stats.isFile() ? 'file' : stats.isDirectory() ? 'folder' : 'other'
       done(null, { kind, size: stats.size })
     })
@@ -109,7 +109,7 @@ export class RealDisk implements Disk {
 
   space(folder: string, done: Callback<SpaceReport>): void {
     statfs(folder, (error, stats) => {
-      if (error) done(error, undefined as never)
+      if (error) done(error, undefined)
       else done(null, { freeBytes: stats.bavail * stats.bsize, totalBytes: stats.blocks * stats.bsize })
     })
   }
@@ -224,7 +224,7 @@ class RealFile implements DiskFile {
   #begin<T>(done: Callback<T>): boolean {
     if (this.#closing) {
       const error = codedError('EBADF', `bad file descriptor, '${this.path}'`)
-      setImmediate(() => done(error, undefined as never))
+      setImmediate(() => done(error, undefined))
       return false
     }
     this.#inFlight++

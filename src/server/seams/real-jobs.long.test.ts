@@ -1,7 +1,9 @@
 /** Tests of the jobs thread: ordering, errors, and the death of the thread. */
+
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { test } from 'node:test'
+import type { Callback } from '../../storage/disk.ts'
 import type { JobSpec } from '../../storage/jobs.ts'
 import { realWaiter, settle } from '../../testing/conformance/harness.ts'
 import type { SumSpec } from '../../testing/conformance/test-jobs.ts'
@@ -20,7 +22,7 @@ const sum = (): SumSpec => ({ kind: 'sum', bytes: new SharedArrayBuffer(1) })
 test('when the jobs thread dies every job fails, and the next one gets a new thread', async () => {
   const jobs = new RealJobs(catalog)
   const codes: unknown[] = []
-  const note = (error: Error | null): void => {
+  const note: Callback = (error) => {
     codes.push(error !== null && 'code' in error ? error.code : error)
   }
   jobs.run(job('exit'), note)

@@ -32,7 +32,7 @@ export class RealNetwork implements Network {
     const server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => {
       this.#accept(socket, onConnection)
     })
-    const onError = (error: Error): void => done(error, undefined as never)
+    const onError = (error: Error): void => done(error, undefined)
     server.once('error', onError)
     server.listen({ host: address.host, port: address.port, exclusive: true }, () => {
       server.off('error', onError)
@@ -199,7 +199,7 @@ class Dial {
     clearTimeout(this.#timer)
     this.#isSettled = true
     if (this.#socket !== null) discard(this.#socket)
-    this.#done(error, undefined as never)
+    this.#done(error, undefined)
   }
 }
 

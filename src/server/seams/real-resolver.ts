@@ -35,7 +35,7 @@ export class RealResolver {
   readonly lookup: LookupFunction = (name, options, done) => {
     if (this.#servers.length === 0) return lookup(name, options as LookupOptions, done)
     this.findHosts(name, (error, hosts) => {
-      const found = (hosts ?? []).map((address) => ({ address, family: familyOf(address) }))
+      const found = (error === null ? hosts : []).map((address) => ({ address, family: familyOf(address) }))
       if (options.all === true) return done(error, found)
       done(error, found[0]?.address ?? '', found[0]?.family ?? 0)
     })

@@ -5,6 +5,6 @@ import type { Callback } from '../../storage/disk.ts'
 export function toCallback<T>(promise: Promise<T>, done: Callback<T>): void {
   promise.then(
     (value) => setImmediate(done, null, value),
-    (error: Error) => setImmediate(done, error, undefined as never),
+    (error: Error) => setImmediate(done, error, undefined),
   )
 }

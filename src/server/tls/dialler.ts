@@ -22,7 +22,11 @@ interface Session {
   readonly cert: PeerCertificate
 }
 
-type Done = (error: Error | null, secured: TLSSocket, cert: PeerCertificate) => void
+type Done = (
+  ...outcome:
+    | [error: Error, secured: TLSSocket, cert: null]
+    | [error: null, secured: TLSSocket, cert: PeerCertificate]
+) => void
 
 export class TlsDialler {
   #context: SecureContext
@@ -57,7 +61,7 @@ export class TlsDialler {
       secured.off('secureConnect', onSecure)
       this.#sessions.delete(key)
       secured.on('error', () => {})
-      done(error, secured, {} as PeerCertificate)
+      done(error, secured, null)
     }
     const onSecure = (): void => {
       secured.off('error', onError)

@@ -1,6 +1,8 @@
 /** Listing of the log archive's segments at a destination, and reading of their summaries. */
+
 import type { Callback } from '../disk.ts'
 import { CorruptError } from '../lsm/errors.ts'
+import { mapValue } from '../steps.ts'
 import {
   type ArchiveSegmentName,
   type ArchiveSummary,
@@ -64,7 +66,7 @@ export function readCheckedSummary(
   done: Callback<{ readonly summary: ArchiveSummary; readonly crc: number }>,
 ): void {
   const offset = Math.max(0, segment.size - SUMMARY_SIZE)
-  const fail = (error: Error): void => done(error, undefined as never)
+  const fail = (error: Error): void => done(error, undefined)
   target.read(segment.name, offset, SUMMARY_SIZE, (error, bytes) => {
     if (error !== null) return fail(error)
     const found = decodeArchiveSummary(bytes)
@@ -89,5 +91,9 @@ export function readSummary(
   segment: ArchiveSegment,
   done: Callback<ArchiveSummary>,
 ): void {
-  readCheckedSummary(target, segment, (error, found) => done(error, found?.summary))
+  readCheckedSummary(
+    target,
+    segment,
+    mapValue(done, (found) => found.summary),
+  )
 }

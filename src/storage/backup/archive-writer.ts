@@ -41,7 +41,7 @@ export interface ArchiveWriteOptions {
 export function writeArchiveSegment(options: ArchiveWriteOptions, done: Callback<ArchiveSummary>): void {
   const { target, clusterId, first, last, group } = options
   target.write(archiveSegmentName(clusterId, first, last, group), (error, writer) => {
-    if (error !== null) done(error, undefined as never)
+    if (error !== null) done(error, undefined)
     else new ArchiveSegmentWriter(options, writer).run(done)
   })
 }
@@ -80,7 +80,7 @@ class ArchiveSegmentWriter {
   }
 
   #abort(error: Error, done: Callback<ArchiveSummary>): void {
-    this.#writer.abort(() => done(error, undefined as never))
+    this.#writer.abort(() => done(error, undefined))
   }
 
   #note(entry: Entry): void {

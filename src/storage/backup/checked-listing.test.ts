@@ -1,4 +1,5 @@
 /** Tests of cleanup and restore against a destination whose listings omit objects without reporting an error. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { codedError, errorCode } from '../../lib/coded-error.ts'
@@ -7,6 +8,7 @@ import { encodeStamp } from '../../protocol/runs.ts'
 import { backupSource, DestinationFixture, TEST_HEAD } from '../../testing/storage/backup-fixture.ts'
 import { MemoryTarget } from '../../testing/storage/memory-target.ts'
 import { openedStore, StoreFixture } from '../../testing/storage/store-fixture.ts'
+import { mapValue } from '../steps.ts'
 import { readArchive } from './archive-reader.ts'
 import { type ArchiveWriteOptions, writeArchiveSegment } from './archive-writer.ts'
 import { applyRetention } from './retention.ts'
@@ -39,18 +41,16 @@ function setUp() {
     listings = 0
     target.list = (prefix, done) => {
       const listing = listings++
-      list(prefix, (error, objects) =>
-        done(
-          error,
-          objects.filter(({ name }) => !isOmitted(name, listing)),
-        ),
+      list(
+        prefix,
+        mapValue(done, (objects) => objects.filter(({ name }) => !isOmitted(name, listing))),
       )
     }
   }
   const options = { target, clock, random: store.world.random, clusterId, keep: 24 }
   const cleanUp = (newest: string | null): string =>
     destination.wait<string>((done) =>
-      applyRetention({ ...options, newest }, (error) => done(null, errorCode(error))),
+      applyRetention({ ...options, newest }, (error, _) => done(null, errorCode(error))),
     )
   return { destination, target, ids, omit, cleanUp, names: () => [...target.objects.keys()].sort() }
 }

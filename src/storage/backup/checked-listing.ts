@@ -42,7 +42,7 @@ export function checkedListing(
 }
 
 function confirmDeleted(target: BackupTarget, name: string, done: Callback): void {
-  target.read(name, 0, 1, (error) => {
+  target.read(name, 0, 1, (error, _) => {
     if (error !== null) return done(errorCode(error) === 'ENOENT' ? null : error)
     const what = `The listing of ${target.location} is incomplete: it omits ${pathIn(target, name)}`
     done(new DestinationError('INCOMPLETE', what))

@@ -9,7 +9,7 @@ export function decodeInto<T>(decode: () => T, done: Callback<T>): void {
   } catch (error) {
     const code = errorCode(error)
     if (code !== 'CORRUPT' && code !== 'WRONG_KEY') throw error
-    return done(error as Error, undefined as never)
+    return done(error as Error, undefined)
   }
   done(null, value)
 }

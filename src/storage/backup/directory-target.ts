@@ -43,7 +43,7 @@ class DirectoryTarget implements BackupTarget {
     const slash = prefix.lastIndexOf('/')
     this.#checkRoot((error, isThere) => {
       if (error !== null || !isThere) return done(error, found)
-      this.#find(prefix.slice(0, Math.max(0, slash)), (missing) => {
+      this.#find(prefix.slice(0, Math.max(0, slash)), (missing, _) => {
         if (missing !== null) return done(isMissing(missing) ? null : missing, found)
         const walk = { prefix, isDeep: slash >= 0, found }
         this.#walk(walk, prefix.slice(0, slash + 1), (failure) => done(failure, found))
@@ -57,14 +57,14 @@ class DirectoryTarget implements BackupTarget {
       if (error !== null) return done(error, none)
       this.#options.disk.open(path, 'read', (failure, file) => {
         if (failure !== null) return done(failure, none)
-        file.read(offset, length, (readError, bytes) => file.close(() => done(readError, bytes)))
+        file.read(offset, length, (...completion) => file.close(() => done(...completion)))
       })
     })
   }
 
   write(name: string, done: Callback<ObjectWriter>): void {
     const { disk, clock, random } = this.#options
-    const fail = (error: Error): void => done(error, undefined as never)
+    const fail = (error: Error): void => done(error, undefined)
     this.#makeFolderOf(name, (error) => {
       if (error !== null) return fail(error)
       const token = random.bytes(8).toString('hex')
@@ -79,7 +79,7 @@ class DirectoryTarget implements BackupTarget {
   remove(name: string, done: Callback): void {
     const { disk } = this.#options
     const path = `${this.location}/${name}`
-    this.#find(folderNameOf(name), (error) => {
+    this.#find(folderNameOf(name), (error, _) => {
       if (isMissing(error)) return done(null)
       if (error !== null) return done(error)
       disk.remove(path, (failure) => {
@@ -122,18 +122,22 @@ class DirectoryTarget implements BackupTarget {
   /** Checks whether the destination directory exists. With `mustExist`, its absence is an error. */
   #checkRoot(done: Callback<boolean>): void {
     const { disk, mustExist } = this.#options
-    disk.realPath(this.location, (error) => {
+    disk.realPath(this.location, (error, _) => {
       if (!isMissing(error)) return done(error, error === null)
       const what = `The directory ${this.location} does not exist: create it on the disk that is meant for backups`
       done(mustExist === true ? new DestinationError('ENOENT', what) : null, false)
     })
   }
 
+  #pathOf(name: string): string {
+    return name === '' ? this.location : `${this.location}/${name}`
+  }
+
   /** Resolves an existing name to its path, and rejects symbolic links. '' is the destination itself. */
   #find(name: string, done: Callback<string>): void {
     assert(name === '' || isObjectName(name), () => `'${name}' is not a valid object name`)
     const { disk } = this.#options
-    const path = name === '' ? this.location : `${this.location}/${name}`
+    const path = this.#pathOf(name)
     disk.realPath(this.location, (error, root) => {
       if (error !== null || name === '') return done(error, path)
       disk.realPath(path, (failure, real) => {
@@ -149,11 +153,11 @@ class DirectoryTarget implements BackupTarget {
     const parts = name.split('/').slice(0, -1)
     const folders = ['', ...parts.map((_, at) => parts.slice(0, at + 1).join('/'))]
     const enter = (folder: string, next: Callback): void =>
-      this.#find(folder, (error, path) => {
-        if (isMissing(error)) makeFolder(this.#options.disk, path, next)
+      this.#find(folder, (error, _) => {
+        if (isMissing(error)) makeFolder(this.#options.disk, this.#pathOf(folder), next)
         else next(error)
       })
-    this.#checkRoot((error) => (error === null ? eachInSeries(folders, enter, done) : done(error)))
+    this.#checkRoot((error, _) => (error === null ? eachInSeries(folders, enter, done) : done(error)))
   }
 }
 
@@ -216,7 +220,7 @@ function syncFolder(disk: Disk, folder: string, done: Callback): void {
 function makeFolder(disk: Disk, path: string, done: Callback): void {
   disk.makeFolder(path, (error) => {
     if (!isUnsupported(error)) return done(error)
-    disk.entry(path, (missing) => (isMissing(missing) ? makeFolder(disk, path, done) : done(missing)))
+    disk.entry(path, (missing, _) => (isMissing(missing) ? makeFolder(disk, path, done) : done(missing)))
   })
 }
 

@@ -1,8 +1,10 @@
 /** Encrypting wrapper for a backup destination. Callers read and write plaintext. */
+
 import { errorCode } from '../../lib/coded-error.ts'
 import type { Random } from '../../lib/random.ts'
 import type { Callback } from '../disk.ts'
 import { CorruptError } from '../lsm/errors.ts'
+import { mapValue } from '../steps.ts'
 import { isBackupFile } from './backup-file.ts'
 import { decodeInto } from './decode-into.ts'
 import { DestinationError } from './destination-error.ts'
@@ -43,19 +45,17 @@ class EncryptedTarget implements BackupTarget {
   }
 
   list(prefix: string, done: Callback<readonly StoredObject[]>): void {
-    this.#target.list(prefix, (error, objects) =>
-      done(
-        error,
-        (objects ?? []).map(({ name, size }) => ({ name, size: plainSize(size) })),
-      ),
+    this.#target.list(
+      prefix,
+      mapValue(done, (objects) => objects.map(({ name, size }) => ({ name, size: plainSize(size) }))),
     )
   }
 
   read(name: string, offset: number, length: number, done: Callback<Buffer>): void {
     const { name: knownName, key } = this.#cachedKey
     if (knownName !== name) return this.#readWithHead(name, offset, length, done)
-    this.#readChunks(name, key, offset, length, (error, bytes) => {
-      if (errorCode(error) !== 'CORRUPT') return done(error, bytes)
+    this.#readChunks(name, key, offset, length, (...completion) => {
+      if (errorCode(completion[0]) !== 'CORRUPT') return done(...completion)
       // Another writer may have rewritten the object with a different object key.
       this.#readWithHead(name, offset, length, done)
     })

@@ -67,7 +67,7 @@ class Hold implements BackupHold {
         if (error === null && objects.some((object) => object.name === name)) return done(null, this)
         this.release()
         const gone = new DestinationError('ENOENT', `${pathIn(target, name)} has just been removed`)
-        done(error ?? gone, undefined as never)
+        done(error ?? gone, undefined)
       }),
     )
   }

@@ -52,7 +52,7 @@ function readBackupSummary(target: BackupTarget, id: string, done: Callback<Back
   const name = backupName(id)
   target.read(name, 0, HEAD_BYTES, (error, bytes) => {
     if (error === null) decodeInto(() => decodeSummary(bytes, pathIn(target, name)), done)
-    else done(error, undefined as never)
+    else done(error, undefined)
   })
 }
 
@@ -73,7 +73,7 @@ export function checkKey(target: BackupTarget, done: Callback): void {
       if (failure !== null) return done(errorCode(failure) === 'WRONG_KEY' ? failure : null)
       decodeInto(
         () => decodeSummary(bytes, pathIn(target, newest)),
-        (refusal) => done(errorCode(refusal) === 'WRONG_KEY' ? refusal : null),
+        (refusal, _) => done(errorCode(refusal) === 'WRONG_KEY' ? refusal : null),
       )
     })
   })

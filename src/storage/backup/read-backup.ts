@@ -23,7 +23,7 @@ export interface OpenedBackup extends BackupSource, BackupContents {
  */
 export function readBackup(target: BackupTarget, id: string, done: Callback<OpenedBackup>): void {
   readBackupFile(target, backupName(id), (error, contents) => {
-    if (error !== null) return done(error, undefined as never)
+    if (error !== null) return done(error, undefined)
     const tables = new Map(contents.tables.map((table) => [table.name, table]))
     const tableOf = (name: string): BackupPart => must(tables.get(name), 'SSTable of the backup')
     done(null, {
@@ -39,7 +39,7 @@ export function readBackup(target: BackupTarget, id: string, done: Callback<Open
 export function readBackupFile(target: BackupTarget, name: string, done: Callback<BackupContents>): void {
   readObject(target, name, (error, bytes) => {
     if (error === null) decodeInto(() => decodeBackup(bytes, pathIn(target, name)), done)
-    else done(error, undefined as never)
+    else done(error, undefined)
   })
 }
 

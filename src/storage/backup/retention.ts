@@ -193,7 +193,8 @@ class Cleanup {
       (next) => this.#findNeeded(next),
       (next) =>
         target.list(SSTABLES_PREFIX, (error, objects) => {
-          unneeded = objects?.map(({ name }) => name).filter((name) => isSSTableObject(name)) ?? []
+          if (error === null)
+            unneeded = objects.map(({ name }) => name).filter((name) => isSSTableObject(name))
           next(error)
         }),
     ]

@@ -59,7 +59,7 @@ export interface TakenBackup {
 
 export function takeBackup(options: TakeBackupOptions, done: Callback<TakenBackup>): void {
   const taking = new BackupRun(options, done)
-  checkKey(options.target, (error) => (error === null ? taking.begin() : done(error, undefined as never)))
+  checkKey(options.target, (error) => (error === null ? taking.begin() : done(error, undefined)))
 }
 
 class BackupRun {
@@ -235,7 +235,7 @@ class BackupRun {
   }
 
   #fail(error: Error): void {
-    this.#removeMarkers(() => this.#done(error, undefined as never))
+    this.#removeMarkers(() => this.#done(error, undefined))
   }
 
   #removeMarkers(done: () => void): void {

@@ -139,9 +139,10 @@ class Verification {
   #listSegments(done: Callback): void {
     if (this.#options.id !== null) return done(null)
     listArchiveSegments(this.#options.target, null, (error, segments) => {
+      if (error !== null) return done(error)
       this.#segments = segments
       this.#totalBytes += totalSize(segments)
-      done(error)
+      done(null)
     })
   }
 

@@ -161,8 +161,9 @@ class Fetch implements Pin {
     if (this.#reading > 0 || this.#waiting > 0) return
     this.#version.release()
     const failure = this.#all.isClosed ? new StoreClosedError() : this.#error
-    if (failure !== null) this.release()
-    this.#done(failure, failure === null ? this : (null as unknown as Pin))
+    if (failure === null) return this.#done(null, this)
+    this.release()
+    this.#done(failure, undefined)
   }
 
   release(): void {

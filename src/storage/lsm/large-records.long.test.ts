@@ -1,7 +1,9 @@
 /** Tests of large records: fetches and scans hold few at a time (G11), and deleting them frees disk space (G12). */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { PREFIX_BYTES, ValuePrefix } from '../../engine/state/value-prefix.ts'
+import { orThrow } from '../../testing/or-throw.ts'
 import { StoreFixture } from '../../testing/storage/store-fixture.ts'
 import type { Pin } from './types.ts'
 
@@ -69,7 +71,12 @@ test('G11: large fetches of reads take turns, and the applier does not wait for 
   const pins: Pin[] = []
   for (const part of [keys.slice(0, 20), keys.slice(20, 40)]) {
     const plan = { prefixes: 0, needed: part.length, wantsPrefixes: false, reader: {} }
-    store.fetch(part, [], (_error, pin) => pins.push(pin), plan)
+    store.fetch(
+      part,
+      [],
+      orThrow((pin) => pins.push(pin)),
+      plan,
+    )
   }
   fixture.world.runFor(5_000)
   assert.equal(pins.length, 1)

@@ -17,7 +17,7 @@ const rangesOf = (length: number) => Array.from({ length }, (_none, i) => rangeO
 test('R2: 20,000 ranges are fetched in many event-loop iterations', () => {
   const fixture = openedStore()
   let isFetched = false
-  fixture.store.fetch([], rangesOf(20_000), (error) => {
+  fixture.store.fetch([], rangesOf(20_000), (error, _) => {
     isFetched = error === null
   })
   let events = 0

@@ -75,7 +75,7 @@ export class LiveScans {
     this.#run(fetched.scans, (error) => {
       if (error !== null) {
         release()
-        return done(error, null as unknown as Pin)
+        return done(error, undefined)
       }
       fetched.isPinned = true
       done(null, { release })

@@ -294,8 +294,8 @@ test('close() ends a job under way, refuses what waits, and leaves a store that 
   fixture.store.seal(Buffer.alloc(0))
   const snapshot = fixture.store.snapshot()
   const answers: string[] = []
-  fixture.store.fetchRange('', null, 10, (error) => answers.push(errorCode(error)))
-  fixture.store.fetch([numberedKey(1)], [], (error) => answers.push(errorCode(error)))
+  fixture.store.fetchRange('', null, 10, (error, _) => answers.push(errorCode(error)))
+  fixture.store.fetch([numberedKey(1)], [], (error, _) => answers.push(errorCode(error)))
   fixture.close()
   assert.deepEqual(answers, ['CLOSED', 'CLOSED'])
   snapshot.release()

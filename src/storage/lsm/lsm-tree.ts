@@ -83,7 +83,7 @@ export function openStore(
   }
   openFiles(full, (error, files) => {
     if (error === null) done(null, new LsmTree(full, files))
-    else done(error, null as unknown as Store)
+    else done(error, undefined)
   })
 }
 
@@ -280,7 +280,8 @@ class LsmTree implements Store {
       keys,
       plan ?? { prefixes: 0, needed: keys.length, wantsPrefixes: false },
       (error, pin) => {
-        if (error !== null || ranges.length === 0) return done(error, pin)
+        if (error !== null) return done(error, undefined)
+        if (ranges.length === 0) return done(null, pin)
         this.#buffer.drain()
         this.#scans.pin(ranges, pin, done)
       },

@@ -40,7 +40,7 @@ export function openFiles(options: OpenFilesOptions, done: Callback<OpenedFiles>
   const opening = new StoreOpener(options)
   steps(opening.steps(), (error) => {
     if (error === null) done(null, opening.result())
-    else opening.tables.close(() => done(error, null as unknown as OpenedFiles))
+    else opening.tables.close(() => done(error, undefined))
   })
 }
 
@@ -68,7 +68,7 @@ class StoreOpener {
       (next) => this.#read(disk, folder, next),
       (next) => this.#choose(next),
       (next) => this.#removeLeftovers(next),
-      (next) => this.tables.open(manifestSSTables(this.#manifest), (error) => next(error)),
+      (next) => this.tables.open(manifestSSTables(this.#manifest), (error, _) => next(error)),
       (next) => this.#redoInstall(disk, folder, next),
     ]
   }

@@ -1,8 +1,10 @@
 /** Tests of synchronous block reads in get(): the values returned, and when reads are left to fetch(). */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
 import { errorCode } from '../../lib/coded-error.ts'
+import { orThrow } from '../../testing/or-throw.ts'
 import type { PageCacheRates } from '../../testing/sim/disk.ts'
 import {
   numberedKey,
@@ -165,10 +167,14 @@ test('G4: a block that is being loaded is not read at once beside that', () => {
   const fixture = flushed(NONE)
   const { disk, store, world } = fixture
   let isFetched = false
-  store.fetch([numberedKey(7)], [], (_error, pin) => {
-    pin.release()
-    isFetched = true
-  })
+  store.fetch(
+    [numberedKey(7)],
+    [],
+    orThrow((pin) => {
+      pin.release()
+      isFetched = true
+    }),
+  )
   world.runFor(0)
   disk.warmth = WARM
   assert.ok(fixture.misses(numberedKey(7)))

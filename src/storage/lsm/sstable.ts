@@ -3,11 +3,13 @@
  * memory. Blocks come from the block cache, from a synchronous read of the OS page cache, or from an asynchronous read.
  * Versions and snapshots hold references to it, and the file is deleted when the last one is released.
  */
+
 import { assert } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Clock } from '../../lib/clock.ts'
 import type { OnDamage } from '../damage.ts'
 import type { Callback, Disk, DiskFile } from '../disk.ts'
+import { mapValue } from '../steps.ts'
 import { blockChecksum, LARGE_BYTES, SSTableBlock } from './block.ts'
 import type { BlockCache, CacheSlots } from './block-cache.ts'
 import { mayContain } from './bloom-filter.ts'
@@ -41,12 +43,13 @@ export function openSSTable(context: SSTableContext, info: SSTableInfo, done: Ca
   const path = `${context.folder}/${info.name}`
   const fail = (error: Error): void => {
     if (error instanceof CorruptError) context.onDamage(path, error.offset, error.what)
-    done(error, null as unknown as SSTable)
+    done(error, undefined)
   }
   context.disk.open(path, 'read', (error, file) => {
     if (error !== null) return fail(openFailure(path, error))
     readMeta(file, info.size, (readError, meta) => {
-      const failure = readError ?? mismatch(path, info, meta)
+      if (readError !== null) return file.close(() => fail(readError))
+      const failure = mismatch(path, info, meta)
       if (failure === null) done(null, new SSTable(context, file, info, meta))
       else file.close(() => fail(failure))
     })
@@ -68,17 +71,16 @@ interface SSTableTail extends SSTableMeta {
 }
 
 function readMeta(file: DiskFile, size: number, done: Callback<SSTableTail>): void {
-  const none = null as unknown as SSTableTail
   const footerOffset = Math.max(0, size - FOOTER_SIZE)
   file.read(footerOffset, FOOTER_SIZE, (error, footer) => {
-    if (error !== null) return done(readFailure(file.path, footerOffset, error), none)
+    if (error !== null) return done(readFailure(file.path, footerOffset, error), undefined)
     const layout = orCorrupt(() => decodeFooter(footer, file.path, size))
-    if (layout instanceof Error) return done(layout, none)
+    if (layout instanceof Error) return done(layout, undefined)
     const { filterOffset } = layout
     file.read(filterOffset, layout.footerOffset - filterOffset, (readError, bytes) => {
-      if (readError !== null) return done(readFailure(file.path, filterOffset, readError), none)
+      if (readError !== null) return done(readFailure(file.path, filterOffset, readError), undefined)
       const meta = orCorrupt(() => decodeMeta(bytes, layout, file.path))
-      if (meta instanceof Error) done(meta, none)
+      if (meta instanceof Error) done(meta, undefined)
       else done(null, { ...meta, footer })
     })
   })
@@ -236,14 +238,18 @@ export class SSTable {
     const offset = this.#index.offset(block)
     this.retain()
     this.#file.read(offset, this.#index.blockSize(block), (error, bytes) => {
-      const failure = this.#noteDamage(
-        error === null ? this.#check(block, bytes) : readFailure(this.path, offset, error),
-      )
-      const loaded = failure === null ? new SSTableBlock(bytes) : null
-      if (loaded !== null) this.#context.cache.add(this.#slots, block, loaded)
+      const loaded =
+        error === null
+          ? (this.#check(block, bytes) ?? new SSTableBlock(bytes))
+          : readFailure(this.path, offset, error)
+      if (loaded instanceof SSTableBlock) this.#context.cache.add(this.#slots, block, loaded)
+      else this.#noteDamage(loaded)
       const callbacks = this.#loading.get(block) ?? []
       this.#loading.delete(block)
-      for (const callback of callbacks) callback(failure, loaded as SSTableBlock)
+      for (const callback of callbacks) {
+        if (loaded instanceof SSTableBlock) callback(null, loaded)
+        else callback(loaded, undefined)
+      }
       this.release()
     })
   }
@@ -264,14 +270,17 @@ export class SSTable {
       if (error !== null && to - from > 1) {
         // The unreadable block may be a neighbor.
         const before = Array.from({ length: requested - from }, () => null)
-        this.loadBlocks(requested, requested, requested + 1, (alone, blocks) =>
-          done(alone, [...before, ...blocks]),
+        this.loadBlocks(
+          requested,
+          requested,
+          requested + 1,
+          mapValue(done, (blocks) => [...before, ...blocks]),
         )
         return this.release()
       }
       let failure = error === null ? null : this.#noteDamage(readFailure(this.path, start, error))
       const blocks: (SSTableBlock | null)[] = []
-      for (let block = from; failure === null && block < to; block++) {
+      for (let block = from; error === null && failure === null && block < to; block++) {
         const at = this.#index.offset(block) - start
         const own = bytes.subarray(at, at + this.#index.blockSize(block))
         const damage = this.#check(block, own)
@@ -320,8 +329,9 @@ export class SSTable {
     this.#file.read(from, until - from, (error, bytes) => {
       const failure =
         error === null ? this.#checkAll(first, from, until, bytes) : readFailure(this.path, from, error)
-      if (this.#noteDamage(failure) !== null) done(failure, Buffer.alloc(0))
-      else {
+      this.#noteDamage(failure)
+      if (failure !== null) done(failure, undefined)
+      else if (error === null) {
         const requested = bytes.subarray(offset - from)
         // Most chunks end within the blocks and need no copy.
         done(null, tail.length === 0 ? requested : Buffer.concat([requested, ...tail]))

@@ -9,7 +9,7 @@ import { errorCode } from '../../lib/coded-error.ts'
 import { crc32 } from '../../lib/crc32.ts'
 import { readFileIfPresent, writeAndSyncFile } from '../atomic-file.ts'
 import type { Callback, Disk, DiskFile } from '../disk.ts'
-import { eachInSeries, steps } from '../steps.ts'
+import { eachInSeries, mapValue, steps } from '../steps.ts'
 import { CorruptError } from './errors.ts'
 import { MANIFEST_NAME } from './file-names.ts'
 import { decodeManifest, manifestSSTables } from './manifest.ts'
@@ -60,8 +60,10 @@ export function discardStaged(disk: Disk, folder: string, filePrefix: string, do
 }
 
 export function readStaged(disk: Disk, folder: string, done: Callback<Buffer>): void {
-  readFileIfPresent(disk, `${folder}/${STAGED_NAME}`, (error, bytes) =>
-    done(error, error === null ? must(bytes, 'staged manifest') : (undefined as never)),
+  readFileIfPresent(
+    disk,
+    `${folder}/${STAGED_NAME}`,
+    mapValue(done, (bytes) => must(bytes, 'staged manifest')),
   )
 }
 

@@ -131,10 +131,11 @@ export function loadMissing(scan: BlockHolder, blocks: readonly MissingBlock[], 
   for (const { table, block, isAhead = false, from = block, to = block } of blocks) {
     if (from < to) {
       table.loadBlocks(block, from, to, (error, contents) => {
+        if (error !== null) return loaded(error, isAhead)
         contents.forEach((content, i) => {
           if (content !== null) scan.hold(table, from + i, content)
         })
-        loaded(error, isAhead)
+        loaded(null, isAhead)
       })
     } else {
       table.loadBlock(block, (error, content) => {

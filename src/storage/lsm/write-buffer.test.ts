@@ -1,6 +1,8 @@
 /** Tests of the write buffer (C4), through the store: what it saves, and that no read misses a buffered row. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { orThrow } from '../../testing/or-throw.ts'
 import { numberedKey, StoreFixture } from '../../testing/storage/store-fixture.ts'
 import type { Row, Store } from './types.ts'
 
@@ -62,9 +64,14 @@ test('C4: a live scan sees the rows that were written before it began, and while
   const { fixture, store } = opened()
   let found: Row[] = []
   store.putHot('a', FIRST)
-  store.fetchRange('', null, 10, (_error, rows) => {
-    found = rows
-  })
+  store.fetchRange(
+    '',
+    null,
+    10,
+    orThrow((rows) => {
+      found = rows
+    }),
+  )
   store.putHot('b', SECOND)
   fixture.settle()
   assert.deepEqual(found, [
@@ -75,7 +82,7 @@ test('C4: a live scan sees the rows that were written before it began, and while
 
 test('C4: a fetched range has the rows that were written while its keys were loaded', () => {
   const { fixture, store } = opened()
-  store.fetch([], [{ from: 'a', to: 'b', limit: 10, valueBytes: 10 }], assert.ifError)
+  store.fetch([], [{ from: 'a', to: 'b', limit: 10, valueBytes: 10 }], (error, _) => assert.ifError(error))
   store.putHot('a', FIRST)
   fixture.settle()
   assert.deepEqual(store.range('a', 'b', 10, 10), [{ key: 'a', value: FIRST }])

@@ -115,8 +115,15 @@ export class EntryFetcher {
     segment.file.read(start, size, (error, bytes) => {
       segment.readers--
       this.#reader.readDone(segment)
-      const failure = error !== null && isDiskFault(error) ? damaged(segment, start, error.message) : error
-      this.#complete(fetch, failure, size, () => this.#decode({ segment, low, end, start, size }, bytes))
+      if (error === null)
+        this.#complete(fetch, null, size, () => this.#decode({ segment, low, end, start, size }, bytes))
+      else
+        this.#complete(
+          fetch,
+          isDiskFault(error) ? damaged(segment, start, error.message) : error,
+          size,
+          () => [],
+        )
     })
   }
 

@@ -113,8 +113,9 @@ export class GroupLog implements LogGroup, Appender {
       this.#fetch(low, high, maxBytes, (error, entries) => {
         const hasMoved = errorCode(error) === 'COMPACTED' && relocations !== this.relocations
         if (hasMoved && low <= this.lastIndex()) return this.read(low, high, maxBytes, done)
-        if (error !== null) this.#reportDamage(error)
-        done(error, entries)
+        if (error === null) return done(null, entries)
+        this.#reportDamage(error)
+        done(error, undefined)
       })
     }
   }
@@ -290,7 +291,7 @@ export class GroupLog implements LogGroup, Appender {
     this.#fetcher.fetch(low, end, maxBytes, done)
   }
 
-  readonly #fetched: Callback<readonly Entry[]> = (error) => {
+  readonly #fetched: Callback<readonly Entry[]> = (error, _) => {
     if (error !== null) this.#reportDamage(error)
     this.#onFetched()
   }

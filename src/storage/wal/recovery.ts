@@ -78,7 +78,7 @@ export class LogRecovery {
       ],
       (error) => {
         if (error === null) done(null, this.#result())
-        else this.#closeAll(() => done(error, undefined as never))
+        else this.#closeAll(() => done(error, undefined))
       },
     )
   }
@@ -130,12 +130,12 @@ export class LogRecovery {
       [
         (step) =>
           this.#disk.open(path, 'write', (error, opened) => {
-            file = opened
+            if (error === null) file = opened
             step(error)
           }),
         (step) =>
           must(file, 'file').size((error, bytes) => {
-            size = bytes
+            if (error === null) size = bytes
             step(error)
           }),
         (step) =>

@@ -156,7 +156,7 @@ test('a segment that is being read is kept until the read is done', () => {
   const group = fixture.open()
   for (let i = 1; i <= 60; i++) fixture.append([textEntry(1, i, 'x'.repeat(900))], hardState(1, i))
   let error: Error | null | undefined
-  group.read(1, 5, 1000, (failure) => {
+  group.read(1, 5, 1000, (failure, _) => {
     error = failure
   })
   group.compact(60)

@@ -152,7 +152,7 @@ export class SegmentPool {
     const path = this.#unfinished(number)
     const bytes = this.#nextBytes
     const spec: ZeroFillSpec = { kind: ZERO_FILL, path, bytes }
-    this.#job = this.#options.jobs.run(spec, (error) => {
+    this.#job = this.#options.jobs.run(spec, (error, _) => {
       this.#job = null
       if (error === null) this.#finish(number, bytes, done)
       else this.#discard(path, error, done)

@@ -37,13 +37,13 @@ const REMEDY = 'start the node with the Kvorum version that wrote its data direc
 export function openLog(options: WalOptions, done: Callback<Log>): void {
   new LogRecovery(options.disk, options.folder).run((error, recovered) => {
     if (error !== null) {
-      done(error, undefined as never)
+      done(error, undefined)
       return
     }
     const refusal =
       tooNew(options, recovered) ?? options.validate?.((group) => foundGroup(recovered, group)) ?? null
     if (refusal === null) done(null, new WriteAheadLog(options, recovered))
-    else closeFiles([...recovered.used, ...recovered.unused], () => done(refusal, undefined as never))
+    else closeFiles([...recovered.used, ...recovered.unused], () => done(refusal, undefined))
   })
 }
 

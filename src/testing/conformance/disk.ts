@@ -1,7 +1,7 @@
 /** Conformance suite for Disk, run against the real and the simulated one. The simulator's tests cover crashes. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import type { DirectoryLock, Disk, DiskFile } from '../../storage/disk.ts'
+import type { Callback, DirectoryLock, Disk, DiskFile } from '../../storage/disk.ts'
 import { type DiskFixture, DiskHarness, type WithDisk } from './disk-fixture.ts'
 import { nameTests } from './disk-names.ts'
 import { settle } from './harness.ts'
@@ -127,7 +127,7 @@ function fileTests(withDisk: WithDisk): void {
     await assert.rejects(f.read(file, 0, 1), { code: 'EBADF' })
     await assert.rejects(f.write(file, 0, 'x'), { code: 'EBADF' })
     await assert.rejects(
-      settle(f.on, (done) => file.writeSync(0, [Buffer.from('x')], done)),
+      settle<void>(f.on, (done) => file.writeSync(0, [Buffer.from('x')], done)),
       { code: 'EBADF' },
     )
     await assert.rejects(f.close(file), { code: 'EBADF' })
@@ -200,10 +200,10 @@ function errorTests(withDisk: WithDisk): void {
     await assert.rejects(f.open('missing', 'write'), { code: 'ENOENT' })
     await assert.rejects(f.open('no/such/folder'), { code: 'ENOENT' })
     for (const attempt of [
-      (done: (error: Error | null) => void) => disk.remove(f.path('missing'), done),
-      (done: (error: Error | null) => void) => disk.rename(f.path('missing'), f.path('b'), done),
-      (done: (error: Error | null) => void) => disk.syncFolder(f.path('missing'), done),
-      (done: (error: Error | null) => void) => disk.list(f.path('missing'), done),
+      (done: Callback) => disk.remove(f.path('missing'), done),
+      (done: Callback) => disk.rename(f.path('missing'), f.path('b'), done),
+      (done: Callback) => disk.syncFolder(f.path('missing'), done),
+      (done: Callback) => disk.list(f.path('missing'), done),
     ]) {
       await assert.rejects(settle<void>(f.on, attempt), { code: 'ENOENT' })
     }

@@ -3,7 +3,7 @@
  * running events in the simulated one.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import type { Callback } from '../../storage/disk.ts'
+import { asCallback, type Callback, type Completion } from '../../storage/disk.ts'
 import type { SimWorld } from '../sim/world.ts'
 
 export interface ConditionWaiter {
@@ -32,13 +32,17 @@ export function simWaiter(world: SimWorld): ConditionWaiter {
 }
 
 /** Starts an operation and waits for its callback. Returns the value or throws the error. */
-export async function settle<T>(waiter: ConditionWaiter, start: (done: Callback<T>) => void): Promise<T> {
-  const answers: { error: Error | null; value: T }[] = []
-  start((error, value) => answers.push({ error, value }))
+export async function settle<T = void>(
+  waiter: ConditionWaiter,
+  start: (done: Callback<T>) => void,
+): Promise<T> {
+  const answers: Completion<T>[] = []
+  start(asCallback<T>((...completion) => answers.push(completion)))
   if (answers.length > 0) throw new Error('A callback ran inside the call')
   await waiter.wait(() => answers.length > 0, 'callback')
   const answer = answers[0]
   if (answer === undefined || answers.length !== 1) throw new Error('A callback ran more than once')
-  if (answer.error !== null) throw answer.error
-  return answer.value
+  const [error, value] = answer
+  if (error !== null) throw error
+  return value
 }

@@ -1,7 +1,7 @@
 /** Conformance suite for Jobs, run against the real and the simulated host. The host must run `testJobs`. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import type { Disk, DiskFile } from '../../storage/disk.ts'
+import type { Callback, Disk, DiskFile } from '../../storage/disk.ts'
 import type { JobSpec, Jobs } from '../../storage/jobs.ts'
 import { type ConditionWaiter, settle } from './harness.ts'
 import type { CopySpec, SpinSpec, SumSpec } from './test-jobs.ts'
@@ -94,9 +94,11 @@ function cancelTests(withJobs: WithJobs): void {
     const slices = new SharedArrayBuffer(4)
     const spec: SpinSpec = { kind: 'spin', slices }
     const codes: string[] = []
-    const note = (label: string) => (error: Error | null) => {
-      codes.push(`${label} ${error !== null && 'code' in error ? error.code : error}`)
-    }
+    const note =
+      (label: string): Callback =>
+      (error) => {
+        codes.push(`${label} ${error !== null && 'code' in error ? error.code : error}`)
+      }
     const running = on.jobs.run(spec, note('running'))
     const waiting = on.jobs.run({ kind: 'spin', slices } as SpinSpec, note('waiting'))
     on.jobs.run({ kind: 'sum', bytes: new SharedArrayBuffer(1) } as SumSpec, note('sum'))

@@ -49,7 +49,6 @@ import type { PasswordRules } from '../../services/accounts/password-rules.ts'
 import { BackendRegistry } from '../../services/backend-registry.ts'
 import type { Listings } from '../../services/listings.ts'
 import type { WatchHub } from '../../services/watches/watch-hub.ts'
-import type { BackupSource } from '../../storage/backup/types.ts'
 import { TunnelLinks } from '../../transport/tunnel-links.ts'
 import { SpillDisk } from '../queries/spill-disk.ts'
 import { inlineCryptJobs, quickPasswords } from '../sim/password-work.ts'
@@ -110,8 +109,7 @@ export class FakeExecutor implements Executor {
   shutdowns: boolean[] = []
   /** A store in memory has no files. */
   backups: BackupApi = {
-    open: (_options, done) =>
-      done(codedError('NOT_READY', 'it has no tables'), null as unknown as BackupSource),
+    open: (_options, done) => done(codedError('NOT_READY', 'it has no tables'), undefined),
   }
   openSessions = 0
   replicas = 0

@@ -100,7 +100,7 @@ export class BackupClients {
     const { clock, random } = seams
     applyRetention({ target, clock, random, clusterId: head.clusterId, keep: kept }, (error, removed) => {
       if (error !== null) this.#checkDestinationFailure(error)
-      this.counts.backupsRemoved += removed.backups.length
+      else this.counts.backupsRemoved += removed.backups.length
       done()
     })
   }

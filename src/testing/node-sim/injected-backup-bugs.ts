@@ -43,10 +43,11 @@ function showingNewest(target: BackupTarget): BackupTarget {
     location: target.location,
     list: (prefix, done) =>
       target.list(prefix, (error, objects) => {
+        if (error !== null) return done(error, undefined)
         const backups = objects.map(({ name }) => name).filter((name) => idOfBackup(name) !== null)
         const newest = backups.toSorted().at(-1)
         done(
-          error,
+          null,
           objects.filter(({ name }) => name === newest || !backups.includes(name)),
         )
       }),

@@ -77,7 +77,7 @@ const BUGS = {
   /** Directories are not synced, so after a power loss a file may be missing or an old one may be back. */
   foldersNotSynced: () =>
     intercept(SimMount.prototype, 'syncFolder', ({ self }, folder, done) =>
-      self.list(folder, (error) => done(error, undefined)),
+      self.list(folder, (error, _) => done(error, undefined)),
     ),
   /** R13: the dedupe table is not restored by a restart or a snapshot. */
   dedupeTableNotKept: () =>

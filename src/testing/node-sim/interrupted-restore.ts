@@ -52,7 +52,7 @@ export class InterruptedRestore {
       this.#options.onEnded()
       sim.world.schedule(RETRY_DELAY_MS, 'run it again', () => this.#again())
     })
-    run(seams, (error) => {
+    run(seams, (error, _) => {
       const wasDone = this.#wasInterrupted && errorCode(error) === doneCode
       check(error === null || wasDone, () => `${machine.name} gets no new cluster: ${error?.stack}`)
       isOver = true

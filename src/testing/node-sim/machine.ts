@@ -225,7 +225,7 @@ export class Machine {
       throw new ProcessEnded(process.name)
     }
     const common = { settings: this.#settings(seams), seams, logger: this.#logger(), version: '0' }
-    openNode({ ...common, onFatal: end, onDead: end, onShutdown: () => {} }, (error) => {
+    openNode({ ...common, onFatal: end, onDead: end, onShutdown: () => {} }, (error, _) => {
       check(error !== null || !owner.alive, () => `${this.name}: two processes use one folder`)
       end()
     })

@@ -4,7 +4,7 @@
  */
 import { codedError } from '../../lib/coded-error.ts'
 import type { BackupHeader, BackupSource } from '../../storage/backup/types.ts'
-import type { Callback } from '../../storage/disk.ts'
+import type { Callback, ValueCallback } from '../../storage/disk.ts'
 import type { SimProcess } from '../sim/process.ts'
 import type { Machine } from './machine.ts'
 import { optionsOf } from './small-cluster.ts'
@@ -30,7 +30,7 @@ class Wire {
   open(machine: Machine, done: Callback<BackupSource>): void {
     this.#ask<BackupSource>((answer) => {
       const { node } = machine
-      if (node === null) return answer(codedError('NOT_READY', 'the node is starting'), undefined as never)
+      if (node === null) return answer(codedError('NOT_READY', 'the node is starting'), undefined)
       node.backups.open(optionsOf(machine, node), (error, source) => {
         if (error !== null) return answer(error, source)
         const release = (): void => source.release()
@@ -52,15 +52,15 @@ class Wire {
     }
   }
 
-  #ask<T>(run: (answer: Callback<T>) => void, done: Callback<T>): void {
-    const fail = (error: Error): void => answer(error, undefined as never)
-    const answer: Callback<T> = (error, value) => {
-      if (this.#waiting.delete(fail)) done(error, value)
+  #ask<T>(run: (answer: ValueCallback<T>) => void, done: ValueCallback<T>): void {
+    const fail = (error: Error): void => answer(error, undefined)
+    const answer: ValueCallback<T> = (...completion) => {
+      if (this.#waiting.delete(fail)) done(...completion)
     }
     this.#waiting.add(fail)
     if (!this.#server.alive) this.#reader.schedule(WIRE_MS, 'connection is refused', () => this.#reset())
     this.#server.schedule(WIRE_MS, 'backup', () =>
-      run((error, value) => this.#reader.schedule(WIRE_MS, 'backup', () => answer(error, value))),
+      run((...completion) => this.#reader.schedule(WIRE_MS, 'backup', () => answer(...completion))),
     )
   }
 

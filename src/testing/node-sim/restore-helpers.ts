@@ -3,7 +3,7 @@
 import { type RestoreOptions, type RestoreResult, restoreInto } from '../../node/restore/restore.ts'
 import type { RecoverySurvey } from '../../node/restore/survey.ts'
 import { type UnsafeRecoveryResult, unsafeRecover } from '../../node/restore/unsafe-recovery.ts'
-import type { Callback } from '../../storage/disk.ts'
+import { asCallback, type Callback, type Completion } from '../../storage/disk.ts'
 import type { SimSeams } from '../sim/node.ts'
 import type { InMemoryBackup } from './in-memory-backup.ts'
 import { DATA_DIRECTORY, type Machine, SMALL_COLLECTIONS } from './machine.ts'
@@ -24,15 +24,20 @@ export function runOn<T>(
   interruption: ProcessInterruption | null = null,
 ): T | null {
   const { world } = machine.sim
-  const answers: { error: Error | null; value: T }[] = []
-  run(machine.sim.start(), (error, value) => answers.push({ error, value }))
+  const answers: Completion<T>[] = []
+  run(
+    machine.sim.start(),
+    asCallback<T>((...completion) => answers.push(completion)),
+  )
   const endAt = world.eventCount + (interruption?.events ?? Number.POSITIVE_INFINITY)
   world.runUntil(() => answers.length > 0 || world.eventCount >= endAt, 'the end')
   if (interruption?.end === 'crash') machine.crash()
   else machine.kill()
   const [answer] = answers
-  if (answer !== undefined && answer.error !== null) throw answer.error
-  return answer?.value ?? null
+  if (answer === undefined) return null
+  const [error, value] = answer
+  if (error !== null) throw error
+  return value ?? null
 }
 
 /** Restores into a single-node cluster named after the machine. `changes` overrides the options. */

@@ -2,6 +2,7 @@
  * Tests of uploads whose node dies at each step in turn. Afterwards the row has its whole file on every node, or there
  * is neither a row nor a chunk.
  */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { FileReader } from '../../api/files.ts'
@@ -12,6 +13,7 @@ import { parseFileRef } from '../../sql/types/file-ref.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { Row } from '../../storage/lsm/types.ts'
 import { patternOf } from '../clients/multipart-form.ts'
+import { orThrow } from '../or-throw.ts'
 import type { Machine } from './machine.ts'
 import { optionsOf, SmallCluster } from './small-cluster.ts'
 import { runSql } from './sql-client.ts'
@@ -87,7 +89,7 @@ function contentOf(cluster: SmallCluster, machine: Machine, id: string): Buffer 
 
 function storedRecords(cluster: SmallCluster, machine: Machine): Row[] {
   return cluster.ask<Row[]>(machine, (node, answer) =>
-    node.group.readRange(FILES_RANGE, 10_000, (_error, rows) => answer(rows)),
+    node.group.readRange(FILES_RANGE, 10_000, orThrow(answer)),
   )
 }
 

@@ -11,6 +11,7 @@ import { type FileRef, parseFileRef } from '../../sql/types/file-ref.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { Machine } from '../node-sim/machine.ts'
 import { optionsOf, SmallCluster, type SmallClusterOptions } from '../node-sim/small-cluster.ts'
+import { orThrow } from '../or-throw.ts'
 import { RowList } from './sql-node.ts'
 
 export type FileContents = Readonly<Record<string, string | Buffer>>
@@ -127,7 +128,7 @@ export class FileCluster {
   recordsAfter(ms = 2_500): string {
     this.nodes.pass(ms)
     const rows = this.nodes.ask<Row[]>(this.gateway, ({ group }, done) =>
-      group.readRange(FILES_RANGE, 10_000, (_error, found) => done(found), 0),
+      group.readRange(FILES_RANGE, 10_000, orThrow(done), 0),
     )
     return rows.map(({ key }) => key[FILES_RANGE.from.length]).join('')
   }

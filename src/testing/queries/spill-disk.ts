@@ -50,7 +50,8 @@ export class SpillDisk {
   #perform<Result>(operation: SpillOperation, done: Callback<Result>, run: () => Result): void {
     this.#defer(() => {
       const error = this.intercept(operation)
-      done(error, error === null ? run() : (undefined as never))
+      if (error === null) done(null, run())
+      else done(error, undefined)
     })
   }
 }

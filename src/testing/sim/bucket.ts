@@ -36,7 +36,7 @@ export class SimBucket {
       const deliver = (): void => {
         const result = fault === 'fail' ? new DestinationError('UNREACHABLE', 'No response') : perform()
         process.schedule(LATENCY_MS, 'S3 response', () =>
-          result instanceof Error ? done(result, undefined as never) : done(null, result),
+          result instanceof Error ? done(result, undefined) : done(null, result),
         )
       }
       if (fault === 'hold') this.held.push(deliver)

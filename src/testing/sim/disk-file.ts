@@ -5,7 +5,14 @@
 import { assert } from '../../lib/assert.ts'
 import { codedError, isBug } from '../../lib/coded-error.ts'
 import { crc32 } from '../../lib/crc32.ts'
-import type { Callback, DiskFile, OpenMode, ReadNow } from '../../storage/disk.ts'
+import {
+  asCallback,
+  type Callback,
+  type DiskFile,
+  type OpenMode,
+  type ReadNow,
+  type ValueCallback,
+} from '../../storage/disk.ts'
 import type { OpenHandle, SimDisk } from './disk.ts'
 import type { DiskOperation } from './disk-faults.ts'
 import { failIf, readFrom, syncFile, writeFile } from './file-operations.ts'
@@ -65,7 +72,7 @@ export class SimDiskFile implements DiskFile {
 
   write(offset: number, chunks: readonly Buffer[], done: Callback): void {
     const { size, perform, tear } = this.#prepare(offset, chunks)
-    const counted = this.#counted(done)
+    const counted = this.#counted<void>(done)
     this.#mount.start({ kind: 'write', path: this.path, bytes: size, perform, tear, done: counted })
   }
 
@@ -79,7 +86,7 @@ export class SimDiskFile implements DiskFile {
 
   sync(done: Callback): void {
     const perform = this.#guard(false, () => syncFile(this.#disk, this.#handle.file, this.path))
-    const counted = this.#counted(done)
+    const counted = this.#counted<void>(done)
     this.#mount.start({ kind: 'sync', path: this.path, bytes: 0, perform, done: counted, stalls: true })
   }
 
@@ -96,7 +103,7 @@ export class SimDiskFile implements DiskFile {
       perform: writeAndSync,
       // The sync takes most of the time, and by then all bytes have been written.
       tear: () => (this.#disk.random.below(2) === 0 ? perform() : tear()),
-      done: this.#counted(done),
+      done: this.#counted<void>(done),
       stalls: true,
     })
   }
@@ -138,15 +145,15 @@ export class SimDiskFile implements DiskFile {
     }
   }
 
-  #counted<T>(done: Callback<T>): Callback<T> {
+  #counted<T = void>(done: ValueCallback<T>): Callback<T> {
     this.#inFlight++
-    return (error, value) => {
+    return asCallback<T>((...completion) => {
       if (--this.#inFlight === 0) {
         this.#closeWhenIdle?.()
         this.#closeWhenIdle = null
       }
-      done(error, value)
-    }
+      done(...completion)
+    })
   }
 
   /** Like the real disk, reads the bytes at completion. A caller that changed them meanwhile has a bug. */

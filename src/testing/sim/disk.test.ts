@@ -24,7 +24,7 @@ class Bench {
   }
 
   /** Runs an operation to its end; throws its error. */
-  run<T>(start: (done: Callback<T>) => void): T {
+  run<T = void>(start: (done: Callback<T>) => void): T {
     return this.world.wait(start)
   }
 
@@ -133,7 +133,7 @@ test('R6: a failed sync loses data that a later sync does not bring back', () =>
     bench.run((done) => bench.disk.syncFolder('f', done))
     bench.run((done) => file.write(0, [bytes(4_096, 2)], done))
     bench.medium.failNext({ operation: 'sync' })
-    assert.throws(() => bench.run((done) => file.sync(done)), { code: 'EIO' })
+    assert.throws(() => bench.run<void>((done) => file.sync(done)), { code: 'EIO' })
     bench.run((done) => file.sync(done))
     assert.deepEqual(
       bench.run<Buffer>((done) => file.read(0, 4_096, done)),
@@ -180,7 +180,7 @@ test('R6: a full disk takes what fits; space returns with removal', () => {
   const a = bench.open('f/a')
   const b = bench.open('f/b')
   bench.run((done) => a.write(0, [bytes(6_000, 1)], done))
-  assert.throws(() => bench.run((done) => b.write(0, [bytes(6_000, 1)], done)), { code: 'ENOSPC' })
+  assert.throws(() => bench.run<void>((done) => b.write(0, [bytes(6_000, 1)], done)), { code: 'ENOSPC' })
   assert.equal(
     bench.run<number>((done) => b.size(done)),
     4_000,

@@ -40,7 +40,9 @@ test('disk faults reach jobs as errors', () => {
   const errors: string[] = []
   for (const operation of ['open', 'read', 'write', 'sync'] as const) {
     node.disk.failNext({ operation })
-    jobs.run({ kind: 'copy', from: 'f/from', to: 'f/to' } as JobSpec, (error) => errors.push(String(error)))
+    jobs.run({ kind: 'copy', from: 'f/from', to: 'f/to' } as JobSpec, (error, _) =>
+      errors.push(String(error)),
+    )
     node.world.runAll()
   }
   assert.equal(errors.length, 4)

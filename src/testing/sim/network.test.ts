@@ -44,7 +44,7 @@ class Pair {
     network.listen(
       { host: '', port: 1 },
       (connection) => this.accepted.push(end(connection)),
-      (error) => {
+      (error, _) => {
         assert.equal(error, null)
       },
     )

@@ -118,7 +118,7 @@ export class SimNetwork {
       try {
         found = this.names.ask(name, kind, asker)
       } catch (error) {
-        return done(error as Error, undefined as never)
+        return done(error as Error, undefined)
       }
       done(null, found)
     })
@@ -258,7 +258,7 @@ export class SimNetwork {
     process.schedule(0, 'listening', () => {
       if (host.listeners.has(port)) {
         const where = `${host.name}:${port}`
-        request.done(codedError('EADDRINUSE', `address already in use, ${where}`), undefined as never)
+        request.done(codedError('EADDRINUSE', `address already in use, ${where}`), undefined)
         return
       }
       const listener: SimListener = {
@@ -367,6 +367,6 @@ class Dial {
     this.#timeout?.cancel()
     this.#connection?.destroy()
     const { to, port } = this.#route
-    this.#done(codedError(code, `connect to ${to.name}:${port}`), undefined as never)
+    this.#done(codedError(code, `connect to ${to.name}:${port}`), undefined)
   }
 }

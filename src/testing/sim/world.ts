@@ -6,7 +6,7 @@
  */
 import { assert, must } from '../../lib/assert.ts'
 import { type Random, SeededRandom } from '../../lib/random.ts'
-import type { Callback } from '../../storage/disk.ts'
+import { asCallback, type Callback, type Completion } from '../../storage/disk.ts'
 import { SimEvent, SimHeap } from './heap.ts'
 import { SimProcess } from './process.ts'
 import { SimTrace } from './trace.ts'
@@ -132,14 +132,16 @@ export class SimWorld {
   }
 
   /** Runs until `action` calls back. Returns its value or throws its error. */
-  wait<T>(action: (done: Callback<T>) => void, what = 'answer', limits: RunLimits = {}): T {
-    const answers: { error: Error | null; value: T }[] = []
-    action((error, value) => {
-      assert(answers.length === 0, `${what}: called back twice`)
-      answers.push({ error, value })
-    })
+  wait<T = void>(action: (done: Callback<T>) => void, what = 'answer', limits: RunLimits = {}): T {
+    const answers: Completion<T>[] = []
+    action(
+      asCallback<T>((...completion) => {
+        assert(answers.length === 0, `${what}: called back twice`)
+        answers.push(completion)
+      }),
+    )
     this.runUntil(() => answers.length > 0, what, limits)
-    const { error, value } = must(answers[0], what)
+    const [error, value] = must(answers[0], what)
     if (error !== null) throw error
     return value
   }

@@ -8,7 +8,7 @@ import { type BackupListing, listBackups } from '../../storage/backup/list-backu
 import { type TakenBackup, takeBackup } from '../../storage/backup/take-backup.ts'
 import type { BackupHeader, BackupSource, BackupTarget } from '../../storage/backup/types.ts'
 import { type BackupVerification, verifyBackups } from '../../storage/backup/verify-backups.ts'
-import type { Callback } from '../../storage/disk.ts'
+import { asCallback, type Callback } from '../../storage/disk.ts'
 import { SimClock, SimTime } from '../sim/clock.ts'
 import { SimDisk } from '../sim/disk.ts'
 import type { SimProcess } from '../sim/process.ts'
@@ -112,6 +112,6 @@ export function backupSource(from: StoreFixture, head: Partial<BackupHeader> = {
 /** Turns a call with a callback into a promise. */
 export function call<T>(run: (done: Callback<T>) => void): Promise<T> {
   return new Promise((resolve, reject) =>
-    run((error, value) => (error === null ? resolve(value) : reject(error))),
+    run(asCallback<T>((error, value) => (error === null ? resolve(value) : reject(error)))),
   )
 }
