@@ -196,6 +196,12 @@ export function withNewestSchema<Call extends StatementCall>(call: Call): Call {
   return tables === undefined ? call : { ...call, tables, definitions: tables.definitions }
 }
 
+/** P17: a query that has waited for its client continues in a fork of its session. */
+export function withOwnSettings(call: StatementCall): StatementCall {
+  const { session } = call.executor
+  return session === call.session ? call : { ...call, session }
+}
+
 /** The table that a statement changes. */
 export function tableOf(call: StatementCall, name: QualifiedName): TableDefinition {
   const table = storedRelationOf(call, name)

@@ -13,7 +13,7 @@ import type { StoredExpression } from '../sql/schema/definition-parts.ts'
 import { ROOT_AUTHOR } from '../sql/schema/objects.ts'
 import type { SessionClock } from '../sql/types/postgres/text-settings.ts'
 import type { Integer, Value } from '../sql/types/value.ts'
-import type { StatementCall } from './call.ts'
+import { type StatementCall, withOwnSettings } from './call.ts'
 import type { AccountDirectory } from './catalogs/account-directory.ts'
 import { SchemaLookup } from './catalogs/lookup.ts'
 import { CatalogObjects } from './catalogs/objects.ts'
@@ -26,7 +26,6 @@ import { ShardFacts } from './shards/shard-facts.ts'
 export class GatewayContext implements StatementContext {
   nowMs: number
   readonly user: string
-  readonly gateway: StatementCall | undefined
   readonly meter: QueryMeter
   accounts: AccountDirectory | undefined
   /** Set once the shards of other nodes have been asked. */
@@ -34,6 +33,7 @@ export class GatewayContext implements StatementContext {
   /** What the query's constants were computed from, if they may depend on those shards. */
   inputs: readonly Value[] | undefined
 
+  #call: StatementCall | undefined
   #host: QueryHost
   #ids: NodeIds | null
   #catalogs: CatalogLookup | undefined
@@ -52,9 +52,14 @@ export class GatewayContext implements StatementContext {
     this.meter = meter
     this.#host = host
     this.#ids = ids
-    this.gateway = typeof caller === 'string' ? undefined : caller
+    this.#call = typeof caller === 'string' ? undefined : caller
     this.user = typeof caller === 'string' ? caller : caller.actor.user
     this.nowMs = this.#readTime()
+  }
+
+  get gateway(): StatementCall | undefined {
+    this.#call &&= withOwnSettings(this.#call)
+    return this.#call
   }
 
   /** M14: a statement uses the clock and the ids of its home. Nothing may have been evaluated yet. */

@@ -19,13 +19,15 @@ import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import { lookUpRelation } from '../../sql/schema/resolver.ts'
 import type { ExecutableStatement } from '../call.ts'
 import { mayEmptyOnCommit } from '../routing/command-fit.ts'
-import { COUNTED_BYTES, SYNTAX_BYTES } from '../runtime/kept-values.ts'
+import { COUNTED_BYTES, SMALL_VALUES_BYTES, SYNTAX_BYTES } from '../runtime/kept-values.ts'
 import { ENDED_WAIT, type StepOutcome } from '../runtime/outcome.ts'
 import { reportOf, reportOfWrite, warning } from '../runtime/reports.ts'
 import { RunControl } from '../runtime/run-control.ts'
 import { StepLoop } from '../runtime/step-loop.ts'
+import { bytesOfSettings } from '../session/transaction-block.ts'
 import { BEGIN, COMMIT, ROLLBACK } from '../session-statements/transaction-control.ts'
 import { isChange } from '../statements/changes.ts'
+import type { StatementExecutor } from '../statements/executor.ts'
 import {
   avoidsWriteSet,
   groupingBeforeUpgrade,
@@ -89,6 +91,8 @@ export class ConnectionRun implements StatementRun {
   #opensTransaction = false
   #commits: RoutineCommits | null = null
   #workMs = 0
+  /** That of the step that is running. */
+  #executor: StatementExecutor | null = null
 
   constructor(state: ConnectionState, statements: ConnectionStatement[], kind: RunKind, output: RunOutput) {
     this.#state = state
@@ -124,6 +128,7 @@ export class ConnectionRun implements StatementRun {
 
   start(): this {
     const state = this.#state
+    this.#keepOthersSettings()
     state.runs.push(this)
     if (this.#kind !== 'cursor') {
       state.output = this.#output
@@ -135,11 +140,20 @@ export class ConnectionRun implements StatementRun {
 
   resume(): void {
     if (this.#isEnded) return
+    this.#keepOthersSettings()
     const isReading = this.#results.length > 0 && !this.#isChange
     if (isReading && actorOf(this.#state.options.principal)?.revision !== this.#revision)
       this.#abandon(new SqlFailure('PRIVILEGES_CHANGED'))
     this.#control.resume()
     this.#steps.next()
+  }
+
+  keepSettings(): void {
+    this.#executor?.keepSettings()
+  }
+
+  #keepOthersSettings(): void {
+    for (const run of this.#state.runs) if (run !== this) run.keepSettings()
   }
 
   /** A portal that waits for its next Execute is not in progress. A cursor is canceled through its FETCH. */
@@ -217,17 +231,19 @@ export class ConnectionRun implements StatementRun {
   }
 
   /**
-   * Q11: a query can sleep or wait for its client. It keeps its whole message meanwhile, and the write set as it was at
-   * its start. Throws SqlFailure.
+   * Q11: a query can sleep or wait for its client. It keeps its whole message meanwhile, and the write set and the
+   * settings as they were at its start. Throws SqlFailure.
    */
   #holdInputs({ source, text }: ConnectionStatement): void {
     const { host, services, session } = this.#state
-    const { writeSet } = (this.#output.maySuspend === true && session.transaction?.state) || {}
-    let bytes = writeSet?.total('heldBytes') ?? 0
+    const maySuspend = this.#output.maySuspend === true
+    const { writeSet } = (maySuspend && session.transaction?.state) || {}
+    const settingBytes = maySuspend ? bytesOfSettings(session.saveSettings()) : 0
+    let bytes = settingBytes + (writeSet?.total('heldBytes') ?? 0)
     // The frontend counts the text of a portal.
     if (this.#kind === 'query' || this.#kind === 'cursor')
       bytes += SYNTAX_BYTES * (source.length || text.length)
-    if (bytes < COUNTED_BYTES) return
+    if (bytes < COUNTED_BYTES && settingBytes < SMALL_VALUES_BYTES) return
     this.#heldInputs ??= new HeldResults(this.#state, bytes, () => {
       this.#heldInputs?.release()
       // The caller may be this run's own query, which must not end in the middle of a step.
@@ -476,6 +492,7 @@ export class ConnectionRun implements StatementRun {
     this.#control.output = isStreamed ? this.#output : null
     this.#revision = actorOf(options.principal)?.revision
     const executor = this.#state.executor(this.#control, this.#openSink)
+    this.#executor = executor
     executor.endTransaction = this.#commits?.end ?? null
     executor.isInBlock = block.status === 'open' && !statements.some(avoidsWriteSet)
     executor.execute(statements, (outcome) => this.#onOutcome(outcome, executor.workMs))
@@ -492,6 +509,8 @@ export class ConnectionRun implements StatementRun {
     if (!sink.isDropped) this.#results = [sink]
     this.#revision = actorOf(this.#state.options.principal)?.revision
     this.#output.started?.(columns)
+    // The statements after a DECLARE need no new run.
+    this.keepSettings()
     return sink
   }
 
@@ -499,6 +518,7 @@ export class ConnectionRun implements StatementRun {
     const count = this.#running
     const first = this.#at
     this.#running = 0
+    this.#executor = null
     this.#at += count
     this.#workMs += workMs
     this.#error = this.#commits?.fatal ?? this.#error

@@ -54,6 +54,7 @@ export interface OpenRun {
   readonly hasUnresolvedWrite: boolean
   readonly isWriting: boolean
   readonly mayCommitChanges: boolean
+  keepSettings(): void
   cancel(): void
   drop(): void
 }

@@ -102,7 +102,7 @@ export function isStoredSystemTable({ kind, namespace, name }: TableDefinition):
 export function systemSource(
   table: TableDefinition,
   host: QueryHost,
-  { actor, environment, session, tables }: StatementCall,
+  { actor, environment, executor, tables }: StatementCall,
   pinned: PinnedRows | null,
   shards: ShardFacts,
 ): RowSource {
@@ -112,7 +112,10 @@ export function systemSource(
     definitions,
     environment,
     actor,
-    session,
+    // P17: a cursor reads its rows later, in a fork of the session.
+    get session() {
+      return executor.session
+    },
     tables,
     shardedRows: host.hosts.lacksShard ? (id: number) => shards.rowsOf(id) : undefined,
     estimates: host.hosts.estimates,

@@ -129,7 +129,8 @@ export class RoutineInvoker implements RoutineAccess {
     trigger: TriggerData | undefined,
     end: (result: Value) => void,
   ): Routine<() => void> {
-    const { session, environment } = this.#call
+    const { environment } = this.#call
+    const { session } = run
     const { definition } = routine
     const saved = session.saveSettings()
     const { isConfined, isInRoutine } = session

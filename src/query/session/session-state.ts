@@ -109,6 +109,22 @@ export const NO_CONNECTION: SessionConnection = {
 }
 /** Each entry counts as this many characters, in addition to its name and value. */
 const ENTRY_LENGTH = 64
+/** What a fork reads and changes in the session that it was made from. */
+const SHARED_WITH_FORKS = [
+  'sequenceValues',
+  'returnUnusedValues',
+  'transaction',
+  'blockActor',
+  'holder',
+  'lockTimeoutMs',
+  'temporarySchema',
+  'temporaryRoutines',
+  'transactionMs',
+  'statementMs',
+  'hasQueried',
+  'usesOwnShard',
+  'heldNotices',
+] as const satisfies readonly (keyof SessionState)[]
 
 export class SessionState implements GatewaySession {
   readonly connection: SessionConnection
@@ -167,6 +183,8 @@ export class SessionState implements GatewaySession {
   /** The copy in environments. Prepared statements keep old ones, so it is emptied when it is outdated. */
   #lentRoutines: RoutineDefinition[] | undefined
   #lastCommon = DEFAULT_COMMON
+  /** Null unless this is a fork. */
+  #parent: SessionState | null = null
 
   constructor(
     principal: Principal,
@@ -182,6 +200,23 @@ export class SessionState implements GatewaySession {
 
   get processId(): number {
     return this.connection.processId
+  }
+
+  /**
+   * P17: this session with a private copy of its settings, for a query that continues after other statements. Only a
+   * set_config() in the query itself changes both.
+   */
+  fork(): SessionState {
+    if (this.#parent !== null) return this
+    const fork = new SessionState(this.principal, this.#node, this.#schema, this.connection)
+    fork.#parent = this
+    fork.#values = this.#values
+    fork.#afterCommit = this.#afterCommit
+    fork.#afterRollback = this.#afterRollback
+    fork.#afterReset = this.#afterReset
+    for (const key of SHARED_WITH_FORKS)
+      Object.defineProperty(fork, key, { get: () => this[key], set: (value) => Reflect.set(this, key, value) })
+    return fork
   }
 
   /** M8: an aborted holder fails the rest of its transaction, but not the next one. */
@@ -276,6 +311,7 @@ export class SessionState implements GatewaySession {
     const role = actor?.role ?? (name === undefined ? roleOf(this.principal) : 'none')
     const values = this.#values
     const { temporarySchema } = this
+    const temporaryRoutines = (this.#parent ?? this).#lentRoutines
     const cached = this.#cached
     if (
       cached?.values === values &&
@@ -285,7 +321,7 @@ export class SessionState implements GatewaySession {
       cached.temporarySchema === temporarySchema &&
       cached.environment.dialect === dialect &&
       (dialect === 'classic' || cached.environment.database === (database ?? DEFAULT_DATABASE)) &&
-      (dialect === 'classic' || cached.environment.temporaryRoutines === this.#lentRoutines) &&
+      (dialect === 'classic' || cached.environment.temporaryRoutines === temporaryRoutines) &&
       cached.environment.clusterVersion === clusterVersion
     )
       return cached.environment
@@ -301,7 +337,7 @@ export class SessionState implements GatewaySession {
         searchPath,
         timeZone,
         intervalStyle,
-        temporaryRoutines: this.#lentRoutines,
+        temporaryRoutines,
         temporary: temporarySchema?.scopeOf(environment.database, user, role),
         isAdministrator: isAtLeast(role, 'dba'),
       }
@@ -362,6 +398,7 @@ export class SessionState implements GatewaySession {
         'set_config() at this point of a transaction',
         'use SET at the start of the transaction',
       ])
+    if (!this.isInRoutine) this.#parent?.set(name, value, isLocal)
     const key = name.toLowerCase()
     const spec = SETTINGS.get(key)
     if (spec === undefined && !isCustomSetting(key)) throw missingSetting(name)

@@ -98,7 +98,8 @@ export interface ExecutionScope {
 
 export class StatementExecutor implements SessionExecutor {
   readonly services: StatementServices
-  readonly session: SessionState
+  /** See keepSettings(). */
+  session: SessionState
   readonly control: RunControl
   readonly isRequest: boolean
   /** With the consistency of the current step. */
@@ -166,7 +167,14 @@ export class StatementExecutor implements SessionExecutor {
     return new RoutineInvoker(this.services, call, nowMs)
   }
 
+  /** P17: if its query waits for the client to ask for rows, it keeps its settings while other statements run. */
+  keepSettings(): void {
+    if (this.control.output?.isSuspended === true) this.session = this.session.fork()
+  }
+
   enter(routine: RoutineFrame): StatementExecutor {
+    // The query may compute a row ahead, and the routine would then overlap the session's next statement.
+    this.keepSettings()
     this.hasRunRoutines = true
     const own = this.step[0]?.statement
     // Neither a body nor a statement that consists of others ever starts again.
@@ -181,6 +189,7 @@ export class StatementExecutor implements SessionExecutor {
 
   #inner(control: RunControl, rows: SqlRequest['rows'], routine: RoutineFrame | null): StatementExecutor {
     const inner = new StatementExecutor(this.#scope, control, rows)
+    inner.session = this.session
     inner.options = this.options
     inner.namespace = this.namespace
     inner.routine = routine
