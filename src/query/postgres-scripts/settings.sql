@@ -199,3 +199,22 @@ DEALLOCATE missing;
 SELECT pg_is_in_recovery(), pg_sleep(0), pg_backend_pid() > 0 AS has_id, current_user = session_user AS same;
 --> pg_is_in_recovery boolean | pg_sleep void | has_id boolean | same boolean
 --> f | '' | t | t
+
+-- A custom setting exists from its first use on, even if that is rolled back.
+BEGIN;
+SET LOCAL undone.local = 1;
+SET undone.lasting = 2;
+SAVEPOINT s;
+SET undone.nested = 3;
+ROLLBACK TO s;
+SELECT current_setting('undone.nested', true) AS nested, current_setting('undone.local') AS local;
+--> nested text | local text
+--> '' | 1
+ROLLBACK;
+SELECT current_setting('undone.local', true) AS a, current_setting('undone.lasting', true) AS b, current_setting('undone.nested', true) AS c;
+--> a text | b text | c text
+--> '' | '' | ''
+DO $$ BEGIN PERFORM set_config('undone.caught', '1', true); RAISE 'x'; EXCEPTION WHEN others THEN NULL; END $$;
+SELECT current_setting('undone.caught', true) IS NULL AS is_missing;
+--> is_missing boolean
+--> f

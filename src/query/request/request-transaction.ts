@@ -30,6 +30,7 @@ import {
 import { StepLoop } from '../runtime/step-loop.ts'
 import { changeSettings } from '../session/change-settings.ts'
 import { holderOf } from '../session/session-holder.ts'
+import type { SavedSettings } from '../session/session-state.ts'
 import type { StatementExecutor } from '../statements/executor.ts'
 import { checkUndoable, isRefusedIn } from '../statements/table.ts'
 import { Transaction } from '../transactions/transaction.ts'
@@ -50,6 +51,8 @@ export class RequestTransaction {
   readonly #steps = new StepLoop(() => this.#step())
   /** The ids of the tables that failed attempts have read. */
   readonly #readTables = new Set<number>()
+  /** Each attempt begins with these. */
+  readonly #settings: SavedSettings
   #results: StatementResult[] = []
   #failures = 0
   #transaction: Transaction
@@ -68,6 +71,7 @@ export class RequestTransaction {
     this.#executor = executor
     this.#record = record
     this.#done = done
+    this.#settings = session.saveSettings()
     this.#statements = step.length === 1 ? step : step.slice(1, -1)
     this.#transaction = new Transaction(host, reads, session)
   }
@@ -93,6 +97,7 @@ export class RequestTransaction {
     if (actor === null) return this.#end(refusedWith(missingActorCode(options.principal)))
     this.#actor = actor
     control.isWriting = false
+    session.restoreSettings(this.#settings)
     session.endTransaction(false)
     session.transaction = this.#transaction
     session.transactionMs = host.hosts.transactionTimeMs(options.principal)

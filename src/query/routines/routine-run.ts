@@ -249,7 +249,7 @@ export class RoutineRun {
       const error = this.errorOf(thrown)
       // The whole statement fails, and its caller rolls back.
       if (!error.isCatchable) throw error
-      session.restoreSettings(settings)
+      session.rollBackSettings(settings)
       if (transaction === null || savepoint === undefined) return error
       if (!transaction.canRestore(savepoint.state)) throw new SqlFailure('SAVEPOINT_STAGED')
       yield* awaited<void>(this, (done) => transaction.rollBackTo(savepoint, done))

@@ -451,6 +451,12 @@ export class SessionState implements GatewaySession {
     this.#afterCommit = afterCommit
   }
 
+  /** Like restoreSettings(), for ROLLBACK TO. */
+  rollBackSettings({ values, afterCommit }: SavedSettings): void {
+    this.#afterCommit = withCustomNames(afterCommit, this.#values)
+    this.#values = withCustomNames(values, this.#values)
+  }
+
   /** Ends the SET clause of a routine. As in PostgreSQL, a SET without LOCAL in its body outlasts it. */
   restoreSetting(name: string, saved: SavedSettings): void {
     const key = name.toLowerCase()
@@ -489,7 +495,7 @@ export class SessionState implements GatewaySession {
   }
 
   endTransaction(isCommitted: boolean): void {
-    this.#values = isCommitted ? this.#afterCommit : this.#afterRollback
+    this.#values = isCommitted ? this.#afterCommit : withCustomNames(this.#afterRollback, this.#values)
     this.#afterCommit = this.#values
     this.#afterRollback = this.#values
     for (let at = 0; at < this.#pushed.length; at++) {
@@ -597,6 +603,15 @@ function withValue(values: SettingValues, key: string, value: string | undefined
   else changed.set(detachedText(key), value)
   checkLength(lengthOfSettings(changed))
   return changed
+}
+
+/** As in PostgreSQL, a rollback leaves the custom settings that `undone` has added, with empty values. */
+function withCustomNames(values: SettingValues, undone: SettingValues): SettingValues {
+  if (values === undone) return values
+  const added = [...undone.keys()].filter((key) => !values.has(key) && !SETTINGS.has(key))
+  if (added.length === 0) return values
+  const all = new Map([...values, ...added.map((key) => [key, ''] as const)])
+  return lengthOfSettings(all) > limits.sqlSettingsLength ? values : all
 }
 
 export function lengthOfSettings(values: Iterable<readonly [name: string, value: string]>): number {

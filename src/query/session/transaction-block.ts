@@ -206,7 +206,7 @@ export class TransactionBlock {
   #restore({ work, settings, channels, functions }: NamedSavepoint): void {
     const { session, listener } = this.#deps
     if (work !== null) session.transaction?.rollBackTo(work, this.#beginRelease())
-    session.restoreSettings(settings)
+    session.rollBackSettings(settings)
     listener.wanted = channels
     session.temporaryRoutines = functions
   }
