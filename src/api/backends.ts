@@ -68,6 +68,8 @@ export interface Backends {
    * forwarded to another node, which then checks it.
    */
   signal(processId: number, action: BackendSignal, by: Principal): 'sent' | 'missing' | 'denied'
+  /** Calls `done` once the signals that were sent to these connections are delivered or given up. */
+  confirmSignals(processIds: Iterable<number>, done: () => void): void
   /** Lists the connections that `by` may signal, and their accounts' statements. A node has a second to answer. */
   list(by: Principal, withStatements: boolean, done: (listing: BackendListing) => void): void
   /** Discards statement statistics on all nodes that are connected. */

@@ -43,6 +43,14 @@ test('P24: a statement is canceled and a session is ended through any node', () 
       const other = await logInAsRoot(rawClient(port))
       assert.equal(await cancels(() => exchange(rawClient(port), cancelRequest(client.key))), 'E(57014) Z')
       assert.equal(await cancels(() => other.query(`SELECT pg_cancel_backend(${id})`)), 'E(57014) Z')
+      for (let round = 0; round < 50; round++) {
+        await other.query(`SELECT pg_cancel_backend(${id})`)
+        assert.ok('rows' in (await client.query('SELECT pg_sleep(0.002)')), 'A later statement was canceled')
+      }
+      for (const text of ['SELECT pg_cancel_backend(pg_backend_pid())', 'DO $$ BEGIN PERFORM pg_cancel_backend(pg_backend_pid()); END $$']) {
+        const answer = await other.query(text)
+        assert.equal('error' in answer && answer.error.C, '57014', text)
+      }
       if (port === ports.at(-1))
         assert.equal(await cancels(() => other.query(`SELECT pg_terminate_backend(${id})`)), 'E(57P01)')
       other.close()

@@ -93,8 +93,23 @@ export class BackendRegistry implements Backends {
     const owner = reachOf(by)
     if (owner === undefined) return 'denied'
     const message = { kind: 'signal', processId, action, owner } as const
-    const outcome = this.#signalHere(message)
-    return outcome === 'missing' && this.#forward(message) > 0 ? 'sent' : outcome
+    const backend = this.#backends.get(processId)?.backend
+    if (backend === undefined) return this.#forward(message) > 0 ? 'sent' : 'missing'
+    if (!belongsTo(backend, owner)) return 'denied'
+    // The statement that sends the signal may be its target, and must not be ended from within itself.
+    this.#options.clock.defer(() => backend.signal(action))
+    return 'sent'
+  }
+
+  confirmSignals(processIds: Iterable<number>, done: () => void): void {
+    const { clock, peers } = this.#options
+    const tags = new Set(Array.from(processIds, (processId) => processId >>> CONNECTION_BITS))
+    const id = ++this.#lastId
+    // No connection has process id 0. The request follows the signals on their lane, and every release confirms it.
+    const asked = peers().filter(
+      (peer) => tags.has(tagOf(peer)) && this.#send(peer, { kind: 'cancel', id, processId: 0, secret: 0 }),
+    )
+    this.#collect(id, asked.length, () => clock.defer(done))
   }
 
   list(by: Principal, withStatements: boolean, done: (listing: BackendListing) => void): void {
@@ -176,13 +191,9 @@ export class BackendRegistry implements Backends {
     return true
   }
 
-  #signalHere({ processId, action, owner }: SignalMessage): 'sent' | 'missing' | 'denied' {
+  #signalHere({ processId, action, owner }: SignalMessage): void {
     const backend = this.#backends.get(processId)?.backend
-    if (backend === undefined) return 'missing'
-    if (!belongsTo(backend, owner)) return 'denied'
-    // The statement that sends the signal may be its target, and must not be ended from within itself.
-    this.#options.clock.defer(() => backend.signal(action))
-    return 'sent'
+    if (backend !== undefined && belongsTo(backend, owner)) backend.signal(action)
   }
 
   /** Returns the number of nodes that it was sent to. */

@@ -152,6 +152,7 @@ function lockColumns(request: LockRequest, { definitions }: Reader): SystemRow {
 export class ClusterActivity implements BackendAccess {
   readonly #host: QueryHost
   readonly #reader: Reader
+  readonly #signaled = new Set<number>()
   readonly #backends: ReadonlyMap<number, ListedBackend>
   readonly #holders: ReadonlyMap<number, GroupHolder>
   /** Those in the shards of other nodes, by process id. */
@@ -218,7 +219,15 @@ export class ClusterActivity implements BackendAccess {
       ? 'denied'
       : this.#host.backends.signal(processId, action, options.principal)
     if (outcome === 'denied') throw new SqlFailure('SIGNAL_DENIED')
-    return outcome === 'sent' && this.#backends.has(processId)
+    const isSent = outcome === 'sent' && this.#backends.has(processId)
+    if (isSent) this.#signaled.add(processId)
+    return isSent
+  }
+
+  /** A statement ends only after its signals have arrived, or they could hit a statement that starts after it. */
+  afterSignals(then: () => void): void {
+    if (this.#signaled.size === 0) then()
+    else this.#host.backends.confirmSignals(this.#signaled, then)
   }
 
   /** An HTTP request has no process id and appears as 0, as a prepared transaction does in PostgreSQL. */

@@ -167,7 +167,7 @@ function readSource(
         run.storedBytes += activity.statementBytes
         const failure = run.holdPlan(uses.statementStatistics)
         if (failure !== null) return end({ kind: 'error', error: { kind: 'sql', failure } })
-        readSource(host, reads, run, done)
+        readSource(host, reads, run, (outcome) => activity.afterSignals(() => done(outcome)))
       },
     )
   } else if (uses.otherAccounts && context.accounts === undefined && isAdministrator(run.call.actor.role)) {
