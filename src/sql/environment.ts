@@ -171,3 +171,6 @@ export const WIDE_VERSIONS_LEVEL = 17
 
 /** The cluster version from which a table keeps its earlier versions only if they fit into half of the schema. */
 export const BOUNDED_HISTORY_LEVEL = 17
+
+/** clock_timestamp() in a write plan or a default is the time of the write, and no longer that of its transaction. */
+export const WRITE_CLOCK_LEVEL = 18

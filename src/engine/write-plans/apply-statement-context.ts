@@ -30,6 +30,11 @@ export class ApplyStatementContext implements StatementContext {
     this.sequences = new WritePlanSequences(context)
   }
 
+  get clockMicros(): number {
+    const { wallTime, stampMs } = this.#context
+    return Math.max(this.nowMicros, wallTime.toWall(stampMs) * 1000)
+  }
+
   snowflakeId(): Integer {
     return this.#context.tables.takeIds(this.#context.stampMs, 1)
   }

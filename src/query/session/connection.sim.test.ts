@@ -150,6 +150,23 @@ test('clock_timestamp() advances within a statement and within a transaction', (
   assert.equal(atFollower.run(`SELECT pg_sleep(1); SELECT ${isLater}`), 't')
 })
 
+test('clock_timestamp() advances from write to write, also as a default', () => {
+  const { atFollower } = setUp()
+  atFollower.run('CREATE TABLE times (at timestamptz PRIMARY KEY DEFAULT clock_timestamp(), n int)')
+  const writes = [
+    'INSERT INTO times VALUES (clock_timestamp(), 1)',
+    'INSERT INTO times (n) VALUES (2)',
+    'INSERT INTO times (n) SELECT n + 1 FROM times JOIN generate_series(2, 2) n USING (n)',
+    'UPDATE times SET at = clock_timestamp() WHERE n = 1',
+  ]
+  const seconds = "SELECT string_agg(floor(extract(epoch FROM at - now()))::text, ' ' ORDER BY n) FROM times"
+  assert.equal(
+    atFollower.run(`${writes.map((text) => `SELECT pg_sleep(1); ${text}`).join('; ')}; ${seconds}`),
+    '4 2 3',
+  )
+  assert.equal(atFollower.run('SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef'), 'clock_timestamp()')
+})
+
 test('NOW() is the same in all steps of a transaction', () => {
   const { atFollower } = setUp()
   const first = "SELECT set_config('app.began', now()::text, true), pg_sleep(1)"

@@ -106,6 +106,7 @@ export class LocalRun<T> {
   readonly #done: (outcome: LocalOutcome<T>) => void
   readonly #holder: Holder
   readonly #nowMicros: number
+  readonly #clockMicros: number
   #isFresh: boolean
   #taken: readonly LockRequest[] = []
   #reserved: ReadonlyMap<number, Reservation> = NOT_RESERVED
@@ -121,7 +122,9 @@ export class LocalRun<T> {
     this.options = options
     this.#done = options.done
     this.#holder = holderOf(host, call.session)
-    this.#nowMicros = new GatewayContext(host, call).nowMicros
+    const context = new GatewayContext(host, call)
+    this.#nowMicros = context.nowMicros
+    this.#clockMicros = context.clockMicros
     this.#isFresh = options.isFresh || (call.control.outer?.isFresh === true && host === host.hosts.meta)
   }
 
@@ -194,6 +197,7 @@ export class LocalRun<T> {
     const { reads, call } = this.options
     return {
       nowMicros: this.#nowMicros,
+      clockMicros: this.#clockMicros,
       user: call.actor.user,
       version: '',
       isReplicated: true,

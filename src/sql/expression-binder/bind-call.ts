@@ -1,7 +1,7 @@
 /** Binding of calls by name: functions, and aggregates where the scope allows them. */
 
 import { must } from '../../lib/assert.ts'
-import { POSTGRES_LEVEL } from '../environment.ts'
+import { POSTGRES_LEVEL, WRITE_CLOCK_LEVEL } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
 import { RECORD_TEXT } from '../expression/routine-access.ts'
@@ -13,6 +13,7 @@ import { catalogSet } from '../functions/postgres/catalog.ts'
 import { ADVISORY_FUNCTIONS, BACKEND_FUNCTIONS, RESET_STATEMENTS } from '../functions/postgres/locks.ts'
 import { CHANGED_SETTING, SESSION_USER } from '../functions/postgres/session.ts'
 import { variadicForms } from '../functions/postgres/strings.ts'
+import { WRITE_TIMESTAMP } from '../functions/postgres/times.ts'
 import { isSetReturning } from '../functions/set-returning.ts'
 import { plainCall } from '../parser/calls.ts'
 import type { ExpressionSyntax, OrderSyntax, WindowSyntax } from '../parser/query-syntax.ts'
@@ -105,6 +106,11 @@ function fieldByName(name: string, [row, other]: readonly Expression[]): Express
   return index === -1 ? null : fieldAt(row, index)
 }
 
+function asWriteTimestamp(now: Expression, { scope }: Binder): Expression {
+  const isKnown = scope.inputs.environment.clusterVersion >= WRITE_CLOCK_LEVEL
+  return isKnown && now.kind === 'call' ? { ...now, function: WRITE_TIMESTAMP } : now
+}
+
 /** `known` are the arguments, if they have been bound already. */
 export function bindBuiltInCall(
   binder: Binder,
@@ -119,7 +125,7 @@ export function bindBuiltInCall(
   if (windowFunctionsNamed(name).length > 0 && !syntax.isWithinGroup)
     throw new SqlFailure('NEEDS_OVER', [name], at)
   if (name === 'clock_timestamp' && dialect === 'postgres' && binder.scope.hasClock !== true)
-    return bindBuiltInCall(binder, { ...syntax, name: 'now' })
+    return asWriteTimestamp(bindBuiltInCall(binder, { ...syntax, name: 'now' }), binder)
   const callees = visibleFunctions(binder.scope.inputs, name, schema)
   // Refuse before binding the arguments, which may not bind at all, as in FILE("photo").
   if (callees.length === 0 && !isSetReturning(name, dialect)) refuseUnsupportedFunction(name, at, dialect)

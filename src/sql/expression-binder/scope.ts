@@ -41,7 +41,7 @@ export interface NameScope {
    * their values are equal.
    */
   readonly hasGroupingSets?: boolean
-  /** Time passes while a query runs. Elsewhere, as in a write plan, clock_timestamp() is now(). */
+  /** Time passes while a query runs. Elsewhere, as in a write plan, clock_timestamp() is the same for all rows. */
   readonly hasClock?: boolean
   /** Absent where subqueries are not allowed. */
   subquery?(binder: Binder, syntax: SubquerySyntax): Expression

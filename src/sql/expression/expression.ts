@@ -68,9 +68,9 @@ export interface CalledRoutine {
 export interface StatementContext {
   /** Microseconds since 1970. */
   readonly nowMicros: number
-  /** The time of the call rather than of the transaction. Present only on the gateway node. */
+  /** The time of the call or the write, rather than of the transaction. */
   readonly clockMicros?: number
-  /** The time of the client's message, likewise. */
+  /** The time of the client's message. Present only on the gateway node. */
   readonly statementMicros?: number
   /** When the node started, likewise. */
   readonly startedMicros?: number

@@ -163,6 +163,8 @@ const SLOW = { steps: { call: 2500, character: 30 } } as const
 const STABLE = { ...SLOW, stability: 'statement' } as const
 const FIELDS = 'int int int int int double'
 export const TRANSACTION_TIMESTAMP = 1550
+/** clock_timestamp() in a write plan or a default: the time at which the statement writes, for all of its rows. */
+export const WRITE_TIMESTAMP = 1549
 const NOW = 'now,transaction_timestamp'
 const ZONE_FIRST = { ...SLOW, argument: 0 } as const
 const ZONE_LAST = { ...SLOW, argument: 6 } as const
@@ -188,6 +190,10 @@ const always = strict(() => true)
 const functions: readonly SqlFunction[] = [
   define(TRANSACTION_TIMESTAMP, NOW, '-> datetime', now, { stability: 'statement' }),
   define(1574, 'clock_timestamp', '-> datetime', clock, { stability: 'never', isFrozen: false }),
+  define(WRITE_TIMESTAMP, 'clock_timestamp', '-> datetime', clock, {
+    stability: 'statement',
+    isSpecialForm: true,
+  }),
   define(1551, 'current_timestamp', withPrecision('datetime'), currentTime, STABLE),
   ...defineZoned([1552, 1652], 'localtimestamp', withPrecision('timestamp'), currentTime, STABLE),
   ...defineZoned([1553, 1653], 'localtime', withPrecision('time'), currentTime, STABLE),
