@@ -12,7 +12,7 @@ import {
   type TableDefinition,
   triggersOf,
 } from '../../sql/schema/definition.ts'
-import { extensionOfOid, typeOfExtension } from '../../sql/schema/extensions.ts'
+import { extensionOfOid, installedExtension, typeOfExtension } from '../../sql/schema/extensions.ts'
 import { indexExpressions } from '../../sql/schema/index-keys.ts'
 import { isMaterialized, queryView } from '../../sql/schema/materialized-views.ts'
 import { triggerDependencies, typeDependency } from '../../sql/schema/needed-objects.ts'
@@ -32,6 +32,7 @@ import { type TypeOwner, typeIdentity } from '../../sql/schema/user-types.ts'
 import { declaredOid } from '../../sql/types/postgres/builtin-types.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { SystemRow } from '../system/system-row.ts'
+import { builtInObjects } from './built-in-objects.ts'
 import {
   type CatalogObjects,
   columnsOf,
@@ -61,6 +62,7 @@ function dependency(from: Address, on: Address, deptype: 'n' | 'a' | 'i' | 'e' |
 }
 
 export function* dependencyRows(objects: CatalogObjects): Generator<SystemRow> {
+  yield* ofExtensionMembers(objects)
   for (const routine of objects.routines()) yield* ofRoutine(objects, routine)
   for (const member of objects.members()) {
     if (member.kind === 'system') continue
@@ -83,6 +85,20 @@ export function* dependencyRows(objects: CatalogObjects): Generator<SystemRow> {
       if (isTable(member)) yield* ofTable(objects, member)
       else if (member.kind === 'view') yield* ofView(objects, member)
       if (isMaterialized(member)) yield* ofView(objects, queryView(member))
+    }
+  }
+}
+
+/** Without these rows, pg_dump would dump the functions and operators of extensions. */
+function* ofExtensionMembers(objects: CatalogObjects): Generator<SystemRow> {
+  const { definitions, environment } = objects.reader
+  if (!definitions.objects.some(({ kind }) => kind === 'extension')) return
+  const { operators, casts } = builtInObjects()
+  const lists = { pg_proc: objects.builtInRoutines(), pg_operator: operators.values(), pg_cast: casts }
+  for (const [catalog, members] of Object.entries(lists)) {
+    for (const { oid, extension } of members) {
+      const installed = installedExtension(definitions, environment.database, extension)
+      if (installed) yield dependency([catalog as CatalogName, oid], ['pg_extension', installed.oid], 'e')
     }
   }
 }

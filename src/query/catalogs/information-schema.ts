@@ -3,6 +3,7 @@
 import { must } from '../../lib/assert.ts'
 import { signatureTypeText } from '../../sql/ddl/routine-names.ts'
 import { NAME_BYTES } from '../../sql/names/name-match.ts'
+import type { ListedRoutine } from '../../sql/printer/routine-text.ts'
 import { roleName } from '../../sql/privileges/role-names.ts'
 import { columnOf } from '../../sql/rows/layout.ts'
 import type { INFORMATION_SCHEMA_COLUMNS } from '../../sql/schema/catalog-columns.ts'
@@ -11,13 +12,13 @@ import type { EmptyCatalogName } from '../../sql/schema/empty-catalogs.ts'
 import { extensionOfOid, extensionOfType, installedExtension } from '../../sql/schema/extensions.ts'
 import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
 import { isIdentitySequence } from '../../sql/schema/object-users.ts'
-import type { RoutineDefinition } from '../../sql/schema/objects.ts'
 import { FIRST_OID } from '../../sql/schema/oids.ts'
 import { isInput, isOutput } from '../../sql/schema/routines.ts'
 import { isTemporaryNamespace } from '../../sql/schema/temporary.ts'
 import { domainChain, typeByOid, typeOwnerOf } from '../../sql/schema/user-types.ts'
 import { builtinOf, declaredOid, postgresTypeText } from '../../sql/types/postgres/builtin-types.ts'
 import { withoutModifiers } from '../../sql/types/postgres/cast-rules.ts'
+import { missingTypeText } from '../../sql/types/postgres/missing-types.ts'
 import { elementOf, type SqlType, type TypeKind } from '../../sql/types/sql-type.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import { tablePrivilegeRows } from './access.ts'
@@ -206,7 +207,7 @@ function typeFacts(objects: CatalogObjects, type: SqlType, prefix = 'udt'): Syst
 
 function specificName(
   objects: CatalogObjects,
-  { oid, namespace, name }: RoutineDefinition,
+  { oid, namespace, name }: ListedRoutine,
   prefix = 'specific',
 ): SystemRow {
   const characters = [...name]
@@ -218,13 +219,13 @@ function specificName(
 function signatureTypeFacts(objects: CatalogObjects, oid: number, prefix: string): SystemRow[] {
   const { definitions, environment } = objects.reader
   const type = typeByOid(definitions, oid)
-  const text = signatureTypeText(definitions, oid)
+  const text = missingTypeText(oid) ?? signatureTypeText(definitions, oid)
   const isArray = text.endsWith('[]')
   const owner =
     oid < FIRST_OID
       ? installedExtension(definitions, environment.database, extensionOfOid(oid))
       : objects.owner(oid)
-  const name = owner?.name ?? (type && builtinOf(elementOf(type))?.name) ?? text
+  const name = owner?.name ?? (type && builtinOf(elementOf(type))?.name) ?? text.replaceAll('"', '')
   return [
     { data_type: isArray ? 'ARRAY' : owner === null ? text : 'USER-DEFINED' },
     named(objects, prefix, owner?.namespace ?? PG_CATALOG, `${isArray ? '_' : ''}${name}`),
@@ -232,10 +233,11 @@ function signatureTypeFacts(objects: CatalogObjects, oid: number, prefix: string
 }
 
 function* routines(objects: CatalogObjects): Generator<RowParts> {
-  for (const routine of objects.routines()) {
+  for (const routine of [...objects.builtInRoutines(), ...objects.routines()]) {
     const { namespace, name, isProcedure, language } = routine
+    const isPlain = !('letter' in routine) || routine.letter === 'f'
     const facts = {
-      routine_type: isProcedure ? 'PROCEDURE' : 'FUNCTION',
+      routine_type: isProcedure ? 'PROCEDURE' : isPlain ? 'FUNCTION' : null,
       dtd_identifier: isProcedure ? null : '0',
       routine_body: language === 'sql' ? 'SQL' : 'EXTERNAL',
       routine_definition: routine.bodyForm === 'string' ? routine.body : '',
@@ -276,7 +278,7 @@ function* routineUsage(
 
 function* parameters(objects: CatalogObjects): Generator<RowParts> {
   const lookup = new SchemaLookup(objects)
-  for (const routine of objects.routines()) {
+  for (const routine of [...objects.builtInRoutines(), ...objects.routines()]) {
     for (const [at, parameter] of routine.parameters.entries()) {
       const facts = {
         ordinal_position: at + 1,

@@ -11,7 +11,16 @@ import {
 } from '../../sql/schema/definition.ts'
 import { extensionOfOid } from '../../sql/schema/extensions.ts'
 import { typeOwnerOf } from '../../sql/schema/user-types.ts'
-import { CATALOGS, type CatalogOwner, constraintsOf, FIRST_DEFAULT_OID, relationsOf } from './objects.ts'
+import { type BuiltInRoutine, builtInRoutine, builtInRoutinesNamed } from './built-in-objects.ts'
+import { catalogOfType } from './catalog-types.ts'
+import {
+  CATALOGS,
+  type CatalogCandidates,
+  type CatalogOwner,
+  constraintsOf,
+  FIRST_DEFAULT_OID,
+  relationsOf,
+} from './objects.ts'
 
 type NameIndex = ReadonlyMap<string, readonly NamespaceMember[]>
 
@@ -26,16 +35,17 @@ export function candidatesFor(
   catalog: string,
   { name, type }: ColumnDefinition,
   keys: readonly string[],
-): ReadonlySet<CatalogOwner> | undefined {
+): CatalogCandidates | undefined {
   // 0 stands for no object, and is in many rows. The OID of a default does not lead to its table, nor that of
   // an object to those that depend on it.
   const isOpen = (key: string): boolean =>
     key === '0' || name === 'refobjid' || (name === 'objid' && Number(key) >= FIRST_DEFAULT_OID)
   if (type.kind === 'oid' && keys.some(isOpen)) return undefined
   const found = new Set<CatalogOwner>()
+  const builtIns = new Set<BuiltInRoutine>()
   const addOwner = (oid: number): void => {
     const owner =
-      CATALOGS.get(oid) ??
+      (catalog === 'pg_type' && name === 'oid' ? catalogOfType(oid) : CATALOGS.get(oid)) ??
       definitions.tableByOid(oid) ??
       definitions.objectByOid(oid) ??
       typeOwnerOf(definitions, oid)
@@ -46,10 +56,14 @@ export function candidatesFor(
     if (type.kind === 'oid' && extensionOfOid(Number(key)) !== undefined)
       for (const extension of nameIndexOf(definitions).get(extensionOfOid(Number(key)) ?? '') ?? [])
         found.add(extension)
+    const builtIn = catalog === 'pg_proc' || catalog === 'pg_depend' ? builtInRoutine(Number(key)) : undefined
+    if (builtIn !== undefined) builtIns.add(builtIn)
     if (type.kind === 'oid') continue
-    if (name === 'proname')
+    if (name === 'proname' || name === 'routine_name') {
+      for (const routine of builtInRoutinesNamed(key)) builtIns.add(routine)
       for (const namespace of definitions.namespaces)
         for (const routine of definitions.routines(namespace.name, key)) found.add(routine)
+    }
     // The name of an array type is that of its elements with an underscore.
     for (const each of name === 'typname' ? [key, key.slice(1)] : [key])
       for (const member of nameIndexOf(definitions).get(each) ?? []) found.add(member)
@@ -57,7 +71,7 @@ export function candidatesFor(
   if (OF_PARENT.test(`${catalog}.${name}`))
     for (const { oid = 0 } of [...found])
       for (const child of definitions.tablesReferencing(oid)) found.add(child)
-  return found
+  return { owners: found, builtIns }
 }
 
 /** Each transaction with DDL has a schema of its own, so only the indexes of a few are kept. The newest is last. */

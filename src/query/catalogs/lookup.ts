@@ -58,7 +58,7 @@ import {
 } from '../../sql/schema/resolver.ts'
 import { routineOf } from '../../sql/schema/routines.ts'
 import { printedSchema } from '../../sql/schema/temporary.ts'
-import { isTypeOwner, typeIdentity, typeOwnerOf } from '../../sql/schema/user-types.ts'
+import { typeOwnerOf } from '../../sql/schema/user-types.ts'
 import {
   builtinTypes,
   declaredOid,
@@ -75,9 +75,11 @@ import { authorizeTypeName } from '../authorization.ts'
 import { isUnderPolicies } from '../privileges/row-security.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import type { AccountDirectory } from './account-directory.ts'
+import { catalogOfType, listedType } from './catalog-types.ts'
 import { databaseComment, descriptionsOf, schemaDescriptions } from './descriptions.ts'
 import { extensionDescriptions, extensionNamespace, UUID_FUNCTION } from './extensions.ts'
 import { type CatalogIndex, CatalogObjects, indexesOf, nodeTree, relationsOf } from './objects.ts'
+import { isOperatorVisible } from './operator-rows.ts'
 import { partitionTreeOf } from './partition-lookup.ts'
 import { PrivilegeInquiry } from './privileges.ts'
 import { RoleDirectory } from './role-directory.ts'
@@ -153,6 +155,8 @@ export class SchemaLookup implements CatalogLookup {
       return declaredOid(namedType(syntax, reader))
     } catch (error) {
       if (!(error instanceof SqlFailure)) throw error
+      const catalog = syntax && this.#catalogTypeNamed(syntax)
+      if (catalog) return catalog
       if (error.code === 'NOT_SUPPORTED') {
         if (syntax?.namespace === 'information_schema') throw new SqlFailure(error.code, error.values)
         const oid = syntax && (syntax.namespace ?? 'pg_catalog') === 'pg_catalog' && refusedTypeOid(syntax)
@@ -163,6 +167,11 @@ export class SchemaLookup implements CatalogLookup {
       // Its position is in the name, not in the statement.
       throw new SqlFailure(error.code, error.values)
     }
+  }
+
+  #catalogTypeNamed({ namespace = '', name, isArray }: TypeSyntax): number | undefined {
+    const catalog = lookUp(this.#objects.reader, { namespace, name, at: -1 }, ({ kind }) => kind === 'system')
+    return catalog?.oid === undefined ? undefined : listedType(catalog)?.[isArray ? 'arrayOid' : 'oid']
   }
 
   #compositeNamed(name: QualifiedName): number | undefined {
@@ -230,18 +239,19 @@ export class SchemaLookup implements CatalogLookup {
     }
     const owner = this.#typeOwner(oid)
     if (owner === null) return missingTypeText(oid)
-    return `${this.#qualified(owner)}${isTypeOwner(owner) && oid === typeIdentity(owner).arrayOid ? '[]' : ''}`
+    return `${this.#qualified(owner)}${oid === listedType(owner)?.arrayOid ? '[]' : ''}`
   }
 
   #typeOwner(oid: number): NamespaceMember | null {
     const { definitions, environment } = this.#objects.reader
     if (extensionOfOid(oid) !== undefined && typeOfOid(oid) !== null)
       return installedExtension(definitions, environment.database, extensionOfOid(oid))
-    const owner = typeOwnerOf(definitions, oid)
+    const owner = catalogOfType(oid) ?? typeOwnerOf(definitions, oid)
     return owner !== null && this.#objects.maySee(owner) ? owner : null
   }
 
-  isVisible(variant: 'regclass' | 'regtype' | 'regproc', oid: number): boolean | null {
+  isVisible(variant: 'regclass' | 'regtype' | 'regproc' | 'regoperator', oid: number): boolean | null {
+    if (variant === 'regoperator') return isOperatorVisible(this.#objects, oid)
     if (variant === 'regproc') return this.#routines.isVisible(oid)
     const isBuiltin =
       missingTypeText(oid) !== null || (typeOfOid(oid) !== null && extensionOfOid(oid) === undefined)

@@ -28,6 +28,7 @@ import {
   primaryKeyName,
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
+import { type ExtensionName, installedExtension } from '../../sql/schema/extensions.ts'
 import { declaredIndex } from '../../sql/schema/gateway-expressions.ts'
 import { isDeclaredUnique } from '../../sql/schema/index-keys.ts'
 import { isMaterialized } from '../../sql/schema/materialized-views.ts'
@@ -63,6 +64,7 @@ import type { StatementCall } from '../call.ts'
 import { allows, isAdministrator, isService, privilegeKey } from '../privileges/holders.ts'
 import { mayExecute, maySee, mayUseType } from '../privileges/object-access.ts'
 import { isUnderPolicies } from '../privileges/row-security.ts'
+import { type BuiltInRoutine, builtInObjects, builtInRoutine } from './built-in-objects.ts'
 
 export type CatalogReader = Pick<
   StatementCall,
@@ -125,17 +127,24 @@ export type CatalogConstraint = {
 /** What a row of a catalog can belong to. */
 export type CatalogOwner = NamespaceMember | RoutineDefinition
 
+export interface CatalogCandidates {
+  readonly owners: Iterable<CatalogOwner>
+  readonly builtIns: Iterable<BuiltInRoutine>
+}
+
 export class CatalogObjects {
   readonly reader: CatalogReader
   /** Is charged for printing definitions. */
   readonly meter: Meter | undefined
   readonly #candidates: Iterable<CatalogOwner> | undefined
+  readonly #builtIns: Iterable<BuiltInRoutine> | undefined
 
   /** With `candidates`, the lists leave out all other members and their parts. Lookups still find them. */
-  constructor(reader: CatalogReader, meter?: Meter, candidates?: Iterable<CatalogOwner>) {
+  constructor(reader: CatalogReader, meter?: Meter, candidates?: CatalogCandidates) {
     this.reader = reader
     this.meter = meter
-    this.#candidates = candidates
+    this.#candidates = candidates?.owners
+    this.#builtIns = candidates?.builtIns
   }
 
   /** The role `user` sees `public`, and the schemas that have something for it. */
@@ -192,6 +201,30 @@ export class CatalogObjects {
   routine(oid: number): RoutineDefinition | null {
     const routine = routineOf(this.reader.definitions, oid)
     return routine !== null && this.#maySeeRoutine(routine) ? routine : null
+  }
+
+  /** The namespace of a built-in object. It is null if the object's extension is not installed. */
+  builtInNamespace(extension: ExtensionName | undefined): string | null {
+    const { definitions, environment } = this.reader
+    if (extension === undefined) return PG_CATALOG
+    return installedExtension(definitions, environment.database, extension)?.namespace ?? null
+  }
+
+  *builtInRoutines(among = this.#builtIns ?? builtInObjects().routines.values()): Generator<BuiltInRoutine> {
+    for (const routine of among) {
+      const placed = this.#placed(routine)
+      if (placed !== null) yield placed
+    }
+  }
+
+  builtInRoutine(oid: number): BuiltInRoutine | null {
+    const routine = builtInRoutine(oid)
+    return routine === undefined ? null : this.#placed(routine)
+  }
+
+  #placed(routine: BuiltInRoutine): BuiltInRoutine | null {
+    const namespace = this.builtInNamespace(routine.extension)
+    return namespace === null ? null : namespace === routine.namespace ? routine : { ...routine, namespace }
   }
 
   /** A role sees its own routines, and those that it may call, unless they depend on something that it may not see. */

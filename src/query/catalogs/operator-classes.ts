@@ -2,8 +2,7 @@
 
 import { OPERATOR_CLASSES, operatorClassFor } from '../../sql/ddl/operator-classes.ts'
 import type { IndexDefinition } from '../../sql/schema/definition.ts'
-import { type ExtensionName, extensionOfOid, installedExtension } from '../../sql/schema/extensions.ts'
-import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
+import { type ExtensionName, extensionOfOid } from '../../sql/schema/extensions.ts'
 import { builtinOf } from '../../sql/types/postgres/builtin-types.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { SystemRow } from '../system/system-row.ts'
@@ -80,12 +79,9 @@ export function operatorClassesOf(name: string): number[] {
 }
 
 export function* operatorClassRows(objects: CatalogObjects): Generator<SystemRow> {
-  const { definitions, environment } = objects.reader
-  /** Null if the extension is not installed. */
   const namespaceOf = (extension: ExtensionName | undefined): number | null => {
-    if (extension === undefined) return objects.namespaceOid(PG_CATALOG)
-    const installed = installedExtension(definitions, environment.database, extension)
-    return installed && objects.namespaceOid(installed.namespace)
+    const namespace = objects.builtInNamespace(extension)
+    return namespace === null ? null : objects.namespaceOid(namespace)
   }
   for (const [opcname, [opcintype = 0, btree = 0, hash = 0]] of CLASSES) {
     const opcnamespace = namespaceOf(extensionOfOid(opcintype))

@@ -11,12 +11,12 @@ import { canonicalDatabase, PG_CATALOG } from '../../sql/schema/namespace-names.
 import { viewOptions } from '../../sql/schema/objects.ts'
 import { FIRST_OID, TEMPLATE_DATABASE_OID } from '../../sql/schema/oids.ts'
 import { isTemporaryObject } from '../../sql/schema/temporary.ts'
-import { isTypeOwner, typeIdentity } from '../../sql/schema/user-types.ts'
 import { integerOf } from '../../sql/types/integer.ts'
 import { declaredOid, oidOfType } from '../../sql/types/postgres/builtin-types.ts'
 import { mayUseSequence, SEQUENCE_USES } from '../privileges/object-access.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import { aclOf, aclOfObject, defaultAclRows, ownerName, schemaSecurable, shownOwner } from './access.ts'
+import { listedType } from './catalog-types.ts'
 import { columnStatisticsRows } from './column-statistics.ts'
 import { dependencyRows } from './dependencies.ts'
 import {
@@ -42,6 +42,7 @@ import {
   seesSession,
 } from './objects.ts'
 import { ACCESS_METHODS, operatorClassOid, operatorClassRows } from './operator-classes.ts'
+import { castRows, operatorRows } from './operator-rows.ts'
 import {
   inheritanceRows,
   partitionClassColumns,
@@ -50,8 +51,9 @@ import {
 } from './partition-rows.ts'
 import { policyRows, policyViewRows } from './policy-rows.ts'
 import { checkSchemaName } from './portability.ts'
+import { roleDependencyRows } from './role-dependencies.ts'
 import { groupRows, memberRows, storedSettingRows } from './roles.ts'
-import { languageRows, routineRows } from './routine-rows.ts'
+import { aggregateRows, languageRows, routineRows } from './routine-rows.ts'
 import { TEXT_SEARCH_ROWS, textSearchDescriptions } from './text-search-rows.ts'
 import { zoneAbbreviationRows, zoneNameRows } from './time-zones.ts'
 import { triggerRows } from './trigger-rows.ts'
@@ -91,6 +93,7 @@ export const pgCatalogRows: Readonly<
     CatalogRows
   >
 > = {
+  pg_aggregate: aggregateRows,
   pg_am: () =>
     Object.entries(ACCESS_METHODS).map(([amname, oid]) => ({
       oid,
@@ -101,6 +104,7 @@ export const pgCatalogRows: Readonly<
   pg_attribute: attributes,
   pg_auth_members: memberRows,
   pg_available_extensions: availableExtensionRows,
+  pg_cast: castRows,
   pg_class: classes,
   pg_collation: collations,
   pg_constraint: constraints,
@@ -128,6 +132,7 @@ export const pgCatalogRows: Readonly<
   pg_matviews: materializedViewView,
   pg_namespace: namespaces,
   pg_opclass: operatorClassRows,
+  pg_operator: operatorRows,
   pg_partitioned_table: partitionedTableRows,
   pg_policies: policyViewRows,
   pg_policy: policyRows,
@@ -136,6 +141,7 @@ export const pgCatalogRows: Readonly<
   pg_sequence: sequences,
   pg_sequences: sequenceView,
   pg_settings: settings,
+  pg_shdepend: roleDependencyRows,
   pg_shdescription: databaseComments,
   pg_stat_all_indexes: indexStatistics,
   pg_stat_all_tables: tableStatistics,
@@ -207,7 +213,7 @@ function* classes(objects: CatalogObjects): Generator<SystemRow> {
       oid,
       relname: name,
       relnamespace: objects.namespaceOid(namespace),
-      reltype: kind !== 'i' && isTypeOwner(member) ? typeIdentity(member).oid : 0,
+      reltype: kind === 'i' ? 0 : (listedType(member)?.oid ?? 0),
       relowner: shownOwner(member),
       relacl: kind === 'i' || kind === 'c' ? null : aclOfObject(objects, member),
       relam: hasRows

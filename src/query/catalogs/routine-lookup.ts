@@ -1,21 +1,24 @@
 /** The names and texts of routines in the catalogs: regproc, regprocedure, pg_get_functiondef() and the like. */
 
+import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { CatalogLookup, RoutinePart } from '../../sql/expression/catalog-lookup.ts'
 import { isMissingFunction } from '../../sql/expression-binder/missing-functions.ts'
+import { isOwnName } from '../../sql/expression-binder/routine-choice.ts'
 import { aggregatesNamed, functionsNamed, windowFunctionsNamed } from '../../sql/functions/function-table.ts'
 import { quoteIdentifier } from '../../sql/functions/postgres/strings.ts'
 import { setFunctionsNamed } from '../../sql/functions/set-returning.ts'
-import { parseObjectName } from '../../sql/names/object-name.ts'
+import { parseObjectName, type QualifiedName } from '../../sql/names/object-name.ts'
 import { splitSignature } from '../../sql/parser/name-text.ts'
 import { printRoutineSource } from '../../sql/printer/deparse/routine-body.ts'
 import type { ViewStyle } from '../../sql/printer/deparse/view-text.ts'
-import { RoutinePrinter } from '../../sql/printer/routine-text.ts'
+import { type ListedRoutine, RoutinePrinter } from '../../sql/printer/routine-text.ts'
 import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
 import type { RoutineDefinition } from '../../sql/schema/objects.ts'
-import { inputKey, isInput, visibleRoutines } from '../../sql/schema/routines.ts'
+import { searchedFor } from '../../sql/schema/resolver.ts'
+import { isInput, visibleRoutines } from '../../sql/schema/routines.ts'
+import { type BuiltInRoutine, builtInRoutinesNamed } from './built-in-objects.ts'
 import type { CatalogObjects } from './objects.ts'
-import { PROCEDURES } from './type-rows.ts'
 
 type Variant = 'regproc' | 'regprocedure'
 
@@ -34,36 +37,38 @@ export class RoutineLookup {
     const { written, types } = variant === 'regproc' ? { written: text, types: null } : splitSignature(text)
     const name = parseObjectName(written)
     const key = types?.map((type) => this.#types.oidNamed('regtype', type)).join(' ')
-    const mayBeBuiltIn = name.namespace === '' || name.namespace === PG_CATALOG
-    const listed = mayBeBuiltIn ? PROCEDURES.filter((each) => each.name === name.name) : []
-    const [first, second] = [
-      ...listed.filter(({ parameters }) => key === undefined || key === parameters.join(' ')),
-      ...visibleRoutines(objects.reader, name).filter(
-        (routine) =>
-          objects.routine(routine.oid) !== null && (key === undefined || key === inputKey(routine)),
-      ),
-    ]
+    const fits = (routine: ListedRoutine): boolean =>
+      key === undefined || key === inputTypes(routine).join(' ')
+    const stored = visibleRoutines(objects.reader, name).filter(
+      (routine) => objects.routine(routine.oid) !== null && fits(routine),
+    )
+    const builtIn = stored.length > 0 && isOwnName(name.name) ? [] : this.#builtInsNamed(name).filter(fits)
+    const [first, second] = [...builtIn, ...stored]
     if (second !== undefined && key === undefined) throw new SqlFailure('SEVERAL_FUNCTIONS', [text])
     if (first !== undefined) return first.oid
-    // The other built-in functions have no OIDs.
-    if (mayBeBuiltIn && listed.length === 0 && isBuiltInName(name.name))
+    if (
+      (name.namespace === '' || name.namespace === PG_CATALOG) &&
+      isMissingFunction(name.name) &&
+      builtInRoutinesNamed(name.name).length === 0
+    )
       throw new SqlFailure('NOT_SUPPORTED', [`the ${variant} of ${quoteIdentifier(name.name)}`, ''])
     throw new SqlFailure('ROUTINE_NOT_FOUND', [`function "${text}" does not exist`])
   }
 
   nameOf(variant: Variant, oid: number): string | null {
-    const withTypes = (name: string, types: readonly number[]): string =>
-      variant === 'regproc' ? name : `${name}(${types.map((type) => this.#typeText(type)).join()})`
-    const builtIn = PROCEDURES.find((each) => each.oid === oid)
-    if (builtIn !== undefined) return withTypes(builtIn.name, builtIn.parameters)
-    const routine = this.#objects.routine(oid)
+    const stored = this.#objects.routine(oid)
+    const routine = stored ?? this.#objects.builtInRoutine(oid)
     if (routine === null) return null
     const found = this.#onPath(routine)
-    const isUnique = variant === 'regprocedure' || (found.length === 1 && !isBuiltInName(routine.name))
-    return withTypes(
-      isUnique && found.includes(routine) ? quoteIdentifier(routine.name) : this.#qualified(routine),
-      routine.parameters.filter(isInput).map(({ typeOid }) => typeOid),
-    )
+    const isOnly =
+      stored === null
+        ? found.length + this.#builtInsOnPath(routine).length === 1
+        : found.length === 1 && !isBuiltInName(routine.name)
+    const isFound = (variant === 'regprocedure' || isOnly) && this.isVisible(oid)
+    const name = isFound ? quoteIdentifier(routine.name) : this.#qualified(routine)
+    return variant === 'regproc'
+      ? name
+      : `${name}(${inputTypes(routine).map((type) => this.#typeText(type))})`
   }
 
   /** The name in a call. It has its schema if the search path could lead to another function. */
@@ -75,12 +80,16 @@ export class RoutineLookup {
   isVisible(oid: number): boolean | null {
     const routine = this.#objects.routine(oid)
     if (routine !== null) return this.#onPath(routine).includes(routine)
-    return PROCEDURES.some((each) => each.oid === oid) || null
+    const builtIn = this.#objects.builtInRoutine(oid)
+    if (builtIn === null) return null
+    return builtIn.namespace === PG_CATALOG || this.#builtInsOnPath(builtIn).some((each) => each.oid === oid)
   }
 
   text(oid: number, part: RoutinePart, style: ViewStyle): string | null {
-    const routine = this.#objects.routine(oid)
-    if (routine === null) return null
+    const builtIn = this.#objects.builtInRoutine(oid)
+    const routine = builtIn ?? this.#objects.routine(oid)
+    // CREATE FUNCTION cannot describe an aggregate.
+    if (routine === null || (builtIn?.letter === 'a' && part === 'definition')) return null
     const printer = this.#printer(routine, style)
     if (part === 'identity') return printer.arguments(false)
     if (part !== 'defaults' && typeof part === 'string') return printer[part]()
@@ -88,26 +97,47 @@ export class RoutineLookup {
     return parameters.flatMap((parameter) => printer.default(parameter) ?? []).join(', ') || null
   }
 
-  #printer(routine: RoutineDefinition, style: ViewStyle): RoutinePrinter {
+  #printer(routine: ListedRoutine, style: ViewStyle): RoutinePrinter {
     return new RoutinePrinter(routine, {
       name: this.#qualified(routine),
       type: (oid) => this.#typeText(oid),
       source: (source) =>
-        printRoutineSource(routine, source, this.#objects.reader, this.#objects.meter, style),
+        printRoutineSource(
+          must(this.#objects.routine(routine.oid), 'stored routine'),
+          source,
+          this.#objects.reader,
+          this.#objects.meter,
+          style,
+        ),
     })
   }
 
-  #onPath({ name }: RoutineDefinition): readonly RoutineDefinition[] {
+  #builtInsNamed(name: QualifiedName): readonly BuiltInRoutine[] {
+    const searched = searchedFor(this.#objects.reader, name)
+    return [...this.#objects.builtInRoutines(builtInRoutinesNamed(name.name))].filter(({ namespace }) =>
+      searched.some((each) => each.name === namespace),
+    )
+  }
+
+  #builtInsOnPath({ name }: ListedRoutine): readonly BuiltInRoutine[] {
+    return this.#builtInsNamed({ namespace: '', name, at: -1 })
+  }
+
+  #onPath({ name }: ListedRoutine): readonly RoutineDefinition[] {
     return visibleRoutines(this.#objects.reader, { namespace: '', name, at: -1 })
   }
 
-  #qualified({ namespace, name }: RoutineDefinition): string {
+  #qualified({ namespace, name }: ListedRoutine): string {
     return `${quoteIdentifier(this.#objects.schemaName(namespace))}.${quoteIdentifier(name)}`
   }
 
   #typeText(oid: number): string {
     return this.#types.typeText(oid, null) ?? `${oid}`
   }
+}
+
+function inputTypes({ parameters }: ListedRoutine): number[] {
+  return parameters.filter(isInput).map(({ typeOid }) => typeOid)
 }
 
 function isBuiltInName(name: string): boolean {

@@ -1,12 +1,12 @@
-/** The rows of pg_proc and pg_language. */
+/** The rows of pg_proc, pg_aggregate and pg_language. */
 
 import { variadicElementOid } from '../../sql/ddl/routines.ts'
-import type { RoutineDefinition } from '../../sql/schema/objects.ts'
+import type { ListedRoutine } from '../../sql/printer/routine-text.ts'
 import { isInput } from '../../sql/schema/routines.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import { aclOfObject } from './access.ts'
+import { oidOfWord } from './built-in-overloads.ts'
 import { type CatalogObjects, nodeTree, ROOT_OID } from './objects.ts'
-import { procedureRows } from './type-rows.ts'
 
 const LANGUAGES = { internal: 12, sql: 14, plpgsql: 13_563 } as const
 
@@ -20,12 +20,32 @@ export function languageRows(): SystemRow[] {
   }))
 }
 
-export function* routineRows(objects: CatalogObjects): Generator<SystemRow> {
-  yield* procedureRows(objects)
-  for (const routine of objects.routines()) yield routineRow(objects, routine)
+export function* routineRows(objects: CatalogObjects): Generator<SystemRow[]> {
+  for (const routine of objects.builtInRoutines())
+    yield [routineRow(objects, routine), { prokind: routine.letter }]
+  for (const routine of objects.routines())
+    yield [
+      routineRow(objects, routine),
+      { prokind: routine.isProcedure ? 'p' : 'f', proacl: aclOfObject(objects, routine) },
+    ]
 }
 
-function routineRow(objects: CatalogObjects, routine: RoutineDefinition): SystemRow {
+/** No aggregate is made of functions that SQL can call, so the columns for those are 0. */
+export function* aggregateRows(objects: CatalogObjects): Generator<SystemRow> {
+  for (const { oid, letter, directArguments } of objects.builtInRoutines()) {
+    if (letter !== 'a') continue
+    yield {
+      aggfnoid: oid,
+      aggkind: directArguments === undefined ? 'n' : 'o',
+      aggnumdirectargs: directArguments ?? 0,
+      aggfinalmodify: 'r',
+      aggmfinalmodify: 'r',
+      aggtranstype: oidOfWord('internal'),
+    }
+  }
+}
+
+function routineRow(objects: CatalogObjects, routine: ListedRoutine): SystemRow {
   const { oid, parameters, settings, bodyForm } = routine
   const inputs = parameters.filter(isInput)
   const variadic = inputs.find(({ mode }) => mode === 'variadic')
@@ -36,13 +56,11 @@ function routineRow(objects: CatalogObjects, routine: RoutineDefinition): System
     proname: routine.name,
     pronamespace: objects.namespaceOid(routine.namespace),
     proowner: routine.author,
-    proacl: aclOfObject(objects, routine),
     prolang: LANGUAGES[routine.language],
     procost: Math.fround(routine.cost),
     prorows: Math.fround(routine.rows),
     provariadic:
       variadic === undefined ? 0 : variadicElementOid(objects.reader.definitions, variadic.typeOid),
-    prokind: routine.isProcedure ? 'p' : 'f',
     prosecdef: routine.isSecurityDefiner,
     proleakproof: routine.isLeakproof,
     proisstrict: routine.isStrict,

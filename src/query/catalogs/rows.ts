@@ -16,7 +16,7 @@ import type { SystemRow } from '../system/system-row.ts'
 import { informationSchemaRows } from './information-schema.ts'
 import { candidatesFor } from './key-lookup.ts'
 import { SchemaLookup } from './lookup.ts'
-import { CatalogObjects, type CatalogOwner, type CatalogReader, cached } from './objects.ts'
+import { type CatalogCandidates, CatalogObjects, type CatalogReader, cached } from './objects.ts'
 import { type CatalogRows, pgCatalogRows, type RowParts } from './pg-catalog.ts'
 import { CatalogCache } from './row-cache.ts'
 
@@ -24,6 +24,8 @@ import { CatalogCache } from './row-cache.ts'
 const cache = new CatalogCache(32 * 1024 * 1024)
 /** These have counters, which change without the schema. */
 const UNCACHED = ['pg_sequences', 'pg_stat_all_tables', 'pg_stat_user_tables', 'pg_stats']
+/** The other catalogs without keys are small, and some show the session. */
+const CACHED_WITHOUT_KEYS = ['pg_aggregate', 'pg_cast', 'pg_opclass', 'pg_operator', 'parameters']
 
 export function readCatalog(
   table: TableDefinition,
@@ -44,10 +46,10 @@ function rowsOf(
   reader: CatalogReader,
   { access, ranges, frame }: ReadRequest,
 ): Iterable<readonly Value[] | null> {
-  const build = (candidates?: Iterable<CatalogOwner>): Iterable<readonly Value[]> =>
+  const build = (candidates?: CatalogCandidates): Iterable<readonly Value[]> =>
     buildRows(table, new CatalogObjects(reader, frame.context.meter, candidates), frame.context)
-  // The other catalogs without keys are small, and some show the session.
-  const isCached = table.indexes.length > 0 ? !UNCACHED.includes(table.name) : table.name === 'pg_opclass'
+  const isCached =
+    table.indexes.length > 0 ? !UNCACHED.includes(table.name) : CACHED_WITHOUT_KEYS.includes(table.name)
   const [column] = access.index?.columns ?? []
   if (column === undefined || access.points.length === 0)
     return isCached ? cache.rows(table, reader, build) : build()

@@ -1,11 +1,9 @@
-/** The rows of pg_type, pg_enum and pg_proc. */
+/** The rows of pg_type and pg_enum. */
 
-import { BUILT_IN_TRIGGERS } from '../../sql/schema/built-in-triggers.ts'
 import { typeOfExtension } from '../../sql/schema/extensions.ts'
 import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
 import { type DomainCheck, type DomainDefinition, isUserType } from '../../sql/schema/objects.ts'
 import { COMPOSITE_OIDS } from '../../sql/schema/oids.ts'
-import { isTypeOwner, typeIdentity } from '../../sql/schema/user-types.ts'
 import { descriptors } from '../../sql/types/descriptors.ts'
 import {
   builtinOf,
@@ -19,16 +17,11 @@ import { isHiddenFromProbes, missingTypes } from '../../sql/types/postgres/missi
 import { hasDomain, type SqlType } from '../../sql/types/sql-type.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import { aclOfObject, shownOwner } from './access.ts'
+import { INPUT_FUNCTIONS } from './built-in-objects.ts'
+import { listedType } from './catalog-types.ts'
 import { type CatalogObjects, ROOT_OID } from './objects.ts'
 
 export const COLLATIONS = { default: 100, C: 950, POSIX: 951 } as const
-/** The input functions by which clients recognize kinds of types, and the trigger functions. */
-export const PROCEDURES = [
-  { name: 'array_in', oid: 750, parameters: [2275, 26, 23], result: 2277 },
-  { name: 'record_in', oid: 2290, parameters: [2275, 26, 23], result: 2249 },
-  { name: 'enum_in', oid: 3506, parameters: [2275, 26], result: 3500 },
-  ...Object.entries(BUILT_IN_TRIGGERS).map(([name, oid]) => ({ name, oid, parameters: [], result: 2279 })),
-]
 const ENUM_LENGTH = 4
 const CHAR_OID = 18
 /** By length. */
@@ -38,24 +31,6 @@ const ALIGNMENTS = new Map([
   [4, 'i'],
   [8, 'd'],
 ])
-
-function procedureOid(name: string): number | undefined {
-  return PROCEDURES.find((procedure) => procedure.name === name)?.oid
-}
-
-/** Built-in functions have no OIDs, so pg_proc lists only those that pg_type and pg_trigger refer to. */
-export function* procedureRows(objects: CatalogObjects): Generator<SystemRow> {
-  const common = {
-    pronamespace: objects.namespaceOid(PG_CATALOG),
-    proowner: ROOT_OID,
-    prolang: 12,
-    prokind: 'f',
-  }
-  for (const { name, oid, parameters, result } of PROCEDURES) {
-    const types = { pronargs: parameters.length, proargtypes: parameters, prorettype: result }
-    yield { ...common, ...types, oid, proname: name, prosrc: name }
-  }
-}
 
 export function collationOf(type: SqlType): number {
   if (type.kind === 'array') return collationOf(type.element)
@@ -104,7 +79,7 @@ function* withArray(type: SqlType, row: SystemRow): Generator<SystemRow[]> {
   const { typarray: oid, oid: typelem = 0, typnamespace = 0, typcollation = 0, typowner = ROOT_OID } = row
   const array = {
     typcategory: 'A',
-    typinput: procedureOid('array_in') ?? 0,
+    typinput: INPUT_FUNCTIONS.array_in,
   }
   const typtype = row.typtype === 'p' ? 'p' : 'b'
   yield [
@@ -147,7 +122,7 @@ export function* typeRows(
       typacl,
     }
     if (member.kind === 'enum') {
-      const kind = { typtype: 'e', typcategory: 'E', typinput: procedureOid('enum_in') ?? 0 }
+      const kind = { typtype: 'e', typcategory: 'E', typinput: INPUT_FUNCTIONS.enum_in }
       yield* withArray(member, { ...named, ...kind, oid, typarray: oid + 1 })
     } else if (member.kind === 'extension') {
       const type = typeOfExtension(member)
@@ -169,9 +144,10 @@ export function* typeRows(
         typcollation: collationOf(base),
         ...texts.domainDefault(member),
       })
-    } else if (isTypeOwner(member)) {
-      const kind = { typtype: 'c', typcategory: 'C', typinput: procedureOid('record_in') ?? 0 }
-      const own = typeIdentity(member)
+    } else {
+      const own = listedType(member)
+      if (own === null) continue
+      const kind = { typtype: 'c', typcategory: 'C', typinput: INPUT_FUNCTIONS.record_in }
       const typrelid = member.kind === 'composite' ? oid + COMPOSITE_OIDS.relation : oid
       yield* withArray(
         { kind: 'record', fields: [] },

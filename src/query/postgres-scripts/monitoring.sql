@@ -11,7 +11,7 @@ SELECT typname, typinput::regprocedure FROM pg_type WHERE typelem = 25 AND typin
 --> _text | array_in(cstring,oid,integer)
 SELECT 'array_in(text)'::regprocedure;
 --> error 42883
-SELECT 'lower(text)'::regprocedure;
+SELECT 'xpath(text, xml)'::regprocedure;
 --> refused
 SELECT typname, typtype FROM pg_type WHERE oid IN ('trigger'::regtype, 'anyarray'::regtype);
 --> typname name | typtype "char"

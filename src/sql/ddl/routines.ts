@@ -12,6 +12,7 @@ import { isPolymorphic, PSEUDO_TYPES, pseudoTypeOf } from '../schema/routine-sig
 import { isInput, isOutput } from '../schema/routines.ts'
 import { typeByOid } from '../schema/user-types.ts'
 import { declaredOid, oidOfType } from '../types/postgres/builtin-types.ts'
+import { missingTypeOid } from '../types/postgres/missing-types.ts'
 import { routineLabel, routineWord, signatureTypeOid, signatureTypeText } from './routine-names.ts'
 
 const RECORD = oidOfType({ kind: 'record', fields: [] })
@@ -135,6 +136,7 @@ function checkParameters(
 
 /** 0 if the type is not an array. */
 export function variadicElementOid(definitions: Definitions, oid: number): number {
+  if (oid === missingTypeOid('any')) return oid
   if (oid === PSEUDO_TYPES.anyarray) return PSEUDO_TYPES.anyelement
   if (oid === PSEUDO_TYPES.anycompatiblearray) return PSEUDO_TYPES.anycompatible
   const type = typeByOid(definitions, oid)

@@ -55,6 +55,10 @@ const OWN_NAMES: ReadonlySet<string> = new Set(
   ),
 )
 
+export function isOwnName(name: string): boolean {
+  return OWN_NAMES.has(name)
+}
+
 /** The routines that a call can mean, in the order of the search path. */
 export function routinesNamed(
   { schema, name, routine, at }: CallSyntax,

@@ -159,3 +159,10 @@ export function callableNames(dialect: Dialect = 'classic'): readonly string[] {
     ...windowFunctionsByName.keys(),
   ].filter((name) => /^[a-z_0-9]+$/.test(name))
 }
+
+/** The names and operator symbols of `postgres`, including those of extensions. */
+export function postgresNames(): readonly string[] {
+  return [byName.postgres, ofExtensionsByName, aggregatesByName.postgres, windowFunctionsByName].flatMap(
+    (groups) => [...groups.keys()],
+  )
+}

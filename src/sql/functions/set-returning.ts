@@ -185,3 +185,8 @@ export function setFunctionsNamed(name: string, dialect: Dialect = 'classic'): r
   const own = dialect === 'postgres' ? postgresSetFunctions.filter(isNamed) : []
   return own.length > 0 ? own : setFunctions.filter(isNamed)
 }
+
+/** The names of both dialects. */
+export function setFunctionNames(): readonly string[] {
+  return [...postgresSetFunctions, ...setFunctions].flatMap(({ names }) => names)
+}

@@ -23,9 +23,16 @@ const ROWS_PER_TABLE: Readonly<Partial<Record<CatalogName, number>>> = {
   table_constraints: 8,
 }
 const DEFAULT_ROWS_PER_TABLE = 3
+/** About how many rows the built-in functions and operators add. */
+const BUILT_IN_ROWS: Readonly<Partial<Record<CatalogName, number>>> = {
+  pg_operator: 500,
+  pg_proc: 1_000,
+  parameters: 1_500,
+  routines: 1_000,
+}
 
 /** Columns by their number of distinct values: one for each row, one for each table, about ten, and usually one. */
-const UNIQUE = /^(oid|(rel|con|typ|nsp|pro|index|constraint_)name|indexrelid|conindid)$/
+const UNIQUE = /^(oid|(rel|con|typ|nsp|pro|index|constraint_|routine_|specific_)name|indexrelid|conindid)$/
 const OF_TABLE = /(relid|obj(o)?id|enumtypid|object_table|(table|view|sequence)_?name)$/
 const OF_COLUMN = /(name|num|subid|position|typid)$/
 const CONSTANT = /(namespace|schema|schemaname|catalog|owner)$/
@@ -34,8 +41,11 @@ export function systemRowCount({ name, indexes, oid }: TableDefinition, definiti
   if (oid !== undefined && name in EMPTY_CATALOG_OIDS) return 1
   // Nearly all objects are usually in one schema.
   if (name === 'pg_namespace') return 2
-  if (indexes.length === 0) return SYSTEM_ROWS
-  return relationCount(definitions) * (ROWS_PER_TABLE[name as CatalogName] ?? DEFAULT_ROWS_PER_TABLE)
+  const builtIn = BUILT_IN_ROWS[name as CatalogName] ?? 0
+  if (indexes.length === 0) return builtIn + SYSTEM_ROWS
+  return (
+    builtIn + relationCount(definitions) * (ROWS_PER_TABLE[name as CatalogName] ?? DEFAULT_ROWS_PER_TABLE)
+  )
 }
 
 function relationCount({ tables }: Definitions): number {

@@ -6,6 +6,11 @@ import { readNameList } from '../names/object-name.ts'
 import type { RoutineDefinition, RoutineParameter, RoutineSetting, StoredNames } from '../schema/objects.ts'
 import { printText } from './expression.ts'
 
+/** A stored routine, or the description of a built-in one. */
+export interface ListedRoutine extends Omit<RoutineDefinition, 'language'> {
+  readonly language: RoutineDefinition['language'] | 'internal'
+}
+
 export interface RoutineSource {
   readonly text: string
   readonly names: StoredNames
@@ -26,7 +31,7 @@ export function bodySource({
   bodyNames: names,
   bodyForm,
   typeOid,
-}: RoutineDefinition): RoutineSource | null {
+}: ListedRoutine): RoutineSource | null {
   return names === undefined ? null : { text, names, ...(bodyForm === 'return' && { typeOid }) }
 }
 
@@ -39,10 +44,10 @@ export interface RoutineStyle {
 }
 
 export class RoutinePrinter {
-  readonly #routine: RoutineDefinition
+  readonly #routine: ListedRoutine
   readonly #style: RoutineStyle
 
-  constructor(routine: RoutineDefinition, style: RoutineStyle) {
+  constructor(routine: ListedRoutine, style: RoutineStyle) {
     this.#routine = routine
     this.#style = style
   }

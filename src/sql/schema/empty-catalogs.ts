@@ -4,15 +4,9 @@
  */
 
 export const EMPTY_CATALOG_COLUMNS = {
-  pg_aggregate: `aggfnoid regproc, aggkind char, aggnumdirectargs int2, aggtransfn regproc, aggfinalfn regproc,
-    aggcombinefn regproc, aggserialfn regproc, aggdeserialfn regproc, aggmtransfn regproc, aggminvtransfn regproc,
-    aggmfinalfn regproc, aggfinalextra bool, aggmfinalextra bool, aggfinalmodify char, aggmfinalmodify char,
-    aggsortop, aggtranstype, aggtransspace int4, aggmtranstype, aggmtransspace int4, agginitval text,
-    aggminitval text`,
   pg_amop: `oid, amopfamily, amoplefttype, amoprighttype, amopstrategy int2, amoppurpose char, amopopr, amopmethod,
     amopsortfamily`,
   pg_amproc: `oid, amprocfamily, amproclefttype, amprocrighttype, amprocnum int2, amproc regproc`,
-  pg_cast: `oid, castsource, casttarget, castfunc, castcontext char, castmethod char`,
   pg_conversion: `oid, conname name, connamespace, conowner, conforencoding int4, contoencoding int4, conproc regproc,
     condefault bool`,
   pg_event_trigger: `oid, evtname name, evtevent name, evtowner, evtfoid, evtenabled char, evttags _text`,
@@ -23,8 +17,6 @@ export const EMPTY_CATALOG_COLUMNS = {
   pg_init_privs: `objoid, classoid, objsubid int4, privtype char, initprivs _text`,
   pg_largeobject: `loid, pageno int4, data bytea`,
   pg_largeobject_metadata: `oid, lomowner, lomacl _text`,
-  pg_operator: `oid, oprname name, oprnamespace, oprowner, oprkind char, oprcanmerge bool, oprcanhash bool, oprleft,
-    oprright, oprresult, oprcom, oprnegate, oprcode regproc, oprrest regproc, oprjoin regproc`,
   pg_opfamily: `oid, opfmethod, opfname name, opfnamespace, opfowner`,
   pg_parameter_acl: `oid, parname text, paracl _text`,
   pg_prepared_xacts: `transaction, gid text, prepared timestamptz, owner name, database name`,
@@ -41,7 +33,6 @@ export const EMPTY_CATALOG_COLUMNS = {
   pg_seclabel: `objoid, classoid, objsubid int4, provider text, label text`,
   pg_seclabels: `objoid, classoid, objsubid int4, objtype text, objnamespace, objname text, provider text,
     label text`,
-  pg_shdepend: `dbid, classid, objid, objsubid int4, refclassid, refobjid, deptype char`,
   pg_shseclabel: `objoid, classoid, provider text, label text`,
   pg_stat_progress_create_index: `pid int4, datid, datname name, relid, index_relid, command text, phase text,
     lockers_total int8, lockers_done int8, current_locker_pid int8, blocks_total int8, blocks_done int8,
@@ -78,10 +69,8 @@ export const EMPTY_INFORMATION_COLUMNS = {
 export type EmptyCatalogName = keyof typeof EMPTY_CATALOG_COLUMNS | keyof typeof EMPTY_INFORMATION_COLUMNS
 
 export const EMPTY_CATALOG_OIDS: Readonly<Record<EmptyCatalogName, number>> = {
-  pg_aggregate: 2600,
   pg_amop: 2602,
   pg_amproc: 2603,
-  pg_cast: 2605,
   pg_conversion: 2607,
   pg_event_trigger: 3466,
   pg_foreign_data_wrapper: 2328,
@@ -90,7 +79,6 @@ export const EMPTY_CATALOG_OIDS: Readonly<Record<EmptyCatalogName, number>> = {
   pg_init_privs: 3394,
   pg_largeobject: 2613,
   pg_largeobject_metadata: 2995,
-  pg_operator: 2617,
   pg_opfamily: 2753,
   pg_parameter_acl: 6243,
   pg_prepared_xacts: 12090,
@@ -103,7 +91,6 @@ export const EMPTY_CATALOG_OIDS: Readonly<Record<EmptyCatalogName, number>> = {
   pg_rules: 12023,
   pg_seclabel: 3596,
   pg_seclabels: 12099,
-  pg_shdepend: 1214,
   pg_shseclabel: 3592,
   pg_stat_progress_create_index: 12312,
   pg_stat_progress_vacuum: 12302,

@@ -298,7 +298,9 @@ export const catalogSet: FunctionSet = {
       const tree = lookup.partitionTree(oid)
       return tree && (tree.parent ?? oid)
     }),
-    absent(3021, 'pg_operator_is_visible', 'oid -> boolean'),
+    catalogFunction<[number]>(3021, 'pg_operator_is_visible', 'oid -> boolean', (lookup, [oid]) =>
+      lookup.isVisible('regoperator', oid),
+    ),
     define(FUNCTION.nameByte, 'subscript', 'name int -> char', strict(nameByte), {
       isFrozen: false,
       isSpecialForm: true,

@@ -55,6 +55,11 @@ class User < ActiveRecord::Base
   has_many :posts
 end
 
+# Rails compares with LOWER() only if pg_proc and pg_cast say that the function takes the column's type.
+class Member < User
+  validates :email, uniqueness: { case_sensitive: false }
+end
+
 class Post < ActiveRecord::Base
   belongs_to :user, counter_cache: true
 end
@@ -89,6 +94,8 @@ User.transaction do
 end
 User.upsert_all([{ email: 'ann', balance: 1 }, { email: 'bob', balance: 2 }], unique_by: :email)
 check User.sum(:balance), 3
+check Member.create(email: 'ANN').errors.full_messages, ['Email has already been taken']
+check Member.new(email: 'Anna').valid?, true
 check User.eager_load(:posts).order('posts.title').limit(1).map(&:posts_count), [1]
 
 ChangeBlog.migrate(:up)
