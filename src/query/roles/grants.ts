@@ -7,7 +7,7 @@ import { userTypeNamed } from '../../sql/ddl/type-names.ts'
 import { DEFAULT_DATABASE } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Name } from '../../sql/parser/query-syntax.ts'
-import type { GrantTarget } from '../../sql/parser/role-syntax.ts'
+import type { GrantAction, GrantTarget } from '../../sql/parser/role-syntax.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import { changedGrants, isSameGrants, namedPrivileges } from '../../sql/privileges/grant-lists.ts'
 import { OWNERSHIP, type RolePrivileges, roleByOid } from '../../sql/privileges/role-privileges.ts'
@@ -35,7 +35,7 @@ export const grantOrRevoke: RunnerOf<'grant' | 'revoke'> = (host, call, { kind, 
     const found = action.grantees.map((name) => roles.get(name, true))
     const grantees = found.map(({ oid }) => oid)
     const change = new AccessChange(call)
-    let notice: ErrorReport | undefined
+    let notice = maintainWarning(action)
     for (const object of objects) {
       const securable = change.securable(object)
       const wanted = namedPrivileges(action, securable.kind)
@@ -63,6 +63,11 @@ export const grantOrRevoke: RunnerOf<'grant' | 'revoke'> = (host, call, { kind, 
     }
     change.propose(host, kind.toUpperCase(), notice, done)
   })
+}
+
+function maintainWarning({ hasMaintain, isRevoke }: GrantAction): ErrorReport | undefined {
+  if (!hasMaintain || isRevoke) return undefined
+  return warning('MAINTAIN was not granted, because only owners and administrators maintain tables', '01007')
 }
 
 /** As in PostgreSQL: the owner, or else the one role that can pass on most of `wanted`. Also returns what it can. */
@@ -182,6 +187,6 @@ export const alterDefaultPrivileges: RunnerOf<'default privileges'> = (host, cal
       }
       change.put({ ...known, defaults })
     }
-    change.propose(host, 'ALTER DEFAULT PRIVILEGES', undefined, done)
+    change.propose(host, 'ALTER DEFAULT PRIVILEGES', maintainWarning(action), done)
   })
 }

@@ -75,6 +75,16 @@ export class Memberships {
   }
 }
 
+/** As in PostgreSQL 15, a role inherits from all of its roles or from none, so a grant can only confirm that. */
+function checkInheritance(definitions: Definitions, member: NamedRole, inherits: boolean | undefined): void {
+  if (inherits === undefined || inherits === (roleByOid(definitions, member.oid)?.inherits ?? inherits))
+    return
+  throw new SqlFailure('NOT_SUPPORTED', [
+    `INHERIT ${`${inherits}`.toUpperCase()} for a member with ${inherits ? 'NOINHERIT' : 'INHERIT'}`,
+    `run ALTER ROLE "${member.name}" ${inherits ? 'INHERIT' : 'NOINHERIT'}, which affects all of its memberships`,
+  ])
+}
+
 export const grantOrRevokeRole: RunnerOf<'grant role' | 'revoke role'> = (host, call, statement, done) => {
   const { kind, isOption } = statement
   const own = ownRole(call)
@@ -94,6 +104,7 @@ export const grantOrRevokeRole: RunnerOf<'grant role' | 'revoke role'> = (host, 
       if (own !== null && !memberships.hasAdminOption(grantor, role.oid))
         throw new SqlFailure('ADMIN_OPTION_ONLY', [role.name, own.name])
       for (const member of statement.members.map((name) => roles.get(name))) {
+        checkInheritance(call.definitions, member, statement.inherits)
         if (kind === 'grant role') memberships.grant(role, member, grantor, isOption)
         else if (!memberships.revoke(role.oid, member.oid, isOption))
           missing ||= `role "${member.name}" is not a member of role "${role.name}"`

@@ -78,6 +78,18 @@ test('F24: a grant counts only with CONNECT, and membership conveys no account r
     assert.match(await roles.ask('reader@shop', text), DENIED, text)
 })
 
+test("F24: the grants of PostgreSQL 16 and later work where they mean what a role's attributes do", async () => {
+  const roles = await withShop()
+  await roles.run('root', 'GRANT app TO other WITH INHERIT TRUE, SET OPTION, ADMIN FALSE')
+  assert.equal(await roles.ask('other@shop', 'SELECT v FROM t'), 'one')
+  for (const option of ['INHERIT FALSE', 'SET FALSE'])
+    assert.match(await roles.ask('root', `GRANT app TO other WITH ${option}`), /^ERROR 0A000/)
+  await roles.run('root@shop', 'REVOKE app FROM other', 'GRANT MAINTAIN, SELECT ON t TO other')
+  assert.match(`${roles.noticesOf('root@shop')}`, /MAINTAIN/)
+  await roles.run('root@shop', 'REVOKE MAINTAIN ON t FROM other')
+  assert.equal(await roles.ask('root@shop', "SELECT has_table_privilege('other', 't', 'SELECT')"), 't')
+})
+
 test('F24: a new account does not get the privileges of a dropped one with its name', async () => {
   const roles = await withShop()
   await roles.run('root', 'DROP USER app', "CREATE USER app PASSWORD 'tea-for-two'")

@@ -53,11 +53,12 @@ function parseGrant(reader: TokenReader): StatementSyntax {
   if (isAdminOption || reader.is(isRevoke ? 'from' : 'to')) {
     reader.expect(isRevoke ? 'from' : 'to')
     const members = parseRoleNames(reader)
-    const hasOption = isAdminOption || (!isRevoke && reader.takeAll('with admin option'))
+    const options = !isRevoke && reader.take('with') ? parseMembershipOptions(reader) : {}
     // A dump names the grantor of a membership, which gives no privilege.
     if (reader.takeAll('granted by')) parseRoleName(reader)
     if (isRevoke) parseCascade(reader)
-    return { kind: isRevoke ? 'revoke role' : 'grant role', roles, members, isOption: hasOption, at }
+    const { admin = isAdminOption, inherit: inherits } = options
+    return { kind: isRevoke ? 'revoke role' : 'grant role', roles, members, isOption: admin, inherits, at }
   }
   reader.moveTo(start)
   const privileges = parsePrivileges(reader)
@@ -70,8 +71,21 @@ function parseGrant(reader: TokenReader): StatementSyntax {
   }
 }
 
+function parseMembershipOptions(reader: TokenReader): Partial<Record<string, boolean>> {
+  const options = listOf(reader, () => {
+    const { at } = reader
+    const name = reader.expectOne(['admin', 'inherit', 'set'])
+    const isOn = reader.expectOne(['option', 'true', 'false']) !== 'false'
+    if (name === 'set' && !isOn) reader.unsupported('a membership with SET FALSE', 'omit the option', at)
+    return [name, isOn] as const
+  })
+  return Object.fromEntries(options)
+}
+
+type PrivilegeList = Pick<GrantAction, 'privileges' | 'hasMaintain'>
+
 /** Consumes the ON that follows them. */
-function parsePrivileges(reader: TokenReader): readonly Privilege[] | null {
+function parsePrivileges(reader: TokenReader): PrivilegeList {
   const refuseColumns = (): void => {
     if (reader.is('('))
       reader.unsupported('a privilege on columns', 'grant it on a view that has only those columns')
@@ -81,6 +95,7 @@ function parsePrivileges(reader: TokenReader): readonly Privilege[] | null {
     ? null
     : listOf(reader, () => {
         const { text, at } = reader.anyName('a privilege')
+        if (text === 'maintain') return text
         const privilege = PRIVILEGES.find((each) => each === (text === 'temp' ? 'temporary' : text))
         if (privilege === undefined && !['set', 'alter'].includes(text))
           throw new SqlFailure('UNKNOWN_PRIVILEGE', [text], at)
@@ -89,7 +104,10 @@ function parsePrivileges(reader: TokenReader): readonly Privilege[] | null {
       })
   refuseColumns()
   reader.expect('on')
-  return privileges
+  return {
+    privileges: privileges?.filter((each): each is Privilege => each !== 'maintain') ?? null,
+    hasMaintain: privileges?.includes('maintain') === true,
+  }
 }
 
 function parseTarget(reader: TokenReader): GrantTarget {
@@ -123,14 +141,14 @@ function parseGrantees(
   reader: TokenReader,
   isRevoke: boolean,
   isOptionFor: boolean,
-  privileges: GrantAction['privileges'],
+  privileges: PrivilegeList,
 ): GrantAction {
   reader.expect(isRevoke ? 'from' : 'to')
   const grantees = parseRoleNames(reader)
   const isOption = isOptionFor || (!isRevoke && reader.takeAll('with grant option'))
   if (reader.takeAll('granted by') && parseRoleName(reader).keyword !== 'current')
     reader.unsupported('GRANTED BY another role', 'run SET ROLE first', reader.at - 1)
-  return { isRevoke, privileges, grantees, isOption, isCascade: isRevoke && parseCascade(reader) }
+  return { isRevoke, ...privileges, grantees, isOption, isCascade: isRevoke && parseCascade(reader) }
 }
 
 function parseDefaultPrivileges(reader: TokenReader, at: number): StatementSyntax {

@@ -42,6 +42,8 @@ export interface GrantAction {
   readonly isRevoke: boolean
   /** Null for ALL PRIVILEGES. */
   readonly privileges: readonly Privilege[] | null
+  /** It also names MAINTAIN of PostgreSQL 17, which only owners have here. */
+  readonly hasMaintain: boolean
   readonly grantees: readonly RoleName[]
   /** WITH GRANT OPTION, or GRANT OPTION FOR. */
   readonly isOption: boolean
@@ -73,6 +75,8 @@ export type RoleStatementSyntax = Positioned &
         readonly members: readonly RoleName[]
         /** WITH ADMIN OPTION, or ADMIN OPTION FOR. */
         readonly isOption: boolean
+        /** WITH INHERIT of PostgreSQL 16. */
+        readonly inherits?: boolean | undefined
       }
     | {
         readonly kind: 'default privileges'

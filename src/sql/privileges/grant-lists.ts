@@ -14,8 +14,11 @@ export interface GrantChange extends Pick<GrantAction, 'isRevoke' | 'isOption' |
 }
 
 /** The mask of the privileges that a statement names. Throws SqlFailure if objects of `kind` lack one. */
-export function namedPrivileges({ privileges }: GrantAction, kind: AccessKind): number {
-  const invalid = privileges?.find((each) => (maskOf(each) & ALL_OF[kind]) === 0)
+export function namedPrivileges({ privileges, hasMaintain }: GrantAction, kind: AccessKind): number {
+  const invalid =
+    hasMaintain && kind !== 'table'
+      ? 'maintain'
+      : privileges?.find((each) => (maskOf(each) & ALL_OF[kind]) === 0)
   if (invalid === undefined) return privileges === null ? ALL_OF[kind] : maskOf(...privileges)
   const noun = kind === 'routine' ? 'function' : kind
   throw new SqlFailure('INVALID_GRANT', [`invalid privilege type ${invalid.toUpperCase()} for ${noun}`])
