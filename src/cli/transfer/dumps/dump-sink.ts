@@ -1,13 +1,25 @@
 /** The sink of a dump: statements run one by one, and rows are written with multi-row INSERTs. */
 import { setTimeout as pause } from 'node:timers/promises'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
-import { asPostgresType } from '../../../sql/types/postgres/builtin-types.ts'
+import { parseTypeName } from '../../../sql/parser/name-text.ts'
+import { asPostgresType, regVariant } from '../../../sql/types/postgres/builtin-types.ts'
 import { readPostgresText } from '../../../sql/types/postgres/text-form.ts'
+import { builtinNamed } from '../../../sql/types/postgres/type-names.ts'
 import type { SqlType } from '../../../sql/types/sql-type.ts'
 import { DUPLICATE_STATES } from '../../sql/error-cause.ts'
+import type { SqlApiColumn } from '../../sql/response.ts'
 import type { ImportSink, RecordRejection, SendResult } from '../loader.ts'
-import { runSql, type SqlText, type TransferSqlResult, textsOf, typeIn } from '../tables/sql-requests.ts'
+import {
+  rowCountIn,
+  runSql,
+  type SqlRefusal,
+  type SqlText,
+  type TransferSqlResult,
+  textsOf,
+  typeIn,
+} from '../tables/sql-requests.ts'
 import { type FileContext, requestContext, withLine } from '../tables/statement-file.ts'
+import { SKIPPED_BY_TRIGGER } from '../tables/table.ts'
 import { type TransferTask, unlessStopped } from '../task.ts'
 import {
   type DumpRecord,
@@ -39,8 +51,10 @@ export class DumpSink implements ImportSink<DumpRecord> {
   readonly #omit: (omission: Omission) => boolean
   /** The target of the last row. Its columns are null if its rows are skipped. */
   #current: { readonly target: RowTarget; readonly columns: readonly CheckedColumn[] | null } | null = null
+  /** The rehearsal inserts its rows. That takes as long as the import, so only --dry-run does it. */
+  #triesRows = false
 
-  /** With a rehearsal, rows are only checked against the types of their columns and the limit on keys. */
+  /** With a rehearsal, rows are checked against the types of their columns and the limit on keys, but not written. */
   constructor(
     task: TransferTask,
     rehearsal: Rehearsal | null,
@@ -109,58 +123,69 @@ export class DumpSink implements ImportSink<DumpRecord> {
       return { message: `no rows of ${table} can be imported: ${refusal.message}`, remedy: refusal.hint }
     const described = (results[0]?.schema ?? []).map((column) => ({
       name: column.name,
-      type: column.sql_type?.startsWith('interval')
-        ? intervalType(column.sql_type)
-        : asPostgresType(typeIn(column)),
+      type: checkedType(column),
     }))
+    this.#triesRows = this.#task.isDryRun && (await this.#rehearsal?.canTryRows(target)) === true
     this.#current = { target, columns: described }
     return null
   }
 
   async #check(rows: readonly DumpRow[], columns: readonly CheckedColumn[]): Promise<SendResult> {
-    const { tally } = this.#task
-    for (const [done, row] of rows.entries()) {
-      const { values } = row
-      for (const [at, { name, type }] of columns.entries()) {
-        const value = values[at]
-        try {
-          if (typeof value === 'string') readPostgresText(value, type, 'UTC')
-        } catch (error) {
-          if (!(error instanceof SqlFailure)) throw error
-          return {
-            done,
-            refusal: { message: `column ${name}: ${error.message}`, remedy: error.hint },
-            of: 'next',
-          }
-        }
-      }
-      const refusal = isLong(row) ? await this.#rehearsal?.tryLongRow(row) : null
-      if (refusal != null)
-        return { done, refusal: { message: refusal.message, remedy: refusal.hint }, of: 'next' }
-      tally.dump.rows++
+    let done = 0
+    let refusal: RecordRejection | null = null
+    for (const row of rows) {
+      refusal =
+        badValueIn(row, columns) ?? (isLong(row) ? rejectionOf(await this.#rehearsal?.tryLongRow(row)) : null)
+      if (refusal !== null) break
+      done++
     }
-    return { done: rows.length, refusal: null }
+    const tried =
+      this.#triesRows && done > 0 ? rejectionOf(await this.#rehearsal?.tryRows(rows.slice(0, done))) : null
+    if (tried !== null) return { done: 0, refusal: tried, of: 'any' }
+    this.#task.tally.dump.rows += done
+    return refusal === null ? { done, refusal } : { done, refusal, of: 'next' }
   }
 
   async #insert(rows: readonly DumpRow[]): Promise<SendResult> {
     const { link, tally } = this.#task
-    const { skipsConflicts, context } = (rows[0] as DumpRow).target
+    const { table, skipsConflicts, context } = (rows[0] as DumpRow).target
     const params: SqlText[] = []
     const sql = insertText(rows, (value) => `$${params.push(value)}`)
     const { results, refusal } = await runSql(link, { sql, params, ...requestContext(context) }, 'once')
     if (refusal !== null)
       return { done: 0, refusal: { message: refusal.message, remedy: refusal.hint }, of: 'any' }
-    const written = Number(
-      (skipsConflicts && /(\d+) row/.exec(results[0]?.message ?? '')?.[1]) || rows.length,
-    )
+    const written = rowCountIn(results[0]) ?? rows.length
     tally.dump.rows += written
-    tally.skipped += rows.length - written
+    if (skipsConflicts) tally.skipped += rows.length - written
+    else if (written < rows.length) tally.warn(`${SKIPPED_BY_TRIGGER} ${table}`)
     return { done: rows.length, refusal: null }
   }
 }
 
-function intervalType(name: string): SqlType {
-  return name.endsWith('[]') ? { kind: 'array', element: { kind: 'interval' } } : { kind: 'interval' }
+/** Only the cluster can read the values of a type that a user has defined, or of one such as regclass. */
+function checkedType(column: SqlApiColumn): SqlType {
+  const isArray = column.sql_type?.endsWith('[]') === true
+  const isBuiltIn = /^[a-z][\w (),]*(?:\[\])?$/.test(column.sql_type ?? '')
+  const type = isBuiltIn ? builtinNamed(parseTypeName(column.sql_type ?? '')) : null
+  if (type === null || regVariant(type) !== null) return asPostgresType(typeIn(column))
+  return isArray ? { kind: 'array', element: type } : type
+}
+
+function badValueIn({ values }: DumpRow, columns: readonly CheckedColumn[]): RecordRejection | null {
+  for (const [at, { name, type }] of columns.entries()) {
+    const value = values[at]
+    try {
+      if (typeof value === 'string') readPostgresText(value, type, 'UTC')
+    } catch (error) {
+      if (!(error instanceof SqlFailure)) throw error
+      return { message: `column ${name}: ${error.message}`, remedy: error.hint }
+    }
+  }
+  return null
+}
+
+function rejectionOf(refusal: SqlRefusal | null | undefined): RecordRejection | null {
+  return refusal == null ? null : { message: refusal.message, remedy: refusal.hint }
 }
 
 /** An index or constraint on a large table can take longer than a request. Its job continues, and is awaited. */

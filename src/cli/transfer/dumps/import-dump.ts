@@ -108,7 +108,7 @@ async function restore(
 ): Promise<void> {
   const { tally, listener, stop, isDryRun } = task
   tally.isDump = true
-  const format = system === 'SQLite' ? sqliteDump(tally) : postgresDump()
+  const format = system === 'SQLite' ? sqliteDump(tally) : postgresDump(tally)
   const read = (reader: DumpReader): RecordBatches<DumpRecord> =>
     recordsOf(linesOf(textOf(chunks(), encoding)), reader)
   for await (const _ of read(format.survey)) {

@@ -7,10 +7,11 @@ import { parse } from '../../../sql/parser/parse.ts'
 import { BadInput } from '../bad-input.ts'
 import type { InputLine } from '../files/text.ts'
 import type { SqlText } from '../tables/sql-requests.ts'
-import type { FileContext } from '../tables/statement-file.ts'
+import { BYPASSED_POLICIES, type FileContext, ROW_SECURITY } from '../tables/statement-file.ts'
+import type { TransferStats } from '../task.ts'
 import { DumpLexer, type DumpToken, type LexedStatement, listAt, spanText, tokensOf } from './dump-lexer.ts'
 import type { DumpFormat, DumpReader, DumpRecords, DumpRow, RowTarget } from './dump-records.ts'
-import { DUMPED_NAME, PostgresSurvey } from './postgres-survey.ts'
+import { DUMPED_NAME, PostgresSurvey, SUPERUSER } from './postgres-survey.ts'
 
 export const DUMP_HEADER = /^-- PostgreSQL database (?:cluster )?dump\r?$/m
 const DUMP_TRAILER = /^-- PostgreSQL database (?:cluster )?dump complete$/
@@ -31,9 +32,23 @@ const WITHOUT_EFFECT = [
 /** Foreign keys are checked at each commit in any case, so only a table's own triggers are turned off. */
 const ALL_TRIGGERS = new RegExp(`^(ALTER TABLE ${DUMPED_NAME} (?:DIS|EN)ABLE TRIGGER) ALL$`)
 
-export function postgresDump(): DumpFormat {
+/** Statements that succeed or are skipped, but do less than in PostgreSQL. A pattern may capture the example. */
+const CAVEATS: readonly (readonly [statement: RegExp, warning: string])[] = [
+  [SUPERUSER, 'Superusers are not restored, and root takes their place'],
+  [ROW_SECURITY, BYPASSED_POLICIES],
+  [
+    /^(?:ALTER DEFAULT PRIVILEGES .*)?GRANT [A-Z,]*\bMAINTAIN\b/,
+    'Skipped the privilege MAINTAIN, because only owners and administrators maintain tables',
+  ],
+  [
+    /^SET SESSION AUTHORIZATION (?!DEFAULT$|['"]?postgres['"]?$)/,
+    'Ignored SET SESSION AUTHORIZATION, so root runs the statements after it, and owns what they create',
+  ],
+]
+
+export function postgresDump(tally: TransferStats): DumpFormat {
   const survey = new PostgresSurvey()
-  return { survey: new PostgresDumpReader(survey, true), reader: () => new PostgresDumpReader(survey, false) }
+  return { survey: new PostgresDumpReader(survey, tally), reader: () => new PostgresDumpReader(survey, null) }
 }
 
 export function isCopyFromStdin({ tokens }: LexedStatement): boolean {
@@ -46,7 +61,8 @@ export function isCopyFromStdin({ tokens }: LexedStatement): boolean {
 class PostgresDumpReader implements DumpReader {
   readonly #lexer = new DumpLexer('PostgreSQL')
   readonly #survey: PostgresSurvey
-  readonly #isSurvey: boolean
+  /** Only the first pass has it. */
+  readonly #tally: TransferStats | null
   #context: FileContext = { namespace: 'default', dialect: 'postgres', database: DEFAULT_DATABASE }
   /** The open COPY block. Without a target, its lines are skipped. */
   #copy: {
@@ -58,10 +74,12 @@ class PostgresDumpReader implements DumpReader {
   /** The number of headers that still lack their trailer. */
   #openDumps = 0
   #hasEmptyPath = false
+  /** pg_dumpall visits template1, which cannot be changed here. The default database stands in for it. */
+  #isInTemplate = false
 
-  constructor(survey: PostgresSurvey, isSurvey: boolean) {
+  constructor(survey: PostgresSurvey, tally: TransferStats | null) {
     this.#survey = survey
-    this.#isSurvey = isSurvey
+    this.#tally = tally
   }
 
   add({ text, position }: InputLine, records: DumpRecords): void {
@@ -98,7 +116,10 @@ class PostgresDumpReader implements DumpReader {
       )
     if (name === 'connect' || name === 'c') {
       this.#hasEmptyPath = false
-      this.#context = { ...this.#context, namespace: 'default', database: connectedDatabase(argument) }
+      const named = connectedDatabase(argument)
+      this.#isInTemplate = named === 'template1'
+      const database = this.#isInTemplate ? DEFAULT_DATABASE : named
+      this.#context = { ...this.#context, namespace: 'default', database }
     } else if (
       !/^(?:(?:un)?restrict|encoding|echo)$/.test(name ?? '') &&
       !/^\\set ON_ERROR_STOP\b/.test(text)
@@ -112,7 +133,7 @@ class PostgresDumpReader implements DumpReader {
     const record = { position: line, line, text, context }
     if (text.startsWith('\\')) this.#command(text, line)
     else if (isCopyFromStdin(statement)) this.#beginCopy(statement, records)
-    else if (this.#isSurvey) this.#survey.note(statement, context)
+    else if (this.#tally !== null) this.#note(statement, this.#tally)
     else if (tokens[0]?.word === 'insert')
       for (const row of this.#insertedRows(statement) ?? [record]) records.push(row)
     else if (EMPTY_SEARCH_PATH.test(text)) this.#hasEmptyPath = true
@@ -136,9 +157,20 @@ class PostgresDumpReader implements DumpReader {
         })
   }
 
+  #note(statement: LexedStatement, tally: TransferStats): void {
+    const { line, text } = statement
+    this.#survey.note(statement, this.#context)
+    for (const [pattern, warning] of CAVEATS) {
+      const found = pattern.exec(text)
+      if (found !== null) tally.warn(warning, found[1] ?? `line ${line}`)
+    }
+    if (this.#isInTemplate && /^CREATE (?!DATABASE |ROLE )/.test(text))
+      tally.warn(`The objects of template1 go into the database ${DEFAULT_DATABASE}`, `line ${line}`)
+  }
+
   #beginCopy({ line, text }: LexedStatement, records: DumpRecords): void {
     this.#copy = { line, target: null, format: null }
-    if (this.#isSurvey) return
+    if (this.#tally !== null) return
     try {
       const statement = parse(text, 'postgres')[0]?.statement
       if (statement?.kind !== 'copy from') throw new SqlFailure('SYNTAX', [text, ''])
@@ -248,8 +280,7 @@ function nameOf(token: DumpToken | undefined): string {
 export function connectedDatabase(argument: string): string {
   const [token] = tokensOf(argument.replace(/^-reuse-previous=\S+\s+/, ''), 'PostgreSQL')
   const name = token?.kind === 'name' ? nameOf(token) : (/^[^\s;]*/.exec(argument)?.[0] ?? '')
-  const given = /^dbname='(.*)'$/s.exec(name)?.[1]?.replace(/\\(.)/gs, '$1') ?? name
-  return given === 'template1' ? DEFAULT_DATABASE : given
+  return /^dbname='(.*)'$/s.exec(name)?.[1]?.replace(/\\(.)/gs, '$1') ?? name
 }
 
 function asBadInput(error: unknown, position: number): BadInput {

@@ -36,7 +36,7 @@ const INDEX_OR_CONSTRAINT = new RegExp(
 const TABLE_OF = new RegExp(
   `^(?:(?:CREATE (?:UNLOGGED )?|ALTER |COMMENT ON )TABLE|CREATE (?:UNIQUE )?INDEX ${DUMPED_NAME} ON) (?:ONLY )?(${DUMPED_NAME})`,
 )
-const SUPERUSER = new RegExp(`^ALTER ROLE (${DUMPED_NAME}) WITH SUPERUSER `)
+export const SUPERUSER = new RegExp(`^ALTER ROLE (${DUMPED_NAME}) WITH SUPERUSER `)
 
 interface SurveyedTable {
   readonly name: string
@@ -96,7 +96,7 @@ export class PostgresSurvey {
       ...{ line: at, text: '', lacks, instead },
     })
     // As an ordinary role it could not run its own code. Without it, its objects belong to root.
-    if (this.#superusers.has(text)) return []
+    if (this.#superusers.has(text) || SUPERUSER.test(text)) return []
     const indexed = this.#indexed.get(objectKey(ATTACH_INDEX.exec(text)?.[1] ?? '', context))
     if (indexed !== undefined) return isFlattened(indexed) ? [] : [record]
     const table = this.#find(TABLE_OF.exec(text)?.[1], context)

@@ -11,7 +11,7 @@ export interface ReducedStatement {
 
 type Tokens = readonly DumpToken[]
 
-/** A key, index or column is kept in a weaker form: the missing feature, its words, and what replaces them. */
+/** A key, index, column or role is kept in a weaker form: the missing feature, its words, and what replaces them. */
 const WEAKER_FORMS: readonly (readonly [feature: RegExp, words: RegExp, by: string, consequence: string])[] =
   [
     [/^DEFERRABLE\b/, /\bdeferrable(?:\s+initially\s+\w+)?/, '', 'is checked after each statement'],
@@ -19,6 +19,10 @@ const WEAKER_FORMS: readonly (readonly [feature: RegExp, words: RegExp, by: stri
     [/ in a primary key$/, /\bprimary\s+key\b/, 'UNIQUE', 'becomes a unique constraint'],
     [/^COLLATE /, /\bcollate\s+[\w."]+/, '', 'compares text by its bytes'],
     [/^a virtual generated column$/, /(?<=\))(?=[^)]*$)/, ' STORED', 'is stored'],
+    [/ CREATEROLE$/, /(?<= with .*)\bcreaterole\b/, '', 'is made without CREATEROLE'],
+    [/ REPLICATION$/, /(?<= with .*)\breplication\b/, '', 'is made without REPLICATION'],
+    [/^a connection limit /, /\bconnection limit \S+/, '', 'is made without CONNECTION LIMIT'],
+    [/\b(?:passwords?|verifier)\b(?! that expires)/, /\bpassword "+/, '', 'is made without its password'],
   ]
 
 /** The type that a CREATE DOMAIN is based on. */
@@ -41,7 +45,8 @@ export function reduced(
   const tokens = tokensOf(text, 'PostgreSQL')
   if (/^CREATE DATABASE /.test(text) && tokens.length > 3)
     return { text: spanText(text, tokens.slice(0, 3)), consequence: 'the database gets the default options' }
-  if (/^(?:CREATE (?:UNIQUE )?INDEX|ALTER TABLE) /.test(text)) return weakened(text, tokens, subject, refusal)
+  if (/^(?:CREATE (?:UNIQUE )?INDEX|ALTER TABLE|ALTER ROLE) /.test(text))
+    return weakened(text, tokens, subject, refusal)
   if (!/^CREATE (?:UNLOGGED )?TABLE /.test(text) || refusal.line === 0) return null
   const lines = text.split('\n')
   const column = [...(lines[refusal.line - 1] ?? '')].slice(0, (refusal.column ?? 1) - 1).join('')
@@ -93,8 +98,8 @@ export function reduced(
 }
 
 function weakened(text: string, part: Tokens, subject: string, refusal: SqlRefusal): ReducedStatement | null {
-  const [, words, by = '', consequence] =
-    WEAKER_FORMS.find(([feature]) => feature.test(refusal.cause?.feature ?? '')) ?? []
+  const lacking = refusal.cause?.name === 'INVALID_USER' ? refusal.message : (refusal.cause?.feature ?? '')
+  const [, words, by = '', consequence] = WEAKER_FORMS.find(([feature]) => feature.test(lacking)) ?? []
   // The words are at their offsets, and strings and quoted names cannot match.
   let masked = ''
   for (const token of part)

@@ -2,27 +2,32 @@
  * The rehearsal of a restore: the cluster runs the schema changes of a dump in a transaction that is never committed.
  * Statements that a rollback would not undo, or that would read the rows of an existing table, are only parsed.
  */
+import { nameProblem } from '../../../api/accounts.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { TRANSACTION_LEASE_MS } from '../../../protocol/transaction-lease.ts'
+import { encryptedPassword } from '../../../query/accounts/encrypted-password.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
-import { quoteLiteral } from '../../../sql/functions/quotes.ts'
+import { alwaysQuoted, quoteLiteral } from '../../../sql/functions/quotes.ts'
 import { parse } from '../../../sql/parser/parse.ts'
+import type { RoleOptions } from '../../../sql/parser/role-syntax.ts'
 import { sourcePositionOf } from '../../../sql/parser/source-position.ts'
 import type { StatementSyntax } from '../../../sql/parser/syntax.ts'
 import { DUPLICATE_STATES } from '../../sql/error-cause.ts'
-import { runSql, type SqlRefusal, type TransferSqlResult } from '../tables/sql-requests.ts'
+import { runSql, type SqlRefusal, SqlState, type TransferSqlResult } from '../tables/sql-requests.ts'
 import { type FileContext, requestContext } from '../tables/statement-file.ts'
+import { hasTriggersQuery } from '../tables/table.ts'
 import type { TransferTask } from '../task.ts'
-import { type DumpRow, insertText } from './dump-records.ts'
+import { type DumpRow, insertText, type RowTarget } from './dump-records.ts'
 import { LongRows } from './long-rows.ts'
 import { type DumpSession, isKeyTooLong } from './schema-restorer.ts'
 
 const ACCEPTED: TransferSqlResult = { results: [], refusal: null, bytes: 0 }
-const ONLY_PARSED =
-  /^(?:select|insert|update|delete|merge|truncate|\w+ (?:database|user|login)|(?:alter|drop) role)$/
+const ONLY_PARSED = /^(?:select|insert|update|delete|merge|truncate|\w+ (?:database|user|login)|drop role)$/
 const ADDS_KEY = /\b(?:UNIQUE|PRIMARY KEY)\b/
 /** The transaction has reached a limit of its own, or has waited for another one. */
 const EXHAUSTED = /^(?:53|54000|55P03|57|40|72)/
+/** A row has a bad value, violates a constraint or exceeds a limit. The rows that a foreign key needs are not kept. */
+const BAD_ROW = /^(?:22|23(?!503)|54)/
 
 export class Rehearsal implements DumpSession {
   readonly #task: TransferTask
@@ -31,8 +36,10 @@ export class Rehearsal implements DumpSession {
   readonly #tables = new Map<string, LongRows>()
   /** A transaction cannot create a database, so the default one stands in for these. */
   readonly #newDatabases = new Set<string>()
-  /** The statements that have created roles. The transaction of each later database repeats them. */
-  readonly #newRoles: string[] = []
+  /** The statements that have created each role. The transaction of each later database repeats them. */
+  readonly #newRoles = new Map<string, string>()
+  /** The import would have removed or changed rows that are still there. */
+  #hasStaleRows = false
   #context: FileContext | null = null
   #id: string | null = null
   #isAbandoned = false
@@ -50,6 +57,8 @@ export class Rehearsal implements DumpSession {
     if (kind === 'create database') return this.#createDatabase(statement.name.text)
     if (kind === 'comment' || kind === 'owner' || kind === 'grant' || kind === 'revoke')
       if (statement.target.kind === 'database') return ACCEPTED
+    if (kind === 'alter role') return this.#alterRole(statement.name.text, statement.options, context)
+    this.#hasStaleRows ||= /^(?:update|delete|merge|truncate)$/.test(kind)
     if (ONLY_PARSED.test(kind)) return ACCEPTED
     if (kind === 'alter table' || kind === 'create index') {
       const sample = this.#tables.get(tableOf(statement))
@@ -63,7 +72,7 @@ export class Rehearsal implements DumpSession {
     const isRestricted =
       kind.startsWith('drop') && 'isCascade' in statement && !/(?:cascade|restrict)$/i.test(text)
     const result = await this.query(isRestricted ? `${text} CASCADE` : text, context)
-    if (kind === 'create role' && result.refusal === null) this.#newRoles.push(text)
+    if (kind === 'create role' && result.refusal === null) this.#newRoles.set(statement.name.text, text)
     if (kind === 'create table' && result.refusal === null)
       this.#tables.set(tableOf(statement), new LongRows())
     return result
@@ -76,11 +85,32 @@ export class Rehearsal implements DumpSession {
     return sample?.offer(row, (one) => this.#tryKeys(one, 'SELECT')) ?? null
   }
 
-  /** Runs the statement, inserts the row, and undoes both. */
-  async #tryKeys(row: DumpRow, text: string): Promise<SqlRefusal | null> {
-    const insert = insertText([row], (value) => (value === null ? 'NULL' : quoteLiteral(value)))
-    const { refusal } = await this.#send(`SAVEPOINT dump;\n${text}\n;${insert}`, row.target.context)
+  /** A trigger could need rows that a rehearsal has not kept, and the dump may have disabled it. */
+  async canTryRows({ table, context }: RowTarget): Promise<boolean> {
+    return (await this.query(hasTriggersQuery(table), context)).results[0]?.rows?.length === 0
+  }
+
+  /** Returns the refusal that the import would get for these rows. */
+  async tryRows(rows: readonly DumpRow[]): Promise<SqlRefusal | null> {
+    const { refusal, transaction } = await this.#tryInsert(rows, 'SELECT')
+    if (refusal === null || (refusal.state === SqlState.duplicate && this.#hasStaleRows)) return null
+    if (BAD_ROW.test(refusal.state)) return refusal
+    if (transaction === undefined || EXHAUSTED.test(refusal.state)) await this.#abandon(refusal)
+    return null
+  }
+
+  /** Runs the statement, inserts the rows, and undoes both. */
+  async #tryInsert(rows: readonly DumpRow[], text: string): Promise<TransferSqlResult> {
+    const insert = insertText(rows, (value) => (value === null ? 'NULL' : quoteLiteral(value)))
+    const sql = `SAVEPOINT dump;\n${text}\n;${insert}`
+    if (Buffer.byteLength(sql) > limits.sqlBytes) return ACCEPTED
+    const result = await this.#send(sql, rows[0]?.target.context)
     await this.#send('ROLLBACK TO dump; RELEASE dump')
+    return result
+  }
+
+  async #tryKeys(row: DumpRow, text: string): Promise<SqlRefusal | null> {
+    const { refusal } = await this.#tryInsert([row], text)
     if (refusal === null || !isKeyTooLong(refusal)) return null
     // The size in the refusal can be that of a value which was cut.
     const message = `a key of the row in line ${row.position} exceeds ${limits.sqlKeyBytes} bytes (limit sqlKeyBytes)`
@@ -101,7 +131,7 @@ export class Rehearsal implements DumpSession {
       )
       this.#id = begun.transaction ?? null
       if (this.#id === null) return this.#abandon(begun.refusal)
-      for (const create of this.#newRoles) await this.query(create, context)
+      for (const create of this.#newRoles.values()) await this.query(create, context)
     }
     if (this.#isAbandoned) return ACCEPTED
     const result = await this.#send(`SAVEPOINT dump;\n${text}\n;RELEASE dump`, context)
@@ -120,6 +150,21 @@ export class Rehearsal implements DumpSession {
   async close(): Promise<void> {
     clearInterval(this.#timer)
     await this.#rollBack().catch(() => {})
+  }
+
+  /** A transaction cannot change a login. It needs only the role's inheritance, which memberships must agree with. */
+  async #alterRole(name: string, options: RoleOptions, context: FileContext): Promise<TransferSqlResult> {
+    const { canLogIn, password, inherits } = options
+    const problem =
+      (canLogIn || password) && (nameProblem(name) ?? (password && encryptedPassword(password.text)))
+    if (typeof problem === 'string')
+      return { ...ACCEPTED, refusal: refusalOf(new SqlFailure('INVALID_USER', [name, problem]), '') }
+    const create = this.#newRoles.get(name)
+    if (create === undefined || inherits !== false) return ACCEPTED
+    const alter = `ALTER ROLE ${alwaysQuoted(name)} NOINHERIT`
+    const result = await this.query(alter, context)
+    this.#newRoles.set(name, `${create}\n;${alter}`)
+    return result
   }
 
   async #createDatabase(name: string): Promise<TransferSqlResult> {
@@ -152,7 +197,9 @@ export class Rehearsal implements DumpSession {
   #send(sql: string, context = this.#context): Promise<TransferSqlResult> {
     const transaction = this.#id
     if (transaction === null || context === null) return Promise.resolve(ACCEPTED)
-    const request = { sql, namespace_id: requestContext(context).namespace_id ?? '', transaction }
+    // Without the dialect, a result would describe its columns by the types of `classic`.
+    const { namespace_id = '' } = requestContext(context)
+    const request = { sql, dialect: 'postgres', namespace_id, transaction } as const
     const result = this.#queue.then(() => runSql(this.#task.link, request, 'read'))
     this.#queue = result.catch(() => {})
     return result
@@ -171,8 +218,12 @@ function statementOf(text: string): StatementSyntax | SqlRefusal {
     return statement
   } catch (error) {
     if (!(error instanceof SqlFailure)) throw error
-    const { line, column } = error.at < 0 ? { line: 0, column: 0 } : sourcePositionOf(text, error.at)
-    const cause = { name: error.code, feature: error.feature }
-    return { message: error.message, hint: error.hint, state: error.form.state, cause, line, column }
+    return refusalOf(error, text)
   }
+}
+
+function refusalOf(error: SqlFailure, text: string): SqlRefusal {
+  const { line, column } = error.at < 0 ? { line: 0, column: 0 } : sourcePositionOf(text, error.at)
+  const cause = { name: error.code, feature: error.feature }
+  return { message: error.message, hint: error.hint, state: error.form.state, cause, line, column }
 }

@@ -31,9 +31,17 @@ const SUBJECT = new RegExp(
 )
 const INDEXED = new RegExp(`^CREATE (?:UNIQUE )?INDEX ${NAME} ON (?:ONLY )?(${NAME})`)
 const IDENTITY_SEQUENCE = new RegExp(`^ALTER TABLE .*\\s+SEQUENCE NAME (${NAME})`)
-const ATTRIBUTE = /^(?:COMMENT ON|GRANT|REVOKE) |^ALTER .* OWNER TO \S+$/
+/** A comment, privilege or owner. The name of a routine is captured with its opening parenthesis. */
+const ATTRIBUTE = new RegExp(
+  `^(?:(?:COMMENT|GRANT .*?|REVOKE .*?) ON|ALTER(?=.* OWNER TO ${NAME}$))(?: [A-Z]+)+ (${NAME}\\(?)`,
+)
+/** Such a name can also be that of an extension or publication which was left out. */
+const UNQUALIFIED = /^\w+ (?:ON )?(?:ROLE|DATABASE|SCHEMA|DEFAULT PRIVILEGES) /
+const PRIVILEGE = /^(?:GRANT|REVOKE|ALTER DEFAULT PRIVILEGES) /
+/** The usual superuser of PostgreSQL, whose place root takes. */
+const POSTGRES_ROLE = 'postgres'
 /** These can refer to tables that are not part of the dump. */
-const REFERRING = /^CREATE (?:OR REPLACE )?(?:VIEW|TRIGGER) |^ALTER TABLE .* FOREIGN KEY /s
+const REFERRING = /^CREATE (?:OR REPLACE )?(?:VIEW|TRIGGER|POLICY) |^ALTER TABLE .* FOREIGN KEY /s
 const CONSTRAINT = new RegExp(`^ALTER TABLE .*\\sADD CONSTRAINT (${NAME})`, 's')
 /** Objects of these kinds can have the name of a table. */
 const SHARES_NAMES = /\b(?:TRIGGER|POLICY|RULE|INDEX)\b/
@@ -47,7 +55,6 @@ export class OmittedObjects {
   readonly lines = new Map<string, number>()
   /** The base types of all domains. A column may be unable to have one that exists. */
   readonly domains = new Map<string, string>()
-  hasAny = false
 }
 
 /** Whether the statement can add to OmittedObjects. */
@@ -88,7 +95,8 @@ export class SchemaRestorer {
       this.#omitted.domains.set(subject, baseTypeOf(statement.text))
     if (lacks !== undefined)
       return this.#leaveOut(statement, { message: `${lacks} is not supported`, hint: '', state: '', line: 0 })
-    if (!statement.text.startsWith('CREATE') && this.omittedAt(subject, context) !== undefined) {
+    const isAboutObject = !statement.text.startsWith('CREATE') && !UNQUALIFIED.test(statement.text)
+    if (isAboutObject && this.omittedAt(subject, context) !== undefined) {
       const sequence = IDENTITY_SEQUENCE.exec(statement.text)?.[1]
       if (sequence !== undefined) this.#omitted.lines.set(objectKey(sequence, context), line)
       return 'left out'
@@ -117,8 +125,10 @@ export class SchemaRestorer {
       // Without a trigger or a check, the data would go unguarded for a reason that the user can remove.
       if (refusal.cause?.name === 'AUTHOR_NOT_FOUND') return refusal
       const isDependent =
-        MISSING_STATES.test(refusal.state) && (REFERRING.test(text) || this.#causeOf(statement) !== '')
-      if (!UNSUPPORTED_STATES.test(refusal.state) && !isDependent && !isKeyTooLong(refusal)) return refusal
+        MISSING_STATES.test(refusal.state) &&
+        (REFERRING.test(text) || ATTRIBUTE.test(text) || this.#causeOf(text, context) !== '')
+      const isBeyondLimits = isKeyTooLong(refusal) || refusal.cause?.name === 'INVALID_USER'
+      if (!UNSUPPORTED_STATES.test(refusal.state) && !isDependent && !isBeyondLimits) return refusal
       const smaller = reduced(text, describe(text), refusal, this.#omitted.domains)
       if (smaller === null) return this.#leaveOut(statement, refusal)
       const { message } = refusal
@@ -133,7 +143,13 @@ export class SchemaRestorer {
   /** A dump has its functions before their tables. The check of a body still reveals unsupported features. */
   async #execute(text: string, { context, needsEmptyPath }: DumpStatement): Promise<SqlRefusal | null> {
     const sql = needsEmptyPath ? `SET search_path = ''; ${text}\n; RESET search_path` : text
-    const { refusal } = await this.#session.run(sql, context)
+    const { results, refusal } = await this.#session.run(sql, context)
+    const owner = /^the owner is unchanged: role "(.*)" does not exist$/s.exec(results[0]?.message ?? '')?.[1]
+    if (owner !== undefined && owner !== POSTGRES_ROLE)
+      this.#tally.warn(
+        'Skipped owners that do not exist, so their objects and code have the privileges of root',
+        owner,
+      )
     if (refusal === null || !ROUTINE.test(text) || !/^(?:42(?!601|723)|3F|22)/.test(refusal.state))
       return refusal
     const unchecked = `SET check_function_bodies = off; ${sql}\n; RESET check_function_bodies`
@@ -141,7 +157,7 @@ export class SchemaRestorer {
   }
 
   /** Whether the statement has failed only because there is nothing for it to do. */
-  #isHarmless({ text, isCleanup }: DumpStatement, { state, message, cause }: SqlRefusal): boolean {
+  #isHarmless({ text, context, isCleanup }: DumpStatement, { state, message, cause }: SqlRefusal): boolean {
     const isAbsent = MISSING_STATES.test(state) || UNSUPPORTED_STATES.test(state)
     if (isCleanup === true) return isAbsent
     if (text === 'CREATE SCHEMA public') return DUPLICATE_STATES.test(state)
@@ -151,7 +167,7 @@ export class SchemaRestorer {
       this.#tally.warn('Roles that exist already keep their attributes', role)
       return true
     }
-    if (cause?.name === 'ROLE_NOT_FOUND' && /^(?:GRANT|REVOKE|ALTER DEFAULT PRIVILEGES) /.test(text)) {
+    if (cause?.name === 'ROLE_NOT_FOUND' && PRIVILEGE.test(text)) {
       this.#tally.warn('Skipped the privileges of roles that do not exist', message)
       return true
     }
@@ -160,17 +176,17 @@ export class SchemaRestorer {
       this.#tally.warn('Skipped the values of sequences that do not exist', message)
       return true
     }
-    return ATTRIBUTE.test(text) && isAbsent && this.#omitted.hasAny
+    // The omission of its object has been reported.
+    return isAbsent && this.#causeOf(ATTRIBUTE.exec(text)?.[1] ?? '', context) !== ''
   }
 
   #leaveOut(statement: DumpStatement, refusal: SqlRefusal): SqlRefusal | 'left out' {
     const { line, text, context, instead } = statement
     const [head = '', name = ''] = SUBJECT.exec(text) ?? []
     const isCreation = head.startsWith('CREATE') && name !== ''
-    const message = refusal.message + (refusal.state === '0A000' ? '' : this.#causeOf(statement))
+    const message = refusal.message + (refusal.state === '0A000' ? '' : this.#causeOf(text, context))
     if (!this.#omit({ line, message, consequence: instead ?? `${describe(text)} is left out` }))
       return unsupported(refusal)
-    this.#omitted.hasAny = true
     if (isCreation && !SHARES_NAMES.test(head)) {
       const isRoutine = /^CREATE (?:FUNCTION|PROCEDURE|AGGREGATE) /.test(head)
       this.#omitted.lines.set(objectKey(isRoutine ? `${name}(` : name, context), line)
@@ -179,7 +195,7 @@ export class SchemaRestorer {
   }
 
   /** Names the object that was left out and that the statement uses, or returns ''. */
-  #causeOf({ text, context }: DumpStatement): string {
+  #causeOf(text: string, context: FileContext): string {
     for (const name of text.match(/(?:"[^"]*"|[\w$\x80-\uffff]+|\.)+\(?/g) ?? []) {
       // The second form is the table of a column.
       for (const used of [name, name.replace(/\.[^.]*$/, '')]) {
@@ -192,7 +208,9 @@ export class SchemaRestorer {
 }
 
 function describe(text: string): string {
+  if (PRIVILEGE.test(text)) return text
   const [head = '', name = ''] = SUBJECT.exec(text) ?? []
+  if (head.startsWith('ALTER ROLE ')) return `the change of the role ${name}`
   if (head.startsWith('CREATE') && name !== '') return name
   const constraint = CONSTRAINT.exec(text)?.[1]
   return constraint === undefined ? 'the statement' : `the constraint ${constraint} of ${name}`

@@ -82,6 +82,33 @@ export function readCell(
   }
 }
 
+/** The further forms of each kind that COPY reads. Dates such as 01/02/03 or `today` would be a guess. */
+const COPY_FORMS: Readonly<Partial<Record<TypeKind, RegExp>>> = {
+  date: /^\s*(?:\d{4}[^:]*|epoch\s*)$/i,
+  timestamp: /^\s*(?:\d{4}|epoch)/i,
+  datetime: /^\s*(?:\d{4}|epoch)/i,
+  time: /^\s*\d{6}/,
+  uuid: /^/,
+  bytes: /^/,
+}
+
+/** Like readCell(), which decides what types are inferred, but it also accepts the forms of COPY. */
+export function readAsCopy(cell: FileCell, column: TransferColumn, locale: CellLocale): SqlText {
+  try {
+    return readCell(cell, column, locale)
+  } catch (error) {
+    const { kind } = column.type
+    if (typeof cell !== 'string' || !COPY_FORMS[kind]?.test(cell)) throw error
+    // An import converts a TIMESTAMP with a time zone to UTC.
+    const type: SqlType = kind === 'timestamp' ? { kind: 'datetime' } : column.type
+    try {
+      return printValue(readPostgresText(cell, type, 'UTC') as NonNullable<Value>, column.type)
+    } catch (other) {
+      throw other instanceof SqlFailure ? error : other
+    }
+  }
+}
+
 export const HAS_NUL =
   'has NUL characters, which PostgreSQL does not allow (remove them before you use pg_dump)'
 

@@ -1,4 +1,4 @@
-/** Table creation for --create. It uses `classic`, which every node has, unless a name requires `postgres`. */
+/** Table creation for --create. It uses `classic`, which every node has, unless the table requires `postgres`. */
 import { printName } from '../../../sql/names/print-name.ts'
 import { dialectOf } from '../../../sql/printer/object-ddl.ts'
 import { aliasStatement, PUBLIC_ALIAS, PUBLIC_SCHEMA } from '../../../sql/schema/namespace-names.ts'
@@ -11,13 +11,17 @@ import { areClassicNames } from './column-names.ts'
 import { resultOf, runSql, textsOf } from './sql-requests.ts'
 import { namesText, type TransferTable } from './table.ts'
 
-/** Creates the table, and its namespace if necessary. A dry run only prints the definition. */
+/**
+ * Creates the table, and its namespace if necessary. Returns what a transaction in `classic` must run before it can
+ * insert rows: nothing, unless this is a dry run. Null means that a dry run cannot try the rows.
+ */
 export async function createTable(
-  { link, listener, isDryRun }: TransferTask,
+  task: TransferTask,
   table: TransferTable,
-): Promise<void> {
+  isClassic = areClassicNames([table.name]) && areClassicNames(table.columns.map(({ name }) => name)),
+): Promise<string | null> {
+  const { link, listener, isDryRun } = task
   const { namespace, columns, primaryKey } = table
-  const isClassic = areClassicNames([table.name]) && areClassicNames(columns.map(({ name }) => name))
   const target = targetIn(isClassic ? 'classic' : 'postgres', table)
   const parts = columns.map(({ name, type, maxLength }) => {
     const text = maxLength > 0 ? `VARCHAR(${maxLength})` : (isClassic ? typeText : postgresTypeText)(type)
@@ -25,21 +29,30 @@ export async function createTable(
   })
   if (primaryKey.length > 0) parts.push(`PRIMARY KEY (${namesText(primaryKey)})`)
   const definition = `${target.table} (${parts.join(', ')})`
-  if (isDryRun) return listener.note(`Would create table ${definition}`)
   const question = 'SELECT schema_name FROM information_schema.schemata WHERE lower(schema_name) = lower($1)'
+  const isNewSchema = (await textsOf(link, question, namespace)).length === 0
+  const createSchema = `CREATE SCHEMA IF NOT EXISTS ${printName(namespace)}`
   // These statements need no idempotency key: they are safe to repeat, even after a node died during one.
-  if ((await textsOf(link, question, namespace)).length === 0) {
+  if (isNewSchema && !isDryRun) {
     const isAlias = namespace.toLowerCase() === PUBLIC_SCHEMA && (await ensureAlias(link))
-    if (!isAlias) await resultOf(link, { sql: `CREATE SCHEMA IF NOT EXISTS ${printName(namespace)}` })
+    if (!isAlias) await resultOf(link, { sql: createSchema })
   }
-  const sql = `CREATE TABLE IF NOT EXISTS ${definition}`
+  const create = `CREATE TABLE IF NOT EXISTS ${definition}`
+  const creation = `${isNewSchema ? `${createSchema}; ` : ''}${create}; `
+  const sql = isDryRun ? `BEGIN; ${creation}ROLLBACK` : create
   const { refusal } = await runSql(link, { sql, ...dialectOf(target) }, 'read')
-  if (refusal === null) return listener.note(`Created table ${definition}`)
-  const remedy =
-    isClassic && primaryKey.length === 0
-      ? 'use --primary-key COLUMN, or create the table in a new namespace'
-      : refusal.hint
-  throw new CliError(exitCodes.failed, `Cannot create the table: ${refusal.message}`, remedy)
+  // In most namespaces, only `postgres` allows a shared table without a key.
+  if (isClassic && refusal?.message.startsWith('Shared tables require a PRIMARY KEY'))
+    return createTable(task, table, false)
+  // An older cluster cannot create a table in a transaction, and a dry run does not set up the alias `public`.
+  const isUntried = isDryRun && (isNewSchema || /^(?:0A|25)/.test(refusal?.state ?? ''))
+  if (refusal !== null && !isUntried) {
+    const remedy = refusal.cause?.name === 'NO_PRIMARY_KEY' ? 'use --primary-key COLUMN' : refusal.hint
+    throw new CliError(exitCodes.failed, `Cannot create the table: ${refusal.message}`, remedy)
+  }
+  listener.note(`${isDryRun ? 'Would create' : 'Created'} table ${definition}`)
+  if (!isDryRun) return ''
+  return isClassic && refusal === null ? creation : null
 }
 
 /**

@@ -19,9 +19,11 @@ import { type TransferTask, unlessStopped } from '../task.ts'
 import { inUtc } from './cell-reader.ts'
 import { indexOfName, isImported } from './column-names.ts'
 import { createTable } from './create-table.ts'
+import { rejectRepeatedKeys } from './repeated-keys.ts'
 import { RowMapper, type TableRow } from './row-reader.ts'
 import { inferSchema, localeOf } from './schema-inference.ts'
 import {
+  rowCountIn,
   runSql,
   type SqlRefusal,
   SqlState,
@@ -29,7 +31,16 @@ import {
   type TransferSqlRequest,
   type TransferSqlResult,
 } from './sql-requests.ts'
-import { describeTable, findTable, namesText, type TransferTable, tableNamed } from './table.ts'
+import {
+  describeTable,
+  findTable,
+  hasTriggersQuery,
+  namesText,
+  SKIPPED_BY_TRIGGER,
+  type TransferTable,
+  tableNamed,
+  tableText,
+} from './table.ts'
 
 /** Statements are bounded, because a node does nothing else while it applies one. */
 const STATEMENT_ROWS = 1_000
@@ -54,9 +65,10 @@ export async function importRows(
     throw usageError('--primary-key requires --create')
   if (options.columnType !== undefined && options.create !== true)
     throw usageError('--column-type requires --create')
-  const existing = await (options.create === true
+  const found = await (options.create === true
     ? findTable(link, name)
     : describeTable(link, name, 'use --create to create it from the file'))
+  const existing = found && { ...found, hasTriggers: await hasTriggers(task, found) }
   const file = await unlessStopped(openRows(task, input, work, options, existing), stop)
   try {
     const locale = localeOf(file, options)
@@ -66,21 +78,28 @@ export async function importRows(
         : { table: existing, rows: file.rows, locales: () => locale }
     const reader = new RowMapper(table, options.columns, locales, tally)
     checkNames(file, reader, options)
-    const sink = new InsertSink(
-      task,
-      table,
-      options.onConflict ?? 'error',
-      existing !== null || !task.isDryRun,
-    )
-    if (existing === null) await createTable(task, table)
-    await loader.load(
-      mapRecords(rows, (row) => reader.read(row)),
-      sink,
-      stop,
-    )
+    const rule = options.onConflict ?? 'error'
+    if (rule === 'replace' && table.primaryKey.length === 0)
+      throw usageError('--on-conflict replace requires a table with a primary key')
+    const sink = new InsertSink(task, table, rule, existing === null ? await createTable(task, table) : '')
+    const mapped = mapRecords(rows, (row) => reader.read(row))
+    // A trigger could give a row another key.
+    const checksKeys = task.isDryRun && rule === 'error' && table.hasTriggers !== true
+    await loader.load(checksKeys ? rejectRepeatedKeys(mapped, table) : mapped, sink, stop)
   } finally {
     file.close?.()
   }
+}
+
+/** A cluster that is too old to answer has no triggers. */
+async function hasTriggers({ link }: TransferTask, table: TransferTable): Promise<boolean> {
+  const target = targetIn('postgres', table)
+  const { results } = await runSql(
+    link,
+    { sql: hasTriggersQuery(target.table), ...dialectOf(target) },
+    'read',
+  )
+  return (results[0]?.rows?.length ?? 0) > 0
 }
 
 async function openRows(
@@ -125,20 +144,17 @@ class InsertSink implements ImportSink<TableRow> {
   readonly #task: TransferTask
   readonly #table: TransferTable
   readonly #rule: ConflictRule
-  /** False in the dry run of --create. */
-  readonly #tableExists: boolean
+  /** The result of createTable(), or '' if the table exists. */
+  readonly #creation: string | null
   /** F14: the result of UNCOVERED_KEYS. It is read when a deferrable constraint may have refused a row. */
   #uncovered: readonly string[] | null = null
 
-  constructor(task: TransferTask, table: TransferTable, rule: ConflictRule, tableExists: boolean) {
-    if (rule === 'replace' && table.primaryKey.length === 0) {
-      throw usageError('--on-conflict replace requires a table with a primary key')
-    }
+  constructor(task: TransferTask, table: TransferTable, rule: ConflictRule, creation: string | null) {
     this.recordsMax = Math.min(STATEMENT_ROWS, Math.floor(STATEMENT_VALUES / table.columns.length))
     this.#task = task
     this.#table = table
     this.#rule = rule
-    this.#tableExists = tableExists
+    this.#creation = creation
   }
 
   /** An upsert must set the same columns in all its rows, and may not change a row twice. */
@@ -174,11 +190,11 @@ class InsertSink implements ImportSink<TableRow> {
         of: 'any',
       }
     }
-    const reported =
-      this.#rule === 'skip' ? /(\d+) row/.exec(outcome?.results[isDryRun ? 1 : 0]?.message ?? '') : null
-    const written = Number(reported?.[1] ?? rows.length)
+    const maySkip = this.#rule === 'skip' || this.#table.hasTriggers === true
+    const written = (maySkip ? rowCountIn(outcome?.results.at(isDryRun ? -2 : 0)) : undefined) ?? rows.length
     tally.written += written
-    tally.skipped += rows.length - written
+    if (this.#rule === 'skip') tally.skipped += rows.length - written
+    else if (written < rows.length) tally.warn(`${SKIPPED_BY_TRIGGER} ${tableText(this.#table)}`)
     return { done: rows.length, refusal: null }
   }
 
@@ -213,9 +229,9 @@ class InsertSink implements ImportSink<TableRow> {
 
   /** Returns null if the rows cannot be tried. Uses literals, since only single statements take parameters. */
   async #try(rows: readonly TableRow[]): Promise<TransferSqlResult | null> {
-    if (!this.#tableExists) return null
     const request = this.#insert(rows, (value) => (value === null ? 'NULL' : printText(value)))
-    const sql = `BEGIN; ${request.sql}; ROLLBACK`
+    if (this.#creation === null || (this.#creation !== '' && request.dialect === 'postgres')) return null
+    const sql = `BEGIN; ${this.#creation}${request.sql}; ROLLBACK`
     return Buffer.byteLength(sql) > limits.sqlBytes
       ? null
       : runSql(this.#task.link, { ...request, sql }, 'read')

@@ -9,7 +9,14 @@ import type { TransferTask } from '../task.ts'
 import { HAS_NUL } from './cell-reader.ts'
 import { runSql, type SqlRefusal } from './sql-requests.ts'
 import { StatementDryRun, valueRows } from './statement-dry-run.ts'
-import { type FileStatement, requestContext, statementsIn, withLine } from './statement-file.ts'
+import {
+  BYPASSED_POLICIES,
+  type FileStatement,
+  ROW_SECURITY,
+  requestContext,
+  statementsIn,
+  withLine,
+} from './statement-file.ts'
 
 const SHARED_STATEMENTS = 200
 const SHARED_ROWS = 1_000
@@ -72,6 +79,7 @@ class StatementSink implements ImportSink<FileStatement> {
       for (const { position, text, params } of statements) {
         if ([text, ...params].some((part) => part?.includes('\0')))
           this.#task.tally.warn(`The file ${HAS_NUL}`, `line ${position}`)
+        if (ROW_SECURITY.test(text)) this.#task.tally.warn(BYPASSED_POLICIES, `line ${position}`)
         this.last = { line: position, count: position === this.last.line ? this.last.count + 1 : 1 }
       }
       return { done: statements.length, refusal: null }

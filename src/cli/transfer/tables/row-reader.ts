@@ -12,7 +12,7 @@ import {
   UNNAMED_IGNORED,
 } from '../files/rows.ts'
 import type { TransferStats } from '../task.ts'
-import { HAS_NUL, hasNul, lostDetail, readCell } from './cell-reader.ts'
+import { HAS_NUL, hasNul, lostDetail, readAsCopy } from './cell-reader.ts'
 import { DELETED, indexOfName, isImported, isSystemColumn, plainName } from './column-names.ts'
 import type { SqlText } from './sql-requests.ts'
 import { isGenerated, type TransferColumn, type TransferTable } from './table.ts'
@@ -76,7 +76,7 @@ export class RowMapper {
     const twice = columns[given.find((index, at) => given.indexOf(index) < at) ?? -1]
     if (twice !== undefined)
       throw new BadInput(`column ${twice.name} appears more than once`, 'rename or remove one of them')
-    const required = columns.find((column, index) => !given.includes(index) && isRequired(column))
+    const required = columns.find((column, index) => !given.includes(index) && this.#isRequired(column))
     if (required !== undefined)
       throw new BadInput(
         `column ${required.name} is missing`,
@@ -108,7 +108,7 @@ export class RowMapper {
         continue
       }
       const isText = isJsonCell(cell) && names[at]?.endsWith(AS_TEXT) === true
-      const value = readCell(isText ? jsonText(cell.json) : cell, column, locales[at] ?? {})
+      const value = readAsCopy(isText ? jsonText(cell.json) : cell, column, locales[at] ?? {})
       const lost = value === null ? null : lostDetail(value, column.type)
       if (lost !== null)
         this.#tally.warn(
@@ -122,7 +122,7 @@ export class RowMapper {
           `Kept ${quoteValue(value)} as text where it is quoted, despite --null`,
           `column ${column.name}`,
         )
-      if (value === null && isRequired(column)) {
+      if (value === null && this.#isRequired(column)) {
         throw new BadInput(
           `column ${column.name} is NOT NULL but has no value`,
           'provide a value; use "" for an empty string',
@@ -131,6 +131,10 @@ export class RowMapper {
       values[index] = value === null && !column.isNullable ? undefined : value
     }
     return { position, values, given }
+  }
+
+  #isRequired(column: TransferColumn): boolean {
+    return !column.isNullable && column.default === null && this.#table.hasTriggers !== true
   }
 
   #columnIndexOf(names: readonly string[], at: number): number {
@@ -151,8 +155,4 @@ export class RowMapper {
       : `${near === null ? '' : `rename it to ${near}, or `}use --columns to choose from: ${known.join(', ')}`
     throw new BadInput(`${namespace}.${table} has no column ${quoteValue(name)}`, remedy)
   }
-}
-
-function isRequired(column: TransferColumn): boolean {
-  return !column.isNullable && column.default === null
 }

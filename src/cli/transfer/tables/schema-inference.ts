@@ -96,6 +96,7 @@ export async function inferSchema(
   }
   // The file is probably being parsed wrongly, so the inferred table would be wrong too.
   if (sample[0] instanceof BadInput) throw sample[0]
+  checkHeaderLine(file, sample, task.tally)
   if (sampled.length === 0) throw new BadInput('the file has no columns to create a table from')
   if (file.names === null && !source.input.isArray && sample.length === 1 && isDocument(sample[0] as FileRow))
     task.tally.warn(DOCUMENT_WARNING)
@@ -109,6 +110,27 @@ export async function inferSchema(
     columns.filter(({ isInferred }) => isInferred).map(({ name, column }) => [name, column]),
   )
   return { table, rows: enforceTypes(rows, sample.at(-1)?.position ?? 0, inferred, locales), locales }
+}
+
+/** Comments or a title of several lines make the real header the first line that does not fit, with its rows. */
+function checkHeaderLine(
+  { names, namesAt, delimiter }: RowFile,
+  sample: readonly (FileRow | BadInput)[],
+  tally: TransferStats,
+): void {
+  if (delimiter === undefined) return
+  const bad = sample.filter((row) => row instanceof BadInput)
+  const { position = 0, message = '' } = bad[0] ?? {}
+  const isComment = /^#(?:\s|#)/.test(names?.[0] ?? '')
+  const fitting = sample.length - bad.length
+  if (bad.length > (isComment ? 1 : fitting) && sample[fitting] === bad[0])
+    throw new BadInput(
+      `lines ${namesAt} to ${position - 1} look like comments or a title, because no later line fits them (${message})`,
+      `use --header-line ${position} if that line names the columns`,
+      namesAt,
+    )
+  if (isComment)
+    tally.warn('The header looks like a comment (use --header-line N if it is)', `line ${namesAt}`)
 }
 
 /** The table may be left from an import that failed, with the types that the faulty file led to. */

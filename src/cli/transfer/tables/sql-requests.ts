@@ -61,6 +61,12 @@ export async function resultOf(link: ClusterLink, request: TransferSqlRequest): 
   return results[0] ?? { row_count: 0 }
 }
 
+/** The number of rows that a write has reported. */
+export function rowCountIn(result: SqlApiResult | undefined): number | undefined {
+  const count = /(\d+) row/.exec(result?.message ?? '')?.[1]
+  return count === undefined ? undefined : Number(count)
+}
+
 /** Returns the rows of a query whose columns are all text. */
 export async function textsOf(
   link: ClusterLink,

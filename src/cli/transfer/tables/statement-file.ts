@@ -32,6 +32,10 @@ const DIRECTIVE = /^\\(dialect|database)\b\s*(.*?)\s*$/
 const MYSQL_DUMP = /^(?:-- (?:MySQL|MariaDB) dump |\/\*M?!\d+)/
 
 /** What the earlier lines of a file have set, with USE, `\dialect` and `\database`. */
+export const ROW_SECURITY = /^CREATE POLICY |^ALTER TABLE .* ENABLE ROW LEVEL SECURITY/m
+export const BYPASSED_POLICIES =
+  'The dump has row-level security policies, which the account roles service, dba and system bypass (connect applications as ordinary roles, with their grants)'
+
 export interface FileContext {
   readonly namespace: string
   readonly dialect: Dialect

@@ -1,5 +1,6 @@
 /** Table introspection, using only queries that any user who may read the table can run. */
 import { suggestion } from '../../../lib/suggest.ts'
+import { quoteLiteral } from '../../../sql/functions/quotes.ts'
 import { printName } from '../../../sql/names/print-name.ts'
 import { GENERATED_PREFIX } from '../../../sql/printer/describe.ts'
 import { DEFAULT_NAMESPACE, namespaceName, PUBLIC_SCHEMA } from '../../../sql/schema/namespace-names.ts'
@@ -27,7 +28,11 @@ export interface TransferColumn {
 export interface TransferTable extends TransferTableName {
   readonly columns: readonly TransferColumn[]
   readonly primaryKey: readonly string[]
+  /** A trigger may fill a column or skip a row. Only an import looks this up. */
+  readonly hasTriggers?: boolean
 }
+
+export const SKIPPED_BY_TRIGGER = 'A trigger has skipped some rows of'
 
 const OF_TABLE = 'table_schema = $1 AND table_name = $2'
 const PART = '\\w+|"(?:[^"]|"")+"'
@@ -46,6 +51,13 @@ export function tableNamed(text: string): TransferTableName {
 /** The cluster computes its values, and refuses any other. */
 export function isGenerated(column: TransferColumn): boolean {
   return column.default?.startsWith(GENERATED_PREFIX) === true
+}
+
+/** A query in `postgres` that has a row if the table or one of its partitions has a trigger. `table` is SQL text. */
+export function hasTriggersQuery(table: string): string {
+  const oid = `${quoteLiteral(table)}::regclass`
+  return `SELECT 1 FROM pg_trigger WHERE NOT tgisinternal
+    AND (tgrelid = ${oid} OR tgrelid IN (SELECT inhrelid FROM pg_inherits WHERE inhparent = ${oid})) LIMIT 1`
 }
 
 export function tableText({ namespace, name }: TransferTableName): string {

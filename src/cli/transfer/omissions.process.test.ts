@@ -1,0 +1,211 @@
+/** Tests that an import reports all that it omits, accepts what COPY accepts, and agrees with its dry run. */
+
+import assert from 'node:assert/strict'
+import { after, before, test } from 'node:test'
+import { rowsOf } from '../../testing/clients/sql-request.ts'
+import { openCluster, type TestCluster } from '../../testing/processes/cluster.ts'
+import type { ImportOptions } from './options.ts'
+import type { ImportSummary } from './summary.ts'
+import { errorsOf, Workbench } from './testing/workbench.ts'
+
+const PLAIN = 'NOSUPERUSER INHERIT NOCREATEROLE NOCREATEDB NOLOGIN NOREPLICATION NOBYPASSRLS'
+
+let cluster: TestCluster
+let files: Workbench
+
+before(async () => {
+  cluster = await openCluster({ size: 1 })
+  files = new Workbench(cluster.folder, cluster.node(0).options.redisPort)
+})
+after(() => cluster.close())
+
+async function sql(text: string): Promise<string> {
+  const rows = await rowsOf(cluster.node(0), text, { dialect: 'postgres' })
+  return rows?.map((row) => row.join('|')).join()
+}
+
+/** The statements begin in line 2. */
+function restore(statements: string, options: ImportOptions = {}): Promise<ImportSummary> {
+  const text = `-- PostgreSQL database dump\n${statements}\n-- PostgreSQL database dump complete\n`
+  return files.import(files.write('dump.sql', text), options)
+}
+
+function load(table: string, content: string, options: ImportOptions = {}): Promise<ImportSummary> {
+  return files.import(files.write('rows.csv', content), { table, ...options })
+}
+
+test('the roles of PostgreSQL 18 keep their memberships, and a dump with policies gets a warning', async () => {
+  const summary = await restore(`CREATE ROLE boss;
+    ALTER ROLE boss WITH SUPERUSER INHERIT CREATEROLE CREATEDB LOGIN REPLICATION BYPASSRLS;
+    CREATE ROLE temps; ALTER ROLE temps WITH ${PLAIN};
+    CREATE ROLE tom; ALTER ROLE tom WITH ${PLAIN};
+    CREATE ROLE gate; ALTER ROLE gate WITH ${PLAIN.replace('INHERIT', 'NOINHERIT')};
+    GRANT temps TO tom WITH ADMIN OPTION, INHERIT TRUE GRANTED BY boss;
+    GRANT temps TO gate WITH INHERIT FALSE GRANTED BY boss;
+    CREATE TABLE public.wage (n integer);
+    INSERT INTO public.wage VALUES (1);
+    INSERT INTO public.wage VALUES (900);
+    CREATE POLICY anyone ON public.wage USING (true);
+    CREATE POLICY low ON public.wage AS RESTRICTIVE TO temps USING ((n < 10));
+    ALTER TABLE public.wage ENABLE ROW LEVEL SECURITY;
+    GRANT CONNECT ON DATABASE kvorum TO tom;
+    GRANT SELECT,MAINTAIN,UPDATE ON TABLE public.wage TO tom;`)
+  assert.deepEqual(errorsOf(summary), [])
+  assert.match(
+    `${summary.warnings}`,
+    /Superusers .*: boss,.* service, dba .*: line 12 and 2 more,.*MAINTAIN.*: line 16/,
+  )
+  assert.equal(await sql('SET ROLE tom; SELECT n FROM wage'), '1')
+  const roles = "SELECT pg_has_role('tom', 'temps', 'USAGE'), pg_has_role('gate', 'temps', 'USAGE')"
+  assert.equal(await sql(`${roles}, pg_has_role('gate', 'temps', 'MEMBER')`), 'true|false|true')
+  await files.export('all.sql')
+  assert.match(
+    `${(await files.import(files.path('all.sql'), { dryRun: true })).warnings}`,
+    /has row-level security/,
+  )
+})
+
+test('an omission hides no later one, except those that belong to its object', async () => {
+  const dump = `CREATE ROLE crew; CREATE ROLE kim;
+    CREATE PUBLICATION crew;
+    CREATE FUNCTION public.fast(xml) RETURNS integer LANGUAGE c AS 'fast';
+    ALTER FUNCTION public.fast(xml) OWNER TO kim;
+    GRANT ALL ON FUNCTION public.fast(xml) TO crew;
+    CREATE TABLE public.card (a integer);
+    GRANT crew TO kim WITH INHERIT TRUE, SET FALSE;
+    GRANT SELECT(a) ON TABLE public.card TO crew;
+    GRANT pg_read_all_data TO kim;
+    REVOKE ALL ON TABLE public.absent FROM PUBLIC;
+    COMMENT ON ROLE kim IS 'public.fast(xml)';
+    ALTER DEFAULT PRIVILEGES FOR ROLE crew GRANT SELECT ON TABLES TO kim;`
+  const dry = await restore(dump, { dryRun: true })
+  const { left_out = [], errors } = await restore(dump, { skipUnsupported: true })
+  for (const listed of [dry.errors, [...errors, ...left_out]])
+    assert.deepEqual(
+      listed.map(({ line }) => line),
+      [3, 4, 8, 9, 10, 11, 12],
+    )
+  assert.match(`${left_out[3]?.message}`, /GRANT SELECT\(a\) ON TABLE public\.card TO crew is left out$/)
+  assert.equal(await sql('SELECT defaclrole::regrole::text FROM pg_default_acl'), 'crew')
+})
+
+test('a role loses only the attributes that are unsupported, and the dry run names them', async () => {
+  const dump = `CREATE ROLE ops;
+    ALTER ROLE ops WITH NOSUPERUSER NOINHERIT CREATEROLE CREATEDB LOGIN REPLICATION CONNECTION LIMIT 5;
+    CREATE ROLE aged;
+    ALTER ROLE aged WITH NOINHERIT LOGIN PASSWORD 'md5${'0a'.repeat(16)}';
+    CREATE ROLE "two words";
+    ALTER ROLE "two words" WITH LOGIN;`
+  const lines = [3, 3, 3, 5, 7]
+  const dry = await restore(dump, { dryRun: true })
+  const { left_out = [], errors } = await restore(dump, { skipUnsupported: true })
+  assert.deepEqual([dry.errors.map(({ line }) => line), left_out.map(({ line }) => line)], [lines, lines])
+  assert.doesNotMatch(JSON.stringify([dry, left_out]), /0a0a/)
+  const roles = "SELECT rolinherit, rolcreatedb FROM pg_roles WHERE rolname IN ('ops', 'aged') ORDER BY 2"
+  assert.deepEqual([errors, await sql(roles)], [[], 'false|false,false|true'])
+})
+
+test('an object that gets another owner or database than in the dump is reported', async () => {
+  const { warnings } = await restore(`CREATE TABLE public.mine (n integer);
+    ALTER TABLE public.mine OWNER TO postgres;
+    ALTER TABLE public.mine OWNER TO stranger;
+    SET SESSION AUTHORIZATION 'author';
+    \\connect template1
+    CREATE TABLE public.everywhere (n integer);`)
+  assert.match(`${warnings}`, /AUTHORIZATION.*: line 5,.*template1.*: line 7,.*: stranger$/)
+})
+
+test('a value that its type cannot hold stops the import before anything changes', async () => {
+  const summary =
+    await restore(`CREATE TABLE public.stay (a interval, b interval[], c tsvector, d bit varying);
+COPY public.stay (a, b, c, d) FROM stdin;
+infinity\t{}\ta\t1
+1 day\t{-infinity}\ta\t1
+1 day\t{}\ta:x\t1
+1 day\t{}\ta\t2
+1 day\t{}\ta\t1
+\\.`)
+  assert.match(
+    `${errorsOf(summary)}`,
+    /^4: column a: .*"infinity",5: column b.*,6: column c.*,7: column d[^,]*$/,
+  )
+  assert.equal(await sql("SELECT to_regclass('stay')"), '')
+})
+
+test('the dry run of a dump finds the rows that the import refuses, and no others', async () => {
+  await sql(`CREATE TYPE size AS ENUM ('s'); CREATE DOMAIN span AS interval;
+    CREATE TABLE shelf (id int PRIMARY KEY); CREATE TABLE stamp (n int NOT NULL);
+    CREATE TABLE jar (id int PRIMARY KEY CHECK (id > 0), shelf int REFERENCES shelf, size size, keeps span);
+    INSERT INTO jar (id) VALUES (1);
+    CREATE FUNCTION stamp() RETURNS trigger LANGUAGE plpgsql
+      AS 'BEGIN NEW.n = (SELECT max(id) FROM shelf); RETURN NEW; END';
+    CREATE TRIGGER stamp BEFORE INSERT ON stamp FOR EACH ROW EXECUTE FUNCTION stamp()`)
+  const dump = `INSERT INTO public.shelf VALUES (1);
+    INSERT INTO public.stamp VALUES (NULL);
+    INSERT INTO public.jar VALUES (1, 1, 's', NULL);
+    INSERT INTO public.jar VALUES (-2, 1, 's', NULL);
+    INSERT INTO public.jar VALUES (3, 1, 'xl', NULL);
+    INSERT INTO public.jar VALUES (4, 1, 's', 'infinity');
+    INSERT INTO public.jar VALUES (5, 1, 's', '1 day');`
+  const dry = await restore(dump, { dryRun: true })
+  const real = await restore(dump, { maxErrors: 9 })
+  assert.deepEqual([errorsOf(dry), dry.rows], [errorsOf(real), 3])
+  assert.equal(real.error_count, 4)
+  const again = `TRUNCATE public.jar;\nINSERT INTO public.jar VALUES (1, 1, 's', NULL);`
+  assert.deepEqual(errorsOf(await restore(again, { dryRun: true })), [])
+})
+
+test('a trigger can fill a NOT NULL column, and the rows that it skips are reported', async () => {
+  await sql(`CREATE TABLE tag (name text, slug text NOT NULL);
+    CREATE TABLE tags (name text, slug text NOT NULL) PARTITION BY LIST (name);
+    CREATE TABLE all_tags PARTITION OF tags DEFAULT;
+    CREATE FUNCTION slug() RETURNS trigger LANGUAGE plpgsql
+      AS $$ BEGIN IF NEW.name = 'spam' THEN RETURN NULL; END IF; NEW.slug = lower(NEW.name); RETURN NEW; END $$;
+    CREATE TRIGGER slug BEFORE INSERT ON tag FOR EACH ROW EXECUTE FUNCTION slug();
+    CREATE TRIGGER slug BEFORE INSERT ON all_tags FOR EACH ROW EXECUTE FUNCTION slug()`)
+  for (const table of ['tag', 'tags']) {
+    assert.deepEqual(errorsOf(await load(table, 'name\nTea\n')), [])
+    for (const dryRun of [true, false]) {
+      const summary = await load(table, 'name,slug\nCup,\nspam,x\n', { dryRun })
+      assert.deepEqual([errorsOf(summary), summary.written, summary.skipped], [[], 1, 0])
+      assert.match(`${summary.warnings}`, /trigger/)
+    }
+    assert.equal(await sql(`SELECT slug FROM ${table} ORDER BY 1`), 'cup,tea')
+  }
+  const { rows, warnings } = await restore("INSERT INTO public.tag VALUES ('spam', 'x');")
+  assert.match(`${rows} ${warnings}`, /^0 .*trigger/)
+})
+
+test('a cell may have any form that COPY reads, unless that would be a guess', async () => {
+  await sql('CREATE TABLE form (d date, z timestamptz, t time, b bytea, u uuid)')
+  const uuid = '{0190a0c4-7b1e7000-80000000-0000beef}'
+  const row = `2024-Mar-05,2024-07-01 12:00 Asia/Tokyo,134500,a\\000,${uuid}`
+  const summary = await load('form', `d,z,t,b,u\n${row}\n03/05/2024,,,,\ntoday,,,,\n`, { maxErrors: 2 })
+  assert.match(`${errorsOf(summary)}`, /^3: column d.*,4: column d/)
+  assert.equal(
+    await sql('SELECT d::text, z::text, t::text, b::text, u::text FROM form'),
+    '2024-03-05|2024-07-01 03:00:00+00|13:45:00|\\x6100|0190a0c4-7b1e-7000-8000-00000000beef',
+  )
+})
+
+test('--create needs no key, and makes no table of the comments above a header', async () => {
+  assert.deepEqual(errorsOf(await load('visit', 'who,day\nal,2024-01-31\nal,\n', { create: true })), [])
+  assert.equal(await sql('SELECT count(*)::int, max(day)::text FROM visit'), '2|2024-01-31')
+  const commented = '# Sales\n# of March\nid,sum\n1,20\n'
+  const { errors } = await load('sale', commented, { create: true })
+  assert.match(`${errors[0]?.message}; ${errors[0]?.remedy}`, /^lines 1 to 2 .*--header-line 3/)
+  assert.equal(await sql("SELECT to_regclass('sale')"), '')
+  assert.equal((await load('sale', commented, { create: true, headerLine: 3 })).written, 1)
+  const { warnings } = await load('note', '# March 5, 2024\nid,sum\n1,20\n', { create: true, dryRun: true })
+  assert.match(`${warnings}`, /looks like a comment/)
+})
+
+test('the dry run of --create finds what the new table would refuse', async () => {
+  const content = `id,n\na,1\na,2\n${'b'.repeat(5_000)},3\n`
+  for (const table of ['twice', 'fresh.twice']) {
+    const dry = await load(table, content, { create: true, dryRun: true })
+    assert.equal(await sql(`SELECT to_regclass('${table}')`), '')
+    const real = await load(table, content, { create: true, maxErrors: 2 })
+    for (const { errors } of [dry, real]) assert.equal(`${errors.map(({ line }) => line)}`, '3,4')
+  }
+})
