@@ -47,7 +47,10 @@ test('P24: a statement is canceled and a session is ended through any node', () 
         await other.query(`SELECT pg_cancel_backend(${id})`)
         assert.ok('rows' in (await client.query('SELECT pg_sleep(0.002)')), 'A later statement was canceled')
       }
-      for (const text of ['SELECT pg_cancel_backend(pg_backend_pid())', 'DO $$ BEGIN PERFORM pg_cancel_backend(pg_backend_pid()); END $$']) {
+      for (const text of [
+        'SELECT pg_cancel_backend(pg_backend_pid())',
+        'DO $$ BEGIN PERFORM pg_cancel_backend(pg_backend_pid()); END $$',
+      ]) {
         const answer = await other.query(text)
         assert.equal('error' in answer && answer.error.C, '57014', text)
       }

@@ -138,3 +138,5 @@ export const COMPACTION_TEXT_LEVEL = 17
 export const OBJECT_KEYS_LEVEL = 17
 /** A cluster can have shards. */
 export const SHARDS_LEVEL = 17
+/** The error of nextval() for an OID that is no sequence does not name the object. */
+export const NAMELESS_OIDS_LEVEL = 18

@@ -21,7 +21,7 @@ import {
 } from '../../sql/write-format/draw-request.ts'
 import { PLAN_AGAIN } from '../../sql/write-format/outcome.ts'
 import type { CommandContext } from '../context.ts'
-import { SEQUENCE_GENERATIONS_LEVEL, SEQUENCE_LOCKS_LEVEL } from '../level.ts'
+import { NAMELESS_OIDS_LEVEL, SEQUENCE_GENERATIONS_LEVEL, SEQUENCE_LOCKS_LEVEL } from '../level.ts'
 import { objectLock } from '../locks/lock-request.ts'
 import { checkMetaGroup } from '../shards/own-rows.ts'
 
@@ -38,11 +38,13 @@ export class WritePlanSequences implements SequenceAccess {
     this.#context = context
   }
 
+  readonly #showsNames = (): boolean => this.#context.engineLevel < NAMELESS_OIDS_LEVEL
+
   next(oid: number): Integer {
     const { definitions, sequences } = this.#context.tables
     checkMetaGroup(this.#context.sharding, 'sequences')
     if (!this.drawn.has(oid)) requireLock(this.#context, oid)
-    const sequence = sequenceOf(definitions, oid)
+    const sequence = sequenceOf(definitions, oid, this.#showsNames)
     const counter = advanced(sequence, sequences.counterOf(sequence))
     if (counter === null) throw exhausted(sequence)
     sequences.put(sequence, counter)

@@ -59,7 +59,9 @@ test('a cursor keeps its settings, and leaves those of the session alone', async
     await run(CHANGE)
     assert.deepEqual([...rows, ...(await run('FETCH ALL FROM c'))], ROWS, declaration)
     assert.deepEqual(
-      await run("CLOSE c; SELECT current_user, current_setting('app.tenant'), current_setting('search_path')"),
+      await run(
+        "CLOSE c; SELECT current_user, current_setting('app.tenant'), current_setting('search_path')",
+      ),
       ['other,8,b, public'],
     )
   }

@@ -126,7 +126,16 @@ export function authorizeDefaults(
   after: TableDefinition,
   at: number,
 ): void {
-  const closed = new Set(defaultSequences(after).filter((oid) => !mayDrawFrom(actor, definitions, oid)))
+  // An OID that is computed, or not yet in use, can become that of a sequence in another database.
+  const isUnbound = (oid: number | null): boolean =>
+    oid === null ||
+    (definitions.objectByOid(oid) === null &&
+      !after.columns.some((column) => column.default?.dependsOn?.some((each) => each.oid === oid)))
+  const closed = new Set(
+    defaultSequences(after).filter(
+      (oid) => !mayDrawFrom(actor, definitions, oid) || (!isService(actor.role) && isUnbound(oid)),
+    ),
+  )
   if (closed.size === 0) return
   for (const table of definitions.tables) {
     const shared = defaultSequences(table).filter((oid) => closed.has(oid))

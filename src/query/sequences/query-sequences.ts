@@ -31,6 +31,7 @@ import { integerOf } from '../../sql/types/integer.ts'
 import type { Integer } from '../../sql/types/value.ts'
 import { changesCounter, type SequenceDraw } from '../../sql/write-format/draw-request.ts'
 import type { StatementCall } from '../call.ts'
+import { CatalogObjects } from '../catalogs/objects.ts'
 import type { QueryHost } from '../host.ts'
 import { refreshed, withoutGrants } from '../privileges/holders.ts'
 import { authorizeSequenceUse, SEQUENCE_USES } from '../privileges/object-access.ts'
@@ -151,7 +152,11 @@ export class QuerySequences implements WaitingSequences {
       this.#isFresh = true
     }
     const actor = refreshed(this.#call.actor, executor.newestDefinitions)
-    const sequence = sequenceOf(definitions, oid)
+    const sequence = sequenceOf(
+      definitions,
+      oid,
+      () => new CatalogObjects(this.#call).relation(oid) !== undefined,
+    )
     if (isOtherTemporary(this.#call.environment, sequence.namespace)) throw new SqlFailure('OTHER_TEMPORARY')
     // F27: an author needs no CONNECT, so an OID must not take its code into another database.
     const isForeign = dialect === 'postgres' && databaseOf(sequence.namespace) !== canonicalDatabase(database)

@@ -215,7 +215,10 @@ export class SessionState implements GatewaySession {
     fork.#afterRollback = this.#afterRollback
     fork.#afterReset = this.#afterReset
     for (const key of SHARED_WITH_FORKS)
-      Object.defineProperty(fork, key, { get: () => this[key], set: (value) => Reflect.set(this, key, value) })
+      Object.defineProperty(fork, key, {
+        get: () => this[key],
+        set: (value) => Reflect.set(this, key, value),
+      })
     return fork
   }
 

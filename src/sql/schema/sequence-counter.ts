@@ -6,11 +6,16 @@ import type { Integer } from '../types/value.ts'
 import type { Definitions } from './definition.ts'
 import type { SequenceDefinition } from './objects.ts'
 
-export function sequenceOf(definitions: Definitions, oid: number): SequenceDefinition {
+/** F27: the OID may be that of any object in any database, so the error shows a name only if `isVisible` allows it. */
+export function sequenceOf(
+  definitions: Definitions,
+  oid: number,
+  isVisible?: () => boolean,
+): SequenceDefinition {
   const found = definitions.objectByOid(oid) ?? definitions.tableByOid(oid)
   if (found?.kind === 'sequence') return found
   if (found === null) throw new SqlFailure('NO_SUCH_RELATION', [`${oid}`])
-  throw new SqlFailure('WRONG_OBJECT_KIND', [found.name, 'a sequence', ''])
+  throw new SqlFailure('WRONG_OBJECT_KIND', [isVisible?.() ? found.name : `${oid}`, 'a sequence', ''])
 }
 
 /** The counter after one more value is drawn, or null if the sequence has none left. */

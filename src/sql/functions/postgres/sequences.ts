@@ -60,8 +60,9 @@ function lastDrawn(drawn: ReadonlyMap<number, Integer>, oid: number): Integer | 
 /** As in PostgreSQL, lastval() has no value once its sequence is dropped. */
 function sessionValue(context: StatementContext, oid: number): Integer | null {
   const { session, definitions } = gatewayOf(context, 'currval')
+  const isVisible = (): boolean => context.catalogs?.nameOf('regclass', oid) != null
   const wanted =
-    oid === 0 ? ([...session.sequenceValues.keys()].at(-1) ?? 0) : sequenceOf(definitions, oid).oid
+    oid === 0 ? ([...session.sequenceValues.keys()].at(-1) ?? 0) : sequenceOf(definitions, oid, isVisible).oid
   return definitions.objectByOid(wanted) === null ? null : (session.sequenceValues.get(wanted) ?? null)
 }
 
