@@ -19,12 +19,11 @@ import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import { lookUpRelation } from '../../sql/schema/resolver.ts'
 import type { ExecutableStatement } from '../call.ts'
 import { mayEmptyOnCommit } from '../routing/command-fit.ts'
-import { COUNTED_BYTES, SMALL_VALUES_BYTES, SYNTAX_BYTES } from '../runtime/kept-values.ts'
+import { SYNTAX_BYTES } from '../runtime/kept-values.ts'
 import { ENDED_WAIT, type StepOutcome } from '../runtime/outcome.ts'
 import { reportOf, reportOfWrite, warning } from '../runtime/reports.ts'
 import { RunControl } from '../runtime/run-control.ts'
 import { StepLoop } from '../runtime/step-loop.ts'
-import { bytesOfSettings } from '../session/transaction-block.ts'
 import { BEGIN, COMMIT, ROLLBACK } from '../session-statements/transaction-control.ts'
 import { isChange } from '../statements/changes.ts'
 import type { StatementExecutor } from '../statements/executor.ts'
@@ -43,7 +42,7 @@ import { violatesDeferred } from '../write-sets/deferred-checks.ts'
 import type { ActionCall } from './action-call.ts'
 import { performAction } from './connection-actions.ts'
 import type { ConnectionState, ConnectionStatement } from './connection-state.ts'
-import { HeldResults } from './held-results.ts'
+import { bytesOfInputs, HeldResults } from './held-results.ts'
 import { ResultBuffer } from './result-buffer.ts'
 import { RoutineCommits } from './routine-commits.ts'
 
@@ -128,7 +127,7 @@ export class ConnectionRun implements StatementRun {
 
   start(): this {
     const state = this.#state
-    this.#keepOthersSettings()
+    state.isolateOthers(this)
     state.runs.push(this)
     if (this.#kind !== 'cursor') {
       state.output = this.#output
@@ -140,7 +139,7 @@ export class ConnectionRun implements StatementRun {
 
   resume(): void {
     if (this.#isEnded) return
-    this.#keepOthersSettings()
+    this.#state.isolateOthers(this)
     const isReading = this.#results.length > 0 && !this.#isChange
     if (isReading && actorOf(this.#state.options.principal)?.revision !== this.#revision)
       this.#abandon(new SqlFailure('PRIVILEGES_CHANGED'))
@@ -150,10 +149,6 @@ export class ConnectionRun implements StatementRun {
 
   keepSettings(): void {
     this.#executor?.keepSettings()
-  }
-
-  #keepOthersSettings(): void {
-    for (const run of this.#state.runs) if (run !== this) run.keepSettings()
   }
 
   /** A portal that waits for its next Execute is not in progress. A cursor is canceled through its FETCH. */
@@ -230,20 +225,13 @@ export class ConnectionRun implements StatementRun {
     )
   }
 
-  /**
-   * Q11: a query can sleep or wait for its client. It keeps its whole message meanwhile, and the write set and the
-   * settings as they were at its start. Throws SqlFailure.
-   */
+  /** Q11: a query can sleep or wait for its client. Throws SqlFailure. */
   #holdInputs({ source, text }: ConnectionStatement): void {
     const { host, services, session } = this.#state
-    const maySuspend = this.#output.maySuspend === true
-    const { writeSet } = (maySuspend && session.transaction?.state) || {}
-    const settingBytes = maySuspend ? bytesOfSettings(session.saveSettings()) : 0
-    let bytes = settingBytes + (writeSet?.total('heldBytes') ?? 0)
     // The frontend counts the text of a portal.
-    if (this.#kind === 'query' || this.#kind === 'cursor')
-      bytes += SYNTAX_BYTES * (source.length || text.length)
-    if (bytes < COUNTED_BYTES && settingBytes < SMALL_VALUES_BYTES) return
+    const length = this.#kind === 'query' || this.#kind === 'cursor' ? source.length || text.length : 0
+    const bytes = bytesOfInputs(session, length, this.#output.maySuspend === true)
+    if (bytes === 0) return
     this.#heldInputs ??= new HeldResults(this.#state, bytes, () => {
       this.#heldInputs?.release()
       // The caller may be this run's own query, which must not end in the middle of a step.
@@ -305,7 +293,7 @@ export class ConnectionRun implements StatementRun {
     }
     if (isInBlock && isRefusedIn('connection block', parsed))
       throw new SqlFailure('BLOCK_FORBIDDEN', [commandOf(parsed)])
-    if (!isInBlock && statement.kind === 'set parameter') this.#warnIfLocal(statement.changes[0])
+    if (!isInBlock && statement.kind === 'set parameter') state.warnIfLocal(statement.changes[0])
     if (spec.transaction !== 'ignored' && !this.#group(parsed, isInBlock)) return
     if (spec.changes === 'nested' && !isInBlock) this.#commits = new RoutineCommits(state)
     if (spec.isConnectionAction) this.#perform(parsed, isInBlock)
@@ -386,12 +374,6 @@ export class ConnectionRun implements StatementRun {
     const ending = statements[end]?.statement.kind
     if (ending !== undefined) return { rest, end: ending === 'commit' ? 'commit' : 'rollback' }
     return { rest, end: !this.#staysOpen() && this.#state.block.status === 'idle' ? 'commit' : null }
-  }
-
-  #warnIfLocal(change: SettingChange | undefined): void {
-    if (change?.isLocal !== true) return
-    const what = change.name.startsWith('transaction_') ? 'TRANSACTION' : 'LOCAL'
-    this.#state.notice(warning('25P01', `SET ${what} can only be used in transaction blocks`))
   }
 
   /** `chained` has the modes of the transaction that is to follow. */

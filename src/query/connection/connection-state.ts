@@ -8,6 +8,7 @@ import type { RunOutput, SqlConnectionOptions } from '../../api/sql-connection.t
 import { must } from '../../lib/assert.ts'
 import { type SqlEnvironment, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { SettingChange } from '../../sql/parser/session-syntax.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
@@ -18,7 +19,7 @@ import { sessionActor } from '../privileges/holders.ts'
 import { applyStoredSettings } from '../roles/settings.ts'
 import { bytesOfReport } from '../routines/routine-run.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
-import { reportOf, reportOfWrite } from '../runtime/reports.ts'
+import { reportOf, reportOfWrite, warning } from '../runtime/reports.ts'
 import type { RunControl } from '../runtime/run-control.ts'
 import { ChannelListener } from '../session/channel-listener.ts'
 import type { NotificationHub } from '../session/notification-hub.ts'
@@ -27,8 +28,8 @@ import { SessionState } from '../session/session-state.ts'
 import { TransactionBlock } from '../session/transaction-block.ts'
 import { COMMIT } from '../session-statements/transaction-control.ts'
 import type { Describer } from '../statements/describe.ts'
-import { type ExecutionScope, StatementExecutor } from '../statements/executor.ts'
-import type { StatementServices } from '../statements/services.ts'
+import { StatementExecutor } from '../statements/executor.ts'
+import type { ExecutionScope, StatementServices } from '../statements/services.ts'
 import { specOf } from '../statements/table.ts'
 import { scopeOf } from '../transactions/notifications.ts'
 import { type PreparedPools, PreparedStatements } from './prepared-statements.ts'
@@ -177,8 +178,20 @@ export class ConnectionState {
       for (const held of session.heldNotices.splice(0)) this.output?.notice(held)
   }
 
+  /** For a SET outside a transaction block. */
+  warnIfLocal(change: SettingChange | undefined): void {
+    if (change?.isLocal !== true) return
+    const what = change.name.startsWith('transaction_') ? 'TRANSACTION' : 'LOCAL'
+    this.notice(warning('25P01', `SET ${what} can only be used in transaction blocks`))
+  }
+
   reportOf(thrown: unknown, text = ''): ErrorReport {
     return reportOf(errorOf(this.host, thrown), text)
+  }
+
+  /** P17: `run` is about to start or continue, and may change the settings under the others. */
+  isolateOthers(run: OpenRun): void {
+    for (const other of this.runs) if (other !== run) other.keepSettings()
   }
 
   removeRun(run: OpenRun): void {

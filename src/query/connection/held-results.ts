@@ -1,8 +1,11 @@
 /** HeldResults: the memory of results, or of a message, that wait for a slow client. Others may take it back. */
 
+import { COUNTED_BYTES, SMALL_VALUES_BYTES, SYNTAX_BYTES } from '../runtime/kept-values.ts'
 import type { PausedQuery } from '../runtime/paused-queries.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import type { SqlReads } from '../scans/reads.ts'
+import type { SessionState } from '../session/session-state.ts'
+import { bytesOfSettings } from '../session/transaction-block.ts'
 import type { ConnectionState } from './connection-state.ts'
 
 export class HeldResults implements PausedQuery {
@@ -32,4 +35,15 @@ export class HeldResults implements PausedQuery {
     this.#memory.release()
     this.#reads.paused.delete(this)
   }
+}
+
+/**
+ * What a query keeps while it pauses: its message of `length` characters and, if other statements may run meanwhile,
+ * the write set and the settings of its start. Returns 0 if that is too little to be counted.
+ */
+export function bytesOfInputs(session: SessionState, length: number, maySuspend: boolean): number {
+  const { writeSet } = (maySuspend && session.transaction?.state) || {}
+  const settingBytes = maySuspend ? bytesOfSettings(session.saveSettings()) : 0
+  const bytes = SYNTAX_BYTES * length + settingBytes + (writeSet?.total('heldBytes') ?? 0)
+  return bytes < COUNTED_BYTES && settingBytes < SMALL_VALUES_BYTES ? 0 : bytes
 }

@@ -26,7 +26,8 @@ import { type ConnectionDeps, ConnectionState } from '../connection/connection-s
 import { doneResult, transactionMessages } from '../results/transaction-results.ts'
 import { RunControl } from '../runtime/run-control.ts'
 import { StepLoop } from '../runtime/step-loop.ts'
-import { type ExecutionScope, StatementExecutor } from '../statements/executor.ts'
+import { StatementExecutor } from '../statements/executor.ts'
+import type { ExecutionScope } from '../statements/services.ts'
 import { checkUndoable, commandOf, endsTransaction, isRefusedIn, specOf } from '../statements/table.ts'
 import type { AnswerCallback } from './request-run.ts'
 

@@ -8,7 +8,6 @@ import type { Consistency, Principal } from '../../api/execute.ts'
 import { isAtLeast } from '../../engine/accounts/account.ts'
 import { must } from '../../lib/assert.ts'
 import { splitHostPort } from '../../lib/host-port.ts'
-import { limits } from '../../protocol/limits.ts'
 import {
   DEFAULT_DATABASE,
   type Dialect,
@@ -32,6 +31,17 @@ import { missingSetting } from './missing-settings.ts'
 import type { NamedPortal } from './portals.ts'
 import type { SettingSpec } from './setting-kinds.ts'
 import {
+  type CommonSettings,
+  checkLength,
+  commonSettings,
+  isTransactionMode,
+  lengthOfSettings,
+  type SettingValues,
+  transactionMode,
+  withCustomNames,
+  withValue,
+} from './setting-map.ts'
+import {
   DEFAULT_PATH,
   IDLE_IN_TRANSACTION_MS,
   isCustomSetting,
@@ -41,9 +51,6 @@ import {
 } from './setting-table.ts'
 import { quantityText } from './setting-values.ts'
 import type { TemporarySchema } from './temporary-schema.ts'
-
-/** The settings that differ from their defaults, by name in lower case. */
-type SettingValues = ReadonlyMap<string, string>
 
 /** What a session has only if it belongs to a connection. */
 export interface SessionConnection {
@@ -77,22 +84,6 @@ export interface SavedSettings {
   readonly afterRollback: SettingValues
 }
 
-/** The settings that every statement asks for, and the maps that they were read from. */
-interface CommonSettings {
-  readonly values: SettingValues
-  readonly defaults: SettingValues
-  readonly applicationName: string
-  readonly role: string | undefined
-  readonly logFromMs: number | undefined
-  readonly timeZone: string
-  readonly intervalStyle: IntervalStyle
-  readonly statementTimeoutMs: number
-  readonly idleSessionTimeoutMs: number
-  readonly isReadOnly: boolean
-  readonly isolation: Isolation
-  readonly consistency: Consistency | undefined
-}
-
 const NO_VALUES: SettingValues = new Map()
 const DEFAULT_COMMON = commonSettings(NO_VALUES, NO_VALUES)
 export const NO_CONNECTION: SessionConnection = {
@@ -107,8 +98,6 @@ export const NO_CONNECTION: SessionConnection = {
   channels: () => [],
   cursors: () => new Map(),
 }
-/** Each entry counts as this many characters, in addition to its name and value. */
-const ENTRY_LENGTH = 64
 /** What a fork reads and changes in the session that it was made from. */
 const SHARED_WITH_FORKS = [
   'sequenceValues',
@@ -570,60 +559,4 @@ export class SessionState implements GatewaySession {
     const namespace = this.#cached?.namespace ?? 'default'
     return key === 'search_path' && namespace !== 'default' ? quoteName(namespace) : initial
   }
-}
-
-function commonSettings(values: SettingValues, defaults: SettingValues): CommonSettings {
-  const isolation = transactionMode(values, defaults, 'transaction_isolation')
-  return {
-    values,
-    defaults,
-    role: values.get('role'),
-    applicationName: values.get('application_name') ?? '',
-    logFromMs: values.has(LOG_MIN_DURATION) ? Number(values.get(LOG_MIN_DURATION)) : undefined,
-    timeZone: values.get('timezone') ?? 'UTC',
-    intervalStyle: (values.get('intervalstyle') ?? 'postgres') as IntervalStyle,
-    idleSessionTimeoutMs: Number(values.get('idle_session_timeout') ?? 0),
-    statementTimeoutMs: Number(values.get('statement_timeout') ?? 0),
-    isReadOnly: transactionMode(values, defaults, 'transaction_read_only') === 'on',
-    isolation: isolation === 'repeatable read' || isolation === 'serializable' ? isolation : 'read committed',
-    consistency: values.get('read_consistency') as Consistency | undefined,
-  }
-}
-
-/** A transaction keeps the defaults that it started with. */
-function transactionMode(values: SettingValues, defaults: SettingValues, key: string): string | undefined {
-  return values.get(key) ?? defaults.get(`default_${key}`)
-}
-
-function isTransactionMode(key: string): boolean {
-  return key.startsWith('transaction_') && SETTINGS.has(key)
-}
-
-function withValue(values: SettingValues, key: string, value: string | undefined): SettingValues {
-  if (values.get(key) === value) return values
-  const changed = new Map(values)
-  if (value === undefined) changed.delete(key)
-  else changed.set(detachedText(key), value)
-  checkLength(lengthOfSettings(changed))
-  return changed
-}
-
-/** As in PostgreSQL, a rollback leaves the custom settings that `undone` has added, with empty values. */
-function withCustomNames(values: SettingValues, undone: SettingValues): SettingValues {
-  if (values === undone) return values
-  const added = [...undone.keys()].filter((key) => !values.has(key) && !SETTINGS.has(key))
-  if (added.length === 0) return values
-  const all = new Map([...values, ...added.map((key) => [key, ''] as const)])
-  return lengthOfSettings(all) > limits.sqlSettingsLength ? values : all
-}
-
-export function lengthOfSettings(values: Iterable<readonly [name: string, value: string]>): number {
-  let length = 0
-  for (const [name, text] of values) length += ENTRY_LENGTH + name.length + text.length
-  return length
-}
-
-function checkLength(length: number): void {
-  if (length > limits.sqlSettingsLength)
-    throw new SqlFailure('SETTINGS_TOO_LARGE', [`${limits.sqlSettingsLength}`])
 }

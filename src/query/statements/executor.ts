@@ -70,7 +70,7 @@ import { isSchemaChange, mayRunCatalogStatement } from './changes.ts'
 import { waitsForJob } from './key-wait.ts'
 import { measure } from './measure.ts'
 import { checkNestable } from './nesting.ts'
-import type { StatementServices } from './services.ts'
+import type { ExecutionScope, StatementServices } from './services.ts'
 import { checkSession } from './session-check.ts'
 import { propertyOf } from './spec.ts'
 import { statementNote } from './statement-note.ts'
@@ -82,19 +82,6 @@ const PLANS_MAX = 32
 const SCHEMA_PLANS_MAX = 1_000
 const NOBODY: ImpersonatedUsers = new Map()
 const NO_STEP: readonly ExecutableStatement[] = []
-
-/** Whose statements an executor runs. */
-export interface ExecutionScope {
-  readonly services: StatementServices
-  readonly session: SessionState
-  readonly client: Pick<
-    SqlRequest,
-    'dialect' | 'database' | 'namespace' | 'address' | 'isRootOpen' | 'isSecure'
-  >
-  readonly options: ExecuteOptions
-  /** The session ends with its HTTP request. */
-  readonly isRequest: boolean
-}
 
 export class StatementExecutor implements SessionExecutor {
   readonly services: StatementServices

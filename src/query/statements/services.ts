@@ -1,9 +1,12 @@
 /** StatementServices: the pools and plan caches that all statements on a node share. */
 
+import type { ExecuteOptions } from '../../api/execute.ts'
+import type { SqlRequest } from '../../api/sql.ts'
 import { ReviewTimer } from '../forwarding/review-timer.ts'
 import type { QueryHost } from '../host.ts'
 import { selectPlans } from '../reads/select.ts'
 import { SqlReads } from '../scans/reads.ts'
+import type { SessionState } from '../session/session-state.ts'
 import { SqlDispatcher } from '../writes/dispatcher.ts'
 import type { WriteDeps } from '../writes/statement-part.ts'
 
@@ -17,4 +20,17 @@ export function statementServices(host: QueryHost): StatementServices {
   const selects = selectPlans(host)
   const dispatcher = new SqlDispatcher(host, reads, selects)
   return { host, reads, selects, dispatcher, reviews: new ReviewTimer(host.clock) }
+}
+
+/** Whose statements an executor runs. */
+export interface ExecutionScope {
+  readonly services: StatementServices
+  readonly session: SessionState
+  readonly client: Pick<
+    SqlRequest,
+    'dialect' | 'database' | 'namespace' | 'address' | 'isRootOpen' | 'isSecure'
+  >
+  readonly options: ExecuteOptions
+  /** The session ends with its HTTP request. */
+  readonly isRequest: boolean
 }

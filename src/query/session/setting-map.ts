@@ -1,0 +1,91 @@
+/** Setting maps: the immutable maps that hold the settings of a session, and what is read from them. */
+
+import type { Consistency } from '../../api/execute.ts'
+import { limits } from '../../protocol/limits.ts'
+import type { IntervalStyle } from '../../sql/environment.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { detachedText } from '../../sql/functions/characters.ts'
+import type { Isolation } from '../transactions/transaction.ts'
+import { LOG_MIN_DURATION, SETTINGS } from './setting-table.ts'
+
+/** The settings that differ from their defaults, by name in lower case. */
+export type SettingValues = ReadonlyMap<string, string>
+
+/** The settings that every statement asks for, and the maps that they were read from. */
+export interface CommonSettings {
+  readonly values: SettingValues
+  readonly defaults: SettingValues
+  readonly applicationName: string
+  readonly role: string | undefined
+  readonly logFromMs: number | undefined
+  readonly timeZone: string
+  readonly intervalStyle: IntervalStyle
+  readonly statementTimeoutMs: number
+  readonly idleSessionTimeoutMs: number
+  readonly isReadOnly: boolean
+  readonly isolation: Isolation
+  readonly consistency: Consistency | undefined
+}
+
+/** Each entry counts as this many characters, in addition to its name and value. */
+const ENTRY_LENGTH = 64
+
+export function commonSettings(values: SettingValues, defaults: SettingValues): CommonSettings {
+  const isolation = transactionMode(values, defaults, 'transaction_isolation')
+  return {
+    values,
+    defaults,
+    role: values.get('role'),
+    applicationName: values.get('application_name') ?? '',
+    logFromMs: values.has(LOG_MIN_DURATION) ? Number(values.get(LOG_MIN_DURATION)) : undefined,
+    timeZone: values.get('timezone') ?? 'UTC',
+    intervalStyle: (values.get('intervalstyle') ?? 'postgres') as IntervalStyle,
+    idleSessionTimeoutMs: Number(values.get('idle_session_timeout') ?? 0),
+    statementTimeoutMs: Number(values.get('statement_timeout') ?? 0),
+    isReadOnly: transactionMode(values, defaults, 'transaction_read_only') === 'on',
+    isolation: isolation === 'repeatable read' || isolation === 'serializable' ? isolation : 'read committed',
+    consistency: values.get('read_consistency') as Consistency | undefined,
+  }
+}
+
+/** A transaction keeps the defaults that it started with. */
+export function transactionMode(
+  values: SettingValues,
+  defaults: SettingValues,
+  key: string,
+): string | undefined {
+  return values.get(key) ?? defaults.get(`default_${key}`)
+}
+
+export function isTransactionMode(key: string): boolean {
+  return key.startsWith('transaction_') && SETTINGS.has(key)
+}
+
+export function withValue(values: SettingValues, key: string, value: string | undefined): SettingValues {
+  if (values.get(key) === value) return values
+  const changed = new Map(values)
+  if (value === undefined) changed.delete(key)
+  else changed.set(detachedText(key), value)
+  checkLength(lengthOfSettings(changed))
+  return changed
+}
+
+/** As in PostgreSQL, a rollback leaves the custom settings that `undone` has added, with empty values. */
+export function withCustomNames(values: SettingValues, undone: SettingValues): SettingValues {
+  if (values === undone) return values
+  const added = [...undone.keys()].filter((key) => !values.has(key) && !SETTINGS.has(key))
+  if (added.length === 0) return values
+  const all = new Map([...values, ...added.map((key) => [key, ''] as const)])
+  return lengthOfSettings(all) > limits.sqlSettingsLength ? values : all
+}
+
+export function lengthOfSettings(values: Iterable<readonly [name: string, value: string]>): number {
+  let length = 0
+  for (const [name, text] of values) length += ENTRY_LENGTH + name.length + text.length
+  return length
+}
+
+export function checkLength(length: number): void {
+  if (length > limits.sqlSettingsLength)
+    throw new SqlFailure('SETTINGS_TOO_LARGE', [`${limits.sqlSettingsLength}`])
+}
