@@ -24,6 +24,7 @@ import {
   waitsForWrite,
 } from './clients/pending.ts'
 import { isNoRepeat, refusalForSpace } from './guards/refused-growth.ts'
+import type { RemovalGuard } from './members/removal-guard.ts'
 import type { Replica } from './replica.ts'
 import type { GroupOptions, MetaReplica } from './replica-options.ts'
 import { CatalogHold } from './shards/catalog-hold.ts'
@@ -41,8 +42,14 @@ export class Dispatcher {
   readonly #replica: Replica
   readonly #options: Pick<GroupOptions, 'group' | 'clock' | 'engine' | 'engineLevelMax'>
 
-  constructor(supervisor: Supervisor, options: GroupOptions, meta: MetaReplica | null) {
-    this.hold = meta === null ? null : new CatalogHold(meta.sharding, options.engine.sharding, options.clock)
+  constructor(
+    supervisor: Supervisor,
+    options: GroupOptions,
+    meta: MetaReplica | null,
+    removal: RemovalGuard,
+  ) {
+    this.hold =
+      meta === null ? null : new CatalogHold(meta.sharding, options.engine.sharding, removal, options.clock)
     this.#deliveries = meta === null ? null : new DeliveryWait(meta.sharding, options.engine, options.clock)
     this.#supervisor = supervisor
     this.#replica = supervisor.replica

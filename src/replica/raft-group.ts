@@ -56,6 +56,7 @@ import { groupStatus } from './group-status.ts'
 import { olderBinaryError } from './leader/cluster-version.ts'
 import { LeaderJobRunner } from './leader/job-runner.ts'
 import { AdminService } from './members/admin-service.ts'
+import { RemovalGuard, removalRefusal } from './members/removal-guard.ts'
 import { randomKeyPosition } from './random-key.ts'
 import type { Replica } from './replica.ts'
 import { ReplicaLoop } from './replica-loop.ts'
@@ -89,6 +90,8 @@ export class RaftGroup implements Group {
   readonly #effects: EffectsHub
   readonly #early: EarlyCommands
   readonly #admin: AdminService
+  /** All groups of a node share that of the meta group. */
+  readonly #removal: RemovalGuard
   readonly #jobs = new LeaderJobRunner(this)
   /** Both are null until start(). */
   #supervisor: Supervisor | null = null
@@ -115,6 +118,7 @@ export class RaftGroup implements Group {
     this.#options = { ...options, self, transport }
     this.#meta = meta
     if (meta !== null) meta.#shards = [...meta.#shards, this].sort((a, b) => a.id - b.id)
+    this.#removal = meta === null ? this.#makeRemovalGuard() : meta.#removal
     this.#effects = new EffectsHub(engine)
     this.#early = new EarlyCommands(clock, timing.holdMs, whyNotReady)
     this.#admin = new AdminService({
@@ -124,6 +128,22 @@ export class RaftGroup implements Group {
       send: (to, payload) => transport.send(to, 'control', FrameType.admin, group, [payload]),
       reply: (to, payload) => transport.send(to, 'control', FrameType.adminReply, group, [payload]),
       perform: (request, done) => this.#supervisor?.perform(request, done),
+    })
+  }
+
+  #makeRemovalGuard(): RemovalGuard {
+    const { clock, logger } = this.#options
+    return new RemovalGuard({
+      clock,
+      readMeta: (done) =>
+        this.readBarrier(this.ownReadOptions('linearizable'), (error) => done(error === null)),
+      hasAppliedRemoval: () => this.cluster.isRemoved === true,
+      hearsMetaQuorum: () => this.replica?.reachability.isHeard() === true,
+      onRefused: () =>
+        logger.warn(
+          'This node was removed from the cluster. Stop it; it can rejoin only with an empty data directory',
+          { event: 'node_removed' },
+        ),
     })
   }
 
@@ -320,6 +340,8 @@ export class RaftGroup implements Group {
         reportMove: (move, done) => this.#admin.request(move, done),
         onTick: (nowMs) => {
           this.#checkReplay?.()
+          if (meta === null && (this.placement.shards.length > 0 || this.#removal.isRefused))
+            this.#removal.tick(nowMs)
           this.#dispatcher?.tick(nowMs)
           this.#jobs.tick(nowMs)
           start.onTick(nowMs)
@@ -330,7 +352,7 @@ export class RaftGroup implements Group {
       return this.#options.onFatal(error)
     }
     this.#placement = this.placementOf(start)
-    this.#dispatcher = new Dispatcher(this.#supervisor, this.#options, meta)
+    this.#dispatcher = new Dispatcher(this.#supervisor, this.#options, meta, this.#removal)
     this.#supervisor.start()
     this.#effects.reset()
     onStarted()
@@ -375,9 +397,10 @@ export class RaftGroup implements Group {
 
   /** Returns the replica that sent a node's frame, and its payload; null if it is not for this replica (M25). */
   unwrap(node: PeerInfo, frame: Buffer): readonly [from: PeerInfo, payload: Buffer] | null {
-    return this.#shardTransport === null
-      ? [node, frame]
-      : this.#shardTransport.receive(node, frame, this.placement.shards[this.id - 1])
+    if (this.#shardTransport === null) return [node, frame]
+    // M27: its vote could give a quorum to a removed node that cannot reach any member.
+    if (this.#removal.isRefused) return null
+    return this.#shardTransport.receive(node, frame, this.placement.shards[this.id - 1])
   }
 
   onFrame(from: PeerInfo, type: FrameType, payload: Buffer): void {
@@ -413,9 +436,13 @@ export class RaftGroup implements Group {
   admit(peer: PeerInfo): string | null {
     if (this.replica === null) return null
     const { configuration } = this.replica
-    if (configuration.removed.includes(peer.peerId))
-      return `${peer.name} was removed from the cluster and can rejoin only with an empty data directory`
+    if (configuration.removed.includes(peer.peerId)) return removalRefusal(peer.name)
     return configuration.contains(peer.peerId) ? olderBinaryError(peer, this.state.engineLevel) : null
+  }
+
+  /** The node at a member's address has refused this one. */
+  onRefusedByPeer(reason: string): void {
+    if (reason === removalRefusal(this.self.name)) this.#removal.refused()
   }
 
   admin(request: AdminRequest, done: (error: string | null) => void): void {
@@ -475,6 +502,7 @@ export class RaftGroup implements Group {
       space,
       nowMs,
       leaving,
+      isRefused: this.#removal.isRefused,
       groups: this.statuses(),
       shardMap,
     })

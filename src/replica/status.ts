@@ -36,6 +36,8 @@ export interface StatusSources extends CounterSources {
   readonly timing: Timing
   readonly nowMs: number
   readonly leaving: boolean
+  /** A member has refused this node as removed. */
+  readonly isRefused: boolean
   readonly shardMap: ShardMap
   readonly groups: readonly GroupStatus[]
 }
@@ -140,7 +142,7 @@ function healthChecks(sources: StatusSources): HealthCheck[] {
     ),
     check(
       'member',
-      !configuration.contains(identity.self.peerId),
+      sources.isRefused || !configuration.contains(identity.self.peerId),
       'this node is not a member of the cluster',
     ),
     check('leader', core.leader === 0, 'no leader is known'),

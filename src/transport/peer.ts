@@ -19,6 +19,8 @@ export class Peer {
   info: PeerInfo
   /** Monotonic ms. */
   heardMs: number
+  /** When the node last had no reason to refuse it. */
+  admittedMs: number
   /** The host from which it last dialled this node; '' if it never has. */
   cameFrom = ''
   /** The lanes on which this node has reached the peer by dialling. There, frames use only the dialled link. */
@@ -42,6 +44,7 @@ export class Peer {
     this.peerId = info.peerId
     this.info = info
     this.heardMs = nowMs
+    this.admittedMs = nowMs
   }
 
   /**

@@ -52,6 +52,8 @@ export const timing = {
   repeatAfterMs: 50,
   /** They do so for at most this long, which delays the failover if the node's machine dies meanwhile. */
   repeatMs: 5_000,
+  /** A connected peer is refused after it has not been admitted for this long, in which it can get its last answers. */
+  dismissAfterMs: 1_000,
   /** The same refusal of the same host is reported once in this time. */
   refusalQuietMs: 10_000,
   /** A disconnected peer that this node does not dial is forgotten after this time. */

@@ -401,6 +401,8 @@ class NodeTransport implements Transport, PeerLinkOwner {
 
   linkRefused(link: PeerLink, reason: string, byPeer: boolean): void {
     this.#refusals.refused(link.remote, byPeer ? `refused by the peer: ${reason}` : reason)
+    // Anyone can connect to this node and claim anything.
+    if (byPeer && link.side === 'dialled' && !this.#isClosed) this.#options.handlers.onRefusedByPeer?.(reason)
   }
 
   linkClosed(link: PeerLink): void {
@@ -431,6 +433,14 @@ class NodeTransport implements Transport, PeerLinkOwner {
     return !this.isConnected(peerId) && nowMs - peer.heardMs > timing.redialMs
   }
 
+  /** A peer may have been removed since its handshake, or this node may have replayed the removal only since. */
+  #checkAdmission(peer: Peer, nowMs: number): void {
+    const reason = peer.links.size === 0 ? null : (this.#options.admit?.(peer.info) ?? null)
+    if (reason === null) peer.admittedMs = nowMs
+    else if (nowMs - peer.admittedMs >= timing.dismissAfterMs)
+      for (const link of [...peer.links]) link.refuse(reason)
+  }
+
   readonly #tick = (): void => {
     const nowMs = this.#options.clock.monotonicMs()
     const hasStalled = nowMs - this.#tickMs > timing.tickMs + timing.stalledMs
@@ -450,6 +460,7 @@ class NodeTransport implements Transport, PeerLinkOwner {
     )
     if (!hasStalled && this.#targets.forgetLost(nowMs)) this.#noteDialled()
     for (const peer of this.#peers.values()) {
+      this.#checkAdmission(peer, nowMs)
       if (peer.links.size > 0 || nowMs - peer.heardMs < timing.forgetPeerMs) continue
       if (this.#targets.hostsOf(peer.info.name).length === 0) this.#peers.delete(peer.peerId)
     }

@@ -100,6 +100,8 @@ export interface TransportHandlers {
    * After the transport refused someone: why, for the log (wrong secret, other cluster, old incarnation…).
    */
   onRefused(remote: string, reason: string): void
+  /** The node at a dialled address has refused this one. Unless the link was up, it is not authenticated. */
+  onRefusedByPeer?(reason: string): void
 }
 
 export interface ConnectedPeer {
@@ -212,6 +214,9 @@ export interface TransportOptions {
   /** Longest silence on a control connection before it is given up; default: controlSilentMs of timing.ts. */
   readonly silentMs?: number
   readonly handlers: TransportHandlers
-  /** An additional check by the node. Returns why the peer is refused (say, it was removed), or null. */
+  /**
+   * An additional check by the node. Returns why the peer is refused (say, it was removed), or null.
+   * Peers that are connected are checked again from time to time.
+   */
   readonly admit?: (peer: PeerInfo) => string | null
 }

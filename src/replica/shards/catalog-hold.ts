@@ -1,13 +1,16 @@
 /**
  * Catalog hold (M10): the gateway's queue in front of a shard. A command waits here until the shard's replica has every
  * record that the node's meta replica had when the command arrived. Commands leave in the order of their arrival.
+ * They also wait while the node does not know whether it is still a member (M27).
  */
+
 import type { ExecuteDone, Session } from '../../api/execute.ts'
 import type { ShardingView } from '../../engine/shards/sharding.ts'
 import type { Clock } from '../../lib/clock.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import { limits } from '../../protocol/limits.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
+import { REMOVED, type RemovalGuard } from '../members/removal-guard.ts'
 
 type Catalog = Pick<ShardingView, 'version' | 'onChange'>
 
@@ -25,6 +28,7 @@ export interface HeldCommand {
 export class CatalogHold {
   readonly #meta: Catalog
   readonly #shard: Catalog
+  readonly #removal: RemovalGuard
   /** The catalog version that each command waits for, in the order of arrival. */
   readonly #held = new Map<HeldCommand, number>()
   /** The number of held writes of each session. */
@@ -32,8 +36,9 @@ export class CatalogHold {
   readonly #stopListening: () => void
   #bytes = 0
 
-  constructor(meta: Catalog, shard: Catalog, clock: Pick<Clock, 'defer'>) {
+  constructor(meta: Catalog, shard: Catalog, removal: RemovalGuard, clock: Pick<Clock, 'defer'>) {
     this.#meta = meta
+    this.#removal = removal
     this.#shard = shard
     const onChange = (): void => {
       if (this.#held.size > 0) clock.defer(() => this.#release())
@@ -44,7 +49,9 @@ export class CatalogHold {
 
   /** Whether a command that arrives now may bypass the queue. */
   isOpen(isStaleRead: boolean): boolean {
-    return isStaleRead ? this.#canServe(0) : this.#held.size === 0 && this.#canServe(this.#meta.version)
+    if (this.#removal.isRemoved) return false
+    if (isStaleRead) return this.#canServe(0)
+    return this.#held.size === 0 && this.#canServe(this.#meta.version) && this.#removal.mayServe()
   }
 
   hasWriteOf(session: Session): boolean {
@@ -52,8 +59,9 @@ export class CatalogHold {
   }
 
   take(command: HeldCommand): void {
+    if (this.#removal.isRemoved) return this.#refuse(command, 'NOT_READY')
     if (this.#held.size >= limits.pendingReads || this.#bytes >= limits.originBytes)
-      return refuse(command, 'OVERLOADED')
+      return this.#refuse(command, 'OVERLOADED')
     this.#held.set(command, this.#meta.version)
     this.#count(command, 1)
   }
@@ -61,8 +69,9 @@ export class CatalogHold {
   /** Without a quorum, commands fail as they would in the replica (R15). */
   tick(nowMs: number, hasQuorum: () => boolean): void {
     if (this.#held.size === 0) return
+    if (this.#removal.isRemoved) return this.#refuseUntil(Number.POSITIVE_INFINITY, 'NOT_READY')
     this.#release()
-    if (hasQuorum()) this.#refuseUntil(nowMs, 'BEHIND')
+    if (hasQuorum()) this.#refuseUntil(nowMs, this.#removal.mayServe() ? 'BEHIND' : 'NOT_READY')
     else this.#refuseUntil(Number.POSITIVE_INFINITY, 'NO_QUORUM')
   }
 
@@ -78,6 +87,7 @@ export class CatalogHold {
   }
 
   #release(): void {
+    if (this.#removal.isRemoved || !this.#removal.mayServe()) return
     for (const [command, version] of this.#held) {
       if (!this.#canServe(version)) return
       this.#remove(command)
@@ -88,7 +98,17 @@ export class CatalogHold {
   #refuseUntil(untilMs: number, error: ErrorCode): void {
     const due = [...this.#held.keys()].filter(({ deadlineMs }) => deadlineMs <= untilMs)
     for (const command of due) this.#remove(command)
-    for (const command of due) refuse(command, error)
+    for (const command of due) this.#refuse(command, error)
+  }
+
+  #refuse({ done }: HeldCommand, error: ErrorCode): void {
+    const details: Partial<Record<ErrorCode, string>> = {
+      BEHIND: 'the shard and the meta group have different catalogs here',
+      NOT_READY: this.#removal.isRemoved
+        ? REMOVED
+        : 'the meta group has not confirmed that this node is a member',
+    }
+    done({ reply: errorCodeReply(error, details[error]), error })
   }
 
   #remove(command: HeldCommand): void {
@@ -103,9 +123,4 @@ export class CatalogHold {
     if (writes === 0) this.#writes.delete(writer)
     else this.#writes.set(writer, writes)
   }
-}
-
-function refuse({ done }: HeldCommand, error: ErrorCode): void {
-  const detail = error === 'BEHIND' ? 'the shard and the meta group have different catalogs here' : undefined
-  done({ reply: errorCodeReply(error, detail), error })
 }
