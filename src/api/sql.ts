@@ -27,6 +27,8 @@ export interface RowSink {
   readonly isOver?: boolean
   /** It passes its rows on at once, so their bytes are not charged to the query. */
   readonly isStreaming?: boolean
+  /** Its rows go to another statement, not to a client, so the values of reg types stay OIDs. */
+  readonly isInternal?: boolean
   /** `row` is reused for the next row. Returns the bytes that the row now takes, which are charged to the query. */
   add(row: readonly Value[]): number
   /** Its rows will not be sent, because their transaction starts again. */

@@ -116,13 +116,13 @@ function zeroOf(type: SqlType): Value {
   return ['oid', 'smallint', 'int', 'real'].includes(type.kind) ? 0 : null
 }
 
-/** Wraps the sink of a result, if it has columns of reg types, so that it receives names in place of their OIDs. */
+/** Wraps a client's sink, if its result has columns of reg types, so that it receives names in place of their OIDs. */
 export function withObjectNames(
   sink: RowSink,
   columns: readonly ResultColumn[],
   reader: CatalogReader,
 ): Pick<RowSink, 'add'> {
-  if (columns.every(({ type }) => withNamesForOids(type) === type)) return sink
+  if (sink.isInternal || columns.every(({ type }) => withNamesForOids(type) === type)) return sink
   const lookup = new SchemaLookup(new CatalogObjects(reader))
   const named = (value: Value, at: number): Value =>
     objectNames(lookup, (columns[at] as ResultColumn).type, value)

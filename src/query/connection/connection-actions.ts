@@ -148,7 +148,7 @@ function evaluate(
   }
   const query = innerStatement(`SELECT ${expressions.join(', ')}`, [])
   state
-    .executor(control, () => ({ add }))
+    .executor(control, () => ({ add, isInternal: true }))
     .execute([{ ...query, isInternal: true }], (outcome) => {
       if (outcome.kind === 'error')
         return outcome.needsTransaction ? retryInTransaction() : fail(reportOf(outcome.error))

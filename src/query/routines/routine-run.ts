@@ -304,7 +304,7 @@ export class RoutineRun {
     const open = (): RowSink => {
       rows = []
       bytes = 0
-      return { add }
+      return { add, isInternal: true }
     }
     const { kind } = statement.statement
     const mayCommit = (kind === 'do' || kind === 'call') && this.executor.endTransaction !== null

@@ -91,6 +91,7 @@ export class InsertSelectFinder implements InputFinder {
 
 /** Collects a query's rows for insertion. Rows beyond the limit of one statement are only counted. */
 class InsertRowSink implements RowSink {
+  readonly isInternal = true
   readonly #columns: readonly Evaluate[]
   readonly #context: StatementContext
   readonly #limit: RowLimitName

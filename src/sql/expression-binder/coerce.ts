@@ -284,7 +284,9 @@ function castOfName(
     if (named !== expression) return coerceInPostgres(named, type, how, at, inputs)
   }
   const toReg = regVariant(type) !== null
-  if (toReg === (regVariant(from) !== null) || !canCast(from, type, how)) return null
+  // A parameter for a reg type is described as text, so it must be assignable from that.
+  const context = toReg && how === 'assignment' && expression.kind === 'value' ? 'explicit' : how
+  if (toReg === (regVariant(from) !== null) || !canCast(from, type, context)) return null
   const other = toReg ? from : type
   const { kind } = other.kind === 'array' ? other.element : other
   if (kind !== 'text' && kind !== 'unknown') return null

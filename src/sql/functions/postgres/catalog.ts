@@ -58,9 +58,16 @@ function catalogFunction<Args extends readonly (Value | undefined)[]>(
   )
 }
 
+/** The input function of a reg type, or of an array of one. It takes text, or an array of text. */
 function oidsNamed(lookup: CatalogLookup, variant: TypeVariant, value: Value): Value {
   if (Array.isArray(value)) return value.map((item) => oidsNamed(lookup, variant, item))
   return value === null ? null : lookup.oidNamed(variant, value as string)
+}
+
+/** The same for a function that reads such a value from within another. It is charged like a cast. */
+export function readObjectNames(context: StatementContext, variant: TypeVariant, value: Value): Value {
+  context.spend?.(STEPS.call * (Array.isArray(value) ? value.length : 1))
+  return oidsNamed(lookupOf(context), variant, value)
 }
 
 /** Errors about a missing relation, schema, type, role or function, and about an overloaded name. */

@@ -7,6 +7,7 @@ import { gatewayOf } from '../../expression/gateway-state.ts'
 import { checkParsedLength, unquote } from '../../types/json-tree.ts'
 import { jsonbOf } from '../../types/jsonb.ts'
 import { mapElements, multidimensional } from '../../types/postgres/array-text.ts'
+import { regVariant, withNamesForOids } from '../../types/postgres/builtin-types.ts'
 import { isAnyRecord } from '../../types/postgres/cast-rules.ts'
 import { postgresCast } from '../../types/postgres/cast-value.ts'
 import { type RowType, type SqlType, UNKNOWN } from '../../types/sql-type.ts'
@@ -15,6 +16,7 @@ import { type CompileCall, define, type FunctionSignature, type SqlFunction, sig
 import { type JsonSpan, jsonKind, membersOf, rootSpan } from '../json-text.ts'
 import { defineSet, type SetCall, type SetFunction, type SetRows, type Spend } from '../set-function.ts'
 import { Elements } from './arrays.ts'
+import { readObjectNames } from './catalog.ts'
 import { checkDomains } from './domains.ts'
 import { membersIn } from './json-sets.ts'
 import { type JsonKind, type JsonValue, sqlTextOf, textOfJson } from './json-values.ts'
@@ -57,7 +59,10 @@ function fieldValue(conversion: Conversion, part: JsonSpan, type: SqlType, base:
   if (type.kind === 'record' && kind !== 'string') return recordOf(conversion, part, type.fields, base)
   if (type.kind !== 'array' || kind === 'string') {
     const settings = { timeZone, intervalStyle, isExplicit: false, clock: context.clock }
-    return postgresCast(sqlTextOf(text, part), UNKNOWN, type, settings)
+    const variant = regVariant(type)
+    const read = variant === null ? type : withNamesForOids(type)
+    const value = postgresCast(sqlTextOf(text, part), UNKNOWN, read, settings)
+    return variant === null ? value : readObjectNames(context, variant, value)
   }
   if (kind !== 'array') throw new SqlFailure('MALFORMED_LITERAL', ['array', kind])
   const elements = new Elements(type)
