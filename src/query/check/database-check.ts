@@ -11,7 +11,7 @@ import { META_GROUP } from '../../protocol/shards.ts'
 import { permanentSchema } from '../../sql/ddl/permanent-schema.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import { isTable, type TableDefinition } from '../../sql/schema/definition.ts'
-import type { ViewDefinition } from '../../sql/schema/objects.ts'
+import type { DomainDefinition, ViewDefinition } from '../../sql/schema/objects.ts'
 import { type RunnerOf, type StatementCall, storedRelationOf } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import type { CheckProgress, QueryHost } from '../host.ts'
@@ -22,6 +22,7 @@ import type { ReadDeps, SqlReadOutcome, SqlReads } from '../scans/reads.ts'
 import { callShard, type ShardCall } from '../shards/shard-call.ts'
 import { ROW_COUNTS, ShardFacts } from '../shards/shard-facts.ts'
 import { columnsOf } from '../system/small-answer.ts'
+import { outdatedInDomain, outdatedInTable } from './padding-check.ts'
 import { type DatabaseProblem, objectName } from './problems.ts'
 import { TableCheck } from './table-check.ts'
 import { checkView } from './view-check.ts'
@@ -62,12 +63,14 @@ export function tableCheckCall(
         { ...caller, actor },
         null,
         (state, ready) => {
-          const { tables, stampMs } = host.group.state
+          const { tables, stampMs, engineLevel: clusterVersion } = host.group.state
           // A rewrite changes the id, but tables have an OID only from cluster version 12 on.
           const table =
             oid === undefined ? tables.definitions.tableById(id) : tables.definitions.tableByOid(oid)
           const context = new GatewayContext(host, actor.user)
-          checked = table && new TableCheck(table, { state, ready, tables, stampMs, sharding }, context)
+          checked =
+            table &&
+            new TableCheck(table, { state, ready, tables, stampMs, sharding, clusterVersion }, context)
           return checked ?? FINISHED
         },
         (outcome) => {
@@ -100,7 +103,7 @@ class DatabaseCheck implements CheckProgress {
   readonly #sink: RowSink
   readonly #memory: QueryMemory
   /** The next one is last. */
-  #left: (TableDefinition | ViewDefinition)[] = []
+  #left: (TableDefinition | ViewDefinition | DomainDefinition)[] = []
   readonly #node: string
   /** The rows checked so far in the current table and group. */
   #progress: (() => number) | null = null
@@ -122,13 +125,16 @@ class DatabaseCheck implements CheckProgress {
     return this.#earlierRows + (this.#progress?.() ?? 0)
   }
 
-  /** A null `name` stands for all tables and views. */
+  /** A null `name` stands for all tables, views and domains. */
   start(name: QualifiedName | null, shards: ShardFacts): void {
     this.#continueAfter(() => {
       const definitions = permanentSchema(this.#call.definitions)
       const tables = name === null ? definitions.tables : [storedRelationOf(this.#call, name)]
-      const views = name === null ? definitions.objects.filter((object) => object.kind === 'view') : []
-      this.#left = [...tables, ...views].reverse()
+      const objects = name === null ? definitions.objects : []
+      this.#left = [
+        ...tables,
+        ...objects.filter((object) => object.kind === 'view' || object.kind === 'domain'),
+      ].reverse()
       for (const { id } of tables) this.totalRows += shards.rowsOf(id) ?? 0
       this.#host.checks.add(this)
     })
@@ -146,8 +152,8 @@ class DatabaseCheck implements CheckProgress {
       return this.#end({ kind: 'result', result })
     }
     this.object = objectName(next)
-    if (isTable(next)) this.#checkTable(next, META_GROUP, [])
-    else this.#checkView(next)
+    if (isTable(next)) this.#checkTable(next, META_GROUP, outdatedInTable(next, this.#call.definitions))
+    else this.#checkObject(next)
   }
 
   /** Checks the table in `group`, and then in the following ones. `found` collects the problems. */
@@ -175,18 +181,23 @@ class DatabaseCheck implements CheckProgress {
     )
   }
 
-  #checkView({ oid }: ViewDefinition): void {
-    let found: DatabaseProblem | null = null
+  #checkObject({ oid }: ViewDefinition | DomainDefinition): void {
+    let found: readonly (DatabaseProblem | null)[] = []
     const step = (): 'done' => {
       const { definitions } = this.#host.group.state.tables
-      const view = definitions.objectByOid(oid)
-      if (view?.kind === 'view') found = checkView(view, definitions, this.#call.environment)
+      const object = definitions.objectByOid(oid)
+      if (object?.kind === 'view') found = [checkView(object, definitions, this.#call.environment)]
+      if (object?.kind === 'domain') found = outdatedInDomain(object)
       return 'done'
     }
     this.#reads.run(
       this.#call,
       () => ({ step }),
-      (outcome) => this.#report(outcome, found === null ? [] : [found]),
+      (outcome) =>
+        this.#report(
+          outcome,
+          found.filter((problem) => problem !== null),
+        ),
     )
   }
 

@@ -1,7 +1,13 @@
 /** The problems that the database check reports, each with its description and remedy. */
 
 import { printName } from '../../sql/names/print-name.ts'
-import { foreignKeysOf, type IndexDefinition, type TableDefinition } from '../../sql/schema/definition.ts'
+import {
+  type ColumnDefinition,
+  foreignKeysOf,
+  type IndexDefinition,
+  type TableDefinition,
+} from '../../sql/schema/definition.ts'
+import { hiddenColumnsOf } from '../../sql/schema/gateway-expressions.ts'
 import { servesKey } from '../../sql/schema/key-indexes.ts'
 
 export interface DatabaseProblem {
@@ -15,6 +21,8 @@ export interface DatabaseProblem {
     | 'not_null'
     | 'row_count'
     | 'view'
+    | 'outdated_expression'
+    | 'outdated_value'
     | 'wrong_group'
   readonly problem: string
   readonly remedy: string
@@ -98,6 +106,30 @@ export function brokenView(reason: string): DatabaseProblem {
     kind: 'view',
     problem: `The view no longer works: ${reason}`,
     remedy: 'Drop the view, or give it a valid query with CREATE OR REPLACE VIEW.',
+  }
+}
+
+/** `what` names a definition that an earlier release has bound (expression-binder/padding.ts). */
+export function outdatedExpression(what: string, remedy: string): DatabaseProblem {
+  return {
+    kind: 'outdated_expression',
+    problem: `LIKE treats a NULL char(n) as an empty string in ${what}, which an earlier release has created`,
+    remedy,
+  }
+}
+
+export function outdatedIndex(table: TableDefinition, index: IndexDefinition): DatabaseProblem {
+  return outdatedExpression(indexText(table, index), missingEntries(table, index).remedy)
+}
+
+export function outdatedValues(table: TableDefinition, { id, name }: ColumnDefinition): DatabaseProblem {
+  const index = table.indexes.find((each) => hiddenColumnsOf(table, each).some((column) => column.id === id))
+  return {
+    kind: 'outdated_value',
+    problem: `Rows have an outdated value in ${index ? indexText(table, index) : `the generated column ${printName(name)}`}`,
+    remedy: index
+      ? `Rebuild the index: run REINDEX INDEX ${printName(index.name)}.`
+      : `Compute the column again: update the table with SET ${printName(name)} = DEFAULT.`,
   }
 }
 

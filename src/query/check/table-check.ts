@@ -17,6 +17,7 @@ import { must } from '../../lib/assert.ts'
 import { type ByteString, toByteString } from '../../lib/bytes.ts'
 import type { Slice } from '../../lib/slice.ts'
 import { type GroupIdentity, groupOfOwner, META_GROUP } from '../../protocol/shards.ts'
+import { POSTGRES } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/executor/operators/operator-run.ts'
 import { StoredRow, seqOf } from '../../sql/rows/row-codec.ts'
@@ -43,6 +44,7 @@ import type { ReadableState } from '../scans/keyspace-guard.ts'
 import type { QueryExecution } from '../scans/query-task.ts'
 import { RangeScan } from '../scans/range-scan.ts'
 import { EntryChecksums } from './entry-checksums.ts'
+import { type RecomputedColumn, recomputedColumns } from './padding-check.ts'
 import * as problems from './problems.ts'
 
 /** A batch ends at this many lookups and violations. Their keys have a few KiB at most. */
@@ -74,6 +76,7 @@ export interface CheckedSnapshot {
   /** They match `state` only until the constructor returns. */
   readonly tables: TablesView
   readonly stampMs: number
+  readonly clusterVersion: number
   readonly sharding: GroupIdentity
 }
 
@@ -88,6 +91,7 @@ export class TableCheck implements QueryExecution {
   readonly #identity: GroupIdentity
   readonly #shape: TableShape
   readonly #links: KeyLink[] = []
+  readonly #recomputed: readonly RecomputedColumn[]
   readonly #storedCount: number
   readonly #expiredSeq: number
   readonly #row: StoredRow
@@ -105,7 +109,7 @@ export class TableCheck implements QueryExecution {
 
   constructor(
     definition: TableDefinition,
-    { state, ready, tables, stampMs, sharding }: CheckedSnapshot,
+    { state, ready, tables, stampMs, sharding, clusterVersion }: CheckedSnapshot,
     context: GatewayContext,
   ) {
     const { indexes, checks } = definition
@@ -119,6 +123,8 @@ export class TableCheck implements QueryExecution {
     this.#identity = sharding
     this.#context = context
     this.#shape = shapeOf(table)
+    const environment = { ...POSTGRES, clusterVersion }
+    this.#recomputed = recomputedColumns(table, { definitions: tables.definitions, environment })
     this.#storedCount = tables.rowsOf(table.id)
     this.#expiredSeq = tables.expiredSeq(table, stampMs)
     this.#row = new StoredRow(context.meter)
@@ -228,6 +234,9 @@ export class TableCheck implements QueryExecution {
     for (const check of checks)
       if (!this.#attempt(() => passesCheck(values, check, this.#context)))
         report(problems.failedCheck(check.name))
+    for (const { column, isCurrent } of this.#recomputed)
+      if (!this.#attempt(() => isCurrent(values, this.#context)))
+        report(problems.outdatedValues(table, column))
     for (const link of this.#links) {
       const key = this.#attempt(() => link.parentKeyOf(values, this.#ownerOf(row)))
       if (key === undefined) report(problems.orphans(link.key.name, link.parent))

@@ -11,6 +11,7 @@ import { bind } from '../expression-binder/bind.ts'
 import { coerce } from '../expression-binder/coerce.ts'
 import { hoist, rewriteExpression } from '../expression-binder/hoist.ts'
 import { inputsOf, type StatementInputs } from '../expression-binder/inputs.ts'
+import { withCurrentPadding } from '../expression-binder/padding.ts'
 import { emptyScope } from '../expression-binder/scope.ts'
 import { SEQUENCE } from '../functions/postgres/sequence-numbers.ts'
 import { parseExpressionText } from '../parser/name-text.ts'
@@ -20,6 +21,7 @@ import { CHARACTER_COST } from '../printer/deparse/bound-text.ts'
 import type { Definitions, IndexDefinition, TableDefinition } from '../schema/definition.ts'
 import type { GatewayExpression, StoredExpression } from '../schema/definition-parts.ts'
 import { declaredIndex, isGateway, type StoredGatewayExpression } from '../schema/gateway-expressions.ts'
+import { indexExpressions } from '../schema/index-keys.ts'
 import { DEFAULT_NAMESPACE, databaseOf } from '../schema/namespace-names.ts'
 import { ROOT_AUTHOR } from '../schema/objects.ts'
 import { currentType } from '../schema/user-types.ts'
@@ -177,13 +179,15 @@ export function boundIndex(
   around: Surroundings,
 ): IndexDefinition {
   const index = declaredIndex(table, stored)
-  if (index === stored) return index
+  if (indexExpressions(index).length === 0) return index
+  const bound = (each: StoredExpression): StoredExpression =>
+    isGateway(each) ? bindStored(each, around) : withCurrentPadding(each)
   const keys = index.keys?.map((key) =>
-    key.expression ? { ...key, expression: bindStored(key.expression, around) } : key,
+    key.expression ? { ...key, expression: bound(key.expression) } : key,
   )
   return {
     ...index,
     ...(keys && { keys }),
-    ...(index.predicate && { predicate: bindStored(index.predicate, around) }),
+    ...(index.predicate && { predicate: bound(index.predicate) }),
   }
 }

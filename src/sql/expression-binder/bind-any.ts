@@ -11,7 +11,7 @@ import { withoutModifiers } from '../types/postgres/cast-rules.ts'
 import { BOOLEAN, type SqlType, UNKNOWN } from '../types/sql-type.ts'
 import { isList, type Value } from '../types/value.ts'
 import { compare, comparisonNumbers, negated } from './bind-comparison.ts'
-import { matchedText, REGEX_OPERATOR } from './bind-pattern.ts'
+import { matchedText, REGEX_OPERATOR, refuseBytes } from './bind-pattern.ts'
 import { callNumber, callOperator, coerceForComparison } from './call.ts'
 import { coerce, condition } from './coerce.ts'
 import { assume, type StatementInputs } from './inputs.ts'
@@ -65,6 +65,7 @@ function bindOperator(
   const { inputs } = binder.scope
   const comparison = comparisonNumbers.get(operator)
   const [, not, like] = /^(not )?(i?like)$/.exec(operator) ?? []
+  if (like !== undefined) refuseBytes(value, at, inputs)
   let test: Expression
   if (comparison !== undefined) test = compare(binder, comparison, value, element, at)
   else if (like !== undefined)

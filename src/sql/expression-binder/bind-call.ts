@@ -201,7 +201,7 @@ function bindNullIf(bound: readonly Expression[], at: number, inputs: StatementI
   const call: Expression = {
     kind: 'call',
     type,
-    function: must(functionsNamed('nullif', 'postgres')[0], 'NULLIF').number,
+    function: FUNCTION.nullIf,
     args: operands,
     at,
   }

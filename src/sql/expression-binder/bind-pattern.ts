@@ -7,6 +7,7 @@ import type { ExpressionSyntax } from '../parser/query-syntax.ts'
 import { negativeForm } from './bind-comparison.ts'
 import { callNumber, callOperator } from './call.ts'
 import { isArrayParameter, type StatementInputs } from './inputs.ts'
+import { withPadding } from './padding.ts'
 import type { Binder } from './scope.ts'
 
 export function bindLike(
@@ -26,10 +27,8 @@ export function bindLike(
     const regex = callOperator('similar_to_escape', pattern, at, inputs)
     return callOperator(isNegated ? '!~' : '~', [text, regex], at, inputs)
   }
-  const isPostgres = inputs.environment.dialect === 'postgres'
-  if (isPostgres && text.type.kind === 'bytes')
-    throw new SqlFailure('NOT_SUPPORTED', ['LIKE on bytea', 'use position() or substring()'], at)
-  const isRewritten = isPostgres && pattern.length > 1
+  refuseBytes(text, at, inputs)
+  const isRewritten = inputs.environment.dialect === 'postgres' && pattern.length > 1
   const args = isRewritten ? [callOperator('like_escape', pattern, at, inputs)] : pattern
   const found = callNumber(FUNCTION[operator], [text, ...args], at, inputs)
   return isNegated ? negativeForm(found, binder) : found
@@ -37,9 +36,13 @@ export function bindLike(
 
 export const REGEX_OPERATOR = /^!?~\*?$/
 
-/** A pattern sees the padding of CHAR(n), which other functions do not. concat() restores it. */
+/** The left operand of a pattern operator. */
 export function matchedText(text: Expression, inputs: StatementInputs): Expression {
-  const isPadded =
-    text.type.kind === 'text' && text.type.variant === 'bpchar' && inputs.environment.dialect === 'postgres'
-  return isPadded ? callOperator('concat', [text], -1, inputs) : text
+  return inputs.environment.dialect === 'postgres' ? withPadding(text) : text
+}
+
+/** Throws SqlFailure for the operand of LIKE or ILIKE that only PostgreSQL accepts. */
+export function refuseBytes({ type }: Expression, at: number, inputs: StatementInputs): void {
+  if (inputs.environment.dialect === 'postgres' && type.kind === 'bytes')
+    throw new SqlFailure('NOT_SUPPORTED', ['LIKE on bytea', 'use position() or substring()'], at)
 }

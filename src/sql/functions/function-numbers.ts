@@ -17,6 +17,7 @@ export const FUNCTION = {
   ilike: 14,
   array: 15,
   coalesce: 16,
+  nullIf: 17,
   castWhole: 19,
   equal: 20,
   notEqual: 21,
@@ -57,6 +58,8 @@ export const FUNCTION = {
   domainCheck: 3600,
   /** The same for a domain whose constraints call routines. */
   waitingDomainCheck: 904,
+  /** That of the `postgres` dialect, for a fixed time zone. */
+  concat: 1700,
   nameToOid: 1950,
   oidToName: 1951,
   toTsvector: 4302,

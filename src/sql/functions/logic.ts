@@ -123,5 +123,5 @@ export const logicFunctions: readonly SqlFunction[] = [
   define(FUNCTION.case, 'case', 'boolean same [same*] -> first', compileCase, specialForm),
   define(FUNCTION.switch, 'case of', 'same same same* -> first', compileSwitch, specialForm),
   define(FUNCTION.coalesce, 'coalesce,ifnull,nvl', 'same* -> first', coalesce),
-  define(17, 'nullif', 'same same -> first', nullIf),
+  define(FUNCTION.nullIf, 'nullif', 'same same -> first', nullIf),
 ]

@@ -2,6 +2,7 @@
 
 import { DEFAULT_DATABASE, type Dialect } from '../environment.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
+import { withoutPadding } from '../expression-binder/padding.ts'
 import { writtenArguments } from '../expression-binder/session-zone.ts'
 import { CASTS, FUNCTION } from '../functions/function-numbers.ts'
 import { functionOf } from '../functions/function-table.ts'
@@ -84,7 +85,7 @@ export class DdlPrinter {
         : text
     }
     // The column adds its cast again. An explicit one would cut a string that is too long, and not refuse it.
-    const { expression } = stored
+    const expression = withoutPadding(stored)
     const isAssigned = expression.kind === 'call' && ASSIGNMENTS.includes(expression.function)
     return qualifyCalls(
       print(isAssigned ? (expression.args[0] as Expression) : expression),

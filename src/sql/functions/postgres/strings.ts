@@ -13,6 +13,7 @@ import { JoinedText, plainText } from '../collectors.ts'
 import { comparisonFunctions } from '../comparison.ts'
 import { contextFunctions } from '../context-functions.ts'
 import { type CompileCall, define, nonStrict, type SqlFunction, signature, strict } from '../function.ts'
+import { FUNCTION } from '../function-numbers.ts'
 import { quoteLiteral } from '../quotes.ts'
 import { postgresRegexFunctions, regexFunctions, regexSetFunctions } from '../regex-functions.ts'
 import { concat } from '../strings.ts'
@@ -215,7 +216,7 @@ const patternOperators = ['<', '<=', '>', '>='].map((symbol, at): SqlFunction =>
 
 const functions: readonly SqlFunction[] = [
   ...patternOperators,
-  ...defineZoned([1700, 1710], 'concat', 'any* -> text', printing(concatAll), PRINTING),
+  ...defineZoned([FUNCTION.concat, 1710], 'concat', 'any* -> text', printing(concatAll), PRINTING),
   ...defineZoned([1701, 1711], 'concat_ws', 'text any* -> text', printing(concatWith), PRINTING),
   ...defineZoned([1702, 1712], 'format', 'text [any*] -> text', printing(format), FORMATTING),
   ...variadicFunctions,
