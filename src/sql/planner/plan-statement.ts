@@ -18,6 +18,7 @@ import { expressionsOf, inputsOf, type PlanNode, type QueryPlan, type SubqueryPl
 import { columnsOfRelation, Planning } from './planning.ts'
 import { prepareBlock } from './prepare-block.ts'
 import { planPrepared, planQuery } from './query-block.ts'
+import { RoutineIndexes } from './routine-indexes.ts'
 import { onlyFilters, tableQueryOf } from './table-query.ts'
 
 const SIZE_ERRORS: readonly SqlFailure['code'][] = ['PLAN_TOO_COMPLEX', 'TOO_MANY_RELATIONS']
@@ -32,7 +33,12 @@ export function planStatement(syntax: QuerySyntax | WriteSyntax, context: PlanCo
       isCostly ||= COSTLY_REWRITES.has(rewrite)
       return (allowsCostly || !COSTLY_REWRITES.has(rewrite)) && context.allows?.(rewrite) !== false
     }
-    return planBound(bindStatement(syntax, { ...context, allows }))
+    const routineIndexes = new RoutineIndexes()
+    for (;;) {
+      const planned = planBound(bindStatement(syntax, { ...context, allows }), routineIndexes)
+      if (routineIndexes.accepts(planned)) return planned
+      meter.release(meter.heldBytes - heldBytes)
+    }
   }
   try {
     return plan(true)
@@ -43,11 +49,14 @@ export function planStatement(syntax: QuerySyntax | WriteSyntax, context: PlanCo
   }
 }
 
-export function planBound({ query, statement, uses }: BoundStatement): QueryPlan {
+export function planBound(
+  { query, statement, uses }: BoundStatement,
+  routineIndexes = new RoutineIndexes(),
+): QueryPlan {
   const { context } = statement
   const views = viewsIn(uses.relations)
   const locked = tablesIn(uses.relations.filter(locksRows))
-  const planning = new Planning(statement, planQuery, locked.length > 0)
+  const planning = new Planning(statement, planQuery, locked.length > 0, routineIndexes)
   const scope = { planning, outer: new Map(), runs: 1 }
   const prepared = withoutNeedlessBarrier(prepareBlock(query, scope))
   const relation = statement.newRelation()

@@ -26,6 +26,7 @@ import { EstimateBasis } from './estimate-basis.ts'
 import { testOfInputs } from './index-matching.ts'
 import type { Reorder } from './order-goal.ts'
 import { expressionsOf, inputsOf, type PlanNode, type SharedTable } from './plan.ts'
+import type { RoutineIndexes } from './routine-indexes.ts'
 import { DEFAULT_ESTIMATOR, type Estimator, selectivityOf } from './selectivity.ts'
 import type { Distribution } from './statistics.ts'
 import { TableEstimator } from './table-estimator.ts'
@@ -67,6 +68,7 @@ export class Planning {
   readonly planQuery: PlanQuery
   /** The statement locks or writes rows. */
   readonly hasLocks: boolean
+  readonly routineIndexes: RoutineIndexes
   readonly taken: Expression[] = []
   readonly sizes = new Map<number, RelationSize>()
   /** For a column that inner joins make equal to others: all of these columns. */
@@ -95,8 +97,14 @@ export class Planning {
   readonly #lookupSlots: number[] = []
   readonly #correlated = new Map<PlanNode, boolean>()
 
-  constructor(statement: StatementBinding, planQuery: PlanQuery, hasLocks: boolean) {
+  constructor(
+    statement: StatementBinding,
+    planQuery: PlanQuery,
+    hasLocks: boolean,
+    routineIndexes: RoutineIndexes,
+  ) {
     this.hasLocks = hasLocks
+    this.routineIndexes = routineIndexes
     this.statement = statement
     this.planQuery = planQuery
     const shared = tablesIn(statement.used).filter(({ kind }) => kind === 'shared')

@@ -12,9 +12,13 @@ import { withMergedViews } from './merged-views.ts'
 import { type Planning, type PlanScope, resolveOuter } from './planning.ts'
 
 /** Simplifies a block, hoists its constants and resolves its outer columns. The result must not be prepared again. */
-export function prepareBlock(bound: BoundQuery, scope: PlanScope): BoundQuery {
+export function prepareBlock(
+  bound: BoundQuery,
+  scope: PlanScope,
+  filters: readonly Expression[] = [],
+): BoundQuery {
   const merged = withMergedViews(withoutZeroOffset(bound, scope.planning), scope.planning)
-  const query = withHiddenKeys(withoutUnusedJoins(merged, scope.planning), scope.planning)
+  const query = withHiddenKeys(withoutUnusedJoins(merged, scope.planning), scope.planning, filters)
   const { taken, isInBranch, guards, subqueryGuards } = scope.planning
   const subqueries = { enclosing: guards, found: new Map<number, readonly Expression[]>() }
   scope.planning.countReferences(query)

@@ -25,7 +25,7 @@ export function planQuery(
   filters: readonly Expression[],
   scope: PlanScope,
 ): PlanNode {
-  return planPrepared(prepareBlock(query, scope), relation, filters, scope)
+  return planPrepared(prepareBlock(query, scope, filters), relation, filters, scope)
 }
 
 export function planPrepared(
