@@ -5,7 +5,7 @@
 
 import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import { columnsOf, type Expression } from '../expression/expression.ts'
+import { type Expression, readsColumn } from '../expression/expression.ts'
 import { bindCondition, binderOf } from '../expression-binder/bind.ts'
 import { bindList } from '../expression-binder/bind-containers.ts'
 import { coerce } from '../expression-binder/coerce.ts'
@@ -138,7 +138,7 @@ function usesRelation(relation: number, on: Expression, clauses: readonly BoundC
     condition,
     ...assignments.map(({ value }) => value),
   ])
-  return [on, ...own].some((one) => one && [...columnsOf(one)].some((id) => relationOf(id) === relation))
+  return [on, ...own].some((one) => one && readsColumn(one, (id) => relationOf(id) === relation))
 }
 
 /**

@@ -1,7 +1,7 @@
 /** Binding of INSERT, UPDATE and DELETE. The rules of what a write may say are here, whichever route it takes. */
 
 import { SqlFailure } from '../errors/failure.ts'
-import { columnsOf, type Expression } from '../expression/expression.ts'
+import { columnsOf, type Expression, readsColumn } from '../expression/expression.ts'
 import { bind, bindCondition, binderOf } from '../expression-binder/bind.ts'
 import { bindList } from '../expression-binder/bind-containers.ts'
 import { coerce } from '../expression-binder/coerce.ts'
@@ -167,8 +167,7 @@ class WriteBinder {
       .slice(firstSubquery)
       .flatMap(({ query }) => query.outer)
     return [...own, ...returning.map(({ untyped }) => untyped), ...outer].some(
-      (expression) =>
-        expression && [...columnsOf(expression)].some((column) => this.#rows.has(relationOf(column))),
+      (expression) => expression && readsColumn(expression, (column) => this.#rows.has(relationOf(column))),
     )
   }
 
@@ -277,8 +276,10 @@ class WriteBinder {
         column: id,
         value: coerce(bound, type, 'assignment', value.at, inputs),
       })
-      if (value.kind === 'subscript')
-        return cast(bind(value, { ...scope, assignedColumn: columnAt(type, columnNumber(relation, id)) }))
+      if (value.kind === 'subscript') {
+        const assignedColumn = { ...columnAt(type, columnNumber(relation, id)), isAssigned: true }
+        return cast(bind(value, { ...scope, assignedColumn }))
+      }
       if (field !== undefined && value.kind === 'row') {
         const list = lists.get(value) ?? expandedRow(value, assignments, scope)
         lists.set(value, list)

@@ -29,7 +29,13 @@ export type Expression =
   /** A constant that the binder inserts, such as INTERVAL '1 day' or the field of EXTRACT. */
   | { readonly kind: 'constant'; readonly type: SqlType; readonly value: Value }
   /** A column, read with Tuple.at(). */
-  | { readonly kind: 'column'; readonly type: SqlType; readonly column: number }
+  | {
+      readonly kind: 'column'
+      readonly type: SqlType
+      readonly column: number
+      /** It is the `a` of SET a[1] = …, which does not count as a read for privileges and policies. */
+      readonly isAssigned?: boolean
+    }
   /** `function` is a number in the function table. Operators, casts, CASE, AND and OR are functions too. */
   | CallExpression
 
@@ -161,6 +167,12 @@ export function columnsOf(expression: Expression, found = new Set<number>()): Re
   if (expression.kind === 'column') found.add(expression.column)
   if (expression.kind === 'call') for (const arg of expression.args) columnsOf(arg, found)
   return found
+}
+
+/** Whether it reads a column that passes the test, other than to assign a part of it. */
+export function readsColumn(expression: Expression, test: (column: number) => boolean): boolean {
+  if (expression.kind === 'column') return !expression.isAssigned && test(expression.column)
+  return expression.kind === 'call' && expression.args.some((arg) => readsColumn(arg, test))
 }
 
 export function nodesOf(expression: Expression): number {
