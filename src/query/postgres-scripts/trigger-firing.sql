@@ -252,3 +252,49 @@ EXECUTE fired;
 --> once DELETE
 UPDATE page SET body = 'f' WHERE id = 2;
 --> error 22003
+
+-- A foreign key action counts as a trigger. Its AFTER triggers fire outside it.
+CREATE TABLE depths (what text, depth int);
+CREATE FUNCTION note_depth() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN INSERT INTO depths VALUES (concat_ws(' ', TG_TABLE_NAME, TG_WHEN, TG_LEVEL), pg_trigger_depth()); RETURN coalesce(NEW, OLD); END $$;
+CREATE TABLE trunk (id int PRIMARY KEY);
+CREATE TABLE branch (id int PRIMARY KEY, trunk int REFERENCES trunk ON DELETE CASCADE);
+CREATE TABLE leaf (branch int REFERENCES branch ON DELETE SET NULL);
+CREATE TRIGGER a BEFORE DELETE ON branch FOR EACH ROW EXECUTE FUNCTION note_depth();
+CREATE TRIGGER b BEFORE DELETE ON branch EXECUTE FUNCTION note_depth();
+CREATE TRIGGER c AFTER DELETE ON branch FOR EACH ROW EXECUTE FUNCTION note_depth();
+CREATE TRIGGER d AFTER DELETE ON branch FOR EACH ROW WHEN (pg_trigger_depth() = 0) EXECUTE FUNCTION note_depth();
+CREATE TRIGGER a BEFORE UPDATE ON leaf FOR EACH ROW EXECUTE FUNCTION note_depth();
+INSERT INTO trunk VALUES (1); INSERT INTO branch VALUES (1, 1); INSERT INTO leaf VALUES (1);
+--> INSERT 0 1
+DELETE FROM trunk;
+--> DELETE 1
+SELECT * FROM depths;
+--> what text | depth integer
+--> branch AFTER ROW | 1
+--> branch BEFORE ROW | 2
+--> branch BEFORE STATEMENT | 2
+--> leaf BEFORE ROW | 2
+
+-- An assigned value must fit its domain, even if a trigger replaces it or skips the row.
+CREATE DOMAIN quantity AS int NOT NULL CHECK (VALUE > 0);
+CREATE TABLE bins (id int PRIMARY KEY, qty quantity, note text);
+INSERT INTO bins VALUES (1, 1);
+--> INSERT 0 1
+CREATE FUNCTION keep_qty() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN NEW.qty := OLD.qty; RETURN NEW; END $$;
+CREATE TRIGGER t BEFORE UPDATE ON bins FOR EACH ROW EXECUTE FUNCTION keep_qty();
+UPDATE bins SET qty = -1;
+--> error 23514
+UPDATE bins SET qty = -1 WHERE id = 2;
+--> UPDATE 0
+UPDATE bins SET qty = 5 RETURNING qty;
+--> qty integer
+--> 1
+INSERT INTO bins VALUES (1, 1) ON CONFLICT (id) DO UPDATE SET qty = NULL;
+--> error 23502
+CREATE OR REPLACE FUNCTION keep_qty() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RETURN NULL; END $$;
+CREATE TRIGGER u BEFORE INSERT ON bins FOR EACH ROW EXECUTE FUNCTION keep_qty();
+INSERT INTO bins VALUES (2, -1);
+--> error 23514
+ALTER DOMAIN quantity ADD CHECK (VALUE > 5) NOT VALID;
+UPDATE bins SET note = 'not assigned';
+--> UPDATE 0

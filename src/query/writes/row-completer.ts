@@ -125,8 +125,19 @@ export class RowCompleter {
     }
   }
 
-  *brokenCheck(row: Tuple): Pauses<CheckShape | null> {
-    for (const check of this.#checks)
+  /** F10: an assigned value must fit its domain, even if a BEFORE trigger then replaces it or skips the row. */
+  *checkDomains(row: Tuple, cells: readonly WrittenCell[]): Pauses {
+    const shape = this.#shape
+    const checks = this.#checks.filter(
+      ({ copyOf }) => copyOf && cells.some(({ column, index }) => column === copyOf.column && index !== null),
+    )
+    const broken = yield* this.brokenCheck(row, checks)
+    if (broken !== null)
+      throw checkViolation(row, broken, shape, this.#call.environment.dialect === 'postgres')
+  }
+
+  *brokenCheck(row: Tuple, checks = this.#checks): Pauses<CheckShape | null> {
+    for (const check of checks)
       if ((yield* this.#evaluate(check.condition, row)) === false)
         return checkShapeOf(this.#shape.table, check)
     return null

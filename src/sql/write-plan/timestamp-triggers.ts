@@ -33,6 +33,7 @@ import { emptyScope } from '../expression-binder/scope.ts'
 import { functionOf } from '../functions/function-table.ts'
 import { programOf, timestampAssignment } from '../plpgsql/programs.ts'
 import { routinesInAnySchema } from '../plpgsql/table-use.ts'
+import { columnOf } from '../rows/layout.ts'
 import { liveColumns, type TableDefinition, type TriggerDefinition } from '../schema/definition.ts'
 import { routineOf } from '../schema/routines.ts'
 
@@ -80,6 +81,8 @@ function withAssignments(
       const added = assignmentOf(trigger, write.table, oldRow, context)
       if (added === null) return null
       const earlier = assignments.get(added.column)?.value
+      // F10: the value that is replaced must still be tested against the column's domain.
+      if (earlier !== undefined && columnOf(write.table, added.column).domain !== undefined) return null
       if (earlier === null || (earlier?.kind === 'call' && !isLiteral(earlier) && !isNow(earlier)))
         return null
       if (earlier?.kind === 'call' && isLiteral(earlier)) replaced.push(earlier)

@@ -17,10 +17,16 @@ import type { Pauses, Waiter } from '../../../sql/expression/suspension.ts'
 import type { TableDefinition } from '../../../sql/schema/definition.ts'
 import { withoutValues } from '../../privileges/hidden-values.ts'
 import { failed } from '../../runtime/outcome.ts'
+import type { RunControl } from '../../runtime/run-control.ts'
 import { keyBatches } from '../in-place-batches.ts'
 import { cascadesToTriggers, type TransactionWriter, type UncheckedChanges } from '../transaction-writer.ts'
 
-export function* enforceKeys(store: TransactionWriter, writer: RowWriter, waiter: Waiter): Pauses {
+export function* enforceKeys(
+  store: TransactionWriter,
+  writer: RowWriter,
+  waiter: Waiter,
+  { triggers }: RunControl,
+): Pauses {
   const { unchecked } = store
   const [first] = unchecked
   if (first === undefined) return
@@ -44,7 +50,13 @@ export function* enforceKeys(store: TransactionWriter, writer: RowWriter, waiter
     tables.keys?.endStatement(context)
     return true
   })
-  if (!isEnforced) yield* new KeyActions(store, writer, waiter).run()
+  // In PostgreSQL an action is itself a trigger, which pg_trigger_depth() counts. AFTER triggers fire outside it.
+  const depth = triggers.depth++
+  try {
+    if (!isEnforced) yield* new KeyActions(store, writer, waiter).run()
+  } finally {
+    triggers.depth = depth
+  }
   unchecked.length = 0
 }
 

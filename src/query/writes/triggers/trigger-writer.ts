@@ -7,7 +7,12 @@ import { must } from '../../../lib/assert.ts'
 import type { ByteString } from '../../../lib/bytes.ts'
 import type { RowMark } from '../../../sql/binder/bound-query.ts'
 import { dueExpressions } from '../../../sql/binder/due-expressions.ts'
-import { eventsOfOperation, withTriggerAssignments } from '../../../sql/binder/fired-triggers.ts'
+import {
+  eventsOfOperation,
+  firedTriggers,
+  isBeforeRow,
+  withTriggerAssignments,
+} from '../../../sql/binder/fired-triggers.ts'
 import type { RowOperation } from '../../../sql/binder/write-operation.ts'
 import {
   isConflict,
@@ -33,7 +38,7 @@ import { enforceKeys } from './key-actions.ts'
 import { type QueuedEvent, TriggerRun } from './trigger-run.ts'
 
 interface EventCode extends EventTriggers {
-  /** Null if no gateway expression or policy is due. */
+  /** Null if no gateway expression or policy is due, and no domain must be tested before a trigger. */
   readonly completer: RowCompleter | null
 }
 
@@ -107,8 +112,14 @@ export class TriggerWriter implements RowWriter {
     const events: EventCode[] = []
     for (const change of eventsOfOperation(write)) {
       const due = dueExpressions(withTriggerAssignments(change))
+      const testsDomains =
+        change.event !== 'delete' &&
+        write.table.checks.some(({ copyOf }) => copyOf) &&
+        firedTriggers(change).some(isBeforeRow)
       const completer =
-        due.size === 0 && !hasChecks ? null : new RowCompleter(this.#call, waiter, write.table, due)
+        due.size > 0 || hasChecks || testsDomains
+          ? new RowCompleter(this.#call, waiter, write.table, due)
+          : null
       events.push({ ...(yield* this.#run.begin(change)), completer })
     }
     this.#events.set(write, events)
@@ -154,12 +165,12 @@ export class TriggerWriter implements RowWriter {
   }
 
   *endBatch(waiter: Waiter): Pauses {
-    yield* enforceKeys(this.store, this, waiter)
+    yield* enforceKeys(this.store, this, waiter, this.#call.control)
     yield* this.store.endBatch()
   }
 
   *finish(waiter: Waiter): Pauses {
-    yield* enforceKeys(this.store, this, waiter)
+    yield* enforceKeys(this.store, this, waiter, this.#call.control)
     yield* this.store.finish()
     if (this.#triggers !== null) yield* this.#triggers.fireQueued()
   }
@@ -250,6 +261,7 @@ export class TriggerWriter implements RowWriter {
       return cell === undefined ? before === null : cell.index === null
     })
     if (event.beforeRow.length > 0) {
+      yield* completer.checkDomains(rowTuple(values), cells)
       const fields = yield* this.#run.beforeRow(event, before, rowTuple(values))
       if (fields === null) return null
       for (const { column, index } of event.cells) values[column] = fields[index as number] ?? null
