@@ -408,3 +408,22 @@ CREATE INDEX ON picking (kind) WHERE kind ~ 'a' AND e >= '2020-01-01' AND e < ti
 ALTER TABLE picking ADD f timestamp;
 CREATE INDEX ON picking (kind) WHERE (CASE WHEN kind ~ 'a' THEN f ELSE NULL::timestamp END) IS NOT NULL;
 ALTER TABLE picking ALTER f TYPE timestamptz;
+
+-- A generated column's cast to its type need not be immutable. It follows the session that writes the row.
+SET timezone = 'UTC';
+CREATE FUNCTION instant(text) RETURNS timestamptz LANGUAGE sql IMMUTABLE RETURN $1::timestamptz;
+CREATE TYPE phase AS ENUM ('new', 'done');
+CREATE TABLE runs (raw text, at timestamp GENERATED ALWAYS AS (instant(raw)) STORED, z timestamptz, day date GENERATED ALWAYS AS (z) STORED, p phase, label text GENERATED ALWAYS AS (p) STORED);
+INSERT INTO runs (raw, z, p) VALUES ('2024-01-02T03:04:05Z', '2024-01-02T03:04:05Z', 'new');
+--> INSERT 0 1
+SET timezone = 'America/New_York';
+INSERT INTO runs (raw, z, p) VALUES ('2024-01-02T03:04:05Z', '2024-01-02T03:04:05Z', 'done');
+--> INSERT 0 1
+SELECT at, day, label FROM runs;
+--> at timestamp without time zone | day date | label text
+--> 2024-01-01 22:04:05 | 2024-01-01 | done
+--> 2024-01-02 03:04:05 | 2024-01-02 | new
+ALTER TABLE runs ADD written date GENERATED ALWAYS AS (z::date) STORED;
+--> error 42P17
+ALTER TABLE runs ADD today date GENERATED ALWAYS AS (now()) STORED;
+--> error 42P17

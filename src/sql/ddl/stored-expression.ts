@@ -159,8 +159,12 @@ export function storedComputation(
   const own = { ...ddl.inputs, uses: {} }
   const bound = bindWith(own)
   const stored = isMutableCall(bound, own) ? null : keep(bound, written, table, ddl, `the ${what}`)
-  if (stored === null || dependsOnZone(bindWith, ddl.inputs) || usesLabels(stored.expression))
-    throw notImmutable(what, syntax.at)
+  if (stored === null || dependsOnZone(bindWith, ddl.inputs) || usesLabels(stored.expression)) {
+    if (type === undefined || !mayKeepText(written, ddl)) throw notImmutable(what, syntax.at)
+    // As in PostgreSQL, only the expression must be immutable. Its cast to the column's type follows the session.
+    storedComputation(written, table, ddl, what)
+    return keepText({ written, bound, own, bindWith, table, what: `the ${what}`, isMutable: true }, ddl)
+  }
   if (isFrozen(stored.expression)) return stored
   if (what === 'topic filter') throw notFrozen(`the ${what}`, syntax.at)
   // The text is bound again in UTC, so it cannot keep a conversion in its author's zone.
