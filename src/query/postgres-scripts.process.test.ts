@@ -1,6 +1,8 @@
 /** The answers in postgres-scripts/ are those of a real PostgreSQL server. */
+import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { SeededRandom } from '../lib/random.ts'
+import { EVERY_TYPE, recordedAnswers } from '../testing/postgres/every-type.ts'
 import { LocalSession } from '../testing/postgres/local-session.ts'
 import { RandomCalls } from '../testing/postgres/random-calls.ts'
 import { startReferenceServer } from '../testing/postgres/reference-server.ts'
@@ -19,6 +21,12 @@ test('PostgreSQL gives the recorded answers', async (t) => {
     differences.push(...found.map((difference) => `${name}: ${difference}`))
   }
   server.assertNoDifference(differences.join('\n'))
+
+  await t.test('and the recorded answers for every type', async () => {
+    const recorded = readFileSync(EVERY_TYPE, 'utf8').split('\n')
+    const found = (await server.withDatabase(recordedAnswers)).split('\n')
+    server.assertNoDifference(found.find((line, at) => line !== recorded[at]) ?? null)
+  })
 
   await t.test('P1: and the same answers as ours to random calls of every function, operator and cast', () =>
     server.withDatabase(async (client) => {

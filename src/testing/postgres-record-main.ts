@@ -2,6 +2,7 @@
 
 import { writeFileSync } from 'node:fs'
 import { must } from '../lib/assert.ts'
+import { EVERY_TYPE, recordedAnswers } from './postgres/every-type.ts'
 import { INTERLEAVINGS, interleavingNames, recordedInterleavings } from './postgres/interleavings.ts'
 import { startReferenceServer } from './postgres/reference-server.ts'
 import { ctypeOf, recordedScript, SCRIPTS, scriptsFor } from './postgres/scripts.ts'
@@ -10,6 +11,7 @@ const words = process.argv.slice(2)
 const isNamed = (name: string): boolean => words.length === 0 || words.some((word) => name.includes(word))
 const server = must(await startReferenceServer(), 'installation of PostgreSQL')
 try {
+  if (isNamed('every-type')) writeFileSync(EVERY_TYPE, await server.withDatabase(recordedAnswers))
   for (const name of interleavingNames().filter(isNamed))
     writeFileSync(INTERLEAVINGS + name, await recordedInterleavings(name, server))
   for (const name of (await server.withDatabase(scriptsFor)).filter(isNamed)) {
