@@ -22,7 +22,7 @@ const KNOWN: readonly (readonly [type: RegExp, form: RegExp, found: RegExp])[] =
   ],
 ]
 
-test("P1: every type and its NULL get PostgreSQL's answers from every operator, and wherever they are stored", async () => {
+test("P1: every type and its NULL get PostgreSQL's answers, however they are used", async () => {
   const differences = await typeDifferences(new LocalSession())
   const reasons = differences.map(({ type, form, found }) =>
     KNOWN.find(([types, forms, answers]) => types.test(type) && forms.test(form) && answers.test(found)),

@@ -13,7 +13,9 @@ const SCHEMA = `CREATE FUNCTION stem(n int) RETURNS int IMMUTABLE LANGUAGE plpgs
   CREATE TABLE t (id int PRIMARY KEY, n int, other int);
   CREATE UNIQUE INDEX ON t (stem(n));
   CREATE INDEX ON t (stem(id), other) WHERE stem(n) % 3 = 0`
-const VERSIONS = 'SELECT count(DISTINCT s % 10) FROM (SELECT stem(n) AS s FROM t LIMIT 99) stems'
+/** Only a search of the index sees the stored keys. */
+const KEYS = 'SELECT s, (SELECT id FROM t WHERE stem(n) = s) AS id FROM generate_series(0, 599) s'
+const VERSIONS = `SELECT count(DISTINCT s % 10) FROM (${KEYS}) stems WHERE id IS NOT NULL`
 
 function randomWrite(random: SeededRandom): string {
   const [id, n] = [random.below(30), random.below(40)]
@@ -51,7 +53,7 @@ test('F16: indexes match their rows on every node, although each node computes o
     cluster.startAll()
     const answers = connect().map((client) => {
       assert.match(client.run('CHECK TABLE t'), /^(CHECK.*|SELECT 0|)$/)
-      return client.run('SELECT id, stem(n) FROM t ORDER BY id')
+      return client.run(KEYS)
     })
     assert.equal(new Set(answers).size, 1)
   }

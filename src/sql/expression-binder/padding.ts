@@ -43,7 +43,7 @@ function mapOperands(part: Expression, other: (operand: Expression) => Expressio
   return { ...part, args: operand === undefined ? args : args.with(0, operand) }
 }
 
-/** The operands whose NULL the stored expression takes for an empty string, although its author did not ask for that. */
+/** The operands whose NULL the stored expression takes for an empty string, unless its text asks for that. */
 export function operandsWithoutNull({ expression, source }: StoredExpression): readonly Expression[] {
   const found: Expression[] = []
   mapOperands(expression, (operand) => {

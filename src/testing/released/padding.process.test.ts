@@ -6,6 +6,7 @@ import { withCluster } from '../processes/cluster.ts'
 import { withTemporaryFolder } from '../processes/temporary-folder.ts'
 import { releasedEntry } from './released-build.ts'
 
+/** The last release with that error. */
 const RELEASE = { commit: '2e5199d49', engineLevel: 17 }
 const POSTGRES = { dialect: 'postgres' } as const
 
