@@ -62,7 +62,7 @@ export class QueryService implements SqlExecutor {
 
   constructor(host: QueryHost, sessions: SessionSource) {
     this.#host = host
-    const services = statementServices(host)
+    const services = statementServices(host, specOf)
     this.#services = services
     const prepared = new PreparedPools(host.clientBytes)
     this.#connections = {
@@ -216,12 +216,12 @@ export class QueryService implements SqlExecutor {
         },
       ).start()
     }
-    const shard = destinationOf(host, options.principal, statements)
+    const shard = destinationOf(this.#services, options.principal, statements)
     if (shard !== null) return forward(shard, () => runHere(host.clock.monotonicMs(), done))
     runHere(beganMs, (answer) => {
       // The replica has left meanwhile, or the names did not show that it is needed.
       const isRefused = isUnavailable(answer.error) && answer.effect === 'none' && answer.results.length === 0
-      const moved = isRefused ? fallbackOf(host, options.principal, statements) : null
+      const moved = isRefused ? fallbackOf(this.#services, options.principal, statements) : null
       if (moved === null) done(answer)
       else forward(moved, () => done(answer))
     })

@@ -11,26 +11,28 @@ import type { QualifiedName } from '../../sql/names/object-name.ts'
 import type { ParsedStatement, StatementSyntax } from '../../sql/parser/syntax.ts'
 import { walkSyntax } from '../../sql/parser/walk.ts'
 import { type Definitions, isOwned } from '../../sql/schema/definition.ts'
-import type { StatementKind } from '../call.ts'
 import { effectiveSyntax, hasUncountedWrites } from '../effect.ts'
 import { impersonatedName } from '../execute-as.ts'
 import type { QueryHost } from '../host.ts'
 
-/** The kinds of statements that can need their owner's shard, and whether their names tell. */
-const SHARD_USE: Partial<Record<StatementKind, 'by names' | 'always'>> = {
-  select: 'by names',
-  insert: 'by names',
-  update: 'by names',
-  delete: 'by names',
-  explain: 'by names',
-  'execute as': 'by names',
-  'create table': 'by names',
-  'lock table': 'always',
-  do: 'always',
-  call: 'always',
-  'export user data': 'always',
-  'show export': 'always',
+/**
+ * M26: where a statement runs if its node lacks the owner's shard.
+ * - anywhere: on that node. A change that turns out to need the shard, as through a function, is forwarded then.
+ * - by names: with the shard, if it names a sharded table or stored code, or turns out to need one.
+ * - shard: with the shard, because its names do not tell.
+ * - own node: it is about the node that received it, so the rest of its request is forwarded without it.
+ */
+export type StatementPlacement = 'anywhere' | 'by names' | 'shard' | 'own node'
+
+export interface DestinationDeps {
+  readonly host: QueryHost
+  /** The statement's row in the statement table. */
+  readonly specOf: (statement: StatementSyntax) => {
+    readonly placement: StatementPlacement
+    readonly changes: string
+  }
 }
+
 const SYSTEM_NAMESPACES = ['system', 'pg_catalog', 'information_schema']
 
 /** All are folded. */
@@ -71,16 +73,18 @@ function shardNamesOf(definitions: Definitions): ReadonlySet<string> {
   return names
 }
 
-function canUseShard({ statement }: ParsedStatement): boolean {
-  if (statement.kind !== 'select') return SHARD_USE[statement.kind] !== undefined
+function canUseShard({ specOf }: DestinationDeps, { statement }: ParsedStatement): boolean {
+  const { placement, changes } = specOf(statement)
+  if (placement === 'anywhere') return changes !== 'nothing'
+  if (statement.kind !== 'select') return placement !== 'own node'
   const { relations, hasSystemTable } = namesIn(statement)
   return relations.size > 0 || !hasSystemTable
 }
 
-export function seemsToUseShard({ hosts }: QueryHost, { statement }: ParsedStatement): boolean {
-  const use = SHARD_USE[statement.kind]
-  if (use !== 'by names') return use === 'always'
-  const sharded = shardNamesOf(hosts.tables.definitions)
+export function seemsToUseShard({ host, specOf }: DestinationDeps, { statement }: ParsedStatement): boolean {
+  const { placement } = specOf(statement)
+  if (placement !== 'by names') return placement === 'shard'
+  const sharded = shardNamesOf(host.hosts.tables.definitions)
   const { relations, functions } = namesIn(statement)
   for (const name of relations) if (sharded.has(name)) return true
   for (const name of functions) if (sharded.has(name)) return true
@@ -99,32 +103,33 @@ export function remoteShardOf(
 
 /** The shard that takes the whole request. If it is null, the request runs here and may forward single steps. */
 export function destinationOf(
-  host: QueryHost,
+  deps: DestinationDeps,
   principal: Principal,
   statements: readonly ParsedStatement[],
 ): number | null {
   const isSingle = statements.length === 1
-  const shard = remoteShardOf(host, principal, isSingle ? statements[0] : undefined)
+  const shard = remoteShardOf(deps.host, principal, isSingle ? statements[0] : undefined)
   if (shard === null) return null
   const isDivisible = !isOneTransaction(statements)
   let isNeeded = false
   for (const parsed of statements) {
-    if (seemsToUseShard(host, parsed)) isNeeded ||= isSingle || parsed.statement.kind !== 'execute as'
-    else if (isDivisible && concernsNode(parsed)) return null
+    if (seemsToUseShard(deps, parsed)) isNeeded ||= isSingle || parsed.statement.kind !== 'execute as'
+    else if (isDivisible && concernsNode(deps, parsed)) return null
   }
   return isNeeded ? shard : null
 }
 
 /** The shard to try after this node has found itself unable to run a request or step; null if none. */
 export function fallbackOf(
-  host: QueryHost,
+  deps: DestinationDeps,
   principal: Principal,
   statements: readonly ParsedStatement[],
 ): number | null {
   const isMovable =
-    statements.some(canUseShard) &&
-    (isOneTransaction(statements) || statements.every((one) => canUseShard(one) || !concernsNode(one)))
-  return isMovable ? remoteShardOf(host, principal, statements[0]) : null
+    statements.some((one) => canUseShard(deps, one)) &&
+    (isOneTransaction(statements) ||
+      statements.every((one) => canUseShard(deps, one) || !concernsNode(deps, one)))
+  return isMovable ? remoteShardOf(deps.host, principal, statements[0]) : null
 }
 
 /** Such a request is a single step, so no part of it can stay on this node. */
@@ -136,11 +141,9 @@ function isOneTransaction(statements: readonly ParsedStatement[]): boolean {
   )
 }
 
-function concernsNode({ statement }: ParsedStatement): boolean {
+function concernsNode({ specOf }: DestinationDeps, { statement }: ParsedStatement): boolean {
   if (statement.kind === 'select') return namesIn(statement).hasSystemTable
-  return ['cluster', 'backup database', 'check', 'check storage', 'compact', 'kill live'].includes(
-    statement.kind,
-  )
+  return specOf(statement).placement === 'own node'
 }
 
 /** Errs toward false. `isRepeatable` is that of SessionState, under which the target lets no routine write. */

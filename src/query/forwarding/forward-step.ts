@@ -36,12 +36,12 @@ export function routeStep(deps: ForwardingDeps, routed: RoutedStep, done: Routed
   const { host } = deps
   const { step, options } = routed.executor
   const shard = remoteShardOf(host, options.principal, step[0])
-  if (shard !== null && step.some((parsed) => seemsToUseShard(host, parsed)))
+  if (shard !== null && step.some((parsed) => seemsToUseShard(deps, parsed)))
     return forward(deps, shard, routed, done)
   routed.runHere((outcome) => {
     const isRefused =
       outcome.kind === 'error' && isUnavailable(outcome.error) && effectOfError(outcome.error) === 'none'
-    const moved = isRefused ? fallbackOf(host, options.principal, step) : null
+    const moved = isRefused ? fallbackOf(deps, options.principal, step) : null
     if (moved === null) done(outcome)
     else forward(deps, moved, routed, done)
   })

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { inspect } from 'node:util'
 import type { FileReader } from '../../api/files.ts'
 import type { SqlRequest, SqlRunResult, StatementError } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
@@ -125,6 +126,58 @@ test('M26: a forwarded request has the answer of a local one', () => {
     /^ERROR 5.*The result/,
   )
   awaitIdle()
+})
+
+test('M26: each kind of statement that can meet a sharded table has the answer of a local one', () => {
+  const statements = [
+    'MERGE INTO notes USING (VALUES (1), (2)) s(id) ON notes.id = s.id WHEN MATCHED THEN UPDATE SET n = 5 WHEN NOT MATCHED THEN INSERT (id) VALUES (s.id)',
+    'MERGE INTO common USING notes ON common.id = notes.id WHEN NOT MATCHED THEN INSERT VALUES (notes.id)',
+    'BEGIN; MERGE INTO notes USING (VALUES (2)) s(id) ON notes.id = s.id WHEN MATCHED THEN DELETE; COMMIT',
+    'SELECT 1 FROM system.cluster LIMIT 1; MERGE INTO notes USING (VALUES (3)) s(id) ON false WHEN NOT MATCHED THEN INSERT (id) VALUES (s.id)',
+    'EXPLAIN MERGE INTO notes USING common ON notes.id = common.id WHEN MATCHED THEN DELETE',
+    'CREATE FUNCTION total() RETURNS bigint STABLE LANGUAGE sql AS $$ SELECT count(*) FROM notes $$',
+    'CREATE PROCEDURE touch() LANGUAGE sql AS $$ UPDATE notes SET n = 1 $$',
+    'CALL touch()',
+    'CREATE VIEW seen AS SELECT id FROM notes',
+    'CREATE TABLE copied AS SELECT id FROM notes',
+    'SELECT id INTO selected FROM seen',
+    'CREATE MATERIALIZED VIEW kept AS SELECT id FROM notes',
+    'CREATE MATERIALIZED VIEW counted AS SELECT total() AS n',
+    'CREATE MATERIALIZED VIEW later AS SELECT total() AS n WITH NO DATA',
+    'REFRESH MATERIALIZED VIEW later',
+    'SELECT * FROM later',
+    'INSERT INTO common VALUES (7)',
+    'ALTER TABLE common ADD COLUMN n bigint DEFAULT total()',
+    'ALTER TABLE common ADD CHECK (total() > 0)',
+    'ALTER TABLE common ALTER n TYPE int USING total()',
+    'CREATE TABLE defaulted (id int PRIMARY KEY, n bigint DEFAULT total())',
+    'INSERT INTO defaulted (id) VALUES (1) RETURNING n',
+    'CREATE DOMAIN small AS int; ALTER TABLE common ADD COLUMN m small DEFAULT 1',
+    'ALTER DOMAIN small ADD CHECK (total() > 0)',
+    'CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM * FROM notes; RETURN NULL; END $$',
+    'CREATE FUNCTION plus(int) RETURNS bigint IMMUTABLE LANGUAGE plpgsql AS $$ BEGIN RETURN $1 + total(); END $$',
+    'CREATE INDEX by_plus ON common (plus(id))',
+    'CREATE TRIGGER noted BEFORE TRUNCATE ON common EXECUTE FUNCTION note()',
+    'TRUNCATE common',
+    'ALTER TABLE notes ADD COLUMN more int DEFAULT 1',
+    'CREATE INDEX by_n ON notes (n)',
+    'REINDEX TABLE notes',
+    'ANALYZE notes',
+    'VACUUM notes',
+    'DO $$ BEGIN LOCK TABLE notes; END $$',
+    'SELECT id, n FROM notes ORDER BY id',
+    'TRUNCATE notes',
+    'DROP TABLE notes CASCADE',
+  ]
+  const [remote, local] = (['far', 'near'] as const).map((side) => {
+    const fixture = setUp()
+    return statements.map((text) => {
+      const { error, shown } = summaryOf(fixture.start(fixture[side], text, { dialect: 'postgres' })())
+      const failure = error?.kind === 'sql' ? error.failure.code : error?.code
+      return `${text}: ${failure ?? inspect(shown, { depth: 4, breakLength: Number.POSITIVE_INFINITY })}`
+    })
+  })
+  assert.deepEqual(remote, local)
 })
 
 test('M26: a transaction that also reads a system table is forwarded', () => {

@@ -22,11 +22,10 @@ import type { PeerId } from '../../protocol/members.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import { readValue } from '../../sql/types/value-codec.ts'
 import type { Tunnel } from '../../transport/tunnel.ts'
-import type { QueryHost } from '../host.ts'
 import { readColumn } from '../results/memo.ts'
 import type { RunControl } from '../runtime/run-control.ts'
 import type { SessionState } from '../session/session-state.ts'
-import { isUnavailable } from './destination.ts'
+import { type DestinationDeps, isUnavailable } from './destination.ts'
 import {
   encodeForwarded,
   type ForwardedRequest,
@@ -47,8 +46,7 @@ const RETRIES_MAX = 4
 const GRACE_MS = 5_000
 const LOST = 'the connection to the node that serves the shard was lost'
 
-export interface ForwardingDeps {
-  readonly host: QueryHost
+export interface ForwardingDeps extends DestinationDeps {
   readonly reviews: ReviewTimer
 }
 

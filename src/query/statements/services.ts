@@ -2,6 +2,7 @@
 
 import type { ExecuteOptions } from '../../api/execute.ts'
 import type { SqlRequest } from '../../api/sql.ts'
+import type { DestinationDeps } from '../forwarding/destination.ts'
 import { ReviewTimer } from '../forwarding/review-timer.ts'
 import type { QueryHost } from '../host.ts'
 import { selectPlans } from '../reads/select.ts'
@@ -10,16 +11,17 @@ import type { SessionState } from '../session/session-state.ts'
 import { SqlDispatcher } from '../writes/dispatcher.ts'
 import type { WriteDeps } from '../writes/statement-part.ts'
 
-export interface StatementServices extends WriteDeps {
+export interface StatementServices extends WriteDeps, DestinationDeps {
   readonly dispatcher: SqlDispatcher
   readonly reviews: ReviewTimer
 }
 
-export function statementServices(host: QueryHost): StatementServices {
+/** `specOf` is passed in, because the rows of the statement table use these services. */
+export function statementServices(host: QueryHost, specOf: DestinationDeps['specOf']): StatementServices {
   const reads = new SqlReads(host)
   const selects = selectPlans(host)
   const dispatcher = new SqlDispatcher(host, reads, selects)
-  return { host, reads, selects, dispatcher, reviews: new ReviewTimer(host.clock) }
+  return { host, reads, selects, dispatcher, specOf, reviews: new ReviewTimer(host.clock) }
 }
 
 /** Whose statements an executor runs. */

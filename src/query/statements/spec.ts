@@ -6,6 +6,7 @@ import { RESULTS_LEVEL } from '../../engine/level.ts'
 import type { StatementSyntax } from '../../sql/parser/syntax.ts'
 import type { NamedUse } from '../authorization.ts'
 import type { RunnerOf, StatementKind, SyntaxOf } from '../call.ts'
+import type { StatementPlacement } from '../forwarding/destination.ts'
 import type { AuditSpec } from './audit-notes.ts'
 import type { StatementServices } from './services.ts'
 
@@ -55,6 +56,7 @@ export interface StatementSpec<K extends StatementKind = StatementKind> {
   readonly changes: Changes
   /** M9: it may change a part of the catalog other than the schema. */
   readonly changesCatalog?: boolean
+  readonly placement?: StatementPlacement
   readonly run: RunnerOf<K, StatementServices>
   /** PostgreSQL's command tag. The default is the kind in upper case. */
   readonly tag?: string | ((statement: SyntaxOf<K>, text: string) => string)
@@ -96,6 +98,7 @@ export const SPEC_DEFAULTS: Omit<Required<StatementSpec>, 'role' | 'changes' | '
   uses: [],
   byGrants: 'never',
   changesCatalog: false,
+  placement: 'anywhere',
   countedTag: null,
   columns: null,
   audit: null,

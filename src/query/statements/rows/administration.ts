@@ -46,8 +46,19 @@ export const ADMINISTRATION_ROWS = {
     audit: { ...BY_NAME, of: 'user', details: ({ isPurged }) => (isPurged ? 'purge' : '') },
     run: dropUser,
   },
-  'export user data': { ...METADATA, role: ['user', 'export user data'], run: exportUserData },
-  'show export': { role: ['user', 'export user data'], changes: 'nothing', columns: 'run', run: showExport },
+  'export user data': {
+    ...METADATA,
+    role: ['user', 'export user data'],
+    placement: 'shard',
+    run: exportUserData,
+  },
+  'show export': {
+    role: ['user', 'export user data'],
+    changes: 'nothing',
+    columns: 'run',
+    placement: 'shard',
+    run: showExport,
+  },
 
   'create storage': { ...CATALOG, role: ['dba', 'storage operations'], audit: BY_NAME, run: createStorage },
   'alter storage': { ...CATALOG, role: ['dba', 'storage operations'], audit: BY_NAME, run: alterStorage },
@@ -57,19 +68,34 @@ export const ADMINISTRATION_ROWS = {
     changes: 'nothing',
     columns: 'run',
     refusedIn: ['request transaction'],
+    placement: 'own node',
     run: checkStorage,
   },
   flush: { ...METADATA, role: ['service', 'flush tables'], run: flush },
-  compact: { ...METADATA, role: ['service', 'compact tables'], tag: 'STORAGE COMPACT', run: compact },
+  compact: {
+    ...METADATA,
+    role: ['service', 'compact tables'],
+    tag: 'STORAGE COMPACT',
+    placement: 'own node',
+    run: compact,
+  },
 
   'backup database': {
     ...METADATA,
     role: ['dba', 'backup operations'],
+    placement: 'own node',
     audit: { targets: ({ path, at }) => [{ text: path, at }] },
     run: backupDatabase,
   },
-  check: { role: ['dba', 'CHECK commands'], changes: 'nothing', columns: CHECK_COLUMNS, run: check },
+  check: {
+    role: ['dba', 'CHECK commands'],
+    changes: 'nothing',
+    columns: CHECK_COLUMNS,
+    placement: 'own node',
+    run: check,
+  },
   cluster: {
+    placement: 'own node',
     role: ['dba', 'cluster operations'],
     changes: 'untracked',
     transaction: 'unsupported',
@@ -77,7 +103,7 @@ export const ADMINISTRATION_ROWS = {
     run: cluster,
   },
   'kill job': { ...CATALOG, role: ['dba', 'KILL commands'], run: killJob },
-  'kill live': { ...METADATA, role: ['dba', 'KILL commands'], run: killLive },
+  'kill live': { ...METADATA, role: ['dba', 'KILL commands'], placement: 'own node', run: killLive },
 
   // A topic has the rows of all users.
   consume: { ...OFFSETS, role: ['service', 'consume topics'], run: consume },

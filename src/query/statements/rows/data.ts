@@ -9,6 +9,7 @@ import type { StatementRows, StatementSpec } from '../spec.ts'
 
 const QUERY = {
   role: 'none',
+  placement: 'by names',
   columns: 'bind',
   takesSnapshot: true,
   fitsCommand: true,
@@ -45,6 +46,7 @@ export const DATA_ROWS = {
     columns: 'bind',
     takesSnapshot: true,
     isRead: true,
+    placement: 'by names',
     run: (_host, call, _statement, done, { dispatcher }) => dispatcher.explain(call, done),
   },
   // It has the tag and the changes of its inner statement, which is authorized and run as the target user's.
@@ -54,6 +56,7 @@ export const DATA_ROWS = {
     takesSnapshot: true,
     fitsCommand: true,
     fitsBatch: true,
+    placement: 'by names',
     run: () => assert(false, 'EXECUTE AS USER must have been replaced by its inner statement'),
   },
   do: {
@@ -65,6 +68,7 @@ export const DATA_ROWS = {
     fitsBatch: true,
     mayPause: true,
     countsAsWrite: true,
+    placement: 'shard',
     run: doBlock,
   },
   call: {
@@ -75,6 +79,7 @@ export const DATA_ROWS = {
     fitsCommand: false,
     mayPause: true,
     countsAsWrite: true,
+    placement: 'shard',
     run: callProcedure,
   },
   // Its runner authorizes the equivalent SELECT.

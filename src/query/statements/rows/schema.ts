@@ -112,6 +112,7 @@ export const SCHEMA_ROWS = {
   },
 
   'create table': {
+    placement: 'by names',
     role: 'none',
     ...GRANTABLE,
     tag: ({ contents }) => (contents ? 'CREATE TABLE AS' : 'CREATE TABLE'),

@@ -79,6 +79,7 @@ export const SESSION_ROWS = {
   'rollback to': { ...connectionAction('ROLLBACK TO', USE_INTERACTIVE), tag: 'ROLLBACK', endsFailure: true },
   'set constraints': { ...PLAIN, run: setConstraints },
   'lock table': {
+    placement: 'shard',
     ...PLAIN,
     fixesModes: false,
     // P13: only a shared lock leaves the other users of a table alone. A reader's is authorized when it is taken.
