@@ -5,6 +5,7 @@ import type { PlanContext } from '../../sql/binder/statement.ts'
 import { evaluateOnce } from '../../sql/expression/compile.ts'
 import type { Expression } from '../../sql/expression/expression.ts'
 import type { StatementInputs } from '../../sql/expression-binder/inputs.ts'
+import { usesParameter } from '../../sql/expression-binder/inputs.ts'
 import type { ExplainOptions } from '../../sql/parser/syntax.ts'
 import { queryOf } from '../../sql/parser/walk.ts'
 import { explainSelect } from '../../sql/planner/explain.ts'
@@ -67,11 +68,6 @@ export function explainGeneric(
     ...explainWrite({ plan, values: valuesOf(plan.taken, generic), query, estimates: host.hosts.estimates }),
     line,
   ])
-}
-
-function usesParameter(expression: Expression, inputs: StatementInputs): boolean {
-  if (expression.kind === 'call') return expression.args.some((arg) => usesParameter(arg, inputs))
-  return expression.kind === 'value' && expression.index >= inputs.literals
 }
 
 function placeholderOf({ isList }: InferredParameter, at: number): Placeholder {

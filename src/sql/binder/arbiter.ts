@@ -5,8 +5,10 @@ import type { Expression } from '../expression/expression.ts'
 import { bind, bindCondition } from '../expression-binder/bind.ts'
 import { conjunctsOf } from '../expression-binder/conditions.ts'
 import { hoist } from '../expression-binder/hoist.ts'
+import { usesParameter } from '../expression-binder/inputs.ts'
 import type { NameScope } from '../expression-binder/scope.ts'
 import { matchName, namesClash } from '../names/name-match.ts'
+import { forTable } from '../names/qualifiers.ts'
 import type { ConflictSyntax } from '../parser/query-syntax.ts'
 import { coversRows, isStored, testOfInputs } from '../planner/index-matching.ts'
 import { type IndexDefinition, primaryKeyName, type TableDefinition } from '../schema/definition.ts'
@@ -43,7 +45,7 @@ export function arbiterOf(
     const index = matchName(unique, constraint, dialect)
     if (index !== null && (index.isConstraint === true || index.dialect !== 'postgres')) return index.id
     throw dialect === 'postgres'
-      ? new SqlFailure('CONSTRAINT_NOT_FOUND', [constraint], at)
+      ? new SqlFailure('CONSTRAINT_NOT_FOUND', [constraint, forTable(table)], at)
       : new SqlFailure('NO_CONSTRAINT', [], at)
   }
   if (columns.length + expressions.length === 0) {
@@ -53,7 +55,7 @@ export function arbiterOf(
   }
   const named =
     dialect === 'postgres' ? [...new Map(columns.map((name) => [name.text, name])).values()] : columns
-  const ids = namedColumns(table, named, dialect).map(({ id }) => id)
+  const ids = namedColumns(table, named, dialect, '').map(({ id }) => id)
   const taken: Expression[] = []
   const keys = expressions.map((key) => hoist(bind(key, scope), taken))
   const conditions = indexWhere === null ? [] : conjunctsOf(hoist(bindCondition(indexWhere, scope), taken))
@@ -76,7 +78,9 @@ export function arbiterOf(
   // NULLS NOT DISTINCT.
   const full = matching.filter(({ predicate }) => predicate === undefined)
   const index = full.find(({ isNullUnique }) => isNullUnique) ?? full[0] ?? matching[0]
-  if (index === undefined && isOptional) return ANY_CONSTRAINT
+  // P7: a statement that is only described has no values yet. Each execution finds the index for its own.
+  const needsValues = inputs.listParameters !== undefined && taken.some((part) => usesParameter(part, inputs))
+  if (index === undefined && (isOptional || needsValues)) return ANY_CONSTRAINT
   if (index === undefined) throw new SqlFailure('NO_CONSTRAINT', [], at)
   if (index.predicate === undefined || matching.length === 1) return index.id
   throw new SqlFailure('NOT_SUPPORTED', ['ON CONFLICT that matches several partial indexes', ''], at)

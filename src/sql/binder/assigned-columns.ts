@@ -3,6 +3,7 @@
 import { findColumn } from '../ddl/columns.ts'
 import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
+import { ofRelation } from '../names/qualifiers.ts'
 import type { Assignment, Name } from '../parser/query-syntax.ts'
 import type { ColumnDefinition, TableDefinition } from '../schema/definition.ts'
 
@@ -44,13 +45,14 @@ export function namedColumns(
   table: TableDefinition,
   names: readonly Name[],
   dialect: Dialect,
+  qualifier = ofRelation(table),
 ): readonly ColumnDefinition[] {
   const found = new Set<ColumnDefinition>()
   for (const { text, at } of names) {
     const column = findColumn(table.columns, text, dialect)
     if (column === null) {
       const isOfSystem = ['_seq', '_deleted'].includes(text.toLowerCase())
-      throw new SqlFailure(isOfSystem ? 'SYSTEM_COLUMN' : 'UNKNOWN_COLUMN', [text], at)
+      throw new SqlFailure(isOfSystem ? 'SYSTEM_COLUMN' : 'UNKNOWN_COLUMN', [text, '', qualifier], at)
     }
     if (found.has(column)) throw new SqlFailure('SAME_COLUMN', [text], at)
     found.add(column)

@@ -217,6 +217,11 @@ export function isArrayParameter(expression: Expression, inputs: StatementInputs
   )
 }
 
+export function usesParameter(expression: Expression, inputs: StatementInputs): boolean {
+  if (expression.kind === 'call') return expression.args.some((arg) => usesParameter(arg, inputs))
+  return expression.kind === 'value' && expression.index >= inputs.literals
+}
+
 /** Records that the plan is valid only for the values that `expression` refers to. */
 export function assumeValues(expression: Expression, inputs: StatementInputs): void {
   if (expression.kind === 'value') assume(inputs, expression.index)

@@ -13,13 +13,14 @@ import { type ComparisonOperator, comparisonOf, conjunctsOf, isOr } from '../exp
 import { rewriteExpression, usesStatementContext } from '../expression-binder/hoist.ts'
 import { assume, type StatementInputs } from '../expression-binder/inputs.ts'
 import { QueryMeter } from '../expression-binder/query-meter.ts'
+import { isIntegerType } from '../functions/function.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { functionOf } from '../functions/function-table.ts'
 import type { IndexDefinition, StoredExpression } from '../schema/definition.ts'
 import { compareValues } from '../types/compare.ts'
 import { isSameType } from '../types/compatibility.ts'
 import { tryJsonPath } from '../types/postgres/jsonpath/canonical.ts'
-import { isJsonPath } from '../types/sql-type.ts'
+import { isJsonPath, type SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import { writeValue } from '../types/value-codec.ts'
 import { OperandMeter } from './estimate-basis.ts'
@@ -220,7 +221,7 @@ class Matcher {
     if (satisfies === undefined || limits.some((limit) => limit === undefined || limit === null)) return false
     return known.right.every(
       (part) =>
-        needed.right.every(({ type }) => isSameType(type, part.type)) &&
+        needed.right.every(({ type }) => isComparedAlike(type, part.type)) &&
         ++this.#pairs <= PAIRS_MAX &&
         this.#holds(
           part,
@@ -235,6 +236,13 @@ class Matcher {
     if (stored.kind === 'constant') return stored.value
     return stored.kind === 'value' ? this.#values[stored.index] : undefined
   }
+}
+
+/** Drivers declare a parameter as varchar, or by the size of its value, where the predicate has text or an int. */
+function isComparedAlike(a: SqlType, b: SqlType): boolean {
+  const isPlainText = (type: SqlType): boolean =>
+    type.kind === 'text' && (type.variant ?? 'varchar') === 'varchar'
+  return isSameType(a, b) || [a, b].every(isIntegerType) || [a, b].every(isPlainText)
 }
 
 /** How a must compare with b, so that x `known` a implies x `needed` b. 'is null' means that it never does. */

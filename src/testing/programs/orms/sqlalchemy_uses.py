@@ -129,6 +129,16 @@ with step("update and upsert"), Session.begin() as db:
     update = sa.update(Post).where(Post.author_id == User.id, User.role == "admin").values(views=10)
     equal(db.execute(update).rowcount, 3)
 
+with step("upsert on a partial index"), Session.begin() as db:
+    seats = sa.Table("seats", sa.MetaData(), sa.Column("email", sa.Text), sa.Column("state", sa.String(9)))
+    sa.Index("live_seats", seats.c.email, unique=True, postgresql_where=seats.c.state == "live")
+    seats.create(db.connection())
+    new = insert(seats).values(email="ann", state="live")
+    upsert = new.on_conflict_do_nothing(index_elements=["email"], index_where=seats.c.state == "live")
+    # psycopg prepares a statement at its sixth execution.
+    equal([len(db.execute(upsert.returning(seats.c.email)).all()) for _ in range(8)], [1] + [0] * 7)
+    seats.drop(db.connection())
+
 with step("constraint errors"):
     for row, constraint in [
         (User(email="ann"), "users_email_key"),

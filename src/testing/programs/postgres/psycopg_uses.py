@@ -80,6 +80,13 @@ for form in ["text", "binary"]:
         copy.set_types(["int4", "text", "int4[]"])
         assert list(copy.rows()) == rows
 
+conn.execute("CREATE TABLE seats (email text, state varchar(9), level int)")
+conn.execute("CREATE UNIQUE INDEX ON seats (email) WHERE state = 'live' AND level > 0")
+upsert = """INSERT INTO seats VALUES ('ann', 'live', 1)
+    ON CONFLICT (email) WHERE state = %s::varchar AND level > %s DO NOTHING"""
+assert [conn.execute(upsert, ["live", 0], prepare=True).rowcount for _ in range(2)] == [1, 0]
+assert error_of(lambda: conn.execute(upsert, ["gone", 0], prepare=True)).sqlstate == "42P10"
+
 threading.Timer(0.3, conn.cancel).start()
 assert error_of(lambda: conn.execute("SELECT pg_sleep(60)")).sqlstate == "57014"
 
