@@ -2,7 +2,7 @@
 
 import { alteredTable } from '../../sql/ddl/alter-table.ts'
 import { invalidChange } from '../../sql/ddl/partition-bounds.ts'
-import { withInherited } from '../../sql/ddl/partition-inheritance.ts'
+import { withInherited, withKeyAttached } from '../../sql/ddl/partition-inheritance.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { matchName } from '../../sql/names/name-match.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
@@ -71,13 +71,14 @@ export function repeatedOnPartitions<Kind extends 'alter table' | 'create index'
       const parent = parentIn(call)
       if (parent === null) return { tables: [], steps: [own] }
       const partitions = partitionsOf(call.definitions, parent)
-      if (statement.table.isOnly) {
-        if (partitions.length > 0) for (const change of changes) checkOnly(change, partitions)
-        return { tables: [parent], steps: [own, validityStep(host, parent)] }
-      }
+      const { isOnly } = statement.table
+      if (isOnly && partitions.length > 0) for (const change of changes) checkOnly(change, parent, partitions)
+      // The keys of the partitions depend on the parent's, so ONLY does not keep them.
+      const shared = isOnly ? changes.filter(({ kind }) => kind === 'drop constraint') : changes
+      if (isOnly && shared.length === 0) return { tables: [parent], steps: [own, validityStep(host, parent)] }
       const isCascade = changes.some((change) => 'isCascade' in change && change.isCascade)
       const repeatedOn = (partition: TableDefinition): TableChange[] =>
-        changes.flatMap((change) => repeatedChange(change, parent, partition) ?? [])
+        shared.flatMap((change) => repeatedChange(change, parent, partition) ?? [])
       if (isCascade)
         checkRestrictedDrops(host, call, [parent, ...partitions], (table) =>
           table === parent ? changes : repeatedOn(table),
@@ -89,6 +90,10 @@ export function repeatedOnPartitions<Kind extends 'alter table' | 'create index'
           newestOf(partition),
           (next, ddl) => {
             const altered = repeated.length === 0 ? next : alteredTable(next, next, repeated, ddl).table
+            if (isOnly)
+              return altered.primaryKey.length < next.primaryKey.length
+                ? withKeyAttached(altered, false)
+                : altered
             return withInherited(altered, newestOf(parent)(ddl), ddl, false)
           },
           { isCascade },
@@ -113,11 +118,20 @@ function checkOwnColumn(call: StatementCall, name: QualifiedName, { text, at }: 
 }
 
 /** Throws SqlFailure if the change would leave the parent with other columns or rules than its partitions. */
-function checkOnly(change: TableChange, partitions: readonly TableDefinition[]): void {
+function checkOnly(
+  change: TableChange,
+  parent: TableDefinition,
+  partitions: readonly TableDefinition[],
+): void {
   const isRequired = ({ text }: Name): boolean =>
     partitions.every((table) => matchName(liveColumns(table), text, 'postgres')?.isNullable !== true)
   if (OWN_ACTIONS.includes(change.kind) || change.kind === 'default' || change.kind === 'options') return
   if (change.kind === 'nullable' && !change.isNullable && isRequired(change.column)) return
+  if (
+    change.kind === 'drop constraint' &&
+    matchName(ownChecks(parent), change.name.text, 'postgres') === null
+  )
+    return
   const added = change.kind === 'add constraint' ? change.constraint : null
   if (added?.kind === 'unique' || (added?.kind === 'primary key' && added.columns.every(isRequired))) return
   if (added?.kind === 'foreign key')

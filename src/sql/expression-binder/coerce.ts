@@ -142,6 +142,8 @@ function coerceToUserType(
     return checked(coerceInPostgres(expression, type, how, at, inputs))
   if (expression.kind === 'call' && expression.function === CONTAINER.array)
     return { ...expression, type, args: expression.args.map((arg) => coerce(arg, to, how, at, inputs)) }
+  if (from.named?.parent !== undefined && from.fields.some(({ name }, i) => name !== to.fields[i]?.name))
+    return asParentRow(expression, from, to, at)
   const row = nullableRows.get(expression) ?? expression
   if (row.kind === 'call' && row.function === CONTAINER.row)
     return { ...row, type, args: coerceFields(row.args, to, how, at, inputs) }
@@ -160,6 +162,32 @@ function coerceToUserType(
     how === 'explicit' ? FUNCTION.explicitCast : FUNCTION.assignmentCast,
   )
   return checked(castInZone(cast, inputs?.environment.timeZone ?? 'UTC'))
+}
+
+/** F23: the row of a partition whose columns are in another order than its parent's. Each field reads the row again. */
+function asParentRow(row: Expression, from: RowType, to: RowType, at: number): Expression {
+  if (!isOnlyRead(row) || row.type.kind !== 'record') {
+    const what =
+      "casting a computed row or an array of a partition whose columns are not in its parent's order"
+    throw new SqlFailure('NOT_SUPPORTED', [what, 'list the fields in ROW(…)'], at)
+  }
+  const args = to.fields.map(({ name, type }): Expression => {
+    const value = from.fields.findIndex((field) => field.name === name)
+    const position = { kind: 'constant', type: { kind: 'int' }, value } as const
+    return { kind: 'call', type, function: CONTAINER.field, args: [row, position] }
+  })
+  const cases: Expression[] = [
+    condition(FUNCTION.isNull, [row]),
+    { kind: 'constant', type: to, value: null },
+    { kind: 'call', type: to, function: CONTAINER.row, args, at },
+  ]
+  return { kind: 'call', type: to, function: FUNCTION.case, args: cases }
+}
+
+/** Whether it only collects columns and variables, as a whole row does, also that of an outer join. */
+function isOnlyRead(part: Expression): boolean {
+  const collects: readonly number[] = [CONTAINER.row, CONTAINER.field, FUNCTION.case, FUNCTION.isNull]
+  return part.kind !== 'call' || (collects.includes(part.function) && part.args.every(isOnlyRead))
 }
 
 function coerceFields(

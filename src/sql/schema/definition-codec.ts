@@ -175,7 +175,12 @@ const COLUMN_FIELDS: TaggedFields<ColumnDefinition> = {
   metric: [10, oneOf(VECTOR_METRICS)],
   domain: [
     11,
-    recordOf<TypeIdentity>({ oid: [1, U32], arrayOid: [2, U32], owner: [3, U32], name: [4, STRING] }),
+    recordOf<Omit<TypeIdentity, 'parent'>>({
+      oid: [1, U32],
+      arrayOid: [2, U32],
+      owner: [3, U32],
+      name: [4, STRING],
+    }),
   ],
   hasDomainDefault: [12, BOOLEAN],
   isHidden: [13, BOOLEAN],

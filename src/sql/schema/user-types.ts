@@ -43,7 +43,8 @@ export function typeIdentity(member: TypeOwner): TypeIdentity {
   const { oid: owner = 0, name } = member
   if (isUserType(member)) return { oid: owner, arrayOid: owner + 1, owner, name }
   const oid = owner + (member.kind === 'view' ? VIEW_ROW_OFFSET : TABLE_OIDS.rowType)
-  return { oid, arrayOid: owner + ROW_ARRAY_OFFSET, owner, name }
+  const parent = member.kind === 'view' ? undefined : member.partitionOf?.parent
+  return { oid, arrayOid: owner + ROW_ARRAY_OFFSET, owner, name, ...(parent && { parent }) }
 }
 
 /** A whole row can be part of a write plan, so it is anonymous until every node knows row types. */

@@ -59,6 +59,8 @@ export interface TypeIdentity {
   readonly name: string
   /** The OID of the table or schema object that defines the type. */
   readonly owner: number
+  /** F23: for the row type of a partition, the OID of its parent table. It is not encoded. */
+  readonly parent?: number
 }
 
 interface DomainBase {

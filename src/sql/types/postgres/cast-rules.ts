@@ -54,7 +54,9 @@ function contextOf(from: SqlType, to: SqlType): CastContext | null {
   }
   // The fields are matched when the cast is bound.
   if (from.kind === 'record' && isComposite(to))
-    return from.named === undefined || from.named.oid === to.named.oid ? 'implicit' : null
+    return from.named === undefined || from.named.oid === to.named.oid || from.named.parent === to.named.owner
+      ? 'implicit'
+      : null
   if (from.kind === 'record' && isAnyRecord(to)) return 'implicit'
   if (from.kind === 'record')
     return to.kind === 'text' ? 'assignment' : hasSameFields(from, to) ? 'implicit' : null
