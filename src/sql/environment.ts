@@ -174,3 +174,6 @@ export const BOUNDED_HISTORY_LEVEL = 17
 
 /** clock_timestamp() in a write plan or a default is the time of the write, and no longer that of its transaction. */
 export const WRITE_CLOCK_LEVEL = 18
+
+/** The cluster version that added the functions of uuid-ossp other than uuid_generate_v4(). */
+export const UUID_FUNCTIONS_LEVEL = 18

@@ -1,19 +1,21 @@
 /**
- * Extensions. The function of uuid-ossp is built in, so CREATE EXTENSION stores nothing. PostgreSQL needs the extension
- * before it can restore a definition that calls the function, so it is listed while there is such a definition.
+ * Extensions. The functions of uuid-ossp are built in, so CREATE EXTENSION stores nothing. PostgreSQL needs the
+ * extension before it can restore a definition that calls one, so it is listed while there is such a definition.
  */
 
-import { isTable, liveColumns, type NamespaceMember } from '../../sql/schema/definition.ts'
+import { UUID_FUNCTIONS } from '../../sql/functions/postgres/uuids.ts'
+import { isTable, liveColumns } from '../../sql/schema/definition.ts'
 import { AVAILABLE_EXTENSIONS, EXTENSION_NAMES, installedExtension } from '../../sql/schema/extensions.ts'
+import { indexExpressions } from '../../sql/schema/index-keys.ts'
+import { isMaterialized, queryView } from '../../sql/schema/materialized-views.ts'
 import { PG_CATALOG, PUBLIC_SCHEMA } from '../../sql/schema/namespace-names.ts'
 import { LAST_OID } from '../../sql/schema/oids.ts'
 import { lookUpNamespace } from '../../sql/schema/resolver.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import { shownOwner } from './access.ts'
 import type { ObjectDescription } from './descriptions.ts'
-import { type CatalogObjects, cached, ROOT_OID } from './objects.ts'
+import { type CatalogObjects, type CatalogOwner, cached, ROOT_OID } from './objects.ts'
 
-export const UUID_FUNCTION = 'uuid_generate_v4'
 const PLPGSQL_OID = 13_559
 /** pg_dump skips an extension with the OID of a built-in object. This one is the last that an object could get. */
 const UUID_OSSP_OID = LAST_OID
@@ -40,7 +42,7 @@ export function* extensionRows(objects: CatalogObjects): Generator<SystemRow> {
     if (found !== null && objects.maySee(found))
       yield { ...row(found.oid, name, found.namespace), extowner: shownOwner(found), extrelocatable: true }
   }
-  if ([...objects.members()].some(callsUuidFunction))
+  if (usesUuidFunctions(objects))
     yield { ...row(UUID_OSSP_OID, 'uuid-ossp', extensionNamespace(objects)), extrelocatable: true }
 }
 
@@ -58,11 +60,28 @@ export function* availableExtensionRows(objects: CatalogObjects): Generator<Syst
     yield { name, default_version: version, installed_version: installed.has(name) ? version : null, comment }
 }
 
-const callsUuidFunction = cached((member: NamespaceMember): boolean => {
-  const texts = isTable(member)
-    ? liveColumns(member).map((column) => column.default?.source ?? '')
-    : member.kind === 'view'
-      ? [member.text]
-      : []
-  return texts.some((text) => text.toLowerCase().includes(UUID_FUNCTION))
+/** An application may have defined such a function itself, and then the extension would be in its way. */
+function usesUuidFunctions(objects: CatalogObjects): boolean {
+  const routines = [...objects.routines()]
+  const named = [...objects.members(), ...routines].flatMap(uuidFunctionsIn)
+  return named.some((name) => !routines.some((routine) => routine.name === name))
+}
+
+const uuidFunctionsIn = cached((owner: CatalogOwner): readonly string[] => {
+  const text = textsOf(owner).join(' ').toLowerCase()
+  return UUID_FUNCTIONS.filter((name) => new RegExp(`\\b${name}\\b`).test(text))
 })
+
+function textsOf(owner: CatalogOwner): readonly (string | undefined)[] {
+  if (owner.kind === 'routine') return [owner.body, ...owner.parameters.map((each) => each.default)]
+  if (owner.kind === 'view') return [owner.text]
+  if (owner.kind === 'domain')
+    return [owner.default?.source, ...owner.checks.map(({ condition }) => condition.source)]
+  if (!isTable(owner)) return []
+  const stored = [
+    ...liveColumns(owner).map((column) => column.generated ?? column.default),
+    ...owner.checks.map(({ condition }) => condition),
+    ...owner.indexes.flatMap(indexExpressions),
+  ]
+  return [...stored.map((each) => each?.source), isMaterialized(owner) ? queryView(owner).text : undefined]
+}

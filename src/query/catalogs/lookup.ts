@@ -20,6 +20,7 @@ import {
   searchKindOf,
   searchObject,
 } from '../../sql/functions/postgres/text-search/search-objects.ts'
+import { UUID_FUNCTIONS } from '../../sql/functions/postgres/uuids.ts'
 import { parseObjectName, type QualifiedName } from '../../sql/names/object-name.ts'
 import { parseTypeName } from '../../sql/parser/name-text.ts'
 import { withMark, withViewMark } from '../../sql/printer/author-marks.ts'
@@ -77,7 +78,7 @@ import type { SystemRow } from '../system/system-row.ts'
 import type { AccountDirectory } from './account-directory.ts'
 import { catalogOfType, listedType } from './catalog-types.ts'
 import { databaseComment, descriptionsOf, schemaDescriptions } from './descriptions.ts'
-import { extensionDescriptions, extensionNamespace, UUID_FUNCTION } from './extensions.ts'
+import { extensionDescriptions, extensionNamespace } from './extensions.ts'
 import { type CatalogIndex, CatalogObjects, indexesOf, nodeTree, relationsOf } from './objects.ts'
 import { isOperatorVisible } from './operator-rows.ts'
 import { partitionTreeOf } from './partition-lookup.ts'
@@ -361,7 +362,7 @@ export class SchemaLookup implements CatalogLookup {
       object: (name, type, environment) => this.#objectName(name, type, environment) ?? name,
       input: (input, isHidden) => this.#qualified(input, isHidden),
       function: (name, extension) =>
-        name === UUID_FUNCTION
+        UUID_FUNCTIONS.includes(name)
           ? this.#qualified({ namespace: extensionNamespace(this.#objects), name })
           : this.#extensionQualifier(extension) + quoteIdentifier(name),
       routine: (routine) => this.#routines.calledName(routine),

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SeededRandom } from '../../lib/random.ts'
-import { EXTENSIONS_LEVEL } from '../../sql/environment.ts'
+import { EXTENSIONS_LEVEL, UUID_FUNCTIONS_LEVEL } from '../../sql/environment.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { TestAccount } from '../../testing/queries/accounts.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
@@ -28,6 +28,21 @@ test('F22: an extension needs its cluster version, and the error for an unknown 
   assert.match(await connect(node)('CREATE EXTENSION pgcrypto'), /^57P03/)
   assert.match(await hintOf('CREATE EXTENSION hstore'), /btree_gin, btree_gist, citext, .*, vector/)
   assert.match(await hintOf("SELECT digest('a', 'md5')"), /CREATE EXTENSION pgcrypto/)
+})
+
+test('F22: the newer functions of uuid-ossp wait for their cluster version', async () => {
+  const run = connect(new SqlNode({ engineLevel: UUID_FUNCTIONS_LEVEL - 1 }))
+  assert.match(await run('CREATE TABLE t (id uuid DEFAULT uuid_generate_v1())'), /^0A000 uuid_generate_v1/)
+  assert.equal(await run('CREATE TABLE t (id uuid DEFAULT uuid_generate_v4())'), '')
+})
+
+test("F22: uuid-ossp is listed while a definition uses it, but not for an application's own function", async () => {
+  const run = connect()
+  const listed = "SELECT count(*) FROM pg_extension WHERE extname = 'uuid-ossp'"
+  await run('CREATE FUNCTION uuid_nil() RETURNS int RETURN 0; CREATE VIEW v AS SELECT uuid_nil()')
+  assert.equal(await run(listed), '0')
+  await run('CREATE TABLE t (id uuid CHECK (id <> uuid_ns_url()))')
+  assert.equal(await run(listed), '1')
 })
 
 test('F22: a service creates an extension, but can neither drop it nor overload its functions', async () => {

@@ -10,6 +10,7 @@ import {
   targetTypes,
 } from '../functions/postgres/resolve.ts'
 import { variadicForms } from '../functions/postgres/strings.ts'
+import { UUID_FUNCTIONS } from '../functions/postgres/uuids.ts'
 import { setFunctionsNamed } from '../functions/set-returning.ts'
 import { installedExtension } from '../schema/extensions.ts'
 import { PG_CATALOG } from '../schema/namespace-names.ts'
@@ -50,9 +51,9 @@ const OWN_NAMES: ReadonlySet<string> = new Set(
   ifnull inner_product instr json_as_text json_contains json_get json_get_bool json_get_float json_get_int
   json_get_json json_get_str json_length l1_distance l2_distance l2_normalize l2_score log2 mean median nvl
   pg_sequence_counter pg_stat_statements_reset quantile_cont snowflake_id subvector to_timestamp_millis today
-  trim ulid uuid uuid_generate_v4 uuid_v7 uuidv4 uuidv7 var var_population var_sample vector_dims vector_norm`.split(
-    /\s+/,
-  ),
+  trim ulid uuid uuid_v7 uuidv4 uuidv7 var var_population var_sample vector_dims vector_norm`
+    .split(/\s+/)
+    .concat(UUID_FUNCTIONS),
 )
 
 export function isOwnName(name: string): boolean {

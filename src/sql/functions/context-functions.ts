@@ -16,7 +16,7 @@ function fromContext(evaluate: (context: StatementContext) => Value): CompileCal
   return () => (_row, frame) => evaluate(frame.context)
 }
 
-function uuidOf(bytes: Buffer, version: number): string {
+export function uuidOf(bytes: Buffer, version: number): string {
   bytes[6] = ((bytes[6] as number) & 0x0f) | (version << 4)
   bytes[8] = ((bytes[8] as number) & 0x3f) | 0x80
   return readUuid(bytes)
@@ -53,7 +53,7 @@ function ulid(context: StatementContext): string {
 }
 
 /** Pseudorandom bytes that are the same on every replica. */
-function pseudoRandomBytes(context: StatementContext): Buffer {
+export function pseudoRandomBytes(context: StatementContext): Buffer {
   return Buffer.from(sha1Hex(stamped(context)), 'hex').subarray(0, 16)
 }
 

@@ -34,6 +34,7 @@ import { searchQuerySet } from './postgres/text-search/query-functions.ts'
 import { searchValueSet } from './postgres/text-search/value-functions.ts'
 import { timeSet } from './postgres/times.ts'
 import { unaccentSet } from './postgres/unaccent.ts'
+import { uuidSet } from './postgres/uuids.ts'
 import { vectorSet } from './postgres/vectors.ts'
 import { quoteFunctions } from './quotes.ts'
 import { regexFunctions } from './regex-functions.ts'
@@ -86,6 +87,7 @@ export const postgresSets: readonly FunctionSet[] = [
   trigramSet,
   pgcryptoSet,
   unaccentSet,
+  uuidSet,
 ]
 
 export const postgresFunctions = postgresSets.flatMap(({ functions }) => functions)

@@ -21,7 +21,7 @@ const skip = skipWithoutApplication(
 
 /** PostgreSQL has these as syntax or in uuid-ossp, so they are not in its pg_proc. */
 const NOT_LISTED =
-  /^(coalesce|current_\w+|greatest|least|localtime(stamp)?|nullif|trim|user|uuid_generate_v4)$/
+  /^(coalesce|current_\w+|greatest|least|localtime(stamp)?|nullif|trim|user|uuid_(generate_|nil|ns_)\w*)$/
 
 async function run(command: string, { port }: TestEndpoint, ...args: readonly string[]): Promise<string> {
   const server = { PGHOST: '127.0.0.1', PGPORT: `${port}`, PGUSER: 'root' }

@@ -32,6 +32,7 @@ CREATE TABLE shop.customers (
   gone integer,
   email text NOT NULL UNIQUE CHECK (email LIKE '%@%'),
   token uuid DEFAULT uuid_generate_v4(),
+  parent_token uuid DEFAULT uuid_nil(),
   mood shop.mood NOT NULL DEFAULT 'happy',
   ticket integer DEFAULT nextval('shop.tickets'),
   joined timestamptz DEFAULT now(),
