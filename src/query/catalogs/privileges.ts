@@ -8,6 +8,7 @@ import { isAtLeast, type SqlRole } from '../../engine/accounts/account.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { CatalogLookup, PrivilegeKind, PrivilegeQuestion } from '../../sql/expression/catalog-lookup.ts'
 import { alwaysQuoted } from '../../sql/functions/quotes.ts'
+import { ofRelation } from '../../sql/names/qualifiers.ts'
 import type { RolePrivileges } from '../../sql/privileges/role-privileges.ts'
 import {
   maskOf,
@@ -182,7 +183,7 @@ export class PrivilegeInquiry {
     const checksColumn = kind === 'column' && relation !== undefined && isVisibleIn(this.#objects)
     if (checksColumn && !columnsOf(relation).some(({ id, name }) => id === column || name === column)) {
       if (typeof column === 'number') return null
-      throw new SqlFailure('UNKNOWN_COLUMN', [column, ''])
+      throw new SqlFailure('UNKNOWN_COLUMN', [column, '', ofRelation(relation)])
     }
     if (member.kind === 'system') return BUILT_IN
     const securable = securableOf(member)

@@ -1,7 +1,7 @@
 /** CREATE and ALTER SEQUENCE. */
 
 import { findRelation } from '../../sql/binder/find-table.ts'
-import { columnNamed } from '../../sql/ddl/columns.ts'
+import { columnOfRelation } from '../../sql/ddl/columns.ts'
 import { isRelationName } from '../../sql/ddl/default-names.ts'
 import { alteredSequence, newSequence, withResolvedType } from '../../sql/ddl/sequences.ts'
 import { movedRelation } from '../../sql/ddl/set-schema.ts'
@@ -74,6 +74,6 @@ function withOwner(
   if (owner === null) return unowned
   const table = tableOf(call, owner.table)
   if (table.namespace !== sequence.namespace) throw new SqlFailure('SEQUENCE_OWNER', [], owner.table.at)
-  const column = columnNamed(table.columns, owner.column, 'postgres')
+  const column = columnOfRelation(table, owner.column, 'postgres')
   return { ...unowned, owner: { oid: table.oid ?? 0, column: column.id } }
 }

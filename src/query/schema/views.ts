@@ -15,6 +15,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import { QueryMeter } from '../../sql/expression-binder/query-meter.ts'
 import { matchName } from '../../sql/names/name-match.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
+import { ofRelation } from '../../sql/names/qualifiers.ts'
 import type { ViewChange } from '../../sql/parser/name-syntax.ts'
 import type { Name } from '../../sql/parser/query-syntax.ts'
 import { temporaryName } from '../../sql/parser/temporary.ts'
@@ -171,7 +172,8 @@ function altered(call: StatementCall, view: ViewDefinition, change: ViewChange):
     const columns = sourceColumns(view)
     const column = matchName(columns, change.column.text, dialect)
     if (column === null) throw new SqlFailure('COLUMN_NOT_FOUND', [change.column.text], change.column.at)
-    if (matchName(columns, to.text, dialect) !== null) throw new SqlFailure('COLUMN_EXISTS', [to.text], to.at)
+    if (matchName(columns, to.text, dialect) !== null)
+      throw new SqlFailure('COLUMN_EXISTS', [to.text, ofRelation(view)], to.at)
     return {
       ...view,
       columns: view.columns.map((each, at) => (at + 1 === column.id ? { ...each, name: to.text } : each)),

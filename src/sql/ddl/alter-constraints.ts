@@ -2,6 +2,7 @@
 
 import { SqlFailure } from '../errors/failure.ts'
 import { matchName, type Named } from '../names/name-match.ts'
+import { forRelation, forTable, ofRelation } from '../names/qualifiers.ts'
 import type { Name } from '../parser/query-syntax.ts'
 import type { ConstraintSyntax } from '../parser/syntax.ts'
 import { columnOf } from '../rows/layout.ts'
@@ -56,7 +57,7 @@ export function dropConstraint(
   if (dialect === 'postgres' && isPrimaryKeyName(table, name.text))
     return withoutPrimaryKey(table, ddl, name.at)
   if (ifExists) return table
-  throw new SqlFailure('CONSTRAINT_NOT_FOUND', [name.text], name.at)
+  throw new SqlFailure('CONSTRAINT_NOT_FOUND', [name.text, ofRelation(table)], name.at)
 }
 
 export function withoutPrimaryKey(
@@ -83,14 +84,14 @@ export function renameConstraint(
   const found = matchName<Named>([...ownChecks(table), ...foreignKeysOf(table)], name.text, 'postgres')
   if (found !== null) {
     if (isConstraintName(table, to.text, 'postgres'))
-      throw new SqlFailure('CONSTRAINT_EXISTS', [to.text], to.at)
+      throw new SqlFailure('CONSTRAINT_EXISTS', [to.text, forRelation(table)], to.at)
     const rename = <T extends Named>(each: T): T =>
       each === found ? renamed(each, to.text, 'postgres') : each
     return withForeignKeys({ ...table, checks: table.checks.map(rename) }, foreignKeysOf(table).map(rename))
   }
   const index = uniqueConstraint(table, name.text, ddl)
   if (index !== null || isPrimaryKeyName(table, name.text)) return renameIndex(table, index, to, ddl)
-  throw new SqlFailure('CONSTRAINT_NOT_FOUND', [name.text], name.at)
+  throw new SqlFailure('CONSTRAINT_NOT_FOUND', [name.text, forTable(table)], name.at)
 }
 
 /** `index` is null for the primary key. */

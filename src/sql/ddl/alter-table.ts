@@ -8,6 +8,7 @@ import { coerce } from '../expression-binder/coerce.ts'
 import { rewriteExpression } from '../expression-binder/hoist.ts'
 import { foldName } from '../names/name-match.ts'
 import { printName } from '../names/print-name.ts'
+import { forTable, ofRelation } from '../names/qualifiers.ts'
 import type { ExpressionSyntax, Name } from '../parser/query-syntax.ts'
 import type { TableChange } from '../parser/syntax.ts'
 import { columnTypeText } from '../printer/describe.ts'
@@ -46,6 +47,7 @@ import {
   clashingColumn,
   columnDefault,
   columnNamed,
+  columnOfRelation,
   declaredType,
   embeddingNamed,
   findColumn,
@@ -59,7 +61,7 @@ import { columnConstraints, isSameTable, withoutRepeatedKeys } from './create-ta
 import { isRelationName } from './default-names.ts'
 import { withDomainCopies, withoutDomainCopies } from './domain-columns.ts'
 import { withAlteredKey } from './foreign-keys.ts'
-import { changeIdentity, dropGeneration, withGeneration } from './generated-columns.ts'
+import { changeIdentity, dropGeneration, withGeneration, withNewSequences } from './generated-columns.ts'
 import { withHiddenNames, withoutHiddenColumns } from './hidden-columns.ts'
 import { checkColumnName, checkName, checkQuotedName } from './names.ts'
 import { tableOptions } from './options.ts'
@@ -97,7 +99,7 @@ export function alteredTable(
   let altered = next
   const said = new Map<TableChange, string>()
   for (const change of inExecutionOrder(table, changes, dialectOf(ddl))) {
-    const step = apply(altered, change, ddl)
+    const step = apply(altered, change, withNewSequences(ddl))
     altered = step.table
     said.set(change, step.said)
   }
@@ -207,9 +209,9 @@ function addColumn(
   const known = clashingColumn(table.columns, column.name.text, dialectOf(ddl))
   if (known !== null && ifNotExists)
     return { table, said: `ADD COLUMN ${known.name} ${columnTypeText(known)}` }
-  if (known !== null) throw new SqlFailure('COLUMN_EXISTS', [known.name], column.name.at)
+  if (known !== null) throw new SqlFailure('COLUMN_EXISTS', [known.name, ofRelation(table)], column.name.at)
   if (column.isPrimaryKey && dialectOf(ddl) === 'classic')
-    throw new SqlFailure('MULTIPLE_PRIMARY_KEYS', [], column.at)
+    throw new SqlFailure('MULTIPLE_PRIMARY_KEYS', [forTable(table)], column.at)
   const made = newColumn(column, table.columns, table.version, ddl)
   if (
     ddl.effects.rows > 0 &&
@@ -245,7 +247,7 @@ function dropColumn(table: TableDefinition, change: Of<'drop column'>, ddl: Tabl
   const said = `DROP COLUMN ${name.text}`
   refuseSystemColumn(table, name, 'drop', dialect)
   if (ifExists && findColumn(table.columns, name.text, dialect) === null) return { table, said }
-  const column = columnNamed(table.columns, name, dialect)
+  const column = columnOfRelation(table, name, dialect)
   const isKey = primaryKeyNeeds(table, column.id)
   if (isKey && dialect === 'classic') {
     throw new SqlFailure('COLUMN_IN_USE', ['drop', column.name, 'it is part of the primary key'], name.at)
@@ -297,7 +299,7 @@ function renameColumn(
   checkColumnName(to, dialect)
   const other = clashingColumn(table.columns, to.text, dialect)
   if (other !== null && (other !== column || (dialect === 'postgres' && other.name === to.text)))
-    throw new SqlFailure('COLUMN_EXISTS', [other.name], to.at)
+    throw new SqlFailure('COLUMN_EXISTS', [other.name, ofRelation(table)], to.at)
   const columns = table.columns.map((each) => (each === column ? renamed(column, to.text, dialect) : each))
   const indexes = table.indexes.map((index) => withRenamedSources(index, column.name, to.text))
   return {
@@ -355,8 +357,8 @@ function renameTable(table: TableDefinition, to: Name, ddl: TableDdlContext): St
 function changeType(given: TableDefinition, change: Of<'column type'>, ddl: TableDdlContext): Step {
   const dialect = dialectOf(ddl)
   refuseSystemColumn(given, change.column, 'alter', dialect)
-  const table = withBaseType(given, columnNamed(given.columns, change.column, dialect))
-  const column = columnNamed(table.columns, change.column, dialect)
+  const table = withBaseType(given, columnOfRelation(given, change.column, dialect))
+  const column = columnOfRelation(table, change.column, dialect)
   const declared = declaredType(change.column, change.type, ddl.inputs)
   const said = `MODIFY COLUMN ${column.name} ${columnTypeText(declared)}`
   const isClassic = dialect === 'classic' && isClassicColumn(table, column)
@@ -449,7 +451,7 @@ function retyped(stored: StoredExpression, type: SqlType, at: number): StoredExp
 
 function changeNullable(table: TableDefinition, name: Name, isNullable: boolean, dialect: Dialect): Step {
   refuseSystemColumn(table, name, 'alter', dialect)
-  const column = columnNamed(table.columns, name, dialect)
+  const column = columnOfRelation(table, name, dialect)
   if (isNullable && column.identity !== undefined) refuseGenerated(table, column, name.at)
   const said = `ALTER COLUMN ${column.name} ${isNullable ? 'DROP' : 'SET'} NOT NULL`
   if (isNullable && table.primaryKey.includes(column.id)) {
@@ -485,7 +487,7 @@ function changeDefault(
   ddl: TableDdlContext,
 ): Step {
   refuseSystemColumn(table, name, 'alter', dialectOf(ddl))
-  const column = columnNamed(table.columns, name, dialectOf(ddl))
+  const column = columnOfRelation(table, name, dialectOf(ddl))
   if (column.identity !== undefined || column.generated !== undefined) refuseGenerated(table, column, name.at)
   const stored = value === null ? null : columnDefault({ expression: value, text }, column, ddl)
   const said = `ALTER COLUMN ${column.name} ${value === null ? 'DROP' : 'SET'} DEFAULT`

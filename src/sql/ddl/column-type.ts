@@ -12,6 +12,7 @@ import { emptyScope } from '../expression-binder/scope.ts'
 import { isIntegerType } from '../functions/function.ts'
 import { CASTS, FUNCTION } from '../functions/function-numbers.ts'
 import { functionOf } from '../functions/function-table.ts'
+import { ofRelation } from '../names/qualifiers.ts'
 import { parseExpressionText } from '../parser/name-text.ts'
 import type { TableChange } from '../parser/syntax.ts'
 import { DdlPrinter } from '../printer/expression-ddl.ts'
@@ -89,7 +90,8 @@ export function withPostgresType(
   const isNarrowed =
     isCast && !isWidened && isSameForm && isOnlyLimited(from, type) && effects.isTooLargeToRewrite
   // A conversion reads the rows as they were before the statement.
-  if (isAdded && ddl.hasRows && !isWidened) throw new SqlFailure('COLUMN_NOT_FOUND', [name], at)
+  if (isAdded && ddl.hasRows && !isWidened)
+    throw new SqlFailure('COLUMN_NOT_FOUND', [name, ofRelation(table)], at)
   const keepsValues = isWidened || isNarrowed
   if (isNarrowed) effects.narrowings.set(id, coerce(value, typeOf(declared), 'assignment', at, inputs))
   if (!keepsValues) {

@@ -6,6 +6,7 @@ import { SqlFailure } from '../errors/failure.ts'
 import { namedType, type TypeScope } from '../expression-binder/named-type.ts'
 import { textLength } from '../expression-binder/text-length.ts'
 import { matchName, type Named, namedIn, namesClash } from '../names/name-match.ts'
+import { ofRelation } from '../names/qualifiers.ts'
 import { plainCall } from '../parser/calls.ts'
 import { EXACT_SEARCH } from '../parser/indexes.ts'
 import type { Name } from '../parser/query-syntax.ts'
@@ -140,10 +141,15 @@ export function columnNamed(
   columns: readonly ColumnDefinition[],
   { text, at }: Name,
   dialect: Dialect,
+  qualifier = '',
 ): ColumnDefinition {
   const column = findColumn(columns, text, dialect)
-  if (column === null) throw new SqlFailure('COLUMN_NOT_FOUND', [text], at)
+  if (column === null) throw new SqlFailure('COLUMN_NOT_FOUND', [text, qualifier], at)
   return column
+}
+
+export function columnOfRelation(table: TableDefinition, name: Name, dialect: Dialect): ColumnDefinition {
+  return columnNamed(table.columns, name, dialect, ofRelation(table))
 }
 
 /** Finds a column for a key or index, and checks that its type is sortable. */
@@ -151,8 +157,9 @@ export function keyColumn(
   columns: readonly ColumnDefinition[],
   name: Name,
   dialect: Dialect,
+  qualifier = '',
 ): ColumnDefinition {
-  const column = columnNamed(columns, name, dialect)
+  const column = columnNamed(columns, name, dialect, qualifier)
   checkOrdered({ name: name.text, type: column.type }, name.at, dialect)
   return column
 }

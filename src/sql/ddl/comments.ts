@@ -5,6 +5,7 @@ import { sourceColumns } from '../binder/view-inputs.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { matchName } from '../names/name-match.ts'
 import type { QualifiedName } from '../names/object-name.ts'
+import { forTable, ofRelation } from '../names/qualifiers.ts'
 import type { ObjectName } from '../parser/name-syntax.ts'
 import type { Name } from '../parser/query-syntax.ts'
 import {
@@ -146,7 +147,7 @@ function withColumnComment(
       owner.columns[(matchName(sourceColumns(owner), name.text, environment.dialect)?.id ?? 0) - 1]
     if (column !== undefined) return { ...owner, columns: notedIn(owner.columns, column, 'comment', text) }
   } else throw new SqlFailure('WRONG_OBJECT_KIND', [owner.name, 'a table or view', ''], name.at)
-  throw new SqlFailure('COLUMN_NOT_FOUND', [name.text], name.at)
+  throw new SqlFailure('COLUMN_NOT_FOUND', [name.text, ofRelation(owner)], name.at)
 }
 
 function withConstraintComment(
@@ -166,7 +167,7 @@ function withConstraintComment(
     if (index?.isConstraint === true)
       return { ...table, indexes: notedIn(table.indexes, index, 'constraintComment', text) }
   }
-  throw new SqlFailure('CONSTRAINT_NOT_FOUND', [name.text, table.name], name.at)
+  throw new SqlFailure('CONSTRAINT_NOT_FOUND', [name.text, forTable(table)], name.at)
 }
 
 function noted<T extends object>(definition: T, field: keyof T, text: string): T {

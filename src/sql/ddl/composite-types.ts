@@ -3,6 +3,7 @@
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { namedType } from '../expression-binder/named-type.ts'
+import { ofRelation } from '../names/qualifiers.ts'
 import type { AttributeChange, AttributeSyntax } from '../parser/object-syntax.ts'
 import type { Name } from '../parser/query-syntax.ts'
 import type { CompositeAttribute, CompositeDefinition } from '../schema/objects.ts'
@@ -50,7 +51,11 @@ function changedColumns(
   if (change.kind === 'drop' && (column !== undefined || change.ifExists))
     return columns.filter((each) => each !== column)
   if (column === undefined || change.kind === 'drop')
-    throw new SqlFailure('COLUMN_NOT_FOUND', [change.name.text], change.name.at)
+    throw new SqlFailure(
+      'COLUMN_NOT_FOUND',
+      [change.name.text, change.kind === 'rename' ? '' : ofRelation(owner)],
+      change.name.at,
+    )
   const part =
     change.kind === 'rename'
       ? { name: unused(change.to) }

@@ -7,6 +7,7 @@ import { SqlFailure } from '../errors/failure.ts'
 import { columnsOf, type Expression } from '../expression/expression.ts'
 import type { SequenceCounter } from '../expression/sequence-access.ts'
 import { namedIn } from '../names/name-match.ts'
+import { forRelation, forTable, IN_KEY } from '../names/qualifiers.ts'
 import type { ExpressionSyntax, Name } from '../parser/query-syntax.ts'
 import type { ConstraintSyntax, IndexKeySyntax, WrittenExpression } from '../parser/syntax.ts'
 import {
@@ -78,7 +79,8 @@ export function withConstraint(
       )
     case 'check':
       if (name !== '') checkName({ text: name, at }, dialect)
-      if (isConstraintName(table, name, dialect)) throw new SqlFailure('CONSTRAINT_EXISTS', [name], at)
+      if (isConstraintName(table, name, dialect))
+        throw new SqlFailure('CONSTRAINT_EXISTS', [name, forRelation(table)], at)
       if (ownChecks(table).length >= limits.sqlChecks) {
         throw new SqlFailure(
           'SCHEMA_LIMIT',
@@ -88,7 +90,7 @@ export function withConstraint(
       }
       return withCheck(table, constraint, ddl)
     case 'primary key': {
-      if (table.primaryKey.length > 0) throw new SqlFailure('MULTIPLE_PRIMARY_KEYS', [], at)
+      if (table.primaryKey.length > 0) throw new SqlFailure('MULTIPLE_PRIMARY_KEYS', [forTable(table)], at)
       const hint = 'create a new table with the primary key, then copy the rows with INSERT … SELECT'
       if (dialect === 'classic') throw new SqlFailure('NOT_SUPPORTED', ['ADD PRIMARY KEY', hint], at)
       const keyed = withPrimaryKey(table, constraint, ddl)
@@ -128,7 +130,7 @@ export function withPrimaryKey(
   ddl: TableDdlContext,
 ): TableDefinition {
   const { dialect } = ddl.inputs.environment
-  const primaryKey = columns.map((column) => keyColumn(table.columns, column, dialect).id)
+  const primaryKey = columns.map((column) => keyColumn(table.columns, column, dialect, IN_KEY).id)
   if (new Set(primaryKey).size < primaryKey.length) {
     if (dialect === 'postgres') throw new SqlFailure('SAME_COLUMN', [columns.at(-1)?.text ?? ''], at)
     throw new SqlFailure('INVALID_OPTION', ['a column is listed more than once in the PRIMARY KEY'], at)
@@ -137,7 +139,7 @@ export function withPrimaryKey(
   const isJsonb = (type: SqlType): boolean => (type.kind === 'array' ? type.element : type).kind === 'jsonb'
   if (table.columns.some(({ id, type }) => primaryKey.includes(id) && isJsonb(type)))
     throw new SqlFailure('NOT_SUPPORTED', ['jsonb in a primary key', 'use UNIQUE NOT NULL'], at)
-  const primaryKeyIncluded = included.map((column) => columnNamed(table.columns, column, dialect).id)
+  const primaryKeyIncluded = included.map((column) => columnNamed(table.columns, column, dialect, IN_KEY).id)
   if (included.length > 0) {
     checkClusterVersion('INCLUDE in a primary key', ddl)
     checkKeyCount(columns.length + included.length, at)
@@ -170,6 +172,7 @@ export function withIndex(
         table.columns,
         { text: expression.name, at: expression.at },
         dialect,
+        ending === 'key' ? IN_KEY : '',
       ).id
     if (dialect === 'postgres') return 0
     const hint = 'store the value in a column and index that column'
@@ -261,7 +264,9 @@ function postgresFields(
     ...(!isOrdinary && { keys }),
     ...(where && { predicate: storedComputation(where, table, ddl, 'index predicate') }),
     ...(included.length > 0 && {
-      included: included.map((name) => columnNamed(table.columns, name, 'postgres').id),
+      included: included.map(
+        (name) => columnNamed(table.columns, name, 'postgres', ending === 'key' ? IN_KEY : '').id,
+      ),
     }),
     ...(method === 'hash' && { isHash: true }),
   }
@@ -302,7 +307,7 @@ export function indexName(
     throw dialect === 'postgres'
       ? new SqlFailure('NAME_TAKEN', [name], at)
       : new SqlFailure('INDEX_EXISTS', [table.namespace, name], at)
-  if (isCheck(name)) throw new SqlFailure('CONSTRAINT_EXISTS', [name], at)
+  if (isCheck(name)) throw new SqlFailure('CONSTRAINT_EXISTS', [name, forRelation(table)], at)
   return name
 }
 

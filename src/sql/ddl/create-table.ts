@@ -3,6 +3,7 @@
 import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { namedIn } from '../names/name-match.ts'
+import { forTable } from '../names/qualifiers.ts'
 import type { ColumnSyntax, ConstraintSyntax, CreateTableSyntax } from '../parser/syntax.ts'
 import { ON_COMMIT } from '../parser/temporary.ts'
 import type {
@@ -14,10 +15,10 @@ import type {
 import { encodeTableShape } from '../schema/definition-codec.ts'
 import { withKeyIndexes } from '../schema/key-indexes.ts'
 import { allowsPlainTables } from '../schema/namespace-names.ts'
-import { newColumn } from './columns.ts'
+import { columnDefault, columnNamed, newColumn, withoutField } from './columns.ts'
 import { type TableDdlContext, withConstraint, withIndex, withPrimaryKey } from './constraints.ts'
 import { withDomainCopies } from './domain-columns.ts'
-import { withGeneration } from './generated-columns.ts'
+import { withGeneration, withNewSequences } from './generated-columns.ts'
 import { checkName, checkQuotedName } from './names.ts'
 import { newTableOptions, tableOptions } from './options.ts'
 import { withPartitionKey } from './partition-bounds.ts'
@@ -52,12 +53,15 @@ export function newTable(
   const written = [...columns.flatMap(columnConstraints), ...constraints]
   const all = [...withoutRepeatedKeys(written, dialect), ...(statement.copiedKeys ?? [])]
   const keys = all.filter(({ kind }) => kind === 'primary key')
-  if (keys.length > 1) throw new SqlFailure('MULTIPLE_PRIMARY_KEYS', [], at)
+  if (keys.length > 1) throw new SqlFailure('MULTIPLE_PRIMARY_KEYS', [forTable(table)], at)
   if (keys.length === 0 && !isLenient && kind !== 'stream') {
     throw new SqlFailure('NO_PRIMARY_KEY', [namespace.name, kind === 'user' ? 'User' : 'Shared'], at)
   }
   const made: ColumnDefinition[] = parent ? [...inheritedColumns(parent)] : []
-  for (const column of columns) made.push(newColumn(column, made, 1, ddl))
+  // A default may name the sequence of any column, so it is bound once those exist.
+  const defersDefaults = dialect === 'postgres' && columns.some(({ isGenerated }) => isGenerated)
+  for (const column of columns)
+    made.push(newColumn(defersDefaults ? { ...column, default: null } : column, made, 1, ddl))
   let definition: TableDefinition = {
     id,
     namespace: namespace.name,
@@ -80,16 +84,26 @@ export function newTable(
   const [key] = keys
   if (key?.kind === 'primary key') definition = withPrimaryKey(definition, key, ddl)
   for (const column of columns) definition = withGeneration(definition, column, ddl)
+  const complete = withNewSequences(ddl)
+  if (defersDefaults) for (const column of columns) definition = withDefault(definition, column, complete)
   if (statement.partitionBy) definition = withPartitionKey(definition, statement.partitionBy)
   for (const constraint of all)
     if (constraint !== key && !isForeignKey(constraint))
-      definition = withConstraint(definition, constraint, ddl)
+      definition = withConstraint(definition, constraint, complete)
   for (const index of statement.indexes ?? [])
     definition = withIndex(definition, { ...index, name: '' }, ddl, 'idx')
   // A foreign key may reference any unique constraint of its own table.
   for (const key of all.filter(isForeignKey)) definition = withConstraint(definition, key, ddl)
   if (statement.partitionBy) checkPartitioned(definition)
   return withKeyIndexes(withDomainCopies(definition, ddl.definitions, 'none'), null, false)
+}
+
+function withDefault(table: TableDefinition, syntax: ColumnSyntax, ddl: TableDdlContext): TableDefinition {
+  if (syntax.default === null) return table
+  const column = columnNamed(table.columns, syntax.name, 'postgres')
+  const stored = columnDefault({ expression: syntax.default, text: syntax.defaultText }, column, ddl)
+  const own = { ...withoutField(column, 'hasDomainDefault'), default: stored }
+  return { ...table, columns: table.columns.map((each) => (each === column ? own : each)) }
 }
 
 function isForeignKey({ kind }: ConstraintSyntax): boolean {

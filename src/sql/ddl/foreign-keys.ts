@@ -5,6 +5,7 @@ import { findRelation } from '../binder/find-table.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { StatementInputs } from '../expression-binder/inputs.ts'
 import { matchName, namedIn } from '../names/name-match.ts'
+import { forRelation, ofRelation } from '../names/qualifiers.ts'
 import type { ReferenceSyntax } from '../parser/foreign-keys.ts'
 import type { Name } from '../parser/query-syntax.ts'
 import type { ConstraintSyntax, TableChange } from '../parser/syntax.ts'
@@ -61,7 +62,7 @@ export function withForeignKey(
     isConstraintName(table, candidate, dialect) ||
     matchName(foreignKeysOf(table), candidate, dialect) !== null
   if (name !== '') checkName({ text: name, at }, dialect)
-  if (name !== '' && isTaken(name)) throw new SqlFailure('CONSTRAINT_EXISTS', [name, table.name], at)
+  if (name !== '' && isTaken(name)) throw new SqlFailure('CONSTRAINT_EXISTS', [name, forRelation(table)], at)
   // PostgreSQL avoids all names in the schema. A clash comes from a table that has been renamed and created again.
   const siblings = ddl.definitions
     .tablesReferencing(parent.oid ?? 0)
@@ -228,7 +229,7 @@ export function withAlteredKey(
   const isValidation = change.kind === 'validate constraint'
   if (key === null) {
     if (!isConstraintName(table, text, 'postgres'))
-      throw new SqlFailure('CONSTRAINT_NOT_FOUND', [text, table.name], at)
+      throw new SqlFailure('CONSTRAINT_NOT_FOUND', [text, ofRelation(table)], at)
     const kinds = isValidation ? 'foreign key or check' : 'foreign key'
     throw new SqlFailure(
       'WRONG_CONSTRAINT_KIND',

@@ -7,9 +7,10 @@ import type { ColumnSyntax, TableChange } from '../parser/syntax.ts'
 import { type ColumnDefinition, liveColumns, type TableDefinition } from '../schema/definition.ts'
 import type { SequenceDefinition } from '../schema/objects.ts'
 import { TABLE_OIDS } from '../schema/oids.ts'
-import { columnNamed, withColumn, withoutField } from './columns.ts'
+import { columnOfRelation, withColumn, withoutField } from './columns.ts'
 import type { TableDdlContext } from './constraints.ts'
 import { defaultName, isRelationName } from './default-names.ts'
+import { withChange } from './schema-draft.ts'
 import { alteredSequence, newSequence, type TypedSequenceOptions } from './sequences.ts'
 import { sequenceDefault, storedComputation } from './stored-expression.ts'
 
@@ -23,7 +24,7 @@ export function withGeneration(
 ): TableDefinition {
   const { name, computed, identity, isGenerated, isAlwaysGenerated, at } = syntax
   if (ddl.inputs.environment.dialect === 'classic' || (computed === null && !isGenerated)) return table
-  const column = columnNamed(table.columns, name, 'postgres')
+  const column = columnOfRelation(table, name, 'postgres')
   if (syntax.default !== null || (isGenerated && syntax.isNullable === true)) {
     const text = `conflicting declarations for the generated column "${name.text}" of table "${table.name}"`
     throw new SqlFailure('CONFLICTING_CLAUSES', [text], at)
@@ -35,6 +36,18 @@ export function withGeneration(
   }
   const generated = storedComputation(computed, table, ddl, 'generation expression', column.type)
   return checkedComputations(withColumn(table, column.id, { generated }), at)
+}
+
+/** The context in which expressions can name the sequences that their statement has created so far. */
+export function withNewSequences(ddl: TableDdlContext): TableDdlContext {
+  const { definitions, effects, inputs } = ddl
+  const objects = effects.objects.flatMap(({ oid, after }) =>
+    after?.kind === 'sequence' && definitions.objectByOid(oid) === null
+      ? { oid, after: withoutField(after, 'owner') }
+      : [],
+  )
+  const changed = objects.length === 0 ? null : withChange(definitions, { objects })
+  return changed === null ? ddl : { ...ddl, inputs: { ...inputs, definitions: changed } }
 }
 
 /** Generated columns are computed in one pass, so none may use another. */
@@ -105,7 +118,7 @@ export function changeIdentity(
   change: Of<'add identity' | 'alter identity'>,
   ddl: TableDdlContext,
 ): TableDefinition {
-  const column = columnNamed(table.columns, change.column, 'postgres')
+  const column = columnOfRelation(table, change.column, 'postgres')
   const refuse = (state: string): never => {
     throw new SqlFailure('COLUMN_STATE', [column.name, table.name, state], change.at)
   }
@@ -127,7 +140,7 @@ export function dropGeneration(
   change: Of<'drop identity' | 'drop expression'>,
   ddl: TableDdlContext,
 ): TableDefinition {
-  const column = columnNamed(table.columns, change.column, 'postgres')
+  const column = columnOfRelation(table, change.column, 'postgres')
   const field = change.kind === 'drop identity' ? 'identity' : 'generated'
   if (column[field] === undefined) {
     if (change.ifExists) return table

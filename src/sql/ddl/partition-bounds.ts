@@ -7,6 +7,7 @@ import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
 import { condition } from '../expression-binder/coerce.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
+import { IN_PARTITION_KEY } from '../names/qualifiers.ts'
 import type { BoundSyntax, PartitionKeySyntax, WrittenExpression } from '../parser/syntax.ts'
 import { columnOf } from '../rows/layout.ts'
 import { checkTextLength } from '../rows/text-length.ts'
@@ -45,7 +46,7 @@ export function withPartitionKey(
   if (names.length > KEYS_MAX)
     throw new SqlFailure('SCHEMA_LIMIT', ['columns in a partition key', `${KEYS_MAX}`, 'of PostgreSQL'], at)
   const columns = names.map((name) => {
-    const { id, type, generated } = keyColumn(table.columns, name, 'postgres')
+    const { id, type, generated } = keyColumn(table.columns, name, 'postgres', IN_PARTITION_KEY)
     if (generated !== undefined)
       throw invalidPartitioning('cannot use generated column in partition key', name.at)
     if (type.kind !== 'array') return id

@@ -7,6 +7,7 @@ import { ByteWriter } from '../../lib/byte-writer.ts'
 import { renumbered } from '../binder/column-numbers.ts'
 import { type ColumnMapping, columnMapping } from '../binder/partition-columns.ts'
 import { SqlFailure } from '../errors/failure.ts'
+import { forRelation } from '../names/qualifiers.ts'
 import { parseExpressionText } from '../parser/name-text.ts'
 import { columnOf } from '../rows/layout.ts'
 import {
@@ -146,7 +147,7 @@ function withInheritedChecks(
     const own = ownChecks(table).find(({ name }) => name === check.name)
     const isDifferent = own !== undefined && meaningOf(own.condition) !== meaningOf(condition)
     if (own === undefined ? isConstraintName(table, check.name, 'postgres') : isDifferent && !isNew)
-      throw new SqlFailure('CONSTRAINT_EXISTS', [check.name, table.name])
+      throw new SqlFailure('CONSTRAINT_EXISTS', [check.name, forRelation(table)])
     if (own === undefined)
       checks.push({
         ...check,

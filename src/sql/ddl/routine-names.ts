@@ -5,6 +5,7 @@ import { SqlFailure } from '../errors/failure.ts'
 import { namedType } from '../expression-binder/named-type.ts'
 import { matchName } from '../names/name-match.ts'
 import { printName } from '../names/print-name.ts'
+import { ofRelation } from '../names/qualifiers.ts'
 import type { RoutineName, SignatureTypeSyntax } from '../parser/routine-syntax.ts'
 import { columnType, type Definitions, isTable, liveColumns } from '../schema/definition.ts'
 import { PG_CATALOG } from '../schema/namespace-names.ts'
@@ -28,7 +29,8 @@ export function signatureTypeOid(resolution: NameResolution, syntax: SignatureTy
         ? relation.columns
         : []
     const column = matchName<ViewColumn>(columns, syntax.column.text, 'postgres')
-    if (column === null) throw new SqlFailure('COLUMN_NOT_FOUND', [syntax.column.text], syntax.column.at)
+    if (column === null)
+      throw new SqlFailure('COLUMN_NOT_FOUND', [syntax.column.text, ofRelation(relation)], syntax.column.at)
     return declaredOid(columnType(column))
   }
   const { name, namespace = PG_CATALOG, isArray, at } = syntax

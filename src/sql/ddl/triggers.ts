@@ -19,7 +19,7 @@ import { PG_CATALOG } from '../schema/namespace-names.ts'
 import type { NameResolution } from '../schema/resolver.ts'
 import { PSEUDO_TYPES } from '../schema/routine-signature.ts'
 import { inputKey, lookUpRoutines } from '../schema/routines.ts'
-import { columnNamed } from './columns.ts'
+import { columnOfRelation } from './columns.ts'
 import type { TableDdlContext } from './constraints.ts'
 
 export function findTrigger(table: TableDefinition, { text }: Name): TriggerDefinition | undefined {
@@ -75,7 +75,7 @@ export function withCreatedTrigger(
   const routine = triggerFunction({ ...ddl, environment: ddl.inputs.environment }, statement.routine)
   const columns: number[] = []
   for (const column of statement.columns) {
-    const { id } = columnNamed(table.columns, column, 'postgres')
+    const { id } = columnOfRelation(table, column, 'postgres')
     if (columns.includes(id)) throw new SqlFailure('SAME_COLUMN', [column.text], column.at)
     columns.push(id)
   }

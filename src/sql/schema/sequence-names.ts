@@ -4,6 +4,7 @@ import { SqlFailure } from '../errors/failure.ts'
 import { quoteIdentifier } from '../functions/postgres/strings.ts'
 import { matchName } from '../names/name-match.ts'
 import { parseObjectName } from '../names/object-name.ts'
+import { ofRelation } from '../names/qualifiers.ts'
 import { shortened } from '../types/value.ts'
 import { isTable, liveColumns, type NamespaceMember } from './definition.ts'
 import { schemaName } from './namespace-names.ts'
@@ -33,7 +34,7 @@ export function serialSequenceName(
   const table = relationNamed(resolution, tableName)
   if (!isTable(table)) return null
   const column = matchName(liveColumns(table), columnName, 'postgres')
-  if (column === null) throw new SqlFailure('COLUMN_NOT_FOUND', [shortened(columnName)])
+  if (column === null) throw new SqlFailure('COLUMN_NOT_FOUND', [shortened(columnName), ofRelation(table)])
   const sequence = ownedSequences(definitions, table).find(({ owner }) => owner?.column === column.id)
   if (sequence === undefined) return null
   return `${quoteIdentifier(schemaName(definitions, sequence.namespace))}.${quoteIdentifier(sequence.name)}`
