@@ -63,6 +63,18 @@ test('P23: a large COPY fills defaults and indexes, in any key order, and keeps 
   assert.equal(await rowOf(client, 'SELECT count(*) FROM t WHERE g = 0'), '1143')
 })
 
+test('COPY reads the names that it writes for reg types', async (t) => {
+  const client = await withTable(t, 'CREATE TABLE t (r regclass, types regtype[], owner regrole)')
+  const rows = lines(1_000, (n) => (n === 1 ? '1259,,' : 'public.t,"{int4,NULL}",root'))
+  assert.equal(await exchange(client, COPY, rows, COPY_DONE), 'G C(COPY 1000) Z')
+  assert.equal(
+    await rowOf(client, 'SELECT *, count(*) FROM t GROUP BY 1, 2, 3 ORDER BY 4'),
+    'pg_class,,,1;t,{integer,NULL},root,999',
+  )
+  const { C: code, W: where } = await errorOf(client, COPY, copyData('missing,,\n'), COPY_DONE)
+  assert.deepEqual([code, where], ['42P01', 'COPY t, line 1, column r: "missing"'])
+})
+
 test('O16: a COPY of many values adds them to a table with rows in place', async (t) => {
   t.after(lowerLimits({ sqlCopiedRows: 0, sqlTokens: 1_000 }))
   const client = await withTable(t, 'CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (0)')

@@ -4,12 +4,17 @@
  */
 
 import type { CopyChannel, CopyReceiver } from '../../api/sql-connection.ts'
+import { must } from '../../lib/assert.ts'
 import { LazyTimer } from '../../lib/lazy-timer.ts'
 import { limits } from '../../protocol/limits.ts'
 import { type CopyColumn, CopyDecoder } from '../../sql/copy/copy-decoder.ts'
 import type { CopyFormat } from '../../sql/copy/copy-format.ts'
+import type { ReadNames } from '../../sql/copy/copy-values.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import { readObjectNames } from '../../sql/functions/postgres/catalog.ts'
+import { regVariant } from '../../sql/types/postgres/builtin-types.ts'
 import type { Value } from '../../sql/types/value.ts'
+import { GatewayContext } from '../gateway-context.ts'
 import { type Routine, type RoutineError, type RoutineRun, VALUE_BYTES } from '../routines/routine-run.ts'
 import type { PausedQuery } from '../runtime/paused-queries.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
@@ -17,6 +22,8 @@ import { textSettingsOf } from '../session/text-settings.ts'
 
 /** A batch ends with the row that reaches one of these sizes, because it is decoded and written without a pause. */
 const [BATCH_ROWS, BATCH_VALUES, BATCH_BYTES] = [2_500, 40_000, 512 * 1024]
+/** Likewise for the values of reg types, each of which takes a lookup in the catalogs. */
+const BATCH_NAMES = 1_000
 /** Less input than this waits for the rest of the client's messages that have arrived. */
 const DECODED_FROM = 32 * 1024
 
@@ -32,10 +39,11 @@ export interface CopyBatch {
   readonly lines: number[]
   inputBytes: number
   heldBytes: number
+  names: number
 }
 
 function emptyBatch(): CopyBatch {
-  return { rows: [], lines: [], inputBytes: 0, heldBytes: 0 }
+  return { rows: [], lines: [], inputBytes: 0, heldBytes: 0, names: 0 }
 }
 
 export class CopyInput implements CopyReceiver, PausedQuery {
@@ -66,7 +74,7 @@ export class CopyInput implements CopyReceiver, PausedQuery {
     this.#run = run
     this.#memory = run.reads.memory.open(run.session.principal)
     this.#target = target
-    this.#decoder = new CopyDecoder(format, columns, textSettingsOf(run))
+    this.#decoder = new CopyDecoder(format, columns, textSettingsOf(run), this.#namesReader())
     this.#batchRows = Math.min(BATCH_ROWS, limits.sqlChangedRows, Math.ceil(BATCH_VALUES / columns.length))
     this.#idleTimer = new LazyTimer(run.host.clock)
     this.#channel = channel
@@ -160,6 +168,19 @@ export class CopyInput implements CopyReceiver, PausedQuery {
     this.end(new SqlFailure('COPY_FAILED', [reason]))
   }
 
+  /** Input arrives while triggers run, so names are looked up in a context of their own. */
+  #namesReader(): ReadNames | undefined {
+    if (this.#target.columns.every(({ type }) => regVariant(type) === null)) return undefined
+    const { host, context: shared } = this.#run
+    const context = new GatewayContext(host, must(shared.gateway, 'statement of a COPY'))
+    return (text, type) => {
+      context.beginRow()
+      const value = readObjectNames(context, text, type)
+      this.#batch.names += Array.isArray(value) ? value.length : 1
+      return value
+    }
+  }
+
   #schedule(): void {
     if (this.#isScheduled) return
     this.#isScheduled = true
@@ -192,7 +213,10 @@ export class CopyInput implements CopyReceiver, PausedQuery {
       if (row === 'done') this.#stop()
       else {
         lines.push(decoder.line)
-        this.isFull = rows.push(row) === this.#batchRows || inputEnd - decoder.unreadBytes >= BATCH_BYTES
+        this.isFull =
+          rows.push(row) === this.#batchRows ||
+          inputEnd - decoder.unreadBytes >= BATCH_BYTES ||
+          batch.names >= BATCH_NAMES
       }
     }
     this.rows += rows.length - before

@@ -8,7 +8,7 @@ import type { TextSettings } from '../types/postgres/text-settings.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import { BINARY_SIGNATURE, badFormat, type CopyFormat, fieldText, forcedColumns } from './copy-format.ts'
-import { FieldReader } from './copy-values.ts'
+import { FieldReader, type ReadNames } from './copy-values.ts'
 
 export interface CopyColumn {
   readonly name: string
@@ -66,13 +66,18 @@ export class CopyDecoder {
   #text: string | null = null
 
   /** Throws SqlFailure. */
-  constructor(format: CopyFormat, columns: readonly CopyColumn[], settings: TextSettings) {
+  constructor(
+    format: CopyFormat,
+    columns: readonly CopyColumn[],
+    settings: TextSettings,
+    readNames?: ReadNames,
+  ) {
     const isNeverNull = forcedColumns(format.forceNotNull, columns, 'FORCE_NOT_NULL')
     const isNullIfQuoted = forcedColumns(format.forceNull, columns, 'FORCE_NULL')
     this.#format = format
     this.#columns = columns.map(({ name, type }, at) => ({
       name,
-      reader: new FieldReader(type, settings),
+      reader: new FieldReader(type, settings, readNames),
       isNeverNull: isNeverNull[at] === true,
       isNullIfQuoted: isNullIfQuoted[at] === true,
     }))

@@ -4,7 +4,7 @@ import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { isSameType } from '../types/compatibility.ts'
 import { readPostgresBinary } from '../types/postgres/binary-form.ts'
-import { asPostgresType } from '../types/postgres/builtin-types.ts'
+import { asPostgresType, regVariant } from '../types/postgres/builtin-types.ts'
 import { withoutModifiers } from '../types/postgres/cast-rules.ts'
 import { type CastSettings, postgresCast } from '../types/postgres/cast-value.ts'
 import { readPostgresText } from '../types/postgres/text-form.ts'
@@ -17,6 +17,9 @@ const SAFE_DIGITS: Partial<Record<TypeKind, number>> = { smallint: 4, int: 9, bi
 const ZERO = 48
 const MINUS = 45
 
+/** The input function of the reg types, which needs the catalogs. Throws SqlFailure. */
+export type ReadNames = (text: string, type: SqlType) => Value
+
 export class FieldReader {
   readonly #type: SqlType
   /** The type without its length or precision. */
@@ -24,8 +27,10 @@ export class FieldReader {
   readonly #needsCast: boolean
   readonly #settings: CastSettings
   readonly #safeDigits: number
+  readonly #readNames: ReadNames | undefined
 
-  constructor(type: SqlType, settings: TextSettings) {
+  constructor(type: SqlType, settings: TextSettings, readNames?: ReadNames) {
+    this.#readNames = regVariant(type) === null ? undefined : readNames
     this.#type = type
     this.#base = withoutModifiers(asPostgresType(type))
     this.#needsCast = !isSameType(this.#base, type)
@@ -50,6 +55,7 @@ export class FieldReader {
   /** Throws SqlFailure. */
   ofText(text: string): Value {
     this.#checkLength(text.length)
+    if (this.#readNames !== undefined) return this.#readNames(text, this.#base)
     return this.#fitted(readPostgresText(text, this.#base, this.#settings.timeZone, this.#settings))
   }
 

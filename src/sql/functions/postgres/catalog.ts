@@ -12,9 +12,10 @@ import {
 import type { CallExpression, StatementContext } from '../../expression/expression.ts'
 import { NAME_BYTES } from '../../names/name-match.ts'
 import { decimalText, powerOfTen } from '../../types/decimal.ts'
-import { regVariant } from '../../types/postgres/builtin-types.ts'
+import { regVariant, withNamesForOids } from '../../types/postgres/builtin-types.ts'
 import { isHiddenFromProbes } from '../../types/postgres/missing-types.ts'
-import type { TypeVariant } from '../../types/sql-type.ts'
+import { readPostgresText } from '../../types/postgres/text-form.ts'
+import type { SqlType, TypeVariant } from '../../types/sql-type.ts'
 import type { Decimal, Integer, Value } from '../../types/value.ts'
 import { declaredType, define, type SqlFunction, signature, strict } from '../function.ts'
 import { FUNCTION } from '../function-numbers.ts'
@@ -64,10 +65,11 @@ function oidsNamed(lookup: CatalogLookup, variant: TypeVariant, value: Value): V
   return value === null ? null : lookup.oidNamed(variant, value as string)
 }
 
-/** The same for a function that reads such a value from within another. It is charged like a cast. */
-export function readObjectNames(context: StatementContext, variant: TypeVariant, value: Value): Value {
-  context.spend?.(STEPS.call * (Array.isArray(value) ? value.length : 1))
-  return oidsNamed(lookupOf(context), variant, value)
+/** The input function of a reg type, or of an array of one. It is charged like a cast. Throws SqlFailure. */
+export function readObjectNames(context: StatementContext, text: string, type: SqlType): Value {
+  const names = readPostgresText(text, withNamesForOids(type), 'UTC')
+  context.spend?.(STEPS.call * (Array.isArray(names) ? names.length : 1))
+  return oidsNamed(lookupOf(context), regVariant(type) as TypeVariant, names)
 }
 
 /** Errors about a missing relation, schema, type, role or function, and about an overloaded name. */

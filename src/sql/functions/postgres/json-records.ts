@@ -7,7 +7,7 @@ import { gatewayOf } from '../../expression/gateway-state.ts'
 import { checkParsedLength, unquote } from '../../types/json-tree.ts'
 import { jsonbOf } from '../../types/jsonb.ts'
 import { mapElements, multidimensional } from '../../types/postgres/array-text.ts'
-import { regVariant, withNamesForOids } from '../../types/postgres/builtin-types.ts'
+import { regVariant } from '../../types/postgres/builtin-types.ts'
 import { isAnyRecord } from '../../types/postgres/cast-rules.ts'
 import { postgresCast } from '../../types/postgres/cast-value.ts'
 import { type RowType, type SqlType, UNKNOWN } from '../../types/sql-type.ts'
@@ -59,10 +59,10 @@ function fieldValue(conversion: Conversion, part: JsonSpan, type: SqlType, base:
   if (type.kind === 'record' && kind !== 'string') return recordOf(conversion, part, type.fields, base)
   if (type.kind !== 'array' || kind === 'string') {
     const settings = { timeZone, intervalStyle, isExplicit: false, clock: context.clock }
-    const variant = regVariant(type)
-    const read = variant === null ? type : withNamesForOids(type)
-    const value = postgresCast(sqlTextOf(text, part), UNKNOWN, read, settings)
-    return variant === null ? value : readObjectNames(context, variant, value)
+    const input = sqlTextOf(text, part)
+    return input === null || regVariant(type) === null
+      ? postgresCast(input, UNKNOWN, type, settings)
+      : readObjectNames(context, input, type)
   }
   if (kind !== 'array') throw new SqlFailure('MALFORMED_LITERAL', ['array', kind])
   const elements = new Elements(type)
