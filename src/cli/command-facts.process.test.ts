@@ -1,6 +1,6 @@
 /**
- * Tests that compare COMMAND INFO with redis-server: arity, flags, keys, categories, key specifications, and RESP3 sets
- * versus arrays. Clients route by this metadata, and tools classify by it.
+ * Tests that compare COMMAND INFO with redis-server: arity, flags, keys, categories, tips, key specifications, and
+ * RESP3 sets versus arrays. Clients route by this metadata, and tools classify by it.
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -9,8 +9,7 @@ import { RespTestClient } from '../testing/clients/resp-client.ts'
 import { openFixture } from '../testing/frontends/frontend-fixture.ts'
 import { findRedisServer, skipWithout, startRedisServer } from '../testing/redis-server.ts'
 
-/** Indexes among a command's ten fields. Tips are ignored, and subcommands are queried separately by name. */
-const TIPS = 7
+/** An index among a command's ten fields. Subcommands are queried separately by name. */
 const SUBCOMMANDS = 9
 /** DEBUG is not meant for users, and Redis' command table omits its subcommands. */
 const OTHERWISE = new Set(['debug'])
@@ -52,7 +51,7 @@ async function factsOf(client: RespTestClient, name: string): Promise<string | n
   const [facts] = parse(await client.command('COMMAND', 'INFO', name)) as [unknown[] | null]
   if (facts === null) return null
   const isEmpty = JSON.stringify(facts[SUBCOMMANDS]) === '{"set":[]}'
-  return JSON.stringify(facts.with(TIPS, null).with(SUBCOMMANDS, isEmpty))
+  return JSON.stringify(facts.with(SUBCOMMANDS, isEmpty))
 }
 
 function parse(bytes: Buffer): unknown {

@@ -21,6 +21,7 @@ import {
 import type { FrontendContext } from '../context.ts'
 import { localCommand } from '../local-command.ts'
 import { type CommandEntry, type Commands, supportedSubcommands } from '../registry/commands.ts'
+import { tipsOf } from './command-tips.ts'
 import { helpOf } from './help.ts'
 import { metered } from './metered.ts'
 
@@ -117,7 +118,7 @@ export const command = localCommand('command', {
   arity: -1,
   since: '2.8.13',
   summary: 'Returns information about all commands.',
-  note: 'Lists only supported commands. Command tips are not included.',
+  note: 'Lists only supported commands.',
   run: (_client, _args, frontend) => allCommands(frontend),
   subcommands: [count, info, docs, list, getKeys, getKeysAndFlags, helpOf('command', '5.0.0', '@connection')],
 })
@@ -153,7 +154,7 @@ function infoReply(entry: CommandEntry): Buffer {
     integerReply(last),
     integerReply(step),
     setReply(spec.categories.map(simpleReply)),
-    setReply([]),
+    setReply(tipsOf(spec.name).map(textReply)),
     setReply(keySpecs(spec).map(keySpecReply)),
     // Redis sends an empty list as a set.
     subs.length === 0 ? setReply([]) : arrayReply(subs.map(infoReply)),

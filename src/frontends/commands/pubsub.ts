@@ -1,4 +1,4 @@
-/** PUBLISH, SPUBLISH and PUBSUB. Subscriber counts are those of this node. */
+/** PUBLISH, SPUBLISH and PUBSUB. Subscriber counts are those of this node, or in PUBSUB those of a shard's port. */
 import { commandTable } from '../../engine/commands/command-table.ts'
 import { must } from '../../lib/assert.ts'
 import { toByteString } from '../../lib/bytes.ts'
@@ -6,7 +6,7 @@ import { globMatches } from '../../protocol/glob.ts'
 import { limits } from '../../protocol/limits.ts'
 import { arrayReply, bulkReply, integerReply, isErrorReply, simpleReply } from '../../protocol/reply.ts'
 import { type LocalCommand, localCommand, type RedisClient, type RemotePart } from '../local-command.ts'
-import { type Audiences, receiversIn } from '../push/pubsub/subscriptions.ts'
+import { type Audiences, subscribersAt } from '../push/pubsub/subscriptions.ts'
 import { wrongSubcommand } from '../resp/errors.ts'
 import { metered } from './metered.ts'
 
@@ -92,7 +92,7 @@ function counting(name: string, kind: 'channel' | 'shard', since: string, summar
     run: (client, args, frontend) => {
       const audiences = frontend.pushes.pubsub.subscriptions[kind]
       const count = (channel: Buffer): number =>
-        receiversIn(audiences.get(toByteString(channel)), client.session.shard)
+        subscribersAt(audiences.get(toByteString(channel)), client.session.shard)
       return arrayReply(args.flatMap((channel) => [bulkReply(channel), integerReply(count(channel))]))
     },
   })
@@ -111,7 +111,8 @@ export const pubsub = localCommand('pubsub', {
       ...row,
       since: '2.8.0',
       summary: 'Returns the number of patterns that have subscribers on this node.',
-      run: (_client, _args, frontend) => integerReply(frontend.pushes.pubsub.subscriptions.pattern.size),
+      run: (client, _args, frontend) =>
+        integerReply(namesAt(client, frontend.pushes.pubsub.subscriptions.pattern).length),
     }),
     listing(
       'shardchannels',
@@ -136,10 +137,14 @@ export const pubsub = localCommand('pubsub', {
   ],
 })
 
-function channelsLike(client: RedisClient, audiences: Audiences, pattern: Buffer): Buffer {
-  const names = [...audiences.values()]
-    .filter((audience) => receiversIn(audience, client.session.shard) > 0)
+function namesAt({ session }: RedisClient, audiences: Audiences): Buffer[] {
+  return [...audiences.values()]
+    .filter((audience) => subscribersAt(audience, session.shard) > 0)
     .map(({ name }) => name)
+}
+
+function channelsLike(client: RedisClient, audiences: Audiences, pattern: Buffer): Buffer {
+  const names = namesAt(client, audiences)
   return metered((meter) =>
     arrayReply(names.filter((name) => globMatches(pattern, name, meter)).map(bulkReply)),
   )

@@ -22,12 +22,12 @@ const get = localCommand('slowlog|get', {
   syntax: '[count:integer]',
   summary: 'Returns the latest slow log entries. The default count is 10, and -1 returns all entries.',
   note: 'Records the execution time on this node, which excludes queueing and replication, but includes waits for SQL locks.',
-  run: ({ principal }, args, frontend) => {
+  run: ({ principal, session }, args, frontend) => {
     const count = args.length === 0 ? DEFAULT_COUNT : parseInteger(args[0] as Buffer)
     if (count === null || count < -1 || args.length > 1) {
       return errorReply('ERR count should be greater than or equal to -1')
     }
-    const entries = frontend.slow.log.entries.filter((entry) => mayBeSeen(entry, principal))
+    const entries = frontend.slow.log.entriesAt(session.shard).filter((entry) => mayBeSeen(entry, principal))
     const newest = entries.slice(0, count < 0 ? entries.length : Number(count))
     return arrayReply(newest.map((entry) => entryReply(entry, principal.name)))
   },
@@ -36,14 +36,14 @@ const get = localCommand('slowlog|get', {
 const len = localCommand('slowlog|len', {
   ...row,
   summary: 'Returns the number of entries in the slow log.',
-  run: (_client, _args, frontend) => integerReply(frontend.slow.log.entries.length),
+  run: ({ session }, _args, frontend) => integerReply(frontend.slow.log.entriesAt(session.shard).length),
 })
 
 const reset = localCommand('slowlog|reset', {
   ...row,
   summary: 'Clears the slow log.',
-  run: (_client, _args, frontend) => {
-    frontend.slow.log.clear()
+  run: ({ session }, _args, frontend) => {
+    frontend.slow.log.clear(session.shard)
     return OK_REPLY
   },
 })

@@ -55,6 +55,10 @@ export class RespCalls implements SlowClient {
     return this.#client.name
   }
 
+  get shard(): number | undefined {
+    return this.#client.session.shard
+  }
+
   takeWorkMs(): number {
     const ms = this.#askedMs + this.#executor.takeExecutedMs(this.#client.session.shard)
     this.#askedMs = 0

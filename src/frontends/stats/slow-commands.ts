@@ -18,6 +18,7 @@ export interface SlowClient {
   readonly peer: string
   readonly name: string
   readonly user: string
+  readonly shard?: number | undefined
   /** Returns and resets the milliseconds that the engine spent on the command being answered. */
   takeWorkMs(): number
 }
@@ -67,8 +68,8 @@ export class SlowCommands {
     const atSeconds = Math.floor(this.#clock.wallMs() / 1000)
     if (times.workMs >= this.workFromMs) {
       const micros = Math.round(times.workMs * 1000)
-      const { peer, user, name: clientName } = client
-      this.log.add(spec, args, { atSeconds, micros, peer, clientName, user })
+      const { peer, user, shard, name: clientName } = client
+      this.log.add(spec, args, { atSeconds, micros, peer, clientName, user, shard })
     }
     this.latency.note(spec.flags.includes('fast') ? 'fast-command' : 'command', times.waitMs, atSeconds)
   }

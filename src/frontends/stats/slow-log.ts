@@ -21,6 +21,8 @@ export interface SlowEntry {
   readonly clientName: string
   /** The user who sent it. 'default' is root. */
   readonly user: string
+  /** The shard on whose port it arrived. */
+  readonly shard?: number | undefined
   /** The command's specification, or null for a SQL request. */
   readonly spec: CommandSpec | null
 }
@@ -30,7 +32,7 @@ export type SlowFacts = Omit<SlowEntry, 'id' | 'words' | 'spec'>
 
 export class SlowLog {
   /** Newest first. */
-  readonly #entries: SlowEntry[] = []
+  #entries: SlowEntry[] = []
   #nextId = 0
   /** Entries kept; slowlog-max-len. */
   #lengthMax = 128
@@ -64,8 +66,13 @@ export class SlowLog {
     if (this.#entries.length > this.#lengthMax) this.#entries.length = this.#lengthMax
   }
 
-  clear(): void {
-    this.#entries.length = 0
+  /** Clients add up the logs of the shards' ports, so each has only its own entries. The Redis port has all. */
+  entriesAt(shard: number | undefined): readonly SlowEntry[] {
+    return shard === undefined ? this.#entries : this.#entries.filter((entry) => entry.shard === shard)
+  }
+
+  clear(shard?: number): void {
+    this.#entries = shard === undefined ? [] : this.#entries.filter((entry) => entry.shard !== shard)
   }
 }
 

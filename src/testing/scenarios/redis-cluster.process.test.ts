@@ -209,6 +209,32 @@ test("M17: a shard's port lists and kills only its own clients, and the Redis po
   assert.equal((await plain.ask('CLIENT LIST')).match(/name=worker/g)?.length, 2)
 })
 
+test('M17: the subscribers and slow commands of all ports add up to the true numbers', async (t) => {
+  const ports = await Promise.all(
+    [0, 1, 2].flatMap((node) => [1, 2, 3].map((shard) => connect(t, node, shard))),
+  )
+  const askAll = (line: string): Promise<string> =>
+    Promise.all(ports.map(({ ask }) => ask(line))).then(String)
+  const total = async (line: string): Promise<number> =>
+    [...(await askAll(line)).matchAll(/:(\d+)\r\n/g)].reduce((sum, [, count]) => sum + Number(count), 0)
+  await until('the patterns of earlier tests to end', async () => (await total('PUBSUB NUMPAT')) === 0)
+  const [one, two, plain] = [await connect(t, 0, 1), await connect(t, 0, 2), await connect(t, 0, 0)]
+  for (const { subscribe } of [one, two]) await subscribe('subscribe', 'counted')
+  await one.subscribe('psubscribe', 'counted*')
+  assert.equal(await total('PUBSUB NUMSUB counted'), 2)
+  assert.equal(await total('PUBSUB NUMPAT'), 1)
+  assert.equal((await askAll('PUBSUB CHANNELS counted')).match(/counted/g)?.length, 2)
+  assert.match(await plain.ask('PUBSUB NUMSUB counted'), /:2\r\n$/)
+
+  await plain.ask('CONFIG SET slowlog-log-slower-than 0')
+  await one.ask(`SET ${B} slow`)
+  await plain.ask('CONFIG SET slowlog-log-slower-than 10000')
+  assert.equal((await askAll('SLOWLOG GET -1')).match(/\bslow\r\n/g)?.length, 1)
+  await two.ask('SLOWLOG RESET')
+  assert.equal(await two.ask('SLOWLOG LEN'), ':0\r\n')
+  assert.match(await plain.ask('SLOWLOG GET -1'), /\bslow\r\n/)
+})
+
 test("M17: accounts and their rules apply, and a revocation holds on a shard's port", async (t) => {
   const [root, ann] = [await connect(t, 0, 2), await connect(t, 1, 1)]
   assert.equal(

@@ -40,18 +40,24 @@ export class ClientSubscriptions {
 export interface Audience {
   readonly name: Buffer
   readonly clients: Set<RedisClient>
-  /** Only for a shard channel: the number of clients in each keyspace (M17), indexed by group. */
-  readonly sizes: number[] | null
+  readonly kind: SubscriptionKind
+  /** The number of clients on the port of each shard (M17), indexed by group. */
+  readonly sizes: number[]
 }
 
 /** How many of them a message from the keyspace of `shard` reaches. */
 export function receiversIn(audience: Audience | undefined, shard = META_GROUP): number {
   if (audience === undefined) return 0
-  return audience.sizes === null ? audience.clients.size : (audience.sizes[shard] ?? 0)
+  return audience.kind === 'shard' ? (audience.sizes[shard] ?? 0) : audience.clients.size
+}
+
+/** How many of them PUBSUB reports. Clients add up the counts of the shards' ports, so each has only its own. */
+export function subscribersAt(audience: Audience | undefined, shard: number | undefined): number {
+  return shard === undefined ? receiversIn(audience) : (audience?.sizes[shard] ?? 0)
 }
 
 function count({ sizes }: Audience, { session: { shard = META_GROUP } }: RedisClient, change: number): void {
-  if (sizes !== null) sizes[shard] = (sizes[shard] ?? 0) + change
+  sizes[shard] = (sizes[shard] ?? 0) + change
 }
 
 export type Audiences = Map<ByteString, Audience>
@@ -113,7 +119,8 @@ export class SubscriptionRegistry {
       const audience = this[kind].get(text) ?? {
         name: Buffer.from(name),
         clients: new Set(),
-        sizes: kind === 'shard' ? [] : null,
+        kind,
+        sizes: [],
       }
       this[kind].set(text, audience)
       audience.clients.add(client)
