@@ -56,6 +56,8 @@ export interface ClusterLayout {
   readonly shards?: number | undefined
   /** The user did not choose the PostgreSQL ports, so a start replaces those that are in use. */
   readonly canMovePostgres?: boolean
+  /** A node has required a password. The password itself is not saved. */
+  readonly hadPassword?: boolean | undefined
 }
 
 /** The user's flags. An absent one means the saved value, or the default. */
@@ -112,6 +114,7 @@ export function loadLayout(folder: string): ClusterLayout | null {
     shards: saved.shards,
     compat,
     canMovePostgres: saved.canMovePostgres === true,
+    hadPassword: saved.hadPassword,
   }
 }
 
@@ -121,6 +124,7 @@ interface SavedLayout {
   readonly compat: string | null
   readonly shards?: number
   readonly canMovePostgres?: boolean
+  readonly hadPassword?: boolean
 }
 
 function parseLayout(path: string): SavedLayout {
@@ -141,8 +145,8 @@ export function requireLayout(folder: string): ClusterLayout {
 export function saveLayout(layout: ClusterLayout): void {
   mkdirSync(layout.folder, { recursive: true })
   const path = layoutFile(layout)
-  const { compat, canMovePostgres, shards, nodes } = layout
-  const saved = { version: LAYOUT_VERSION, compat, canMovePostgres, shards, nodes }
+  const { compat, canMovePostgres, hadPassword, shards, nodes } = layout
+  const saved = { version: LAYOUT_VERSION, compat, canMovePostgres, hadPassword, shards, nodes }
   writeFileSync(`${path}.new`, `${JSON.stringify(saved, null, 2)}\n`)
   renameSync(`${path}.new`, path)
 }
