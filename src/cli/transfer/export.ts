@@ -8,6 +8,7 @@ import { keysAsCsv } from './keys/csv-keys.ts'
 import { keysAsJson } from './keys/json-keys.ts'
 import { listedKeys } from './keys/key-listing.ts'
 import { databaseIn } from './keys/key-record.ts'
+import { exportedLibraries } from './keys/library-listing.ts'
 import {
   checkFlags,
   type ExportOptions,
@@ -74,9 +75,10 @@ async function contentOf(
   const { table = '', query } = options
   if (work === 'sql rows') return tablesAsSql(task, options)
   if (work.endsWith('keys')) {
+    const libraries = await exportedLibraries(task, options, work === 'rdb keys')
     const keys = listedKeys(task, options)
     if (work === 'csv keys') return keysAsCsv(keys, csvWriter(options, task.tally))
-    return work === 'rdb keys' ? keysAsRdb(keys, task.tally) : keysAsJson(keys)
+    return work === 'rdb keys' ? keysAsRdb(keys, libraries, task.tally) : keysAsJson(keys)
   }
   const rows =
     query === undefined

@@ -14,6 +14,7 @@ import { runCli, startCli } from '../testing/run-cli.ts'
 import { errorsOf, follow, keysIn, testContext, Workbench } from './testing/workbench.ts'
 
 const REDIS = { '7.4': findRedisServer('7.4'), system: findRedisServer() }
+const LIBRARY = "#!lua name=shop\nredis.register_function('one', function() return 1 end)"
 
 let cluster: TestCluster
 let node: Connection
@@ -47,6 +48,19 @@ describe('export, then import', () => {
     const again = await bench.import(bench.path('all.jsonl.gz'), { onConflict: 'skip' })
     assert.deepEqual([again.written, again.skipped], [0, 20])
     assert.deepEqual(await keysIn(node), wanted)
+  })
+
+  test('keeps function libraries in RDB, and names them where it cannot', async () => {
+    await node.command('FUNCTION', 'LOAD', LIBRARY)
+    assert.deepEqual((await bench.export('code.rdb')).warnings, [])
+    assert.match(`${(await bench.export('code.jsonl')).warnings}`, /only to RDB.*: library "shop"$/)
+    assert.match(`${(await bench.export('some.rdb', { match: 'a*' })).warnings}`, /selected: library "shop"$/)
+    await node.command('FUNCTION', 'FLUSH')
+    await bench.import(bench.path('some.rdb'))
+    await assert.rejects(node.command('FCALL', 'one', 0), /Function not found/)
+    assert.deepEqual(errorsOf(await bench.import(bench.path('code.rdb'))), [])
+    assert.equal(replyText(await node.command('FCALL', 'one', 0)), '1')
+    await node.command('FUNCTION', 'FLUSH')
   })
 
   test('is that for texts as CSV, which refuses all else and leaves no file then', async () => {
@@ -272,6 +286,7 @@ describe('RDB files', () => {
       await withRedis(path, bench.folder, ['--dbfilename', `theirs-${version}.rdb`], async (redis) => {
         await fill(redis)
         await redis.command('XGROUP', 'CREATE', 'stream', 'workers', 0)
+        await redis.command('FUNCTION', 'LOAD', LIBRARY)
         await redis.command('SAVE')
         wanted = await keysIn(redis)
       })
@@ -281,7 +296,9 @@ describe('RDB files', () => {
       await bench.export(`ours-${version}.rdb`)
       await withRedis(path, bench.folder, ['--dbfilename', `ours-${version}.rdb`], async (redis) => {
         assert.deepEqual(await keysIn(redis), wanted)
+        assert.equal(replyText(await redis.command('FCALL', 'one', 0)), '1')
       })
+      await node.command('FUNCTION', 'FLUSH')
     })
   }
 })

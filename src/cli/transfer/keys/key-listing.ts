@@ -130,7 +130,7 @@ function dumped(head: KeyHead, dump: JsonWord | null): TransferKey[] | null {
   ]
 }
 
-function bytesIn(word: JsonWord): Buffer {
+export function bytesIn(word: JsonWord): Buffer {
   return typeof word === 'string' ? Buffer.from(word) : Buffer.from(word.base64, 'base64')
 }
 

@@ -27,10 +27,11 @@ const FLUSH_FIELDS = 1_000
 
 export async function* keysAsRdb(
   keys: AsyncIterable<readonly TransferKey[]>,
+  libraries: readonly Buffer[],
   tally: TransferStats,
 ): ExportContent {
   const checksum = new Checksum()
-  for await (const bytes of body(keys, tally)) {
+  for await (const bytes of body(keys, libraries, tally)) {
     checksum.add(bytes)
     yield bytes
   }
@@ -39,9 +40,16 @@ export async function* keysAsRdb(
 
 async function* body(
   keys: AsyncIterable<readonly TransferKey[]>,
+  libraries: readonly Buffer[],
   tally: TransferStats,
 ): AsyncGenerator<Buffer> {
   yield Buffer.from(HEAD)
+  for (const code of libraries) {
+    const writer = new ByteWriter()
+    writer.u8(Opcode.functions)
+    writeString(writer, code)
+    yield writer.finish()
+  }
   let database = -1
   let large: LargeValue | null = null
   try {

@@ -104,6 +104,7 @@ describe('the tools on Redis Cluster keys', { skip: skipWithout(REDIS) }, () => 
       assert.deepEqual(errorsOf(await bench.import(bench.path(name), IN_CLUSTER)), [])
       assert.deepEqual(await keysAt(ports), expected)
     }
+    assert.equal(bench.read('keys.rdb').split(LIBRARY).length, 2)
   })
 
   test('an import reports only real conflicts, and refuses what Redis Cluster lacks', async () => {
