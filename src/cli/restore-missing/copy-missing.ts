@@ -90,7 +90,8 @@ export async function copyMissing(
       const users = new MissingUsers({ ...common, redis })
       if (table === undefined) await users.run()
       const task = { ...common, users, onProgress: reportProgress }
-      await new MissingTables(task, await users.definitions()).run(tables, table !== undefined)
+      const missing = await MissingTables.open(task, await users.definitions())
+      await missing.run(tables, table !== undefined)
     }
   } finally {
     await redis.close()

@@ -27,10 +27,12 @@ import {
   PUBLIC_SCHEMA,
 } from '../../sql/schema/namespace-names.ts'
 import type { SequenceDefinition } from '../../sql/schema/objects.ts'
+import { policiesOf } from '../../sql/schema/policies.ts'
+import { codeNamesOf, lostCodeOf } from './lost-code.ts'
 import type { TableTask } from './missing-tables.ts'
 
-const OBJECTS = `SELECT object_type, namespace_id, object_name, CAST(next_value AS TEXT) FROM system.definitions
-  WHERE object_type <> 'table'`
+const OBJECTS = `SELECT object_type, namespace_id, object_name, CAST(next_value AS TEXT), CAST(oid AS TEXT)
+  FROM system.definitions WHERE object_type <> 'table'`
 
 /** These kinds return only with an object that this run has recreated: one of their first so many dependencies. */
 const SUBJECTS: Readonly<Partial<Record<ObjectDdl['kind'], number>>> = {
@@ -54,6 +56,8 @@ export class MissingObjects {
   readonly #tables: ReadonlyMap<number, ObjectDdl>
   /** The objects of the running cluster by keyOf(), each with the next value if it is a sequence. */
   readonly #running = new Map<string, string | null>()
+  /** Their OIDs. One that differs from the backup's shows that the object was dropped and created again. */
+  readonly #runningOids = new Map<string, number>()
   readonly #advanced = new Set<number>()
 
   constructor(task: TableTask, ddl: SchemaDdl, create: CreateObject) {
@@ -133,9 +137,25 @@ export class MissingObjects {
     }
   }
 
-  /** Only the tables in `recreated` get their triggers back. With `isNamed`, it creates only what those need. */
-  async afterTables(recreated: readonly TableDefinition[], isNamed: boolean): Promise<void> {
-    const needed = this.#neededBy(recreated)
+  /**
+   * The tables in `recreated` get all their triggers and policies back, and those in `surviving`, which have their
+   * current names, the ones that went with another object. With `isNamed`, it creates only what these need.
+   */
+  async afterTables(
+    recreated: readonly TableDefinition[],
+    surviving: readonly TableDefinition[],
+    isNamed: boolean,
+  ): Promise<void> {
+    const { sql } = this.#task
+    const dropped = this.#dropped(recreated, isNamed)
+    const lost: ObjectDdl[] = []
+    for (const table of dropped.size === 0 ? [] : surviving)
+      lost.push(...(await lostCodeOf(sql, this.#ddl, table, dropped)))
+    // An interrupted run has enabled row-level security, but created no policy.
+    for (const table of recreated)
+      if (policiesOf(table).length > 0 && (await codeNamesOf(sql, table, 'policy')).length === 0)
+        this.#running.delete(keyOf({ ...table, kind: 'row security' }))
+    const needed = this.#neededBy(recreated, lost)
     for (const object of this.#all) {
       // A NOT VALID check of a domain must follow the rows too.
       const [subject = 0] = object.dependsOn
@@ -147,23 +167,54 @@ export class MissingObjects {
       const isWanted = needed.has(object) || (!isNamed && !isTableCode(object))
       if (isWanted && (this.#late.has(object) || isTableCode(object))) await this.#createIfMissing(object)
     }
+    for (const code of lost) await this.#create(`${code.kind} ${code.namespace}.${code.name}`, code)
+    for (const table of surviving) this.#noteLostParts(table)
   }
 
-  /** The tables, their triggers and checks, and all that these depend on. */
-  #neededBy(tables: readonly TableDefinition[]): ReadonlySet<ObjectDdl> {
+  /** The OIDs of the objects that were dropped since the backup. With `isNamed`, those that went with the tables. */
+  #dropped(recreated: readonly TableDefinition[], isNamed: boolean): ReadonlySet<number> {
+    const oids = new Set([...this.#created, ...recreated.map(({ oid = -1 }) => oid)])
+    for (const object of this.#all) {
+      const { kind, oid, dependsOn } = object
+      if (['table', 'namespace', 'membership'].includes(kind) || isAddedAfterRows(object)) continue
+      const isDropped = this.#runningOids.get(keyOf(object)) !== oid
+      if (isDropped && (!isNamed || dependsOn.some((needed) => oids.has(needed)))) oids.add(oid)
+    }
+    return oids
+  }
+
+  /** An existing table keeps its definition, so these parts are only reported. */
+  #noteLostParts({ oid = -1, namespace, name }: TableDefinition): void {
+    const { node, notes } = this.#task
+    const needed = (this.#tables.get(oid)?.dependsOn ?? []).flatMap((each) => {
+      const object = this.#created.has(each) ? node.definitions.objectByOid(each) : null
+      return object === null || object.kind === 'role' ? [] : object.name
+    })
+    if (needed.length > 0)
+      notes.push(
+        `Table ${namespace}.${name} used ${needed.join(', ')}, which had been dropped. A column, default, check or ` +
+          'index that was dropped with that is not restored',
+      )
+  }
+
+  /** The tables, their triggers and checks, and all that these and `others` depend on. */
+  #neededBy(tables: readonly TableDefinition[], others: readonly ObjectDdl[] = []): ReadonlySet<ObjectDdl> {
     const oids = new Set(tables.map(({ oid = -1 }) => oid))
     const own = this.#all.filter(({ kind, oid, dependsOn: [table = 0] }) =>
       oids.has(isTableCode({ kind }) || kind === 'check' || kind === 'privileges' ? table : oid),
     )
-    return new Set(withDependencies(this.#all, own))
+    return new Set(withDependencies(this.#all, [...own, ...others]))
   }
 
   /** A cluster that is too old for these objects refuses the query, and then each of them with its own message. */
   async #read(): Promise<void> {
     const outcome = await this.#task.sql.run(OBJECTS)
     const rows = outcome.kind === 'done' ? (outcome.results[0]?.rows ?? []) : []
-    for (const [kind, namespace, name, next] of rows as readonly (readonly string[])[])
-      this.#running.set(JSON.stringify([kind, namespace, name]), next ?? null)
+    for (const [kind, namespace, name, next, oid] of rows as readonly (readonly string[])[]) {
+      const key = JSON.stringify([kind, namespace, name])
+      this.#running.set(key, next ?? null)
+      this.#runningOids.set(key, Number(oid))
+    }
   }
 
   /** DROP SCHEMA public leaves `default` in place, but `postgres` can create nothing in it. */

@@ -111,15 +111,19 @@ function nodeOf({ executor }: SqlNode): OfflineNode {
   return node as OfflineNode
 }
 
-async function bring(): Promise<{ made: string[]; notes: string[]; counts: RestoreCounts }> {
+async function bring(only?: string): Promise<{ made: string[]; notes: string[]; counts: RestoreCounts }> {
   const found = { made: [], notes: [], counts: new RestoreCounts() }
   const node = nodeOf(backup)
   const common = { ...found, node, sql: sql as SqlLink, isDryRun: false }
   const users = new MissingUsers({ ...common, redis })
   await users.run()
-  await new MissingTables({ ...common, users, onProgress: () => {} }, await users.definitions()).run(
-    node.definitions.tables,
-    false,
+  const tables = await MissingTables.open(
+    { ...common, users, onProgress: () => {} },
+    await users.definitions(),
+  )
+  await tables.run(
+    node.definitions.tables.filter(({ name }) => name === (only ?? name)),
+    only !== undefined,
   )
   return found
 }
@@ -329,6 +333,77 @@ test('F24: roles, owners and grants are recreated, and a login role gets no acco
   assert.equal((await nodeOf(running).account('ann'))?.hasOnlyGrants, true)
   assert.doesNotMatch(`${(await bring()).made}`, /privileges|role app/)
 })
+
+test('F28: policies and triggers that CASCADE dropped from other tables return with what they need', async () => {
+  const postgres = { dialect: 'postgres' } as const
+  const schema = `CREATE TABLE banned (id int PRIMARY KEY);
+    CREATE FUNCTION allowed(n int) RETURNS bool IMMUTABLE RETURN n > 0;
+    CREATE FUNCTION keep() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';
+    CREATE TABLE doc (id int PRIMARY KEY CHECK (allowed(id)));
+    ALTER TABLE doc ENABLE ROW LEVEL SECURITY;
+    CREATE POLICY anyone ON doc USING (true);
+    CREATE POLICY obsolete ON doc USING (id = 1);
+    CREATE POLICY unbanned ON doc AS RESTRICTIVE USING (id NOT IN (SELECT id FROM banned));
+    CREATE POLICY valid ON doc AS RESTRICTIVE USING (allowed(id));
+    CREATE TRIGGER keep BEFORE UPDATE ON doc FOR EACH ROW EXECUTE FUNCTION keep()`
+  for (const node of [backup, running]) await runOn(node)(schema, postgres)
+  await runOn(running)(
+    `DROP POLICY obsolete ON doc; DROP TABLE banned CASCADE; DROP FUNCTION allowed, keep CASCADE;
+    ALTER TABLE doc RENAME TO paper`,
+    postgres,
+  )
+  const code = async (): Promise<string> => {
+    const names = 'SELECT polname FROM pg_policy UNION SELECT tgname FROM pg_trigger ORDER BY 1'
+    return `${await runOn(running)(names, postgres)}`
+  }
+  await bring('banned')
+  assert.equal(await code(), 'anyone,unbanned')
+  // The next run must finish the work of one that was interrupted.
+  await runOn(running)('DROP POLICY unbanned ON paper', postgres)
+  const { notes, counts } = await bring()
+  assert.deepEqual([await code(), counts.failed], ['anyone,keep,unbanned,valid', 0])
+  assert.match(`${notes}`, /default\.paper .*allowed.* check/)
+  assert.deepEqual((await bring()).made, [])
+})
+
+test('F28: a table gets its policies if the run that recreated it was interrupted', async () => {
+  const postgres = { dialect: 'postgres' } as const
+  const table = 'CREATE TABLE doc (id int PRIMARY KEY); ALTER TABLE doc ENABLE ROW LEVEL SECURITY'
+  await runOn(backup)(`${table}; CREATE POLICY anyone ON doc USING (true); CREATE SEQUENCE s`, postgres)
+  await runOn(running)(`CREATE SEQUENCE s; ${table}`, postgres)
+  await bring()
+  assert.equal(`${await runOn(running)('SELECT polname FROM pg_policy', postgres)}`, 'anyone')
+})
+
+for (const isInBackup of [true, false])
+  test(`F24: ${isInBackup ? 'old' : 'new'} default privileges never open a routine or view`, async () => {
+    const postgres = { dialect: 'postgres' } as const
+    const defaults = `CREATE ROLE guest; ALTER DEFAULT PRIVILEGES GRANT EXECUTE ON FUNCTIONS TO guest;
+      ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO guest`
+    await runOn(backup)(
+      `CREATE FUNCTION price() RETURNS int SECURITY DEFINER RETURN (SELECT max(price) FROM shop.items);
+      CREATE TYPE shop.unit AS ENUM ('kg'); SET search_path = shop;
+      CREATE VIEW public.prices AS SELECT price, 'kg'::unit FROM items -- the last line is a comment`,
+      postgres,
+    )
+    for (const node of isInBackup ? [backup, running] : [running]) await runOn(node)(defaults, postgres)
+    const open = `SELECT proname FROM pg_proc
+      WHERE proname = 'price' AND has_function_privilege('guest', oid, 'EXECUTE')
+      UNION SELECT relname FROM pg_class WHERE relname = 'prices' AND has_table_privilege('guest', oid, 'SELECT')`
+    const seen = new Set<string>()
+    const link = sql
+    sql = {
+      rows: (...all) => link.rows(...all),
+      run: async (...all) => {
+        const outcome = await link.run(...all)
+        seen.add(`${await runOn(running)(open, postgres)}`)
+        return outcome
+      },
+    }
+    const { made } = await bring()
+    assert.match(`${made}`, /routine default\.price\(\),view default\.prices/)
+    assert.deepEqual([...seen], [''])
+  })
 
 test('F24: a recreated table gives nothing to a new user with the name of an old one', async () => {
   const postgres = { dialect: 'postgres' } as const

@@ -37,6 +37,7 @@ import { linkAs, type MissingUsers } from './missing-users.ts'
 import type { OfflineNode } from './offline-node.ts'
 import { PostponedRows, parentsFirst } from './restore-order.ts'
 import { RowMultiset } from './row-multiset.ts'
+import { runningDefaults } from './running-defaults.ts'
 import type { SqlLink } from './sql-link.ts'
 
 const DIGITS = 12
@@ -74,10 +75,14 @@ export class MissingTables {
   readonly #postponed = new PostponedRows()
 
   /** `definitions` are those of MissingUsers.definitions(). */
-  constructor(task: TableTask, definitions: Definitions) {
+  static async open(task: TableTask, definitions: Definitions): Promise<MissingTables> {
+    return new MissingTables(task, new SchemaDdl(definitions, await runningDefaults(task.sql, definitions)))
+  }
+
+  private constructor(task: TableTask, ddl: SchemaDdl) {
     this.#task = task
-    this.#ddl = new SchemaDdl(definitions)
-    this.#objects = new MissingObjects(task, this.#ddl, (what, ddl) => this.#create(what, ddl))
+    this.#ddl = ddl
+    this.#objects = new MissingObjects(task, this.#ddl, (what, script) => this.#create(what, script))
   }
 
   /** `isNamed`: only these tables were requested, so unrelated namespaces and storages are skipped. */
@@ -119,7 +124,12 @@ export class MissingTables {
       const found = presentOf(table)
       return found === null || (found !== 'taken' && !isSameTable(known(table), found))
     })
-    await this.#objects.afterTables(recreated, isNamed)
+    const surviving = definitions.tables.flatMap((table) => {
+      const found = presentOf(table)
+      const isSame = found !== null && found !== 'taken' && isSameTable(known(table), found)
+      return isSame && table.materialized === undefined ? [{ ...table, name: found.name }] : []
+    })
+    await this.#objects.afterTables(recreated, surviving, isNamed)
     const oids = new Set(recreated.map(({ oid }) => oid))
     await this.#addConstraints(oids)
     for (const ddl of definitions.tables.flatMap((table) => this.#ddl.attachment(table)))

@@ -87,12 +87,16 @@ function grantChanges(
   return [...revoked, ...granted]
 }
 
-/** `first` is what the object would have without grants. `target` is its kind and name, as ALTER takes them. */
+/**
+ * `first` is what the object would have without grants. `target` is its kind and name, as ALTER takes them.
+ * `defaultGrantees` are the SQL names of further roles that default privileges give it to.
+ */
 export function grantsDdl(
   definitions: Definitions,
   target: string,
   { kind, database, owner, grants }: Securable,
   first: Securable,
+  defaultGrantees: readonly string[],
 ): AccessDdl {
   // Default privileges that are in force during a restore must not add to the grants.
   const oid = databaseOid(definitions, database)
@@ -101,8 +105,12 @@ export function grantsDdl(
   )
   const others = defaults.flatMap((one) => one.grants.map(({ grantee }) => grantee))
   if (defaults.some(({ namespace }) => namespace === 0)) others.push(PUBLIC_ROLE, owner)
+  const on = target.replace(/^VIEW /, 'TABLE ')
+  const revoked = defaultGrantees.map((role) => `REVOKE ALL ON ${on} FROM ${role}`)
+  // Those defaults can also have taken privileges away, so all are granted again.
+  if (revoked.length > 0) others.push(PUBLIC_ROLE, owner)
   return {
-    statements: grantChanges(definitions, target.replace(/^VIEW /, 'TABLE '), first.grants, grants, others),
+    statements: [...new Set([...revoked, ...grantChanges(definitions, on, first.grants, grants, others)])],
     roles: [owner, ...grants.map(({ grantee }) => grantee), ...others],
   }
 }

@@ -118,7 +118,13 @@ export function ownerOf(target: string, author: number | undefined): string[] {
   return author === SERVICE_AUTHOR ? [`ALTER ${target} OWNER TO ${SERVICE_ROLE}`] : []
 }
 
-/** Code must never run with another owner or mode than it had, not even between two statements of a restore. */
-function atomically(statements: readonly string[]): string {
-  return (statements.length === 1 ? statements : ['BEGIN', ...statements, 'COMMIT']).join(';\n')
+/**
+ * Code must never run with another owner or mode than it had, not even between two statements of a restore. A
+ * statement can be an earlier result of this function, or end in a comment.
+ */
+export function atomically(statements: readonly string[]): string {
+  if (statements.length === 1) return statements.join()
+  const parts = statements.map((text) => /^BEGIN;\n(.*);\nCOMMIT$/s.exec(text)?.[1] ?? text)
+  const ended = parts.map((text) => (text.includes('--', text.lastIndexOf('\n')) ? `${text}\n` : text))
+  return ['BEGIN', ...ended, 'COMMIT'].join(';\n')
 }

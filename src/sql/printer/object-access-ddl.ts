@@ -8,6 +8,7 @@ import {
   securableOf,
   securableSchema,
 } from '../privileges/securable.ts'
+import type { AccessKind } from '../schema/access.ts'
 import {
   type Definitions,
   isOwned,
@@ -23,11 +24,26 @@ import { DdlPrinter } from './expression-ddl.ts'
 
 const NO_ACCESS: AccessDdl = { statements: [], roles: [] }
 
+/** A role to which default privileges give the new objects of a kind. The definitions need not know it. */
+export interface DefaultGrantee {
+  readonly database: string
+  readonly kind: AccessKind
+  /** SQL text. */
+  readonly role: string
+}
+
 export class ObjectAccessDdl {
   readonly #definitions: Definitions
+  readonly #defaults: readonly DefaultGrantee[]
 
-  constructor(definitions: Definitions) {
+  constructor(definitions: Definitions, defaults: readonly DefaultGrantee[]) {
     this.#definitions = definitions
+    this.#defaults = defaults
+  }
+
+  /** Otherwise, every object has what its creation gives it. */
+  get isNeeded(): boolean {
+    return this.#definitions.hasPrivileges || this.#defaults.length > 0
   }
 
   /** With its stored settings. */
@@ -61,7 +77,7 @@ export class ObjectAccessDdl {
   /** A routine gets its owner when it is created, and the sequence of a column from its table. */
   of(object: TableDefinition | SchemaObject): AccessDdl {
     const definitions = this.#definitions
-    if (!definitions.hasPrivileges || (isTable(object) && isOwned(object))) return NO_ACCESS
+    if (!this.isNeeded || (isTable(object) && isOwned(object))) return NO_ACCESS
     const now = securableOf(object)
     const first = securableOf({ ...object, access: { owner: now.owner } })
     if (object.kind === 'routine') return this.#ddl(routineTarget(definitions, object), now, first, now.owner)
@@ -72,7 +88,16 @@ export class ObjectAccessDdl {
   }
 
   #ddl(target: string, now: Securable, first: Securable, firstOwner: number): AccessDdl {
-    const { statements, roles } = grantsDdl(this.#definitions, target, now, first)
+    const defaults = this.#defaults.filter(
+      ({ database, kind }) => database === now.database && kind === now.kind,
+    )
+    const { statements, roles } = grantsDdl(
+      this.#definitions,
+      target,
+      now,
+      first,
+      defaults.map(({ role }) => role),
+    )
     if (now.owner === firstOwner) return { statements, roles }
     return {
       statements: [`ALTER ${target} OWNER TO ${roleText(this.#definitions, now.owner)}`, ...statements],

@@ -43,19 +43,19 @@ import {
 } from '../schema/objects.ts'
 import { DEFAULT_DATABASE_OID, FIRST_OID } from '../schema/oids.ts'
 import { parentOf } from '../schema/partitions.ts'
-import { withRowSecurity } from '../schema/policies.ts'
+import { type PolicyDefinition, withRowSecurity } from '../schema/policies.ts'
 import { isPostgresOnly } from '../types/postgres/cast-rules.ts'
 import { hasPart, isComposite } from '../types/sql-type.ts'
 import { type AccessDdl, defaultPrivilegesDdl, roleStatements, roleText } from './access-ddl.ts'
 import { withViewMark } from './author-marks.ts'
-import { ownerOf, routineDdl, triggerDdl } from './code-ddl.ts'
+import { atomically, ownerOf, routineDdl, triggerDdl } from './code-ddl.ts'
 import type { DdlScript, ObjectDdl } from './ddl-objects.ts'
 import { exportedQuery } from './deparse/exported-view.ts'
 import { printText } from './expression.ts'
 import { DdlPrinter } from './expression-ddl.ts'
 import { foreignKeyText } from './foreign-key-text.ts'
 import { indexedQueryView, materializedViewStatements, refreshStatement } from './materialized-view-ddl.ts'
-import { ObjectAccessDdl } from './object-access-ddl.ts'
+import { type DefaultGrantee, ObjectAccessDdl } from './object-access-ddl.ts'
 import { boundText } from './partition-text.ts'
 import { rowSecurityDdl, rowSecuritySwitches } from './policy-ddl.ts'
 import { commentOn, expressionsOf, liveIndexes, sequenceOptionsText, TableDdl } from './table-ddl.ts'
@@ -127,9 +127,10 @@ export class SchemaDdl {
   /** Keyed by the OID of the table that owns them. */
   readonly #owned = new Map<number, SequenceDefinition[]>()
 
-  constructor(definitions: Definitions) {
+  /** `defaults` are in force where the statements will run. */
+  constructor(definitions: Definitions, defaults: readonly DefaultGrantee[] = []) {
     this.#definitions = definitions
-    this.#access = new ObjectAccessDdl(definitions)
+    this.#access = new ObjectAccessDdl(definitions, defaults)
     this.#postgres = new DdlPrinter(definitions, 'postgres')
     for (const sequence of this.#all('sequence')) {
       const oid = sequence.owner?.oid
@@ -190,9 +191,9 @@ export class SchemaDdl {
     yield* this.#ordered(late)
     for (const domain of domains) yield* this.#notValidDomainChecks(domain)
     for (const table of tables) if (table.rowSecurity) yield rowSecurityDdl(this.#definitions, table)
-    if (this.#definitions.hasPrivileges) yield* this.#classicPrivileges()
+    if (this.#access.isNeeded) yield* this.#classicPrivileges()
     for (const table of this.#definitions.tables)
-      for (const trigger of triggersOf(table)) yield this.#trigger(table, trigger)
+      for (const trigger of triggersOf(table)) yield this.trigger(table, trigger)
     yield* this.#defaultPrivileges()
     for (const { oid } of queries.length === 0 ? [] : inDependencyOrder(late)) yield* this.#refresh(oid)
   }
@@ -210,9 +211,14 @@ export class SchemaDdl {
   #with(ddl: ObjectDdl, ...parts: readonly AccessDdl[]): ObjectDdl {
     if (ddl.dialect === 'classic') return ddl
     const roles = roleOids(parts.flatMap((part) => part.roles))
+    const statements = [...ddl.statements, ...parts.flatMap((part) => part.statements)]
+    // A routine or view gives access to data as soon as it exists, so its first grants must never be in force.
+    const isAtomic =
+      statements.length > ddl.statements.length &&
+      (ddl.kind === 'routine' || (ddl.kind === 'view' && this.#definitions.tableByOid(ddl.oid) === null))
     return {
       ...ddl,
-      statements: [...ddl.statements, ...parts.flatMap((part) => part.statements)],
+      statements: isAtomic ? [atomically(statements)] : statements,
       dependsOn: [...new Set([...ddl.dependsOn, ...roles])],
     }
   }
@@ -512,7 +518,15 @@ export class SchemaDdl {
     )
   }
 
-  #trigger(table: TableDefinition, trigger: TriggerDefinition): ObjectDdl {
+  /** Adds these policies to a table that exists, all or none. */
+  policies(table: TableDefinition, policies: readonly PolicyDefinition[]): ObjectDdl {
+    return rowSecurityDdl(
+      this.#definitions,
+      withRowSecurity(table, { isEnabled: false, isForced: false, policies }),
+    )
+  }
+
+  trigger(table: TableDefinition, trigger: TriggerDefinition): ObjectDdl {
     const { name, statements } = triggerDdl(this.#definitions, table, trigger)
     const { oid = 0, routine, condition } = trigger
     return {
@@ -526,8 +540,14 @@ export class SchemaDdl {
     }
   }
 
-  /** The text of a view qualifies its tables, but not its enums and sequences. USE sets a path of one schema. */
-  #inSearchPath({ dependsOn, searchPath, namespace }: ViewDefinition, create: string): string {
+  /**
+   * The text of a view qualifies its tables, but not its enums and sequences. USE sets a path of one schema, but
+   * cannot run in the transaction in which an ordinary view gets its grants.
+   */
+  #inSearchPath(
+    { oid: own, dependsOn, searchPath, namespace, queryDialect }: ViewDefinition,
+    create: string,
+  ): string {
     const schemas = dependsOn.flatMap(({ oid }) => {
       const object = this.#definitions.objectByOid(definingOid(this.#definitions, databaseOf(namespace), oid))
       return object === null || object.kind === 'view'
@@ -535,7 +555,10 @@ export class SchemaDdl {
         : [schemaName(this.#definitions, object.namespace)]
     })
     const schema = searchPath.find((name) => schemas.includes(name)) ?? PUBLIC_SCHEMA
-    return schema === PUBLIC_SCHEMA ? create : `USE ${printName(schema)}; ${create}\n; USE ${PUBLIC_SCHEMA}`
+    if (schema === PUBLIC_SCHEMA) return create
+    if (queryDialect === 'postgres' && this.#definitions.tableByOid(own) === null)
+      return atomically([`SET LOCAL search_path = ${printName(schema)}`, create])
+    return `USE ${printName(schema)}; ${create}\n; USE ${PUBLIC_SCHEMA}`
   }
 
   #view(view: ViewDefinition): ObjectDdl {
