@@ -140,3 +140,5 @@ export const OBJECT_KEYS_LEVEL = 17
 export const SHARDS_LEVEL = 17
 /** The error of nextval() for an OID that is no sequence does not name the object. */
 export const NAMELESS_OIDS_LEVEL = 18
+/** DUMP is charged for each field of a stream's entries. */
+export const STREAM_DUMP_COST_LEVEL = 18

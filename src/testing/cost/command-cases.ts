@@ -17,6 +17,8 @@ export interface DataShape {
   readonly text: string
   /** How often a repeatable argument is given. */
   readonly repeats: number
+  /** Empty fields that each stream entry has besides its member. */
+  readonly emptyFields?: number
 }
 
 const TYPES = ['string', 'hash', 'set', 'sorted-set', 'geo', 'list', 'stream', 'hyperloglog'] as const
@@ -58,7 +60,8 @@ export function shapesOf(scale: number): DataShape[] {
 }
 
 /** Two equal keys of each type: `hash:0`, `hash:1` and so on, and a library. */
-export function fill(client: EngineClient, { count, member, text }: DataShape): void {
+export function fill(client: EngineClient, { count, member, text, emptyFields = 0 }: DataShape): void {
+  const empty = Array.from({ length: 2 * emptyFields }, () => '')
   client.run('FUNCTION', 'LOAD', libraryOf(LIBRARY))
   for (const copy of [0, 1]) {
     client.run('SET', `string:${copy}`, text)
@@ -73,7 +76,7 @@ export function fill(client: EngineClient, { count, member, text }: DataShape): 
       add('GEOADD', 'geo', (i) => [((i * 7) % 1_000) / 1e4, i / count / 10, member(i)])
       add('PFADD', 'hyperloglog', (i) => [member(i)])
       add('RPUSH', 'list', (i) => [member(i)])
-      for (const i of indexes) client.run('XADD', `stream:${copy}`, `${i + 1}-0`, 'f', member(i))
+      for (const i of indexes) client.run('XADD', `stream:${copy}`, `${i + 1}-0`, 'f', member(i), ...empty)
     }
     // Each consumer of the first stream has one pending entry, and one consumer of the second has all.
     client.run('XGROUP', 'CREATE', `stream:${copy}`, GROUP, 0)

@@ -8,7 +8,7 @@ import { shapesOf } from './command-cases.ts'
 import { type Measurement, measureCommands } from './command-costs.ts'
 
 /** Wide enough for a slow or busy machine. A forgotten charge is off by a factor of a hundred or more. */
-const allowedNs = (chargedNs: number): number => 10 * chargedNs + 1_000_000
+const allowedNs = (chargedNs: number): number => 6 * chargedNs + 1_000_000
 const isTooSlow = ({ cpuNs, chargedNs }: Measurement): boolean => cpuNs > allowedNs(chargedNs)
 const report = ({ call, cpuNs, chargedNs }: Measurement): string =>
   `${call}: ${cpuNs} ns, charged ${chargedNs}`
@@ -38,6 +38,14 @@ test('C13: every command is charged for its CPU time and for its reply', () => {
     ],
     'The generator makes no valid call of a command: teach it the arguments in command-cases.ts',
   )
+})
+
+test('C13: DUMP is charged for each field of a stream', () => {
+  const shape = { name: 'wide', count: 200, member: String, text: '', repeats: 1, emptyFields: 200 }
+  const rows = [...commandTable.values()].filter(({ name }) => name === 'dump')
+  const all = measureCommands({ ...run, callsPerCommand: 14, shape }, rows)
+  assert.ok(all.some(({ call }) => call.includes('stream:')))
+  assert.deepEqual(all.filter(isTooSlow).map(report), [])
 })
 
 test('C13: a command that forgets the meter is found', (t) => {

@@ -9,13 +9,14 @@ import type { CommandContext } from '../../context.ts'
 import { decodeHead, hasOrder } from '../../keyspace/collections/head.ts'
 import { anyExpiry, MILLISECOND_MS } from '../../keyspace/expiry-time.ts'
 import { type KeyRecord, RecordType } from '../../keyspace/records.ts'
-import { COLLECTIONS_LEVEL } from '../../level.ts'
+import { COLLECTIONS_LEVEL, STREAM_DUMP_COST_LEVEL } from '../../level.ts'
 import type { HashField } from '../hash/fields.ts'
 import { countGroupItems, type FullGroup } from '../stream/full-group.ts'
 import { STRING_BYTES_MAX, STRING_TOO_LONG } from '../string/strings.ts'
 import { type FullValue, putCollection, readFullValue } from './full-value.ts'
 import { DumpVersion, decodeDump, encodeDump, isDump } from './rdb/dump-format.ts'
 import { DUMP_BYTE_PRICE } from './rdb/rdb-reader.ts'
+import { streamDumpCost } from './rdb/stream-format.ts'
 
 const FIRST_OPTION = 3
 const FREQ_MAX = 255
@@ -68,6 +69,7 @@ export function dump(context: CommandContext, args: readonly Buffer[]): Buffer {
     const groupBytes = estimatedGroupBytes(fullValue.groups)
     if (bytes + groupBytes > limits.requestBytes) return tooLarge(record)
     chargeDumped(context, groupBytes)
+    if (context.engineLevel >= STREAM_DUMP_COST_LEVEL) context.work.charge(streamDumpCost(fullValue))
   }
   const toWall = (ms: number): number => context.wallTime.toWall(ms)
   const dumped: FullValue =

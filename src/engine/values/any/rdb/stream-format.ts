@@ -10,6 +10,7 @@
  * on, the state of XADD IDMP follows: two settings, the number of producers, which must be zero, and two counters.
  */
 import type { ByteWriter } from '../../../../lib/byte-writer.ts'
+import { readVarint } from '../../../../lib/varint.ts'
 import { errorReply } from '../../../../protocol/reply.ts'
 import { CONSUMER_GROUPS_LEVEL, OLD_STREAM_COUNTERS_LEVEL } from '../../../level.ts'
 import { packFields, type StreamEntry, unpackFields } from '../../stream/entries.ts'
@@ -36,10 +37,20 @@ const NODE_ENTRIES = 100
 const NODE_BYTES = 4_096
 /** Bytes that each listpack element adds to the decompressed size, because even the shortest takes work. */
 const ELEMENT_BYTES = 64
+const ELEMENT_PRICE = 500
+/** The flags, the two deltas of the id, the number of fields and the number of elements. */
+const ENTRY_NUMBERS = 5
 const HALF_SIZE = 8
 /** The reply before CONSUMER_GROUPS_LEVEL. */
 const GROUPS = errorReply('ERR streams with consumer groups are not supported yet: this dump has some')
 const PRODUCERS = errorReply('ERR streams with idempotent producers are not supported: this dump has some')
+
+/** What writeStream() costs beyond the bytes: each name, value and number of an entry is a listpack element. */
+export function streamDumpCost({ entries }: FullStream): number {
+  return (
+    ELEMENT_PRICE * entries.reduce((sum, { packed }) => sum + ENTRY_NUMBERS + 2 * readVarint(packed, 0), 0)
+  )
+}
 
 export function writeStream(
   writer: ByteWriter,
