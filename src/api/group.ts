@@ -102,6 +102,7 @@ export interface AppliedState
     | 'physicalDatabase'
     | 'keyspace'
     | 'sharding'
+    | 'lastWriteCost'
   > {
   readonly tables: TablesView
   readonly locks: LocksView

@@ -78,6 +78,7 @@ export class KvEngine implements Engine {
   #onEffects: ((effects: Effects) => void) | null = null
   readonly #stopwatchMs: () => number
   #executedMs = 0
+  lastWriteCost = 0
 
   /**
    * `stopwatchMs` only measures how long commands take and never affects them. A `levelMax` below the default simulates
@@ -271,6 +272,7 @@ export class KvEngine implements Engine {
     context.scripts.seeds.beginWrite(sessionId, sequence, this.#stampMs)
     context.sender = session
     const reply = this.#run(commandRow(command.code), command, this.#stampMs, true, isOwn)
+    this.lastWriteCost = context.meter.cost
     session.record(sequence, reply, context.isTaking, this.engineLevel)
     context.lockTable.store.renew(sessionId, this.#stampMs)
     if (this.engineLevel >= BUSY_PERIOD_LEVEL) context.lockTable.busy.count(context.meter, this.#stampMs)

@@ -113,6 +113,8 @@ export interface Engine {
    */
   readonly growthRefused: boolean
   growthCommand(refused: boolean): { code: number; args: Buffer[] }
+  /** What the cost meter charged for the last write. It is not replicated state. */
+  readonly lastWriteCost: number
 
   /** The physical database that a logical one currently maps to, for the ranges of SCAN. */
   physicalDatabase(database: number): number

@@ -345,6 +345,10 @@ export const limits = {
   sqlChangedRows: 5_000,
   /** Rows that one statement or transaction may change in the `postgres` dialect without copying a table. */
   sqlCommitRows: 20_000, // O16
+  /** Estimated CPU cost above which a SQL write runs in time slices on its gateway node, or else waits for its turn. */
+  sqlCheapWriteCost: 10_000_000, // Q21
+  /** Estimated CPU cost of the expensive SQL writes that a node sends at once. A larger one is sent alone. */
+  sqlWritesInFlightCost: 100_000_000, // Q21
   /** Total size of the rows that one SQL statement or transaction may change, including keys. */
   sqlChangedBytes: 16 * MiB,
   /** Tokens of one row in all GIN indexes of its table. Every 32 bytes of an indexed value count as one more. */

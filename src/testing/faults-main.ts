@@ -17,6 +17,7 @@ import { connections } from './scenarios/connections.ts'
 import { damage } from './scenarios/damage.ts'
 import { differential } from './scenarios/differential.ts'
 import { disasters } from './scenarios/disaster.ts'
+import { expensiveWrites } from './scenarios/expensive-writes.ts'
 import { expiry } from './scenarios/expiry.ts'
 import { farApart } from './scenarios/far-apart.ts'
 import { fullDisk } from './scenarios/full-disk.ts'
@@ -107,6 +108,7 @@ const scenarios: Readonly<Record<string, (size: Size) => Promise<Outcome>>> = {
   'redis-cluster-clients': ({ rounds }) => withNamespaces(() => clusterClientPauses(Math.ceil(rounds / 2))),
   leaving: ({ rounds }) => leaving({ rounds, pipeline: 1_000, connections: 16 }),
   watches: ({ rounds }) => withCluster({}, (cluster) => watches(cluster, { rounds, writesPerRound: 1_000 })),
+  'expensive-writes': () => expensiveWrites(4_000),
   'greedy-clients': () => greedyClients(),
   connections: () => connections({ idle: 10_000, deaf: 10, slow: 10 }),
   upgrade: async ({ clients }) => {

@@ -99,7 +99,16 @@ export function compiledTemplate(template: WriteTemplate): CompiledWritePlan {
   return plan
 }
 
-function compileTemplate(template: WriteTemplate): CompiledWritePlan {
+export function compileTemplate(template: WriteTemplate, compile = compileGuarded): CompiledWritePlan {
+  const compileOptional = (expression: Expression | null): Evaluate | null =>
+    expression && compile(expression)
+  const compileAssignments = (assignments: readonly ColumnAssignment[]): readonly CompiledAssignment[] =>
+    assignments.map(({ column, value }) => ({ column, value: compileOptional(value) }))
+  const compileTarget = ({ table, version, condition }: WriteTarget): CompiledTarget => ({
+    table,
+    version,
+    condition: compileOptional(condition),
+  })
   switch (template.kind) {
     case 'insert':
       return {
@@ -132,16 +141,4 @@ function compileTemplate(template: WriteTemplate): CompiledWritePlan {
     default:
       return { kind: template.kind, target: compileTarget(template.target) }
   }
-}
-
-function compileTarget({ table, version, condition }: WriteTarget): CompiledTarget {
-  return { table, version, condition: compileOptional(condition) }
-}
-
-function compileAssignments(assignments: readonly ColumnAssignment[]): readonly CompiledAssignment[] {
-  return assignments.map(({ column, value }) => ({ column, value: compileOptional(value) }))
-}
-
-function compileOptional(expression: Expression | null): Evaluate | null {
-  return expression === null ? null : compileGuarded(expression)
 }

@@ -380,6 +380,8 @@ test('P20: a write is canceled only before it is sent', async () => {
   const { node, connection } = await open()
   node.executor.isHolding = true
   const sent = start(connection, 'DELETE FROM t WHERE id = 1 RETURNING name || id').output
+  // Q21: the first command is the trial of the plan.
+  node.executor.release(1)
   connection.cancel()
   node.executor.isHolding = false
   node.executor.release()

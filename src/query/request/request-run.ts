@@ -26,6 +26,7 @@ import { routeStep } from '../forwarding/forward-step.ts'
 import type { ReplyStream } from '../forwarding/reply-stream.ts'
 import { openStepSession, sessionChanges } from '../forwarding/step-session.ts'
 import type { QueryHost } from '../host.ts'
+import { returnsToApply } from '../routing/expensive-writes.ts'
 import type { StepCallback, StepOutcome } from '../runtime/outcome.ts'
 import { RunControl } from '../runtime/run-control.ts'
 import { StepLoop } from '../runtime/step-loop.ts'
@@ -265,7 +266,12 @@ export class RequestRun {
       const isMissing =
         dialect === 'postgres' && error.kind === 'sql' && error.failure.form.state === UNDEFINED_FUNCTION
       const needsKey = this.#idempotency !== idempotency && (needsOne ? this.#mayHideChanges() : isMissing)
-      if (!needsKey) return needsOne ? this.#runOnWriteSet(done) : done(outcome)
+      if (!needsKey && !needsOne) return done(outcome)
+      const isExpensive = executor.control.expensiveWrite === 'query'
+      if (!needsKey)
+        return this.#runOnWriteSet((last) =>
+          isExpensive && returnsToApply(executor.control, last) ? this.#execute(done) : done(last),
+        )
       // The request seemed only to read, but it notifies or calls a routine. The step starts again with the key.
       this.#idempotency = idempotency
       executor.endStep()

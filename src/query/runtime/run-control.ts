@@ -68,6 +68,8 @@ export class RunControl {
   hasRecentSchema = false
   /** F2: how often the rules epoch has moved on from the statement's write plan. */
   outdatedPlans = 0
+  /** Q21: the route of an expensive write. It becomes 'apply' if the query write lacks locks or memory. */
+  expensiveWrite: 'query' | 'apply' | null = null
   /** A scan has shown that a lower limit of a column changes values, so its table must be rewritten after all (P22). */
   mustRewrite = false
   /** The client has closed the cursor, portal or connection, and wants no more results. */
@@ -192,6 +194,7 @@ export class RunControl {
     this.isWriting = false
     this.hasRecentSchema = false
     this.outdatedPlans = 0
+    this.expensiveWrite = null
     this.sleepMs = 0
     if (this.#failure?.code === 'QUERY_TIMEOUT') this.#failure = null
   }

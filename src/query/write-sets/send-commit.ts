@@ -29,9 +29,33 @@ import { errorOfReply } from '../runtime/write-errors.ts'
 import { type HolderCaller, sendWrite } from '../session/session-holder.ts'
 import { scopeOf } from '../transactions/notifications.ts'
 import type { CommitContent } from '../transactions/transaction.ts'
+import { inTurn } from './write-turns.ts'
 
 /** 'empty' means that there was nothing to send. */
 export function sendCommit(
+  host: QueryHost,
+  caller: HolderCaller,
+  content: CommitContent,
+  stored: CommittedAnswer | null,
+  done: (outcome: 'committed' | 'empty' | StatementError) => void,
+): void {
+  const cost = limits.commandCost * content.state.writeSet.total('commitShare', false)
+  inTurn(host, caller, cost, (endTurn) => {
+    const { actor, options, control, environment, session } = caller
+    sendNow(
+      host,
+      { actor, options, control, environment, session, onQueued: endTurn },
+      content,
+      stored,
+      (outcome) => {
+        endTurn()
+        done(outcome)
+      },
+    )
+  })
+}
+
+function sendNow(
   host: QueryHost,
   caller: HolderCaller,
   content: CommitContent,

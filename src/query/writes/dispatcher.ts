@@ -20,6 +20,7 @@ import { type PreparedQuery, runSelect, type SelectPlans, withValues } from '../
 import { transactionMessages } from '../results/transaction-results.ts'
 import { CommandFit, noWritePlan } from '../routing/command-fit.ts'
 import { type EnteredHome, enterHome, type PostponeStatement } from '../routing/enter-home.ts'
+import { returnsToApply } from '../routing/expensive-writes.ts'
 import { homeOf } from '../routing/home.ts'
 import {
   batchesTriggers,
@@ -69,7 +70,12 @@ export class SqlDispatcher {
   readonly write: RunStatement = (given, done) => {
     const context = new GatewayContext(this.#deps.host, given)
     const planned = this.#writePlan(given, context, true)
-    if (planned === null) return this.query(given, done)
+    if (planned === null)
+      return this.query(given, (outcome) =>
+        done(
+          given.transaction === null && returnsToApply(given.control, outcome) ? { kind: 'again' } : outcome,
+        ),
+      )
     const { plan } = planned
     if (hasLongConstants(this.#deps, given, plan.uses, planned.inputs.values))
       return computeLongConstants(this.#deps, given, plan.uses, planned.inputs.values, done)
@@ -134,7 +140,8 @@ export class SqlDispatcher {
     { meter }: GatewayContext,
     firesTriggers = false,
   ): BoundPlan<PreparedWrite> | null {
-    return call.control.outdatedPlans < OUTDATED_PLANS_MAX
+    const { outdatedPlans, expensiveWrite } = call.control
+    return outdatedPlans < OUTDATED_PLANS_MAX && expensiveWrite !== 'query'
       ? this.#plans.get(call, meter, firesTriggers)
       : null
   }

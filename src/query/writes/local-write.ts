@@ -2,24 +2,24 @@
 
 import { errorOf } from '../../api/command-error.ts'
 import { WriteBudget } from '../../engine/write-plans/budget.ts'
-import { type CompiledWritePlan, compiledTemplate } from '../../engine/write-plans/compiled.ts'
+import { compiledTemplate } from '../../engine/write-plans/compiled.ts'
 import { runStatement } from '../../engine/write-plans/run.ts'
 import type { StatementEffect } from '../../engine/write-plans/table-rows.ts'
 import { WritePlanTables } from '../../engine/write-plans/targets.ts'
 import { must } from '../../lib/assert.ts'
 import type { TableEvent } from '../../sql/binder/fired-triggers.ts'
-import type { Evaluate } from '../../sql/expression/expression.ts'
-import { SEQ_COLUMN } from '../../sql/schema/definition.ts'
 import { hasOutdatedRules } from '../../sql/schema/rules-epoch.ts'
 import { extentOf } from '../../sql/types/value.ts'
 import { isLargeCommit, rowLimitOf } from '../../sql/write-format/row-limit.ts'
-import type { SearchSnapshot, WritePlan } from '../../sql/write-format/write-plan.ts'
+import type { WritePlan } from '../../sql/write-format/write-plan.ts'
 import { failureOfRow } from '../../sql/write-plan/prepared-write.ts'
 import type { TransactionCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { hasOutdatedGrants } from '../privileges/holders.ts'
 import { failed, type StatementOutcome } from '../runtime/outcome.ts'
 import { KEPT_BYTES, type LocalOutcome, runLocally } from '../write-sets/local-run.ts'
+import { estimateCost, noteCost, rowCountOf } from './cost-estimate.ts'
+import { localPlan } from './local-plan.ts'
 import { keptBatchBytes, PlanBatches, type RunPlanWork } from './plan-batches.ts'
 import { isFinder, type StatementPart, type WriteDeps } from './statement-part.ts'
 import { fireAfterLocalRun } from './triggers/after-local-run.ts'
@@ -61,6 +61,7 @@ export function runWritePlanLocally(
           values: inputs.values,
           context: fixedMs === undefined ? statement : { ...statement, nowMicros: fixedMs * 1000 },
         })
+        noteCost([{ template, inputs }], context.meter.cost)
         return { kind: 'done', value } as const
       },
       (outcome) => {
@@ -82,15 +83,6 @@ export function runWritePlanLocally(
   else run((tables, frame) => runStatement(tables, plan, local, frame), end)
 }
 
-/** A row that has not changed since the search still matches, and its condition can be a list of thousands of rows. */
-function localPlan(plan: CompiledWritePlan, found: SearchSnapshot | null): CompiledWritePlan {
-  if (plan.kind === 'insert') return plan.basis === null ? plan : { ...plan, basis: null }
-  const matches = plan.target.condition
-  if (found === null || matches === null) return plan
-  const condition: Evaluate = (row, frame) => Number(row.at(SEQ_COLUMN)) <= found.seq || matches(row, frame)
-  return { ...plan, target: { ...plan.target, condition } }
-}
-
 function sizeOfInputs({ rows, keys }: WritePlan['inputs']): number {
   let bytes = keys.reduce((sum, key) => sum + key.length, 0)
   for (const { values } of rows) for (const value of values) bytes += VALUE_BYTES + extentOf(value)
@@ -106,7 +98,7 @@ export function runPartLocally(
   done: (outcome: StatementOutcome) => void,
 ): void {
   const lastCommand = call.session.holder?.lastCommand ?? 0
-  const { template, values, inputs, rows, output } = must(part.step, 'plan step of a write')
+  const { template, values, inputs, rows, output, mayBecomeQuery } = must(part.step, 'plan step of a write')
   const answer = (outcome: LocalOutcome<StatementEffect>): void => {
     if (outcome.kind === 'error' && outcome.error.kind === 'sql')
       return done(failed(failureOfRow(outcome.error.failure, rows)))
@@ -132,8 +124,16 @@ export function runPartLocally(
     template,
     inputs: { values, rows, keys, found },
   })
-  const write = (plan: WritePlan): void =>
+  const run = (plan: WritePlan): void =>
     runWritePlanLocally(call, plan, isFinder(inputs), answer, afterEvent && nowMs)
+  const write = (plan: WritePlan): void => {
+    if (rowCountOf(plan) <= 1 || !mayBecomeQuery || call.control.expensiveWrite !== null) return run(plan)
+    estimateCost(host, call, { plans: [plan] }, ({ prefersQuery }) => {
+      if (!prefersQuery) return run(plan)
+      call.control.expensiveWrite = 'query'
+      done({ kind: 'again' })
+    })
+  }
   if (isFinder(inputs))
     return inputs.begin((found) => (found.kind === 'found' ? write(planWith(found.inputs)) : done(found)))
   const plan = planWith(inputs)

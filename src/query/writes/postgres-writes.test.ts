@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { ParameterValue } from '../../api/sql.ts'
+import { LOCAL_RUN } from '../../engine/write-plans/private-context.ts'
 import { decodeInputs } from '../../sql/write-format/codec.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 
@@ -118,7 +119,9 @@ test('a write by key with typed parameters is one command, without a search', as
         {},
         { dialect: 'postgres' },
       )
-      const [sent, ...others] = node.executor.seen.splice(0)
+      const [sent, ...others] = node.executor.seen
+        .splice(0)
+        .filter(({ command }) => command.spec.code !== LOCAL_RUN.code)
       const { keys, found } = decodeInputs(sent?.command.args[2] as Buffer)
       assert.deepEqual([keys.length, found, others], [1, null, []])
     }

@@ -49,6 +49,7 @@ export function selectPart(
           : { rows: [], keys: keysOf(access, frame), found: null },
       output: { columns: prepared.plan.columns, plan: query, frame },
       rows: [],
+      mayBecomeQuery: !prepared.plan.uses.rowVersions,
     },
     answer: (applied, done) => {
       if (applied === null || applied.rows === null) throw new SqlFailure('ROWS_GONE', ['0'])

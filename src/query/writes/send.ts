@@ -18,9 +18,12 @@ import { decodeResultsReply } from '../../sql/write-format/results-reply.ts'
 import type { WritePlan, WriteTemplate } from '../../sql/write-format/write-plan.ts'
 import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
+import { mayLeaveApply } from '../routing/expensive-writes.ts'
 import type { StepOutcome } from '../runtime/outcome.ts'
 import { refusalOf } from '../runtime/write-errors.ts'
 import { sendWrite } from '../session/session-holder.ts'
+import { type EndTurn, inTurn } from '../write-sets/write-turns.ts'
+import { estimateCost, noteCost } from './cost-estimate.ts'
 
 const NOT_KEPT = errorCodeReply('REPLY_NOT_KEPT')
 /** The dedupe table may also have dropped an error. Only a stored answer proves that the write succeeded. */
@@ -33,6 +36,8 @@ export interface WritePlanBatch {
   /** The wall time of NOW(); 0 means the time of the log entry. */
   readonly nowMs: number
   readonly isKept: boolean
+  /** Q21: if the statements are expensive, they may be planned again as query writes. */
+  readonly mayBecomeQuery?: boolean
 }
 
 export interface AppliedWritePlans {
@@ -72,6 +77,27 @@ export function sendWritePlans(
   batch: WritePlanBatch,
   done: (outcome: WritePlansOutcome) => void,
 ): void {
+  estimateCost(host, call, batch, ({ cost, prefersQuery }) => {
+    if (prefersQuery && batch.mayBecomeQuery && mayLeaveApply(call, batch.plans.length)) {
+      call.control.expensiveWrite = 'query'
+      return done({ kind: 'plan' })
+    }
+    inTurn(host, call, cost, (endTurn) =>
+      send(host, call, batch, endTurn, (outcome) => {
+        endTurn()
+        done(outcome)
+      }),
+    )
+  })
+}
+
+function send(
+  host: QueryHost,
+  call: StatementCall,
+  batch: WritePlanBatch,
+  onQueued: EndTurn,
+  done: (outcome: WritePlansOutcome) => void,
+): void {
   const { group } = host
   const { plans, wantsRows, isKept } = batch
   const { actor, definitions, options, record, control, environment, session } = call
@@ -105,7 +131,8 @@ export function sendWritePlans(
   // A transaction that is rolled back is safe to repeat.
   const once = isKept ? record : null
   control.isWriting = true
-  sendWrite(host, call, once === null ? command : onceCommand(once.idempotency, command), (result) => {
+  const caller = { actor, options, control, environment, session, onQueued }
+  sendWrite(host, caller, once === null ? command : onceCommand(once.idempotency, command), (result) => {
     if ('kind' in result) return done({ kind: 'error', error: result, statement: 0 })
     const { error, reply } = result
     if (isErrorReply(reply) && reply.equals(NOT_KEPT))
@@ -120,6 +147,7 @@ export function sendWritePlans(
       for (const [oid, value] of returned?.drawn ?? []) noteDrawn(session.sequenceValues, oid, value)
       if (outcome.kind === 'plan' && group.state.tables.definitions.rulesEpoch !== rulesEpoch)
         control.outdatedPlans++
+      if (outcome.kind === 'done' || outcome.kind === 'error') noteCost(plans, group.state.lastWriteCost)
       control.isWriting = outcome.kind === 'done' && wantsRows
       done(outcome)
     }

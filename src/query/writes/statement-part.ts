@@ -48,6 +48,8 @@ export interface WriteStep {
   readonly output: StatementOutput | null
   /** The rows that are written out in the statement. */
   readonly rows: readonly PlannedRow[]
+  /** Q21: a query write would give the same result. Unlike a write plan, it has no final `_seq` to show. */
+  readonly mayBecomeQuery?: boolean
 }
 
 export interface AppliedStatement {

@@ -36,6 +36,7 @@ export function writePart(
       inputs: inputsOf(deps, plan, call, given, values, rowLimit),
       output,
       rows: plan.rows,
+      mayBecomeQuery: !plan.uses.rowVersions,
     },
     answer: (applied, done) => {
       const { count, rows } = must(applied, 'result of a write statement')

@@ -130,6 +130,7 @@ export class WritePlanRequest {
           ? context.nowMs
           : 0,
       isKept,
+      mayBecomeQuery: this.#steps.every(({ mayBecomeQuery }) => mayBecomeQuery),
     }
     sendWritePlans(deps.host, call, sent, (outcome) => {
       if (outcome.kind === 'plan') this.#done({ kind: 'again' })

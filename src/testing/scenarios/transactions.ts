@@ -1,8 +1,10 @@
 /** Scenarios of interactive transactions, with clients of the PostgreSQL port on every node. */
 import assert from 'node:assert/strict'
+import { createConnection } from 'node:net'
 import { must } from '../../lib/assert.ts'
 import { SeededRandom } from '../../lib/random.ts'
 import { freePorts } from '../free-ports.ts'
+import { scramLogin } from '../postgres/scram-client.ts'
 import { answerText, WireClient } from '../postgres/wire-client.ts'
 import { type ClusterOptions, type TestCluster, withCluster } from '../processes/cluster.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
@@ -15,7 +17,8 @@ const RECONNECT_MS = 50
 
 export interface PostgresCluster {
   readonly nodes: TestCluster
-  connect(node: NodeProcess): Promise<Client>
+  /** Logs in as root, or as `user`, whose password must be its name. */
+  connect(node: NodeProcess, user?: string): Promise<Client>
 }
 
 /** The connection was closed, without an answer or with a fatal error. */
@@ -54,9 +57,14 @@ export async function withPostgresCluster<T>(
   const nodeFlags = [0, 1, 2].map((at) => ({ 'postgres-port': firstPort + at }))
   const clients: Client[] = []
   return withCluster({ ...options, nodeFlags }, async (nodes) => {
-    const connect = async (node: NodeProcess): Promise<Client> => {
+    const connect = async (node: NodeProcess, user?: string): Promise<Client> => {
       const to = { host: '127.0.0.1', port: firstPort + nodes.nodes.indexOf(node), noDelay: true }
-      clients.push(new Client(await WireClient.open(to, { user: 'root', database: 'kvorum' })))
+      const wire =
+        user === undefined
+          ? await WireClient.open(to, { user: 'root', database: 'kvorum' })
+          : new WireClient(createConnection(to))
+      if (user !== undefined) await scramLogin(wire, user, user)
+      clients.push(new Client(wire))
       return clients.at(-1) as Client
     }
     try {

@@ -1,0 +1,184 @@
+/**
+ * Cost estimates (Q21): what write plans will cost before they run in one step, at apply or in a local run. The gateway
+ * node tries them on a sample of their rows, with the code of apply, and discards the changes. An estimate decides only
+ * where and when a write runs, so it need not be exact or equal on all nodes.
+ */
+
+import { localRead } from '../../engine/commands/local-read.ts'
+import type { CommandContext } from '../../engine/context.ts'
+import type { LockCheck } from '../../engine/locks/lock-request.ts'
+import { CommandAborted } from '../../engine/state/abort.ts'
+import { WriteBudget } from '../../engine/write-plans/budget.ts'
+import { compileTemplate } from '../../engine/write-plans/compiled.ts'
+import { compileGuarded } from '../../engine/write-plans/guarded.ts'
+import { LOCAL_RUN, PROVISIONAL_SEQ, PrivateContext } from '../../engine/write-plans/private-context.ts'
+import { Results } from '../../engine/write-plans/results.ts'
+import { runStatement } from '../../engine/write-plans/run.ts'
+import { WritePlanTables } from '../../engine/write-plans/targets.ts'
+import { WriteSet } from '../../engine/write-plans/write-set.ts'
+import { uniqueBytes } from '../../lib/unique-bytes.ts'
+import { CostLimitExceeded } from '../../protocol/cost-meter.ts'
+import { limits } from '../../protocol/limits.ts'
+import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { StatementContext } from '../../sql/expression/expression.ts'
+import { STEP_COST } from '../../sql/functions/costs.ts'
+import type { WritePlan, WriteTemplate } from '../../sql/write-format/write-plan.ts'
+import type { StatementCall } from '../call.ts'
+import type { QueryHost } from '../host.ts'
+import { TentativeSequences } from '../sequences/tentative-sequences.ts'
+import { localPlan } from './local-plan.ts'
+
+const SAMPLE_ROWS = 8
+/** With fewer rows, a trial would be a noticeable part of the work, so the cost of the last execution is trusted. */
+const ALWAYS_TRIED_ROWS = 64
+const NO_LOCKS: LockCheck = { isChecking: false, require: () => {} }
+
+export interface CostEstimate {
+  /** In units of the cost meter. */
+  readonly cost: number
+  /** Most of it is in expressions that a query write would evaluate row by row, in time slices. */
+  readonly prefersQuery: boolean
+}
+
+export interface EstimatedWrite {
+  readonly plans: readonly WritePlan[]
+  /** The encoded result query of each plan, if the replicas compute any. */
+  readonly results?: { readonly queries: readonly (Buffer | null)[] } | undefined
+}
+
+const CHEAP: CostEstimate = { cost: 0, prefersQuery: false }
+/** The cost of the last command or local run that had this template. */
+const lastCosts = new WeakMap<WriteTemplate, number>()
+
+export function noteCost(plans: readonly WritePlan[], cost: number): void {
+  for (const { template } of plans) lastCosts.set(template, cost)
+}
+
+export function rowCountOf({ inputs }: WritePlan): number {
+  return inputs.rows.length + inputs.keys.length
+}
+
+export function estimateCost(
+  host: QueryHost,
+  call: StatementCall,
+  write: EstimatedWrite,
+  done: (estimate: CostEstimate) => void,
+): void {
+  const { group } = host
+  let lastCost = 0
+  let needsTrial = false
+  for (const plan of write.plans) {
+    const cost = lastCosts.get(plan.template)
+    const rows = rowCountOf(plan)
+    needsTrial ||=
+      cost === undefined || rows >= ALWAYS_TRIED_ROWS || (rows > 1 && cost > limits.sqlCheapWriteCost)
+    lastCost = Math.max(lastCost, cost ?? 0)
+  }
+  if (!needsTrial || group.state.engineLevel < TRANSACTIONS_LEVEL)
+    return done({ cost: lastCost, prefersQuery: false })
+  let tried = CHEAP
+  const trial = localRead(LOCAL_RUN, (base) => {
+    tried = tryOut(host, base, call, write)
+  })
+  // If the node cannot read now, the write itself will meet the reason and report it.
+  group.execute(trial, group.ownReadOptions('stale'), () =>
+    done({ cost: Math.max(tried.cost, lastCost), prefersQuery: tried.prefersQuery }),
+  )
+}
+
+function tryOut(
+  host: QueryHost,
+  base: CommandContext,
+  call: StatementCall,
+  { plans, results }: EstimatedWrite,
+): CostEstimate {
+  const { meter } = base
+  const { tables, context } = trialState(base, call)
+  let cost = 0
+  let sliceableCost = 0
+  /** The number of rows for which each one in the current sample stands. */
+  let scale = 1
+  let isSliceable = false
+  const measured = <T>(work: () => T, add: (cost: number) => void): T => {
+    const before = meter.cost
+    try {
+      return work()
+    } finally {
+      add(scale * (meter.cost - before))
+    }
+  }
+  const sliceable = <T>(work: () => T): T =>
+    measured(work, (more) => (sliceableCost += isSliceable ? more : 0))
+  const run = ({ template, inputs }: WritePlan, query: Buffer | null): void => {
+    const compiled = compileTemplate(template, (expression) => {
+      const evaluate = compileGuarded(expression)
+      return (row, frame) => sliceable(() => evaluate(row, frame))
+    })
+    const plan = localPlan(compiled, inputs.found)
+    const sample = { ...inputs, rows: sampleOf(inputs.rows), keys: sampleOf(inputs.keys), found: null }
+    const { returned } = runStatement(tables, plan, sample, { values: inputs.values, context })
+    const { table, version } = plan.kind === 'insert' ? plan : plan.target
+    if (query !== null)
+      sliceable(() => new Results(meter, context).add(query, tables.open(table, version), returned))
+  }
+  meter.begin(true, limits.sqlCheapWriteCost)
+  try {
+    for (const [at, plan] of plans.entries()) {
+      scale = Math.max(1, rowCountOf(plan) / SAMPLE_ROWS)
+      isSliceable = rowCountOf(plan) > 1
+      measured(
+        () => run(plan, results?.queries[at] ?? null),
+        (more) => (cost += more),
+      )
+    }
+  } catch (thrown) {
+    if (base.rows.miss !== null) throw thrown
+    const isExpected = [SqlFailure, CostLimitExceeded, CommandAborted].some((kind) => thrown instanceof kind)
+    if (!isExpected) host.onBug(thrown as Error)
+  }
+  // The rest of an unfinished trial can cost anything.
+  const isUnfinished = meter.exceeded !== null
+  meter.begin(true)
+  return {
+    cost: isUnfinished ? Math.max(cost, limits.sqlWritesInFlightCost) : cost,
+    prefersQuery: sliceableCost > limits.sqlCheapWriteCost && sliceableCost > cost / 2,
+  }
+}
+
+/** A trial takes no locks, and its ids and sequence values are made up, so nothing outside it changes. */
+function trialState(
+  base: CommandContext,
+  call: StatementCall,
+): { tables: WritePlanTables; context: StatementContext } {
+  const { meter } = base
+  let number = PROVISIONAL_SEQ + 2 ** 31
+  const takeNumber = (): number => ++number
+  const state = call.transaction?.privateState() ?? {
+    writeSet: WriteSet.EMPTY,
+    definitions: base.tables.definitions,
+    hasChangedSchema: false,
+  }
+  const own = new PrivateContext(base, { ...state, snapshot: null, takeNumber }, NO_LOCKS)
+  const header = { owner: call.actor.owner, isPostgres: call.environment.dialect === 'postgres' }
+  return {
+    tables: new WritePlanTables(own, header, new WriteBudget()),
+    context: {
+      nowMicros: 1000 * base.wallTime.toWall(base.stampMs),
+      user: call.actor.user,
+      version: '',
+      isReplicated: true,
+      meter,
+      sequences: new TentativeSequences(call.definitions, (one) => call.tables.sequences.counterOf(one)),
+      snowflakeId: takeNumber,
+      uniqueBytes: () => uniqueBytes(takeNumber(), () => 0),
+      spend: (steps) => meter.charge(STEP_COST * steps),
+    },
+  }
+}
+
+function sampleOf<Item>(items: readonly Item[]): readonly Item[] {
+  if (items.length <= SAMPLE_ROWS) return items
+  const step = items.length / SAMPLE_ROWS
+  return Array.from({ length: SAMPLE_ROWS }, (_none, at) => items[Math.floor((at + 0.5) * step)] as Item)
+}

@@ -1,0 +1,15 @@
+/** Local plans: write plans as the gateway node runs them, without the checks that only apply needs (Q6, Q10). */
+
+import type { CompiledWritePlan } from '../../engine/write-plans/compiled.ts'
+import type { Evaluate } from '../../sql/expression/expression.ts'
+import { SEQ_COLUMN } from '../../sql/schema/definition.ts'
+import type { SearchSnapshot } from '../../sql/write-format/write-plan.ts'
+
+/** A row that has not changed since the search still matches, and its condition can be a list of thousands of rows. */
+export function localPlan(plan: CompiledWritePlan, found: SearchSnapshot | null): CompiledWritePlan {
+  if (plan.kind === 'insert') return plan.basis === null ? plan : { ...plan, basis: null }
+  const matches = plan.target.condition
+  if (found === null || matches === null) return plan
+  const condition: Evaluate = (row, frame) => Number(row.at(SEQ_COLUMN)) <= found.seq || matches(row, frame)
+  return { ...plan, target: { ...plan.target, condition } }
+}

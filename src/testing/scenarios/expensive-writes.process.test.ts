@@ -1,0 +1,10 @@
+/** The bounds are relative, because other tests share the machine. `npm run faults` shows the times. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { expensiveWrites } from './expensive-writes.ts'
+
+test('Q21: a tenant does not wait for all the expensive writes of another', async () => {
+  const report = await expensiveWrites(1_000)
+  for (const { allMs, longestWaitMs } of Object.values(report))
+    assert.ok(longestWaitMs < allMs / 2, JSON.stringify(report))
+})
