@@ -11,7 +11,7 @@ import { lowerLimits } from '../../testing/node-sim/transactions/row-limit.ts'
 import { intercept } from '../../testing/patch.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { answerText } from '../../testing/postgres/wire-client.ts'
-import { SqlNode } from '../../testing/queries/sql-node.ts'
+import { type RowList, SqlNode } from '../../testing/queries/sql-node.ts'
 
 const ROWS = 200
 const slow = (text: string): string => `length(replace(repeat(${text}, 200), 'a', 'bb'))`
@@ -103,7 +103,7 @@ test('Q21: a write that cannot have the locks of a query, or that returns _seq, 
   await node.rowsAs(principal, update)
   const { results } = await node.answer(`${update} RETURNING _seq`, [], { principal })
   assert.ok(results[0]?.kind === 'changed' && results[0].returned !== null)
-  assert.ok(results[0].returned.sink.rows.every(([seq]) => seq !== null))
+  assert.ok((results[0].returned.sink as RowList).rows.every(([seq]) => seq !== null))
   assert.equal(await run(session, 'SELECT DISTINCT n FROM t'), '80000')
   assert.equal(node.executor.engine.locks.stats.holders, 0)
 })
