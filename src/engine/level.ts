@@ -142,3 +142,5 @@ export const SHARDS_LEVEL = 17
 export const NAMELESS_OIDS_LEVEL = 18
 /** DUMP is charged for each field of a stream's entries. */
 export const STREAM_DUMP_COST_LEVEL = 18
+/** `draw` can have an idempotency key, and a stored answer has the sequence values that its write plans drew (R13). */
+export const KEYED_DRAWS_LEVEL = 18

@@ -17,7 +17,7 @@ import {
 import { addsData, grows, writesRecords } from './commands/growth.ts'
 import type { CommandContext } from './context.ts'
 import { errorAtLevel } from './legacy-errors.ts'
-import { ORDERS_LEVEL } from './level.ts'
+import { KEYED_DRAWS_LEVEL, ORDERS_LEVEL } from './level.ts'
 import { checkOwnKeys } from './shards/own-rows.ts'
 import { CommandAborted } from './state/abort.ts'
 
@@ -33,13 +33,14 @@ export function liftMeterIfExempt({ meter }: CommandContext, row: CommandRow, ar
 /** Runs one command of a transaction. Its failure does not affect the others. */
 export function runInner(context: CommandContext, command: DecodedCommand): Buffer {
   const row = commandRow(command.code)
-  // SQL writes, the lock command and CONSUME can run under an idempotency key, just as client commands can.
+  // SQL writes, setval(), the lock command and CONSUME can run under an idempotency key, just as client commands can.
   const isClients =
     row.code > INTERNAL_CODE_MAX ||
     WRITE_PLAN_CODES.includes(row.code) ||
     row === internalCommands.commit ||
     row === internalCommands.joinLock ||
-    row === internalCommands.claimMessages
+    row === internalCommands.claimMessages ||
+    (row === internalCommands.draw && context.engineLevel >= KEYED_DRAWS_LEVEL)
   // `held` wraps whatever a SQL session writes.
   if (!isClients && context.spec !== internalCommands.held) return NOT_IN_TRANSACTION
   if (context.spec === internalCommands.once) liftMeterIfExempt(context, row, command.args)

@@ -19,6 +19,7 @@ import type { ErrorReport } from '../sql/printer/error-report.ts'
 import type { Definitions, TableDefinition } from '../sql/schema/definition.ts'
 import type { RoutineDefinition } from '../sql/schema/objects.ts'
 import type { NameResolution } from '../sql/schema/resolver.ts'
+import type { ResultsSection } from '../sql/write-format/codec.ts'
 import type { CatalogView, QueryHost } from './host.ts'
 import type {
   StatementCallback,
@@ -87,6 +88,8 @@ export interface WriteRecord {
   home: QueryHost | null
   /** The answer is that of an earlier request. */
   isReplay: boolean
+  /** Adds the step's session changes so far to the results section of its write plans. */
+  withSessionChanges(section: ResultsSection | undefined, statements: number): ResultsSection | undefined
   /** The outcome of the earlier request that stored `reply`. */
   replay(reply: Buffer): StepOutcome
   readonly isStoredBySchemaChange: boolean

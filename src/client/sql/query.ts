@@ -40,6 +40,8 @@ const CHANGED = /^(Inserted|Updated|Deleted) /
 const ONLY_READS = /^[\s(]*(select|with|values|table|show|describe|check)\b[^;]*(;\s*)?$/i
 /** In PostgreSQL, a statement that starts with WITH can also write. */
 const WRITES_AFTER_WITH = /^[\s(]*with\b.*\b(insert|update|delete|merge)\b/is
+/** A second setval() could set a sequence back. */
+const SETS_SEQUENCE = /\bsetval\s*\(/i
 /** A change that is applied in several steps cannot have an idempotency key. */
 const IN_STEPS = /(^|;)\s*set\s+wide_statements\b/i
 /** How an older node rejects a field that it does not know. */
@@ -48,7 +50,7 @@ const UNKNOWN_FIELD =
 
 /** Returns false when in doubt. */
 export function onlyReads(text: string): boolean {
-  return ONLY_READS.test(text) && !WRITES_AFTER_WITH.test(text)
+  return ONLY_READS.test(text) && !WRITES_AFTER_WITH.test(text) && !SETS_SEQUENCE.test(text)
 }
 
 /** Whether a request that seemed only to read has failed, without effect, because one of its functions writes. */

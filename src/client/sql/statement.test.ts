@@ -93,6 +93,7 @@ test('every form of query is retried as a read, unless it may write', () => {
     assert.equal(onlyReads(text), true, text)
   for (const text of [
     'WITH a AS (SELECT 1)\nDELETE FROM t',
+    "SELECT pg_catalog.SETVAL('s', 5)",
     `SELECT 1${' '.repeat(1_000_000)}; DELETE FROM t`,
   ])
     assert.equal(onlyReads(text), false, text.slice(0, 40))

@@ -14,6 +14,7 @@ import { encodeResultsReply } from '../../sql/write-format/results-reply.ts'
 import { rowLimitOf } from '../../sql/write-format/row-limit.ts'
 import type { WriteInputs } from '../../sql/write-format/write-plan.ts'
 import type { CommandContext } from '../context.ts'
+import { KEYED_DRAWS_LEVEL } from '../level.ts'
 import { CommandAborted } from '../state/abort.ts'
 import { ApplyStatementContext } from './apply-statement-context.ts'
 import { chargeStatement, WriteBudget } from './budget.ts'
@@ -62,8 +63,8 @@ export function runWritePlans(context: CommandContext, args: readonly Buffer[]):
     }
   }
   if (done.some(({ count }) => count > 0)) context.touch()
+  const { drawn } = statementContext.sequences
   if (head.rowsFor !== 0 && context.isOwn) {
-    const { drawn } = statementContext.sequences
     const rows: Returned =
       head.results === undefined
         ? { kind: 'stored', rows: returned, drawn }
@@ -77,6 +78,7 @@ export function runWritePlans(context: CommandContext, args: readonly Buffer[]):
           counts: done.map(({ count }) => count),
           memo: head.results.memo,
           results: results.all,
+          ...(head.results.memo.length > 0 && context.engineLevel >= KEYED_DRAWS_LEVEL && { drawn }),
         })
   if (!head.isKept) throw new CommandAborted(reply)
   return reply

@@ -4,6 +4,7 @@ import type { Principal } from '../../api/execute.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import type { QueryHost } from '../host.ts'
 import { NO_CONNECTION, SessionState } from '../session/session-state.ts'
+import { changesBetween } from '../session/setting-map.ts'
 import type { SessionValues, StepContext } from './messages.ts'
 import type { ReplyStream } from './reply-stream.ts'
 
@@ -34,13 +35,9 @@ export function openStepSession(
 
 /** The settings that the step has committed, and all sequence values. */
 export function sessionChanges(session: SessionState, step: StepContext): SessionValues {
-  const before = new Map(step.session.settings)
-  const after = session.saveSettings().afterRollback
-  const changed = [...new Set([...before.keys(), ...after.keys()])].filter(
-    (name) => before.get(name) !== after.get(name),
-  )
+  const before = new Map(step.session.settings as [string, string][])
   return {
-    settings: changed.map((name) => [name, after.get(name) ?? null]),
+    settings: changesBetween(before, session.saveSettings().afterRollback),
     sequences: [...session.sequenceValues],
   }
 }

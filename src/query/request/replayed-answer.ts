@@ -3,12 +3,7 @@
 import type { SqlRequest, StatementResult } from '../../api/sql.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
 import { readOutcome } from '../../sql/write-format/outcome.ts'
-import {
-  decodeResultsReply,
-  NO_MEMO,
-  type ResultRows,
-  type ResultsReply,
-} from '../../sql/write-format/results-reply.ts'
+import { decodeResultsReply, NO_MEMO, type ResultsReply } from '../../sql/write-format/results-reply.ts'
 import { writeOf } from '../effect.ts'
 import { decodeMemo, type MemoEntry } from '../results/memo.ts'
 import type { StepOutcome } from '../runtime/outcome.ts'
@@ -21,21 +16,40 @@ const REPLAYED: MemoEntry = {
   count: 0,
 }
 
-/** The outcome that `reply` stores for a step; null if the step succeeded, but its rows were not stored. */
+type ReplayedRequest = Pick<SqlRequest, 'rows' | 'dialect'>
+
+export interface ReplayedStep {
+  /** Null if the step succeeded, but its rows were not stored. */
+  readonly outcome: StepOutcome | null
+  /** See SessionChanges.restore(). */
+  readonly changes: Buffer
+  readonly drawn: ResultsReply['drawn']
+}
+
+/** What `reply` stores for a step. */
 export function replayed(
   step: readonly ParsedStatement[],
   reply: Buffer,
-  open: SqlRequest['rows'],
-): StepOutcome | null {
+  request: ReplayedRequest,
+): ReplayedStep {
   const stored = decodeResultsReply(reply) ?? countsIn(step, reply)
-  if (stored === null) return null
-  const entries = decodeMemo(stored.memo)
+  const { entries, changes } = decodeMemo(stored?.memo ?? NO_MEMO)
+  return { outcome: stored && outcomeOf(step, stored, entries, request), changes, drawn: stored?.drawn }
+}
+
+function outcomeOf(
+  step: readonly ParsedStatement[],
+  stored: ResultsReply,
+  entries: readonly MemoEntry[],
+  { rows: open, dialect }: ReplayedRequest,
+): StepOutcome | null {
   if (entries[0]?.kind === 'error') return entries[0]
   const [memo, counts, computed] = [entries.values(), stored.counts.values(), (stored.results ?? []).values()]
-  const isKept = step.at(-1)?.statement.kind !== 'rollback'
+  // In `classic`, a write that is rolled back has a message in place of its count.
+  const hasCounts = dialect === 'postgres' || step.at(-1)?.statement.kind !== 'rollback'
   const results: StatementResult[] = []
   for (const parsed of step) {
-    const write = isKept ? writeOf(parsed) : null
+    const write = hasCounts ? writeOf(parsed) : null
     if (write?.returning.length === 0) {
       results.push({ kind: 'changed', verb: write.kind, count: counts.next().value ?? 0, returned: null })
       continue
@@ -47,7 +61,8 @@ export function replayed(
       continue
     }
     const count = entry.rows === null ? (counts.next().value ?? 0) : entry.rows.length
-    const rows = entry.rows ?? (computed.next().value as ResultRows)
+    const rows = entry.rows ?? computed.next().value
+    if (rows === undefined) return null
     const returned = { columns: entry.columns, sink: open(entry.columns), count: rows.length }
     for (const row of rows) returned.sink.add(row)
     results.push(

@@ -1,4 +1,4 @@
-/** Tests of the effect that a request reports for its notifications (R16). */
+/** Tests of the effect that a request reports for its notifications and sequences (R16). */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { SqlRequest } from '../../api/sql.ts'
@@ -39,4 +39,22 @@ test('a notification whose commit gets no reply has an unknown effect', async (t
     ),
   )
   for (const text of NOTIFYING) assert.equal(await effectOf(text), 'unknown', text)
+})
+
+test('setval() is an effect that no error or rollback undoes, also for a repeat', async () => {
+  const { effectOf } = await start()
+  await effectOf("CREATE SEQUENCE s; CREATE VIEW reset AS SELECT setval('s', 5)")
+  const effects = {
+    "SELECT setval('s', 5); SELECT 1 / 0": 'partial',
+    "SELECT 1 / (setval('s', 5) - 5)": 'partial',
+    "BEGIN; SELECT setval('s', 5); ROLLBACK; SELECT 1 / 0": 'partial',
+    'TABLE reset; SELECT 1 / 0': 'partial',
+    "SELECT setval('s', -1)": 'none',
+    "SELECT nextval('s'); SELECT 1 / 0": 'none',
+    "BEGIN; CREATE SEQUENCE own; SELECT setval('own', 5); SELECT 1 / 0; COMMIT": 'none',
+  }
+  for (const [text, effect] of Object.entries(effects)) {
+    const keyed = { key: Buffer.from(text), fingerprint: Buffer.alloc(32) }
+    for (const key of [null, keyed, keyed]) assert.equal(await effectOf(text, key), effect, text)
+  }
 })

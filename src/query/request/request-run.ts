@@ -14,7 +14,8 @@ import {
   type StatementError,
   type StatementResult,
 } from '../../api/sql.ts'
-import { assert } from '../../lib/assert.ts'
+import { assert, must } from '../../lib/assert.ts'
+import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { quoteName } from '../../sql/functions/quotes.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
@@ -33,6 +34,7 @@ import { StepLoop } from '../runtime/step-loop.ts'
 import { SessionState } from '../session/session-state.ts'
 import { namespaceNamed } from '../session-statements/use-namespace.ts'
 import {
+  changesSequences,
   claimsMessages,
   effectOfRequest,
   hasChanged,
@@ -46,6 +48,7 @@ import { Lookahead } from '../statements/lookahead.ts'
 import type { StatementServices } from '../statements/services.ts'
 import { endsTransaction, isRefusedIn, specOf } from '../statements/table.ts'
 import { RequestTransaction } from './request-transaction.ts'
+import { SessionChanges } from './session-changes.ts'
 import { StepRecord } from './step-record.ts'
 
 export type AnswerCallback = (answer: SqlRunResult) => void
@@ -77,6 +80,8 @@ export class RequestRun {
   #hasChanged = false
   /** Whether the current step commits notifications or the changes of routines, which its results do not show. */
   #hasHiddenChanges = false
+  /** A replayed step has changed the session in a way that was not stored, so no later one may run. */
+  #lacksSession = false
   /** The first statement whose answer a repeat could not get; -1: none. */
   #lostAt = -1
   /** Statements and transactions, in their order. */
@@ -161,7 +166,11 @@ export class RequestRun {
 
   #recordOf(step: readonly ParsedStatement[]): StepRecord | null {
     const key = this.#keyOfStep(this.#idempotency)
-    return key && new StepRecord(this.#host, this.#executor.options, key, step, this.#request.rows)
+    if (key === null) return null
+    const { session, options } = this.#executor
+    // The rest of a forwarded step's request is not known here.
+    const isLast = this.#at + step.length === this.#statements.length && this.#reply?.step === undefined
+    return new StepRecord(this.#host, options, key, step, this.#request, new SessionChanges(session, isLast))
   }
 
   #step(): void {
@@ -172,6 +181,7 @@ export class RequestRun {
     if (failure !== null) return this.#end({ kind: 'sql', failure })
     const record = this.#recordOf(step)
     this.#record = record
+    this.#executor.session.setvalKey = this.#keyOfStep(this.#request.idempotency)
     this.#executor.beginStep(step, record)
     if (this.#reply !== undefined)
       this.#executor.control.output = step.every((one) =>
@@ -179,6 +189,8 @@ export class RequestRun {
       )
         ? this.#reply
         : null
+    if (this.#lacksSession && record !== null)
+      return record.recallAnswer((earlier) => this.#finish(earlier ?? sessionNotKept('none')))
     // A request of one step is forwarded as a whole, so a step that has been forwarded goes no further.
     if (this.#host.hosts.hasShards && step.length < this.#statements.length) this.#route()
     else this.#runHere(this.#finish)
@@ -282,9 +294,11 @@ export class RequestRun {
   #runOnWriteSet(done: StepCallback): void {
     this.#executor.control.output = null
     const transaction = new RequestTransaction(this.#executor, this.#record, (outcome) => {
-      // A stored answer does not say whether its step has made such changes.
-      this.#hasHiddenChanges =
-        this.#record?.isReplay === true ? this.#mayHideChanges() : transaction.hasHiddenChanges
+      const record = this.#record
+      // An answer of an earlier release does not say whether its step has made such changes.
+      this.#hasHiddenChanges = record?.isReplay
+        ? (record.changes.hasHiddenChanges ?? this.#mayHideChanges())
+        : transaction.hasHiddenChanges
       done(outcome)
     })
     transaction.begin()
@@ -302,8 +316,36 @@ export class RequestRun {
   }
 
   /** The answer is stored by now, so a retry after SHARD_BEHIND gets it once the shard has caught up. */
-  readonly #finish = (outcome: StepOutcome): void =>
-    this.#executor.confirmInShards(outcome, this.#endStep, null, this.#record?.isReplay)
+  readonly #finish = (outcome: StepOutcome): void => {
+    const record = this.#record
+    this.#executor.confirmInShards(
+      outcome,
+      record?.isReplay ? this.#endReplay : this.#endStep,
+      null,
+      record?.isReplay,
+    )
+  }
+
+  readonly #endReplay = (outcome: StepOutcome): void => {
+    const { changes, isLost } = must(this.#record, 'record of a replay')
+    const { options, control, step } = this.#executor
+    const actor = actorOf(options.principal)
+    // A request of queries stores answers only if it notifies or calls a volatile routine.
+    this.#hasChanged ||=
+      changes.hasHiddenChanges ??
+      (outcome.kind === 'results' && !(this.#reply?.step?.usesKey ?? this.#statements.some(usesKey)))
+    if ((outcome.kind === 'error' && !isLost) || actor === null) return this.#endStep(outcome)
+    const fail = (failure: StepOutcome): void => {
+      this.#hasChanged ||= mayChange(step)
+      this.#endStep(failure, false)
+    }
+    this.#lacksSession ||= changes.isIncomplete
+    // The sender of a forwarded step would go on to the next.
+    if (changes.isIncomplete && this.#reply?.step) return fail(sessionNotKept('applied'))
+    changes.restoreLocks(this.#host, { options, control, actor }, (error) =>
+      error === null ? this.#endStep(outcome) : fail({ kind: 'error', error }),
+    )
+  }
 
   readonly #endStep = (outcome: StepOutcome, isLost = this.#record?.isLost): void => {
     const executor = this.#executor
@@ -322,8 +364,6 @@ export class RequestRun {
         this.#users.push(user)
       }
       this.#hasChanged ||= hasChanged(step, outcome.results)
-      // A request of queries stores answers only if it notifies or calls a volatile routine.
-      this.#hasChanged ||= this.#isReplay && !(this.#reply?.step?.usesKey ?? this.#statements.some(usesKey))
     }
     this.#hasChanged ||= this.#hasHiddenChanges
     this.#hasHiddenChanges = false
@@ -385,11 +425,24 @@ export class RequestRun {
   }
 
   #effect(error: StatementError | null): RequestEffect {
-    if (error === null) return this.#hasChanged || this.#lostAt >= 0 ? 'applied' : 'none'
-    const { step } = this.#executor
-    const own = mayChange(step) || this.#hasHiddenChanges ? effectOfError(error) : 'none'
-    return effectOfRequest(own, this.#hasChanged, this.#at + step.length === this.#statements.length)
+    const { step, session } = this.#executor
+    const hasSet = session.setvalCalls > 0
+    if (error === null) return this.#hasChanged || hasSet || this.#lostAt >= 0 ? 'applied' : 'none'
+    const own = mayChange(step) || this.#hasHiddenChanges || hasSet ? effectOfError(error) : 'none'
+    return effectOfRequest(
+      own,
+      this.#hasChanged || hasSet,
+      this.#at + step.length === this.#statements.length,
+    )
   }
+}
+
+function sessionNotKept(effect: RequestEffect): StepOutcome {
+  const failure = new SqlFailure('NOT_SUPPORTED', [
+    `continuing a retry after a transaction or function whose settings exceed ${limits.keptReplyBytes} bytes`,
+    'put a long SET outside transactions and functions',
+  ])
+  return { kind: 'error', error: { kind: 'sql', failure, effect } }
 }
 
 function usesKey(parsed: ParsedStatement): boolean {
@@ -400,6 +453,7 @@ function usesKey(parsed: ParsedStatement): boolean {
     isDdl(parsed) ||
     claimsMessages(parsed) ||
     needsTransaction(parsed) ||
+    changesSequences(parsed) ||
     callsFunction(parsed.statement, ['pg_notify'])
   )
 }

@@ -164,12 +164,15 @@ export class RequestTransaction {
     const [begun, ended] = step.length === 1 ? [] : transactionMessages(host, isKept)
     const results = begun === undefined || ended === undefined ? inner : [begun, ...inner, ended]
     if (!isKept) return this.#end({ kind: 'results', results })
-    const answer = record && { idempotency: record.idempotency, reply: storedAnswerOf(results) }
     this.#noteReads()
     const { session, hasRunRoutines } = this.#executor
     const hasRoutineChanges = hasRunRoutines && this.#transaction.hasChanged()
     if (hasRoutineChanges && session.isRepeatable) return this.#end(failed(new SqlFailure('WRITE_NEEDS_KEY')))
     this.hasHiddenChanges = hasRoutineChanges || this.#transaction.state.notifications.bytes > 0
+    const answer = record && {
+      idempotency: record.idempotency,
+      reply: storedAnswerOf(results, record.changes.encode(this.hasHiddenChanges)),
+    }
     commitTransaction(
       this.#transaction,
       call,

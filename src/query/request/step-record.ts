@@ -10,6 +10,7 @@
  *   stored afterwards under a second key, and is the only thing that the death of its node can lose.
  * - No failure is reported before the key was looked up: an earlier copy may have succeeded, and then have changed the
  *   schema or the rows so that this one cannot even be planned.
+ * - An answer includes what its step has changed in the session, and a repeat restores that.
  * - M16: the answer is in the step's home group. While that is not known, the key is looked up in both groups, and a
  *   failure is stored in both.
  */
@@ -31,19 +32,28 @@ import type { KvIdempotency } from '../../protocol/kv.ts'
 import { errorCodeOf } from '../../protocol/kv-reply.ts'
 import { decodeOnceReply } from '../../protocol/once.ts'
 import { errorCodeReply, isErrorReply, OK_REPLY } from '../../protocol/reply.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
-import { encodeResultsReply, wholeResultsReply } from '../../sql/write-format/results-reply.ts'
+import type { ResultsSection } from '../../sql/write-format/codec.ts'
+import { encodeResultsReply, NO_MEMO } from '../../sql/write-format/results-reply.ts'
 import { impersonatedName } from '../execute-as.ts'
 import type { QueryHost } from '../host.ts'
-import { encodeMemo, type MemoEntry } from '../results/memo.ts'
-import { memoOf, RecordingSink, unwrapped } from '../results/stored-answer.ts'
+import { encodeMemo } from '../results/memo.ts'
+import {
+  memoOf,
+  memoWithChanges,
+  RecordingSink,
+  storedAnswerOf,
+  storedReply,
+  unwrapped,
+} from '../results/stored-answer.ts'
 import { absentShard, refusedWith, type StepOutcome } from '../runtime/outcome.ts'
 import { jobOf } from '../schema/change-schema.ts'
 import { awaitJob } from '../schema/validation.ts'
-import { isDdl, isSchemaChange } from '../statements/changes.ts'
+import { changesSequences, isDdl, isSchemaChange } from '../statements/changes.ts'
 import { specOf } from '../statements/table.ts'
 import { replayed } from './replayed-answer.ts'
+import type { SessionChanges } from './session-changes.ts'
 import { StatementMarks, type StoredReply } from './statement-marks.ts'
 
 const NOT_KEPT = errorCodeReply('REPLY_NOT_KEPT')
@@ -54,11 +64,20 @@ const LOST_FAILURE = encodeResultsReply({
   results: [],
   memo: encodeMemo([refusedWith('COMMAND_FAILED', 'the message was not kept')]),
 })
-/** SQLSTATE classes of failures that depend on load or time, not on the request. */
-const TRANSIENT = /^(40|53|57)/
+/** The SQLSTATEs of failures that depend on load, time or other sessions, not on the request. */
+const TRANSIENT = /^(08(?!P01)|40|53|55006|55P03|57|58(?!P01)|72|XX)/
+/** Such failures in other classes. */
+const TRANSIENT_FAILURES: readonly SqlFailure['code'][] = [
+  'PRIVILEGES_CHANGED',
+  'NEEDS_ATOMIC_CHANGES',
+  'TOO_MANY_CLAIMS',
+  'TOO_MANY_BACKUPS',
+  'TOO_MANY_EXPORTS',
+]
 
 export class StepRecord {
   readonly idempotency: KvIdempotency
+  readonly changes: SessionChanges
   /** A write looked the key up at apply, and stored its answer if it succeeded. */
   isChecked = false
   isReplay = false
@@ -72,21 +91,25 @@ export class StepRecord {
   readonly #host: QueryHost
   readonly #options: ExecuteOptions
   readonly #step: readonly ParsedStatement[]
-  readonly #rows: SqlRequest['rows']
+  readonly #request: Pick<SqlRequest, 'rows' | 'dialect'>
   #marks: StatementMarks | null
+  /** This attempt has run the step to its end, before it has looked for an earlier answer. */
+  #hasRun = false
 
   constructor(
     host: QueryHost,
     options: ExecuteOptions,
     idempotency: KvIdempotency,
     step: readonly ParsedStatement[],
-    rows: SqlRequest['rows'],
+    request: Pick<SqlRequest, 'rows' | 'dialect'>,
+    changes: SessionChanges,
   ) {
+    this.changes = changes
     this.#host = host
     this.#options = options
     this.idempotency = idempotency
     this.#step = step
-    this.#rows = rows
+    this.#request = request
     const isMarked = step.length === 1 && step.every(isDdl)
     const owner = impersonatedName(step[0] as ParsedStatement) || (actorOf(options.principal)?.owner ?? '')
     this.#shard =
@@ -95,7 +118,16 @@ export class StepRecord {
   }
 
   /** Opens the sinks of the step's results. */
-  readonly rows = (columns: readonly ResultColumn[]): RowSink => new RecordingSink(this.#rows(columns))
+  readonly rows = (columns: readonly ResultColumn[]): RowSink =>
+    new RecordingSink(this.#request.rows(columns))
+
+  withSessionChanges(section: ResultsSection | undefined, statements: number): ResultsSection | undefined {
+    if (this.changes.areUnneeded || this.#host.group.state.engineLevel < RESULTS_LEVEL) return section
+    return {
+      queries: section?.queries ?? Array(statements).fill(null),
+      memo: memoWithChanges(section?.memo ?? NO_MEMO, this.changes.encode(), statements),
+    }
+  }
 
   /** Finds out whether an earlier request has reached this step. */
   lookUp(done: (stored: StoredReply) => void): void {
@@ -119,7 +151,7 @@ export class StepRecord {
   begin(changesSchema: boolean, done: (earlier: StepOutcome | null) => void): void {
     if (changesSchema && this.#shard !== null) return this.recallAnswer(done)
     const marks = this.#marks
-    if (marks === null) return done(null)
+    if (marks === null) return this.#step.some(changesSequences) ? this.recallAnswer(done) : done(null)
     const needsNoMarks = (): boolean =>
       this.#step.every(
         (parsed) =>
@@ -158,7 +190,8 @@ export class StepRecord {
 
   /** The outcome of the earlier request that stored `reply`. */
   replay(reply: Buffer): StepOutcome {
-    const outcome = replayed(this.#step, reply, this.#rows)
+    const { outcome, changes, drawn } = replayed(this.#step, reply, this.#request)
+    this.changes.restore(changes, drawn, this.#hasRun)
     this.isChecked = true
     this.isReplay = true
     this.isLost = outcome === null
@@ -180,8 +213,8 @@ export class StepRecord {
       const own = { ...outcome, results: outcome.results.map(unwrapped) }
       if (this.isChecked) return done(own)
       if (!canStore) return this.#marks === null ? done(own) : this.#marks.put('done', () => done(own))
-      const memo = memoOf(outcome.results)
-      return this.#store((memo && storedReply(memo)) ?? NOT_KEPT, NOT_KEPT, (stored) => {
+      this.#hasRun = true
+      return this.#store(storedAnswerOf(outcome.results, this.changes.encode()), NOT_KEPT, (stored) => {
         // The step has succeeded even if its answer cannot be stored.
         // But no later step may run under a key that belongs to another request.
         const isFinal = stored === null || Buffer.isBuffer(stored) || hasCode(stored, 'IDEMPOTENCY_REUSED')
@@ -193,7 +226,7 @@ export class StepRecord {
       this.lookUp((stored) => settle(Buffer.isBuffer(stored) ? stored : null))
     } else if (effectOfError(outcome.error) !== 'none') done(outcome)
     else if (canStore && !isFirst && isPermanent(outcome.error)) {
-      this.#storeFailure(storedReply([outcome]) ?? LOST_FAILURE, settle)
+      this.#storeFailure(storedReply([outcome], this.changes.encode()) ?? LOST_FAILURE, settle)
     } else if (this.#marks !== null) this.#marks.put('failed', () => done(outcome))
     else if (this.isChecked || isRefusal(outcome.error)) done(outcome)
     else this.lookUp(settle)
@@ -209,7 +242,8 @@ export class StepRecord {
   }
 
   #storeMessage(outcome: StepOutcome, done: (outcome: StepOutcome) => void): void {
-    const reply = outcome.kind === 'results' ? storedReply(memoOf(outcome.results) ?? []) : null
+    const reply =
+      outcome.kind === 'results' ? storedReply(memoOf(outcome.results) ?? [], this.changes.encode()) : null
     if (reply === null) done(outcome)
     else this.#execute(rememberCommand(this.#messageKey, reply, OK_REPLY), () => done(outcome))
   }
@@ -260,16 +294,6 @@ function mayUseRows({ statement }: ParsedStatement): boolean {
   return specOf(statement).fitsBatch || statement.kind === 'explain' || statement.kind === 'lock table'
 }
 
-/** Returns null if the memo is too large to be stored. */
-function storedReply(memo: readonly MemoEntry[]): Buffer | null {
-  try {
-    return wholeResultsReply({ counts: [], memo: encodeMemo(memo), results: [] })
-  } catch (error) {
-    if (error instanceof SqlFailure) return null
-    throw error
-  }
-}
-
 /** Whether the cluster rejected this attempt, in which case a lookup would probably fail too. */
 function isRefusal(error: StatementError): boolean {
   return error.kind === 'cluster' && (errors[error.code].retryable || error.code === 'UNAUTHENTICATED')
@@ -280,5 +304,8 @@ function hasCode(error: StatementError, code: ErrorCode): boolean {
 }
 
 function isPermanent(error: StatementError): boolean {
-  return error.kind === 'sql' ? !TRANSIENT.test(error.failure.form.state) : error.code === 'TOO_LARGE'
+  if (error.kind !== 'sql') return error.code === 'TOO_LARGE'
+  // RAISE chooses the SQLSTATE of its report.
+  const state = error.report?.code ?? error.failure.form.state
+  return !TRANSIENT.test(state) && !TRANSIENT_FAILURES.includes(error.failure.code)
 }

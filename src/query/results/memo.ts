@@ -1,7 +1,7 @@
 /**
  * Memo: the part of a stored answer that only the gateway knows, such as messages and column names. Replicas store it
  * without reading it. With it a repeat is answered without planning. Any later version may have to read a memo, so the
- * encoding is permanent.
+ * encoding is permanent. Its entries may be followed by the step's session changes (request/session-changes.ts).
  */
 
 import type { ResultColumn, StatementError } from '../../api/sql.ts'
@@ -14,7 +14,7 @@ import { readType, writeType } from '../../sql/types/type-codec.ts'
 import { readOptional, writeOptional } from '../../sql/write-format/codec.ts'
 import { type ResultRows, readRows, writeRows } from '../../sql/write-format/results-reply.ts'
 
-/** There is one entry for each statement, except for committed writes without RETURNING; or one for a failure. */
+/** There is one entry for each statement, except for writes that return only a count; or one for a failure. */
 export type MemoEntry =
   | { readonly kind: 'done'; readonly message: string; readonly count: number }
   /** `rows` is null when the replicas compute them. */
@@ -42,10 +42,10 @@ export function encodeMemo(entries: readonly MemoEntry[]): Buffer {
   return writer.finish()
 }
 
-export function decodeMemo(bytes: Buffer): MemoEntry[] {
-  if (bytes.length === 0) return []
+export function decodeMemo(bytes: Buffer): { readonly entries: MemoEntry[]; readonly changes: Buffer } {
+  if (bytes.length === 0) return { entries: [], changes: bytes }
   const reader = new ByteReader(bytes)
-  return reader.list((): MemoEntry => {
+  const entries = reader.list((): MemoEntry => {
     const kind = KINDS[reader.u8()]
     if (kind === 'done') return { kind, message: reader.text(), count: reader.u64() }
     if (kind === 'rows') {
@@ -56,6 +56,7 @@ export function decodeMemo(bytes: Buffer): MemoEntry[] {
     const statement = readOptional(reader, () => reader.u32())
     return statement === null ? { kind: 'error', error } : { kind: 'error', error, statement }
   })
+  return { entries, changes: reader.rest() }
 }
 
 export function writeColumn(

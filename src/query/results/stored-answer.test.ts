@@ -33,14 +33,14 @@ test('a result query', () => {
 })
 
 test('the stored answer of a transaction', () => {
-  const outcome = replayed(
+  const { outcome } = replayed(
     parse(TRANSACTION),
     bytes(
       'KjENCiQxODANCgMAAAABAQCOAAAABQAAAAAaAAAAVHJhbnNhY3Rpb24gc3RhcnRlZCAoYjEtMSkAAAAAAAAAAAEBAAAAAQAAAHMH',
       'AAAAAAEBAAAAAQAAAG4DAAAAAQEAAAABAAAAAwcAAAABAQAAAAEAAABjBAAAAAAAHAAAAFRyYW5zYWN0aW9uIGNvbW1pdHRlZCAo',
       'YjEtMSkAAAAAAAAAAAECAAAAAQAAAAEAAAAGAQAAAGEAAAAAAAAAAA0K',
     ),
-    open,
+    { rows: open },
   )
   assert.ok(outcome?.kind === 'results')
   const shown = outcome.results.map((result) => {
@@ -59,13 +59,13 @@ test('the stored answer of a transaction', () => {
 })
 
 test('a stored failure', () => {
-  const outcome = replayed(
+  const { outcome } = replayed(
     parse('SELECT nope'),
     bytes(
       'KjENCiQ3NQ0KAAAAAD4AAAABAAAAAjQAAAB7Im51bWJlciI6MjAwLCJ2YWx1ZXMiOlsibm9wZSIsIiJdLCJhdCI6NDgsInJvdyI6',
       'LTF9AAEAAAAADQo=',
     ),
-    open,
+    { rows: open },
   )
   assert.ok(outcome?.kind === 'error' && outcome.error.kind === 'sql')
   assert.deepEqual([outcome.error.failure.code, outcome.error.failure.values[0]], ['UNKNOWN_COLUMN', 'nope'])

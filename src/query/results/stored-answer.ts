@@ -5,8 +5,17 @@ import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { retainValue } from '../../sql/executor/pipeline/retained-values.ts'
 import type { Value } from '../../sql/types/value.ts'
-import { encodeResultsReply, leastBytes, NO_MEMO } from '../../sql/write-format/results-reply.ts'
+import {
+  encodeResultsReply,
+  leastBytes,
+  NO_MEMO,
+  wholeResultsReply,
+} from '../../sql/write-format/results-reply.ts'
 import { encodeMemo, type MemoEntry } from './memo.ts'
+
+/** What replicas add to a memo, apart from rows: the frame and a few drawn values, and the count of a statement. */
+const REPLY_BYTES = 128
+const STATEMENT_BYTES = 5
 
 /** Passes rows on, and keeps a copy while they are small enough to be stored. */
 export class RecordingSink implements RowSink {
@@ -47,8 +56,8 @@ export function memoOf(results: readonly StatementResult[]): MemoEntry[] | null 
   return entries.every((entry) => entry !== null) ? entries : null
 }
 
-/** The reply that a commit stores for its step. If the rows are too large, it has only the counts. */
-export function storedAnswerOf(results: readonly StatementResult[]): Buffer {
+/** The reply for results that the gateway has computed. If the rows are too large, it has no entries. */
+export function storedAnswerOf(results: readonly StatementResult[], changes: readonly Buffer[]): Buffer {
   const counts: number[] = []
   const others: StatementResult[] = []
   for (const result of results) {
@@ -56,12 +65,39 @@ export function storedAnswerOf(results: readonly StatementResult[]): Buffer {
     else if (result.returned === null) counts.push(result.count)
     else others.push({ kind: 'rows', ...result.returned })
   }
+  return (
+    storedReply(memoOf(others) ?? [], changes, counts) ??
+    storedReply([], changes, counts) ??
+    encodeResultsReply({ counts, memo: NO_MEMO, results: [] })
+  )
+}
+
+/** A reply with the entries and the first form of the session changes that fits. Null if none does. */
+export function storedReply(
+  entries: readonly MemoEntry[],
+  changes: readonly Buffer[] = [NO_MEMO],
+  counts: readonly number[] = [],
+): Buffer | null {
+  let memo: Buffer
   try {
-    return encodeResultsReply({ counts, memo: encodeMemo(memoOf(others) ?? []), results: [] })
+    memo = encodeMemo(entries)
   } catch (error) {
-    if (!(error instanceof SqlFailure)) throw error
-    return encodeResultsReply({ counts, memo: NO_MEMO, results: [] })
+    if (error instanceof SqlFailure) return null
+    throw error
   }
+  for (const form of changes) {
+    const reply = wholeResultsReply({ counts, memo: Buffer.concat([memo, form]), results: [] })
+    if (reply !== null) return reply
+  }
+  return null
+}
+
+/** The memo of a write plan, with the first form of the session changes that leaves room for the counts of its reply. */
+export function memoWithChanges(memo: Buffer, changes: readonly Buffer[], statements: number): Buffer {
+  const entries = memo.length === 0 ? encodeMemo([]) : memo
+  const room = limits.keptReplyBytes - entries.length - REPLY_BYTES - STATEMENT_BYTES * statements
+  const form = changes.find(({ length }) => length <= room) ?? changes.at(-1) ?? NO_MEMO
+  return Buffer.concat([entries, form])
 }
 
 export function memoEntryOf(result: StatementResult): MemoEntry | null {

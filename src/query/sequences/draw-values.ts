@@ -1,11 +1,16 @@
 /** The gateway's side of the `draw` command (P6), with the locks that it needs. */
 
+import { createHash } from 'node:crypto'
 import { errorOfResult } from '../../api/command-error.ts'
-import type { StatementError } from '../../api/sql.ts'
-import { LOCK_DRAWS_LEVEL, SEQUENCE_LOCKS_LEVEL } from '../../engine/level.ts'
+import { effectOfError, type StatementError } from '../../api/sql.ts'
+import { onceCommand } from '../../engine/kv/once-command.ts'
+import { KEYED_DRAWS_LEVEL, LOCK_DRAWS_LEVEL, SEQUENCE_LOCKS_LEVEL } from '../../engine/level.ts'
 import { type LockRequest, objectLock } from '../../engine/locks/lock-request.ts'
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
+import { must } from '../../lib/assert.ts'
 import type { Command } from '../../protocol/commands.ts'
+import type { KvIdempotency } from '../../protocol/kv.ts'
+import { decodeOnceReply } from '../../protocol/once.ts'
 import { OK_REPLY } from '../../protocol/reply.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -41,12 +46,13 @@ export function drawValues(
   call: StatementCall,
   draws: readonly SequenceDraw[],
   done: (outcome: DrawOutcome) => void,
+  key: KvIdempotency | null = null,
 ): void {
   const { returnUnusedValues } = call.session
-  if (returnUnusedValues !== null) return returnUnusedValues(() => drawValues(host, call, draws, done))
+  if (returnUnusedValues !== null) return returnUnusedValues(() => drawValues(host, call, draws, done, key))
   const schema = call.transaction?.schema
   const own = draws.filter(({ oid }) => schema?.countsHere(oid))
-  if (schema === undefined || own.length === 0) return sendDraws(host, call, draws, done)
+  if (schema === undefined || own.length === 0) return sendDraws(host, call, draws, done, key)
   const drawOwn = (others: DrawOutcome): void => {
     if (others.kind !== 'drawn') return done(others)
     const { isApplied } = others
@@ -60,8 +66,40 @@ export function drawValues(
     done({ ...others, reserved })
   }
   const others = draws.filter((draw) => !own.includes(draw))
-  if (others.length > 0) sendDraws(host, call, others, drawOwn)
+  if (others.length > 0) sendDraws(host, call, others, drawOwn, key)
   else drawOwn({ kind: 'drawn', isApplied: true, reserved: new Map() })
+}
+
+/**
+ * The draw of a setval(). R13: a retry must not set the counter back, even if the first attempt was lost in the middle
+ * of its step. The key therefore stands for the step and all its calls so far, and a retry with other values has others.
+ */
+export function setCounter(
+  host: QueryHost,
+  call: StatementCall,
+  draw: SequenceDraw,
+  done: (outcome: DrawOutcome) => void,
+): void {
+  const { session, transaction } = call
+  if (transaction?.schema.countsHere(draw.oid)) return drawValues(host, call, [draw], done)
+  const { value, isCalled } = must(draw.replacement, 'counter of setval()')
+  session.setvalKey &&= {
+    key: createHash('sha256')
+      .update(session.setvalKey.key)
+      .update(`#${draw.oid} ${value} ${isCalled}`)
+      .digest(),
+    fingerprint: session.setvalKey.fingerprint,
+  }
+  const onOutcome = (outcome: DrawOutcome): void => {
+    const mayBeSet =
+      outcome.kind === 'error'
+        ? effectOfError(outcome.error) !== 'none'
+        : outcome.kind === 'drawn' && outcome.isApplied
+    if (mayBeSet) session.setvalCalls++
+    done(outcome)
+  }
+  const hasKeys = host.group.state.engineLevel >= KEYED_DRAWS_LEVEL
+  drawValues(host, call, [draw], onOutcome, hasKeys ? session.setvalKey : null)
 }
 
 function sendDraws(
@@ -69,10 +107,12 @@ function sendDraws(
   call: StatementCall,
   draws: readonly SequenceDraw[],
   done: (outcome: DrawOutcome) => void,
+  key: KvIdempotency | null,
 ): void {
   const isDrafted = draws.some(({ oid }) => call.transaction?.state.draft.replacesObject(oid))
   const args = [encodeDraws(draws), ...(isDrafted ? [Buffer.alloc(0)] : [])]
-  const command = { spec: writePlanCommands.draw, database: 0, args }
+  const draw = { spec: writePlanCommands.draw, database: 0, args }
+  const command = key === null ? draw : onceCommand(key, draw)
   sendDraw(host.hosts.meta, call, command, sequenceLocks(call, draws), (result) => {
     if ('kind' in result) return done({ kind: 'error', error: result })
     if (result.reply.equals(PLAN_AGAIN)) {
@@ -85,7 +125,7 @@ function sendDraws(
     }
     const error = errorOfResult(result)
     if (error !== null) return done({ kind: 'error', error })
-    done(outcomeOfReply(draws, result.reply))
+    done(outcomeOfReply(draws, key === null ? result.reply : decodeOnceReply(result.reply).reply))
   })
 }
 

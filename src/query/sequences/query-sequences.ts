@@ -37,7 +37,7 @@ import { refreshed, withoutGrants } from '../privileges/holders.ts'
 import { authorizeSequenceUse, SEQUENCE_USES } from '../privileges/object-access.ts'
 import { failed, refusedWith } from '../runtime/outcome.ts'
 import type { QueryRequests } from '../runtime/query-requests.ts'
-import { type DrawOutcome, drawValues, lockSequences } from './draw-values.ts'
+import { type DrawOutcome, drawValues, lockSequences, setCounter } from './draw-values.ts'
 import { SEQUENCES_MAX } from './tentative-sequences.ts'
 
 const BLOCK_MAX = 1_024
@@ -180,7 +180,11 @@ export class QuerySequences implements WaitingSequences {
     )
     if (error !== null) throw requests.stop({ kind: 'error', error })
     const hasGenerations = host.group.state.engineLevel >= SEQUENCE_GENERATIONS_LEVEL
-    const drawn = yield* requests.send<DrawOutcome>((done) => drawValues(host, call, [draw], done))
+    const drawn = yield* requests.send<DrawOutcome>((done) =>
+      replacement === null || mayLeaveGap
+        ? drawValues(host, call, [draw], done)
+        : setCounter(host, call, draw, done),
+    )
     if (drawn.kind !== 'drawn') throw requests.stop(drawn)
     if (!drawn.isApplied && !mayLeaveGap) throw requests.stop(failed(new SqlFailure('SEQUENCE_CONTENDED')))
     const { generation = 0, ...start } = must(drawn.reserved.get(oid), 'counter of a draw').start

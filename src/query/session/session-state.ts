@@ -8,6 +8,7 @@ import type { Consistency, Principal } from '../../api/execute.ts'
 import { isAtLeast } from '../../engine/accounts/account.ts'
 import { must } from '../../lib/assert.ts'
 import { splitHostPort } from '../../lib/host-port.ts'
+import type { KvIdempotency } from '../../protocol/kv.ts'
 import {
   DEFAULT_DATABASE,
   type Dialect,
@@ -120,6 +121,10 @@ export class SessionState implements GatewaySession {
   readonly sequenceValues = new Map<number, Integer>()
   /** F4: set while a running query has drawn sequence values ahead. A call resets it. */
   returnUnusedValues: ((done: () => void) => void) | null = null
+  /** R16: the calls of setval() that may have taken effect. No rollback undoes them. */
+  setvalCalls = 0
+  /** R13: the key of the next such call is derived from this one. Null unless the request has an idempotency key. */
+  setvalKey: KvIdempotency | null = null
   /** The transaction that later statements belong to. */
   transaction: Transaction | null = null
   /** The account as it was when a transaction block opened `transaction`. */

@@ -79,6 +79,16 @@ export function withCustomNames(values: SettingValues, undone: SettingValues): S
   return lengthOfSettings(all) > limits.sqlSettingsLength ? values : all
 }
 
+/** A null value means that the setting has been reset. */
+export function changesBetween(
+  before: SettingValues,
+  after: SettingValues,
+): [name: string, value: string | null][] {
+  return [...new Set([...before.keys(), ...after.keys()])]
+    .filter((name) => before.get(name) !== after.get(name))
+    .map((name) => [name, after.get(name) ?? null])
+}
+
 export function lengthOfSettings(values: Iterable<readonly [name: string, value: string]>): number {
   let length = 0
   for (const [name, text] of values) length += ENTRY_LENGTH + name.length + text.length

@@ -2,7 +2,8 @@
 
 import type { RequestEffect, StatementResult } from '../../api/sql.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
-import { effectiveSyntax, hasUncountedWrites, queryEffectsOf } from '../effect.ts'
+import { callsFunction } from '../../sql/parser/walk.ts'
+import { effectiveSyntax, hasUncountedWrites, queryEffectsOf, writeOf } from '../effect.ts'
 import { specOf } from './table.ts'
 
 /** Whether the statement changes something without a write plan: the schema, users, storages or jobs. */
@@ -40,6 +41,12 @@ export function hasChanged(step: readonly ParsedStatement[], results: readonly S
 
 function movesConsumerGroup({ statement }: ParsedStatement): boolean {
   return specOf(statement).changes === 'offsets' && 'group' in statement && statement.group !== null
+}
+
+/** Whether its text changes a sequence outside the command that would notice a retry. A write's nextval() does not. */
+export function changesSequences(parsed: ParsedStatement): boolean {
+  if (!/setval|nextval/i.test(parsed.text)) return false
+  return callsFunction(parsed.statement, writeOf(parsed) === null ? ['setval', 'nextval'] : ['setval'])
 }
 
 export function claimsMessages({ statement }: ParsedStatement): boolean {

@@ -108,7 +108,10 @@ function send(
   const isPostgres = environment.dialect === 'postgres'
   const rowsFor = wantsRows || isPostgres ? group.returnedRows.nextNumber() : 0
   const { rulesEpoch } = definitions
-  const args = [headerOf(host, call, batch, rowsFor)]
+  // A transaction that is rolled back is safe to repeat.
+  const once = isKept ? record : null
+  const results = once?.withSessionChanges(batch.results, plans.length) ?? batch.results
+  const args = [headerOf(host, call, results === batch.results ? batch : { ...batch, results }, rowsFor)]
   let templateBytes = 0
   for (const [statement, plan] of plans.entries()) {
     try {
@@ -128,8 +131,6 @@ function send(
     database: 0,
     args,
   }
-  // A transaction that is rolled back is safe to repeat.
-  const once = isKept ? record : null
   control.isWriting = true
   const caller = { actor, options, control, environment, session, onQueued }
   sendWrite(host, caller, once === null ? command : onceCommand(once.idempotency, command), (result) => {

@@ -5,12 +5,13 @@
  *   list   for each statement the number of changed rows: u8, or 255 and u32
  *   bytes  the memo of the request
  *   u8 1   followed by the rows of each result query; u8 0 when they are too large to be stored
+ *   list   from cluster version 18, if it has a memo and has drawn: the OID and the last value of each sequence
  */
 
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import { limits } from '../../protocol/limits.ts'
-import type { Value } from '../types/value.ts'
+import type { Integer, Value } from '../types/value.ts'
 import { readValue, writeValue } from '../types/value-codec.ts'
 import { readOptional, writeOptional } from './codec.ts'
 
@@ -19,8 +20,9 @@ export type ResultRows = readonly (readonly Value[])[]
 export interface ResultsReply {
   readonly counts: readonly number[]
   readonly memo: Buffer
-  /** One for each result query. Null, with an empty memo, when the reply would be too large to be stored. */
+  /** One for each result query. Null when the reply would be too large to be stored. */
   readonly results: readonly ResultRows[] | null
+  readonly drawn?: ReadonlyMap<number, Integer>
 }
 
 export const NO_MEMO: Buffer = Buffer.alloc(0)
@@ -30,9 +32,10 @@ const [ARRAY, NEWLINE] = [0x2a, 0x0a] as const
 const LINE_END = Buffer.from('\r\n')
 const LONG_COUNT = 255
 
-/** Leaves the rows and the memo out if the reply would be too large to be stored. */
+/** Leaves the rows out if the reply would be too large to be stored. Only a reply with `drawn` may keep its memo then. */
 export function encodeResultsReply(reply: ResultsReply): Buffer {
-  return wholeResultsReply(reply) ?? encode({ counts: reply.counts, memo: NO_MEMO, results: null })
+  const stored = wholeResultsReply(reply) ?? (reply.drawn && wholeResultsReply({ ...reply, results: null }))
+  return stored ?? encode({ counts: reply.counts, memo: NO_MEMO, results: null })
 }
 
 /** Null: it would be too large to be stored. */
@@ -44,7 +47,7 @@ export function wholeResultsReply(reply: ResultsReply): Buffer | null {
   return bytes.length <= limits.keptReplyBytes ? bytes : null
 }
 
-function encode({ counts, memo, results }: ResultsReply): Buffer {
+function encode({ counts, memo, results, drawn }: ResultsReply): Buffer {
   const writer = new ByteWriter()
   writer.list(counts, (count) => {
     writer.u8(Math.min(count, LONG_COUNT))
@@ -52,6 +55,11 @@ function encode({ counts, memo, results }: ResultsReply): Buffer {
   })
   writer.bytes(memo)
   writeOptional(writer, results, (all) => writer.list(all, (rows) => writeRows(writer, rows)))
+  if (drawn?.size)
+    writer.list([...drawn], ([oid, value]) => {
+      writer.u32(oid)
+      writeValue(writer, value)
+    })
   const body = writer.finish()
   return Buffer.concat([Buffer.from(`${HEAD}${body.length}\r\n`, 'latin1'), body, LINE_END])
 }
@@ -67,6 +75,7 @@ export function decodeResultsReply(reply: Buffer): ResultsReply | null {
     }),
     memo: reader.bytes(),
     results: readOptional(reader, () => reader.list(() => readRows(reader))),
+    drawn: new Map(reader.isAtEnd ? [] : reader.list(() => [reader.u32(), readValue(reader) as Integer])),
   }
 }
 
