@@ -53,7 +53,8 @@ COPY --from=build /app /app
 COPY --from=build --chown=1000:1000 /app/data /data
 # A new named volume takes the owner of its mount point. PostgreSQL's is not declared as a volume, because an anonymous
 # one there would hide a volume at /var/lib/postgresql.
-RUN install -d -o 1000 -g 1000 /var/lib/postgresql /var/lib/postgresql/data \
+RUN install -d -o 1000 -g 1000 /var/lib/postgresql /var/lib/postgresql/data /var/lib/postgresql/18 \
+      /bitnami/postgresql \
  && mkdir /docker-entrypoint-initdb.d \
  && ln -s /app/bin/kvorum.js /usr/local/bin/kvorum \
  && ln -s /app/bin/kalam-cli.js /usr/local/bin/kalam-cli

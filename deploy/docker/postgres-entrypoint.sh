@@ -4,7 +4,8 @@
 set -eu
 if [ "$(id -u)" != 0 ]; then exec node /app/bin/kvorum.js "$@"; fi
 
-for directory in "${PGDATA:-/var/lib/postgresql/data}" /var/lib/postgresql/[0-9]*/docker; do
+for directory in ${PGDATA:+"$PGDATA"} /var/lib/postgresql/data /var/lib/postgresql/[0-9]* \
+  /var/lib/postgresql/[0-9]*/docker /bitnami/postgresql/data; do
   while [ ! -e "$directory" ]; do directory=$(dirname "$directory"); done
   # If this fails, the node still starts wherever it can write, and otherwise names the directory.
   if names=$(ls -A -I lost+found "$directory") && [ -z "$names" ]; then chown -h 1000:1000 "$directory" || true; fi

@@ -5,6 +5,7 @@ import { type Command, Option } from 'commander'
 import { ConfigError, type ConfigSources, type ResolvedConfig, resolveConfig } from '../server/config.ts'
 import { envName, type Setting, settingRows } from '../server/config-settings.ts'
 import { EVICTION_FLAGS } from '../server/config-sources.ts'
+import { directoryState } from '../server/postgres-volume.ts'
 import { withStoredNodeId } from '../server/stored-node-id.ts'
 import { note, usageError } from './exit.ts'
 import type { PostgresCommand } from './initdb/postgres-command.ts'
@@ -66,7 +67,7 @@ export async function startNode(
 ): Promise<void> {
   const flags = flagsOf(options)
   const { config, image } = configure(flags)
-  // Such a node would keep its data outside the volume that was meant for PostgreSQL.
+  // Such a node would not open the PostgreSQL port, or create the account and the database.
   if (postgres !== null && image === undefined)
     throw usageError('Remove the command postgres, or remove KVORUM_PASSWORD and KVORUM_INSECURE')
   if (postgres !== null && postgres.ignored.length > 0)
@@ -89,7 +90,7 @@ export function flagsOf(options: Readonly<Record<string, string | boolean>>): Re
 }
 
 export function sourcesOf(flags: Readonly<Record<string, string>>): ConfigSources {
-  return { flags, env: process.env, readFile: (path) => readFileSync(path) }
+  return { flags, env: process.env, readFile: (path) => readFileSync(path), directoryState }
 }
 
 /** Resolves the configuration from all current sources and the data directory. Throws ConfigError. */

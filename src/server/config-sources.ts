@@ -40,7 +40,12 @@ export interface ConfigSources {
   readonly env: Readonly<Record<string, string | undefined>>
   /** Reads the --config file or a *_FILE variable's file, or throws. A string result is not decoded. */
   readonly readFile: (path: string) => Uint8Array | string
+  /** Without it, the image does not choose among data directories by their contents. */
+  readonly directoryState?: (path: string) => DirectoryState
 }
+
+/** A directory has a node's data, or a new node can start in it, or neither. */
+export type DirectoryState = 'node' | 'empty' | 'unusable'
 
 export interface GivenSetting {
   readonly text: string

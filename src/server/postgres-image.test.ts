@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../lib/assert.ts'
 import { type ResolvedConfig, resolveConfig } from './config.ts'
+import type { DirectoryState } from './config-sources.ts'
 
 type Texts = Readonly<Record<string, string>>
 
@@ -54,6 +55,69 @@ test('the data goes to a volume', () => {
   assert.equal(dataWith('/pg', { PGDATA: '/pg/main', KVORUM_DATA: '/own' }), '/own')
 })
 
+/** The data directory, and then the warnings about it. The directories in `states` are not empty. */
+function dataIn(
+  mounts: readonly string[],
+  env: Texts,
+  states: Readonly<Record<string, DirectoryState>> = {},
+): string {
+  const mountinfo = ['/', '/data', ...mounts]
+    .map((path) => `2 1 8:1 /v ${path} rw - ext4 /dev/sda rw\n`)
+    .join('')
+  const { config, warnings } = resolveConfig({
+    flags: {},
+    env: { ...WITH_PASSWORD, ...env },
+    readFile: () => mountinfo,
+    directoryState: (path) => states[path] ?? 'empty',
+  })
+  return [config.data, ...warnings.filter((text) => text.startsWith('The data'))].join(' ')
+}
+
+const OWN = { KVORUM_PASSWORD: 'own', KVORUM_CLUSTER_SECRET: 'own' }
+const USUAL = '/var/lib/postgresql/data'
+/** Where earlier releases kept the data of each setup, and where it belongs. */
+const SETUPS: readonly (readonly [mount: string, env: Texts, earlier: string, wanted: string])[] = [
+  ['/var/lib/postgresql/18', {}, '/data', '/var/lib/postgresql/18/docker'],
+  ['/bitnami/postgresql', {}, '/data', '/bitnami/postgresql/data'],
+  [USUAL, { PGDATA: '/var/lib/postgresql/pgdata' }, '/data', USUAL],
+  [USUAL, { PGDATA: '/data/postgres' }, '/data/postgres', USUAL],
+  [USUAL, { PGDATA: '/tmp/pg' }, '/tmp/pg', USUAL],
+  [USUAL, OWN, '/data', USUAL],
+  [USUAL, { KVORUM_INSECURE: 'true', PGDATA: `${USUAL}/main` }, '/data', `${USUAL}/main`],
+]
+
+test('a new node uses the volume that was meant for PostgreSQL, and stays there', () => {
+  for (const [mount, env, , wanted] of SETUPS)
+    for (const states of [{}, { [wanted]: 'node' as const }])
+      assert.equal(dataIn([mount], env, states), wanted)
+})
+
+test('a node never leaves its data behind, and warns that it is outside the volume', () => {
+  for (const [mount, env, earlier, wanted] of SETUPS) {
+    const warned = new RegExp(`^${earlier} The data is in ${earlier}, .*${wanted}`)
+    assert.match(dataIn([mount], env, { [earlier]: 'node' }), warned)
+    assert.match(dataIn([mount], env, { [earlier]: 'node', [wanted]: 'node' }), warned)
+    assert.match(dataIn([mount], env, { [wanted]: 'unusable' }), warned)
+  }
+  assert.match(dataIn([USUAL], {}, { '/data': 'node' }), /^\/data The data/)
+  assert.match(
+    dataIn([USUAL], {}, { '/data': 'node', [USUAL]: 'node' }),
+    /^\/var\S+ The data .*\/data has other/,
+  )
+  // The start must go on to refuse the files of PostgreSQL.
+  assert.equal(dataIn([USUAL], {}, { [USUAL]: 'unusable' }), USUAL)
+})
+
+test('only a volume or a PGDATA that is not used causes a warning', () => {
+  assert.match(dataIn(['/var/lib/pgsql'], {}), /^\/data The data .*\/var\/lib\/pgsql/)
+  assert.match(dataIn([], { PGDATA: '/var/lib/postgresql/pgdata' }), /^\/data The data .*PGDATA/)
+  assert.equal(dataIn(['/run/secrets/postgres', '/docker-entrypoint-initdb.d/postgres.sql'], {}), '/data')
+  assert.equal(dataIn([], { PGDATA: '/data/postgres' }), '/data/postgres')
+  assert.equal(dataIn([USUAL, '/my\\040pg'], { PGDATA: '/my pg' }), '/my pg')
+  assert.equal(dataIn(['/var'], OWN), '/data')
+  assert.equal(dataIn([USUAL], { ...OWN, KVORUM_DATA: '/own' }), '/own')
+})
+
 test('the variables change nothing outside the image, or with a password or insecure setting', () => {
   const theirs = { POSTGRES_PASSWORD: 'tea', POSTGRES_HOST_AUTH_METHOD: 'trust', PGDATA: '/pg' }
   const files = { '/k.toml': 'insecure = true' }
@@ -64,6 +128,9 @@ test('the variables change nothing outside the image, or with a password or inse
     [IMAGE, { insecure: 'true' }],
     [IMAGE, { config: '/k.toml' }],
   ]
-  for (const [env, flags] of cases)
-    assert.deepEqual(resolved({ ...env, ...theirs }, files, flags), resolved(env, files, flags))
+  for (const [env, flags] of cases) {
+    const { warnings, ...given } = resolved({ ...env, ...theirs }, files, flags)
+    assert.deepEqual({ ...given, warnings: [] }, { ...resolved(env, files, flags), warnings: [] })
+    assert.equal(/POSTGRES_\* .* ignored/.test(`${warnings}`), 'KVORUM_INITDB' in env)
+  }
 })

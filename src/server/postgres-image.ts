@@ -1,6 +1,7 @@
 /**
  * Compatibility with the `postgres` container image: its environment variables become settings that every other source
  * overrides. They count only in our image, and only if the node has no password or insecure setting of its own.
+ * A volume for PostgreSQL's data counts even then.
  */
 import { randomBytes } from 'node:crypto'
 import type { NodeSettingName } from './config-settings.ts'
@@ -12,13 +13,8 @@ import {
   INITDB_VARIABLE,
   variableText,
 } from './config-sources.ts'
+import { IMAGE_DATA, imageDataDirectory } from './postgres-data.ts'
 
-/** The image sets KVORUM_DATA to this, so it does not count as the user's choice. */
-const IMAGE_DATA = '/data'
-const POSTGRES_HOME = '/var/lib/postgresql/'
-const POSTGRES_DATA = `${POSTGRES_HOME}data`
-/** The default of PGDATA in the images of PostgreSQL 18 and later. */
-const VERSIONED = /^\/var\/lib\/postgresql\/\d+\/docker$/
 /** A single node has no peers, so a secret that nobody knows closes its peer port. A reload must not change it. */
 let unknownSecret: string | undefined
 
@@ -29,6 +25,9 @@ export interface PostgresImage {
   readonly isTrusting: boolean
   /** The directory with the SQL files that initialize a new cluster. */
   readonly initDirectory: string
+  /** TZ and POSTGRES_INITDB_ARGS, which only a new cluster reads. */
+  readonly timeZone: string
+  readonly initArguments: string
 }
 
 export interface ImageSettings {
@@ -46,7 +45,18 @@ export function withPostgresImage(
   const initDirectory = env[INITDB_VARIABLE] ?? ''
   const isTrusting = env.POSTGRES_HOST_AUTH_METHOD === 'trust'
   const isWanted = isTrusting || Boolean(env.POSTGRES_PASSWORD || env.POSTGRES_PASSWORD_FILE)
-  if (initDirectory === '' || own.has('password') || own.has('insecure')) return { given: own, image: null }
+  if (initDirectory === '') return { given: own, image: null }
+  if (own.has('password') || own.has('insecure')) {
+    if (isWanted)
+      warnings.push(
+        'The POSTGRES_* variables and the initialization files are ignored, because the node has its own password or insecure setting',
+      )
+    const isDefault = own.get('data')?.text === IMAGE_DATA && own.get('data')?.from === 'KVORUM_DATA'
+    const data = isDefault
+      ? imageDataDirectory(env.PGDATA || undefined, false, sources, warnings)
+      : IMAGE_DATA
+    return { given: data === IMAGE_DATA ? own : new Map(own).set('data', implied(data)), image: null }
+  }
   if (!isWanted) {
     if (Object.keys(env).some((name) => /^POSTGRES_(USER|PASSWORD|DB)(_FILE)?$/.test(name)))
       problems.push(
@@ -62,7 +72,6 @@ export function withPostgresImage(
       return null
     }
   }
-  const implied = (text: string): GivenSetting => ({ text, name: 'POSTGRES_*', from: 'POSTGRES_*' })
   const given = new Map(own)
   const offer = (name: NodeSettingName, setting: GivenSetting | null): void => {
     if (setting !== null && !given.has(name)) given.set(name, setting)
@@ -81,29 +90,15 @@ export function withPostgresImage(
   }
   if ((own.get('data')?.text ?? IMAGE_DATA) === IMAGE_DATA) {
     const asked = read('PGDATA', false)
-    const data = dataDirectory(asked?.text, sources)
+    const data = imageDataDirectory(asked?.text, true, sources, warnings)
     given.set('data', data === asked?.text ? asked : implied(data))
   }
   const user = read('POSTGRES_USER', true)?.text ?? 'postgres'
   const database = read('POSTGRES_DB', true)?.text ?? user
-  return { given, image: { user, database, isTrusting, initDirectory } }
+  const { TZ: timeZone = '', POSTGRES_INITDB_ARGS: initArguments = '' } = env
+  return { given, image: { user, database, isTrusting, initDirectory, timeZone, initArguments } }
 }
 
-/**
- * PostgreSQL's image declares a volume in its home, and ours only at /data. Without a mounted volume, a directory in
- * that home would be lost whenever the container is recreated.
- */
-function dataDirectory(asked: string | undefined, { readFile }: ConfigSources): string {
-  let mounts: string[]
-  try {
-    const lines = Buffer.from(readFile('/proc/self/mountinfo')).toString().split('\n')
-    mounts = lines.map((line) => `${line.split(' ')[4]}`)
-  } catch {
-    return asked ?? POSTGRES_DATA
-  }
-  const isKept = (path: string): boolean =>
-    !path.startsWith(POSTGRES_HOME) || mounts.some((mount) => `${path}/`.startsWith(`${mount}/`))
-  const choices =
-    asked === undefined ? [POSTGRES_DATA, ...mounts.filter((path) => VERSIONED.test(path))] : [asked]
-  return choices.find(isKept) ?? IMAGE_DATA
+function implied(text: string): GivenSetting {
+  return { text, name: 'POSTGRES_*', from: 'POSTGRES_*' }
 }

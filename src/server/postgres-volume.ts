@@ -7,6 +7,7 @@ import { mkdir, open, rm, writeFile } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { errorCode } from '../lib/coded-error.ts'
 import { decodeIdentity, IDENTITY } from '../storage/data-directory.ts'
+import type { DirectoryState } from './config-sources.ts'
 import { lockDirectory } from './seams/directory-lock.ts'
 import { directoryFailure } from './start-failure.ts'
 
@@ -40,6 +41,17 @@ export function checkVolume(data: string): void {
       `${directoryFailure(data, errorCode(error), existing)}. If it holds the files of PostgreSQL, ${move}. ` +
         `Otherwise, make user ${process.getuid?.()} its owner. The image kvorum:postgres does so if it is empty`,
     )
+  }
+}
+
+export function directoryState(data: string): DirectoryState {
+  // PostgreSQL can have a directory `log` too.
+  if ([IDENTITY, ...NODE_FILES].some((name) => name !== 'log' && existsSync(join(data, name)))) return 'node'
+  try {
+    checkVolume(data)
+    return 'empty'
+  } catch {
+    return 'unusable'
   }
 }
 

@@ -7,7 +7,7 @@ import { compose } from './docker/compose.ts'
 import { docker, whyNoDocker } from './docker/docker-cli.ts'
 import { kalamdb } from './docker/kalamdb.ts'
 import * as upkeep from './docker/operations.ts'
-import { POSTGRES_TAG, postgresImage, postgresOwners } from './docker/postgres-image.ts'
+import { POSTGRES_TAG, postgresImage, postgresOwners, postgresVolumes } from './docker/postgres-image.ts'
 import * as scenarios from './docker/scenarios.ts'
 import * as scripts from './docker/scripts.ts'
 
@@ -27,6 +27,7 @@ const ORDER: Readonly<Record<string, () => Promise<scenarios.ScenarioMetrics>>> 
   'cluster-script': scripts.clusterScript,
   volumes: scenarios.volumes,
   'postgres-image': postgresImage,
+  'postgres-volumes': postgresVolumes,
   'postgres-owners': postgresOwners,
   kalamdb: () => kalamdb(0),
   'kalamdb-shards': () => kalamdb(4),

@@ -34,6 +34,7 @@ import {
 } from '../../server/postgres-volume.ts'
 import { DEFAULT_DATABASE } from '../../sql/environment.ts'
 import { alwaysQuoted, quoteLiteral } from '../../sql/functions/quotes.ts'
+import { inTimeZone, readClusterDefaults, storeTimeZone } from './cluster-defaults.ts'
 import { InitSession } from './init-session.ts'
 import { listScripts, type OpenInitSession, runScript } from './sql-script.ts'
 
@@ -124,14 +125,17 @@ export class Initializer implements NodeInitializer {
     await record({})
     // This can be repeated, so its failure is not recorded.
     if (finished.length === 0) await this.#createAccountAndDatabase(cluster.connect)
+    const zone = await readClusterDefaults(this.#image, cluster.connect, logger)
+    const connect = inTimeZone(cluster.connect, zone)
     for (const name of (this.#scripts ?? []).filter((one) => !finished.includes(one))) {
       const file = join(this.#image.initDirectory, name)
       await record({ running: file })
       logger.info('Running an initialization file', { event: 'initdb_file', file })
-      await runScript(file, this.#image, cluster.connect, logger).catch((error: Error) => fail(error.message))
+      await runScript(file, this.#image, connect, logger).catch((error: Error) => fail(error.message))
       finished.push(name)
       await record({})
     }
+    await storeTimeZone(cluster.connect, zone, logger)
   }
 
   async #createAccountAndDatabase(connect: OpenInitSession): Promise<void> {

@@ -30,8 +30,7 @@ export type OpenInitSession = (target: ScriptTarget) => Promise<InitSession>
 export async function listScripts(directory: string, onIgnored: (path: string) => void): Promise<string[]> {
   const names = existsSync(directory) ? readdirSync(directory).filter((name) => !name.startsWith('.')) : []
   const scripts: string[] = []
-  // The shell of PostgreSQL's image sorts in the locale en_US.
-  for (const name of names.sort(new Intl.Collator('en').compare)) {
+  for (const name of names.sort(compareNames)) {
     const path = join(directory, name)
     if (name.endsWith('.sh'))
       throw new Error(
@@ -46,6 +45,13 @@ export async function listScripts(directory: string, onIgnored: (path: string) =
     } else onIgnored(path)
   }
   return scripts
+}
+
+/** The shell of PostgreSQL's image sorts as glibc does in en_US: punctuation only breaks ties, and then comes first. */
+function compareNames(a: string, b: string): number {
+  const letters = (name: string): string => name.replace(/[^\p{L}\p{N}]/gu, '')
+  const marks = (name: string): string => name.replace(/[\p{L}\p{N}]/gu, '\uffff')
+  return letters(a).localeCompare(letters(b), 'en') || (marks(a) < marks(b) ? -1 : 1)
 }
 
 /** Rejects with the file and line of the first error. The statement is left out, because it may hold a password. */

@@ -22,6 +22,10 @@ export function postgresImage(): Promise<ScenarioMetrics> {
     const cases = [
       [image(), 'data:/var/lib/postgresql/data'],
       [image(), 'data:/var/lib/postgresql'],
+      [image(), 'data:/var/lib/postgresql/18'],
+      [image(), 'data:/bitnami/postgresql'],
+      [POSTGRES_TAG, './bind:/var/lib/postgresql/18'],
+      [POSTGRES_TAG, './bind:/bitnami/postgresql'],
       [POSTGRES_TAG, './bind:/var/lib/postgresql/data'],
       [POSTGRES_TAG, './bind:/var/lib/postgresql'],
     ]
@@ -65,6 +69,34 @@ export function postgresImage(): Promise<ScenarioMetrics> {
     }
     return {}
   })
+}
+
+/** A node with a password of its own uses PostgreSQL's volume too, unless it has data in /data. */
+export async function postgresVolumes(): Promise<ScenarioMetrics> {
+  const [own, theirs] = ['kvorum-test-own:/data', 'kvorum-test-theirs:/var/lib/postgresql/data']
+  const variables = ['KVORUM_PASSWORD=tea', 'KVORUM_CLUSTER_SECRET=cake', 'POSTGRES_PASSWORD=tea']
+  /** Counts the starts on these volumes in a new container. Returns the count, and whether the node has warned. */
+  const start = async (...volumes: string[]): Promise<[string, boolean]> => {
+    const flags = [...volumes.flatMap((one) => ['-v', one]), ...variables.flatMap((one) => ['-e', one])]
+    const command = ['--entrypoint=sh', image(), '-c', 'exec kvorum start 2>&1']
+    const id = (await docker('run', '-d', '--network=none', ...flags, ...command)).trim()
+    try {
+      await until('the node is up', () => docker('exec', id, 'kvorum', 'health').catch(() => null))
+      const count = await docker('exec', id, 'kvorum', '--', 'INCR', 'starts')
+      return [count.replace(/\D/g, ''), (await docker('logs', id)).includes('The data is in /data')]
+    } finally {
+      await docker('rm', '-f', '-v', id)
+    }
+  }
+  try {
+    for (const count of ['1', '2']) assert.deepEqual(await start(theirs), [count, false])
+    assert.deepEqual(await start(own), ['1', false])
+    assert.deepEqual(await start(own, theirs), ['2', true])
+    assert.deepEqual(await start(theirs), ['3', false])
+  } finally {
+    await docker('volume', 'rm', '-f', 'kvorum-test-own', 'kvorum-test-theirs')
+  }
+  return {}
 }
 
 /** The image that starts as root leaves a directory with files alone, and never runs a node as root. */

@@ -125,8 +125,39 @@ describe("in place of PostgreSQL's image", options, () => {
       })
     }))
 
+  test('a new cluster gets its time zone, and an existing one keeps it', () =>
+    withContainers(
+      1,
+      { ...SHOP, TZ: 'Asia/Tokyo', POSTGRES_INITDB_ARGS: '-E UTF8 --locale de_DE' },
+      async ({ first, write }) => {
+        await write({
+          'schema.sql': "CREATE TABLE t AS SELECT '2024-01-01 09:00'::timestamptz AS at;",
+          'schema_views.sql': `CREATE VIEW v AS TABLE t;
+          \\c template1
+          SELECT format('CREATE DATABASE %I', 'from_' || current_database())\\gexec
+          CREATE DATABASE own; ALTER DATABASE own SET timezone = 'Europe/Oslo';`,
+        })
+        await first.restart()
+        assert.match(first.output, /initdb_arguments_ignored.*"--locale"/)
+        await first.kill()
+        const env = { ...first.options.env, TZ: 'America/Lima', POSTGRES_INITDB_ARGS: '--nonsense' }
+        const again = new NodeProcess({ ...first.options, env })
+        try {
+          await again.restart()
+          assert.equal(await sql(again, 'TABLE v'), '2024-01-01 09:00:00+09')
+          const zones = ['postgres', 'from_template1', 'own'].map((PGDATABASE) =>
+            sql(again, 'SHOW timezone', { PGDATABASE }),
+          )
+          assert.deepEqual(await Promise.all(zones), ['Asia/Tokyo', 'Asia/Tokyo', 'Europe/Oslo'])
+          assert.doesNotMatch(again.output, /initdb_/)
+        } finally {
+          await again.kill()
+        }
+      },
+    ))
+
   test('a single node lets nobody in, and starts afresh, until its files have succeeded', () =>
-    withContainers(1, { POSTGRES_PASSWORD: PASSWORD }, async ({ first, write }) => {
+    withContainers(1, { POSTGRES_PASSWORD: PASSWORD, TZ: ':/etc/localtime' }, async ({ first, write }) => {
       await write({ 'init.sql': STALLS })
       await stalled([first])
       assert.equal((await client(first, 'pg_isready', [])).status, 2)
@@ -136,6 +167,7 @@ describe("in place of PostgreSQL's image", options, () => {
         'SELECT * FROM missing;':
           /init\.sql:2: relation .*missing.* does not exist.*start the container again/,
         "CREATE USER ann WITH 'secret';": /init\.sql:2: syntax error at a string/,
+        '\\c template1\nCREATE EXTENSION citext;': /init\.sql:3: the database template1 is always empty/,
         'BEGIN; DELETE FROM runs;': /a transaction is still open/,
         'COPY runs FROM stdin;\n2\n': /init\.sql:2: the data of COPY has no end marker/,
       }
@@ -147,6 +179,7 @@ describe("in place of PostgreSQL's image", options, () => {
       await first.restart()
       assert.equal((await client(first, 'pg_isready', [])).status, 0)
       assert.equal(await sql(first, 'SELECT count(*), current_user FROM runs'), '1|postgres')
+      assert.match(first.output, /initdb_time_zone_ignored/)
       assert.doesNotMatch(first.output, /secret/)
     }))
 
