@@ -71,7 +71,8 @@ export function* dependencyRows(objects: CatalogObjects): Generator<SystemRow> {
     if (member.kind === 'extension') {
       yield dependency(['pg_extension', oid], schema)
       for (const each of operatorClassesOf(member.name))
-        yield dependency(['pg_opclass', each], ['pg_extension', oid], 'e')
+        for (const catalog of ['pg_opclass', 'pg_opfamily'] as const)
+          yield dependency([catalog, each], ['pg_extension', oid], 'e')
       const type = typeOfExtension(member)
       if (type === null) continue
       yield dependency(['pg_type', declaredOid(type)], ['pg_extension', oid], 'e')

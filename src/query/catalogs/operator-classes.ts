@@ -1,4 +1,7 @@
-/** The rows of pg_opclass. Those of B-trees have no effect (P26), but clients read them for each index key. */
+/**
+ * The rows of pg_opclass and pg_opfamily. The classes of B-trees have no effect (P26), but clients read them for each
+ * index key. Each class is a family of its own, with the same OID.
+ */
 
 import { OPERATOR_CLASSES, operatorClassFor } from '../../sql/ddl/operator-classes.ts'
 import type { IndexDefinition } from '../../sql/schema/definition.ts'
@@ -88,14 +91,15 @@ export function* operatorClassRows(objects: CatalogObjects): Generator<SystemRow
     if (opcnamespace === null) continue
     const opcdefault = !/^varchar|pattern/.test(opcname)
     const common = { opcname, opcnamespace, opcowner: ROOT_OID, opcintype, opcdefault }
-    yield { ...common, oid: btree, opcmethod: ACCESS_METHODS.btree }
-    if (hash !== 0) yield { ...common, oid: hash, opcmethod: ACCESS_METHODS.hash }
+    yield { ...common, oid: btree, opcfamily: btree, opcmethod: ACCESS_METHODS.btree }
+    if (hash !== 0) yield { ...common, oid: hash, opcfamily: hash, opcmethod: ACCESS_METHODS.hash }
   }
   for (const [at, { method, name, input, isDefault, extension }] of OPERATOR_CLASSES.entries()) {
     const opcnamespace = namespaceOf(extension)
     if (opcnamespace === null) continue
     yield {
       oid: FIRST_METHOD_CLASS + at,
+      opcfamily: FIRST_METHOD_CLASS + at,
       opcmethod: ACCESS_METHODS[method],
       opcname: name,
       opcnamespace,
@@ -104,4 +108,9 @@ export function* operatorClassRows(objects: CatalogObjects): Generator<SystemRow
       opcdefault: isDefault,
     }
   }
+}
+
+export function* operatorFamilyRows(objects: CatalogObjects): Generator<SystemRow> {
+  for (const { oid = 0, opcmethod = 0, opcname = '', opcnamespace = 0 } of operatorClassRows(objects))
+    yield { oid, opfmethod: opcmethod, opfname: opcname, opfnamespace: opcnamespace, opfowner: ROOT_OID }
 }

@@ -41,7 +41,12 @@ import {
   ROOT_OID,
   seesSession,
 } from './objects.ts'
-import { ACCESS_METHODS, operatorClassOid, operatorClassRows } from './operator-classes.ts'
+import {
+  ACCESS_METHODS,
+  operatorClassOid,
+  operatorClassRows,
+  operatorFamilyRows,
+} from './operator-classes.ts'
 import { castRows, operatorRows } from './operator-rows.ts'
 import {
   inheritanceRows,
@@ -133,6 +138,7 @@ export const pgCatalogRows: Readonly<
   pg_namespace: namespaces,
   pg_opclass: operatorClassRows,
   pg_operator: operatorRows,
+  pg_opfamily: operatorFamilyRows,
   pg_partitioned_table: partitionedTableRows,
   pg_policies: policyViewRows,
   pg_policy: policyRows,

@@ -25,7 +25,14 @@ const cache = new CatalogCache(32 * 1024 * 1024)
 /** These have counters, which change without the schema. */
 const UNCACHED = ['pg_sequences', 'pg_stat_all_tables', 'pg_stat_user_tables', 'pg_stats']
 /** The other catalogs without keys are small, and some show the session. */
-const CACHED_WITHOUT_KEYS = ['pg_aggregate', 'pg_cast', 'pg_opclass', 'pg_operator', 'parameters']
+const CACHED_WITHOUT_KEYS = [
+  'pg_aggregate',
+  'pg_cast',
+  'pg_opclass',
+  'pg_operator',
+  'pg_opfamily',
+  'parameters',
+]
 
 export function readCatalog(
   table: TableDefinition,

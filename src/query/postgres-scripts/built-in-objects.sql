@@ -70,6 +70,12 @@ WHERE routine_name IN ('repeat', 'bool_and', 'concat');
 --> pg_catalog | FUNCTION | text | 1 | text | text
 --> pg_catalog | FUNCTION | text | 2 | integer | int4
 --> pg_catalog | NULL | boolean | 1 | boolean | bool
+SELECT opfname, pg_opfamily_is_visible(f.oid) FROM pg_opclass c JOIN pg_opfamily f ON f.oid = opcfamily AND opfmethod = opcmethod
+WHERE opcname = 'jsonb_ops';
+--> opfname name | pg_opfamily_is_visible boolean
+--> jsonb_ops | t
+--> jsonb_ops | t
+--> jsonb_ops | t
 
 -- A function of the application can have the name of a built-in one.
 CREATE FUNCTION lower(int) RETURNS int RETURN $1 - 1;

@@ -55,7 +55,9 @@ SELECT n, message_of(statement) FROM unnest(ARRAY[
   'MERGE INTO item USING v ON n = a WHEN MATCHED THEN UPDATE SET gone = 1',
   'SELECT pg_get_serial_sequence(''item'', ''gone'')',
   'SELECT has_column_privilege(''item'', ''gone'', ''SELECT'')',
-  'SET CONSTRAINTS gone DEFERRED'
+  'SET CONSTRAINTS gone DEFERRED',
+  'SELECT gone FROM item',
+  'SELECT item.gone FROM item'
 ]) WITH ORDINALITY AS t (statement, n) ORDER BY n;
 --> n bigint | message_of text
 --> 1 | 42703 column "gone" of relation "item" does not exist
@@ -108,3 +110,5 @@ SELECT n, message_of(statement) FROM unnest(ARRAY[
 --> 48 | 42703 column "gone" of relation "item" does not exist
 --> 49 | 42703 column "gone" of relation "item" does not exist
 --> 50 | 42704 constraint "gone" does not exist
+--> 51 | 42703 column "gone" does not exist
+--> 52 | 42703 column item.gone does not exist

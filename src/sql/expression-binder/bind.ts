@@ -292,7 +292,7 @@ class ExpressionBinder implements Binder {
     const near = nearestWord(name, this.scope.columnNames())
     const hints = near === null ? [] : [`did you mean ${near}?`]
     if (isQuoted) hints.push(`string literals use single quotes: '${name}'`)
-    throw new SqlFailure('UNKNOWN_COLUMN', [shown, hints.join(' ')], at)
+    throw new SqlFailure('UNKNOWN_COLUMN', [shown, hints.join(' '), '', table], at)
   }
 
   /** Select list items may contain aggregates, so the arguments of an aggregate cannot refer to them. */

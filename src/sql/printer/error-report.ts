@@ -2,7 +2,7 @@
 
 import { fill, fillFields, type SqlFailure } from '../errors/failure.ts'
 import { sourcePositionOf } from '../parser/source-position.ts'
-import { POSTGRES_WORDING } from './postgres-wording.ts'
+import { postgresWording } from './postgres-wording.ts'
 
 export interface ErrorReport {
   readonly severity: 'FATAL' | 'ERROR' | 'WARNING' | 'NOTICE' | 'INFO' | 'LOG' | 'DEBUG'
@@ -27,7 +27,7 @@ export interface ErrorReport {
 /** `text` is the SQL that the failure's position refers to. */
 export function reportOfFailure(failure: SqlFailure, text = ''): ErrorReport {
   const { code, at, values } = failure
-  const form = { ...failure.form, ...POSTGRES_WORDING[code] }
+  const form = { ...failure.form, ...postgresWording(failure) }
   const fields = Object.entries(fillFields(form, values))
   const offset = at < 0 || text === '' ? -1 : sourcePositionOf(text, at).offset
   return {

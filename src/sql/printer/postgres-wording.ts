@@ -1,9 +1,17 @@
 /** PostgreSQL's SQLSTATE and wording for the errors whose `classic` form differs. Clients match on both. */
 
 import type { SqlErrorSpec } from '../errors/error-spec.ts'
-import type { SqlErrorName } from '../errors/failure.ts'
+import type { SqlErrorName, SqlFailure } from '../errors/failure.ts'
 
-export const POSTGRES_WORDING: { readonly [Name in SqlErrorName]?: Partial<Omit<SqlErrorSpec, 'number'>> } = {
+type Wording = Partial<Omit<SqlErrorSpec, 'number'>>
+
+export function postgresWording({ code, values }: SqlFailure): Wording | undefined {
+  // PostgreSQL does not quote a column that was written with its table, which is the fourth value.
+  if (code === 'UNKNOWN_COLUMN' && values[3]) return { text: 'column {0} does not exist' }
+  return POSTGRES_WORDING[code]
+}
+
+const POSTGRES_WORDING: { readonly [Name in SqlErrorName]?: Wording } = {
   TABLE_NOT_FOUND: { text: 'relation "{3}" does not exist' },
   TABLE_EXISTS: { text: 'relation "{1}" already exists' },
   INDEX_EXISTS: { text: 'relation "{1}" already exists' },

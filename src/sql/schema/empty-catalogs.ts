@@ -1,5 +1,5 @@
 /**
- * The catalogs that are always empty, because Kvorum lacks their features or has only built-in objects of their kind.
+ * The catalogs that are always empty, because Kvorum lacks their features or the internals that they describe.
  * Clients such as pg_dump read them all. The notation is that of catalog-columns.ts.
  */
 
@@ -17,7 +17,6 @@ export const EMPTY_CATALOG_COLUMNS = {
   pg_init_privs: `objoid, classoid, objsubid int4, privtype char, initprivs _text`,
   pg_largeobject: `loid, pageno int4, data bytea`,
   pg_largeobject_metadata: `oid, lomowner, lomacl _text`,
-  pg_opfamily: `oid, opfmethod, opfname name, opfnamespace, opfowner`,
   pg_parameter_acl: `oid, parname text, paracl _text`,
   pg_prepared_xacts: `transaction, gid text, prepared timestamptz, owner name, database name`,
   pg_publication: `oid, pubname name, pubowner, puballtables bool, pubinsert bool, pubupdate bool, pubdelete bool,
@@ -79,7 +78,6 @@ export const EMPTY_CATALOG_OIDS: Readonly<Record<EmptyCatalogName, number>> = {
   pg_init_privs: 3394,
   pg_largeobject: 2613,
   pg_largeobject_metadata: 2995,
-  pg_opfamily: 2753,
   pg_parameter_acl: 6243,
   pg_prepared_xacts: 12090,
   pg_publication: 6104,

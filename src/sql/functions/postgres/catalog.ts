@@ -328,7 +328,12 @@ export const catalogSet: FunctionSet = {
       lookup.isVisible('regproc', oid),
     ),
     // Nothing can create a collation or an operator class outside pg_catalog.
-    catalogFunction(2204, 'pg_collation_is_visible,pg_opclass_is_visible', 'oid -> boolean', () => true),
+    catalogFunction(
+      2204,
+      'pg_collation_is_visible,pg_opclass_is_visible,pg_opfamily_is_visible',
+      'oid -> boolean',
+      () => true,
+    ),
     catalogFunction(2205, 'pg_tablespace_location', 'oid -> text', () => ''),
     catalogFunction<[number, string]>(
       2206,
