@@ -222,6 +222,27 @@ test('M26: EXECUTE AS USER reaches several owners, with the key and the session 
   awaitIdle()
 })
 
+test('R13: a retry through any node continues with the settings that forwarded steps have made', () => {
+  const { clients, near, start } = setUp()
+  const tag = "set_config('app.tag', concat(current_setting('app.tag', true), n), false)"
+  const steps = USERS.flatMap((user, at) =>
+    [
+      `INSERT INTO notes (id, n) VALUES (2, ${at})`,
+      `SELECT ${tag} FROM notes WHERE id = 2`,
+      'DELETE FROM notes WHERE id = 2',
+    ].map((inner) => `EXECUTE AS USER '${user}' (${inner})`),
+  )
+  const text = `${steps.join(';')};
+    DO $$ BEGIN IF NOT EXISTS (TABLE common) THEN RAISE lock_not_available; END IF; END $$; SHOW app.tag`
+  const send = (client: ClusterSqlClient) => start(client, text, { ...keyed('k'), dialect: 'postgres' })()
+  for (const client of clients) assert.equal(send(client).error?.report?.code, '55P03')
+  near.query('INSERT INTO common VALUES (1)')
+  for (const client of clients) {
+    const last = send(client).results.at(-1)
+    assert.deepEqual(last?.kind === 'rows' && (last.sink as RowList).rows, [['012']])
+  }
+})
+
 test('M26: a forwarded statement of a connection keeps its notices, sequence values and result type', () => {
   const { cluster, near } = setUp()
   const user = USERS.find((_name, at) => nodeOf(near).groups.get(at + 1) === undefined)
