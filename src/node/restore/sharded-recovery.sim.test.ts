@@ -96,6 +96,7 @@ const DISASTERS = {
       it.lag(META_GROUP)
       resume()
       awaitEndOfTasks(it)
+      awaitShards(it)
     },
     expected: ({ cutIndex }) => cutIndex > 0,
   },

@@ -71,7 +71,8 @@ export class CatalogHold {
     if (this.#held.size === 0) return
     if (this.#removal.isRemoved) return this.#refuseUntil(Number.POSITIVE_INFINITY, 'NOT_READY')
     this.#release()
-    if (hasQuorum()) this.#refuseUntil(nowMs, this.#removal.mayServe() ? 'BEHIND' : 'NOT_READY')
+    const isOnlyUnconfirmed = !this.#removal.mayServe() && this.#canServe(this.#meta.version)
+    if (hasQuorum()) this.#refuseUntil(nowMs, isOnlyUnconfirmed ? 'NOT_READY' : 'BEHIND')
     else this.#refuseUntil(Number.POSITIVE_INFINITY, 'NO_QUORUM')
   }
 

@@ -205,7 +205,7 @@ class RealFile implements DiskFile {
 
   #readInto(bytes: Buffer, at: number, offset: number, done: Callback<Buffer>): void {
     read(this.#fd, bytes, at, bytes.length - at, offset + at, (error, count) => {
-      if (error) this.#end(error, undefined as never, done)
+      if (error) this.#end(error, bytes, done)
       else if (count === 0 || at + count === bytes.length)
         this.#end(null, bytes.subarray(0, at + count), done)
       else this.#readInto(bytes, at + count, offset, done)
