@@ -462,7 +462,7 @@ describe('docs/internals/spec.md', () => {
     const texts = documents.map((path) => ({ path, text: readFileSync(join(root, path), 'utf8') }))
     none(
       [...sources, ...texts].flatMap(({ path, text }) =>
-        [...text.matchAll(/\b(?!P50|P99)[CFGMPQR]\d{1,2}\b/g)]
+        [...text.matchAll(/\b(?!P0|P50|P99)[CFGMPQR]\d{1,2}\b/g)]
           .filter(([rule]) => !numbers.includes(rule))
           .map(([rule]) => `${path} cites ${rule}`),
       ),

@@ -92,7 +92,7 @@ export function storedReply(
   return null
 }
 
-/** The memo of a write plan, with the first form of the session changes that leaves room for the counts of its reply. */
+/** The memo of a write plan, with the first form of the session changes that leaves room for its reply's counts. */
 export function memoWithChanges(memo: Buffer, changes: readonly Buffer[], statements: number): Buffer {
   const entries = memo.length === 0 ? encodeMemo([]) : memo
   const room = limits.keptReplyBytes - entries.length - REPLY_BYTES - STATEMENT_BYTES * statements

@@ -72,7 +72,8 @@ export function drawValues(
 
 /**
  * The draw of a setval(). R13: a retry must not set the counter back, even if the first attempt was lost in the middle
- * of its step. The key therefore stands for the step and all its calls so far, and a retry with other values has others.
+ * of its step. The key therefore stands for the step and all its calls so far. A retry with other values gets other
+ * keys.
  */
 export function setCounter(
   host: QueryHost,

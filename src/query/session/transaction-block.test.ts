@@ -63,7 +63,9 @@ test('P24: writes that arrive as a whole transaction take one command', async (t
   const execute = t.mock.method(a.node.executor, 'execute')
   await run(a, 'BEGIN')
   assert.equal(await run(a, 'INSERT INTO t VALUES (3, 0); UPDATE t SET n = 1 WHERE id = 3; COMMIT'), 'COMMIT')
-  assert.equal(execute.mock.callCount(), 1)
+  const commands = execute.mock.calls.map(({ arguments: [{ spec }] }) => spec.name)
+  // Q21: the first execution of a plan begins with a trial.
+  assert.deepEqual(commands, ['internal|localread', 'internal|changerows'])
 })
 
 test('P24: before the upgrade, only a transaction that arrives whole can write', async () => {

@@ -32,7 +32,7 @@ const [ARRAY, NEWLINE] = [0x2a, 0x0a] as const
 const LINE_END = Buffer.from('\r\n')
 const LONG_COUNT = 255
 
-/** Leaves the rows out if the reply would be too large to be stored. Only a reply with `drawn` may keep its memo then. */
+/** Leaves the rows out if the reply is too large to be stored. Only a reply with `drawn` may then keep its memo. */
 export function encodeResultsReply(reply: ResultsReply): Buffer {
   const stored = wholeResultsReply(reply) ?? (reply.drawn && wholeResultsReply({ ...reply, results: null }))
   return stored ?? encode({ counts: reply.counts, memo: NO_MEMO, results: null })

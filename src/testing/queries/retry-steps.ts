@@ -17,7 +17,8 @@ export const RETRY_SCHEMA = `
     AS $$ BEGIN PERFORM set_config('app.value', 'trigger ' || NEW.n, false); RETURN NEW; END $$;
   CREATE TRIGGER remember BEFORE INSERT ON watched FOR EACH ROW EXECUTE FUNCTION remember();
   CREATE FUNCTION add_item(n int) RETURNS bigint LANGUAGE sql
-    AS $$ SELECT set_config('app.value', 'function ' || n, false); INSERT INTO public.item (n) VALUES (n) RETURNING id $$;
+    AS $$ SELECT set_config('app.value', 'function ' || n, false);
+      INSERT INTO public.item (n) VALUES (n) RETURNING id $$;
   CREATE PROCEDURE move_on(n int) LANGUAGE plpgsql
     AS $$ BEGIN SET timezone = 'Asia/Tokyo'; PERFORM setval('public.mark', n * 1000); END $$;
   CREATE FUNCTION set_mark(n int) RETURNS bigint STABLE LANGUAGE sql AS $$ SELECT setval('public.mark', n * 1000) $$;
