@@ -1,16 +1,25 @@
 /**
  * Expensive writes (Q21): when a write plan gives way to a query write, and when the statement comes back. A query
- * write needs locks and memory, and their limits must not refuse what would succeed at apply.
+ * write needs locks and memory, and can meet a conflict. Neither must refuse what would succeed at apply.
  */
 
 import { effectOfError } from '../../api/sql.ts'
+import type { StatementUses } from '../../sql/binder/uses.ts'
 import type { StatementCall } from '../call.ts'
 import { hasServiceLimits } from '../privileges/holders.ts'
-import type { StatementOutcome, StepOutcome } from '../runtime/outcome.ts'
+import { isConflict, type StatementOutcome, type StepOutcome } from '../runtime/outcome.ts'
 import type { RunControl } from '../runtime/run-control.ts'
 import { isResourceError, isSizeError } from '../write-sets/size-errors.ts'
 
 const INSUFFICIENT_RESOURCES = '53'
+
+/**
+ * A query write has no final `_seq` to show. It would also repeat the side effects of a query that has already run to
+ * find the rows, and so would a return to apply.
+ */
+export function fitsEitherRoute({ rowVersions, sideEffects }: StatementUses): boolean {
+  return !rowVersions && !sideEffects
+}
 
 /** A connection cannot come back from a transaction that it has opened, so there the account needs room for locks. */
 export function mayLeaveApply(call: StatementCall, statements: number): boolean {
@@ -22,11 +31,12 @@ export function mayLeaveApply(call: StatementCall, statements: number): boolean 
 export function returnsToApply(control: RunControl, outcome: StatementOutcome | StepOutcome): boolean {
   if (control.expensiveWrite !== 'query' || outcome.kind !== 'error') return false
   const { error } = outcome
-  const lacksRoom =
+  const mayPassAtApply =
     isSizeError(error) ||
     isResourceError(error) ||
-    (error.kind === 'sql' && error.failure.form.state.startsWith(INSUFFICIENT_RESOURCES))
-  if (!lacksRoom || effectOfError(error) !== 'none') return false
+    (error.kind === 'sql' &&
+      (isConflict(error.failure) || error.failure.form.state.startsWith(INSUFFICIENT_RESOURCES)))
+  if (!mayPassAtApply || effectOfError(error) !== 'none') return false
   control.expensiveWrite = 'apply'
   return true
 }

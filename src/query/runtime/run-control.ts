@@ -68,7 +68,7 @@ export class RunControl {
   hasRecentSchema = false
   /** F2: how often the rules epoch has moved on from the statement's write plan. */
   outdatedPlans = 0
-  /** Q21: the route of an expensive write. It becomes 'apply' if the query write lacks locks or memory. */
+  /** Q21: the route of an expensive write. It becomes 'apply' once a query write is ruled out. */
   expensiveWrite: 'query' | 'apply' | null = null
   /** A scan has shown that a lower limit of a column changes values, so its table must be rewritten after all (P22). */
   mustRewrite = false

@@ -108,6 +108,32 @@ test('Q21: a write that cannot have the locks of a query, or that returns _seq, 
   assert.equal(node.executor.engine.locks.stats.holders, 0)
 })
 
+test('Q21: a query that has run before the estimate does not run again', async () => {
+  const session = await open()
+  const upsert = (id: string, n: string): string =>
+    `INSERT INTO t SELECT ${id}, '', ${n} FROM generate_series(1, ${ROWS}) g
+     ON CONFLICT (id) DO UPDATE SET n = ${slow('t.s')}`
+  const drawing = upsert("nextval('q')", '0')
+  await run(session, 'CREATE SEQUENCE q')
+  for (const statements of [[drawing], ['BEGIN', 'UPDATE t SET n = 0 WHERE id = 1', drawing, 'COMMIT']]) {
+    await run(session, 'ALTER SEQUENCE q RESTART', ...statements)
+    assert.equal(await run(session, 'SELECT count(*) FROM t'), `${ROWS}`)
+  }
+  await run(session, upsert('g', 'pg_try_advisory_lock(g)::int'), 'SELECT pg_advisory_unlock(1)')
+  assert.equal(await run(session, 'SELECT pg_advisory_unlock(1)::int'), '0')
+  const request = `BEGIN; SELECT nextval('q'); UPDATE t SET n = ${SLOW}; COMMIT`
+  assert.equal((await session.node.answer(request, [], {}, { dialect: 'postgres' })).error, null)
+  assert.equal(await run(session, 'SELECT last_value FROM q'), `${ROWS + 1}`)
+})
+
+test('Q21: concurrent statements do not conflict, at any isolation level', async () => {
+  const first = await open()
+  const sessions = [first, new LocalSession(first.node, { processId: 2 })]
+  for (const session of sessions) await run(session, 'SET default_transaction_isolation = serializable')
+  await Promise.all(sessions.map((session) => run(session, `UPDATE t SET n = n + ${SLOW}`)))
+  assert.equal(await run(first, 'SELECT DISTINCT n FROM t'), '40000')
+})
+
 /** Two accounts and a table with a slow check. The log applies nothing until `applyAll` is called. */
 async function withSlowCheck(t: TestContext) {
   const added = t.mock.method(AccountQueue.prototype, 'add')

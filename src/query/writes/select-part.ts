@@ -18,6 +18,7 @@ import type { StatementCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { runSelect } from '../reads/select.ts'
 import { SelectRun } from '../reads/select-run.ts'
+import { fitsEitherRoute } from '../routing/expensive-writes.ts'
 import { TargetKeySearch } from './key-search.ts'
 import type { StatementPart, WriteDeps } from './statement-part.ts'
 
@@ -34,6 +35,8 @@ export function selectPart(
   const values = evaluateHoisted(taken, given)
   const frame = { values, context: query !== null ? given.context : contextWithIds(deps, call) }
   if (query === null) {
+    // Q21: it runs before the cost of the writes is known.
+    if (!fitsEitherRoute(prepared.plan.uses)) call.control.expensiveWrite = 'apply'
     return { step: null, answer: (_applied, done) => runSelect(host, reads, call, prepared, frame, done) }
   }
   const run = new SelectRun(call, prepared, frame, reads.memory)
@@ -49,7 +52,7 @@ export function selectPart(
           : { rows: [], keys: keysOf(access, frame), found: null },
       output: { columns: prepared.plan.columns, plan: query, frame },
       rows: [],
-      mayBecomeQuery: !prepared.plan.uses.rowVersions,
+      mayBecomeQuery: fitsEitherRoute(prepared.plan.uses),
     },
     answer: (applied, done) => {
       if (applied === null || applied.rows === null) throw new SqlFailure('ROWS_GONE', ['0'])

@@ -48,7 +48,7 @@ export interface WriteStep {
   readonly output: StatementOutput | null
   /** The rows that are written out in the statement. */
   readonly rows: readonly PlannedRow[]
-  /** Q21: a query write would give the same result. Unlike a write plan, it has no final `_seq` to show. */
+  /** Q21: a query write would give the same result. */
   readonly mayBecomeQuery?: boolean
 }
 

@@ -10,6 +10,7 @@ import { projection } from '../../sql/write-plan/encode-result-query.ts'
 import { evaluateAll, keysOf, type PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
 import type { StatementCall } from '../call.ts'
 import type { BoundPlan } from '../plan-cache.ts'
+import { fitsEitherRoute } from '../routing/expensive-writes.ts'
 import { planRowLimit } from '../routing/route.ts'
 import type { SqlReadOutcome } from '../scans/reads.ts'
 import { InsertSelectFinder } from './insert-select.ts'
@@ -36,7 +37,7 @@ export function writePart(
       inputs: inputsOf(deps, plan, call, given, values, rowLimit),
       output,
       rows: plan.rows,
-      mayBecomeQuery: !plan.uses.rowVersions,
+      mayBecomeQuery: fitsEitherRoute(plan.uses),
     },
     answer: (applied, done) => {
       const { count, rows } = must(applied, 'result of a write statement')
