@@ -80,6 +80,15 @@ test('FETCH prints in the current time zone, and set_config() in a cursor change
   assert.deepEqual(await run('SHOW app.n'), ['1'])
 })
 
+test('set_config() in a cursor WITH HOLD does not undo a SET that follows its transaction', async () => {
+  const { run } = await start()
+  const query = "SELECT set_config('app.tenant', '7', false), set_config('role', 'none', false) FROM item"
+  await run(`DECLARE c CURSOR WITH HOLD FOR ${query}`)
+  await run(CHANGE)
+  assert.equal((await run('FETCH ALL FROM c')).length, 2 * OWN_ROWS)
+  assert.deepEqual(await run("SELECT current_user, current_setting('app.tenant')"), ['other,8'])
+})
+
 test('a suspended portal keeps its settings', async () => {
   const { session, run } = await start()
   const connection = await session.connection()

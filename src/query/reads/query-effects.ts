@@ -33,8 +33,6 @@ export class EffectfulQuery {
 
   constructor(deps: ReadDeps, call: StatementCall, plan: QueryPlan, context: StatementContext) {
     const { host, reads } = deps
-    // F4: a cursor WITH HOLD must not draw or lock after its transaction, so it runs to its end and its rows wait.
-    if (call.control.output?.isHoldable) call.control.output = null
     this.#call = call
     this.#context = context
     this.#requests = new QueryRequests(reads.paused, call, this.#query)

@@ -121,7 +121,11 @@ export function runSelect(
     executeSelect(host, reads, select, end)
   }
   const { plan } = prepared
-  if (!plan.uses.sequences && !plan.uses.advisoryLocks) run(undefined, done)
+  const { sequences, advisoryLocks, changesSettings } = plan.uses
+  // F4: a cursor WITH HOLD must have no effects after its transaction, so it runs to its end and its rows wait.
+  if ((sequences ?? advisoryLocks ?? changesSettings) && call.control.output?.isHoldable)
+    call.control.output = null
+  if (!sequences && !advisoryLocks) run(undefined, done)
   else new EffectfulQuery({ host, reads }, call, plan, frame.context).run(run, done)
 }
 
