@@ -439,8 +439,8 @@ export class RequestRun {
 
 function sessionNotKept(effect: RequestEffect): StepOutcome {
   const failure = new SqlFailure('NOT_SUPPORTED', [
-    `continuing a retry after a transaction or function whose settings exceed ${limits.keptReplyBytes} bytes`,
-    'put a long SET outside transactions and functions',
+    `continuing a retry after a transaction or function whose settings and results exceed ${limits.keptReplyBytes} bytes`,
+    'put SET outside transactions and functions',
   ])
   return { kind: 'error', error: { kind: 'sql', failure, effect } }
 }

@@ -215,3 +215,19 @@ test('R13: a retry does not continue without settings that were too long to be s
     assert.deepEqual([answer.error, answer.isReplay], [null, isReplay])
   }
 })
+
+test('R13: a retry continues after a transaction of many statements, unless its settings are lost', async () => {
+  const node = new RetryNode()
+  await node.other(RETRY_SCHEMA)
+  const retried = async (setting: string, statements: number): Promise<unknown[]> => {
+    const text = `BEGIN; ${setting} ${'INSERT INTO fence VALUES (1);'.repeat(statements)} COMMIT;
+      INSERT INTO log VALUES (1, current_setting('app.value', true))`
+    await node.reset()
+    assert.ok(await node.sendAndLoseNode(text, 1))
+    return [errorOf(await node.send(text)), await node.other("SELECT coalesce(state, 'unset') FROM log")]
+  }
+  assert.deepEqual(await retried('', 900), [null, 'unset'])
+  assert.deepEqual(await retried("SET app.value = 'kept';", 900), [null, 'kept'])
+  assert.deepEqual(await retried('', 4_200), ['REPLY_NOT_KEPT', 'unset'])
+  assert.deepEqual(await retried("SET app.value = 'lost';", 4_200), ['0A000', undefined])
+})

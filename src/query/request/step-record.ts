@@ -50,7 +50,7 @@ import {
 import { absentShard, refusedWith, type StepOutcome } from '../runtime/outcome.ts'
 import { jobOf } from '../schema/change-schema.ts'
 import { awaitJob } from '../schema/validation.ts'
-import { changesSequences, isDdl, isSchemaChange } from '../statements/changes.ts'
+import { changesSequences, isDdl, isSchemaChange, leavesSettings } from '../statements/changes.ts'
 import { specOf } from '../statements/table.ts'
 import { replayed } from './replayed-answer.ts'
 import type { SessionChanges } from './session-changes.ts'
@@ -195,6 +195,9 @@ export class StepRecord {
     this.isChecked = true
     this.isReplay = true
     this.isLost = outcome === null
+    // The counts of a long transaction can leave no room even for the mark that its settings are missing.
+    if (this.isLost && changes.length === 0 && !this.#hasRun)
+      this.changes.isIncomplete = this.#step.some(leavesSettings)
     return outcome ?? LOST
   }
 

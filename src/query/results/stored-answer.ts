@@ -8,14 +8,14 @@ import type { Value } from '../../sql/types/value.ts'
 import {
   encodeResultsReply,
   leastBytes,
+  mostCountBytes,
   NO_MEMO,
   wholeResultsReply,
 } from '../../sql/write-format/results-reply.ts'
 import { encodeMemo, type MemoEntry } from './memo.ts'
 
-/** What replicas add to a memo, apart from rows: the frame and a few drawn values, and the count of a statement. */
+/** What replicas add to a memo, apart from rows and counts: the frame and a few drawn values. */
 const REPLY_BYTES = 128
-const STATEMENT_BYTES = 5
 
 /** Passes rows on, and keeps a copy while they are small enough to be stored. */
 export class RecordingSink implements RowSink {
@@ -95,8 +95,9 @@ export function storedReply(
 /** The memo of a write plan, with the first form of the session changes that leaves room for its reply's counts. */
 export function memoWithChanges(memo: Buffer, changes: readonly Buffer[], statements: number): Buffer {
   const entries = memo.length === 0 ? encodeMemo([]) : memo
-  const room = limits.keptReplyBytes - entries.length - REPLY_BYTES - STATEMENT_BYTES * statements
-  const form = changes.find(({ length }) => length <= room) ?? changes.at(-1) ?? NO_MEMO
+  const room = limits.keptReplyBytes - entries.length - REPLY_BYTES - mostCountBytes(statements)
+  const shortest = Math.min(...changes.map(({ length }) => length))
+  const form = changes.find(({ length }) => length <= Math.max(room, shortest)) ?? NO_MEMO
   return Buffer.concat([entries, form])
 }
 

@@ -49,6 +49,13 @@ export function changesSequences(parsed: ParsedStatement): boolean {
   return callsFunction(parsed.statement, writeOf(parsed) === null ? ['setval', 'nextval'] : ['setval'])
 }
 
+/** Whether its text may change a setting beyond the end of its transaction. */
+export function leavesSettings({ statement }: ParsedStatement): boolean {
+  if (statement.kind === 'set parameter') return statement.changes.some(({ isLocal }) => !isLocal)
+  if (statement.kind === 'set offset') return !statement.isLocal
+  return ['reset parameter', 'reset all'].includes(statement.kind) || callsFunction(statement, ['set_config'])
+}
+
 export function claimsMessages({ statement }: ParsedStatement): boolean {
   return statement.kind === 'consume' && statement.group !== null
 }

@@ -38,6 +38,11 @@ export function encodeResultsReply(reply: ResultsReply): Buffer {
   return stored ?? encode({ counts: reply.counts, memo: NO_MEMO, results: null })
 }
 
+/** The row limit of a command leaves room for only a few counts in the long form. */
+export function mostCountBytes(statements: number): number {
+  return statements + 4 * Math.min(statements, Math.floor(limits.sqlCommitRows / LONG_COUNT))
+}
+
 /** Null: it would be too large to be stored. */
 export function wholeResultsReply(reply: ResultsReply): Buffer | null {
   let least = reply.memo.length
