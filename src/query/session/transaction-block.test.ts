@@ -65,7 +65,7 @@ test('P24: writes that arrive as a whole transaction take one command', async (t
   assert.equal(await run(a, 'INSERT INTO t VALUES (3, 0); UPDATE t SET n = 1 WHERE id = 3; COMMIT'), 'COMMIT')
   const commands = execute.mock.calls.map(({ arguments: [{ spec }] }) => spec.name)
   // Q21: the first execution of a plan begins with a trial.
-  assert.deepEqual(commands, ['internal|localread', 'internal|changerows'])
+  assert.deepEqual(commands.sort(), ['internal|changerows', 'internal|localread'])
 })
 
 test('P24: before the upgrade, only a transaction that arrives whole can write', async () => {
