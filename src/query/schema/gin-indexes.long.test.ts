@@ -181,8 +181,11 @@ test('F19: all nodes send heartbeats in the middle of a write with many tokens',
   t.after(
     intercept(GinWriter.prototype, 'change', ({ original }, ...args) => {
       isWriting = true
-      original(...args)
-      isWriting = false
+      try {
+        original(...args)
+      } finally {
+        isWriting = false
+      }
     }),
   )
   t.after(
