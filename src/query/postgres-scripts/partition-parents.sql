@@ -29,6 +29,13 @@ SELECT p1::p AS one, p2::p AS two FROM (VALUES (1), (2)) AS n (k) LEFT JOIN p1 U
 SELECT r::p FROM (SELECT p2 AS r FROM p2 LIMIT 1) AS s;
 --> r user-defined
 --> (2,two,)
+SELECT p2 AS r FROM p2 UNION ALL SELECT p FROM p WHERE k = 1;
+--> r user-defined
+--> (1,one,)
+--> (2,two,)
+SELECT coalesce(p2, p) AS r FROM p2 JOIN p USING (k);
+--> r user-defined
+--> (2,two,)
 UPDATE p2 SET v = (p2::p)::text RETURNING v;
 --> v text
 --> (2,two,)

@@ -151,9 +151,11 @@ export function postgresCommonType(
   return withoutModifiers(found ?? { kind: 'text' })
 }
 
-/** Anonymous records take the composite type that they are mixed with. Null unless there is exactly one. */
+/** Anonymous records take the composite type that they are mixed with, and a partition's rows their parent's (F23). */
 function onlyComposite(types: readonly SqlType[]): SqlType | null {
-  const found = types.find((type) => isComposite(elementOf(type)))
+  const isPartition = (row: SqlType): boolean => isComposite(row) && row.named.parent !== undefined
+  const composites = types.filter((type) => isComposite(elementOf(type)))
+  const found = composites.find((type) => !isPartition(elementOf(type))) ?? composites[0]
   return found && types.every((type) => canCast(type, found, 'implicit')) ? withoutModifiers(found) : null
 }
 
