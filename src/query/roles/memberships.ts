@@ -105,6 +105,7 @@ export const grantOrRevokeRole: RunnerOf<'grant role' | 'revoke role'> = (host, 
         throw new SqlFailure('ADMIN_OPTION_ONLY', [role.name, own.name])
       for (const member of statement.members.map((name) => roles.get(name))) {
         checkInheritance(call.definitions, member, statement.inherits)
+        if (statement.endsOption === true) memberships.revoke(role.oid, member.oid, true)
         if (kind === 'grant role') memberships.grant(role, member, grantor, isOption)
         else if (!memberships.revoke(role.oid, member.oid, isOption))
           missing ||= `role "${member.name}" is not a member of role "${role.name}"`

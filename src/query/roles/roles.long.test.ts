@@ -82,6 +82,15 @@ test("F24: the grants of PostgreSQL 16 and later work where they mean what a rol
   const roles = await withShop()
   await roles.run('root', 'GRANT app TO other WITH INHERIT TRUE, SET OPTION, ADMIN FALSE')
   assert.equal(await roles.ask('other@shop', 'SELECT v FROM t'), 'one')
+  const isAdmin = "SELECT admin_option FROM pg_auth_members WHERE member = 'other'::regrole"
+  for (const [option, expected] of Object.entries({
+    'ADMIN TRUE': 't',
+    'SET TRUE': 't',
+    'ADMIN FALSE': 'f',
+  })) {
+    await roles.run('root', `GRANT app TO other WITH ${option}`)
+    assert.equal(await roles.ask('root', isAdmin), expected, option)
+  }
   for (const option of ['INHERIT FALSE', 'SET FALSE'])
     assert.match(await roles.ask('root', `GRANT app TO other WITH ${option}`), /^ERROR 0A000/)
   await roles.run('root@shop', 'REVOKE app FROM other', 'GRANT MAINTAIN, SELECT ON t TO other')

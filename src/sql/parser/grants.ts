@@ -58,7 +58,8 @@ function parseGrant(reader: TokenReader): StatementSyntax {
     if (reader.takeAll('granted by')) parseRoleName(reader)
     if (isRevoke) parseCascade(reader)
     const { admin = isAdminOption, inherit: inherits } = options
-    return { kind: isRevoke ? 'revoke role' : 'grant role', roles, members, isOption: admin, inherits, at }
+    const kind = isRevoke ? 'revoke role' : 'grant role'
+    return { kind, roles, members, isOption: admin, endsOption: options.admin === false, inherits, at }
   }
   reader.moveTo(start)
   const privileges = parsePrivileges(reader)

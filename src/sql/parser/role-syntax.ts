@@ -75,6 +75,8 @@ export type RoleStatementSyntax = Positioned &
         readonly members: readonly RoleName[]
         /** WITH ADMIN OPTION, or ADMIN OPTION FOR. */
         readonly isOption: boolean
+        /** WITH ADMIN FALSE of PostgreSQL 16, which takes the option from an existing membership. */
+        readonly endsOption?: boolean
         /** WITH INHERIT of PostgreSQL 16. */
         readonly inherits?: boolean | undefined
       }
