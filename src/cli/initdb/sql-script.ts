@@ -4,6 +4,7 @@
  */
 import { existsSync, readdirSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
+import { errorCode } from '../../lib/coded-error.ts'
 import type { Logger } from '../../lib/logger.ts'
 import { END_MARKER } from '../../sql/copy/copy-format.ts'
 import { BadInput } from '../transfer/bad-input.ts'
@@ -18,6 +19,8 @@ const INCLUDE_DEPTH_MAX = 16
 /** These only guard psql or change its output. The file's own encoding is detected. */
 const WITHOUT_EFFECT =
   /^\\(?:(?:un)?restrict|encoding|timing|pset|x|set (?:ON_ERROR_STOP|ECHO|QUIET|VERBOSITY))(?:\s|$)/
+/** The SQLSTATEs of changes in the built-in template1, which has no schemas. */
+const UNCHANGEABLE = /^(?:0A000|3F000)$/
 
 export interface ScriptTarget {
   readonly user: string
@@ -66,6 +69,22 @@ export async function runScript(
     if (session.isInTransaction) throw new Error('a transaction is still open, and would be lost: add COMMIT')
   }
 
+  /** The built-in template1 cannot be changed, so a database of that name replaces it when a statement tries to. */
+  const execute = async (text: string, input?: AsyncIterable<string>): Promise<void> => {
+    try {
+      await session.run(text, input)
+    } catch (error) {
+      const isRefused = target.database === 'template1' && UNCHANGEABLE.test(`${errorCode(error)}`)
+      if (!isRefused || input !== undefined) throw error
+      await session.run('CREATE DATABASE template1').catch(() => Promise.reject(error))
+      await session.run(text)
+      logger.warn(
+        'template1 is now an ordinary database. A new one gets its objects only with CREATE DATABASE … TEMPLATE template1',
+        { event: 'initdb_template_created' },
+      )
+    }
+  }
+
   const command = async (text: string, lexer: DumpLexer, files: readonly string[]): Promise<void> => {
     const [, name = '', argument = ''] = /^\\(\S*)\s*(.*?)[\s;]*$/s.exec(text) ?? []
     if (name === 'c' || name === 'connect') {
@@ -79,7 +98,7 @@ export async function runScript(
     } else if (name === 'gexec') {
       const statements: string[] = []
       for (const query of lexer.end()) await session.run(query.text, undefined, (one) => statements.push(one))
-      for (const statement of statements) await session.run(statement)
+      for (const statement of statements) await execute(statement)
     } else if (/^(?:i|ir|include|include_relative)$/.test(name)) {
       if (files.length > INCLUDE_DEPTH_MAX) throw new Error('the files include each other')
       await runFile([resolve(dirname(files[0] as string), bare(argument)), ...files])
@@ -97,7 +116,7 @@ export async function runScript(
     const run = async (statement: LexedStatement): Promise<void> => {
       line = statement.line
       if (statement.text.startsWith('\\')) await command(statement.text, lexer, files)
-      else await session.run(statement.text, isCopyFromStdin(statement) ? copyData(lines) : undefined)
+      else await execute(statement.text, isCopyFromStdin(statement) ? copyData(lines) : undefined)
     }
     try {
       for await (const { text, position } of lines)

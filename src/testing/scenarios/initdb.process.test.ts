@@ -156,6 +156,22 @@ describe("in place of PostgreSQL's image", options, () => {
       },
     ))
 
+  test('a file can change template1, and no other database gets its objects unasked', () =>
+    withContainers(1, SHOP, async ({ first, write }) => {
+      await write({
+        'init.sql': `\\c template1
+        CREATE EXTENSION citext; CREATE TABLE t (v citext); REVOKE CREATE ON SCHEMA public FROM PUBLIC;
+        \\c postgres
+        CREATE DATABASE copy TEMPLATE template1;`,
+      })
+      await first.restart()
+      assert.match(first.output, /initdb_template_created/)
+      const found = ['template1', 'copy', 'postgres'].map((PGDATABASE) =>
+        sql(first, "SELECT to_regclass('t') IS NOT NULL", { PGDATABASE }),
+      )
+      assert.deepEqual(await Promise.all(found), ['t', 't', 'f'])
+    }))
+
   test('a single node lets nobody in, and starts afresh, until its files have succeeded', () =>
     withContainers(1, { POSTGRES_PASSWORD: PASSWORD, TZ: ':/etc/localtime' }, async ({ first, write }) => {
       await write({ 'init.sql': STALLS })
@@ -167,7 +183,6 @@ describe("in place of PostgreSQL's image", options, () => {
         'SELECT * FROM missing;':
           /init\.sql:2: relation .*missing.* does not exist.*start the container again/,
         "CREATE USER ann WITH 'secret';": /init\.sql:2: syntax error at a string/,
-        '\\c template1\nCREATE EXTENSION citext;': /init\.sql:3: the database template1 is always empty/,
         'BEGIN; DELETE FROM runs;': /a transaction is still open/,
         'COPY runs FROM stdin;\n2\n': /init\.sql:2: the data of COPY has no end marker/,
       }
