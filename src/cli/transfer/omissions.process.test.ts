@@ -105,6 +105,50 @@ test('a role loses only the attributes that are unsupported, and the dry run nam
   assert.deepEqual([errors, await sql(roles)], [[], 'false|false,false|true'])
 })
 
+test('a role that loses its login stays NOINHERIT, and a policy that also names a superuser stays', async () => {
+  const { errors, left_out = [] } = await restore(
+    `CREATE ROLE chief; ALTER ROLE chief WITH SUPERUSER LOGIN;
+    CREATE ROLE guest; ALTER ROLE guest WITH NOINHERIT LOGIN PASSWORD 'tea-for-two' VALID UNTIL '2001-01-01';
+    CREATE ROLE team; ALTER ROLE team WITH NOINHERIT NOLOGIN VALID UNTIL '2001-01-01';
+    CREATE ROLE "a b"; ALTER ROLE "a b" WITH NOINHERIT LOGIN PASSWORD 'tea-for-two';
+    CREATE TABLE public.fee (n integer);
+    CREATE POLICY "x TO chief" ON public.fee AS RESTRICTIVE TO team, chief USING (('TO chief' <> ''));`,
+    { skipUnsupported: true },
+  )
+  assert.deepEqual([errors, [...new Set(left_out.map(({ line }) => line))]], [[], [3, 4, 5]])
+  assert.doesNotMatch(JSON.stringify(left_out), /tea-for-two/)
+  const roles = "SELECT rolinherit FROM pg_roles WHERE rolname IN ('guest', 'team', 'a b')"
+  assert.equal(await sql(roles), 'false,false,false')
+  const login = await fetch(`http://127.0.0.1:${cluster.node(0).options.httpPort}/v1/api/sql`, {
+    method: 'POST',
+    headers: { authorization: `Basic ${btoa('guest:tea-for-two')}`, 'content-type': 'application/json' },
+    body: '{"sql": "SELECT 1"}',
+  })
+  assert.equal(login.status, 401)
+  assert.equal(
+    await sql("SELECT policyname, roles::text, qual ~ 'chief' FROM pg_policies WHERE tablename = 'fee'"),
+    'x TO chief|{root,team}|true',
+  )
+})
+
+test('the dry run of a dump advances no sequence, and passes a check that needs earlier rows', async () => {
+  await sql(`CREATE TABLE ticket (n int, id serial); CREATE TABLE stub (id int GENERATED ALWAYS AS IDENTITY, n int);
+    CREATE TABLE quota (n int);
+    CREATE FUNCTION fits(int) RETURNS bool STABLE LANGUAGE sql AS 'SELECT $1 IN (SELECT n FROM public.quota)';
+    CREATE DOMAIN fitting AS int CHECK (fits(VALUE));
+    CREATE TABLE claim (n int CHECK (fits(n))); CREATE TABLE bid (n fitting)`)
+  const dump = `INSERT INTO public.ticket (n) VALUES (1);
+    INSERT INTO public.stub VALUES (DEFAULT, 1);
+    INSERT INTO public.quota VALUES (5);
+    INSERT INTO public.claim VALUES (5);
+    INSERT INTO public.bid VALUES (5);
+    INSERT INTO public.ticket VALUES (1, NULL);`
+  const dry = await restore(dump, { dryRun: true })
+  assert.equal(await sql("SELECT nextval('ticket_id_seq')::int, nextval('stub_id_seq')::int"), '1|1')
+  assert.match(`${errorsOf(dry)}`, /^7: [^,]*null[^,]*$/i)
+  assert.deepEqual(errorsOf(await restore(dump, { maxErrors: 9 })), errorsOf(dry))
+})
+
 test('an object that gets another owner or database than in the dump is reported', async () => {
   const { warnings } = await restore(`CREATE TABLE public.mine (n integer);
     ALTER TABLE public.mine OWNER TO postgres;
@@ -186,6 +230,21 @@ test('a cell may have any form that COPY reads, unless that would be a guess', a
     await sql('SELECT d::text, z::text, t::text, b::text, u::text FROM form'),
     '2024-03-05|2024-07-01 03:00:00+00|13:45:00|\\x6100|0190a0c4-7b1e-7000-8000-00000000beef',
   )
+})
+
+test('a date may have any form with a named month and a full year, and a last line end is no empty row', async () => {
+  await sql('CREATE TABLE seen (at timestamptz)')
+  const same = [
+    'Fri Jan 08 00:00:00 1999',
+    '"Thu, 07 Jan 1999 19:00:00 -0500"',
+    'Jan-08-1999',
+    '08Jan1999',
+    'J2451187',
+  ]
+  const guesses = ['08-Jan-99 00:00 +0100', '08 Jan 99 00:00 -0500', '01/08/1999 00:00 America/Marigot']
+  const summary = await load('seen', `at\n${[...same, ...guesses].join('\n')}\n`, { maxErrors: 9 })
+  assert.deepEqual([summary.errors.map(({ line }) => line), summary.warnings], [[7, 8, 9], []])
+  assert.equal(await sql('SELECT DISTINCT at::text FROM seen'), '1999-01-08 00:00:00+00')
 })
 
 test('--create needs no key, and makes no table of the comments above a header', async () => {

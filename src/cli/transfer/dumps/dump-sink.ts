@@ -51,8 +51,8 @@ export class DumpSink implements ImportSink<DumpRecord> {
   readonly #omit: (omission: Omission) => boolean
   /** The target of the last row. Its columns are null if its rows are skipped. */
   #current: { readonly target: RowTarget; readonly columns: readonly CheckedColumn[] | null } | null = null
-  /** The rehearsal inserts its rows. That takes as long as the import, so only --dry-run does it. */
-  #triesRows = false
+  /** Whether the rehearsal inserts a row. That takes as long as the import, so only --dry-run does it. */
+  #isTried: (row: DumpRow) => boolean = () => false
 
   /** With a rehearsal, rows are checked against the types of their columns and the limit on keys, but not written. */
   constructor(
@@ -125,7 +125,8 @@ export class DumpSink implements ImportSink<DumpRecord> {
       name: column.name,
       type: checkedType(column),
     }))
-    this.#triesRows = this.#task.isDryRun && (await this.#rehearsal?.canTryRows(target)) === true
+    if (this.#task.isDryRun && this.#rehearsal !== null)
+      this.#isTried = await this.#rehearsal.triableRows(target)
     this.#current = { target, columns: described }
     return null
   }
@@ -139,8 +140,8 @@ export class DumpSink implements ImportSink<DumpRecord> {
       if (refusal !== null) break
       done++
     }
-    const tried =
-      this.#triesRows && done > 0 ? rejectionOf(await this.#rehearsal?.tryRows(rows.slice(0, done))) : null
+    const triable = rows.slice(0, done).filter(this.#isTried)
+    const tried = triable.length > 0 ? rejectionOf(await this.#rehearsal?.tryRows(triable)) : null
     if (tried !== null) return { done: 0, refusal: tried, of: 'any' }
     this.#task.tally.dump.rows += done
     return refusal === null ? { done, refusal } : { done, refusal, of: 'next' }

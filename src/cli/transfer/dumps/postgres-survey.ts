@@ -36,6 +36,11 @@ const INDEX_OR_CONSTRAINT = new RegExp(
 const TABLE_OF = new RegExp(
   `^(?:(?:CREATE (?:UNLOGGED )?|ALTER |COMMENT ON )TABLE|CREATE (?:UNIQUE )?INDEX ${DUMPED_NAME} ON) (?:ONLY )?(${DUMPED_NAME})`,
 )
+const POLICY_ROLES = new RegExp(
+  `^(CREATE POLICY ${DUMPED_NAME} ON ${DUMPED_NAME}(?: (?:AS|FOR) [A-Z]+)* TO )(${DUMPED_NAME}(?:, ${DUMPED_NAME})*)`,
+)
+const EACH_NAME = new RegExp(DUMPED_NAME, 'g')
+const CREATE_ROLE = new RegExp(`^CREATE ROLE (${DUMPED_NAME})$`)
 export const SUPERUSER = new RegExp(`^ALTER ROLE (${DUMPED_NAME}) WITH SUPERUSER `)
 
 interface SurveyedTable {
@@ -57,7 +62,6 @@ export class PostgresSurvey {
   readonly #attached = new Set<string>()
   /** The tables of indexes and constraints. */
   readonly #indexed = new Map<string, SurveyedTable>()
-  /** The statements that create superusers. */
   readonly #superusers = new Set<string>()
 
   note(statement: LexedStatement, context: FileContext): void {
@@ -82,7 +86,7 @@ export class PostgresSurvey {
       partition.parent = parent
     if (parent !== undefined && partition?.isPartitioned) parent.isFlattened = true
     const superuser = SUPERUSER.exec(text)?.[1]
-    if (superuser !== undefined) this.#superusers.add(`CREATE ROLE ${superuser}`)
+    if (superuser !== undefined) this.#superusers.add(superuser)
     const index = ATTACH_INDEX.exec(text)?.[2]
     if (index !== undefined) this.#attached.add(objectKey(index, context))
   }
@@ -96,7 +100,16 @@ export class PostgresSurvey {
       ...{ line: at, text: '', lacks, instead },
     })
     // As an ordinary role it could not run its own code. Without it, its objects belong to root.
-    if (this.#superusers.has(text) || SUPERUSER.test(text)) return []
+    if (this.#superusers.has(CREATE_ROLE.exec(text)?.[1] ?? '') || SUPERUSER.test(text)) return []
+    // A policy must stay in force for its other roles.
+    const orRoot = (role: string): string => (this.#superusers.has(role) ? 'root' : role)
+    if (POLICY_ROLES.test(text))
+      return [
+        {
+          ...record,
+          text: text.replace(POLICY_ROLES, (_, head, roles) => head + roles.replace(EACH_NAME, orRoot)),
+        },
+      ]
     const indexed = this.#indexed.get(objectKey(ATTACH_INDEX.exec(text)?.[1] ?? '', context))
     if (indexed !== undefined) return isFlattened(indexed) ? [] : [record]
     const table = this.#find(TABLE_OF.exec(text)?.[1], context)

@@ -22,7 +22,10 @@ const WEAKER_FORMS: readonly (readonly [feature: RegExp, words: RegExp, by: stri
     [/ CREATEROLE$/, /(?<= with .*)\bcreaterole\b/, '', 'is made without CREATEROLE'],
     [/ REPLICATION$/, /(?<= with .*)\breplication\b/, '', 'is made without REPLICATION'],
     [/^a connection limit /, /\bconnection limit \S+/, '', 'is made without CONNECTION LIMIT'],
-    [/\b(?:passwords?|verifier)\b(?! that expires)/, /\bpassword "+/, '', 'is made without its password'],
+    // The rest of the statement must run, or a role with NOINHERIT would get the privileges of its roles.
+    [/^a password that expires/, /(?:\bpassword "+\s+)?\bvalid until "+/, '', 'is made without a password'],
+    [/\buser name\b| is reserved /, /(?<= with .*)\b(?:login\b|password "+)/, '', 'is made without a login'],
+    [/\b(?:passwords?|verifier)\b/, /\bpassword "+/, '', 'is made without its password'],
   ]
 
 /** The type that a CREATE DOMAIN is based on. */

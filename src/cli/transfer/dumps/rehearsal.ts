@@ -85,9 +85,17 @@ export class Rehearsal implements DumpSession {
     return sample?.offer(row, (one) => this.#tryKeys(one, 'SELECT')) ?? null
   }
 
-  /** A trigger could need rows that a rehearsal has not kept, and the dump may have disabled it. */
-  async canTryRows({ table, context }: RowTarget): Promise<boolean> {
-    return (await this.query(hasTriggersQuery(table), context)).results[0]?.rows?.length === 0
+  /**
+   * Returns a test for the rows that can be tried. A trigger, or the function of a check, could need rows that a
+   * rehearsal has not kept. A default could advance a sequence, which no rollback undoes.
+   */
+  async triableRows({ table, context }: RowTarget): Promise<(row: DumpRow) => boolean> {
+    const countOf = async (query: string): Promise<number | undefined> =>
+      (await this.query(query, context)).results[0]?.rows?.length
+    for (const query of [hasTriggersQuery(table), readingChecksQuery(table)])
+      if ((await countOf(query)) !== 0) return () => false
+    const needed = (await countOf(requiredColumnsQuery(table))) ?? Number.POSITIVE_INFINITY
+    return ({ values }) => values.filter((value) => value !== undefined).length >= needed
   }
 
   /** Returns the refusal that the import would get for these rows. */
@@ -204,6 +212,25 @@ export class Rehearsal implements DumpSession {
     this.#queue = result.catch(() => {})
     return result
   }
+}
+
+/** The checks of a table, its partitions and its domains that call a function which may read tables. */
+function readingChecksQuery(table: string): string {
+  const oid = `${quoteLiteral(table)}::regclass`
+  return `SELECT 1 FROM pg_constraint c JOIN pg_depend ON classid = 'pg_constraint'::regclass AND objid = c.oid
+    JOIN pg_proc p ON refclassid = 'pg_proc'::regclass AND refobjid = p.oid
+    WHERE provolatile <> 'i' AND (conrelid = ${oid}
+      OR conrelid IN (SELECT inhrelid FROM pg_inherits WHERE inhparent = ${oid})
+      OR contypid IN (SELECT atttypid FROM pg_attribute WHERE attrelid = ${oid}))`
+}
+
+/** The columns that take values, if the default of one of them uses a sequence or a user's function. */
+function requiredColumnsQuery(table: string): string {
+  const oid = `${quoteLiteral(table)}::regclass`
+  const columns = `SELECT 1 FROM pg_attribute WHERE attrelid = ${oid} AND attnum > 0 AND NOT attisdropped`
+  return `${columns} AND attgenerated = '' AND EXISTS (${columns} AND attidentity <> '' UNION ALL
+    SELECT 1 FROM pg_attrdef d JOIN pg_depend ON classid = 'pg_attrdef'::regclass AND objid = d.oid
+    WHERE adrelid = ${oid} AND refobjid <> adrelid AND refclassid <> 'pg_type'::regclass)`
 }
 
 function tableOf(statement: StatementSyntax): string {

@@ -57,7 +57,7 @@ export class CsvParser {
   }
 
   end(): (CsvRecord | BadInput)[] {
-    this.#text += this.#dialect.lineEnd
+    if (this.#text !== '') this.#text += this.#dialect.lineEnd
     const records = this.#records()
     if (this.#text === '') return records
     const what = `a quote is not closed before the end of the file: ${quoteValue(this.#text)}`

@@ -82,12 +82,18 @@ export function readCell(
   }
 }
 
-/** The further forms of each kind that COPY reads. Dates such as 01/02/03 or `today` would be a guess. */
+const MONTH_STARTS = MONTHS.map((name) => name.slice(0, 3)).join('|')
+/** The year comes first, or it is complete and follows a month's name. 01/02/03 or `today` would be a guess. */
+const CERTAIN_DATE = new RegExp(
+  `^\\s*(?:\\d{4}|epoch|J\\d|\\S.{0,20}?(?<=${MONTH_STARTS})[a-z]{0,6}(?:-\\d\\d?-|.{0,30}\\s)?\\d{4})`,
+  'i',
+)
+/** The further forms of each kind that COPY reads. */
 const COPY_FORMS: Readonly<Partial<Record<TypeKind, RegExp>>> = {
-  date: /^\s*(?:\d{4}[^:]*|epoch\s*)$/i,
-  timestamp: /^\s*(?:\d{4}|epoch)/i,
-  datetime: /^\s*(?:\d{4}|epoch)/i,
-  time: /^\s*\d{6}/,
+  date: new RegExp(`^(?!.*:)${CERTAIN_DATE.source}`, 'i'),
+  timestamp: CERTAIN_DATE,
+  datetime: CERTAIN_DATE,
+  time: /^\s*(?:T?\d{6}|allballs)/i,
   uuid: /^/,
   bytes: /^/,
 }
