@@ -93,6 +93,7 @@ function requestOf({
       isFirst,
       usesKey,
       isRepeatable: session.isRepeatable,
+      isIncomplete: session.isIncomplete,
     },
   }
 }

@@ -243,6 +243,39 @@ test('R13: a retry through any node continues with the settings that forwarded s
   }
 })
 
+test('R13: settings of a forwarded step that were too long to be stored stop only the steps that have not run', () => {
+  const { near, far, start } = setUp()
+  const local = 'SELECT 1 FROM system.users LIMIT 0'
+  const long = `BEGIN; SET app.tag = '${'x'.repeat(5_000)}'; UPDATE notes SET n = n + 1; COMMIT`
+  const gate = 'DO $$ BEGIN IF NOT EXISTS (TABLE common) THEN RAISE lock_not_available; END IF; END $$'
+  const send = (key: string, ...steps: string[]): string | null => {
+    const { error } = start(far, steps.join(';'), { ...keyed(key), dialect: 'postgres' })()
+    return error?.kind === 'sql' ? (error.report?.code ?? error.failure.form.state) : (error?.code ?? null)
+  }
+  for (let attempt = 0; attempt < 2; attempt++) {
+    assert.equal(send('last', local, long), null)
+    assert.equal(send('first', long, 'UPDATE notes SET n = n + 1', local), null)
+  }
+  assert.equal(send('half', local, long, gate), '55P03')
+  near.query('INSERT INTO common VALUES (1)')
+  assert.equal(send('half', local, long, gate), '0A000')
+  assert.equal(near.query('SELECT n FROM notes'), '4')
+})
+
+test('R13: a query of system tables runs under a key on a node that lacks the shard', () => {
+  const { near, far, start } = setUp()
+  const send = (client: ClusterSqlClient, text: string) =>
+    start(client, text, { ...keyed(text), dialect: 'postgres' })()
+  const reset = "SELECT setval(oid, 10) FROM pg_catalog.pg_class WHERE relkind = 'S'"
+  assert.equal(send(near, 'CREATE SEQUENCE ids').error, null)
+  for (const text of [reset, 'CREATE TABLE made (); SELECT count(*) FROM information_schema.tables'])
+    assert.equal(send(far, text).error, null, text)
+  assert.equal(send(near, "SELECT nextval('ids')").error, null)
+  for (const client of [near, far]) assert.equal(send(client, reset).isReplay, true)
+  const [last] = send(near, 'SELECT last_value FROM ids').results
+  assert.deepEqual(last?.kind === 'rows' && (last.sink as RowList).rows, [[11]])
+})
+
 test('M26: a forwarded statement of a connection keeps its notices, sequence values and result type', () => {
   const { cluster, near } = setUp()
   const user = USERS.find((_name, at) => nodeOf(near).groups.get(at + 1) === undefined)

@@ -39,6 +39,8 @@ export const ReplyRecord = {
   session: 5,
   answer: 6,
   busy: 7,
+  /** See SessionState.isIncomplete. */
+  incomplete: 8,
 } as const
 
 /** `full` is followed by the number of a sink that has exceeded its limit. */
@@ -63,6 +65,8 @@ export interface StepContext {
   readonly usesKey: boolean
   /** See SessionState. */
   readonly isRepeatable: boolean
+  /** See SessionState. An earlier release omits it, and does not know the record `incomplete`. */
+  readonly isIncomplete?: boolean
 }
 
 export interface ForwardedRequest extends Omit<SqlRequest, 'rows' | 'transaction'> {

@@ -155,6 +155,7 @@ export class RemoteRun {
     else if (record === ReplyRecord.open) this.#openSink(reader)
     else if (record === ReplyRecord.discard) this.#sinks[reader.u32()]?.sink.discard?.()
     else if (record === ReplyRecord.notice) session?.connection.notice(readJsonField(reader) as ErrorReport)
+    else if (record === ReplyRecord.incomplete && session !== undefined) session.isIncomplete = true
     else if (record === ReplyRecord.session && session !== undefined) {
       const { settings, sequences } = readSessionValues(reader)
       for (const [name, value] of settings) session.set(name, value, false)

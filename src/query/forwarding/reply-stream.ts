@@ -80,7 +80,8 @@ export class ReplyStream {
     this.#record(ReplyRecord.notice, (writer) => writeJsonField(writer, report))
   }
 
-  changeSession(values: SessionValues): void {
+  changeSession(values: SessionValues, isIncomplete: boolean): void {
+    if (isIncomplete && this.step?.isIncomplete === false) this.#record(ReplyRecord.incomplete, () => {})
     this.#record(ReplyRecord.session, (writer) => writeSessionValues(writer, values))
   }
 

@@ -23,6 +23,7 @@ import { callsFunction } from '../../sql/parser/walk.ts'
 import type { ExecutableStatement } from '../call.ts'
 import { effectiveSyntax, hasUncountedWrites, writeOf } from '../effect.ts'
 import { impersonatedName } from '../execute-as.ts'
+import { fallbackOf, remoteShardOf } from '../forwarding/destination.ts'
 import { routeStep } from '../forwarding/forward-step.ts'
 import type { ReplyStream } from '../forwarding/reply-stream.ts'
 import { openStepSession, sessionChanges } from '../forwarding/step-session.ts'
@@ -80,8 +81,6 @@ export class RequestRun {
   #hasChanged = false
   /** Whether the current step commits notifications or the changes of routines, which its results do not show. */
   #hasHiddenChanges = false
-  /** A replayed step has changed the session in a way that was not stored, so no later one may run. */
-  #lacksSession = false
   /** The first statement whose answer a repeat could not get; -1: none. */
   #lostAt = -1
   /** Statements and transactions, in their order. */
@@ -189,8 +188,6 @@ export class RequestRun {
       )
         ? this.#reply
         : null
-    if (this.#lacksSession && record !== null)
-      return record.recallAnswer((earlier) => this.#finish(earlier ?? sessionNotKept('none')))
     // A request of one step is forwarded as a whole, so a step that has been forwarded goes no further.
     if (this.#host.hosts.hasShards && step.length < this.#statements.length) this.#route()
     else this.#runHere(this.#finish)
@@ -222,13 +219,21 @@ export class RequestRun {
   #runHere(done: StepCallback): void {
     const record = this.#record
     const context = this.#reply?.step
+    if (this.#executor.session.isIncomplete) {
+      const end = (earlier: StepOutcome | null): void => done(earlier ?? sessionNotKept())
+      return record === null ? end(null) : record.recallAnswer(end)
+    }
     if (record === null)
       return this.#execute(context === undefined ? done : (outcome) => done(this.#forSender(outcome)))
     this.#changesSchema ??= this.#statements.some(
       (parsed) => isSchemaChange(parsed) || specOf(parsed.statement).changes === 'nested',
     )
+    const { services, options, step } = this.#executor
+    const staysHere = (): boolean =>
+      remoteShardOf(this.#host, options.principal, step[0]) !== null &&
+      fallbackOf(services, options.principal, step) === null
     // The rest of a forwarded step's request is not known here.
-    record.begin(this.#changesSchema || context !== undefined, (earlier) => {
+    record.begin(this.#changesSchema || context !== undefined, staysHere, (earlier) => {
       if (earlier !== null) done(earlier)
       else
         this.#execute((outcome) =>
@@ -328,23 +333,19 @@ export class RequestRun {
 
   readonly #endReplay = (outcome: StepOutcome): void => {
     const { changes, isLost } = must(this.#record, 'record of a replay')
-    const { options, control, step } = this.#executor
+    const { options, control, step, session } = this.#executor
     const actor = actorOf(options.principal)
     // A request of queries stores answers only if it notifies or calls a volatile routine.
     this.#hasChanged ||=
       changes.hasHiddenChanges ??
       (outcome.kind === 'results' && !(this.#reply?.step?.usesKey ?? this.#statements.some(usesKey)))
     if ((outcome.kind === 'error' && !isLost) || actor === null) return this.#endStep(outcome)
-    const fail = (failure: StepOutcome): void => {
+    session.isIncomplete ||= changes.isIncomplete
+    changes.restoreLocks(this.#host, { options, control, actor }, (error) => {
+      if (error === null) return this.#endStep(outcome)
       this.#hasChanged ||= mayChange(step)
-      this.#endStep(failure, false)
-    }
-    this.#lacksSession ||= changes.isIncomplete
-    // The sender of a forwarded step would go on to the next.
-    if (changes.isIncomplete && this.#reply?.step) return fail(sessionNotKept('applied'))
-    changes.restoreLocks(this.#host, { options, control, actor }, (error) =>
-      error === null ? this.#endStep(outcome) : fail({ kind: 'error', error }),
-    )
+      this.#endStep({ kind: 'error', error }, false)
+    })
   }
 
   readonly #endStep = (outcome: StepOutcome, isLost = this.#record?.isLost): void => {
@@ -405,7 +406,8 @@ export class RequestRun {
       workMs: workMs + control.waits.lockMs,
       revision: this.#revision,
     }
-    if (this.#reply?.step) this.#reply.changeSession(sessionChanges(session, this.#reply.step))
+    if (this.#reply?.step)
+      this.#reply.changeSession(sessionChanges(session, this.#reply.step), session.isIncomplete)
     // The advisory locks of the request end with it.
     if (session.holder === null) this.#done(answer)
     else session.holder.unlockAll(() => this.#done(answer))
@@ -437,12 +439,12 @@ export class RequestRun {
   }
 }
 
-function sessionNotKept(effect: RequestEffect): StepOutcome {
+function sessionNotKept(): StepOutcome {
   const failure = new SqlFailure('NOT_SUPPORTED', [
     `continuing a retry after a transaction or function whose settings and results exceed ${limits.keptReplyBytes} bytes`,
     'put SET outside transactions and functions',
   ])
-  return { kind: 'error', error: { kind: 'sql', failure, effect } }
+  return { kind: 'error', error: { kind: 'sql', failure } }
 }
 
 function usesKey(parsed: ParsedStatement): boolean {

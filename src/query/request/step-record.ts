@@ -146,12 +146,15 @@ export class StepRecord {
 
   /**
    * `done` gets null when the step is to run now; then end() must follow. If the request changes the schema, an earlier
-   * copy may have run the step in another group.
+   * copy may have run the step in another group. A step that `staysHere` cannot be forwarded to its absent shard.
    */
-  begin(changesSchema: boolean, done: (earlier: StepOutcome | null) => void): void {
-    if (changesSchema && this.#shard !== null) return this.recallAnswer(done)
+  begin(changesSchema: boolean, staysHere: () => boolean, done: (earlier: StepOutcome | null) => void): void {
     const marks = this.#marks
-    if (marks === null) return this.#step.some(changesSequences) ? this.recallAnswer(done) : done(null)
+    if (marks === null) {
+      if (!(changesSchema && this.#shard !== null) && !this.#step.some(changesSequences)) return done(null)
+      if (!staysHere()) return this.recallAnswer(done)
+      return this.#recall(this.idempotency, (stored) => this.#resolve(stored, done))
+    }
     const needsNoMarks = (): boolean =>
       this.#step.every(
         (parsed) =>

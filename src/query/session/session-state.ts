@@ -125,6 +125,8 @@ export class SessionState implements GatewaySession {
   setvalCalls = 0
   /** R13: the key of the next such call is derived from this one. Null unless the request has an idempotency key. */
   setvalKey: KvIdempotency | null = null
+  /** R13: a replayed step has changed the session in a way that was not stored, so no later one may run. */
+  isIncomplete = false
   /** The transaction that later statements belong to. */
   transaction: Transaction | null = null
   /** The account as it was when a transaction block opened `transaction`. */
