@@ -262,8 +262,8 @@ test('R13: settings of a forwarded step that were too long to be stored stop onl
   assert.equal(near.query('SELECT n FROM notes'), '4')
 })
 
-test('R13: a query of system tables runs under a key on a node that lacks the shard', () => {
-  const { near, far, start } = setUp()
+test('R13: a query of system tables or sequences runs under a key without the shard', () => {
+  const { cluster, near, far, start } = setUp()
   const send = (client: ClusterSqlClient, text: string) =>
     start(client, text, { ...keyed(text), dialect: 'postgres' })()
   const reset = "SELECT setval(oid, 10) FROM pg_catalog.pg_class WHERE relkind = 'S'"
@@ -274,6 +274,12 @@ test('R13: a query of system tables runs under a key on a node that lacks the sh
   for (const client of [near, far]) assert.equal(send(client, reset).isReplay, true)
   const [last] = send(near, 'SELECT last_value FROM ids').results
   assert.deepEqual(last?.kind === 'rows' && (last.sink as RowList).rows, [[11]])
+  near.machine.kill()
+  cluster.nodes.pass(3_000)
+  for (const isReplay of [false, true]) {
+    const answer = send(far, "SELECT nextval('ids') AS id")
+    assert.deepEqual([answer.error, answer.isReplay], [null, isReplay])
+  }
 })
 
 test('M26: a forwarded statement of a connection keeps its notices, sequence values and result type', () => {

@@ -229,11 +229,13 @@ export class RequestRun {
       (parsed) => isSchemaChange(parsed) || specOf(parsed.statement).changes === 'nested',
     )
     const { services, options, step } = this.#executor
+    // The rest of a forwarded step's request is not known here.
+    const changesSchema = this.#changesSchema || context !== undefined
+    // The step's names need no shard, or it would have been forwarded. Before a schema change, they may have.
     const staysHere = (): boolean =>
       remoteShardOf(this.#host, options.principal, step[0]) !== null &&
-      fallbackOf(services, options.principal, step) === null
-    // The rest of a forwarded step's request is not known here.
-    record.begin(this.#changesSchema || context !== undefined, staysHere, (earlier) => {
+      (!changesSchema || fallbackOf(services, options.principal, step) === null)
+    record.begin(changesSchema, staysHere, (earlier) => {
       if (earlier !== null) done(earlier)
       else
         this.#execute((outcome) =>

@@ -146,7 +146,7 @@ export class StepRecord {
 
   /**
    * `done` gets null when the step is to run now; then end() must follow. If the request changes the schema, an earlier
-   * copy may have run the step in another group. A step that `staysHere` cannot be forwarded to its absent shard.
+   * copy may have run the step in another group. A step that `staysHere` runs without its absent shard.
    */
   begin(changesSchema: boolean, staysHere: () => boolean, done: (earlier: StepOutcome | null) => void): void {
     const marks = this.#marks
