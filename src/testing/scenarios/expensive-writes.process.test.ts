@@ -5,6 +5,7 @@ import { expensiveWrites } from './expensive-writes.ts'
 
 test('Q21: a tenant does not wait for all the expensive writes of another', async () => {
   const report = await expensiveWrites(1_000)
-  for (const { allMs, longestWaitMs } of Object.values(report))
-    assert.ok(longestWaitMs < allMs / 2, JSON.stringify(report))
+  const { sliced, applied } = report
+  assert.ok(sliced.stalledMs < sliced.allMs / 2, JSON.stringify(report))
+  assert.ok(applied.longestWaitMs < applied.allMs / 3, JSON.stringify(report))
 })

@@ -6,6 +6,7 @@ import assert from 'node:assert/strict'
 import { withPostgresCluster } from './transactions.ts'
 
 const CONNECTIONS = 8
+const CHECKED_ROWS = 500
 const SLOW = "length(replace(repeat(s, 200), 'a', 'bb'))"
 
 export interface TenantWait {
@@ -15,6 +16,8 @@ export interface TenantWait {
   /** The other tenant's writes during that time, and the longest of them. */
   readonly writes: number
   readonly longestWaitMs: number
+  /** The sum of its waits that took more than half of `aloneMs`. */
+  readonly stalledMs: number
 }
 
 /** `sliced` has the slow expression in SET. `applied` has it in a check, which every replica must evaluate. */
@@ -42,16 +45,19 @@ export function expensiveWrites(rows: number): Promise<{ sliced: TenantWait; app
         while (allMs === 0) waits.push(await timeOf(quiet.run('UPDATE counter SET n = n + 1 WHERE id = 1')))
       }
       await Promise.all([all, writeAgain()])
-      return { aloneMs, allMs, writes: waits.length, longestWaitMs: Math.max(...waits) }
+      const stalledMs = waits.reduce((sum, ms) => sum + (ms > aloneMs / 2 ? ms : 0), 0)
+      return { aloneMs, allMs, writes: waits.length, longestWaitMs: Math.max(...waits), stalledMs }
     }
     const fill = `SELECT id, repeat('a', 50), 0 FROM generate_series(1, ${rows}) id`
     await first.run(`CREATE TABLE t (id int PRIMARY KEY, s text, n int); INSERT INTO t ${fill}`)
     const sliced = await measure(() => `UPDATE t SET n = n + ${SLOW}`)
     assert.equal(await first.run('SELECT DISTINCT n FROM t'), `${(CONNECTIONS + 1) * 20_000}`)
 
-    await first.run(`CREATE TABLE checked (id int PRIMARY KEY, s text, n int CHECK (n = 0 OR ${SLOW} > 0))`)
-    await first.run(`INSERT INTO checked ${fill}`)
-    const applied = await measure((at) => `UPDATE checked SET n = n + 1 WHERE id % ${CONNECTIONS} = ${at}`)
+    for (const at of busy.keys()) {
+      await first.run(`CREATE TABLE t${at} (id int PRIMARY KEY, s text, n int CHECK (n = 0 OR ${SLOW} > 0))`)
+      await first.run(`INSERT INTO t${at} ${fill} LIMIT ${CHECKED_ROWS}`)
+    }
+    const applied = await measure((at) => `UPDATE t${at} SET n = n + 1`)
     return { sliced, applied }
   })
 }
