@@ -48,11 +48,17 @@ export interface EstimatedWrite {
 }
 
 const CHEAP: CostEstimate = { cost: 0, prefersQuery: false }
-/** The cost of the last command or local run that had this template. */
+/** The cost of the last command or local run that had this template, or 0 if it was cheap. */
 const lastCosts = new WeakMap<WriteTemplate, number>()
 
 export function noteCost(plans: readonly WritePlan[], cost: number): void {
-  for (const { template } of plans) lastCosts.set(template, cost)
+  const noted = cost > limits.sqlCheapWriteCost ? cost : 0
+  for (const { template } of plans) if (lastCosts.get(template) !== noted) lastCosts.set(template, noted)
+}
+
+/** Whether the plan needs neither a trial nor a turn. */
+export function isKnownToBeCheap(plan: WritePlan): boolean {
+  return lastCosts.get(plan.template) === 0 && rowCountOf(plan) < ALWAYS_TRIED_ROWS
 }
 
 export function rowCountOf({ inputs }: WritePlan): number {
@@ -70,9 +76,7 @@ export function estimateCost(
   let needsTrial = false
   for (const plan of write.plans) {
     const cost = lastCosts.get(plan.template)
-    const rows = rowCountOf(plan)
-    needsTrial ||=
-      cost === undefined || rows >= ALWAYS_TRIED_ROWS || (rows > 1 && cost > limits.sqlCheapWriteCost)
+    needsTrial ||= !isKnownToBeCheap(plan) && (cost === undefined || rowCountOf(plan) > 1)
     lastCost = Math.max(lastCost, cost ?? 0)
   }
   if (!needsTrial || group.state.engineLevel < TRANSACTIONS_LEVEL)

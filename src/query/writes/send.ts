@@ -23,7 +23,7 @@ import type { StepOutcome } from '../runtime/outcome.ts'
 import { refusalOf } from '../runtime/write-errors.ts'
 import { sendWrite } from '../session/session-holder.ts'
 import { type EndTurn, inTurn } from '../write-sets/write-turns.ts'
-import { estimateCost, noteCost } from './cost-estimate.ts'
+import { estimateCost, isKnownToBeCheap, noteCost } from './cost-estimate.ts'
 
 const NOT_KEPT = errorCodeReply('REPLY_NOT_KEPT')
 /** The dedupe table may also have dropped an error. Only a stored answer proves that the write succeeded. */
@@ -77,6 +77,7 @@ export function sendWritePlans(
   batch: WritePlanBatch,
   done: (outcome: WritePlansOutcome) => void,
 ): void {
+  if (batch.plans.every(isKnownToBeCheap)) return send(host, call, batch, null, done)
   estimateCost(host, call, batch, ({ cost, prefersQuery }) => {
     if (prefersQuery && batch.mayBecomeQuery && mayLeaveApply(call, batch.plans.length)) {
       call.control.expensiveWrite = 'query'
@@ -95,7 +96,7 @@ function send(
   host: QueryHost,
   call: StatementCall,
   batch: WritePlanBatch,
-  onQueued: EndTurn,
+  onQueued: EndTurn | null,
   done: (outcome: WritePlansOutcome) => void,
 ): void {
   const { group } = host
@@ -132,7 +133,7 @@ function send(
     args,
   }
   control.isWriting = true
-  const caller = { actor, options, control, environment, session, onQueued }
+  const caller = onQueued === null ? call : { actor, options, control, environment, session, onQueued }
   sendWrite(host, caller, once === null ? command : onceCommand(once.idempotency, command), (result) => {
     if ('kind' in result) return done({ kind: 'error', error: result, statement: 0 })
     const { error, reply } = result
