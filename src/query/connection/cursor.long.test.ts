@@ -89,6 +89,30 @@ test('set_config() in a cursor WITH HOLD does not undo a SET that follows its tr
   assert.deepEqual(await run("SELECT current_user, current_setting('app.tenant')"), ['other,8'])
 })
 
+test('set_config() in a cursor does not undo a later SET', async () => {
+  const { run } = await start()
+  const again = "set_config('app.tenant', current_setting('app.tenant'), false)"
+  await run(`CREATE VIEW through AS SELECT ${again} FROM generate_series(1, ${OWN_ROWS});
+    CREATE TABLE guarded AS SELECT id FROM item; ALTER TABLE guarded ENABLE ROW LEVEL SECURITY;
+    CREATE POLICY again ON guarded USING (${again} <> id::text);
+    CREATE FUNCTION inside(int) RETURNS text STABLE LANGUAGE sql SET app.tenant = 7 AS $$ SELECT ${again} $$;
+    GRANT SELECT ON through, guarded TO app`)
+  const queries = [
+    `SELECT ${again}, set_config('role', current_user, true) FROM item`,
+    'SELECT * FROM through',
+    'SELECT * FROM guarded',
+    'SELECT inside(id) FROM item',
+  ]
+  for (const query of queries)
+    for (const hold of ['WITHOUT HOLD', 'WITH HOLD']) {
+      await run(`BEGIN; ${START}; DECLARE c CURSOR ${hold} FOR ${query}; FETCH 1 FROM c`)
+      await run(`${CHANGE}; FETCH ALL FROM c`)
+      const state = await run("SELECT current_user, current_setting('app.tenant')")
+      assert.deepEqual(state, ['other,8'], `${hold} FOR ${query}`)
+      await run('ROLLBACK')
+    }
+})
+
 test('a suspended portal keeps its settings', async () => {
   const { session, run } = await start()
   const connection = await session.connection()

@@ -200,7 +200,7 @@ export class SessionState implements GatewaySession {
 
   /**
    * P17: this session with a private copy of its settings, for a query that continues after other statements. Only a
-   * set_config() in the query itself changes both.
+   * set_config() in the query itself changes both, and only while they agree on that setting: it must not undo a later SET.
    */
   fork(): SessionState {
     if (this.#parent !== null) return this
@@ -397,8 +397,9 @@ export class SessionState implements GatewaySession {
         'set_config() at this point of a transaction',
         'use SET at the start of the transaction',
       ])
-    if (!this.isInRoutine) this.#parent?.set(name, value, isLocal)
     const key = name.toLowerCase()
+    const parent = this.isInRoutine ? null : this.#parent
+    if (parent !== null && parent.#values.get(key) === this.#values.get(key)) parent.set(name, value, isLocal)
     const spec = SETTINGS.get(key)
     if (spec === undefined && !isCustomSetting(key)) throw missingSetting(name)
     if (spec !== undefined && spec.read === undefined) throw new SqlFailure('FIXED_SETTING', [spec.name])
