@@ -131,6 +131,44 @@ test('a role that loses its login stays NOINHERIT, and a policy that also names 
   )
 })
 
+test('a role that exists and inherits gets no membership that the dump gives it without inheritance', async () => {
+  await sql('CREATE ROLE portal; CREATE ROLE porter NOINHERIT')
+  const dump = `CREATE ROLE staff;
+    CREATE ROLE portal; ALTER ROLE portal WITH NOSUPERUSER NOINHERIT NOLOGIN;
+    CREATE ROLE porter; ALTER ROLE porter WITH NOSUPERUSER NOINHERIT NOLOGIN;
+    GRANT staff TO portal GRANTED BY postgres;
+    GRANT staff TO portal WITH ADMIN OPTION;
+    GRANT staff TO porter WITH ADMIN OPTION GRANTED BY postgres;`
+  const dry = await restore(dump, { dryRun: true })
+  const { left_out = [], errors } = await restore(dump, { skipUnsupported: true })
+  const members =
+    "SELECT member::regrole::text, admin_option FROM pg_auth_members WHERE roleid = 'staff'::regrole"
+  assert.equal(await sql(members), 'porter|true')
+  for (const listed of [dry.errors, [...errors, ...left_out]])
+    assert.deepEqual(
+      listed.map(({ line }) => line),
+      [5, 6],
+    )
+})
+
+test('a restrictive policy for a superuser still binds the members of that role', async () => {
+  const { errors } = await restore(`CREATE ROLE head; ALTER ROLE head WITH SUPERUSER LOGIN;
+    CREATE ROLE vice; ALTER ROLE vice WITH SUPERUSER LOGIN;
+    CREATE ROLE aide; CREATE ROLE clerk;
+    GRANT head TO vice GRANTED BY postgres;
+    GRANT vice TO aide WITH INHERIT TRUE GRANTED BY postgres;
+    GRANT head TO clerk WITH INHERIT FALSE GRANTED BY postgres;
+    CREATE TABLE public.bonus (n integer);
+    INSERT INTO public.bonus VALUES (1), (900);
+    CREATE POLICY anyone ON public.bonus USING (true);
+    CREATE POLICY low ON public.bonus AS RESTRICTIVE TO head USING ((n < 10));
+    ALTER TABLE public.bonus ENABLE ROW LEVEL SECURITY;
+    GRANT CONNECT ON DATABASE kvorum TO aide, clerk;
+    GRANT SELECT ON TABLE public.bonus TO aide, clerk;`)
+  const seen = (role: string): Promise<string> => sql(`SET ROLE ${role}; SELECT n FROM bonus ORDER BY n`)
+  assert.deepEqual([errors, await seen('aide'), await seen('clerk')], [[], '1', '1,900'])
+})
+
 test('the dry run of a dump advances no sequence, and passes a check that needs earlier rows', async () => {
   await sql(`CREATE TABLE ticket (n int, id serial); CREATE TABLE stub (id int GENERATED ALWAYS AS IDENTITY, n int);
     CREATE TABLE quota (n int);

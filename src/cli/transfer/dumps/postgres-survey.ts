@@ -41,6 +41,10 @@ const POLICY_ROLES = new RegExp(
 )
 const EACH_NAME = new RegExp(DUMPED_NAME, 'g')
 const CREATE_ROLE = new RegExp(`^CREATE ROLE (${DUMPED_NAME})$`)
+/** Captures the role, the member and the options. */
+export const MEMBERSHIP = new RegExp(
+  `^GRANT (${DUMPED_NAME}) TO (${DUMPED_NAME})(?: WITH ((?:,? ?(?:ADMIN|INHERIT|SET) [A-Z]+)+))?`,
+)
 export const SUPERUSER = new RegExp(`^ALTER ROLE (${DUMPED_NAME}) WITH SUPERUSER `)
 
 interface SurveyedTable {
@@ -62,7 +66,8 @@ export class PostgresSurvey {
   readonly #attached = new Set<string>()
   /** The tables of indexes and constraints. */
   readonly #indexed = new Map<string, SurveyedTable>()
-  readonly #superusers = new Set<string>()
+  /** Each with the members that inherit from it. */
+  readonly #superusers = new Map<string, string[]>()
 
   note(statement: LexedStatement, context: FileContext): void {
     const { text } = statement
@@ -86,7 +91,9 @@ export class PostgresSurvey {
       partition.parent = parent
     if (parent !== undefined && partition?.isPartitioned) parent.isFlattened = true
     const superuser = SUPERUSER.exec(text)?.[1]
-    if (superuser !== undefined) this.#superusers.add(superuser)
+    if (superuser !== undefined) this.#superusers.set(superuser, [])
+    const [, role = '', member = '', options = ''] = MEMBERSHIP.exec(text) ?? []
+    if (!options.includes('INHERIT FALSE')) this.#superusers.get(role)?.push(member)
     const index = ATTACH_INDEX.exec(text)?.[2]
     if (index !== undefined) this.#attached.add(objectKey(index, context))
   }
@@ -101,13 +108,11 @@ export class PostgresSurvey {
     })
     // As an ordinary role it could not run its own code. Without it, its objects belong to root.
     if (this.#superusers.has(CREATE_ROLE.exec(text)?.[1] ?? '') || SUPERUSER.test(text)) return []
-    // A policy must stay in force for its other roles.
-    const orRoot = (role: string): string => (this.#superusers.has(role) ? 'root' : role)
     if (POLICY_ROLES.test(text))
       return [
         {
           ...record,
-          text: text.replace(POLICY_ROLES, (_, head, roles) => head + roles.replace(EACH_NAME, orRoot)),
+          text: text.replace(POLICY_ROLES, (_, head, roles) => head + this.#policyRoles(head, roles)),
         },
       ]
     const indexed = this.#indexed.get(objectKey(ATTACH_INDEX.exec(text)?.[1] ?? '', context))
@@ -147,6 +152,15 @@ export class PostgresSurvey {
         : lacking(line, 'a typed table', instead),
       plain,
     ]
+  }
+
+  /** Root replaces superusers. It can have no members, so a restrictive policy must name theirs. */
+  #policyRoles(head: string, list: string): string {
+    const roles = new Set(list.match(EACH_NAME))
+    // The loop also visits the roles that it adds.
+    if (/ AS RESTRICTIVE(?: FOR [A-Z]+)? TO $/.test(head))
+      for (const role of roles) for (const member of this.#superusers.get(role) ?? []) roles.add(member)
+    return [...new Set([...roles].map((role) => (this.#superusers.has(role) ? 'root' : role)))].join(', ')
   }
 
   /** The parents or the type of a table, and its elements with theirs. Returns null if the dump lacks one of them. */

@@ -8,7 +8,7 @@ import type { SqlRefusal, TransferSqlResult } from '../tables/sql-requests.ts'
 import type { FileContext } from '../tables/statement-file.ts'
 import type { TransferStats } from '../task.ts'
 import type { DumpStatement } from './dump-records.ts'
-import { DUMPED_NAME as NAME, objectKey } from './postgres-survey.ts'
+import { MEMBERSHIP, DUMPED_NAME as NAME, objectKey } from './postgres-survey.ts'
 import { baseTypeOf, reduced } from './reduced-statement.ts'
 
 /** The cluster itself, or a rehearsal. */
@@ -47,6 +47,7 @@ const CONSTRAINT = new RegExp(`^ALTER TABLE .*\\sADD CONSTRAINT (${NAME})`, 's')
 const SHARES_NAMES = /\b(?:TRIGGER|POLICY|RULE|INDEX)\b/
 const ROUTINE = /^CREATE (?:OR REPLACE )?(?:FUNCTION|PROCEDURE) /
 const ROLE = new RegExp(`^(CREATE|ALTER) ROLE (${NAME})`)
+const NOINHERIT = new RegExp(`^ALTER ROLE (${NAME}) WITH (?:[A-Z]+ )*NOINHERIT\\b`)
 const SETVAL = /^SELECT pg_catalog\.setval\(/
 
 /** The objects that were left out, which later statements may need. */
@@ -69,6 +70,8 @@ export class SchemaRestorer {
   readonly #omitted: OmittedObjects
   /** The roles that existed before. A dump must not change their passwords or attributes. */
   readonly #keptRoles = new Set<string>()
+  /** The roles whose ALTER ROLE with NOINHERIT has not succeeded. */
+  readonly #mayInherit = new Set<string>()
 
   /** `omit` returns whether the import continues without it. */
   constructor(
@@ -101,6 +104,8 @@ export class SchemaRestorer {
       if (sequence !== undefined) this.#omitted.lines.set(objectKey(sequence, context), line)
       return 'left out'
     }
+    const noInherit = NOINHERIT.exec(statement.text)?.[1]
+    if (noInherit !== undefined) this.#mayInherit.add(noInherit)
     if (this.#keptRoles.has(ROLE.exec(statement.text)?.[2] ?? '')) return 'left out'
     const table = INDEXED.exec(statement.text)?.[1] ?? ''
     if (this.omittedAt(table, context) !== undefined)
@@ -110,10 +115,11 @@ export class SchemaRestorer {
         state: '',
         line: 0,
       })
-    for (let { text } = statement; ; ) {
+    for (let text = this.#withInheritance(statement.text); ; ) {
       const refusal = reworded(await this.#execute(text, statement))
       if (refusal === null && /^CREATE DATABASE .*(?:LOCALE|COLLATE) = '(?!C'|C\.|POSIX')/.test(text))
         this.#tally.warn(`Line ${line}: the locale is not supported, so text is sorted by its bytes`)
+      if (refusal === null && noInherit !== undefined) this.#mayInherit.delete(noInherit)
       if (refusal === null) return 'done'
       if (this.#isHarmless(statement, refusal)) return 'left out'
       if (refusal.state === '23503' && statement.unvalidated !== undefined) {
@@ -138,6 +144,13 @@ export class SchemaRestorer {
         return unsupported(refusal)
       text = smaller.text
     }
+  }
+
+  /** Before PostgreSQL 16, a membership relies on its member's NOINHERIT. With INHERIT FALSE, the server checks that. */
+  #withInheritance(text: string): string {
+    const [head, , member = '', options] = MEMBERSHIP.exec(text) ?? ['']
+    if (!this.#mayInherit.has(member) || options?.includes('INHERIT')) return text
+    return `${head}${options === undefined ? ' WITH' : ','} INHERIT FALSE${text.slice(head.length)}`
   }
 
   /** A dump has its functions before their tables. The check of a body still reveals unsupported features. */
