@@ -145,3 +145,5 @@ export const NAMELESS_OIDS_LEVEL = 18
 export const STREAM_DUMP_COST_LEVEL = 18
 /** `draw` can have an idempotency key, and a stored answer has the sequence values that its write plans drew (R13). */
 export const KEYED_DRAWS_LEVEL = 18
+/** The target of a forwarded step refuses to run it if its session lacks the settings of an earlier step (R13). */
+export const INCOMPLETE_STEPS_LEVEL = 18

@@ -14,6 +14,7 @@ import {
   type StatementError,
   type StatementResult,
 } from '../../api/sql.ts'
+import { INCOMPLETE_STEPS_LEVEL } from '../../engine/level.ts'
 import { assert, must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -188,8 +189,11 @@ export class RequestRun {
       )
         ? this.#reply
         : null
+    // An earlier release would run the step without the settings that are missing.
+    const mustStay =
+      this.#executor.session.isIncomplete && this.#host.group.state.engineLevel < INCOMPLETE_STEPS_LEVEL
     // A request of one step is forwarded as a whole, so a step that has been forwarded goes no further.
-    if (this.#host.hosts.hasShards && step.length < this.#statements.length) this.#route()
+    if (this.#host.hosts.hasShards && step.length < this.#statements.length && !mustStay) this.#route()
     else this.#runHere(this.#finish)
   }
 
