@@ -99,6 +99,7 @@ test('set_config() in a cursor does not undo a later SET', async () => {
     GRANT SELECT ON through, guarded TO app`)
   const queries = [
     `SELECT ${again}, set_config('role', current_user, true) FROM item`,
+    `SELECT set_config('app.tenant', (7 + g % 2)::text, false) FROM generate_series(0, ${OWN_ROWS}) g`,
     'SELECT * FROM through',
     'SELECT * FROM guarded',
     'SELECT inside(id) FROM item',

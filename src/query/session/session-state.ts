@@ -181,6 +181,12 @@ export class SessionState implements GatewaySession {
   #lastCommon = DEFAULT_COMMON
   /** Null unless this is a fork. */
   #parent: SessionState | null = null
+  /** The parent's settings, without the changes that other statements have made since the fork. */
+  #parentValues = NO_VALUES
+  /** The number of forks so far, which for a fork is its own number. */
+  #forks = 0
+  /** For each setting, the number of forks when it was last set. Null before the first fork. */
+  #setAfter: Map<string, number> | null = null
 
   constructor(
     principal: Principal,
@@ -200,12 +206,15 @@ export class SessionState implements GatewaySession {
 
   /**
    * P17: this session with a private copy of its settings, for a query that continues after other statements. Only a
-   * set_config() in the query itself changes both, and only while they agree on that setting: it must not undo a later SET.
+   * set_config() in the query itself changes both, unless it would undo a later SET of this session.
    */
   fork(): SessionState {
     if (this.#parent !== null) return this
     const fork = new SessionState(this.principal, this.#node, this.#schema, this.connection)
+    this.#setAfter ??= new Map()
+    fork.#forks = ++this.#forks
     fork.#parent = this
+    fork.#parentValues = this.#values
     fork.#values = this.#values
     fork.#afterCommit = this.#afterCommit
     fork.#afterRollback = this.#afterRollback
@@ -398,8 +407,7 @@ export class SessionState implements GatewaySession {
         'use SET at the start of the transaction',
       ])
     const key = name.toLowerCase()
-    const parent = this.isInRoutine ? null : this.#parent
-    if (parent !== null && parent.#values.get(key) === this.#values.get(key)) parent.set(name, value, isLocal)
+    if (this.#parent !== null && !this.isInRoutine) this.#setInParent(this.#parent, key, value, isLocal)
     const spec = SETTINGS.get(key)
     if (spec === undefined && !isCustomSetting(key)) throw missingSetting(name)
     if (spec !== undefined && spec.read === undefined) throw new SqlFailure('FIXED_SETTING', [spec.name])
@@ -421,6 +429,16 @@ export class SessionState implements GatewaySession {
     else if (spec === undefined && !this.#afterCommit.has(key))
       this.#afterCommit = withValue(this.#afterCommit, key, '')
     this.#values = values
+    this.#setAfter?.set(key, this.#forks)
+  }
+
+  /** A later SET wins even if it has repeated the value. RESET ALL and a rollback show only in the values. */
+  #setInParent(parent: SessionState, key: string, value: string | null, isLocal: boolean): void {
+    const setAfter = parent.#setAfter?.get(key) ?? 0
+    if (setAfter >= this.#forks || parent.#values.get(key) !== this.#parentValues.get(key)) return
+    parent.set(key, value, isLocal)
+    parent.#setAfter?.set(key, setAfter)
+    this.#parentValues = withValue(this.#parentValues, key, parent.#values.get(key))
   }
 
   /** Makes the current values those that RESET returns to. */

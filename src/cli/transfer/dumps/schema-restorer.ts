@@ -146,7 +146,7 @@ export class SchemaRestorer {
     }
   }
 
-  /** Before PostgreSQL 16, a membership relies on its member's NOINHERIT. With INHERIT FALSE, the server checks that. */
+  /** Before PostgreSQL 16, a grant relies on its member's NOINHERIT. INHERIT FALSE makes the server check that. */
   #withInheritance(text: string): string {
     const [head, , member = '', options] = MEMBERSHIP.exec(text) ?? ['']
     if (!this.#mayInherit.has(member) || options?.includes('INHERIT')) return text
