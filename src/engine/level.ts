@@ -37,7 +37,8 @@
  *      roles, owners and grants; temporary tables, materialized views, partitions and deferrable unique constraints;
  *      the earlier versions of a table must fit into half of the schema
  *  18  `draw` under an idempotency key, and drawn values in stored answers; clock_timestamp() in write plans;
- *      the functions of uuid-ossp; errors of nextval() without names; the cost of DUMP for streams
+ *      the functions of uuid-ossp; errors of nextval() without names; the cost of DUMP for streams;
+ *      forwarded steps that lack the settings of earlier ones
  */
 
 /** The version of a new cluster, and of a node that reports none. */
