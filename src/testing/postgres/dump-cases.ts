@@ -22,8 +22,11 @@ const NO_SUBQUERIES = { hasRoom: () => false, anyRows: () => '', atMostOneRow: (
 const NAMES = ['i1', 'i2', 'i3', 'n1', 'n2', 't1', 'd1', 'b1', 'i1_1', 'r1', 'r2', 'w1', '"A b"', '"order"']
 
 /** The answers of these depend on the session, the time or the OIDs. */
-const UNREPEATABLE =
-  /\bpg_(?!typeof|catalog\.")|information_schema|current_|localtime|\b(now|random|(next|set|curr|last)val)\b|::oid/i
+const UNREPEATABLE = new RegExp(
+  String.raw`\bpg_(?!typeof|catalog\.")|information_schema|current_|localtime|clock_timestamp|::oid|` +
+    String.raw`\b(now|random|(next|set|curr|last)val)\b`,
+  'i',
+)
 
 /** Random views, checks, defaults and indexes, whose tables then gain and rename columns. */
 export function generatedSchema(seed: number, views: number): DumpStep[] {
