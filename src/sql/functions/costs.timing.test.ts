@@ -4,7 +4,6 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import { ENGINE_LEVEL } from '../../engine/level.ts'
 import { SeededRandom } from '../../lib/random.ts'
 import { limits } from '../../protocol/limits.ts'
 import { boundExpression, fixedStatementContext } from '../../testing/sql/expressions.ts'
@@ -15,7 +14,7 @@ import {
   type WorstCall,
   WorstCalls,
 } from '../../testing/sql/worst-calls.ts'
-import { CLASSIC, POSTGRES, type SqlEnvironment } from '../environment.ts'
+import { CLASSIC, POSTGRES, type SqlEnvironment, UUID_FUNCTIONS_LEVEL } from '../environment.ts'
 import { compile } from '../expression/compile.ts'
 import { callSteps, characterSteps } from './costs.ts'
 import type { SqlFunction } from './function.ts'
@@ -56,7 +55,7 @@ test('Q8: each value of a list is charged by what comparing it takes', () => {
 setFlagsFromString('--expose-gc')
 const collectGarbage: () => void = runInNewContext('gc')
 
-const WITH_ALL_TYPES = { ...POSTGRES, clusterVersion: ENGINE_LEVEL }
+const WITH_ALL_TYPES = { ...POSTGRES, clusterVersion: UUID_FUNCTIONS_LEVEL }
 const LENGTH = 8_000
 /** Charges are 1 to 2 times the CPU time on the reference machine. A function that forgot one is far beyond this. */
 const TOLERANCE = 5
