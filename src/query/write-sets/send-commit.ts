@@ -40,19 +40,7 @@ export function sendCommit(
   done: (outcome: 'committed' | 'empty' | StatementError) => void,
 ): void {
   const cost = limits.commandCost * content.state.writeSet.total('commitShare', false)
-  inTurn(host, caller, cost, (endTurn) => {
-    const { actor, options, control, environment, session } = caller
-    sendNow(
-      host,
-      { actor, options, control, environment, session, onQueued: endTurn },
-      content,
-      stored,
-      (outcome) => {
-        endTurn()
-        done(outcome)
-      },
-    )
-  })
+  inTurn(host, caller, cost, (own, end) => sendNow(host, own, content, stored, end), done)
 }
 
 function sendNow(

@@ -11,14 +11,14 @@ import type { Clock } from '../../lib/clock.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QueryHost } from '../host.ts'
-import type { LockCaller } from '../locks/holder.ts'
+import type { HolderCaller } from '../session/session-holder.ts'
 
 /** After a write that had the log to itself, the next waits for this share of its time, so that others get in first. */
 const PAUSE_SHARE = 0.2
 const COST_PER_MS = 1_000_000
 
 /** Must be called once the write is answered or waits for a lock. Further calls do nothing. */
-export type EndTurn = () => void
+type EndTurn = () => void
 
 interface WaitingWrite {
   readonly cost: number
@@ -30,15 +30,18 @@ const byHost = new WeakMap<QueryHost, WriteTurns>()
 
 /**
  * Calls `send` when a write of this estimated cost may go to the log. If the statement is canceled or times out before
- * that, `send` is called at once, and finds the reason in `control.failure`.
+ * that, `send` is called at once, and finds the reason in `control.failure`. The caller and the callback that `send`
+ * gets end the turn.
  */
-export function inTurn(
+export function inTurn<Outcome>(
   host: QueryHost,
-  { options, control }: LockCaller,
+  caller: HolderCaller,
   cost: number,
-  send: (end: EndTurn) => void,
+  send: (caller: HolderCaller, done: (outcome: Outcome) => void) => void,
+  done: (outcome: Outcome) => void,
 ): void {
-  if (cost <= limits.sqlCheapWriteCost || control.failure !== null) return send(NO_TURN)
+  const { actor, options, control, environment, session } = caller
+  if (cost <= limits.sqlCheapWriteCost || control.failure !== null) return send(caller, done)
   const { clock } = host
   const turns = byHost.get(host) ?? new WriteTurns(clock)
   byHost.set(host, turns)
@@ -49,7 +52,10 @@ export function inTurn(
   const start = (end: EndTurn): void => {
     timer?.cancel()
     control.onCancel = null
-    send(end)
+    send({ actor, options, control, environment, session, onQueued: end }, (outcome) => {
+      end()
+      done(outcome)
+    })
   }
   const write = { cost, start }
   control.onCancel = () => {

@@ -21,8 +21,8 @@ import type { QueryHost } from '../host.ts'
 import { mayLeaveApply } from '../routing/expensive-writes.ts'
 import type { StepOutcome } from '../runtime/outcome.ts'
 import { refusalOf } from '../runtime/write-errors.ts'
-import { sendWrite } from '../session/session-holder.ts'
-import { type EndTurn, inTurn } from '../write-sets/write-turns.ts'
+import { type HolderCaller, sendWrite } from '../session/session-holder.ts'
+import { inTurn } from '../write-sets/write-turns.ts'
 import { estimateCost, isKnownToBeCheap, noteCost } from './cost-estimate.ts'
 
 const NOT_KEPT = errorCodeReply('REPLY_NOT_KEPT')
@@ -77,18 +77,13 @@ export function sendWritePlans(
   batch: WritePlanBatch,
   done: (outcome: WritePlansOutcome) => void,
 ): void {
-  if (batch.plans.every(isKnownToBeCheap)) return send(host, call, batch, null, done)
+  if (batch.plans.every(isKnownToBeCheap)) return send(host, call, batch, call, done)
   estimateCost(host, call, batch, ({ cost, prefersQuery }) => {
     if (prefersQuery && batch.mayBecomeQuery && mayLeaveApply(call, batch.plans.length)) {
       call.control.expensiveWrite = 'query'
       return done({ kind: 'plan' })
     }
-    inTurn(host, call, cost, (endTurn) =>
-      send(host, call, batch, endTurn, (outcome) => {
-        endTurn()
-        done(outcome)
-      }),
-    )
+    inTurn(host, call, cost, (caller, end) => send(host, call, batch, caller, end), done)
   })
 }
 
@@ -96,7 +91,7 @@ function send(
   host: QueryHost,
   call: StatementCall,
   batch: WritePlanBatch,
-  onQueued: EndTurn | null,
+  caller: HolderCaller,
   done: (outcome: WritePlansOutcome) => void,
 ): void {
   const { group } = host
@@ -133,7 +128,6 @@ function send(
     args,
   }
   control.isWriting = true
-  const caller = onQueued === null ? call : { actor, options, control, environment, session, onQueued }
   sendWrite(host, caller, once === null ? command : onceCommand(once.idempotency, command), (result) => {
     if ('kind' in result) return done({ kind: 'error', error: result, statement: 0 })
     const { error, reply } = result
