@@ -24,7 +24,7 @@ import {
   waitsForWrite,
 } from './clients/pending.ts'
 import { isNoRepeat, refusalForSpace } from './guards/refused-growth.ts'
-import type { RemovalGuard } from './members/removal-guard.ts'
+import { REMOVED, type RemovalGuard } from './members/removal-guard.ts'
 import type { Replica } from './replica.ts'
 import type { GroupOptions, MetaReplica } from './replica-options.ts'
 import { CatalogHold } from './shards/catalog-hold.ts'
@@ -38,6 +38,7 @@ export class Dispatcher {
   /** Null in the meta group. */
   readonly hold: CatalogHold | null
   readonly #deliveries: DeliveryWait | null
+  readonly #removal: RemovalGuard
   readonly #supervisor: Supervisor
   readonly #replica: Replica
   readonly #options: Pick<GroupOptions, 'group' | 'clock' | 'engine' | 'engineLevelMax'>
@@ -51,6 +52,7 @@ export class Dispatcher {
     this.hold =
       meta === null ? null : new CatalogHold(meta.sharding, options.engine.sharding, removal, options.clock)
     this.#deliveries = meta === null ? null : new DeliveryWait(meta.sharding, options.engine, options.clock)
+    this.#removal = removal
     this.#supervisor = supervisor
     this.#replica = supervisor.replica
     this.#options = options
@@ -157,6 +159,8 @@ export class Dispatcher {
   }
 
   #readStale(read: PendingRead, minRevision: number): void {
+    // M27: the node will never learn of another write or revocation. In the meta group, other commands need a quorum.
+    if (this.#removal.isRemoved) return refuseRead(read, 'NOT_READY', REMOVED)
     const { clients } = this.#replica
     const { engine } = this.#options
     if (engine.revision >= minRevision) return clients.runner.serveStale(read)

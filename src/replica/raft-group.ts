@@ -137,7 +137,7 @@ export class RaftGroup implements Group {
       clock,
       readMeta: (done) =>
         this.readBarrier(this.ownReadOptions('linearizable'), (error) => done(error === null)),
-      hasAppliedRemoval: () => this.cluster.isRemoved === true,
+      hasAppliedRemoval: () => this.replica?.configuration.removed.includes(this.self.peerId) === true,
       hearsMetaQuorum: () => this.replica?.reachability.isHeard() === true,
       onRefused: () =>
         logger.warn(

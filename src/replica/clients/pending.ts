@@ -169,8 +169,8 @@ export function answerRead(read: PendingRead, reply: Buffer, error: ErrorCode | 
   done({ reply, error })
 }
 
-export function refuseRead(read: PendingRead, error: ErrorCode): void {
-  answerRead(read, errorCodeReply(error), error)
+export function refuseRead(read: PendingRead, error: ErrorCode, detail?: string): void {
+  answerRead(read, errorCodeReply(error, detail), error)
 }
 
 /** True if the read's deadline is past, its client is gone, or there is no majority (R15). */

@@ -4,6 +4,7 @@ import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
 import type { Machine } from '../../testing/node-sim/machine.ts'
 import { PlacedCluster } from '../../testing/node-sim/placed-cluster.ts'
+import { SmallCluster } from '../../testing/node-sim/small-cluster.ts'
 import { RaftGroup } from '../raft-group.ts'
 
 const REMOVED = /^-LOADING .*this node was removed from the cluster/
@@ -93,4 +94,29 @@ test('M27: a member serves again after a false refusal, and after a restart with
   for (const machine of cluster.machines) machine.kill()
   start(b1, c1)
   assert.match(inShard(b1, 'set', 'b', 'new'), /^\+OK/)
+})
+
+test('M27: a removed node refuses stale reads of the meta group, also without shards', () => {
+  const nodes = new SmallCluster({ names: ['a1', 'b1', 'c1', 'd1', 'e1'] })
+  const { leader } = nodes
+  const [running, restarted] = nodes.machines.filter((machine) => machine !== leader)
+  const read = (machine: Machine): string => nodes.run(machine, ['get', 'k'], { consistency: 'stale' })
+  nodes.run(leader, ['set', 'k', 'old'])
+  nodes.pass(500)
+  for (const machine of [running, restarted]) assert.match(read(machine), /old/)
+
+  restarted.kill()
+  for (const machine of [restarted, running]) {
+    nodes.pass(4_000)
+    machine.removing = true
+    const request = { kind: 'removeNode', name: machine.name, force: true } as const
+    const errors: (string | null)[] = []
+    leader.ask(request, (error) => errors.push(error))
+    nodes.until('the removal', () => errors.length > 0)
+    assert.deepEqual(errors, [null])
+  }
+  restarted.start()
+  nodes.pass(4_000)
+  for (const machine of [running, restarted]) assert.match(read(machine), REMOVED)
+  assert.match(read(leader), /old/)
 })

@@ -39,7 +39,6 @@ export class RemovalGuard {
   /** Counts the reasons for doubt. Only a read that began after the last one can confirm the membership. */
   #doubts = 0
   #isReading = false
-  #hasAppliedRemoval = false
   #tickedMs: number
 
   constructor(options: RemovalGuardOptions) {
@@ -53,7 +52,7 @@ export class RemovalGuard {
   }
 
   get isRemoved(): boolean {
-    return this.isRefused || this.#hasAppliedRemoval
+    return this.isRefused || this.#options.hasAppliedRemoval()
   }
 
   /** After a pause, a client's command can come before the next tick. */
@@ -71,7 +70,6 @@ export class RemovalGuard {
 
   tick(nowMs: number): void {
     this.#time.tick(nowMs)
-    this.#hasAppliedRemoval = this.#options.hasAppliedRemoval()
     if (nowMs - this.#tickedMs >= PAUSE_MS && !this.isRefused) {
       this.#state = 'unconfirmed'
       this.#doubtMs = this.#time.at(nowMs)
