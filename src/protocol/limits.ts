@@ -201,7 +201,7 @@ export const limits = {
   sqlKeyBytes: 4 * KiB,
   /** Characters in the names and values of the settings of one SQL session. */
   sqlSettingsLength: 64 * KiB,
-  /** The same for the stored settings of one database, or of one role in all databases. */
+  /** The same for the stored settings of one database, of one role in all databases, or of `ALTER ROLE ALL`. */
   sqlStoredSettingsLength: 16 * KiB,
   /** Open transactions of the PostgreSQL connections of a node. An account with the role `user` gets a tenth. */
   sqlOpenTransactions: 5_000,

@@ -177,3 +177,6 @@ export const WRITE_CLOCK_LEVEL = 18
 
 /** The cluster version that added the functions of uuid-ossp other than uuid_generate_v4(). */
 export const UUID_FUNCTIONS_LEVEL = 18
+
+/** The cluster version that adds the settings of ALTER ROLE ALL (F27). */
+export const CLUSTER_SETTINGS_LEVEL = 18

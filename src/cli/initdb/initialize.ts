@@ -34,7 +34,7 @@ import {
 } from '../../server/postgres-volume.ts'
 import { DEFAULT_DATABASE } from '../../sql/environment.ts'
 import { alwaysQuoted, quoteLiteral } from '../../sql/functions/quotes.ts'
-import { inTimeZone, readClusterDefaults, storeTimeZone } from './cluster-defaults.ts'
+import { storeClusterDefaults } from './cluster-defaults.ts'
 import { InitSession } from './init-session.ts'
 import { listScripts, type OpenInitSession, runScript } from './sql-script.ts'
 
@@ -123,10 +123,12 @@ export class Initializer implements NodeInitializer {
       await fail(`${progress.node} stopped while it ran ${progress.running}`)
     if (isDiscardable) await allowDiscarding(this.#config.data)
     await record({})
-    // This can be repeated, so its failure is not recorded.
-    if (finished.length === 0) await this.#createAccountAndDatabase(cluster.connect)
-    const zone = await readClusterDefaults(this.#image, cluster.connect, logger)
-    const connect = inTimeZone(cluster.connect, zone)
+    const { connect } = cluster
+    // These steps can be repeated, so their failure is not recorded.
+    if (finished.length === 0) {
+      await this.#createAccountAndDatabase(connect)
+      await storeClusterDefaults(this.#image, connect, logger)
+    }
     for (const name of (this.#scripts ?? []).filter((one) => !finished.includes(one))) {
       const file = join(this.#image.initDirectory, name)
       await record({ running: file })
@@ -135,7 +137,6 @@ export class Initializer implements NodeInitializer {
       finished.push(name)
       await record({})
     }
-    await storeTimeZone(cluster.connect, zone, logger)
   }
 
   async #createAccountAndDatabase(connect: OpenInitSession): Promise<void> {

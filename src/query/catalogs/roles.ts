@@ -14,7 +14,7 @@ import {
 } from '../../engine/accounts/account.ts'
 import { roleName } from '../../sql/privileges/role-names.ts'
 import { roleByOid } from '../../sql/privileges/role-privileges.ts'
-import { liveSettings, settingsIn } from '../../sql/privileges/stored-settings.ts'
+import { clusterSettingsOf, liveSettings, settingsIn } from '../../sql/privileges/stored-settings.ts'
 import { ROOT_AUTHOR, type RoutineSetting } from '../../sql/schema/objects.ts'
 import { allows, isAdministrator, sharesDatabase } from '../privileges/holders.ts'
 import type { StoredSystemTable, SystemRow } from '../system/system-row.ts'
@@ -92,6 +92,9 @@ function configOf(settings: readonly RoutineSetting[]): string[] | null {
 }
 
 export function* storedSettingRows({ reader: { definitions, actor } }: CatalogObjects): Generator<SystemRow> {
+  // Every session starts with these, so they are no secret.
+  const ofCluster = configOf(clusterSettingsOf(definitions))
+  if (ofCluster !== null) yield { setdatabase: 0, setrole: 0, setconfig: ofCluster }
   for (const object of definitions.objects) {
     if (object.kind === 'database' && object.settings?.length && sharesDatabase(actor, object.name))
       yield { setdatabase: object.oid, setrole: 0, setconfig: configOf(object.settings) }

@@ -87,10 +87,14 @@ export class ConnectionState {
   #memory: QueryMemory | null = null
   readonly #lengths = { settings: 0, functions: 0 }
 
-  /** Throws SqlFailure if a setting is invalid. */
+  /**
+   * Throws SqlFailure if a setting is invalid. Over HTTP, the settings of the cluster do not apply, so that a
+   * statement means the same inside and outside an interactive transaction.
+   */
   constructor(
     { host, services, describer, unnamed, prepared, open, hub }: ConnectionDeps,
     client: SqlConnectionOptions,
+    protocol: 'postgres' | 'http',
   ) {
     this.host = host
     this.services = services
@@ -111,7 +115,7 @@ export class ConnectionState {
       channels: () => [...this.listener.channels],
       cursors: () => this.block.portals.named,
     })
-    applyStoredSettings(session, host.hosts.tables.definitions, client.database)
+    applyStoredSettings(session, host.hosts.tables.definitions, client.database, protocol === 'postgres')
     for (const [name, value] of client.settings) session.set(name, value, false)
     session.keepAsDefaults()
     this.session = session

@@ -38,7 +38,7 @@ export class ConnectionSession implements SqlConnection {
 
   /** Throws SqlFailure if a setting is invalid. */
   constructor(deps: ConnectionDeps, client: SqlConnectionOptions) {
-    this.#state = new ConnectionState(deps, client)
+    this.#state = new ConnectionState(deps, client, 'postgres')
     this.textSettings = textSettingsOf(this.#state)
     this.portals = this.#state.block.portals
   }

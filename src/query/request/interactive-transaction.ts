@@ -96,19 +96,23 @@ export class InteractiveTransaction {
           ? this.#terminate('due to administrator command')
           : this.#running?.control.cancel(new SqlFailure('CANCELED')),
     })
-    this.#state = new ConnectionState(deps, {
-      session: this.#session,
-      principal,
-      database: database ?? DEFAULT_DATABASE,
-      settings: new Map(),
-      address,
-      isRootOpen,
-      isSecure,
-      processId: this.#key.processId,
-      terminate: (reason) => this.#terminate(reason),
-      onLockWait: NOTHING,
-      onNotification: NOTHING,
-    })
+    this.#state = new ConnectionState(
+      deps,
+      {
+        session: this.#session,
+        principal,
+        database: database ?? DEFAULT_DATABASE,
+        settings: new Map(),
+        address,
+        isRootOpen,
+        isSecure,
+        processId: this.#key.processId,
+        terminate: (reason) => this.#terminate(reason),
+        onLockWait: NOTHING,
+        onNotification: NOTHING,
+      },
+      'http',
+    )
   }
 
   get isBusy(): boolean {

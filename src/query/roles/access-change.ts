@@ -17,7 +17,7 @@ import {
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
 import { DEFAULT_NAMESPACE } from '../../sql/schema/namespace-names.ts'
-import type { SchemaObject } from '../../sql/schema/objects.ts'
+import type { RoutineSetting, SchemaObject } from '../../sql/schema/objects.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import type { SchemaChange } from '../../sql/schema/schema-change.ts'
 import type { StatementCall } from '../call.ts'
@@ -62,7 +62,7 @@ export class AccessChange {
   set(target: OwnedObject, access: Access): void {
     const { definitions } = this.#call
     if (target === DEFAULT_DATABASE) {
-      const holder = this.#namespace(must(definitions.namespace(DEFAULT_NAMESPACE), 'default namespace'))
+      const holder = this.#defaultNamespace()
       this.#namespaces.set(holder.name, {
         ...holder,
         databaseAccess: { ...holder.databaseAccess, ...access },
@@ -75,6 +75,14 @@ export class AccessChange {
       const namespace = this.#namespace(target)
       this.#namespaces.set(namespace.name, { ...namespace, access: { ...namespace.access, ...access } })
     }
+  }
+
+  setClusterSettings(settings: readonly RoutineSetting[]): void {
+    const { clusterSettings: _, ...holder } = this.#defaultNamespace()
+    this.#namespaces.set(
+      holder.name,
+      settings.length === 0 ? holder : { ...holder, clusterSettings: settings },
+    )
   }
 
   /** The caller must have authorized it. `first` takes precedence over the changes of the same objects. */
@@ -125,6 +133,10 @@ export class AccessChange {
     const overQuota = grows ? changeQuotaFailure(call.actor, call.definitions, change) : null
     if (overQuota !== null) throw overQuota
     changeSchema(host, call, { ...change, isAuthorized: true }, done, () => done(outcome))
+  }
+
+  #defaultNamespace(): NamespaceDefinition {
+    return this.#namespace(must(this.#call.definitions.namespace(DEFAULT_NAMESPACE), 'default namespace'))
   }
 
   #namespace(known: NamespaceDefinition): NamespaceDefinition {

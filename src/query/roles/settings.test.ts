@@ -1,8 +1,10 @@
 /** The settings that connections start with. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { CLUSTER_SETTINGS_LEVEL } from '../../sql/environment.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { RoleNode } from '../../testing/queries/role-node.ts'
+import { SqlNode } from '../../testing/queries/sql-node.ts'
 
 async function withShop(): Promise<RoleNode> {
   return new RoleNode().run(
@@ -72,6 +74,7 @@ test('F27: a role changes only its own settings, and only to what a session can 
   await roles.run(
     'app@shop',
     "CREATE PROCEDURE p() LANGUAGE plpgsql AS 'BEGIN ALTER ROLE other SET app.x = 1; END'",
+    "CREATE PROCEDURE everyone() LANGUAGE plpgsql AS 'BEGIN ALTER ROLE ALL SET app.x = 1; END'",
   )
   for (const [who, text, state] of [
     ['other', 'ALTER ROLE app SET app.x = 1', '42501'],
@@ -84,7 +87,14 @@ test('F27: a role changes only its own settings, and only to what a session can 
     ['root', "ALTER ROLE app SET timezone = 'Nowhere'", '22023'],
     ['root', 'ALTER ROLE app SET role = other', '0A000'],
     ['root', 'ALTER ROLE app SET log_min_duration_statement = 1', '0A000'],
-    ['root', 'ALTER ROLE ALL SET app.x = 1', '0A000'],
+    ['app', 'ALTER ROLE ALL SET app.x = 1', '42501'],
+    ['app', 'ALTER ROLE ALL RESET ALL', '42501'],
+    ['other', 'ALTER ROLE ALL IN DATABASE shop SET app.x = 1', '42501'],
+    ['root@shop', 'CALL everyone()', '42501'],
+    ['root', 'ALTER ROLE "all" SET app.x = 1', '42704'],
+    ['root', 'ALTER ROLE ALL LOGIN', '42601'],
+    ['root', "ALTER ROLE ALL SET timezone = 'Nowhere'", '22023'],
+    ['root', 'ALTER ROLE ALL SET role = other', '0A000'],
     ['root', 'ALTER DATABASE postgres SET app.x = 1', '0A000'],
   ] as const)
     assert.match(await roles.ask(who, text), new RegExp(`^ERROR ${state}`), `${who}: ${text}`)
@@ -101,5 +111,50 @@ test('F27: the stored settings of a database and a role leave room for those of 
   assert.equal(await set('ROLE app', 'app.b', 16_000), 'ALTER ROLE')
   for (const target of ['DATABASE shop', 'ROLE app', 'ROLE app IN DATABASE shop'])
     assert.match(await set(target, 'app.c', 400), refusal)
+  await roles.run('root', `ALTER ROLE ALL SET app.e = '${'x'.repeat(16_000)}'`)
+  assert.match(await roles.ask('root', `ALTER ROLE ALL SET app.f = '${'x'.repeat(400)}'`), refusal)
   assert.equal(await onNewConnection(roles, 'shop', 'SHOW app.d', { 'app.d': 'own' }), 'own')
+})
+
+test('F27: the settings of all roles apply in every database, with the lowest precedence', async () => {
+  const roles = await withShop()
+  await roles.run('root', "ALTER ROLE ALL SET timezone = 'Asia/Tokyo'", 'ALTER USER ALL SET app.x = 1')
+  await roles.run('root', 'CREATE DATABASE later OWNER app')
+  const zone = 'SET timezone = UTC; RESET ALL; SHOW timezone'
+  for (const database of ['kvorum', 'shop', 'later'])
+    assert.equal(await onNewConnection(roles, database, zone), 'Asia/Tokyo')
+  assert.equal(await roles.ask('root@postgres', zone), 'Asia/Tokyo')
+  assert.equal(await roles.ask('other', 'TABLE pg_db_role_setting'), '0|0|{TimeZone=Asia/Tokyo,app.x=1}')
+  assert.equal(
+    await roles.ask('app', "ALTER ROLE ALL IN DATABASE shop SET timezone = 'Europe/Oslo'"),
+    'ALTER ROLE',
+  )
+  assert.equal(await onNewConnection(roles, 'shop', zone), 'Europe/Oslo')
+  assert.equal(await roles.ask('root', 'ALTER ROLE ALL RESET timezone'), 'ALTER ROLE')
+  assert.equal(await onNewConnection(roles, 'later', zone), 'UTC')
+  await roles.run('root', 'ALTER ROLE ALL RESET ALL')
+  assert.equal(await roles.ask('root', 'SELECT setconfig FROM pg_db_role_setting'), '{TimeZone=Europe/Oslo}')
+})
+
+test('F27: the settings of all roles neither end nor multiply with the schema public', async () => {
+  const roles = await new RoleNode().run(
+    'root',
+    'ALTER ROLE ALL SET app.x = 1',
+    'CREATE DATABASE copy TEMPLATE kvorum',
+    'ALTER SCHEMA public RENAME TO old',
+    'CREATE SCHEMA public',
+    'DROP SCHEMA public CASCADE',
+  )
+  assert.equal(await roles.ask('root@copy', 'SHOW app.x'), '1')
+  const { namespaces } = roles.node.executor.engine.tables.definitions
+  assert.deepEqual(
+    namespaces.flatMap((one) => (one.clusterSettings ? one.name : [])),
+    ['default'],
+  )
+})
+
+test('F27: the settings of all roles wait for their cluster version', async () => {
+  const session = new LocalSession(new SqlNode({ engineLevel: CLUSTER_SETTINGS_LEVEL - 1 }))
+  const answer = await session.query('ALTER ROLE ALL SET app.x = 1')
+  assert.match('error' in answer ? (answer.error.M ?? '') : '', /runs an older version/)
 })

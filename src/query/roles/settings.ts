@@ -2,12 +2,12 @@
 
 import { actorOf } from '../../api/actor.ts'
 import { limits } from '../../protocol/limits.ts'
-import { DEFAULT_DATABASE } from '../../sql/environment.ts'
+import { CLUSTER_SETTINGS_LEVEL, DEFAULT_DATABASE } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Name } from '../../sql/parser/query-syntax.ts'
 import type { SettingClause } from '../../sql/parser/routine-syntax.ts'
 import { OWNERSHIP, roleByOid } from '../../sql/privileges/role-privileges.ts'
-import { liveSettings, settingsIn } from '../../sql/privileges/stored-settings.ts'
+import { clusterSettingsOf, liveSettings, settingsIn } from '../../sql/privileges/stored-settings.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import { databaseOid } from '../../sql/schema/namespace-names.ts'
 import type { DatabaseDefinition, RoleDefinition, RoutineSetting } from '../../sql/schema/objects.ts'
@@ -15,6 +15,7 @@ import { checkRank } from '../accounts/users.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
 import { accountRoleOid, isAdministrator } from '../privileges/holders.ts'
 import { routineSettings } from '../routines/routine-ddl.ts'
+import { refusedWith } from '../runtime/outcome.ts'
 import type { SessionState } from '../session/session-state.ts'
 import { lengthOfSettings } from '../session/setting-map.ts'
 import { LOG_MIN_DURATION } from '../session/setting-table.ts'
@@ -26,16 +27,19 @@ import { RESERVED_ROLES, roleText, withRoles } from './role-lookup.ts'
 /** Whether a session may set these depends on its account, or they last for only one transaction. */
 const NOT_STORED = new RegExp(`^(?:role|session_authorization|transaction_\\w+|${LOG_MIN_DURATION})$`, 'i')
 
-export const setDefault: RunnerOf<'set default'> = (host, call, { role, database, setting }, done) => {
+export const setDefault: RunnerOf<'set default'> = (host, call, statement, done) => {
+  const { role, database, setting } = statement
   const { actor, definitions, options } = call
   const propose = (changed: RoleDefinition | DatabaseDefinition): void => {
-    checkLength(changed)
+    checkLength(`${changed.kind} '${changed.name}'`, changed.settings ?? [])
     const change = new AccessChange(call)
     change.put(changed)
     change.propose(host, `The settings of ${changed.kind} '${changed.name}' have changed`, undefined, done)
   }
   if (role === null)
-    return withRoles(host, call, [], done, () => propose(changedDatabase(call, database as Name, setting)))
+    return database === null
+      ? setClusterDefault(host, call, statement, done)
+      : withRoles(host, call, [], done, () => propose(changedDatabase(call, database, setting)))
   const name = roleText(call, role)
   const denial = new SqlFailure('ADMIN_ONLY', ['the settings of another role'], role.at)
   if (!isAdministrator(actor.role) && name !== actorOf(options.principal)?.user) throw denial
@@ -61,11 +65,23 @@ export const setDefault: RunnerOf<'set default'> = (host, call, { role, database
   })
 }
 
-/** The settings of a database and a role must leave room for the client's own, or nobody could connect. */
-function checkLength({ kind, name, settings = [] }: RoleDefinition | DatabaseDefinition): void {
+const setClusterDefault: RunnerOf<'set default'> = (host, call, { setting }, done) => {
+  if (!isAdministrator(call.actor.role)) throw new SqlFailure('ADMIN_ONLY', ['the settings of all roles'])
+  if (call.environment.clusterVersion < CLUSTER_SETTINGS_LEVEL) return done(refusedWith('UPGRADING'))
+  withRoles(host, call, [], done, () => {
+    const settings = changedSettings(call, clusterSettingsOf(call.definitions), setting)
+    checkLength('all roles', settings)
+    const change = new AccessChange(call)
+    change.setClusterSettings(settings)
+    change.propose(host, 'The settings of all roles have changed', undefined, done)
+  })
+}
+
+/** Stored settings must leave room for the client's own, or nobody could connect. */
+function checkLength(holder: string, settings: readonly RoutineSetting[]): void {
   const limit = limits.sqlStoredSettingsLength
   if (lengthOfSettings(settings.map((one) => [one.name, one.value])) <= limit) return
-  const what = `characters in the stored settings of ${kind} '${name}'`
+  const what = `characters in the stored settings of ${holder}`
   throw new SqlFailure('SCHEMA_LIMIT', [what, `${limit}`, 'sqlStoredSettingsLength'])
 }
 
@@ -76,7 +92,7 @@ function changedDatabase(call: StatementCall, written: Name, setting: SettingCla
   if (name === DEFAULT_DATABASE)
     throw new SqlFailure(
       'NOT_SUPPORTED',
-      ['a setting of the default database', 'use ALTER ROLE … SET'],
+      ['a setting of the default database', 'use ALTER ROLE … SET, or ALTER ROLE ALL SET'],
       written.at,
     )
   const old = call.definitions.database(name) as DatabaseDefinition
@@ -94,10 +110,16 @@ function changedSettings(
 }
 
 /** As in PostgreSQL, a stored setting that cannot be applied must not prevent the login that could remove it. */
-export function applyStoredSettings(session: SessionState, definitions: Definitions, database: string): void {
+export function applyStoredSettings(
+  session: SessionState,
+  definitions: Definitions,
+  database: string,
+  hasClusterSettings: boolean,
+): void {
   const account = actorOf(session.principal)
   const role = account && roleByOid(definitions, accountRoleOid(account, definitions))
   const settings = [
+    ...(hasClusterSettings ? clusterSettingsOf(definitions) : []),
     ...(definitions.database(database)?.settings ?? []),
     ...settingsIn(role, 0),
     ...settingsIn(role, databaseOid(definitions, database)),

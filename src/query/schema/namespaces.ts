@@ -131,7 +131,7 @@ export const renameNamespace: RunnerOf<'alter schema'> = (host, call, { name, to
   const busy = members.filter(isTable).find(isBeingChanged)
   if (busy !== undefined) return waitForTable(host, call, busy, done)
   // `default` stays, and keeps its OID.
-  const { oid, isDropped: _, databaseAccess: _databaseAccess, ...properties } = known
+  const { oid, isDropped: _, databaseAccess: _access, clusterSettings: _settings, ...properties } = known
   const made = creation(
     call,
     to.text,

@@ -112,7 +112,14 @@ export class DatabaseTemplate {
       return { ...(renumbered(definition, newOid) as T), namespace: moved(definition.namespace) }
     }
     const namespaces = this.#namespaces.map(
-      ({ oid = 0, isDropped: _, databaseAccess: _access, options, ...rest }): NamespaceDefinition => {
+      ({
+        oid = 0,
+        isDropped: _,
+        databaseAccess: _access,
+        clusterSettings: _settings,
+        options,
+        ...rest
+      }): NamespaceDefinition => {
         const { [PUBLIC_ALIAS]: _alias, ...kept } = options
         const own = { name: moved(rest.name), oid: this.oidInCopy(oid, firstOid), revision: 1, createdMs: 0 }
         return { ...rest, ...own, dialect: 'postgres', options: kept }

@@ -63,7 +63,9 @@ export type RoleStatementSyntax = Positioned &
     /** ALTER ROLE and ALTER DATABASE with SET or RESET. It names a role, a database or both. */
     | {
         readonly kind: 'set default'
+        /** Null for ALTER DATABASE and ALTER ROLE ALL. */
         readonly role: RoleName | null
+        readonly isRoleAll?: true
         readonly database: Name | null
         readonly setting: SettingClause
       }

@@ -3,8 +3,10 @@
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { parseValue } from './options.ts'
+import type { Name } from './query-syntax.ts'
 import type { RoleName, RoleOptions } from './role-syntax.ts'
 import { parseSetting } from './routine-statements.ts'
+import type { SettingClause } from './routine-syntax.ts'
 import type { StatementSyntax } from './syntax.ts'
 import type { TokenReader } from './token-reader.ts'
 
@@ -57,14 +59,12 @@ export function parseRoleStatement(reader: TokenReader): StatementSyntax | null 
   reader.moveTo(at + 2)
   if (word === 'drop')
     return { kind: 'drop role', ifExists: reader.takeAll('if exists'), names: parseRoleNames(reader), at }
-  if (word === 'alter' && reader.is('all')) reader.unsupported('ALTER ROLE ALL', 'use ALTER DATABASE … SET')
+  if (word === 'alter' && reader.take('all'))
+    return { kind: 'set default', role: null, isRoleAll: true, ...parseRoleSetting(reader), at }
   const name = parseRoleName(reader)
   if (word === 'alter' && reader.is('rename')) reader.unsupported('ALTER ROLE … RENAME')
-  if (word === 'alter' && ['set', 'reset', 'in'].includes(reader.word)) {
-    const database = reader.takeAll('in database') ? reader.namespace() : null
-    if (!reader.is('reset') && !reader.is('set')) reader.expect('set')
-    return { kind: 'set default', role: name, database, setting: parseSetting(reader), at }
-  }
+  if (word === 'alter' && ['set', 'reset', 'in'].includes(reader.word))
+    return { kind: 'set default', role: name, ...parseRoleSetting(reader), at }
   reader.take('with')
   const options = parseRoleOptions(reader, word === 'create')
   const { password, ...others } = options
@@ -82,6 +82,12 @@ export function parseRoleStatement(reader: TokenReader): StatementSyntax | null 
   const canLogIn = options.canLogIn ?? isUser
   if (!canLogIn && !password) return { kind: 'create role', name, options, at }
   return { kind: 'create login', name, options: { ...options, canLogIn }, isUser, at }
+}
+
+function parseRoleSetting(reader: TokenReader): { database: Name | null; setting: SettingClause } {
+  const database = reader.takeAll('in database') ? reader.namespace() : null
+  if (!reader.is('reset') && !reader.is('set')) reader.expect('set')
+  return { database, setting: parseSetting(reader) }
 }
 
 /** It looks past CREATE USER name. ROLE and EMAIL make the statement one about an account alone. */

@@ -2,7 +2,8 @@
 
 import { DEFAULT_DATABASE } from '../environment.ts'
 import type { Definitions } from '../schema/definition.ts'
-import type { RoleDefinition, RoleSetting } from '../schema/objects.ts'
+import { DEFAULT_NAMESPACE } from '../schema/namespace-names.ts'
+import type { RoleDefinition, RoleSetting, RoutineSetting } from '../schema/objects.ts'
 import { DEFAULT_DATABASE_OID } from '../schema/oids.ts'
 
 /** Undefined if it was dropped. */
@@ -23,4 +24,9 @@ export function liveSettings(
 /** `database` is an OID, or 0 for those that hold in all databases. */
 export function settingsIn(role: RoleDefinition | null, database: number): readonly RoleSetting[] {
   return role?.settings?.filter((setting) => setting.database === database) ?? []
+}
+
+/** The settings of ALTER ROLE ALL, which hold for every role in every database. */
+export function clusterSettingsOf(definitions: Definitions): readonly RoutineSetting[] {
+  return definitions.namespace(DEFAULT_NAMESPACE)?.clusterSettings ?? []
 }

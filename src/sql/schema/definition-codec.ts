@@ -56,6 +56,7 @@ import {
   U32,
   writeFields,
 } from './field-codec.ts'
+import type { RoutineSetting } from './objects.ts'
 import { PARTITION_LINK, PARTITIONING } from './partition-codec.ts'
 import { CONDITION, ROW_SECURITY } from './policy-codec.ts'
 
@@ -112,11 +113,14 @@ export const GRANT = recordOf<Grant>({
   options: [4, U32],
 })
 export const ACCESS = recordOf<Access>({ owner: [1, U32], grants: [2, listOf(GRANT)] })
+export const SETTING = { name: [1, STRING], value: [2, STRING] } as const
+export const SETTINGS = listOf(recordOf<RoutineSetting>(SETTING))
 const NAMESPACE_FIELDS: TaggedFields<NamespaceDefinition> = {
   ...NUMBERED,
   isDropped: [8, BOOLEAN],
   access: [9, ACCESS],
   databaseAccess: [10, ACCESS],
+  clusterSettings: [11, SETTINGS],
 }
 const FOREIGN_KEY = recordOf<ForeignKeyDefinition>({
   ...NUMBERED,

@@ -29,6 +29,7 @@ import type {
   DatabaseDefinition,
   RoleDefinition,
   RoutineDefinition,
+  RoutineSetting,
   SchemaObject,
   TopicDefinition,
 } from './objects.ts'
@@ -62,6 +63,8 @@ export interface NamespaceDefinition extends Numbered {
   readonly access?: Access
   /** For `default`: that of the default database, which has no definition. */
   readonly databaseAccess?: Access
+  /** For `default`, from cluster version 18 on: the settings of ALTER ROLE ALL. */
+  readonly clusterSettings?: readonly RoutineSetting[]
 }
 
 export interface ColumnDefinition extends Described {

@@ -4,7 +4,7 @@ import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import { unpooledCopy } from '../../lib/bytes.ts'
 import { ACCESS_KINDS, type DefaultPrivileges, type RoleMembership } from './access.ts'
-import { ACCESS, GRANT, STORED } from './definition-codec.ts'
+import { ACCESS, GRANT, SETTING, SETTINGS, STORED } from './definition-codec.ts'
 import {
   BIGINT,
   BOOLEAN,
@@ -31,7 +31,6 @@ import {
   ROUTINE_LANGUAGES,
   type RoleSetting,
   type RoutineParameter,
-  type RoutineSetting,
   type SchemaObject,
   TOPIC_OPERATIONS,
   type TopicSource,
@@ -105,12 +104,10 @@ const DOUBLE: FieldCodec<number> = {
   read: (from) => Number(from.shortText()),
 }
 
-const SETTING = { name: [1, STRING], value: [2, STRING] } as const
-
 const CODECS: { readonly [K in Kind]: FieldCodec<Fields<K>> } = {
   database: recordOf<Fields<'database'>>({
     ...COMMON,
-    settings: [16, listOf(recordOf<RoutineSetting>(SETTING))],
+    settings: [16, SETTINGS],
   }),
   role: recordOf<Fields<'role'>>({
     ...COMMON,
@@ -137,7 +134,7 @@ const CODECS: { readonly [K in Kind]: FieldCodec<Fields<K>> } = {
     volatility: [23, oneOf(VOLATILITIES)],
     isStrict: [24, BOOLEAN],
     isSecurityDefiner: [25, BOOLEAN],
-    settings: [26, listOf(recordOf<RoutineSetting>(SETTING))],
+    settings: [26, SETTINGS],
     author: [27, U32],
     dependsOn: [29, listOf(DEPENDENCY)],
     isLeakproof: [30, BOOLEAN],

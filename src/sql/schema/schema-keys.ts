@@ -66,7 +66,8 @@ export function firstFreeOid({ namespaces, tables, objects = [] }: SchemaChange,
 
 /** Only the parts that can be large count. */
 export function namespaceBytes(namespace: NamespaceDefinition | undefined): number {
-  if (namespace !== undefined && hasAccess(namespace)) return encodeNamespace(namespace).length
+  if (namespace !== undefined && (hasAccess(namespace) || namespace.clusterSettings))
+    return encodeNamespace(namespace).length
   return Buffer.byteLength(namespace?.comment ?? '')
 }
 

@@ -128,7 +128,7 @@ describe("in place of PostgreSQL's image", options, () => {
   test('a new cluster gets its time zone, and an existing one keeps it', () =>
     withContainers(
       1,
-      { ...SHOP, TZ: 'Asia/Tokyo', POSTGRES_INITDB_ARGS: '-E UTF8 --locale de_DE' },
+      { ...SHOP, KVORUM_SHARDS: '2', TZ: 'Asia/Tokyo', POSTGRES_INITDB_ARGS: '-E UTF8 --locale de_DE' },
       async ({ first, write }) => {
         await write({
           'schema.sql': "CREATE TABLE t AS SELECT '2024-01-01 09:00'::timestamptz AS at;",
@@ -149,6 +149,9 @@ describe("in place of PostgreSQL's image", options, () => {
             sql(again, 'SHOW timezone', { PGDATABASE }),
           )
           assert.deepEqual(await Promise.all(zones), ['Asia/Tokyo', 'Asia/Tokyo', 'Europe/Oslo'])
+          await sql(again, 'CREATE DATABASE later')
+          for (const PGDATABASE of ['postgres', 'later'])
+            assert.equal(await sql(again, 'SHOW timezone', { PGUSER: 'root', PGDATABASE }), 'Asia/Tokyo')
           assert.doesNotMatch(again.output, /initdb_/)
         } finally {
           await again.kill()
@@ -268,15 +271,19 @@ describe("in place of PostgreSQL's image", options, () => {
     }))
 
   test('three nodes initialize once', () =>
-    withContainers(3, { ...SHOP, POSTGRES_USER: 'root' }, async ({ nodes, write }) => {
-      await write({ 'init.sql': `SELECT pg_sleep(0.5); ${COUNTED}` })
-      const count = async (node: NodeProcess): Promise<string> => {
-        await node.restart()
-        return sql(node, 'SELECT count(*) FROM runs')
-      }
-      assert.deepEqual(await Promise.all(nodes.map(count)), ['1', '1', '1'])
-      assert.equal(nodes.filter(({ output }) => output.includes('"initdb_file"')).length, 1)
-    }))
+    withContainers(
+      3,
+      { ...SHOP, POSTGRES_USER: 'root', POSTGRES_DB: 'postgres', TZ: 'Asia/Tokyo' },
+      async ({ nodes, write }) => {
+        await write({ 'init.sql': `SELECT pg_sleep(0.5); ${COUNTED}` })
+        const count = async (node: NodeProcess): Promise<string> => {
+          await node.restart()
+          return sql(node, "SELECT count(*), current_setting('timezone') FROM runs")
+        }
+        assert.deepEqual(await Promise.all(nodes.map(count)), Array(3).fill('1|Asia/Tokyo'))
+        assert.equal(nodes.filter(({ output }) => output.includes('"initdb_file"')).length, 1)
+      },
+    ))
 
   test('no node of a cluster serves after a crash within a file', () =>
     withContainers(3, SHOP, async ({ nodes, write }) => {

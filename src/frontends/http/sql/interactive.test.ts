@@ -88,3 +88,12 @@ test('P18: a transaction ends with its account', async () => {
   assert.equal((await post("SET lock_timeout = '10s'; SELECT n FROM t FOR UPDATE")).error, null)
   await assertRolledBack()
 })
+
+test('F27: the settings of ALTER ROLE ALL apply neither to a request nor to a transaction', async () => {
+  assert.equal((await post("ALTER ROLE ALL SET timezone = 'Asia/Tokyo'")).error, null)
+  const id = await begin('BEGIN')
+  for (const transaction of [undefined, id])
+    assert.deepEqual((await post('SHOW timezone', transaction)).results[0]?.rows, [['UTC']])
+  await post('ROLLBACK', id)
+  await post('ALTER ROLE ALL RESET ALL')
+})

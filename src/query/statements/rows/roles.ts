@@ -70,7 +70,7 @@ export const ROLE_ROWS = {
   'set default': {
     ...ROLE,
     role: 'none',
-    tag: ({ role }) => (role === null ? 'ALTER DATABASE' : 'ALTER ROLE'),
+    tag: ({ role, isRoleAll }) => (role === null && !isRoleAll ? 'ALTER DATABASE' : 'ALTER ROLE'),
     audit: {
       targets: ({ role, database }) => [role, database].filter((name) => name !== null),
       // The value of a setting can be a secret.
