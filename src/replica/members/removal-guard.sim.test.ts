@@ -99,7 +99,8 @@ test('M27: a member serves again after a false refusal, and after a restart with
 test('M27: a removed node refuses stale reads of the meta group, also without shards', () => {
   const nodes = new SmallCluster({ names: ['a1', 'b1', 'c1', 'd1', 'e1'] })
   const { leader } = nodes
-  const [running, restarted] = nodes.machines.filter((machine) => machine !== leader)
+  const followers = nodes.machines.filter((machine) => machine !== leader)
+  const [running, restarted] = followers as [Machine, Machine]
   const read = (machine: Machine): string => nodes.run(machine, ['get', 'k'], { consistency: 'stale' })
   nodes.run(leader, ['set', 'k', 'old'])
   nodes.pass(500)
