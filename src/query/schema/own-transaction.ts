@@ -23,6 +23,7 @@ export function inSchemaTransaction(
   const { transaction } = call
   if (transaction !== null) return run(withNewestSchema({ ...call, transaction }), done)
   const record = call.record?.isStoredBySchemaChange ? call.record : null
+  let hasChange = false
   const attempt = (own: TransactionCall, end: StatementCallback): void => {
     let isOver = false
     own.transaction.schema.idempotency = record?.idempotency ?? null
@@ -31,8 +32,9 @@ export function inSchemaTransaction(
       call.executor.authorizeNames(current, current)
       run(current, (outcome) => {
         isOver = true
-        if (outcome.kind === 'again') attempt(own, end)
-        else end(outcome)
+        if (outcome.kind === 'again') return attempt(own, end)
+        hasChange = record !== null && own.transaction.schema.toCommit() !== null
+        end(outcome)
       })
     } catch (error) {
       if (isOver) throw error
@@ -40,7 +42,8 @@ export function inSchemaTransaction(
     }
   }
   inTransaction({ host, reads }, call, SCHEMA_CHANGE, attempt, (outcome) => {
-    if (record !== null && outcome.kind === 'result') record.isChecked = true
+    // R13: only a change takes the key to the log. The request stores the answer of a statement that had nothing to do.
+    if (record !== null && hasChange && outcome.kind === 'result') record.isChecked = true
     done(outcome)
   })
 }
