@@ -37,12 +37,12 @@ import { SessionState } from '../session/session-state.ts'
 import { namespaceNamed } from '../session-statements/use-namespace.ts'
 import {
   changesSequences,
-  claimsMessages,
   effectOfRequest,
   hasChanged,
   isDdl,
   isSchemaChange,
   mayChange,
+  movesConsumerGroup,
 } from '../statements/changes.ts'
 import { StatementExecutor } from '../statements/executor.ts'
 import { isPlainQuery, needsTransaction, needsWriteSet } from '../statements/grouping.ts'
@@ -453,13 +453,14 @@ function sessionNotKept(): StepOutcome {
   return { kind: 'error', error: { kind: 'sql', failure } }
 }
 
+/** A CLUSTER statement does not count: it must work without a majority, which a key would need. */
 function usesKey(parsed: ParsedStatement): boolean {
   return (
     writeOf(parsed) !== null ||
     hasUncountedWrites(parsed) ||
     parsed.statement.kind === 'begin' ||
     isDdl(parsed) ||
-    claimsMessages(parsed) ||
+    movesConsumerGroup(parsed) ||
     needsTransaction(parsed) ||
     changesSequences(parsed) ||
     callsFunction(parsed.statement, ['pg_notify'])

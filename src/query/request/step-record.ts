@@ -50,7 +50,7 @@ import {
 import { absentShard, refusedWith, type StepOutcome } from '../runtime/outcome.ts'
 import { jobOf } from '../schema/change-schema.ts'
 import { awaitJob } from '../schema/validation.ts'
-import { changesSequences, isDdl, isSchemaChange, leavesSettings } from '../statements/changes.ts'
+import { actsWithoutKey, isDdl, isSchemaChange, leavesSettings } from '../statements/changes.ts'
 import { specOf } from '../statements/table.ts'
 import { replayed } from './replayed-answer.ts'
 import type { SessionChanges } from './session-changes.ts'
@@ -151,7 +151,7 @@ export class StepRecord {
   begin(changesSchema: boolean, staysHere: () => boolean, done: (earlier: StepOutcome | null) => void): void {
     const marks = this.#marks
     if (marks === null) {
-      if (!(changesSchema && this.#shard !== null) && !this.#step.some(changesSequences)) return done(null)
+      if (!(changesSchema && this.#shard !== null) && !this.#step.some(actsWithoutKey)) return done(null)
       if (!staysHere()) return this.recallAnswer(done)
       return this.#recall(this.idempotency, (stored) => this.#resolve(stored, done))
     }

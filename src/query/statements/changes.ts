@@ -39,7 +39,7 @@ export function hasChanged(step: readonly ParsedStatement[], results: readonly S
   return step.some(isDdl) || step.some(hasUncountedWrites) || step.some(movesConsumerGroup)
 }
 
-function movesConsumerGroup({ statement }: ParsedStatement): boolean {
+export function movesConsumerGroup({ statement }: ParsedStatement): boolean {
   return specOf(statement).changes === 'offsets' && 'group' in statement && statement.group !== null
 }
 
@@ -56,8 +56,10 @@ export function leavesSettings({ statement }: ParsedStatement): boolean {
   return ['reset parameter', 'reset all'].includes(statement.kind) || callsFunction(statement, ['set_config'])
 }
 
-export function claimsMessages({ statement }: ParsedStatement): boolean {
-  return statement.kind === 'consume' && statement.group !== null
+/** Whether it has an effect before anything would notice a retry, so that its key must be looked up first. */
+export function actsWithoutKey(parsed: ParsedStatement): boolean {
+  const { statement } = parsed
+  return statement.kind === 'ack' || specOf(statement).changes === 'untracked' || changesSequences(parsed)
 }
 
 /** The effect of a request whose last executed step had the effect `own`. */
