@@ -41,6 +41,8 @@ const SPECS = new Map(
   }),
 )
 
+export const STATEMENT_KINDS: readonly StatementKind[] = [...SPECS.keys()]
+
 export function specOf({ kind }: Pick<StatementSyntax, 'kind'>): Required<StatementSpec> {
   return SPECS.get(kind) as Required<StatementSpec>
 }

@@ -46,10 +46,15 @@ export const PROBE = `INSERT INTO log SELECT #, concat_ws(' ', current_user, cur
   coalesce(md5(current_setting('app.value', true)), 'unset'), public.last_id(),
   (SELECT count(*) FROM pg_locks WHERE locktype = 'advisory'))`
 
+/** What another session runs to make a step fail for now, with `state`. A ROLLBACK ends the obstacle. */
+export interface RetryObstacle {
+  readonly text: string
+  readonly state: string
+}
+
 export interface RetryStep {
   readonly text: string
-  /** What another session runs to make the step fail for now, with `state`. A ROLLBACK ends the obstacle. */
-  readonly obstacle?: { readonly text: string; readonly state: string }
+  readonly obstacle?: RetryObstacle
 }
 
 const ROW_LOCK = { text: 'BEGIN; SELECT FROM gate WHERE step = # FOR UPDATE', state: '55P03' }
