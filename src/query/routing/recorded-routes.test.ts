@@ -1,10 +1,14 @@
-/** The commands that the gateway proposes for writes, against those in recorded-routes.sql. */
+/** The commands that the gateway proposes for writes, against those in the recorded scripts. */
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
-import { ROUTE_SCRIPT, recordRoutes } from '../../testing/queries/route-recording.ts'
+import { pathOfScript, ROUTE_SCRIPTS, recordRoutes } from '../../testing/queries/route-recording.ts'
 
-test('P11: writes take their recorded routes, and encode to the recorded bytes', async () => {
-  assert.deepEqual((await recordRoutes()).split('\n'), readFileSync(ROUTE_SCRIPT, 'utf8').split('\n'))
-})
+for (const script of ROUTE_SCRIPTS)
+  test(`P11: writes take the routes in ${script.name}, and encode to the recorded bytes`, async () => {
+    assert.deepEqual(
+      (await recordRoutes(script)).split('\n'),
+      readFileSync(pathOfScript(script), 'utf8').split('\n'),
+    )
+  })

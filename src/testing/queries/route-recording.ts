@@ -1,5 +1,5 @@
 /**
- * The route recording: what the gateway proposes for the writes in query/routing/recorded-routes.sql. Released
+ * The route recording: what the gateway proposes for the writes in query/routing/recorded-routes*.sql. Released
  * fixtures replay old commands, and cannot show that a statement still takes its route and encodes to the same bytes.
  *
  * Each line of the script is one message, which every client sends to a node of its own. The lines after it have the
@@ -12,23 +12,34 @@ import { fileURLToPath } from 'node:url'
 import type { CopyChannel } from '../../api/sql-connection.ts'
 import type { Command } from '../../protocol/commands.ts'
 import { limits } from '../../protocol/limits.ts'
-import { type Dialect, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
+import type { Dialect } from '../../sql/environment.ts'
 import { LocalSession, RecordedOutput } from '../postgres/local-session.ts'
 import { SqlNode } from './sql-node.ts'
 
-export const ROUTE_SCRIPT = fileURLToPath(
-  new URL('../../../src/query/routing/recorded-routes.sql', import.meta.url),
-)
+export interface RouteScript {
+  readonly name: string
+  readonly clients: readonly (keyof typeof CLIENTS)[]
+  /** They are fixed, so that opening a cluster version does not change the recording. */
+  readonly clusterVersions: readonly number[]
+}
+
+export const ROUTE_SCRIPTS: readonly RouteScript[] = [
+  { name: 'recorded-routes.sql', clients: ['classic', 'postgres', 'connection'], clusterVersions: [16, 12] },
+  { name: 'recorded-routes-17.sql', clients: ['postgres', 'connection'], clusterVersions: [17] },
+]
+
+export function pathOfScript({ name }: RouteScript): string {
+  return fileURLToPath(new URL(`../../../src/query/routing/${name}`, import.meta.url))
+}
+
 const MARK = '-->'
-/** It is fixed, so that opening a cluster version does not change the recording. */
-const CLUSTER_VERSION = 16
 /** A write of more rows is a large one. */
 const CHANGED_ROWS = 20
 
 /** Sends a message, and returns its row counts, command tags or error. */
 type Send = (text: string) => Promise<string>
 
-const CLIENTS: Readonly<Record<string, (node: SqlNode) => Send>> = {
+const CLIENTS: Readonly<Record<'classic' | 'postgres' | 'connection', (node: SqlNode) => Send>> = {
   classic: (node) => requests(node, 'classic'),
   postgres: (node) => requests(node, 'postgres'),
   connection: connectionTo,
@@ -71,18 +82,18 @@ function summaryOf(commands: readonly Command[]): string {
 }
 
 /** Runs the script, and returns it with what happens now. */
-export async function recordRoutes(): Promise<string> {
-  const clients = [CLUSTER_VERSION, TRANSACTIONS_LEVEL - 1].flatMap((engineLevel) =>
-    Object.entries(CLIENTS).map(([name, connect]) => {
+export async function recordRoutes(script: RouteScript): Promise<string> {
+  const clients = script.clusterVersions.flatMap((engineLevel) =>
+    script.clients.map((name) => {
       const node = new SqlNode({ engineLevel })
       node.executor.isRecording = true
-      return { name: `${name} ${engineLevel}`, seen: node.executor.seen, send: connect(node) }
+      return { name: `${name} ${engineLevel}`, seen: node.executor.seen, send: CLIENTS[name](node) }
     }),
   )
   const { sqlChangedRows } = limits
   Object.assign(limits, { sqlChangedRows: CHANGED_ROWS })
   const lines: string[] = []
-  for (const line of readFileSync(ROUTE_SCRIPT, 'utf8').split('\n')) {
+  for (const line of readFileSync(pathOfScript(script), 'utf8').split('\n')) {
     if (!line.startsWith(MARK)) lines.push(line)
     if (line === '' || line.startsWith('--')) continue
     for (const { name, seen, send } of clients) {
