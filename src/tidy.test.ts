@@ -93,7 +93,7 @@ const QUERY_LAYERS: readonly (readonly string[])[] = [
   ['runtime', 'effect.ts', 'parse-message.ts'],
   ['privileges'],
   ['locks', 'statistics'],
-  ['host.ts'],
+  ['host.ts', 'waits.ts'],
   ['scans'],
   ['transactions', 'shards'],
   ['session'],

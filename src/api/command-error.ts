@@ -30,11 +30,15 @@ export function errorOfReservation(result: ExecuteResult): StatementError | null
   return isLost ? clusterError('NO_QUORUM') : error
 }
 
-/** Carries the error of a nested statement through the expressions and operators of the one that contains it. */
-export class NestedError extends Error {
+/**
+ * Ends a statement with `error`. A SqlFailure that is thrown before the statement's first wait is a planning error, for
+ * which a lagging node plans again. This one is always final.
+ */
+export class StatementFailure extends Error {
   readonly error: StatementError
 
-  constructor(error: StatementError) {
+  constructor(cause: StatementError | SqlFailure) {
+    const error: StatementError = cause instanceof SqlFailure ? { kind: 'sql', failure: cause } : cause
     super(error.report?.message)
     this.error = error
   }
@@ -43,7 +47,7 @@ export class NestedError extends Error {
 /** No SQL text may crash a node, even if it hits a bug: unexpected errors become INTERNAL. */
 export function errorOf(host: { readonly onBug: (error: Error) => void }, error: unknown): StatementError {
   if (error instanceof SqlFailure) return { kind: 'sql', failure: error }
-  if (error instanceof NestedError) return error.error
+  if (error instanceof StatementFailure) return error.error
   host.onBug(error as Error)
   return { kind: 'cluster', code: 'INTERNAL', detail: 'the statement was not started', effect: 'none' }
 }

@@ -2,7 +2,7 @@
 
 import type { Actor } from '../api/actor.ts'
 import type { ExecuteOptions } from '../api/execute.ts'
-import type { ParameterValue, SqlRequest } from '../api/sql.ts'
+import type { ParameterValue, SqlRequest, StatementResult } from '../api/sql.ts'
 import type { KvIdempotency } from '../protocol/kv.ts'
 import { findTable } from '../sql/binder/find-table.ts'
 import { refuseMaterializedView } from '../sql/ddl/materialized-views.ts'
@@ -10,6 +10,7 @@ import type { SqlEnvironment } from '../sql/environment.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import type { Execution } from '../sql/executor/operators/operator-run.ts'
 import type { EvalFrame } from '../sql/expression/expression.ts'
+import type { Pauses } from '../sql/expression/pauses.ts'
 import type { RoutineAccess } from '../sql/expression/routine-access.ts'
 import type { QualifiedName } from '../sql/names/object-name.ts'
 import type { Name } from '../sql/parser/query-syntax.ts'
@@ -117,13 +118,24 @@ export type SyntaxOf<K extends StatementKind> = StatementSyntax & { readonly kin
  * Executes one kind of statement. Throws SqlFailure synchronously if it cannot be planned. `services` has the parts of
  * the node's StatementServices that the runner asks for.
  */
-export type RunnerOf<K extends StatementKind, Services = never> = (
+export type CallbackRunnerOf<K extends StatementKind, Services = never> = (
   host: QueryHost,
   call: StatementCall,
   statement: SyntaxOf<K>,
   done: StatementCallback,
   ...services: [Services] extends [never] ? [] : [Services]
 ) => void
+
+/**
+ * Executes one kind of statement, and throws its failure or Restart. A runner that never waits is a plain function.
+ * `services` has the parts of the node's StatementServices that the runner asks for.
+ */
+export type RunnerOf<K extends StatementKind, Services = never> = (
+  host: QueryHost,
+  call: StatementCall,
+  statement: SyntaxOf<K>,
+  ...services: [Services] extends [never] ? [] : [Services]
+) => Pauses<StatementResult> | StatementResult
 
 /** How the statements of one call of a stored routine run. */
 export interface RoutineFrame {

@@ -3,7 +3,7 @@
 import type { Accounts } from '../api/accounts.ts'
 import { actorOf } from '../api/actor.ts'
 import type { Backends } from '../api/backends.ts'
-import { NestedError } from '../api/command-error.ts'
+import { StatementFailure } from '../api/command-error.ts'
 import type { ExecuteOptions, NodeStatus, Principal } from '../api/execute.ts'
 import type { Group } from '../api/group.ts'
 import type { LiveQueryStatus } from '../api/live.ts'
@@ -135,10 +135,10 @@ export class GroupHosts {
     return id !== META_GROUP && this.meta.shardMap.localState(id) === 'absent' ? undefined : this.get(id)
   }
 
-  /** Throws NestedError unless this node serves the group. */
+  /** Throws StatementFailure unless this node serves the group. */
   require(id: number): QueryHost {
     const host = this.serving(id)
-    if (host === undefined) throw new NestedError(absentShard(id).error)
+    if (host === undefined) throw new StatementFailure(absentShard(id).error)
     return host
   }
 

@@ -13,7 +13,7 @@ import { ALL_PRIVILEGES } from '../../engine/accounts/acl/rules.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Name } from '../../sql/parser/query-syntax.ts'
 import type { UserChange } from '../../sql/parser/syntax.ts'
-import type { RunnerOf, StatementCall } from '../call.ts'
+import type { CallbackRunnerOf, StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import {
   failed,
@@ -46,7 +46,12 @@ export function createdResult({ isRootOpen }: StatementCall, created: string): S
   return messageResult(`${created}; warning: ${OPEN_ROOT_WARNING}`, notice)
 }
 
-export const createUser: RunnerOf<'create user'> = (host, call, { name, ifNotExists, changes }, done) => {
+export const createUser: CallbackRunnerOf<'create user'> = (
+  host,
+  call,
+  { name, ifNotExists, changes },
+  done,
+) => {
   const exists = new SqlFailure('USER_EXISTS', [name.text], name.at)
   const made = createdResult(call, `User '${name.text}' created`)
   const password = changes.find(({ kind }) => kind === 'password')
@@ -67,7 +72,7 @@ export const createUser: RunnerOf<'create user'> = (host, call, { name, ifNotExi
   )
 }
 
-export const alterUser: RunnerOf<'alter user'> = (host, call, { name, changes }, done) => {
+export const alterUser: CallbackRunnerOf<'alter user'> = (host, call, { name, changes }, done) => {
   const { role, user } = call.actor
   const isAdmin = isAtLeast(role, 'dba')
   // Neither SET ROLE nor SECURITY DEFINER gives away the password of an account.
@@ -89,7 +94,7 @@ export const alterUser: RunnerOf<'alter user'> = (host, call, { name, changes },
   })
 }
 
-export const dropUser: RunnerOf<'drop user'> = (host, call, { name, ifExists, isPurged }, done) => {
+export const dropUser: CallbackRunnerOf<'drop user'> = (host, call, { name, ifExists, isPurged }, done) => {
   const missing = new SqlFailure('USER_NOT_FOUND', [name.text], name.at)
   changeAccount(
     host,

@@ -12,14 +12,14 @@ import { permanentSchema } from '../../sql/ddl/permanent-schema.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import { isTable, type TableDefinition } from '../../sql/schema/definition.ts'
 import type { DomainDefinition, ViewDefinition } from '../../sql/schema/objects.ts'
-import { type RunnerOf, type StatementCall, storedRelationOf } from '../call.ts'
+import { type CallbackRunnerOf, type StatementCall, storedRelationOf } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import type { CheckProgress, QueryHost } from '../host.ts'
 import { refusedWith, type StatementCallback, type StatementOutcome } from '../runtime/outcome.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import { FINISHED } from '../scans/query-task.ts'
 import type { ReadDeps, SqlReadOutcome, SqlReads } from '../scans/reads.ts'
-import { callShard, type ShardCall } from '../shards/shard-call.ts'
+import { callShardCallback, type ShardCall } from '../shards/shard-call.ts'
 import { ROW_COUNTS, ShardFacts } from '../shards/shard-facts.ts'
 import { columnsOf } from '../system/small-answer.ts'
 import { outdatedInDomain, outdatedInTable } from './padding-check.ts'
@@ -29,7 +29,7 @@ import { checkView } from './view-check.ts'
 
 export const CHECK_COLUMNS = columnsOf({ kind: 'text', object: 'text', problem: 'text', remedy: 'text' })
 
-export const check: RunnerOf<'check', ReadDeps> = (host, call, { table }, done, { reads }) => {
+export const check: CallbackRunnerOf<'check', ReadDeps> = (host, call, { table }, done, { reads }) => {
   const shards = new ShardFacts(host)
   shards.gather([ROW_COUNTS], call, () =>
     host.group.readBarrier(call.options, (code) =>
@@ -163,7 +163,7 @@ class DatabaseCheck implements CheckProgress {
     const trackProgress = (progress: () => number): void => {
       this.#progress = progress
     }
-    callShard(
+    callShardCallback(
       this.#host,
       group,
       tableCheckCall(this.#reads),

@@ -27,21 +27,25 @@ import type { RunStatement, StatementCall, TransactionCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { checkPolicies, refuseUnderPolicies } from '../privileges/row-security.ts'
 import { type Routine, RoutineError, type RoutineRun } from '../routines/routine-run.ts'
-import { enterHome } from '../routing/enter-home.ts'
+import { enterHomeCallback } from '../routing/enter-home.ts'
 import { chooseRoute, type RoutingState, routingStateOf } from '../routing/route.ts'
 import { type FailedOutcome, failed, messageResult, type StatementCallback } from '../runtime/outcome.ts'
 import { reportOfWrite } from '../runtime/reports.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { holderOf } from '../session/session-holder.ts'
-import { inTransaction } from '../write-sets/in-transaction.ts'
+import { inTransactionCallback } from '../write-sets/in-transaction.ts'
 import { isCopyCheap, mayBePrivate } from '../write-sets/private-tables.ts'
 import { isSizeError } from '../write-sets/size-errors.ts'
 import { TableAppender } from '../write-sets/table-appender.ts'
 import { type TransactionWork, workOf } from '../write-sets/work.ts'
 import { CommittedBatches } from '../writes/committed-batches.ts'
 import { beginLargeWrite, endLargeWrite } from '../writes/large-write.ts'
-import { runWritePlanLocally } from '../writes/local-write.ts'
-import { PlannedWrite, runWithTriggers, type TriggeredPlan } from '../writes/triggers/planned-write.ts'
+import { runWritePlanLocallyCallback } from '../writes/local-write.ts'
+import {
+  PlannedWrite,
+  runWithTriggersCallback,
+  type TriggeredPlan,
+} from '../writes/triggers/planned-write.ts'
 import { triggerWaiter } from '../writes/triggers/trigger-waiter.ts'
 import type { ConnectionStatement } from './connection-state.ts'
 import type { CopyBatch, CopyInput, CopyTarget } from './copy-input.ts'
@@ -148,13 +152,13 @@ export class CopyLoad {
             excess = call.executor.restartRoutines() === null ? outcome.error.failure : null
           end(outcome)
         }
-        if (hasTriggers) runWithTriggers(own, plan, answer)
+        if (hasTriggers) runWithTriggersCallback(own, plan, answer)
         else
-          runWritePlanLocally(own, plan, false, (outcome) =>
+          runWritePlanLocallyCallback(own, plan, false, (outcome) =>
             answer(outcome.kind === 'done' ? messageResult('') : outcome),
           )
       }
-      inTransaction(deps, call, table, write, (outcome) => {
+      inTransactionCallback(deps, call, table, write, (outcome) => {
         if (excess !== null) return holder.release(lastCommand, () => done(null))
         if (outcome.kind !== 'result') return done(outcome)
         if (hasTriggers) this.#count = outcome.result.count
@@ -235,7 +239,7 @@ export class CopyLoad {
       const { transaction, session, options } = call
       if (this.#run.host.hosts.hasShards) {
         const relations = [{ relation: this.#tableOf(call), use: 'write to', at: -1 } as const]
-        const home = enterHome(this.#run, call, { relations }, done)
+        const home = enterHomeCallback(this.#run, call, { relations }, done)
         if (home === null) return
         this.#home = home
       }

@@ -2,7 +2,7 @@
 
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Value } from '../../sql/types/value.ts'
-import type { RunnerOf } from '../call.ts'
+import type { CallbackRunnerOf } from '../call.ts'
 import { answerRows, columnsOf } from '../system/small-answer.ts'
 import { filesOf } from './storages.ts'
 
@@ -20,7 +20,7 @@ const COLUMNS = columnsOf({
   tested_at: 'timestamp?',
 })
 
-export const checkStorage: RunnerOf<'check storage'> = (host, call, { storage: name, at }, done) => {
+export const checkStorage: CallbackRunnerOf<'check storage'> = (host, call, { storage: name, at }, done) => {
   const storage = host.group.state.tables.parquet.storage(name)
   if (storage === null) throw new SqlFailure('STORAGE_NOT_FOUND', [name], at)
   const { clock } = host

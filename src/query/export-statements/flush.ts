@@ -16,7 +16,7 @@ import type { StatementSyntax } from '../../sql/parser/syntax.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { lookUpNamespace } from '../../sql/schema/resolver.ts'
 import { isTemporaryObject } from '../../sql/schema/temporary.ts'
-import type { RunnerOf, StatementCall, SyntaxOf } from '../call.ts'
+import type { CallbackRunnerOf, StatementCall, SyntaxOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import {
   failed,
@@ -26,19 +26,19 @@ import {
   type StatementOutcome,
   startedResult,
 } from '../runtime/outcome.ts'
-import { submit } from '../schema/change-schema.ts'
-import { callEveryShard, callShard, type ShardCall } from '../shards/shard-call.ts'
+import { submitCallback } from '../schema/change-schema.ts'
+import { callEveryShardCallback, callShardCallback, type ShardCall } from '../shards/shard-call.ts'
 
 type FlushSyntax = Extract<StatementSyntax, { readonly kind: 'flush' | 'compact' }>
 
-export const flush: RunnerOf<'flush'> = (host, call, statement, done) =>
+export const flush: CallbackRunnerOf<'flush'> = (host, call, statement, done) =>
   beginJobs(host, call, statement, done, (jobs, scope) => {
     const ids = jobs.flatMap(({ id }) => id ?? [])
     if (ids.length === 0) return messageResult(`Storage flush skipped: no pending writes${scope}`)
     return started(statement.isOld ? 'Flush' : 'Storage flush', statement, scope, ids)
   })
 
-export const compact: RunnerOf<'compact'> = (host, call, statement, done) =>
+export const compact: CallbackRunnerOf<'compact'> = (host, call, statement, done) =>
   beginJobs(host, call, statement, done, (jobs, scope) => {
     const ids = jobs.flatMap(({ id }) => id ?? [])
     const busy = jobs.flatMap(({ id, table }) => (id === null ? `${table.namespace}.${table.name}` : []))
@@ -91,7 +91,7 @@ function beginJobs(
     return send(tables.map(({ id }) => id))
   const options = { ...call.options, consistency: 'linearizable' } as const
   const ids = tables.map(({ id }) => id)
-  callEveryShard(host, UNEXPORTED_TABLES, ids, { ...call, options }, (outcome) => {
+  callEveryShardCallback(host, UNEXPORTED_TABLES, ids, { ...call, options }, (outcome) => {
     if (outcome.kind === 'error') return done(outcome)
     group.readBarrier(options, (code) => {
       if (code !== null) return done(refusedWith(code))
@@ -150,12 +150,13 @@ function tablesOf(
 }
 
 /** KILL JOB 'id'. Files that the job has written but not committed are removed. */
-export const killJob: RunnerOf<'kill job'> = (meta, call, statement, done) => {
+export const killJob: CallbackRunnerOf<'kill job'> = (meta, call, statement, done) => {
   const number = jobNumber(statement.job)
   const group = number < 0 ? META_GROUP : groupOfJob(number, meta.group.state.sharding.count)
   const request = { ...statement, user: call.actor.user, note: call.options.note?.toString('base64') }
-  if (group === META_GROUP) return submit(meta, call, killCommand(meta, request), killed(statement), done)
-  callShard(meta, group, KILL_SHARD_JOB, request, call, (outcome) =>
+  if (group === META_GROUP)
+    return submitCallback(meta, call, killCommand(meta, request), killed(statement), done)
+  callShardCallback(meta, group, KILL_SHARD_JOB, request, call, (outcome) =>
     done(outcome.kind === 'error' ? outcome : outcome.answer ? killed(statement) : { kind: 'again' }),
   )
 }

@@ -11,10 +11,10 @@ import { limits } from '../../protocol/limits.ts'
 import { MAINTENANCE_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { OptionSyntax, StatementSyntax } from '../../sql/parser/syntax.ts'
-import type { RunnerOf, StatementCall } from '../call.ts'
+import type { CallbackRunnerOf, StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { failed, messageResult, refusedWith, type StatementOutcome } from '../runtime/outcome.ts'
-import { confirmSchema, submit } from '../schema/change-schema.ts'
+import { confirmSchemaCallback, submitCallback } from '../schema/change-schema.ts'
 
 type Done = (outcome: StatementOutcome) => void
 type StorageSyntax = Extract<StatementSyntax, { readonly kind: 'create storage' | 'alter storage' }>
@@ -36,7 +36,7 @@ export function createStorage(
   const { parquet } = host.group.state.tables
   const created = messageResult(`Storage '${name.text}' created successfully`)
   if (parquet.storage(name.text) !== null) {
-    if (ifNotExists) return confirmSchema(host, call, () => parquet.storage(name.text), created, done)
+    if (ifNotExists) return confirmSchemaCallback(host, call, () => parquet.storage(name.text), created, done)
     throw new SqlFailure('STORAGE_EXISTS', [name.text], name.at)
   }
   if (!NAME.test(name.text)) {
@@ -95,12 +95,12 @@ export function alterStorage(
   change(host, call, { storage, isRemoved: false, replacedMs: before.updatedMs }, altered, done)
 }
 
-export const dropStorage: RunnerOf<'drop storage'> = (host, call, { name, ifExists }, done) => {
+export const dropStorage: CallbackRunnerOf<'drop storage'> = (host, call, { name, ifExists }, done) => {
   const storage = host.group.state.tables.parquet.storage(name.text)
   if (storage === null) {
     const missing = messageResult(`Storage '${name.text}' does not exist`)
     if (ifExists)
-      return confirmSchema(
+      return confirmSchemaCallback(
         host,
         call,
         () => host.group.state.tables.parquet.storage(name.text),
@@ -126,7 +126,7 @@ function change(
   done: Done,
 ): void {
   const command = { spec: internalCommands.changeStorage, database: 0, args: [encodeStorageChange(change)] }
-  submit(host, call, command, outcome, done)
+  submitCallback(host, call, command, outcome, done)
 }
 
 function isPathOption(option: string): boolean {

@@ -8,7 +8,7 @@ import { limits } from '../../protocol/limits.ts'
 import { integerOf } from '../../protocol/reply-elements.ts'
 import { MAINTENANCE_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { RunnerOf } from '../call.ts'
+import type { CallbackRunnerOf } from '../call.ts'
 import { failed, refusedWith, startedResult } from '../runtime/outcome.ts'
 import { answerRows, columnsOf } from '../system/small-answer.ts'
 import { timestampOf } from '../system/system-row.ts'
@@ -21,7 +21,7 @@ const EXPORT_COLUMNS = columnsOf({
   download_url: 'text',
 })
 
-export const exportUserData: RunnerOf<'export user data'> = (host, call, { at }, done) => {
+export const exportUserData: CallbackRunnerOf<'export user data'> = (host, call, { at }, done) => {
   if (call.environment.clusterVersion < MAINTENANCE_LEVEL) return done(refusedWith('UPGRADING'))
   const command = {
     spec: internalCommands.beginUserExport,
@@ -41,7 +41,7 @@ export const exportUserData: RunnerOf<'export user data'> = (host, call, { at },
 }
 
 /** Newest first. As in KalamDB, an absent message or URL is an empty text. */
-export const showExport: RunnerOf<'show export'> = (host, call, _statement, done) => {
+export const showExport: CallbackRunnerOf<'show export'> = (host, call, _statement, done) => {
   const { user, owner } = call.actor
   const { group } = host.hosts.ofOwner(owner)
   group.readBarrier(call.options, (code) => {

@@ -2,11 +2,11 @@
 
 import { errorOfResult } from '../../api/command-error.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
-import type { RunnerOf } from '../call.ts'
+import type { CallbackRunnerOf } from '../call.ts'
 import { messageResult } from '../runtime/outcome.ts'
 
 /** The command is applied on every node, and the one that has the live query ends it. */
-export const killLive: RunnerOf<'kill live'> = (host, { options }, { query }, done) => {
+export const killLive: CallbackRunnerOf<'kill live'> = (host, { options }, { query }, done) => {
   const command = { spec: internalCommands.killLive, database: 0, args: [Buffer.from(query)] }
   host.group.execute(command, options, (result) => {
     const error = errorOfResult(result)

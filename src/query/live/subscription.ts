@@ -6,7 +6,7 @@
  */
 
 import { type Actor, actorOf } from '../../api/actor.ts'
-import { errorOfResult, NestedError } from '../../api/command-error.ts'
+import { errorOfResult, StatementFailure } from '../../api/command-error.ts'
 import type { ExecuteOptions, Principal } from '../../api/execute.ts'
 import type {
   LiveChange,
@@ -217,7 +217,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
   }
 
   fail(error: Error): void {
-    if (error instanceof NestedError) return this.fail(failureOf(error.error))
+    if (error instanceof StatementFailure) return this.fail(failureOf(error.error))
     if (error instanceof LiveFailure) return this.#end(error.code, error.message)
     if (!(error instanceof SqlFailure)) this.#hub.host.onBug(error)
     // An evaluation error would recur on any node. Lack of memory may pass, or not occur on another node.

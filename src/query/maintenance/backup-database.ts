@@ -7,10 +7,10 @@ import { jobId } from '../../engine/tables/parquet/definitions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { integerOf } from '../../protocol/reply-elements.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { RunnerOf } from '../call.ts'
+import type { CallbackRunnerOf } from '../call.ts'
 import { failed, startedResult } from '../runtime/outcome.ts'
 
-export const backupDatabase: RunnerOf<'backup database'> = (host, call, { path, at }, done) => {
+export const backupDatabase: CallbackRunnerOf<'backup database'> = (host, call, { path, at }, done) => {
   const root = host.backupRoot()
   if (root === null) throw new SqlFailure('NO_BACKUP_ROOT', [], at)
   const names = namesBelow(root, path)

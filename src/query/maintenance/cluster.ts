@@ -11,11 +11,11 @@ import { errorMeaning } from '../../protocol/errors.ts'
 import { META_GROUP } from '../../protocol/shards.ts'
 import type { ClusterAction } from '../../sql/parser/cluster-syntax.ts'
 import type { Value } from '../../sql/types/value.ts'
-import type { RunnerOf } from '../call.ts'
+import type { CallbackRunnerOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { refusedWith } from '../runtime/outcome.ts'
 import { reportOf } from '../runtime/reports.ts'
-import { callShard, type ShardCall } from '../shards/shard-call.ts'
+import { callShardCallback, type ShardCall } from '../shards/shard-call.ts'
 import { answerRows, columnsOf } from '../system/small-answer.ts'
 
 const COLUMNS = columnsOf({
@@ -49,7 +49,7 @@ export function clusterColumns({ name }: ClusterAction): readonly ResultColumn[]
   return name === 'clear' ? CLEAR_COLUMNS : COLUMNS
 }
 
-export const cluster: RunnerOf<'cluster'> = (host, call, { action }, done) => {
+export const cluster: CallbackRunnerOf<'cluster'> = (host, call, { action }, done) => {
   const { name: self, groups, reasons } = host.status()
   if (groups.length === 0) return done(refusedWith('NOT_READY', reasons[0]))
   const count = 1 + host.group.state.sharding.count
@@ -77,7 +77,7 @@ export const cluster: RunnerOf<'cluster'> = (host, call, { action }, done) => {
     if (isAboutSelf && host.shardMap.localState(id) !== 'serving')
       answer(`${self} is not a voter of this shard`)
     else
-      callShard(host, id, CLUSTER_ACTION, { action, self, leader }, call, (outcome) =>
+      callShardCallback(host, id, CLUSTER_ACTION, { action, self, leader }, call, (outcome) =>
         outcome.kind === 'answer' ? answer(...outcome.answer) : answer(reportOf(outcome.error).message),
       )
   }

@@ -10,15 +10,15 @@ import { PUBLIC_ROLE } from '../../sql/schema/access.ts'
 import { isTable, nextVersion, type TableDefinition } from '../../sql/schema/definition.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { lookUpRelation } from '../../sql/schema/resolver.ts'
-import { type RunnerOf, type StatementCall, tableOf } from '../call.ts'
+import { type CallbackRunnerOf, type StatementCall, tableOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { withRoles } from '../roles/role-lookup.ts'
 import { messageResult, refusedWith, type StatementCallback } from '../runtime/outcome.ts'
-import { changeSchema, ddlContext, replaced } from '../schema/change-schema.ts'
+import { changeSchemaCallback, ddlContext, replaced } from '../schema/change-schema.ts'
 import { confirmUnchanged } from '../schema/objects.ts'
-import { waitForTable } from '../write-sets/table-wait.ts'
+import { waitForTableCallback } from '../write-sets/table-wait.ts'
 
-export const createPolicy: RunnerOf<'create policy'> = (host, call, statement, done) => {
+export const createPolicy: CallbackRunnerOf<'create policy'> = (host, call, statement, done) => {
   if (call.environment.clusterVersion < ROLES_LEVEL) return done(refusedWith('UPGRADING'))
   const { name, command, isRestrictive } = statement
   changePolicies(host, call, statement, 'created', done, (table, roles = [PUBLIC_ROLE]) => {
@@ -31,14 +31,14 @@ export const createPolicy: RunnerOf<'create policy'> = (host, call, statement, d
   })
 }
 
-export const alterPolicy: RunnerOf<'alter policy'> = (host, call, statement, done) =>
+export const alterPolicy: CallbackRunnerOf<'alter policy'> = (host, call, statement, done) =>
   changePolicies(host, call, statement, 'altered', done, (table, roles) => {
     const old = policyNamed(table, statement.name)
     const policy = { ...old, name: statement.to?.text ?? old.name, roles: roles ?? old.roles }
     return withPolicy(table, old, withConditions(policy, statement, table, ddlContext(host, call, table)))
   })
 
-export const dropPolicy: RunnerOf<'drop policy'> = (host, call, statement, done) => {
+export const dropPolicy: CallbackRunnerOf<'drop policy'> = (host, call, statement, done) => {
   const { name, table: wanted, ifExists } = statement
   const found = lookUpRelation(call, wanted)
   if (ifExists && (found === null || !isTable(found) || findPolicy(found, name) === undefined)) {
@@ -63,10 +63,14 @@ function changePolicies(
   const found = findRelation(call, wanted)
   if (!isTable(found)) throw new SqlFailure('WRONG_OBJECT_KIND', [found.name, 'a table', ''], wanted.at)
   const table = tableOf(call, wanted)
-  if (isBeingChanged(table)) return waitForTable(host, call, table, done)
+  if (isBeingChanged(table)) return waitForTableCallback(host, call, table, done)
   const propose = (roles?: readonly number[]): void =>
-    changeSchema(host, call, { tables: [replaced(table, change(nextVersion(table), roles))] }, done, () =>
-      done(messageResult(`Policy ${name.text} on ${table.namespace}.${table.name} ${verb}`)),
+    changeSchemaCallback(
+      host,
+      call,
+      { tables: [replaced(table, change(nextVersion(table), roles))] },
+      done,
+      () => done(messageResult(`Policy ${name.text} on ${table.namespace}.${table.name} ${verb}`)),
     )
   const names = statement.kind === 'drop policy' ? null : statement.roles
   if (names === null) return propose()

@@ -6,7 +6,7 @@
 
 import type { Actor } from '../../api/actor.ts'
 import type { BackendListing, ListedBackend } from '../../api/backends.ts'
-import { NestedError } from '../../api/command-error.ts'
+import { StatementFailure } from '../../api/command-error.ts'
 import type { Group } from '../../api/group.ts'
 import { bytesOfStatements, type StatementEntry } from '../../api/statement-statistics.ts'
 import { accountOf, isAtLeast } from '../../engine/accounts/account.ts'
@@ -234,7 +234,7 @@ export class ClusterActivity implements BackendAccess {
   blockers(processId: number): number[] {
     const found = this.#holders.get(processId)
     const remote = this.#remoteWaits.get(processId)
-    if (!found && !remote && this.#unanswered) throw new NestedError(this.#unanswered.error)
+    if (!found && !remote && this.#unanswered) throw new StatementFailure(this.#unanswered.error)
     if (remote?.blockers === null)
       throw new SqlFailure('NOT_SUPPORTED', [
         `pg_blocking_pids() for more than ${EXPLAINED_WAITS} waiters in a shard of another node`,

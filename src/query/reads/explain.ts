@@ -47,7 +47,7 @@ export function planResult(
 }
 
 /** Runs the statement of `call` and discards its rows. If it needs several attempts, the last one is shown. */
-export function analyze(
+export function analyzeCallback(
   clock: Clock,
   runQuery: RunStatement,
   call: StatementCall,

@@ -103,7 +103,7 @@ export function withValues(
 }
 
 /** Executes a plan with the values of `frame`. */
-export function runSelect(
+export function runSelectCallback(
   host: QueryHost,
   reads: SqlReads,
   call: StatementCall,

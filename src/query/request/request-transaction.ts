@@ -34,7 +34,7 @@ import type { SavedSettings } from '../session/session-state.ts'
 import type { StatementExecutor } from '../statements/executor.ts'
 import { checkUndoable, isRefusedIn } from '../statements/table.ts'
 import { Transaction } from '../transactions/transaction.ts'
-import { commitTransaction } from '../write-sets/commit.ts'
+import { commitTransactionCallback } from '../write-sets/commit.ts'
 import type { StepRecord } from './step-record.ts'
 
 /** The number of failed attempts after which tables are locked. */
@@ -173,7 +173,7 @@ export class RequestTransaction {
       idempotency: record.idempotency,
       reply: storedAnswerOf(results, record.changes.encode(this.hasHiddenChanges)),
     }
-    commitTransaction(
+    commitTransactionCallback(
       this.#transaction,
       call,
       (error) => {

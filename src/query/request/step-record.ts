@@ -49,7 +49,7 @@ import {
 } from '../results/stored-answer.ts'
 import { absentShard, refusedWith, type StepOutcome } from '../runtime/outcome.ts'
 import { jobOf } from '../schema/change-schema.ts'
-import { awaitJob } from '../schema/validation.ts'
+import { awaitJobCallback } from '../schema/validation.ts'
 import { actsWithoutKey, isDdl, isSchemaChange, leavesSettings } from '../statements/changes.ts'
 import { specOf } from '../statements/table.ts'
 import { replayed } from './replayed-answer.ts'
@@ -188,7 +188,7 @@ export class StepRecord {
         done(this.replay(Buffer.isBuffer(message) ? message : reply)),
       )
     if (job === '') succeed()
-    else awaitJob(this.#host, { options: this.#options }, job, done, succeed)
+    else awaitJobCallback(this.#host, { options: this.#options }, job, done, succeed)
   }
 
   /** The outcome of the earlier request that stored `reply`. */

@@ -17,7 +17,7 @@ import type { SqlReadOutcome, SqlReads } from '../scans/reads.ts'
 export type MakeResult = (done: (outcome: StatementOutcome) => void) => void
 
 /** `changed` is the number of rows whose changes are committed, even if building the results fails. */
-export function makeResults(
+export function makeResultsCallback(
   makers: readonly MakeResult[],
   changed: number,
   done: (outcome: TransactionOutcome) => void,
@@ -68,7 +68,7 @@ export interface ComputedResult {
 }
 
 /** Passes a result that the replicas computed to the frontend. */
-export function deliverResult(
+export function deliverResultCallback(
   reads: SqlReads,
   call: StatementCall,
   { kind, columns, count, rows }: ComputedResult,

@@ -24,8 +24,8 @@ import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { changeQuotaFailure } from '../privileges/schema-quota.ts'
 import { messageResult, type StatementCallback } from '../runtime/outcome.ts'
-import { changeSchema, confirmSchema, replaced } from '../schema/change-schema.ts'
-import { waitForTable } from '../write-sets/table-wait.ts'
+import { changeSchemaCallback, confirmSchemaCallback, replaced } from '../schema/change-schema.ts'
+import { waitForTableCallback } from '../write-sets/table-wait.ts'
 
 /** An object that has an owner. A string is the canonical name of a database. */
 export type OwnedObject = string | NamespaceDefinition | TableDefinition | SchemaObject
@@ -97,7 +97,7 @@ export class AccessChange {
     const { namespaces = [], tables = [], objects = [] } = first
     const members = [...this.#members.values()]
     const busy = members.filter(isTable).find(isBeingChanged)
-    if (busy !== undefined) return waitForTable(host, call, busy, done)
+    if (busy !== undefined) return waitForTableCallback(host, call, busy, done)
     const taken = new Set([...namespaces.map(({ name }) => name), ...objects.map(({ oid }) => oid)])
     const takenIds = new Set(tables.map(({ id }) => id))
     const change = {
@@ -124,7 +124,7 @@ export class AccessChange {
     }
     const outcome = messageResult(message, notice)
     if (Object.values(change).every(({ length }) => length === 0))
-      return confirmSchema(host, call, (definitions) => definitions, outcome, done)
+      return confirmSchemaCallback(host, call, (definitions) => definitions, outcome, done)
     const { statement } = call.parsed
     const grows =
       statement.kind === 'set default'
@@ -132,7 +132,7 @@ export class AccessChange {
         : ['grant', 'grant role', 'default privileges'].includes(statement.kind)
     const overQuota = grows ? changeQuotaFailure(call.actor, call.definitions, change) : null
     if (overQuota !== null) throw overQuota
-    changeSchema(host, call, { ...change, isAuthorized: true }, done, () => done(outcome))
+    changeSchemaCallback(host, call, { ...change, isAuthorized: true }, done, () => done(outcome))
   }
 
   #defaultNamespace(): NamespaceDefinition {

@@ -17,7 +17,7 @@ import { isOwned, isTable } from '../../sql/schema/definition.ts'
 import { canonicalDatabase, databaseOid } from '../../sql/schema/namespace-names.ts'
 import { ROOT_AUTHOR } from '../../sql/schema/objects.ts'
 import { routinesIn } from '../../sql/schema/routines.ts'
-import type { RunnerOf, StatementCall } from '../call.ts'
+import type { CallbackRunnerOf, StatementCall } from '../call.ts'
 import { isService } from '../privileges/holders.ts'
 import { roleMayRead } from '../privileges/object-access.ts'
 import { AccessChange, type OwnedObject, warning } from './access-change.ts'
@@ -25,7 +25,12 @@ import { checkConnected, checkMember, denialOn, ownRole, privilegesOn } from './
 import { liveDefaults } from './role-dependents.ts'
 import { type FoundRole, newRole, withRoles } from './role-lookup.ts'
 
-export const grantOrRevoke: RunnerOf<'grant' | 'revoke'> = (host, call, { kind, action, target }, done) => {
+export const grantOrRevoke: CallbackRunnerOf<'grant' | 'revoke'> = (
+  host,
+  call,
+  { kind, action, target },
+  done,
+) => {
   if (target.kind !== 'database') checkConnected(call)
   const objects = [...new Set(objectsOf(call, target))]
   const own = ownRole(call)
@@ -145,7 +150,12 @@ function objectsOf(call: StatementCall, target: GrantTarget): readonly OwnedObje
   }
 }
 
-export const alterDefaultPrivileges: RunnerOf<'default privileges'> = (host, call, statement, done) => {
+export const alterDefaultPrivileges: CallbackRunnerOf<'default privileges'> = (
+  host,
+  call,
+  statement,
+  done,
+) => {
   const { definitions, environment } = call
   const { of: kind, action, at } = statement
   if (kind === 'schema' && statement.schemas.length > 0)

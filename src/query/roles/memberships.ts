@@ -6,7 +6,7 @@ import { roleByOid } from '../../sql/privileges/role-privileges.ts'
 import type { RoleMembership } from '../../sql/schema/access.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import { ROOT_AUTHOR, type RoleDefinition } from '../../sql/schema/objects.ts'
-import type { RunnerOf } from '../call.ts'
+import type { CallbackRunnerOf } from '../call.ts'
 import { AccessChange, warning } from './access-change.ts'
 import { ownRole } from './own-privileges.ts'
 import { type FoundRole, RESERVED_ROLES, withRoles } from './role-lookup.ts'
@@ -85,7 +85,12 @@ function checkInheritance(definitions: Definitions, member: NamedRole, inherits:
   ])
 }
 
-export const grantOrRevokeRole: RunnerOf<'grant role' | 'revoke role'> = (host, call, statement, done) => {
+export const grantOrRevokeRole: CallbackRunnerOf<'grant role' | 'revoke role'> = (
+  host,
+  call,
+  statement,
+  done,
+) => {
   const { kind, isOption } = statement
   const own = ownRole(call)
   const change = new AccessChange(call)

@@ -7,7 +7,7 @@ import type { Access } from '../../sql/schema/access.ts'
 import { isOwned, isTable, type NamespaceMember } from '../../sql/schema/definition.ts'
 import { ROOT_AUTHOR } from '../../sql/schema/objects.ts'
 import { lookUpRelation } from '../../sql/schema/resolver.ts'
-import type { RunnerOf, StatementCall } from '../call.ts'
+import type { CallbackRunnerOf, StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { isAdministrator } from '../privileges/holders.ts'
 import { messageResult, type StatementCallback } from '../runtime/outcome.ts'
@@ -46,7 +46,7 @@ export function withNamedOwner(
 }
 
 /** ALTER TABLE cannot change the owner together with other actions, so it warns of an OWNER TO that would have to. */
-export const alterTableKeepingOwner: RunnerOf<'alter table', ReadDeps> = (
+export const alterTableKeepingOwner: CallbackRunnerOf<'alter table', ReadDeps> = (
   host,
   call,
   statement,

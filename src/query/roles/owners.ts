@@ -21,7 +21,7 @@ import { canonicalDatabase, databaseOf, databaseOid } from '../../sql/schema/nam
 import { ROOT_AUTHOR, SERVICE_AUTHOR } from '../../sql/schema/objects.ts'
 import { policiesOf, withoutPolicyRoles } from '../../sql/schema/policies.ts'
 import { lookUpIndex, lookUpPrimaryKey, lookUpRelation, schemasOf } from '../../sql/schema/resolver.ts'
-import type { RunnerOf, StatementCall } from '../call.ts'
+import type { CallbackRunnerOf, StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import type { DeniedRole } from '../privileges/denials.ts'
 import { authorizeChangeByGrants } from '../privileges/granted-changes.ts'
@@ -126,7 +126,7 @@ function ownerOid({ oid, accountRole }: FoundRole, target: OwnedObject): number 
       : oid
 }
 
-export const changeOwner: RunnerOf<'owner'> = (host, call, { target: name, ifExists, to }, done) => {
+export const changeOwner: CallbackRunnerOf<'owner'> = (host, call, { target: name, ifExists, to }, done) => {
   const { actor, environment } = call
   if (!isService(actor.role) && name.kind !== 'database') checkConnected(call)
   const target = ownedObject(call, name, ifExists)
@@ -195,7 +195,7 @@ function withOldOwners(
   })
 }
 
-export const reassignOwned: RunnerOf<'reassign owned'> = (host, call, { roles, to }, done) =>
+export const reassignOwned: CallbackRunnerOf<'reassign owned'> = (host, call, { roles, to }, done) =>
   withOldOwners(host, call, [roles, to], done, (oids, heir, own) => {
     const change = new AccessChange(call)
     for (const object of allObjects(call)) {
@@ -214,7 +214,7 @@ export const reassignOwned: RunnerOf<'reassign owned'> = (host, call, { roles, t
     change.propose(host, 'REASSIGN OWNED', undefined, done)
   })
 
-export const dropOwned: RunnerOf<'drop owned'> = (host, call, { roles, isCascade, at }, done) =>
+export const dropOwned: CallbackRunnerOf<'drop owned'> = (host, call, { roles, isCascade, at }, done) =>
   withOldOwners(host, call, [[...roles]], done, (oids, _heir, own) => {
     const { definitions, environment, actor } = call
     const change = new AccessChange(call)

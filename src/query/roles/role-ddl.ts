@@ -16,7 +16,7 @@ import { databaseOf } from '../../sql/schema/namespace-names.ts'
 import { objectKindOf } from '../../sql/schema/object-kinds.ts'
 import { ROOT_AUTHOR, type RoleDefinition } from '../../sql/schema/objects.ts'
 import { applyChanges, changeAccount, checkRank, createdResult } from '../accounts/users.ts'
-import type { RunnerOf, StatementCall } from '../call.ts'
+import type { CallbackRunnerOf, StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { isAdministrator } from '../privileges/holders.ts'
 import { messageResult, refusedWith, type StatementCallback } from '../runtime/outcome.ts'
@@ -115,7 +115,7 @@ function roleChange(
   return change
 }
 
-export const createRole: RunnerOf<'create role'> = (host, call, { name, options }, done) => {
+export const createRole: CallbackRunnerOf<'create role'> = (host, call, { name, options }, done) => {
   checkName(name)
   const { definitions } = call
   withAccounts(host, call, [name], done, (accounts) => {
@@ -133,7 +133,12 @@ function isWithoutAccount({ definitions }: StatementCall, name: string): boolean
 }
 
 /** The account comes first. Without its role object, it has no privileges. */
-export const createLogin: RunnerOf<'create login'> = (host, call, { name, options, isUser }, done) => {
+export const createLogin: CallbackRunnerOf<'create login'> = (
+  host,
+  call,
+  { name, options, isUser },
+  done,
+) => {
   checkName(name)
   const exists = new SqlFailure('ROLE_EXISTS', [name.text], name.at)
   withRoles(host, call, relatedRoles(options), done, (roles) => {
@@ -167,7 +172,7 @@ export const createLogin: RunnerOf<'create login'> = (host, call, { name, option
 }
 
 /** The role object comes first, so that a new account is tied to it from the start. Repeating either is harmless. */
-export const alterRole: RunnerOf<'alter role'> = (host, call, { name: written, options }, done) => {
+export const alterRole: CallbackRunnerOf<'alter role'> = (host, call, { name: written, options }, done) => {
   const name = { text: roleText(call, written), at: written.at }
   const { canLogIn, password, isNoSuperuser } = options
   if (RESERVED_ROLES.has(name.text)) throw new SqlFailure('RESERVED_ROLE', [name.text], name.at)
@@ -223,7 +228,7 @@ export const alterRole: RunnerOf<'alter role'> = (host, call, { name: written, o
 }
 
 /** Each account goes first, and the statement starts again after it. A role without its account is still a role. */
-export const dropRole: RunnerOf<'drop role'> = (host, call, { names, ifExists }, done) => {
+export const dropRole: CallbackRunnerOf<'drop role'> = (host, call, { names, ifExists }, done) => {
   const { definitions, actor, options } = call
   withAccounts(host, call, names, done, (accounts) => {
     const dropped = new Set<RoleDefinition>()

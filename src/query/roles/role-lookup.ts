@@ -17,7 +17,7 @@ import type { QueryHost } from '../host.ts'
 import { isAdministrator } from '../privileges/holders.ts'
 import { quotaFailure } from '../privileges/schema-quota.ts'
 import { refusedWith, type StatementCallback } from '../runtime/outcome.ts'
-import { changeSchema } from '../schema/change-schema.ts'
+import { changeSchemaCallback } from '../schema/change-schema.ts'
 import { dependentOf } from './role-dependents.ts'
 
 /** The names that need no role object. */
@@ -135,7 +135,7 @@ export function withRoles(
         const after = newRole(definitions.nextOid + at, account.name, account)
         return [...vacatedName(definitions, account.name), { oid: after.oid, after }]
       })
-      return changeSchema(host, withoutRecord(call), { objects, isAuthorized: true }, done, () =>
+      return changeSchemaCallback(host, withoutRecord(call), { objects, isAuthorized: true }, done, () =>
         done({ kind: 'again' }),
       )
     }

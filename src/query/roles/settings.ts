@@ -12,7 +12,7 @@ import type { Definitions } from '../../sql/schema/definition.ts'
 import { databaseOid } from '../../sql/schema/namespace-names.ts'
 import type { DatabaseDefinition, RoleDefinition, RoutineSetting } from '../../sql/schema/objects.ts'
 import { checkRank } from '../accounts/users.ts'
-import type { RunnerOf, StatementCall } from '../call.ts'
+import type { CallbackRunnerOf, StatementCall } from '../call.ts'
 import { accountRoleOid, isAdministrator } from '../privileges/holders.ts'
 import { routineSettings } from '../routines/routine-ddl.ts'
 import { refusedWith } from '../runtime/outcome.ts'
@@ -27,7 +27,7 @@ import { RESERVED_ROLES, roleText, withRoles } from './role-lookup.ts'
 /** Whether a session may set these depends on its account, or they last for only one transaction. */
 const NOT_STORED = new RegExp(`^(?:role|session_authorization|transaction_\\w+|${LOG_MIN_DURATION})$`, 'i')
 
-export const setDefault: RunnerOf<'set default'> = (host, call, statement, done) => {
+export const setDefault: CallbackRunnerOf<'set default'> = (host, call, statement, done) => {
   const { role, database, setting } = statement
   const { actor, definitions, options } = call
   const propose = (changed: RoleDefinition | DatabaseDefinition): void => {
@@ -65,7 +65,7 @@ export const setDefault: RunnerOf<'set default'> = (host, call, statement, done)
   })
 }
 
-const setClusterDefault: RunnerOf<'set default'> = (host, call, { setting }, done) => {
+const setClusterDefault: CallbackRunnerOf<'set default'> = (host, call, { setting }, done) => {
   if (!isAdministrator(call.actor.role)) throw new SqlFailure('ADMIN_ONLY', ['the settings of all roles'])
   if (call.environment.clusterVersion < CLUSTER_SETTINGS_LEVEL) return done(refusedWith('UPGRADING'))
   withRoles(host, call, [], done, () => {

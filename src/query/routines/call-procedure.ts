@@ -1,10 +1,10 @@
 /** CALL: it is planned as a query that has the procedure in FROM, and returns a row only if that has outputs. */
 
-import type { RunnerOf, StatementCall } from '../call.ts'
+import type { CallbackRunnerOf, StatementCall } from '../call.ts'
 import { messageResult, refusedWith } from '../runtime/outcome.ts'
 import type { SqlDispatcher } from '../writes/dispatcher.ts'
 
-export const callProcedure: RunnerOf<'call', { readonly dispatcher: SqlDispatcher }> = (
+export const callProcedure: CallbackRunnerOf<'call', { readonly dispatcher: SqlDispatcher }> = (
   _host,
   call,
   _statement,

@@ -1,13 +1,13 @@
 /** DO (P26): runs a PL/pgSQL block in the session's transaction. */
 
-import type { RunnerOf } from '../call.ts'
+import type { CallbackRunnerOf } from '../call.ts'
 import { refusedWith } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { runInlineBlock } from './plpgsql/language.ts'
 import { positioned, type Routine, type RoutineError, RoutineRun } from './routine-run.ts'
 
 /** The count of an outermost block is 1 if it has left something to commit, from which a request learns its effect. */
-export const doBlock: RunnerOf<'do', ReadDeps> = (_host, call, { body, at }, done, deps) => {
+export const doBlock: CallbackRunnerOf<'do', ReadDeps> = (_host, call, { body, at }, done, deps) => {
   const { transaction, executor, control } = call
   if (transaction === null) return done(refusedWith('UPGRADING'))
   const before = transaction.state

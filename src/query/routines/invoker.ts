@@ -3,7 +3,7 @@
  * RoutineRun that drives itself, so it always runs to its end, and the JavaScript stack does not grow with recursion.
  */
 
-import { NestedError } from '../../api/command-error.ts'
+import { StatementFailure } from '../../api/command-error.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ResolvedRoutine, RoutineAccess, TriggerData } from '../../sql/expression/routine-access.ts'
@@ -73,7 +73,7 @@ export class RoutineInvoker implements RoutineAccess {
     if (!(outcome instanceof RoutineError)) return outcome
     const error = exceedsCaller(frame, this.#call.actor) ? redactedError(outcome) : outcome.error
     // Nothing has been committed, whatever became of the last command.
-    throw new NestedError({ ...error, effect: 'none' })
+    throw new StatementFailure({ ...error, effect: 'none' })
   }
 
   /** A write opens its own transaction only after it has been planned. */

@@ -22,20 +22,20 @@ import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { creationNamespace } from '../../sql/schema/resolver.ts'
 import type { TableReplacement } from '../../sql/schema/schema-change.ts'
 import { authorOf } from '../authorize-change.ts'
-import type { RunnerOf, SyntaxOf, TransactionCall } from '../call.ts'
+import type { CallbackRunnerOf, SyntaxOf, TransactionCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import type { QueryHost } from '../host.ts'
 import { messageResult, refusedWith, type StatementCallback } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
-import { changeSchema, checkStorage, ddlContext, replaced } from '../schema/change-schema.ts'
-import { skipRelation } from '../schema/objects.ts'
-import { inSchemaTransaction } from '../schema/own-transaction.ts'
+import { changeSchemaCallback, checkStorage, ddlContext, replaced } from '../schema/change-schema.ts'
+import { skipRelationCallback } from '../schema/objects.ts'
+import { inSchemaTransactionCallback } from '../schema/own-transaction.ts'
 import { resultColumn } from '../schema/table-as.ts'
 import { runSteps, type SchemaStep } from '../schema/table-steps.ts'
-import { waitForTable } from '../write-sets/table-wait.ts'
+import { waitForTableCallback } from '../write-sets/table-wait.ts'
 import { insertQueryRows } from './view-query.ts'
 
-export const createMaterializedView: RunnerOf<'create materialized view', ReadDeps> = (
+export const createMaterializedView: CallbackRunnerOf<'create materialized view', ReadDeps> = (
   host,
   given,
   statement,
@@ -47,17 +47,17 @@ export const createMaterializedView: RunnerOf<'create materialized view', ReadDe
     const { view, ifNotExists, hasData } = statement
     const { name: namespace } = creationNamespace(call, view)
     if (isRelationName(call.definitions, namespace, view.name)) {
-      if (ifNotExists) return skipRelation(host, call, namespace, view.name, end)
+      if (ifNotExists) return skipRelationCallback(host, call, namespace, view.name, end)
       throw new SqlFailure('NAME_TAKEN', [view.name], view.at)
     }
     const after = newView(host, call, statement)
     const change = { id: 0, before: 0, after, isEmptied: false, isEmpty: false }
     replaceRows(deps, call, change, { hasData, verb: 'created' }, end)
   }
-  inSchemaTransaction(host, deps.reads, given, create, done)
+  inSchemaTransactionCallback(host, deps.reads, given, create, done)
 }
 
-export const refreshMaterializedView: RunnerOf<'refresh materialized view', ReadDeps> = (
+export const refreshMaterializedView: CallbackRunnerOf<'refresh materialized view', ReadDeps> = (
   host,
   given,
   { view: name, isConcurrently, hasData },
@@ -67,14 +67,14 @@ export const refreshMaterializedView: RunnerOf<'refresh materialized view', Read
   const refresh = (call: TransactionCall, end: StatementCallback): void => {
     const view = findRelation(call, name)
     if (!isMaterialized(view)) throw new SqlFailure('NOT_REFRESHABLE', [view.name], name.at)
-    if (isBeingChanged(view)) return waitForTable(host, call, view, end)
+    if (isBeingChanged(view)) return waitForTableCallback(host, call, view, end)
     if (isConcurrently) checkConcurrentRefresh(view)
     // A source may have been replaced or restricted since the view was created.
     const after = withSourceAccess(call.definitions, unpopulated(view))
     const change = { ...replaced(view, after), after, isEmptied: true }
     replaceRows(deps, call, change, { hasData, verb: 'refreshed' }, end)
   }
-  inSchemaTransaction(host, deps.reads, given, refresh, done)
+  inSchemaTransactionCallback(host, deps.reads, given, refresh, done)
 }
 
 function newView(
@@ -120,7 +120,7 @@ function replaceRows(
   const message = `Materialized view ${namespace}.${name} ${verb} successfully`
   let count = 0
   const replace = (own: TransactionCall, table: TableReplacement, end: StatementCallback): void =>
-    changeSchema(host, own, { tables: [table] }, end, () => end(messageResult(message)))
+    changeSchemaCallback(host, own, { tables: [table] }, end, () => end(messageResult(message)))
   const empty: SchemaStep = (_own, end) => replace(call, change, end)
   const fill: SchemaStep = (own, end) => {
     const filled = (rows: number): void => {

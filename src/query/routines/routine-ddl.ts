@@ -16,11 +16,11 @@ import { ROOT_AUTHOR, type RoutineDefinition, type RoutineSetting } from '../../
 import { creationNamespace } from '../../sql/schema/resolver.ts'
 import { inputKey } from '../../sql/schema/routines.ts'
 import { authorOf } from '../authorize-change.ts'
-import type { RunnerOf, StatementCall } from '../call.ts'
+import type { CallbackRunnerOf, StatementCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { messageResult } from '../runtime/outcome.ts'
-import { confirmSchema } from '../schema/change-schema.ts'
-import { changeObjects, confirmUnchanged } from '../schema/objects.ts'
+import { confirmSchemaCallback } from '../schema/change-schema.ts'
+import { changeObjectsCallback, confirmUnchanged } from '../schema/objects.ts'
 import { settingText } from '../session/change-settings.ts'
 import { SessionState } from '../session/session-state.ts'
 import { SETTINGS } from '../session/setting-table.ts'
@@ -31,7 +31,7 @@ const LONG_BODY = 2_000
 /** The statements during whose check the schema has changed. Their next check does not pause, so they cannot starve. */
 const overtaken = new WeakSet<object>()
 
-export const createRoutine: RunnerOf<'create routine'> = (host, call, statement, done) => {
+export const createRoutine: CallbackRunnerOf<'create routine'> = (host, call, statement, done) => {
   const { definitions, environment, session } = call
   if (environment.clusterVersion < ROUTINES_LEVEL)
     throw new SqlFailure('NOT_SUPPORTED', [
@@ -56,7 +56,7 @@ export const createRoutine: RunnerOf<'create routine'> = (host, call, statement,
   const check = checkedRoutine(call, after, new GatewayContext(host, call))
   const message = `${old === undefined ? 'Created' : 'Replaced'} ${statement.word} ${routineLabel(definitions, after)}`
   const store = (checked: RoutineDefinition): void =>
-    changeObjects(host, call, { objects: [{ oid: checked.oid, after: checked }] }, message, done)
+    changeObjectsCallback(host, call, { objects: [{ oid: checked.oid, after: checked }] }, message, done)
   if (after.bodyForm === 'string' || after.body.length < LONG_BODY || overtaken.has(statement))
     return store(withoutPauses(check))
   const { epoch } = host.group.state.tables.definitions
@@ -79,16 +79,28 @@ export const createRoutine: RunnerOf<'create routine'> = (host, call, statement,
   host.scheduler.wake({ step }, 'low')
 }
 
-export const alterRoutine: RunnerOf<'alter routine'> = (host, call, { word, target, change }, done) => {
+export const alterRoutine: CallbackRunnerOf<'alter routine'> = (
+  host,
+  call,
+  { word, target, change },
+  done,
+) => {
   const old = findRoutine(call, target)
   const after = altered(call, old, change)
   checkNotOfExtension(call.definitions, after)
   const message = `Altered ${word} ${routineLabel(call.definitions, old)}`
-  if (after !== old) return changeObjects(host, call, { objects: [{ oid: old.oid, after }] }, message, done)
-  confirmSchema(host, call, (definitions) => definitions.objectByOid(old.oid), messageResult(message), done)
+  if (after !== old)
+    return changeObjectsCallback(host, call, { objects: [{ oid: old.oid, after }] }, message, done)
+  confirmSchemaCallback(
+    host,
+    call,
+    (definitions) => definitions.objectByOid(old.oid),
+    messageResult(message),
+    done,
+  )
 }
 
-export const dropRoutine: RunnerOf<'drop routine'> = (
+export const dropRoutine: CallbackRunnerOf<'drop routine'> = (
   host,
   call,
   { word, targets, ifExists, isCascade },
@@ -99,7 +111,7 @@ export const dropRoutine: RunnerOf<'drop routine'> = (
   if (oids.size === 0)
     return confirmUnchanged(host, call, `${(found[0] as SqlFailure).message}, skipping`, done)
   const objects = [...oids].map((oid) => ({ oid, after: null }))
-  changeObjects(host, call, { objects }, `Dropped ${oids.size} ${word}(s)`, done, isCascade)
+  changeObjectsCallback(host, call, { objects }, `Dropped ${oids.size} ${word}(s)`, done, isCascade)
 }
 
 function altered(call: StatementCall, old: RoutineDefinition, change: RoutineChange): RoutineDefinition {

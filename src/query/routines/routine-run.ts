@@ -16,6 +16,7 @@ import { contentBytesOf, type Value } from '../../sql/types/value.ts'
 import type { ExecutableStatement, RunStatement, SessionExecutor, StatementCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import type { QueryHost } from '../host.ts'
+import { drivenBy } from '../runtime/driver.ts'
 import { isConflict, type StepCallback, type StepOutcome } from '../runtime/outcome.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import { reportOf } from '../runtime/reports.ts'
@@ -372,7 +373,8 @@ export class RoutineRun {
     let step: ReturnType<Routine<() => void>['next']>
     this.#shared.onStack++
     try {
-      step = this.#routine.next()
+      const routine = this.#routine
+      step = drivenBy({ ready: this.ready, waits: 0 }, () => routine.next())
     } catch (thrown) {
       step = { done: true, value: () => this.#fail(this.errorOf(thrown)) }
     }

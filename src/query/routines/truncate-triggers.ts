@@ -5,7 +5,13 @@ import { must } from '../../lib/assert.ts'
 import { firedTriggers, type TableEvent } from '../../sql/binder/fired-triggers.ts'
 import { truncatedWith } from '../../sql/ddl/key-dependencies.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
-import { type RunnerOf, type RunStatement, type TransactionCall, tableOf, withNewestSchema } from '../call.ts'
+import {
+  type CallbackRunnerOf,
+  type RunStatement,
+  type TransactionCall,
+  tableOf,
+  withNewestSchema,
+} from '../call.ts'
 import { declined } from '../routing/route.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { checkUnused } from '../schema/draft-change.ts'
@@ -16,7 +22,13 @@ import { TriggerRun } from '../writes/triggers/trigger-run.ts'
 import { triggerWaiter } from '../writes/triggers/trigger-waiter.ts'
 import { type Routine, RoutineRun } from './routine-run.ts'
 
-export const truncateWithTriggers: RunnerOf<'truncate', ReadDeps> = (host, call, statement, done, deps) => {
+export const truncateWithTriggers: CallbackRunnerOf<'truncate', ReadDeps> = (
+  host,
+  call,
+  statement,
+  done,
+  deps,
+) => {
   const named = statement.tables.map((name) => tableOf(call, name))
   const tables = [...truncatedWith(call.definitions, named, statement.isCascade)]
   const changes = tables.map((table): TableEvent => ({ table, event: 'truncate', assigned: [] }))

@@ -4,7 +4,7 @@
  */
 
 import { actorOf } from '../../api/actor.ts'
-import { NestedError } from '../../api/command-error.ts'
+import { StatementFailure } from '../../api/command-error.ts'
 import type { StatementUses } from '../../sql/binder/uses.ts'
 import { isOwned, isTable, type TableDefinition } from '../../sql/schema/definition.ts'
 import { isTemporaryObject } from '../../sql/schema/temporary.ts'
@@ -34,7 +34,7 @@ export type PostponeStatement = (outcome: FailedOutcome | { readonly kind: 'agai
  * For a cluster with shards. Returns null if the statement has to wait for its shard or for its transaction's snapshot;
  * `postpone` is then told to plan it again. Throws SqlFailure, before anything has happened.
  */
-export function enterHome(
+export function enterHomeCallback(
   deps: ReadDeps,
   given: StatementCall,
   uses: StatementUses,
@@ -109,7 +109,7 @@ function isolationOf(call: StatementCall, { isLocking, foreign }: StatementHome)
 /** M24: a departing replica only finishes its transactions, because it may never learn the outcome of a late write. */
 function checkNotDeparting({ host }: ReadDeps, { actor }: StatementCall): void {
   const shard = host.hosts.idOfOwner(actor.owner)
-  if (host.shardMap.localState(shard) === 'departing') throw new NestedError(absentShard(shard).error)
+  if (host.shardMap.localState(shard) === 'departing') throw new StatementFailure(absentShard(shard).error)
 }
 
 /** Stale reads and local runs skip M10's wait, so they could meet a replica that lacks the planned definitions. */

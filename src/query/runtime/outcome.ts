@@ -1,10 +1,44 @@
 /** Outcomes: how a statement or a transaction reports its result, its failure, or that it must be planned again. */
 
-import { errorOf } from '../../api/command-error.ts'
+import { errorOf, StatementFailure } from '../../api/command-error.ts'
 import { clusterError, type StatementError, type StatementResult } from '../../api/sql.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
+
+/** What has changed since the statement was planned. */
+export type RestartReason = 'schema' | 'privileges' | 'locks' | 'route' | 'transaction'
+
+/** Thrown to have a statement planned and run again. The scopes that it leaves must undo all effects of the attempt. */
+export class Restart {
+  readonly reason: RestartReason
+
+  constructor(reason: RestartReason) {
+    this.reason = reason
+  }
+}
+
+/** Nothing has happened. A session that can open a transaction runs the step again in it, and reports no error. */
+export class NeedsTransaction {
+  /** For a session that cannot. */
+  get error(): StatementError {
+    return { kind: 'sql', failure: new SqlFailure('NO_WRITE_PLAN', ['statement']) }
+  }
+}
+
+export function refusal(code: ErrorCode, detail = ''): StatementFailure {
+  return new StatementFailure(clusterError(code, detail))
+}
+
+/** The result of a statement that returns a message and no rows. */
+export function message(text: string, notice?: ErrorReport): StatementResult {
+  return { kind: 'done', message: text, count: 0, ...(notice && { notice }) }
+}
+
+/** The result of a statement that starts jobs. PostgreSQL clients get no message, so a notice carries the ids. */
+export function started(text: string): StatementResult {
+  return message(text, { severity: 'NOTICE', code: '00000', message: text })
+}
 
 /** 'again' means that the schema changed after planning, and the statement had no effect. */
 export type StatementOutcome =

@@ -12,6 +12,7 @@ import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
 import type { QueryHost } from '../host.ts'
+import { drivenBy } from '../runtime/driver.ts'
 import type { PausedQueries, PausedQuery } from '../runtime/paused-queries.ts'
 import type { RunControl } from '../runtime/run-control.ts'
 
@@ -118,7 +119,8 @@ export class QueryTask implements Task, PausedQuery {
     if (this.#execution === null) return 'done'
     const { clock } = this.#host
     const beganMs = clock.monotonicMs()
-    const outcome = this.#step(this.#execution, slice, beganMs)
+    const execution = this.#execution
+    const outcome = drivenBy({ ready: this.#ready, waits: 0 }, () => this.#step(execution, slice, beganMs))
     this.#caller.worked(clock.monotonicMs() - beganMs)
     if (outcome === 'again' || outcome === 'waiting') return outcome
     this.#end(outcome === 'done' ? null : outcome)

@@ -4,7 +4,7 @@
  */
 
 import type { Actor } from '../../api/actor.ts'
-import { NestedError } from '../../api/command-error.ts'
+import { StatementFailure } from '../../api/command-error.ts'
 import type { ExecuteOptions } from '../../api/execute.ts'
 import type { Group, SnapshotOptions } from '../../api/group.ts'
 import { clusterError, type StatementError } from '../../api/sql.ts'
@@ -278,7 +278,7 @@ export class SqlReads {
 
   errorOf(error: Error): StatementError {
     if (error instanceof SqlFailure) return { kind: 'sql', failure: error }
-    if (error instanceof NestedError) return error.error
+    if (error instanceof StatementFailure) return error.error
     const code = errorCode(error)
     if (code === 'GONE') return { kind: 'sql', failure: new SqlFailure('STATE_GONE') }
     if (code === 'CLOSED') return clusterError('SHUTTING_DOWN')

@@ -25,7 +25,7 @@ import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
 import { hiddenColumnsOf } from '../../sql/schema/gateway-expressions.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { lookUpIndex, lookUpPrimaryKey, lookUpRelation, searchedName } from '../../sql/schema/resolver.ts'
-import { type RunnerOf, type StatementCall, type SyntaxOf, storedRelationOf } from '../call.ts'
+import { type CallbackRunnerOf, type StatementCall, type SyntaxOf, storedRelationOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { authorizeAccess } from '../privileges/object-access.ts'
 import {
@@ -35,16 +35,28 @@ import {
   type StatementOutcome,
 } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
-import { waitForTable } from '../write-sets/table-wait.ts'
-import { changeSchema, checkStorage, confirmSchema, ddlContext, replaced } from './change-schema.ts'
-import { confirmUnchanged, skipRelation } from './objects.ts'
-import { inSchemaTransaction } from './own-transaction.ts'
+import { waitForTableCallback } from '../write-sets/table-wait.ts'
+import {
+  changeSchemaCallback,
+  checkStorage,
+  confirmSchemaCallback,
+  ddlContext,
+  replaced,
+} from './change-schema.ts'
+import { confirmUnchanged, skipRelationCallback } from './objects.ts'
+import { inSchemaTransactionCallback } from './own-transaction.ts'
 import { alterSequence } from './sequences.ts'
 import { explainingAssumedRows, mayHaveShardedRows, whenUnlockedInShards } from './sharded-rows.ts'
 import { replaceTable } from './validation.ts'
 import { alterView, viewsLosingKey } from './views.ts'
 
-export const alterTable: RunnerOf<'alter table', ReadDeps> = (host, call, statement, done, { reads }) => {
+export const alterTable: CallbackRunnerOf<'alter table', ReadDeps> = (
+  host,
+  call,
+  statement,
+  done,
+  { reads },
+) => {
   const { table: name, changes, ifExists, at } = statement
   const found = alteredRelation(call, statement)
   const isPostgres = call.environment.dialect === 'postgres'
@@ -58,7 +70,7 @@ export const alterTable: RunnerOf<'alter table', ReadDeps> = (host, call, statem
     const find = (definitions: Definitions): unknown =>
       lookUpRelation({ ...call, definitions }, name) ??
       (isPostgres && findIndex({ ...call, definitions }, name))
-    return confirmSchema(host, call, find, missing, done)
+    return confirmSchemaCallback(host, call, find, missing, done)
   }
   if (found !== null && changes.every(({ kind }) => kind === 'no effect'))
     return confirmUnchanged(host, call, `${found.name} unchanged`, done)
@@ -67,7 +79,7 @@ export const alterTable: RunnerOf<'alter table', ReadDeps> = (host, call, statem
   if (call.environment.clusterVersion < VECTORS_LEVEL && changes.some(({ kind }) => kind === 'vector index'))
     return done(refusedWith('UPGRADING'))
   const table = storedRelationOf(call, name)
-  if (isBeingChanged(table)) return waitForTable(host, call, table, done)
+  if (isBeingChanged(table)) return waitForTableCallback(host, call, table, done)
   const ddl = ddlContext(host, call, table)
   const plan = (context = ddl): AlteredTable => alteredTable(table, nextVersion(table), changes, context)
   const altered = mayHaveShardedRows(host, table)
@@ -79,7 +91,7 @@ export const alterTable: RunnerOf<'alter table', ReadDeps> = (host, call, statem
     const unchanged = messageResult(
       `${label} unchanged: ${said} (version ${table.version} - no changes needed)`,
     )
-    return confirmSchema(host, call, (newest) => newest.tableById(table.id), unchanged, done)
+    return confirmSchemaCallback(host, call, (newest) => newest.tableById(table.id), unchanged, done)
   }
   if (after.rowSecurity && call.environment.clusterVersion < ROLES_LEVEL)
     return done(refusedWith('UPGRADING'))
@@ -89,7 +101,7 @@ export const alterTable: RunnerOf<'alter table', ReadDeps> = (host, call, statem
   const isCascade = changes.some((change) => 'isCascade' in change && change.isCascade)
   if (isCascade) checkRestrictedDrops(host, call, [table], () => changes)
   const inTransaction = (): void =>
-    inSchemaTransaction(
+    inSchemaTransactionCallback(
       host,
       reads,
       call,
@@ -202,7 +214,13 @@ export function checkRestrictedDrops(
   withDependents(call.definitions, { tables: replacements }, false)
 }
 
-export const createIndex: RunnerOf<'create index', ReadDeps> = (host, call, statement, done, { reads }) => {
+export const createIndex: CallbackRunnerOf<'create index', ReadDeps> = (
+  host,
+  call,
+  statement,
+  done,
+  { reads },
+) => {
   const { name, table: wanted, ifNotExists } = statement
   const { definitions, environment } = call
   const table = storedRelationOf(call, wanted)
@@ -210,13 +228,13 @@ export const createIndex: RunnerOf<'create index', ReadDeps> = (host, call, stat
   // The name is taken only if the statement that is building that index succeeds.
   const busy = known?.index.state === 'filling' ? known.table : table
   const isSkipped = ifNotExists && known?.index.state === 'ready'
-  if (!isSkipped && isBeingChanged(busy)) return waitForTable(host, call, busy, done)
+  if (!isSkipped && isBeingChanged(busy)) return waitForTableCallback(host, call, busy, done)
   if (isSkipped) {
     const exists = messageResult(`Index ${name} already exists (IF NOT EXISTS)`)
-    return confirmSchema(host, call, (newest) => newest.tableById(known.table.id), exists, done)
+    return confirmSchemaCallback(host, call, (newest) => newest.tableById(known.table.id), exists, done)
   }
   if (ifNotExists && environment.dialect === 'postgres' && isRelationName(definitions, table.namespace, name))
-    return skipRelation(host, call, table.namespace, name, done)
+    return skipRelationCallback(host, call, table.namespace, name, done)
   const ddl = ddlContext(host, call, table)
   const plan = (context = ddl): TableDefinition => withIndex(nextVersion(table), statement, context, 'idx')
   const after = mayHaveShardedRows(host, table)
@@ -226,7 +244,7 @@ export const createIndex: RunnerOf<'create index', ReadDeps> = (host, call, stat
   const message = substitutionNotice(made)
   const notice = message === null ? undefined : ({ severity: 'NOTICE', code: '00000', message } as const)
   const inTransaction = (): void =>
-    inSchemaTransaction(
+    inSchemaTransactionCallback(
       host,
       reads,
       call,
@@ -256,7 +274,7 @@ export function findIndex(
   return table && { table, index: null }
 }
 
-export const alterIndex: RunnerOf<'alter index'> = (host, call, { name, ifExists, to }, done) => {
+export const alterIndex: CallbackRunnerOf<'alter index'> = (host, call, { name, ifExists, to }, done) => {
   if (lookUpIndex(call, name) === null && lookUpRelation(call, name) !== null)
     throw new SqlFailure(
       'NOT_SUPPORTED',
@@ -268,7 +286,7 @@ export const alterIndex: RunnerOf<'alter index'> = (host, call, { name, ifExists
     return confirmUnchanged(host, call, `Index ${name.name} does not exist (skipped)`, done)
   if (found === null) throw new SqlFailure('NO_SUCH_RELATION', [name.name], name.at)
   const { table, index } = found
-  if (isBeingChanged(table)) return waitForTable(host, call, table, done)
+  if (isBeingChanged(table)) return waitForTableCallback(host, call, table, done)
   const next = nextVersion(table)
   const after =
     'parameters' in to
@@ -279,13 +297,13 @@ export const alterIndex: RunnerOf<'alter index'> = (host, call, { name, ifExists
           ),
         }
       : renameIndex(next, index, to, ddlContext(host, call, table))
-  changeSchema(host, call, { tables: [replaced(table, after)] }, done, () =>
+  changeSchemaCallback(host, call, { tables: [replaced(table, after)] }, done, () =>
     done(messageResult(`Index ${name.name} ${'parameters' in to ? 'altered' : 'renamed'}`)),
   )
 }
 
 /** F16: only hidden columns can be outdated, so no other index needs any work. */
-export const reindex: RunnerOf<'reindex', ReadDeps> = (
+export const reindex: CallbackRunnerOf<'reindex', ReadDeps> = (
   host,
   given,
   { target, name, at },
@@ -298,7 +316,7 @@ export const reindex: RunnerOf<'reindex', ReadDeps> = (
     if (found === null) throw new SqlFailure('NO_SUCH_RELATION', [name.name], name.at)
     const { table } = found
     authorizeAccess(call.actor, call.definitions, table, { use: 'alter' }, name.at)
-    if (isBeingChanged(table)) return waitForTable(host, call, table, end)
+    if (isBeingChanged(table)) return waitForTableCallback(host, call, table, end)
     const indexes = table.indexes.filter((index) => target === 'table' || index === found.index)
     if (indexes.every((index) => hiddenColumnsOf(table, index).length === 0))
       return confirmUnchanged(host, call, `${name.name} is up to date`, end)
@@ -308,7 +326,7 @@ export const reindex: RunnerOf<'reindex', ReadDeps> = (
       end(messageResult(`${name.name} reindexed`, rewriteWarning(call, ddl))),
     )
   }
-  inSchemaTransaction(host, reads, given, run, done)
+  inSchemaTransactionCallback(host, reads, given, run, done)
 }
 
 function rewriteWarning(
@@ -323,7 +341,12 @@ function rewriteWarning(
   }
 }
 
-export const dropIndex: RunnerOf<'drop index'> = (host, call, { indexes, ifExists, isCascade }, done) => {
+export const dropIndex: CallbackRunnerOf<'drop index'> = (
+  host,
+  call,
+  { indexes, ifExists, isCascade },
+  done,
+) => {
   const changed = new Map<TableDefinition, TableDefinition>()
   const messages: string[] = []
   for (const name of indexes) {
@@ -341,18 +364,18 @@ export const dropIndex: RunnerOf<'drop index'> = (host, call, { indexes, ifExist
         [`index ${name.name}`, `constraint ${name.name} on table ${table.name}`],
         name.at,
       )
-    if (table.pending !== undefined) return waitForTable(host, call, table, done)
+    if (table.pending !== undefined) return waitForTableCallback(host, call, table, done)
     changed.set(table, withoutIndex(changed.get(table) ?? nextVersion(table), index))
     messages.push(`Index ${namespace}.${index.name} dropped successfully`)
   }
   const answer = messageResult(messages.join('; '))
   const dropped = [...changed].map(([table, after]) => replaced(table, after))
   const { tables } = withDependents(call.definitions, { tables: dropped }, isCascade)
-  const drop = (): void => changeSchema(host, call, { tables }, done, () => done(answer))
+  const drop = (): void => changeSchemaCallback(host, call, { tables }, done, () => done(answer))
   if (indexes.every((name) => lookUpIndex(call, name) !== null)) return drop()
   const existing = (definitions: Definitions): number =>
     indexes.filter((name) => lookUpIndex({ ...call, definitions }, name)).length
-  confirmSchema(host, call, existing, answer, (outcome) =>
+  confirmSchemaCallback(host, call, existing, answer, (outcome) =>
     outcome.kind === 'result' && tables.length > 0 ? drop() : done(outcome),
   )
 }

@@ -33,8 +33,8 @@ import {
   type StatementCallback,
   type StatementOutcome,
 } from '../runtime/outcome.ts'
-import { sendWrite } from '../session/session-holder.ts'
-import { waitForTable } from '../write-sets/table-wait.ts'
+import { sendWriteCallback } from '../session/session-holder.ts'
+import { waitForTableCallback } from '../write-sets/table-wait.ts'
 import { draftChange, type PlannedChange } from './draft-change.ts'
 import { mayHaveShardedRows } from './sharded-rows.ts'
 
@@ -46,7 +46,7 @@ const ARRAY = 0x2a
  * Proposes a schema change, or adds it to the statement's transaction. `then` runs once it is in force for the session,
  * or with the id of its job if it is pending.
  */
-export function changeSchema(
+export function changeSchemaCallback(
   host: QueryHost,
   given: StatementCall,
   planned: Partial<PlannedChange>,
@@ -68,10 +68,10 @@ export function changeSchema(
     const outcome = { kind: 'error', error: errorOf(host, error) } as const
     // F24: this node may not have applied a GRANT yet.
     if (call.actor.holders === undefined) return done(outcome)
-    return confirmSchema(host, call, ({ rulesEpoch }) => rulesEpoch, outcome, done)
+    return confirmSchemaCallback(host, call, ({ rulesEpoch }) => rulesEpoch, outcome, done)
   }
   const busy = busyDependency(definitions, change)
-  if (busy !== undefined) return waitForTable(host, call, busy, done)
+  if (busy !== undefined) return waitForTableCallback(host, call, busy, done)
   if (transaction !== null) {
     if (host.group.state.engineLevel < TRANSACTIONS_LEVEL) return done(refusedWith('UPGRADING'))
     return draftChange(
@@ -85,7 +85,7 @@ export function changeSchema(
   const args = [encodeSchemaChange({ namespaces: [], tables: [], ...change, ...(nextOid > 0 && { epoch }) })]
   const record = call.record?.isStoredBySchemaChange ? call.record : null
   if (record !== null) args.push(encodeIdempotency(record.idempotency))
-  sendWrite(host, call, { spec: internalCommands.changeSchema, database: 0, args }, (result) => {
+  sendWriteCallback(host, call, { spec: internalCommands.changeSchema, database: 0, args }, (result) => {
     if ('kind' in result) return done({ kind: 'error', error: result })
     const error = errorOfResult(result)
     if (error !== null) return done({ kind: 'error', error })
@@ -117,14 +117,14 @@ export function jobOf(reply: Buffer): string | null {
 }
 
 /** Submits a command that replies 1 on success, or 0 if it lost a race. On 0 the statement is planned again. */
-export function submit(
+export function submitCallback(
   host: QueryHost,
   call: StatementCall,
   command: Command,
   outcome: StatementOutcome,
   done: StatementCallback,
 ): void {
-  sendWrite(host, call, command, (result) => {
+  sendWriteCallback(host, call, command, (result) => {
     if ('kind' in result) return done({ kind: 'error', error: result })
     const error = errorOfResult(result)
     if (error !== null) done({ kind: 'error', error })
@@ -136,7 +136,7 @@ export function submit(
  * For results that depend only on the schema. Reports `outcome` if `select` finds the same in the cluster's newest
  * schema. Otherwise the statement is planned again.
  */
-export function confirmSchema(
+export function confirmSchemaCallback(
   host: QueryHost,
   call: StatementCall,
   select: (definitions: Definitions) => unknown,

@@ -15,15 +15,15 @@ import {
   PUBLIC_SCHEMA,
 } from '../../sql/schema/namespace-names.ts'
 import type { DatabaseDefinition } from '../../sql/schema/objects.ts'
-import type { RunnerOf, StatementCall, SyntaxOf } from '../call.ts'
+import type { CallbackRunnerOf, StatementCall, SyntaxOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { isAdministrator } from '../privileges/holders.ts'
 import { messageResult, refusedWith, type StatementCallback } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
-import { changeSchema, confirmSchema } from './change-schema.ts'
+import { changeSchemaCallback, confirmSchemaCallback } from './change-schema.ts'
 import { copyDatabase } from './copy-database.ts'
 import { dropNamespaces } from './namespaces.ts'
-import { inSchemaTransaction } from './own-transaction.ts'
+import { inSchemaTransactionCallback } from './own-transaction.ts'
 
 const EMPTY_TEMPLATES = ['template0', 'template1']
 const COMPATIBLE = namespaceOptions({ compatibility: 'postgresql' }, [])
@@ -78,9 +78,9 @@ export function createDatabase(
     template === null ||
     (EMPTY_TEMPLATES.includes(template.text) && definitions.database(template.text) === null)
   )
-    return changeSchema(host, call, change, done, () => done(answer))
+    return changeSchemaCallback(host, call, change, done, () => done(answer))
   if (call.environment.clusterVersion < DATABASE_COPIES_LEVEL) return done(refusedWith('UPGRADING'))
-  inSchemaTransaction(
+  inSchemaTransactionCallback(
     host,
     reads,
     call,
@@ -101,7 +101,7 @@ function checkHarmlessName(definitions: Definitions, name: string, at: number): 
 }
 
 /** Connections of other sessions stay open, and find no schemas from then on. */
-export const dropDatabase: RunnerOf<'drop database'> = (
+export const dropDatabase: CallbackRunnerOf<'drop database'> = (
   host,
   call,
   { name: { text: name, at }, ifExists },
@@ -121,7 +121,7 @@ export const dropDatabase: RunnerOf<'drop database'> = (
         at,
       )
     const missing = messageResult(`Database '${name}' does not exist (skipped)`)
-    return confirmSchema(host, call, (newest) => newest.database(name), missing, done)
+    return confirmSchemaCallback(host, call, (newest) => newest.database(name), missing, done)
   }
   const namespaces = definitions.namespaces.filter((namespace) => databaseOf(namespace.name) === name)
   const dropped = messageResult(`Database '${name}' dropped successfully`)

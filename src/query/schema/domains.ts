@@ -11,23 +11,29 @@ import { nextVersion } from '../../sql/schema/definition.ts'
 import { allUsersOf } from '../../sql/schema/object-users.ts'
 import type { DomainDefinition } from '../../sql/schema/objects.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
-import type { RunnerOf, StatementCall } from '../call.ts'
+import type { CallbackRunnerOf, StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { refusedWith, type StatementCallback } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
-import { waitForTable } from '../write-sets/table-wait.ts'
+import { waitForTableCallback } from '../write-sets/table-wait.ts'
 import { ddlContext, replaced } from './change-schema.ts'
-import { changeObjects, confirmUnchanged } from './objects.ts'
-import { inSchemaTransaction } from './own-transaction.ts'
+import { changeObjectsCallback, confirmUnchanged } from './objects.ts'
+import { inSchemaTransactionCallback } from './own-transaction.ts'
 
-export const createDomain: RunnerOf<'create domain'> = (host, call, statement, done) => {
+export const createDomain: CallbackRunnerOf<'create domain'> = (host, call, statement, done) => {
   if (call.environment.clusterVersion < USER_TYPES_LEVEL) return done(refusedWith('UPGRADING'))
   const after = newDomain(statement, call, ddlContext(host, call, null))
-  changeObjects(host, call, { objects: [{ oid: after.oid, after }] }, `Domain ${after.name} created`, done)
+  changeObjectsCallback(
+    host,
+    call,
+    { objects: [{ oid: after.oid, after }] },
+    `Domain ${after.name} created`,
+    done,
+  )
 }
 
 /** The domain and the copies in all tables change in one transaction, which validates their rows under locks. */
-export const alterDomain: RunnerOf<'alter domain', ReadDeps> = (
+export const alterDomain: CallbackRunnerOf<'alter domain', ReadDeps> = (
   host,
   given,
   { name, change },
@@ -40,7 +46,7 @@ export const alterDomain: RunnerOf<'alter domain', ReadDeps> = (
     if (after === old) return confirmUnchanged(host, call, `Domain ${old.name} unchanged`, end)
     replaceDomain(host, call, after, end)
   }
-  inSchemaTransaction(host, reads, given, run, done)
+  inSchemaTransactionCallback(host, reads, given, run, done)
 }
 
 export function replaceDomain(
@@ -58,11 +64,11 @@ export function replaceDomain(
   const objects = domains.map((domain) => ({ oid: domain.oid, after: domain }))
   const users = [...new Set(domains.flatMap(({ oid }) => tablesUsing(definitions, oid)))]
   const busy = users.find(isBeingChanged)
-  if (busy !== undefined) return waitForTable(host, call, busy, done)
+  if (busy !== undefined) return waitForTableCallback(host, call, busy, done)
   const changed = must(withChange(definitions, { objects }), 'schema with the domain')
   checkCopiedBytes(users, changed, 'sqlSchemaBytes')
   const tables = users.map((table) =>
     replaced(table, withDomainCopies(nextVersion(table), changed, 'of old columns')),
   )
-  changeObjects(host, call, { tables, objects }, `Domain ${after.name} altered`, done)
+  changeObjectsCallback(host, call, { tables, objects }, `Domain ${after.name} altered`, done)
 }

@@ -14,11 +14,11 @@ import {
 import type { ExtensionDefinition } from '../../sql/schema/objects.ts'
 import { creationNamespace, type NameResolution } from '../../sql/schema/resolver.ts'
 import { usesGrantsIn } from '../authorization.ts'
-import type { RunnerOf } from '../call.ts'
+import type { CallbackRunnerOf } from '../call.ts'
 import { messageResult, refusedWith } from '../runtime/outcome.ts'
-import { changeObjects, confirmUnchanged } from './objects.ts'
+import { changeObjectsCallback, confirmUnchanged } from './objects.ts'
 
-export const createExtension: RunnerOf<'create extension'> = (host, call, statement, done) => {
+export const createExtension: CallbackRunnerOf<'create extension'> = (host, call, statement, done) => {
   const { name, ifNotExists } = statement
   const { definitions, environment } = call
   if (!isStoredExtension(name.name)) return done(messageResult('The extension is built in'))
@@ -33,10 +33,10 @@ export const createExtension: RunnerOf<'create extension'> = (host, call, statem
   checkNamesFree(call, namespace, { text: name.name, at: name.at })
   const oid = definitions.nextOid
   const after = { kind: 'extension', oid, namespace, name: name.name, dialect: 'postgres' } as const
-  changeObjects(host, call, { objects: [{ oid, after }] }, `Extension ${name.name} created`, done)
+  changeObjectsCallback(host, call, { objects: [{ oid, after }] }, `Extension ${name.name} created`, done)
 }
 
-export const alterExtension: RunnerOf<'alter extension'> = (host, call, { name, schema }, done) => {
+export const alterExtension: CallbackRunnerOf<'alter extension'> = (host, call, { name, schema }, done) => {
   const found = extensionNamed(call, name.text) ?? refuseMissing(name)
   const namespace =
     schema && creationNamespace(call, { namespace: schema.text, name: name.text, at: schema.at }).name
@@ -47,10 +47,10 @@ export const alterExtension: RunnerOf<'alter extension'> = (host, call, { name, 
     throw new SqlFailure('NOT_SUPPORTED', ['moving an extension that has a type', ''], name.at)
   checkNamesFree(call, namespace, name)
   const objects = [{ oid: found.oid, after: { ...found, namespace } }]
-  changeObjects(host, call, { objects }, `Extension ${name.text} moved`, done)
+  changeObjectsCallback(host, call, { objects }, `Extension ${name.text} moved`, done)
 }
 
-export const dropExtension: RunnerOf<'drop extension'> = (host, call, statement, done) => {
+export const dropExtension: CallbackRunnerOf<'drop extension'> = (host, call, statement, done) => {
   const { names, ifExists, isCascade } = statement
   const found = new Set(
     names.flatMap((name) => extensionNamed(call, name.text) ?? (ifExists ? [] : refuseMissing(name))),
@@ -61,7 +61,7 @@ export const dropExtension: RunnerOf<'drop extension'> = (host, call, statement,
   if (!isAtLeast(call.actor.role, 'dba') && !usesGrantsIn(call.actor, call.environment))
     throw new SqlFailure('NOT_PERMITTED', ['drop extensions'], statement.at)
   const objects = Array.from(found, ({ oid }) => ({ oid, after: null }))
-  changeObjects(host, call, { objects }, `Extension ${shown} dropped`, done, isCascade)
+  changeObjectsCallback(host, call, { objects }, `Extension ${shown} dropped`, done, isCascade)
 }
 
 function extensionNamed(

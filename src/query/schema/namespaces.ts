@@ -34,11 +34,11 @@ import type { SchemaObject } from '../../sql/schema/objects.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { lookUpNamespace } from '../../sql/schema/resolver.ts'
 import type { NamespaceReplacement } from '../../sql/schema/schema-change.ts'
-import type { RunnerOf, StatementCall, SyntaxOf } from '../call.ts'
+import type { CallbackRunnerOf, StatementCall, SyntaxOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { messageResult, type StatementCallback } from '../runtime/outcome.ts'
-import { waitForTable } from '../write-sets/table-wait.ts'
-import { changeSchema, confirmSchema, replaced } from './change-schema.ts'
+import { waitForTableCallback } from '../write-sets/table-wait.ts'
+import { changeSchemaCallback, confirmSchemaCallback, replaced } from './change-schema.ts'
 import { dropTables } from './tables.ts'
 
 type Properties = Omit<NamespaceDefinition, 'name' | 'revision' | 'createdMs'>
@@ -57,17 +57,17 @@ export function createNamespace(
   const created = messageResult(
     `Namespace '${known === null || isAlias(call, name) ? name.text : known.name}' created successfully`,
   )
-  if (known !== null && ifNotExists) return confirmSchema(host, call, find, created, done)
+  if (known !== null && ifNotExists) return confirmSchemaCallback(host, call, find, created, done)
   checkNewName(call, name)
   const properties = { ...namespaceOptions({}, statement.options), ...(access && { access }) }
   const apply = (change: NamespaceReplacement): void =>
-    changeSchema(host, call, { namespaces: [change] }, done, () => done(created))
+    changeSchemaCallback(host, call, { namespaces: [change] }, done, () => done(created))
   if (call.environment.dialect !== 'classic' || foldName(name.text) !== PUBLIC_SCHEMA)
     return apply(creation(call, name.text, properties))
   const change = needsAlias(call.definitions)
     ? aliasChange(call, modeOf(properties))
     : creation(call, name.text, properties)
-  confirmSchema(host, call, needsAlias, created, (outcome) =>
+  confirmSchemaCallback(host, call, needsAlias, created, (outcome) =>
     outcome.kind === 'result' ? apply(change) : done(outcome),
   )
 }
@@ -99,17 +99,17 @@ function isAlias({ definitions, environment }: StatementCall, { text }: Name): b
 }
 
 /** Nothing records which tables were created through the alias, so it is dropped without any. */
-const dropAlias: RunnerOf<'drop namespace'> = (host, call, { name, isCascade }, done) => {
+const dropAlias: CallbackRunnerOf<'drop namespace'> = (host, call, { name, isCascade }, done) => {
   if (isCascade && isDefaultInUse(call.definitions)) {
     const message =
       "Namespace 'public' is an alias of 'default'. Use DROP TABLE to remove its tables, and drop it without CASCADE."
     throw new SqlFailure('INVALID_NAME', [message], name.at)
   }
   const dropped = messageResult(`Namespace '${PUBLIC_SCHEMA}' dropped successfully`)
-  changeSchema(host, call, { namespaces: [aliasChange(call, '')] }, done, () => done(dropped))
+  changeSchemaCallback(host, call, { namespaces: [aliasChange(call, '')] }, done, () => done(dropped))
 }
 
-export const alterNamespace: RunnerOf<'alter namespace'> = (host, call, { name, options }, done) => {
+export const alterNamespace: CallbackRunnerOf<'alter namespace'> = (host, call, { name, options }, done) => {
   const known = schemaNamed(call, name)
   // The compatibility mode of the alias must not change what `default` shows under its own name.
   const stored = options.map((option) =>
@@ -119,17 +119,17 @@ export const alterNamespace: RunnerOf<'alter namespace'> = (host, call, { name, 
   )
   const change = replacement(known, { ...known, ...namespaceOptions(known.options, stored) })
   const altered = messageResult(`Namespace '${known.name}' altered successfully`)
-  changeSchema(host, call, { namespaces: [change] }, done, () => done(altered))
+  changeSchemaCallback(host, call, { namespaces: [change] }, done, () => done(altered))
 }
 
 /** Every member records its namespace, so all of them are replaced. */
-export const renameNamespace: RunnerOf<'alter schema'> = (host, call, { name, to }, done) => {
+export const renameNamespace: CallbackRunnerOf<'alter schema'> = (host, call, { name, to }, done) => {
   const { definitions } = call
   const known = schemaNamed(call, name)
   checkNewName(call, to)
   const members = contentsOf(definitions, known)
   const busy = members.filter(isTable).find(isBeingChanged)
-  if (busy !== undefined) return waitForTable(host, call, busy, done)
+  if (busy !== undefined) return waitForTableCallback(host, call, busy, done)
   // `default` stays, and keeps its OID.
   const { oid, isDropped: _, databaseAccess: _access, clusterSettings: _settings, ...properties } = known
   const made = creation(
@@ -146,13 +146,13 @@ export const renameNamespace: RunnerOf<'alter schema'> = (host, call, { name, to
     namespaces: [removal(known), made],
     ...withDependents(definitions, { tables, objects }, false),
   }
-  changeSchema(host, call, change, done, () =>
+  changeSchemaCallback(host, call, change, done, () =>
     done(messageResult(`Namespace '${known.name}' renamed to '${namespace}'`)),
   )
 }
 
 /** CASCADE also drops what is in them, and what depends on that. */
-export const dropNamespace: RunnerOf<'drop namespace'> = (host, call, statement, done) => {
+export const dropNamespace: CallbackRunnerOf<'drop namespace'> = (host, call, statement, done) => {
   const { name, others = [], ifExists, isCascade } = statement
   if (isAlias(call, name)) return dropAlias(host, call, statement, done)
   const existing = (definitions: Definitions): readonly Name[] =>
@@ -161,7 +161,7 @@ export const dropNamespace: RunnerOf<'drop namespace'> = (host, call, statement,
   const names = ifExists ? existing(call.definitions) : [name, ...others]
   if (names.length === 0) {
     const missing = messageResult(`Namespace '${name.text}' does not exist`)
-    return confirmSchema(host, call, count, missing, done)
+    return confirmSchemaCallback(host, call, count, missing, done)
   }
   const namespaces = [...new Set(names.map((each) => droppable(call, each, isCascade)))]
   const dropped = messageResult(
@@ -169,7 +169,9 @@ export const dropNamespace: RunnerOf<'drop namespace'> = (host, call, statement,
   )
   const drop = (): void => dropNamespaces(host, call, namespaces, [], done, () => done(dropped))
   if (names.length > others.length) return drop()
-  confirmSchema(host, call, count, dropped, (outcome) => (outcome.kind === 'result' ? drop() : done(outcome)))
+  confirmSchemaCallback(host, call, count, dropped, (outcome) =>
+    outcome.kind === 'result' ? drop() : done(outcome),
+  )
 }
 
 /** Drops namespaces with all that is in them, and `others` too, in one command. */
@@ -190,7 +192,7 @@ export function dropNamespaces(
   const objects = [...members, ...others].flatMap((each) =>
     isTable(each) ? [] : { oid: each.oid, after: null },
   )
-  changeSchema(
+  changeSchemaCallback(
     host,
     call,
     { namespaces, ...withDependents(definitions, { tables, objects }, true) },

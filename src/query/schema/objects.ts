@@ -16,9 +16,9 @@ import { visibleVersion } from '../../sql/schema/temporary.ts'
 import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { messageResult, type StatementCallback } from '../runtime/outcome.ts'
-import { changeSchema, confirmSchema } from './change-schema.ts'
+import { changeSchemaCallback, confirmSchemaCallback } from './change-schema.ts'
 
-export function changeObjects(
+export function changeObjectsCallback(
   host: QueryHost,
   call: StatementCall,
   change: Partial<Pick<SchemaChange, 'tables' | 'objects'>>,
@@ -26,7 +26,7 @@ export function changeObjects(
   done: StatementCallback,
   isCascade = false,
 ): void {
-  changeSchema(host, call, withDependents(call.definitions, change, isCascade), done, () =>
+  changeSchemaCallback(host, call, withDependents(call.definitions, change, isCascade), done, () =>
     done(messageResult(message)),
   )
 }
@@ -39,7 +39,7 @@ export function confirmUnchanged(
   done: StatementCallback,
 ): void {
   const versionOf = (definitions: Definitions): object => visibleVersion({ ...call, definitions })
-  confirmSchema(host, call, versionOf, messageResult(message), done)
+  confirmSchemaCallback(host, call, versionOf, messageResult(message), done)
 }
 
 /** The sequence of an identity column is part of that column. */
@@ -55,7 +55,7 @@ export function checkNotIdentity(
   throw new SqlFailure(code, [`sequence ${name}`, `column ${column.name} of table ${table?.name}`])
 }
 
-export function dropObjects(
+export function dropObjectsCallback(
   host: QueryHost,
   call: StatementCall,
   statement: Extract<ObjectStatementSyntax, { readonly isCascade: boolean }>,
@@ -77,7 +77,7 @@ export function dropObjects(
   }
   const message = `Dropped ${oids.size} ${kind.slice('drop '.length)}(s)`
   if (oids.size === 0) return confirmUnchanged(host, call, message, done)
-  changeObjects(
+  changeObjectsCallback(
     host,
     call,
     { objects: [...oids].map((oid) => ({ oid, after: null })) },
@@ -91,7 +91,7 @@ export function dropObjects(
  * Answers IF NOT EXISTS for a relation whose name is taken. Types and extensions share the names of relations, but do
  * not make the statement unnecessary. Throws SqlFailure.
  */
-export function skipRelation(
+export function skipRelationCallback(
   host: QueryHost,
   call: StatementCall,
   namespace: string,

@@ -7,13 +7,13 @@ import { withNewestGrants } from '../newest-grants.ts'
 import { SCHEMA_CHANGE } from '../routing/home.ts'
 import type { StatementCallback } from '../runtime/outcome.ts'
 import type { SqlReads } from '../scans/reads.ts'
-import { inTransaction } from '../write-sets/in-transaction.ts'
+import { inTransactionCallback } from '../write-sets/in-transaction.ts'
 
 /**
  * Like inTransaction(), but `run` is repeated while it reports 'again', with the newest schema. A schema change does
  * that after it has taken locks, which a new transaction would not have.
  */
-export function inSchemaTransaction(
+export function inSchemaTransactionCallback(
   host: QueryHost,
   reads: SqlReads,
   call: StatementCall,
@@ -41,7 +41,7 @@ export function inSchemaTransaction(
       end({ kind: 'error', error: errorOf(host, error) })
     }
   }
-  inTransaction({ host, reads }, call, SCHEMA_CHANGE, attempt, (outcome) => {
+  inTransactionCallback({ host, reads }, call, SCHEMA_CHANGE, attempt, (outcome) => {
     // R13: only a change takes the key to the log. The request stores the answer of a statement that had nothing to do.
     if (record !== null && hasChange && outcome.kind === 'result') record.isChecked = true
     done(outcome)

@@ -19,7 +19,7 @@ import {
 } from '../../sql/schema/definition.ts'
 import { partitionsOf } from '../../sql/schema/partitions.ts'
 import { lookUpRelation } from '../../sql/schema/resolver.ts'
-import type { RunnerOf, RunStatement, StatementCall } from '../call.ts'
+import type { CallbackRunnerOf, RunStatement, StatementCall } from '../call.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { checkRestrictedDrops } from './alter-table.ts'
 import { validityStep } from './partitions.ts'
@@ -44,8 +44,8 @@ const COLUMN_ACTIONS: readonly TableChange['kind'][] = [
 ]
 
 export function repeatedOnPartitions<Kind extends 'alter table' | 'create index'>(
-  run: RunnerOf<Kind, ReadDeps>,
-): RunnerOf<Kind, ReadDeps> {
+  run: CallbackRunnerOf<Kind, ReadDeps>,
+): CallbackRunnerOf<Kind, ReadDeps> {
   return (host, given, statement, done, deps) => {
     const parentIn = (call: StatementCall): TableDefinition | null => {
       const found = lookUpRelation(call, statement.table)

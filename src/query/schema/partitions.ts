@@ -33,7 +33,13 @@ import type {
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { partitionsOf } from '../../sql/schema/partitions.ts'
 import { creationNamespace, lookUpRelation } from '../../sql/schema/resolver.ts'
-import { type RunnerOf, type RunStatement, type StatementCall, type SyntaxOf, tableOf } from '../call.ts'
+import {
+  type CallbackRunnerOf,
+  type RunStatement,
+  type StatementCall,
+  type SyntaxOf,
+  tableOf,
+} from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { authorizeAccess } from '../privileges/object-access.ts'
 import type { StatementCallback } from '../runtime/outcome.ts'
@@ -129,7 +135,7 @@ function partitionChange<Kind extends 'attach partition' | 'detach partition'>(
     parent: TableDefinition,
     table: TableDefinition,
   ) => TableSteps,
-): RunnerOf<Kind, ReadDeps> {
+): CallbackRunnerOf<Kind, ReadDeps> {
   return (host, given, statement, done, deps) => {
     const { parent, partition, ifExists } = statement
     if (ifExists && lookUpRelation(given, parent) === null)
@@ -170,7 +176,13 @@ export function validityStep(host: QueryHost, parent: TableDefinition): RunState
   )
 }
 
-export const attachIndex: RunnerOf<'attach index', ReadDeps> = (host, given, statement, done, deps) => {
+export const attachIndex: CallbackRunnerOf<'attach index', ReadDeps> = (
+  host,
+  given,
+  statement,
+  done,
+  deps,
+) => {
   if (statement.ifExists && findIndex(given, statement.parent) === null)
     return confirmUnchanged(host, given, `Index ${statement.parent.name} does not exist (skipped)`, done)
   const plan = (call: StatementCall): TableSteps => {

@@ -9,10 +9,10 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { SequenceOptions } from '../../sql/parser/object-syntax.ts'
 import type { SequenceDefinition } from '../../sql/schema/objects.ts'
 import { creationNamespace, lookUpRelation } from '../../sql/schema/resolver.ts'
-import { type RunnerOf, type StatementCall, tableOf } from '../call.ts'
-import { changeObjects, checkNotIdentity, confirmUnchanged, skipRelation } from './objects.ts'
+import { type CallbackRunnerOf, type StatementCall, tableOf } from '../call.ts'
+import { changeObjectsCallback, checkNotIdentity, confirmUnchanged, skipRelationCallback } from './objects.ts'
 
-export const createSequence: RunnerOf<'create sequence'> = (
+export const createSequence: CallbackRunnerOf<'create sequence'> = (
   host,
   call,
   { name, ifNotExists, settings: options },
@@ -22,17 +22,22 @@ export const createSequence: RunnerOf<'create sequence'> = (
   const namespace = creationNamespace(call, name).name
   if (isRelationName(definitions, namespace, name.name)) {
     if (!ifNotExists) throw new SqlFailure('NAME_TAKEN', [name.name], name.at)
-    return skipRelation(host, call, namespace, name.name, done)
+    return skipRelationCallback(host, call, namespace, name.name, done)
   }
   const made = newSequence(
     { oid: definitions.nextOid, namespace, name: name.name },
     withResolvedType(options, call),
   )
   const objects = [{ oid: made.oid, after: withOwner(call, made, options) }]
-  changeObjects(host, call, { objects }, `Sequence ${name.name} created`, done)
+  changeObjectsCallback(host, call, { objects }, `Sequence ${name.name} created`, done)
 }
 
-export const alterSequence: RunnerOf<'alter sequence'> = (host, call, { name, ifExists, change }, done) => {
+export const alterSequence: CallbackRunnerOf<'alter sequence'> = (
+  host,
+  call,
+  { name, ifExists, change },
+  done,
+) => {
   if (ifExists && lookUpRelation(call, name) === null)
     return confirmUnchanged(host, call, `Sequence ${name.name} does not exist (skipped)`, done)
   const sequence = findRelation(call, name)
@@ -58,7 +63,13 @@ export const alterSequence: RunnerOf<'alter sequence'> = (host, call, { name, if
       ['moving an owned sequence into another schema', 'move its table'],
       name.at,
     )
-  changeObjects(host, call, { objects: [{ oid: after.oid, after }] }, `Sequence ${name.name} altered`, done)
+  changeObjectsCallback(
+    host,
+    call,
+    { objects: [{ oid: after.oid, after }] },
+    `Sequence ${name.name} altered`,
+    done,
+  )
 }
 
 function withOwner(

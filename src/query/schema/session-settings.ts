@@ -1,7 +1,7 @@
 /** The settings of the `classic` dialect, which clients set and query on connecting. A request is a session. */
 
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { RunnerOf, StatementCall } from '../call.ts'
+import type { CallbackRunnerOf, StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { messageResult } from '../runtime/outcome.ts'
 import { WIDE_STATEMENTS } from '../session/setting-table.ts'
@@ -30,7 +30,7 @@ export function settingValue(
 }
 
 /** Accepts only the fixed value of a setting. The exception is wide_statements, which a request may choose. */
-export const set: RunnerOf<'set'> = (_host, { session }, { name, value, at }, done) => {
+export const set: CallbackRunnerOf<'set'> = (_host, { session }, { name, value, at }, done) => {
   if (name === WIDE_STATEMENTS) {
     const mode = value.toLowerCase() === 'default' ? 'refuse' : value.toLowerCase()
     if (mode !== 'refuse' && mode !== 'batches') {

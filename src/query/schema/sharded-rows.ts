@@ -7,7 +7,7 @@ import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { failed, outcomeOfThrown, type StatementCallback } from '../runtime/outcome.ts'
-import { callEveryShard, type ShardCall } from '../shards/shard-call.ts'
+import { callEveryShardCallback, type ShardCall } from '../shards/shard-call.ts'
 
 /** False for a table that the caller's transaction has created or truncated, because no shard knows its id yet. */
 export function mayHaveShardedRows({ group: { state } }: QueryHost, { id }: TableDefinition): boolean {
@@ -33,7 +33,7 @@ export function whenUnlockedInShards(
   change: () => void,
 ): void {
   const { definitions } = call.tables
-  callEveryShard(host, IS_TABLE_LOCKED, table.oid ?? 0, call, (outcome) => {
+  callEveryShardCallback(host, IS_TABLE_LOCKED, table.oid ?? 0, call, (outcome) => {
     if (outcome.kind === 'error') return done(outcome)
     if (outcome.answer.includes(true))
       return done(failed(new SqlFailure('LOCK_BUSY', [`relation "${table.name}"`])))

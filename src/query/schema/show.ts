@@ -13,7 +13,7 @@ import { isUnvalidated } from '../../sql/schema/pending-change.ts'
 import { lookUpNamespace } from '../../sql/schema/resolver.ts'
 import { typeText } from '../../sql/types/print.ts'
 import type { Value } from '../../sql/types/value.ts'
-import type { RunnerOf, StatementCall } from '../call.ts'
+import type { CallbackRunnerOf, StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import {
   outcomeOfThrown,
@@ -68,7 +68,7 @@ const LISTS: ReadonlyMap<string, string> = new Map([
   ['cluster groups', 'cluster_groups'],
 ])
 
-export const describe: RunnerOf<'describe'> = (host, call, { table: name, isHistory }, done) =>
+export const describe: CallbackRunnerOf<'describe'> = (host, call, { table: name, isHistory }, done) =>
   answerAfterBarrier(host, call, done, () => {
     const { definitions } = call.tables
     const found = findRelation({ ...call, definitions }, name)
@@ -82,7 +82,7 @@ export const describe: RunnerOf<'describe'> = (host, call, { table: name, isHist
     )
   })
 
-export const show: RunnerOf<'show'> = (host, call, { what, table: name, namespace, at }, done) => {
+export const show: CallbackRunnerOf<'show'> = (host, call, { what, table: name, namespace, at }, done) => {
   const list = LISTS.get(what)
   const shards = new ShardFacts(host)
   const answer = (): StatementOutcome => {

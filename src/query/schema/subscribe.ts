@@ -7,7 +7,7 @@ import type { QualifiedName } from '../../sql/names/object-name.ts'
 import { SqlTokens } from '../../sql/parser/lexer.ts'
 import { parse } from '../../sql/parser/parse.ts'
 import { lookUpNamespace, lookUpRelation, type NameResolution } from '../../sql/schema/resolver.ts'
-import type { RunnerOf } from '../call.ts'
+import type { CallbackRunnerOf } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { LiveFailure } from '../live/live-failure.ts'
 import { LivePlans } from '../live/live-plan.ts'
@@ -18,7 +18,12 @@ const COLUMNS: ColumnSpec = { status: 'text', ws_url: 'text', subscription: 'jso
 const OPTIONS = ['last_rows', 'batch_size', 'from']
 const INSTRUCTIONS = 'Connect to ws_url, authenticate, and send {"type":"subscribe","subscription":…}'
 
-export const subscribe: RunnerOf<'subscribe'> = (host, call, { sql: text, options: given, at }, done) => {
+export const subscribe: CallbackRunnerOf<'subscribe'> = (
+  host,
+  call,
+  { sql: text, options: given, at },
+  done,
+) => {
   const options: Record<string, number> = {}
   for (const { name, value, at: optionAt } of given) {
     const count = Number(value)

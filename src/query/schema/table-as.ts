@@ -12,24 +12,30 @@ import { mapSyntax, tablesInFrom, writesInWith } from '../../sql/parser/walk.ts'
 import { schemaName } from '../../sql/schema/namespace-names.ts'
 import { creationNamespace, lookUpRelation } from '../../sql/schema/resolver.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
-import type { RunnerOf, StatementCall, TransactionCall } from '../call.ts'
-import { type EnteredHome, enterHome } from '../routing/enter-home.ts'
+import type { CallbackRunnerOf, StatementCall, TransactionCall } from '../call.ts'
+import { type EnteredHome, enterHomeCallback } from '../routing/enter-home.ts'
 import { refusedWith, type StatementCallback } from '../runtime/outcome.ts'
-import { runQueryWrite, withQueryPlan } from '../writes/query-write.ts'
+import { runQueryWriteCallback, withQueryPlanCallback } from '../writes/query-write.ts'
 import type { WriteDeps } from '../writes/statement-part.ts'
-import { inSchemaTransaction } from './own-transaction.ts'
+import { inSchemaTransactionCallback } from './own-transaction.ts'
 import { createPartition } from './partitions.ts'
 import { createTableLike } from './table-like.ts'
 import { createTable } from './tables.ts'
 
 /** The runner of every CREATE TABLE. */
-export const createAnyTable: RunnerOf<'create table', WriteDeps> = (host, call, statement, done, deps) => {
+export const createAnyTable: CallbackRunnerOf<'create table', WriteDeps> = (
+  host,
+  call,
+  statement,
+  done,
+  deps,
+) => {
   const { contents, likes, partitionOf } = statement
   if (partitionOf !== undefined) return createPartition(deps, call, statement, partitionOf, done)
   if (likes !== undefined) return createTableLike(host, call, likes, done)
   if (contents === undefined) return createTable(host, call, statement, done)
   if (call.environment.clusterVersion < TRANSACTIONS_LEVEL) return done(refusedWith('UPGRADING'))
-  inSchemaTransaction(
+  inSchemaTransactionCallback(
     host,
     deps.reads,
     call,
@@ -146,13 +152,13 @@ function fill(deps: WriteDeps, before: TransactionCall, insert: InsertSyntax, do
     definitions: tables.definitions,
     parsed: { ...before.parsed, statement: withHiddenNames(before, insert) },
   }
-  withQueryPlan(deps, call, done, (query) => {
+  withQueryPlanCallback(deps, call, done, (query) => {
     let home: Pick<EnteredHome, 'call'> | null = { call }
     try {
-      if (deps.host.hosts.hasShards) home = enterHome(deps, call, query.prepared.plan.uses, done)
+      if (deps.host.hosts.hasShards) home = enterHomeCallback(deps, call, query.prepared.plan.uses, done)
     } catch (error) {
       return done({ kind: 'error', error: errorOf(deps.host, error) })
     }
-    if (home !== null) runQueryWrite(deps, home.call, query, done)
+    if (home !== null) runQueryWriteCallback(deps, home.call, query, done)
   })
 }

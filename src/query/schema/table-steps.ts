@@ -14,9 +14,9 @@ import type { QueryHost } from '../host.ts'
 import { failed, messageResult, type StatementCallback, type StatementOutcome } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { holderOf } from '../session/session-holder.ts'
-import { waitForTable } from '../write-sets/table-wait.ts'
+import { waitForTableCallback } from '../write-sets/table-wait.ts'
 import { ddlContext } from './change-schema.ts'
-import { inSchemaTransaction } from './own-transaction.ts'
+import { inSchemaTransactionCallback } from './own-transaction.ts'
 import { replaceTable } from './validation.ts'
 
 export interface TableSteps {
@@ -38,7 +38,7 @@ export function inTableSteps(
   const run = (call: TransactionCall, end: StatementCallback): void => {
     const { tables, steps, changesColumns } = plan(call)
     const busy = tables.find(isBeingChanged)
-    if (busy !== undefined) return waitForTable(host, call, busy, end)
+    if (busy !== undefined) return waitForTableCallback(host, call, busy, end)
     if (waitsForLocks(call, tables, end)) return
     const { control } = call
     const { relations } = control
@@ -53,7 +53,7 @@ export function inTableSteps(
       end(outcome)
     })
   }
-  inSchemaTransaction(host, reads, given, run, done)
+  inSchemaTransactionCallback(host, reads, given, run, done)
 }
 
 /** Returns false if the transaction has all tables exclusively. Otherwise it locks them, and then reports 'again'. */

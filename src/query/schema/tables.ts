@@ -23,12 +23,18 @@ import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { creationNamespace, lookUpRelation, searchedName } from '../../sql/schema/resolver.ts'
 import type { NamespaceReplacement } from '../../sql/schema/schema-change.ts'
 import { newTableKind } from '../authorization.ts'
-import { type RunnerOf, type StatementCall, type SyntaxOf, tableOf } from '../call.ts'
+import { type CallbackRunnerOf, type StatementCall, type SyntaxOf, tableOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { failed, messageResult, refusedWith, type StatementCallback } from '../runtime/outcome.ts'
-import { waitForTable } from '../write-sets/table-wait.ts'
-import { changeSchema, checkStorage, confirmSchema, ddlContext, replaced } from './change-schema.ts'
-import { skipRelation } from './objects.ts'
+import { waitForTableCallback } from '../write-sets/table-wait.ts'
+import {
+  changeSchemaCallback,
+  checkStorage,
+  confirmSchemaCallback,
+  ddlContext,
+  replaced,
+} from './change-schema.ts'
+import { skipRelationCallback } from './objects.ts'
 import { referencedTables } from './validation.ts'
 
 /** `parent` is given for PARTITION OF. */
@@ -51,7 +57,7 @@ export function createTable(
       : known === null && definitions.isTaken(namespaceName, table)
   ) {
     if (!statement.ifNotExists) throw new SqlFailure('NAME_TAKEN', [table.name], table.at)
-    return skipRelation(host, call, namespaceName, table.name, done)
+    return skipRelationCallback(host, call, namespaceName, table.name, done)
   }
   const kind = newTableKind(statement, call.actor, namespaceName)
   // R7: members of the previous cluster version do not support these kinds of tables.
@@ -70,7 +76,13 @@ export function createTable(
       throw new SqlFailure('TABLE_EXISTS', [known.namespace, known.name], table.at)
     }
     const exists = messageResult(`Table ${known.namespace}.${known.name} already exists (IF NOT EXISTS)`)
-    return confirmSchema(host, call, (newest) => newest.table(namespaceName, table.name), exists, done)
+    return confirmSchemaCallback(
+      host,
+      call,
+      (newest) => newest.table(namespaceName, table.name),
+      exists,
+      done,
+    )
   }
   const created = messageResult(
     `${kind[0]?.toUpperCase()}${kind.slice(1)} table ${after.namespace}.${after.name} created successfully`,
@@ -78,12 +90,12 @@ export function createTable(
   const change = { id: 0, before: 0, after, isEmptied: false, isEmpty: false }
   const parents = referencedTables(host, call, after, done)
   if (parents === null) return
-  changeSchema(host, call, { tables: [change, ...parents], objects: ddl.effects.objects }, done, () =>
+  changeSchemaCallback(host, call, { tables: [change, ...parents], objects: ddl.effects.objects }, done, () =>
     done(created),
   )
 }
 
-export const dropTable: RunnerOf<'drop table'> = (host, call, statement, done) => {
+export const dropTable: CallbackRunnerOf<'drop table'> = (host, call, statement, done) => {
   const { tableKind, tables, ifExists } = statement
   const found = new Set<TableDefinition>()
   const missing: QualifiedName[] = []
@@ -112,7 +124,7 @@ export const dropTable: RunnerOf<'drop table'> = (host, call, statement, done) =
   )
   const propose = (then: () => void): void =>
     change.objects.length > 0 || change.tables.length > found.size
-      ? changeSchema(host, call, change, done, then)
+      ? changeSchemaCallback(host, call, change, done, then)
       : dropTables(host, call, [...found], [], done, then)
   const drop = (): void =>
     propose(() => {
@@ -126,7 +138,7 @@ export const dropTable: RunnerOf<'drop table'> = (host, call, statement, done) =
   const anyExists = (definitions: Definitions): boolean =>
     missing.some((name) => lookUpRelation({ ...call, definitions }, name) !== null)
   const answer = messageResult(skipped.join('; '))
-  confirmSchema(host, call, anyExists, answer, (outcome) => {
+  confirmSchemaCallback(host, call, anyExists, answer, (outcome) => {
     if (outcome.kind === 'result' && found.size > 0) drop()
     else done(outcome)
   })
@@ -149,17 +161,23 @@ export function dropTables(
       failed(new SqlFailure('NEEDS_ATOMIC_CHANGES', [`dropping more than ${LEVEL_9_DROPS_MAX} tables`])),
     )
   }
-  changeSchema(host, call, { namespaces, tables: tables.map((table) => replaced(table, null)) }, done, then)
+  changeSchemaCallback(
+    host,
+    call,
+    { namespaces, tables: tables.map((table) => replaced(table, null)) },
+    done,
+    then,
+  )
 }
 
 /** Each table gets a new id, so the time does not depend on the number of rows. */
-export const truncate: RunnerOf<'truncate'> = (host, call, statement, done) => {
+export const truncate: CallbackRunnerOf<'truncate'> = (host, call, statement, done) => {
   const named = statement.tables.map((name) => tableOf(call, name))
   if (named.some(({ partitioning }, at) => partitioning && statement.tables[at]?.isOnly))
     throw new SqlFailure('WRONG_PARTITION_OBJECT', ['cannot truncate only a partitioned table'], statement.at)
   const tables = truncatedWith(call.definitions, named, statement.isCascade)
   const busy = [...tables].find(isBeingChanged)
-  if (busy !== undefined) return waitForTable(host, call, busy, done)
+  if (busy !== undefined) return waitForTableCallback(host, call, busy, done)
   const changes = [...tables].map((table) => {
     const after = emptied(nextVersion(withRestartedVersions(table)))
     return { ...replaced(table, after), isEmptied: true }
@@ -170,5 +188,5 @@ export const truncate: RunnerOf<'truncate'> = (host, call, statement, done) => {
     ? [...tables].flatMap((table) => ownedSequences(call.definitions, table))
     : []
   const objects = sequences.map((sequence) => ({ oid: sequence.oid, after: restarted(sequence) }))
-  changeSchema(host, call, { tables: changes, objects }, done, () => done(answer))
+  changeSchemaCallback(host, call, { tables: changes, objects }, done, () => done(answer))
 }

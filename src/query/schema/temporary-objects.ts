@@ -9,7 +9,7 @@ import { isTemporaryTarget } from '../../sql/schema/resolver.ts'
 import { ownTemporary, PG_TEMP } from '../../sql/schema/temporary.ts'
 import { temporaryRemoval } from '../../sql/schema/temporary-changes.ts'
 import {
-  type RunnerOf,
+  type CallbackRunnerOf,
   type StatementCall,
   type StatementKind,
   type SyntaxOf,
@@ -25,13 +25,13 @@ import { newHolder } from '../session/session-holder.ts'
 import { TemporarySchema } from '../session/temporary-schema.ts'
 import type { Transaction } from '../transactions/transaction.ts'
 import { workOf } from '../write-sets/work.ts'
-import { changeSchema } from './change-schema.ts'
+import { changeSchemaCallback } from './change-schema.ts'
 
 /** Makes the runner of a CREATE statement prepare the session for a temporary object, if `nameOf` gives one. */
 export function mayBeTemporary<K extends StatementKind, Services>(
   nameOf: (statement: SyntaxOf<K>) => QualifiedName,
-  run: RunnerOf<K, Services>,
-): RunnerOf<K, Services> {
+  run: CallbackRunnerOf<K, Services>,
+): CallbackRunnerOf<K, Services> {
   return (host, call, statement, done, ...services) => {
     if (!isTemporaryTarget(call, nameOf(statement)) || isReadyForTemporary(host, call, done))
       run(host, call, statement, done, ...services)
@@ -65,7 +65,7 @@ export function isReadyForTemporary(host: QueryHost, call: StatementCall, done: 
       isPlain: true,
     } as const
     const change = { namespaces: [{ name, before: 0, after }], isAuthorized: true } as const
-    changeSchema(host, call, change, done, () => done({ kind: 'again' }))
+    changeSchemaCallback(host, call, change, done, () => done({ kind: 'again' }))
   }
   return false
 }
@@ -98,7 +98,7 @@ function reserveSchema(transaction: Transaction, given: StatementCall, done: Sta
 }
 
 /** Unlike DISCARD ALL, it is part of the transaction, and a rollback brings the objects back. */
-export const discardTemporary: RunnerOf<'discard temp'> = (host, given, _statement, done) => {
+export const discardTemporary: CallbackRunnerOf<'discard temp'> = (host, given, _statement, done) => {
   const call = withNewestSchema(given)
   const finish = (): void => {
     call.session.temporaryRoutines = undefined
@@ -109,5 +109,5 @@ export const discardTemporary: RunnerOf<'discard temp'> = (host, given, _stateme
   if (tables.length + objects.length === 0) return finish()
   if (call.transaction === null) return done(declined('transaction'))
   if (host.hosts.hasShards) fixHome({ host, reads: call.transaction.reads }, call, SCHEMA_CHANGE)
-  changeSchema(host, call, { tables, objects, isAuthorized: true }, done, finish)
+  changeSchemaCallback(host, call, { tables, objects, isAuthorized: true }, done, finish)
 }

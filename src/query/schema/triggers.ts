@@ -10,14 +10,14 @@ import { SERVICE_AUTHOR } from '../../sql/schema/objects.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { lookUpRelation } from '../../sql/schema/resolver.ts'
 import { authorOf } from '../authorize-change.ts'
-import { type RunnerOf, type StatementCall, type SyntaxOf, tableOf } from '../call.ts'
+import { type CallbackRunnerOf, type StatementCall, type SyntaxOf, tableOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { messageResult, refusedWith, type StatementCallback } from '../runtime/outcome.ts'
-import { waitForTable } from '../write-sets/table-wait.ts'
-import { changeSchema, ddlContext, replaced } from './change-schema.ts'
+import { waitForTableCallback } from '../write-sets/table-wait.ts'
+import { changeSchemaCallback, ddlContext, replaced } from './change-schema.ts'
 import { confirmUnchanged } from './objects.ts'
 
-export const createTrigger: RunnerOf<'create trigger'> = (host, call, statement, done) => {
+export const createTrigger: CallbackRunnerOf<'create trigger'> = (host, call, statement, done) => {
   if (call.environment.clusterVersion < ROUTINES_LEVEL) return done(refusedWith('UPGRADING'))
   const author = markedAuthor(statement.marks, authorOf(call), call.definitions)
   changeTriggers(host, call, statement, 'created', done, (table) =>
@@ -25,7 +25,7 @@ export const createTrigger: RunnerOf<'create trigger'> = (host, call, statement,
   )
 }
 
-export const alterTrigger: RunnerOf<'alter trigger'> = (host, call, statement, done) =>
+export const alterTrigger: CallbackRunnerOf<'alter trigger'> = (host, call, statement, done) =>
   changeTriggers(host, call, statement, 'altered', done, (table) => {
     const trigger = triggerNamed(table, statement.name)
     return withTrigger(table, trigger, {
@@ -34,7 +34,7 @@ export const alterTrigger: RunnerOf<'alter trigger'> = (host, call, statement, d
     })
   })
 
-export const dropTrigger: RunnerOf<'drop trigger'> = (host, call, statement, done) => {
+export const dropTrigger: CallbackRunnerOf<'drop trigger'> = (host, call, statement, done) => {
   const { name, table: wanted, ifExists } = statement
   const found = lookUpRelation(call, wanted)
   if (ifExists && (found === null || !isTable(found) || findTrigger(found, name) === undefined)) {
@@ -70,8 +70,8 @@ function changeTriggers(
       ['a trigger on a partitioned table', 'create it on each partition'],
       wanted.at,
     )
-  if (isBeingChanged(table)) return waitForTable(host, call, table, done)
-  changeSchema(host, call, { tables: [replaced(table, change(nextVersion(table)))] }, done, () =>
+  if (isBeingChanged(table)) return waitForTableCallback(host, call, table, done)
+  changeSchemaCallback(host, call, { tables: [replaced(table, change(nextVersion(table)))] }, done, () =>
     done(messageResult(`Trigger ${name.text} on ${table.namespace}.${table.name} ${verb}`)),
   )
 }

@@ -19,15 +19,15 @@ import { nextVersion } from '../../sql/schema/definition.ts'
 import { allUsersOf, usersOf } from '../../sql/schema/object-users.ts'
 import type { EnumDefinition, UserTypeDefinition } from '../../sql/schema/objects.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
-import type { RunnerOf, StatementCall } from '../call.ts'
+import type { CallbackRunnerOf, StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { refusedWith, type StatementCallback } from '../runtime/outcome.ts'
-import { waitForTable } from '../write-sets/table-wait.ts'
+import { waitForTableCallback } from '../write-sets/table-wait.ts'
 import { replaced } from './change-schema.ts'
 import { replaceDomain } from './domains.ts'
-import { changeObjects, confirmUnchanged } from './objects.ts'
+import { changeObjectsCallback, confirmUnchanged } from './objects.ts'
 
-export const createType: RunnerOf<'create type'> = (host, call, statement, done) => {
+export const createType: CallbackRunnerOf<'create type'> = (host, call, statement, done) => {
   if ('attributes' in statement && call.environment.clusterVersion < USER_TYPES_LEVEL)
     return done(refusedWith('UPGRADING'))
   const named = newTypeName(call, statement.name)
@@ -39,17 +39,23 @@ export const createType: RunnerOf<'create type'> = (host, call, statement, done)
           statement.attributes.map((attribute) => ({ kind: 'add', ...attribute })),
           call,
         )
-  changeObjects(host, call, { objects: [{ oid: after.oid, after }] }, `Type ${after.name} created`, done)
+  changeObjectsCallback(
+    host,
+    call,
+    { objects: [{ oid: after.oid, after }] },
+    `Type ${after.name} created`,
+    done,
+  )
 }
 
-export const alterType: RunnerOf<'alter type'> = (host, call, { name, change }, done) => {
+export const alterType: CallbackRunnerOf<'alter type'> = (host, call, { name, change }, done) => {
   const old = userTypeNamed(call, name)
   const after = alteredType(call, old, change)
   if (after === old) return confirmUnchanged(host, call, `Type ${old.name} unchanged`, done)
   if (after.kind === 'domain') return replaceDomain(host, call, after, done)
   if (after.kind === 'enum') return replaceEnum(host, call, old, after, done)
   const isCascade = change.kind === 'attributes' && change.isCascade
-  changeObjects(
+  changeObjectsCallback(
     host,
     call,
     { objects: [{ oid: after.oid, after }] },
@@ -85,7 +91,7 @@ function replaceEnum(
   const { definitions } = call
   const users = tablesUsing(definitions, old.oid)
   const busy = users.find(isBeingChanged)
-  if (busy !== undefined) return waitForTable(host, call, busy, done)
+  if (busy !== undefined) return waitForTableCallback(host, call, busy, done)
   const type = enumTypeOf(after)
   const tables = users.map((table) => replaced(table, tableWithEnum(nextVersion(table), type)))
   const views = viewsUsing(definitions, old.oid).map((view) => ({
@@ -102,5 +108,5 @@ function replaceEnum(
     oid: object.oid,
     after: object,
   }))
-  changeObjects(host, call, { tables, objects }, `Type ${old.name} altered`, done)
+  changeObjectsCallback(host, call, { tables, objects }, `Type ${old.name} altered`, done)
 }

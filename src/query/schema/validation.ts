@@ -39,8 +39,8 @@ import {
   type StatementCallback,
   unknownOutcome,
 } from '../runtime/outcome.ts'
-import { poll, type WaitingCaller, waitForTable } from '../write-sets/table-wait.ts'
-import { changeSchema, replaced, stillValidating } from './change-schema.ts'
+import { pollCallback, type WaitingCaller, waitForTableCallback } from '../write-sets/table-wait.ts'
+import { changeSchemaCallback, replaced, stillValidating } from './change-schema.ts'
 import { asPostgresFailure, failureOfJob } from './job-failure.ts'
 import { viewsLosingKey } from './views.ts'
 
@@ -82,7 +82,9 @@ export function replaceTable(
   if (call.transaction !== null || (!convertsRows && unvalidatedOf(after).length === 0)) {
     const rewrite = convertsRows && { rewrite: { table, effects, inputs } }
     const tables = [...change.tables, ...parents]
-    return changeSchema(host, call, { ...change, tables, ...rewrite }, done, () => then(after.version))
+    return changeSchemaCallback(host, call, { ...change, tables, ...rewrite }, done, () =>
+      then(after.version),
+    )
   }
   const needsNewIndex = foreignKeysOf(after).some(
     (key) =>
@@ -110,12 +112,12 @@ export function replaceTable(
         ? failed(asPostgresFailure(outcome.error.failure, after))
         : outcome,
     )
-  changeSchema(
+  changeSchemaCallback(
     host,
     call,
     { tables: [replaced(table, { ...table, pending: after }), ...parents] },
     done,
-    (id) => awaitJob(host, call, id, fail, () => then(after.version)),
+    (id) => awaitJobCallback(host, call, id, fail, () => then(after.version)),
   )
 }
 
@@ -151,13 +153,13 @@ export function referencedTables(
   const busy = parents.find(isBeingChanged)
   if (foreignKeysOf(table).length > 0 && host.group.state.engineLevel < TRANSACTIONS_LEVEL)
     done(refusedWith('UPGRADING'))
-  else if (busy !== undefined) waitForTable(host, call, busy, done)
+  else if (busy !== undefined) waitForTableCallback(host, call, busy, done)
   else return parents.map((parent) => replaced(parent, nextVersion(parent)))
   return null
 }
 
 /** Waits for the job of a pending change, until the deadline at most. `then` runs if it has committed. */
-export function awaitJob(
+export function awaitJobCallback(
   host: QueryHost,
   caller: WaitingCaller,
   id: string,
@@ -166,7 +168,7 @@ export function awaitJob(
 ): void {
   const currentJob = (): TableJob | null => host.group.state.tables.parquet.job(jobNumber(id))
   const isOver = (): boolean => currentJob()?.state !== 'running'
-  poll(host, caller, isOver, () => {
+  pollCallback(host, caller, isOver, () => {
     const job = currentJob()
     if (job === null) return fail(unknownOutcome(`job ${id} has ended and is no longer in system.jobs`))
     if (job.state === 'completed') return then()
@@ -222,9 +224,11 @@ function addConstraintAtLevel9(
     const next = { ...tidied, version: current.version + 1 }
     const retry: StatementCallback = ({ kind }) =>
       kind === 'again' && find()?.current.version !== current.version ? report() : answer(current.version)
-    changeSchema(host, call, { tables: [replaced(current, next)] }, retry, () => answer(next.version))
+    changeSchemaCallback(host, call, { tables: [replaced(current, next)] }, retry, () => answer(next.version))
   }
-  changeSchema(host, call, { tables: [replaced(table, after)] }, done, () => poll(host, call, isOver, report))
+  changeSchemaCallback(host, call, { tables: [replaced(table, after)] }, done, () =>
+    pollCallback(host, call, isOver, report),
+  )
 }
 
 interface FoundConstraint {

@@ -26,16 +26,16 @@ import { creationNamespace, lookUpRelation } from '../../sql/schema/resolver.ts'
 import type { ObjectReplacement } from '../../sql/schema/schema-change.ts'
 import { isTemporaryNamespace } from '../../sql/schema/temporary.ts'
 import { authorOf } from '../authorize-change.ts'
-import type { RunnerOf, StatementCall } from '../call.ts'
+import type { CallbackRunnerOf, StatementCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { messageResult, refusedWith } from '../runtime/outcome.ts'
-import { changeSchema, confirmSchema, replaced } from './change-schema.ts'
+import { changeSchemaCallback, confirmSchemaCallback, replaced } from './change-schema.ts'
 import { isReadyForTemporary } from './temporary-objects.ts'
 
 /** The most views that a message names. */
 const LISTED = 20
 
-export const createView: RunnerOf<'create view'> = (host, call, statement, done) => {
+export const createView: CallbackRunnerOf<'create view'> = (host, call, statement, done) => {
   const { definitions, environment } = call
   const { dialect } = environment
   if (environment.clusterVersion < POSTGRES_LEVEL) return done(refusedWith('UPGRADING'))
@@ -69,11 +69,11 @@ export const createView: RunnerOf<'create view'> = (host, call, statement, done)
   const answer = messageResult(
     `View ${namespace}.${after.name} ${known === null ? 'created' : 'replaced'} successfully`,
   )
-  changeSchema(host, call, { objects: [{ oid: after.oid, after }] }, done, () => done(answer))
+  changeSchemaCallback(host, call, { objects: [{ oid: after.oid, after }] }, done, () => done(answer))
 }
 
 /** F11: a view that uses a temporary object is temporary itself. */
-const createAsTemporary: RunnerOf<'create view'> = (host, call, statement, done) => {
+const createAsTemporary: CallbackRunnerOf<'create view'> = (host, call, statement, done) => {
   const view = temporaryName(statement.view)
   if (!isReadyForTemporary(host, call, done)) return
   const message = `view "${view.name}" will be a temporary view`
@@ -86,17 +86,28 @@ const createAsTemporary: RunnerOf<'create view'> = (host, call, statement, done)
   )
 }
 
-export const alterView: RunnerOf<'alter view'> = (host, call, { view: name, ifExists, change }, done) => {
+export const alterView: CallbackRunnerOf<'alter view'> = (
+  host,
+  call,
+  { view: name, ifExists, change },
+  done,
+) => {
   const find = (definitions: Definitions): unknown => lookUpRelation({ ...call, definitions }, name)
   if (ifExists && find(call.definitions) === null)
-    return confirmSchema(host, call, find, messageResult(`View ${name.name} does not exist (skipped)`), done)
+    return confirmSchemaCallback(
+      host,
+      call,
+      find,
+      messageResult(`View ${name.name} does not exist (skipped)`),
+      done,
+    )
   const view = viewNamed(call, name)
   const answer = messageResult(`View ${view.namespace}.${view.name} altered successfully`)
   const objects = [{ oid: view.oid, after: altered(call, view, change) }]
-  changeSchema(host, call, { objects }, done, () => done(answer))
+  changeSchemaCallback(host, call, { objects }, done, () => done(answer))
 }
 
-export const dropView: RunnerOf<'drop view'> = (
+export const dropView: CallbackRunnerOf<'drop view'> = (
   host,
   call,
   { views: names, ifExists, isCascade, isRestrict },
@@ -109,7 +120,7 @@ export const dropView: RunnerOf<'drop view'> = (
   ]
   if (views.length === 0) {
     const skipped = messageResult(`View ${names.map(({ name }) => name).join(', ')} does not exist (skipped)`)
-    return confirmSchema(host, call, (definitions) => existing(definitions).length, skipped, done)
+    return confirmSchemaCallback(host, call, (definitions) => existing(definitions).length, skipped, done)
   }
   const objects = views.map(({ oid }) => ({ oid, after: null }))
   const dropped = new Set(views)
@@ -125,7 +136,7 @@ export const dropView: RunnerOf<'drop view'> = (
     views.every(({ oid }) => queriesUsing(call.definitions, oid).length === 0)
   const change = isLenient ? { objects } : withDependents(call.definitions, { objects }, isCascade)
   const warning = isLenient && users.length > 0 ? `. These views no longer work: ${listed(users)}` : ''
-  changeSchema(host, call, change, done, () =>
+  changeSchemaCallback(host, call, change, done, () =>
     done(messageResult(`View ${listed(views)} dropped successfully${warning}`)),
   )
 }

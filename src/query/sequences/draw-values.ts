@@ -27,7 +27,7 @@ import type { StatementCall, TransactionCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import type { HeldWriteDone, LockDone, LockDraws } from '../locks/holder.ts'
 import type { StatementOutcome } from '../runtime/outcome.ts'
-import { holderOf, newHolder, sendWrite } from '../session/session-holder.ts'
+import { holderOf, newHolder, sendWriteCallback } from '../session/session-holder.ts'
 import { pendingDrawsOf } from './pending-draws.ts'
 import type { Reservation } from './tentative-sequences.ts'
 
@@ -41,7 +41,7 @@ export type DrawOutcome =
   | Exclude<StatementOutcome, { readonly kind: 'result' }>
 
 /** P6: the sequences that the transaction has created or restarted count here, and the others in the log. */
-export function drawValues(
+export function drawValuesCallback(
   host: QueryHost,
   call: StatementCall,
   draws: readonly SequenceDraw[],
@@ -49,7 +49,8 @@ export function drawValues(
   key: KvIdempotency | null = null,
 ): void {
   const { returnUnusedValues } = call.session
-  if (returnUnusedValues !== null) return returnUnusedValues(() => drawValues(host, call, draws, done, key))
+  if (returnUnusedValues !== null)
+    return returnUnusedValues(() => drawValuesCallback(host, call, draws, done, key))
   const schema = call.transaction?.schema
   const own = draws.filter(({ oid }) => schema?.countsHere(oid))
   if (schema === undefined || own.length === 0) return sendDraws(host, call, draws, done, key)
@@ -82,7 +83,7 @@ export function setCounter(
   done: (outcome: DrawOutcome) => void,
 ): void {
   const { session, transaction } = call
-  if (transaction?.schema.countsHere(draw.oid)) return drawValues(host, call, [draw], done)
+  if (transaction?.schema.countsHere(draw.oid)) return drawValuesCallback(host, call, [draw], done)
   const { value, isCalled } = must(draw.replacement, 'counter of setval()')
   session.setvalKey &&= {
     key: createHash('sha256')
@@ -100,7 +101,7 @@ export function setCounter(
     done(outcome)
   }
   const hasKeys = host.group.state.engineLevel >= KEYED_DRAWS_LEVEL
-  drawValues(host, call, [draw], onOutcome, hasKeys ? session.setvalKey : null)
+  drawValuesCallback(host, call, [draw], onOutcome, hasKeys ? session.setvalKey : null)
 }
 
 function sendDraws(
@@ -153,7 +154,7 @@ export function mayDrawWithLocks(call: TransactionCall): boolean {
 }
 
 /** Takes the locks that are free and draws, in one command. Nothing is reserved if a table or sequence is locked. */
-export function drawWithLocks(
+export function drawWithLocksCallback(
   call: TransactionCall,
   draws: readonly SequenceDraw[],
   requests: readonly LockRequest[],
@@ -233,6 +234,6 @@ function sendDraw(
   else if (hasLocksIn(host, call)) holderOf(host, call.session).writeKeepingLocks(call, command, done)
   // Nothing waits for the last draw of a dropped query, which must not release the locks of later statements.
   else if (call.control.isDropped) newHolder(host, call.session).write(call, command, done, firstLocks)
-  else if (firstLocks === undefined) sendWrite(host, call, command, done)
+  else if (firstLocks === undefined) sendWriteCallback(host, call, command, done)
   else holderOf(host, call.session).write(call, command, done, firstLocks)
 }

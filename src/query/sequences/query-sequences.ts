@@ -37,7 +37,7 @@ import { refreshed, withoutGrants } from '../privileges/holders.ts'
 import { authorizeSequenceUse, SEQUENCE_USES } from '../privileges/object-access.ts'
 import { failed, refusedWith } from '../runtime/outcome.ts'
 import type { QueryRequests } from '../runtime/query-requests.ts'
-import { type DrawOutcome, drawValues, lockSequences, setCounter } from './draw-values.ts'
+import { type DrawOutcome, drawValuesCallback, lockSequences, setCounter } from './draw-values.ts'
 import { SEQUENCES_MAX } from './tentative-sequences.ts'
 
 const BLOCK_MAX = 1_024
@@ -136,7 +136,7 @@ export class QuerySequences implements WaitingSequences {
       .map((block) => drawOf(block.sequence, returnOf(block)))
     this.#blocks.clear()
     if (draws.length === 0) done()
-    else drawValues(this.#host, this.#call, draws, () => done())
+    else drawValuesCallback(this.#host, this.#call, draws, () => done())
   };
 
   /** Authorization sees neither the views that a statement reads nor the names that it computes. */
@@ -182,7 +182,7 @@ export class QuerySequences implements WaitingSequences {
     const hasGenerations = host.group.state.engineLevel >= SEQUENCE_GENERATIONS_LEVEL
     const drawn = yield* requests.send<DrawOutcome>((done) =>
       replacement === null || mayLeaveGap
-        ? drawValues(host, call, [draw], done)
+        ? drawValuesCallback(host, call, [draw], done)
         : setCounter(host, call, draw, done),
     )
     if (drawn.kind !== 'drawn') throw requests.stop(drawn)

@@ -9,12 +9,12 @@ import { withPartitions } from '../../sql/schema/partitions.ts'
 import { lookUpIndex, lookUpPrimaryKey, lookUpRelation } from '../../sql/schema/resolver.ts'
 import { isOtherTemporary } from '../../sql/schema/temporary.ts'
 import { authorizeNamedUse } from '../authorization.ts'
-import type { RunnerOf } from '../call.ts'
+import type { CallbackRunnerOf } from '../call.ts'
 import { sharesDatabase } from '../privileges/holders.ts'
 import { mayUse } from '../privileges/object-access.ts'
 import { failed, messageResult, refusedWith } from '../runtime/outcome.ts'
 
-export const analyze: RunnerOf<'vacuum' | 'analyze'> = ({ hosts, clock }, call, statement, done) => {
+export const analyze: CallbackRunnerOf<'vacuum' | 'analyze'> = ({ hosts, clock }, call, statement, done) => {
   const { definitions, environment, actor, options, control } = call
   // For this role, a hidden table must fail like a missing one.
   if (!sharesDatabase(actor, canonicalDatabase(environment.database)))

@@ -1,10 +1,10 @@
 /** DISCARD ALL and DEALLOCATE. */
 
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { RunnerOf, StatementCall, SyntaxOf } from '../call.ts'
+import type { CallbackRunnerOf, StatementCall, SyntaxOf } from '../call.ts'
 import { messageResult } from '../runtime/outcome.ts'
 
-export const discardAll: RunnerOf<'discard all'> = (_host, { session }, _statement, done) => {
+export const discardAll: CallbackRunnerOf<'discard all'> = (_host, { session }, _statement, done) => {
   session.set('role', null, false)
   session.resetAll()
   session.sequenceValues.clear()

@@ -9,7 +9,7 @@ import { isTable } from '../../sql/schema/definition.ts'
 import { withPartitions } from '../../sql/schema/partitions.ts'
 import { lookUpRelation } from '../../sql/schema/resolver.ts'
 import { authorizeStatement } from '../authorization.ts'
-import type { RunnerOf, StatementCall } from '../call.ts'
+import type { CallbackRunnerOf, StatementCall } from '../call.ts'
 import { hasOutdatedGrants } from '../privileges/holders.ts'
 import { LOCKING_PRIVILEGES } from '../privileges/object-access.ts'
 import { fixHome } from '../routing/enter-home.ts'
@@ -24,7 +24,7 @@ const oidsOfView = foldViews<readonly number[]>(
   (inputs, { oid }) => [...new Set([oid, ...inputs.flat()])],
 )
 
-export const lockTable: RunnerOf<'lock table'> = (host, call, statement, done) => {
+export const lockTable: CallbackRunnerOf<'lock table'> = (host, call, statement, done) => {
   const { tables, mode, isNowait } = statement
   if (call.transaction === null) throw new SqlFailure('BLOCK_REQUIRED', ['LOCK TABLE'])
   const oids = tables.flatMap((name) => oidsOf(call, name))

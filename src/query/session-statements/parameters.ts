@@ -3,7 +3,7 @@
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { readPostgresInterval } from '../../sql/types/postgres/interval-input.ts'
 import { offsetZoneName } from '../../sql/types/postgres/time-zone.ts'
-import type { RunnerOf, StatementCall, SyntaxOf } from '../call.ts'
+import type { CallbackRunnerOf, StatementCall, SyntaxOf } from '../call.ts'
 import { changeSettings } from '../session/change-settings.ts'
 import { SETTINGS } from '../session/setting-table.ts'
 import { answerOf } from '../system/small-answer.ts'
@@ -22,12 +22,12 @@ export function setOffset(
   session.set('timezone', zoneOfInterval(interval, unit), isLocal)
 }
 
-export const showParameter: RunnerOf<'show parameter'> = (_host, call, { name }, done) => {
+export const showParameter: CallbackRunnerOf<'show parameter'> = (_host, call, { name }, done) => {
   const value = call.session.show(name)
   done(answerOf(call, { [SETTINGS.get(name.toLowerCase())?.name ?? name]: 'text' }, [[value]]))
 }
 
-export const showAll: RunnerOf<'show all'> = (_host, call, _statement, done) => {
+export const showAll: CallbackRunnerOf<'show all'> = (_host, call, _statement, done) => {
   const rows = call.session.listSettings().map(({ name, shown, description }) => [name, shown, description])
   done(answerOf(call, { name: 'text', setting: 'text', description: 'text' }, rows))
 }

@@ -9,7 +9,7 @@ import type { DeferrableConstraint } from '../../sql/schema/definition-parts.ts'
 import { isDeferrable } from '../../sql/schema/index-keys.ts'
 import { partitionsOf } from '../../sql/schema/partitions.ts'
 import { lookUpNamespace, pathNamespaces } from '../../sql/schema/resolver.ts'
-import type { RunnerOf, StatementCall } from '../call.ts'
+import type { CallbackRunnerOf, StatementCall } from '../call.ts'
 import { maySee } from '../privileges/object-access.ts'
 import { messageResult } from '../runtime/outcome.ts'
 import { type ConstraintModes, isDeferredIn } from '../transactions/constraint-modes.ts'
@@ -18,7 +18,12 @@ import { inSequence, workOf } from '../write-sets/work.ts'
 
 const DONE = 'SET CONSTRAINTS'
 
-export const setConstraints: RunnerOf<'set constraints'> = (_host, call, { names, isDeferred }, done) => {
+export const setConstraints: CallbackRunnerOf<'set constraints'> = (
+  _host,
+  call,
+  { names, isDeferred },
+  done,
+) => {
   const { transaction } = call
   const keys = names?.flatMap((name) => keysNamed(call, name, isDeferred))
   if (transaction === null) {

@@ -5,10 +5,10 @@ import { quoteName } from '../../sql/functions/quotes.ts'
 import { aliasMode, databaseOf, PUBLIC_SCHEMA, schemaName } from '../../sql/schema/namespace-names.ts'
 import { lookUpNamespace, type NameResolution } from '../../sql/schema/resolver.ts'
 import { mayEnterDatabase } from '../authorization.ts'
-import type { RunnerOf } from '../call.ts'
+import type { CallbackRunnerOf } from '../call.ts'
 import { messageResult } from '../runtime/outcome.ts'
 
-export const useNamespace: RunnerOf<'use namespace'> = (_host, call, { name: { text } }, done) => {
+export const useNamespace: CallbackRunnerOf<'use namespace'> = (_host, call, { name: { text } }, done) => {
   const namespace = namespaceNamed(call, text)
   const isClassic = call.environment.dialect === 'classic'
   if (

@@ -42,7 +42,7 @@ export function newHolder(host: QueryHost, session: SessionState): Holder {
 }
 
 /** Like Holder.write(), but a session without a holder gets one only if the write meets a lock. */
-export function sendWrite(
+export function sendWriteCallback(
   host: QueryHost,
   caller: HolderCaller,
   command: Command,

@@ -43,7 +43,7 @@ const POLL_MS = 100
 const ATTEMPTS = 3
 
 /** `done` may be called synchronously. `group` may be the meta group. */
-export function callShard<Request, Answer>(
+export function callShardCallback<Request, Answer>(
   { hosts, shardMap, clock, tunnels }: QueryHost,
   group: number,
   call: ShardCall<Request, Answer>,
@@ -109,7 +109,7 @@ export function callShard<Request, Answer>(
 }
 
 /** Calls all shards at once. `done` gets their answers, or else the first failure. The cluster must have shards. */
-export function callEveryShard<Request, Answer>(
+export function callEveryShardCallback<Request, Answer>(
   host: QueryHost,
   call: ShardCall<Request, Answer>,
   request: Request,
@@ -121,7 +121,7 @@ export function callEveryShard<Request, Answer>(
   let failure: FailedOutcome | undefined
   let left = count
   for (let shard = 1; shard <= count; shard++)
-    callShard(host, shard, call, request, caller, (outcome) => {
+    callShardCallback(host, shard, call, request, caller, (outcome) => {
       if (outcome.kind === 'answer') answers[shard - 1] = outcome.answer
       else failure ??= outcome
       if (--left === 0) done(failure ?? { kind: 'answer', answer: answers })

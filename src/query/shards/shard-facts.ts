@@ -3,12 +3,12 @@
  * rows are, and the other shards are asked beforehand. Both answer with their applied state, which needs no quorum.
  */
 
-import { NestedError } from '../../api/command-error.ts'
+import { StatementFailure } from '../../api/command-error.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QueryHost } from '../host.ts'
 import { absentShard, failed } from '../runtime/outcome.ts'
-import { callShard, type ShardCall, type ShardCaller, type ShardOutcome } from './shard-call.ts'
+import { callShardCallback, type ShardCall, type ShardCaller, type ShardOutcome } from './shard-call.ts'
 
 /** The request names the only account whose data is wanted, or is null. */
 export interface ShardFact<Fact> extends ShardCall<string | null, Fact> {
@@ -65,17 +65,17 @@ export class ShardFacts {
       const outcomes: ShardOutcome<unknown>[] = []
       this.#fetched.set(fact, outcomes)
       for (const shard of shards)
-        callShard(host, shard, fact, this.#only?.user ?? null, limited, (outcome) => {
+        callShardCallback(host, shard, fact, this.#only?.user ?? null, limited, (outcome) => {
           outcomes[shard] = this.#counted(outcome)
           if (--left === 0) done()
         })
     }
   }
 
-  /** In the order of the groups. Throws NestedError rather than leave one out. */
+  /** In the order of the groups. Throws StatementFailure rather than leave one out. */
   all<Fact>(fact: ShardFact<Fact>): Fact[] {
     return this.outcomes(fact).map((outcome) => {
-      if (outcome.kind === 'error') throw new NestedError(outcome.error)
+      if (outcome.kind === 'error') throw new StatementFailure(outcome.error)
       return outcome.answer
     })
   }

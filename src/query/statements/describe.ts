@@ -79,7 +79,7 @@ export class Describer {
       found({ parameters, columns: rows?.columns ?? null, definitions, environment })
       done(outcome)
     }
-    spec.run(this.#services.host, call, statement, onOutcome, this.#services)
+    spec.runCallback(this.#services.host, call, statement, onOutcome, this.#services)
   }
 
   #cached(call: StatementCall, oids: readonly number[]): Description {

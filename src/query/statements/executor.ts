@@ -371,7 +371,7 @@ export class StatementExecutor implements SessionExecutor {
       // A commit plans nothing.
       if (statement.kind !== 'commit' && catchesUp(call, done)) return
       const own = effective.parsed.statement
-      const { run, changes, changesCatalog, isRead } = specOf(own)
+      const { runCallback: run, changes, changesCatalog, isRead } = specOf(own)
       if (changes === 'schema' || changesCatalog) this.#noteCatalogStatement()
       const onOutcome: StatementCallback = (outcome) => {
         if (outcome.kind !== 'result') return done(outcome)

@@ -8,7 +8,7 @@ import { objectLock } from '../../engine/locks/lock-request.ts'
 import type { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
-import { waitForChange } from '../write-sets/table-wait.ts'
+import { waitForChangeCallback } from '../write-sets/table-wait.ts'
 
 /** Returns false if waiting cannot help. Otherwise `then` gets null once the job has ended, or the failure. */
 export function waitsForJob(
@@ -23,6 +23,6 @@ export function waitsForJob(
   if (!oid) return false
   // P21: the backfill skips a table that is locked exclusively.
   if (code === 'KEY_NOT_READY' && caller.session.holder?.holds(objectLock(oid, 'exclusive'))) return false
-  waitForChange(host, caller, (definitions) => definitions.tableByOid(oid), error.failure, then)
+  waitForChangeCallback(host, caller, (definitions) => definitions.tableByOid(oid), error.failure, then)
   return true
 }

@@ -6,7 +6,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import { findTopic } from '../../sql/schema/topics.ts'
 import { Consumption, NO_ROOM, rangeOf } from '../../topics/consumption.ts'
-import type { RunnerOf, StatementCall, StatementKind, SyntaxOf } from '../call.ts'
+import type { CallbackRunnerOf, StatementCall, StatementKind, SyntaxOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { failed, messageResult, type StatementCallback, type StatementOutcome } from '../runtime/outcome.ts'
 import { answerOf, type ColumnSpec, columnsOf } from '../system/small-answer.ts'
@@ -42,7 +42,7 @@ function answering<T>(done: StatementCallback, outcomeOf: (value: T) => Statemen
     done(result.error === null ? outcomeOf(result.value) : { kind: 'error', error: result.error })
 }
 
-export const consume: RunnerOf<'consume'> = (host, call, statement, done) => {
+export const consume: CallbackRunnerOf<'consume'> = (host, call, statement, done) => {
   const consumption = open(host, call, statement.topic)
   const request = { ...statement, consumer: 0 }
   consumption.consume(request, (result) => {
@@ -60,7 +60,7 @@ export const consume: RunnerOf<'consume'> = (host, call, statement, done) => {
   })
 }
 
-export const acknowledge: RunnerOf<'ack'> = (host, call, statement, done) => {
+export const acknowledge: CallbackRunnerOf<'ack'> = (host, call, statement, done) => {
   const consumption = open(host, call, statement.topic)
   const onMoved = answering(done, (committed: number) =>
     answerOf(call, COLUMNS.ack, [[consumption.name, statement.group, statement.partition, committed]]),
@@ -68,7 +68,7 @@ export const acknowledge: RunnerOf<'ack'> = (host, call, statement, done) => {
   consumption.move('ack', { ...statement, consumer: 0 }, onMoved)
 }
 
-export const resetConsumerGroup: RunnerOf<'reset consumer group'> = (host, call, statement, done) => {
+export const resetConsumerGroup: CallbackRunnerOf<'reset consumer group'> = (host, call, statement, done) => {
   const { kind, topic, group, partition, offset } = statement
   const consumption = open(host, call, topic)
   const onMoved = answering(done, () =>
@@ -77,7 +77,7 @@ export const resetConsumerGroup: RunnerOf<'reset consumer group'> = (host, call,
   consumption.move('reset', { ...statement, consumer: 0 }, onMoved)
 }
 
-export const dropConsumerGroup: RunnerOf<'drop consumer group'> = (
+export const dropConsumerGroup: CallbackRunnerOf<'drop consumer group'> = (
   host,
   call,
   { topic, group, ifExists },

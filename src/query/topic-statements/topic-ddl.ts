@@ -11,12 +11,12 @@ import type { TopicDefinition, TopicSource } from '../../sql/schema/objects.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { creationNamespace, searchedName } from '../../sql/schema/resolver.ts'
 import { findTopic, lookUpTopic, routesOf, topicName } from '../../sql/schema/topics.ts'
-import { type RunnerOf, type StatementCall, tableOf } from '../call.ts'
+import { type CallbackRunnerOf, type StatementCall, tableOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { refusedWith, type StatementCallback } from '../runtime/outcome.ts'
 import { ddlContext } from '../schema/change-schema.ts'
-import { changeObjects, confirmUnchanged } from '../schema/objects.ts'
-import { waitForTable } from '../write-sets/table-wait.ts'
+import { changeObjectsCallback, confirmUnchanged } from '../schema/objects.ts'
+import { waitForTableCallback } from '../write-sets/table-wait.ts'
 import {
   checkPartitions,
   DEFAULT_RETENTION,
@@ -26,7 +26,7 @@ import {
 } from './topic-options.ts'
 
 /** Only this statement needs the cluster version checked: the others need a topic. */
-export const createTopic: RunnerOf<'create topic'> = (host, call, statement, done) => {
+export const createTopic: CallbackRunnerOf<'create topic'> = (host, call, statement, done) => {
   if (host.group.state.engineLevel < TOPICS_LEVEL) return done(refusedWith('UPGRADING'))
   const { name, ifNotExists, partitions, options, at } = statement
   const namespace = creationNamespace(call, name).name
@@ -51,7 +51,7 @@ export const createTopic: RunnerOf<'create topic'> = (host, call, statement, don
     updatedMs: createdMs,
   }
   const message = `Created topic '${topicName(topic)}' with ${partitions} partition(s)`
-  changeObjects(
+  changeObjectsCallback(
     host,
     call,
     { objects: [{ oid: topic.oid, after: withRetention(topic, options) }] },
@@ -60,7 +60,7 @@ export const createTopic: RunnerOf<'create topic'> = (host, call, statement, don
   )
 }
 
-export const alterTopic: RunnerOf<'alter topic'> = (host, call, { name, change, at }, done) => {
+export const alterTopic: CallbackRunnerOf<'alter topic'> = (host, call, { name, change, at }, done) => {
   const topic = findTopic(call, name)
   switch (change.kind) {
     case 'add source':
@@ -97,7 +97,7 @@ export const alterTopic: RunnerOf<'alter topic'> = (host, call, { name, change, 
   }
 }
 
-export const clearTopic: RunnerOf<'clear topic'> = (host, call, { name }, done) => {
+export const clearTopic: CallbackRunnerOf<'clear topic'> = (host, call, { name }, done) => {
   const topic = findTopic(call, name)
   replaceTopic(
     host,
@@ -108,14 +108,14 @@ export const clearTopic: RunnerOf<'clear topic'> = (host, call, { name }, done) 
   )
 }
 
-export const dropTopic: RunnerOf<'drop topic'> = (host, call, { name, ifExists }, done) => {
+export const dropTopic: CallbackRunnerOf<'drop topic'> = (host, call, { name, ifExists }, done) => {
   if (ifExists && lookUpTopic(call, name) === null) {
     const message = `Topic '${searchedName(call, name)}.${name.name}' does not exist (skipped)`
     return confirmUnchanged(host, call, message, done)
   }
   const topic = findTopic(call, name)
   const objects = [{ oid: topic.oid, after: null }]
-  changeObjects(host, call, { objects }, `Dropped topic '${topicName(topic)}'`, done)
+  changeObjectsCallback(host, call, { objects }, `Dropped topic '${topicName(topic)}'`, done)
 }
 
 function addSource(
@@ -133,7 +133,7 @@ function addSource(
       'add each partition',
     ])
   // A pending change may drop or retype a column of the filter.
-  if (isBeingChanged(table)) return waitForTable(host, call, table, done)
+  if (isBeingChanged(table)) return waitForTableCallback(host, call, table, done)
   const ddl = ddlContext(host, call, table)
   const source: TopicSource = {
     table: table.oid ?? 0,
@@ -194,7 +194,7 @@ function replaceTopic(
   done: StatementCallback,
 ): void {
   const after = { ...topic, updatedMs: nowMs(host) }
-  changeObjects(host, call, { objects: [{ oid: topic.oid, after }] }, message, done)
+  changeObjectsCallback(host, call, { objects: [{ oid: topic.oid, after }] }, message, done)
 }
 
 function nowMs({ group }: QueryHost): number {

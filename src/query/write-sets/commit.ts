@@ -12,7 +12,7 @@ import { sendCommit } from './send-commit.ts'
 import { workOf } from './work.ts'
 
 /** Ends the transaction, also if it fails. The effect of an error may be unknown (P20). */
-export function commitTransaction(
+export function commitTransactionCallback(
   transaction: Transaction,
   call: StatementCall,
   done: (error: StatementError | null) => void,

@@ -9,7 +9,7 @@ import { isDeadlock } from '../locks/lock-failures.ts'
 import type { StatementOutcome } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { type HomeAnchor, Transaction } from '../transactions/transaction.ts'
-import { commitTransaction } from './commit.ts'
+import { commitTransactionCallback } from './commit.ts'
 import { makeRoom, needsRoom } from './private-tables.ts'
 import { isStagingDue, stageAll } from './staging.ts'
 import { workOf } from './work.ts'
@@ -21,7 +21,7 @@ type Run = (call: TransactionCall, done: Done) => void
  * If `run` does not succeed, the write set is as before. Its locks remain until the caller rolls back. M14: `anchor` is
  * what it writes or locks. That ties a transaction of its own to `host`, so that no routine can move it.
  */
-export function inTransaction(
+export function inTransactionCallback(
   { host, reads }: ReadDeps,
   call: StatementCall,
   anchor: HomeAnchor | null,
@@ -51,7 +51,9 @@ export function inTransaction(
   const end: Done = (outcome) => {
     call.executor.ownTransaction = null
     if (outcome.kind !== 'result') return transaction.rollBack(() => done(outcome))
-    commitTransaction(transaction, own, (error) => done(error === null ? outcome : { kind: 'error', error }))
+    commitTransactionCallback(transaction, own, (error) =>
+      done(error === null ? outcome : { kind: 'error', error }),
+    )
   }
   transaction.start(call.session.isolation, options, (error) => {
     if (error !== null) return end({ kind: 'error', error })

@@ -11,7 +11,7 @@ import { keySuffix, kinds } from '../../sql/rows/storage-keys.ts'
 import type { StatementCall } from '../call.ts'
 import type { StatementOutcome } from '../runtime/outcome.ts'
 import type { UnbuiltIndex } from '../transactions/unbuilt-indexes.ts'
-import { runLocally } from './local-run.ts'
+import { runLocallyCallback } from './local-run.ts'
 
 /**
  * Returns false if the statement can be planned now. Otherwise `done` is told to plan again, or gets the violation of a
@@ -28,7 +28,7 @@ export function catchesUp(
   if (ended.length === 0) return false
   const writeSet = ended.reduce((set, { table, index }) => set.withoutIndex(table, index), state.writeSet)
   transaction.update({ writeSet, unbuilt: state.unbuilt.filter((each) => !ended.includes(each)) })
-  runLocally(
+  runLocallyCallback(
     { ...call, transaction },
     (context) => {
       for (const each of ended) deriveEntries(context, call, writeSet, each)

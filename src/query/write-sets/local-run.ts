@@ -30,8 +30,8 @@ import type { Holder } from '../locks/holder.ts'
 import { type FailedOutcome, failed, refusedWith } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import {
-  drawValues,
-  drawWithLocks,
+  drawValuesCallback,
+  drawWithLocksCallback,
   keepsSequenceLocks,
   mayDrawWithLocks,
   sequenceLocks,
@@ -82,7 +82,7 @@ interface LocalAttempt<T> {
 }
 
 /** Runs `work`, and adds its changes to the write set of the call's transaction. */
-export function runLocally<T>(
+export function runLocallyCallback<T>(
   call: TransactionCall,
   work: LocalWork<T>,
   end: (outcome: LocalOutcome<T>) => void,
@@ -256,7 +256,7 @@ export class LocalRun<T> {
   #draw(draws: readonly SequenceDraw[]): void {
     this.#draws = draws
     this.#kept = null
-    drawValues(this.options.host, this.options.call, draws, (drawn) => {
+    drawValuesCallback(this.options.host, this.options.call, draws, (drawn) => {
       if (drawn.kind !== 'drawn') return this.#done(drawn)
       this.#reserved = drawn.reserved
       this.#next(null, false)
@@ -268,7 +268,7 @@ export class LocalRun<T> {
     this.#hasPredicted = true
     this.#isFresh = true
     this.#taken = this.#taken.concat(requests)
-    drawWithLocks(this.options.call, draws, requests, (error, reserved) => {
+    drawWithLocksCallback(this.options.call, draws, requests, (error, reserved) => {
       this.#reserved = reserved
       this.#next(isLockBusy(error) ? null : error, false)
     })

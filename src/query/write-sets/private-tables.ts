@@ -33,7 +33,7 @@ import { holderOf } from '../session/session-holder.ts'
 import { keyValidation } from './existing-rows.ts'
 import { hasTooManyTokens } from './size-errors.ts'
 import { isStagingDue, stageAll, stageIfDue } from './staging.ts'
-import { waitForTable } from './table-wait.ts'
+import { waitForTableCallback } from './table-wait.ts'
 import { TableWalk, type WalkedRow } from './table-walk.ts'
 import { uniqueValidation } from './unique-validation.ts'
 import { inFittingParts, inSequence, locally, type TransactionWork, type WorkStep, workOf } from './work.ts'
@@ -237,7 +237,7 @@ export function makePrivate(run: TransactionWork, oid: number): WorkStep {
     const busy = [table, ...unready.map((link) => link.table)].find(isBeingChanged)
     // The job of a pending change ignores locks, so this wait cannot be part of a deadlock.
     if (busy !== undefined)
-      return waitForTable(host, call, busy, (outcome) => {
+      return waitForTableCallback(host, call, busy, (outcome) => {
         if (outcome.kind === 'error') done(outcome)
         // A draft that no longer fits keeps its last schema, in which the change never ends.
         else if (transaction.schema.newest.tableById(busy.id) === busy)

@@ -26,7 +26,7 @@ import { encodeNotifications } from '../../sql/write-format/committed-notificati
 import type { QueryHost } from '../host.ts'
 import { changeQuotaFailure } from '../privileges/schema-quota.ts'
 import { errorOfReply } from '../runtime/write-errors.ts'
-import { type HolderCaller, sendWrite } from '../session/session-holder.ts'
+import { type HolderCaller, sendWriteCallback } from '../session/session-holder.ts'
 import { scopeOf } from '../transactions/notifications.ts'
 import type { CommitContent } from '../transactions/transaction.ts'
 import { inTurn } from './write-turns.ts'
@@ -61,7 +61,7 @@ function sendNow(
     control.isWriting = true
     // The schema section has the audit notes.
     const sender = content.schema === null ? caller : withoutNote(caller)
-    sendWrite(host, sender, command, (result) => done(outcomeOfCommit(host, result)))
+    sendWriteCallback(host, sender, command, (result) => done(outcomeOfCommit(host, result)))
   }
   if (content.state.writeSet.total('changedRows', false) <= limits.sqlChangedRows)
     return send(commitCommand(caller, content, stored))

@@ -11,7 +11,7 @@ import type { StatementContext } from '../../sql/expression/expression.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { Tuple } from '../../sql/types/value.ts'
 import { failed } from '../runtime/outcome.ts'
-import { runLocally } from './local-run.ts'
+import { runLocallyCallback } from './local-run.ts'
 import { isSizeError } from './size-errors.ts'
 import { stageAll, stageNewRows } from './staging.ts'
 import { inSequence, type TransactionWork, type WorkStep } from './work.ts'
@@ -41,7 +41,7 @@ export class TableAppender {
       (from: number, to: number): WorkStep =>
       (done) => {
         if (transaction.newestTables.rowsOf(table.id) === 0) this.#highest = new Map()
-        runLocally<AppendedRows>(
+        runLocallyCallback<AppendedRows>(
           run.call,
           (context, statement) => {
             const rows = mapRows(items.slice(from, to), (item) => make(shape, item, statement))

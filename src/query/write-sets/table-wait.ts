@@ -16,14 +16,14 @@ const BACKOFF: Backoff = { initialMs: 5, maxMs: 200 }
 export type WaitingCaller = Pick<QueryCaller, 'options' | 'control'>
 
 /** Q18: waits for another statement's change of `table` to end, then has the statement planned again. */
-export function waitForTable(
+export function waitForTableCallback(
   host: QueryHost,
   call: StatementCall,
   table: TableDefinition,
   done: StatementCallback,
 ): void {
   const busy = new SqlFailure('TABLE_BUSY', [`${table.namespace}.${table.name}`])
-  waitForChange(
+  waitForChangeCallback(
     host,
     call,
     (definitions) => definitions.tableById(table.id),
@@ -36,7 +36,7 @@ export function waitForTable(
  * Waits until the table is gone or no longer being changed. To the client, this is a wait for a lock. `done` gets
  * `busy` if the statement times out or may be in a deadlock.
  */
-export function waitForChange(
+export function waitForChangeCallback(
   host: QueryHost,
   caller: Pick<StatementCall, 'options' | 'control' | 'session'>,
   find: (definitions: Definitions) => TableDefinition | null,
@@ -55,7 +55,7 @@ export function waitForChange(
     else return mayDeadlock(host, session.holder, table)
     return true
   }
-  poll(host, caller, isOver, () => done(failure))
+  pollCallback(host, caller, isOver, () => done(failure))
 }
 
 /**
@@ -78,7 +78,7 @@ function mayDeadlock({ group }: QueryHost, holder: Holder | null, table: TableDe
 }
 
 /** Calls `then` once `isOver` holds, or the statement is canceled, has lost its client or is past its deadline. */
-export function poll(
+export function pollCallback(
   { clock }: QueryHost,
   { options, control }: WaitingCaller,
   isOver: () => boolean,

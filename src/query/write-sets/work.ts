@@ -7,7 +7,7 @@ import type { TransactionCall } from '../call.ts'
 import { type FailedOutcome, failed } from '../runtime/outcome.ts'
 import { StepLoop } from '../runtime/step-loop.ts'
 import type { ReadDeps } from '../scans/reads.ts'
-import { type LocalWork, runLocally } from './local-run.ts'
+import { type LocalWork, runLocallyCallback } from './local-run.ts'
 import { hasTooManyTokens } from './size-errors.ts'
 
 /** A step reports null on success. */
@@ -61,7 +61,7 @@ export function inFittingParts<Row>(
 
 export function locally({ call }: TransactionWork, work: LocalWork<void>, isFresh = true): WorkStep {
   return (done) =>
-    runLocally(
+    runLocallyCallback(
       call,
       work,
       (outcome) => {

@@ -10,7 +10,7 @@ import type { NewRowValues, RowWriter, Waits } from '../../sql/executor/operator
 import { columnOf } from '../../sql/rows/layout.ts'
 import type { WriteTemplate } from '../../sql/write-format/write-plan.ts'
 import type { StatementCall } from '../call.ts'
-import { type PreparedQuery, runSelect } from '../reads/select.ts'
+import { type PreparedQuery, runSelectCallback } from '../reads/select.ts'
 import type { OpenWriter } from '../reads/select-run.ts'
 import { failed, type StatementOutcome } from '../runtime/outcome.ts'
 import { reportOf } from '../runtime/reports.ts'
@@ -59,7 +59,7 @@ export class BatchedInsert implements RowWriter {
       if (this.#afterBatch === null) this.#end(outcome)
       else this.#afterBatch = () => this.#end(outcome)
     }
-    runSelect(host, reads, this.#call, this.#query.prepared, this.#query.frame, end, open)
+    runSelectCallback(host, reads, this.#call, this.#query.prepared, this.#query.frame, end, open)
   }
 
   *insert(write: WriteOperation, given: readonly NewRowValues[]): Waits<readonly never[]> {

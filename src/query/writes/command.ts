@@ -14,7 +14,7 @@ import { failureOfRow } from '../../sql/write-plan/prepared-write.ts'
 import type { StatementCall } from '../call.ts'
 import type { GatewayContext } from '../gateway-context.ts'
 import { encodeMemo, type MemoEntry } from '../results/memo.ts'
-import { deliverResult, type MakeResult, makeResults } from '../results/results.ts'
+import { deliverResultCallback, type MakeResult, makeResultsCallback } from '../results/results.ts'
 import { memoEntryOf } from '../results/stored-answer.ts'
 import { rolledBack } from '../results/transaction-results.ts'
 import type { TransactionOutcome } from '../runtime/outcome.ts'
@@ -55,7 +55,7 @@ export function sendTransaction(
       (onResult) =>
         part.answer(null, onResult),
   )
-  makeResults(makers, 0, (outcome) => {
+  makeResultsCallback(makers, 0, (outcome) => {
     if (outcome.kind === 'again') return done(outcome)
     if (outcome.kind === 'error')
       return done({ ...outcome, statement: parts.indexOf(early[outcome.statement ?? 0] as StatementPart) })
@@ -79,7 +79,7 @@ export function sendCommand(
   for (const part of parts) if ('step' in part && part.step !== null) steps.push(part.step)
   const answer = (applied: AppliedWritePlans): void => {
     const changed = isKept ? applied.counts.reduce((sum, count) => sum + count, 0) : 0
-    makeResults(makersOf(deps, parts, call, applied), changed, (outcome) => {
+    makeResultsCallback(makersOf(deps, parts, call, applied), changed, (outcome) => {
       if (outcome.kind !== 'results' || messages === null) return done(outcome)
       const isPlain = isKept || call.environment.dialect === 'postgres'
       const inner = isPlain ? outcome.results : outcome.results.map(rolledBack)
@@ -145,7 +145,7 @@ function makersOf(
       return (onResult) => part.answer({ count, rows: stored ?? null }, onResult)
     const rows = must(computed.next().value ?? null, 'result of a statement')
     const result = { kind: template.kind, columns: output.columns, count, rows }
-    return (onResult) => deliverResult(deps.reads, call, result, onResult)
+    return (onResult) => deliverResultCallback(deps.reads, call, result, onResult)
   })
 }
 

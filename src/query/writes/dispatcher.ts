@@ -16,10 +16,10 @@ import { queryEffectsOf, writeOf } from '../effect.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import type { QueryHost } from '../host.ts'
 import type { BoundPlan, PlannedCall } from '../plan-cache.ts'
-import { type PreparedQuery, runSelect, type SelectPlans, withValues } from '../reads/select.ts'
+import { type PreparedQuery, runSelectCallback, type SelectPlans, withValues } from '../reads/select.ts'
 import { transactionMessages } from '../results/transaction-results.ts'
 import { CommandFit, noWritePlan } from '../routing/command-fit.ts'
-import { type EnteredHome, enterHome, type PostponeStatement } from '../routing/enter-home.ts'
+import { type EnteredHome, enterHomeCallback, type PostponeStatement } from '../routing/enter-home.ts'
 import { returnsToApply } from '../routing/expensive-writes.ts'
 import { homeOf } from '../routing/home.ts'
 import {
@@ -37,7 +37,7 @@ import { atStatement, type StatementCallback } from '../runtime/outcome.ts'
 import type { SqlReads } from '../scans/reads.ts'
 import { mayDraw } from '../sequences/drawing-writes.ts'
 import { checkReturnsNoSeq } from '../transactions/provisional-seq.ts'
-import { inTransaction } from '../write-sets/in-transaction.ts'
+import { inTransactionCallback } from '../write-sets/in-transaction.ts'
 import { isSizeError } from '../write-sets/size-errors.ts'
 import { BatchedInsert } from './batched-insert.ts'
 import { BatchedWrite } from './batched-write.ts'
@@ -45,7 +45,7 @@ import { sendCommand, sendTransaction } from './command.ts'
 import { runExplain } from './explain.ts'
 import { runPartLocally } from './local-write.ts'
 import { computeLongConstants, hasLongConstants } from './long-constants.ts'
-import { runQueryWrite, withQueryPlan } from './query-write.ts'
+import { runQueryWriteCallback, withQueryPlanCallback } from './query-write.ts'
 import { selectPart } from './select-part.ts'
 import type { StatementPart, WriteDeps } from './statement-part.ts'
 import { writePart } from './write-part.ts'
@@ -155,7 +155,7 @@ export class SqlDispatcher {
   ): HomeDeps | null {
     const deps = this.#deps
     if (!deps.host.hosts.hasShards) return deps
-    const home = enterHome(deps, call, uses, postpone)
+    const home = enterHomeCallback(deps, call, uses, postpone)
     if (home === null) return null
     context.moveTo(home)
     const { host, reads, readsBothGroups } = home
@@ -305,7 +305,7 @@ export class SqlDispatcher {
       holdValues(deps, own, context)
       runPartLocally(deps, own, part, context.nowMs, planned.plan.afterEvent, end)
     }
-    inTransaction(deps, call, planned.plan.table, run, (outcome) => {
+    inTransactionCallback(deps, call, planned.plan.table, run, (outcome) => {
       // An error with a report comes from a trigger, which has tried its own routes.
       if (outcome.kind !== 'error' || outcome.error.report !== undefined) return done(outcome)
       const { holder } = call.session
@@ -327,9 +327,9 @@ export class SqlDispatcher {
     obstacle?: StatementError,
   ): void {
     if (isDeclined(route)) return done(declined(route))
-    withQueryPlan(deps, call, done, (query) =>
+    withQueryPlanCallback(deps, call, done, (query) =>
       route === 'query write'
-        ? runQueryWrite(deps, call, query, done, obstacle)
+        ? runQueryWriteCallback(deps, call, query, done, obstacle)
         : this.#runQuery(deps, route, call, query, done),
     )
   }
@@ -341,21 +341,21 @@ export class SqlDispatcher {
     query: PreparedQuery,
     done: StatementCallback,
   ): void {
-    if (route === 'query write') return runQueryWrite(deps, call, query, done)
+    if (route === 'query write') return runQueryWriteCallback(deps, call, query, done)
     if (route === 'batched insert') return new BatchedInsert(deps, call, query, done).begin()
     assert(route === 'read', 'The other routes need a write plan')
     const { prepared, frame } = query
     call.resultType?.check(prepared.plan.columns)
     checkRowSecurity(call.session, prepared.plan.tables.keys())
     if (!prepared.plan.uses.volatileRoutines || call.transaction === null || call.executor.routine?.snapshot)
-      return runSelect(deps.host, deps.reads, call, prepared, frame, done)
+      return runSelectCallback(deps.host, deps.reads, call, prepared, frame, done)
     // F3: like any write, it must be over before the next statement begins, so its rows wait in memory.
     call.control.output = null
-    inTransaction(
+    inTransactionCallback(
       deps,
       call,
       null,
-      (own, end) => runSelect(deps.host, deps.reads, own, prepared, frame, end),
+      (own, end) => runSelectCallback(deps.host, deps.reads, own, prepared, frame, end),
       done,
     )
   }

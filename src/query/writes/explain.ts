@@ -11,7 +11,7 @@ import { evaluateAll } from '../../sql/write-plan/prepared-write.ts'
 import type { RunStatement, StatementCall, SyntaxOf } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { estimatesFor } from '../host.ts'
-import { analyze, linesResult, planResult } from '../reads/explain.ts'
+import { analyzeCallback, linesResult, planResult } from '../reads/explain.ts'
 import { prepare } from '../reads/select.ts'
 import type { StatementCallback } from '../runtime/outcome.ts'
 import { explainGeneric } from './explain-generic.ts'
@@ -36,7 +36,7 @@ export function runExplain(
     const [secured] = selects.get(call).plan.plan.uses.securedTables ?? []
     if (secured !== undefined)
       throw underPolicies('EXPLAIN ANALYZE is', secured, 'use EXPLAIN without ANALYZE')
-    return analyze(host.clock, runQuery, call, options, done)
+    return analyzeCallback(host.clock, runQuery, call, options, done)
   }
   const planned = options.statement.kind === 'select' || options.format === 'json' ? null : plans.get(call)
   if (planned === null) {

@@ -16,7 +16,7 @@ import { isLargeCommit, type RowLimitName, tooManyRows } from '../../sql/write-f
 import type { InsertedRow } from '../../sql/write-format/write-plan.ts'
 import { type ComputedRows, evaluateAll } from '../../sql/write-plan/prepared-write.ts'
 import type { StatementCall } from '../call.ts'
-import { runSelect } from '../reads/select.ts'
+import { runSelectCallback } from '../reads/select.ts'
 import { failed } from '../runtime/outcome.ts'
 import type { FinderDone, InputFinder, WriteDeps } from './statement-part.ts'
 
@@ -67,7 +67,7 @@ export class InsertSelectFinder implements InputFinder {
     const context = this.#context
     context.beginRow?.()
     const values = evaluateHoisted(prepared.plan.taken, { values: inputs.values, context })
-    runSelect(host, reads, call, prepared, { values, context }, (outcome) => {
+    runSelectCallback(host, reads, call, prepared, { values, context }, (outcome) => {
       if (outcome.kind !== 'result') return done(outcome)
       const { count } = rows
       if (count > limits[limit]) return done(failed(tooManyRows(limit, count)))

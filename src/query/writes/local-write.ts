@@ -17,7 +17,7 @@ import type { TransactionCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { hasOutdatedGrants } from '../privileges/holders.ts'
 import { failed, type StatementOutcome } from '../runtime/outcome.ts'
-import { KEPT_BYTES, type LocalOutcome, runLocally } from '../write-sets/local-run.ts'
+import { KEPT_BYTES, type LocalOutcome, runLocallyCallback } from '../write-sets/local-run.ts'
 import { estimateCost, noteCost, rowCountOf } from './cost-estimate.ts'
 import { localPlan } from './local-plan.ts'
 import { keptBatchBytes, PlanBatches, type RunPlanWork } from './plan-batches.ts'
@@ -32,7 +32,7 @@ const VALUE_BYTES = 16
  * P15: a target's condition is evaluated on its newest version, so a row that no longer matches is skipped. `isFresh`
  * says that the statement has passed a read barrier.
  */
-export function runWritePlanLocally(
+export function runWritePlanLocallyCallback(
   call: TransactionCall,
   { template, inputs }: WritePlan,
   isFresh: boolean,
@@ -49,7 +49,7 @@ export function runWritePlanLocally(
   const isBatched = isLargeCommit(rowLimit, inputs.rows.length + inputs.keys.length) && !hasSource
   const fixedMs = nowMs ?? (isBatched ? new GatewayContext(call.transaction.host, call).nowMs : undefined)
   const run: RunPlanWork = (work, then) =>
-    runLocally(
+    runLocallyCallback(
       call,
       (context, statement) => {
         if (
@@ -125,7 +125,7 @@ export function runPartLocally(
     inputs: { values, rows, keys, found },
   })
   const run = (plan: WritePlan): void =>
-    runWritePlanLocally(call, plan, isFinder(inputs), answer, afterEvent && nowMs)
+    runWritePlanLocallyCallback(call, plan, isFinder(inputs), answer, afterEvent && nowMs)
   const write = (plan: WritePlan): void => {
     if (rowCountOf(plan) <= 1 || !mayBecomeQuery || call.control.expensiveWrite !== null) return run(plan)
     estimateCost(host, call, { plans: [plan] }, ({ prefersQuery }) => {

@@ -11,13 +11,13 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
 import type { StatementCall, TransactionCall } from '../call.ts'
 import { withNewestGrants } from '../newest-grants.ts'
-import { type PreparedQuery, prepare, runSelect } from '../reads/select.ts'
+import { type PreparedQuery, prepare, runSelectCallback } from '../reads/select.ts'
 import type { OpenWriter } from '../reads/select-run.ts'
 import { usesSession } from '../routing/command-fit.ts'
 import { chooseRoute, routingStateOf, writesOnce } from '../routing/route.ts'
 import type { StatementOutcome } from '../runtime/outcome.ts'
 import { holderOf } from '../session/session-holder.ts'
-import { inTransaction } from '../write-sets/in-transaction.ts'
+import { inTransactionCallback } from '../write-sets/in-transaction.ts'
 import { isCopyCheap, mayBePrivate } from '../write-sets/private-tables.ts'
 import { exceedsCommit } from '../write-sets/size-errors.ts'
 import { workOf } from '../write-sets/work.ts'
@@ -39,7 +39,7 @@ const polls = new WeakSet<PreparedQuery['prepared']>()
  * `obstacle` has ended an attempt with a write plan. Throws SqlFailure before it starts, if the result type of a
  * prepared statement has changed.
  */
-export function runQueryWrite(
+export function runQueryWriteCallback(
   deps: WriteDeps,
   call: StatementCall,
   query: PreparedQuery,
@@ -48,11 +48,17 @@ export function runQueryWrite(
 ): void {
   const own = checkResult(call, query) ? call : { ...call, rows: () => ({ add: () => 0 }) }
   const [anchor = null] = query.prepared.plan.locked
-  inTransaction(deps, own, anchor, (inner, end) => runAtAnySize(deps, inner, query, end, obstacle), done)
+  inTransactionCallback(
+    deps,
+    own,
+    anchor,
+    (inner, end) => runAtAnySize(deps, inner, query, end, obstacle),
+    done,
+  )
 }
 
 /** Plans the statement as a query for `run`. It is for a callback, so a failure goes to `done`. */
-export function withQueryPlan(
+export function withQueryPlanCallback(
   { host, reads, selects }: WriteDeps,
   call: StatementCall,
   done: Done,
@@ -152,7 +158,7 @@ function runLarge(deps: WriteDeps, planned: TransactionCall, first: BlockWrite, 
   } catch (error) {
     return done({ kind: 'error', error: errorOf(deps.host, error) })
   }
-  withQueryPlan(deps, call, done, (query) => {
+  withQueryPlanCallback(deps, call, done, (query) => {
     // While it waited for the lock, another table may have taken the name, or a new key may have closed a cycle.
     const write = must(query.prepared.plan.write, 'write')
     if (write.table.oid !== first.table.oid || cascadesOf(call.definitions, write) === null)
@@ -225,7 +231,7 @@ function execute(
     if (last.kind !== 'result') return close(last)
     close({ kind: 'result', result: resultOf(last.result as QueryResult, prepared.plan.write, store) })
   }
-  runSelect(deps.host, deps.reads, call, prepared, frame, end, openWriter)
+  runSelectCallback(deps.host, deps.reads, call, prepared, frame, end, openWriter)
 }
 
 function resultOf(rows: QueryResult, write: BlockWrite | null, writer: TransactionWriter): StatementResult {

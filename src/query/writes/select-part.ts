@@ -16,7 +16,7 @@ import { targetOf } from '../../sql/write-plan/plan-target.ts'
 import { keysOf } from '../../sql/write-plan/prepared-write.ts'
 import type { StatementCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
-import { runSelect } from '../reads/select.ts'
+import { runSelectCallback } from '../reads/select.ts'
 import { SelectRun } from '../reads/select-run.ts'
 import { fitsEitherRoute } from '../routing/expensive-writes.ts'
 import { TargetKeySearch } from './key-search.ts'
@@ -37,7 +37,10 @@ export function selectPart(
   if (query === null) {
     // Q21: it runs before the cost of the writes is known.
     if (!fitsEitherRoute(prepared.plan.uses)) call.control.expensiveWrite = 'apply'
-    return { step: null, answer: (_applied, done) => runSelect(host, reads, call, prepared, frame, done) }
+    return {
+      step: null,
+      answer: (_applied, done) => runSelectCallback(host, reads, call, prepared, frame, done),
+    }
   }
   const run = new SelectRun(call, prepared, frame, reads.memory)
   const { table, where } = query

@@ -21,7 +21,7 @@ import type { QueryHost } from '../host.ts'
 import { mayLeaveApply } from '../routing/expensive-writes.ts'
 import type { StepOutcome } from '../runtime/outcome.ts'
 import { refusalOf } from '../runtime/write-errors.ts'
-import { type HolderCaller, sendWrite } from '../session/session-holder.ts'
+import { type HolderCaller, sendWriteCallback } from '../session/session-holder.ts'
 import { inTurn } from '../write-sets/write-turns.ts'
 import { estimateCost, isKnownToBeCheap, noteCost } from './cost-estimate.ts'
 
@@ -128,31 +128,36 @@ function send(
     args,
   }
   control.isWriting = true
-  sendWrite(host, caller, once === null ? command : onceCommand(once.idempotency, command), (result) => {
-    if ('kind' in result) return done({ kind: 'error', error: result, statement: 0 })
-    const { error, reply } = result
-    if (isErrorReply(reply) && reply.equals(NOT_KEPT))
-      return done({ kind: 'error', error: REPLY_LOST, statement: 0 })
-    if (error !== null) {
-      return done({ kind: 'error', error: clusterError(error), statement: 0 })
-    }
-    const returned = rowsFor !== 0 ? group.returnedRows.take(rowsFor) : null
-    const end = (outcome: WritePlansOutcome): void => {
-      // If the drawn values are lost, currval() must fail rather than return an older one.
-      if (outcome.kind === 'done' && isPostgres && returned === null) session.sequenceValues.clear()
-      for (const [oid, value] of returned?.drawn ?? []) noteDrawn(session.sequenceValues, oid, value)
-      if (outcome.kind === 'plan' && group.state.tables.definitions.rulesEpoch !== rulesEpoch)
-        control.outdatedPlans++
-      if (outcome.kind === 'done' || outcome.kind === 'error') noteCost(plans, group.state.lastWriteCost)
-      control.isWriting = outcome.kind === 'done' && wantsRows
-      done(outcome)
-    }
-    if (once === null) return end(outcomeOf(reply, returned))
-    once.isChecked = true
-    const inner = decodeOnceReply(reply)
-    if (inner.isReplay) done({ kind: 'replayed', outcome: once.replay(inner.reply) })
-    else end(outcomeOf(inner.reply, returned))
-  })
+  sendWriteCallback(
+    host,
+    caller,
+    once === null ? command : onceCommand(once.idempotency, command),
+    (result) => {
+      if ('kind' in result) return done({ kind: 'error', error: result, statement: 0 })
+      const { error, reply } = result
+      if (isErrorReply(reply) && reply.equals(NOT_KEPT))
+        return done({ kind: 'error', error: REPLY_LOST, statement: 0 })
+      if (error !== null) {
+        return done({ kind: 'error', error: clusterError(error), statement: 0 })
+      }
+      const returned = rowsFor !== 0 ? group.returnedRows.take(rowsFor) : null
+      const end = (outcome: WritePlansOutcome): void => {
+        // If the drawn values are lost, currval() must fail rather than return an older one.
+        if (outcome.kind === 'done' && isPostgres && returned === null) session.sequenceValues.clear()
+        for (const [oid, value] of returned?.drawn ?? []) noteDrawn(session.sequenceValues, oid, value)
+        if (outcome.kind === 'plan' && group.state.tables.definitions.rulesEpoch !== rulesEpoch)
+          control.outdatedPlans++
+        if (outcome.kind === 'done' || outcome.kind === 'error') noteCost(plans, group.state.lastWriteCost)
+        control.isWriting = outcome.kind === 'done' && wantsRows
+        done(outcome)
+      }
+      if (once === null) return end(outcomeOf(reply, returned))
+      once.isChecked = true
+      const inner = decodeOnceReply(reply)
+      if (inner.isReplay) done({ kind: 'replayed', outcome: once.replay(inner.reply) })
+      else end(outcomeOf(inner.reply, returned))
+    },
+  )
 }
 
 function headerOf(

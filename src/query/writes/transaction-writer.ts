@@ -42,7 +42,7 @@ import { QueryRequests, type WaitingQuery } from '../runtime/query-requests.ts'
 import type { RunControl } from '../runtime/run-control.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { holderOf } from '../session/session-holder.ts'
-import { type LocalOutcome, runLocally } from '../write-sets/local-run.ts'
+import { type LocalOutcome, runLocallyCallback } from '../write-sets/local-run.ts'
 import { isResourceError, isSizeError } from '../write-sets/size-errors.ts'
 import { stageIfDue } from '../write-sets/staging.ts'
 import { type WorkStep, workOf } from '../write-sets/work.ts'
@@ -83,7 +83,7 @@ export function runOnTables<T>(
   done: (outcome: LocalOutcome<T>) => void,
 ): void {
   const header = { owner: call.actor.owner, isPostgres: call.environment.dialect === 'postgres' }
-  runLocally(
+  runLocallyCallback(
     call,
     (context, statement) =>
       work(new WritePlanTables(context, header, new WriteBudget(rowLimitOf(call.environment))), {

@@ -22,7 +22,7 @@ function write(tag: string): StatementSpec {
     ...QUERY,
     changes: 'rows',
     countedTag: ({ count }) => `${tag} ${count}`,
-    run: (_host, call, _statement, done, { dispatcher }) => dispatcher.write(call, done),
+    runCallback: (_host, call, _statement, done, { dispatcher }) => dispatcher.write(call, done),
   }
 }
 
@@ -33,7 +33,7 @@ export const DATA_ROWS = {
     countedTag: ({ count }) => `SELECT ${count}`,
     isRead: true,
     mayPause: true,
-    run: (_host, call, _statement, done, { dispatcher }) => dispatcher.query(call, done),
+    runCallback: (_host, call, _statement, done, { dispatcher }) => dispatcher.query(call, done),
   },
   insert: write('INSERT 0'),
   update: write('UPDATE'),
@@ -47,7 +47,7 @@ export const DATA_ROWS = {
     takesSnapshot: true,
     isRead: true,
     placement: 'by names',
-    run: (_host, call, _statement, done, { dispatcher }) => dispatcher.explain(call, done),
+    runCallback: (_host, call, _statement, done, { dispatcher }) => dispatcher.explain(call, done),
   },
   // It has the tag and the changes of its inner statement, which is authorized and run as the target user's.
   'execute as': {
@@ -57,7 +57,7 @@ export const DATA_ROWS = {
     fitsCommand: true,
     fitsBatch: true,
     placement: 'by names',
-    run: () => assert(false, 'EXECUTE AS USER must have been replaced by its inner statement'),
+    runCallback: () => assert(false, 'EXECUTE AS USER must have been replaced by its inner statement'),
   },
   do: {
     role: 'none',
@@ -69,7 +69,7 @@ export const DATA_ROWS = {
     mayPause: true,
     countsAsWrite: true,
     placement: 'shard',
-    run: doBlock,
+    runCallback: doBlock,
   },
   call: {
     ...QUERY,
@@ -80,7 +80,7 @@ export const DATA_ROWS = {
     mayPause: true,
     countsAsWrite: true,
     placement: 'shard',
-    run: callProcedure,
+    runCallback: callProcedure,
   },
   // Its runner authorizes the equivalent SELECT.
   subscribe: {
@@ -88,7 +88,7 @@ export const DATA_ROWS = {
     changes: 'nothing',
     columns: 'run',
     refusedIn: ['request transaction'],
-    run: subscribe,
+    runCallback: subscribe,
   },
   unsupported: {
     role: 'none',
@@ -97,7 +97,7 @@ export const DATA_ROWS = {
     refusedIn: ['request'],
     // Its own error says more than that of a batch.
     fitsBatch: true,
-    run: (_host, _call, { what, hint, at }) => {
+    runCallback: (_host, _call, { what, hint, at }) => {
       throw new SqlFailure('NOT_SUPPORTED', [what, hint], at)
     },
   },

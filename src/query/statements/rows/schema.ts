@@ -13,7 +13,7 @@ import { createDatabase, dropDatabase } from '../../schema/databases.ts'
 import { alterDomain, createDomain } from '../../schema/domains.ts'
 import { alterExtension, createExtension, dropExtension } from '../../schema/extensions.ts'
 import { alterNamespace, createNamespace, dropNamespace, renameNamespace } from '../../schema/namespaces.ts'
-import { dropObjects } from '../../schema/objects.ts'
+import { dropObjectsCallback } from '../../schema/objects.ts'
 import { repeatedOnPartitions } from '../../schema/partitioned-ddl.ts'
 import { attachIndex, attachPartition, detachPartition } from '../../schema/partitions.ts'
 import { alterSequence, createSequence } from '../../schema/sequences.ts'
@@ -38,21 +38,24 @@ import {
 const GRANTABLE = { changes: 'schema', byGrants: 'in database' } as const
 const OBJECT = { ...GRANTABLE, keyLevel: OBJECT_KEYS_LEVEL } as const
 
-const TRIGGER: Omit<StatementSpec<'create trigger' | 'alter trigger' | 'drop trigger'>, 'run'> = {
+const TRIGGER: Omit<
+  StatementSpec<'create trigger' | 'alter trigger' | 'drop trigger'>,
+  'run' | 'runCallback'
+> = {
   role: ['service', 'change triggers'],
   ...GRANTABLE,
   audit: { targets: ({ table }) => [table], details: ({ name }) => name.text },
   uses: ({ table }) => [{ name: table, use: 'alter' }],
 }
 
-const POLICY: Omit<StatementSpec<'create policy' | 'alter policy' | 'drop policy'>, 'run'> = {
+const POLICY: Omit<StatementSpec<'create policy' | 'alter policy' | 'drop policy'>, 'run' | 'runCallback'> = {
   role: ['service', 'change policies'],
   ...GRANTABLE,
   audit: { targets: ({ table }) => [table], details: ({ name }) => name.text },
   uses: ({ table }) => [{ name: table, use: 'alter' }],
 }
 
-const PARTITION: Omit<StatementSpec<'attach partition' | 'detach partition'>, 'run'> = {
+const PARTITION: Omit<StatementSpec<'attach partition' | 'detach partition'>, 'run' | 'runCallback'> = {
   role: ['service', 'change partitions'],
   ...GRANTABLE,
   tag: 'ALTER TABLE',
@@ -67,7 +70,7 @@ export const SCHEMA_ROWS = {
     byGrants: 'anywhere',
     transaction: 'forbidden',
     audit: BY_NAME,
-    run: (host, call, statement, done, services) =>
+    runCallback: (host, call, statement, done, services) =>
       withNamedOwner(host, call, statement.owner, done, (own, end) =>
         createDatabase(host, call, { ...statement, ...own }, end, services),
       ),
@@ -78,14 +81,14 @@ export const SCHEMA_ROWS = {
     byGrants: 'anywhere',
     transaction: 'forbidden',
     audit: BY_NAME,
-    run: dropDatabase,
+    runCallback: dropDatabase,
   },
   'create namespace': {
     role: ['dba', 'namespace operations'],
     ...GRANTABLE,
     tag: 'CREATE SCHEMA',
     audit: { ...BY_NAME, of: 'schema' },
-    run: (host, call, statement, done) =>
+    runCallback: (host, call, statement, done) =>
       withNamedOwner(host, call, statement.owner, done, (own, end) =>
         createNamespace(host, call, { ...statement, ...own }, end),
       ),
@@ -95,20 +98,20 @@ export const SCHEMA_ROWS = {
     changes: 'schema',
     tag: 'ALTER SCHEMA',
     audit: { ...BY_NAME, of: 'schema' },
-    run: alterNamespace,
+    runCallback: alterNamespace,
   },
   'alter schema': {
     role: ['dba', 'namespace operations'],
     ...GRANTABLE,
     audit: { targets: ({ name, to }) => [name, to], of: 'schema' },
-    run: renameNamespace,
+    runCallback: renameNamespace,
   },
   'drop namespace': {
     role: ['dba', 'namespace operations'],
     ...GRANTABLE,
     tag: 'DROP SCHEMA',
     audit: { targets: ({ name, others = [] }) => [name, ...others], of: 'schema' },
-    run: dropNamespace,
+    runCallback: dropNamespace,
   },
 
   'create table': {
@@ -123,7 +126,7 @@ export const SCHEMA_ROWS = {
     takesSnapshot: ({ contents }) => contents !== undefined,
     audit: { targets: ({ table }) => [table], of: 'new object' },
     uses: createTableUses,
-    run: mayBeTemporary(({ table }) => table, createAnyTable),
+    runCallback: mayBeTemporary(({ table }) => table, createAnyTable),
   },
   'alter table': {
     role: 'none',
@@ -137,23 +140,23 @@ export const SCHEMA_ROWS = {
           .join(', '),
     },
     uses: alterTableUses,
-    run: repeatedOnPartitions<'alter table'>(alterTableKeepingOwner),
+    runCallback: repeatedOnPartitions<'alter table'>(alterTableKeepingOwner),
   },
-  'attach partition': { ...PARTITION, run: attachPartition },
-  'detach partition': { ...PARTITION, run: detachPartition },
+  'attach partition': { ...PARTITION, runCallback: attachPartition },
+  'detach partition': { ...PARTITION, runCallback: detachPartition },
   'attach index': {
     role: ['service', 'attach indexes'],
     ...GRANTABLE,
     tag: 'ALTER INDEX',
     audit: { targets: ({ parent, partition }) => [parent, partition] },
-    run: attachIndex,
+    runCallback: attachIndex,
   },
   'drop table': {
     role: ['dba', 'DROP TABLE'],
     ...GRANTABLE,
     tag: ({ isMaterialized }) => (isMaterialized ? 'DROP MATERIALIZED VIEW' : 'DROP TABLE'),
     audit: { targets: ({ tables }) => tables },
-    run: dropTable,
+    runCallback: dropTable,
   },
   truncate: {
     role: ['dba', 'TRUNCATE'],
@@ -161,55 +164,60 @@ export const SCHEMA_ROWS = {
     tag: 'TRUNCATE TABLE',
     audit: { targets: ({ tables }) => tables },
     uses: ({ tables }) => tables.map((name) => ({ name, use: 'alter', privileges: maskOf('truncate') })),
-    run: truncateWithTriggers,
+    runCallback: truncateWithTriggers,
   },
   'create index': {
     role: 'none',
     ...GRANTABLE,
     audit: { targets: ({ table }) => [table] },
     uses: ({ table }) => [{ name: table, use: 'alter' }],
-    run: repeatedOnPartitions<'create index'>(createIndex),
+    runCallback: repeatedOnPartitions<'create index'>(createIndex),
   },
-  reindex: { role: ['service', 'rebuild indexes'], ...GRANTABLE, audit: BY_NAME, run: reindex },
-  'alter index': { role: ['service', 'rename indexes'], ...GRANTABLE, audit: BY_NAME, run: alterIndex },
+  reindex: { role: ['service', 'rebuild indexes'], ...GRANTABLE, audit: BY_NAME, runCallback: reindex },
+  'alter index': {
+    role: ['service', 'rename indexes'],
+    ...GRANTABLE,
+    audit: BY_NAME,
+    runCallback: alterIndex,
+  },
   'drop index': {
     role: 'none',
     ...GRANTABLE,
     audit: { targets: ({ indexes }) => indexes },
-    run: dropIndex,
+    runCallback: dropIndex,
   },
 
   'create trigger': {
     ...TRIGGER,
     uses: ({ table }) => [{ name: table, use: 'alter', privileges: maskOf('trigger') }],
-    run: createTrigger,
+    runCallback: createTrigger,
   },
-  'alter trigger': { ...TRIGGER, run: alterTrigger },
-  'drop trigger': { ...TRIGGER, run: dropTrigger },
+  'alter trigger': { ...TRIGGER, runCallback: alterTrigger },
+  'drop trigger': { ...TRIGGER, runCallback: dropTrigger },
 
-  'create policy': { ...POLICY, run: createPolicy },
-  'alter policy': { ...POLICY, run: alterPolicy },
-  'drop policy': { ...POLICY, run: dropPolicy },
+  'create policy': { ...POLICY, runCallback: createPolicy },
+  'alter policy': { ...POLICY, runCallback: alterPolicy },
+  'drop policy': { ...POLICY, runCallback: dropPolicy },
 
   'create view': {
     role: ['service', 'create views'],
     ...GRANTABLE,
     audit: { targets: ({ view }) => [view], of: 'new object' },
     uses: ({ view, isReplace }) => (isReplace ? [{ name: view, use: 'alter' }] : []),
-    run: mayBeTemporary(({ view }) => view, createView),
+    runCallback: mayBeTemporary(({ view }) => view, createView),
   },
   'alter view': {
     role: ['service', 'alter views'],
     ...GRANTABLE,
     audit: { targets: ({ view }) => [view] },
     uses: ({ view }) => [{ name: view, use: 'alter' }],
-    run: alterView,
+    runCallback: alterView,
   },
   'drop view': {
     role: ['dba', 'DROP VIEW'],
     ...GRANTABLE,
     audit: { targets: ({ views }) => views },
-    run: dropView,
+    runCallback: dropView,
   },
   'create materialized view': {
     role: ['service', 'create views'],
@@ -217,7 +225,7 @@ export const SCHEMA_ROWS = {
     countedTag: (result, { hasData }) => (hasData && !('notice' in result) ? `SELECT ${result.count}` : null),
     takesSnapshot: true,
     audit: { targets: ({ view }) => [view], of: 'new object' },
-    run: createMaterializedView,
+    runCallback: createMaterializedView,
   },
   'refresh materialized view': {
     role: ['service', 'refresh materialized views'],
@@ -225,7 +233,7 @@ export const SCHEMA_ROWS = {
     takesSnapshot: true,
     audit: { targets: ({ view }) => [view] },
     uses: ({ view }) => [{ name: view, use: 'alter' }],
-    run: refreshMaterializedView,
+    runCallback: refreshMaterializedView,
   },
 
   'create sequence': {
@@ -233,56 +241,66 @@ export const SCHEMA_ROWS = {
     role: ['service', 'create sequences'],
     audit: { ...BY_NAME, of: 'new object' },
     uses: ({ settings }) => ownerUses(settings),
-    run: mayBeTemporary(({ name }) => name, createSequence),
+    runCallback: mayBeTemporary(({ name }) => name, createSequence),
   },
   'alter sequence': {
     ...OBJECT,
     role: ['service', 'alter sequences'],
     audit: BY_NAME,
     uses: alterSequenceUses,
-    run: alterSequence,
+    runCallback: alterSequence,
   },
   'drop sequence': {
     ...OBJECT,
     role: ['dba', 'DROP SEQUENCE'],
     audit: { targets: ({ names }) => names },
-    run: dropObjects,
+    runCallback: dropObjectsCallback,
   },
   'create type': {
     ...OBJECT,
     role: ['service', 'create types'],
     audit: { ...BY_NAME, of: 'new object' },
-    run: mayBeTemporary(({ name }) => name, createType),
+    runCallback: mayBeTemporary(({ name }) => name, createType),
   },
   // It changes every table that uses the type, whatever its access level.
-  'alter type': { ...OBJECT, role: ['dba', 'ALTER TYPE'], audit: BY_NAME, run: alterType },
+  'alter type': { ...OBJECT, role: ['dba', 'ALTER TYPE'], audit: BY_NAME, runCallback: alterType },
   'drop type': {
     ...OBJECT,
     role: ['dba', 'DROP TYPE'],
     audit: { targets: ({ names }) => names },
-    run: dropObjects,
+    runCallback: dropObjectsCallback,
   },
   'create domain': {
     ...OBJECT,
     role: ['service', 'create domains'],
     audit: { ...BY_NAME, of: 'new object' },
-    run: mayBeTemporary(({ name }) => name, createDomain),
+    runCallback: mayBeTemporary(({ name }) => name, createDomain),
   },
-  'alter domain': { ...OBJECT, role: ['dba', 'ALTER DOMAIN'], audit: BY_NAME, run: alterDomain },
+  'alter domain': { ...OBJECT, role: ['dba', 'ALTER DOMAIN'], audit: BY_NAME, runCallback: alterDomain },
   'drop domain': {
     ...OBJECT,
     role: ['dba', 'DROP DOMAIN'],
     audit: { targets: ({ names }) => names },
-    run: dropObjects,
+    runCallback: dropObjectsCallback,
   },
   'create extension': {
     ...OBJECT,
     role: 'none',
     audit: { ...BY_NAME, of: 'new object' },
-    run: createExtension,
+    runCallback: createExtension,
   },
-  'alter extension': { ...OBJECT, role: ['dba', 'ALTER EXTENSION'], audit: BY_NAME, run: alterExtension },
-  'drop extension': { ...OBJECT, role: 'none', audit: { targets: ({ names }) => names }, run: dropExtension },
+  'alter extension': {
+    ...OBJECT,
+    role: ['dba', 'ALTER EXTENSION'],
+    audit: BY_NAME,
+    runCallback: alterExtension,
+  },
+  'drop extension': {
+    ...OBJECT,
+    role: 'none',
+    audit: { targets: ({ names }) => names },
+    runCallback: dropExtension,
+  },
 
   'create routine': {
     ...OBJECT,
@@ -290,7 +308,7 @@ export const SCHEMA_ROWS = {
     tag: ({ word }) => `CREATE ${word.toUpperCase()}`,
     audit: { ...BY_NAME, of: 'new object' },
     uses: signatureUses,
-    run: createRoutine,
+    runCallback: createRoutine,
   },
   'alter routine': {
     ...OBJECT,
@@ -298,7 +316,7 @@ export const SCHEMA_ROWS = {
     tag: ({ word }) => `ALTER ${word.toUpperCase()}`,
     audit: { targets: ({ target }) => [target.name], of: 'routine', details: ({ change }) => change.kind },
     uses: signatureUses,
-    run: alterRoutine,
+    runCallback: alterRoutine,
   },
   'drop routine': {
     ...OBJECT,
@@ -307,14 +325,14 @@ export const SCHEMA_ROWS = {
     tag: ({ word }) => `DROP ${word.toUpperCase()}`,
     audit: { targets: ({ targets }) => targets.map(({ name }) => name), of: 'routine' },
     uses: signatureUses,
-    run: dropRoutine,
+    runCallback: dropRoutine,
   },
 
   'create topic': {
     role: ['dba', 'CREATE TOPIC'],
     changes: 'schema',
     audit: { ...BY_NAME, of: 'new object' },
-    run: createTopic,
+    runCallback: createTopic,
   },
   'alter topic': {
     role: ['dba', 'ALTER TOPIC'],
@@ -325,19 +343,19 @@ export const SCHEMA_ROWS = {
       details: ({ change }) =>
         'op' in change ? `${change.kind} ${change.table.name} on ${change.op}` : change.kind,
     },
-    run: alterTopic,
+    runCallback: alterTopic,
   },
   'clear topic': {
     role: ['dba', 'CLEAR TOPIC'],
     changes: 'schema',
     audit: { ...BY_NAME, of: 'topic' },
-    run: clearTopic,
+    runCallback: clearTopic,
   },
   'drop topic': {
     role: ['dba', 'DROP TOPIC'],
     changes: 'schema',
     audit: { ...BY_NAME, of: 'topic' },
-    run: dropTopic,
+    runCallback: dropTopic,
   },
 
   comment: {
@@ -350,14 +368,20 @@ export const SCHEMA_ROWS = {
         : 'namespace' in target.name
           ? [{ name: target.name, use: 'alter' }]
           : [],
-    run: comment,
+    runCallback: comment,
   },
   describe: {
     role: ['dba', 'DESCRIBE commands'],
     changes: 'nothing',
     columns: 'run',
     isRead: true,
-    run: describe,
+    runCallback: describe,
   },
-  show: { role: ['dba', 'SHOW commands'], changes: 'nothing', columns: 'run', isRead: true, run: show },
+  show: {
+    role: ['dba', 'SHOW commands'],
+    changes: 'nothing',
+    columns: 'run',
+    isRead: true,
+    runCallback: show,
+  },
 } satisfies Partial<StatementRows>

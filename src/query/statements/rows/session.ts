@@ -39,12 +39,12 @@ function immediate<S>(
     act?.(call, statement)
     done(messageResult(typeof tag === 'string' ? tag : tag(statement)))
   }
-  return { tag, run }
+  return { tag, runCallback: run }
 }
 
 /** The row of a statement that a request cannot run. */
 function connectionAction(tag: string, hint?: string): StatementSpec {
-  return { ...UTILITY, tag, isConnectionAction: true, run: () => refuseInRequest(tag, hint) }
+  return { ...UTILITY, tag, isConnectionAction: true, runCallback: () => refuseInRequest(tag, hint) }
 }
 
 function refuseInRequest(what: string, hint = "connect with PostgreSQL's protocol"): never {
@@ -60,10 +60,10 @@ export const SESSION_ROWS = {
     ...PLAIN,
     tag: (_statement, text) => (/^start/i.test(text) ? 'START TRANSACTION' : 'BEGIN'),
     refusedIn: ['routine', 'request transaction'],
-    run: unpairedBegin,
+    runCallback: unpairedBegin,
   },
-  commit: { ...PLAIN, refusedIn: ['routine'], endsFailure: true, countsAsWrite: true, run: commit },
-  rollback: { ...PLAIN, refusedIn: ['routine'], endsFailure: true, run: unpairedRollback },
+  commit: { ...PLAIN, refusedIn: ['routine'], endsFailure: true, countsAsWrite: true, runCallback: commit },
+  rollback: { ...PLAIN, refusedIn: ['routine'], endsFailure: true, runCallback: unpairedRollback },
   'commit and chain': {
     ...connectionAction('AND CHAIN'),
     tag: 'COMMIT',
@@ -77,7 +77,7 @@ export const SESSION_ROWS = {
   },
   release: connectionAction('RELEASE', USE_INTERACTIVE),
   'rollback to': { ...connectionAction('ROLLBACK TO', USE_INTERACTIVE), tag: 'ROLLBACK', endsFailure: true },
-  'set constraints': { ...PLAIN, run: setConstraints },
+  'set constraints': { ...PLAIN, runCallback: setConstraints },
   'lock table': {
     placement: 'shard',
     ...PLAIN,
@@ -89,7 +89,7 @@ export const SESSION_ROWS = {
         use: mode === 'read' ? 'read' : mode === 'shared' ? 'write to' : 'alter',
         privileges: LOCKING_PRIVILEGES[mode === 'read' || mode === 'shared' ? mode : 'stronger'],
       })),
-    run: lockTable,
+    runCallback: lockTable,
   },
 
   'use namespace': {
@@ -97,45 +97,45 @@ export const SESSION_ROWS = {
     tag: 'SET',
     transaction: 'ignored',
     refusedIn: ['request transaction'],
-    run: useNamespace,
+    runCallback: useNamespace,
   },
   set: {
     // This setting only affects the user's own writes.
     role: ({ name }) => (name === WIDE_STATEMENTS ? 'none' : ['dba', 'SET commands']),
     changes: 'nothing',
     fixesModes: false,
-    run: set,
+    runCallback: set,
   },
   'set parameter': { ...NESTABLE, ...immediate('SET', setParameters) },
   'set offset': { ...NESTABLE, ...immediate('SET', setOffset) },
   'reset parameter': { ...NESTABLE, ...immediate('RESET', setParameters) },
   'reset all': { ...NESTABLE, ...immediate('RESET', ({ session }) => session.resetAll()) },
-  'show parameter': { ...NESTABLE, tag: 'SHOW', columns: 'run', run: showParameter },
-  'show all': { ...NESTABLE, tag: 'SHOW', columns: 'run', run: showAll },
+  'show parameter': { ...NESTABLE, tag: 'SHOW', columns: 'run', runCallback: showParameter },
+  'show all': { ...NESTABLE, tag: 'SHOW', columns: 'run', runCallback: showAll },
   'discard all': {
     ...UTILITY,
     refusedIn: [...UTILITY.refusedIn, 'connection block', 'interactive transaction'],
-    run: discardAll,
+    runCallback: discardAll,
   },
   'discard plans': { ...UTILITY, ...immediate('DISCARD PLANS') },
   'discard sequences': {
     ...UTILITY,
     ...immediate('DISCARD SEQUENCES', ({ session }) => session.sequenceValues.clear()),
   },
-  'discard temp': { ...UTILITY, run: discardTemporary },
+  'discard temp': { ...UTILITY, runCallback: discardTemporary },
   vacuum: {
     ...UTILITY,
-    run: analyze,
+    runCallback: analyze,
     refusedIn: [...UTILITY.refusedIn, 'connection block'],
   },
-  analyze: { ...NESTABLE, run: analyze },
+  analyze: { ...NESTABLE, runCallback: analyze },
   'no effect': { ...UTILITY, ...immediate<SyntaxOf<'no effect'>>(({ tag }) => tag), transaction: 'optional' },
 
   declare: { ...connectionAction('DECLARE CURSOR'), transaction: 'optional' },
   fetch: {
     ...connectionAction('FETCH'),
     tag: fetchTag,
-    run: (_host, _call, statement) => refuseInRequest(fetchTag(statement)),
+    runCallback: (_host, _call, statement) => refuseInRequest(fetchTag(statement)),
   },
   close: {
     ...UTILITY,

@@ -3,7 +3,7 @@
  * fire a trigger. Then the gateway takes the actions one by one, and runs each through the statement's writer.
  */
 
-import { NestedError } from '../../../api/command-error.ts'
+import { StatementFailure } from '../../../api/command-error.ts'
 import {
   type DueAction,
   isRestricted,
@@ -141,7 +141,7 @@ class KeyActions {
   /** F29: a data error does not name its table, so only the action knows whose values it shows. */
   #hideValues(table: TableDefinition, thrown: unknown): void {
     const failure =
-      thrown instanceof NestedError && thrown.error.kind === 'sql' ? thrown.error.failure : thrown
+      thrown instanceof StatementFailure && thrown.error.kind === 'sql' ? thrown.error.failure : thrown
     if (
       failure instanceof SqlFailure &&
       failure.form.state.startsWith('22') &&

@@ -23,7 +23,7 @@ import type { RunStatement, StatementCall, TransactionCall } from '../../call.ts
 import { messageResult, type StatementCallback, type StatementOutcome } from '../../runtime/outcome.ts'
 import type { RequestFailure } from '../../runtime/query-requests.ts'
 import type { ReadDeps } from '../../scans/reads.ts'
-import { inTransaction } from '../../write-sets/in-transaction.ts'
+import { inTransactionCallback } from '../../write-sets/in-transaction.ts'
 import { TransactionWriter } from '../transaction-writer.ts'
 import { triggerWaiter } from './trigger-waiter.ts'
 import { TriggerWriter } from './trigger-writer.ts'
@@ -175,7 +175,11 @@ function cellsOf(assignments: readonly CompiledAssignment[]): readonly WrittenCe
 }
 
 /** Runs the plan as one statement of the call's transaction. */
-export function runWithTriggers(call: TransactionCall, plan: TriggeredPlan, done: StatementCallback): void {
+export function runWithTriggersCallback(
+  call: TransactionCall,
+  plan: TriggeredPlan,
+  done: StatementCallback,
+): void {
   let write: PlannedWrite | null = null
   let count = 0
   function* run(ready: () => void): Pauses {
@@ -212,11 +216,11 @@ export function commitWithTriggers(
 ): void {
   let isOutdated = false
   const work: RunStatement = ({ executor, control, definitions }, end) =>
-    inTransaction(
+    inTransactionCallback(
       deps,
       { ...call, executor, control, definitions },
       plan.table,
-      (own, answer) => runWithTriggers(own, plan, answer),
+      (own, answer) => runWithTriggersCallback(own, plan, answer),
       (outcome) => {
         // Only the caller can make another plan.
         isOutdated = outcome.kind === 'again'

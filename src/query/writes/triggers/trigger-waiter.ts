@@ -1,6 +1,6 @@
 /** The Waiter with which a statement that has no query plan, such as COPY or TRUNCATE, fires its triggers. */
 
-import { NestedError } from '../../../api/command-error.ts'
+import { StatementFailure } from '../../../api/command-error.ts'
 import { clusterError, type StatementError } from '../../../api/sql.ts'
 import { awaited, type Pauses, type Waiter } from '../../../sql/expression/suspension.ts'
 import type { StatementCall, TransactionCall } from '../../call.ts'
@@ -18,7 +18,7 @@ export function* triggerWaiter(call: TransactionCall, ready: () => void, nowMs?:
       code === null ? prepare() : done(clusterError(code)),
     )
   })
-  if (error !== null) throw new NestedError(error)
+  if (error !== null) throw new StatementFailure(error)
   const context = new GatewayContext(host, call, reads.ids)
   context.nowMs = nowMs ?? context.nowMs
   return statementWaiter(call.transaction, call, context, ready)

@@ -1,0 +1,85 @@
+/** What a statement can wait for: a read barrier, a command, a lock and a job. Each throws StatementFailure. */
+
+import { errorOfResult, StatementFailure } from '../api/command-error.ts'
+import type { ExecuteOptions, ExecuteResult } from '../api/execute.ts'
+import type { Group } from '../api/group.ts'
+import type { StatementError } from '../api/sql.ts'
+import type { LockRequest } from '../engine/locks/lock-request.ts'
+import type { LockScope } from '../engine/locks/lock-view.ts'
+import { type Backoff, backoffMs } from '../lib/backoff.ts'
+import type { Clock } from '../lib/clock.ts'
+import type { Command } from '../protocol/commands.ts'
+import type { ErrorCode } from '../protocol/errors.ts'
+import type { Pauses } from '../sql/expression/pauses.ts'
+import type { Holder, LockCaller, LockWait } from './locks/holder.ts'
+import { wait } from './runtime/driver.ts'
+import { refusal } from './runtime/outcome.ts'
+import type { RunControl } from './runtime/run-control.ts'
+
+const POLL_BACKOFF: Backoff = { initialMs: 5, maxMs: 200 }
+
+/** For a request whose callback gets an error or null. */
+export function* succeed(start: (done: (error: StatementError | null) => void) => void): Pauses {
+  const error = yield* wait(start)
+  if (error !== null) throw new StatementFailure(error)
+}
+
+/** Afterward the group's applied state is as new as `options` demands. */
+export function* readBarrier(group: Pick<Group, 'readBarrier'>, options: ExecuteOptions): Pauses {
+  const code = yield* wait<ErrorCode | null>((done) => group.readBarrier(options, done))
+  if (code !== null) throw refusal(code)
+}
+
+/** Returns the reply of a command that ignores locks. See sendWrite() for one that does not. */
+export function* execute(
+  group: Pick<Group, 'execute'>,
+  command: Command,
+  options: ExecuteOptions,
+): Pauses<Buffer> {
+  return replyOf(yield* wait<ExecuteResult>((done) => group.execute(command, options, done)))
+}
+
+/** Throws StatementFailure if the cluster or the command has returned an error. */
+export function replyOf(result: ExecuteResult): Buffer {
+  const error = errorOfResult(result)
+  if (error !== null) throw new StatementFailure(error)
+  return result.reply
+}
+
+/** See Holder.lock(). */
+export function lock(
+  holder: Holder,
+  caller: LockCaller,
+  requests: readonly LockRequest[],
+  policy: LockWait = 'wait',
+  scope: LockScope = 'transaction',
+): Pauses {
+  return succeed((done) => holder.lock(caller, requests, policy, done, scope))
+}
+
+/** Releases the transaction locks that were taken after the holder's command number `command`. */
+export function releaseLocks(holder: Holder, command: number): Pauses {
+  return wait((done) => holder.release(command, done))
+}
+
+export interface WaitingCaller {
+  readonly options: ExecuteOptions
+  readonly control?: RunControl
+}
+
+/**
+ * Waits for a job, which runs on the leader. Returns true once `isOver` holds, and false if the statement is canceled,
+ * has lost its client or is past its deadline first.
+ */
+export function* poll(
+  clock: Clock,
+  { options, control }: WaitingCaller,
+  isOver: () => boolean,
+): Pauses<boolean> {
+  for (let retries = 0; !isOver(); retries++) {
+    if (control?.failure != null || options.session.closed || clock.monotonicMs() >= options.deadlineMs)
+      return false
+    yield* wait((done) => clock.setTimer(backoffMs(POLL_BACKOFF, retries), done))
+  }
+  return true
+}
