@@ -39,7 +39,8 @@ import {
   type StatementCallback,
   unknownOutcome,
 } from '../runtime/outcome.ts'
-import { pollCallback, type WaitingCaller, waitForTableCallback } from '../write-sets/table-wait.ts'
+import type { WaitingCaller } from '../waits.ts'
+import { pollCallback, waitForTableCallback } from '../write-sets/table-wait.ts'
 import { changeSchemaCallback, replaced, stillValidating } from './change-schema.ts'
 import { asPostgresFailure, failureOfJob } from './job-failure.ts'
 import { viewsLosingKey } from './views.ts'

@@ -1,19 +1,15 @@
 /** Waits for pending schema changes. Their jobs run on the leader, so a statement polls its node's applied state. */
 
 import { type LockRequest, objectLock } from '../../engine/locks/lock-request.ts'
-import { type Backoff, backoffMs } from '../../lib/backoff.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import type { Holder } from '../locks/holder.ts'
+import { toCallback } from '../runtime/bridges.ts'
 import { failed, type StatementCallback } from '../runtime/outcome.ts'
-import type { QueryCaller } from '../scans/query-task.ts'
-
-const BACKOFF: Backoff = { initialMs: 5, maxMs: 200 }
-
-export type WaitingCaller = Pick<QueryCaller, 'options' | 'control'>
+import { poll, type WaitingCaller } from '../waits.ts'
 
 /** Q18: waits for another statement's change of `table` to end, then has the statement planned again. */
 export function waitForTableCallback(
@@ -79,16 +75,10 @@ function mayDeadlock({ group }: QueryHost, holder: Holder | null, table: TableDe
 
 /** Calls `then` once `isOver` holds, or the statement is canceled, has lost its client or is past its deadline. */
 export function pollCallback(
-  { clock }: QueryHost,
-  { options, control }: WaitingCaller,
+  host: QueryHost,
+  caller: WaitingCaller,
   isOver: () => boolean,
   then: () => void,
 ): void {
-  const check = (retries: number): void => {
-    const isGivenUp =
-      control?.failure != null || options.session.closed || clock.monotonicMs() >= options.deadlineMs
-    if (isOver() || isGivenUp) then()
-    else clock.setTimer(backoffMs(BACKOFF, retries), () => check(retries + 1))
-  }
-  check(0)
+  toCallback(host, poll(host.clock, caller, isOver), then, then)
 }
