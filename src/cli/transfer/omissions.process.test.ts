@@ -258,31 +258,69 @@ test('a trigger can fill a NOT NULL column, and the rows that it skips are repor
   assert.match(`${rows} ${warnings}`, /^0 .*trigger/)
 })
 
-test('a cell may have any form that COPY reads, unless that would be a guess', async () => {
-  await sql('CREATE TABLE form (d date, z timestamptz, t time, b bytea, u uuid)')
-  const uuid = '{0190a0c4-7b1e7000-80000000-0000beef}'
-  const row = `2024-Mar-05,2024-07-01 12:00 Asia/Tokyo,134500,a\\000,${uuid}`
-  const summary = await load('form', `d,z,t,b,u\n${row}\n03/05/2024,,,,\ntoday,,,,\n`, { maxErrors: 2 })
-  assert.match(`${errorsOf(summary)}`, /^3: column d.*,4: column d/)
-  assert.equal(
-    await sql('SELECT d::text, z::text, t::text, b::text, u::text FROM form'),
-    '2024-03-05|2024-07-01 03:00:00+00|13:45:00|\\x6100|0190a0c4-7b1e-7000-8000-00000000beef',
-  )
+test('a cell may have any form that COPY reads, and gets the same value', async () => {
+  const forms = {
+    date: [
+      '2024-Mar-05',
+      '03/05/2024',
+      '3-5-24',
+      '01-02-03',
+      '1.2.24',
+      '240305',
+      '3/5/2024 10:00',
+      '1/8/99 BC',
+    ],
+    timestamptz: [
+      '2024-07-01 12:00 Asia/Tokyo',
+      'Fri Jan 08 00:00:00 1999',
+      '08-Jan-99 00:00 +0100',
+      'J2451187',
+    ],
+    timestamp: ['01/02/2024 1:30 PM', 'Thu, 07 Jan 99 19:00', 'epoch'],
+    time: ['134500', '1345', 'allballs', '01/02/2024 10:00', '24:00'],
+    'date[]': ['{01/02/2024,epoch}'],
+    'int[]': ['{ 1 , 2 }'],
+    boolean: ['tr', ' of '],
+    float8: ['1.234', '-inf'],
+    'varchar(2)': ['ab   '],
+    bytea: ['a\\000'],
+    uuid: ['{0190a0c4-7b1e7000-80000000-0000beef}'],
+  }
+  for (const [type, cells] of Object.entries(forms)) {
+    await sql(`DROP TABLE IF EXISTS form; CREATE TABLE form (n int, v ${type})`)
+    const summary = await load('form', `n;v\n${cells.map((cell, n) => `${n};"${cell}"\n`).join('')}`)
+    assert.deepEqual(errorsOf(summary), [])
+    const casts = cells.map((cell) => `'${cell}'::${type}::text`)
+    assert.equal(
+      await sql("SELECT string_agg(v::text, '|' ORDER BY n) FROM form"),
+      await sql(`SELECT ${casts}`),
+    )
+  }
 })
 
-test('a date may have any form with a named month and a full year, and a last line end is no empty row', async () => {
-  await sql('CREATE TABLE seen (at timestamptz)')
-  const same = [
-    'Fri Jan 08 00:00:00 1999',
-    '"Thu, 07 Jan 1999 19:00:00 -0500"',
-    'Jan-08-1999',
-    '08Jan1999',
-    'J2451187',
-  ]
-  const guesses = ['08-Jan-99 00:00 +0100', '08 Jan 99 00:00 -0500', '01/08/1999 00:00 America/Marigot']
-  const summary = await load('seen', `at\n${[...same, ...guesses].join('\n')}\n`, { maxErrors: 9 })
-  assert.deepEqual([summary.errors.map(({ line }) => line), summary.warnings], [[7, 8, 9], []])
-  assert.equal(await sql('SELECT DISTINCT at::text FROM seen'), '1999-01-08 00:00:00+00')
+test('today and now are the time at which the import began', async () => {
+  await sql('CREATE TABLE due (d date, at timestamptz)')
+  const start = await sql('SELECT now()::text')
+  assert.deepEqual(errorsOf(await load('due', 'd,at\ntoday,now\ntomorrow,now\n')), [])
+  const query = `SELECT d - at::date, at BETWEEN '${start}'::timestamptz - interval '1 s' AND now() FROM due ORDER BY d`
+  assert.equal(await sql(query), '0|true,1|true')
+})
+
+test('a column with ambiguous values gets one warning, unless a flag says how to read them', async () => {
+  await sql('CREATE TABLE trip (a date, b date, c date, km float8)')
+  const content = 'a;b;c;km\n01/02/2024;1.2.24;05/05/2024;1.234\n03/04/2024;;2024-01-02;\n'
+  const { warnings } = await load('trip', content)
+  assert.equal(warnings.length, 3)
+  assert.match(
+    `${warnings[0]}`,
+    /^Column a .*month first.*--date-order dmy.*"01\/02\/2024" as 2024-01-02 and 1 more$/,
+  )
+  assert.match(`${warnings.slice(1)}`, /^Column b .*,Column km .*--decimal comma/)
+  await sql('TRUNCATE trip')
+  assert.deepEqual((await load('trip', content, { dateOrder: 'dmy', decimal: 'comma' })).warnings, [])
+  assert.equal(await sql('SELECT a::text, b::text, km FROM trip WHERE km > 0'), '2024-02-01|2024-02-01|1234')
+  const { errors } = await load('trip', 'a\n31/01/2024\n')
+  assert.match(`${errors[0]?.remedy}`, /--date-order dmy/)
 })
 
 test('--create needs no key, and makes no table of the comments above a header', async () => {

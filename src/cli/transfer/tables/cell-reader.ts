@@ -28,15 +28,14 @@ export const NUMBER_KINDS: ReadonlySet<TypeKind> = new Set([
   'numeric',
 ])
 export const JSON_KINDS: ReadonlySet<TypeKind> = new Set(['json', 'file', 'jsonb'])
-const DATE_KINDS: ReadonlySet<TypeKind> = new Set(['date', 'timestamp', 'datetime'])
+export const DATE_KINDS: ReadonlySet<TypeKind> = new Set(['date', 'timestamp', 'datetime'])
 
 const WITH_POINT = /^[+-]?[1-9]\d{0,2}(?:[,'’\s]\d{3})+(?:\.\d*)?$/
 const WITH_COMMA = /^[+-]?(?:\d*|[1-9]\d{0,2}(?:[.'’\s]\d{3})+)(?:,\d*)?(?:[eE][+-]?\d+)?$/
-const POINT_OR_THOUSANDS = /^[+-]?[1-9]\d{0,2}\.\d{3}$/
+export const POINT_OR_THOUSANDS = /^[+-]?[1-9]\d{0,2}\.\d{3}$/
 const YEAR_LAST = /^(\d{1,2})([-/.])(\d{1,2})\2(\d{4})(?!\d)/
-const MONTHS = 'january february march april may june july august september october november december'.split(
-  ' ',
-)
+export const MONTHS =
+  'january february march april may june july august september october november december'.split(' ')
 /** 31 Jan 2024, 31-Jan-2024 or January 31, 2024. */
 const MONTH_NAMED = /^(?:(\d\d?)[- ]([a-z]{3,9})\.?|([a-z]{3,9})\.? (\d\d?),?)[- ](\d{4})(?!\d)/i
 /** 31/01/24, 31.01.24 or 31-Jan-24. With dots, only the padded form is a date: 1.2.24 is a version number. */
@@ -79,39 +78,6 @@ export function readCell(
       `column ${name}: ${quoteValue(given)} is not a valid ${typeText(type)}${why}`,
       remedyFor(given.trim(), type, locale),
     )
-  }
-}
-
-const MONTH_STARTS = MONTHS.map((name) => name.slice(0, 3)).join('|')
-/** The year comes first, or it is complete and follows a month's name. 01/02/03 or `today` would be a guess. */
-const CERTAIN_DATE = new RegExp(
-  `^\\s*(?:\\d{4}|epoch|J\\d|\\S.{0,20}?(?<=${MONTH_STARTS})[a-z]{0,6}(?:-\\d\\d?-|.{0,30}\\s)?\\d{4})`,
-  'i',
-)
-/** The further forms of each kind that COPY reads. */
-const COPY_FORMS: Readonly<Partial<Record<TypeKind, RegExp>>> = {
-  date: new RegExp(`^(?!.*:)${CERTAIN_DATE.source}`, 'i'),
-  timestamp: CERTAIN_DATE,
-  datetime: CERTAIN_DATE,
-  time: /^\s*(?:T?\d{6}|allballs)/i,
-  uuid: /^/,
-  bytes: /^/,
-}
-
-/** Like readCell(), which decides what types are inferred, but it also accepts the forms of COPY. */
-export function readAsCopy(cell: FileCell, column: TransferColumn, locale: CellLocale): SqlText {
-  try {
-    return readCell(cell, column, locale)
-  } catch (error) {
-    const { kind } = column.type
-    if (typeof cell !== 'string' || !COPY_FORMS[kind]?.test(cell)) throw error
-    // An import converts a TIMESTAMP with a time zone to UTC.
-    const type: SqlType = kind === 'timestamp' ? { kind: 'datetime' } : column.type
-    try {
-      return printValue(readPostgresText(cell, type, 'UTC') as NonNullable<Value>, column.type)
-    } catch (other) {
-      throw other instanceof SqlFailure ? error : other
-    }
   }
 }
 
@@ -205,8 +171,13 @@ function normalizeLiteral(
 function withCentury(text: string, firstYear: number | undefined): string {
   if (firstYear === undefined) return text
   return text.replace(SHORT_YEAR, (_, head: string, _separator, year: string) => {
-    return `${head}${firstYear + ((Number(year) + 100 - (firstYear % 100)) % 100)}`
+    return `${head}${fullYear(year, firstYear)}`
   })
+}
+
+/** The first year from `firstYear` on that ends in the two digits. */
+export function fullYear(digits: string, firstYear: number): number {
+  return firstYear + ((Number(digits) + 100 - (firstYear % 100)) % 100)
 }
 
 function yearFirst(text: string, order: CellLocale['dateOrder']): string {

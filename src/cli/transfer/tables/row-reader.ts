@@ -12,8 +12,9 @@ import {
   UNNAMED_IGNORED,
 } from '../files/rows.ts'
 import type { TransferStats } from '../task.ts'
-import { HAS_NUL, hasNul, lostDetail, readAsCopy } from './cell-reader.ts'
+import { HAS_NUL, hasNul, lostDetail } from './cell-reader.ts'
 import { DELETED, indexOfName, isImported, isSystemColumn, plainName } from './column-names.ts'
+import { CopyCellReader } from './copy-forms.ts'
 import type { SqlText } from './sql-requests.ts'
 import { isGenerated, type TransferColumn, type TransferTable } from './table.ts'
 
@@ -44,6 +45,7 @@ export class RowMapper {
   readonly #only: readonly string[] | undefined
   readonly #localeOf: ColumnLocales
   readonly #tally: TransferStats
+  readonly #cells: CopyCellReader
   /** The objects of a JSON file may each have other names, so a name is matched only once. */
   readonly #indexes = new Map<string, number>()
   #layout: Layout | null = null
@@ -58,6 +60,7 @@ export class RowMapper {
     this.#only = only
     this.#localeOf = localeOf
     this.#tally = tally
+    this.#cells = new CopyCellReader(tally)
   }
 
   /** Throws BadInput if rows with these names do not fit the table. */
@@ -108,7 +111,7 @@ export class RowMapper {
         continue
       }
       const isText = isJsonCell(cell) && names[at]?.endsWith(AS_TEXT) === true
-      const value = readAsCopy(isText ? jsonText(cell.json) : cell, column, locales[at] ?? {})
+      const value = this.#cells.read(isText ? jsonText(cell.json) : cell, column, locales[at] ?? {})
       const lost = value === null ? null : lostDetail(value, column.type)
       if (lost !== null)
         this.#tally.warn(
