@@ -2,7 +2,7 @@
 import { X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { Agent } from 'node:https'
-import tls from 'node:tls'
+import * as tls from 'node:tls'
 import { fetchOver } from '../cli/http-exchange.ts'
 import { type Client, type ClientOptions, connect } from '../client/index.ts'
 import type { ListeningReport } from '../server/embedded-protocol.ts'

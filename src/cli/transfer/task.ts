@@ -29,7 +29,10 @@ export interface TransferContext extends Interruption {
 export interface TransferTask extends TransferContext {
   readonly link: ClusterLink
   readonly tally: TransferStats
+  /** Whether nothing may be written through `link`. */
   readonly isDryRun: boolean
+  /** Set in a dry run whose `link` leads to a scratch copy, which is written like a real target. */
+  readonly isScratch?: true
 }
 
 /** A task that reads or writes the keys of the 16 databases, or those of one shard. */

@@ -8,6 +8,7 @@ import { builtinNamed } from '../../../sql/types/postgres/type-names.ts'
 import type { SqlType } from '../../../sql/types/sql-type.ts'
 import { DUPLICATE_STATES } from '../../sql/error-cause.ts'
 import type { SqlApiColumn } from '../../sql/response.ts'
+import { countValues, type TrialGuard, trialGuard } from '../dry-run/triable-rows.ts'
 import type { ImportSink, RecordRejection, SendResult } from '../loader.ts'
 import {
   rowCountIn,
@@ -51,8 +52,8 @@ export class DumpSink implements ImportSink<DumpRecord> {
   readonly #omit: (omission: Omission) => boolean
   /** The target of the last row. Its columns are null if its rows are skipped. */
   #current: { readonly target: RowTarget; readonly columns: readonly CheckedColumn[] | null } | null = null
-  /** Whether the rehearsal inserts a row. That takes as long as the import, so only --dry-run does it. */
-  #isTried: (row: DumpRow) => boolean = () => false
+  /** Whether the rehearsal inserts a row. That takes as long as the import, so only a dry run does it. */
+  #isTried: TrialGuard = () => false
 
   /** With a rehearsal, rows are checked against the types of their columns and the limit on keys, but not written. */
   constructor(
@@ -125,8 +126,9 @@ export class DumpSink implements ImportSink<DumpRecord> {
       name: column.name,
       type: checkedType(column),
     }))
-    if (this.#task.isDryRun && this.#rehearsal !== null)
-      this.#isTried = await this.#rehearsal.triableRows(target)
+    const rehearsal = this.#rehearsal
+    if (this.#task.isDryRun && rehearsal !== null)
+      this.#isTried = await trialGuard(this.#task.tally, table, (query) => rehearsal.query(query, context))
     this.#current = { target, columns: described }
     return null
   }
@@ -140,7 +142,7 @@ export class DumpSink implements ImportSink<DumpRecord> {
       if (refusal !== null) break
       done++
     }
-    const triable = rows.slice(0, done).filter(this.#isTried)
+    const triable = rows.slice(0, done).filter(({ values }) => this.#isTried(countValues(values)))
     const tried = triable.length > 0 ? rejectionOf(await this.#rehearsal?.tryRows(triable)) : null
     if (tried !== null) return { done: 0, refusal: tried, of: 'any' }
     this.#task.tally.dump.rows += done

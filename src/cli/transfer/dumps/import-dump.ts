@@ -1,9 +1,10 @@
 /**
- * The import of SQL files, which recognizes the dumps of PostgreSQL and SQLite. A restore begins with a dry run, so
+ * The import of SQL files, which recognizes the dumps of PostgreSQL and SQLite. A restore begins with a rehearsal, so
  * that a dump which cannot be restored completely changes nothing.
  */
 import { CliError, exitCodes } from '../../exit.ts'
 import { BadInput, type RecordBatches } from '../bad-input.ts'
+import { onScratchCopy, type PlannedStatement } from '../dry-run/scratch-copy.ts'
 import { type ImportInput, prepend } from '../files/input.ts'
 import { TemporaryFile } from '../files/spool.ts'
 import { linesOf, textOf } from '../files/text.ts'
@@ -15,6 +16,7 @@ import { TransferStats, type TransferTask, unlessStopped } from '../task.ts'
 import { DumpLexer, type DumpSystem } from './dump-lexer.ts'
 import { type DumpReader, type DumpRecord, recordsOf } from './dump-records.ts'
 import { DumpSink } from './dump-sink.ts'
+import { plannedStatements } from './planned-statements.ts'
 import { DUMP_HEADER, EMPTY_SEARCH_PATH, isCopyFromStdin, postgresDump } from './postgres-dump.ts'
 import { Rehearsal } from './rehearsal.ts'
 import { definesObject, type Omission, OmittedObjects, SchemaRestorer } from './schema-restorer.ts'
@@ -29,6 +31,10 @@ const ENCODINGS: Readonly<Record<string, string>> = {
   KOI8R: 'koi8-r',
 }
 
+const UNCHECKED =
+  'foreign keys, duplicates within the dump, rows against the constraints that follow them, ' +
+  'changes to existing tables, or any query or write other than a COPY or an INSERT with one row of constants per line'
+
 type Chunks = () => AsyncGenerator<Buffer>
 
 export async function importSql(
@@ -41,20 +47,20 @@ export async function importSql(
   const { value: head = Buffer.alloc(0) } = await unlessStopped(stream.next(), task.stop)
   const start = head.toString(head[0] === 0xff ? 'utf16le' : 'utf8').replace(/^\uFEFF/, '')
   const system = options.dialect === 'classic' ? null : systemOf(start)
-  if (system === null) {
-    if (options.skipUnsupported)
-      throw new CliError(
-        exitCodes.failed,
-        '--skip-unsupported applies only to dumps of PostgreSQL and SQLite',
-        'use --max-errors',
-      )
-    return importStatements(task, loader, prepend(head, stream), options)
-  }
-  const dumpOptions = { ...encodingIn(start), ...options }
-  if (input.size > 0) {
+  if (system === null && options.skipUnsupported)
+    throw new CliError(
+      exitCodes.failed,
+      '--skip-unsupported applies only to dumps of PostgreSQL and SQLite',
+      'use --max-errors',
+    )
+  const load = (chunks: Chunks): Promise<void> =>
+    system === null
+      ? importStatements(task, loader, chunks, options)
+      : restore(task, loader, input, system, chunks, { ...encodingIn(start), ...options })
+  if (input.size > 0 || (system === null && !task.isDryRun)) {
     // The first pass continues the stream that has been opened, because only one can read the input at a time.
     const opened = [prepend(head, stream)]
-    return restore(task, loader, input, system, () => opened.pop() ?? input.chunks(), dumpOptions)
+    return load(() => opened.pop() ?? input.chunks())
   }
   const copy = new TemporaryFile()
   try {
@@ -71,7 +77,7 @@ export async function importSql(
         yield copy.read(at, SPOOL_READ_BYTES)
       }
     }
-    await restore(task, loader, input, system, chunks, dumpOptions)
+    await load(chunks)
   } finally {
     copy.close()
   }
@@ -119,25 +125,29 @@ async function restore(
     if (skipUnsupported) tally.dump.left_out.push({ line, message: `${message}; ${consequence}` })
     return skipUnsupported
   }
-  const omittedBefore = async (): Promise<OmittedObjects> =>
+  const omittedBefore = async (own: TransferTask): Promise<OmittedObjects> =>
     skipUnsupported && resumeAt !== undefined
-      ? recallOmitted(task, read(format.reader()), resumeAt)
+      ? recallOmitted(own, read(format.reader()), resumeAt)
       : new OmittedObjects()
-  const rehearse = async (own: TransferTask, ownLoader: Loader): Promise<void> => {
-    const omitted = await omittedBefore()
-    const rehearsal = new Rehearsal(own)
-    const omit = (omission: Omission): boolean => {
-      const { line, message, consequence } = omission
-      if (!skipUnsupported)
-        loader.reportError(new BadInput(message, `with --skip-unsupported, ${consequence}`, line))
-      else if (isDryRun) leaveOut(omission)
-      return true
-    }
-    await ownLoader
-      .load(read(format.reader()), new DumpSink(own, rehearsal, omit, omitted), stop)
-      .finally(() => rehearsal.close())
+  /** A check continues after an omission, so that it lists all of them. */
+  const listOmission = (omission: Omission): boolean => {
+    const { line, message, consequence } = omission
+    if (!skipUnsupported)
+      loader.reportError(new BadInput(message, `with --skip-unsupported, ${consequence}`, line))
+    else if (isDryRun) leaveOut(omission)
+    return true
   }
-  if (isDryRun) return rehearse(task, loader)
+  const check = async (own: TransferTask, ownLoader: Loader): Promise<void> => {
+    const omitted = await omittedBefore(own)
+    const rehearsal = own.isScratch ? null : new Rehearsal(own)
+    await ownLoader
+      .load(read(format.reader()), new DumpSink(own, rehearsal, listOmission, omitted), stop)
+      .finally(() => rehearsal?.close())
+  }
+  if (isDryRun) {
+    const statements = (): AsyncIterable<PlannedStatement> => plannedStatements(read(format.reader()))
+    return onScratchCopy(task, { statements, unchecked: UNCHECKED }, (own) => check(own, loader))
+  }
   if (maxErrors === undefined && resumeAt === undefined) {
     const checker = new Loader({
       errorsMax: Number.POSITIVE_INFINITY,
@@ -145,7 +155,7 @@ async function restore(
       onError: (error) => loader.reportError(error),
       onProgress: () => listener.progress('Checking', input.position, input.size),
     })
-    await rehearse({ ...task, tally: new TransferStats() }, checker)
+    await check({ ...task, tally: new TransferStats() }, checker)
     if (loader.errors > 0) {
       const remedy =
         checker.errors > 0
@@ -158,7 +168,7 @@ async function restore(
       )
     }
   }
-  const sink = new DumpSink(task, null, leaveOut, await omittedBefore())
+  const sink = new DumpSink(task, null, leaveOut, await omittedBefore(task))
   await loader.load(read(format.reader()), sink, stop)
 }
 

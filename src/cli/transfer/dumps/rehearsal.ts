@@ -13,11 +13,11 @@ import type { RoleOptions } from '../../../sql/parser/role-syntax.ts'
 import { sourcePositionOf } from '../../../sql/parser/source-position.ts'
 import type { StatementSyntax } from '../../../sql/parser/syntax.ts'
 import { DUPLICATE_STATES } from '../../sql/error-cause.ts'
+import { TOO_LARGE_TO_TRY } from '../dry-run/triable-rows.ts'
 import { runSql, type SqlRefusal, SqlState, type TransferSqlResult } from '../tables/sql-requests.ts'
 import { type FileContext, requestContext } from '../tables/statement-file.ts'
-import { hasTriggersQuery } from '../tables/table.ts'
 import type { TransferTask } from '../task.ts'
-import { type DumpRow, insertText, type RowTarget } from './dump-records.ts'
+import { type DumpRow, insertText } from './dump-records.ts'
 import { LongRows } from './long-rows.ts'
 import { type DumpSession, isKeyTooLong } from './schema-restorer.ts'
 
@@ -85,19 +85,6 @@ export class Rehearsal implements DumpSession {
     return sample?.offer(row, (one) => this.#tryKeys(one, 'SELECT')) ?? null
   }
 
-  /**
-   * Returns a test for the rows that can be tried. A trigger, or the function of a check, could need rows that a
-   * rehearsal has not kept. A default could advance a sequence, which no rollback undoes.
-   */
-  async triableRows({ table, context }: RowTarget): Promise<(row: DumpRow) => boolean> {
-    const countOf = async (query: string): Promise<number | undefined> =>
-      (await this.query(query, context)).results[0]?.rows?.length
-    for (const query of [hasTriggersQuery(table), readingChecksQuery(table)])
-      if ((await countOf(query)) !== 0) return () => false
-    const needed = (await countOf(requiredColumnsQuery(table))) ?? Number.POSITIVE_INFINITY
-    return ({ values }) => values.filter((value) => value !== undefined).length >= needed
-  }
-
   /** Returns the refusal that the import would get for these rows. */
   async tryRows(rows: readonly DumpRow[]): Promise<SqlRefusal | null> {
     const { refusal, transaction } = await this.#tryInsert(rows, 'SELECT')
@@ -111,7 +98,10 @@ export class Rehearsal implements DumpSession {
   async #tryInsert(rows: readonly DumpRow[], text: string): Promise<TransferSqlResult> {
     const insert = insertText(rows, (value) => (value === null ? 'NULL' : quoteLiteral(value)))
     const sql = `SAVEPOINT dump;\n${text}\n;${insert}`
-    if (Buffer.byteLength(sql) > limits.sqlBytes) return ACCEPTED
+    if (Buffer.byteLength(sql) > limits.sqlBytes) {
+      this.#task.tally.warn(TOO_LARGE_TO_TRY, `line ${rows[0]?.position}`)
+      return ACCEPTED
+    }
     const result = await this.#send(sql, rows[0]?.target.context)
     await this.#send('ROLLBACK TO dump; RELEASE dump')
     return result
@@ -214,30 +204,11 @@ export class Rehearsal implements DumpSession {
   }
 }
 
-/** The checks of a table, its partitions and its domains that call a function which may read tables. */
-function readingChecksQuery(table: string): string {
-  const oid = `${quoteLiteral(table)}::regclass`
-  return `SELECT 1 FROM pg_constraint c JOIN pg_depend ON classid = 'pg_constraint'::regclass AND objid = c.oid
-    JOIN pg_proc p ON refclassid = 'pg_proc'::regclass AND refobjid = p.oid
-    WHERE provolatile <> 'i' AND (conrelid = ${oid}
-      OR conrelid IN (SELECT inhrelid FROM pg_inherits WHERE inhparent = ${oid})
-      OR contypid IN (SELECT atttypid FROM pg_attribute WHERE attrelid = ${oid}))`
-}
-
-/** The columns that take values, if the default of one of them uses a sequence or a user's function. */
-function requiredColumnsQuery(table: string): string {
-  const oid = `${quoteLiteral(table)}::regclass`
-  const columns = `SELECT 1 FROM pg_attribute WHERE attrelid = ${oid} AND attnum > 0 AND NOT attisdropped`
-  return `${columns} AND attgenerated = '' AND EXISTS (${columns} AND attidentity <> '' UNION ALL
-    SELECT 1 FROM pg_attrdef d JOIN pg_depend ON classid = 'pg_attrdef'::regclass AND objid = d.oid
-    WHERE adrelid = ${oid} AND refobjid <> adrelid AND refclassid <> 'pg_type'::regclass)`
-}
-
 function tableOf(statement: StatementSyntax): string {
   return 'table' in statement ? `${statement.table?.namespace}.${statement.table?.name}` : ''
 }
 
-function statementOf(text: string): StatementSyntax | SqlRefusal {
+export function statementOf(text: string): StatementSyntax | SqlRefusal {
   try {
     const statement = parse(text, 'postgres')[0]?.statement as StatementSyntax
     if (statement.kind === 'unsupported')

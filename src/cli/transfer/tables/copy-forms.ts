@@ -1,6 +1,6 @@
 /**
- * The further forms of a cell that COPY reads, such as 01/02/2024 and `today`. They are accepted for a column whose type
- * is known, but no type is inferred from them.
+ * The further forms of a cell that COPY reads, such as 01/02/2024 and `today`. They are accepted for a column whose
+ * type is known, but no type is inferred from them.
  */
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { readPostgresText } from '../../../sql/types/postgres/text-form.ts'

@@ -50,7 +50,7 @@ export async function createTable(
     const remedy = refusal.cause?.name === 'NO_PRIMARY_KEY' ? 'use --primary-key COLUMN' : refusal.hint
     throw new CliError(exitCodes.failed, `Cannot create the table: ${refusal.message}`, remedy)
   }
-  listener.note(`${isDryRun ? 'Would create' : 'Created'} table ${definition}`)
+  listener.note(`${isDryRun || task.isScratch ? 'Would create' : 'Created'} table ${definition}`)
   if (!isDryRun) return ''
   return isClassic && refusal === null ? creation : null
 }

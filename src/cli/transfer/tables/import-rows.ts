@@ -8,6 +8,14 @@ import { dialectOf } from '../../../sql/printer/object-ddl.ts'
 import { usageError } from '../../exit.ts'
 import { type RowsTarget, targetFor, targetIn } from '../../sql/infinity.ts'
 import { BadInput, mapRecords, quoteValue, withInputPosition } from '../bad-input.ts'
+import { onScratchCopy, type PlannedStatement } from '../dry-run/scratch-copy.ts'
+import {
+  countValues,
+  ONLY_TYPES,
+  TOO_LARGE_TO_TRY,
+  type TrialGuard,
+  trialGuardOf,
+} from '../dry-run/triable-rows.ts'
 import { NULL_MARK, openCsv } from '../files/csv.ts'
 import type { ImportInput } from '../files/input.ts'
 import { openJsonLines } from '../files/json-lines.ts'
@@ -38,6 +46,7 @@ import {
   namesText,
   SKIPPED_BY_TRIGGER,
   type TransferTable,
+  type TransferTableName,
   tableNamed,
   tableText,
 } from './table.ts'
@@ -52,6 +61,11 @@ const UNCOVERED_KEYS = `SELECT relname FROM pg_index JOIN pg_class ON pg_class.o
   WHERE indrelid = $1::regclass AND indisunique AND NOT indisprimary
     AND EXISTS (SELECT FROM pg_index WHERE indrelid = $1::regclass AND NOT indimmediate)`
 
+const SELF_REFERENCES =
+  'SELECT conname FROM pg_constraint WHERE conrelid = $1::regclass AND confrelid = conrelid'
+const UNCHECKED =
+  'foreign keys from the table to itself, or duplicates within the file other than of its first million primary keys'
+
 export async function importRows(
   task: TransferTask,
   loader: Loader,
@@ -59,12 +73,27 @@ export async function importRows(
   work: TransferKind,
   options: ImportOptions,
 ): Promise<void> {
-  const { link, tally, stop } = task
   const name = tableNamed(options.table ?? '')
   if (options.primaryKey !== undefined && options.create !== true)
     throw usageError('--primary-key requires --create')
   if (options.columnType !== undefined && options.create !== true)
     throw usageError('--column-type requires --create')
+  const text = `${options.onConflict === 'replace' ? 'UPDATE' : ''} ${name.name}`
+  const statements = (): PlannedStatement[] => [{ position: 0, text, kinds: [] }]
+  await onScratchCopy(task, { statements, unchecked: UNCHECKED }, (own) =>
+    loadRows(own, loader, input, work, options, name),
+  )
+}
+
+async function loadRows(
+  task: TransferTask,
+  loader: Loader,
+  input: ImportInput,
+  work: TransferKind,
+  options: ImportOptions,
+  name: TransferTableName,
+): Promise<void> {
+  const { link, tally, stop } = task
   const found = await (options.create === true
     ? findTable(link, name)
     : describeTable(link, name, 'use --create to create it from the file'))
@@ -138,7 +167,7 @@ function checkNames({ names, namesAt }: RowFile, reader: RowMapper, { columns = 
   }
 }
 
-/** The row sink: writes rows with multi-row INSERTs. A dry run executes them and rolls back. */
+/** The row sink: writes rows with multi-row INSERTs. A dry run without a scratch copy rolls each one back. */
 class InsertSink implements ImportSink<TableRow> {
   readonly recordsMax: number
   readonly #task: TransferTask
@@ -148,6 +177,7 @@ class InsertSink implements ImportSink<TableRow> {
   readonly #creation: string | null
   /** F14: the result of UNCOVERED_KEYS. It is read when a deferrable constraint may have refused a row. */
   #uncovered: readonly string[] | null = null
+  #isTried: TrialGuard | null = null
 
   constructor(task: TransferTask, table: TransferTable, rule: ConflictRule, creation: string | null) {
     this.recordsMax = Math.min(STATEMENT_ROWS, Math.floor(STATEMENT_VALUES / table.columns.length))
@@ -229,12 +259,32 @@ class InsertSink implements ImportSink<TableRow> {
 
   /** Returns null if the rows cannot be tried. Uses literals, since only single statements take parameters. */
   async #try(rows: readonly TableRow[]): Promise<TransferSqlResult | null> {
-    const request = this.#insert(rows, (value) => (value === null ? 'NULL' : printText(value)))
-    if (this.#creation === null || (this.#creation !== '' && request.dialect === 'postgres')) return null
+    const { link, tally } = this.#task
+    this.#isTried ??= await trialGuardOf(this.#task, this.#table)
+    const isTried = this.#isTried
+    const triable = rows.filter(({ values }) => isTried(countValues(values)))
+    if (triable.length === 0) return null
+    const request = this.#insert(triable, (value) => (value === null ? 'NULL' : printText(value)))
     const sql = `BEGIN; ${this.#creation}${request.sql}; ROLLBACK`
-    return Buffer.byteLength(sql) > limits.sqlBytes
-      ? null
-      : runSql(this.#task.link, { ...request, sql }, 'read')
+    if (this.#creation === null || (this.#creation !== '' && request.dialect === 'postgres'))
+      tally.warn(`${ONLY_TYPES} rows for the new table`)
+    else if (Buffer.byteLength(sql) > limits.sqlBytes) tally.warn(TOO_LARGE_TO_TRY, `${rows[0]?.position}`)
+    else {
+      const result = await runSql(link, { ...request, sql }, 'read')
+      if (result.refusal === null) return triable.length === rows.length ? result : null
+      return result.refusal.state === SqlState.foreignKey && (await this.#isSelfReference(result.refusal))
+        ? null
+        : result
+    }
+    return null
+  }
+
+  /** The row that such a key refers to may be in an earlier batch, which was rolled back. */
+  async #isSelfReference({ message }: SqlRefusal): Promise<boolean> {
+    const target = targetIn('postgres', this.#table)
+    const request = { sql: SELF_REFERENCES, params: [target.table], ...dialectOf(target) }
+    const { results } = await runSql(this.#task.link, request, 'read')
+    return (results[0]?.rows ?? []).some(([name]) => message.includes(`${name}`))
   }
 
   #insert(rows: readonly TableRow[], textOf: (value: SqlText) => string): TransferSqlRequest {

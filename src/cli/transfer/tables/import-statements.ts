@@ -1,6 +1,8 @@
 /** The import of a SQL file. Each statement is applied once, and consecutive INSERTs share a commit. */
 
 import { limits } from '../../../protocol/limits.ts'
+import { BadInput, type RecordBatches } from '../bad-input.ts'
+import { onScratchCopy, type PlannedStatement } from '../dry-run/scratch-copy.ts'
 import { linesOf, textOf } from '../files/text.ts'
 import type { ImportSink, Loader, SendResult } from '../loader.ts'
 import type { ImportOptions } from '../options.ts'
@@ -22,19 +24,36 @@ const SHARED_STATEMENTS = 200
 const SHARED_ROWS = 1_000
 const SHARED_LENGTH = 128 * 1024
 
-export async function importStatements(
+/** A dry run calls `chunks` twice. */
+export function importStatements(
   task: TransferTask,
   loader: Loader,
-  chunks: AsyncGenerator<Buffer>,
+  chunks: () => AsyncGenerator<Buffer>,
   options: ImportOptions,
 ): Promise<void> {
-  const statements = statementsIn(linesOf(textOf(chunks, options.encoding)), options.dialect)
+  const read = (): RecordBatches<FileStatement> =>
+    statementsIn(linesOf(textOf(chunks(), options.encoding)), options.dialect)
+  async function* statements(): AsyncGenerator<PlannedStatement> {
+    for await (const batch of read())
+      for (const one of batch)
+        if (!(one instanceof BadInput))
+          yield { ...one, kinds: one.parsed.map(({ statement }) => statement.kind) }
+  }
+  const unchecked = 'foreign keys, or duplicates between statements'
+  return onScratchCopy(task, { statements, unchecked }, (own) => loadStatements(own, loader, read()))
+}
+
+async function loadStatements(
+  task: TransferTask,
+  loader: Loader,
+  statements: RecordBatches<FileStatement>,
+): Promise<void> {
   const sink = new StatementSink(task)
   try {
     await loader.load(statements, sink, task.stop)
   } catch (error) {
     const { line, count } = sink.last
-    if (line === loader.next && !task.isDryRun) {
+    if (line === loader.next && !task.isDryRun && !task.isScratch) {
       task.tally.warn(
         `The import stopped within line ${line}, after running ${amount(count, 'statement')} on that line: remove what already ran before you resume`,
       )
@@ -52,7 +71,7 @@ class StatementSink implements ImportSink<FileStatement> {
 
   constructor(task: TransferTask) {
     this.#task = task
-    this.#dryRun = new StatementDryRun(task.link)
+    this.#dryRun = new StatementDryRun(task)
   }
 
   fitting(statements: readonly FileStatement[]): number {

@@ -14,7 +14,6 @@ import { ALIAS_OFF, aliasStatement } from '../../../sql/schema/namespace-names.t
 import { usageError } from '../../exit.ts'
 import { targetFor } from '../../sql/infinity.ts'
 import type { ClusterLink } from '../cluster-link.ts'
-import type { ExportContent } from '../files/output.ts'
 import type { ExportOptions } from '../options.ts'
 import type { TransferTask } from '../task.ts'
 import { INTEGER_KINDS } from './cell-reader.ts'
@@ -38,7 +37,11 @@ const INSERT_VALUES = 20_000
 /** In characters, each of which takes at most three bytes. */
 const INSERT_LENGTH = 256 * 1024
 
-export async function* tablesAsSql(task: TransferTask, { table, query }: ExportOptions): ExportContent {
+export async function* tablesAsSql(
+  task: TransferTask,
+  { table, query }: ExportOptions,
+  hasRows: (table: TransferTableName) => boolean = () => true,
+): AsyncGenerator<string> {
   const { link } = task
   const script = new DialectScript()
   if (query !== undefined) {
@@ -93,7 +96,7 @@ export async function* tablesAsSql(task: TransferTask, { table, query }: ExportO
     if (object !== undefined) yield `\n${script.text(object)}`
     else yield `\n${script.switchTo(CLASSIC)}${await definitionOf(link, one, generated, options)}`
     // F23: its partitions have the rows.
-    if (partitionsIn(all, one).length > 0) continue
+    if (partitionsIn(all, one).length > 0 || !hasRows(one)) continue
     const stored = { ...one, columns: one.columns.filter((column) => !isGenerated(column)) }
     yield* insertsOf(one, tableRows(task, stored), generated.length > 0 || object !== undefined, script)
   }
@@ -162,7 +165,7 @@ async function* countersOf(
   link: ClusterLink,
   objects: readonly DumpedObject[],
   script: DialectScript,
-): ExportContent {
+): AsyncGenerator<string> {
   const sequences = new Set(objects.flatMap(({ kind, oid }) => (kind === 'sequence' ? oid : [])))
   if (sequences.size === 0) return
   yield '\n'
@@ -290,7 +293,7 @@ async function* insertsOf(
   { columns, pages }: ExportRows,
   isOverriding: boolean,
   script: DialectScript,
-): ExportContent {
+): AsyncGenerator<string> {
   if (columns.length === 0) {
     for await (const rows of pages)
       yield script.switchTo(CLASSIC) + `INSERT INTO ${tableText(table)} DEFAULT VALUES;\n`.repeat(rows.length)

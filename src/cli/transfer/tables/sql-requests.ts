@@ -38,7 +38,12 @@ export interface TransferSqlRequest extends DialectChoice {
   readonly transaction?: string
 }
 
-export const SqlState = { duplicate: '23505', alwaysGenerated: '428C9', undefinedTable: '42P01' } as const
+export const SqlState = {
+  duplicate: '23505',
+  foreignKey: '23503',
+  alwaysGenerated: '428C9',
+  undefinedTable: '42P01',
+} as const
 
 export async function runSql(
   link: ClusterLink,

@@ -1,0 +1,114 @@
+/** Tests that a dry run reports the errors of the import, changes nothing, and says what it has not checked. */
+
+import assert from 'node:assert/strict'
+import { after, before, test } from 'node:test'
+import { rowsOf } from '../../testing/clients/sql-request.ts'
+import { openCluster, type TestCluster } from '../../testing/processes/cluster.ts'
+import { runImport } from './import.ts'
+import type { ImportOptions } from './options.ts'
+import { errorsOf, testContext, Workbench } from './testing/workbench.ts'
+
+let cluster: TestCluster
+let files: Workbench
+
+before(async () => {
+  cluster = await openCluster({ size: 1 })
+  files = new Workbench(cluster.folder, cluster.node(0).options.redisPort)
+  await sql(`CREATE TABLE shelf (id int PRIMARY KEY); INSERT INTO shelf VALUES (1);
+    CREATE TABLE banned (name text); INSERT INTO banned VALUES ('spam');
+    CREATE TABLE log (id serial, name text);
+    CREATE TABLE jar (id serial PRIMARY KEY, name text UNIQUE, shelf int REFERENCES shelf);
+    CREATE FUNCTION vet() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+      IF NEW.name IN (SELECT name FROM banned) THEN RAISE 'banned'; END IF;
+      INSERT INTO log (name) VALUES (NEW.name); RETURN NEW; END $$;
+    CREATE TRIGGER vet BEFORE INSERT ON jar FOR EACH ROW EXECUTE FUNCTION vet();
+    CREATE TABLE part (id int PRIMARY KEY, code int UNIQUE, whole int REFERENCES part)`)
+})
+after(() => cluster.close())
+
+async function sql(text: string): Promise<string> {
+  const rows = await rowsOf(cluster.node(0), text, { dialect: 'postgres' })
+  return rows?.map((row) => row.join('|')).join()
+}
+
+function dump(statements: string): string {
+  return files.write(
+    'dump.sql',
+    `-- PostgreSQL database dump\n${statements}\n-- PostgreSQL database dump complete\n`,
+  )
+}
+
+/** All definitions, rows and counters. */
+async function state(): Promise<string> {
+  await files.export('state.sql', { force: true })
+  return files.read('state.sql')
+}
+
+async function assertAgrees(path: string, lines: number[], options: ImportOptions = {}): Promise<void> {
+  const earlier = await state()
+  const dry = await files.import(path, { ...options, dryRun: true })
+  assert.deepEqual([dry.errors.map(({ line }) => line), dry.warnings], [lines, []])
+  assert.equal(await state(), earlier)
+  const real = await files.import(path, { ...options, maxErrors: 9 })
+  assert.deepEqual([errorsOf(dry), dry.written, dry.rows], [errorsOf(real), real.written, real.rows])
+}
+
+test('the dry run of a dump checks foreign keys, triggers, rows with sequences and late constraints', async () => {
+  const path = dump(`INSERT INTO public.shelf VALUES (2);
+    INSERT INTO public.jar (name, shelf) VALUES ('tea', 2);
+    INSERT INTO public.jar (name, shelf) VALUES ('rice', 3);
+    INSERT INTO public.jar (name, shelf) VALUES ('spam', 1);
+    CREATE TABLE public.lid (id int, jar text);
+    INSERT INTO public.lid VALUES (1, 'none');
+    INSERT INTO public.lid VALUES (1, 'tea');
+    INSERT INTO public.jar (name, shelf) VALUES ('tea', 1);
+    ALTER TABLE ONLY public.lid ADD CONSTRAINT lid_pkey PRIMARY KEY (id);
+    ALTER TABLE ONLY public.lid ADD CONSTRAINT lid_jar FOREIGN KEY (jar) REFERENCES public.jar(name);`)
+  await assertAgrees(path, [4, 5, 8, 9, 11])
+})
+
+test('the dry run of rows sees earlier batches, and advances no sequence', async () => {
+  const rows = Array.from({ length: 1_001 }, (_, id) => `${id},${id},0\n`).join('')
+  await assertAgrees(files.write('a.csv', `id,code,whole\n${rows}2000,7,\n2001,,3000\n`), [1_003, 1_004], {
+    table: 'part',
+  })
+  await assertAgrees(files.write('b.csv', 'name\nsalt\nspam\n'), [3], { table: 'jar' })
+})
+
+test('the dry run of a SQL file runs each statement after the earlier ones', async () => {
+  const content = `CREATE TABLE box (id INT PRIMARY KEY);
+    INSERT INTO box VALUES (1);
+    INSERT INTO box VALUES (1);
+    ALTER TABLE box DROP COLUMN absent;
+    CREATE TABLE crate (id INT PRIMARY KEY);`
+  await assertAgrees(files.write('plain.sql', content), [3, 4])
+  await sql("INSERT INTO jar (name, shelf) VALUES ('oats', 1)")
+  await assertAgrees(files.write('plain.sql', 'DELETE FROM shelf WHERE id = 1;'), [1])
+})
+
+test('an account that cannot copy the schema is told what was not checked', async () => {
+  await files.sql("CREATE USER loader WITH PASSWORD 'tea-for-two-2' ROLE service")
+  const target = { url: [`http://loader:tea-for-two-2@127.0.0.1:${cluster.node(0).options.httpPort}`] }
+  const check = async (path: string, table?: string): Promise<string> => {
+    const summary = await runImport(path, { dryRun: true, ...(table && { table }) }, target, testContext())
+    assert.match(`${summary.warnings[0]}`, /^The dry run is incomplete.*dba.*did not check/)
+    return `${errorsOf(summary)} ${summary.warnings.slice(1)}`
+  }
+  const earlier = await state()
+  assert.match(await check(files.write('c.csv', 'id\n1\n'), 'shelf'), /^2: .*already exists/)
+  assert.match(await check(files.write('c.csv', 'name\nx\n'), 'log'), /^ .*only the types.*sequence.*log/)
+  assert.match(
+    await check(dump("INSERT INTO public.jar (name) VALUES ('x');")),
+    /^ .*only the types.*trigger.*jar/,
+  )
+  const plain = "INSERT INTO shelf VALUES (1);\nINSERT INTO log (name) VALUES ('x');"
+  assert.match(await check(files.write('plain.sql', plain)), /^1: .*only the syntax.*line 2$/)
+  assert.equal(await state(), earlier)
+})
+
+test('a statement that acts outside the tables is not run', async () => {
+  const { warnings, errors } = await files.import(files.write('plain.sql', "BACKUP DATABASE TO 'copy';"), {
+    dryRun: true,
+  })
+  assert.match(`${errors}${warnings}`, /^The dry run is incomplete.*line 1.*only the syntax/)
+})
