@@ -101,6 +101,8 @@ test('an account that cannot copy the schema is told what was not checked', asyn
     await check(dump("INSERT INTO public.jar (name) VALUES ('x');")),
     /^ .*only the types.*trigger.*jar/,
   )
+  const parts = Array.from({ length: 1_001 }, (_, at) => `${5_000 + at},5000\n`).join('')
+  assert.equal(await check(files.write('c.csv', `id,whole\n${parts}`), 'part'), ' ')
   const plain = "INSERT INTO shelf VALUES (1);\nINSERT INTO log (name) VALUES ('x');"
   assert.match(await check(files.write('plain.sql', plain)), /^1: .*only the syntax.*line 2$/)
   assert.equal(await state(), earlier)
