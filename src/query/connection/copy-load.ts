@@ -192,7 +192,7 @@ export class CopyLoad {
     return (call, table, done) => {
       const { template, inputs } = this.#planOf(call, table, rows)
       const [form = []] = (compiledTemplate(template) as CompiledInsert).forms
-      this.#appender.append(this.#workOf(call), table, inputs.rows, (shape, { values }, context) =>
+      this.#appender.appendCallback(this.#workOf(call), table, inputs.rows, (shape, { values }, context) =>
         NewRow.inserted(shape, form, NO_ROW, { values, context }),
       )(done)
     }

@@ -15,7 +15,7 @@ import type { QueryHost } from '../host.ts'
 import { withRoles } from '../roles/role-lookup.ts'
 import { messageResult, refusedWith, type StatementCallback } from '../runtime/outcome.ts'
 import { changeSchemaCallback, ddlContext, replaced } from '../schema/change-schema.ts'
-import { confirmUnchanged } from '../schema/objects.ts'
+import { confirmUnchangedCallback } from '../schema/objects.ts'
 import { waitForTableCallback } from '../write-sets/table-wait.ts'
 
 export const createPolicy: CallbackRunnerOf<'create policy'> = (host, call, statement, done) => {
@@ -43,7 +43,7 @@ export const dropPolicy: CallbackRunnerOf<'drop policy'> = (host, call, statemen
   const found = lookUpRelation(call, wanted)
   if (ifExists && (found === null || !isTable(found) || findPolicy(found, name) === undefined)) {
     const missing = `${found === null ? '' : `policy "${name.text}" for `}relation "${wanted.name}"`
-    return confirmUnchanged(host, call, `${missing} does not exist, skipping`, done)
+    return confirmUnchangedCallback(host, call, `${missing} does not exist, skipping`, done)
   }
   changePolicies(host, call, statement, 'dropped', done, (table) =>
     withPolicy(table, policyNamed(table, name)),

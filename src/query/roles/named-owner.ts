@@ -12,7 +12,7 @@ import type { QueryHost } from '../host.ts'
 import { isAdministrator } from '../privileges/holders.ts'
 import { messageResult, type StatementCallback } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
-import { alterTable } from '../schema/alter-table.ts'
+import { alterTableCallback } from '../schema/alter-table.ts'
 import { warning } from './access-change.ts'
 import { checkMember, ownRole } from './own-privileges.ts'
 import { RESERVED_ROLES, roleText, withAccounts, withRoles } from './role-lookup.ts'
@@ -57,7 +57,7 @@ export const alterTableKeepingOwner: CallbackRunnerOf<'alter table', ReadDeps> =
     .flatMap((change) => (change.kind === 'no effect' && change.owner) || [])
     .at(-1)
   const found = owner === undefined ? null : lookUpRelation(call, statement.table)
-  const alter = (end: StatementCallback): void => alterTable(host, call, statement, end, deps)
+  const alter = (end: StatementCallback): void => alterTableCallback(host, call, statement, end, deps)
   if (owner === undefined || found === null) alter(done)
   else withUnchangedOwner(host, call, found, owner, done, alter)
 }

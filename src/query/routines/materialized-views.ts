@@ -31,7 +31,7 @@ import { changeSchemaCallback, checkStorage, ddlContext, replaced } from '../sch
 import { skipRelationCallback } from '../schema/objects.ts'
 import { inSchemaTransactionCallback } from '../schema/own-transaction.ts'
 import { resultColumn } from '../schema/table-as.ts'
-import { runSteps, type SchemaStep } from '../schema/table-steps.ts'
+import { runStepsCallback, type SchemaStep } from '../schema/table-steps.ts'
 import { waitForTableCallback } from '../write-sets/table-wait.ts'
 import { insertQueryRows } from './view-query.ts'
 
@@ -131,7 +131,7 @@ function replaceRows(
   }
   const populate: SchemaStep = (own, end) =>
     replace(own, replaced(current(own), withPopulated(current(own), true)), end)
-  runSteps(host, call, hasData ? [empty, fill, populate] : [empty], (outcome) =>
+  runStepsCallback(host, call, hasData ? [empty, fill, populate] : [empty], (outcome) =>
     done(outcome.kind === 'result' ? { kind: 'result', result: { kind: 'done', message, count } } : outcome),
   )
 }

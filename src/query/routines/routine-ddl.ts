@@ -20,7 +20,7 @@ import type { CallbackRunnerOf, StatementCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { messageResult } from '../runtime/outcome.ts'
 import { confirmSchemaCallback } from '../schema/change-schema.ts'
-import { changeObjectsCallback, confirmUnchanged } from '../schema/objects.ts'
+import { changeObjectsCallback, confirmUnchangedCallback } from '../schema/objects.ts'
 import { settingText } from '../session/change-settings.ts'
 import { SessionState } from '../session/session-state.ts'
 import { SETTINGS } from '../session/setting-table.ts'
@@ -109,7 +109,7 @@ export const dropRoutine: CallbackRunnerOf<'drop routine'> = (
   const found = targets.map((target) => (ifExists ? routineIfExists : findRoutine)(call, target))
   const oids = new Set(found.flatMap((each) => (each instanceof SqlFailure ? [] : each.oid)))
   if (oids.size === 0)
-    return confirmUnchanged(host, call, `${(found[0] as SqlFailure).message}, skipping`, done)
+    return confirmUnchangedCallback(host, call, `${(found[0] as SqlFailure).message}, skipping`, done)
   const objects = [...oids].map((oid) => ({ oid, after: null }))
   changeObjectsCallback(host, call, { objects }, `Dropped ${oids.size} ${word}(s)`, done, isCascade)
 }

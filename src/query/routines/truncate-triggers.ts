@@ -16,7 +16,7 @@ import { declined } from '../routing/route.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { checkUnused } from '../schema/draft-change.ts'
 import { waitsForLocks } from '../schema/table-steps.ts'
-import { truncate } from '../schema/tables.ts'
+import { truncateCallback } from '../schema/tables.ts'
 import type { EventTriggers } from '../writes/triggers/event-triggers.ts'
 import { TriggerRun } from '../writes/triggers/trigger-run.ts'
 import { triggerWaiter } from '../writes/triggers/trigger-waiter.ts'
@@ -32,7 +32,7 @@ export const truncateWithTriggers: CallbackRunnerOf<'truncate', ReadDeps> = (
   const named = statement.tables.map((name) => tableOf(call, name))
   const tables = [...truncatedWith(call.definitions, named, statement.isCascade)]
   const changes = tables.map((table): TableEvent => ({ table, event: 'truncate', assigned: [] }))
-  const empty: RunStatement = (own, end) => truncate(host, withNewestSchema(own), statement, end)
+  const empty: RunStatement = (own, end) => truncateCallback(host, withNewestSchema(own), statement, end)
   // For a table that is being changed, it only waits, and then the statement is planned again.
   if (changes.every((change) => firedTriggers(change).length === 0) || tables.some(isBeingChanged))
     return empty(call, done)

@@ -1,5 +1,6 @@
 /** ALTER TABLE, REINDEX, and CREATE, ALTER and DROP INDEX. */
 
+import type { StatementResult } from '../../api/sql.ts'
 import { isAtLeast } from '../../engine/accounts/account.ts'
 import { renameIndex } from '../../sql/ddl/alter-constraints.ts'
 import { type AlteredTable, alteredTable, withoutIndex } from '../../sql/ddl/alter-table.ts'
@@ -11,6 +12,7 @@ import { alteredRelation } from '../../sql/ddl/materialized-views.ts'
 import { checkUserQuota } from '../../sql/ddl/user-quota.ts'
 import { FILES_LEVEL, ROLES_LEVEL, VECTORS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import type { ViewChange } from '../../sql/parser/name-syntax.ts'
 import type { TableChange } from '../../sql/parser/syntax.ts'
@@ -28,6 +30,7 @@ import { lookUpIndex, lookUpPrimaryKey, lookUpRelation, searchedName } from '../
 import { type CallbackRunnerOf, type StatementCall, type SyntaxOf, storedRelationOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { authorizeAccess } from '../privileges/object-access.ts'
+import { fromRunner } from '../runtime/bridges.ts'
 import {
   messageResult,
   refusedWith,
@@ -43,14 +46,14 @@ import {
   ddlContext,
   replaced,
 } from './change-schema.ts'
-import { confirmUnchanged, skipRelationCallback } from './objects.ts'
+import { confirmUnchangedCallback, skipRelationCallback } from './objects.ts'
 import { inSchemaTransactionCallback } from './own-transaction.ts'
 import { alterSequence } from './sequences.ts'
 import { explainingAssumedRows, mayHaveShardedRows, whenUnlockedInShards } from './sharded-rows.ts'
 import { replaceTable } from './validation.ts'
 import { alterView, viewsLosingKey } from './views.ts'
 
-export const alterTable: CallbackRunnerOf<'alter table', ReadDeps> = (
+export const alterTableCallback: CallbackRunnerOf<'alter table', ReadDeps> = (
   host,
   call,
   statement,
@@ -73,7 +76,7 @@ export const alterTable: CallbackRunnerOf<'alter table', ReadDeps> = (
     return confirmSchemaCallback(host, call, find, missing, done)
   }
   if (found !== null && changes.every(({ kind }) => kind === 'no effect'))
-    return confirmUnchanged(host, call, `${found.name} unchanged`, done)
+    return confirmUnchangedCallback(host, call, `${found.name} unchanged`, done)
   if (isPostgres && (found?.kind === 'sequence' || found?.kind === 'view'))
     return alterOtherRelation(host, call, statement, found.kind, done)
   if (call.environment.clusterVersion < VECTORS_LEVEL && changes.some(({ kind }) => kind === 'vector index'))
@@ -105,7 +108,7 @@ export const alterTable: CallbackRunnerOf<'alter table', ReadDeps> = (
       host,
       reads,
       call,
-      (own, end) => alterTable(host, own, statement, end, { host, reads }),
+      (own, end) => alterTableCallback(host, own, statement, end, { host, reads }),
       done,
     )
   // Row-level security and the modes of triggers do not depend on the table being empty.
@@ -283,7 +286,7 @@ export const alterIndex: CallbackRunnerOf<'alter index'> = (host, call, { name, 
     )
   const found = findIndex(call, name)
   if (found === null && ifExists)
-    return confirmUnchanged(host, call, `Index ${name.name} does not exist (skipped)`, done)
+    return confirmUnchangedCallback(host, call, `Index ${name.name} does not exist (skipped)`, done)
   if (found === null) throw new SqlFailure('NO_SUCH_RELATION', [name.name], name.at)
   const { table, index } = found
   if (isBeingChanged(table)) return waitForTableCallback(host, call, table, done)
@@ -319,7 +322,7 @@ export const reindex: CallbackRunnerOf<'reindex', ReadDeps> = (
     if (isBeingChanged(table)) return waitForTableCallback(host, call, table, end)
     const indexes = table.indexes.filter((index) => target === 'table' || index === found.index)
     if (indexes.every((index) => hiddenColumnsOf(table, index).length === 0))
-      return confirmUnchanged(host, call, `${name.name} is up to date`, end)
+      return confirmUnchangedCallback(host, call, `${name.name} is up to date`, end)
     const ddl = ddlContext(host, call, table)
     ddl.effects.rewrite('REINDEX', at)
     replaceTable(host, call, { ...ddl, table, after: nextVersion(table) }, end, () =>
@@ -378,4 +381,13 @@ export const dropIndex: CallbackRunnerOf<'drop index'> = (
   confirmSchemaCallback(host, call, existing, answer, (outcome) =>
     outcome.kind === 'result' && tables.length > 0 ? drop() : done(outcome),
   )
+}
+
+export function alterTable(
+  host: QueryHost,
+  call: StatementCall,
+  statement: SyntaxOf<'alter table'>,
+  deps: ReadDeps,
+): Pauses<StatementResult> {
+  return fromRunner((done) => alterTableCallback(host, call, statement, done, deps))
 }

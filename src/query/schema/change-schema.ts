@@ -14,6 +14,7 @@ import { checkTemporaryRules } from '../../sql/ddl/temporary-rules.ts'
 import { checkTypeUsers } from '../../sql/ddl/type-users.ts'
 import { TRANSACTIONS_LEVEL, WIDE_VERSIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { inputsOf } from '../../sql/expression-binder/inputs.ts'
 import type { ColumnDefinition, Definitions, TableDefinition } from '../../sql/schema/definition.ts'
 import { dependenciesOf } from '../../sql/schema/object-kinds.ts'
@@ -25,6 +26,7 @@ import { authorizedChange, authorOf } from '../authorize-change.ts'
 import type { StatementCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import type { QueryHost } from '../host.ts'
+import { fromRunner } from '../runtime/bridges.ts'
 import {
   type FailedOutcome,
   failed,
@@ -250,4 +252,29 @@ function busyDependency(
     if (now && next && (next.droppedIn !== 0 || isRetyped(now, next))) return table
   }
   return definitions.tablesReferencing(rewrite?.table.oid ?? 0).find(({ pending }) => pending !== undefined)
+}
+
+/** Returns `result` once the change is in force, or the result of an earlier request with the same key. */
+export function changeSchema(
+  host: QueryHost,
+  call: StatementCall,
+  change: Partial<PlannedChange>,
+  result: StatementResult,
+): Pauses<StatementResult> {
+  return fromRunner((done) =>
+    changeSchemaCallback(host, call, change, done, () => done({ kind: 'result', result })),
+  )
+}
+
+export function* submit(host: QueryHost, call: StatementCall, command: Command): Pauses {
+  yield* fromRunner((done) => submitCallback(host, call, command, messageResult(''), done))
+}
+
+export function confirmSchema(
+  host: QueryHost,
+  call: StatementCall,
+  select: (definitions: Definitions) => unknown,
+  result: StatementResult,
+): Pauses<StatementResult> {
+  return fromRunner((done) => confirmSchemaCallback(host, call, select, { kind: 'result', result }, done))
 }

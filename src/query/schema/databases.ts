@@ -1,8 +1,10 @@
 /** CREATE and DROP DATABASE (P3). A database is a name and the namespaces that record it. */
 
+import type { StatementResult } from '../../api/sql.ts'
 import { namespaceOptions } from '../../sql/ddl/options.ts'
 import { DATABASE_COPIES_LEVEL, DEFAULT_DATABASE } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { foldName } from '../../sql/names/name-match.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import {
@@ -18,6 +20,7 @@ import type { DatabaseDefinition } from '../../sql/schema/objects.ts'
 import type { CallbackRunnerOf, StatementCall, SyntaxOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { isAdministrator } from '../privileges/holders.ts'
+import { fromRunner } from '../runtime/bridges.ts'
 import { messageResult, refusedWith, type StatementCallback } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { changeSchemaCallback, confirmSchemaCallback } from './change-schema.ts'
@@ -29,7 +32,7 @@ const EMPTY_TEMPLATES = ['template0', 'template1']
 const COMPATIBLE = namespaceOptions({ compatibility: 'postgresql' }, [])
 
 /** `access` has the owner that the statement names. */
-export function createDatabase(
+export function createDatabaseCallback(
   host: QueryHost,
   call: StatementCall,
   {
@@ -126,4 +129,13 @@ export const dropDatabase: CallbackRunnerOf<'drop database'> = (
   const namespaces = definitions.namespaces.filter((namespace) => databaseOf(namespace.name) === name)
   const dropped = messageResult(`Database '${name}' dropped successfully`)
   dropNamespaces(host, call, namespaces, [database], done, () => done(dropped))
+}
+
+export function createDatabase(
+  host: QueryHost,
+  call: StatementCall,
+  statement: Parameters<typeof createDatabaseCallback>[2],
+  deps: Parameters<typeof createDatabaseCallback>[4],
+): Pauses<StatementResult> {
+  return fromRunner((done) => createDatabaseCallback(host, call, statement, done, deps))
 }

@@ -17,7 +17,7 @@ import { refusedWith, type StatementCallback } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { waitForTableCallback } from '../write-sets/table-wait.ts'
 import { ddlContext, replaced } from './change-schema.ts'
-import { changeObjectsCallback, confirmUnchanged } from './objects.ts'
+import { changeObjectsCallback, confirmUnchangedCallback } from './objects.ts'
 import { inSchemaTransactionCallback } from './own-transaction.ts'
 
 export const createDomain: CallbackRunnerOf<'create domain'> = (host, call, statement, done) => {
@@ -43,7 +43,7 @@ export const alterDomain: CallbackRunnerOf<'alter domain', ReadDeps> = (
   const run = (call: StatementCall, end: StatementCallback): void => {
     const old = domainNamed(call, name)
     const after = alteredDomain(old, change, call, ddlContext(host, call, null))
-    if (after === old) return confirmUnchanged(host, call, `Domain ${old.name} unchanged`, end)
+    if (after === old) return confirmUnchangedCallback(host, call, `Domain ${old.name} unchanged`, end)
     replaceDomain(host, call, after, end)
   }
   inSchemaTransactionCallback(host, reads, given, run, done)

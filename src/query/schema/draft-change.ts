@@ -32,7 +32,7 @@ import { leadingLocks } from '../locks/partition-locks.ts'
 import { type FailedOutcome, failed } from '../runtime/outcome.ts'
 import { holderOf } from '../session/session-holder.ts'
 import { isDeferredIn } from '../transactions/constraint-modes.ts'
-import { checkDeferred } from '../write-sets/deferred-checks.ts'
+import { checkDeferredCallback } from '../write-sets/deferred-checks.ts'
 import { keyValidation } from '../write-sets/existing-rows.ts'
 import { makeRoom, mayBeLarge, orInCopy } from '../write-sets/private-tables.ts'
 import { inSequence, type TransactionWork, type WorkStep, workOf } from '../write-sets/work.ts'
@@ -216,7 +216,7 @@ function settleKeys(run: TransactionWork, { tables, rewrite }: PlannedChange): W
     const { outgoing, incoming } = linksOf(definitions, table)
     for (const { declaredKey: key } of [...outgoing, ...incoming]) if (!isDeferred(key)) due.add(key.oid)
   }
-  const check = due.size === 0 ? inSequence([]) : checkDeferred(run, ({ oid }) => due.has(oid))
+  const check = due.size === 0 ? inSequence([]) : checkDeferredCallback(run, ({ oid }) => due.has(oid))
   return (done) =>
     check((outcome) => {
       const failure = outcome?.error.kind === 'sql' ? outcome.error.failure : null

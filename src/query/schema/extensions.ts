@@ -16,7 +16,7 @@ import { creationNamespace, type NameResolution } from '../../sql/schema/resolve
 import { usesGrantsIn } from '../authorization.ts'
 import type { CallbackRunnerOf } from '../call.ts'
 import { messageResult, refusedWith } from '../runtime/outcome.ts'
-import { changeObjectsCallback, confirmUnchanged } from './objects.ts'
+import { changeObjectsCallback, confirmUnchangedCallback } from './objects.ts'
 
 export const createExtension: CallbackRunnerOf<'create extension'> = (host, call, statement, done) => {
   const { name, ifNotExists } = statement
@@ -24,7 +24,7 @@ export const createExtension: CallbackRunnerOf<'create extension'> = (host, call
   if (!isStoredExtension(name.name)) return done(messageResult('The extension is built in'))
   if (extensionNamed(call, name.name) !== null) {
     if (!ifNotExists) throw new SqlFailure('OBJECT_EXISTS', ['extension', name.name], name.at)
-    return confirmUnchanged(host, call, `Extension ${name.name} already exists (skipped)`, done)
+    return confirmUnchangedCallback(host, call, `Extension ${name.name} already exists (skipped)`, done)
   }
   if (!isAtLeast(call.actor.role, 'service') && !usesGrantsIn(call.actor, environment))
     throw new SqlFailure('NOT_PERMITTED', ['create extensions'], name.at)
@@ -41,7 +41,7 @@ export const alterExtension: CallbackRunnerOf<'alter extension'> = (host, call, 
   const namespace =
     schema && creationNamespace(call, { namespace: schema.text, name: name.text, at: schema.at }).name
   if (namespace === null || namespace === found.namespace)
-    return confirmUnchanged(host, call, `Extension ${name.text} is unchanged`, done)
+    return confirmUnchangedCallback(host, call, `Extension ${name.text} is unchanged`, done)
   // Views and routines name such a type in their texts.
   if (typeOfExtension(found) !== null)
     throw new SqlFailure('NOT_SUPPORTED', ['moving an extension that has a type', ''], name.at)
@@ -57,7 +57,7 @@ export const dropExtension: CallbackRunnerOf<'drop extension'> = (host, call, st
   )
   const shown = names.map(({ text }) => text).join(', ')
   if (found.size === 0)
-    return confirmUnchanged(host, call, `Extension ${shown} does not exist (skipped)`, done)
+    return confirmUnchangedCallback(host, call, `Extension ${shown} does not exist (skipped)`, done)
   if (!isAtLeast(call.actor.role, 'dba') && !usesGrantsIn(call.actor, call.environment))
     throw new SqlFailure('NOT_PERMITTED', ['drop extensions'], statement.at)
   const objects = Array.from(found, ({ oid }) => ({ oid, after: null }))

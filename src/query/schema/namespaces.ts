@@ -1,5 +1,6 @@
 /** CREATE, ALTER and DROP NAMESPACE, which `postgres` calls schemas. */
 
+import type { StatementResult } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
 import { schemaNamed } from '../../sql/ddl/comments.ts'
 import { withDependents } from '../../sql/ddl/dependencies.ts'
@@ -7,6 +8,7 @@ import { checkNamespaceName } from '../../sql/ddl/names.ts'
 import { COMPATIBILITY, namespaceOptions } from '../../sql/ddl/options.ts'
 import { POSTGRES_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { foldName, namedIn, namesClash } from '../../sql/names/name-match.ts'
 import type { Name } from '../../sql/parser/query-syntax.ts'
 import {
@@ -36,6 +38,7 @@ import { lookUpNamespace } from '../../sql/schema/resolver.ts'
 import type { NamespaceReplacement } from '../../sql/schema/schema-change.ts'
 import type { CallbackRunnerOf, StatementCall, SyntaxOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
+import { fromRunner } from '../runtime/bridges.ts'
 import { messageResult, type StatementCallback } from '../runtime/outcome.ts'
 import { waitForTableCallback } from '../write-sets/table-wait.ts'
 import { changeSchemaCallback, confirmSchemaCallback, replaced } from './change-schema.ts'
@@ -44,7 +47,7 @@ import { dropTables } from './tables.ts'
 type Properties = Omit<NamespaceDefinition, 'name' | 'revision' | 'createdMs'>
 
 /** `access` has the owner that the statement names. */
-export function createNamespace(
+export function createNamespaceCallback(
   host: QueryHost,
   call: StatementCall,
   statement: SyntaxOf<'create namespace'> & Pick<Properties, 'access'>,
@@ -273,4 +276,12 @@ function replacement(
   after: NamespaceDefinition | null,
 ): NamespaceReplacement {
   return { name, before: revision, after: after && { ...after, revision: revision + 1 } }
+}
+
+export function createNamespace(
+  host: QueryHost,
+  call: StatementCall,
+  statement: Parameters<typeof createNamespaceCallback>[2],
+): Pauses<StatementResult> {
+  return fromRunner((done) => createNamespaceCallback(host, call, statement, done))
 }

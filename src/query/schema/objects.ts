@@ -1,9 +1,11 @@
 /** DROP SEQUENCE and DROP TYPE, and what all statements about sequences and types share. */
 
+import type { StatementResult } from '../../api/sql.ts'
 import { findRelation } from '../../sql/binder/find-table.ts'
 import { withDependents } from '../../sql/ddl/dependencies.ts'
 import { domainNamed, userTypeNamed } from '../../sql/ddl/type-names.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { lookUpType } from '../../sql/expression-binder/named-type.ts'
 import type { ObjectStatementSyntax } from '../../sql/parser/object-syntax.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
@@ -15,6 +17,7 @@ import type { SchemaChange } from '../../sql/schema/schema-change.ts'
 import { visibleVersion } from '../../sql/schema/temporary.ts'
 import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
+import { fromRunner } from '../runtime/bridges.ts'
 import { messageResult, type StatementCallback } from '../runtime/outcome.ts'
 import { changeSchemaCallback, confirmSchemaCallback } from './change-schema.ts'
 
@@ -32,7 +35,7 @@ export function changeObjectsCallback(
 }
 
 /** Reports that there is nothing to do, once the schema is known to be the newest. */
-export function confirmUnchanged(
+export function confirmUnchangedCallback(
   host: QueryHost,
   call: StatementCall,
   message: string,
@@ -76,7 +79,7 @@ export function dropObjectsCallback(
     }
   }
   const message = `Dropped ${oids.size} ${kind.slice('drop '.length)}(s)`
-  if (oids.size === 0) return confirmUnchanged(host, call, message, done)
+  if (oids.size === 0) return confirmUnchangedCallback(host, call, message, done)
   changeObjectsCallback(
     host,
     call,
@@ -106,5 +109,40 @@ export function skipRelationCallback(
     ])
   if (member?.kind === 'extension' || member?.kind === 'enum' || member?.kind === 'domain')
     throw new SqlFailure('OBJECT_EXISTS', ['type', name])
-  confirmUnchanged(host, call, `Relation ${name} already exists (skipped)`, done)
+  confirmUnchangedCallback(host, call, `Relation ${name} already exists (skipped)`, done)
+}
+
+export function changeObjects(
+  host: QueryHost,
+  call: StatementCall,
+  change: Partial<Pick<SchemaChange, 'tables' | 'objects'>>,
+  text: string,
+  isCascade = false,
+): Pauses<StatementResult> {
+  return fromRunner((done) => changeObjectsCallback(host, call, change, text, done, isCascade))
+}
+
+export function confirmUnchanged(
+  host: QueryHost,
+  call: StatementCall,
+  text: string,
+): Pauses<StatementResult> {
+  return fromRunner((done) => confirmUnchangedCallback(host, call, text, done))
+}
+
+export function dropObjects(
+  host: QueryHost,
+  call: StatementCall,
+  statement: Extract<ObjectStatementSyntax, { readonly isCascade: boolean }>,
+): Pauses<StatementResult> {
+  return fromRunner((done) => dropObjectsCallback(host, call, statement, done))
+}
+
+export function skipRelation(
+  host: QueryHost,
+  call: StatementCall,
+  namespace: string,
+  name: string,
+): Pauses<StatementResult> {
+  return fromRunner((done) => skipRelationCallback(host, call, namespace, name, done))
 }

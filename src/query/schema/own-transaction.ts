@@ -1,12 +1,15 @@
 /** Schema changes that need a write set, and are therefore a transaction by themselves outside one (P22). */
 
 import { errorOf } from '../../api/command-error.ts'
+import type { StatementResult } from '../../api/sql.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { type StatementCall, type TransactionCall, withNewestSchema } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { withNewestGrants } from '../newest-grants.ts'
 import { SCHEMA_CHANGE } from '../routing/home.ts'
+import { fromRunner, toRunner } from '../runtime/bridges.ts'
 import type { StatementCallback } from '../runtime/outcome.ts'
-import type { SqlReads } from '../scans/reads.ts'
+import type { ReadDeps, SqlReads } from '../scans/reads.ts'
 import { inTransactionCallback } from '../write-sets/in-transaction.ts'
 
 /**
@@ -46,4 +49,14 @@ export function inSchemaTransactionCallback(
     if (record !== null && hasChange && outcome.kind === 'result') record.isChecked = true
     done(outcome)
   })
+}
+
+export function inSchemaTransaction(
+  { host, reads }: ReadDeps,
+  call: StatementCall,
+  run: (call: TransactionCall) => Pauses<StatementResult>,
+): Pauses<StatementResult> {
+  return fromRunner((done) =>
+    inSchemaTransactionCallback(host, reads, call, (own, end) => toRunner(host, run(own), end), done),
+  )
 }

@@ -46,7 +46,7 @@ import type { StatementCallback } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { findIndex } from './alter-table.ts'
 import { ddlContext } from './change-schema.ts'
-import { confirmUnchanged } from './objects.ts'
+import { confirmUnchangedCallback } from './objects.ts'
 import { inTableSteps, newestOf, type TableSteps, tableStep } from './table-steps.ts'
 import { createTable } from './tables.ts'
 
@@ -139,7 +139,7 @@ function partitionChange<Kind extends 'attach partition' | 'detach partition'>(
   return (host, given, statement, done, deps) => {
     const { parent, partition, ifExists } = statement
     if (ifExists && lookUpRelation(given, parent) === null)
-      return confirmUnchanged(host, given, `Table ${parent.name} does not exist (skipped)`, done)
+      return confirmUnchangedCallback(host, given, `Table ${parent.name} does not exist (skipped)`, done)
     const plan = (call: StatementCall): TableSteps =>
       stepsOf(host, call, statement, partitionedTable(call, parent), tableOf(call, partition))
     inTableSteps(deps, given, plan, done)
@@ -184,7 +184,12 @@ export const attachIndex: CallbackRunnerOf<'attach index', ReadDeps> = (
   deps,
 ) => {
   if (statement.ifExists && findIndex(given, statement.parent) === null)
-    return confirmUnchanged(host, given, `Index ${statement.parent.name} does not exist (skipped)`, done)
+    return confirmUnchangedCallback(
+      host,
+      given,
+      `Index ${statement.parent.name} does not exist (skipped)`,
+      done,
+    )
   const plan = (call: StatementCall): TableSteps => {
     const named = (name: QualifiedName): NonNullable<ReturnType<typeof findIndex>> => {
       const found = findIndex(call, name)

@@ -30,7 +30,7 @@ import type { BorrowedRow } from '../../storage/lsm/types.ts'
 import type { TransactionCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { blamingRows } from '../write-sets/existing-rows.ts'
-import { makePrivate, makeRoom, mayBeLarge, mayBePrivate } from '../write-sets/private-tables.ts'
+import { makePrivateCallback, makeRoom, mayBeLarge, mayBePrivate } from '../write-sets/private-tables.ts'
 import { type MakeRow, TableAppender } from '../write-sets/table-appender.ts'
 import { TableWalk, type WalkedRow, walkedRow } from '../write-sets/table-walk.ts'
 import {
@@ -106,7 +106,7 @@ export function rewriteRows(
   const insert = (batch: Batch, make: MakeRow<readonly Value[]>): WorkStep => {
     const shape = shapeForOldRows(shapeOf(currentTable(run, after)))
     if (call.transaction.state.writeSet.isPrivate(shape.table.id))
-      return appender.append(run, shape.table, batch, make)
+      return appender.appendCallback(run, shape.table, batch, make)
     return locally(run, (local, statement) => {
       const rows = new TableRows(local, shape, TableKeyspace.of(shape.table, ''), new WriteBudget(), true)
       const changes = batch.map((values) => {
@@ -126,7 +126,7 @@ export function rewriteRows(
   // A table that is private from its first row on can be appended to without lookups.
   const isLarge = call.transaction.newestTables.rowsOf(table.id) > limits.sqlChangedRows
   const begin =
-    isLarge && mayBePrivate(run, after) ? [makePrivate(run, must(after.oid, 'OID of a table'))] : []
+    isLarge && mayBePrivate(run, after) ? [makePrivateCallback(run, must(after.oid, 'OID of a table'))] : []
   return blamingRows(after, inSequence([...begin, prepareIds, batches]))
 }
 

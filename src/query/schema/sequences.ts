@@ -10,7 +10,12 @@ import type { SequenceOptions } from '../../sql/parser/object-syntax.ts'
 import type { SequenceDefinition } from '../../sql/schema/objects.ts'
 import { creationNamespace, lookUpRelation } from '../../sql/schema/resolver.ts'
 import { type CallbackRunnerOf, type StatementCall, tableOf } from '../call.ts'
-import { changeObjectsCallback, checkNotIdentity, confirmUnchanged, skipRelationCallback } from './objects.ts'
+import {
+  changeObjectsCallback,
+  checkNotIdentity,
+  confirmUnchangedCallback,
+  skipRelationCallback,
+} from './objects.ts'
 
 export const createSequence: CallbackRunnerOf<'create sequence'> = (
   host,
@@ -39,7 +44,7 @@ export const alterSequence: CallbackRunnerOf<'alter sequence'> = (
   done,
 ) => {
   if (ifExists && lookUpRelation(call, name) === null)
-    return confirmUnchanged(host, call, `Sequence ${name.name} does not exist (skipped)`, done)
+    return confirmUnchangedCallback(host, call, `Sequence ${name.name} does not exist (skipped)`, done)
   const sequence = findRelation(call, name)
   if (sequence.kind !== 'sequence')
     throw new SqlFailure('WRONG_OBJECT_KIND', [sequence.name, 'a sequence', ''], name.at)

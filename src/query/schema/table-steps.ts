@@ -4,13 +4,16 @@
  */
 
 import { errorOf } from '../../api/command-error.ts'
+import type { StatementResult } from '../../api/sql.ts'
 import { tableLock } from '../../engine/locks/lock-request.ts'
 import { must } from '../../lib/assert.ts'
 import type { TableDdlContext } from '../../sql/ddl/constraints.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { nextVersion, type TableDefinition } from '../../sql/schema/definition.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { type RunStatement, type StatementCall, type TransactionCall, withNewestSchema } from '../call.ts'
 import type { QueryHost } from '../host.ts'
+import { fromRunner, toRunner } from '../runtime/bridges.ts'
 import { failed, messageResult, type StatementCallback, type StatementOutcome } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { holderOf } from '../session/session-holder.ts'
@@ -47,7 +50,7 @@ export function inTableSteps(
     // F5: a routine that one step calls must not alter or drop the table of another.
     control.relations = relations.concat(tables.map((relation) => ({ relation, use: 'write to', at: -1 })))
     if (changesColumns) rewrittenTables.push(...tables)
-    runSteps(host, call, steps, (outcome) => {
+    runStepsCallback(host, call, steps, (outcome) => {
       control.relations = relations
       rewrittenTables.length = outerCount
       end(outcome)
@@ -72,7 +75,7 @@ export function waitsForLocks(
 export type SchemaStep = (call: TransactionCall, done: StatementCallback) => void
 
 /** Reports the result of the first step. After a failure, the transaction's state is as before. */
-export function runSteps(
+export function runStepsCallback(
   host: QueryHost,
   call: TransactionCall,
   steps: readonly SchemaStep[],
@@ -131,4 +134,23 @@ export function newestOf({
   oid = 0,
 }: TableDefinition): (call: Pick<StatementCall, 'definitions'>) => TableDefinition {
   return ({ definitions }) => must(definitions.tableByOid(oid), 'locked table')
+}
+
+export function runSteps(
+  call: TransactionCall,
+  steps: readonly ((call: TransactionCall) => Pauses<StatementResult>)[],
+): Pauses<StatementResult> {
+  return fromRunner((done) =>
+    runStepsCallback(
+      call.transaction.host,
+      call,
+      steps.map((step) => (own, end) => toRunner(call.transaction.host, step(own), end)),
+      done,
+    ),
+  )
+}
+
+/** Locks the tables exclusively. Throws Restart if the transaction lacked one of the locks. */
+export function* requireExclusiveLocks(call: TransactionCall, tables: readonly TableDefinition[]): Pauses {
+  yield* fromRunner((done) => waitsForLocks(call, tables, done) || done(messageResult('')))
 }

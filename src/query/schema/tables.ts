@@ -1,5 +1,6 @@
 /** CREATE, DROP and TRUNCATE TABLE. */
 
+import type { StatementResult } from '../../api/sql.ts'
 import { ACCOUNTS_LEVEL, ATOMIC_SCHEMA_LEVEL } from '../../engine/level.ts'
 import { findRelation } from '../../sql/binder/find-table.ts'
 import { isSameTable, newTable } from '../../sql/ddl/create-table.ts'
@@ -10,6 +11,7 @@ import { asMaterializedView } from '../../sql/ddl/materialized-views.ts'
 import { restarted } from '../../sql/ddl/sequences.ts'
 import { PARTITIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import {
   type Definitions,
@@ -25,6 +27,7 @@ import type { NamespaceReplacement } from '../../sql/schema/schema-change.ts'
 import { newTableKind } from '../authorization.ts'
 import { type CallbackRunnerOf, type StatementCall, type SyntaxOf, tableOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
+import { fromRunner } from '../runtime/bridges.ts'
 import { failed, messageResult, refusedWith, type StatementCallback } from '../runtime/outcome.ts'
 import { waitForTableCallback } from '../write-sets/table-wait.ts'
 import {
@@ -171,7 +174,7 @@ export function dropTables(
 }
 
 /** Each table gets a new id, so the time does not depend on the number of rows. */
-export const truncate: CallbackRunnerOf<'truncate'> = (host, call, statement, done) => {
+export const truncateCallback: CallbackRunnerOf<'truncate'> = (host, call, statement, done) => {
   const named = statement.tables.map((name) => tableOf(call, name))
   if (named.some(({ partitioning }, at) => partitioning && statement.tables[at]?.isOnly))
     throw new SqlFailure('WRONG_PARTITION_OBJECT', ['cannot truncate only a partitioned table'], statement.at)
@@ -189,4 +192,12 @@ export const truncate: CallbackRunnerOf<'truncate'> = (host, call, statement, do
     : []
   const objects = sequences.map((sequence) => ({ oid: sequence.oid, after: restarted(sequence) }))
   changeSchemaCallback(host, call, { tables: changes, objects }, done, () => done(answer))
+}
+
+export function truncate(
+  host: QueryHost,
+  call: StatementCall,
+  statement: SyntaxOf<'truncate'>,
+): Pauses<StatementResult> {
+  return fromRunner((done) => truncateCallback(host, call, statement, done))
 }

@@ -15,7 +15,7 @@ import type { QueryHost } from '../host.ts'
 import { messageResult, refusedWith, type StatementCallback } from '../runtime/outcome.ts'
 import { waitForTableCallback } from '../write-sets/table-wait.ts'
 import { changeSchemaCallback, ddlContext, replaced } from './change-schema.ts'
-import { confirmUnchanged } from './objects.ts'
+import { confirmUnchangedCallback } from './objects.ts'
 
 export const createTrigger: CallbackRunnerOf<'create trigger'> = (host, call, statement, done) => {
   if (call.environment.clusterVersion < ROUTINES_LEVEL) return done(refusedWith('UPGRADING'))
@@ -39,7 +39,7 @@ export const dropTrigger: CallbackRunnerOf<'drop trigger'> = (host, call, statem
   const found = lookUpRelation(call, wanted)
   if (ifExists && (found === null || !isTable(found) || findTrigger(found, name) === undefined)) {
     const missing = `${found === null ? '' : `trigger "${name.text}" for `}relation "${wanted.name}"`
-    return confirmUnchanged(host, call, `${missing} does not exist, skipping`, done)
+    return confirmUnchangedCallback(host, call, `${missing} does not exist, skipping`, done)
   }
   changeTriggers(host, call, statement, 'dropped', done, (table) =>
     withTrigger(table, triggerNamed(table, name)),

@@ -25,7 +25,7 @@ import { refusedWith, type StatementCallback } from '../runtime/outcome.ts'
 import { waitForTableCallback } from '../write-sets/table-wait.ts'
 import { replaced } from './change-schema.ts'
 import { replaceDomain } from './domains.ts'
-import { changeObjectsCallback, confirmUnchanged } from './objects.ts'
+import { changeObjectsCallback, confirmUnchangedCallback } from './objects.ts'
 
 export const createType: CallbackRunnerOf<'create type'> = (host, call, statement, done) => {
   if ('attributes' in statement && call.environment.clusterVersion < USER_TYPES_LEVEL)
@@ -51,7 +51,7 @@ export const createType: CallbackRunnerOf<'create type'> = (host, call, statemen
 export const alterType: CallbackRunnerOf<'alter type'> = (host, call, { name, change }, done) => {
   const old = userTypeNamed(call, name)
   const after = alteredType(call, old, change)
-  if (after === old) return confirmUnchanged(host, call, `Type ${old.name} unchanged`, done)
+  if (after === old) return confirmUnchangedCallback(host, call, `Type ${old.name} unchanged`, done)
   if (after.kind === 'domain') return replaceDomain(host, call, after, done)
   if (after.kind === 'enum') return replaceEnum(host, call, old, after, done)
   const isCascade = change.kind === 'attributes' && change.isCascade

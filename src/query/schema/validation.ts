@@ -13,6 +13,7 @@ import { withDependents } from '../../sql/ddl/dependencies.ts'
 import { newParentsOf, withMovedKeys } from '../../sql/ddl/key-dependencies.ts'
 import { ROUTINES_LEVEL, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import {
   changedTriggers,
   emptied,
@@ -32,6 +33,7 @@ import {
 import type { TableReplacement } from '../../sql/schema/schema-change.ts'
 import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
+import { fromCallback } from '../runtime/bridges.ts'
 import {
   type FailedOutcome,
   failed,
@@ -255,4 +257,8 @@ function findSame(current: TableDefinition | null, target: Constraint): FoundCon
 function without(table: TableDefinition, constraint: Constraint): TableDefinition {
   if ('columns' in constraint) return withoutIndex(table, constraint)
   return { ...table, checks: table.checks.filter((check) => check !== constraint) }
+}
+
+export function* awaitJob(host: QueryHost, caller: WaitingCaller, id: string): Pauses {
+  yield* fromCallback<null>((done) => awaitJobCallback(host, caller, id, done, () => done(null)))
 }

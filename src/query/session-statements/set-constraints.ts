@@ -13,7 +13,7 @@ import type { CallbackRunnerOf, StatementCall } from '../call.ts'
 import { maySee } from '../privileges/object-access.ts'
 import { messageResult } from '../runtime/outcome.ts'
 import { type ConstraintModes, isDeferredIn } from '../transactions/constraint-modes.ts'
-import { checkDeferred } from '../write-sets/deferred-checks.ts'
+import { checkDeferredCallback } from '../write-sets/deferred-checks.ts'
 import { inSequence, workOf } from '../write-sets/work.ts'
 
 const DONE = 'SET CONSTRAINTS'
@@ -38,7 +38,7 @@ export const setConstraints: CallbackRunnerOf<'set constraints'> = (
   const isDue = (key: DeferrableConstraint): boolean =>
     isDeferredIn(before, key) && !isDeferredIn(constraints, key)
   const run = workOf({ ...call, transaction })
-  inSequence(isDeferred ? [] : [checkDeferred(run, isDue)])((failure) => {
+  inSequence(isDeferred ? [] : [checkDeferredCallback(run, isDue)])((failure) => {
     if (failure === null) transaction.restore({ ...transaction.state, constraints })
     done(failure ?? messageResult(DONE))
   })

@@ -15,7 +15,7 @@ import { type CallbackRunnerOf, type StatementCall, tableOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { refusedWith, type StatementCallback } from '../runtime/outcome.ts'
 import { ddlContext } from '../schema/change-schema.ts'
-import { changeObjectsCallback, confirmUnchanged } from '../schema/objects.ts'
+import { changeObjectsCallback, confirmUnchangedCallback } from '../schema/objects.ts'
 import { waitForTableCallback } from '../write-sets/table-wait.ts'
 import {
   checkPartitions,
@@ -33,7 +33,12 @@ export const createTopic: CallbackRunnerOf<'create topic'> = (host, call, statem
   const known = call.definitions.topic(namespace, name.name)
   if (known !== null) {
     if (!ifNotExists) throw new SqlFailure('TOPIC_EXISTS', [topicName(known)], name.at)
-    return confirmUnchanged(host, call, `Topic ${topicName(known)} already exists (IF NOT EXISTS)`, done)
+    return confirmUnchangedCallback(
+      host,
+      call,
+      `Topic ${topicName(known)} already exists (IF NOT EXISTS)`,
+      done,
+    )
   }
   checkPartitions(partitions, at)
   const createdMs = nowMs(host)
@@ -111,7 +116,7 @@ export const clearTopic: CallbackRunnerOf<'clear topic'> = (host, call, { name }
 export const dropTopic: CallbackRunnerOf<'drop topic'> = (host, call, { name, ifExists }, done) => {
   if (ifExists && lookUpTopic(call, name) === null) {
     const message = `Topic '${searchedName(call, name)}.${name.name}' does not exist (skipped)`
-    return confirmUnchanged(host, call, message, done)
+    return confirmUnchangedCallback(host, call, message, done)
   }
   const topic = findTopic(call, name)
   const objects = [{ oid: topic.oid, after: null }]
@@ -145,7 +150,7 @@ function addSource(
   const known = topic.sources.find((each) => each.table === table.oid && each.op === op)
   if (known !== undefined) {
     if (!isSameSource(topic, known, source)) throw new SqlFailure('TOPIC_SOURCE_DIFFERS', [name, text])
-    return confirmUnchanged(host, call, `Route for ${text} already exists in topic '${name}'`, done)
+    return confirmUnchangedCallback(host, call, `Route for ${text} already exists in topic '${name}'`, done)
   }
   // The commit would publish the earlier changes too, and cannot publish staged rows at all (P23).
   if (call.transaction?.state.writeSet.has(table.id)) {

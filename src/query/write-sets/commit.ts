@@ -1,11 +1,13 @@
 /** Commit (P11): finishes the private tables of a transaction, and sends its write set. */
 
 import type { StatementError } from '../../api/sql.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { CommittedAnswer } from '../../sql/write-format/commit-request.ts'
 import type { StatementCall } from '../call.ts'
 import { sharesByGrants } from '../privileges/holders.ts'
 import { type FailedOutcome, failed, refusedWith } from '../runtime/outcome.ts'
 import type { Transaction } from '../transactions/transaction.ts'
+import { succeed } from '../waits.ts'
 import { applyOnCommit } from './on-commit.ts'
 import { finishPrivateTables } from './private-tables.ts'
 import { sendCommit } from './send-commit.ts'
@@ -43,4 +45,12 @@ export function commitTransactionCallback(
   if (refusal !== null || state.writeSet.privateIds.length === 0 || transaction.isExactCopy)
     return finish(refusal && failed(refusal))
   finishPrivateTables(workOf({ ...call, transaction }))(finish)
+}
+
+export function commitTransaction(
+  transaction: Transaction,
+  call: StatementCall,
+  answer: CommittedAnswer | null = null,
+): Pauses {
+  return succeed((done) => commitTransactionCallback(transaction, call, done, answer))
 }

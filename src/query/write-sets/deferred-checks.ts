@@ -5,6 +5,7 @@ import { linksOf } from '../../engine/write-plans/key-link.ts'
 import type { PrivateContext } from '../../engine/write-plans/private-context.ts'
 import { WritePlanTables } from '../../engine/write-plans/targets.ts'
 import { must } from '../../lib/assert.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { foreignKeysOf, isTable } from '../../sql/schema/definition.ts'
@@ -12,11 +13,15 @@ import type { DeferrableConstraint } from '../../sql/schema/definition-parts.ts'
 import { isDeferrable } from '../../sql/schema/index-keys.ts'
 import { lookUpRelation, type NameResolution } from '../../sql/schema/resolver.ts'
 import type { CommittedTable } from '../../sql/write-format/commit-request.ts'
-import { checkPrivateKeys } from './private-tables.ts'
+import { fromCallback } from '../runtime/bridges.ts'
+import { checkPrivateKeysCallback } from './private-tables.ts'
 import { committedTables } from './send-commit.ts'
 import { inSequence, locally, type TransactionWork, type WorkStep } from './work.ts'
 
-export function checkDeferred(run: TransactionWork, isDue: (key: DeferrableConstraint) => boolean): WorkStep {
+export function checkDeferredCallback(
+  run: TransactionWork,
+  isDue: (key: DeferrableConstraint) => boolean,
+): WorkStep {
   const { transaction, actor } = run.call
   const definitions = transaction.schema.newest
   const changed = committedTables(transaction, actor.owner).filter(({ table: id }) => {
@@ -31,7 +36,7 @@ export function checkDeferred(run: TransactionWork, isDue: (key: DeferrableConst
     tables.keys?.verify(isDue)
   }
   const steps = changed.length === 0 ? [] : [locally(run, verify, false)]
-  return inSequence([...steps, checkPrivateKeys(run, isDue)])
+  return inSequence([...steps, checkPrivateKeysCallback(run, isDue)])
 }
 
 /** Whether the error is the violation of a constraint that is INITIALLY DEFERRED. */
@@ -62,4 +67,8 @@ function noteChanges(
       return { key, before: old && { key, bytes: old }, after }
     }),
   )
+}
+
+export function* checkDeferred(run: TransactionWork, isDue: (key: DeferrableConstraint) => boolean): Pauses {
+  yield* fromCallback<null>(checkDeferredCallback(run, isDue))
 }

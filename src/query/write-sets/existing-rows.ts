@@ -32,7 +32,7 @@ import {
 import { isGinIndex } from '../../sql/schema/index-keys.ts'
 import { failed } from '../runtime/outcome.ts'
 import { holderOf } from '../session/session-holder.ts'
-import { stageIfDue } from './staging.ts'
+import { stageIfDueCallback } from './staging.ts'
 import { rowRangeOf, TableWalk, type WalkedRow } from './table-walk.ts'
 import {
   currentTable,
@@ -74,7 +74,7 @@ export function buildIndex(run: TransactionWork, table: TableDefinition, index: 
   const { writeSet } = run.call.transaction.state
   if (writeSet.isPrivate(table.id))
     return new TableWalk(run, table).eachBatch((rows) =>
-      inFittingParts(rows, (part) => indexRows(run, table, index, part), stageIfDue(run)),
+      inFittingParts(rows, (part) => indexRows(run, table, index, part), stageIfDueCallback(run)),
     )
   const { from, to } = rowRangeOf(table)
   const changed = [...writeSet.range(from, to)].filter(({ key }) => kindAt(key) === kinds.row)

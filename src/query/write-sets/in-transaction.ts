@@ -1,17 +1,20 @@
 /** Runs a statement that needs a write set: in the open transaction, or else in one of its own. */
 
 import { errorOf } from '../../api/command-error.ts'
+import type { StatementResult } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { visibleVersion } from '../../sql/schema/temporary.ts'
 import { rowLimitOf } from '../../sql/write-format/row-limit.ts'
 import type { StatementCall, TransactionCall } from '../call.ts'
 import { isDeadlock } from '../locks/lock-failures.ts'
-import type { StatementOutcome } from '../runtime/outcome.ts'
+import { fromRunner, toRunner } from '../runtime/bridges.ts'
+import { message, type StatementOutcome } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { type HomeAnchor, Transaction } from '../transactions/transaction.ts'
 import { commitTransactionCallback } from './commit.ts'
 import { makeRoom, needsRoom } from './private-tables.ts'
-import { isStagingDue, stageAll } from './staging.ts'
+import { isStagingDue, stageAllCallback } from './staging.ts'
 import { workOf } from './work.ts'
 
 type Done = (outcome: StatementOutcome) => void
@@ -38,7 +41,8 @@ export function inTransactionCallback(
     const { state } = open
     const inner = (options === call.options ? call : { ...call, options }) as TransactionCall
     // P23: a savepoint outlives this staging, but not one after the statement.
-    if (isStagingDue(open)) return stageAll(workOf(inner))((failure) => done(failure ?? { kind: 'again' }))
+    if (isStagingDue(open))
+      return stageAllCallback(workOf(inner))((failure) => done(failure ?? { kind: 'again' }))
     return runWithinLimits(inner, run, (outcome) => {
       if (outcome.kind !== 'result') open.restore(state)
       done(outcome)
@@ -113,4 +117,21 @@ function runCatching(call: TransactionCall, run: Run, done: Done): void {
     if (isOver) throw thrown
     done({ kind: 'error', error: errorOf(call.transaction.host, thrown) })
   }
+}
+
+export function* inTransaction<Result>(
+  deps: ReadDeps,
+  call: StatementCall,
+  anchor: HomeAnchor | null,
+  run: (call: TransactionCall) => Pauses<Result>,
+): Pauses<Result> {
+  let result: Result | undefined
+  function* body(own: TransactionCall): Pauses<StatementResult> {
+    result = yield* run(own)
+    return message('')
+  }
+  yield* fromRunner((done) =>
+    inTransactionCallback(deps, call, anchor, (own, end) => toRunner(deps.host, body(own), end), done),
+  )
+  return result as Result
 }

@@ -6,10 +6,12 @@ import type { PrivateContext } from '../../engine/write-plans/private-context.ts
 import { WritePlanTables } from '../../engine/write-plans/targets.ts'
 import type { WriteSet } from '../../engine/write-plans/write-set.ts'
 import { must } from '../../lib/assert.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { keySuffix, kinds } from '../../sql/rows/storage-keys.ts'
 import type { StatementCall } from '../call.ts'
-import type { StatementOutcome } from '../runtime/outcome.ts'
+import { fromRunner } from '../runtime/bridges.ts'
+import { Restart, type StatementOutcome } from '../runtime/outcome.ts'
 import type { UnbuiltIndex } from '../transactions/unbuilt-indexes.ts'
 import { runLocallyCallback } from './local-run.ts'
 
@@ -74,4 +76,18 @@ function deriveEntries(
     return row ? { key, row } : []
   })
   rows.backfillIndex(index, changed)
+}
+
+/** Whether catchUp() must run before the statement is planned. */
+export function needsCatchUp({ transaction }: StatementCall): boolean {
+  if (transaction === null) return false
+  return transaction.state.unbuilt.some(
+    ({ table }) => transaction.schema.newest.tableById(table)?.pending === undefined,
+  )
+}
+
+/** Always throws: Restart, or the violation of a row that the transaction wrote earlier. */
+export function* catchUp(call: StatementCall): Pauses<never> {
+  yield* fromRunner((done) => catchesUp(call, done))
+  throw new Restart('schema')
 }

@@ -19,6 +19,7 @@ import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { asSqlFailure } from '../../sql/errors/cost-limit.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { STEP_COST } from '../../sql/functions/costs.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import { encodeObject } from '../../sql/schema/object-codec.ts'
@@ -27,6 +28,7 @@ import type { SequenceDraw } from '../../sql/write-format/draw-request.ts'
 import type { TransactionCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import type { Holder } from '../locks/holder.ts'
+import { fromCallback } from '../runtime/bridges.ts'
 import { type FailedOutcome, failed, refusedWith } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import {
@@ -337,4 +339,17 @@ function replaying<T>(tape: T[], make: () => T): () => T {
     if (at === tape.length) tape.push(make())
     return tape[at++] as T
   }
+}
+
+/** Throws Restart if a table's definition has changed since the statement was planned. */
+export function* runLocally<T>(
+  call: TransactionCall,
+  work: LocalWork<T>,
+  isFresh = false,
+  keptBytes: number | null = null,
+): Pauses<T> {
+  const { value } = yield* fromCallback<{ readonly kind: 'done'; readonly value: T }>((done) =>
+    runLocallyCallback(call, work, done, isFresh, keptBytes),
+  )
+  return value
 }

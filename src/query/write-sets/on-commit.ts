@@ -18,7 +18,7 @@ import type { SchemaChange } from '../../sql/schema/schema-change.ts'
 import { isTemporaryObject, temporaryNamespacesOf } from '../../sql/schema/temporary.ts'
 import { temporaryRemoval } from '../../sql/schema/temporary-changes.ts'
 import type { TransactionCall } from '../call.ts'
-import { checkDeferred } from './deferred-checks.ts'
+import { checkDeferredCallback } from './deferred-checks.ts'
 import { inSequence, type TransactionWork, type WorkStep } from './work.ts'
 
 /** Must be the last step before the commit is sent, because it removes rows that deferred checks have to see. */
@@ -35,7 +35,7 @@ export function applyOnCommit(run: TransactionWork): WorkStep {
   const reached = own.flatMap((table) => (table.onCommit === 'drop' ? partitionsOf(definitions, table) : []))
   const tables = [...new Set([...own, ...reached])]
   const due = new Set(tables.flatMap((table) => constraintsOn(definitions, table)))
-  const check = checkDeferred(run, ({ oid }) => due.has(oid))
+  const check = checkDeferredCallback(run, ({ oid }) => due.has(oid))
   return inSequence([check, (done) => removeFromCommit(run, tables, done)])
 }
 

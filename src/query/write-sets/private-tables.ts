@@ -15,6 +15,7 @@ import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import { hasLargeTransactions, LARGE_COMMITS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { type Definitions, emptied, type TableDefinition } from '../../sql/schema/definition.ts'
@@ -28,11 +29,12 @@ import { isLargeCommit, rowLimitOf } from '../../sql/write-format/row-limit.ts'
 import type { StatementCall } from '../call.ts'
 import { hasServiceLimits } from '../privileges/holders.ts'
 import { mayWrite } from '../privileges/object-access.ts'
+import { fromCallback } from '../runtime/bridges.ts'
 import { failed } from '../runtime/outcome.ts'
 import { holderOf } from '../session/session-holder.ts'
 import { keyValidation } from './existing-rows.ts'
 import { hasTooManyTokens } from './size-errors.ts'
-import { isStagingDue, stageAll, stageIfDue } from './staging.ts'
+import { isStagingDue, stageAllCallback, stageIfDueCallback } from './staging.ts'
 import { waitForTableCallback } from './table-wait.ts'
 import { TableWalk, type WalkedRow } from './table-walk.ts'
 import { uniqueValidation } from './unique-validation.ts'
@@ -171,11 +173,11 @@ export function makeRoom(run: TransactionWork): WorkStep {
   const { transaction } = run.call
   const step: WorkStep = (done) => {
     const copy = ({ oid }: TableDefinition): void =>
-      inSequence([makePrivate(run, must(oid, 'OID of a table')), step])(done)
+      inSequence([makePrivateCallback(run, must(oid, 'OID of a table')), step])(done)
     const early = tableToCopyEarly(run.call)
     if (early !== undefined) return copy(early)
     const excess = transaction.excess
-    if (excess === null && !needsLocks(run.call)) return stageIfDue(run)(done)
+    if (excess === null && !needsLocks(run.call)) return stageIfDueCallback(run)(done)
     const candidates = largestTables(run.call).filter((table) =>
       needsLocks(run.call) ? mayBePrivate(run, table) : isEligible(run, table),
     )
@@ -183,9 +185,9 @@ export function makeRoom(run: TransactionWork): WorkStep {
     // The copy of a table fails if it has uploaded files.
     const chosen = copyable.find((table) => fileColumnsOf(table).length === 0) ?? copyable[0]
     // The enclosing statement makes room when it ends. Until then, the limits on locks and memory bound the excess.
-    if (chosen !== undefined && isOuterTarget(run, chosen)) return stageIfDue(run)(done)
+    if (chosen !== undefined && isOuterTarget(run, chosen)) return stageIfDueCallback(run)(done)
     if (chosen !== undefined) return copy(chosen)
-    if (excess === null) return stageIfDue(run)(done)
+    if (excess === null) return stageIfDueCallback(run)(done)
     done(failed((candidates[0] && copyRefusal(run, candidates[0])) ?? excess))
   }
   return step
@@ -200,7 +202,7 @@ export function orInCopy(run: TransactionWork, table: TableDefinition, build: Wo
     build((failure) => {
       if (!hasTooManyTokens(failure?.error) || !mayBePrivate(run, table)) return done(failure)
       const refusal = copyRefusal(run, table)
-      if (refusal === null) makePrivate(run, must(table.oid, 'OID of a table'))(done)
+      if (refusal === null) makePrivateCallback(run, must(table.oid, 'OID of a table'))(done)
       else done(failed(refusal))
     })
 }
@@ -221,7 +223,7 @@ function needsLocks({ session: { holder }, environment }: StatementCall): boolea
 }
 
 /** The locks on the linked tables let the gateway node alone check the foreign keys, without row locks. */
-export function makePrivate(run: TransactionWork, oid: number): WorkStep {
+export function makePrivateCallback(run: TransactionWork, oid: number): WorkStep {
   const { host, reads, call } = run
   const { transaction } = call
   const holder = holderOf(host, call.session)
@@ -310,14 +312,14 @@ function beginCopy(run: TransactionWork, table: TableDefinition, id: number): Wo
         changes,
       )
     })
-  return walk.eachBatch((batch) => inFittingParts(batch, insert, stageIfDue(run)))
+  return walk.eachBatch((batch) => inFittingParts(batch, insert, stageIfDueCallback(run)))
 }
 
 /**
  * P12: checks the keys that `isDue` selects for the private tables, whose changes are no longer known one by one. A
  * table that references one is scanned only if that has lost a row or a key.
  */
-export function checkPrivateKeys(
+export function checkPrivateKeysCallback(
   run: TransactionWork,
   isDue: (key: DeferrableConstraint) => boolean,
 ): WorkStep {
@@ -338,5 +340,19 @@ export function checkPrivateKeys(
 
 /** What must precede the commit of a transaction with private tables. */
 export function finishPrivateTables(run: TransactionWork): WorkStep {
-  return inSequence([checkPrivateKeys(run, ({ timing }) => timing !== 'immediate'), stageAll(run)])
+  return inSequence([
+    checkPrivateKeysCallback(run, ({ timing }) => timing !== 'immediate'),
+    stageAllCallback(run),
+  ])
+}
+
+export function* checkPrivateKeys(
+  run: TransactionWork,
+  isDue: (key: DeferrableConstraint) => boolean,
+): Pauses {
+  yield* fromCallback<null>(checkPrivateKeysCallback(run, isDue))
+}
+
+export function* makePrivate(run: TransactionWork, oid: number): Pauses {
+  yield* fromCallback<null>(makePrivateCallback(run, oid))
 }

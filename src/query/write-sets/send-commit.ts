@@ -29,7 +29,7 @@ import { errorOfReply } from '../runtime/write-errors.ts'
 import { type HolderCaller, sendWriteCallback } from '../session/session-holder.ts'
 import { scopeOf } from '../transactions/notifications.ts'
 import type { CommitContent } from '../transactions/transaction.ts'
-import { inTurn } from './write-turns.ts'
+import { inTurnCallback } from './write-turns.ts'
 
 /** 'empty' means that there was nothing to send. */
 export function sendCommit(
@@ -40,7 +40,7 @@ export function sendCommit(
   done: (outcome: 'committed' | 'empty' | StatementError) => void,
 ): void {
   const cost = limits.commandCost * content.state.writeSet.total('commitShare', false)
-  inTurn(host, caller, cost, (own, end) => sendNow(host, own, content, stored, end), done)
+  inTurnCallback(host, caller, cost, (own, end) => sendNow(host, own, content, stored, end), done)
 }
 
 function sendNow(

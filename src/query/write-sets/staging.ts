@@ -5,13 +5,15 @@ import { writePlanCommands } from '../../engine/write-plans/commands.ts'
 import { encodeStages } from '../../engine/write-plans/stage.ts'
 import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
+import { fromCallback } from '../runtime/bridges.ts'
 import { failed } from '../runtime/outcome.ts'
 import { holderOf } from '../session/session-holder.ts'
 import type { Transaction } from '../transactions/transaction.ts'
 import { inSequence, type TransactionWork, type WorkStep } from './work.ts'
 
 /** Stages all private tables. */
-export function stageAll(run: TransactionWork): WorkStep {
+export function stageAllCallback(run: TransactionWork): WorkStep {
   return (done) =>
     inSequence(run.call.transaction.state.writeSet.privateIds.map((id) => stage(run, id)))(done)
 }
@@ -33,8 +35,8 @@ export function isStagingDue(transaction: Transaction): boolean {
   return share > 1 || (isUseful && !transaction.hasWrittenSinceSavepoint)
 }
 
-export function stageIfDue(run: TransactionWork): WorkStep {
-  return (done) => (isStagingDue(run.call.transaction) ? stageAll(run)(done) : done(null))
+export function stageIfDueCallback(run: TransactionWork): WorkStep {
+  return (done) => (isStagingDue(run.call.transaction) ? stageAllCallback(run)(done) : done(null))
 }
 
 function stage(run: TransactionWork, table: number): WorkStep {
@@ -96,4 +98,12 @@ export function sendStages(
     })
   }
   return next
+}
+
+export function* stageAll(run: TransactionWork): Pauses {
+  yield* fromCallback<null>(stageAllCallback(run))
+}
+
+export function* stageIfDue(run: TransactionWork): Pauses {
+  yield* fromCallback<null>(stageIfDueCallback(run))
 }

@@ -8,12 +8,14 @@ import { shapeForOldRows, shapeOf, type TableShape } from '../../engine/write-pl
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { mapRows } from '../../sql/errors/rows.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { Tuple } from '../../sql/types/value.ts'
+import { fromCallback } from '../runtime/bridges.ts'
 import { failed } from '../runtime/outcome.ts'
 import { runLocallyCallback } from './local-run.ts'
 import { isSizeError } from './size-errors.ts'
-import { stageAll, stageNewRows } from './staging.ts'
+import { stageAllCallback, stageNewRows } from './staging.ts'
 import { inSequence, type TransactionWork, type WorkStep } from './work.ts'
 
 export type MakeRow<Item> = (shape: TableShape, item: Item, context: StatementContext) => Tuple
@@ -30,6 +32,15 @@ export class TableAppender {
 
   /** `table` must be private. An error names the position of its item. */
   append<Item>(
+    run: TransactionWork,
+    table: TableDefinition,
+    items: readonly Item[],
+    make: MakeRow<Item>,
+  ): Pauses<unknown> {
+    return fromCallback<null>(this.appendCallback(run, table, items, make))
+  }
+
+  appendCallback<Item>(
     run: TransactionWork,
     table: TableDefinition,
     items: readonly Item[],
@@ -64,6 +75,6 @@ export class TableAppender {
           true,
         )
       }
-    return inSequence([stageAll(run), appendPart(0, items.length)])
+    return inSequence([stageAllCallback(run), appendPart(0, items.length)])
   }
 }

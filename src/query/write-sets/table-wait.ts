@@ -1,14 +1,17 @@
 /** Waits for pending schema changes. Their jobs run on the leader, so a statement polls its node's applied state. */
 
+import { StatementFailure } from '../../api/command-error.ts'
 import { type LockRequest, objectLock } from '../../engine/locks/lock-request.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import type { Holder } from '../locks/holder.ts'
-import { toCallback } from '../runtime/bridges.ts'
-import { failed, type StatementCallback } from '../runtime/outcome.ts'
+import { fromRunner, toCallback } from '../runtime/bridges.ts'
+import { wait } from '../runtime/driver.ts'
+import { failed, Restart, type StatementCallback } from '../runtime/outcome.ts'
 import { poll, type WaitingCaller } from '../waits.ts'
 
 /** Q18: waits for another statement's change of `table` to end, then has the statement planned again. */
@@ -81,4 +84,22 @@ export function pollCallback(
   then: () => void,
 ): void {
   toCallback(host, poll(host.clock, caller, isOver), then, then)
+}
+
+/** Always throws: Restart, or the failure of the wait. */
+export function* waitForTable(host: QueryHost, call: StatementCall, table: TableDefinition): Pauses<never> {
+  yield* fromRunner((done) => waitForTableCallback(host, call, table, done))
+  throw new Restart('schema')
+}
+
+export function* waitForChange(
+  host: QueryHost,
+  caller: Pick<StatementCall, 'options' | 'control' | 'session'>,
+  find: (definitions: Definitions) => TableDefinition | null,
+  busy: SqlFailure,
+): Pauses {
+  const failure = yield* wait<SqlFailure | null>((done) =>
+    waitForChangeCallback(host, caller, find, busy, done),
+  )
+  if (failure !== null) throw new StatementFailure(failure)
 }

@@ -10,7 +10,9 @@ import { AccountQueue } from '../../api/account-queue.ts'
 import type { Clock } from '../../lib/clock.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { QueryHost } from '../host.ts'
+import { wait } from '../runtime/driver.ts'
 import type { HolderCaller } from '../session/session-holder.ts'
 
 /** After a write that had the log to itself, the next waits for this share of its time, so that others get in first. */
@@ -33,7 +35,7 @@ const byHost = new WeakMap<QueryHost, WriteTurns>()
  * that, `send` is called at once, and finds the reason in `control.failure`. The caller and the callback that `send`
  * gets end the turn.
  */
-export function inTurn<Outcome>(
+export function inTurnCallback<Outcome>(
   host: QueryHost,
   caller: HolderCaller,
   cost: number,
@@ -111,5 +113,27 @@ class WriteTurns {
       if (cost < limits.sqlWritesInFlightCost || tookMs === 0) clock.defer(leave)
       else clock.setTimer(PAUSE_SHARE * tookMs, leave)
     }
+  }
+}
+
+export function* inTurn<Result>(
+  host: QueryHost,
+  caller: HolderCaller,
+  cost: number,
+  send: (caller: HolderCaller) => Pauses<Result>,
+): Pauses<Result> {
+  const [own, end] = yield* wait<[HolderCaller, (outcome: null) => void]>((done) =>
+    inTurnCallback<null>(
+      host,
+      caller,
+      cost,
+      (...turn) => done(turn),
+      () => {},
+    ),
+  )
+  try {
+    return yield* send(own)
+  } finally {
+    end(null)
   }
 }

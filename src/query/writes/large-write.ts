@@ -18,8 +18,13 @@ import { partitionsOf } from '../../sql/schema/partitions.ts'
 import { rowLimitOf } from '../../sql/write-format/row-limit.ts'
 import { failed } from '../runtime/outcome.ts'
 import { isDeferredIn } from '../transactions/constraint-modes.ts'
-import { checkPrivateKeys, copyRefusal, makePrivate, mayBePrivate } from '../write-sets/private-tables.ts'
-import { stageAll } from '../write-sets/staging.ts'
+import {
+  checkPrivateKeysCallback,
+  copyRefusal,
+  makePrivateCallback,
+  mayBePrivate,
+} from '../write-sets/private-tables.ts'
+import { stageAllCallback } from '../write-sets/staging.ts'
 import { inSequence, type TransactionWork, type WorkStep } from '../write-sets/work.ts'
 
 /**
@@ -111,13 +116,17 @@ export function beginLargeWrite(
     if (locked.partitioning?.revision !== table.partitioning?.revision)
       return beginLargeWrite(run, locked, cascades, cause)(done)
     inSequence([
-      ...partitions.map((each) => makePrivate(run, must(each.oid, 'OID of a table'))),
+      ...partitions.map((each) => makePrivateCallback(run, must(each.oid, 'OID of a table'))),
       ...others.map((other) => makePrivateUnlessLinked(run, other)),
-      stageAll(run),
+      stageAllCallback(run),
       postpone,
     ])(done)
   }
-  return inSequence([...required.map((each) => refuseFiles(run, each)), makePrivate(run, oid), copyOthers])
+  return inSequence([
+    ...required.map((each) => refuseFiles(run, each)),
+    makePrivateCallback(run, oid),
+    copyOthers,
+  ])
 }
 
 function notPrivate({ name }: TableDefinition): SqlFailure {
@@ -130,7 +139,7 @@ function notPrivate({ name }: TableDefinition): SqlFailure {
 
 /** The copy of a table with uploaded files would fail, whereas a small cascade into it succeeds. */
 function makePrivateUnlessLinked(run: TransactionWork, table: TableDefinition): WorkStep {
-  const step = makePrivate(run, must(table.oid, 'OID of a table'))
+  const step = makePrivateCallback(run, must(table.oid, 'OID of a table'))
   return (done) => findLink(run, table, (link) => (link === null ? step(done) : done(null)))
 }
 
@@ -165,6 +174,6 @@ export function endLargeWrite(run: TransactionWork): WorkStep {
   return (done) => {
     const { postponed, ...constraints } = transaction.state.constraints
     transaction.restore({ ...transaction.state, constraints })
-    checkPrivateKeys(run, ({ oid }) => postponed?.has(oid) === true)(done)
+    checkPrivateKeysCallback(run, ({ oid }) => postponed?.has(oid) === true)(done)
   }
 }

@@ -22,7 +22,7 @@ import { mayLeaveApply } from '../routing/expensive-writes.ts'
 import type { StepOutcome } from '../runtime/outcome.ts'
 import { refusalOf } from '../runtime/write-errors.ts'
 import { type HolderCaller, sendWriteCallback } from '../session/session-holder.ts'
-import { inTurn } from '../write-sets/write-turns.ts'
+import { inTurnCallback } from '../write-sets/write-turns.ts'
 import { estimateCost, isKnownToBeCheap, noteCost } from './cost-estimate.ts'
 
 const NOT_KEPT = errorCodeReply('REPLY_NOT_KEPT')
@@ -83,7 +83,7 @@ export function sendWritePlans(
       call.control.expensiveWrite = 'query'
       return done({ kind: 'plan' })
     }
-    inTurn(host, call, cost, (caller, end) => send(host, call, batch, caller, end), done)
+    inTurnCallback(host, call, cost, (caller, end) => send(host, call, batch, caller, end), done)
   })
 }
 

@@ -44,7 +44,7 @@ import type { ReadDeps } from '../scans/reads.ts'
 import { holderOf } from '../session/session-holder.ts'
 import { type LocalOutcome, runLocallyCallback } from '../write-sets/local-run.ts'
 import { isResourceError, isSizeError } from '../write-sets/size-errors.ts'
-import { stageIfDue } from '../write-sets/staging.ts'
+import { stageIfDueCallback } from '../write-sets/staging.ts'
 import { type WorkStep, workOf } from '../write-sets/work.ts'
 import { assignmentsOf } from './cell-assignments.ts'
 import { postponeKeys, writeInBatches } from './in-place-batches.ts'
@@ -194,7 +194,7 @@ export class TransactionWriter {
     // Cascades may have filled tables that are not private.
     const { excess } = this.#call.transaction
     if (excess !== null) throw excess
-    yield* this.#perform(stageIfDue(workOf(this.#call)))
+    yield* this.#perform(stageIfDueCallback(workOf(this.#call)))
   }
 
   #perform(step: WorkStep): Waits<null> {

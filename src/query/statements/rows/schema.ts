@@ -9,10 +9,15 @@ import { alterRoutine, createRoutine, dropRoutine } from '../../routines/routine
 import { truncateWithTriggers } from '../../routines/truncate-triggers.ts'
 import { alterIndex, createIndex, dropIndex, reindex } from '../../schema/alter-table.ts'
 import { comment } from '../../schema/comments.ts'
-import { createDatabase, dropDatabase } from '../../schema/databases.ts'
+import { createDatabaseCallback, dropDatabase } from '../../schema/databases.ts'
 import { alterDomain, createDomain } from '../../schema/domains.ts'
 import { alterExtension, createExtension, dropExtension } from '../../schema/extensions.ts'
-import { alterNamespace, createNamespace, dropNamespace, renameNamespace } from '../../schema/namespaces.ts'
+import {
+  alterNamespace,
+  createNamespaceCallback,
+  dropNamespace,
+  renameNamespace,
+} from '../../schema/namespaces.ts'
 import { dropObjectsCallback } from '../../schema/objects.ts'
 import { repeatedOnPartitions } from '../../schema/partitioned-ddl.ts'
 import { attachIndex, attachPartition, detachPartition } from '../../schema/partitions.ts'
@@ -72,7 +77,7 @@ export const SCHEMA_ROWS = {
     audit: BY_NAME,
     runCallback: (host, call, statement, done, services) =>
       withNamedOwner(host, call, statement.owner, done, (own, end) =>
-        createDatabase(host, call, { ...statement, ...own }, end, services),
+        createDatabaseCallback(host, call, { ...statement, ...own }, end, services),
       ),
   },
   'drop database': {
@@ -90,7 +95,7 @@ export const SCHEMA_ROWS = {
     audit: { ...BY_NAME, of: 'schema' },
     runCallback: (host, call, statement, done) =>
       withNamedOwner(host, call, statement.owner, done, (own, end) =>
-        createNamespace(host, call, { ...statement, ...own }, end),
+        createNamespaceCallback(host, call, { ...statement, ...own }, end),
       ),
   },
   'alter namespace': {
