@@ -36,11 +36,14 @@ export function errorOfReservation(result: ExecuteResult): StatementError | null
  */
 export class StatementFailure extends Error {
   readonly error: StatementError
+  /** In a transaction that runs as one step, the index of the statement that failed. The one after BEGIN is 0. */
+  readonly statement: number | undefined
 
-  constructor(cause: StatementError | SqlFailure) {
+  constructor(cause: StatementError | SqlFailure, statement?: number) {
     const error: StatementError = cause instanceof SqlFailure ? { kind: 'sql', failure: cause } : cause
     super(error.report?.message)
     this.error = error
+    this.statement = statement
   }
 }
 

@@ -39,7 +39,7 @@ import { isSizeError } from '../write-sets/size-errors.ts'
 import { TableAppender } from '../write-sets/table-appender.ts'
 import { type TransactionWork, workOf } from '../write-sets/work.ts'
 import { CommittedBatches } from '../writes/committed-batches.ts'
-import { beginLargeWrite, endLargeWrite } from '../writes/large-write.ts'
+import { beginLargeWriteCallback, endLargeWriteCallback } from '../writes/large-write.ts'
 import { runWritePlanLocallyCallback } from '../writes/local-write.ts'
 import {
   PlannedWrite,
@@ -178,14 +178,14 @@ export class CopyLoad {
         mayBePrivate: mayBePrivate(run, table),
       } as const
       if (chooseRoute({ kind: 'copy' }, routingStateOf(call), attempt) === 'copy append')
-        beginLargeWrite(run, table)(done)
+        beginLargeWriteCallback(run, table)(done)
       else done(failed(excess))
     })
     const { call } = this.#workOf(this.#run.callOf(this.#statement))
     const table = this.#tableOf(call)
     if (insertRunsCode(table)) return yield* this.#writeWithTriggers(call, table)
     yield* this.#eachBatch(({ rows, lines }) => this.#perform(this.#stage(rows), lines))
-    yield* this.#perform((call, _table, done) => endLargeWrite(this.#workOf(call))(done))
+    yield* this.#perform((call, _table, done) => endLargeWriteCallback(this.#workOf(call))(done))
   }
 
   #stage(rows: readonly Value[][]): LoadStep {

@@ -14,7 +14,7 @@ export const callProcedure: CallbackRunnerOf<'call', { readonly dispatcher: SqlD
   if (call.transaction === null) return done(refusedWith('UPGRADING'))
   const rows: StatementCall['rows'] = (columns) =>
     columns.length > 0 ? call.rows(columns) : { add: () => 0 }
-  dispatcher.query({ ...call, rows }, (outcome) => {
+  dispatcher.queryCallback({ ...call, rows }, (outcome) => {
     const result = outcome.kind === 'result' ? outcome.result : null
     done(result?.kind === 'rows' && result.columns.length === 0 ? messageResult('CALL') : outcome)
   })

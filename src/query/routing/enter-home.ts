@@ -6,10 +6,13 @@
 import { actorOf } from '../../api/actor.ts'
 import { StatementFailure } from '../../api/command-error.ts'
 import type { StatementUses } from '../../sql/binder/uses.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { isOwned, isTable, type TableDefinition } from '../../sql/schema/definition.ts'
 import { isTemporaryObject } from '../../sql/schema/temporary.ts'
 import type { StatementCall } from '../call.ts'
 import { linearizableInShard } from '../host.ts'
+import { thrownOf } from '../runtime/bridges.ts'
+import { wait } from '../runtime/driver.ts'
 import { absentShard, type FailedOutcome, refusedWith } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { type HomeAnchor, type Isolation, isInShard } from '../transactions/transaction.ts'
@@ -141,4 +144,16 @@ function isCopyOf(table: TableDefinition, copy: TableDefinition | null): boolean
     ({ id, state }) =>
       state !== 'ready' || copy.indexes.some((index) => index.id === id && index.state === state),
   )
+}
+
+/** For a cluster with shards. Throws Restart after it has waited for the shard or for the transaction's snapshot. */
+export function* enterHome(deps: ReadDeps, call: StatementCall, uses: StatementUses): Pauses<EnteredHome> {
+  let postpone: PostponeStatement = () => {}
+  let early: Parameters<PostponeStatement>[0] | null = null
+  const home = enterHomeCallback(deps, call, uses, (outcome) => {
+    early = outcome
+    postpone(outcome)
+  })
+  if (home !== null) return home
+  throw thrownOf(early ?? (yield* wait<Parameters<PostponeStatement>[0]>((done) => (postpone = done))))
 }

@@ -1,13 +1,19 @@
 /** Bridges between generators and the parts of query/ that still report outcomes to callbacks. */
 
-import { errorOf, StatementFailure } from '../../api/command-error.ts'
+import { StatementFailure } from '../../api/command-error.ts'
 import type { StatementResult } from '../../api/sql.ts'
 import type { Scheduler } from '../../lib/scheduler.ts'
 import { awaited, type Pauses } from '../../sql/expression/suspension.ts'
 import { currentDriver, drive } from './driver.ts'
-import { type FailedOutcome, NeedsTransaction, Restart, type StatementCallback } from './outcome.ts'
+import {
+  type FailedOutcome,
+  NeedsTransaction,
+  outcomeOfThrown,
+  Restart,
+  type StatementCallback,
+} from './outcome.ts'
 
-export type Unsuccessful = FailedOutcome | { readonly kind: 'again' }
+export type Unsuccessful = (FailedOutcome & { readonly statement?: number }) | { readonly kind: 'again' }
 
 interface BridgeHost {
   readonly scheduler: Scheduler
@@ -17,7 +23,9 @@ interface BridgeHost {
 /** What a generator throws in place of the outcome. */
 export function thrownOf(outcome: Unsuccessful): unknown {
   if (outcome.kind === 'again') return new Restart('schema')
-  return outcome.needsTransaction ? new NeedsTransaction() : new StatementFailure(outcome.error)
+  return outcome.needsTransaction
+    ? new NeedsTransaction()
+    : new StatementFailure(outcome.error, outcome.statement)
 }
 
 /** The reverse of thrownOf(). */
@@ -25,7 +33,7 @@ export function outcomeOf(host: BridgeHost, thrown: unknown): Unsuccessful {
   if (thrown instanceof Restart) return { kind: 'again' }
   if (thrown instanceof NeedsTransaction)
     return { kind: 'error', error: thrown.error, needsTransaction: true }
-  return { kind: 'error', error: errorOf(host, thrown) }
+  return outcomeOfThrown(host, thrown)
 }
 
 /** Waits for a callback, and throws an outcome of 'error' or 'again'. What `start` throws is a planning error. */

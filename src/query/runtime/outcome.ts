@@ -116,6 +116,8 @@ export function outcomeOfThrown(
   host: { readonly onBug: (error: Error) => void },
   error: unknown,
 ): Extract<StepOutcome, { readonly kind: 'error' }> {
+  if (error instanceof StatementFailure && error.statement !== undefined)
+    return { kind: 'error', error: error.error, statement: error.statement }
   if (!(error instanceof TransactionFailure)) return { kind: 'error', error: errorOf(host, error) }
   return { kind: 'error', error: { kind: 'sql', failure: error.failure }, statement: error.statement }
 }

@@ -1,7 +1,7 @@
 /** The gateway's side of the `draw` command (P6), with the locks that it needs. */
 
 import { createHash } from 'node:crypto'
-import { errorOfResult } from '../../api/command-error.ts'
+import { errorOfResult, StatementFailure } from '../../api/command-error.ts'
 import { effectOfError, type StatementError } from '../../api/sql.ts'
 import { onceCommand } from '../../engine/kv/once-command.ts'
 import { KEYED_DRAWS_LEVEL, LOCK_DRAWS_LEVEL, SEQUENCE_LOCKS_LEVEL } from '../../engine/level.ts'
@@ -14,6 +14,7 @@ import { decodeOnceReply } from '../../protocol/once.ts'
 import { OK_REPLY } from '../../protocol/reply.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { SequenceCounter } from '../../sql/expression/sequence-access.ts'
 import { afterDraw, sequenceOf } from '../../sql/schema/sequence-counter.ts'
 import {
@@ -26,6 +27,8 @@ import { PLAN_AGAIN } from '../../sql/write-format/outcome.ts'
 import type { StatementCall, TransactionCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import type { HeldWriteDone, LockDone, LockDraws } from '../locks/holder.ts'
+import { fromCallback } from '../runtime/bridges.ts'
+import { wait } from '../runtime/driver.ts'
 import type { StatementOutcome } from '../runtime/outcome.ts'
 import { holderOf, newHolder, sendWriteCallback } from '../session/session-holder.ts'
 import { pendingDrawsOf } from './pending-draws.ts'
@@ -236,4 +239,32 @@ function sendDraw(
   else if (call.control.isDropped) newHolder(host, call.session).write(call, command, done, firstLocks)
   else if (firstLocks === undefined) sendWriteCallback(host, call, command, done)
   else holderOf(host, call.session).write(call, command, done, firstLocks)
+}
+
+/** The counts are 0 if the command was not applied. */
+export interface DrawnValues {
+  readonly isApplied: boolean
+  readonly reserved: ReadonlyMap<number, Reservation>
+}
+
+export function drawValues(
+  host: QueryHost,
+  call: StatementCall,
+  draws: readonly SequenceDraw[],
+): Pauses<DrawnValues> {
+  return fromCallback<DrawOutcome & { kind: 'drawn' }>((done) => drawValuesCallback(host, call, draws, done))
+}
+
+/** A lock that is busy is no error. */
+export function* drawWithLocks(
+  call: TransactionCall,
+  draws: readonly SequenceDraw[],
+  requests: readonly LockRequest[],
+): Pauses<ReadonlyMap<number, Reservation>> {
+  const [error, reserved] = yield* wait<[StatementError | null, ReadonlyMap<number, Reservation>]>((done) =>
+    drawWithLocksCallback(call, draws, requests, (...answer) => done(answer)),
+  )
+  if (error !== null && (error.kind !== 'sql' || error.failure.code !== 'LOCK_BUSY'))
+    throw new StatementFailure(error)
+  return reserved
 }

@@ -1,10 +1,15 @@
 /** The way from a session to its lock holder, which it gets only when it first needs a lock (P13, P14). */
 
+import { StatementFailure } from '../../api/command-error.ts'
+import type { ExecuteResult } from '../../api/execute.ts'
+import type { StatementError } from '../../api/sql.ts'
 import { readConflicts } from '../../engine/locks/lock-codec.ts'
 import type { Command } from '../../protocol/commands.ts'
 import type { SqlEnvironment } from '../../sql/environment.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { QueryHost } from '../host.ts'
 import { type HeldWriteDone, Holder, type LockCaller } from '../locks/holder.ts'
+import { wait } from '../runtime/driver.ts'
 import type { SessionState } from './session-state.ts'
 
 export interface HolderCaller extends LockCaller {
@@ -55,4 +60,13 @@ export function sendWriteCallback(
     if (conflicts === null) done(result)
     else holderOf(host, session).write(caller, command, done, conflicts)
   })
+}
+
+/** Throws StatementFailure if the write had no effect, because it did not get or keep its locks. */
+export function* sendWrite(host: QueryHost, caller: HolderCaller, command: Command): Pauses<ExecuteResult> {
+  const result = yield* wait<ExecuteResult | StatementError>((done) =>
+    sendWriteCallback(host, caller, command, done),
+  )
+  if ('kind' in result) throw new StatementFailure(result)
+  return result
 }

@@ -331,7 +331,7 @@ export class StatementExecutor implements SessionExecutor {
       if (statement.kind === 'begin' && !session.isInCommand) changeSettings(session, statement.modes ?? [])
       session.isInCommand = true
       const calls = statements.map((parsed, index) => atStatement(index, () => this.callOf(parsed, actor)))
-      this.services.dispatcher.transaction(calls, step.at(-1)?.statement.kind === 'commit', done)
+      this.services.dispatcher.transactionCallback(calls, step.at(-1)?.statement.kind === 'commit', done)
     }, measured)
   }
 

@@ -6,6 +6,7 @@ import type { Meter } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { StatementUses } from '../../sql/binder/uses.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { QueryMeter } from '../../sql/expression-binder/query-meter.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
 import { tooManyRows } from '../../sql/write-format/row-limit.ts'
@@ -32,6 +33,7 @@ import {
   routingStateOf,
   soleRowLimit,
 } from '../routing/route.ts'
+import { fromCallback, fromRunner } from '../runtime/bridges.ts'
 import { bytesOfParameters } from '../runtime/kept-values.ts'
 import { atStatement, type StatementCallback } from '../runtime/outcome.ts'
 import type { SqlReads } from '../scans/reads.ts'
@@ -67,11 +69,29 @@ export class SqlDispatcher {
   }
 
   /** INSERT, UPDATE and DELETE. */
-  readonly write: RunStatement = (given, done) => {
+  write(call: StatementCall): Pauses<StatementResult> {
+    return fromRunner((done) => this.writeCallback(call, done))
+  }
+
+  query(call: StatementCall): Pauses<StatementResult> {
+    return fromRunner((done) => this.queryCallback(call, done))
+  }
+
+  explain(call: StatementCall): Pauses<StatementResult> {
+    return fromRunner((done) => this.explainCallback(call, done))
+  }
+
+  /** See RunTransaction. A StatementFailure has the index of its statement. */
+  *transaction(calls: readonly StatementCall[], isKept: boolean): Pauses<readonly StatementResult[]> {
+    type Results = { readonly kind: 'results'; readonly results: readonly StatementResult[] }
+    return (yield* fromCallback<Results>((done) => this.transactionCallback(calls, isKept, done))).results
+  }
+
+  readonly writeCallback: RunStatement = (given, done) => {
     const context = new GatewayContext(this.#deps.host, given)
     const planned = this.#writePlan(given, context, true)
     if (planned === null)
-      return this.query(given, (outcome) =>
+      return this.queryCallback(given, (outcome) =>
         done(
           given.transaction === null && returnsToApply(given.control, outcome) ? { kind: 'again' } : outcome,
         ),
@@ -82,7 +102,7 @@ export class SqlDispatcher {
     if (plan.uses.triggers) {
       if (given.session.allowsBatches && given.transaction === null)
         return this.#batchWithTriggers(given, planned, context, done)
-      if (plan.afterEvent === undefined) return this.query(given, done)
+      if (plan.afterEvent === undefined) return this.queryCallback(given, done)
     }
     const deps = this.#enter(given, plan.uses, context, done)
     if (deps === null) return
@@ -96,7 +116,7 @@ export class SqlDispatcher {
   }
 
   /** SELECT, and a write that has no write plan. */
-  readonly query: RunStatement = (given, done) => {
+  readonly queryCallback: RunStatement = (given, done) => {
     const { host, reads, selects } = this.#deps
     const context = new GatewayContext(host, given, reads.ids)
     const bound = selects.get(given, context.meter)
@@ -118,7 +138,7 @@ export class SqlDispatcher {
     context: GatewayContext,
     done: StatementCallback,
   ): void {
-    if (!batchesTriggers(planned.plan, routingStateOf(given))) return this.query(given, done)
+    if (!batchesTriggers(planned.plan, routingStateOf(given))) return this.queryCallback(given, done)
     const deps = this.#enter(given, planned.plan.uses, context, done)
     if (deps === null) return
     const { call = given } = deps
@@ -162,7 +182,8 @@ export class SqlDispatcher {
     return { host, reads, selects: deps.selects, call: home.call, readsBothGroups }
   }
 
-  readonly explain: RunStatement = (call, done) => runExplain(this.#deps, this.#plans, this.query, call, done)
+  readonly explainCallback: RunStatement = (call, done) =>
+    runExplain(this.#deps, this.#plans, this.queryCallback, call, done)
 
   /** Binds a query or write without running it. The plan is cached for its execution. Throws SqlFailure. */
   usesOf(call: PlannedCall, meter: Meter): StatementUses {
@@ -170,7 +191,7 @@ export class SqlDispatcher {
     return (write ?? this.#deps.selects.get(call, meter).plan).plan.uses
   }
 
-  readonly transaction: RunTransaction = (calls, isKept, done) => {
+  readonly transactionCallback: RunTransaction = (calls, isKept, done) => {
     const messages = transactionMessages(this.#deps.host, isKept)
     const [first] = calls
     if (first === undefined) return done({ kind: 'results', results: messages })

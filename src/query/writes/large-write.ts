@@ -11,11 +11,13 @@ import type { ByteString } from '../../lib/bytes.ts'
 import { limits } from '../../protocol/limits.ts'
 import { type BlockWrite, operationsOf, type WriteOperation } from '../../sql/binder/write-operation.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { type Definitions, foreignKeysOf, type TableDefinition } from '../../sql/schema/definition.ts'
 import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
 import { isDeferrable } from '../../sql/schema/index-keys.ts'
 import { partitionsOf } from '../../sql/schema/partitions.ts'
 import { rowLimitOf } from '../../sql/write-format/row-limit.ts'
+import { fromCallback } from '../runtime/bridges.ts'
 import { failed } from '../runtime/outcome.ts'
 import { isDeferredIn } from '../transactions/constraint-modes.ts'
 import {
@@ -71,7 +73,7 @@ function cascadesOfOperation(
  * `cascades` become private too if they can. The caller must have checked mayBePrivate() for `table`. `cause` is
  * the size error of the statement. O17: what is certain to fail is refused before the first copy.
  */
-export function beginLargeWrite(
+export function beginLargeWriteCallback(
   run: TransactionWork,
   table: TableDefinition,
   cascades: readonly TableDefinition[] = [],
@@ -114,7 +116,7 @@ export function beginLargeWrite(
     // F23: partitions can come and go until their parent is locked.
     const locked = must(transaction.schema.newest.tableByOid(oid), 'locked table')
     if (locked.partitioning?.revision !== table.partitioning?.revision)
-      return beginLargeWrite(run, locked, cascades, cause)(done)
+      return beginLargeWriteCallback(run, locked, cascades, cause)(done)
     inSequence([
       ...partitions.map((each) => makePrivateCallback(run, must(each.oid, 'OID of a table'))),
       ...others.map((other) => makePrivateUnlessLinked(run, other)),
@@ -169,11 +171,19 @@ function findLink(
 }
 
 /** Must follow the last batch. */
-export function endLargeWrite(run: TransactionWork): WorkStep {
+export function endLargeWriteCallback(run: TransactionWork): WorkStep {
   const { transaction } = run.call
   return (done) => {
     const { postponed, ...constraints } = transaction.state.constraints
     transaction.restore({ ...transaction.state, constraints })
     checkPrivateKeysCallback(run, ({ oid }) => postponed?.has(oid) === true)(done)
   }
+}
+
+export function* beginLargeWrite(run: TransactionWork, table: TableDefinition): Pauses {
+  yield* fromCallback<null>(beginLargeWriteCallback(run, table))
+}
+
+export function* endLargeWrite(run: TransactionWork): Pauses {
+  yield* fromCallback<null>(endLargeWriteCallback(run))
 }

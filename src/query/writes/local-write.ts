@@ -8,6 +8,7 @@ import type { StatementEffect } from '../../engine/write-plans/table-rows.ts'
 import { WritePlanTables } from '../../engine/write-plans/targets.ts'
 import { must } from '../../lib/assert.ts'
 import type { TableEvent } from '../../sql/binder/fired-triggers.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { hasOutdatedRules } from '../../sql/schema/rules-epoch.ts'
 import { extentOf } from '../../sql/types/value.ts'
 import { isLargeCommit, rowLimitOf } from '../../sql/write-format/row-limit.ts'
@@ -16,6 +17,7 @@ import { failureOfRow } from '../../sql/write-plan/prepared-write.ts'
 import type { TransactionCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { hasOutdatedGrants } from '../privileges/holders.ts'
+import { fromCallback } from '../runtime/bridges.ts'
 import { failed, type StatementOutcome } from '../runtime/outcome.ts'
 import { KEPT_BYTES, type LocalOutcome, runLocallyCallback } from '../write-sets/local-run.ts'
 import { estimateCost, noteCost, rowCountOf } from './cost-estimate.ts'
@@ -143,4 +145,13 @@ export function runPartLocally(
   commitWithInsert(last, call, plan, nowMs, () =>
     last.outcome === null ? write(plan) : part.answer({ count: 1, rows: null }, done),
   )
+}
+
+export function* runWritePlanLocally(
+  call: TransactionCall,
+  plan: WritePlan,
+  isFresh: boolean,
+): Pauses<StatementEffect> {
+  type Done = { readonly kind: 'done'; readonly value: StatementEffect }
+  return (yield* fromCallback<Done>((done) => runWritePlanLocallyCallback(call, plan, isFresh, done))).value
 }

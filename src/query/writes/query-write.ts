@@ -3,11 +3,12 @@
  * plans, and SELECT with a locking clause or a writing WITH query. They run in a transaction, on one snapshot.
  */
 
-import { errorOf } from '../../api/command-error.ts'
+import { errorOf, StatementFailure } from '../../api/command-error.ts'
 import type { StatementError, StatementResult } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
 import { type BlockWrite, operationsOf } from '../../sql/binder/write-operation.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
 import type { StatementCall, TransactionCall } from '../call.ts'
 import { withNewestGrants } from '../newest-grants.ts'
@@ -15,13 +16,14 @@ import { type PreparedQuery, prepare, runSelectCallback } from '../reads/select.
 import type { OpenWriter } from '../reads/select-run.ts'
 import { usesSession } from '../routing/command-fit.ts'
 import { chooseRoute, routingStateOf, writesOnce } from '../routing/route.ts'
+import { fromRunner } from '../runtime/bridges.ts'
 import type { StatementOutcome } from '../runtime/outcome.ts'
 import { holderOf } from '../session/session-holder.ts'
 import { inTransactionCallback } from '../write-sets/in-transaction.ts'
 import { isCopyCheap, mayBePrivate } from '../write-sets/private-tables.ts'
 import { exceedsCommit } from '../write-sets/size-errors.ts'
 import { workOf } from '../write-sets/work.ts'
-import { beginLargeWrite, cascadesOf } from './large-write.ts'
+import { beginLargeWriteCallback, cascadesOf } from './large-write.ts'
 import { LateTableLocks } from './late-table-locks.ts'
 import type { WriteDeps } from './statement-part.ts'
 import { runOnTables, TransactionWriter } from './transaction-writer.ts'
@@ -112,7 +114,7 @@ function runAtAnySize(
     transaction.restore(state)
     // Two such statements would deadlock if both kept their shared locks on the table.
     holderOf(deps.host, session).release(lastCommand, () =>
-      beginLargeWrite(
+      beginLargeWriteCallback(
         run,
         write.table,
         cascades,
@@ -240,4 +242,23 @@ function resultOf(rows: QueryResult, write: BlockWrite | null, writer: Transacti
   const returned = columns.length === 0 ? null : { columns, sink, count }
   const changed = operationsOf(write).reduce((sum, each) => sum + writer.countOf(each), 0)
   return { kind: 'changed', verb: write.verb, count: changed, returned }
+}
+
+export function runQueryWrite(
+  deps: WriteDeps,
+  call: StatementCall,
+  query: PreparedQuery,
+): Pauses<StatementResult> {
+  return fromRunner((done) => runQueryWriteCallback(deps, call, query, done))
+}
+
+/** Plans the statement as a query. It has already begun, so a failure is final. */
+export function planAsQuery({ host, reads, selects }: WriteDeps, call: StatementCall): PreparedQuery {
+  try {
+    const query = prepare(host, reads, selects, call)
+    checkResult(call, query)
+    return query
+  } catch (error) {
+    throw new StatementFailure(errorOf(host, error))
+  }
 }

@@ -48,7 +48,7 @@ import { stageIfDueCallback } from '../write-sets/staging.ts'
 import { type WorkStep, workOf } from '../write-sets/work.ts'
 import { assignmentsOf } from './cell-assignments.ts'
 import { postponeKeys, writeInBatches } from './in-place-batches.ts'
-import { endLargeWrite } from './large-write.ts'
+import { endLargeWriteCallback } from './large-write.ts'
 import type { LateTableLocks } from './late-table-locks.ts'
 import { proposalShape } from './row-completer.ts'
 
@@ -185,7 +185,7 @@ export class TransactionWriter {
   *finish(): Waits<void> {
     if (!this.isLarge) return
     this.#call.transaction.batchedTable = null
-    yield* this.#perform(endLargeWrite(workOf(this.#call)))
+    yield* this.#perform(endLargeWriteCallback(workOf(this.#call)))
   }
 
   *endBatch(): Waits<void> {

@@ -22,7 +22,7 @@ function write(tag: string): StatementSpec {
     ...QUERY,
     changes: 'rows',
     countedTag: ({ count }) => `${tag} ${count}`,
-    runCallback: (_host, call, _statement, done, { dispatcher }) => dispatcher.write(call, done),
+    runCallback: (_host, call, _statement, done, { dispatcher }) => dispatcher.writeCallback(call, done),
   }
 }
 
@@ -33,7 +33,7 @@ export const DATA_ROWS = {
     countedTag: ({ count }) => `SELECT ${count}`,
     isRead: true,
     mayPause: true,
-    runCallback: (_host, call, _statement, done, { dispatcher }) => dispatcher.query(call, done),
+    runCallback: (_host, call, _statement, done, { dispatcher }) => dispatcher.queryCallback(call, done),
   },
   insert: write('INSERT 0'),
   update: write('UPDATE'),
@@ -47,7 +47,7 @@ export const DATA_ROWS = {
     takesSnapshot: true,
     isRead: true,
     placement: 'by names',
-    runCallback: (_host, call, _statement, done, { dispatcher }) => dispatcher.explain(call, done),
+    runCallback: (_host, call, _statement, done, { dispatcher }) => dispatcher.explainCallback(call, done),
   },
   // It has the tag and the changes of its inner statement, which is authorized and run as the target user's.
   'execute as': {

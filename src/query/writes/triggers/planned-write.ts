@@ -20,6 +20,7 @@ import { ROW_KEY_COLUMN, type TableDefinition } from '../../../sql/schema/defini
 import type { Tuple, Value } from '../../../sql/types/value.ts'
 import type { WriteInputs, WritePlan, WriteTemplate } from '../../../sql/write-format/write-plan.ts'
 import type { RunStatement, StatementCall, TransactionCall } from '../../call.ts'
+import { fromRunner } from '../../runtime/bridges.ts'
 import { messageResult, type StatementCallback, type StatementOutcome } from '../../runtime/outcome.ts'
 import type { RequestFailure } from '../../runtime/query-requests.ts'
 import type { ReadDeps } from '../../scans/reads.ts'
@@ -234,4 +235,9 @@ export function commitWithTriggers(
         isOutdated ? { kind: 'again' } : { kind: 'done', counts: outcome.results.map(({ count }) => count) },
       )
   })
+}
+
+/** Returns the number of written rows. */
+export function* runWithTriggers(call: TransactionCall, plan: TriggeredPlan): Pauses<number> {
+  return (yield* fromRunner((done) => runWithTriggersCallback(call, plan, done))).count
 }
