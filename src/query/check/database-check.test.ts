@@ -271,11 +271,11 @@ test('system.check_progress has a row while a check runs', async (t) => {
     'INSERT INTO b VALUES (1)',
   )
   const progress = async () => (await db.node.rows('SELECT * FROM system.check_progress')).join(';')
-  const { pinned } = SqlReads.prototype
+  const { pinnedCallback: pinned } = SqlReads.prototype
   const shown: string[] = []
   t.mock.method(
     SqlReads.prototype,
-    'pinned',
+    'pinnedCallback',
     async function (this: SqlReads, ...args: Parameters<typeof pinned>) {
       shown.push(await progress())
       pinned.apply(this, args)

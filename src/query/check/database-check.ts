@@ -54,12 +54,12 @@ export function tableCheckCall(
 ): ShardCall<TableCheckRequest, { readonly rows: number; readonly problems: DatabaseProblem[] } | null> {
   return {
     name: 'check table',
-    run(host, { id, oid, actor, node }, caller, done) {
+    runCallback(host, { id, oid, actor, node }, caller, done) {
       const { sharding } = host.group.state
       let checked: TableCheck | null = null
       const rows = (): number => checked?.rows ?? 0
       caller.trackProgress?.(rows)
-      reads.of(host).pinned(
+      reads.of(host).pinnedCallback(
         { ...caller, actor },
         null,
         (state, ready) => {
@@ -190,7 +190,7 @@ class DatabaseCheck implements CheckProgress {
       if (object?.kind === 'domain') found = outdatedInDomain(object)
       return 'done'
     }
-    this.#reads.run(
+    this.#reads.runCallback(
       this.#call,
       () => ({ step }),
       (outcome) =>

@@ -3,7 +3,7 @@
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { CallbackRunnerOf } from '../call.ts'
-import { answerRows, columnsOf } from '../system/small-answer.ts'
+import { answerRowsCallback, columnsOf } from '../system/small-answer.ts'
 import { filesOf } from './storages.ts'
 
 const COLUMNS = columnsOf({
@@ -49,6 +49,6 @@ export const checkStorage: CallbackRunnerOf<'check storage'> = (host, call, { st
         error?.message ?? null,
         testedAt,
       ]
-      done(answerRows(call, COLUMNS, [row]))
+      done(answerRowsCallback(call, COLUMNS, [row]))
     })
 }

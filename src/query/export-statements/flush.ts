@@ -105,7 +105,7 @@ function beginJobs(
 export const UNEXPORTED_TABLES: ShardCall<number[], number[]> = {
   name: 'unexported tables',
   needsBarrier: true,
-  run: (host, ids, _caller, done) => done({ kind: 'answer', answer: unexported(host, ids) }),
+  runCallback: (host, ids, _caller, done) => done({ kind: 'answer', answer: unexported(host, ids) }),
 }
 
 function unexported({ group }: QueryHost, ids: readonly number[]): number[] {
@@ -172,7 +172,7 @@ export const KILL_SHARD_JOB: ShardCall<KillRequest, boolean> = {
   name: 'kill job',
   isChange: true,
   needsBarrier: true,
-  run(host, request, { options }, done) {
+  runCallback(host, request, { options }, done) {
     const noted =
       request.note === undefined ? options : { ...options, note: Buffer.from(request.note, 'base64') }
     host.group.execute(killCommand(host, request), noted, (result) => {

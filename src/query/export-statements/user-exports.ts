@@ -10,7 +10,7 @@ import { MAINTENANCE_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { CallbackRunnerOf } from '../call.ts'
 import { failed, refusedWith, startedResult } from '../runtime/outcome.ts'
-import { answerRows, columnsOf } from '../system/small-answer.ts'
+import { answerRowsCallback, columnsOf } from '../system/small-answer.ts'
 import { timestampOf } from '../system/system-row.ts'
 
 const EXPORT_COLUMNS = columnsOf({
@@ -51,6 +51,6 @@ export const showExport: CallbackRunnerOf<'show export'> = (host, call, _stateme
       const url = job.archive === null ? '' : `/v1/exports/${encodeURIComponent(user)}/${jobId(job)}`
       return [jobId(job), job.state, timestampOf(host, job.createdMs), job.message, url]
     })
-    done(answerRows(call, EXPORT_COLUMNS, rows))
+    done(answerRowsCallback(call, EXPORT_COLUMNS, rows))
   })
 }

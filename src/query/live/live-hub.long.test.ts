@@ -356,7 +356,7 @@ test('who loses his right while his first rows are read is told none of them', a
   const ann = new TestAccount('ann', 'service')
   const undo = patch(
     SqlReads.prototype,
-    'pinned',
+    'pinnedCallback',
     (pinned) =>
       function (this: SqlReads, caller, table, begin, done) {
         pinned.call(this, caller, table, begin, (outcome) => {

@@ -354,7 +354,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     const options: ExecuteOptions = this.#mayLag
       ? this.#options
       : { ...this.#options, consistency: 'linearizable' }
-    this.#hub.reads.confirm(options, (error) =>
+    this.#hub.reads.confirmCallback(options, (error) =>
       this.#try(() => {
         if (error !== null) throw failureOf(error)
         this.#isConfirmed = true
@@ -481,7 +481,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     const { reads, host } = this.#hub
     const { table, shape } = reader.plan.form
     let lastSeq = 0
-    reads.pinned(
+    reads.pinnedCallback(
       { options: this.#localReadOptions, worked: () => {}, actor: reader.plan, priority: 'normal' },
       table,
       (state, ready) => {

@@ -102,7 +102,7 @@ export class TombstoneSkipper {
       if (row !== null) window.add(row, seq, memory)
       return true
     }
-    reads.pinned(
+    reads.pinnedCallback(
       { options, worked: () => {}, actor: plan, priority: 'normal' },
       plan.form.table,
       (state, ready) => {

@@ -16,7 +16,7 @@ import type { QueryHost } from '../host.ts'
 import { refusedWith } from '../runtime/outcome.ts'
 import { reportOf } from '../runtime/reports.ts'
 import { callShardCallback, type ShardCall } from '../shards/shard-call.ts'
-import { answerRows, columnsOf } from '../system/small-answer.ts'
+import { answerRowsCallback, columnsOf } from '../system/small-answer.ts'
 
 const COLUMNS = columnsOf({
   action: 'text',
@@ -70,7 +70,7 @@ export const cluster: CallbackRunnerOf<'cluster'> = (host, call, { action }, don
         null,
       ]
       rows[id] = action.name === 'clear' ? [...row, ...NOTHING_TO_CLEAR] : row
-      if (--left === 0) done(answerRows(call, clusterColumns(action), rows))
+      if (--left === 0) done(answerRowsCallback(call, clusterColumns(action), rows))
     }
     const leader = groups.find((group) => group.id === id)?.leader ?? ''
     const isAboutSelf = action.name === 'stepdown' || action.name === 'trigger-election'
@@ -92,7 +92,7 @@ interface GroupAction extends Pick<GroupStatus, 'leader'> {
 export const CLUSTER_ACTION: ShardCall<GroupAction, Parameters<ActionDone>> = {
   name: 'cluster action',
   isChange: true,
-  run: (host, request, { options }, done) =>
+  runCallback: (host, request, { options }, done) =>
     runInGroup(host, request, options, (...answer) => done({ kind: 'answer', answer })),
 }
 

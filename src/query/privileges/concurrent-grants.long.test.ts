@@ -19,7 +19,7 @@ async function run(session: LocalSession, sql: string) {
 /** Root runs `change` before the calls of `read` that are due. By default, that is unrelated to the role. */
 async function disturbedRole(
   t: TestContext,
-  read: 'pinned' | 'pinnedTables' | 'pinnedStep',
+  read: 'pinnedCallback' | 'pinnedTables' | 'pinnedStepCallback',
   isDue: (call: number) => boolean,
   change?: string,
 ) {
@@ -69,13 +69,18 @@ test('F2: CREATE TABLE AS fails if the role loses its source', async (t) => {
 })
 
 test('F2: a large write succeeds although privileges change whenever it copies its table', async (t) => {
-  const { root, app } = await disturbedRole(t, 'pinnedStep', () => true)
+  const { root, app } = await disturbedRole(t, 'pinnedStepCallback', () => true)
   assert.equal(await run(app, UPDATE), 'UPDATE 30')
   assert.equal(await run(root, 'SELECT sum(v) FROM t'), '30')
 })
 
 test('F2: a large write fails if the role loses its privilege during the copy', async (t) => {
-  const { root, app } = await disturbedRole(t, 'pinnedStep', (call) => call === 1, 'REVOKE writers FROM app')
+  const { root, app } = await disturbedRole(
+    t,
+    'pinnedStepCallback',
+    (call) => call === 1,
+    'REVOKE writers FROM app',
+  )
   assert.equal(await run(app, UPDATE), '42501')
   assert.equal(await run(root, 'SELECT sum(v) FROM t'), '0')
 })
@@ -86,7 +91,7 @@ for (const [change, answer, sum] of [
 ]) {
   test(`F2: a batched write answers ${answer} if ${change} follows its first batch`, async (t) => {
     // The first read finds that the statement is too large.
-    const { root, app } = await disturbedRole(t, 'pinned', (call) => call === 3, change)
+    const { root, app } = await disturbedRole(t, 'pinnedCallback', (call) => call === 3, change)
     await run(app, "SET wide_statements = 'batches'")
     assert.equal(await run(app, UPDATE), answer)
     assert.equal(await run(root, 'SELECT sum(v) FROM t'), sum)
@@ -94,7 +99,7 @@ for (const [change, answer, sum] of [
 }
 
 test('F6: a statement that starts again undoes its own set_config()', async (t) => {
-  const { root, app } = await disturbedRole(t, 'pinnedStep', () => false)
+  const { root, app } = await disturbedRole(t, 'pinnedStepCallback', () => false)
   await run(root, 'CREATE TABLE log (who text, n text); GRANT ALL ON log TO writers')
   await run(root, 'GRANT CONNECT ON DATABASE app TO writers')
   await run(root, 'SELECT pg_advisory_lock(1)')

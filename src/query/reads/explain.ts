@@ -1,13 +1,17 @@
 /** The results of EXPLAIN, as text or JSON, and the measurements of EXPLAIN ANALYZE. */
 
+import type { StatementResult } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
 import type { Clock } from '../../lib/clock.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { ExplainOptions } from '../../sql/parser/syntax.ts'
 import { explainSelect, rowsText, spilledText, withoutEstimate } from '../../sql/planner/explain.ts'
 import { explainAsJson } from '../../sql/planner/explain-json.ts'
 import type { QueryPlan } from '../../sql/planner/plan.ts'
 import type { PrintedValue } from '../../sql/printer/expression.ts'
 import type { AnalyzedRun, RunStatement, StatementCall } from '../call.ts'
+import type { QueryHost } from '../host.ts'
+import { fromRunner, toRunner } from '../runtime/bridges.ts'
 import type { StatementCallback, StatementOutcome } from '../runtime/outcome.ts'
 import { answerOf, type ColumnSpec } from '../system/small-answer.ts'
 
@@ -25,7 +29,7 @@ export function linesResult(
   call: StatementCall,
   options: ExplainOptions,
   lines: readonly string[],
-): StatementOutcome {
+): StatementResult {
   const rows = lines.map((line) => [options.showsCosts ? line : withoutEstimate(line)])
   return answerOf(call, planColumn(call, options), rows)
 }
@@ -37,7 +41,7 @@ export function planResult(
   values: readonly PrintedValue[],
   summary: PlanSummary | null = null,
   counts: AnalyzedRun['counts'] = null,
-): StatementOutcome {
+): StatementResult {
   // F29: the estimates count hidden rows too.
   const options = plan.uses.securedTables === undefined ? given : { ...given, showsCosts: false }
   if (options.format === 'text')
@@ -47,13 +51,12 @@ export function planResult(
 }
 
 /** Runs the statement of `call` and discards its rows. If it needs several attempts, the last one is shown. */
-export function analyzeCallback(
+export function* analyze(
   clock: Clock,
-  runQuery: RunStatement,
+  runQuery: (call: StatementCall) => Pauses<StatementResult>,
   call: StatementCall,
   options: ExplainOptions,
-  done: StatementCallback,
-): void {
+): Pauses<StatementResult> {
   const { waits } = call.control
   const [beganMs, earlierLockMs] = [clock.monotonicMs(), waits.lockMs]
   let last: AnalyzedRun | undefined
@@ -61,36 +64,52 @@ export function analyzeCallback(
     run.counts = new Map()
     last = run
   }
-  runQuery({ ...call, resultType: undefined, rows: () => ({ add: () => 0 }), onRun }, (outcome) => {
-    if (outcome.kind !== 'result') return done(outcome)
-    const { plan, frame, counts, peakBytes } = must(last, 'run of the explained statement')
-    const { kind, count } = outcome.result
-    const verb = kind === 'changed' ? 'Changed' : 'Returned'
-    const nodes = [...(counts?.values() ?? [])]
-    const read = nodes.reduce((sum, each) => sum + each.read, 0)
-    const spilled = nodes.reduce((sum, { spilledBytes = 0 }) => sum + spilledBytes, 0)
-    const time = (clock.monotonicMs() - beganMs).toFixed(3)
-    const lockMs = Number((waits.lockMs - earlierLockMs).toFixed(3))
-    const waited = lockMs > 0 ? `, including ${lockMs} ms of lock waits` : ''
-    const rows = `${verb} ${rowsText(count)}, read ${rowsText(read)}`
-    const line = `${rows}, peak memory ${peakBytes} bytes${spilledText(spilled)}, execution time ${time} ms${waited}`
-    const properties = {
-      [`Rows ${verb}`]: count,
-      'Rows Read': read,
-      'Peak Memory Bytes': peakBytes,
-      ...(spilled > 0 && { 'Spilled Bytes': spilled }),
-      'Lock Wait Time': lockMs,
-      'Execution Time': Number(time),
-    }
-    done(
-      planResult(
-        call,
-        options,
-        plan,
-        frame.values,
-        options.showsSummary ? { line, properties } : null,
-        counts,
-      ),
-    )
+  const { kind, count } = yield* runQuery({
+    ...call,
+    resultType: undefined,
+    rows: () => ({ add: () => 0 }),
+    onRun,
   })
+  const { plan, frame, counts, peakBytes } = must(last, 'run of the explained statement')
+  const verb = kind === 'changed' ? 'Changed' : 'Returned'
+  const nodes = [...(counts?.values() ?? [])]
+  const read = nodes.reduce((sum, each) => sum + each.read, 0)
+  const spilled = nodes.reduce((sum, { spilledBytes = 0 }) => sum + spilledBytes, 0)
+  const time = (clock.monotonicMs() - beganMs).toFixed(3)
+  const lockMs = Number((waits.lockMs - earlierLockMs).toFixed(3))
+  const waited = lockMs > 0 ? `, including ${lockMs} ms of lock waits` : ''
+  const rows = `${verb} ${rowsText(count)}, read ${rowsText(read)}`
+  const line = `${rows}, peak memory ${peakBytes} bytes${spilledText(spilled)}, execution time ${time} ms${waited}`
+  const properties = {
+    [`Rows ${verb}`]: count,
+    'Rows Read': read,
+    'Peak Memory Bytes': peakBytes,
+    ...(spilled > 0 && { 'Spilled Bytes': spilled }),
+    'Lock Wait Time': lockMs,
+    'Execution Time': Number(time),
+  }
+  const summary = options.showsSummary ? { line, properties } : null
+  return planResult(call, options, plan, frame.values, summary, counts)
+}
+
+export function analyzeCallback(
+  host: QueryHost,
+  runQuery: RunStatement,
+  call: StatementCall,
+  options: ExplainOptions,
+  done: StatementCallback,
+): void {
+  toRunner(
+    host,
+    analyze(host.clock, (own) => fromRunner((end) => runQuery(own, end)), call, options),
+    done,
+  )
+}
+
+export function linesResultCallback(...args: Parameters<typeof linesResult>): StatementOutcome {
+  return { kind: 'result', result: linesResult(...args) }
+}
+
+export function planResultCallback(...args: Parameters<typeof planResult>): StatementOutcome {
+  return { kind: 'result', result: planResult(...args) }
 }

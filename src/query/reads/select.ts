@@ -3,12 +3,14 @@
 import { hasUserRole } from '../../api/account-pool.ts'
 import { actorOf } from '../../api/actor.ts'
 import { errorOf } from '../../api/command-error.ts'
+import type { StatementResult } from '../../api/sql.ts'
 import type { PointReadTarget } from '../../engine/tables/read-rows.ts'
 import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { CompiledPlan } from '../../sql/executor/operators/compile-plan.ts'
 import type { RowSource } from '../../sql/executor/operators/row-source.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { evaluateHoisted, isFrozen } from '../../sql/expression-binder/hoist.ts'
 import { queryOf } from '../../sql/parser/walk.ts'
 import { fitsTableSize } from '../../sql/planner/access-path.ts'
@@ -22,6 +24,7 @@ import { GatewayContext } from '../gateway-context.ts'
 import { estimatesFor, type QueryHost } from '../host.ts'
 import { type BoundPlan, PlanCache, type PlannedCall } from '../plan-cache.ts'
 import { isAdministrator } from '../privileges/holders.ts'
+import { fromRunner } from '../runtime/bridges.ts'
 import type { StatementOutcome } from '../runtime/outcome.ts'
 import { refusedWith } from '../runtime/outcome.ts'
 import type { QueryExecution } from '../scans/query-task.ts'
@@ -103,6 +106,17 @@ export function withValues(
 }
 
 /** Executes a plan with the values of `frame`. */
+export function runSelect(
+  host: QueryHost,
+  reads: SqlReads,
+  call: StatementCall,
+  prepared: CompiledPlan,
+  frame: EvalFrame,
+  openWriter?: OpenWriter,
+): Pauses<StatementResult> {
+  return fromRunner((done) => runSelectCallback(host, reads, call, prepared, frame, done, openWriter))
+}
+
 export function runSelectCallback(
   host: QueryHost,
   reads: SqlReads,
@@ -236,7 +250,7 @@ function readViews(
   run: SelectRun,
   end: (outcome: SqlReadOutcome) => void,
 ): void {
-  reads.confirm(reads.optionsOf(run.call, []), (error) => {
+  reads.confirmCallback(reads.optionsOf(run.call, []), (error) => {
     const { definitions } = run.call.tables
     if (error !== null) end({ kind: 'error', error })
     else if (run.plan.views.some((view) => definitions.objectByOid(view.oid) !== view)) end({ kind: 'again' })
@@ -297,11 +311,11 @@ function readTables(
   }
   if (isStarted) own?.fix(call.tables, transaction?.state.writeSet)
   const begin = (): void =>
-    reads.run(call, (ready) => over((table) => systemSourceOf(table, null), ready), end)
+    reads.runCallback(call, (ready) => over((table) => systemSourceOf(table, null), ready), end)
   // The functions that only the gateway has may read the schema.
   const readsSchema = run.schema !== null && !run.plan.taken.every(isFrozen)
   if (tables.length === 0 && !readsSchema && routines === undefined) return begin()
-  reads.confirm(reads.optionsOf(call, []), (error) => {
+  reads.confirmCallback(reads.optionsOf(call, []), (error) => {
     if (error !== null) return end({ kind: 'error', error })
     control.isFresh ||= call.options.consistency === 'linearizable'
     begin()
@@ -341,7 +355,7 @@ function readOneTable(
   const answer = (source: RowSource): void => reads.runAtOnce(call, () => run.over(() => source, ready), end)
   const options = call.control.outer === null ? call.options : reads.optionsOf(call, [table])
   if (query.isCounted) {
-    return reads.confirm(options, (error) => {
+    return reads.confirmCallback(options, (error) => {
       if (error !== null) end({ kind: 'error', error })
       else if (!isCurrent(table, tables.definitions)) end({ kind: 'again' })
       else answer(fetchedSource(table, [], tables.rowsOf(table.id)))

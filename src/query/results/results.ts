@@ -1,24 +1,61 @@
 /** Builds the results of a write's statements in sequence. */
 
-import type { ResultColumn, StatementResult } from '../../api/sql.ts'
+import { StatementFailure } from '../../api/command-error.ts'
+import type { ResultColumn, StatementError, StatementResult } from '../../api/sql.ts'
 import type { Slice } from '../../lib/slice.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { leastBytes, type ResultRows } from '../../sql/write-format/results-reply.ts'
 import type { WriteTemplate } from '../../sql/write-format/write-plan.ts'
 import type { StatementCall } from '../call.ts'
 import { withObjectNames } from '../catalogs/rows.ts'
-import { failed, type StatementOutcome, type TransactionOutcome } from '../runtime/outcome.ts'
+import { fromRunner } from '../runtime/bridges.ts'
+import { resultOf } from '../runtime/driver.ts'
+import { failed, Restart, type StatementOutcome, type TransactionOutcome } from '../runtime/outcome.ts'
 import { StepLoop } from '../runtime/step-loop.ts'
 import type { QueryExecution } from '../scans/query-task.ts'
 import type { SqlReadOutcome, SqlReads } from '../scans/reads.ts'
 
+export type MakeResult = () => Pauses<StatementResult> | StatementResult
+
+/**
+ * `changed` is the number of rows whose changes are committed, even if building the results fails. A failure has the
+ * index of its statement.
+ */
+export function* makeResults(makers: readonly MakeResult[], changed: number): Pauses<StatementResult[]> {
+  const results: StatementResult[] = []
+  try {
+    for (const make of makers) results.push(yield* resultOf(make()))
+    return results
+  } catch (thrown) {
+    if (thrown instanceof Restart && changed > 0)
+      throw new StatementFailure(appliedWithout(null, changed), results.length)
+    const failure = thrown instanceof SqlFailure ? new StatementFailure(thrown) : thrown
+    if (!(failure instanceof StatementFailure)) throw thrown
+    throw new StatementFailure(
+      changed > 0 ? appliedWithout(failure.error, changed) : failure.error,
+      results.length,
+    )
+  }
+}
+
+/** The error of a write that has no result because of `cause`, which is null for a schema change. */
+function appliedWithout(cause: StatementError | null, changed: number): StatementError {
+  const reason = cause?.kind === 'sql' ? cause.failure.message : (cause?.code ?? 'the schema has changed')
+  const failure =
+    cause?.kind === 'sql' && cause.failure.code === 'ROWS_GONE'
+      ? new SqlFailure('ROWS_GONE', [`${changed}`])
+      : new SqlFailure('ANSWER_FAILED', [reason])
+  return { kind: 'sql', failure, effect: 'applied' }
+}
+
 /** Throws SqlFailure. */
-export type MakeResult = (done: (outcome: StatementOutcome) => void) => void
+export type MakeResultCallback = (done: (outcome: StatementOutcome) => void) => void
 
 /** `changed` is the number of rows whose changes are committed, even if building the results fails. */
 export function makeResultsCallback(
-  makers: readonly MakeResult[],
+  makers: readonly MakeResultCallback[],
   changed: number,
   done: (outcome: TransactionOutcome) => void,
 ): void {
@@ -48,15 +85,7 @@ function appliedAnyway(
   outcome: Exclude<StatementOutcome, { readonly kind: 'result' }>,
   changed: number,
 ): TransactionOutcome {
-  let failure = new SqlFailure('ANSWER_FAILED', ['the schema has changed'])
-  if (outcome.kind === 'error') {
-    const { error } = outcome
-    failure =
-      error.kind === 'sql' && error.failure.code === 'ROWS_GONE'
-        ? new SqlFailure('ROWS_GONE', [`${changed}`])
-        : new SqlFailure('ANSWER_FAILED', [error.kind === 'sql' ? error.failure.message : error.code])
-  }
-  return { kind: 'error', error: { kind: 'sql', failure, effect: 'applied' } }
+  return { kind: 'error', error: appliedWithout(outcome.kind === 'error' ? outcome.error : null, changed) }
 }
 
 export interface ComputedResult {
@@ -68,6 +97,14 @@ export interface ComputedResult {
 }
 
 /** Passes a result that the replicas computed to the frontend. */
+export function deliverResult(
+  reads: SqlReads,
+  call: StatementCall,
+  computed: ComputedResult,
+): Pauses<StatementResult> {
+  return fromRunner((done) => deliverResultCallback(reads, call, computed, done))
+}
+
 export function deliverResultCallback(
   reads: SqlReads,
   call: StatementCall,
@@ -93,6 +130,6 @@ export function deliverResultCallback(
     else done({ kind: 'result', result: { kind: 'changed', verb: kind, count, returned } })
   }
   // A small result does not wait for queries.
-  if (leastBytes(rows) <= limits.keptReplyBytes) end(reads.runNow(call, work))
-  else reads.run(call, work, end)
+  if (leastBytes(rows) <= limits.keptReplyBytes) end(reads.runNowCallback(call, work))
+  else reads.runCallback(call, work, end)
 }

@@ -26,7 +26,7 @@ export const doBlock: CallbackRunnerOf<'do', ReadDeps> = (_host, call, { body, a
   const fail = ({ error, report }: RoutineError): void =>
     done({ kind: 'error', error: { ...positioned(error, at), report, effect: 'none' } })
   // F2: the block must call the newest routines. Each block starts on an empty stack, however deeply it is nested.
-  deps.reads.confirm(deps.reads.optionsOf(call, []), (error) => {
+  deps.reads.confirmCallback(deps.reads.optionsOf(call, []), (error) => {
     if (error !== null) return done({ kind: 'error', error })
     control.isFresh ||= call.options.consistency === 'linearizable'
     new RoutineRun(deps, executor, block, fail).schedule()

@@ -4,7 +4,7 @@
  * and are authorized like any other. All its work counts toward the time slices of the scheduler.
  */
 
-import { errorOf } from '../../api/command-error.ts'
+import { errorOf, StatementFailure } from '../../api/command-error.ts'
 import type { RowSink, SqlRequest, StatementError, StatementResult } from '../../api/sql.ts'
 import type { DescribedColumn } from '../../api/sql-connection.ts'
 import type { Slice } from '../../lib/slice.ts'
@@ -16,7 +16,7 @@ import { contentBytesOf, type Value } from '../../sql/types/value.ts'
 import type { ExecutableStatement, RunStatement, SessionExecutor, StatementCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import type { QueryHost } from '../host.ts'
-import { drivenBy } from '../runtime/driver.ts'
+import { drivenBy, wait } from '../runtime/driver.ts'
 import { isConflict, type StepCallback, type StepOutcome } from '../runtime/outcome.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import { reportOf } from '../runtime/reports.ts'
@@ -34,8 +34,7 @@ export type Routine<T = void> = Pauses<T>
 export type RoutineBody = (run: RoutineRun) => Routine<() => void>
 
 /** An error that has been put into words. */
-export class RoutineError extends Error {
-  readonly error: StatementError
+export class RoutineError extends StatementFailure {
   readonly report: ErrorReport
   /** False for a cancellation and for an error of the cluster, which no exception handler may hide. */
   readonly isCatchable: boolean
@@ -44,8 +43,7 @@ export class RoutineError extends Error {
 
   /** A position in the text of a nested statement would mean nothing to the client, so the error loses it. */
   constructor(error: StatementError, isCatchable: boolean, report = reportOf(error)) {
-    super(report.message)
-    this.error = { ...positioned(error, -1), report, isCatchable }
+    super({ ...positioned(error, -1), report, isCatchable })
     this.report = report
     this.isCatchable = isCatchable
   }
@@ -86,6 +84,23 @@ const BODY: ExecutableStatement = {
 }
 /** The memory of a value, apart from its contents. */
 export const VALUE_BYTES = 32
+
+/** Runs `body` at once. Its failures are thrown as RoutineError. */
+export function* runRoutine<T>(
+  deps: ReadDeps,
+  executor: SessionExecutor,
+  body: (run: RoutineRun) => Routine<T>,
+): Pauses<T> {
+  const end = yield* wait<{ result: T } | RoutineError>((done) => {
+    function* answered(run: RoutineRun): Routine<() => void> {
+      const result = yield* body(run)
+      return () => done({ result })
+    }
+    new RoutineRun(deps, executor, answered, done).wake()
+  })
+  if (end instanceof RoutineError) throw end
+  return end.result
+}
 
 export class RoutineRun {
   readonly host: QueryHost
@@ -229,7 +244,7 @@ export class RoutineRun {
     control.sleepMs = own.sleepMs
     own.sleepMs = 0
     const outcome = yield* awaited<SqlReadOutcome>(this, (done) =>
-      this.reads.run({ options, control, worked: () => {} }, () => FINISHED, done),
+      this.reads.runCallback({ options, control, worked: () => {} }, () => FINISHED, done),
     )
     if (outcome.kind === 'error') throw new RoutineError(outcome.error, false)
   }

@@ -38,6 +38,12 @@ export function wait<Answer = void>(start: (done: (answer: Answer) => void) => v
   return awaited(driver, start)
 }
 
+/** For code that returns a generator only if it has to wait. */
+export function* resultOf<Result>(work: Pauses<Result> | Result): Pauses<Result> {
+  const isGenerator = typeof (work as Partial<Pauses> | null | undefined)?.next === 'function'
+  return isGenerator ? yield* work as Pauses<Result> : (work as Result)
+}
+
 /** For a task that resumes generators by itself. */
 export function drivenBy<Result>(driver: RunningDriver, step: () => Result): Result {
   const outer = running

@@ -6,6 +6,7 @@
 import { type AccountPool, accountNameOf, ofLargestAccount } from '../../api/account-pool.ts'
 import { type Principal, ROOT } from '../../api/execute.ts'
 import type { Clock } from '../../lib/clock.ts'
+import type { Scheduler } from '../../lib/scheduler.ts'
 
 /** A client that reads its rows promptly stays below this, and is never ended for another query's sake. */
 const GRACE_MS = 1_000
@@ -32,7 +33,10 @@ export class PausedQueries {
   readonly #withSnapshot = new Map<PausedQuery, string>()
   readonly #clock: Clock
 
-  constructor(clock: Clock) {
+  readonly scheduler: Scheduler
+
+  constructor(clock: Clock, scheduler: Scheduler) {
+    this.scheduler = scheduler
     this.#clock = clock
   }
 

@@ -2,6 +2,8 @@
 
 import type { ExecuteOptions } from '../../api/execute.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
+import { drive } from './driver.ts'
 import type { StatementOutcome } from './outcome.ts'
 import type { PausedQueries } from './paused-queries.ts'
 import type { RunControl } from './run-control.ts'
@@ -34,6 +36,25 @@ export class QueryRequests {
     this.#paused = paused
     this.#call = call
     this.#query = query
+  }
+
+  /**
+   * Runs `request` to its end, even if the query is canceled meanwhile, and throws what it throws. The query ends only
+   * after that. `ownBytes` is what the caller holds while it waits.
+   */
+  *perform<Answer>(request: Pauses<Answer>, ownBytes = 0): Pauses<Answer> {
+    const end = yield* this.send<{ answer: Answer } | { thrown: unknown }>(
+      (done) =>
+        drive(
+          this.#paused.scheduler,
+          request,
+          (answer) => done({ answer }),
+          (thrown) => done({ thrown }),
+        ),
+      ownBytes,
+    )
+    if ('thrown' in end) throw end.thrown
+    return end.answer
   }
 
   /** The holder of a lock may need a snapshot to finish, so the query gives up its own if there is no other room. */

@@ -19,6 +19,7 @@ import { compileRowList } from '../../sql/executor/operators/row-lists.ts'
 import { entryFilter, spanSkipper } from '../../sql/executor/operators/search-filters.ts'
 import { compile } from '../../sql/expression/compile.ts'
 import type { EvalFrame, Expression } from '../../sql/expression/expression.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { conjunctsOf } from '../../sql/expression-binder/conditions.ts'
 import { searchPath } from '../../sql/planner/search-path.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
@@ -27,13 +28,22 @@ import { type Definitions, isOwned, type TableDefinition } from '../../sql/schem
 import type { PinnedState, VisitBorrowedRow } from '../../storage/lsm/types.ts'
 import { type CatalogView, estimatesFor, isSerializable, type QueryHost } from '../host.ts'
 import { hasOutdatedGrants } from '../privileges/holders.ts'
+import { fromCallback, outcomeOf, thrownOf } from '../runtime/bridges.ts'
 import { SchemaIdPool } from '../runtime/id-pool.ts'
 import { SMALL_VALUES_BYTES } from '../runtime/kept-values.ts'
 import { NodeIds } from '../runtime/node-ids.ts'
-import { absentShard, type FailedOutcome, failed, refusedWith } from '../runtime/outcome.ts'
+import {
+  absentShard,
+  type FailedOutcome,
+  failed,
+  NeedsTransaction,
+  Restart,
+  refusedWith,
+} from '../runtime/outcome.ts'
 import { PausedQueries } from '../runtime/paused-queries.ts'
 import { queryMemoryPool, type SqlMemoryPool } from '../runtime/query-memory.ts'
 import type { RunControl } from '../runtime/run-control.ts'
+import { readBarrier } from '../waits.ts'
 import { expiredSeqs, pinGroups, type QuerySnapshots } from './group-snapshots.ts'
 import type { ReadableState } from './keyspace-guard.ts'
 import { finished, metered, type QueryCaller, type QueryExecution, QueryTask } from './query-task.ts'
@@ -89,7 +99,7 @@ export class SqlReads {
   constructor(host: QueryHost, sibling?: SqlReads) {
     this.#host = host
     this.#ofGroups = (sibling === undefined ? new WeakMap() : sibling.#ofGroups).set(host, this)
-    this.paused = sibling?.paused ?? new PausedQueries(host.clock)
+    this.paused = sibling?.paused ?? new PausedQueries(host.clock, host.scheduler)
     this.memory = sibling?.memory ?? queryMemoryPool(host.clientBytes, this.paused)
     this.ids = new NodeIds(host.group)
     this.schemaIds = sibling?.schemaIds ?? new SchemaIdPool(host.group)
@@ -100,11 +110,60 @@ export class SqlReads {
     return this.#ofGroups.get(host) ?? new SqlReads(host, this)
   }
 
+  /** Throws Restart if `table` is no longer the planned definition. */
+  *pinned(caller: ReadCaller, table: TableDefinition | null, begin: BeginRead): Pauses {
+    yield* fromCallback((done) => this.pinnedCallback(caller, table, begin, done))
+  }
+
+  *pinnedStep(caller: ReadCaller, begin: BeginRead): Pauses {
+    yield* fromCallback((done) => this.pinnedStepCallback(caller, begin, done))
+  }
+
+  *run(caller: QueryCaller, begin: (ready: () => void) => QueryExecution): Pauses {
+    yield* fromCallback((done) => this.runCallback(caller, begin, done))
+  }
+
+  /** Like run(), for a generator. It finds its slice in the scheduler, and its `ready` in currentDriver(). */
+  *inSlices<Result>(caller: QueryCaller, work: Pauses<Result>): Pauses<Result> {
+    let last: ReturnType<typeof work.next> | undefined
+    const step: QueryExecution['step'] = () => {
+      last = work.next()
+      return last.done ? 'done' : last.value
+    }
+    yield* this.run(caller, () => ({ step }))
+    return last?.value as Result
+  }
+
+  /** Throws StatementFailure. */
+  runNow(caller: QueryCaller, work: () => QueryExecution): void {
+    const outcome = this.runNowCallback(caller, work)
+    if (outcome.kind !== 'done') throw thrownOf(outcome)
+  }
+
+  confirm(options: ExecuteOptions): Pauses {
+    return readBarrier(this.#host.group, options)
+  }
+
+  *searchRows(search: RowSearch): Pauses<SearchedState> {
+    type Found = { readonly kind: 'found'; readonly state: SearchedState }
+    const found = yield* fromCallback<Found>((done) =>
+      this.searchRowsCallback(search, (outcome, state) =>
+        done(outcome.kind === 'done' ? { kind: 'found', state } : outcome),
+      ),
+    )
+    return found.state
+  }
+
+  #outcomeOf(thrown: unknown): SqlReadOutcome {
+    if (thrown instanceof Restart || thrown instanceof NeedsTransaction) return outcomeOf(this.#host, thrown)
+    return { kind: 'error', error: this.errorOf(thrown as Error) }
+  }
+
   /**
    * Runs on a pinned state of this group in which `table`, if given, is still the planned definition. If the pin is
    * evicted, the read is retried once.
    */
-  pinned(
+  pinnedCallback(
     caller: ReadCaller,
     table: TableDefinition | null,
     begin: BeginRead,
@@ -123,7 +182,11 @@ export class SqlReads {
    * Like pinned(), for a step that copies or checks records in the middle of a statement. That statement has been
    * authorized and cannot start again, so the read either completes or fails. It must call no routine.
    */
-  pinnedStep(caller: ReadCaller, begin: BeginRead, done: (failure: FailedOutcome | null) => void): void {
+  pinnedStepCallback(
+    caller: ReadCaller,
+    begin: BeginRead,
+    done: (failure: FailedOutcome | null) => void,
+  ): void {
     const end = (outcome: SqlReadOutcome): void => {
       assert(outcome.kind !== 'again', 'A step of a statement cannot start it again')
       done(outcome.kind === 'done' ? null : outcome)
@@ -152,13 +215,13 @@ export class SqlReads {
   }
 
   /** Runs in time slices on data that is already in memory. */
-  run(
+  runCallback(
     caller: QueryCaller,
     begin: (ready: () => void) => QueryExecution,
     done: (outcome: SqlReadOutcome) => void,
   ): void {
     new QueryTask(this.#host, this.paused, caller, false, (error) =>
-      done(error === null ? { kind: 'done' } : { kind: 'error', error: this.errorOf(error) }),
+      done(error === null ? { kind: 'done' } : this.#outcomeOf(error)),
     ).start(begin)
   }
 
@@ -177,13 +240,13 @@ export class SqlReads {
     }
     caller.worked(clock.monotonicMs() - beganMs)
     if (outcome instanceof Error) done({ kind: 'error', error: this.errorOf(outcome) })
-    else if (outcome !== 'done') this.run(caller, () => work, done)
-    else if ((caller.control?.sleepMs ?? 0) > 0) this.run(caller, () => finished(work), done)
+    else if (outcome !== 'done') this.runCallback(caller, () => work, done)
+    else if ((caller.control?.sleepMs ?? 0) > 0) this.runCallback(caller, () => finished(work), done)
     else done({ kind: 'done' })
   }
 
   /** Runs synchronously to the end. Only for work that takes no longer than a command. */
-  runNow({ worked }: QueryCaller, work: () => QueryExecution): SqlReadOutcome {
+  runNowCallback({ worked }: QueryCaller, work: () => QueryExecution): SqlReadOutcome {
     const { clock } = this.#host
     const beganMs = clock.monotonicMs()
     try {
@@ -205,7 +268,7 @@ export class SqlReads {
   }
 
   /** Read barrier: waits until this node's applied state is as fresh as `options` require. */
-  confirm(options: ExecuteOptions, done: (error: StatementError | null) => void): void {
+  confirmCallback(options: ExecuteOptions, done: (error: StatementError | null) => void): void {
     this.#host.group.readBarrier(options, (error) => done(error === null ? null : clusterError(error)))
   }
 
@@ -221,7 +284,7 @@ export class SqlReads {
   }
 
   /** Visits the matching rows of a table, all from one snapshot. */
-  searchRows(
+  searchRowsCallback(
     { call, table, condition, from, frame, begin, visit }: RowSearch,
     done: (outcome: SqlReadOutcome, state: SearchedState) => void,
   ): void {
@@ -240,7 +303,7 @@ export class SqlReads {
       return visit(record.key, row)
     }
     let state: SearchedState = { seq: 0, changes: 0 }
-    this.pinned(
+    this.pinnedCallback(
       call,
       table,
       (pinned, ready) => {
@@ -407,7 +470,7 @@ export class SqlReads {
       if (control?.releaseSnapshot) control.releaseSnapshot = releaseOuter
       if (failure === null) return done({ kind: 'done' })
       if (errorCode(failure) !== 'GONE' || wasEvicted || control?.wasEvicted)
-        return done({ kind: 'error', error: this.errorOf(failure) })
+        return done(this.#outcomeOf(failure))
       if (isStep || control === undefined || (!control.hasCalledRoutine && !shared))
         return this.#attempt(read, true)
       // F6: only the statement as a whole can undo what its routines have done.

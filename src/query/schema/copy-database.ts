@@ -153,7 +153,7 @@ function scheduled({ reads, call }: TransactionWork, make: () => WorkStep): Work
     return 'done'
   }
   return (done) =>
-    reads.run(
+    reads.runCallback(
       call,
       () => ({ step }),
       (outcome) => (outcome.kind === 'error' ? done(outcome) : made(done)),
@@ -195,7 +195,7 @@ function copyRecords(run: TransactionWork, copies: ReadonlyMap<number, TableDefi
         if (writer.hasCommand) rest = copyFrom(`${key}\0`)
         return !writer.hasCommand
       }
-      run.reads.pinnedStep(
+      run.reads.pinnedStepCallback(
         run.call,
         (state, ready) => new RangeScan(state, ranges, visit, ready),
         (failure) =>

@@ -97,7 +97,7 @@ export function onExistingRows(
     const [{ relations }, { batchedTable }] = [control, transaction]
     control.relations = [...relations, { relation: table, use: 'write to', at: -1 }]
     transaction.batchedTable = currentTable(run, table)
-    run.reads.run(
+    run.reads.runCallback(
       run.call,
       (ready) => {
         const work = evaluate(ready)

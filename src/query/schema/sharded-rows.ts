@@ -17,7 +17,7 @@ export function mayHaveShardedRows({ group: { state } }: QueryHost, { id }: Tabl
 /** The request is the table's OID. */
 export const IS_TABLE_LOCKED: ShardCall<number, boolean> = {
   name: 'is table locked',
-  run: ({ group }, oid, _caller, done) =>
+  runCallback: ({ group }, oid, _caller, done) =>
     done({ kind: 'answer', answer: group.state.locks.conflicts(objectLock(oid, 'exclusive')) }),
 }
 

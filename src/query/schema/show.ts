@@ -25,7 +25,12 @@ import { ROW_COUNTS, ShardFacts } from '../shards/shard-facts.ts'
 import { EXPORT_STATES } from '../system/export-tables.ts'
 import { FACT_OF_TABLE } from '../system/needed-facts.ts'
 import { systemRows } from '../system/rows.ts'
-import { answerOf, answerRows, type ColumnSpec, resultColumn } from '../system/small-answer.ts'
+import {
+  answerOfCallback,
+  answerRowsCallback,
+  type ColumnSpec,
+  resultColumn,
+} from '../system/small-answer.ts'
 import { settingValue } from './session-settings.ts'
 
 const DESCRIBED: ColumnSpec = {
@@ -72,10 +77,10 @@ export const describe: CallbackRunnerOf<'describe'> = (host, call, { table: name
   answerAfterBarrier(host, call, done, () => {
     const { definitions } = call.tables
     const found = findRelation({ ...call, definitions }, name)
-    if (found.kind === 'view') return answerOf(call, DESCRIBED, viewColumns(found))
+    if (found.kind === 'view') return answerOfCallback(call, DESCRIBED, viewColumns(found))
     const table = currentTable(call, name)
     const versions = isHistory && table.kind !== 'system' ? definitions.versionsOf(table.id) : [table]
-    return answerOf(
+    return answerOfCallback(
       call,
       DESCRIBED,
       versions.flatMap((table) => describedColumns(table, call.tables.definitions)),
@@ -87,7 +92,8 @@ export const show: CallbackRunnerOf<'show'> = (host, call, { what, table: name, 
   const shards = new ShardFacts(host)
   const answer = (): StatementOutcome => {
     if (name !== null) return showTable(host, call, what, currentTable(call, name), shards)
-    if (list === undefined) return answerOf(call, { [what]: 'text' }, [[settingValue(host, call, what, at)]])
+    if (list === undefined)
+      return answerOfCallback(call, { [what]: 'text' }, [[settingValue(host, call, what, at)]])
     const { definitions } = call.tables
     const table = must(definitions.table('system', list), 'system table')
     const position = table.columns.findIndex((column) => column.name === 'namespace_id')
@@ -101,7 +107,7 @@ export const show: CallbackRunnerOf<'show'> = (host, call, { what, table: name, 
       const aliased = rows.find((row) => row[position] === DEFAULT_NAMESPACE)
       if (aliased) rows.push(aliased.map((value) => (value === DEFAULT_NAMESPACE ? PUBLIC_SCHEMA : value)))
     }
-    return answerRows(
+    return answerRowsCallback(
       call,
       columns,
       wanted === null ? rows : rows.filter((row) => row[position] === wanted.name),
@@ -119,8 +125,9 @@ function showTable(
   table: TableDefinition,
   shards: ShardFacts,
 ): StatementOutcome {
-  if (what === 'columns') return answerOf(call, DESCRIBED, describedColumns(table, call.tables.definitions))
-  if (what === 'indexes') return answerOf(call, INDEXES, describedIndexes(table))
+  if (what === 'columns')
+    return answerOfCallback(call, DESCRIBED, describedColumns(table, call.tables.definitions))
+  if (what === 'indexes') return answerOfCallback(call, INDEXES, describedIndexes(table))
   const { tables } = host.group.state
   const isSharded = host.hosts.hasShards && isOwned(table)
   const rows = isSharded
@@ -133,7 +140,7 @@ function showTable(
         .reduce((sum, parts) => sum + (parts[table.id]?.files ?? 0), 0)
     : (tables.parquet.directoryOf(table.id)?.files ?? 0)
   const { name, namespace, version } = table
-  return answerOf(call, STATS, [[name, namespace, version, rows, files, 0, null]])
+  return answerOfCallback(call, STATS, [[name, namespace, version, rows, files, 0, null]])
 }
 
 function describedColumns(table: TableDefinition, definitions: Definitions): Value[][] {

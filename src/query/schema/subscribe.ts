@@ -11,7 +11,7 @@ import type { CallbackRunnerOf } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { LiveFailure } from '../live/live-failure.ts'
 import { LivePlans } from '../live/live-plan.ts'
-import { answerOf, type ColumnSpec } from '../system/small-answer.ts'
+import { answerOfCallback, type ColumnSpec } from '../system/small-answer.ts'
 import { answerAfterBarrier } from './show.ts'
 
 const COLUMNS: ColumnSpec = { status: 'text', ws_url: 'text', subscription: 'json', message: 'text' }
@@ -59,7 +59,7 @@ export const subscribe: CallbackRunnerOf<'subscribe'> = (
     const id = `sub-${crc32(Buffer.from(sql)).toString(16).padStart(8, '0')}`
     const url = address === '' ? null : `${call.isSecure ? 'wss' : 'ws'}://${address}/v1/ws`
     const subscription = JSON.stringify({ id, sql, namespace_id: namespace, ...choice, options })
-    return answerOf(call, COLUMNS, [['active', url, subscription, INSTRUCTIONS]])
+    return answerOfCallback(call, COLUMNS, [['active', url, subscription, INSTRUCTIONS]])
   })
 }
 

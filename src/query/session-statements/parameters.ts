@@ -6,7 +6,7 @@ import { offsetZoneName } from '../../sql/types/postgres/time-zone.ts'
 import type { CallbackRunnerOf, StatementCall, SyntaxOf } from '../call.ts'
 import { changeSettings } from '../session/change-settings.ts'
 import { SETTINGS } from '../session/setting-table.ts'
-import { answerOf } from '../system/small-answer.ts'
+import { answerOfCallback } from '../system/small-answer.ts'
 
 export function setParameters(
   { session }: StatementCall,
@@ -24,12 +24,12 @@ export function setOffset(
 
 export const showParameter: CallbackRunnerOf<'show parameter'> = (_host, call, { name }, done) => {
   const value = call.session.show(name)
-  done(answerOf(call, { [SETTINGS.get(name.toLowerCase())?.name ?? name]: 'text' }, [[value]]))
+  done(answerOfCallback(call, { [SETTINGS.get(name.toLowerCase())?.name ?? name]: 'text' }, [[value]]))
 }
 
 export const showAll: CallbackRunnerOf<'show all'> = (_host, call, _statement, done) => {
   const rows = call.session.listSettings().map(({ name, shown, description }) => [name, shown, description])
-  done(answerOf(call, { name: 'text', setting: 'text', description: 'text' }, rows))
+  done(answerOfCallback(call, { name: 'text', setting: 'text', description: 'text' }, rows))
 }
 
 function zoneOfInterval(text: string, unit: string): string {

@@ -6,8 +6,11 @@
 import { errorOf } from '../../api/command-error.ts'
 import type { AcceptedTunnel } from '../../api/shard-tunnels.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { Tunnel } from '../../transport/tunnel.ts'
 import { linearizableInShard, type QueryHost } from '../host.ts'
+import { fromCallback } from '../runtime/bridges.ts'
+import { drive, resultOf } from '../runtime/driver.ts'
 import { type FailedOutcome, failed, refusedWith } from '../runtime/outcome.ts'
 import type { QueryCaller } from '../scans/query-task.ts'
 
@@ -27,8 +30,10 @@ export interface ShardCall<Request, Answer> {
   readonly isChange?: true
   /** A read barrier of the caller's consistency precedes it. Otherwise it needs no quorum. */
   readonly needsBarrier?: true
+  /** One that never waits is a plain function. */
+  run?(host: QueryHost, request: Request, caller: ShardCaller): Pauses<Answer> | Answer
   /** It either throws, or calls `done` once. */
-  run(
+  runCallback?(
     host: QueryHost,
     request: Request,
     caller: ShardCaller,
@@ -42,7 +47,32 @@ type CallMessage<Answer> = ShardOutcome<Answer> | { readonly kind: 'progress'; r
 const POLL_MS = 100
 const ATTEMPTS = 3
 
-/** `done` may be called synchronously. `group` may be the meta group. */
+/** `group` may be the meta group. Throws StatementFailure. */
+export function* callShard<Request, Answer>(
+  host: QueryHost,
+  group: number,
+  call: ShardCall<Request, Answer>,
+  request: Request,
+  caller: ShardCaller,
+): Pauses<Answer> {
+  type Answered = Extract<ShardOutcome<Answer>, { kind: 'answer' }>
+  return (yield* fromCallback<Answered>((done) =>
+    callShardCallback(host, group, call, request, caller, done),
+  )).answer
+}
+
+/** Calls all shards at once, and throws the first failure when all have answered. The cluster must have shards. */
+export function* callEveryShard<Request, Answer>(
+  host: QueryHost,
+  call: ShardCall<Request, Answer>,
+  request: Request,
+  caller: ShardCaller,
+): Pauses<Answer[]> {
+  type Answered = Extract<ShardOutcome<Answer[]>, { kind: 'answer' }>
+  return (yield* fromCallback<Answered>((done) => callEveryShardCallback(host, call, request, caller, done)))
+    .answer
+}
+
 export function callShardCallback<Request, Answer>(
   { hosts, shardMap, clock, tunnels }: QueryHost,
   group: number,
@@ -176,7 +206,17 @@ function runCall<Request, Answer>(
   const run = (): void => {
     let isDone = false
     try {
-      call.run(host, request, own, (outcome) => {
+      if (call.run !== undefined) {
+        const work = resultOf(call.run(host, request, own))
+        isDone = true
+        return drive(
+          host.scheduler,
+          work,
+          (answer) => done({ kind: 'answer', answer }),
+          (thrown) => done({ kind: 'error', error: errorOf(host, thrown) }),
+        )
+      }
+      call.runCallback?.(host, request, own, (outcome) => {
         isDone = true
         done(outcome)
       })

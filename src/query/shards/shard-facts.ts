@@ -22,7 +22,7 @@ export function shardFact<Fact>(name: string, of: ShardFact<Fact>['of']): ShardF
   return {
     name,
     of,
-    run: (host, account, _caller, done) => done({ kind: 'answer', answer: of(host, account) }),
+    run: of,
   }
 }
 

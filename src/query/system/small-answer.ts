@@ -1,6 +1,6 @@
 /** Builds small result sets that a statement computes and does not read from a table. */
 
-import type { ResultColumn } from '../../api/sql.ts'
+import type { ResultColumn, StatementResult } from '../../api/sql.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { StatementCall } from '../call.ts'
@@ -13,7 +13,7 @@ export function answerOf(
   call: StatementCall,
   columns: ColumnSpec,
   rows: Iterable<readonly Value[]>,
-): StatementOutcome {
+): StatementResult {
   return answerRows(call, columnsOf(columns), rows)
 }
 
@@ -32,12 +32,20 @@ export function answerRows(
   call: StatementCall,
   columns: readonly ResultColumn[],
   rows: Iterable<readonly Value[]>,
-): StatementOutcome {
+): StatementResult {
   const sink = call.rows(columns)
   let count = 0
   for (const row of rows) {
     sink.add(row)
     count++
   }
-  return { kind: 'result', result: { kind: 'rows', columns, sink, count } }
+  return { kind: 'rows', columns, sink, count }
+}
+
+export function answerOfCallback(...args: Parameters<typeof answerOf>): StatementOutcome {
+  return { kind: 'result', result: answerOf(...args) }
+}
+
+export function answerRowsCallback(...args: Parameters<typeof answerRows>): StatementOutcome {
+  return { kind: 'result', result: answerRows(...args) }
 }

@@ -9,7 +9,7 @@ import { Consumption, NO_ROOM, rangeOf } from '../../topics/consumption.ts'
 import type { CallbackRunnerOf, StatementCall, StatementKind, SyntaxOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { failed, messageResult, type StatementCallback, type StatementOutcome } from '../runtime/outcome.ts'
-import { answerOf, type ColumnSpec, columnsOf } from '../system/small-answer.ts'
+import { answerOfCallback, type ColumnSpec, columnsOf } from '../system/small-answer.ts'
 
 const POSITION = { topic: 'text', group_id: 'text', partition: 'int' } as const
 
@@ -63,7 +63,9 @@ export const consume: CallbackRunnerOf<'consume'> = (host, call, statement, done
 export const acknowledge: CallbackRunnerOf<'ack'> = (host, call, statement, done) => {
   const consumption = open(host, call, statement.topic)
   const onMoved = answering(done, (committed: number) =>
-    answerOf(call, COLUMNS.ack, [[consumption.name, statement.group, statement.partition, committed]]),
+    answerOfCallback(call, COLUMNS.ack, [
+      [consumption.name, statement.group, statement.partition, committed],
+    ]),
   )
   consumption.move('ack', { ...statement, consumer: 0 }, onMoved)
 }
@@ -72,7 +74,7 @@ export const resetConsumerGroup: CallbackRunnerOf<'reset consumer group'> = (hos
   const { kind, topic, group, partition, offset } = statement
   const consumption = open(host, call, topic)
   const onMoved = answering(done, () =>
-    answerOf(call, COLUMNS[kind], [[consumption.name, group, partition, offset]]),
+    answerOfCallback(call, COLUMNS[kind], [[consumption.name, group, partition, offset]]),
   )
   consumption.move('reset', { ...statement, consumer: 0 }, onMoved)
 }

@@ -131,7 +131,7 @@ export class TableWalk {
       return !isWanted || visit(record)
     }
     return (done) =>
-      this.#reads.pinnedStep(
+      this.#reads.pinnedStepCallback(
         { ...this.#call, transaction: null },
         (stored, ready) => {
           const state = withWriteSet(stored, this.#writeSet)

@@ -90,7 +90,7 @@ export class BatchedWrite {
         return true
       },
     }
-    this.#deps.reads.searchRows(search, (outcome) => {
+    this.#deps.reads.searchRowsCallback(search, (outcome) => {
       if (outcome.kind === 'again') return this.#adoptRulesEpoch() ? this.next() : this.#onSchemaChange()
       if (outcome.kind === 'error') return this.#fail(outcome.error)
       // Statement triggers fire even if there are no rows.

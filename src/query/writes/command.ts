@@ -14,7 +14,7 @@ import { failureOfRow } from '../../sql/write-plan/prepared-write.ts'
 import type { StatementCall } from '../call.ts'
 import type { GatewayContext } from '../gateway-context.ts'
 import { encodeMemo, type MemoEntry } from '../results/memo.ts'
-import { deliverResultCallback, type MakeResult, makeResultsCallback } from '../results/results.ts'
+import { deliverResultCallback, type MakeResultCallback, makeResultsCallback } from '../results/results.ts'
 import { memoEntryOf } from '../results/stored-answer.ts'
 import { rolledBack } from '../results/transaction-results.ts'
 import type { TransactionOutcome } from '../runtime/outcome.ts'
@@ -51,7 +51,7 @@ export function sendTransaction(
 ): void {
   const early = parts.filter(({ step }) => step === null)
   const makers = early.map(
-    (part): MakeResult =>
+    (part): MakeResultCallback =>
       (onResult) =>
         part.answer(null, onResult),
   )
@@ -133,10 +133,10 @@ function makersOf(
   parts: readonly PartOrResult[],
   call: StatementCall,
   { counts, returned }: AppliedWritePlans,
-): MakeResult[] {
+): MakeResultCallback[] {
   const computed = returned?.kind === 'computed' ? returned.results.values() : null
   let at = 0
-  return parts.map((part): MakeResult => {
+  return parts.map((part): MakeResultCallback => {
     if (!('step' in part)) return (onResult) => onResult({ kind: 'result', result: part })
     const { template, output } = must(part.step, 'plan step of a statement')
     const stored = returned?.kind === 'stored' ? returned.rows[at] : null

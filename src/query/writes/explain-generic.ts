@@ -17,7 +17,7 @@ import type { StatementCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import type { QueryHost } from '../host.ts'
 import { policyReaderOf } from '../privileges/row-security.ts'
-import { linesResult, planResult } from '../reads/explain.ts'
+import { linesResultCallback, planResultCallback } from '../reads/explain.ts'
 import type { StatementOutcome } from '../runtime/outcome.ts'
 import { writePlanOrNull } from './write-plans.ts'
 
@@ -58,13 +58,13 @@ export function explainGeneric(
   const types = generic.parameters.map(parameterText)
   const line = `Parameters: ${types.join(', ')}`
   if ('root' in plan)
-    return planResult(call, options, plan, valuesOf(plan.taken, generic), {
+    return planResultCallback(call, options, plan, valuesOf(plan.taken, generic), {
       line,
       properties: { Parameters: types },
     })
   const select = plan.computed && planStatement(plan.computed.select.query, contextOf(inputs))
   const query = select === null ? [] : explainSelect(select, valuesOf(select.taken, generic))
-  return linesResult(call, options, [
+  return linesResultCallback(call, options, [
     ...explainWrite({ plan, values: valuesOf(plan.taken, generic), query, estimates: host.hosts.estimates }),
     line,
   ])

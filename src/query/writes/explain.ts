@@ -11,7 +11,7 @@ import { evaluateAll } from '../../sql/write-plan/prepared-write.ts'
 import type { RunStatement, StatementCall, SyntaxOf } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { estimatesFor } from '../host.ts'
-import { analyzeCallback, linesResult, planResult } from '../reads/explain.ts'
+import { analyzeCallback, linesResultCallback, planResultCallback } from '../reads/explain.ts'
 import { prepare } from '../reads/select.ts'
 import type { StatementCallback } from '../runtime/outcome.ts'
 import { explainGeneric } from './explain-generic.ts'
@@ -36,12 +36,12 @@ export function runExplain(
     const [secured] = selects.get(call).plan.plan.uses.securedTables ?? []
     if (secured !== undefined)
       throw underPolicies('EXPLAIN ANALYZE is', secured, 'use EXPLAIN without ANALYZE')
-    return analyzeCallback(host.clock, runQuery, call, options, done)
+    return analyzeCallback(host, runQuery, call, options, done)
   }
   const planned = options.statement.kind === 'select' || options.format === 'json' ? null : plans.get(call)
   if (planned === null) {
     const { prepared, frame } = prepare(host, reads, selects, call)
-    return done(planResult(call, options, prepared.plan, frame.values))
+    return done(planResultCallback(call, options, prepared.plan, frame.values))
   }
   const { plan, inputs } = planned
   const context = new GatewayContext(host, call)
@@ -53,5 +53,5 @@ export function runExplain(
     query,
     estimates: { ...estimatesFor(host, call), rowsOf: (table) => call.tables.rowsOf(table) },
   })
-  done(linesResult(call, options, lines))
+  done(linesResultCallback(call, options, lines))
 }

@@ -79,7 +79,7 @@ export class TargetKeySearch implements InputFinder {
         return true
       },
     }
-    this.#deps.reads.searchRows(search, (outcome, state) => {
+    this.#deps.reads.searchRowsCallback(search, (outcome, state) => {
       if (outcome.kind !== 'done') return done(outcome)
       this.#found = state
       if (this.#count > limits[this.#limit]) return done(this.#tooMany(this.#count))
@@ -111,7 +111,7 @@ export class TargetKeySearch implements InputFinder {
     const { context } = this.#frame
     let state = this.#found
     let rows: ChangesSinceSearch | null = null
-    this.#deps.reads.pinned(
+    this.#deps.reads.pinnedCallback(
       this.#call,
       table,
       (pinned, ready) => {

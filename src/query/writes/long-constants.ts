@@ -70,7 +70,7 @@ export function computeLongConstants(
   const context = new GatewayContext(deps.host, call)
   const known = new LongConstants()
   call.control.longConstants = known
-  deps.reads.run(
+  deps.reads.runCallback(
     call,
     (ready) => {
       const work = known.compute(

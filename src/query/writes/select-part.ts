@@ -60,7 +60,7 @@ export function selectPart(
     answer: (applied, done) => {
       if (applied === null || applied.rows === null) throw new SqlFailure('ROWS_GONE', ['0'])
       const tuples = storedRows(table, call.actor.owner, applied.rows, run.frame)
-      reads.run(
+      reads.runCallback(
         call,
         () => run.overFound(tuples),
         (outcome) => done(run.end(outcome)),

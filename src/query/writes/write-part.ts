@@ -53,8 +53,8 @@ export function writePart(
       // The most common case, such as RETURNING id, does not queue behind queries.
       const isPlain =
         rows.length === 1 && plan.returning.every(({ expression }) => expression.kind === 'column')
-      if (isPlain) end(deps.reads.runNow(call, () => returning))
-      else deps.reads.run(call, () => returning, end)
+      if (isPlain) end(deps.reads.runNowCallback(call, () => returning))
+      else deps.reads.runCallback(call, () => returning, end)
     },
   }
 }

@@ -189,7 +189,7 @@ export function runWithTriggersCallback(
     yield* write.write(plan.inputs)
     count = yield* write.end()
   }
-  call.transaction.reads.run(
+  call.transaction.reads.runCallback(
     call,
     (ready) => {
       const work = run(ready)
