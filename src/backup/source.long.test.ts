@@ -2,9 +2,10 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ENGINE_LEVEL, FIRST_LEVEL } from '../engine/level.ts'
+import { ENGINE_LEVEL } from '../engine/level.ts'
 import { must } from '../lib/assert.ts'
 import { errorCode } from '../lib/coded-error.ts'
+import { FIRST_LEVEL } from '../protocol/cluster-versions.ts'
 import { type Entry, entryChecksum } from '../protocol/entry.ts'
 import { limits } from '../protocol/limits.ts'
 import type { BackupSource } from '../storage/backup/types.ts'

@@ -5,6 +5,7 @@
  */
 
 import type { ByteString } from '../lib/bytes.ts'
+import { COST_METER_LEVEL, FIRST_LEVEL } from '../protocol/cluster-versions.ts'
 import type { CommandSpec, DecodedCommand } from '../protocol/commands.ts'
 import { CostMeter } from '../protocol/cost-meter.ts'
 import type { NotificationClass } from '../protocol/notification-classes.ts'
@@ -30,7 +31,6 @@ import {
 } from './keyspace/records.ts'
 import { WallTime } from './keyspace/wall-time.ts'
 import { IdempotencyTable } from './kv/idempotency.ts'
-import { COST_METER_LEVEL, FIRST_LEVEL } from './level.ts'
 import { ConflictCheck } from './locks/conflict-check.ts'
 import { LockTable } from './locks/lock-table.ts'
 import { ScriptWork } from './scripts/script-work.ts'

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../lib/assert.ts'
 import { SeededRandom } from '../lib/random.ts'
+import { FIXES_17_LEVEL } from '../protocol/cluster-versions.ts'
 import { CostMeter } from '../protocol/cost-meter.ts'
 import { limits } from '../protocol/limits.ts'
 import { EngineClient, type TestArgument } from '../testing/engine/engine-client.ts'
@@ -11,7 +12,7 @@ import { patch } from '../testing/patch.ts'
 import { MapStore } from '../testing/storage/map-store.ts'
 import { KvEngine } from './engine.ts'
 import { CollectionIds } from './keyspace/collections/collection-ids.ts'
-import { COST_FORECAST_LEVEL, ENGINE_LEVEL } from './level.ts'
+import { ENGINE_LEVEL } from './level.ts'
 
 const TOO_SLOW = /^-ERR .*more than about 5 seconds of CPU time; nothing was changed/
 const TOO_LARGE = /^-ERR .*more than \d+ MiB of memory; nothing was changed/
@@ -173,6 +174,6 @@ test('300 000 short pairs can be set and overwritten at once, and a million abse
   assert.equal(run(client, ['MSET', ...pairs]), '+OK\r\n')
   assert.equal(run(client, ['EXISTS', ...times(10_000, String)]), ':0\r\n')
   assert.match(run(client, ['MSET', ...times(4_000, (i) => [i, i]).flat()]), TOO_LARGE)
-  const older = new EngineClient(undefined, undefined, COST_FORECAST_LEVEL - 1)
+  const older = new EngineClient(undefined, undefined, FIXES_17_LEVEL - 1)
   assert.match(run(older, ['MSET', ...pairs]), TOO_LARGE)
 })

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { must } from '../lib/assert.ts'
 import { SeededRandom } from '../lib/random.ts'
+import { LEASES_LEVEL } from '../protocol/cluster-versions.ts'
 import type { Command } from '../protocol/commands.ts'
 import { limits } from '../protocol/limits.ts'
 import { EngineClient, type TestArgument } from '../testing/engine/engine-client.ts'
@@ -10,7 +11,7 @@ import { kvDelete, kvGet, kvIfRevision, kvPut, runKv } from '../testing/engine/k
 import { MapStore } from '../testing/storage/map-store.ts'
 import type { RecordChange } from './effects/effects.ts'
 import { leaseCommands } from './leases/commands.ts'
-import { ENGINE_LEVEL, LEASES_LEVEL } from './level.ts'
+import { ENGINE_LEVEL } from './level.ts'
 import { transactionCommand } from './transactions/transaction-command.ts'
 
 const MiB = 1024 * 1024

@@ -6,12 +6,19 @@
 
 import { assert, must } from '../lib/assert.ts'
 import type { ByteString } from '../lib/bytes.ts'
+import {
+  ACCOUNTS_LEVEL,
+  BUSY_PERIOD_LEVEL,
+  COLLECTIONS_LEVEL,
+  CREATIONS_LEVEL,
+  POSTGRES_LEVEL,
+  SQL_LEVEL,
+} from '../protocol/cluster-versions.ts'
 import type { Command, DecodedCommand } from '../protocol/commands.ts'
 import { CostLimitExceeded } from '../protocol/cost-meter.ts'
 import { limits } from '../protocol/limits.ts'
 import { errorCodeReply } from '../protocol/reply.ts'
 import type { GroupIdentity } from '../protocol/shards.ts'
-import { POSTGRES_LEVEL } from '../sql/environment.ts'
 import type { AclRules } from './accounts/acl/rules.ts'
 import { runWithAuthStamp } from './accounts/auth-stamp-check.ts'
 import { encodeGrowth } from './cluster/housekeeping.ts'
@@ -27,15 +34,7 @@ import { LongRangeRead } from './keyspace/collections/long-range-read.ts'
 import { LongRead } from './keyspace/collections/long-read.ts'
 import type { WallTime } from './keyspace/wall-time.ts'
 import { errorAtLevel } from './legacy-errors.ts'
-import {
-  ACCOUNTS_LEVEL,
-  BUSY_PERIOD_LEVEL,
-  COLLECTIONS_LEVEL,
-  CREATIONS_LEVEL,
-  draftOf,
-  ENGINE_LEVEL,
-  SQL_LEVEL,
-} from './level.ts'
+import { draftOf, ENGINE_LEVEL } from './level.ts'
 import type { LocksView } from './locks/lock-view.ts'
 import { revisionAfterRestore } from './restore-revision.ts'
 import { checkRoomInEntry, execute, liftMeterIfExempt, runInner } from './run-command.ts'

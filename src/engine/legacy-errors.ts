@@ -1,7 +1,8 @@
 /** Error texts by cluster version: below ERROR_TEXTS_LEVEL they have the wording of protocol/legacy-errors.ts. */
+
+import { ERROR_TEXTS_LEVEL } from '../protocol/cluster-versions.ts'
 import { legacyText } from '../protocol/legacy-errors.ts'
 import { errorReply, isErrorReply } from '../protocol/reply.ts'
-import { ERROR_TEXTS_LEVEL } from './level.ts'
 
 export function textAtLevel(level: number, text: string): string {
   return level >= ERROR_TEXTS_LEVEL ? text : legacyText(text)

@@ -3,6 +3,7 @@
 import { AssertionError } from '../lib/assert.ts'
 import { wrongArity } from '../protocol/arguments.ts'
 import { hasArity } from '../protocol/check-command.ts'
+import { KEYED_DRAWS_LEVEL, ORDERS_LEVEL } from '../protocol/cluster-versions.ts'
 import { commandKeys } from '../protocol/command-keys.ts'
 import type { DecodedCommand } from '../protocol/commands.ts'
 import { limits } from '../protocol/limits.ts'
@@ -17,7 +18,6 @@ import {
 import { addsData, grows, writesRecords } from './commands/growth.ts'
 import type { CommandContext } from './context.ts'
 import { errorAtLevel } from './legacy-errors.ts'
-import { KEYED_DRAWS_LEVEL, ORDERS_LEVEL } from './level.ts'
 import { checkOwnKeys } from './shards/own-rows.ts'
 import { CommandAborted } from './state/abort.ts'
 

@@ -14,19 +14,20 @@
 import { assert } from '../lib/assert.ts'
 import { ByteReader } from '../lib/byte-reader.ts'
 import { ByteWriter } from '../lib/byte-writer.ts'
-import { POSTGRES_LEVEL, TRANSACTIONS_LEVEL } from '../sql/environment.ts'
-import type { CommandContext } from './context.ts'
 import {
   ACCOUNTS_LEVEL,
   BUSY_PERIOD_LEVEL,
   COLLECTIONS_LEVEL,
   CREATIONS_LEVEL,
   DRAFTS_LEVEL,
-  draftOf,
   FUNCTIONS_LEVEL,
+  POSTGRES_LEVEL,
   SQL_LEVEL,
+  TRANSACTIONS_LEVEL,
   WALL_TIME_LEVEL,
-} from './level.ts'
+} from '../protocol/cluster-versions.ts'
+import type { CommandContext } from './context.ts'
+import { draftOf } from './level.ts'
 import type { Sessions } from './sessions/sessions.ts'
 import type { TablesFormat } from './tables/tables.ts'
 import { tooNew } from './too-new.ts'

@@ -13,6 +13,7 @@ import type {
 } from '../api/files.ts'
 import type { OwnCommand } from '../api/group.ts'
 import type { Random } from '../lib/random.ts'
+import { FILES_LEVEL } from '../protocol/cluster-versions.ts'
 import { redactFailure } from '../query/authorization.ts'
 import {
   denialNoteOf,
@@ -25,7 +26,7 @@ import { withGrants } from '../query/privileges/holders.ts'
 import { authorizeAccess } from '../query/privileges/object-access.ts'
 import { refuseUnderPolicies } from '../query/privileges/row-security.ts'
 import { findTable } from '../sql/binder/find-table.ts'
-import { FILES_LEVEL, requestEnvironment } from '../sql/environment.ts'
+import { requestEnvironment } from '../sql/environment.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import type { TableDefinition } from '../sql/schema/definition.ts'
 import { FILE_ID_DIGITS } from '../sql/types/file-ref.ts'

@@ -2,17 +2,12 @@
 
 import type { Actor } from '../api/actor.ts'
 import { isAtLeast } from '../engine/accounts/account.ts'
+import { TABLE_HISTORY_LEVEL } from '../protocol/cluster-versions.ts'
 import { findRelation } from '../sql/binder/find-table.ts'
 import type { RelationUse, StatementUses } from '../sql/binder/uses.ts'
 import { foldViews } from '../sql/binder/view-inputs.ts'
 import { requestedKind } from '../sql/ddl/options.ts'
-import {
-  BOUNDED_HISTORY_LEVEL,
-  CLASSIC,
-  DEFAULT_DATABASE,
-  type Dialect,
-  type SqlEnvironment,
-} from '../sql/environment.ts'
+import { CLASSIC, DEFAULT_DATABASE, type Dialect, type SqlEnvironment } from '../sql/environment.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import type { GatewaySession } from '../sql/expression/gateway-state.ts'
 import { lookUpType } from '../sql/expression-binder/named-type.ts'
@@ -126,7 +121,7 @@ export function authorizeStatement(
   // Once the history of a table is bounded, changeQuotaFailure() knows all that a change adds.
   const isGrowth =
     (statement.kind === 'create table' || statement.kind === 'alter table') &&
-    resolution.environment.clusterVersion < BOUNDED_HISTORY_LEVEL
+    resolution.environment.clusterVersion < TABLE_HISTORY_LEVEL
   const overQuota = isGrowth ? quotaFailure(actor, resolution.definitions, SOME_GROWTH, statement.at) : null
   if (overQuota !== null) throw overQuota
   if (statement.kind === 'create table' && !isService(role)) authorizeNewTable(actor, statement, resolution)

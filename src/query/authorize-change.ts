@@ -1,6 +1,6 @@
 /** The one check that every schema change passes (F24, F25): by the account role, or else by ownership and grants. */
 
-import { ROLES_LEVEL } from '../sql/environment.ts'
+import { ROLES_LEVEL } from '../protocol/cluster-versions.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import { maskOf } from '../sql/privileges/securable.ts'
 import { type Definitions, isOwned } from '../sql/schema/definition.ts'

@@ -1,7 +1,7 @@
 /** The corrections of JSON in the `classic` dialect, and its view of jsonb and array columns. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { POSTGRES_LEVEL } from '../sql/environment.ts'
+import { POSTGRES_LEVEL } from '../protocol/cluster-versions.ts'
 import { LocalSession } from '../testing/postgres/local-session.ts'
 import { SqlNode } from '../testing/queries/sql-node.ts'
 

@@ -15,8 +15,7 @@ import {
   type StatementError,
 } from '../api/sql.ts'
 import type { ConnectDone, SqlConnectionOptions } from '../api/sql-connection.ts'
-import { SQL_LEVEL } from '../engine/level.ts'
-import { POSTGRES_LEVEL, TRANSACTIONS_LEVEL } from '../sql/environment.ts'
+import { POSTGRES_LEVEL, SQL_LEVEL, TRANSACTIONS_LEVEL } from '../protocol/cluster-versions.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import { canonicalDatabase, hasDatabase } from '../sql/schema/namespace-names.ts'
 import { authorizeDatabase } from './authorization.ts'

@@ -1,7 +1,7 @@
 /** Tests that live queries, definitions and transactions refuse the query features that they lack, each by its name. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { TRANSACTIONS_LEVEL } from '../sql/environment.ts'
+import { TRANSACTIONS_LEVEL } from '../protocol/cluster-versions.ts'
 import { LiveNode } from '../testing/live/live-node.ts'
 import { SqlNode } from '../testing/queries/sql-node.ts'
 

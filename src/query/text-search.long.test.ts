@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { EXTENDED_TYPES_LEVEL } from '../protocol/cluster-versions.ts'
 import { CostLimitExceeded, CostMeter } from '../protocol/cost-meter.ts'
-import { SEARCH_TYPES_LEVEL } from '../sql/environment.ts'
 import { atOnce } from '../sql/expression/long-calls.ts'
 import { vectorOf } from '../sql/functions/postgres/text-search/documents.ts'
 import { searchObject } from '../sql/functions/postgres/text-search/search-objects.ts'
@@ -47,7 +47,7 @@ test('documents and headlines have limited lengths', async () => {
 })
 
 test('an older cluster refuses configurations and vectors', async () => {
-  const session = new LocalSession(new SqlNode({ engineLevel: SEARCH_TYPES_LEVEL - 1 }))
+  const session = new LocalSession(new SqlNode({ engineLevel: EXTENDED_TYPES_LEVEL - 1 }))
   for (const text of [
     'CREATE TABLE a (config regconfig)',
     'CREATE TABLE b AS SELECT get_current_ts_config()',

@@ -3,9 +3,9 @@
 import type { ExecuteDone, ExecuteOptions, Principal } from '../api/execute.ts'
 import type { Account } from '../engine/accounts/account.ts'
 import { ACCOUNT_CHANGED } from '../engine/accounts/auth-stamp-check.ts'
-import { ACCOUNTS_LEVEL } from '../engine/level.ts'
 import { copyToKeep } from '../lib/bytes.ts'
 import { encodeAuthStamp } from '../protocol/auth-stamp.ts'
+import { ACCOUNTS_LEVEL } from '../protocol/cluster-versions.ts'
 import { type Command, encodeCommand } from '../protocol/commands.ts'
 
 const NO_AUDIT_NOTE = Buffer.alloc(0)

@@ -2,9 +2,10 @@
  * Internal read that resolves the start ids of XREAD, in the order of its streams. A blocked client continues from
  * these ids, whatever '$' means later. The arguments are those of XREAD.
  */
+
+import { ORDERS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { arrayReply, bulkReply } from '../../protocol/reply.ts'
 import { internalCommand } from '../commands/command.ts'
-import { ORDERS_LEVEL } from '../level.ts'
 import { parseStreamRead, resolveStarts } from '../values/stream/read-options.ts'
 
 export const streamStarts = internalCommand(52, 'internal|streamstarts', {

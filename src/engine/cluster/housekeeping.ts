@@ -1,9 +1,10 @@
 /** Housekeeping commands: TTL expiry, collection GC, no-op, and the switch that rejects growth. */
+
+import { COLLECTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { integerReply, OK_REPLY } from '../../protocol/reply.ts'
 import { internalCommand } from '../commands/command.ts'
 import { removeOrphanedRows } from '../keyspace/collections/collection-gc.ts'
 import { decodeDueKey, encodeDueKey, parseExpiryRow } from '../keyspace/expiry-index.ts'
-import { COLLECTIONS_LEVEL } from '../level.ts'
 import type { Row } from '../state/store.ts'
 
 /** R12: deletes the given keys if they are unchanged and expired by the stamp. Replies with their number. */

@@ -1,8 +1,9 @@
 /** Internal commands that set replicated settings (settings.ts). The keyspace and the revision do not change. */
+
+import { COLLECTIONS_LEVEL, HYPERLOGLOG_LEVEL, ORDERS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { errorReply, OK_REPLY } from '../../protocol/reply.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
-import { COLLECTIONS_LEVEL, HYPERLOGLOG_LEVEL, ORDERS_LEVEL } from '../level.ts'
 import {
   canonicalSetting,
   isFirstSetting,

@@ -1,7 +1,7 @@
 /**
  * Command table: every command that a replica executes, by name and by code. Codes are part of the log format, so a
  * code is never changed or reused. A new command takes a free code in its range, and the newest cluster version
- * (level.ts), which must be unreleased: an older node exits when it finds an unknown code.
+ * (cluster-versions.ts), which must be unreleased: an older node exits when it finds an unknown code.
  *
  *      1-99   internal           400-499  hashes         800-899  streams
  *    100-199  keys               500-599  lists          900-949  geo

@@ -2,10 +2,11 @@
  * Command definition: one description next to the implementation, from which clients, docs and the engine derive all
  * that they know. To add a command, define a row and add it to its folder's list (command-table.ts names the lists).
  */
+
+import { FIRST_LEVEL } from '../../protocol/cluster-versions.ts'
 import { type CommandSpec, shapeOf } from '../../protocol/commands.ts'
 import type { ParseBlockingRequest } from '../blocking/blocking-request.ts'
 import type { CommandContext } from '../context.ts'
-import { FIRST_LEVEL } from '../level.ts'
 
 /**
  * Executes one command; the reply is RESP3 bytes (protocol/reply.ts). A reply that is an error changed
@@ -40,7 +41,7 @@ export interface CommandDescription {
   /** Redis' fast flag: the work does not grow with the size of the value. */
   readonly isFast?: boolean
   readonly since: string
-  /** The cluster version that introduced it (level.ts). */
+  /** The cluster version that introduced it (protocol/cluster-versions.ts). */
   readonly level?: number
   /** See CommandSpec. */
   readonly aloneLevel?: number

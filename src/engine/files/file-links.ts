@@ -5,8 +5,8 @@
 
 import { must } from '../../lib/assert.ts'
 import { type ByteString, fromByteString } from '../../lib/bytes.ts'
+import { FILES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
-import { FILES_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { stripTablePrefix, type TableKeyspace } from '../../sql/rows/storage-keys.ts'

@@ -24,10 +24,10 @@ import {
   writeU32,
   writeU64,
 } from '../../lib/bytes.ts'
+import { SLOTS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { type KvIdempotency, slotSequenceOf } from '../../protocol/kv.ts'
 import { limits } from '../../protocol/limits.ts'
 import { recordKey } from '../keyspace/keys.ts'
-import { SLOTS_LEVEL } from '../level.ts'
 import type { Rows } from '../state/rows.ts'
 
 const SYSTEM_DATABASE = 0

@@ -5,6 +5,7 @@
 
 import { assert } from '../../lib/assert.ts'
 import { type ByteString, toByteString } from '../../lib/bytes.ts'
+import { LEASES_LEVEL, SLOTS_LEVEL } from '../../protocol/cluster-versions.ts'
 import {
   decodeKv,
   type KvCompare,
@@ -21,7 +22,6 @@ import type { CommandContext } from '../context.ts'
 import { MILLISECOND_MS, positiveExpiry } from '../keyspace/expiry-time.ts'
 import { type KeyHeader, type KeyRecord, RecordType } from '../keyspace/records.ts'
 import { attachKeys } from '../leases/leased-keys.ts'
-import { LEASES_LEVEL, SLOTS_LEVEL } from '../level.ts'
 import { checkOwnKeys } from '../shards/own-rows.ts'
 import { itemOf } from './kv-item.ts'
 

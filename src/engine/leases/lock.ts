@@ -3,11 +3,11 @@
  * its own, and the key that was created first holds the lock. Older clients join with a grant and a put.
  */
 import { toByteString } from '../../lib/bytes.ts'
+import { LOCKS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
 import { internalCommand } from '../commands/command.ts'
 import { recordKey } from '../keyspace/keys.ts'
 import { RecordType } from '../keyspace/records.ts'
-import { LOCKS_LEVEL } from '../level.ts'
 import { grantWithKey } from './leased-keys.ts'
 
 const WAITER_BYTES = 32

@@ -1,8 +1,8 @@
 /** Tests of the lock table's rules, limits and costs. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { LARGE_COMMITS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
-import { LARGE_COMMITS_LEVEL } from '../../sql/environment.ts'
 import { LockTableDriver } from '../../testing/engine/lock-table-driver.ts'
 import {
   type LockRequest,

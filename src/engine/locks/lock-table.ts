@@ -11,9 +11,9 @@
  */
 
 import { readBigEndian32 } from '../../lib/big-endian.ts'
+import { LARGE_COMMITS_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
-import { LARGE_COMMITS_LEVEL } from '../../sql/environment.ts'
 import type { EffectsStage } from '../effects/effects.ts'
 import { BusyPeriod } from './busy-period.ts'
 import { DeadlockSearch } from './deadlock-search.ts'

@@ -10,10 +10,10 @@ import { LuaTable } from '../../lua/table.ts'
 import type { LuaValue } from '../../lua/values.ts'
 import { databaseOf } from '../../protocol/arguments.ts'
 import { checkCommand, hasArity } from '../../protocol/check-command.ts'
+import { REDIS_7_LEVEL } from '../../protocol/cluster-versions.ts'
 import { type CommandSpec, shapeOf } from '../../protocol/commands.ts'
 import { arrayReply, bulkReply, OK_REPLY, PONG_REPLY, textReply } from '../../protocol/reply.ts'
 import { denialText } from '../accounts/acl/denial.ts'
-import { SCRIPT_SEEDS_LEVEL } from '../level.ts'
 import { foreignShard, notInClusterMode } from '../shards/own-rows.ts'
 import { refuseGroups } from '../values/stream/groups.ts'
 import { errorTable } from './errors.ts'
@@ -195,7 +195,7 @@ function absent(run: ScriptRun, words: readonly ByteString[]): string {
 
 /** Scripts can read this text, so it must match that of older binaries in the cluster. */
 function unknown({ context }: ScriptRun, [name, sub]: readonly ByteString[]): string {
-  if (context.engineLevel < SCRIPT_SEEDS_LEVEL) return UNKNOWN
+  if (context.engineLevel < REDIS_7_LEVEL) return UNKNOWN
   const isContainer = sub !== undefined && context.findCommand(`${nameOf(name)}|help`) !== null
   const words = isContainer ? [name, sub] : [name]
   return `${UNKNOWN}: '${words.map((word) => word?.slice(0, NAME_MAX)).join(' ')}'`

@@ -1,8 +1,8 @@
 /** Tests that the interpreter's shortcuts cannot be observed: flattened expressions, small tables, shared libraries. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { FIXES_15_LEVEL } from '../../protocol/cluster-versions.ts'
 import { EngineClient } from '../../testing/engine/engine-client.ts'
-import { COMPILE_DEPTH_LEVEL } from '../level.ts'
 
 const client = new EngineClient()
 const LONG_LIST = '1, '.repeat(50)
@@ -86,7 +86,7 @@ test('R20: loadstring() counts toward the call depth, except at older cluster ve
     return f(tonumber(ARGV[1]))`
   assert.equal(client.run('EVAL', script, 0, 150), ':1\r\n')
   assert.match(client.run('EVAL', script, 0, 240), /^-ERR user_script:1: stack overflow/)
-  const older = new EngineClient(undefined, undefined, COMPILE_DEPTH_LEVEL - 1)
+  const older = new EngineClient(undefined, undefined, FIXES_15_LEVEL - 1)
   assert.equal(older.run('EVAL', script, 0, 240), ':1\r\n')
 })
 

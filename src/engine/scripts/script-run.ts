@@ -6,10 +6,10 @@
  */
 
 import { LuaMachine } from '../../lua/machine.ts'
+import { FIXES_15_LEVEL, REDIS_7_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { DecodedCommand } from '../../protocol/commands.ts'
 import { NULL_REPLY } from '../../protocol/reply.ts'
 import type { CommandContext } from '../context.ts'
-import { COMPILE_DEPTH_LEVEL, SCRIPT_SEEDS_LEVEL } from '../level.ts'
 import { newUnpool } from '../state/unpool.ts'
 import { CHUNK } from './compiled.ts'
 import { LegacyScriptLimits } from './legacy-limits.ts'
@@ -41,9 +41,8 @@ export class ScriptRun {
     this.database = context.database
     this.legacy = context.isMetered ? null : new LegacyScriptLimits(context)
     this.machine = new LuaMachine(chunk, context.meter, this.legacy)
-    if (context.engineLevel < COMPILE_DEPTH_LEVEL) this.machine.compileWeight = 0
-    if (context.engineLevel >= SCRIPT_SEEDS_LEVEL)
-      this.machine.random.firstSeed = context.scripts.seeds.next()
+    if (context.engineLevel < FIXES_15_LEVEL) this.machine.compileWeight = 0
+    if (context.engineLevel >= REDIS_7_LEVEL) this.machine.random.firstSeed = context.scripts.seeds.next()
   }
 
   /** Runs a command of the script. */

@@ -4,6 +4,7 @@ import { describe, test } from 'node:test'
 import { must } from '../../lib/assert.ts'
 import { SeededRandom } from '../../lib/random.ts'
 import { sha1Hex } from '../../lib/sha1.ts'
+import { REDIS_7_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { encodeReceivers, missingChannels } from '../../protocol/receivers.ts'
 import { withCostLimit } from '../../testing/cost/script-meter.ts'
@@ -11,7 +12,6 @@ import { EngineClient } from '../../testing/engine/engine-client.ts'
 import { MapStore } from '../../testing/storage/map-store.ts'
 import { internalCommands } from '../commands/command-table.ts'
 import { onceCommand } from '../kv/once-command.ts'
-import { SCRIPT_SEEDS_LEVEL } from '../level.ts'
 import { transactionCommand } from '../transactions/transaction-command.ts'
 import { cachedScriptCount } from './compiled.ts'
 
@@ -226,7 +226,7 @@ test('R2: a script that reads undeclared keys one after the other finds many of 
 
 describe('R7: from engine level 4 on', () => {
   const draw = 'return {math.random(1000000), math.random(1000000)}'
-  const older = () => new EngineClient(undefined, undefined, SCRIPT_SEEDS_LEVEL - 1)
+  const older = () => new EngineClient(undefined, undefined, REDIS_7_LEVEL - 1)
 
   test('each run draws other numbers, the same on every node and when it runs again for a miss (R2)', () => {
     const missing = new MapStore({ random: new SeededRandom(5), missShare: 0.5 })

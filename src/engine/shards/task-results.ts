@@ -3,10 +3,10 @@
  * the next one may evict the job from the history.
  */
 
+import { SHARDS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { integerReply } from '../../protocol/reply.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
-import { SHARDS_LEVEL } from '../level.ts'
 import type { TableJob } from '../tables/parquet/definitions.ts'
 import type { ShardTask } from './task-list.ts'
 import {

@@ -4,6 +4,7 @@
  */
 
 import { must } from '../../lib/assert.ts'
+import { ATOMIC_SCHEMA_LEVEL } from '../../protocol/cluster-versions.ts'
 import { namesClash } from '../../sql/names/name-match.ts'
 import type { Definitions, IndexDefinition, TableDefinition } from '../../sql/schema/definition.ts'
 import { committed, rolledBack } from '../../sql/schema/pending-change.ts'
@@ -12,7 +13,6 @@ import { isTemporaryChange } from '../../sql/schema/temporary-changes.ts'
 import { topicOf } from '../../sql/schema/topics.ts'
 import type { CommandContext } from '../context.ts'
 import { scheduleLinkSweep } from '../files/file-links.ts'
-import { ATOMIC_SCHEMA_LEVEL } from '../level.ts'
 import type { ObjectLockMode } from '../locks/lock-request.ts'
 import { locksOfSchemaChange } from '../locks/schema-locks.ts'
 import { isInShards, scheduleTableTasks } from '../shards/task-scheduling.ts'

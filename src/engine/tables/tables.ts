@@ -6,8 +6,13 @@
 import { assert } from '../../lib/assert.ts'
 import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
+import {
+  DROP_SEQ_LEVEL,
+  FIRST_LEVEL,
+  FIXES_10_LEVEL,
+  TABLE_HISTORY_LEVEL,
+} from '../../protocol/cluster-versions.ts'
 import { firstOwnNumber, type GroupIdentity, UNSHARDED } from '../../protocol/shards.ts'
-import { BOUNDED_HISTORY_LEVEL } from '../../sql/environment.ts'
 import type { Definitions, NamespaceDefinition, TableDefinition } from '../../sql/schema/definition.ts'
 import {
   decodeNamespace,
@@ -18,7 +23,6 @@ import {
 import { decodeObject, encodeObject } from '../../sql/schema/object-codec.ts'
 import { type SavedObjects, Schema } from '../../sql/schema/schema.ts'
 import type { SchemaChange, SchemaRefusal } from '../../sql/schema/schema-change.ts'
-import { ALTER_SEQ_LEVEL, DROP_SEQ_LEVEL, FIRST_LEVEL } from '../level.ts'
 import { ExportState } from './parquet/export-state.ts'
 import { SequenceCounters } from './sequence-counters.ts'
 
@@ -251,8 +255,8 @@ export class Tables {
     // Q14: a client that had all rows of the old table must be behind the floor of any table that takes its place.
     const endsTable = change.tables.some(({ after, isEmptied }) => after === null || isEmptied)
     const lastSeq = this.#lastSeq + Number(endsTable && level >= DROP_SEQ_LEVEL)
-    const alterSeq = level >= ALTER_SEQ_LEVEL ? lastSeq + 1 : null
-    const isHistoryBounded = level >= BOUNDED_HISTORY_LEVEL
+    const alterSeq = level >= FIXES_10_LEVEL ? lastSeq + 1 : null
+    const isHistoryBounded = level >= TABLE_HISTORY_LEVEL
     const circumstances = { nowMs, lastSeq, alterSeq, isHistoryBounded, rowsOf, expiredSeqOf, takeId }
     const changed = this.#schema.changed(change, circumstances)
     if (typeof changed === 'string') return changed

@@ -1,8 +1,8 @@
 /** Topic retention at apply: removes a batch of a partition's oldest messages, by age and then by size. */
 
 import { toByteString } from '../../lib/bytes.ts'
+import { TOPICS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { integerReply } from '../../protocol/reply.ts'
-import { TOPICS_LEVEL } from '../../sql/environment.ts'
 import type { TopicDefinition } from '../../sql/schema/objects.ts'
 import { topicOf } from '../../sql/schema/topics.ts'
 import { internalCommand } from '../commands/command.ts'

@@ -1,13 +1,13 @@
 /** EXEC and WATCH in the engine. A transaction is a single command that carries the tokens of its watched keys. */
 
 import { AssertionError } from '../../lib/assert.ts'
+import { FIXES_17_LEVEL, REDIS_7_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { decodeReceivers, RECEIVERS_CODE } from '../../protocol/receivers.ts'
 import { arrayReply, errorCodeReply, integerReply, NULL_ARRAY_REPLY } from '../../protocol/reply.ts'
 import { decodeInner, decodeWatched } from '../../protocol/transaction.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
-import { COST_FORECAST_LEVEL, RECEIVERS_LEVEL } from '../level.ts'
 import { joinedReply } from '../sessions/needed-replies.ts'
 import { CommandAborted } from '../state/abort.ts'
 import { forecastCost } from '../values/string/cost-forecast.ts'
@@ -32,7 +32,7 @@ function execute(context: CommandContext, args: readonly Buffer[]): Buffer {
   if (hasReceivers) scripts.receivers = decodeReceivers(commands.shift()?.args ?? [])
   let forecastAt = limits.commandCost * FIRST_FORECAST
   const replies = commands.map((command, index) => {
-    if (meter.cost > forecastAt && context.engineLevel >= COST_FORECAST_LEVEL) {
+    if (meter.cost > forecastAt && context.engineLevel >= FIXES_17_LEVEL) {
       meter.expect(forecastCost(context, commands.slice(index)))
       forecastAt = 4 * meter.cost
     }
@@ -77,7 +77,7 @@ export const watch = internalCommand(5, 'internal|watch', {
 export const receivers = internalCommand(RECEIVERS_CODE, 'internal|receivers', {
   syntax: 'count:string...',
   does: 'write',
-  level: RECEIVERS_LEVEL,
+  level: REDIS_7_LEVEL,
   summary: 'Passes subscriber counts to scripts.',
   execute: () => {
     throw new AssertionError('Cannot execute this as a command')

@@ -1,8 +1,12 @@
 /** Internal commands that change table rows. Frontends never build them: query/ turns statements into write plans. */
 
-import { BULK_LOAD_LEVEL, POSTGRES_LEVEL, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
+import {
+  BULK_LOAD_LEVEL,
+  POSTGRES_LEVEL,
+  SQL_LEVEL,
+  TRANSACTIONS_LEVEL,
+} from '../../protocol/cluster-versions.ts'
 import { internalCommand } from '../commands/command.ts'
-import { SQL_LEVEL } from '../level.ts'
 import { backfillRows } from './backfill.ts'
 import { buildIndex } from './build-index.ts'
 import { commitTransaction } from './commit.ts'

@@ -3,12 +3,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SeededRandom } from '../../lib/random.ts'
+import { FIXES_17_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { WriteOutcome } from '../../sql/write-format/outcome.ts'
 import { SqlEngine } from '../../testing/engine/sql-engine.ts'
 import { MapStore } from '../../testing/storage/map-store.ts'
 import { internalCommands } from '../commands/command-table.ts'
-import { COST_FORECAST_LEVEL } from '../level.ts'
 import { dueRange } from '../owners/retention-queue.ts'
 
 const list = (length: number, item: (at: number) => string) =>
@@ -135,12 +135,12 @@ test('Q15: one command removes no more expired rows than its bytes allow, even a
 })
 
 test('Q8: an UPDATE whose calls alone exceed the limit is refused before its first row', () => {
-  for (const level of [COST_FORECAST_LEVEL - 1, COST_FORECAST_LEVEL]) {
+  for (const level of [FIXES_17_LEVEL - 1, FIXES_17_LEVEL]) {
     const sql = new SqlEngine(new MapStore(), level)
     sql.create('CREATE TABLE t (id INT PRIMARY KEY, a TEXT, n INT)')
     sql.run(`INSERT INTO t (id) VALUES ${list(1_000, (at) => `(${at})`)}`)
     const outcome = sql.run(`UPDATE t SET n = COALESCE(1 / id, ${list(120, () => 'TRY_CAST(a AS INT)')})`)
-    assert.equal(said(outcome), level < COST_FORECAST_LEVEL ? 'DIVISION_BY_ZERO' : 'CPU_LIMIT')
+    assert.equal(said(outcome), level < FIXES_17_LEVEL ? 'DIVISION_BY_ZERO' : 'CPU_LIMIT')
   }
 })
 

@@ -1,5 +1,6 @@
 /** Drawing from sequences at apply (P6): for write plans, and for queries through the `draw` command. */
 
+import { FIXES_18_LEVEL, SEQUENCE_LOCKS_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { SequenceAccess, SequenceCounter } from '../../sql/expression/sequence-access.ts'
 import { decodeObject, encodeObject } from '../../sql/schema/object-codec.ts'
 import type { SequenceDefinition } from '../../sql/schema/objects.ts'
@@ -21,7 +22,6 @@ import {
 } from '../../sql/write-format/draw-request.ts'
 import { PLAN_AGAIN } from '../../sql/write-format/outcome.ts'
 import type { CommandContext } from '../context.ts'
-import { NAMELESS_OIDS_LEVEL, SEQUENCE_GENERATIONS_LEVEL, SEQUENCE_LOCKS_LEVEL } from '../level.ts'
 import { objectLock } from '../locks/lock-request.ts'
 import { checkMetaGroup } from '../shards/own-rows.ts'
 
@@ -38,7 +38,7 @@ export class WritePlanSequences implements SequenceAccess {
     this.#context = context
   }
 
-  readonly #showsNames = (): boolean => this.#context.engineLevel < NAMELESS_OIDS_LEVEL
+  readonly #showsNames = (): boolean => this.#context.engineLevel < FIXES_18_LEVEL
 
   next(oid: number): Integer {
     const { definitions, sequences } = this.#context.tables
@@ -91,11 +91,7 @@ export function applyDraws(
     if (!changesCounter({ replacement, count })) continue
     const sequence = drawnFrom[at] as SequenceDefinition
     const counter = afterDraw(sequence, sequences.counterOf(sequence), { replacement, count })
-    sequences.put(
-      sequence,
-      counter,
-      replacement !== null && context.engineLevel >= SEQUENCE_GENERATIONS_LEVEL,
-    )
+    sequences.put(sequence, counter, replacement !== null && context.engineLevel >= SEQUENCE_LOCKS_LEVEL)
     context.touch()
   }
   return encodeDrawReply({ isApplied, counters })

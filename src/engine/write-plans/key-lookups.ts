@@ -5,11 +5,11 @@
 
 import { must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
+import { FIXES_17_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { keySuffix, kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
-import { SINGLE_PARENT_READ_LEVEL } from '../level.ts'
 import { objectLock, rowLock } from '../locks/lock-request.ts'
 import { COST, OBJECT_BYTES } from './budget.ts'
 import type { KeyLink } from './key-link.ts'
@@ -45,7 +45,7 @@ export class KeyLookups {
       const key = this.#built(each.link, () => each.link.parentKeyOf(each.row, this.#owner))
       if (key !== null && !wanted.has(key)) wanted.set(key, each)
     }
-    let readsAgain = replicated !== null && replicated.engineLevel < SINGLE_PARENT_READ_LEVEL
+    let readsAgain = replicated !== null && replicated.engineLevel < FIXES_17_LEVEL
     store.needEach([...wanted.keys()], (key) => {
       if (!this.#exists((wanted.get(key) as ReferencingRow).link, key)) readsAgain = true
     })

@@ -4,9 +4,9 @@
  */
 
 import { type ByteString, copyToKeep } from '../../lib/bytes.ts'
+import { FILES_LEVEL, LARGE_COMMITS_LEVEL, TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { OK_REPLY } from '../../protocol/reply.ts'
-import { FILES_LEVEL, LARGE_COMMITS_LEVEL, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { encodeKey } from '../../sql/rows/key-codec.ts'
 import { keyTypesOf } from '../../sql/rows/layout.ts'
 import { seqOf } from '../../sql/rows/row-codec.ts'

@@ -3,6 +3,7 @@
  * changes of those before it, but not its own.
  */
 
+import { KEYED_DRAWS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { asSqlFailure } from '../../sql/errors/cost-limit.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
@@ -14,7 +15,6 @@ import { encodeResultsReply } from '../../sql/write-format/results-reply.ts'
 import { rowLimitOf } from '../../sql/write-format/row-limit.ts'
 import type { WriteInputs } from '../../sql/write-format/write-plan.ts'
 import type { CommandContext } from '../context.ts'
-import { KEYED_DRAWS_LEVEL } from '../level.ts'
 import { CommandAborted } from '../state/abort.ts'
 import { ApplyStatementContext } from './apply-statement-context.ts'
 import { chargeStatement, WriteBudget } from './budget.ts'

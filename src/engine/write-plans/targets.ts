@@ -6,6 +6,7 @@
  */
 
 import type { ByteString } from '../../lib/bytes.ts'
+import { FIXES_17_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
@@ -19,7 +20,6 @@ import type { WritePlanHeader } from '../../sql/write-format/codec.ts'
 import { PLAN_AGAIN, SEARCH_AGAIN } from '../../sql/write-format/outcome.ts'
 import type { ReadBasis, SearchSnapshot, WriteInputs } from '../../sql/write-format/write-plan.ts'
 import { accountKey, accountOf, isActiveIncarnation } from '../accounts/account.ts'
-import { COST_FORECAST_LEVEL } from '../level.ts'
 import { checkOwnRows } from '../shards/own-rows.ts'
 import { CommandAborted } from '../state/abort.ts'
 import { TableFeed } from '../topics/table-feed.ts'
@@ -66,7 +66,7 @@ export class WritePlanTables {
   /** See CostMeter.expect(). The early error can replace that of a row, so older entries must not get it. */
   expectCost(units: number): void {
     const { replicated, meter } = this.#context
-    if (replicated === null || replicated.engineLevel >= COST_FORECAST_LEVEL) meter.expect(units)
+    if (replicated === null || replicated.engineLevel >= FIXES_17_LEVEL) meter.expect(units)
   }
 
   get definitions(): Definitions {

@@ -1,7 +1,7 @@
 /** Tests of CONFIG SET with an unchanged value, startup parameters, and CONFIG REWRITE. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { HYPERLOGLOG_LEVEL } from '../../engine/level.ts'
+import { HYPERLOGLOG_LEVEL } from '../../protocol/cluster-versions.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 import { fixtureFor, openFixture, type RawClient } from '../../testing/frontends/frontend-fixture.ts'
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { levelOf } from '../../engine/commands/command-level.ts'
-import { FUNCTIONS_LEVEL } from '../../engine/level.ts'
+import { FUNCTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 import { fixtureFor } from '../../testing/frontends/frontend-fixture.ts'
 

@@ -4,9 +4,9 @@
  */
 import { commandTable } from '../../engine/commands/command-table.ts'
 import { refuseFlushOptions } from '../../engine/functions/commands.ts'
-import { FUNCTIONS_LEVEL } from '../../engine/level.ts'
 import { must } from '../../lib/assert.ts'
 import { checkCommand } from '../../protocol/check-command.ts'
+import { FUNCTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { errorReply, isErrorReply, OK_REPLY } from '../../protocol/reply.ts'
 import type { FrontendContext } from '../context.ts'
 import { blockUntilReply, type LocalCommand, localCommand } from '../local-command.ts'

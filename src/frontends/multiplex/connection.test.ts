@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { Executor, Session } from '../../api/execute.ts'
-import { SLOTS_LEVEL } from '../../engine/level.ts'
+import { SLOTS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 import { eventually, fixtureFor } from '../../testing/frontends/frontend-fixture.ts'
 import { basic, command, MultiplexCaller } from '../../testing/frontends/multiplex-caller.ts'

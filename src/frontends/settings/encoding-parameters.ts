@@ -4,8 +4,8 @@
  * stored and shown but have no effect; no reply depends on them in Redis either.
  */
 import { DEFAULT_LIMITS, type LimitSetting, SPARSE_LIMIT } from '../../engine/cluster/settings.ts'
-import { HYPERLOGLOG_LEVEL } from '../../engine/level.ts'
 import { must } from '../../lib/assert.ts'
+import { HYPERLOGLOG_LEVEL } from '../../protocol/cluster-versions.ts'
 import { parseInteger } from '../../protocol/integers.ts'
 import { parseBytes } from '../connection/output-limits.ts'
 import type { FrontendContext } from '../context.ts'

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { REGPROCEDURE_LEVEL } from '../../sql/environment.ts'
+import { EXTENDED_TYPES_LEVEL } from '../../protocol/cluster-versions.ts'
 import {
   CATALOG_KEYS,
   INFORMATION_SCHEMA_COLUMNS,
@@ -264,7 +264,7 @@ test('only a session with a socket has addresses, a port and a connection limit'
 })
 
 test('regprocedure is refused while a node may not know it', async () => {
-  const session = new LocalSession(new SqlNode({ engineLevel: REGPROCEDURE_LEVEL - 1 }))
+  const session = new LocalSession(new SqlNode({ engineLevel: EXTENDED_TYPES_LEVEL - 1 }))
   for (const text of ['CREATE TABLE t (p regprocedure[])', 'CREATE TABLE t AS SELECT regprocedure(750) AS p'])
     assert.match(JSON.stringify(await session.query(text)), /0A000.*regprocedure/)
 })

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { POSTGRES_LEVEL, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
+import { POSTGRES_LEVEL, TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { LocalSession, RecordedOutput } from '../../testing/postgres/local-session.ts'
 import { answerText } from '../../testing/postgres/wire-client.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'

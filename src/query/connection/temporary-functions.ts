@@ -1,9 +1,9 @@
 /** Temporary routines (P26): CREATE and DROP in pg_temp. They are called like any other routine. */
 
+import { EXTENDED_TYPES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { findRoutine, routineIfExists } from '../../sql/ddl/routine-names.ts'
 import { defineRoutine } from '../../sql/ddl/routines.ts'
-import { USER_TYPES_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { withoutPauses } from '../../sql/expression/pauses.ts'
 import { type RoutineDefinition, SERVICE_AUTHOR } from '../../sql/schema/objects.ts'
@@ -51,7 +51,7 @@ function withCreated(
   const { session } = call
   const known = temporaryRoutinesOf(call)
   // Its signature can name a row type at any cluster version, because no other node sees it.
-  const clusterVersion = Math.max(call.environment.clusterVersion, USER_TYPES_LEVEL)
+  const clusterVersion = Math.max(call.environment.clusterVersion, EXTENDED_TYPES_LEVEL)
   const resolution = { ...call, environment: { ...call.environment, clusterVersion } }
   call.executor.authorizeNames(call, resolution)
   const defined = defineRoutine(resolution, statement, {

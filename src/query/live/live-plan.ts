@@ -3,11 +3,12 @@
 import type { Actor } from '../../api/actor.ts'
 import type { LiveError, LiveRequest, LiveShape } from '../../api/live.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
+import { POSTGRES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { OutputColumn } from '../../sql/binder/bound-query.ts'
 import { tableColumns, type VisibleColumn } from '../../sql/binder/table-columns.ts'
 import type { StatementUses } from '../../sql/binder/uses.ts'
-import { POSTGRES_LEVEL, requestEnvironment } from '../../sql/environment.ts'
+import { requestEnvironment } from '../../sql/environment.ts'
 import { type SqlErrorName, SqlFailure } from '../../sql/errors/failure.ts'
 import { compile, compileOutput } from '../../sql/expression/compile.ts'
 import {

@@ -1,9 +1,9 @@
 /** CREATE, ALTER and DROP POLICY (F28). */
 
+import { ROLES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { findRelation } from '../../sql/binder/find-table.ts'
 import { findPolicy, policyNamed, withPolicy } from '../../sql/ddl/policies.ts'
 import { withConditions } from '../../sql/ddl/policy-conditions.ts'
-import { ROLES_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { PolicyStatementSyntax } from '../../sql/parser/syntax.ts'
 import { PUBLIC_ROLE } from '../../sql/schema/access.ts'

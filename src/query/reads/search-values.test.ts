@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { EXTENDED_TYPES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { CostLimitExceeded, CostMeter } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
-import { SEARCH_TYPES_LEVEL } from '../../sql/environment.ts'
 import { vectorMatches } from '../../sql/functions/postgres/text-search/match.ts'
 import { coverDensityRank, DEFAULT_SCORES, rank } from '../../sql/functions/postgres/text-search/rank.ts'
 import {
@@ -93,7 +93,7 @@ test('the deepest query can be used and read back, and larger values are refused
 })
 
 test('the types are refused while a node may not know them, even if the statement does not name them', async () => {
-  const session = new LocalSession(new SqlNode({ engineLevel: SEARCH_TYPES_LEVEL - 1 }))
+  const session = new LocalSession(new SqlNode({ engineLevel: EXTENDED_TYPES_LEVEL - 1 }))
   for (const expression of [
     "'{}'::tsvector[]",
     "B'1'",

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { VECTORS_LEVEL } from '../../sql/environment.ts'
+import { VECTORS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { postgresBinary, readPostgresBinary } from '../../sql/types/postgres/binary-form.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'

@@ -14,8 +14,8 @@ import {
   type StatementError,
   type StatementResult,
 } from '../../api/sql.ts'
-import { INCOMPLETE_STEPS_LEVEL } from '../../engine/level.ts'
 import { assert, must } from '../../lib/assert.ts'
+import { INCOMPLETE_STEPS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { quoteName } from '../../sql/functions/quotes.ts'

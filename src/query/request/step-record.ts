@@ -25,7 +25,7 @@ import {
   type StatementError,
 } from '../../api/sql.ts'
 import { recallCommand, rememberCommand } from '../../engine/kv/once-command.ts'
-import { RESULTS_LEVEL } from '../../engine/level.ts'
+import { RESULTS_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { Command } from '../../protocol/commands.ts'
 import { type ErrorCode, errors } from '../../protocol/errors.ts'
 import type { KvIdempotency } from '../../protocol/kv.ts'

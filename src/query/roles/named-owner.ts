@@ -1,6 +1,6 @@
 /** The owner that CREATE DATABASE, CREATE SCHEMA or one of several actions of ALTER TABLE names (F25). */
 
-import { ROLES_LEVEL } from '../../sql/environment.ts'
+import { ROLES_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { RoleName } from '../../sql/parser/role-syntax.ts'
 import { securableOf } from '../../sql/privileges/securable.ts'
 import type { Access } from '../../sql/schema/access.ts'

@@ -1,12 +1,13 @@
 /** OWNER TO, REASSIGN OWNED and DROP OWNED (F25). */
 
+import { ROLES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { findRelation } from '../../sql/binder/find-table.ts'
 import { schemaNamed } from '../../sql/ddl/comments.ts'
 import { withDependents } from '../../sql/ddl/dependencies.ts'
 import { checkNotOfExtension } from '../../sql/ddl/extension-names.ts'
 import { findRoutine } from '../../sql/ddl/routine-names.ts'
 import { userTypeNamed } from '../../sql/ddl/type-names.ts'
-import { DEFAULT_DATABASE, ROLES_LEVEL } from '../../sql/environment.ts'
+import { DEFAULT_DATABASE } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ObjectName } from '../../sql/parser/name-syntax.ts'
 import type { RoleName } from '../../sql/parser/role-syntax.ts'

@@ -1,7 +1,7 @@
 /** The settings that connections start with. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { CLUSTER_SETTINGS_LEVEL } from '../../sql/environment.ts'
+import { CLUSTER_SETTINGS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { RoleNode } from '../../testing/queries/role-node.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'

@@ -1,8 +1,9 @@
 /** ALTER ROLE and ALTER DATABASE with SET or RESET, and the settings that a connection starts with (F27). */
 
 import { actorOf } from '../../api/actor.ts'
+import { CLUSTER_SETTINGS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
-import { CLUSTER_SETTINGS_LEVEL, DEFAULT_DATABASE } from '../../sql/environment.ts'
+import { DEFAULT_DATABASE } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Name } from '../../sql/parser/query-syntax.ts'
 import type { SettingClause } from '../../sql/parser/routine-syntax.ts'

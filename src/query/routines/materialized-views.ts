@@ -3,6 +3,7 @@
  * transaction. Other sessions read the earlier rows until it commits.
  */
 
+import { EXTENDED_DDL_LEVEL } from '../../protocol/cluster-versions.ts'
 import { defineView } from '../../sql/binder/define-view.ts'
 import { findRelation } from '../../sql/binder/find-table.ts'
 import { newTable } from '../../sql/ddl/create-table.ts'
@@ -13,7 +14,6 @@ import {
   withPopulated,
   withSourceAccess,
 } from '../../sql/ddl/materialized-views.ts'
-import { MATERIALIZED_VIEWS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { markedAuthor } from '../../sql/printer/author-marks.ts'
 import type { MaterializedView, TableDefinition } from '../../sql/schema/definition.ts'
@@ -42,7 +42,7 @@ export const createMaterializedView: CallbackRunnerOf<'create materialized view'
   done,
   deps,
 ) => {
-  if (given.environment.clusterVersion < MATERIALIZED_VIEWS_LEVEL) return done(refusedWith('UPGRADING'))
+  if (given.environment.clusterVersion < EXTENDED_DDL_LEVEL) return done(refusedWith('UPGRADING'))
   const create = (call: TransactionCall, end: StatementCallback): void => {
     const { view, ifNotExists, hasData } = statement
     const { name: namespace } = creationNamespace(call, view)

@@ -2,11 +2,11 @@
 
 import { errorOf } from '../../api/command-error.ts'
 import type { Task } from '../../lib/scheduler.ts'
+import { ROUTINES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { checkNotOfExtension } from '../../sql/ddl/extension-names.ts'
 import { findRoutine, routineIfExists, routineLabel } from '../../sql/ddl/routine-names.ts'
 import { defineRoutine, inPlaceOfRoutine, withAttributes } from '../../sql/ddl/routines.ts'
-import { ROUTINES_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { withoutPauses } from '../../sql/expression/pauses.ts'
 import type { RoutineChange, SettingClause } from '../../sql/parser/routine-syntax.ts'

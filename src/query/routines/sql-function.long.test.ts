@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ROUTINES_LEVEL } from '../../sql/environment.ts'
+import { ROUTINES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { LocalSession, RecordedOutput } from '../../testing/postgres/local-session.ts'
 import { TestAccount } from '../../testing/queries/accounts.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'

@@ -3,8 +3,8 @@
  * it returns the error that a cluster without write sets reports.
  */
 
+import { TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { StatementUses } from '../../sql/binder/uses.ts'
-import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { isVolatile } from '../../sql/expression-binder/hoist.ts'
 import type { StatementSyntax } from '../../sql/parser/syntax.ts'

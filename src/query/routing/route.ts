@@ -4,8 +4,9 @@
  */
 
 import { clusterError, type StatementError } from '../../api/sql.ts'
+import { TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { StatementUses } from '../../sql/binder/uses.ts'
-import { type Dialect, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
+import type { Dialect } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QueryPlan } from '../../sql/planner/plan.ts'
 import { type RowLimitName, rowLimitOf } from '../../sql/write-format/row-limit.ts'

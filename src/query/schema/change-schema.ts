@@ -4,6 +4,7 @@ import { errorOf, errorOfResult } from '../../api/command-error.ts'
 import type { StatementResult } from '../../api/sql.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { assert } from '../../lib/assert.ts'
+import { TABLE_HISTORY_LEVEL, TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { Command } from '../../protocol/commands.ts'
 import { decodeOnceReply, encodeIdempotency } from '../../protocol/once.ts'
 import { integerReply } from '../../protocol/reply.ts'
@@ -12,7 +13,6 @@ import { isRetyped } from '../../sql/ddl/dependencies.ts'
 import { DdlSideEffects } from '../../sql/ddl/side-effects.ts'
 import { checkTemporaryRules } from '../../sql/ddl/temporary-rules.ts'
 import { checkTypeUsers } from '../../sql/ddl/type-users.ts'
-import { TRANSACTIONS_LEVEL, WIDE_VERSIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { inputsOf } from '../../sql/expression-binder/inputs.ts'
@@ -168,7 +168,7 @@ function withSkipNotice(
 
 /** A version must fit into the header of a row. Some are kept in reserve for validating existing rows. */
 function checkVersions({ environment }: StatementCall, { tables = [] }: Partial<PlannedChange>): void {
-  const most = environment.clusterVersion < WIDE_VERSIONS_LEVEL ? 65_000 : 16_000_000
+  const most = environment.clusterVersion < TABLE_HISTORY_LEVEL ? 65_000 : 16_000_000
   if (tables.some(({ after }) => after !== null && (after.pending ?? after).version > most))
     throw new SqlFailure('SCHEMA_LIMIT', ['schema changes to one table', `${most}`, 'of the storage format'])
 }

@@ -1,8 +1,9 @@
 /** CREATE and DROP DATABASE (P3). A database is a name and the namespaces that record it. */
 
 import type { StatementResult } from '../../api/sql.ts'
+import { EXTENDED_DDL_LEVEL } from '../../protocol/cluster-versions.ts'
 import { namespaceOptions } from '../../sql/ddl/options.ts'
-import { DATABASE_COPIES_LEVEL, DEFAULT_DATABASE } from '../../sql/environment.ts'
+import { DEFAULT_DATABASE } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { foldName } from '../../sql/names/name-match.ts'
@@ -82,7 +83,7 @@ export function createDatabaseCallback(
     (EMPTY_TEMPLATES.includes(template.text) && definitions.database(template.text) === null)
   )
     return changeSchemaCallback(host, call, change, done, () => done(answer))
-  if (call.environment.clusterVersion < DATABASE_COPIES_LEVEL) return done(refusedWith('UPGRADING'))
+  if (call.environment.clusterVersion < EXTENDED_DDL_LEVEL) return done(refusedWith('UPGRADING'))
   inSchemaTransactionCallback(
     host,
     reads,

@@ -1,12 +1,12 @@
 /** CREATE and ALTER DOMAIN (F10). */
 
 import { must } from '../../lib/assert.ts'
+import { EXTENDED_TYPES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { tablesUsing } from '../../sql/ddl/dependencies.ts'
 import { checkCopiedBytes, withDomainCopies } from '../../sql/ddl/domain-columns.ts'
 import { alteredDomain, newDomain } from '../../sql/ddl/domains.ts'
 import { withChange } from '../../sql/ddl/schema-draft.ts'
 import { domainNamed } from '../../sql/ddl/type-names.ts'
-import { USER_TYPES_LEVEL } from '../../sql/environment.ts'
 import { nextVersion } from '../../sql/schema/definition.ts'
 import { allUsersOf } from '../../sql/schema/object-users.ts'
 import type { DomainDefinition } from '../../sql/schema/objects.ts'
@@ -21,7 +21,7 @@ import { changeObjectsCallback, confirmUnchangedCallback } from './objects.ts'
 import { inSchemaTransactionCallback } from './own-transaction.ts'
 
 export const createDomain: CallbackRunnerOf<'create domain'> = (host, call, statement, done) => {
-  if (call.environment.clusterVersion < USER_TYPES_LEVEL) return done(refusedWith('UPGRADING'))
+  if (call.environment.clusterVersion < EXTENDED_TYPES_LEVEL) return done(refusedWith('UPGRADING'))
   const after = newDomain(statement, call, ddlContext(host, call, null))
   changeObjectsCallback(
     host,

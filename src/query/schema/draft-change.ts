@@ -5,11 +5,11 @@
 
 import { errorOf } from '../../api/command-error.ts'
 import type { StatementError } from '../../api/sql.ts'
-import { SEQUENCE_LOCKS_LEVEL } from '../../engine/level.ts'
 import { type LockRequest, objectLock } from '../../engine/locks/lock-request.ts'
 import { locksOfSchemaChange } from '../../engine/locks/schema-locks.ts'
 import { linksOf } from '../../engine/write-plans/key-link.ts'
 import { must } from '../../lib/assert.ts'
+import { SEQUENCE_LOCKS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { locksRows, type RelationUse, reachesTable } from '../../sql/binder/uses.ts'
 import { tablesUsing } from '../../sql/ddl/dependencies.ts'
 import { type IdBlock, SchemaDraft } from '../../sql/ddl/schema-draft.ts'

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SeededRandom } from '../../lib/random.ts'
-import { EXTENSIONS_LEVEL, UUID_FUNCTIONS_LEVEL } from '../../sql/environment.ts'
+import { EXTENDED_TYPES_LEVEL, UUID_FUNCTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { TestAccount } from '../../testing/queries/accounts.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
@@ -20,7 +20,7 @@ function connect(...options: ConstructorParameters<typeof LocalSession>): (text:
 }
 
 test('F22: an extension needs its cluster version, and the error for an unknown one lists them all', async () => {
-  const node = new SqlNode({ engineLevel: EXTENSIONS_LEVEL - 1 })
+  const node = new SqlNode({ engineLevel: EXTENDED_TYPES_LEVEL - 1 })
   const hintOf = async (text: string): Promise<string> => {
     const { error } = await node.answer(text, [], {}, { dialect: 'postgres' })
     return error?.kind === 'sql' ? `${error.failure.values.at(-1)}` : ''

@@ -1,7 +1,7 @@
 /** Tests of foreign keys that dialect scripts cannot express: concurrent sessions, privileges and hidden indexes. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
+import { TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { realClock } from '../../testing/frontends/real-clock.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'

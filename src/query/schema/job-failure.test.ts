@@ -1,10 +1,10 @@
 /** Tests of the errors that a failed validation job gives its statement. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { JOB_CAUSE_LEVEL } from '../../engine/level.ts'
 import { readJob, writeJob } from '../../engine/tables/parquet/export-codec.ts'
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
+import { JOB_CAUSE_LEVEL } from '../../protocol/cluster-versions.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 

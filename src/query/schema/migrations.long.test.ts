@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
-import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { until } from '../../testing/live/live-node.ts'
 import { LiveQueryMirror } from '../../testing/live/mirror.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'

@@ -2,11 +2,11 @@
 
 import type { StatementResult } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
+import { POSTGRES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { schemaNamed } from '../../sql/ddl/comments.ts'
 import { withDependents } from '../../sql/ddl/dependencies.ts'
 import { checkNamespaceName } from '../../sql/ddl/names.ts'
 import { COMPATIBILITY, namespaceOptions } from '../../sql/ddl/options.ts'
-import { POSTGRES_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { foldName, namedIn, namesClash } from '../../sql/names/name-match.ts'

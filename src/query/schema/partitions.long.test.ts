@@ -4,8 +4,8 @@ import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
 import { SeededRandom } from '../../lib/random.ts'
+import { TABLE_HISTORY_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
-import { WIDE_VERSIONS_LEVEL } from '../../sql/environment.ts'
 import { Schema } from '../../sql/schema/schema.ts'
 import { lowerRowLimit } from '../../testing/node-sim/transactions/row-limit.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
@@ -332,7 +332,7 @@ test('F23: partitions come and go, and rows keep their layouts, beyond 65,535 ve
 })
 
 test('R7: no table exceeds 65,000 versions while a member may read only two bytes of them', async () => {
-  const session = new LocalSession(new SqlNode({ engineLevel: WIDE_VERSIONS_LEVEL - 1 }))
+  const session = new LocalSession(new SqlNode({ engineLevel: TABLE_HISTORY_LEVEL - 1 }))
   await run(session, 'CREATE TABLE t (id int)')
   await setTableVersions(session.node, 64_999)
   assert.equal(await run(session, 'ALTER TABLE t ADD a int'), '')

@@ -1,8 +1,8 @@
 /** CREATE TABLE AS and SELECT INTO: a CREATE TABLE and an INSERT … SELECT in one transaction. */
 
 import { errorOf } from '../../api/command-error.ts'
+import { TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { bindStatement } from '../../sql/binder/bind-query.ts'
-import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { inputsOf } from '../../sql/expression-binder/inputs.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'

@@ -1,7 +1,7 @@
 /** CREATE, DROP and TRUNCATE TABLE. */
 
 import type { StatementResult } from '../../api/sql.ts'
-import { ACCOUNTS_LEVEL, ATOMIC_SCHEMA_LEVEL } from '../../engine/level.ts'
+import { ACCOUNTS_LEVEL, ATOMIC_SCHEMA_LEVEL, EXTENDED_DDL_LEVEL } from '../../protocol/cluster-versions.ts'
 import { findRelation } from '../../sql/binder/find-table.ts'
 import { isSameTable, newTable } from '../../sql/ddl/create-table.ts'
 import { isRelationName } from '../../sql/ddl/default-names.ts'
@@ -9,7 +9,6 @@ import { withDependents } from '../../sql/ddl/dependencies.ts'
 import { truncatedWith } from '../../sql/ddl/key-dependencies.ts'
 import { asMaterializedView } from '../../sql/ddl/materialized-views.ts'
 import { restarted } from '../../sql/ddl/sequences.ts'
-import { PARTITIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
@@ -66,7 +65,7 @@ export function createTable(
   // R7: members of the previous cluster version do not support these kinds of tables.
   if (kind !== 'shared' && host.group.state.engineLevel < ACCOUNTS_LEVEL)
     return done(refusedWith('UPGRADING'))
-  if (statement.partitionBy && call.environment.clusterVersion < PARTITIONS_LEVEL)
+  if (statement.partitionBy && call.environment.clusterVersion < EXTENDED_DDL_LEVEL)
     return done(refusedWith('UPGRADING'))
   if (parent !== undefined && kind !== 'shared')
     throw new SqlFailure('NOT_SUPPORTED', [`a ${kind.toUpperCase()} table as a partition`, ''], at)

@@ -1,7 +1,7 @@
 /** The creation of a session's temporary schema (F11), and DISCARD TEMP. */
 
 import { temporarySchemaLock } from '../../engine/tables/temporary-namespaces.ts'
-import { TEMPORARY_LEVEL } from '../../sql/environment.ts'
+import { TEMPORARY_LEVEL } from '../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import { isBuiltInTemplate } from '../../sql/schema/namespace-names.ts'

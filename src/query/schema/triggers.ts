@@ -1,8 +1,8 @@
 /** CREATE, ALTER and DROP TRIGGER. */
 
+import { ROUTINES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { findRelation } from '../../sql/binder/find-table.ts'
 import { findTrigger, triggerNamed, withCreatedTrigger, withTrigger } from '../../sql/ddl/triggers.ts'
-import { ROUTINES_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { markedAuthor } from '../../sql/printer/author-marks.ts'
 import { isTable, nextVersion, type TableDefinition } from '../../sql/schema/definition.ts'

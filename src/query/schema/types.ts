@@ -1,5 +1,6 @@
 /** CREATE and ALTER TYPE. */
 
+import { EXTENDED_TYPES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { withAttributes } from '../../sql/ddl/composite-types.ts'
 import { tablesUsing, viewsUsing } from '../../sql/ddl/dependencies.ts'
 import {
@@ -12,7 +13,6 @@ import {
   typeWithEnum,
 } from '../../sql/ddl/enums.ts'
 import { newTypeName, userTypeNamed, withTypeName } from '../../sql/ddl/type-names.ts'
-import { USER_TYPES_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { UserTypeChange } from '../../sql/parser/object-syntax.ts'
 import { nextVersion } from '../../sql/schema/definition.ts'
@@ -28,7 +28,7 @@ import { replaceDomain } from './domains.ts'
 import { changeObjectsCallback, confirmUnchangedCallback } from './objects.ts'
 
 export const createType: CallbackRunnerOf<'create type'> = (host, call, statement, done) => {
-  if ('attributes' in statement && call.environment.clusterVersion < USER_TYPES_LEVEL)
+  if ('attributes' in statement && call.environment.clusterVersion < EXTENDED_TYPES_LEVEL)
     return done(refusedWith('UPGRADING'))
   const named = newTypeName(call, statement.name)
   const after: UserTypeDefinition =

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { afterEach, test } from 'node:test'
 import type { SqlConnectionOptions } from '../../api/sql-connection.ts'
-import { USER_TYPES_LEVEL } from '../../sql/environment.ts'
+import { EXTENDED_TYPES_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { ObjectDdl } from '../../sql/printer/ddl-objects.ts'
 import { SchemaDdl } from '../../sql/printer/object-ddl.ts'
 import { rowTypeOfRelation } from '../../sql/schema/user-types.ts'
@@ -144,7 +144,7 @@ test('a row has a binary form, which is refused if it is cut short', async () =>
 })
 
 test('an older cluster version stores none of the new types', async () => {
-  const root = connect(new SqlNode({ engineLevel: USER_TYPES_LEVEL - 1 }))
+  const root = connect(new SqlNode({ engineLevel: EXTENDED_TYPES_LEVEL - 1 }))
   assert.equal(await root('CREATE DOMAIN d AS int'), '57P03')
   assert.equal(await root('CREATE TYPE c AS (a int)'), '57P03')
   await root('CREATE TABLE t (a int)')
@@ -210,9 +210,9 @@ test('the text of a view has the casts of ROW that PostgreSQL requires', async (
 })
 
 test('a view from an older cluster version keeps its anonymous rows', async () => {
-  const node = new SqlNode({ engineLevel: USER_TYPES_LEVEL - 1 })
+  const node = new SqlNode({ engineLevel: EXTENDED_TYPES_LEVEL - 1 })
   const query = 'SELECT to_json(coalesce(ROW(2), t))::text FROM t'
   await connect(node)(`CREATE TABLE t (a int); INSERT INTO t VALUES (1); CREATE VIEW kept AS ${query}`)
-  node.executor.engine.raiseLevel(USER_TYPES_LEVEL)
+  node.executor.engine.raiseLevel(EXTENDED_TYPES_LEVEL)
   assert.equal(await connect(node)(`SELECT *, (${query}) FROM kept`), '{"f1":2},{"a":2}')
 })

@@ -4,14 +4,13 @@
  */
 
 import { awaitShards } from '../../api/catalog-wait.ts'
-import { ATOMIC_SCHEMA_LEVEL } from '../../engine/level.ts'
 import { isUnfinished, jobNumber, type TableJob } from '../../engine/tables/parquet/definitions.ts'
+import { ATOMIC_SCHEMA_LEVEL, ROUTINES_LEVEL, TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { withoutIndex } from '../../sql/ddl/alter-table.ts'
 import type { TableDdlContext } from '../../sql/ddl/constraints.ts'
 import { isSameTable } from '../../sql/ddl/create-table.ts'
 import { withDependents } from '../../sql/ddl/dependencies.ts'
 import { newParentsOf, withMovedKeys } from '../../sql/ddl/key-dependencies.ts'
-import { ROUTINES_LEVEL, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import {

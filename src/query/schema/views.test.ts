@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { VIEW_ROWS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { viewText } from '../../sql/binder/view-inputs.ts'
-import { VIEW_ROWS_LEVEL } from '../../sql/environment.ts'
 import { exportedQuery } from '../../sql/printer/deparse/exported-view.ts'
 import type { ViewDefinition } from '../../sql/schema/objects.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'

@@ -1,5 +1,6 @@
 /** CREATE, ALTER and DROP VIEW (P10). */
 
+import { POSTGRES_LEVEL, ROLES_LEVEL, ROUTINES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { defineView } from '../../sql/binder/define-view.ts'
 import { findRelation } from '../../sql/binder/find-table.ts'
 import { bindStoredView, mayGroup } from '../../sql/binder/stored-view.ts'
@@ -10,7 +11,6 @@ import { checkQuotedName } from '../../sql/ddl/names.ts'
 import { withTable } from '../../sql/ddl/schema-draft.ts'
 import { movedRelation } from '../../sql/ddl/set-schema.ts'
 import { temporaryAmong } from '../../sql/ddl/temporary-rules.ts'
-import { POSTGRES_LEVEL, ROLES_LEVEL, ROUTINES_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { QueryMeter } from '../../sql/expression-binder/query-meter.ts'
 import { matchName } from '../../sql/names/name-match.ts'

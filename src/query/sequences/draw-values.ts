@@ -4,15 +4,18 @@ import { createHash } from 'node:crypto'
 import { errorOfResult, StatementFailure } from '../../api/command-error.ts'
 import { effectOfError, type StatementError } from '../../api/sql.ts'
 import { onceCommand } from '../../engine/kv/once-command.ts'
-import { KEYED_DRAWS_LEVEL, LOCK_DRAWS_LEVEL, SEQUENCE_LOCKS_LEVEL } from '../../engine/level.ts'
 import { type LockRequest, objectLock } from '../../engine/locks/lock-request.ts'
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
 import { must } from '../../lib/assert.ts'
+import {
+  KEYED_DRAWS_LEVEL,
+  SEQUENCE_LOCKS_LEVEL,
+  TRANSACTIONS_LEVEL,
+} from '../../protocol/cluster-versions.ts'
 import type { Command } from '../../protocol/commands.ts'
 import type { KvIdempotency } from '../../protocol/kv.ts'
 import { decodeOnceReply } from '../../protocol/once.ts'
 import { OK_REPLY } from '../../protocol/reply.ts'
-import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { SequenceCounter } from '../../sql/expression/sequence-access.ts'
@@ -149,7 +152,7 @@ function outcomeOfReply(draws: readonly SequenceDraw[], reply: Buffer): DrawOutc
 export function mayDrawWithLocks(call: TransactionCall): boolean {
   const { host, state } = call.transaction
   return (
-    host.group.state.engineLevel >= LOCK_DRAWS_LEVEL &&
+    host.group.state.engineLevel >= SEQUENCE_LOCKS_LEVEL &&
     state.draft.isEmpty &&
     call.session.returnUnusedValues === null &&
     keepsSequenceLocks(call)

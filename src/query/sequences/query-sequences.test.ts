@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate as tick } from 'node:timers/promises'
-import { SEQUENCE_GENERATIONS_LEVEL } from '../../engine/level.ts'
+import { SEQUENCE_LOCKS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { LocalSession, RecordedOutput } from '../../testing/postgres/local-session.ts'
 import { answerText } from '../../testing/postgres/wire-client.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
@@ -26,7 +26,7 @@ async function nextAfter(engineLevel: number, query: string, rival: string): Pro
 /** Its last block has the values 4 to 7. */
 const drawFour = (name: string): string => `SELECT nextval('${name}') FROM generate_series(1, 4)`
 
-for (const level of [SEQUENCE_GENERATIONS_LEVEL - 1, SEQUENCE_GENERATIONS_LEVEL]) {
+for (const level of [SEQUENCE_LOCKS_LEVEL - 1, SEQUENCE_LOCKS_LEVEL]) {
   test(`F4: at version ${level}, returning unused values never undoes a setval`, async () => {
     for (const rival of ["SELECT setval('s', 7)", "SELECT setval('s', 6), nextval('s')"])
       assert.equal(await nextAfter(level, drawFour('s'), rival), '8', rival)
@@ -45,7 +45,7 @@ for (const level of [SEQUENCE_GENERATIONS_LEVEL - 1, SEQUENCE_GENERATIONS_LEVEL]
 
 test('F4: without generations, a long query leaves the rest of its block as a gap', async () => {
   const query = "SELECT max(nextval('s')) FROM generate_series(1, 101)"
-  assert.equal(await nextAfter(SEQUENCE_GENERATIONS_LEVEL - 1, query, 'SELECT 1'), '103')
+  assert.equal(await nextAfter(SEQUENCE_LOCKS_LEVEL - 1, query, 'SELECT 1'), '103')
 })
 
 test('P6: a query that has sent rows keeps others from altering its sequence until it ends', async () => {

@@ -8,8 +8,8 @@
  */
 
 import type { StatementError } from '../../api/sql.ts'
-import { SEQUENCE_GENERATIONS_LEVEL } from '../../engine/level.ts'
 import { must } from '../../lib/assert.ts'
+import { SEQUENCE_LOCKS_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
@@ -179,7 +179,7 @@ export class QuerySequences implements WaitingSequences {
       lockSequences(host, call, [draw], this.#isStreamed, done),
     )
     if (error !== null) throw requests.stop({ kind: 'error', error })
-    const hasGenerations = host.group.state.engineLevel >= SEQUENCE_GENERATIONS_LEVEL
+    const hasGenerations = host.group.state.engineLevel >= SEQUENCE_LOCKS_LEVEL
     const drawn = yield* requests.send<DrawOutcome>((done) =>
       replacement === null || mayLeaveGap
         ? drawValuesCallback(host, call, [draw], done)

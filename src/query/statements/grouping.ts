@@ -6,8 +6,8 @@
  */
 
 import type { ExecuteDeferral } from '../../api/sql-connection.ts'
+import { TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { foldViews } from '../../sql/binder/view-inputs.ts'
-import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import type { ParsedStatement, StatementSyntax } from '../../sql/parser/syntax.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import type { SchemaObject } from '../../sql/schema/objects.ts'

@@ -2,7 +2,7 @@
 
 import type { StatementResult } from '../../api/sql.ts'
 import type { DescribedColumn } from '../../api/sql-connection.ts'
-import { RESULTS_LEVEL } from '../../engine/level.ts'
+import { RESULTS_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { StatementSyntax } from '../../sql/parser/syntax.ts'
 import type { NamedUse } from '../authorization.ts'
 import type { CallbackRunnerOf, RunnerOf, StatementKind, SyntaxOf } from '../call.ts'

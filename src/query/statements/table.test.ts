@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { SqlRunResult } from '../../api/sql.ts'
 import { recallCommand } from '../../engine/kv/once-command.ts'
-import { OBJECT_KEYS_LEVEL } from '../../engine/level.ts'
+import { OBJECT_KEYS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { decodeOnceReply } from '../../protocol/once.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 

@@ -1,8 +1,8 @@
 /** CREATE, ALTER, CLEAR and DROP TOPIC. Each is one schema change, so it can also be part of a transaction. */
 
+import { TOPICS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { storedComputation } from '../../sql/ddl/stored-expression.ts'
-import { TOPICS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { TopicChange, TopicSourceName } from '../../sql/parser/syntax.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { must } from '../../lib/assert.ts'
-import { BULK_LOAD_LEVEL } from '../../sql/environment.ts'
+import { BULK_LOAD_LEVEL } from '../../protocol/cluster-versions.ts'
 import { kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { LiveQueryMirror } from '../../testing/live/mirror.ts'
 import { exportedRows, exportFilesIn, settleFlushes } from '../../testing/node-sim/export-files.ts'

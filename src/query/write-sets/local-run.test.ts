@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
-import { LOCK_DRAWS_LEVEL } from '../../engine/level.ts'
+import { SEQUENCE_LOCKS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { lowerLimits } from '../../testing/node-sim/transactions/row-limit.ts'
 import { CountingSession } from '../../testing/queries/counting-session.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
@@ -13,7 +13,7 @@ const INSERT = 'INSERT INTO child (parent) VALUES (1) RETURNING id'
 const UPDATE = 'UPDATE parent SET n = n + 1 WHERE id = 1 RETURNING n'
 
 /** The first session is in a transaction block. */
-async function sessions(engineLevel = LOCK_DRAWS_LEVEL): Promise<[CountingSession, CountingSession]> {
+async function sessions(engineLevel = SEQUENCE_LOCKS_LEVEL): Promise<[CountingSession, CountingSession]> {
   const node = new SqlNode({ engineLevel }).withBackfill()
   const first = new CountingSession(node)
   await first.run(
@@ -64,7 +64,7 @@ test('O15: an insert, an update and a commit take three commands and two attempt
 })
 
 test('O15: an earlier cluster version draws separately', async () => {
-  const [session] = await sessions(LOCK_DRAWS_LEVEL - 1)
+  const [session] = await sessions(SEQUENCE_LOCKS_LEVEL - 1)
   await session.run(INSERT)
   assert.deepEqual(roundTrips(session), ['draw', 'lock'])
 })

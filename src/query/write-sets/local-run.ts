@@ -15,7 +15,7 @@ import { LOCAL_RUN, PrivateContext } from '../../engine/write-plans/private-cont
 import type { WriteContext } from '../../engine/write-plans/write-context.ts'
 import type { WrittenRecords } from '../../engine/write-plans/write-set.ts'
 import { must } from '../../lib/assert.ts'
-import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
+import { TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { asSqlFailure } from '../../sql/errors/cost-limit.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
+import { EXTENDED_DDL_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
-import { DEFERRABLE_UNIQUE_LEVEL } from '../../sql/environment.ts'
 import { lowerRowLimit } from '../../testing/node-sim/transactions/row-limit.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { COPY_DONE, copyData, exchange, query } from '../../testing/postgres/messages.ts'
@@ -99,6 +99,6 @@ test('F14, Q12: in a user table, values are unique for each owner', async () => 
 })
 
 test('F14: deferrable unique constraints require their cluster version', async () => {
-  const session = new LocalSession(new SqlNode({ engineLevel: DEFERRABLE_UNIQUE_LEVEL - 1 }))
+  const session = new LocalSession(new SqlNode({ engineLevel: EXTENDED_DDL_LEVEL - 1 }))
   assert.equal(await run(session, table('DEFERRABLE')), '0A000')
 })

@@ -2,8 +2,8 @@
 
 import { errorOf } from '../../api/command-error.ts'
 import type { StatementError, StatementResult } from '../../api/sql.ts'
-import { RESULTS_LEVEL } from '../../engine/level.ts'
 import { must } from '../../lib/assert.ts'
+import { RESULTS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { LONG_KINDS } from '../../sql/types/descriptors.ts'
 import { checkEncodedSize } from '../../sql/types/type-codec.ts'

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
+import { EXTENDED_DDL_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
-import { GATEWAY_EXPRESSIONS_LEVEL } from '../../sql/environment.ts'
 import { lowerRowLimit } from '../../testing/node-sim/transactions/row-limit.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { COPY_DONE, copyData, exchange, query } from '../../testing/postgres/messages.ts'
@@ -209,7 +209,7 @@ test('F15: a search uses the hidden column, but neither `classic` nor a topic sh
 })
 
 test('F15: gateway expressions require their cluster version', async () => {
-  const session = new LocalSession(new SqlNode({ engineLevel: GATEWAY_EXPRESSIONS_LEVEL - 1 }))
+  const session = new LocalSession(new SqlNode({ engineLevel: EXTENDED_DDL_LEVEL - 1 }))
   for (const check of ["v ~ 'a'", 'v < now()::text'])
     assert.equal(await run(session, `CREATE TABLE t (v text CHECK (${check}))`), '0A000')
 })

@@ -5,11 +5,11 @@
  * deadline passes during a stall (R15).
  */
 
-import { BUSY_PERIOD_LEVEL } from '../../engine/level.ts'
 import { ANNOUNCE_READ } from '../../engine/locks/command-builders.ts'
 import type { Engine } from '../../engine/types.ts'
 import { type Backoff, backoffMs } from '../../lib/backoff.ts'
 import type { RunningTime } from '../../lib/running-time.ts'
+import { BUSY_PERIOD_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { PeerId } from '../../protocol/members.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
 import { MISS, type Store } from '../../storage/lsm/types.ts'

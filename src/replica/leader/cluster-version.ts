@@ -6,8 +6,10 @@
  * The payload of a `level` entry is a u32 level and 8 random bytes, which become the state's salt if this entry enables
  * collections. From version 17 on, a u32 draft follows. The oldest binaries read only the level.
  */
-import { DRAFTS_LEVEL, draftOf } from '../../engine/level.ts'
+
+import { draftOf } from '../../engine/level.ts'
 import { readU32, writeU32 } from '../../lib/bytes.ts'
+import { DRAFTS_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { PeerId } from '../../protocol/members.ts'
 import type { PeerInfo, Transport } from '../../transport/types.ts'
 import type { Configuration } from '../members/configuration.ts'

@@ -3,7 +3,7 @@
  * sends them Raft snapshots and the commit index. It is idle while another node leads.
  */
 
-import { SHARDS_LEVEL } from '../../engine/level.ts'
+import { SHARDS_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { PeerId } from '../../protocol/members.ts'
 import type { RaftCore } from '../../raft/core.ts'
 import type { SnapshotReply } from '../durable/snapshot-frames.ts'

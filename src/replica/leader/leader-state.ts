@@ -3,9 +3,10 @@
  * complete, so that log time can start above every stamp (R12), reads have a commit of this term, and proposals can be
  * stamped. It also proposes the leader's own entries: ticks, sessions and the cluster version (R7).
  */
-import { WALL_TIME_LEVEL } from '../../engine/level.ts'
+
 import type { Engine } from '../../engine/types.ts'
 import { assert } from '../../lib/assert.ts'
+import { WALL_TIME_LEVEL } from '../../protocol/cluster-versions.ts'
 import { EntryKind, encodeEntry } from '../../protocol/entry.ts'
 import type { PeerId } from '../../protocol/members.ts'
 import { encodeTick } from '../../protocol/tick.ts'

@@ -3,12 +3,13 @@
  * they lead. It counts only elapsed time, so no clock adjustment and no sleeping or dying node shortens or extends a
  * TTL. Wall clocks only determine the offset that converts log time to wall-clock time.
  */
-import { WALL_TIME_LEVEL } from '../../engine/level.ts'
+
 import type { Engine } from '../../engine/types.ts'
 import { assert } from '../../lib/assert.ts'
 import type { Clock } from '../../lib/clock.ts'
 import { ElapsedTime } from '../../lib/elapsed-time.ts'
 import type { Logger } from '../../lib/logger.ts'
+import { WALL_TIME_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { Member, PeerId } from '../../protocol/members.ts'
 import type { Configuration } from '../members/configuration.ts'
 import { CarriedTime } from './carried-time.ts'

@@ -8,8 +8,8 @@ import { type Account, encodeAccount, newAccount, type ScramVerifier } from '../
 import { AUDIT_RANGE, decodeRecord } from '../../engine/accounts/audit.ts'
 import { FAILURES_MAX, LOCKED_MS, tokenKeyChange } from '../../engine/accounts/commands.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
-import { PASSWORD_HASHES_LEVEL } from '../../engine/level.ts'
 import { must } from '../../lib/assert.ts'
+import { PASSWORD_HASHES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 
 class Node {

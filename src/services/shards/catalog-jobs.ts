@@ -1,7 +1,6 @@
 /** The leader jobs that maintain the catalog log (M7) in the meta group of a sharded cluster. */
 
 import type { AppliedState, LeaderJob } from '../../api/group.ts'
-import { SHARDS_LEVEL } from '../../engine/level.ts'
 import { deleteRecordsCommand, emptyRecordCommand } from '../../engine/shards/commands.ts'
 import {
   CATALOG_LOG,
@@ -9,6 +8,7 @@ import {
   ITEM_HEADER_SIZE,
   type NumberedItem,
 } from '../../engine/shards/numbered-log.ts'
+import { SHARDS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 
 const BATCH_RECORDS = 1_000

@@ -1,10 +1,11 @@
 /** CREATE VIEW: binds the query once, to learn its columns and what it depends on (P10). */
 
+import { VIEW_ROWS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { declaredType } from '../ddl/declared-type.ts'
 import { viewsUsing } from '../ddl/dependencies.ts'
 import { isReadable, type TypedLiteral, withFixedLiterals } from '../ddl/source-text.ts'
-import { type SqlEnvironment, VIEW_ROWS_LEVEL } from '../environment.ts'
+import type { SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { StatementContext } from '../expression/expression.ts'
 import { inputsOf } from '../expression-binder/inputs.ts'

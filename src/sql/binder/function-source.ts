@@ -1,6 +1,6 @@
 /** Binding of a function in FROM, which becomes a lateral subquery that expands one row. */
 
-import { ROUTINES_LEVEL } from '../environment.ts'
+import { ROUTINES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
 import { binderOf } from '../expression-binder/bind.ts'

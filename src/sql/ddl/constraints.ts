@@ -1,8 +1,8 @@
 /** Indexes and constraints: adding them to a table definition, and generating their names. */
 
+import { EXTENDED_DDL_LEVEL, TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { nameOf } from '../binder/select-list.ts'
-import { CONSTRAINT_FORMS_LEVEL, DEFERRABLE_UNIQUE_LEVEL, TRANSACTIONS_LEVEL } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { columnsOf, type Expression } from '../expression/expression.ts'
 import type { SequenceCounter } from '../expression/sequence-access.ts'
@@ -102,11 +102,7 @@ export function withConstraint(
   }
 }
 
-function checkClusterVersion(
-  what: string,
-  { inputs }: TableDdlContext,
-  level = CONSTRAINT_FORMS_LEVEL,
-): void {
+function checkClusterVersion(what: string, { inputs }: TableDdlContext, level = EXTENDED_DDL_LEVEL): void {
   if (inputs.environment.clusterVersion >= level) return
   throw new SqlFailure('NOT_SUPPORTED', [
     `${what} before cluster version ${level}`,
@@ -206,7 +202,7 @@ function deferrableFields(
   ddl: TableDdlContext,
 ): Partial<IndexDefinition> {
   if (timing === 'immediate') return {}
-  checkClusterVersion('UNIQUE … DEFERRABLE', ddl, DEFERRABLE_UNIQUE_LEVEL)
+  checkClusterVersion('UNIQUE … DEFERRABLE', ddl, EXTENDED_DDL_LEVEL)
   if (isNullUnique) throw new SqlFailure('NOT_SUPPORTED', ['DEFERRABLE with NULLS NOT DISTINCT', ''], at)
   // Expired rows keep their entries for a while.
   if (kind === 'stream')

@@ -1,6 +1,6 @@
 /** Index methods (F18): validates a GIN, GiST or BRIN index, and chooses how it is built (F21). */
 
-import { GIN_LEVEL } from '../environment.ts'
+import { EXTENDED_DDL_LEVEL } from '../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { seesExtension } from '../expression-binder/extension-calls.ts'
 import type { TypeScope } from '../expression-binder/named-type.ts'
@@ -36,8 +36,8 @@ export function withMethod(
   const refuse = (what: string, hint = ''): never => {
     throw new SqlFailure('NOT_SUPPORTED', [`a ${method} index ${what}`, hint])
   }
-  if (scope.environment.clusterVersion < GIN_LEVEL)
-    refuse(`before cluster version ${GIN_LEVEL}`, 'finish upgrading the cluster')
+  if (scope.environment.clusterVersion < EXTENDED_DDL_LEVEL)
+    refuse(`before cluster version ${EXTENDED_DDL_LEVEL}`, 'finish upgrading the cluster')
   if (index.isUnique) refuse('that is unique')
   if (index.included !== undefined && method !== 'gist') refuse('with included columns')
   if (columns.some(({ isDescending, nullsFirst }) => isDescending || nullsFirst !== null))

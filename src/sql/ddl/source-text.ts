@@ -3,7 +3,7 @@
  * name in it meant, so that the text can be brought up to date after any rename.
  */
 
-import { TRANSACTIONS_LEVEL } from '../environment.ts'
+import { TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { columnsOf, type Expression } from '../expression/expression.ts'
 import type { StatementInputs } from '../expression-binder/inputs.ts'

@@ -1,9 +1,9 @@
 /** Stored expressions: defaults, checks and computed values as definitions hold them, with constants folded. */
 
 import { must } from '../../lib/assert.ts'
+import { EXTENDED_DDL_LEVEL } from '../../protocol/cluster-versions.ts'
 import { columnAt } from '../binder/column-numbers.ts'
 import { bindGateway, bindStored, withoutDraws } from '../binder/gateway-expression.ts'
-import { GATEWAY_EXPRESSIONS_LEVEL } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { evaluateOnce } from '../expression/compile.ts'
 import {
@@ -209,11 +209,7 @@ function hasMutableBuiltIn(bound: Expression): boolean {
 }
 
 function mayKeepText({ text }: WrittenExpression, { inputs: { environment } }: DdlContext): boolean {
-  return (
-    text !== '' &&
-    environment.dialect === 'postgres' &&
-    environment.clusterVersion >= GATEWAY_EXPRESSIONS_LEVEL
-  )
+  return text !== '' && environment.dialect === 'postgres' && environment.clusterVersion >= EXTENDED_DDL_LEVEL
 }
 
 function notFrozen(what: string, at: number): SqlFailure {

@@ -1,7 +1,7 @@
 /** Binding of calls by name: functions, and aggregates where the scope allows them. */
 
 import { must } from '../../lib/assert.ts'
-import { POSTGRES_LEVEL, WRITE_CLOCK_LEVEL } from '../environment.ts'
+import { FIXES_18_LEVEL, POSTGRES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
 import { RECORD_TEXT } from '../expression/routine-access.ts'
@@ -107,7 +107,7 @@ function fieldByName(name: string, [row, other]: readonly Expression[]): Express
 }
 
 function asWriteTimestamp(now: Expression, { scope }: Binder): Expression {
-  const isKnown = scope.inputs.environment.clusterVersion >= WRITE_CLOCK_LEVEL
+  const isKnown = scope.inputs.environment.clusterVersion >= FIXES_18_LEVEL
   return isKnown && now.kind === 'call' ? { ...now, function: WRITE_TIMESTAMP } : now
 }
 

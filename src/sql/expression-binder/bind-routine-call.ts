@@ -1,6 +1,6 @@
 /** Binding of calls of routines (F1): their arguments in the order of the parameters, and their result types. */
 
-import { USER_TYPES_LEVEL } from '../environment.ts'
+import { EXTENDED_TYPES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
 import { type ResolvedRoutine, routinesOf } from '../expression/routine-access.ts'
@@ -186,7 +186,7 @@ function passArguments(
 
 /** A temporary routine can put its rows into write plans, so they are anonymous until all nodes know row types. */
 function knownToCluster(type: SqlType, inputs: StatementInputs): SqlType {
-  if (inputs.environment.clusterVersion >= USER_TYPES_LEVEL) return type
+  if (inputs.environment.clusterVersion >= EXTENDED_TYPES_LEVEL) return type
   if (type.kind === 'record')
     return {
       kind: 'record',

@@ -2,7 +2,8 @@
 
 import { must } from '../../lib/assert.ts'
 import { nearestWord } from '../../lib/suggest.ts'
-import { type Dialect, SEARCH_TYPES_LEVEL } from '../environment.ts'
+import { EXTENDED_TYPES_LEVEL } from '../../protocol/cluster-versions.ts'
+import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
 import {
@@ -209,7 +210,7 @@ export function resultOf(
     (argument) => constantOf(args[argument], inputs),
   )
   // A call can make a value of a type that the statement does not name.
-  if (inputs.environment.clusterVersion < SEARCH_TYPES_LEVEL) {
+  if (inputs.environment.clusterVersion < EXTENDED_TYPES_LEVEL) {
     for (const type of [result, ...args.map((arg) => arg.type)])
       if (isLaterKind(type.kind) || type.kind === 'oid') checkTypeVersion(type, inputs.environment)
   }

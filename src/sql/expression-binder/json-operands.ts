@@ -1,6 +1,6 @@
 /** JSON operands: how values are prepared for JSON functions, and for being compared, sorted and grouped. */
 
-import { POSTGRES_LEVEL } from '../environment.ts'
+import { POSTGRES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'

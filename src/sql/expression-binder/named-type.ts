@@ -1,7 +1,8 @@
 /** Type name resolution, in either dialect. */
 
 import { must } from '../../lib/assert.ts'
-import { type SqlEnvironment, USER_TYPES_LEVEL } from '../environment.ts'
+import { EXTENDED_TYPES_LEVEL } from '../../protocol/cluster-versions.ts'
+import type { SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Definitions, NamespaceMember } from '../schema/definition.ts'
 import { typeOfExtension } from '../schema/extensions.ts'
@@ -37,7 +38,8 @@ export function namedType(syntax: TypeSyntax, scope?: TypeScope): SqlType {
 export function checkTypeVersion(type: SqlType, { clusterVersion }: SqlEnvironment, at = -1): void {
   const element = elementOf(type)
   const name = identityOf(element)?.name ?? builtinOf(element)?.name ?? ''
-  if (clusterVersion >= (identityOf(element) ? USER_TYPES_LEVEL : (builtinOf(element)?.level ?? 0))) return
+  if (clusterVersion >= (identityOf(element) ? EXTENDED_TYPES_LEVEL : (builtinOf(element)?.level ?? 0)))
+    return
   throw new SqlFailure('NOT_SUPPORTED', [`the type ${name}`, 'finish the upgrade of the cluster'], at)
 }
 
@@ -59,7 +61,7 @@ export function lookUpType(
     return member && { member: member as NamedTypeOwner['member'], isArray: false }
   }
   const hasRowTypes =
-    environment.clusterVersion >= USER_TYPES_LEVEL && (namespace !== '' || !OWN_TYPES.includes(written))
+    environment.clusterVersion >= EXTENDED_TYPES_LEVEL && (namespace !== '' || !OWN_TYPES.includes(written))
   for (const name of written.startsWith('_') ? [written, written.slice(1)] : [written]) {
     const find = (accepts: (member: NamespaceMember) => boolean): NamespaceMember | null =>
       lookUp({ definitions, environment }, { namespace, name, at }, accepts)

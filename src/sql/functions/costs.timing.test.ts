@@ -5,6 +5,7 @@ import { test } from 'node:test'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { SeededRandom } from '../../lib/random.ts'
+import { UUID_FUNCTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { boundExpression, fixedStatementContext } from '../../testing/sql/expressions.ts'
 import {
@@ -14,7 +15,7 @@ import {
   type WorstCall,
   WorstCalls,
 } from '../../testing/sql/worst-calls.ts'
-import { CLASSIC, POSTGRES, type SqlEnvironment, UUID_FUNCTIONS_LEVEL } from '../environment.ts'
+import { CLASSIC, POSTGRES, type SqlEnvironment } from '../environment.ts'
 import { compile } from '../expression/compile.ts'
 import { callSteps, characterSteps } from './costs.ts'
 import type { SqlFunction } from './function.ts'

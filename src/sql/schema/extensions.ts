@@ -1,6 +1,6 @@
 /** The table of extensions (F22). A database installs an extension in one of its schemas, which then has its names. */
 
-import { EXTENSIONS_LEVEL, VECTORS_LEVEL } from '../environment.ts'
+import { EXTENDED_TYPES_LEVEL, VECTORS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { typeOfOid } from '../types/postgres/builtin-types.ts'
 import { elementOf, type SqlType } from '../types/sql-type.ts'
 import type { Definitions } from './definition.ts'
@@ -22,7 +22,7 @@ interface StoredExtension extends AvailableExtension {
 }
 
 function stored(oid: number, version: string, comment: string): StoredExtension {
-  return { oid, version, comment, hasType: false, level: EXTENSIONS_LEVEL }
+  return { oid, version, comment, hasType: false, level: EXTENDED_TYPES_LEVEL }
 }
 
 export const EXTENSIONS = {

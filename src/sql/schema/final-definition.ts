@@ -10,7 +10,7 @@ export interface SchemaApplyContext {
   readonly lastSeq: number
   /** The `_seq` for a change of a table's name or columns; null before cluster version 10. */
   readonly alterSeq: number | null
-  /** Whether the cluster has reached BOUNDED_HISTORY_LEVEL. */
+  /** Whether the cluster has reached TABLE_HISTORY_LEVEL. */
   readonly isHistoryBounded: boolean
   readonly rowsOf: (id: number) => number
   readonly expiredSeqOf: (table: TableDefinition) => number

@@ -1,6 +1,7 @@
 /** User-defined types (F10): the types that enums, composite types, domains, tables and views have in a schema. */
 
-import { type SqlEnvironment, USER_TYPES_LEVEL } from '../environment.ts'
+import { EXTENDED_TYPES_LEVEL } from '../../protocol/cluster-versions.ts'
+import type { SqlEnvironment } from '../environment.ts'
 import { declaredOid, typeOfOid } from '../types/postgres/builtin-types.ts'
 import { isComposite, type RowType, type SqlType, type TypeIdentity } from '../types/sql-type.ts'
 import { checkWeight, tooManyFields } from '../types/type-weight.ts'
@@ -52,7 +53,7 @@ export function rowIdentityIn(
   { clusterVersion }: SqlEnvironment,
   relation: TableDefinition | ViewDefinition,
 ): TypeIdentity | undefined {
-  return clusterVersion >= USER_TYPES_LEVEL && isTypeOwner(relation) ? typeIdentity(relation) : undefined
+  return clusterVersion >= EXTENDED_TYPES_LEVEL && isTypeOwner(relation) ? typeIdentity(relation) : undefined
 }
 
 /** What defines the type or array type with this OID. */

@@ -1,7 +1,8 @@
 /** The row limit (Q8, O16): how many rows one statement or commit may change in place. Replicas use it too. */
 
+import { LARGE_COMMITS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
-import { LARGE_COMMITS_LEVEL, type SqlEnvironment } from '../environment.ts'
+import type { SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 
 export type RowLimitName = 'sqlChangedRows' | 'sqlCommitRows'

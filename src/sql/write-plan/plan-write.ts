@@ -1,5 +1,6 @@
 /** Write planning (Q1): converts a bound INSERT, UPDATE or DELETE to a write plan, or says why it cannot (P11). */
 
+import { TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { statementEnvironment } from '../binder/bind-query.ts'
 import type { BoundAssignment, BoundChange, BoundConflict, BoundInsert } from '../binder/bound-write.ts'
@@ -7,7 +8,7 @@ import { indexOf, relationOf, renumbered } from '../binder/column-numbers.ts'
 import { eventsOfWrite, noteTriggers } from '../binder/fired-triggers.ts'
 import type { PlanContext, StatementBinding } from '../binder/statement.ts'
 import { bindWrite } from '../binder/writes.ts'
-import { hasLargeTransactions, TRANSACTIONS_LEVEL } from '../environment.ts'
+import { hasLargeTransactions } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
 import { isFrozen } from '../expression-binder/hoist.ts'

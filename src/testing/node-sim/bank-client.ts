@@ -3,8 +3,8 @@
  * statement, the total must be the same on every node at all times.
  */
 
-import { SQL_LEVEL } from '../../engine/level.ts'
 import type { Random } from '../../lib/random.ts'
+import { SQL_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { pick } from '../random-choice.ts'
 import type { Machine } from './machine.ts'

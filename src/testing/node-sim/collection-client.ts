@@ -4,14 +4,14 @@
  * Half of the clients use hashes, sets and HyperLogLogs, the others ordered collections.
  */
 
+import { transactionCommand } from '../../engine/transactions/transaction-command.ts'
+import type { Random } from '../../lib/random.ts'
 import {
   COLLECTIONS_LEVEL,
   CONSUMER_GROUPS_LEVEL,
   HYPERLOGLOG_LEVEL,
   ORDERS_LEVEL,
-} from '../../engine/level.ts'
-import { transactionCommand } from '../../engine/transactions/transaction-command.ts'
-import type { Random } from '../../lib/random.ts'
+} from '../../protocol/cluster-versions.ts'
 import { ALL, type CollectionsReply, NO_SUCH_KEY } from '../checkers/collections-model.ts'
 import { pick } from '../random-choice.ts'
 import { BatchSender } from './batch-sender.ts'

@@ -3,8 +3,8 @@
  * fault ends is restarted later, and end() heals everything.
  */
 
-import { FIRST_LEVEL } from '../../engine/level.ts'
 import type { Random } from '../../lib/random.ts'
+import { FIRST_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { RaftGroup } from '../../replica/raft-group.ts'
 import { pick, pickIfAny } from '../random-choice.ts'
 import type { SimNetwork } from '../sim/network.ts'

@@ -4,8 +4,8 @@
  * least as new as the last acknowledged FUNCTION LOAD, whichever node runs it.
  */
 
-import { FUNCTIONS_LEVEL } from '../../engine/level.ts'
 import type { Random } from '../../lib/random.ts'
+import { FUNCTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { libraryCode } from '../engine/function-cases.ts'
 import { BatchSender } from './batch-sender.ts'
 import { command } from './commands.ts'

@@ -6,9 +6,9 @@
 
 import { ROOT } from '../../api/execute.ts'
 import type { LiveChange, LiveError, LiveRequest, LiveSubscription } from '../../api/live.ts'
-import { SQL_LEVEL } from '../../engine/level.ts'
 import type { Random } from '../../lib/random.ts'
 import type { Node } from '../../node/node.ts'
+import { SQL_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { LiveQueryMirror, textOf } from '../live/mirror.ts'
 import { pick, pickIfAny } from '../random-choice.ts'

@@ -1,7 +1,7 @@
 /** Writer of the live query workload: changes the table through any node, regardless of earlier outcomes. */
 
-import { SQL_LEVEL } from '../../engine/level.ts'
 import type { Random } from '../../lib/random.ts'
+import { SQL_LEVEL } from '../../protocol/cluster-versions.ts'
 import { pick } from '../random-choice.ts'
 import type { LiveOracle } from './live-oracle.ts'
 import { askSql } from './sql-client.ts'

@@ -3,9 +3,10 @@
  * also writes and reads rows (Q18). Each statement replaces a column, a check and an index with ones that carry the
  * statement's own number, so a definition shows which statement made it, and whether all of it came from that one.
  */
-import { ATOMIC_SCHEMA_LEVEL, SQL_LEVEL } from '../../engine/level.ts'
+
 import { must } from '../../lib/assert.ts'
 import type { Random } from '../../lib/random.ts'
+import { ATOMIC_SCHEMA_LEVEL, SQL_LEVEL } from '../../protocol/cluster-versions.ts'
 import { liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
 import type { Machine } from './machine.ts'
 import { askSql } from './sql-client.ts'

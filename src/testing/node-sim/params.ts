@@ -3,8 +3,9 @@
  * faults. Most kinds of faults are absent from most seeds, so common faults do not drown out rare combinations.
  */
 
-import { ENGINE_LEVEL, FIRST_LEVEL } from '../../engine/level.ts'
+import { ENGINE_LEVEL } from '../../engine/level.ts'
 import type { Random } from '../../lib/random.ts'
+import { FIRST_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { DEFAULT_REPLICAS } from '../../protocol/shards.ts'
 import { DEPARTURE_MS } from '../../replica/shards/placement-reconciler.ts'

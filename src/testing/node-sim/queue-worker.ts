@@ -7,11 +7,11 @@
 
 import { ROOT, type Session } from '../../api/execute.ts'
 import { findCommandRow } from '../../engine/commands/command-table.ts'
-import { CONSUMER_GROUPS_LEVEL, ORDERS_LEVEL } from '../../engine/level.ts'
 import { transactionCommand } from '../../engine/transactions/transaction-command.ts'
 import { must } from '../../lib/assert.ts'
 import type { Random } from '../../lib/random.ts'
 import type { Node } from '../../node/node.ts'
+import { CONSUMER_GROUPS_LEVEL, ORDERS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { isErrorReply } from '../../protocol/reply.ts'
 import { pick, pickIfAny } from '../random-choice.ts'
 import { type CommandOutcome, command, outcomeOf, type ParsedReply, parseReply } from './commands.ts'

@@ -1,8 +1,9 @@
 /** Tests of Q18: a schema statement is atomic and reports its own outcome. */
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
-import { ATOMIC_SCHEMA_LEVEL, ENGINE_LEVEL } from '../../engine/level.ts'
+import { ENGINE_LEVEL } from '../../engine/level.ts'
 import { must } from '../../lib/assert.ts'
+import { ATOMIC_SCHEMA_LEVEL } from '../../protocol/cluster-versions.ts'
 import { IndexBackfill } from '../../services/jobs/index-backfill.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import type { Machine } from './machine.ts'

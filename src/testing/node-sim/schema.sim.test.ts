@@ -1,7 +1,8 @@
 /** Tests of the schema on simulated nodes: a change is visible on all nodes at once, also with concurrent changes. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ENGINE_LEVEL, SQL_LEVEL } from '../../engine/level.ts'
+import { ENGINE_LEVEL } from '../../engine/level.ts'
+import { SQL_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { Machine } from './machine.ts'
 import { SmallCluster } from './small-cluster.ts'
 import { runSql, runSqlAtOnce, type SimSqlOutcome } from './sql-client.ts'

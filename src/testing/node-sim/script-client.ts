@@ -4,10 +4,10 @@
  * all other commands. A loaded script must be known on every node from then on.
  */
 
-import { SCRIPTS_LEVEL } from '../../engine/level.ts'
 import { transactionCommand } from '../../engine/transactions/transaction-command.ts'
 import type { Random } from '../../lib/random.ts'
 import { sha1Hex } from '../../lib/sha1.ts'
+import { SCRIPTS_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { Command } from '../../protocol/commands.ts'
 import { BatchSender } from './batch-sender.ts'
 import { asFlag, asValue, command, type ParsedReply, paddedValue, withoutPadding } from './commands.ts'

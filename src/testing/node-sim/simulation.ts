@@ -3,10 +3,10 @@
  * everything, so a violation can be replayed with `runNodeSeed(seed)`.
  */
 
-import { FIRST_LEVEL } from '../../engine/level.ts'
 import { AssertionError, must } from '../../lib/assert.ts'
 import { isBug } from '../../lib/coded-error.ts'
 import { type Random, SeededRandom } from '../../lib/random.ts'
+import { FIRST_LEVEL } from '../../protocol/cluster-versions.ts'
 import { SimNetwork } from '../sim/network.ts'
 import { SimWorld } from '../sim/world.ts'
 import { BackupWorkload } from './backup-workload.ts'

@@ -2,8 +2,8 @@
 
 import type { EditAccount } from '../../api/accounts.ts'
 import { ownerOf } from '../../engine/accounts/account.ts'
-import { ACCOUNTS_LEVEL } from '../../engine/level.ts'
 import type { Random } from '../../lib/random.ts'
+import { ACCOUNTS_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { Machine } from './machine.ts'
 import { optionsOf } from './small-cluster.ts'
 import { askSql } from './sql-client.ts'

@@ -2,8 +2,16 @@
 
 import { mkdir, readdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { LEASES_LEVEL, ORDERS_LEVEL, SLOTS_LEVEL, SQL_LEVEL } from '../../engine/level.ts'
-import { ROUTINES_LEVEL, TEMPORARY_LEVEL, TOPICS_LEVEL, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
+import {
+  LEASES_LEVEL,
+  ORDERS_LEVEL,
+  ROUTINES_LEVEL,
+  SLOTS_LEVEL,
+  SQL_LEVEL,
+  TEMPORARY_LEVEL,
+  TOPICS_LEVEL,
+  TRANSACTIONS_LEVEL,
+} from '../../protocol/cluster-versions.ts'
 import { readMetrics } from '../clients/metrics-text.ts'
 import { freePorts } from '../free-ports.ts'
 import { withCluster } from '../processes/cluster.ts'

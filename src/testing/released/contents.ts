@@ -4,7 +4,12 @@
  */
 import type { Argument, Connection } from '../../client/connection.ts'
 import { type Reply, replyText } from '../../client/reply.ts'
-import { COLLECTIONS_LEVEL, FUNCTIONS_LEVEL, HYPERLOGLOG_LEVEL, SCRIPTS_LEVEL } from '../../engine/level.ts'
+import {
+  COLLECTIONS_LEVEL,
+  FUNCTIONS_LEVEL,
+  HYPERLOGLOG_LEVEL,
+  SCRIPTS_LEVEL,
+} from '../../protocol/cluster-versions.ts'
 import { httpRequest, KEEP_ALIVE } from '../clients/http-client.ts'
 import type { NodeEndpoint } from '../processes/node-process.ts'
 import { until } from '../processes/wait.ts'

@@ -1,7 +1,13 @@
 /** Generator of the data directory fixtures: a node writes to SSTables, then only to its log, and is killed. */
 import assert from 'node:assert/strict'
-import { LEASES_LEVEL, ORDERS_LEVEL, SLOTS_LEVEL } from '../../engine/level.ts'
-import { ROUTINES_LEVEL, TOPICS_LEVEL, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
+import {
+  LEASES_LEVEL,
+  ORDERS_LEVEL,
+  ROUTINES_LEVEL,
+  SLOTS_LEVEL,
+  TOPICS_LEVEL,
+  TRANSACTIONS_LEVEL,
+} from '../../protocol/cluster-versions.ts'
 import { runSql } from '../clients/sql-request.ts'
 import { freePorts } from '../free-ports.ts'
 import { withCluster } from '../processes/cluster.ts'

@@ -5,13 +5,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { commandTable } from '../../engine/commands/command-table.ts'
-import { FIRST_LEVEL, ORDERS_LEVEL } from '../../engine/level.ts'
+import { FIRST_LEVEL, ORDERS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { EngineClient } from '../engine/engine-client.ts'
 import { LAST_STORED_LEVEL, readFixture } from './fixtures.ts'
 import { run } from './replies.ts'
 
 const HINT =
-  'An older node would do it otherwise: ask for the engine level where it is executed (engine/level.ts)'
+  'An older node would do it otherwise: ask for the engine level where it is executed (protocol/cluster-versions.ts)'
 
 for (let level = FIRST_LEVEL; level <= LAST_STORED_LEVEL; level++) {
   test(`R7: commands do at engine level ${level} what they did when it was released`, async () => {

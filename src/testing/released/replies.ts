@@ -6,6 +6,7 @@
  */
 import { createHash } from 'node:crypto'
 import { commandTable, internalCommands } from '../../engine/commands/command-table.ts'
+import { toByteString } from '../../lib/bytes.ts'
 import {
   ACCOUNTS_LEVEL,
   CONSUMER_GROUPS_LEVEL,
@@ -15,8 +16,7 @@ import {
   LEASES_LEVEL,
   ORDERS_LEVEL,
   SLOTS_LEVEL,
-} from '../../engine/level.ts'
-import { toByteString } from '../../lib/bytes.ts'
+} from '../../protocol/cluster-versions.ts'
 import { CommandGenerator } from '../engine/command-generator.ts'
 import { EngineClient, type TestArgument } from '../engine/engine-client.ts'
 import { functionCases } from '../engine/function-cases.ts'

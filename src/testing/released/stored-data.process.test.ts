@@ -1,8 +1,14 @@
 /** Tests of released data directories and backups on real processes. cli/released-data.long.test.ts has them all. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ENGINE_LEVEL, FIRST_LEVEL, LEASES_LEVEL, SHARDS_LEVEL, WALL_TIME_LEVEL } from '../../engine/level.ts'
-import { POSTGRES_LEVEL } from '../../sql/environment.ts'
+import { ENGINE_LEVEL } from '../../engine/level.ts'
+import {
+  FIRST_LEVEL,
+  LEASES_LEVEL,
+  POSTGRES_LEVEL,
+  SHARDS_LEVEL,
+  WALL_TIME_LEVEL,
+} from '../../protocol/cluster-versions.ts'
 import { httpRequest } from '../clients/http-client.ts'
 import { withCluster } from '../processes/cluster.ts'
 import { runOrThrow } from '../processes/executables.ts'

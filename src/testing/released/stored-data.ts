@@ -10,10 +10,12 @@ import {
   FUNCTIONS_LEVEL,
   LEASES_LEVEL,
   ORDERS_LEVEL,
+  ROUTINES_LEVEL,
   SLOTS_LEVEL,
   SQL_LEVEL,
-} from '../../engine/level.ts'
-import { ROUTINES_LEVEL, TOPICS_LEVEL, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
+  TOPICS_LEVEL,
+  TRANSACTIONS_LEVEL,
+} from '../../protocol/cluster-versions.ts'
 import { rowsOf } from '../clients/sql-request.ts'
 import type { NodeEndpoint } from '../processes/node-process.ts'
 import { withTemporaryFolder } from '../processes/temporary-folder.ts'

@@ -4,15 +4,15 @@
  */
 
 import assert from 'node:assert/strict'
-import { JOB_CAUSE_LEVEL } from '../../engine/level.ts'
-import type { DecodedCommand } from '../../protocol/commands.ts'
 import {
   BULK_LOAD_LEVEL,
+  JOB_CAUSE_LEVEL,
   ROUTINES_LEVEL,
+  TABLE_HISTORY_LEVEL,
   TEMPORARY_LEVEL,
   TOPICS_LEVEL,
-  WIDE_VERSIONS_LEVEL,
-} from '../../sql/environment.ts'
+} from '../../protocol/cluster-versions.ts'
+import type { DecodedCommand } from '../../protocol/commands.ts'
 import { rowsOf, runSql } from '../clients/sql-request.ts'
 import type { FakeExecutor } from '../frontends/fake-executor.ts'
 import type { LocalSession } from '../postgres/local-session.ts'
@@ -136,7 +136,7 @@ export async function playTransactions(
     assert.ok('error' in (await session.query('ALTER TABLE owned ALTER n SET NOT NULL')))
   }
   // The rows that follow use all three bytes of their version.
-  if (level >= WIDE_VERSIONS_LEVEL) await setTableVersions(session.node, 0x010203)
+  if (level >= TABLE_HISTORY_LEVEL) await setTableVersions(session.node, 0x010203)
   await succeed(
     session,
     `BEGIN ISOLATION LEVEL SERIALIZABLE; TABLE early.orders; NOTIFY news, 'text';

@@ -1,7 +1,7 @@
 /** Test of the script by which an import finds out whether the cluster can take consumer groups and functions. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { CONSUMER_GROUPS_LEVEL } from '../../../engine/level.ts'
+import { CONSUMER_GROUPS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { EngineClient } from '../../../testing/engine/engine-client.ts'
 import { KNOWS_GROUPS } from './key-commands.ts'
 

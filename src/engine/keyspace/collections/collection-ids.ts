@@ -57,7 +57,7 @@ const STREAM_NODES = { endBytes: 1_536, nodeBytes: 2_048, fullBytes: 1_536, smal
 
 export class CollectionIds {
   readonly shape: CollectionShape
-  /** The shape of streams from STREAM_NODES_LEVEL on. */
+  /** The shape of streams from cluster version 15 on. */
   readonly streamShape: CollectionShape
   #next = 1
   #committedNext = 1

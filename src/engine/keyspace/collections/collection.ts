@@ -4,9 +4,9 @@
  */
 import { assert, must } from '../../../lib/assert.ts'
 import { WRONG_TYPE } from '../../../protocol/arguments.ts'
+import { FIXES_15_LEVEL } from '../../../protocol/cluster-versions.ts'
 import type { NotificationClass } from '../../../protocol/notification-classes.ts'
 import type { CommandContext } from '../../context.ts'
-import { STREAM_NODES_LEVEL } from '../../level.ts'
 import type { Work } from '../../state/work.ts'
 import { type KeyRecord, RECORD_HEADER_SIZE, RecordType } from '../records.ts'
 import { CollectionRows } from './collection-rows.ts'
@@ -120,7 +120,7 @@ export class Collection {
 
   #openOrder(): OrderedCollection {
     const { collections, work, engineLevel } = this.#context
-    const isWide = this.type === RecordType.stream && engineLevel >= STREAM_NODES_LEVEL
+    const isWide = this.type === RecordType.stream && engineLevel >= FIXES_15_LEVEL
     const shape = isWide ? collections.streamShape : collections.shape
     return new OrderedCollection(this.head, this.rows, must(ORDERS[this.type], 'order'), shape, work)
   }

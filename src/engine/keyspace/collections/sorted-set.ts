@@ -3,8 +3,8 @@
  * collection, and a dictionary that maps members to scores. C8: both always hold the same members.
  */
 import { type ByteString, copyInto, toByteString } from '../../../lib/bytes.ts'
+import { FIXES_10_LEVEL } from '../../../protocol/cluster-versions.ts'
 import type { CommandContext } from '../../context.ts'
-import { MIXED_LEX_LEVEL } from '../../level.ts'
 import { PRICE } from '../../state/work.ts'
 import { RecordType } from '../records.ts'
 import { Collection, openCollection } from './collection.ts'
@@ -154,7 +154,7 @@ export class SortedSet {
 
   /** Whether BYLEX ranges need a scan. Members are in lexical order only while all have the same score. */
   get isMixedForLex(): boolean {
-    if (this.length === 0 || this.#context.engineLevel < MIXED_LEX_LEVEL) return false
+    if (this.length === 0 || this.#context.engineLevel < FIXES_10_LEVEL) return false
     return scoreOf(this.#order.entryAt(0), 0) !== scoreOf(this.#order.entryAt(this.length - 1), 0)
   }
 

@@ -1,6 +1,6 @@
 /** Completion of a flush, once all its files are written. */
 
-import { COMPACTION_TEXT_LEVEL } from '../../level.ts'
+import { FIXES_17_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { type ExportDirectory, ONLY_DUE, type TableJob } from './definitions.ts'
 import type { ExportState } from './export-state.ts'
 
@@ -29,5 +29,5 @@ export function summary({ rows, files }: TableJob): string {
 
 /** KalamDB's clients look for the word "completed" in the message of a compaction. */
 export function successMessage({ kind }: TableJob, message: string, level: number): string {
-  return kind === 'compact' && level >= COMPACTION_TEXT_LEVEL ? `Compaction completed. ${message}` : message
+  return kind === 'compact' && level >= FIXES_17_LEVEL ? `Compaction completed. ${message}` : message
 }

@@ -5,9 +5,9 @@
 
 import { ByteReader } from '../../../lib/byte-reader.ts'
 import { ByteWriter } from '../../../lib/byte-writer.ts'
+import { MAINTENANCE_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { integerReply } from '../../../protocol/reply.ts'
-import { MAINTENANCE_LEVEL } from '../../../sql/environment.ts'
 import { accountOf } from '../../accounts/account.ts'
 import { internalCommand } from '../../commands/command.ts'
 import { isUnfinished, jobId, type TableJob, type UserArchive } from './definitions.ts'

@@ -1,6 +1,7 @@
 /** DUMP and RESTORE: serialization of a key's value in a format that is compatible with Redis. */
 import { grouped } from '../../../lib/grouped.ts'
 import { invalidExpireTime, NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
+import { COLLECTIONS_LEVEL, FIXES_18_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { parseInteger } from '../../../protocol/integers.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { bulkReply, errorCodeReply, errorReply, NULL_REPLY, OK_REPLY } from '../../../protocol/reply.ts'
@@ -9,7 +10,6 @@ import type { CommandContext } from '../../context.ts'
 import { decodeHead, hasOrder } from '../../keyspace/collections/head.ts'
 import { anyExpiry, MILLISECOND_MS } from '../../keyspace/expiry-time.ts'
 import { type KeyRecord, RecordType } from '../../keyspace/records.ts'
-import { COLLECTIONS_LEVEL, STREAM_DUMP_COST_LEVEL } from '../../level.ts'
 import type { HashField } from '../hash/fields.ts'
 import { countGroupItems, type FullGroup } from '../stream/full-group.ts'
 import { STRING_BYTES_MAX, STRING_TOO_LONG } from '../string/strings.ts'
@@ -69,7 +69,7 @@ export function dump(context: CommandContext, args: readonly Buffer[]): Buffer {
     const groupBytes = estimatedGroupBytes(fullValue.groups)
     if (bytes + groupBytes > limits.requestBytes) return tooLarge(record)
     chargeDumped(context, groupBytes)
-    if (context.engineLevel >= STREAM_DUMP_COST_LEVEL) context.work.charge(streamDumpCost(fullValue))
+    if (context.engineLevel >= FIXES_18_LEVEL) context.work.charge(streamDumpCost(fullValue))
   }
   const toWall = (ms: number): number => context.wallTime.toWall(ms)
   const dumped: FullValue =

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { SeededRandom } from '../../../lib/random.ts'
+import { LEASES_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { EngineClient, type TestArgument } from '../../../testing/engine/engine-client.ts'
 import { MapStore } from '../../../testing/storage/map-store.ts'
-import { LEASES_LEVEL } from '../../level.ts'
 import { LEGACY_LIMITS } from '../../state/legacy-limits.ts'
 import { CURSOR_END, encodeRandomStart } from './scan.ts'
 

@@ -5,6 +5,7 @@
  * once.
  */
 import { type ByteString, fromByteString, readU32, toByteString, writeU32 } from '../../../lib/bytes.ts'
+import { FIRST_LEVEL, RANGES_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { globMatches } from '../../../protocol/glob.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { arrayReply, bulkReply, NULL_REPLY, textReply } from '../../../protocol/reply.ts'
@@ -13,7 +14,6 @@ import type { CommandContext } from '../../context.ts'
 import { INVALID_CURSOR, type Paging, parsePaging } from '../../keyspace/collections/paging.ts'
 import { recordRange, userKeyOf } from '../../keyspace/keys.ts'
 import { KeyRecord, RECORD_HEADER_SIZE } from '../../keyspace/records.ts'
-import { FIRST_LEVEL, RANGES_LEVEL } from '../../level.ts'
 import { PRICE } from '../../state/work.ts'
 
 /** The cursor of the first page. It is also returned after the last page. */

@@ -1,5 +1,6 @@
 /** HGETALL, HKEYS, HVALS and HSCAN: read all fields of a hash, at once or in pages. */
 import { REPLY_TOO_LARGE } from '../../../protocol/arguments.ts'
+import { COLLECTIONS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { globMatches } from '../../../protocol/glob.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { EMPTY_ARRAY_REPLY, mapReply } from '../../../protocol/reply.ts'
@@ -9,7 +10,6 @@ import type { CommandContext } from '../../context.ts'
 import type { EntrySpan } from '../../keyspace/collections/entries.ts'
 import { type ReplyFormat, throwIfLongRead } from '../../keyspace/collections/long-read.ts'
 import { INVALID_CURSOR, NO_PAGE, parseCursor, parsePaging } from '../../keyspace/collections/paging.ts'
-import { COLLECTIONS_LEVEL } from '../../level.ts'
 import { openHash } from './fields.ts'
 import { type FieldParts, isVisible, writeFields } from './reply.ts'
 

@@ -1,10 +1,10 @@
 /** HSET, HMSET, HSETNX and HDEL, and the helpers with which other commands store and delete fields. */
 import { refuseLongNames, wrongArity } from '../../../protocol/arguments.ts'
+import { COLLECTIONS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { integerReply, OK_REPLY } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import type { Collection } from '../../keyspace/collections/collection.ts'
-import { COLLECTIONS_LEVEL } from '../../level.ts'
 import { convertAfterSet, convertBeforeSet } from './encoding.ts'
 import { findField, makeHash, openHash, openOrNewHash, removeField, setField } from './fields.ts'
 

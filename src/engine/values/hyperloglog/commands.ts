@@ -1,5 +1,6 @@
 /** The HyperLogLog commands. */
 import { optionWord } from '../../../protocol/arguments.ts'
+import { HYPERLOGLOG_LEVEL } from '../../../protocol/cluster-versions.ts'
 import {
   arrayReply,
   bulkReply,
@@ -11,7 +12,6 @@ import {
 import { type CommandRow, command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import type { KeyRecord } from '../../keyspace/records.ts'
-import { HYPERLOGLOG_LEVEL } from '../../level.ts'
 import type { Work } from '../../state/work.ts'
 import { readString, replaceString } from '../string/strings.ts'
 import { hashElement } from './element-hash.ts'

@@ -3,6 +3,7 @@
  * in MULTI and scripts. The client's node does the waiting (C14).
  */
 import { REPLY_TOO_LARGE, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
+import { ORDERS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { arrayReply, bulkReply, NULL_ARRAY_REPLY, NULL_REPLY } from '../../../protocol/reply.ts'
 import { parseTimeout } from '../../../protocol/timeouts.ts'
 import type { BlockingRequest, ParseBlockingRequest, TakenFrom } from '../../blocking/blocking-request.ts'
@@ -10,7 +11,6 @@ import { command } from '../../commands/command.ts'
 import { parseEnd, parseMultiplePop } from '../../commands/multiple-pop.ts'
 import type { CommandContext } from '../../context.ts'
 import { RecordType } from '../../keyspace/records.ts'
-import { ORDERS_LEVEL } from '../../level.ts'
 import { ENDS, type ListEnd, openList } from './elements.ts'
 import { moveElement } from './move.ts'
 import { popElements, popFirst } from './pop.ts'

@@ -1,5 +1,6 @@
 /** LLEN, LRANGE, LINDEX and LPOS: the read commands on lists. */
 import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
+import { ORDERS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { parseInteger } from '../../../protocol/integers.ts'
 import {
   arrayReply,
@@ -17,7 +18,6 @@ import { ranksReply } from '../../keyspace/collections/long-range-read.ts'
 import { LIST_ORDER } from '../../keyspace/collections/ordered-entries.ts'
 import type { EntryReplyFormat } from '../../keyspace/collections/range-reply.ts'
 import { COUNT_MIN, COUNT_OUT_OF_RANGE } from '../../keyspace/collections/sampling.ts'
-import { ORDERS_LEVEL } from '../../level.ts'
 import { eachEqual, openList } from './elements.ts'
 import { rangeOf } from './range.ts'
 

@@ -1,11 +1,11 @@
 /** SADD, SREM and SMOVE. */
 import { refuseLongNames } from '../../../protocol/arguments.ts'
+import { COLLECTIONS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { integerReply } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import { Collection } from '../../keyspace/collections/collection.ts'
 import { RecordType } from '../../keyspace/records.ts'
-import { COLLECTIONS_LEVEL } from '../../level.ts'
 import { encodingFor, firstEncoding } from './encoding.ts'
 import { addMember, openSet, removeMember } from './members.ts'
 

@@ -1,6 +1,7 @@
 /** Set algebra: SINTER, SINTERCARD, SUNION, SDIFF and their STORE variants. */
 
 import { optionWord, REPLY_TOO_LARGE, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
+import { COLLECTIONS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { parseInteger } from '../../../protocol/integers.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { errorReply, integerReply, setReply } from '../../../protocol/reply.ts'
@@ -9,7 +10,6 @@ import { membersReply } from '../../commands/members-reply.ts'
 import type { CommandContext } from '../../context.ts'
 import type { Collection } from '../../keyspace/collections/collection.ts'
 import { Encoding } from '../../keyspace/collections/head.ts'
-import { COLLECTIONS_LEVEL } from '../../level.ts'
 import { PRICE, VIEW_BYTES } from '../../state/work.ts'
 import { makeSet, membersOf, openSet } from './members.ts'
 import { SetBuilder } from './set-builder.ts'

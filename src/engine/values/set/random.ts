@@ -1,5 +1,6 @@
 /** SPOP and SRANDMEMBER: pick random members. */
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
+import { COLLECTIONS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { parseInteger } from '../../../protocol/integers.ts'
 import {
   bulkReply,
@@ -16,7 +17,6 @@ import type { Collection } from '../../keyspace/collections/collection.ts'
 import type { EntrySpan } from '../../keyspace/collections/entries.ts'
 import { Encoding } from '../../keyspace/collections/head.ts'
 import { COUNT_MIN, COUNT_OUT_OF_RANGE, drawAny, drawDistinct } from '../../keyspace/collections/sampling.ts'
-import { COLLECTIONS_LEVEL } from '../../level.ts'
 import { allMembersReply, makeSet, membersOf, openSet, removeMember } from './members.ts'
 import { SetBuilder } from './set-builder.ts'
 

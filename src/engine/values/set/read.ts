@@ -1,5 +1,6 @@
 /** SCARD, SISMEMBER, SMISMEMBER, SMEMBERS and SSCAN: the read commands on sets. */
 
+import { COLLECTIONS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { globMatches } from '../../../protocol/glob.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { arrayReply, integerReply, setReply, textReply } from '../../../protocol/reply.ts'
@@ -9,7 +10,6 @@ import type { CommandContext } from '../../context.ts'
 import type { Collection } from '../../keyspace/collections/collection.ts'
 import { Encoding } from '../../keyspace/collections/head.ts'
 import { INVALID_CURSOR, NO_PAGE, parseCursor, parsePaging } from '../../keyspace/collections/paging.ts'
-import { COLLECTIONS_LEVEL } from '../../level.ts'
 import { allMembersReply, membersOf, openSet } from './members.ts'
 
 const EMPTY_SET = setReply([])

@@ -10,6 +10,7 @@ import {
   SYNTAX_ERROR,
   WRONG_TYPE,
 } from '../../../protocol/arguments.ts'
+import { ORDERS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { parseDouble } from '../../../protocol/doubles.ts'
 import { type Int64, parseInteger } from '../../../protocol/integers.ts'
 import { limits } from '../../../protocol/limits.ts'
@@ -20,7 +21,6 @@ import type { CommandContext } from '../../context.ts'
 import type { Collection } from '../../keyspace/collections/collection.ts'
 import { openSortedSet, type SortedSet } from '../../keyspace/collections/sorted-set.ts'
 import { RecordType } from '../../keyspace/records.ts'
-import { ORDERS_LEVEL } from '../../level.ts'
 import { LEGACY_LIMITS } from '../../state/legacy-limits.ts'
 import { PRICE, type Work } from '../../state/work.ts'
 import { makeList, openList, readElements } from '../list/elements.ts'

@@ -1,12 +1,12 @@
 /** XADD: appends an entry to a stream. */
 import { wrongArity } from '../../../protocol/arguments.ts'
+import { ORDERS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { byteStringReply, errorReply, NULL_REPLY } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import { Collection } from '../../keyspace/collections/collection.ts'
 import { isSame } from '../../keyspace/collections/entries.ts'
 import { RecordType } from '../../keyspace/records.ts'
-import { ORDERS_LEVEL } from '../../level.ts'
 import { appendEntry, openStream, packFields, refuseLargeEntry } from './entries.ts'
 import { FIRST_ID, type GivenId, idText, LAST_ID, nextId, withSequence } from './ids.ts'
 import { parseAdd, TRIM_SYNTAX } from './options.ts'

@@ -2,12 +2,13 @@
  * XRESTOREGROUPS: adds the consumer groups of a dump to a stream, so that a stream too large for one RESTORE can be
  * written in parts. No command of Redis can make a deleted entry pending, or set a consumer's times.
  */
+
+import { CONSUMER_GROUPS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { errorReply, OK_REPLY } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import { Collection } from '../../keyspace/collections/collection.ts'
 import { RecordType } from '../../keyspace/records.ts'
-import { CONSUMER_GROUPS_LEVEL } from '../../level.ts'
 import { readPayload } from '../any/dump.ts'
 import { openStream } from './entries.ts'
 import { mergeGroups } from './full-group.ts'

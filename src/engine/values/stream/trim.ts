@@ -3,11 +3,12 @@
  * the size of such a node, so only about one command in a hundred has to trim, and streams have the same length as in
  * Redis.
  */
+
+import { ORDERS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { integerReply } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import type { Collection } from '../../keyspace/collections/collection.ts'
-import { ORDERS_LEVEL } from '../../level.ts'
 import { openStream } from './entries.ts'
 import { parseTrim, type StreamTrim, TRIM_SYNTAX } from './options.ts'
 

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { SeededRandom } from '../../../lib/random.ts'
+import { FIXES_17_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { EngineClient, type TestArgument } from '../../../testing/engine/engine-client.ts'
-import { COST_FORECAST_LEVEL } from '../../level.ts'
 import { Work } from '../../state/work.ts'
 
 const { commandCost } = limits
@@ -32,7 +32,7 @@ const CHEAP: readonly Call[] = [
   () => ['DEL', 'long', 'short'],
 ]
 
-function run(commands: TestArgument[][], level = COST_FORECAST_LEVEL): string {
+function run(commands: TestArgument[][], level = FIXES_17_LEVEL): string {
   const client = new EngineClient(undefined, undefined, level)
   client.run('MSET', 'long', Buffer.alloc(100_000), 'short', 'a'.repeat(150))
   client.run('RPUSH', 'list', 'a')
@@ -60,7 +60,7 @@ test('the forecast changes no answer', () => {
         ...repeated(150, cheap),
         ...repeated([5, 200][random.below(2)] as number, call),
       ]
-      assert.equal(run(commands), run(commands, COST_FORECAST_LEVEL - 1), `${cheap(0)}; ${call(0)}`)
+      assert.equal(run(commands), run(commands, FIXES_17_LEVEL - 1), `${cheap(0)}; ${call(0)}`)
     }
   }
 })

@@ -1,12 +1,12 @@
 /** MGET, MSET and MSETNX: several strings in one step. */
 
 import { REPLY_TOO_LARGE, wrongArity } from '../../../protocol/arguments.ts'
+import { FIXES_17_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { integerReply, NULL_REPLY, OK_REPLY } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import { RecordType } from '../../keyspace/records.ts'
-import { COST_FORECAST_LEVEL } from '../../level.ts'
 
 /** The most that a bulk string takes besides its value. With it the reply's buffer never has to grow. */
 const BULK_FRAME_BYTES = 13
@@ -84,8 +84,7 @@ export const msetnx = command(214, 'msetnx', {
 function putPairs(context: CommandContext, args: readonly Buffer[], readBytes = 0): void {
   const { meter } = context
   const isLarge =
-    args.length * PAIR_BYTES.fixed > limits.commandMemoryBytes / 4 &&
-    context.engineLevel >= COST_FORECAST_LEVEL
+    args.length * PAIR_BYTES.fixed > limits.commandMemoryBytes / 4 && context.engineLevel >= FIXES_17_LEVEL
   for (let i = 0; i < args.length; i += 2) {
     const key = args[i] as Buffer
     const value = args[i + 1] as Buffer

@@ -2,6 +2,8 @@
  * BZPOPMIN, BZPOPMAX and BZMPOP. The engine never blocks: it pops a member or replies null at once, as in MULTI and
  * scripts. The client's node does the waiting (C14).
  */
+
+import { ORDERS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { doubleReply } from '../../../protocol/doubles.ts'
 import { arrayReply, bulkReply, NULL_ARRAY_REPLY } from '../../../protocol/reply.ts'
 import { parseTimeout } from '../../../protocol/timeouts.ts'
@@ -10,7 +12,6 @@ import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import { openSortedSet } from '../../keyspace/collections/sorted-set.ts'
 import { RecordType } from '../../keyspace/records.ts'
-import { ORDERS_LEVEL } from '../../level.ts'
 import type { ScoredMember } from './members.ts'
 import { keyedReply, parseMultiplePop, popMembers, type SortedSetEnd } from './pop.ts'
 

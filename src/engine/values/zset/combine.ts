@@ -1,12 +1,12 @@
 /** Sorted set algebra: ZUNION, ZINTER, ZDIFF, ZINTERCARD and their STORE variants. */
 import { NOT_AN_INTEGER, optionWord, REPLY_TOO_LARGE, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
+import { ORDERS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { parseDouble } from '../../../protocol/doubles.ts'
 import { parseInteger } from '../../../protocol/integers.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { errorReply, integerReply } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
-import { ORDERS_LEVEL } from '../../level.ts'
 import { LEGACY_LIMITS } from '../../state/legacy-limits.ts'
 import { PRICE, type Work } from '../../state/work.ts'
 import { inOrder, membersReply, type ScoredMember, storeMembers } from './members.ts'

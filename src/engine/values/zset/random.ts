@@ -1,5 +1,6 @@
 /** ZRANDMEMBER: picks random members, identically on every node. */
 import { REPLY_TOO_LARGE } from '../../../protocol/arguments.ts'
+import { ORDERS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { bulkReply, EMPTY_ARRAY_REPLY, NULL_REPLY } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
@@ -7,7 +8,6 @@ import type { CommandContext } from '../../context.ts'
 import { type EntrySpan, scoreOf } from '../../keyspace/collections/entries.ts'
 import { countDraws, drawAny, drawDistinct, parseSampleCount } from '../../keyspace/collections/sampling.ts'
 import { openSortedSet, type SortedSet } from '../../keyspace/collections/sorted-set.ts'
-import { ORDERS_LEVEL } from '../../level.ts'
 import { membersOf, membersReply, ranksReply, type ScoredMember } from './members.ts'
 
 /** ZRANDMEMBER key [count [WITHSCORES]]: a negative count returns exactly that many members and allows repeats. */

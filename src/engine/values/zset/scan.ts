@@ -1,5 +1,6 @@
 /** ZSCAN: members with their scores, in pages. */
 import { general } from '../../../lua/numbers.ts'
+import { FIXES_15_LEVEL, ORDERS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { doubleText } from '../../../protocol/doubles.ts'
 import { globMatches } from '../../../protocol/glob.ts'
 import { limits } from '../../../protocol/limits.ts'
@@ -11,7 +12,6 @@ import { scoreOf } from '../../keyspace/collections/entries.ts'
 import { Encoding } from '../../keyspace/collections/head.ts'
 import { INVALID_CURSOR, NO_PAGE, parseCursor, parsePaging } from '../../keyspace/collections/paging.ts'
 import { openSortedSet, type SortedSet } from '../../keyspace/collections/sorted-set.ts'
-import { NOSCORES_LEVEL, ORDERS_LEVEL } from '../../level.ts'
 import { PRICE } from '../../state/work.ts'
 import { membersOf, type ScoredMember } from './members.ts'
 
@@ -25,7 +25,7 @@ function zscan(context: CommandContext, [key, word, ...options]: readonly Buffer
   const set = openSortedSet(context, key as Buffer)
   if (set === null) return NO_PAGE
   if (Buffer.isBuffer(set)) return set
-  const paging = parsePaging(options, context.engineLevel >= NOSCORES_LEVEL ? 'zset' : 'set')
+  const paging = parsePaging(options, context.engineLevel >= FIXES_15_LEVEL ? 'zset' : 'set')
   if (Buffer.isBuffer(paging)) return paging
   const { next, members } = readPage(set, cursor, paging.count)
   const { pattern } = paging

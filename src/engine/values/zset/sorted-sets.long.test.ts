@@ -6,13 +6,13 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../../lib/assert.ts'
 import { SeededRandom } from '../../../lib/random.ts'
+import { FIXES_15_LEVEL, LEASES_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { EngineClient, type TestArgument } from '../../../testing/engine/engine-client.ts'
 import { assertNotifications, assertSameRevision, script } from '../../../testing/engine/engine-script.ts'
 import { patch } from '../../../testing/patch.ts'
 import { MapStore } from '../../../testing/storage/map-store.ts'
 import { SortedSet } from '../../keyspace/collections/sorted-set.ts'
-import { LEASES_LEVEL, NOSCORES_LEVEL } from '../../level.ts'
 import { LEGACY_LIMITS } from '../../state/legacy-limits.ts'
 
 /** Alternating scores and members. */
@@ -120,7 +120,7 @@ test('the sign of 0 does not last, and ZSCAN shows long scores of large ones', (
 })
 
 test('R7: ZSCAN takes NOSCORES from its cluster version on', () => {
-  const replies = [NOSCORES_LEVEL - 1, NOSCORES_LEVEL].map((level) => {
+  const replies = [FIXES_15_LEVEL - 1, FIXES_15_LEVEL].map((level) => {
     const client = new EngineClient(new MapStore(), 1_000, level)
     client.run('ZADD', 'a', 1, 'x', 2, 'y')
     return client.run('ZSCAN', 'a', 0, 'noscores', 'MATCH', 'y')

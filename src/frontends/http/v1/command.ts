@@ -1,8 +1,8 @@
 /** POST /v1/command: one Redis command as a JSON array, its reply as JSON. */
 import type { Consistency, ExecuteOptions, Principal, Session } from '../../../api/execute.ts'
-import { RESULTS_LEVEL } from '../../../engine/level.ts'
 import { exactNumber, type Json, JsonNumber } from '../../../lib/exact-json.ts'
 import { checkCommand } from '../../../protocol/check-command.ts'
+import { RESULTS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import type { Command } from '../../../protocol/commands.ts'
 import { errorCodeOf } from '../../../protocol/kv-reply.ts'
 import { limits } from '../../../protocol/limits.ts'

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { after, beforeEach, describe, test } from 'node:test'
 import { levelOf } from '../../../engine/commands/command-level.ts'
-import { RECEIVERS_LEVEL } from '../../../engine/level.ts'
 import { sha1Hex } from '../../../lib/sha1.ts'
+import { REDIS_7_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { errorCodeReply } from '../../../protocol/reply.ts'
 import { FakeExecutor } from '../../../testing/frontends/fake-executor.ts'
@@ -122,7 +122,7 @@ describe('scripts that publish', () => {
     const executor = new FakeExecutor()
     const execute = executor.execute.bind(executor)
     executor.execute = (command, options, done) => {
-      if (levelOf(command) < RECEIVERS_LEVEL) execute(command, options, done)
+      if (levelOf(command) < REDIS_7_LEVEL) execute(command, options, done)
       else done({ reply: errorCodeReply('UPGRADING'), error: 'UPGRADING' })
     }
     const own = await fixtureFor(t, {}, executor)

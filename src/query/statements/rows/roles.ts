@@ -1,6 +1,6 @@
 /** The rows of the statement table for roles, owners and grants (F24). Their runners authorize them. */
 
-import { OBJECT_KEYS_LEVEL } from '../../../engine/level.ts'
+import { OBJECT_KEYS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import type { Name } from '../../../sql/parser/query-syntax.ts'
 import type { GrantAction, RoleName, RoleOptions } from '../../../sql/parser/role-syntax.ts'
 import type { SyntaxOf } from '../../call.ts'

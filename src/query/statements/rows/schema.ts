@@ -1,6 +1,6 @@
 /** The rows of the statement table for the statements that change or show the schema. */
 
-import { OBJECT_KEYS_LEVEL } from '../../../engine/level.ts'
+import { OBJECT_KEYS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { maskOf } from '../../../sql/privileges/securable.ts'
 import { alterPolicy, createPolicy, dropPolicy } from '../../policies/policy-ddl.ts'
 import { alterTableKeepingOwner, withNamedOwner } from '../../roles/named-owner.ts'

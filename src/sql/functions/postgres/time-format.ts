@@ -1,7 +1,7 @@
 /** Formatting functions of the `postgres` dialect: to_char, to_date, to_timestamp and to_number. */
 
 import { dateOf } from '../../../lib/calendar.ts'
-import { TEMPLATES_LEVEL } from '../../environment.ts'
+import { FIXES_17_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import type { Evaluate } from '../../expression/expression.ts'
 import {
@@ -136,7 +136,7 @@ const ESCAPED_QUOTE = /\\"/
 /** Calls whose template may match `affected` go to the function `number`, once all replicas have it. */
 function corrected(released: SqlFunction, number: number, affected: RegExp): SqlFunction {
   const bindsAs: FunctionChoice = (template, clusterVersion) =>
-    clusterVersion >= TEMPLATES_LEVEL && (template === null || affected.test(template))
+    clusterVersion >= FIXES_17_LEVEL && (template === null || affected.test(template))
       ? number
       : released.number
   return { ...released, bindsAs }

@@ -2,7 +2,7 @@
 
 import { md5Hex } from '../../../lib/md5.ts'
 import { sha1Hex } from '../../../lib/sha1.ts'
-import { UUID_FUNCTIONS_LEVEL } from '../../environment.ts'
+import { UUID_FUNCTIONS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import type { StatementContext } from '../../expression/expression.ts'
 import { writeUuid } from '../../types/int128-codec.ts'

@@ -1,9 +1,10 @@
 /** The query of a view in the statements that `kvorum export` and `restore --missing` create it with. */
 
+import { VIEW_ROWS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { isUnchanged, viewText } from '../../binder/view-inputs.ts'
 import { viewEnvironment } from '../../binder/views.ts'
-import { POSTGRES, VIEW_ROWS_LEVEL } from '../../environment.ts'
+import { POSTGRES } from '../../environment.ts'
 import { QueryMeter } from '../../expression-binder/query-meter.ts'
 import { quoteIdentifier } from '../../functions/postgres/strings.ts'
 import { printName } from '../../names/print-name.ts'

@@ -1,7 +1,7 @@
 /** The descriptors of bit and varbit. */
 
+import { EXTENDED_TYPES_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { limits } from '../../../protocol/limits.ts'
-import { SEARCH_TYPES_LEVEL } from '../../environment.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import { BIT_STRING_TAG, BitString, bitsOf, readBits } from '../bit-string.ts'
 import type { TypeDescriptor } from '../descriptor.ts'
@@ -67,7 +67,7 @@ const CASTS = { varbit: 'implicit', int: 'explicit', bigint: 'explicit' } as con
 export const bit: TypeDescriptor<BitString> = {
   ...COMMON,
   number: 33,
-  catalog: [{ name: 'bit', oid: 1560, arrayOid: 1561, category: 'V', level: SEARCH_TYPES_LEVEL }],
+  catalog: [{ name: 'bit', oid: 1560, arrayOid: 1561, category: 'V', level: EXTENDED_TYPES_LEVEL }],
   castsTo: CASTS,
   castsFrom: CASTS,
   fit(bits, type, isExplicit) {
@@ -88,7 +88,7 @@ export const varbit: TypeDescriptor<BitString> = {
       oid: 1562,
       arrayOid: 1563,
       category: 'V',
-      level: SEARCH_TYPES_LEVEL,
+      level: EXTENDED_TYPES_LEVEL,
     },
   ],
   isPreferred: true,

@@ -1,7 +1,7 @@
 /** Descriptors of character strings, byte strings and JSON. */
 
+import { EXTENDED_TYPES_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { limits } from '../../../protocol/limits.ts'
-import { JSON_PATH_LEVEL } from '../../environment.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import type { TypeDescriptor } from '../descriptor.ts'
 import { checkJson, JSONB_TAG, Jsonb, readJsonb } from '../jsonb.ts'
@@ -54,7 +54,7 @@ export const text: TypeDescriptor<string, PlainType> = {
       oid: 4072,
       arrayOid: 4073,
       category: 'U',
-      level: JSON_PATH_LEVEL,
+      level: EXTENDED_TYPES_LEVEL,
     },
   ],
   classic: {

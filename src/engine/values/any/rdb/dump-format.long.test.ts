@@ -3,10 +3,10 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { crc64 } from '../../../../lib/crc64.ts'
 import { SeededRandom } from '../../../../lib/random.ts'
+import { COLLECTIONS_LEVEL, REDIS_7_LEVEL, REDIS_8_LEVEL } from '../../../../protocol/cluster-versions.ts'
 import { limits } from '../../../../protocol/limits.ts'
 import { EngineClient } from '../../../../testing/engine/engine-client.ts'
 import { script } from '../../../../testing/engine/engine-script.ts'
-import { COLLECTIONS_LEVEL, DUMP_12_LEVEL, REDIS_8_LEVEL } from '../../../level.ts'
 import type { FullValue } from '../full-value.ts'
 import { DumpVersion, decodeDump, encodeDump, isDump } from './dump-format.ts'
 import { RdbReader } from './rdb-reader.ts'
@@ -112,7 +112,7 @@ test('collections and fields that expire come back as they were dumped', () => {
   for (const whole of ALL) assert.deepEqual(decodeDump(encodeDump(whole)), whole)
   for (const whole of [HASH, SET, LIST, SORTED_SET])
     assert.equal(versionOf(encodeDump(whole)), DumpVersion.plain)
-  assert(!isDump(encodeDump(EXPIRING), DUMP_12_LEVEL - 1))
+  assert(!isDump(encodeDump(EXPIRING), REDIS_7_LEVEL - 1))
 })
 
 test('what is compressed is read', () => {
@@ -238,8 +238,8 @@ describe('DUMP and RESTORE', () => {
 test('R7: a dump of Redis 7.4 is read from engine level 4 on', () => {
   const body = Buffer.from([0, 1, 0x61, 12, 0])
   const dump = Buffer.concat([body, crc64(body)])
-  assert.equal(restoreAt(DUMP_12_LEVEL, dump), '+OK\r\n')
-  assert.equal(restoreAt(DUMP_12_LEVEL - 1, dump), '-ERR DUMP payload version or checksum are wrong\r\n')
+  assert.equal(restoreAt(REDIS_7_LEVEL, dump), '+OK\r\n')
+  assert.equal(restoreAt(REDIS_7_LEVEL - 1, dump), '-ERR DUMP payload version or checksum are wrong\r\n')
 })
 
 test('R7: before the level of collections their dumps are none, and strings are dumped as they were', () => {

@@ -6,14 +6,14 @@
 import { ByteWriter } from '../../../../lib/byte-writer.ts'
 import { toByteString } from '../../../../lib/bytes.ts'
 import { crc64 } from '../../../../lib/crc64.ts'
-import { errorReply } from '../../../../protocol/reply.ts'
 import {
   COLLECTIONS_LEVEL,
-  DUMP_12_LEVEL,
-  ENGINE_LEVEL,
   ORDERS_LEVEL,
+  REDIS_7_LEVEL,
   REDIS_8_LEVEL,
-} from '../../../level.ts'
+} from '../../../../protocol/cluster-versions.ts'
+import { errorReply } from '../../../../protocol/reply.ts'
+import { ENGINE_LEVEL } from '../../../level.ts'
 import type { Work } from '../../../state/work.ts'
 import type { HashField } from '../../hash/fields.ts'
 import type { ScoredMember } from '../../zset/members.ts'
@@ -141,7 +141,7 @@ export function isDump(bytes: Buffer, level: number = ENGINE_LEVEL): boolean {
 
 function isReadable(version: number, level: number): boolean {
   if (level >= REDIS_8_LEVEL) return version <= NEWEST_REDIS_RDB || version === VALKEY_RDB
-  return version <= (level >= DUMP_12_LEVEL ? DumpVersion.expiringFields : DumpVersion.strings)
+  return version <= (level >= REDIS_7_LEVEL ? DumpVersion.expiringFields : DumpVersion.strings)
 }
 
 /**

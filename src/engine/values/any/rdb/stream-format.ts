@@ -11,8 +11,8 @@
  */
 import type { ByteWriter } from '../../../../lib/byte-writer.ts'
 import { readVarint } from '../../../../lib/varint.ts'
+import { CONSUMER_GROUPS_LEVEL, FIXES_17_LEVEL } from '../../../../protocol/cluster-versions.ts'
 import { errorReply } from '../../../../protocol/reply.ts'
-import { CONSUMER_GROUPS_LEVEL, OLD_STREAM_COUNTERS_LEVEL } from '../../../level.ts'
 import { packFields, type StreamEntry, unpackFields } from '../../stream/entries.ts'
 import type { FullStream } from '../../stream/full-stream.ts'
 import { FIRST_ID, ID_SIZE } from '../../stream/ids.ts'
@@ -93,7 +93,7 @@ export function readStream(reader: RdbReader, type: number, level: number): Full
   )
   if (count !== entries.length || !isOrdered || !Number.isSafeInteger(added)) throw new DumpError()
   let groups = readGroups(reader, type, groupCount)
-  if (isOld && level >= OLD_STREAM_COUNTERS_LEVEL)
+  if (isOld && level >= FIXES_17_LEVEL)
     groups = groups.map((group) => withEntriesRead(group, { count, firstId: entries[0]?.id, lastId }))
   if (type >= StreamTypeWith.producers) {
     const [, , producers] = Array.from({ length: 3 }, () => readLongLength(reader))

@@ -1,6 +1,6 @@
 /** The functions and operators of SQL/JSON paths. */
 
-import { JSON_PATH_LEVEL } from '../../../environment.ts'
+import { EXTENDED_TYPES_LEVEL } from '../../../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../../../errors/failure.ts'
 import { type JsonObject, parseTree } from '../../../types/json-tree.ts'
 import { type Jsonb, nestedJsonb } from '../../../types/jsonb.ts'
@@ -71,7 +71,7 @@ function definePath(
     const path = tryJsonPath(text)
     if (path === null) return number + 1
     if (ofAccessors !== undefined && argumentCount === 2 && accessorsOf(path) !== null) return ofAccessors
-    return clusterVersion >= JSON_PATH_LEVEL && !parseJsonPath(path).needsGateway ? number : number + 1
+    return clusterVersion >= EXTENDED_TYPES_LEVEL && !parseJsonPath(path).needsGateway ? number : number + 1
   }
   const signature = `${isOperator ? 'jsonb jsonpath' : PARAMETERS} -> ${result}`
   return [

@@ -1,0 +1,173 @@
+/**
+ * Cluster versions, called engine levels in identifiers (R7): the behavior that all binaries of a cluster share.
+ * Anything that an older node would not understand, or would execute differently, belongs to a version: command codes,
+ * changes in what a command does, and new formats of the saved state and of tables. A cluster is at one version, and a
+ * committed entry raises it once every member supports the next. engine/level.ts says which this binary supports.
+ *
+ * This is the whole list, oldest first. A feature has its own constant. The small corrections of a version share one,
+ * because the code that tests it shows the old and the new behavior side by side.
+ */
+
+/** 1: the version of a new cluster, and of a node that reports none. */
+export const FIRST_LEVEL = 1
+
+/** 2: scripts (codes 1000-1099). */
+export const SCRIPTS_LEVEL = 2
+/** EXEC tracks the creation of keys (engine/keyspace/creations.ts). */
+export const CREATIONS_LEVEL = 2
+
+/** 3: log time and wall time differ (R12). Tick entries carry the offset, and clients' times are converted. */
+export const WALL_TIME_LEVEL = 3
+
+/**
+ * 4: as in Redis 7.4, each run of a script gets different random numbers, sees the name of an unknown command in its
+ * error, and learns how many subscribers receive what it publishes. RESTORE reads RDB format 12.
+ */
+export const REDIS_7_LEVEL = 4
+
+/**
+ * 5: hashes and sets (codes 400-499 and 600-699), whose names are hashed with a salt from the `level` entry. DUMP
+ * writes RDB format 9.
+ */
+export const COLLECTIONS_LEVEL = 5
+/** KEYS, SCAN and RANDOMKEY work in transactions, and KEYS and SCAN in scripts. */
+export const RANGES_LEVEL = 5
+/** Scripts pass numbers to commands in the fewest digits. */
+export const SCRIPT_NUMBERS_LEVEL = 5
+
+/** 6: SQL tables (codes 30-39). */
+export const SQL_LEVEL = 6
+
+/** 7: accounts and the data that they own (codes 40-49). */
+export const ACCOUNTS_LEVEL = 7
+
+/** 8: sorted sets, lists and streams (codes 500-599 and 700-949). Scripts format numbers like scores. */
+export const ORDERS_LEVEL = 8
+
+/** 9: leases (codes 53-58). */
+export const LEASES_LEVEL = 9
+
+/** 10: one cost meter (cost-meter.ts) replaces the separate limits on rows, entries and steps. */
+export const COST_METER_LEVEL = 10
+/** A schema change that validates rows is pending until it commits or rolls back as a whole. */
+export const ATOMIC_SCHEMA_LEVEL = 10
+/** Replicas compute RETURNING and the SELECTs of a transaction, whose errors undo it, and store the results. */
+export const RESULTS_LEVEL = 10
+/** Replicated error texts have their current wording (legacy-errors.ts). */
+export const ERROR_TEXTS_LEVEL = 10
+/**
+ * - BYLEX ranges compare members as Redis does when their scores differ.
+ * - A change of a table's name or columns takes a `_seq`.
+ */
+export const FIXES_10_LEVEL = 10
+
+/** 11: an idempotency key can name a slot, which the requests of one client reuse. A KV put may omit its item. */
+export const SLOTS_LEVEL = 11
+/** A lock is acquired in one write (code 59). */
+export const LOCKS_LEVEL = 11
+
+/** 12: the `postgres` dialect with its types, functions and definitions; databases, views, sequences and enums. */
+export const POSTGRES_LEVEL = 12
+
+/** 13: transactions, with write sets, foreign keys and the lock table (codes 61-69). */
+export const TRANSACTIONS_LEVEL = 13
+
+/** 14: large transactions (P23). */
+export const BULK_LOAD_LEVEL = 14
+/** HSETEX, HGETEX and HGETDEL. RESTORE reads the dumps of Redis 8.8 and Valkey 9. */
+export const REDIS_8_LEVEL = 14
+/** Dropping, truncating or replacing a table takes a `_seq`. */
+export const DROP_SEQ_LEVEL = 14
+
+/** 15: the consumer groups of streams. */
+export const CONSUMER_GROUPS_LEVEL = 15
+/** Function libraries, and the alias `server` for `redis` in scripts. */
+export const FUNCTIONS_LEVEL = 15
+/** HyperLogLog. */
+export const HYPERLOGLOG_LEVEL = 15
+/** A password can be set by its SHA-256 hash. */
+export const PASSWORD_HASHES_LEVEL = 15
+/**
+ * - ZSCAN takes NOSCORES.
+ * - Compiling a chunk in a script, as loadstring() does, counts toward the call depth.
+ * - The ends and tree nodes of streams are four times as large as those of other collections.
+ */
+export const FIXES_15_LEVEL = 15
+
+/** 16: topics. */
+export const TOPICS_LEVEL = 16
+/** The contents of FILE columns are stored. */
+export const FILES_LEVEL = 16
+/** The type and the operators of pgvector. */
+export const VECTORS_LEVEL = 16
+/** Compaction, backup and export jobs, and storages in S3. */
+export const MAINTENANCE_LEVEL = 16
+
+/** 17: shards. */
+export const SHARDS_LEVEL = 17
+/** The saved state and the `level` entry record the draft of an open version. */
+export const DRAFTS_LEVEL = 17
+/** Roles, owners, grants and policies (F24). */
+export const ROLES_LEVEL = 17
+/** Stored functions, procedures and triggers, with DISABLE TRIGGER ALL and the rules epoch. */
+export const ROUTINES_LEVEL = 17
+/** Temporary tables, views and sequences (F11). */
+export const TEMPORARY_LEVEL = 17
+/**
+ * - Composite types, row types and domains (F10).
+ * - The stored extensions other than `vector` (F22), such as citext.
+ * - tsvector, tsquery, bit, varbit and regprocedure.
+ * - jsonpath, and replicas evaluate more of a path than its accessors.
+ */
+export const EXTENDED_TYPES_LEVEL = 17
+/**
+ * - Materialized views (F12) and partitioned tables (F23).
+ * - GIN indexes (F19). GiST and BRIN are accepted (F21).
+ * - CHECK … NOT VALID, NULLS NOT DISTINCT, INCLUDE in primary keys, and deferrable unique constraints (F14).
+ * - Gateway expressions in tables and domains (F15).
+ * - Copies of databases, for which one command stages the records of several tables.
+ */
+export const EXTENDED_DDL_LEVEL = 17
+/** The limit sqlCommitRows, lock escalation and the lock table's reserve (O16). */
+export const LARGE_COMMITS_LEVEL = 17
+/**
+ * Drawing from a sequence conflicts with the lock of a transaction that alters it, the `lock` command can also draw
+ * (O15), and a counter records how often it was replaced (F4).
+ */
+export const SEQUENCE_LOCKS_LEVEL = 17
+/** Expensive commands extend the leases of lock holders (P18, code 99). */
+export const BUSY_PERIOD_LEVEL = 17
+/** A schema job that a row has failed keeps the number and the values of the error. */
+export const JOB_CAUSE_LEVEL = 17
+/** DDL on sequences, types and extensions passes its idempotency key in its command, like other schema changes. */
+export const OBJECT_KEYS_LEVEL = 17
+/** The whole rows in a new view follow the columns of their tables. */
+export const VIEW_ROWS_LEVEL = 17
+/**
+ * Rows have three bytes for the version of their table instead of two, and a table keeps its earlier versions only if
+ * they fit into half of the schema.
+ */
+export const TABLE_HISTORY_LEVEL = 17
+/**
+ * - A command ends as soon as it is certain to exceed the cost limit, and a large MSET counts less memory.
+ * - A foreign key check reads each parent once, and is charged for one read.
+ * - The templates of to_char() for numbers and of to_timestamp() are corrected.
+ * - RESTORE computes `entries-read` for the consumer groups of Redis 5 and 6.
+ * - The message of a successful compaction job says that it has completed.
+ */
+export const FIXES_17_LEVEL = 17
+
+/** 18: `draw` can have an idempotency key, and a stored answer has the values that its write plans drew (R13). */
+export const KEYED_DRAWS_LEVEL = 18
+/** The target of a forwarded step refuses to run it if its session lacks the settings of an earlier step (R13). */
+export const INCOMPLETE_STEPS_LEVEL = 18
+/** The functions of uuid-ossp other than uuid_generate_v4(). */
+export const UUID_FUNCTIONS_LEVEL = 18
+/** The settings of ALTER ROLE ALL (F27). */
+export const CLUSTER_SETTINGS_LEVEL = 18
+/**
+ * - clock_timestamp() in a write plan or a default is the time of the write, instead of that of its transaction.
+ * - The error of nextval() for an OID that is no sequence does not name the object.
+ * - DUMP is charged for each field of a stream's entries.
+ */
+export const FIXES_18_LEVEL = 18
