@@ -5,7 +5,7 @@
 import { type BackupParameters, type BackupRoot, namesBelow } from '../api/backup-root.ts'
 import type { BackupApi } from '../api/execute.ts'
 import type { Group } from '../api/group.ts'
-import { jobId, type TableJob } from '../engine/tables/parquet/definitions.ts'
+import { jobId, type TableJob } from '../engine/tables/maintenance/definitions.ts'
 import type { Clock } from '../lib/clock.ts'
 import { errorCode } from '../lib/coded-error.ts'
 import type { Logger } from '../lib/logger.ts'
@@ -55,7 +55,7 @@ export class BackupAttempt {
 
   /** False once the job has ended, or this node has stopped leading. */
   get isWanted(): boolean {
-    const job = this.#options.group.state.tables.parquet.job(this.#job.number)
+    const job = this.#options.group.state.tables.maintenance.job(this.#job.number)
     return !this.#isStopped && job?.state === 'running' && job.file === this.#job.file
   }
 

@@ -1,7 +1,7 @@
 /** Tests of BACKUP DATABASE on simulated nodes, each of which has its own backup root. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { isUnfinished, jobNumber, type TableJob } from '../engine/tables/parquet/definitions.ts'
+import { isUnfinished, jobNumber, type TableJob } from '../engine/tables/maintenance/definitions.ts'
 import { must } from '../lib/assert.ts'
 import { limits } from '../protocol/limits.ts'
 import { idOfBackup, isSSTableObject } from '../storage/backup/names.ts'
@@ -13,7 +13,7 @@ describe('BACKUP DATABASE', () => {
   const cluster = new SmallCluster()
   const run = (text: string) => String(runSql(cluster, cluster.follower, text))
   const begin = (path: string): string => run(`BACKUP DATABASE TO '${path}'`).slice(-15)
-  const jobAt = ({ node }: Machine, id: string) => node?.engine.tables.parquet.job(jobNumber(id)) ?? null
+  const jobAt = ({ node }: Machine, id: string) => node?.engine.tables.maintenance.job(jobNumber(id)) ?? null
   const ended = (id: string): TableJob => {
     cluster.until(`${id} to end`, () =>
       cluster.machines.every((machine) => !isUnfinished(jobAt(machine, id) ?? { state: 'queued' })),

@@ -4,8 +4,8 @@
  */
 import type { JobPass, JobSteps, LeaderJob } from '../api/group.ts'
 import { internalCommands } from '../engine/commands/command-table.ts'
-import type { TableJob } from '../engine/tables/parquet/definitions.ts'
-import { encodeStep, type JobStep } from '../engine/tables/parquet/job-steps.ts'
+import type { TableJob } from '../engine/tables/maintenance/definitions.ts'
+import { encodeStep, type JobStep } from '../engine/tables/maintenance/job-steps.ts'
 import { must } from '../lib/assert.ts'
 import { integerReply } from '../protocol/reply.ts'
 import { BackupAttempt, type BackupAttemptOptions, type BackupOutcome } from './backup-attempt.ts'
@@ -35,7 +35,7 @@ export class RequestedBackups implements LeaderJob {
 
   *run(pass: JobPass): JobSteps {
     const { group, node } = this.#options
-    const [job] = group.state.tables.parquet.tasks('backup')
+    const [job] = group.state.tables.maintenance.tasks('backup')
     const attempt = this.#attempt
     const isStalled = attempt !== null && attempt.silentMs > STALL_MS
     if (attempt?.isWanted === false) attempt.stop()
@@ -60,7 +60,7 @@ export class RequestedBackups implements LeaderJob {
   *#take(pass: JobPass, { number }: TableJob): JobSteps {
     const { group, node } = this.#options
     if (!(yield* submit(pass, { kind: 'take', job: number, node, folder: '' }))) return
-    const job = must(group.state.tables.parquet.job(number), 'job that was just taken')
+    const job = must(group.state.tables.maintenance.job(number), 'job that was just taken')
     this.#attempt = new BackupAttempt(this.#options, job)
   }
 }

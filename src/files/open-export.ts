@@ -3,7 +3,7 @@
 import type { FileReader } from '../api/files.ts'
 import { clusterError, type StatementError } from '../api/sql.ts'
 import { CHUNK_BYTES } from '../engine/files/file-records.ts'
-import { jobId, jobNumber } from '../engine/tables/parquet/definitions.ts'
+import { jobId, jobNumber } from '../engine/tables/maintenance/definitions.ts'
 import {
   type DownloadableExport,
   isDownloadable,
@@ -24,7 +24,7 @@ export function openExport(
   answer: Done,
 ): void {
   const { group, clock } = host
-  const job = group.state.tables.parquet.job(jobNumber(id))
+  const job = group.state.tables.maintenance.job(jobNumber(id))
   if (job === null || jobId(job) !== id || job.owner !== owner || !isDownloadable(job))
     return answer(failure('EXPORT_NOT_FOUND'))
   const { archives } = filesOf(host)

@@ -7,11 +7,11 @@
 import type { JobPass, JobSteps, LeaderJob, OwnCommand } from '../api/group.ts'
 import { internalCommands } from '../engine/commands/command-table.ts'
 import { isInShards } from '../engine/shards/task-scheduling.ts'
-import { isUnfinished, OUTDATED, type TableJob } from '../engine/tables/parquet/definitions.ts'
-import { isPerOwner } from '../engine/tables/parquet/directories.ts'
-import { FILES_REMOVED } from '../engine/tables/parquet/finish.ts'
-import { encodeStep, type JobStep } from '../engine/tables/parquet/job-steps.ts'
-import { OwnerRecords } from '../engine/tables/parquet/owner-records.ts'
+import { isUnfinished, OUTDATED, type TableJob } from '../engine/tables/maintenance/definitions.ts'
+import { isPerOwner } from '../engine/tables/maintenance/directories.ts'
+import { FILES_REMOVED } from '../engine/tables/maintenance/finish.ts'
+import { encodeStep, type JobStep } from '../engine/tables/maintenance/job-steps.ts'
+import { OwnerRecords } from '../engine/tables/maintenance/owner-records.ts'
 import { writeU32 } from '../lib/bytes.ts'
 import type { Clock } from '../lib/clock.ts'
 import { isOwned, type TableDefinition } from '../sql/schema/definition.ts'
@@ -59,7 +59,7 @@ export class ParquetExportJob implements LeaderJob {
 
   *run(pass: JobPass): JobSteps {
     const { tables, clock, queues } = this.#options
-    const { epoch, flushes } = tables.parquet
+    const { epoch, flushes } = tables.maintenance
     const nextFlush =
       flushes.find(({ tableId }) => this.#serves(tables.definitions.tableById(tableId))) ?? null
     if (nextFlush !== null && !isWritten(nextFlush) && !queues.enter(this)) return
@@ -69,7 +69,7 @@ export class ParquetExportJob implements LeaderJob {
     if (pauseMs === null && (beganMs < this.#policiesMs || !(yield* this.#beginDue(pass))))
       yield* this.#endCleanup(pass)
     const untilMs = beganMs + (pauseMs ?? POLL_MS)
-    while (tables.parquet.epoch === epoch && clock.monotonicMs() < untilMs) yield* pass.sleep(0)
+    while (tables.maintenance.epoch === epoch && clock.monotonicMs() < untilMs) yield* pass.sleep(0)
   }
 
   stop(): void {
@@ -88,7 +88,7 @@ export class ParquetExportJob implements LeaderJob {
       return 0
     }
     const table = tables.definitions.tableById(job.tableId)
-    const storage = tables.parquet.storage(table?.options.storage ?? '')
+    const storage = tables.maintenance.storage(table?.options.storage ?? '')
     if (table === null || storage === null) return null
     const take: JobStep = { kind: 'take', job: number, node: self, folder: tableDirectory(storage, table) }
     if (!isStepDone(yield* pass.submit(stepCommand(take)))) return RETRY_MS
@@ -96,7 +96,8 @@ export class ParquetExportJob implements LeaderJob {
     let isOver = false
     this.#flush = new Kind(this.#options, number, () => {
       isOver = true
-      if (tables.parquet.job(number)?.state === 'failed') this.#policiesMs = clock.monotonicMs() + FAILURE_MS
+      if (tables.maintenance.job(number)?.state === 'failed')
+        this.#policiesMs = clock.monotonicMs() + FAILURE_MS
     })
     while (!isOver && this.#isUnfinished(number)) yield* pass.sleep(0)
     if (isOver) this.#flush = null
@@ -126,13 +127,14 @@ export class ParquetExportJob implements LeaderJob {
   /** Whether the table's files belong to this job's group and destination. */
   #serves(table: TableDefinition | null): boolean {
     if (table === null || isInShards(this.#options.group.state.sharding, table)) return false
-    const { parquet } = this.#options.tables
-    const { folder = '' } = parquet.directoryOf(table.id) ?? parquet.storage(table.options.storage) ?? {}
+    const { maintenance } = this.#options.tables
+    const { folder = '' } =
+      maintenance.directoryOf(table.id) ?? maintenance.storage(table.options.storage) ?? {}
     return this.#options.destination.has(folder)
   }
 
   #isUnfinished(number: number): boolean {
-    const job = this.#options.tables.parquet.job(number)
+    const job = this.#options.tables.maintenance.job(number)
     return job !== null && isUnfinished(job)
   }
 
@@ -150,8 +152,8 @@ export class ParquetExportJob implements LeaderJob {
   #isDue({ id, kind, options, createdMs }: TableDefinition): boolean {
     const { flushRows, flushSeconds } = options
     const { tables, stampMs } = this.#options
-    const archive = tables.parquet.directoryOf(id)
-    const changes = tables.parquet.unwritten(id, tables.changesOf(id))
+    const archive = tables.maintenance.directoryOf(id)
+    const changes = tables.maintenance.unwritten(id, tables.changesOf(id))
     if (changes === 0) return false
     // In a USER table, the row threshold applies to each owner separately.
     if (flushRows > 0 && kind !== 'user' && changes >= flushRows) return true
@@ -169,7 +171,7 @@ export class ParquetExportJob implements LeaderJob {
       // Set before the read: if that fails, the next pass skips this table and reaches the others.
       this.#waiting.set(id, tables.changesOf(id))
       const owners = yield* pass.read(new OwnerRecords(id).range('due'), 1)
-      if (owners.length === 0 && tables.parquet.directoryOf(id)?.changes !== OUTDATED) continue
+      if (owners.length === 0 && tables.maintenance.directoryOf(id)?.changes !== OUTDATED) continue
       this.#waiting.delete(id)
       ids.push(id)
     }
@@ -181,7 +183,7 @@ export class ParquetExportJob implements LeaderJob {
     const isOfShards = (folder: string): boolean => group.state.sharding.hasShards && isPerOwner(folder)
     const isClean = (folder: string): boolean =>
       destination.has(folder) && !isOfShards(folder) && isReconciled(folder) && !hasFailed(folder)
-    const job = tables.parquet.jobs.find(
+    const job = tables.maintenance.jobs.find(
       ({ kind, state, folder }) => kind === 'cleanup' && state === 'running' && isClean(folder),
     )
     if (job !== undefined) yield* complete(pass, job, FILES_REMOVED)

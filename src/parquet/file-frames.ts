@@ -3,7 +3,7 @@
  * written. A peer that has it, or has fetched it chunk by chunk, replies 'held'. A node that lacks a file fetches it
  * from its peers in the same way.
  */
-import type { ExportFileInfo } from '../engine/tables/parquet/job-steps.ts'
+import type { ExportFileInfo } from '../engine/tables/maintenance/job-steps.ts'
 
 /** Identifies a file permanently, because file numbers are never reused. */
 export interface ExportFileRef {

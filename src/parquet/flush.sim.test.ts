@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import type { TableJob } from '../engine/tables/parquet/definitions.ts'
+import type { TableJob } from '../engine/tables/maintenance/definitions.ts'
 import { must } from '../lib/assert.ts'
 import type { Value } from '../sql/types/value.ts'
 import {
@@ -51,7 +51,7 @@ class Flushing {
 
   get lastJob(): TableJob {
     const { engine } = must(this.cluster.leader.node, 'node')
-    return must(engine.tables.parquet.jobs.at(-1) ?? null, 'job')
+    return must(engine.tables.maintenance.jobs.at(-1) ?? null, 'job')
   }
 
   /** Waits until no job is running and every node has the same files. */
@@ -67,7 +67,7 @@ function stateOf(machine: Machine): string {
   if (!files.includes('manifest.json')) return machine.name
   const manifest = bytesOf(machine, 'manifest.json').toString()
   const { segments, last_sequence_number } = JSON.parse(manifest)
-  const isWhole = last_sequence_number === machine.node?.engine.tables.parquet.directory(TABLE)?.seq
+  const isWhole = last_sequence_number === machine.node?.engine.tables.maintenance.directory(TABLE)?.seq
   return isWhole && files.length === segments.length + 1 ? `${files.join()} ${manifest}` : machine.name
 }
 
@@ -250,7 +250,7 @@ test('a policy rests after a flush that failed', () => {
   flushing.run("CREATE TABLE few (id BIGINT PRIMARY KEY) WITH (FLUSH_POLICY = 'rows:1')")
   flushing.run('INSERT INTO few (id) VALUES (1)')
   flushing.cluster.pass(10_000)
-  const states = must(leader.node, 'node').engine.tables.parquet.jobs.map(({ state }) => state)
+  const states = must(leader.node, 'node').engine.tables.maintenance.jobs.map(({ state }) => state)
   assert.deepEqual(states, ['failed'])
   leader.sim.disk.faults.clear()
   flushing.cluster.pass(30_000)

@@ -5,13 +5,13 @@
  */
 
 import type { Group } from '../api/group.ts'
-import { type ExportDirectory, OUTDATED, type TableJob } from '../engine/tables/parquet/definitions.ts'
+import { type ExportDirectory, OUTDATED, type TableJob } from '../engine/tables/maintenance/definitions.ts'
 import {
   ALL_REMAIN,
   type ExportFileInfo,
   type JobStep,
   type RemainingFiles,
-} from '../engine/tables/parquet/job-steps.ts'
+} from '../engine/tables/maintenance/job-steps.ts'
 import type { TablesView } from '../engine/tables/tables.ts'
 import { must } from '../lib/assert.ts'
 import { errorCode } from '../lib/coded-error.ts'
@@ -76,7 +76,7 @@ export class FlushLease {
 
   /** The job while this flush owns it; null once it was ended or taken over. */
   get job(): TableJob | null {
-    const job = this.#isStopped ? null : this.#host.tables.parquet.job(this.number)
+    const job = this.#isStopped ? null : this.#host.tables.maintenance.job(this.number)
     return job?.state === 'running' && job.file >= 0 ? job : null
   }
 
@@ -94,7 +94,7 @@ export class FlushLease {
       if (typeof pin === 'string') return giveUp()
       const { job } = this
       const table = tables.definitions.tableById(job?.tableId ?? 0)
-      const archive = tables.parquet.directoryOf(job?.tableId ?? 0)
+      const archive = tables.maintenance.directoryOf(job?.tableId ?? 0)
       if (job === null || table === null || archive === null) {
         pin.release()
         return giveUp()
@@ -156,7 +156,7 @@ export class SharedFlush {
   constructor(host: FlushHost, number: number, done: () => void) {
     this.#host = host
     this.#lease = new FlushLease(host, number)
-    const folder = host.tables.parquet.job(number)?.folder ?? ''
+    const folder = host.tables.maintenance.job(number)?.folder ?? ''
     this.#done = () => {
       host.markDirty(folder)
       done()

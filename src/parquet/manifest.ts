@@ -1,5 +1,5 @@
 /** manifest.json: describes the Parquet files of a directory for external readers. Kvorum does not depend on it. */
-import type { ExportFileInfo } from '../engine/tables/parquet/job-steps.ts'
+import type { ExportFileInfo } from '../engine/tables/maintenance/job-steps.ts'
 import { fileName } from './paths.ts'
 
 const MICROS = 1_000

@@ -4,7 +4,7 @@
  */
 
 import type { Group } from '../api/group.ts'
-import { isPerOwner } from '../engine/tables/parquet/directories.ts'
+import { isPerOwner } from '../engine/tables/maintenance/directories.ts'
 import { must } from '../lib/assert.ts'
 import type { Clock } from '../lib/clock.ts'
 import type { Logger } from '../lib/logger.ts'
@@ -165,7 +165,7 @@ export class ParquetExport {
 
   /** M24: whether a move must wait, because this replica of a shard has yet to fetch files from the others. */
   awaitsFiles(nowMs: number): boolean {
-    const isComplete = [...this.#options.group.state.tables.parquet.directories]
+    const isComplete = [...this.#options.group.state.tables.maintenance.directories]
       .filter(({ folder, tableId }) => tableId !== 0 && isPerOwner(folder) && !isInBucket(folder))
       .every(({ folder }) => this.isReconciled(folder) && !this.hasFailed(folder))
     if (isComplete && this.archives.isReconciled) {
@@ -258,7 +258,7 @@ export class ParquetExport {
   markDirty(folder: string): void {
     if (folder === ARCHIVES_FOLDER) return this.archives.markDirty()
     const { shared, owners } = this.#laneOf(folder)
-    if (this.#options.group.state.tables.parquet.directory(folder) === null) owners.markDirty(folder)
+    if (this.#options.group.state.tables.maintenance.directory(folder) === null) owners.markDirty(folder)
     else shared.markDirty(folder)
   }
 

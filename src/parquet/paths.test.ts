@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { SHARED_TEMPLATE, USER_TEMPLATE } from '../engine/tables/parquet/export-state.ts'
+import { SHARED_TEMPLATE, USER_TEMPLATE } from '../engine/tables/maintenance/maintenance-state.ts'
 import { SeededRandom } from '../lib/random.ts'
 import {
   directoryProblem,

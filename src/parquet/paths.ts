@@ -5,8 +5,8 @@
 
 import { createHash } from 'node:crypto'
 import { accountOf } from '../engine/accounts/account.ts'
-import type { StorageDefinition } from '../engine/tables/parquet/definitions.ts'
-import { OWNER } from '../engine/tables/parquet/directories.ts'
+import type { StorageDefinition } from '../engine/tables/maintenance/definitions.ts'
+import { OWNER } from '../engine/tables/maintenance/directories.ts'
 import { slotOf } from '../protocol/shards.ts'
 import { isOwned, type TableDefinition } from '../sql/schema/definition.ts'
 import type { ExportFileRef } from './file-frames.ts'

@@ -5,7 +5,7 @@
  * Nothing is removed through a symbolic link that leads out of the storage.
  */
 
-import type { ExportFileInfo } from '../engine/tables/parquet/job-steps.ts'
+import type { ExportFileInfo } from '../engine/tables/maintenance/job-steps.ts'
 import { errorCode } from '../lib/coded-error.ts'
 import { parseJsonObject } from '../lib/json.ts'
 import { readFileIfPresent } from '../storage/atomic-file.ts'

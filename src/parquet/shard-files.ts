@@ -1,8 +1,8 @@
 /** Shard file removal (M25): takes the files of a deleted replica out of a storage root that no node shares. */
 
 import type { AppliedState } from '../api/group.ts'
-import { groupOfJob } from '../engine/tables/parquet/definitions.ts'
-import { isPerOwner, mayCollide } from '../engine/tables/parquet/directories.ts'
+import { groupOfJob } from '../engine/tables/maintenance/definitions.ts'
+import { isPerOwner, mayCollide } from '../engine/tables/maintenance/directories.ts'
 import { errorCode } from '../lib/coded-error.ts'
 import type { Callback, Disk } from '../storage/disk.ts'
 import { eachInSeries, steps } from '../storage/steps.ts'
@@ -26,7 +26,7 @@ export interface ShardFilesOptions {
 export function removeShardFiles(options: ShardFilesOptions, done: Callback): void {
   const { destination, shard, meta } = options
   const all = [shard, meta].flatMap(({ tables }) =>
-    [...tables.parquet.directories].map(({ folder }) => folder),
+    [...tables.maintenance.directories].map(({ folder }) => folder),
   )
   const folders = [...new Set(all)].filter((folder) => isPerOwner(folder) && destination.has(folder))
   steps(
@@ -51,7 +51,7 @@ function removeOwners(
     )
   }
   // Another table may have taken over a path of one that was dropped.
-  const others = [...meta.tables.parquet.directories].filter(
+  const others = [...meta.tables.maintenance.directories].filter(
     (one) => one.tableId !== 0 && one.folder !== folder,
   )
   const isOwn = (path: string): boolean =>

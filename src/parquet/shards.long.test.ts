@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { unzipSync } from 'fflate'
-import { groupOfJob, jobNumber } from '../engine/tables/parquet/definitions.ts'
+import { groupOfJob, jobNumber } from '../engine/tables/maintenance/definitions.ts'
 import { limits } from '../protocol/limits.ts'
 import { exportedRows, exportFilesIn } from '../testing/node-sim/export-files.ts'
 import { ANN, BOB, nameInShard, TaskCluster } from '../testing/queries/task-cluster.ts'

@@ -4,8 +4,8 @@
  */
 
 import type { Group } from '../api/group.ts'
-import { isPerOwner } from '../engine/tables/parquet/directories.ts'
-import { decodeFile, type ExportFileInfo } from '../engine/tables/parquet/job-steps.ts'
+import { isPerOwner } from '../engine/tables/maintenance/directories.ts'
+import { decodeFile, type ExportFileInfo } from '../engine/tables/maintenance/job-steps.ts'
 import type { TablesView } from '../engine/tables/tables.ts'
 import type { Logger } from '../lib/logger.ts'
 import { limits } from '../protocol/limits.ts'
@@ -47,7 +47,7 @@ export class SharedReconciler {
   }
 
   isReconciled(folder: string): boolean {
-    const archive = this.#options.tables.parquet.directory(folder)
+    const archive = this.#options.tables.maintenance.directory(folder)
     return archive === null || this.#reconciled.get(folder) === archive.version
   }
 
@@ -67,9 +67,9 @@ export class SharedReconciler {
   }
 
   tick(nowMs: number): void {
-    const { parquet } = this.#options.tables
-    if (this.#isBusy || (parquet.epoch === this.#epoch && nowMs < this.#retryMs)) return
-    for (const { folder, version } of parquet.directories) {
+    const { maintenance } = this.#options.tables
+    if (this.#isBusy || (maintenance.epoch === this.#epoch && nowMs < this.#retryMs)) return
+    for (const { folder, version } of maintenance.directories) {
       if (isPerOwner(folder) || !this.#options.destination.has(folder)) continue
       const retryMs = this.#failed.get(folder)
       const isDone =
@@ -85,8 +85,8 @@ export class SharedReconciler {
       return
     }
     for (const folder of this.#failed.keys())
-      if (parquet.directory(folder) === null) this.#failed.delete(folder)
-    this.#epoch = parquet.epoch
+      if (maintenance.directory(folder) === null) this.#failed.delete(folder)
+    this.#epoch = maintenance.epoch
     this.#retryMs = Math.min(...this.#failed.values())
   }
 
@@ -104,12 +104,12 @@ export class SharedReconciler {
 
   #reconcile(folder: string, done: Callback): void {
     const { tables, group } = this.#options
-    const { tableId = 0, version } = tables.parquet.directory(folder) ?? {}
+    const { tableId = 0, version } = tables.maintenance.directory(folder) ?? {}
     if (tableId === 0) return this.#compare(folder, [], done)
     const { from, to } = TableKeyspace.ofRecord(tableId, '').range(kinds.file)
     group.readRange({ from, to }, FILES_MAX, (error, rows) => {
       // A file that was committed during the read would look like an orphan, so a later tick starts again.
-      if (error !== null || tables.parquet.directory(folder)?.version !== version) return done(error)
+      if (error !== null || tables.maintenance.directory(folder)?.version !== version) return done(error)
       this.#compare(
         folder,
         rows.map(({ value }) => decodeFile(value)),
@@ -120,10 +120,10 @@ export class SharedReconciler {
 
   #compare(folder: string, files: readonly ExportFileInfo[], done: Callback): void {
     const { tables } = this.#options
-    const archive = tables.parquet.directory(folder)
+    const archive = tables.maintenance.directory(folder)
     if (archive === null) return done(null)
     const { next, version, tableId } = archive
-    const writing = tables.parquet.flushOf(tableId)?.file ?? -1
+    const writing = tables.maintenance.flushOf(tableId)?.file ?? -1
     const table = tables.definitions.tableById(tableId)
     const text = table === null ? '' : manifestText({ table, user: null, ...archive }, files)
     this.#cacheManifest(folder, text)

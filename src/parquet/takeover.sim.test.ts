@@ -10,20 +10,20 @@ for (const statement of ['EXPORT USER DATA', 'STORAGE FLUSH TABLE own', 'STORAGE
   test(`Q17: the leader at once takes back the job of ${statement}`, (t) => {
     const cluster = new SmallCluster()
     const { leader, follower } = cluster
-    const { parquet } = must(leader.node, 'node').engine.tables
+    const { maintenance } = must(leader.node, 'node').engine.tables
     runSql(cluster, leader, 'CREATE NAMESPACE app; CREATE USER TABLE own (id INT PRIMARY KEY)')
     runSql(cluster, leader, 'CREATE SHARED TABLE common (id INT PRIMARY KEY); INSERT INTO common VALUES (1)')
     const { mock } = t.mock.method(ParquetExport.prototype, 'receive', () => {})
     runSql(cluster, leader, `INSERT INTO own VALUES (1); ${statement}`)
     cluster.until('the file is offered', () => mock.callCount() > 0)
     const { number, folder } = must(
-      parquet.jobs.find(({ state }) => state === 'running'),
+      maintenance.jobs.find(({ state }) => state === 'running'),
       'job',
     )
     const take = stepCommand({ kind: 'take', job: number, node: follower.name, folder })
     cluster.ask(follower, (node, answer) => node.group.submit(take, answer))
     cluster.pass(500)
     mock.restore()
-    cluster.until('the job is completed', () => parquet.job(number)?.state === 'completed')
+    cluster.until('the job is completed', () => maintenance.job(number)?.state === 'completed')
   })
 }

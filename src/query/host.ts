@@ -59,7 +59,7 @@ export interface QueryHost extends TopicHost {
 }
 
 /** The schema, the sequences and the row counts. Whatever counts in `_seq` must come from the state of one group. */
-export type CatalogView = Pick<TablesView, 'definitions' | 'rowsOf' | 'sequences' | 'parquet'>
+export type CatalogView = Pick<TablesView, 'definitions' | 'rowsOf' | 'sequences' | 'maintenance'>
 
 /** The meta group's catalog, with the rows of local groups. The count of a sharded table is only an estimate. */
 class ClusterTables implements CatalogView {
@@ -79,8 +79,8 @@ class ClusterTables implements CatalogView {
     return this.#meta.state.tables.sequences
   }
 
-  get parquet(): CatalogView['parquet'] {
-    return this.#meta.state.tables.parquet
+  get maintenance(): CatalogView['maintenance'] {
+    return this.#meta.state.tables.maintenance
   }
 
   rowsOf(id: number): number {

@@ -1,5 +1,5 @@
 /** SQL text for `restore --missing`. That of schema objects comes from sql/printer/object-ddl.ts. */
-import type { StorageDefinition } from '../../engine/tables/parquet/definitions.ts'
+import type { StorageDefinition } from '../../engine/tables/maintenance/definitions.ts'
 import { printName } from '../../sql/names/print-name.ts'
 import { printText } from '../../sql/printer/expression.ts'
 import type { RestoreTableName } from './current-tables.ts'

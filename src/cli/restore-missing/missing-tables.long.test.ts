@@ -12,7 +12,7 @@ import {
 import { duePurgesRange } from '../../engine/accounts/user-purge.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { CHUNK_BYTES, chunksOfFile } from '../../engine/files/file-records.ts'
-import { OwnerRecords, ownerOfRecord, readCounts } from '../../engine/tables/parquet/owner-records.ts'
+import { OwnerRecords, ownerOfRecord, readCounts } from '../../engine/tables/maintenance/owner-records.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { parseFileRef } from '../../sql/types/file-ref.ts'
@@ -81,7 +81,7 @@ function nodeOf({ executor }: SqlNode): OfflineNode {
     'shards' | 'shard' | 'clusterKeys' | 'lost' | 'keyspace' | 'command' | 'keys' | 'close'
   > = {
     definitions: tables.definitions,
-    storages: tables.parquet.storages,
+    storages: tables.maintenance.storages,
     rowsOf: ({ id }) => tables.rowsOf(id),
     counterOf: (sequence) => tables.sequences.counterOf(sequence),
     createdAt: ({ createdMs }) => printValue(wallTime.pastToWall(createdMs) * 1_000, { kind: 'timestamp' }),

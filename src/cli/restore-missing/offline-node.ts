@@ -8,8 +8,8 @@ import type { Listing } from '../../api/listing.ts'
 import { type Reply, ReplyParser } from '../../client/reply.ts'
 import type { Account } from '../../engine/accounts/account.ts'
 import { chunksOfFile } from '../../engine/files/file-records.ts'
-import type { StorageDefinition } from '../../engine/tables/parquet/definitions.ts'
-import { OwnerRecords, ownerOfRecord, readCounts } from '../../engine/tables/parquet/owner-records.ts'
+import type { StorageDefinition } from '../../engine/tables/maintenance/definitions.ts'
+import { OwnerRecords, ownerOfRecord, readCounts } from '../../engine/tables/maintenance/owner-records.ts'
 import { must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Clock } from '../../lib/clock.ts'
@@ -151,7 +151,7 @@ export class OfflineNode implements OfflineKeys {
   }
 
   get storages(): readonly StorageDefinition[] {
-    return this.#node.engine.tables.parquet.storages
+    return this.#node.engine.tables.maintenance.storages
   }
 
   rowsOf(table: TableDefinition): number {

@@ -10,8 +10,8 @@ import { SqlEngine } from '../../testing/engine/sql-engine.ts'
 import { checkTable } from '../../testing/engine/table-invariants.ts'
 import { MapStore } from '../../testing/storage/map-store.ts'
 import { internalCommands } from '../commands/command-table.ts'
-import { ALL_REMAIN, encodeStep, type JobStep } from '../tables/parquet/job-steps.ts'
-import { OwnerRecords, ownerOfRecord, ownerPart, readCounts } from '../tables/parquet/owner-records.ts'
+import { ALL_REMAIN, encodeStep, type JobStep } from '../tables/maintenance/job-steps.ts'
+import { OwnerRecords, ownerOfRecord, ownerPart, readCounts } from '../tables/maintenance/owner-records.ts'
 import { type Account, accountKey, decodeAccount, newAccount, ownerOf } from './account.ts'
 import { accountChange } from './commands.ts'
 import { duePurgesRange, RESTORABLE_MS } from './user-purge.ts'
@@ -82,13 +82,13 @@ class Users extends SqlEngine {
 
   /** Starts a flush of the owner's rows in `a`. The returned function commits the file and ends the flush. */
   flush(owner: string): () => void {
-    const { parquet, lastSeq } = this.engine.tables
+    const { maintenance, lastSeq } = this.engine.tables
     const { id } = must(this.tables[0], 'table')
     this.beginFlush(id)
-    const { number: job } = must(parquet.flushOf(id), 'flush')
+    const { number: job } = must(maintenance.flushOf(id), 'flush')
     const step = (one: JobStep): string => this.write(stepJob.code, [encodeStep(one)])
     step({ kind: 'take', job, node: 'n', folder: 'a/{userId}' })
-    const number = must(parquet.job(job), 'flush').file
+    const number = must(maintenance.job(job), 'flush').file
     const records = new OwnerRecords(id)
     const { rows, unwritten } = readCounts(this.store.get(records.counts(ownerPart(owner))))
     const facts = { bytes: 9, checksum: 8, lowestSeq: 1, schemaVersion: 1, createdMs: 5, stats: '{}' }
@@ -106,7 +106,7 @@ class Users extends SqlEngine {
 
   /** The number of committed files of `a`. */
   get files(): number {
-    return this.engine.tables.parquet.directoryOf(must(this.tables[0], 'table').id)?.files ?? 0
+    return this.engine.tables.maintenance.directoryOf(must(this.tables[0], 'table').id)?.files ?? 0
   }
 
   /** The owners that have any kind of row in the tables. */
@@ -164,7 +164,7 @@ test('a table whose owners went before its first flush has one, and is up to dat
   engine.eraseDue()
   const { id } = must(engine.tables[0] ?? null, 'table')
   engine.beginFlush(id)
-  assert.equal(engine.engine.tables.parquet.flushOf(id)?.state, 'queued')
+  assert.equal(engine.engine.tables.maintenance.flushOf(id)?.state, 'queued')
 })
 
 test('who is restored in time keeps all, and has as much time again when he is dropped again', () => {

@@ -28,8 +28,8 @@ import { unlinkOwner } from '../files/file-links.ts'
 import { cancelSweep } from '../owners/retention-queue.ts'
 import { sendAnswer, sendOrder } from '../shards/task-messages.ts'
 import type { Rows } from '../state/rows.ts'
-import { dropOwnerExports } from '../tables/parquet/owner-records.ts'
-import { removeUserExports } from '../tables/parquet/user-exports.ts'
+import { dropOwnerExports } from '../tables/maintenance/owner-records.ts'
+import { removeUserExports } from '../tables/maintenance/user-exports.ts'
 import {
   type Account,
   accountKey,
@@ -118,7 +118,7 @@ function execute(context: CommandContext, [arg]: readonly Buffer[]): Buffer {
     sendOrder(context, { kind: 'purge', owner })
     return integerReply(0)
   }
-  removeUserExports(context.tables.parquet, (job) =>
+  removeUserExports(context.tables.maintenance, (job) =>
     isNewest ? accountOf(job.owner).name === name : job.owner === owner,
   )
   const purge = new UserPurge(context, owner, isNewest)
@@ -140,12 +140,12 @@ function waitsForFlush(
   entry: ByteString,
   progress: Buffer,
 ): boolean {
-  const { parquet } = tables
-  const oldest = parquet.nextFlush
+  const { maintenance } = tables
+  const oldest = maintenance.nextFlush
   if (oldest === null) return false
   // Flushes to a bucket run alongside those to disk, so a running flush need not be the oldest.
   const running =
-    engineLevel < MAINTENANCE_LEVEL ? [] : parquet.flushes.filter(({ state }) => state === 'running')
+    engineLevel < MAINTENANCE_LEVEL ? [] : maintenance.flushes.filter(({ state }) => state === 'running')
   const last = progress.length === FLUSH_SIZE ? readU64(progress, 0) : (running.at(-1) ?? oldest).number
   if (oldest.number > last) return false
   const number = Buffer.allocUnsafe(FLUSH_SIZE)

@@ -13,7 +13,7 @@ import { kinds, seqOfChange } from '../../sql/rows/storage-keys.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
 import type { Row } from '../state/store.ts'
-import { writtenSeqOf } from '../tables/parquet/owner-records.ts'
+import { writtenSeqOf } from '../tables/maintenance/owner-records.ts'
 import {
   CHANGES_MAX,
   isBatchFull,

@@ -13,7 +13,7 @@ import type { CommandContext } from '../context.ts'
 import { draftOf } from '../level.ts'
 import { objectLock } from '../locks/lock-request.ts'
 import { DEFINITION_BYTE_COST, replaceDefinitions } from '../tables/change-schema.ts'
-import { readStorage, writeStorage } from '../tables/parquet/export-codec.ts'
+import { readStorage, writeStorage } from '../tables/maintenance/codec.ts'
 import { readPlacement, withRecoveredShard, writePlacement } from './placement.ts'
 import { applyTaskOrder } from './tasks.ts'
 
@@ -57,23 +57,23 @@ const settings: CatalogPart = {
 
 const storages: CatalogPart = {
   tag: 3,
-  changes({ tables: { parquet } }, isFirst) {
-    const names = isFirst ? parquet.storages.map(({ name }) => name) : parquet.changedStorages
+  changes({ tables: { maintenance } }, isFirst) {
+    const names = isFirst ? maintenance.storages.map(({ name }) => name) : maintenance.changedStorages
     if (names.length === 0) return null
     return (writer) => {
       writer.list(
-        names.filter((name) => parquet.storage(name) === null),
+        names.filter((name) => maintenance.storage(name) === null),
         (name) => writer.text(name),
       )
       writer.list(
-        names.flatMap((name) => parquet.storage(name) ?? []),
+        names.flatMap((name) => maintenance.storage(name) ?? []),
         (storage) => writeStorage(writer, storage),
       )
     }
   },
-  apply({ tables: { parquet } }, reader) {
-    reader.list(() => parquet.removeStorage(reader.text()))
-    reader.list(() => parquet.putStorage(readStorage(reader)))
+  apply({ tables: { maintenance } }, reader) {
+    reader.list(() => maintenance.removeStorage(reader.text()))
+    reader.list(() => maintenance.putStorage(readStorage(reader)))
   },
 }
 

@@ -26,7 +26,7 @@ import { COLLECTION_KIND, RECORD_KIND, RECORD_PREFIX_SIZE, userKeyOf } from '../
 import { KeyRecord, RecordType } from '../keyspace/records.ts'
 import { parseDueEntry } from '../owners/retention-queue.ts'
 import type { Row } from '../state/store.ts'
-import { ownerOfRecord } from '../tables/parquet/owner-records.ts'
+import { ownerOfRecord } from '../tables/maintenance/owner-records.ts'
 
 /** The new groups that get a row. */
 export type RowGroups = readonly number[]

@@ -72,8 +72,8 @@ const STATE_RULES: Readonly<Record<string, StateRule>> = {
   'tables.sequences'({ tables }, { group }) {
     if (group !== META_GROUP) tables.sequences.load(null)
   },
-  'tables.parquet': ({ tables }, { group, lastJob }) =>
-    tables.parquet.beginGroup(lastJob, group === META_GROUP),
+  'tables.maintenance': ({ tables }, { group, lastJob }) =>
+    tables.maintenance.beginGroup(lastJob, group === META_GROUP),
   // M12: every new shard validates its rows from the start, whatever the old ones had reported.
   'sharding.tasks'({ sharding: { tasks }, tables }, { group, count, head }) {
     for (const task of [...tasks.all]) tasks.delete(task)

@@ -5,7 +5,7 @@
 
 import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
-import { UndoMap } from '../tables/parquet/undo-map.ts'
+import { UndoMap } from '../tables/maintenance/undo-map.ts'
 
 /** The positions in this list are part of the format. */
 const KINDS = ['backfill', 'flush', 'compact', 'cleanup'] as const

@@ -6,9 +6,9 @@
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import type { CommandContext } from '../context.ts'
-import type { ExportDirectory, TableJob } from '../tables/parquet/definitions.ts'
-import { readExportDirectory, writeExportDirectory } from '../tables/parquet/export-codec.ts'
-import { END_STATES, type EndState } from '../tables/parquet/job-steps.ts'
+import { readExportDirectory, writeExportDirectory } from '../tables/maintenance/codec.ts'
+import type { ExportDirectory, TableJob } from '../tables/maintenance/definitions.ts'
+import { END_STATES, type EndState } from '../tables/maintenance/job-steps.ts'
 import { addToOutbox, OutboxKind } from './outbox.ts'
 import { NO_CAUSE, readTaskId, type ShardTaskId, writeTaskId } from './task-list.ts'
 

@@ -7,7 +7,7 @@ import { SHARDS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { integerReply } from '../../protocol/reply.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
-import type { TableJob } from '../tables/parquet/definitions.ts'
+import type { TableJob } from '../tables/maintenance/definitions.ts'
 import type { ShardTask } from './task-list.ts'
 import {
   decodeTaskAnswer,
@@ -39,7 +39,7 @@ export function resultCommand(result: ShardTaskResult): { code: number; args: Bu
 
 /** Answers those of the tasks whose export jobs have ended. */
 export function answerEndedTasks(context: CommandContext, tasks: Iterable<ShardTask>): void {
-  const results = [...tasks].flatMap((task) => resultOf(task, context.tables.parquet.job(task.job)) ?? [])
+  const results = [...tasks].flatMap((task) => resultOf(task, context.tables.maintenance.job(task.job)) ?? [])
   // The order of the task list differs between replicas. A table has only one task with an export job.
   results.sort((a, b) => a.task.tableId - b.task.tableId)
   for (const result of results) sendResult(context, result)

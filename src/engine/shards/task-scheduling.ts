@@ -2,7 +2,7 @@
 
 import { isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
 import type { CommandContext } from '../context.ts'
-import { jobNumber } from '../tables/parquet/definitions.ts'
+import { jobNumber } from '../tables/maintenance/definitions.ts'
 import { workOf } from '../write-plans/backfill.ts'
 import type { ShardingView } from './sharding.ts'
 import type { ShardTask } from './task-list.ts'
@@ -16,13 +16,13 @@ export function isInShards({ hasShards }: ShardingView, table: TableDefinition |
 /** Call it after a table was replaced or dropped. A backfill is valid only for one definition. */
 export function scheduleTableTasks(context: CommandContext, before: TableDefinition | null): void {
   if (before === null || !isInShards(context.sharding, before)) return
-  const { definitions, parquet } = context.tables
+  const { definitions, maintenance } = context.tables
   const tableId = before.id
   const table = definitions.tableById(tableId)
   endTask(context, context.sharding.tasks.of(tableId, 'backfill'))
   if (table !== null && workOf(table).length > 0) beginTask(context, tableId, 'backfill', 0)
   scheduleFlushTask(context, tableId)
-  const cleanup = table === null ? parquet.job(jobNumber(parquet.cleanupOf(tableId))) : null
+  const cleanup = table === null ? maintenance.job(jobNumber(maintenance.cleanupOf(tableId))) : null
   if (cleanup?.state === 'running') beginTask(context, tableId, 'cleanup', cleanup.number)
 }
 
@@ -31,10 +31,10 @@ export function scheduleFlushTask(context: CommandContext, tableId: number): voi
   const { sharding, tables, stampMs } = context
   if (!sharding.hasShards) return
   const job = isInShards(sharding, tables.definitions.tableById(tableId))
-    ? tables.parquet.flushOf(tableId)
+    ? tables.maintenance.flushOf(tableId)
     : null
   const task = sharding.tasks.of(tableId, 'flush') ?? sharding.tasks.of(tableId, 'compact')
-  if (job?.state === 'queued') tables.parquet.putJob({ ...job, state: 'running' }, stampMs)
+  if (job?.state === 'queued') tables.maintenance.putJob({ ...job, state: 'running' }, stampMs)
   if (task?.job === job?.number) return
   endTask(context, task)
   if (job !== null) beginTask(context, tableId, job.kind === 'compact' ? 'compact' : 'flush', job.number)

@@ -4,10 +4,10 @@ import { must } from '../../lib/assert.ts'
 import { groupOfOwner } from '../../protocol/shards.ts'
 import { queuePurge, removePurgedAccount } from '../accounts/user-purge.ts'
 import type { CommandContext } from '../context.ts'
-import { applyStep, newDirectory } from '../tables/parquet/apply-step.ts'
-import { beginCompaction, beginFlush } from '../tables/parquet/commands.ts'
-import { type ExportDirectory, jobNumber } from '../tables/parquet/definitions.ts'
-import { FILES_REMOVED, successMessage, summary } from '../tables/parquet/finish.ts'
+import { applyStep, newDirectory } from '../tables/maintenance/apply-step.ts'
+import { beginCompaction, beginFlush } from '../tables/maintenance/commands.ts'
+import { type ExportDirectory, jobNumber } from '../tables/maintenance/definitions.ts'
+import { FILES_REMOVED, successMessage, summary } from '../tables/maintenance/finish.ts'
 import type { ShardTask, ShardTaskId } from './task-list.ts'
 import { decodeTaskAnswer, decodeTaskOrder, type ShardTaskResult, sendOrder } from './task-messages.ts'
 import { answerEndedTasks } from './task-results.ts'
@@ -33,7 +33,7 @@ export function applyTaskOrder(context: CommandContext, bytes: Buffer): void {
 function beginJob(context: CommandContext, { kind, tableId }: ShardTaskId): number {
   if (kind === 'flush') return beginFlush(context, tableId, false)
   if (kind === 'compact') return beginCompaction(context, tableId)
-  return kind === 'cleanup' ? Math.max(0, jobNumber(context.tables.parquet.cleanupOf(tableId))) : 0
+  return kind === 'cleanup' ? Math.max(0, jobNumber(context.tables.maintenance.cleanupOf(tableId))) : 0
 }
 
 function abandon(context: CommandContext, id: ShardTaskId): void {
@@ -51,7 +51,7 @@ function adoptDirectory(context: CommandContext, chosen: ExportDirectory): void 
   const own = newDirectory(context, chosen.tableId, chosen.storage, chosen.folder)
   const next = Math.max(own.next, chosen.next)
   const version = Math.max(own.version, chosen.version)
-  context.tables.parquet.putDirectory({ ...own, first: next, next, version })
+  context.tables.maintenance.putDirectory({ ...own, first: next, next, version })
 }
 
 /** In the meta group, when an outbox item is delivered. */
@@ -72,11 +72,11 @@ export function applyTaskAnswer(context: CommandContext, shard: number, bytes: B
 
 /** One group chooses for all, or a table renamed between two shards' first flushes would get two directories. */
 function chooseDirectory(context: CommandContext, tableId: number, preferred: string): void {
-  const { definitions, parquet } = context.tables
+  const { definitions, maintenance } = context.tables
   const table = definitions.tableById(tableId)
-  if (table === null || parquet.directoryOf(tableId) !== null) return
+  if (table === null || maintenance.directoryOf(tableId) !== null) return
   const directory = newDirectory(context, tableId, table.options.storage, preferred)
-  parquet.putDirectory(directory)
+  maintenance.putDirectory(directory)
   sendOrder(context, { kind: 'directory', directory })
 }
 
@@ -84,7 +84,7 @@ function chooseDirectory(context: CommandContext, tableId: number, preferred: st
 function advanceJob(context: CommandContext, task: ShardTask, shard: number, result: ShardTaskResult): void {
   const { tables, stampMs, engineLevel } = context
   const { state } = result
-  const before = tables.parquet.job(task.job)
+  const before = tables.maintenance.job(task.job)
   // Even a running cleanup job can be evicted from the history.
   if (before === null) return endTask(context, task)
   const hasAll = (node: string): boolean => before.files === 0 || before.holders.includes(node)
@@ -96,10 +96,10 @@ function advanceJob(context: CommandContext, task: ShardTask, shard: number, res
     node: result.node || before.node,
     holders,
   }
-  if (state === 'completed' && task.waiting.length > 0) return tables.parquet.putJob(job, stampMs)
+  if (state === 'completed' && task.waiting.length > 0) return tables.maintenance.putJob(job, stampMs)
   const success = job.kind === 'cleanup' ? FILES_REMOVED : successMessage(job, summary(job), engineLevel)
   const message = state === 'completed' ? success : `In shard ${shard}: ${result.message}`
-  tables.parquet.putJob({ ...job, state, message }, stampMs)
+  tables.maintenance.putJob({ ...job, state, message }, stampMs)
   endTask(context, task)
   scheduleFlushTask(context, task.tableId)
 }

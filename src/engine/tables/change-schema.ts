@@ -18,8 +18,8 @@ import { locksOfSchemaChange } from '../locks/schema-locks.ts'
 import { isInShards, scheduleTableTasks } from '../shards/task-scheduling.ts'
 import { clearPartitions } from '../topics/partitions.ts'
 import { topicRange } from '../topics/topic-keys.ts'
-import type { TableJob } from './parquet/definitions.ts'
-import type { EndState } from './parquet/job-steps.ts'
+import type { TableJob } from './maintenance/definitions.ts'
+import type { EndState } from './maintenance/job-steps.ts'
 
 /** Meter charges. They let one command drop all tables that a cluster can have. */
 const REPLACED_TABLE_COST = 100_000
@@ -38,7 +38,7 @@ export function changeSchema(
   change: SchemaChange,
   mode: ObjectLockMode = 'exclusive',
 ): SchemaRefusal | TableJob | null {
-  const { definitions, parquet } = context.tables
+  const { definitions, maintenance } = context.tables
   if (context.locks.isChecking) {
     for (const request of locksOfSchemaChange(definitions, change, mode)) context.locks.require(request)
   }
@@ -48,7 +48,7 @@ export function changeSchema(
   const begun = change.tables.find(({ after }) => after?.pending !== undefined)
   if (begun === undefined) return null
   const { id: tableId, namespace, name: table } = must(definitions.tableById(begun.id), 'table')
-  return parquet.addJob(
+  return maintenance.addJob(
     { kind: 'schema', state: 'running', tableId, namespace, table, folder: '' },
     context.stampMs,
   )
@@ -59,7 +59,7 @@ export function changeSchema(
  * transaction that has locked the table exclusively waits for it.
  */
 export function endSchemaJob(context: CommandContext, job: TableJob, state: EndState, message: string): void {
-  const { definitions, parquet } = context.tables
+  const { definitions, maintenance } = context.tables
   const table = must(definitions.tableById(job.tableId), 'table of a schema job')
   const replaceWith = (after: TableDefinition): SchemaRefusal | null => {
     const replacement = { id: table.id, before: table.version, after, isEmptied: false, isEmpty: false }
@@ -69,7 +69,7 @@ export function endSchemaJob(context: CommandContext, job: TableJob, state: EndS
   else if (replaceWith(committed(must(table.pending, 'pending change'))) !== null) {
     return endSchemaJob(context, job, 'failed', CONFLICT)
   }
-  parquet.putJob({ ...job, state, message }, context.stampMs)
+  maintenance.putJob({ ...job, state, message }, context.stampMs)
 }
 
 /** `takeId` gives a new or emptied table its id. */
@@ -79,11 +79,13 @@ export function replaceDefinitions(
   takeId: (after: TableDefinition) => number = () => context.databases.takeId(),
 ): SchemaRefusal | null {
   const { tables } = context
-  const { definitions, parquet } = tables
+  const { definitions, maintenance } = tables
   context.meter.charge(
     change.tables.length * REPLACED_TABLE_COST + (change.objects?.length ?? 0) * REPLACED_OBJECT_COST,
   )
-  if (change.tables.some(({ after }) => after !== null && parquet.storage(after.options.storage) === null)) {
+  if (
+    change.tables.some(({ after }) => after !== null && maintenance.storage(after.options.storage) === null)
+  ) {
     return 'again'
   }
   // M11: the meta group's row count of a sharded table is always 0.
@@ -100,9 +102,9 @@ export function replaceDefinitions(
   for (const id of left) {
     if (tables.changesOf(id) > 0) context.rows.drop(id)
     const table = definitions.tableById(id)
-    if (table !== null) parquet.release(table, context.stampMs, context.engineLevel)
+    if (table !== null) maintenance.release(table, context.stampMs, context.engineLevel)
   }
-  for (const { id, after } of change.tables) parquet.alter(definitions.tableById(id), after)
+  for (const { id, after } of change.tables) maintenance.alter(definitions.tableById(id), after)
   for (const { id } of change.tables) scheduleLinkSweep(context, definitions.tableById(id))
   for (const { oid, after } of change.objects ?? []) {
     const topic = topicOf(definitions, oid)

@@ -23,7 +23,7 @@ import {
 import { decodeObject, encodeObject } from '../../sql/schema/object-codec.ts'
 import { type SavedObjects, Schema } from '../../sql/schema/schema.ts'
 import type { SchemaChange, SchemaRefusal } from '../../sql/schema/schema-change.ts'
-import { ExportState } from './parquet/export-state.ts'
+import { MaintenanceState } from './maintenance/maintenance-state.ts'
 import { SequenceCounters } from './sequence-counters.ts'
 
 /** The start of 2024. Numbers derived from the time stay below 2^53 until 2093. */
@@ -76,8 +76,8 @@ export interface TablesView
     'definitions' | 'lastSeq' | 'rowsOf' | 'changesOf' | 'seqAt' | 'timeOf' | 'expiredSeq'
   > {
   readonly sequences: Pick<SequenceCounters, 'counterOf'>
-  readonly parquet: Pick<
-    ExportState,
+  readonly maintenance: Pick<
+    MaintenanceState,
     | 'epoch'
     | 'changedDirectories'
     | 'storage'
@@ -103,7 +103,7 @@ export interface TablesView
 
 export class Tables {
   /** Storages, jobs and the export directories of tables. */
-  readonly parquet: ExportState
+  readonly maintenance: MaintenanceState
   readonly sequences = new SequenceCounters()
   #schema = Schema.of(0, [DEFAULT_NAMESPACE], [])
   #committedSchema = this.#schema
@@ -125,7 +125,7 @@ export class Tables {
 
   constructor(group = UNSHARDED) {
     this.#group = group
-    this.parquet = new ExportState(group)
+    this.maintenance = new MaintenanceState(group)
   }
 
   /**
@@ -135,7 +135,7 @@ export class Tables {
   begin(stampMs: number): void {
     const schema = Schema.of(0, [{ ...DEFAULT_NAMESPACE, createdMs: stampMs }], [], undefined, this.#group)
     this.#schema = this.#schema.nextOid === 0 ? schema : schema.numbered()
-    this.parquet.begin(stampMs)
+    this.maintenance.begin(stampMs)
     this.hasTime = stampMs > 0
     this.commit()
   }
@@ -223,7 +223,7 @@ export class Tables {
     this.#lastSeq = Math.max(this.#lastSeq, last)
     this.#lastId = Math.max(this.#lastId, last)
     if (nowMs !== null) this.#seqOrigin = { ms: nowMs, seq: this.#lastSeq }
-    if (!keepsExports) this.parquet.forgetFiles()
+    if (!keepsExports) this.maintenance.forgetFiles()
     this.commit()
   }
 
@@ -288,7 +288,7 @@ export class Tables {
     this.#committedSeqOrigin = this.#seqOrigin
     this.sequences.commit()
     if (this.#committedSchema !== this.#schema) this.#adopt()
-    this.parquet.commit()
+    this.maintenance.commit()
   }
 
   rollBack(): void {
@@ -305,7 +305,7 @@ export class Tables {
     this.#created = []
     this.#dropped = []
     this.sequences.rollBack()
-    this.parquet.rollBack()
+    this.maintenance.rollBack()
   }
 
   save(writer: ByteWriter, { hasSeqOrigin, hasObjects, hasRulesEpoch }: TablesFormat): void {
@@ -326,7 +326,7 @@ export class Tables {
     if (hasObjects) saveObjects(writer, this.#schema)
     if (hasRulesEpoch) writer.u64(this.#schema.rulesEpoch)
     if (hasObjects) this.sequences.save(writer)
-    this.parquet.save(writer)
+    this.maintenance.save(writer)
     if (!hasSeqOrigin) return
     const { ms, seq } = this.#seqOrigin
     writer.u64(ms === NO_SEQ_ORIGIN.ms ? 0 : ms)
@@ -361,7 +361,7 @@ export class Tables {
     this.#committedSchema = this.#schema
     this.#undo = []
     this.sequences.load(hasObjects ? reader : null)
-    this.parquet.load(reader)
+    this.maintenance.load(reader)
     const seqOrigin =
       hasSeqOrigin && reader !== null ? { ms: reader.u64(), seq: reader.u64() } : NO_SEQ_ORIGIN
     this.#seqOrigin = seqOrigin.ms === 0 ? NO_SEQ_ORIGIN : seqOrigin

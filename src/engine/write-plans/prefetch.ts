@@ -16,7 +16,7 @@ import { decodeHeader, decodeInputs, decodeTemplate } from '../../sql/write-form
 import type { ColumnAssignment, WriteInputs, WriteTemplate } from '../../sql/write-format/write-plan.ts'
 import { accountKey, accountOf } from '../accounts/account.ts'
 import type { CommandContext } from '../context.ts'
-import { OwnerRecords } from '../tables/parquet/owner-records.ts'
+import { OwnerRecords } from '../tables/maintenance/owner-records.ts'
 import { linksOf, type TableLinks } from './key-link.ts'
 import { FIRST_ROWS, sampleOf } from './sample.ts'
 

@@ -10,7 +10,7 @@ import {
   OwnerRecords,
   ownerOfRecord,
   ownerPart,
-} from '../../engine/tables/parquet/owner-records.ts'
+} from '../../engine/tables/maintenance/owner-records.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Clock } from '../../lib/clock.ts'
 import { ACCOUNTS_LEVEL } from '../../protocol/cluster-versions.ts'
@@ -53,7 +53,7 @@ export function startNewCluster(options: NewClusterOptions, done: Callback): voi
     return (next) => attempt.until(clock, condition, () => next(null))
   }
   const { store, engine, configuration } = state
-  const written = [...engine.tables.parquet.directories].map(({ tableId }) =>
+  const written = [...engine.tables.maintenance.directories].map(({ tableId }) =>
     engine.tables.definitions.tableById(tableId),
   )
   const tables = keepsCluster ? [] : written.filter((table) => table !== null)

@@ -142,7 +142,7 @@ class Resharding {
       // Record 1 would hold the whole catalog, which the new shards already have.
       head: sharding.version > 0 ? sharding.head : { ...sharding.head, version: 1, level: engineLevel },
       lastId: Math.max(...engines.map(({ tables }) => tables.lastId)),
-      lastJob: Math.max(...engines.map(({ tables }) => tables.parquet.lastJob)),
+      lastJob: Math.max(...engines.map(({ tables }) => tables.maintenance.lastJob)),
     }
     for (const [group, { engine, configuration }] of to.entries()) {
       engine.load(must(engines[predecessorOf(group, this.#count, sharding.count)], 'old group').save())

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { TokenKey } from '../../engine/accounts/token-keys.ts'
-import type { TableJob } from '../../engine/tables/parquet/definitions.ts'
+import type { TableJob } from '../../engine/tables/maintenance/definitions.ts'
 import { must } from '../../lib/assert.ts'
 import { errorCode } from '../../lib/coded-error.ts'
 import { addressOf, DATA_DIRECTORY, type Machine, SMALL_COLLECTIONS } from '../../testing/node-sim/machine.ts'
@@ -188,7 +188,7 @@ test('the first flush of the new cluster writes all rows of all users again', ()
   const [survivor, other] = cluster.machines as [Machine, Machine]
   const run = (text: string): unknown => runSql(cluster, survivor, text)
   const written = (): number => {
-    const flushed = (): TableJob | undefined => survivor.node?.engine.tables.parquet.jobs.at(-1)
+    const flushed = (): TableJob | undefined => survivor.node?.engine.tables.maintenance.jobs.at(-1)
     run('STORAGE FLUSH TABLE notes')
     cluster.until('the flush to end', () => flushed()?.state === 'completed')
     return flushed()?.rows ?? 0

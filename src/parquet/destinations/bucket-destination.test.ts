@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { isUnfinished, jobNumber } from '../../engine/tables/parquet/definitions.ts'
+import { isUnfinished, jobNumber } from '../../engine/tables/maintenance/definitions.ts'
 import { must } from '../../lib/assert.ts'
 import { MAINTENANCE_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { Value } from '../../sql/types/value.ts'
@@ -52,8 +52,8 @@ class Exporting {
   }
 
   outcomeOf(id: string): string {
-    const { parquet } = must(this.gateway.node, 'node').engine.tables
-    const hasEnded = (): boolean => !isUnfinished(must(parquet.job(jobNumber(id)), id))
+    const { maintenance } = must(this.gateway.node, 'node').engine.tables
+    const hasEnded = (): boolean => !isUnfinished(must(maintenance.job(jobNumber(id)), id))
     this.cluster.world.runUntil(hasEnded, `${id} to end`, { timeoutMs: 50_000 })
     return this.statusOf(id)
   }

@@ -3,7 +3,7 @@
  * own export job and reconcilers, so a slow bucket never delays the tables on local disks.
  */
 
-import type { ExportFileInfo } from '../../engine/tables/parquet/job-steps.ts'
+import type { ExportFileInfo } from '../../engine/tables/maintenance/job-steps.ts'
 import type { PeerId } from '../../protocol/members.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { Callback } from '../../storage/disk.ts'

@@ -3,7 +3,7 @@
  * writes maintain, so other owners are never visited.
  */
 
-import type { ExportDirectory } from '../../engine/tables/parquet/definitions.ts'
+import type { ExportDirectory } from '../../engine/tables/maintenance/definitions.ts'
 import {
   type OwnerCounts,
   type OwnerDirectory,
@@ -12,7 +12,7 @@ import {
   ownerPart,
   readCounts,
   readOwnerDirectory,
-} from '../../engine/tables/parquet/owner-records.ts'
+} from '../../engine/tables/maintenance/owner-records.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Callback } from '../../storage/disk.ts'
 import type { PinnedState } from '../../storage/lsm/types.ts'

@@ -1,6 +1,6 @@
 /** Finds the owners' directories at the destination, including those that the replicated state no longer has. */
 
-import { isPerOwner, OWNER } from '../../engine/tables/parquet/directories.ts'
+import { isPerOwner, OWNER } from '../../engine/tables/maintenance/directories.ts'
 import { fromByteString } from '../../lib/bytes.ts'
 import { errorCode } from '../../lib/coded-error.ts'
 import { type GroupIdentity, groupOfOwner, shardOfSlot } from '../../protocol/shards.ts'

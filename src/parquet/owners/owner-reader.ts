@@ -7,7 +7,7 @@ import {
   ALL_REMAIN,
   type ExportFileInfo,
   type RemainingFiles,
-} from '../../engine/tables/parquet/job-steps.ts'
+} from '../../engine/tables/maintenance/job-steps.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { Callback } from '../../storage/disk.ts'
 import type { PinnedState } from '../../storage/lsm/types.ts'

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { parquetReadObjects } from 'hyparquet'
-import type { TableJob } from '../../engine/tables/parquet/definitions.ts'
+import type { TableJob } from '../../engine/tables/maintenance/definitions.ts'
 import { must } from '../../lib/assert.ts'
 import type { Value } from '../../sql/types/value.ts'
 import {
@@ -54,7 +54,7 @@ class UserFiles {
   }
 
   get jobs(): readonly TableJob[] {
-    return must(this.cluster.leader.node, 'node').engine.tables.parquet.jobs
+    return must(this.cluster.leader.node, 'node').engine.tables.maintenance.jobs
   }
 
   /** Waits until no job is running and every node has reconciled its directories. */

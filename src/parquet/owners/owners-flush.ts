@@ -5,8 +5,8 @@
  * lists.
  */
 
-import { ONLY_DUE, OUTDATED } from '../../engine/tables/parquet/definitions.ts'
-import type { ExportFileInfo, OwnerStep } from '../../engine/tables/parquet/job-steps.ts'
+import { ONLY_DUE, OUTDATED } from '../../engine/tables/maintenance/definitions.ts'
+import type { ExportFileInfo, OwnerStep } from '../../engine/tables/maintenance/job-steps.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import type { PeerId } from '../../protocol/members.ts'
 import { type FlushHost, FlushLease, type TableSnapshot } from '../flush.ts'

@@ -4,16 +4,16 @@
  * whenever the list of changes was lost. The directory of an owner without files is removed.
  */
 
-import type { ExportDirectory } from '../../engine/tables/parquet/definitions.ts'
-import { isPerOwner, mayCollide } from '../../engine/tables/parquet/directories.ts'
-import { decodeFile } from '../../engine/tables/parquet/job-steps.ts'
+import type { ExportDirectory } from '../../engine/tables/maintenance/definitions.ts'
+import { isPerOwner, mayCollide } from '../../engine/tables/maintenance/directories.ts'
+import { decodeFile } from '../../engine/tables/maintenance/job-steps.ts'
 import {
   FILES_MAX,
   OwnerRecords,
   ownerOfRecord,
   ownerPart,
   readOwnerDirectory,
-} from '../../engine/tables/parquet/owner-records.ts'
+} from '../../engine/tables/maintenance/owner-records.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Clock } from '../../lib/clock.ts'
 import type { Callback } from '../../storage/disk.ts'
@@ -71,13 +71,13 @@ export class OwnersReconciler {
 
   /** `folder` is a table's directory, as the replicated state names it. */
   isReconciled(folder: string): boolean {
-    const { parquet } = this.#options.tables
-    const archive = parquet.directory(folder)
+    const { maintenance } = this.#options.tables
+    const archive = maintenance.directory(folder)
     const folders = this.#folders.get(folder)
     if (archive === null) return true
-    if (folders?.tableId !== archive.tableId || this.#losses !== parquet.changedDirectories.losses)
+    if (folders?.tableId !== archive.tableId || this.#losses !== maintenance.changedDirectories.losses)
       return false
-    return folders.isWhole && folders.owners.size === 0 && !parquet.changedDirectories.has(folder)
+    return folders.isWhole && folders.owners.size === 0 && !maintenance.changedDirectories.has(folder)
   }
 
   hasFailed(folder: string): boolean {
@@ -92,9 +92,9 @@ export class OwnersReconciler {
   }
 
   tick(nowMs: number): void {
-    const { parquet } = this.#options.tables
-    if (this.#isBusy || (parquet.epoch === this.#epoch && nowMs < this.#retryMs)) return
-    this.#epoch = parquet.epoch
+    const { maintenance } = this.#options.tables
+    if (this.#isBusy || (maintenance.epoch === this.#epoch && nowMs < this.#retryMs)) return
+    this.#epoch = maintenance.epoch
     this.#takeChanges(nowMs)
     for (const [folder, folders] of this.#folders) {
       const { owners, isWhole, retryAtMs } = folders
@@ -131,17 +131,17 @@ export class OwnersReconciler {
   }
 
   #takeChanges(nowMs: number): void {
-    const { parquet } = this.#options.tables
+    const { maintenance } = this.#options.tables
     const { destination } = this.#options
-    const { changedDirectories } = parquet
+    const { changedDirectories } = maintenance
     if (this.#losses !== changedDirectories.losses) this.#folders.clear()
     this.#losses = changedDirectories.losses
     const changes = changedDirectories.take((folder) => destination.has(folder))
     for (const folder of this.#folders.keys())
-      if (parquet.directory(folder) === null) this.#folders.delete(folder)
+      if (maintenance.directory(folder) === null) this.#folders.delete(folder)
     const isRetry = nowMs >= this.#retryMs
     if (isRetry) this.#retryMs = Number.POSITIVE_INFINITY
-    for (const { folder, tableId } of parquet.directories) {
+    for (const { folder, tableId } of maintenance.directories) {
       if (!isPerOwner(folder) || !destination.has(folder)) continue
       let folders = this.#folders.get(folder)
       if (folders?.tableId !== tableId) {
@@ -165,12 +165,12 @@ export class OwnersReconciler {
 
   /** Files from a running flush are checked after it ends, when most of them are committed. */
   #takeDirty(path: string): void {
-    const { parquet } = this.#options.tables
+    const { maintenance } = this.#options.tables
     for (const [folder, folders] of this.#folders) {
       if (!isOwnerDirectory(folder, path) || !isOfGroup(folder, path, this.#options.group.state.sharding))
         continue
       const owner = ownerOfDirectory(folder, path)
-      if (parquet.flushOf(folders.tableId)?.state === 'running') return
+      if (maintenance.flushOf(folders.tableId)?.state === 'running') return
       if (owner === null) folders.isWhole = false
       else folders.owners.add(owner)
     }
@@ -194,8 +194,8 @@ export class OwnersReconciler {
     const { tableId, failed } = folders
     const path = ownerDirectory(folder, owner, group.state.sharding.count)
     // These are taken before the reads, or a file that is committed meanwhile would look like an orphan.
-    const former = tables.parquet.directory(folder)
-    const writing = tables.parquet.flushOf(tableId)?.file ?? -1
+    const former = tables.maintenance.directory(folder)
+    const writing = tables.maintenance.flushOf(tableId)?.file ?? -1
     const end = (problem: Error | null): void => {
       if (problem !== null) {
         failed.add(owner)
@@ -214,7 +214,7 @@ export class OwnersReconciler {
       const { from, to } = records.files(part)
       group.readRange({ from, to }, FILES_MAX, (failure, rows) => {
         if (failure !== null) return done(failure)
-        const archive = tables.parquet.directory(folder)
+        const archive = tables.maintenance.directory(folder)
         const table = tables.definitions.tableById(tableId)
         if (archive?.tableId !== tableId || table === null) return done(null)
         this.#dirty.delete(path)
@@ -235,11 +235,11 @@ export class OwnersReconciler {
   /** Reconciles the directories of all owners with files, and then clears the orphaned directories. */
   #reconcileAll(folder: string, folders: TableDirectories, done: Callback): void {
     const { destination, group, tables } = this.#options
-    const { parquet, definitions } = tables
+    const { maintenance, definitions } = tables
     const { tableId } = folders
-    const archive = parquet.directory(folder)
+    const archive = maintenance.directory(folder)
     if (archive === null) return done(null)
-    const writing = parquet.flushOf(tableId)?.file ?? -1
+    const writing = maintenance.flushOf(tableId)?.file ?? -1
     // Any file that is written from now on has at least this number.
     const end = writing < 0 ? archive.next : Math.min(writing, archive.next)
     const left = new Set<string>()
@@ -280,8 +280,8 @@ export class OwnersReconciler {
 
   /** Removes the files numbered below `end`, which are orphans. An owner who got files meanwhile comes next. */
   #clear(archive: ExportDirectory, path: string, end: number, done: Callback): void {
-    const { parquet } = this.#options.tables
-    const isShared = [...parquet.directories].some(
+    const { maintenance } = this.#options.tables
+    const isShared = [...maintenance.directories].some(
       ({ tableId, folder }) => tableId !== 0 && folder !== archive.folder && mayCollide(folder, path),
     )
     const order = {
@@ -300,7 +300,7 @@ export class OwnersReconciler {
   /** Even an empty directory reveals a user name. It stays during a flush, which may be about to write to it. */
   #removeFolder({ tableId, folder }: ExportDirectory, path: string, done: Callback): void {
     const { destination, tables } = this.#options
-    if (tableId !== 0 && tables.parquet.flushOf(tableId)?.state === 'running') {
+    if (tableId !== 0 && tables.maintenance.flushOf(tableId)?.state === 'running') {
       this.#dirty.add(path)
       return done(null)
     }

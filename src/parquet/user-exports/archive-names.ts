@@ -1,6 +1,6 @@
 /** Names of users' archives. Each attempt has its own, so a deposed leader never overwrites a valid archive. */
 
-import type { TableJob } from '../../engine/tables/parquet/definitions.ts'
+import type { TableJob } from '../../engine/tables/maintenance/definitions.ts'
 import type { ExportFileRef } from '../file-frames.ts'
 import { ARCHIVES_FOLDER } from '../paths.ts'
 

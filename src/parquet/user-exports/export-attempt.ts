@@ -5,8 +5,8 @@
 
 import type { Group, OwnCommand } from '../../api/group.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
-import { jobId, type TableJob, type UserArchive } from '../../engine/tables/parquet/definitions.ts'
-import { encodeFinishedExport, roomFor } from '../../engine/tables/parquet/user-exports.ts'
+import { jobId, type TableJob, type UserArchive } from '../../engine/tables/maintenance/definitions.ts'
+import { encodeFinishedExport, roomFor } from '../../engine/tables/maintenance/user-exports.ts'
 import type { Clock } from '../../lib/clock.ts'
 import { codedError, errorCode } from '../../lib/coded-error.ts'
 import type { Logger } from '../../lib/logger.ts'
@@ -116,7 +116,7 @@ export class ExportAttempt {
   /** Exports run one at a time, so the space of the others can only shrink meanwhile. */
   #growthCheck(): (bytes: number, total: number, done: Callback) => void {
     const { group, root } = this.#host
-    const roomBytes = roomFor(group.state.tables.parquet, this.#job.owner, group.state.sharding.count)
+    const roomBytes = roomFor(group.state.tables.maintenance, this.#job.owner, group.state.sharding.count)
     return (bytes, total, done) => {
       if (this.#isStopped) done(this.#cancellation)
       else if (total > limits.userExportBytes)

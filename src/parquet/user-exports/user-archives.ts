@@ -8,7 +8,7 @@ import {
   isUnfinished,
   type TableJob,
   type UserArchive,
-} from '../../engine/tables/parquet/definitions.ts'
+} from '../../engine/tables/maintenance/definitions.ts'
 import { codedError, errorCode } from '../../lib/coded-error.ts'
 import type { Callback } from '../../storage/disk.ts'
 import { eachInSeries, steps } from '../../storage/steps.ts'
@@ -59,7 +59,7 @@ export class UserArchives {
     return (
       !this.#isBusy &&
       !this.#hasFailed &&
-      this.#reconciled === this.#options.group.state.tables.parquet.userExports
+      this.#reconciled === this.#options.group.state.tables.maintenance.userExports
     )
   }
 
@@ -72,7 +72,7 @@ export class UserArchives {
     const { group, logger } = this.#options
     this.fetcher.tick(nowMs)
     this.offers.tick(nowMs)
-    const { userExports } = group.state.tables.parquet
+    const { userExports } = group.state.tables.maintenance
     if (this.#isBusy || (userExports === this.#reconciled && nowMs < this.#retryMs)) return
     this.#isBusy = true
     this.#reconciled = userExports
@@ -110,7 +110,7 @@ export class UserArchives {
   /** `done` gets false if the directory has archives of jobs that this node does not know of yet. */
   #reconcile(done: Callback<boolean>): void {
     const { group, disk, root } = this.#options
-    const { parquet } = group.state.tables
+    const { maintenance } = group.state.tables
     const folder = `${root.path}/${ARCHIVES_FOLDER}`
     const isOwn = (name: string): boolean =>
       groupOfJob(parseArchiveName(name)?.job ?? 0, group.state.sharding.count) === group.state.sharding.group
@@ -118,12 +118,12 @@ export class UserArchives {
     disk.list(folder, (error, listed) => {
       if (error !== null && errorCode(error) !== 'ENOENT') return done(error, false)
       const names = error === null ? listed.filter(isOwn) : []
-      const wanted = parquet.userExports.filter(isDownloadable)
+      const wanted = maintenance.userExports.filter(isDownloadable)
       for (const number of this.#verified)
-        if (parquet.job(number)?.archive == null) this.#verified.delete(number)
+        if (maintenance.job(number)?.archive == null) this.#verified.delete(number)
       const orphans = names.filter((name) => this.#isOrphan(name))
       const missing = wanted.filter((job) => !names.includes(nameOfFile(archiveOf(job))))
-      const isComplete = names.every((name) => (parseArchiveName(name)?.job ?? 0) <= parquet.lastJob)
+      const isComplete = names.every((name) => (parseArchiveName(name)?.job ?? 0) <= maintenance.lastJob)
       const fetch = (job: DownloadableExport, next: Callback): void =>
         this.fetcher.fetch(archiveOf(job), job.archive, 0, next)
       steps(
@@ -140,10 +140,10 @@ export class UserArchives {
 
   /** A lagging node keeps the archives of jobs and attempts that are newer than its state. */
   #isOrphan(name: string): boolean {
-    const { parquet } = this.#options.group.state.tables
+    const { maintenance } = this.#options.group.state.tables
     const found = parseArchiveName(name)
-    if (found === null || found.job > parquet.lastJob) return false
-    const job = parquet.job(found.job)
+    if (found === null || found.job > maintenance.lastJob) return false
+    const job = maintenance.job(found.job)
     if (job !== null && isUnfinished(job)) return found.attempt < job.file
     return job?.archive == null || found.attempt !== job.file
   }

@@ -41,7 +41,7 @@ class ExportCluster extends FileCluster {
   outcome(): unknown[] {
     this.nodes.until(
       'the export to end',
-      () => this.gateway.node?.engine.tables.parquet.tasks('user_export').length === 0,
+      () => this.gateway.node?.engine.tables.maintenance.tasks('user_export').length === 0,
     )
     const [, status, , message, url] = this.rows('SHOW EXPORT')[0] ?? []
     return [status, message, url]

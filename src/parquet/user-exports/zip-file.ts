@@ -3,7 +3,7 @@
  * because Parquet and most uploaded files already are. Calls must not overlap.
  */
 import { Zip, ZipPassThrough } from 'fflate'
-import type { UserArchive } from '../../engine/tables/parquet/definitions.ts'
+import type { UserArchive } from '../../engine/tables/maintenance/definitions.ts'
 import { must } from '../../lib/assert.ts'
 import { crc32 } from '../../lib/crc32.ts'
 import { limits } from '../../protocol/limits.ts'

@@ -21,7 +21,7 @@ const COLUMNS = columnsOf({
 })
 
 export const checkStorage: CallbackRunnerOf<'check storage'> = (host, call, { storage: name, at }, done) => {
-  const storage = host.group.state.tables.parquet.storage(name)
+  const storage = host.group.state.tables.maintenance.storage(name)
   if (storage === null) throw new SqlFailure('STORAGE_NOT_FOUND', [name], at)
   const { clock } = host
   const startedMs = clock.monotonicMs()

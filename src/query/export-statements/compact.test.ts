@@ -34,7 +34,10 @@ describe('STORAGE COMPACT', () => {
     run("DELETE FROM items WHERE id < 2; UPDATE items SET name = 'new' WHERE id = 3")
     const { leader } = cluster
     const merging = run('STORAGE COMPACT TABLE items')
-    cluster.until('the job to run', () => leader.node?.engine.tables.parquet.nextFlush?.state === 'running')
+    cluster.until(
+      'the job to run',
+      () => leader.node?.engine.tables.maintenance.nextFlush?.state === 'running',
+    )
     leader.crash()
     cluster.startAll()
     // The two deletions that no flush had exported remain as markers, until the next compaction.
@@ -89,7 +92,10 @@ describe('STORAGE COMPACT', () => {
   test('does not answer with a running job that has missed a write', async () => {
     const { leader } = cluster
     const first = run("INSERT INTO items VALUES (5, 'x'); STORAGE COMPACT TABLE items")
-    cluster.until('the job to run', () => leader.node?.engine.tables.parquet.nextFlush?.state === 'running')
+    cluster.until(
+      'the job to run',
+      () => leader.node?.engine.tables.maintenance.nextFlush?.state === 'running',
+    )
     assert.notEqual(
       runSql(cluster, leader, 'DELETE FROM items WHERE id < 5; STORAGE COMPACT TABLE items'),
       first,

@@ -4,8 +4,8 @@ import { errorOfResult } from '../../api/command-error.ts'
 import type { ExecuteDone } from '../../api/execute.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { isInShards } from '../../engine/shards/task-scheduling.ts'
-import { groupOfJob, isUnfinished, jobId, jobNumber } from '../../engine/tables/parquet/definitions.ts'
-import { encodeStep } from '../../engine/tables/parquet/job-steps.ts'
+import { groupOfJob, isUnfinished, jobId, jobNumber } from '../../engine/tables/maintenance/definitions.ts'
+import { encodeStep } from '../../engine/tables/maintenance/job-steps.ts'
 import { readU64 } from '../../lib/bytes.ts'
 import { flushCommand } from '../../parquet/export-job.ts'
 import type { Command } from '../../protocol/commands.ts'
@@ -69,12 +69,12 @@ function beginJobs(
   const onResult: ExecuteDone = (result) => {
     const error = errorOfResult(result)
     if (error !== null) return done({ kind: 'error', error })
-    const { definitions, parquet } = group.state.tables
+    const { definitions, maintenance } = group.state.tables
     if (tables.some(({ id }) => definitions.tableById(id) === null)) return done({ kind: 'again' })
     const jobs = numbersOf(result.reply).map((number, at) => ({
       table: tables[at] as TableDefinition,
       // A flush may be left to a compaction that is already queued.
-      id: number === 0 ? null : jobId(parquet.job(number) ?? { kind, number }),
+      id: number === 0 ? null : jobId(maintenance.job(number) ?? { kind, number }),
     }))
     const [only] = tables
     const isOne = table !== null && only !== undefined
@@ -111,7 +111,8 @@ export const UNEXPORTED_TABLES: ShardCall<number[], number[]> = {
 function unexported({ group }: QueryHost, ids: readonly number[]): number[] {
   const { tables } = group.state
   return ids.filter(
-    (id) => tables.parquet.flushOf(id) !== null || tables.parquet.unwritten(id, tables.changesOf(id)) !== 0,
+    (id) =>
+      tables.maintenance.flushOf(id) !== null || tables.maintenance.unwritten(id, tables.changesOf(id)) !== 0,
   )
 }
 
@@ -192,7 +193,7 @@ function killed({ job }: SyntaxOf<'kill job'>): StatementOutcome {
 
 /** Throws SqlFailure. */
 function killCommand(host: QueryHost, { job: id, at, user }: KillRequest): Command {
-  const job = host.group.state.tables.parquet.job(jobNumber(id))
+  const job = host.group.state.tables.maintenance.job(jobNumber(id))
   if (job === null || jobId(job) !== id) throw new SqlFailure('JOB_NOT_FOUND', [id], at)
   if (!isUnfinished(job)) throw new SqlFailure('JOB_OVER', [id, job.state], at)
   if (job.kind === 'cleanup') throw new SqlFailure('CLEANUP_STAYS', [id], at)

@@ -1,9 +1,17 @@
 /** CREATE, ALTER and DROP STORAGE. A storage is a directory under each node's storage root, or under its S3 prefix. */
 
 import { internalCommands } from '../../engine/commands/command-table.ts'
-import { encodeStorageChange, type StorageChange, tablesIn } from '../../engine/tables/parquet/commands.ts'
-import type { StorageDefinition } from '../../engine/tables/parquet/definitions.ts'
-import { LOCAL_STORAGE, SHARED_TEMPLATE, USER_TEMPLATE } from '../../engine/tables/parquet/export-state.ts'
+import {
+  encodeStorageChange,
+  type StorageChange,
+  tablesIn,
+} from '../../engine/tables/maintenance/commands.ts'
+import type { StorageDefinition } from '../../engine/tables/maintenance/definitions.ts'
+import {
+  LOCAL_STORAGE,
+  SHARED_TEMPLATE,
+  USER_TEMPLATE,
+} from '../../engine/tables/maintenance/maintenance-state.ts'
 import { must } from '../../lib/assert.ts'
 import type { ParquetExport } from '../../parquet/parquet-export.ts'
 import { directoryProblem, isInBucket, relativeTo, templateProblem } from '../../parquet/paths.ts'
@@ -33,10 +41,11 @@ export function createStorage(
   done: Done,
 ): void {
   const { name, ifNotExists, options, at } = statement
-  const { parquet } = host.group.state.tables
+  const { maintenance } = host.group.state.tables
   const created = messageResult(`Storage '${name.text}' created successfully`)
-  if (parquet.storage(name.text) !== null) {
-    if (ifNotExists) return confirmSchemaCallback(host, call, () => parquet.storage(name.text), created, done)
+  if (maintenance.storage(name.text) !== null) {
+    if (ifNotExists)
+      return confirmSchemaCallback(host, call, () => maintenance.storage(name.text), created, done)
     throw new SqlFailure('STORAGE_EXISTS', [name.text], name.at)
   }
   if (!NAME.test(name.text)) {
@@ -46,7 +55,7 @@ export function createStorage(
       name.at,
     )
   }
-  if (parquet.storages.length >= limits.storages)
+  if (maintenance.storages.length >= limits.storages)
     throw new SqlFailure('TOO_MANY_STORAGES', [`${limits.storages}`], at)
   const defaults = { title: name.text, description: '', folder: '', createdMs: 0, updatedMs: 0 }
   const templates = { sharedTemplate: SHARED_TEMPLATE, userTemplate: USER_TEMPLATE }
@@ -79,7 +88,7 @@ export function alterStorage(
   { name, options }: StorageSyntax,
   done: Done,
 ): void {
-  const before = host.group.state.tables.parquet.storage(name.text)
+  const before = host.group.state.tables.maintenance.storage(name.text)
   if (before === null) throw new SqlFailure('STORAGE_NOT_FOUND', [name.text], name.at)
   const moved = options.find((option) => isPathOption(option.name))
   if (moved !== undefined) {
@@ -96,14 +105,14 @@ export function alterStorage(
 }
 
 export const dropStorage: CallbackRunnerOf<'drop storage'> = (host, call, { name, ifExists }, done) => {
-  const storage = host.group.state.tables.parquet.storage(name.text)
+  const storage = host.group.state.tables.maintenance.storage(name.text)
   if (storage === null) {
     const missing = messageResult(`Storage '${name.text}' does not exist`)
     if (ifExists)
       return confirmSchemaCallback(
         host,
         call,
-        () => host.group.state.tables.parquet.storage(name.text),
+        () => host.group.state.tables.maintenance.storage(name.text),
         missing,
         done,
       )

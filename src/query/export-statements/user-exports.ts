@@ -2,8 +2,8 @@
 
 import { errorOfResult } from '../../api/command-error.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
-import { jobId } from '../../engine/tables/parquet/definitions.ts'
-import { CLUSTER_LIMIT_REPLY, USER_LIMIT_REPLY } from '../../engine/tables/parquet/user-exports.ts'
+import { jobId } from '../../engine/tables/maintenance/definitions.ts'
+import { CLUSTER_LIMIT_REPLY, USER_LIMIT_REPLY } from '../../engine/tables/maintenance/user-exports.ts'
 import { MAINTENANCE_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { integerOf } from '../../protocol/reply-elements.ts'
@@ -46,7 +46,7 @@ export const showExport: CallbackRunnerOf<'show export'> = (host, call, _stateme
   const { group } = host.hosts.ofOwner(owner)
   group.readBarrier(call.options, (code) => {
     if (code !== null) return done(refusedWith(code))
-    const own = group.state.tables.parquet.userExports.filter((job) => job.owner === owner).reverse()
+    const own = group.state.tables.maintenance.userExports.filter((job) => job.owner === owner).reverse()
     const rows = own.map((job) => {
       const url = job.archive === null ? '' : `/v1/exports/${encodeURIComponent(user)}/${jobId(job)}`
       return [jobId(job), job.state, timestampOf(host, job.createdMs), job.message, url]

@@ -3,7 +3,7 @@
 import { type BackupParameters, namesBelow } from '../../api/backup-root.ts'
 import { errorOfResult } from '../../api/command-error.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
-import { jobId } from '../../engine/tables/parquet/definitions.ts'
+import { jobId } from '../../engine/tables/maintenance/definitions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { integerOf } from '../../protocol/reply-elements.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'

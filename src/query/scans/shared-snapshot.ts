@@ -33,7 +33,7 @@ export class SharedSnapshot {
   /** Keeps what the first reader sees. Its row counts include `current`, which may be a later write set. */
   fix(tables: CatalogView, current: WriteSet | undefined): void {
     if (this.tables !== null) return
-    const { definitions, sequences, parquet } = tables
+    const { definitions, sequences, maintenance } = tables
     const positions = positionsOf(definitions)
     const counts = definitions.tables.map(({ id }) => tables.rowsOf(id))
     const rowsOf = (id: number): number => {
@@ -42,7 +42,7 @@ export class SharedSnapshot {
         ? 0
         : count - (current?.addedRows(id) ?? 0) + (this.writeSet?.addedRows(id) ?? 0)
     }
-    this.tables = { definitions, sequences, parquet, rowsOf }
+    this.tables = { definitions, sequences, maintenance, rowsOf }
   }
 
   readonly release = (): void => {

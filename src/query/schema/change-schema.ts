@@ -191,7 +191,7 @@ export function replaced(table: TableDefinition, after: TableDefinition | null):
 }
 
 export function checkStorage({ group }: QueryHost, { options }: TableDefinition, at: number): void {
-  if (group.state.tables.parquet.storage(options.storage) !== null) return
+  if (group.state.tables.maintenance.storage(options.storage) !== null) return
   throw new SqlFailure('UNKNOWN_STORAGE', [options.storage], at)
 }
 

@@ -1,7 +1,7 @@
 /** Tests of the errors that a failed validation job gives its statement. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { readJob, writeJob } from '../../engine/tables/parquet/export-codec.ts'
+import { readJob, writeJob } from '../../engine/tables/maintenance/codec.ts'
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import { JOB_CAUSE_LEVEL } from '../../protocol/cluster-versions.ts'
@@ -37,7 +37,7 @@ for (const level of [JOB_CAUSE_LEVEL - 1, JOB_CAUSE_LEVEL]) {
   test(`the saved state keeps the cause of a job only from version 17 on: version ${level}`, async () => {
     const node = new SqlNode({ engineLevel: level }).withBackfill()
     await stateOf(node, "''", 'ADD CHECK (p / n > 0)')
-    const job = node.executor.engine.tables.parquet.job(1)
+    const job = node.executor.engine.tables.maintenance.job(1)
     assert.equal(job?.state, 'failed')
     assert.equal(job.cause !== undefined, level >= JOB_CAUSE_LEVEL)
     const writer = new ByteWriter()

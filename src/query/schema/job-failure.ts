@@ -1,6 +1,6 @@
 /** Job failures (Q18): the error of a statement whose pending change was rolled back. */
 
-import type { TableJob } from '../../engine/tables/parquet/definitions.ts'
+import type { TableJob } from '../../engine/tables/maintenance/definitions.ts'
 import { schemaOf } from '../../engine/write-plans/violations.ts'
 import { domainViolation } from '../../sql/ddl/domain-columns.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'

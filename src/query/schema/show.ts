@@ -138,7 +138,7 @@ function showTable(
         .all(EXPORT_STATES)
         .slice(1)
         .reduce((sum, parts) => sum + (parts[table.id]?.files ?? 0), 0)
-    : (tables.parquet.directoryOf(table.id)?.files ?? 0)
+    : (tables.maintenance.directoryOf(table.id)?.files ?? 0)
   const { name, namespace, version } = table
   return answerOfCallback(call, STATS, [[name, namespace, version, rows, files, 0, null]])
 }

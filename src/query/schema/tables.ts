@@ -131,7 +131,7 @@ export const dropTable: CallbackRunnerOf<'drop table'> = (host, call, statement,
   const drop = (): void =>
     propose(() => {
       const dropped = [...found].map(({ id, namespace, name }) => {
-        const job = host.group.state.tables.parquet.cleanupOf(id)
+        const job = host.group.state.tables.maintenance.cleanupOf(id)
         return `Table ${namespace}.${name} dropped successfully${job === '' ? '' : `. Cleanup job: ${job}`}`
       })
       done(messageResult([...dropped, ...skipped].join('; ')))

@@ -117,7 +117,7 @@ test('F11: they invalidate no plan and no planned schema change of others, and l
     [after.rulesEpoch, after.bytes, after.namespaces, after.objects],
     [before.rulesEpoch, before.bytes, before.namespaces, before.objects],
   )
-  assert.deepEqual(tables.parquet.jobs, [])
+  assert.deepEqual(tables.maintenance.jobs, [])
   await ask(session, 'ALTER TABLE kept ADD m int')
   assert.equal(plan(), 2)
 })

@@ -4,7 +4,7 @@
  */
 
 import { awaitShards } from '../../api/catalog-wait.ts'
-import { isUnfinished, jobNumber, type TableJob } from '../../engine/tables/parquet/definitions.ts'
+import { isUnfinished, jobNumber, type TableJob } from '../../engine/tables/maintenance/definitions.ts'
 import { ATOMIC_SCHEMA_LEVEL, ROUTINES_LEVEL, TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { withoutIndex } from '../../sql/ddl/alter-table.ts'
 import type { TableDdlContext } from '../../sql/ddl/constraints.ts'
@@ -168,7 +168,7 @@ export function awaitJobCallback(
   fail: (outcome: FailedOutcome) => void,
   then: () => void,
 ): void {
-  const currentJob = (): TableJob | null => host.group.state.tables.parquet.job(jobNumber(id))
+  const currentJob = (): TableJob | null => host.group.state.tables.maintenance.job(jobNumber(id))
   const isOver = (): boolean => currentJob()?.state !== 'running'
   pollCallback(host, caller, isOver, () => {
     const job = currentJob()

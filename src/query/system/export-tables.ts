@@ -1,8 +1,8 @@
 /** System tables of the Parquet export: system.storages, jobs, job_nodes and manifest. */
 
-import type { ExportDirectory, TableJob } from '../../engine/tables/parquet/definitions.ts'
-import { isUnfinished, jobId } from '../../engine/tables/parquet/definitions.ts'
-import { isPerOwner } from '../../engine/tables/parquet/directories.ts'
+import type { ExportDirectory, TableJob } from '../../engine/tables/maintenance/definitions.ts'
+import { isUnfinished, jobId } from '../../engine/tables/maintenance/definitions.ts'
+import { isPerOwner } from '../../engine/tables/maintenance/directories.ts'
 import { MANIFEST } from '../../parquet/paths.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
 import type { Value } from '../../sql/types/value.ts'
@@ -16,14 +16,14 @@ const SYNC_STATES = ['error', 'syncing', 'stale', 'pending_write', 'in_sync'] as
 export const GROUP_JOBS = shardFact('jobs', ({ group }) => {
   const { leader, members } = group.cluster
   const leaderName = members.find(({ peerId }) => peerId === leader)?.name ?? ''
-  return group.state.tables.parquet.jobs.map((job) => ({ ...job, archive: null, leaderName }))
+  return group.state.tables.maintenance.jobs.map((job) => ({ ...job, archive: null, leaderName }))
 })
 
 /** By table id: the group's part of each export directory. */
 export const EXPORT_STATES = shardFact('export states', (host) =>
   Object.fromEntries(
-    [...host.hosts.tables.parquet.directories].map((archive) => {
-      const own = host.group.state.tables.parquet.directoryOf(archive.tableId)
+    [...host.hosts.tables.maintenance.directories].map((archive) => {
+      const own = host.group.state.tables.maintenance.directoryOf(archive.tableId)
       const { updatedMs, version } = own ?? archive
       return [
         archive.tableId,
@@ -36,7 +36,7 @@ export const EXPORT_STATES = shardFact('export states', (host) =>
 export const exportTables = {
   storages: (host) => {
     const files = host.files()
-    return host.group.state.tables.parquet.storages.map((storage) => ({
+    return host.group.state.tables.maintenance.storages.map((storage) => ({
       storage_id: storage.name,
       storage_name: storage.title,
       description: storage.description === '' ? null : storage.description,
@@ -84,9 +84,9 @@ export const exportTables = {
   manifest: (host, _definitions, _actor, shards) => {
     const groups = shards.all(EXPORT_STATES)
     const files = host.files()
-    const { parquet, definitions } = host.group.state.tables
+    const { maintenance, definitions } = host.group.state.tables
     const rows: SystemRow[] = []
-    for (const archive of parquet.directories) {
+    for (const archive of maintenance.directories) {
       const table = definitions.tableById(archive.tableId)
       if (table === null || files === null) continue
       const { namespace, name } = table
@@ -126,9 +126,9 @@ function syncState(host: QueryHost, { folder, tableId }: ExportDirectory): (type
   const { tables } = host.group.state
   const files = host.files()
   if (files?.hasFailed(folder) === true) return 'error'
-  if (tables.parquet.flushOf(tableId) !== null) return 'syncing'
+  if (tables.maintenance.flushOf(tableId) !== null) return 'syncing'
   if (files?.isReconciled(folder) === false) return 'stale'
-  return tables.parquet.unwritten(tableId, tables.changesOf(tableId)) === 0 ? 'in_sync' : 'pending_write'
+  return tables.maintenance.unwritten(tableId, tables.changesOf(tableId)) === 0 ? 'in_sync' : 'pending_write'
 }
 
 function timesOf(host: QueryHost, job: TableJob): SystemRow {

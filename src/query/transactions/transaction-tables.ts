@@ -20,14 +20,14 @@ interface ViewedTransaction {
 
 export class TransactionTables implements CatalogView {
   readonly sequences: CatalogView['sequences']
-  readonly parquet: CatalogView['parquet']
+  readonly maintenance: CatalogView['maintenance']
   readonly #applied: CatalogView
   readonly #transaction: ViewedTransaction
   readonly #usesSnapshot: boolean
 
   constructor(applied: CatalogView, transaction: ViewedTransaction, usesSnapshot: boolean) {
     this.sequences = transaction.schema
-    this.parquet = applied.parquet
+    this.maintenance = applied.maintenance
     this.#applied = applied
     this.#transaction = transaction
     this.#usesSnapshot = usesSnapshot

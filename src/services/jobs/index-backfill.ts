@@ -15,7 +15,7 @@ import { NO_CAUSE, type ShardTask } from '../../engine/shards/task-list.ts'
 import { taskResult } from '../../engine/shards/task-messages.ts'
 import { resultCommand } from '../../engine/shards/task-results.ts'
 import { isInShards } from '../../engine/shards/task-scheduling.ts'
-import { encodeStep } from '../../engine/tables/parquet/job-steps.ts'
+import { encodeStep } from '../../engine/tables/maintenance/job-steps.ts'
 import { batchFailureOf, encodeBackfill, type TableWork, workOf } from '../../engine/write-plans/backfill.ts'
 import { must } from '../../lib/assert.ts'
 import { JOB_CAUSE_LEVEL, TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
@@ -131,7 +131,7 @@ export class IndexBackfill implements LeaderJob {
       yield* pass.submit(resultCommand({ ...taskResult(task, stateOf(problem), problem), cause }))
       return
     }
-    const job = this.#tables.parquet.schemaJobOf(table.id)
+    const job = this.#tables.maintenance.schemaJobOf(table.id)
     yield* pass.submit(
       job === null
         ? endInDefinition(table, work, problem, this.#state.engineLevel, this.#tables.definitions.epoch)

@@ -196,7 +196,7 @@ function beginChange({ sql }: Leader, table: TableDefinition, text: string): voi
 
 /** The states of all jobs, once none is running. */
 function finishChanges(leader: Leader): string[] {
-  const states = () => leader.sql.engine.tables.parquet.jobs.map(({ state }) => state)
+  const states = () => leader.sql.engine.tables.maintenance.jobs.map(({ state }) => state)
   leader.run(() => !states().includes('running'))
   return states()
 }
@@ -240,7 +240,7 @@ test('expensive rows are validated in short batches that skip no row, while othe
   beginChange(leader, large, "ALTER TABLE large ADD CHECK (MD5(REPEAT(a, 1000000)) <> '' AND id <> 39)")
   beginChange(leader, small, 'ALTER TABLE small ADD CHECK (id > 0)')
   assert.deepEqual(finishChanges(leader), ['failed', 'completed'])
-  const [slow, quick] = sql.engine.tables.parquet.jobs
+  const [slow, quick] = sql.engine.tables.maintenance.jobs
   assert.match(slow?.message ?? '', /id = 39 violates/)
   assert.ok(must(quick, 'job').finishedMs < must(slow, 'job').finishedMs)
 })

@@ -68,8 +68,8 @@ export class TombstoneGc implements LeaderJob {
 
   /** A tombstone stays for the table's retention, and until the table's Parquet files, if any, contain it. */
   #lastRemovableSeq({ id, options }: TableDefinition, nowMs: number): number {
-    const { parquet } = this.#tables
+    const { maintenance } = this.#tables
     const last = this.#tables.seqAt(nowMs - options.deletedRetentionHours * HOUR_MS)
-    return parquet.directoryOf(id) === null ? last : Math.min(last, parquet.exportedSeq(id))
+    return maintenance.directoryOf(id) === null ? last : Math.min(last, maintenance.exportedSeq(id))
   }
 }

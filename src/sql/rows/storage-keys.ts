@@ -7,7 +7,7 @@
  *   12  facts
  *   13  deleted    primary key
  *   14  file       number u32 BE
- *   15  folder     of the owners in a USER table, as 16 to 18: engine/tables/parquet/owner-records.ts
+ *   15  folder     of the owners in a USER table, as 16 to 18: engine/tables/maintenance/owner-records.ts
  *   16  counts
  *   17  unwritten
  *   18  due

@@ -122,7 +122,7 @@ export function catalogOf({
 }: {
   readonly engine: Engine
 }): unknown {
-  const { definitions, parquet } = tables
+  const { definitions, maintenance } = tables
   const { namespaces, objects } = definitions
   const members = namespaces.map(({ name }) =>
     definitions
@@ -137,6 +137,6 @@ export function catalogOf({
     namespaces: namespaces.map(encodeNamespace),
     members,
     objects: objects.map(encodeObject),
-    storages: parquet.storages,
+    storages: maintenance.storages,
   }
 }

@@ -2,8 +2,8 @@
 import { parquetReadObjects } from 'hyparquet'
 import type { KvEngine } from '../../engine/engine.ts'
 import type { Row } from '../../engine/state/store.ts'
-import { decodeFile } from '../../engine/tables/parquet/job-steps.ts'
-import { OwnerRecords, ownerOfRecord } from '../../engine/tables/parquet/owner-records.ts'
+import { decodeFile } from '../../engine/tables/maintenance/job-steps.ts'
+import { OwnerRecords, ownerOfRecord } from '../../engine/tables/maintenance/owner-records.ts'
 import { fileName, ownerDirectory } from '../../parquet/paths.ts'
 import type { StorageKeyRange } from '../../sql/rows/storage-keys.ts'
 import type { Machine } from './machine.ts'
@@ -31,7 +31,7 @@ export function recordedExportFiles(
   tableId: number,
   range: (from: string, to: string) => Row[],
 ): string[] {
-  const folder = tables.parquet.directoryOf(tableId)?.folder ?? ''
+  const folder = tables.maintenance.directoryOf(tableId)?.folder ?? ''
   const { from, to } = new OwnerRecords(tableId).range('file')
   return range(from, to).map(
     ({ key, value }) =>
@@ -72,8 +72,8 @@ export function settleFlushes(cluster: SmallCluster, stateOf: (machine: Machine)
   const { machines } = cluster
   cluster.until('the flush to end everywhere', () =>
     machines.every(({ node }) => {
-      const parquet = node?.engine.tables.parquet
-      return parquet !== undefined && parquet.jobs.length > 0 && parquet.nextFlush === null
+      const maintenance = node?.engine.tables.maintenance
+      return maintenance !== undefined && maintenance.jobs.length > 0 && maintenance.nextFlush === null
     }),
   )
   cluster.until('every node to have the same files', () => new Set(machines.map(stateOf)).size === 1)

@@ -75,7 +75,7 @@ export function unsettledOn(machine: Machine): string {
     if (replica.clients.forwarder.unresolvedCount > 0) return `${where} has unresolved writes`
     const [work] = [
       ...sharding.tasks.all,
-      ...tables.parquet.jobs.filter(({ state }) => state === 'running' || state === 'queued'),
+      ...tables.maintenance.jobs.filter(({ state }) => state === 'running' || state === 'queued'),
     ]
     if (work !== undefined) return `${where} has ${JSON.stringify(work)}`
     if (!sharding.isShard) continue

@@ -64,7 +64,7 @@ export class TaskCluster extends FileCluster {
         node?.engines.every(
           ({ sharding, tables }) =>
             [...sharding.tasks.all].length === 0 &&
-            tables.parquet.jobs.every(({ finishedMs }) => finishedMs > 0),
+            tables.maintenance.jobs.every(({ finishedMs }) => finishedMs > 0),
         ),
       )
     this.nodes.until('all tasks to end', this.nodes.world.polled(isIdle))

@@ -11,7 +11,7 @@ import { decodeItem, OUTBOX } from '../../engine/shards/numbered-log.ts'
 import { OutboxKind } from '../../engine/shards/outbox.ts'
 import type { ShardMove } from '../../engine/shards/placement.ts'
 import { placementCommand } from '../../engine/shards/set-placement.ts'
-import { encodeStep } from '../../engine/tables/parquet/job-steps.ts'
+import { encodeStep } from '../../engine/tables/maintenance/job-steps.ts'
 import { must } from '../../lib/assert.ts'
 import { encodeHeader } from '../../sql/write-format/codec.ts'
 import { encodeNotifications } from '../../sql/write-format/committed-notifications.ts'
@@ -64,7 +64,7 @@ async function fillOutbox(groups: ShardedEngines): Promise<void> {
   const table = must(groups.meta.engine.tables.definitions.table('default', 'notes'), 'table')
   groups.meta.beginFlush(table.id)
   groups.relay(['records'])
-  const { number: job } = must(shard.engine.tables.parquet.flushOf(table.id), 'flush job')
+  const { number: job } = must(shard.engine.tables.maintenance.flushOf(table.id), 'flush job')
   const end = encodeStep({ kind: 'end', job, file: -1, state: 'failed', message: 'no space' })
   send(shard, { code: internalCommands.stepJob.code, args: [end] })
   const { from, to } = OUTBOX.range(0, shard.engine.sharding.outbox.last)

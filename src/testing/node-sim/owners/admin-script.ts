@@ -1,5 +1,5 @@
 /** Administrator script: changes and flushes the owners' table, and revokes their accounts. */
-import { jobId } from '../../../engine/tables/parquet/definitions.ts'
+import { jobId } from '../../../engine/tables/maintenance/definitions.ts'
 import { liveColumns, type TableDefinition } from '../../../sql/schema/definition.ts'
 import { pick, pickIfAny } from '../../random-choice.ts'
 import type { ClientScript, ClientStatement } from '../transactions/client.ts'
@@ -64,7 +64,7 @@ export class OwnerAdmins {
     else if (action === 'flush')
       yield classic(`STORAGE ${pick(random, ['FLUSH', 'FLUSH', 'COMPACT'])} TABLE notes`)
     else if (action === 'killJob') {
-      const jobs = connection.node.engines.flatMap(({ tables }) => tables.parquet.jobs)
+      const jobs = connection.node.engines.flatMap(({ tables }) => tables.maintenance.jobs)
       const job = pickIfAny(
         random,
         jobs.filter(({ state }) => state === 'running'),

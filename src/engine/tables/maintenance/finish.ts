@@ -2,7 +2,7 @@
 
 import { FIXES_17_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { type ExportDirectory, ONLY_DUE, type TableJob } from './definitions.ts'
-import type { ExportState } from './export-state.ts'
+import type { MaintenanceState } from './maintenance-state.ts'
 
 export const FILES_REMOVED = 'Removed the files of the table'
 
@@ -13,14 +13,14 @@ export function reached(job: TableJob, directory: ExportDirectory, changes: numb
 
 /** All files are committed. The job itself ends once its node has tidied the directory, including manifest.json. */
 export function finish(
-  parquet: ExportState,
+  maintenance: MaintenanceState,
   job: TableJob,
   changes: number,
   message: string,
   stampMs: number,
 ): void {
   const isWhole = job.changes !== 0 && job.changes !== ONLY_DUE
-  parquet.putJob({ ...job, file: -1, changes: isWhole ? changes : job.changes, message }, stampMs)
+  maintenance.putJob({ ...job, file: -1, changes: isWhole ? changes : job.changes, message }, stampMs)
 }
 
 export function summary({ rows, files }: TableJob): string {

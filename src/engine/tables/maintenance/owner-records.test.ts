@@ -96,7 +96,7 @@ test('a file counts only for who still has what it was made of', () => {
   assert.deepEqual(owners.countsOf('ann'), { rows: 3, unwritten: 1 })
   assert.deepEqual(owners.list('unwritten'), [...USERS].sort())
   // The owner's directory is ahead of the step, so nodes must delete the file.
-  const { changedDirectories } = owners.engine.tables.parquet
+  const { changedDirectories } = owners.engine.tables.maintenance
   changedDirectories.take()
   assert.equal(enter(1, [{ ...first, unwritten: 0 }], -1), ':1\r\n')
   assert.deepEqual(
@@ -106,9 +106,12 @@ test('a file counts only for who still has what it was made of', () => {
   const later = others.map((step) => ({ ...step, file: { ...(step.file as ExportFileInfo), number: 2 } }))
   assert.equal(enter(2, later, owners.engine.tables.changesOf(owners.table.id)), ':1\r\n')
   assert.deepEqual(owners.list('unwritten'), ['ann'])
-  const { files, rows } = owners.engine.tables.parquet.directoryOf(owners.table.id) ?? { files: 0, rows: 0 }
+  const { files, rows } = owners.engine.tables.maintenance.directoryOf(owners.table.id) ?? {
+    files: 0,
+    rows: 0,
+  }
   assert.deepEqual([files, rows], [USERS.length, 2 * USERS.length])
-  const last = owners.engine.tables.parquet.job(job)
+  const last = owners.engine.tables.maintenance.job(job)
   assert.deepEqual([last?.files, last?.rows, last?.file], [4, 8, -1])
 })
 

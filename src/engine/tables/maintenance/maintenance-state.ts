@@ -1,6 +1,7 @@
 /**
- * Parquet export state: storages, jobs, and the export directory of each table. It is replicated state held in memory,
- * so planning and listing need no I/O. Changes since commit() can be rolled back (R2).
+ * Maintenance state: the jobs of a group (schema changes, backups, flushes and exports), with the storages and export
+ * directories that they write to. It is replicated state held in memory, so planning and listing need no I/O. Changes
+ * since commit() can be rolled back (R2).
  */
 
 import { must } from '../../../lib/assert.ts'
@@ -14,6 +15,14 @@ import { textAtLevel } from '../../legacy-errors.ts'
 import { ENGINE_LEVEL } from '../../level.ts'
 import { ChangedDirectories } from './changed-directories.ts'
 import {
+  readExportDirectory,
+  readJob,
+  readStorage,
+  writeExportDirectory,
+  writeJob,
+  writeStorage,
+} from './codec.ts'
+import {
   type ExportDirectory,
   isFlush,
   isTask,
@@ -26,14 +35,6 @@ import {
   type TaskKind,
 } from './definitions.ts'
 import { OWNER } from './directories.ts'
-import {
-  readExportDirectory,
-  readJob,
-  readStorage,
-  writeExportDirectory,
-  writeJob,
-  writeStorage,
-} from './export-codec.ts'
 import { filesStayValid } from './file-schema.ts'
 import { UndoMap } from './undo-map.ts'
 
@@ -50,7 +51,7 @@ const JOB_EVICTION_BATCH = 100
 export type NewJob = Pick<TableJob, 'kind' | 'state' | 'tableId' | 'namespace' | 'table' | 'folder'> &
   Partial<Pick<TableJob, 'parameters' | 'owner'>>
 
-export class ExportState {
+export class MaintenanceState {
   readonly changedDirectories = new ChangedDirectories()
   readonly #identity: GroupIdentity
   readonly #storages = new UndoMap<string, StorageDefinition>()

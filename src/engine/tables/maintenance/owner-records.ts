@@ -160,7 +160,7 @@ export function writtenSeqOf(
     rows.get(new OwnerRecords(tableId).folder(stripTablePrefix(keyspace.prefix))),
   )
   if (folder !== null) return folder.seq
-  return tables.parquet.flushOf(tableId)?.state === 'running' ? 0 : Number.MAX_SAFE_INTEGER
+  return tables.maintenance.flushOf(tableId)?.state === 'running' ? 0 : Number.MAX_SAFE_INTEGER
 }
 
 /**
@@ -168,7 +168,7 @@ export function writtenSeqOf(
  * it in the command that removes the last of them, or later.
  */
 export function dropOwnerExports({ rows, tables }: CommandContext, tableId: number, owner: string): void {
-  const { parquet } = tables
+  const { maintenance } = tables
   const records = new OwnerRecords(tableId)
   const part = ownerPart(owner)
   rows.need([records.folder(part), records.counts(part)])
@@ -183,12 +183,12 @@ export function dropOwnerExports({ rows, tables }: CommandContext, tableId: numb
     records.due(part),
   ])
     rows.putIndex(storageKey, null)
-  const directory = parquet.directoryOf(tableId)
+  const directory = maintenance.directoryOf(tableId)
   if (directory === null) return
   const { files: count, rows: held } = folder ?? { files: 0, rows: 0 }
   const left = { files: directory.files - count, rows: directory.rows - held, version: directory.version + 1 }
-  parquet.putDirectory({ ...directory, ...left })
-  parquet.changedDirectories.add(directory.folder, owner)
+  maintenance.putDirectory({ ...directory, ...left })
+  maintenance.changedDirectories.add(directory.folder, owner)
 }
 
 export function readCounts(bytes: Buffer | null): OwnerCounts {

@@ -42,11 +42,11 @@ class Flushes {
   }
 
   get job(): TableJob {
-    return this.tables.parquet.jobs.at(-1) as TableJob
+    return this.tables.maintenance.jobs.at(-1) as TableJob
   }
 
   get archive(): ExportDirectory {
-    return this.tables.parquet.directoryOf(this.id) as ExportDirectory
+    return this.tables.maintenance.directoryOf(this.id) as ExportDirectory
   }
 
   writeRows(): void {
@@ -128,18 +128,18 @@ describe('flushes in the log', () => {
     assert.ok(second > first)
     flushes.writeRows()
     assert.equal(flushes.begin(), second)
-    const { parquet } = flushes.tables
-    assert.deepEqual([parquet.flushOf(flushes.id)?.number, parquet.nextFlush?.number], [first, first])
+    const { maintenance } = flushes.tables
+    assert.deepEqual([maintenance.flushOf(flushes.id)?.number, maintenance.nextFlush?.number], [first, first])
     const end = { kind: 'end', job: first, file: -1, state: 'cancelled', message: '' } as const
     assert.equal(flushes.step(end), 1)
     assert.deepEqual(
-      [parquet.flushOf(flushes.id)?.number, parquet.lastFlushOf(flushes.id)?.number],
+      [maintenance.flushOf(flushes.id)?.number, maintenance.lastFlushOf(flushes.id)?.number],
       [second, second],
     )
     flushes.take('a')
     assert.equal(flushes.enter(1, 4), 1)
     assert.equal(flushes.end(), 1)
-    assert.deepEqual([parquet.nextFlush, flushes.begin()], [null, 0])
+    assert.deepEqual([maintenance.nextFlush, flushes.begin()], [null, 0])
   })
 
   test('are wanted again when the columns of the table change, also under a flush', () => {
@@ -217,7 +217,7 @@ describe('flushes in the log', () => {
       tables: [{ id: flushes.id, before: 1, after: before, isEmptied: true, isEmpty: false }],
     })
     assert.deepEqual([flushes.job.kind, flushes.job.state], ['cleanup', 'running'])
-    const [flush] = flushes.tables.parquet.jobs
+    const [flush] = flushes.tables.maintenance.jobs
     assert.equal(flush?.state, 'cancelled')
     const { id } = flushes.tables.definitions.table('app', 't') ?? { id: 0 }
     Object.assign(flushes, { id })
@@ -240,7 +240,7 @@ describe('flushes in the log', () => {
       files: 1,
       rows: 1,
     }
-    flushes.tables.parquet.putDirectory({ ...archive, changes: 0, createdMs: 0, updatedMs: 0 })
+    flushes.tables.maintenance.putDirectory({ ...archive, changes: 0, createdMs: 0, updatedMs: 0 })
     flushes.begin()
     flushes.take('a')
     assert.equal(flushes.archive.folder, 'app/t-2')
@@ -249,15 +249,15 @@ describe('flushes in the log', () => {
 
 test('a storage changes when it is what the change was made from, and stays while a table names it', () => {
   const flushes = new Flushes()
-  const { parquet } = flushes.tables
+  const { maintenance } = flushes.tables
   const apply = (change: StorageChange): number => flushes.write('changeStorage', encodeStorageChange(change))
-  const local = parquet.storage('local')
+  const local = maintenance.storage('local')
   assert.ok(local !== null)
   const storage = { ...local, name: 'cold' }
   assert.equal(apply({ storage, isRemoved: false, replacedMs: 0 }), 1)
   assert.equal(apply({ storage, isRemoved: false, replacedMs: 0 }), 0)
-  const { updatedMs } = parquet.storage('COLD') ?? { updatedMs: 0 }
+  const { updatedMs } = maintenance.storage('COLD') ?? { updatedMs: 0 }
   assert.equal(apply({ storage, isRemoved: true, replacedMs: updatedMs }), 1)
-  assert.equal(parquet.storage('cold'), null)
+  assert.equal(maintenance.storage('cold'), null)
   assert.equal(apply({ storage: local, isRemoved: true, replacedMs: local.updatedMs }), 0)
 })

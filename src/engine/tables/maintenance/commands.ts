@@ -12,8 +12,8 @@ import type { CommandContext } from '../../context.ts'
 import { answerEndedTasks } from '../../shards/task-results.ts'
 import { isInShards, scheduleFlushTask } from '../../shards/task-scheduling.ts'
 import { applyStep } from './apply-step.ts'
+import { readStorage, writeStorage } from './codec.ts'
 import { ONLY_DUE, OUTDATED, type StorageDefinition } from './definitions.ts'
-import { readStorage, writeStorage } from './export-codec.ts'
 import { successMessage } from './finish.ts'
 import { decodeStep } from './job-steps.ts'
 import { OwnerRecords } from './owner-records.ts'
@@ -43,18 +43,18 @@ const changeStorage = internalCommand(36, 'internal|storage', {
   level: SQL_LEVEL,
   summary: 'Creates, changes or drops a Parquet export destination.',
   execute: (context, args) => {
-    const { parquet, definitions } = context.tables
+    const { maintenance, definitions } = context.tables
     const reader = new ByteReader(args[0] as Buffer)
     const isRemoved = reader.u8() === 1
     const replacedMs = reader.u64()
     const storage = readStorage(reader)
-    const before = parquet.storage(storage.name)
+    const before = maintenance.storage(storage.name)
     if ((before?.updatedMs ?? 0) !== replacedMs) return integerReply(0)
     if (isRemoved && tablesIn(definitions, storage.name) > 0) return integerReply(0)
     // The time serves as a version, so it must increase even within one millisecond.
     const updatedMs = Math.max(context.stampMs, replacedMs + 1)
-    if (isRemoved) parquet.removeStorage(storage.name)
-    else parquet.putStorage({ ...storage, createdMs: before?.createdMs ?? updatedMs, updatedMs })
+    if (isRemoved) maintenance.removeStorage(storage.name)
+    else maintenance.putStorage({ ...storage, createdMs: before?.createdMs ?? updatedMs, updatedMs })
     // Only a command that takes a revision is audited.
     if (context.engineLevel >= MAINTENANCE_LEVEL) context.touch()
     return integerReply(1)
@@ -92,39 +92,40 @@ const beginFlushes = internalCommand(37, 'internal|flush', {
 
 export function beginFlush(context: CommandContext, tableId: number, isOnlyDue: boolean): number {
   const { tables, stampMs } = context
-  const { parquet, definitions } = tables
+  const { maintenance, definitions } = tables
   const table = definitions.tableById(tableId)
   if (table === null) return 0
   if (isInShards(context.sharding, table)) return beginInShards(context, table, 'flush')
   const changes = tables.changesOf(tableId)
-  const last = parquet.lastFlushOf(tableId)
+  const last = maintenance.lastFlushOf(tableId)
   // A queued flush will export whatever exists when it starts.
   if (last !== null && (isOnlyDue || last.changes === changes)) return last.number
   if (last?.state === 'queued') {
-    if (last.changes === ONLY_DUE) parquet.putJob({ ...last, changes: 0 }, stampMs)
+    if (last.changes === ONLY_DUE) maintenance.putJob({ ...last, changes: 0 }, stampMs)
     return last.number
   }
   if (last === null && isWritten(context, table, changes)) return 0
   const { namespace, name } = table
   const job = { kind: 'flush', state: 'queued', tableId, namespace, table: name, folder: '' } as const
-  const { number } = parquet.addJob(job, stampMs)
-  if (isOnlyDue) parquet.putJob({ ...must(parquet.job(number), 'new job'), changes: ONLY_DUE }, stampMs)
+  const { number } = maintenance.addJob(job, stampMs)
+  if (isOnlyDue)
+    maintenance.putJob({ ...must(maintenance.job(number), 'new job'), changes: ONLY_DUE }, stampMs)
   return number
 }
 
 function isWritten(
-  { tables: { parquet }, rows }: CommandContext,
+  { tables: { maintenance }, rows }: CommandContext,
   table: TableDefinition,
   changes: number,
 ): boolean {
   const { id } = table
-  if (parquet.unwritten(id, changes) === 0) return true
-  const directory = parquet.directoryOf(id)
+  if (maintenance.unwritten(id, changes) === 0) return true
+  const directory = maintenance.directoryOf(id)
   if (table.kind !== 'user' || directory === null || directory.changes === OUTDATED) return false
   // Flushes by policy go owner by owner and do not update the table's count.
   const { from, to } = new OwnerRecords(id).range('unwritten')
   if (rows.range(from, to, 1, 0).length > 0) return false
-  parquet.putDirectory({ ...directory, changes })
+  maintenance.putDirectory({ ...directory, changes })
   return true
 }
 
@@ -147,36 +148,36 @@ const beginCompactions = internalCommand(89, 'internal|compact', {
 
 export function beginCompaction(context: CommandContext, tableId: number): number {
   const { tables, stampMs, engineLevel } = context
-  const { parquet, definitions } = tables
+  const { maintenance, definitions } = tables
   const table = definitions.tableById(tableId)
   if (table === null) return 0
   if (isInShards(context.sharding, table)) return beginInShards(context, table, 'compact')
-  const current = parquet.flushOf(tableId)
-  const last = parquet.lastFlushOf(tableId)
+  const current = maintenance.flushOf(tableId)
+  const last = maintenance.lastFlushOf(tableId)
   // A running job may leave out the changes that were made after it began.
   if (last?.kind === 'compact' && (last.state === 'queued' || last.changes === tables.changesOf(tableId)))
     return last.number
   if (last !== current) return 0
   const { namespace, name } = table
-  const job = parquet.addJob(
+  const job = maintenance.addJob(
     { kind: 'compact', state: 'queued', tableId, namespace, table: name, folder: '' },
     stampMs,
   )
-  if (current === null && (parquet.directoryOf(tableId)?.files ?? 0) === 0) {
+  if (current === null && (maintenance.directoryOf(tableId)?.files ?? 0) === 0) {
     const message = successMessage(job, 'Nothing to compact: the table has no Parquet files', engineLevel)
-    parquet.putJob({ ...job, state: 'completed', message }, stampMs)
+    maintenance.putJob({ ...job, state: 'completed', message }, stampMs)
   }
   return job.number
 }
 
 /** M12: the shards may have changes that the running job leaves out, so only a queued one is reused. */
 function beginInShards(context: CommandContext, table: TableDefinition, kind: 'flush' | 'compact'): number {
-  const { parquet } = context.tables
+  const { maintenance } = context.tables
   const { id: tableId, namespace, name } = table
-  const last = parquet.lastFlushOf(tableId)
+  const last = maintenance.lastFlushOf(tableId)
   if (last?.state === 'queued') return kind === 'flush' || last.kind === kind ? last.number : 0
   const job = { kind, state: 'queued', tableId, namespace, table: name, folder: '' } as const
-  const { number } = parquet.addJob(job, context.stampMs)
+  const { number } = maintenance.addJob(job, context.stampMs)
   scheduleFlushTask(context, tableId)
   return number
 }

@@ -22,16 +22,16 @@ export const beginTask = internalCommand(88, 'internal|task', {
   summary: 'Queues a job that belongs to no table, such as a backup.',
   execute: (context, args) => {
     const { tables, stampMs } = context
-    const { parquet } = tables
+    const { maintenance } = tables
     const [kind, parameters] = args.map(String) as [TaskKind, string]
-    const unfinished = parquet.tasks(kind)
+    const unfinished = maintenance.tasks(kind)
     const same = unfinished.find((job) => job.state === 'queued' && job.parameters === parameters)
     if (same !== undefined) return integerReply(same.number)
     if (unfinished.length >= limits.sqlTasks) return integerReply(0)
     // Only a command that takes a revision is audited.
     context.touch()
     const noTable = { tableId: 0, namespace: '', table: '', folder: '' }
-    return integerReply(parquet.addJob({ ...noTable, kind, state: 'queued', parameters }, stampMs).number)
+    return integerReply(maintenance.addJob({ ...noTable, kind, state: 'queued', parameters }, stampMs).number)
   },
 })
 
@@ -39,10 +39,10 @@ export const beginTask = internalCommand(88, 'internal|task', {
 export function stepTask({ tables, stampMs }: CommandContext, job: TableJob, step: JobStep): boolean {
   if (step.kind === 'take') {
     const { node, folder } = step
-    tables.parquet.putJob({ ...job, state: 'running', node, folder, file: job.file + 1 }, stampMs)
+    tables.maintenance.putJob({ ...job, state: 'running', node, folder, file: job.file + 1 }, stampMs)
     return true
   }
   if (step.kind !== 'end' || (step.file >= 0 && step.file !== job.file)) return false
-  tables.parquet.putJob({ ...job, state: step.state, message: step.message }, stampMs)
+  tables.maintenance.putJob({ ...job, state: step.state, message: step.message }, stampMs)
   return true
 }

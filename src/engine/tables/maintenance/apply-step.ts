@@ -23,7 +23,7 @@ type StepOf<K extends JobStep['kind']> = Extract<JobStep, { readonly kind: K }>
 
 /** Returns false if the job has changed since the step was proposed, or must wait for its directory. */
 export function applyStep(context: CommandContext, step: JobStep): boolean {
-  const job = context.tables.parquet.job(step.job)
+  const job = context.tables.maintenance.job(step.job)
   if (job === null || !isUnfinished(job)) return false
   if (job.kind === 'schema') {
     if (step.kind === 'end')
@@ -48,25 +48,25 @@ export function applyStep(context: CommandContext, step: JobStep): boolean {
 /** Takes a new file number, so that a file that the previous worker is still writing is never committed. */
 function take(context: CommandContext, job: TableJob, { node, folder }: StepOf<'take'>): boolean {
   const { tables, sharding, stampMs } = context
-  const { parquet, definitions } = tables
+  const { maintenance, definitions } = tables
   const table = definitions.tableById(job.tableId)
   if (!isFlush(job) || table === null) return false
-  const known = parquet.directoryOf(job.tableId)
+  const known = maintenance.directoryOf(job.tableId)
   if (known === null && sharding.isShard) {
     // The meta group chooses the directory, and each job asks for it once.
     if (job.folder !== '') return false
     sendAnswer(context, { kind: 'directory', tableId: job.tableId, folder })
-    parquet.putJob({ ...job, folder }, stampMs)
+    maintenance.putJob({ ...job, folder }, stampMs)
     return false
   }
   const directory = known ?? newDirectory(context, job.tableId, table.options.storage, folder)
   const isOnlyDue = job.changes === ONLY_DUE
   // Flush policies measure time from the last flush that covered all owners.
   const updatedMs = isOnlyDue ? directory.updatedMs : stampMs
-  parquet.putDirectory({ ...directory, next: directory.next + 1, updatedMs })
+  maintenance.putDirectory({ ...directory, next: directory.next + 1, updatedMs })
   const changes = isOnlyDue ? ONLY_DUE : tables.changesOf(job.tableId)
   const { folder: path, next: file } = directory
-  parquet.putJob({ ...job, state: 'running', node, folder: path, file, changes }, stampMs)
+  maintenance.putJob({ ...job, state: 'running', node, folder: path, file, changes }, stampMs)
   return true
 }
 
@@ -77,16 +77,20 @@ export function newDirectory(
   storage: string,
   preferred: string,
 ): ExportDirectory {
-  const { folder, next, version } = freeDirectory(tables.parquet.directories, preferred, sharding.hasShards)
+  const { folder, next, version } = freeDirectory(
+    tables.maintenance.directories,
+    preferred,
+    sharding.hasShards,
+  )
   const nothing = { files: 0, rows: 0, seq: 0, changes: 0, createdMs: stampMs, updatedMs: stampMs }
   return { ...nothing, folder, storage, tableId, first: next, next, version }
 }
 
 function enter(context: CommandContext, job: TableJob, step: StepOf<'enter'>): boolean {
   const { tables, rows, stampMs } = context
-  const { parquet } = tables
+  const { maintenance } = tables
   const { file, seq, changes, holders } = step
-  const directory = parquet.directoryOf(job.tableId)
+  const directory = maintenance.directoryOf(job.tableId)
   if (directory === null || file.number !== job.file) return false
   rows.put(TableKeyspace.ofRecord(job.tableId, '').file(file.number), encodeFile(file))
   const isDone = changes >= 0
@@ -97,33 +101,33 @@ function enter(context: CommandContext, job: TableJob, step: StepOf<'enter'>): b
     updatedMs: stampMs,
   }
   const next = isDone ? directory.next : directory.next + 1
-  parquet.putDirectory({
+  maintenance.putDirectory({
     ...removeFiles(context, grown, step),
     ...progress,
     next,
     version: directory.version + 1,
   })
   const written = { ...job, files: job.files + 1, rows: job.rows + file.rows, holders }
-  if (isDone) finish(parquet, written, changes, summary(written), stampMs)
-  else parquet.putJob({ ...written, file: directory.next }, stampMs)
+  if (isDone) finish(maintenance, written, changes, summary(written), stampMs)
+  else maintenance.putJob({ ...written, file: directory.next }, stampMs)
   return true
 }
 
 function none(context: CommandContext, job: TableJob, step: StepOf<'none'>): boolean {
   const { tables, stampMs } = context
-  const { parquet } = tables
-  const directory = parquet.directoryOf(job.tableId)
+  const { maintenance } = tables
+  const directory = maintenance.directoryOf(job.tableId)
   if (directory === null || step.file !== job.file) return false
   const { seq, changes, left } = step
   const progress = { seq, changes: reached(job, directory, changes), updatedMs: stampMs }
-  parquet.putDirectory({
+  maintenance.putDirectory({
     ...removeFiles(context, directory, step),
     ...progress,
     version: directory.version + 1,
   })
   const isEmptied = left.first > 0 && left.files === 0
   const message = isEmptied ? 'The table has no rows: its files are removed' : summary(job)
-  finish(parquet, job, changes, message, stampMs)
+  finish(maintenance, job, changes, message, stampMs)
   return true
 }
 
@@ -142,17 +146,17 @@ function removeFiles(
 /** Ends the job. Any file that it was writing is orphaned. */
 function end(context: CommandContext, job: TableJob, step: StepOf<'end'>): boolean {
   const { tables, stampMs, engineLevel } = context
-  const { parquet } = tables
+  const { maintenance } = tables
   const { state, file } = step
   if (file >= 0 && file !== job.file) return false
   // The table's columns changed, so the job starts over.
   if (state === 'completed' && job.state === 'queued') return false
-  const directory = parquet.directoryOf(job.tableId)
+  const directory = maintenance.directoryOf(job.tableId)
   if (job.file >= 0 && directory !== null)
-    parquet.putDirectory({ ...directory, version: directory.version + 1 })
+    maintenance.putDirectory({ ...directory, version: directory.version + 1 })
   const text = step.message || job.message
   const message = state === 'completed' ? successMessage(job, text, engineLevel) : text
-  parquet.putJob({ ...job, state, message, file: -1 }, stampMs)
+  maintenance.putJob({ ...job, state, message, file: -1 }, stampMs)
   scheduleFlushTask(context, job.tableId)
   return true
 }

@@ -1,6 +1,6 @@
 /**
- * Types of Parquet export: storages, the directories in them, and the jobs that fill those. They are replicated state
- * and immutable: a change replaces the object.
+ * Types of the maintenance state: jobs, storages, and the export directories in those. They are replicated state and
+ * immutable: a change replaces the object.
  */
 
 export interface StorageDefinition {

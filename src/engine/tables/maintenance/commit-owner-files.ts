@@ -25,9 +25,9 @@ const NONE: Held = { files: 0, rows: 0 }
 
 export function commitOwnerFiles(context: CommandContext, job: TableJob, step: Step): boolean {
   const { tables, stampMs } = context
-  const { parquet } = tables
+  const { maintenance } = tables
   const { owners, changes, holders } = step
-  const directory = parquet.directoryOf(job.tableId)
+  const directory = maintenance.directoryOf(job.tableId)
   if (directory === null || step.file !== job.file) return false
   needOwners(context, job.tableId, owners)
   const version = directory.version + 1
@@ -36,7 +36,7 @@ export function commitOwnerFiles(context: CommandContext, job: TableJob, step: S
   for (const owner of owners) {
     const change = commitOwnerFile(context, job.tableId, owner, version)
     // Even if the file is not committed, because nodes then have a surplus file to delete.
-    parquet.changedDirectories.add(directory.folder, owner.owner)
+    maintenance.changedDirectories.add(directory.folder, owner.owner)
     if (change === null) continue
     files += change.files
     rows += change.rows
@@ -48,9 +48,9 @@ export function commitOwnerFiles(context: CommandContext, job: TableJob, step: S
   const next = isDone ? directory.next : directory.next + 1
   const updatedMs = job.changes === ONLY_DUE ? directory.updatedMs : stampMs
   const now = { ...directory, files, rows, next, version, updatedMs }
-  parquet.putDirectory(isDone ? { ...now, changes: reachedBy(job, directory, changes) } : now)
-  if (isDone) finish(parquet, written, changes, summary(written), stampMs)
-  else parquet.putJob({ ...written, file: directory.next }, stampMs)
+  maintenance.putDirectory(isDone ? { ...now, changes: reachedBy(job, directory, changes) } : now)
+  if (isDone) finish(maintenance, written, changes, summary(written), stampMs)
+  else maintenance.putJob({ ...written, file: directory.next }, stampMs)
   return true
 }
 

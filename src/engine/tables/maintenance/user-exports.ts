@@ -11,7 +11,7 @@ import { integerReply } from '../../../protocol/reply.ts'
 import { accountOf } from '../../accounts/account.ts'
 import { internalCommand } from '../../commands/command.ts'
 import { isUnfinished, jobId, type TableJob, type UserArchive } from './definitions.ts'
-import type { ExportState } from './export-state.ts'
+import type { MaintenanceState } from './maintenance-state.ts'
 
 /** The replies of beginUserExport that are not a job's number. */
 export const USER_LIMIT_REPLY = -1
@@ -34,9 +34,9 @@ const beginUserExport = internalCommand(91, 'internal|export', {
   does: 'write',
   level: MAINTENANCE_LEVEL,
   summary: "Queues an export of one user's data.",
-  execute: ({ tables: { parquet }, stampMs }, args) => {
+  execute: ({ tables: { maintenance }, stampMs }, args) => {
     const owner = String(args[0])
-    const all = parquet.userExports
+    const all = maintenance.userExports
     const own = all.filter((job) => job.owner === owner)
     const queued = own.find(({ state }) => state === 'queued')
     if (queued !== undefined) return integerReply(queued.number)
@@ -45,12 +45,12 @@ const beginUserExport = internalCommand(91, 'internal|export', {
       // Otherwise a few users could fill the list with jobs that have failed or were replaced.
       const spent = all.find((job) => !isUnfinished(job) && job.archive === null)
       if (spent === undefined) return integerReply(CLUSTER_LIMIT_REPLY)
-      parquet.removeUserExport(spent.number)
+      maintenance.removeUserExport(spent.number)
     }
     const noTable = { tableId: 0, namespace: '', table: '', folder: '' }
-    const job = parquet.addJob({ ...noTable, kind: 'user_export', state: 'queued', owner }, stampMs)
+    const job = maintenance.addJob({ ...noTable, kind: 'user_export', state: 'queued', owner }, stampMs)
     const parameters = JSON.stringify({ user_id: accountOf(owner).name, export_id: jobId(job) })
-    parquet.putJob({ ...job, parameters }, stampMs)
+    maintenance.putJob({ ...job, parameters }, stampMs)
     return integerReply(job.number)
   },
 })
@@ -65,18 +65,18 @@ const finishUserExport = internalCommand(92, 'internal|export-done', {
   isNeverRefused: true,
   level: MAINTENANCE_LEVEL,
   summary: "Completes an export of one user's data.",
-  execute: ({ tables: { parquet }, sharding, stampMs }, args) => {
+  execute: ({ tables: { maintenance }, sharding, stampMs }, args) => {
     const { job: number, attempt, ...outcome } = decodeFinishedExport(args[0] as Buffer)
-    const job = parquet.job(number)
+    const job = maintenance.job(number)
     if (job?.state !== 'running' || job.file !== attempt) return integerReply(0)
-    for (const older of parquet.userExports) {
+    for (const older of maintenance.userExports) {
       if (older.owner === job.owner && older.archive !== null)
-        parquet.putJob({ ...older, archive: null, message: `Replaced by ${jobId(job)}` }, stampMs)
+        maintenance.putJob({ ...older, archive: null, message: `Replaced by ${jobId(job)}` }, stampMs)
     }
-    const { freeBytes, largest } = spaceOfOthers(parquet, job.owner, sharding.count)
+    const { freeBytes, largest } = spaceOfOthers(maintenance, job.owner, sharding.count)
     if (outcome.archive.bytes > freeBytes && largest !== undefined)
-      parquet.putJob({ ...largest, archive: null, message: EVICTED }, stampMs)
-    parquet.putJob({ ...job, ...outcome, state: 'completed' }, stampMs)
+      maintenance.putJob({ ...largest, archive: null, message: EVICTED }, stampMs)
+    maintenance.putJob({ ...job, ...outcome, state: 'completed' }, stampMs)
     return integerReply(1)
   },
 })
@@ -87,8 +87,8 @@ const expireUserExports = internalCommand(93, 'internal|export-expire', {
   isNeverRefused: true,
   level: MAINTENANCE_LEVEL,
   summary: 'Removes the exports of user data that have expired.',
-  execute: ({ tables: { parquet }, stampMs }) =>
-    integerReply(removeUserExports(parquet, (job) => isExpired(job, stampMs))),
+  execute: ({ tables: { maintenance }, stampMs }) =>
+    integerReply(removeUserExports(maintenance, (job) => isExpired(job, stampMs))),
 })
 
 export const userExportCommands = { beginUserExport, finishUserExport, expireUserExports }
@@ -97,14 +97,18 @@ export const userExportCommands = { beginUserExport, finishUserExport, expireUse
  * The most bytes that a new archive of this owner may have. When space runs out, it evicts the largest archive, but
  * never a smaller one than itself. Large exports therefore can neither block nor remove small ones.
  */
-export function roomFor(parquet: Pick<ExportState, 'userExports'>, owner: string, shards: number): number {
-  const { freeBytes, largest } = spaceOfOthers(parquet, owner, shards)
+export function roomFor(
+  maintenance: Pick<MaintenanceState, 'userExports'>,
+  owner: string,
+  shards: number,
+): number {
+  const { freeBytes, largest } = spaceOfOthers(maintenance, owner, shards)
   return Math.max(freeBytes, bytesOf(largest) - 1)
 }
 
 /** The space that the archives of other owners leave, and the oldest among the largest of them. */
 function spaceOfOthers(
-  { userExports }: Pick<ExportState, 'userExports'>,
+  { userExports }: Pick<MaintenanceState, 'userExports'>,
   owner: string,
   shards: number,
 ): { readonly freeBytes: number; readonly largest: TableJob | undefined } {
@@ -125,9 +129,9 @@ export function isExpired(job: TableJob, nowMs: number): boolean {
 }
 
 /** Returns how many it has removed. An attempt that is running finds its job gone. */
-export function removeUserExports(parquet: ExportState, isDue: (job: TableJob) => boolean): number {
-  const due = parquet.userExports.filter(isDue)
-  for (const { number } of due) parquet.removeUserExport(number)
+export function removeUserExports(maintenance: MaintenanceState, isDue: (job: TableJob) => boolean): number {
+  const due = maintenance.userExports.filter(isDue)
+  for (const { number } of due) maintenance.removeUserExport(number)
   return due.length
 }
 
