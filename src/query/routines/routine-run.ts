@@ -4,7 +4,7 @@
  * and are authorized like any other. All its work counts toward the time slices of the scheduler.
  */
 
-import { errorOf, StatementFailure } from '../../api/command-error.ts'
+import { errorOf } from '../../api/command-error.ts'
 import type { RowSink, SqlRequest, StatementError, StatementResult } from '../../api/sql.ts'
 import type { DescribedColumn } from '../../api/sql-connection.ts'
 import type { Slice } from '../../lib/slice.ts'
@@ -34,7 +34,8 @@ export type Routine<T = void> = Pauses<T>
 export type RoutineBody = (run: RoutineRun) => Routine<() => void>
 
 /** An error that has been put into words. */
-export class RoutineError extends StatementFailure {
+export class RoutineError extends Error {
+  readonly error: StatementError
   readonly report: ErrorReport
   /** False for a cancellation and for an error of the cluster, which no exception handler may hide. */
   readonly isCatchable: boolean
@@ -43,7 +44,8 @@ export class RoutineError extends StatementFailure {
 
   /** A position in the text of a nested statement would mean nothing to the client, so the error loses it. */
   constructor(error: StatementError, isCatchable: boolean, report = reportOf(error)) {
-    super({ ...positioned(error, -1), report, isCatchable })
+    super(report.message)
+    this.error = { ...positioned(error, -1), report, isCatchable }
     this.report = report
     this.isCatchable = isCatchable
   }
