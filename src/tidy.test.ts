@@ -253,6 +253,7 @@ describe('layers', () => {
   test('pure layers import no built-in module', () => {
     const exempt = [
       'src/lib/crc32.ts',
+      'src/lib/digests.ts',
       'src/sql/functions/postgres/pgcrypto.ts',
       'src/sql/functions/postgres/text-search/stemmers.ts',
     ]

@@ -1,6 +1,6 @@
 /**
- * CRC-32 (IEEE 802.3), using the runtime's native code. This is the only node: import allowed in a pure layer, because
- * the function itself is pure.
+ * CRC-32 (IEEE 802.3), using the runtime's native code. A pure layer may import this built-in module, because the
+ * function itself is pure.
  */
 import { crc32 as nativeCrc32 } from 'node:zlib'
 

@@ -1,4 +1,7 @@
-/** MD5 (RFC 1321), for layers that may not import node:crypto. It exists for compatibility and is not for secrets. */
+/**
+ * MD5 (RFC 1321) for a runtime whose OpenSSL is in FIPS mode and refuses it. Replicas evaluate md5() at apply, so every
+ * node must be able to compute it. Callers use digests.ts.
+ */
 
 const BLOCK = 64
 const INITIAL = [0x67452301, 0xefcdab89, 0x98badcfe, 0x10325476]
@@ -21,7 +24,7 @@ const constants = Int32Array.from({ length: 64 }, (_, i) =>
 const words = new Int32Array(16)
 
 /** The digest in lower-case hexadecimal. */
-export function md5Hex(bytes: Buffer): string {
+export function portableMd5Hex(bytes: Buffer): string {
   const state = Int32Array.from(INITIAL)
   const whole = bytes.length - (bytes.length % BLOCK)
   for (let at = 0; at < whole; at += BLOCK) mix(state, bytes, at)

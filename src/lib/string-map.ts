@@ -4,7 +4,7 @@
  * order. mapKey() is for callers that need that order: it replaces a long key with its digest, which is slow.
  */
 import { toByteString } from './bytes.ts'
-import { sha1Hex } from './sha1.ts'
+import { sha1Hex } from './digests.ts'
 
 export const HASHED_LENGTH_MAX = 16_383
 

@@ -3,7 +3,7 @@
  * program on every node, whether or not it was cached.
  */
 import { copyToKeep } from '../../lib/bytes.ts'
-import { sha1Hex } from '../../lib/sha1.ts'
+import { sha1Hex } from '../../lib/digests.ts'
 import { compileChunk } from '../../lua/compile-statement.ts'
 import { SyntaxFailure } from '../../lua/lexer.ts'
 import type { LuaFunction } from '../../lua/values.ts'

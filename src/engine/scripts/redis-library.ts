@@ -1,5 +1,5 @@
 /** The `redis` library of Lua scripts. */
-import { sha1Hex } from '../../lib/sha1.ts'
+import { sha1Hex } from '../../lib/digests.ts'
 import { type LibraryFunction, type LuaArguments, library } from '../../lua/arguments.ts'
 import type { LuaMachine } from '../../lua/machine.ts'
 import type { LuaTable } from '../../lua/table.ts'

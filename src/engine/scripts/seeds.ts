@@ -3,9 +3,10 @@
  * the command runs again (R2); otherwise a random read would miss different rows each time. Scripts seed math.random()
  * with it, and collections sample members.
  */
+
+import { sha1Hex } from '../../lib/digests.ts'
 import type { HalfSipHash } from '../../lib/half-sip-hash.ts'
 import { type Random, SeededRandom } from '../../lib/random.ts'
-import { sha1Hex } from '../../lib/sha1.ts'
 import type { Command } from '../../protocol/commands.ts'
 
 export class ScriptSeeds {

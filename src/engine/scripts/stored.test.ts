@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
-import { sha1Hex } from '../../lib/sha1.ts'
+import { sha1Hex } from '../../lib/digests.ts'
 import { EngineClient } from '../../testing/engine/engine-client.ts'
 
 test('EVALSHA sees the loads and flushes that precede it in its entry', () => {

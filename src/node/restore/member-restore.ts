@@ -4,7 +4,7 @@
  * incarnations derive from the same inputs. Members whose inputs differ thus get different cluster ids, and never meet.
  */
 import { codedError } from '../../lib/coded-error.ts'
-import { sha2 } from '../../lib/sha2.ts'
+import { sha2 } from '../../lib/digests.ts'
 import { type Member, peerIdOf } from '../../protocol/members.ts'
 import type { BackupSource } from '../../storage/backup/types.ts'
 import { AHEAD_MS } from './new-cluster.ts'

@@ -1,6 +1,6 @@
 /** Functions that read the StatementContext: the current time, the current user and unique ids. */
 
-import { sha1Hex } from '../../lib/sha1.ts'
+import { sha1Hex } from '../../lib/digests.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { StatementContext } from '../expression/expression.ts'
 import { readUuid } from '../types/int128-codec.ts'

@@ -1,6 +1,6 @@
 /** String functions. Positions and lengths count characters, and positions start at 1. */
 
-import { md5Hex } from '../../lib/md5.ts'
+import { md5Hex } from '../../lib/digests.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Integer, Value } from '../types/value.ts'
 import { isWordCharacter, lowerCase, upperCase } from './case-mapping.ts'

@@ -5,8 +5,8 @@
  */
 
 import { transactionCommand } from '../../engine/transactions/transaction-command.ts'
+import { sha1Hex } from '../../lib/digests.ts'
 import type { Random } from '../../lib/random.ts'
-import { sha1Hex } from '../../lib/sha1.ts'
 import { SCRIPTS_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { Command } from '../../protocol/commands.ts'
 import { BatchSender } from './batch-sender.ts'

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { after, beforeEach, describe, test } from 'node:test'
 import { levelOf } from '../../../engine/commands/command-level.ts'
-import { sha1Hex } from '../../../lib/sha1.ts'
+import { sha1Hex } from '../../../lib/digests.ts'
 import { REDIS_7_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { errorCodeReply } from '../../../protocol/reply.ts'

@@ -1,6 +1,6 @@
 /** Functions of the `postgres` dialect for bytea: encodings, hashes, and access to single bytes and bits. */
 
-import { sha2 } from '../../../lib/sha2.ts'
+import { sha2 } from '../../../lib/digests.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import { checkNoNul, readEscapedBytes, readHexBytes, textOfUtf8 } from '../../types/postgres/bytes-input.ts'
 import { shortened } from '../../types/value.ts'

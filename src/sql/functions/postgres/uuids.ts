@@ -1,7 +1,6 @@
 /** The functions of uuid-ossp (RFC 4122), other than uuid_generate_v4(). They need no CREATE EXTENSION. */
 
-import { md5Hex } from '../../../lib/md5.ts'
-import { sha1Hex } from '../../../lib/sha1.ts'
+import { md5Hex, sha1Hex } from '../../../lib/digests.ts'
 import { UUID_FUNCTIONS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import type { StatementContext } from '../../expression/expression.ts'
