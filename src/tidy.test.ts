@@ -135,9 +135,9 @@ function layerOf(path: string): string {
   return path.split('/')[1] ?? ''
 }
 
-/** The entry points of testing/, such as simulations and benchmarks, may import any layer. */
+/** The entry points of testing/ and its tools, such as simulations and benchmarks, may import any layer. */
 function isEntryPoint(path: string): boolean {
-  return path.startsWith('src/testing/') && path.endsWith('-main.ts')
+  return /^src\/testing\/(tools\/|.*-main\.ts$)/.test(path)
 }
 
 /** Fails with every finding, one per line. */
@@ -336,7 +336,10 @@ describe('files', () => {
   test('only the command line and entry points use the console', () => {
     none(
       program
-        .filter((file) => layerOf(file.path) !== 'cli' && !file.path.endsWith('-main.ts'))
+        .filter(
+          (file) =>
+            layerOf(file.path) !== 'cli' && !isEntryPoint(file.path) && !file.path.endsWith('-main.ts'),
+        )
         .flatMap((file) => matches(file, /\bconsole\.\w+/)),
     )
   })
@@ -543,7 +546,9 @@ function isTooLong(line: string): boolean {
 
 /** Titles of tests and groups, template literals included. */
 function titlesOf(text: string): string[] {
-  return [...text.matchAll(/\b(?:test|it|describe)\(\s*(['"`])([\s\S]*?)\1/g)].map((match) => match[2] ?? '')
+  return [...text.matchAll(/\b(?:test|extendedTest|it|describe)\(\s*(['"`])([\s\S]*?)\1/g)].map(
+    (match) => match[2] ?? '',
+  )
 }
 
 function dependencyNames(): string[] {

@@ -1,7 +1,7 @@
 /**
  * Compatibility fixtures: what released versions wrote and replied, stored in the repository as small gzipped JSON
  * files. There is one of each kind per cluster version; backups and SQL write plans exist from version 6 on, and
- * sharded data from version 17 on. `released-main.ts` generates them.
+ * sharded data from version 17 on. The tool `released-record` generates them.
  */
 import { existsSync } from 'node:fs'
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'

@@ -3,13 +3,13 @@
  * and deploy/kalamdb, and runs every container scenario. Without a Docker engine it reports that and exits with status
  * 2.
  */
-import { compose } from './docker/compose.ts'
-import { docker, whyNoDocker } from './docker/docker-cli.ts'
-import { kalamdb } from './docker/kalamdb.ts'
-import * as upkeep from './docker/operations.ts'
-import { POSTGRES_TAG, postgresImage, postgresOwners, postgresVolumes } from './docker/postgres-image.ts'
-import * as scenarios from './docker/scenarios.ts'
-import * as scripts from './docker/scripts.ts'
+import { compose } from '../docker/compose.ts'
+import { docker, whyNoDocker } from '../docker/docker-cli.ts'
+import { kalamdb } from '../docker/kalamdb.ts'
+import * as upkeep from '../docker/operations.ts'
+import { POSTGRES_TAG, postgresImage, postgresOwners, postgresVolumes } from '../docker/postgres-image.ts'
+import * as scenarios from '../docker/scenarios.ts'
+import * as scripts from '../docker/scripts.ts'
 
 const ORDER: Readonly<Record<string, () => Promise<scenarios.ScenarioMetrics>>> = {
   locked: scenarios.locked,

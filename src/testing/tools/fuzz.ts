@@ -3,10 +3,10 @@
  * PostgreSQL ports, for the given time. It prints its progress. On a failure it prints the input and exits with 1.
  */
 import { parseArgs } from 'node:util'
-import { openFixture } from './frontends/frontend-fixture.ts'
-import { ListenerFuzz } from './fuzz/listener-fuzz.ts'
-import { ParserFuzz } from './fuzz/parser-fuzz.ts'
-import { PostgresFuzz } from './fuzz/postgres-fuzz.ts'
+import { openFixture } from '../frontends/frontend-fixture.ts'
+import { ListenerFuzz } from '../fuzz/listener-fuzz.ts'
+import { ParserFuzz } from '../fuzz/parser-fuzz.ts'
+import { PostgresFuzz } from '../fuzz/postgres-fuzz.ts'
 
 /** Parser cases per socket case. */
 const BATCH = 200

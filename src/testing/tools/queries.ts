@@ -4,10 +4,10 @@
  * as a reduced script, and how often each rewrite applied. It exits with status 1 if there was a difference.
  */
 import { parseArgs } from 'node:util'
-import { REWRITES } from '../sql/binder/rewrites.ts'
-import { PostgresOracle } from './sql/oracle.ts'
-import { RUN_EVENTS } from './sql/random-queries/direct-runs.ts'
-import { ALL_REWRITES, QueryComparison } from './sql/random-queries/query-comparison.ts'
+import { REWRITES } from '../../sql/binder/rewrites.ts'
+import { PostgresOracle } from '../sql/oracle.ts'
+import { RUN_EVENTS } from '../sql/random-queries/direct-runs.ts'
+import { ALL_REWRITES, QueryComparison } from '../sql/random-queries/query-comparison.ts'
 
 const REPORT_MS = 30_000
 

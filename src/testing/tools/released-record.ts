@@ -1,7 +1,7 @@
 /**
  * Fixture generator: creates the files in `released/` with the binary of another build, before or after a release.
  *
- *   node scripts/run.mjs testing/released-main.js DIST WRITTEN_BY LEVEL [KIND...]
+ *   npm run tool -- released-record DIST WRITTEN_BY LEVEL [KIND...]
  *
  * DIST is that build's `dist` directory and LEVEL is its cluster version. KIND is one of replies, programs, folder,
  * backup, encrypted, sharded-folder and sharded-backup; the default is all of them. For a version older than the
@@ -14,18 +14,18 @@
 import assert from 'node:assert/strict'
 import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import type * as levels from '../engine/level.ts'
-import { DRAFTS_LEVEL, SHARDS_LEVEL, TRANSACTIONS_LEVEL } from '../protocol/cluster-versions.ts'
-import type * as clients from './engine/engine-client.ts'
-import type * as engines from './engine/sql-engine.ts'
-import type * as sessions from './postgres/local-session.ts'
-import { makeBackup } from './released/backups.ts'
-import { makeDirectory } from './released/directories.ts'
-import { writeFixture } from './released/fixtures.ts'
-import type * as groupLogs from './released/group-logs.ts'
-import { play } from './released/replies.ts'
-import { playTransactions } from './released/transactions.ts'
-import { playSql, type RecordedSqlSession } from './released/write-plans.ts'
+import type * as levels from '../../engine/level.ts'
+import { DRAFTS_LEVEL, SHARDS_LEVEL, TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
+import type * as clients from '../engine/engine-client.ts'
+import type * as engines from '../engine/sql-engine.ts'
+import type * as sessions from '../postgres/local-session.ts'
+import { makeBackup } from '../released/backups.ts'
+import { makeDirectory } from '../released/directories.ts'
+import { writeFixture } from '../released/fixtures.ts'
+import type * as groupLogs from '../released/group-logs.ts'
+import { play } from '../released/replies.ts'
+import { playTransactions } from '../released/transactions.ts'
+import { playSql, type RecordedSqlSession } from '../released/write-plans.ts'
 
 const [dist = '', writtenBy = '', levelText = '', ...selected] = process.argv.slice(2)
 const level = Number(levelText)

@@ -1,20 +1,20 @@
 /**
  * LSM store benchmark on the real disk: loading, overwrites, reads from memory and disk, and ranges. It reports speed,
- * memory, and write and space amplification. Run it by hand: node dist/testing/store-bench-main.js [keys] [folder].
+ * memory, and write and space amplification. Usage: `npm run tool -- bench-store [keys] [folder]`.
  */
 
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { performance } from 'node:perf_hooks'
-import { SeededRandom } from '../lib/random.ts'
-import { jobCatalogModule } from '../server/job-catalog.ts'
-import { RealClock } from '../server/seams/real-clock.ts'
-import { RealDisk } from '../server/seams/real-disk.ts'
-import { RealJobs } from '../server/seams/real-jobs.ts'
-import type { ValueCallback } from '../storage/disk.ts'
-import { openStore } from '../storage/lsm/lsm-tree.ts'
-import { MISS, type Store } from '../storage/lsm/types.ts'
+import { SeededRandom } from '../../lib/random.ts'
+import { jobCatalogModule } from '../../server/job-catalog.ts'
+import { RealClock } from '../../server/seams/real-clock.ts'
+import { RealDisk } from '../../server/seams/real-disk.ts'
+import { RealJobs } from '../../server/seams/real-jobs.ts'
+import type { ValueCallback } from '../../storage/disk.ts'
+import { openStore } from '../../storage/lsm/lsm-tree.ts'
+import { MISS, type Store } from '../../storage/lsm/types.ts'
 
 const KEYS = Number(process.argv[2] ?? 2_000_000)
 const VALUE_SIZE = 128

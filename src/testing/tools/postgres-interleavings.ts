@@ -1,8 +1,8 @@
 /** `npm run postgres:interleavings -- [count] [first seed] [level]`: compares transactions with PostgreSQL. */
 
-import { must } from '../lib/assert.ts'
-import { interleavingDifference } from './postgres/random-interleavings.ts'
-import { startReferenceServer } from './postgres/reference-server.ts'
+import { must } from '../../lib/assert.ts'
+import { interleavingDifference } from '../postgres/random-interleavings.ts'
+import { startReferenceServer } from '../postgres/reference-server.ts'
 
 const [count = '100', first = '1', level = ''] = process.argv.slice(2)
 const server = must(await startReferenceServer(), 'installation of PostgreSQL')

@@ -5,12 +5,12 @@
  * last events, and a summary, and exits with status 1 if a seed failed. `--seed S` replays exactly one seed.
  */
 import { parseArgs } from 'node:util'
-import { runClockHistories, runClockHistory } from './clock-sim/simulation.ts'
-import { runCoreSeed, runCoreSeeds } from './core-sim/simulation.ts'
-import { runMigrationSeed } from './migration-sim/simulation.ts'
-import { MOVING_OWNERS, OWNERS, TRANSACTORS, TRIGGER_WRITERS } from './node-sim/params.ts'
-import { runNodeSeeds } from './node-sim/seeds.ts'
-import { runNodeSeed } from './node-sim/simulation.ts'
+import { runClockHistories, runClockHistory } from '../clock-sim/simulation.ts'
+import { runCoreSeed, runCoreSeeds } from '../core-sim/simulation.ts'
+import { runMigrationSeed } from '../migration-sim/simulation.ts'
+import { MOVING_OWNERS, OWNERS, TRANSACTORS, TRIGGER_WRITERS } from '../node-sim/params.ts'
+import { runNodeSeeds } from '../node-sim/seeds.ts'
+import { runNodeSeed } from '../node-sim/simulation.ts'
 
 /** The seed counts when --seeds is not given. */
 const DEFAULT_SEEDS = {

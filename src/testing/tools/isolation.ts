@@ -4,8 +4,8 @@
  * statements are done, and prints its progress. On a difference it prints both results and exits with status 1.
  */
 import { parseArgs } from 'node:util'
-import { compareUsers } from './isolation/comparison.ts'
-import { Violation } from './node-sim/violation.ts'
+import { compareUsers } from '../isolation/comparison.ts'
+import { Violation } from '../node-sim/violation.ts'
 
 const ROUNDS = 100
 const REPORT_MS = 10_000

@@ -1,9 +1,9 @@
 /** `npm run postgres:transactions` and `postgres:privileges`, with `-- [count] [first seed]`. */
 
-import { must } from '../lib/assert.ts'
-import { privilegeDifference } from './postgres/random-privileges.ts'
-import { transactionDifference } from './postgres/random-transactions.ts'
-import { startReferenceServer } from './postgres/reference-server.ts'
+import { must } from '../../lib/assert.ts'
+import { privilegeDifference } from '../postgres/random-privileges.ts'
+import { transactionDifference } from '../postgres/random-transactions.ts'
+import { startReferenceServer } from '../postgres/reference-server.ts'
 
 const differenceOf = process.argv[2] === 'privileges' ? privilegeDifference : transactionDifference
 const [count = 100, first = 1] = process.argv.slice(3).map(Number)

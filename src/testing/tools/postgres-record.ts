@@ -1,11 +1,11 @@
 /** `npm run postgres:record -- [word…]`: writes PostgreSQL's answers into the scripts and interleavings named. */
 
 import { writeFileSync } from 'node:fs'
-import { must } from '../lib/assert.ts'
-import { EVERY_TYPE, recordedAnswers } from './postgres/every-type.ts'
-import { INTERLEAVINGS, interleavingNames, recordedInterleavings } from './postgres/interleavings.ts'
-import { startReferenceServer } from './postgres/reference-server.ts'
-import { ctypeOf, recordedScript, SCRIPTS, scriptsFor } from './postgres/scripts.ts'
+import { must } from '../../lib/assert.ts'
+import { EVERY_TYPE, recordedAnswers } from '../postgres/every-type.ts'
+import { INTERLEAVINGS, interleavingNames, recordedInterleavings } from '../postgres/interleavings.ts'
+import { startReferenceServer } from '../postgres/reference-server.ts'
+import { ctypeOf, recordedScript, SCRIPTS, scriptsFor } from '../postgres/scripts.ts'
 
 const words = process.argv.slice(2)
 const isNamed = (name: string): boolean => words.length === 0 || words.some((word) => name.includes(word))

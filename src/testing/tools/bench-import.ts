@@ -8,19 +8,19 @@ import { spawn } from 'node:child_process'
 import { createWriteStream, statSync } from 'node:fs'
 import { pipeline } from 'node:stream/promises'
 import { parseArgs } from 'node:util'
-import type { ImportSummary } from '../cli/transfer/summary.ts'
-import { Workbench } from '../cli/transfer/testing/workbench.ts'
-import { replyText } from '../client/reply.ts'
-import { grouped } from '../lib/grouped.ts'
-import { type TestCluster, withCluster } from './processes/cluster.ts'
-import type { NodeProcess } from './processes/node-process.ts'
-import { machineInfo } from './processes/statistics.ts'
-import { pause } from './processes/wait.ts'
+import type { ImportSummary } from '../../cli/transfer/summary.ts'
+import { Workbench } from '../../cli/transfer/testing/workbench.ts'
+import { replyText } from '../../client/reply.ts'
+import { grouped } from '../../lib/grouped.ts'
+import { type TestCluster, withCluster } from '../processes/cluster.ts'
+import type { NodeProcess } from '../processes/node-process.ts'
+import { machineInfo } from '../processes/statistics.ts'
+import { pause } from '../processes/wait.ts'
 
 const SAMPLES = 1_000
 const WRITTEN_LINES = 10_000
 const TABLE = 'bench.people'
-const BUNDLE = new URL('../program/main.js', import.meta.url).href
+const BUNDLE = new URL('../../program/main.js', import.meta.url).href
 /** Runs the CLI and then prints its peak memory in KiB. */
 const ENTRY = `import { runCli } from '${BUNDLE}'; await runCli(process.argv)
   console.log(process.resourceUsage().maxRSS)`

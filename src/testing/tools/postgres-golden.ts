@@ -4,21 +4,21 @@
  */
 
 import { writeFileSync } from 'node:fs'
-import { ENGINE_LEVEL } from '../engine/level.ts'
-import { must } from '../lib/assert.ts'
-import { SeededRandom } from '../lib/random.ts'
-import { POSTGRES } from '../sql/environment.ts'
-import { functionOf } from '../sql/functions/function-table.ts'
-import { LocalSession } from './postgres/local-session.ts'
-import { RandomCalls } from './postgres/random-calls.ts'
-import { startReferenceServer } from './postgres/reference-server.ts'
+import { ENGINE_LEVEL } from '../../engine/level.ts'
+import { must } from '../../lib/assert.ts'
+import { SeededRandom } from '../../lib/random.ts'
+import { POSTGRES } from '../../sql/environment.ts'
+import { functionOf } from '../../sql/functions/function-table.ts'
+import { LocalSession } from '../postgres/local-session.ts'
+import { RandomCalls } from '../postgres/random-calls.ts'
+import { startReferenceServer } from '../postgres/reference-server.ts'
 import {
   functionsCalled,
   GOLDEN_POSTGRES_CALLS,
   goldenCalls,
   goldenLine,
   goldenPostgresFunctions,
-} from './sql/golden-calls.ts'
+} from '../sql/golden-calls.ts'
 
 const CALLS_PER_FUNCTION = 3
 const MAX_LINE_LENGTH = 500
@@ -57,7 +57,7 @@ try {
 } finally {
   server.stop()
 }
-writeFileSync(new URL(`../../${GOLDEN_POSTGRES_CALLS}`, import.meta.url), `${lines.join('\n')}\n`)
+writeFileSync(new URL(`../../../${GOLDEN_POSTGRES_CALLS}`, import.meta.url), `${lines.join('\n')}\n`)
 const seen = new Set(lines.flatMap(numbersOf))
 for (const { number, name, isFrozen, signatures } of goldenPostgresFunctions)
   if (isFrozen && !seen.has(number))

@@ -14,33 +14,33 @@ import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
-import { RULE_TIMES, withCluster } from './processes/cluster.ts'
-import { clusterEnvironment, withKvorumSlots, withRedisSlots } from './processes/slot-clusters.ts'
+import { RULE_TIMES, withCluster } from '../processes/cluster.ts'
+import { clusterEnvironment, withKvorumSlots, withRedisSlots } from '../processes/slot-clusters.ts'
 import {
   APPLICATIONS,
   type Application,
   findApplication,
   LARGE_APPLICATIONS,
   runApplication,
-} from './programs/applications.ts'
-import { CLUSTER_PROGRAMS } from './programs/cluster-programs.ts'
-import { runFailover } from './programs/failover.ts'
-import { APPS, GUIDES, runApp, runAppOnKvorum } from './programs/postgres/apps.ts'
-import { DRIVERS, runDriversOnKvorum, runDriversOnPostgres } from './programs/postgres/drivers.ts'
-import { checkIsolation } from './programs/postgres/isolation.ts'
-import { ORMS, runOrm } from './programs/postgres/orms.ts'
-import { withKvorum, withPostgres } from './programs/postgres/servers.ts'
-import type { StepResults } from './programs/postgres/step-runner.ts'
+} from '../programs/applications.ts'
+import { CLUSTER_PROGRAMS } from '../programs/cluster-programs.ts'
+import { runFailover } from '../programs/failover.ts'
+import { APPS, GUIDES, runApp, runAppOnKvorum } from '../programs/postgres/apps.ts'
+import { DRIVERS, runDriversOnKvorum, runDriversOnPostgres } from '../programs/postgres/drivers.ts'
+import { checkIsolation } from '../programs/postgres/isolation.ts'
+import { ORMS, runOrm } from '../programs/postgres/orms.ts'
+import { withKvorum, withPostgres } from '../programs/postgres/servers.ts'
+import type { StepResults } from '../programs/postgres/step-runner.ts'
 import {
   LEADER_FAULTS,
   runSentinelFailover,
   SENTINEL_CLIENTS,
   sentinelReport,
-} from './programs/sentinel-failover.ts'
-import { findRedisServer, startRedisServer } from './redis-server.ts'
-import { runGroupFailover } from './scenarios/consumer-group.ts'
+} from '../programs/sentinel-failover.ts'
+import { findRedisServer, startRedisServer } from '../redis-server.ts'
+import { runGroupFailover } from '../scenarios/consumer-group.ts'
 
-const INSTALLER = fileURLToPath(new URL('../../scripts/install-test-packages.mjs', import.meta.url))
+const INSTALLER = fileURLToPath(new URL('../../../scripts/install-test-packages.mjs', import.meta.url))
 const LARGE = 'large'
 const FAILOVER = 'failover'
 const GROUPS = 'groups'

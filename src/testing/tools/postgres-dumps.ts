@@ -1,13 +1,13 @@
 /** `npm run postgres:dumps -- [schemas] [seed] [name pattern]`: restores the dumps of generated schemas. */
 
-import { SeededRandom } from '../lib/random.ts'
-import { callSchema, type DumpStep, generatedSchema, scriptSchema } from './postgres/dump-cases.ts'
-import { roundTrip, withDatabase } from './postgres/dump-round-trip.ts'
-import { LocalSession } from './postgres/local-session.ts'
-import { RandomCalls } from './postgres/random-calls.ts'
-import { scriptNames } from './postgres/scripts.ts'
-import { type TestEndpoint, withPostgres } from './programs/postgres/servers.ts'
-import { GOLDEN_POSTGRES_CALLS, goldenCalls } from './sql/golden-calls.ts'
+import { SeededRandom } from '../../lib/random.ts'
+import { callSchema, type DumpStep, generatedSchema, scriptSchema } from '../postgres/dump-cases.ts'
+import { roundTrip, withDatabase } from '../postgres/dump-round-trip.ts'
+import { LocalSession } from '../postgres/local-session.ts'
+import { RandomCalls } from '../postgres/random-calls.ts'
+import { scriptNames } from '../postgres/scripts.ts'
+import { type TestEndpoint, withPostgres } from '../programs/postgres/servers.ts'
+import { GOLDEN_POSTGRES_CALLS, goldenCalls } from '../sql/golden-calls.ts'
 
 const [count = '20', first = '1', pattern = '.'] = process.argv.slice(2)
 /** The number of queries or calls in a generated schema. */

@@ -3,18 +3,18 @@
  * failure domains, waits until it is balanced, and counts the frames that its nodes send, idle and under load.
  */
 import { parseArgs } from 'node:util'
-import { assert, must } from '../lib/assert.ts'
-import { keySlot, META_GROUP, shardOfSlot } from '../protocol/shards.ts'
-import { FrameWriter } from '../transport/frame.ts'
-import { FrameType } from '../transport/types.ts'
-import { command } from './node-sim/commands.ts'
-import type { Machine } from './node-sim/machine.ts'
-import { PlacedCluster } from './node-sim/placed-cluster.ts'
-import { holdersOf } from './node-sim/placement-checker.ts'
-import { misplacedOn } from './node-sim/shard-helpers.ts'
-import { optionsOf } from './node-sim/small-cluster.ts'
-import { intercept } from './patch.ts'
-import { pick } from './random-choice.ts'
+import { assert, must } from '../../lib/assert.ts'
+import { keySlot, META_GROUP, shardOfSlot } from '../../protocol/shards.ts'
+import { FrameWriter } from '../../transport/frame.ts'
+import { FrameType } from '../../transport/types.ts'
+import { command } from '../node-sim/commands.ts'
+import type { Machine } from '../node-sim/machine.ts'
+import { PlacedCluster } from '../node-sim/placed-cluster.ts'
+import { holdersOf } from '../node-sim/placement-checker.ts'
+import { misplacedOn } from '../node-sim/shard-helpers.ts'
+import { optionsOf } from '../node-sim/small-cluster.ts'
+import { intercept } from '../patch.ts'
+import { pick } from '../random-choice.ts'
 
 const MiB = 1024 * 1024
 const MEASURED_SECONDS = 2

@@ -1,10 +1,10 @@
 /** `npm run postgres:calls -- [count] [seed] [topic pattern]`: compares random expressions with PostgreSQL. */
 
-import { must } from '../lib/assert.ts'
-import { SeededRandom } from '../lib/random.ts'
-import { LocalSession } from './postgres/local-session.ts'
-import { RandomCalls } from './postgres/random-calls.ts'
-import { startReferenceServer } from './postgres/reference-server.ts'
+import { must } from '../../lib/assert.ts'
+import { SeededRandom } from '../../lib/random.ts'
+import { LocalSession } from '../postgres/local-session.ts'
+import { RandomCalls } from '../postgres/random-calls.ts'
+import { startReferenceServer } from '../postgres/reference-server.ts'
 
 const [count = '100000', seed = '1', topics = '.'] = process.argv.slice(2)
 /** The shortest examples are shown for each kind of difference and topic. */

@@ -7,17 +7,17 @@
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
-import { failover } from './deploy/failover.ts'
-import { quietWatches } from './deploy/watches.ts'
-import { installKubernetes } from './kubernetes/control-plane.ts'
-import { findExecutable } from './processes/executables.ts'
-import { hasNamespaces } from './processes/network-namespaces.ts'
+import { failover } from '../deploy/failover.ts'
+import { quietWatches } from '../deploy/watches.ts'
+import { installKubernetes } from '../kubernetes/control-plane.ts'
+import { findExecutable } from '../processes/executables.ts'
+import { hasNamespaces } from '../processes/network-namespaces.ts'
 
 const EXECUTABLES = ['prometheus', 'promtool', 'haproxy']
 const TESTS = ['prometheus-files', 'prometheus', 'haproxy', 'cluster-script', 'systemd'].map(
-  (name) => `./deploy/${name}.process.test.js`,
+  (name) => `../deploy/${name}.process.test.js`,
 )
-const KUBERNETES = './deploy/kubernetes-run.js'
+const KUBERNETES = '../deploy/kubernetes-run.js'
 /** HAProxy's idle timeout, and an idle period that is much longer. */
 const QUIET = { timeoutSeconds: 20, seconds: 65 } as const
 
@@ -45,7 +45,7 @@ async function main(): Promise<number> {
   }
   if (!runTests([...TESTS, KUBERNETES])) return 1
   // Run all commands of the page, including those that the regular tests skip, and disaster recovery with a bucket.
-  const pages = ['manual', 'disasters'].map((part) => `../cli/${part}.docs.test.js`)
+  const pages = ['manual', 'disasters'].map((part) => `../../cli/${part}.docs.test.js`)
   if (!runTests(pages, '--test-name-pattern=docs/operations/deployment.md|with a bucket')) return 1
   console.log(await quietWatches(QUIET.timeoutSeconds, QUIET.seconds))
   for (const via of ['redis', 'redisLeader'] as const) {

@@ -5,10 +5,10 @@
  */
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { ConsoleDriver, openBrowser, PASSWORD } from './console/console-driver.ts'
-import { openSampleCluster, PAGES } from './console/sample.ts'
-import type { NodeProcess } from './processes/node-process.ts'
-import { pause } from './processes/wait.ts'
+import { ConsoleDriver, openBrowser, PASSWORD } from '../console/console-driver.ts'
+import { openSampleCluster, PAGES } from '../console/sample.ts'
+import type { NodeProcess } from '../processes/node-process.ts'
+import { pause } from '../processes/wait.ts'
 
 /** Long enough to fill the charts. */
 const LOAD_MS = 32_000

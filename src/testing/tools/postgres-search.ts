@@ -3,14 +3,14 @@
  * paragraphs of installed documentation, words of each language, and generated texts.
  */
 
-import { must } from '../lib/assert.ts'
-import { SeededRandom } from '../lib/random.ts'
-import { textSearchConfigs } from '../sql/functions/postgres/text-search/configurations.ts'
-import { isParagraph, manualParagraphs, sampleOf, translatedMessages } from './postgres/installed-texts.ts'
-import { LocalSession } from './postgres/local-session.ts'
-import { startReferenceServer } from './postgres/reference-server.ts'
-import type { WireAnswer, WireClient } from './postgres/wire-client.ts'
-import { pick } from './random-choice.ts'
+import { must } from '../../lib/assert.ts'
+import { SeededRandom } from '../../lib/random.ts'
+import { textSearchConfigs } from '../../sql/functions/postgres/text-search/configurations.ts'
+import { isParagraph, manualParagraphs, sampleOf, translatedMessages } from '../postgres/installed-texts.ts'
+import { LocalSession } from '../postgres/local-session.ts'
+import { startReferenceServer } from '../postgres/reference-server.ts'
+import type { WireAnswer, WireClient } from '../postgres/wire-client.ts'
+import { pick } from '../random-choice.ts'
 
 const [count = 10_000, seed = 1] = process.argv.slice(2).map(Number)
 const BATCH = 500

@@ -4,8 +4,8 @@
  */
 import { writeFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
-import { INJECTED_BUG_CASES } from './node-sim/injected-bug-cases.ts'
-import { findSeed, SEARCHED_SEEDS, SEEDS_FILE, storedSeeds } from './node-sim/injected-bug-seeds.ts'
+import { INJECTED_BUG_CASES } from '../node-sim/injected-bug-cases.ts'
+import { findSeed, SEARCHED_SEEDS, SEEDS_FILE, storedSeeds } from '../node-sim/injected-bug-seeds.ts'
 
 process.exitCode = main()
 

@@ -7,8 +7,8 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { gunzipSync } from 'node:zlib'
-import { withCluster } from './processes/cluster.ts'
-import { readRecords } from './sql/records.ts'
+import { withCluster } from '../processes/cluster.ts'
+import { readRecords } from '../sql/records.ts'
 import {
   causesOf,
   type FileOutcomes,
@@ -17,9 +17,9 @@ import {
   missedTargets,
   rowOfFile,
   TARGETS,
-} from './sql/report.ts'
-import { runRecords } from './sql/run-records.ts'
-import { SqlHttp } from './sql/sql-http.ts'
+} from '../sql/report.ts'
+import { runRecords } from '../sql/run-records.ts'
+import { SqlHttp } from '../sql/sql-http.ts'
 
 const FILE = /\.(test|slt)(\.gz)?$/
 
