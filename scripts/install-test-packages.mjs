@@ -8,7 +8,8 @@
  * src/testing/programs/, runners/ and runtimes/. If something cannot be installed, the script reports that, and the
  * affected tests are skipped with a reason.
  *
- * `install-test-packages.mjs kubernetes` instead installs the Kubernetes servers (650 MB) for npm run test:deploy.
+ * `install-test-packages.mjs gate` leaves out what only extended tests use.
+ * `kubernetes` instead installs the Kubernetes servers (650 MB) for npm run test:deploy.
  * `programs` installs Celery, RQ, Sidekiq, Symfony Messenger, redis_exporter, psycopg, JDBC with Java, and the ORMs
  * (2 GB) for npm run test:programs, and `apps` the applications of src/testing/programs/apps/.
  */
@@ -37,11 +38,14 @@ const WANTED = [
 /** Each gets its own directory, where tests look for it: src/testing/redis-server.ts, duckdb.ts, s3-server.ts. */
 const FROM_CONDA = [
   { package: 'redis-server=7.4', folder: join(ROOT, '.tmp', 'redis-7.4'), program: 'redis-server' },
-  { package: 'redis-server=8.6', folder: join(ROOT, '.tmp', 'redis-8.6'), program: 'redis-server' },
   { package: 'redis-server=8.8', folder: join(ROOT, '.tmp', 'redis-8.8'), program: 'redis-server' },
-  { package: 'valkey-server=9.1', folder: join(ROOT, '.tmp', 'valkey-9.1'), program: 'valkey-server' },
   { package: 'duckdb-cli=1.5.1', folder: join(ROOT, '.tmp', 'duckdb'), program: 'duckdb' },
   { package: 'minio-server=2025.01.20', folder: join(ROOT, '.tmp', 'minio'), program: 'minio' },
+]
+/** Only extended tests use these. */
+const EXTENDED_FROM_CONDA = [
+  { package: 'redis-server=8.6', folder: join(ROOT, '.tmp', 'redis-8.6'), program: 'redis-server' },
+  { package: 'valkey-server=9.1', folder: join(ROOT, '.tmp', 'valkey-9.1'), program: 'valkey-server' },
 ]
 
 /** For src/testing/kubernetes/. */
@@ -94,6 +98,7 @@ const APPS_FROM_DEBIAN = [
 
 /** For each argument: the Debian packages, the conda-forge packages, and the directories that list npm packages. */
 const SETS = {
+  gate: { debian: WANTED, conda: FROM_CONDA, npm: ['programs'] },
   kubernetes: { debian: [], conda: [KUBERNETES], npm: [] },
   apps: { debian: [...APPS_FROM_DEBIAN, POSTGRES], conda: [GITEA, MLFLOW, NODE_22], npm: ['programs/apps'] },
   programs: {
@@ -104,7 +109,7 @@ const SETS = {
 }
 const { debian, conda, npm } = SETS[process.argv[2]] ?? {
   debian: WANTED,
-  conda: FROM_CONDA,
+  conda: [...FROM_CONDA, ...EXTENDED_FROM_CONDA],
   npm: ['programs', 'runners', 'runtimes'],
 }
 const missing = debian.filter((row) => !existsSync(row.file) && !existsSync(row.alternative ?? row.file))

@@ -1,6 +1,6 @@
 /** Test jobs: which test files share a process, in which order the processes start, and how one is run. */
 import { spawn } from 'node:child_process'
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { outputOf, ROOT } from './prepare.mjs'
@@ -28,58 +28,29 @@ const WORKER_FLAGS = [
   // Later versions have a cheaper compiler for such code, and lack this flag.
   ...(process.version.startsWith('v20.') ? ['--interrupt-budget=400000'] : []),
 ]
-/** These start first, so that no run ends with one long file. See .tmp/test-durations. */
-const LONGEST = [
-  'src/cli/manual.docs.test.ts',
-  'src/cli/disasters.docs.test.ts',
-  'src/cli/migration.docs.test.ts',
-  'src/testing/released/stored-data.process.test.ts',
-  'src/cli/released-data.long.test.ts',
-  'src/testing/scenarios/scale-out.process.test.ts',
-  'src/testing/scenarios/transactions.process.test.ts',
-  'src/testing/scenarios/upgrade.process.test.ts',
-  'src/testing/scenarios/topic-failover.process.test.ts',
-  'src/testing/scenarios/trigger-failover.process.test.ts',
-  'src/testing/scenarios/backup.process.test.ts',
-  'src/testing/scenarios/backup-schedule.process.test.ts',
-  'src/testing/scenarios/links.process.test.ts',
-  'src/testing/scenarios/parquet-export.process.test.ts',
-  'src/testing/scenarios/discovery.process.test.ts',
-  'src/testing/deploy/cluster-script.process.test.ts',
-  'src/cli/demo.process.test.ts',
-  'src/cli/restore-missing/restore-missing.process.test.ts',
-  'src/cli/restore/restore.process.test.ts',
-  'src/testing/scenarios/leader-loss.process.test.ts',
-  'src/testing/scenarios/disaster.process.test.ts',
-  'src/testing/node-sim/node-sim.sim.test.ts',
-  'src/testing/node-sim/injected-bugs.sim.test.ts',
-  'src/testing/clock-sim/clock-sim.sim.test.ts',
-  'src/testing/core-sim/simulation.sim.test.ts',
-  'src/testing/node-sim/transactions/workload.sim.test.ts',
-  'src/testing/cost/command-costs.timing.test.ts',
-  'src/testing/sql/oracle.sim.test.ts',
-  'src/testing/isolation/isolation.sim.test.ts',
-]
+/** A file that has only extended tests (src/testing/extended.ts). */
+const ONLY_EXTENDED = /\bextendedTest as test\b/
 
 export function tierOf(file) {
   return /\.(long|sim|process|docs|timing)\.test\.ts$/.exec(file)?.[1] ?? 'fast'
 }
 
+export function isInGate(file) {
+  return !ONLY_EXTENDED.test(readFileSync(join(ROOT, file), 'utf8'))
+}
+
 /**
- * Runs test files (paths below src/), and returns the outcome of each job, which is one process. Files that need their
- * own process, and process tests, wait for the promise `installed`.
+ * Runs test files (paths below src/), and returns the outcome of each job, which is one process. Within each queue they
+ * start in the given order. Files that need their own process, and process tests, wait for the promise `installed`.
  *
  * Loading and compiling the product takes longer than most files do, so the others share a few long-lived workers, and
  * simulations stay together. There are two lanes for each core, because many tests wait. A lane empties its queues in
  * order.
  */
-export async function runFiles(files, installed) {
-  const ordered = longestFirst(files)
-  const alone = ordered.filter(needsOwnProcess)
-  const shared = (tier) => ordered.filter((file) => tierOf(file) === tier && !alone.includes(file))
-  const [simulations, others] = [shared('sim'), [...shared('long'), ...shared('fast')]]
-  const processes = shared('process')
-  const isLive = files.length === 1
+export async function runInParallel(files, { installed, isLive }) {
+  const alone = files.filter(needsOwnProcess)
+  const shared = (...tiers) => files.filter((file) => tiers.includes(tierOf(file)) && !alone.includes(file))
+  const [simulations, others, processes] = [shared('sim'), shared('long', 'fast'), shared('process')]
   const outcomes = []
   const runAlone = async () => {
     await installed
@@ -97,13 +68,6 @@ export async function runFiles(files, installed) {
   ])
   await Promise.all(lanes.flat())
   return outcomes
-}
-
-function longestFirst(files) {
-  const missing = LONGEST.find((file) => !existsSync(join(ROOT, file)))
-  if (missing !== undefined)
-    throw new Error(`LONGEST in scripts/test-jobs.mjs names ${missing}, which does not exist`)
-  return [...new Set([...LONGEST.filter((file) => files.includes(file)), ...files])]
 }
 
 function needsOwnProcess(file) {
@@ -163,7 +127,7 @@ export function hasFailed({ status, results }) {
   return status !== 0 || results.some(({ failed }) => failed)
 }
 
-/** Whether only waits or measurements failed. Other jobs delay a test, and they also inflate its CPU time. */
+/** Whether only waits or measurements failed. A busy machine delays a test, and also inflates its CPU time. */
 export function mayBeDueToLoad({ file, results }) {
   const failures = results.filter(({ failed }) => failed)
   if (failures.length === 0) return false

@@ -1,33 +1,47 @@
 /**
- * The test runner: `test.mjs [--tier NAME]... [word]...`. docs/internals/testing.md describes the tiers.
+ * The test runner: `test.mjs [--tier NAME]... [--gate] [word]...`. docs/internals/testing.md describes the tiers.
  * Words select the test files whose path contains one of them, in any tier unless one is given. A run of the whole fast
- * tier, which is the default, includes lint and the type check. In CI a skipped test is a failure.
+ * tier, which is the default, includes lint and the type check. --gate leaves out the extended tests. In CI a skipped
+ * test is a failure.
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { parseArgs } from 'node:util'
 import { ensureBuilt, ensureInstalled, filesUnder, ROOT, say, seconds } from './prepare.mjs'
-import { BUDGETS, hasFailed, mayBeDueToLoad, runFiles, runJob, TIERS, tierOf } from './test-jobs.mjs'
+import { longestFirst, MEASURED, recordDurations } from './test-durations.mjs'
+import {
+  BUDGETS,
+  hasFailed,
+  isInGate,
+  mayBeDueToLoad,
+  runInParallel,
+  runJob,
+  TIERS,
+  tierOf,
+} from './test-jobs.mjs'
 
 /** If more jobs than this fail, a stalled machine is not the reason. */
 const MAX_RETRIED_JOBS = 3
 /** How much of a failed job's stderr is shown. Tests of real nodes print the nodes' states and logs there. */
 const SHOWN_LINES = 300
-const DURATIONS = join('.tmp', 'test-durations')
 
 const { values, positionals: words } = parseArgs({
   allowPositionals: true,
-  options: { tier: { type: 'string', multiple: true } },
+  options: { tier: { type: 'string', multiple: true }, gate: { type: 'boolean' } },
 })
+const scope = values.gate ? 'gate' : 'full'
+// src/testing/extended.ts reads this in every job.
+if (values.gate) process.env.TEST_GATE = 'true'
+else delete process.env.TEST_GATE
 const wanted = values.tier ?? [words.length === 0 ? 'fast' : 'all']
 const tiers = wanted.includes('all') ? TIERS : wanted
 const files = filesUnder('src').filter(
   (file) =>
     file.endsWith('.test.ts') &&
     tiers.includes(tierOf(file)) &&
-    (words.length === 0 || words.some((word) => file.includes(word))),
+    (words.length === 0 || words.some((word) => file.includes(word))) &&
+    (!values.gate || isInGate(file)),
 )
 if (files.length === 0 || tiers.some((tier) => !TIERS.includes(tier))) {
   say(`no test file matches ${process.argv.slice(2).join(' ')} (the tiers are ${TIERS.join(', ')} and all)`)
@@ -37,17 +51,17 @@ if (files.length === 0 || tiers.some((tier) => !TIERS.includes(tier))) {
 ensureInstalled()
 const needsPrograms = process.env.CI && files.some((file) => ['process', 'docs'].includes(tierOf(file)))
 const checks = words.length === 0 && tiers.includes('fast') ? ['lint.mjs', 'check-types.mjs'] : []
-const installed = runScripts(needsPrograms ? ['install-test-packages.mjs'] : [])
+const installed = runScripts(needsPrograms ? ['install-test-packages.mjs'] : [], values.gate ? ['gate'] : [])
 const checked = runScripts(checks)
 await ensureBuilt()
 process.exitCode = (await runTests()) ? 0 : 1
 
 /** Runs scripts one after another, alongside the build and the tests. Returns the output of those that failed. */
-async function runScripts(names) {
+async function runScripts(names, args = []) {
   const failures = []
   for (const name of names) {
     say(`running scripts/${name}...`)
-    const child = spawn(process.execPath, [join('scripts', name)], {
+    const child = spawn(process.execPath, [join('scripts', name), ...args], {
       cwd: ROOT,
       stdio: ['ignore', 'pipe', 'pipe'],
     })
@@ -64,8 +78,13 @@ async function runScripts(names) {
 async function runTests() {
   say(`running ${files.length} test files...`)
   const started = Date.now()
-  const outcomes = await runFiles(files, installed)
+  const isLive = files.length === 1
+  const timing = files.filter((file) => tierOf(file) === 'timing')
+  const others = longestFirst(files, scope).filter((file) => !timing.includes(file))
+  const outcomes = await runInParallel(others, { installed, isLive })
   const scriptFailures = [...(await installed), ...(await checked)]
+  // Everything else has ended, so a timing test has the CPU to itself.
+  for (const file of timing) outcomes.push(await runJob(file, { isLive }))
   const results = outcomes.flatMap((outcome) => outcome.results)
   reportCosts(outcomes.flatMap(({ costs }) => costs))
   const testsPassed = reportFailures(outcomes) || (await passesOnRetry(outcomes.filter(hasFailed)))
@@ -109,11 +128,11 @@ function reportCosts(costs) {
   const sorted = costs.toSorted((one, other) => other.seconds - one.seconds)
   const list = (some) =>
     some.map((cost) => `${cost.seconds.toFixed(1).padStart(7)} s  ${cost.file}`).join('\n')
-  writeFileSync(join(ROOT, DURATIONS), `${list(sorted)}\n`)
+  recordDurations(costs, scope)
   const budgetTier = (file) => (file.endsWith('.smoke.test.ts') ? 'process' : tierOf(file))
   for (const [tier, budget] of Object.entries(BUDGETS)) {
     const over = sorted.filter((cost) => budgetTier(cost.file) === tier && cost.seconds > budget)
     if (over.length > 0)
-      say(`over the ${tier} tier's budget of ${budget} s (see ${DURATIONS}):\n${list(over)}`)
+      say(`over the ${tier} tier's budget of ${budget} s (see ${MEASURED}):\n${list(over)}`)
   }
 }

@@ -33,3 +33,16 @@ test('a test file is named .process, .docs or .smoke exactly when it can spawn p
 test('only one file of npm test spawns processes', () => {
   assert.equal(tests.filter((path) => path.endsWith('.smoke.test.ts')).length, 1)
 })
+
+test('no file of npm test has extended tests, because the gate runs that command as it is', () => {
+  const fast = sources.filter(
+    (file) => file.isTest && !/\.(long|sim|process|docs|timing)\.test\.ts$/.test(file.path),
+  )
+  const extended = fast.filter((file) =>
+    localImports(file).some(({ path }) => path === 'src/testing/extended.ts'),
+  )
+  assert.deepEqual(
+    extended.map(({ path }) => path),
+    [],
+  )
+})
