@@ -13,6 +13,7 @@ import { CatalogHold } from '../replica/shards/catalog-hold.ts'
 import { parseArchiveSegmentName } from '../storage/backup/archive-format.ts'
 import { directoryTarget } from '../storage/backup/directory-target.ts'
 import { readBackup } from '../storage/backup/read-backup.ts'
+import { extendedTest, sized } from '../testing/extended.ts'
 import {
   BackupScheduleFixture,
   type BackupScheduleFixtureOptions,
@@ -226,14 +227,14 @@ function simulate(t: TestContext, it: ArchivedCluster, rounds: number): void {
   assert.deepEqual(it.warnings, [])
 }
 
-for (const seed of [1, 2]) {
+for (const seed of sized([1], [1, 2])) {
   test(`M20, M21: the archive restores to generated times through crashes of leaders (seed ${seed})`, (t) => {
     const it = new ArchivedCluster({ seed, params: { trailingLogBytes: 2 ** 20 } })
     simulate(t, it, 2)
   })
 }
 
-test('M21: the archive has every write when all nodes shut down together', (t) => {
+extendedTest('M21: the archive has every write when all nodes shut down together', (t) => {
   const it = new ArchivedCluster({ params: { trailingLogBytes: 2 ** 20 } })
   const { cluster } = it
   it.burst()
@@ -288,28 +289,34 @@ describe('M20: the simulation finds an injected bug', () => {
   })
 })
 
-test('M21: a restore point is marked every 10 s, and a log that ends early limits the restore', (t) => {
-  const it = new ArchivedCluster({ params: LITTLE_LOG })
-  it.burst()
-  it.pass(22_000)
-  const quietMs = it.wallMs
-  it.pass(38_000)
-  const { logMs } = must(it.cluster.leader.node, 'leader').measurements().backups
-  assert.ok(it.wallMs - must(logMs, 'archive time') < 15_000)
-  const early = new Map(it.names().map((name) => [name, it.shared.peek(`${FOLDER}/${name}`)]))
-  const count = it.writes.length
-  it.burst()
-  it.stop()
-  assert.ok(quietMs - it.check(t, quietMs).timeMs <= 10_500)
-  assert.equal(it.check(t, it.wallMs).count, it.writes.length)
-  assert.equal(it.warnings.length, 0)
-  it.revertLog(0, early)
-  assert.equal(it.check(t, it.wallMs).count, count)
-  assert.match(`${it.warnings.splice(0)}`, /log of group 0 does not reach restore point/)
-  it.revertLog(2, early)
-  assert.equal(it.check(t, it.wallMs + 20_000).count, count)
-  assert.match(`${it.warnings}`, /^the last restore point that all groups have is \d+ s before --until[^,]*$/)
-})
+extendedTest(
+  'M21: a restore point is marked every 10 s, and a log that ends early limits the restore',
+  (t) => {
+    const it = new ArchivedCluster({ params: LITTLE_LOG })
+    it.burst()
+    it.pass(22_000)
+    const quietMs = it.wallMs
+    it.pass(38_000)
+    const { logMs } = must(it.cluster.leader.node, 'leader').measurements().backups
+    assert.ok(it.wallMs - must(logMs, 'archive time') < 15_000)
+    const early = new Map(it.names().map((name) => [name, it.shared.peek(`${FOLDER}/${name}`)]))
+    const count = it.writes.length
+    it.burst()
+    it.stop()
+    assert.ok(quietMs - it.check(t, quietMs).timeMs <= 10_500)
+    assert.equal(it.check(t, it.wallMs).count, it.writes.length)
+    assert.equal(it.warnings.length, 0)
+    it.revertLog(0, early)
+    assert.equal(it.check(t, it.wallMs).count, count)
+    assert.match(`${it.warnings.splice(0)}`, /log of group 0 does not reach restore point/)
+    it.revertLog(2, early)
+    assert.equal(it.check(t, it.wallMs + 20_000).count, count)
+    assert.match(
+      `${it.warnings}`,
+      /^the last restore point that all groups have is \d+ s before --until[^,]*$/,
+    )
+  },
+)
 
 test('M21: a restore warns of the writes that it leaves out because of a late shard', (t) => {
   const it = new ArchivedCluster({ params: { trailingLogBytes: 2 ** 20 } })
@@ -332,7 +339,7 @@ test('M21: a restore warns of the writes that it leaves out because of a late sh
   assert.match(`${it.warnings}`, /applied the restore point \d+ s after it was marked/)
 })
 
-test('M21: the groups share the size up to which a segment is rewritten', () => {
+extendedTest('M21: the groups share the size up to which a segment is rewritten', () => {
   const it = new ArchivedCluster()
   runSql(it.cluster, it.cluster.leader, 'CREATE SHARED TABLE app.notes (id INT PRIMARY KEY, body TEXT)')
   runSql(it.cluster, it.cluster.leader, `INSERT INTO app.notes VALUES (1, '${'x'.repeat(500_000)}')`)
@@ -342,7 +349,7 @@ test('M21: the groups share the size up to which a segment is rewritten', () => 
   assert.deepEqual(it.pieces().slice(0, large.length), large)
 })
 
-test("M21: the archive continues from other nodes while the leader's own replica lags", (t) => {
+extendedTest("M21: the archive continues from other nodes while the leader's own replica lags", (t) => {
   const it = new ArchivedCluster({ params: LITTLE_LOG })
   const { cluster } = it
   const { leader } = cluster
@@ -359,30 +366,33 @@ test("M21: the archive continues from other nodes while the leader's own replica
   assert.equal(it.check(t, it.wallMs).count, it.writes.length)
 })
 
-test('M21: the archive has no gap when a new leader takes over, and the only replica of a shard moves', (t) => {
-  const it = new ArchivedCluster({ params: LITTLE_LOG })
-  const { cluster } = it
-  it.burst()
-  it.thinOut()
-  it.flood(cluster.leaderOf(1), 1)
-  it.flood(cluster.leader, 0)
-  cluster.leader.crash()
-  it.pass(1_000)
-  cluster.startAll()
-  it.pass(8_000)
-  const source = cluster.leaderOf(2)
-  it.flood(source, 2)
-  // The destination is slower than the move.
-  Object.assign(it.shared.faults.rates, { slowSync: 1, slowSyncMs: 4_000 })
-  source.removing = true
-  cluster.leader.ask({ kind: 'removeNode', name: source.name }, () => {})
-  cluster.world.runUntil(() => source.node?.groups.get(2) === undefined, 'the move', { timeoutMs: 90_000 })
-  it.shared.faults.rates.slowSync = 0
-  it.pass(10_000)
-  it.stop()
-  assert.equal(it.ids().length, 1)
-  assert.ok(it.wallMs - it.check(t, it.wallMs).timeMs < 5_000)
-})
+extendedTest(
+  'M21: the archive has no gap when a new leader takes over, and the only replica of a shard moves',
+  (t) => {
+    const it = new ArchivedCluster({ params: LITTLE_LOG })
+    const { cluster } = it
+    it.burst()
+    it.thinOut()
+    it.flood(cluster.leaderOf(1), 1)
+    it.flood(cluster.leader, 0)
+    cluster.leader.crash()
+    it.pass(1_000)
+    cluster.startAll()
+    it.pass(8_000)
+    const source = cluster.leaderOf(2)
+    it.flood(source, 2)
+    // The destination is slower than the move.
+    Object.assign(it.shared.faults.rates, { slowSync: 1, slowSyncMs: 4_000 })
+    source.removing = true
+    cluster.leader.ask({ kind: 'removeNode', name: source.name }, () => {})
+    cluster.world.runUntil(() => source.node?.groups.get(2) === undefined, 'the move', { timeoutMs: 90_000 })
+    it.shared.faults.rates.slowSync = 0
+    it.pass(10_000)
+    it.stop()
+    assert.equal(it.ids().length, 1)
+    assert.ok(it.wallMs - it.check(t, it.wallMs).timeMs < 5_000)
+  },
+)
 
 test('M21: a new leader whose shard lacks archived entries continues the archive', (t) => {
   const it = new ArchivedCluster({ params: { trailingLogBytes: 2 ** 20 } })
@@ -406,7 +416,7 @@ test('M21: a new leader whose shard lacks archived entries continues the archive
   assert.ok(it.wallMs - it.check(t, it.wallMs).timeMs < 5_000)
 })
 
-test('M21: retention removes the log before the oldest backup in every group, and no other', (t) => {
+extendedTest('M21: retention removes the log before the oldest backup in every group, and no other', (t) => {
   const it = new ArchivedCluster({ keep: 2, everyMs: 3_000, params: LITTLE_LOG })
   const firstOf = (group: number): number =>
     must(

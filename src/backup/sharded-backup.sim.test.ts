@@ -10,6 +10,7 @@ import { applyRetention } from '../storage/backup/retention.ts'
 import { type TakenBackup, takeBackup } from '../storage/backup/take-backup.ts'
 import type { BackupSource } from '../storage/backup/types.ts'
 import { type BackupVerification, verifyBackups } from '../storage/backup/verify-backups.ts'
+import { extendedTest, sized } from '../testing/extended.ts'
 import { SimBackupDestination } from '../testing/node-sim/backup-destination.ts'
 import { BackupScheduleFixture, LITTLE_LOG } from '../testing/node-sim/backup-schedule-fixture.ts'
 import {
@@ -154,7 +155,7 @@ class BackedUpCluster {
   }
 }
 
-for (const seed of [1, 2]) {
+for (const seed of sized([1], [1, 2])) {
   test(`M20, M21: a backup under load restores to a consistent state (seed ${seed})`, () => {
     const it = new BackedUpCluster(seed)
     const backups = it.cluster.machines.map((machine, at) => {
@@ -227,7 +228,7 @@ describe('M21: backups of a quiet cluster with shards', () => {
     )
   })
 
-  test('are restored again after a power loss at any stage', () => {
+  extendedTest('are restored again after a power loss at any stage', () => {
     for (let events = 20, isFinished = false; !isFinished; events += 40) {
       const machine = it.newMachine()
       it.restore(machine, id, { events, end: 'crash' })

@@ -3,10 +3,11 @@
  * addresses, and IPv6. The members find each other and the cluster records the new addresses.
  */
 import assert from 'node:assert/strict'
-import { after, before, test } from 'node:test'
+import { after, before } from 'node:test'
 import { replyText } from '../client/reply.ts'
 import { formatHostPort } from '../lib/host-port.ts'
 import { httpRequest } from '../testing/clients/http-client.ts'
+import { extendedTest as test } from '../testing/extended.ts'
 import { openCluster, TestCluster } from '../testing/processes/cluster.ts'
 import { NodeProcess } from '../testing/processes/node-process.ts'
 import { until } from '../testing/processes/wait.ts'

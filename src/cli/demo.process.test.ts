@@ -1,8 +1,9 @@
 /** Tests of `kvorum demo` with real nodes: on a temporary cluster, and on one from `cluster start --compat s1`. */
 
 import assert from 'node:assert/strict'
-import { describe, test } from 'node:test'
+import { describe } from 'node:test'
 import { fileURLToPath } from 'node:url'
+import { extendedTest as test } from '../testing/extended.ts'
 import { freePorts } from '../testing/free-ports.ts'
 import { testDirectory } from '../testing/test-directory.ts'
 import { runCli, startCli } from './testing/run-cli.ts'

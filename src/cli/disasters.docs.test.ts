@@ -1,5 +1,6 @@
 /** Tests that run every command in the disaster recovery guide. */
 import { testPages } from '../testing/docs/page-tests.ts'
+import { extendedTest as test } from '../testing/extended.ts'
 import { projectRoot } from './project-root.ts'
 
-await testPages(projectRoot(), 'disasters')
+await testPages(projectRoot(), 'disasters', test)

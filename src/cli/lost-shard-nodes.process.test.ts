@@ -1,10 +1,10 @@
 /** Tests of real nodes that lose the nodes or replicas of a shard: during a backup (M21), and for good (M27). */
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { must } from '../lib/assert.ts'
 import { groupOfOwner } from '../protocol/shards.ts'
 import { shardedManifestOf } from '../storage/backup/sharded-manifest.ts'
 import { askSql, rowsOf, runSql } from '../testing/clients/sql-request.ts'
+import { extendedTest as test } from '../testing/extended.ts'
 import { withCluster } from '../testing/processes/cluster.ts'
 import { askKvorum, runKvorum, runKvorumOrThrow, urlOf } from '../testing/processes/kvorum.ts'
 import type { NodeProcess } from '../testing/processes/node-process.ts'

@@ -4,12 +4,12 @@
  */
 import assert from 'node:assert/strict'
 import { connect } from 'node:net'
-import { test } from 'node:test'
 import { replyText } from '../client/reply.ts'
 import { limits } from '../protocol/limits.ts'
 import { BASELINE_BYTES } from '../server/memory-plan.ts'
 import { getRequest, keyOf, RandomValues, setRequest } from '../testing/bench/requests.ts'
 import { respLoad, times } from '../testing/bench/resp-load.ts'
+import { extendedTest as test } from '../testing/extended.ts'
 import { withCluster } from '../testing/processes/cluster.ts'
 import type { NodeProcess } from '../testing/processes/node-process.ts'
 import { until } from '../testing/processes/wait.ts'

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../lib/assert.ts'
+import { extendedTest } from '../testing/extended.ts'
 import { cancelRequest, exchange, query, SSL_REQUEST, transcript } from '../testing/postgres/messages.ts'
 import { logInAsRoot, rawClient } from '../testing/postgres/port-fixture.ts'
 import { startupMessage, type WireClient } from '../testing/postgres/wire-client.ts'
@@ -60,7 +61,7 @@ test('P24: a statement is canceled and a session is ended through any node', () 
     }
   }))
 
-test('R20: 5,000 idle connections and a slow reader of a million rows need little memory', () =>
+extendedTest('R20: 5,000 idle connections and a slow reader of a million rows need little memory', () =>
   withCluster({ size: 1, flags }, async (cluster) => {
     const node = cluster.node(0)
     const port = await portOf(node)
@@ -79,7 +80,8 @@ test('R20: 5,000 idle connections and a slow reader of a million rows need littl
     for await (const chunk of reader.socket) last = Buffer.concat([last.subarray(-32), chunk.subarray(-32)])
     assert.match(last.toString(), /SELECT 1000000\0Z/)
     for (const client of idle) client.close()
-  }))
+  }),
+)
 
 test('R19: psql logs in over TLS with SCRAM, channel binding and a client certificate', {
   skip: lacksExecutables('psql') ?? false,

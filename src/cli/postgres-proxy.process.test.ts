@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { replyText } from '../client/reply.ts'
 import { must } from '../lib/assert.ts'
+import { extendedTest } from '../testing/extended.ts'
 import { COPY_DONE, cancelRequest, copyData, exchange, query } from '../testing/postgres/messages.ts'
 import { logInAsRoot, rawClient } from '../testing/postgres/port-fixture.ts'
 import { scramLogin } from '../testing/postgres/scram-client.ts'
@@ -21,7 +22,7 @@ const connect = (node: NodeProcess) => logInAsRoot(rawClient(portOf(node)))
 const ask = async (client: WireClient, text: string) => answerText(await client.query(text))
 const next = async (client: WireClient) => answerText(answerOf(await client.untilReady()))
 
-test('M26: a login goes to another replica if the first has reached its client limit', () =>
+extendedTest('M26: a login goes to another replica if the first has reached its client limit', () =>
   withCluster({ flags: { ...flags, 'max-clients': 20 } }, async ({ nodes }) => {
     await runKvorumOrThrow('shards', 'wait', '--url', urlOf(must(nodes[0], 'node')))
     const homeOf = async (node: NodeProcess) => {
@@ -45,7 +46,8 @@ test('M26: a login goes to another replica if the first has reached its client l
     await fill(await homeOf(proxy))
     await fill(await homeOf(proxy))
     await assert.rejects(logIn(proxy), /53300/)
-  }))
+  }),
+)
 
 test('M26: proxied connections', (t) =>
   withCluster({ flags }, async (cluster) => {

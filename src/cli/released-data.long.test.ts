@@ -26,6 +26,7 @@ import { RealRandom } from '../server/seams/real-random.ts'
 import { takeBackup } from '../storage/backup/take-backup.ts'
 import type { BackupSource } from '../storage/backup/types.ts'
 import { rowsOf } from '../testing/clients/sql-request.ts'
+import { sized } from '../testing/extended.ts'
 import { command } from '../testing/node-sim/commands.ts'
 import type { NodeEndpoint } from '../testing/processes/node-process.ts'
 import { until } from '../testing/processes/wait.ts'
@@ -154,7 +155,7 @@ const throughShards: FixtureRunner = {
   },
 }
 
-for (let level = FIRST_LEVEL; level <= LAST_STORED_LEVEL; level++) {
+for (let level = sized(LAST_STORED_LEVEL, FIRST_LEVEL); level <= LAST_STORED_LEVEL; level++) {
   test(`R7: a data folder of engine level ${level} opens whole, twice`, async () =>
     verifyDirectory(inProcess, level, await readFixture('folder', level)))
   if (level < BACKUP_LEVEL) continue
@@ -164,7 +165,7 @@ for (let level = FIRST_LEVEL; level <= LAST_STORED_LEVEL; level++) {
     verifyBackup(inProcess, level, await readFixture('encrypted', level)))
 }
 
-for (const level of [BACKUP_LEVEL, LEASES_LEVEL, LAST_STORED_LEVEL]) {
+for (const level of sized([BACKUP_LEVEL], [BACKUP_LEVEL, LEASES_LEVEL, LAST_STORED_LEVEL])) {
   test(`M22: a backup of engine level ${level} is restored whole to four shards, and from there to eight`, async () =>
     verifyBackup(throughShards, level, await readFixture('backup', level)))
 }

@@ -1,6 +1,6 @@
 /** Tests of the tools against a sharded node: import, export, pg_dump, the client, the metrics and the console. */
 import assert from 'node:assert/strict'
-import { after, before, describe, test } from 'node:test'
+import { after, before, describe } from 'node:test'
 import { connect, type KvorumError } from '../client/web.ts'
 import { httpRequest } from '../testing/clients/http-client.ts'
 import {
@@ -9,6 +9,7 @@ import {
   originOf,
   skipWithoutBrowser,
 } from '../testing/console/console-driver.ts'
+import { extendedTest as test } from '../testing/extended.ts'
 import { freePorts } from '../testing/free-ports.ts'
 import { openCluster, type TestCluster } from '../testing/processes/cluster.ts'
 import { lacksExecutables, runWithInput } from '../testing/processes/executables.ts'

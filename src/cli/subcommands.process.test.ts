@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import { after, before, test } from 'node:test'
 import type { Argument } from '../client/connection.ts'
+import { extendedTest } from '../testing/extended.ts'
 import { NO_REFUSALS, openCluster, type TestCluster } from '../testing/processes/cluster.ts'
 import type { NodeProcess } from '../testing/processes/node-process.ts'
 import { until } from '../testing/processes/wait.ts'
@@ -255,7 +256,7 @@ test('through the death of their node watch has no gap or repeat, top goes on, a
   assert.ok(top.seen.text.endsWith('\x1b[?25h\x1b[?1049l'))
 })
 
-test('top and doctor name the member that is down, and then that there is no majority', async () => {
+extendedTest('top and doctor name the member that is down, and then that there is no majority', async () => {
   const dead = cluster.nodes.find((node) => !node.isRunning) as NodeProcess
   const sample: TopSample = JSON.parse((await run(['top', '--json', '--interval', '100'])).stdout)
   assert.deepEqual(

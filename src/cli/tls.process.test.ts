@@ -9,6 +9,7 @@ import { type AddressInfo, connect as connectTcp, createServer, type Socket } fr
 import { after, before, describe, test } from 'node:test'
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'node:tls'
 import { replyText } from '../client/reply.ts'
+import { extendedTest } from '../testing/extended.ts'
 import { NO_REFUSALS, TestCluster, withCluster } from '../testing/processes/cluster.ts'
 import { LONG_COMMAND_TIMEOUT } from '../testing/processes/counter-load.ts'
 import { runExecutable } from '../testing/processes/executables.ts'
@@ -318,7 +319,7 @@ describe('hostile clients', () => {
     assert.equal(replyText(await cluster.node(0).command('SET', 'still', 'here')), 'OK')
   }
 
-  test('1 000 handshakes that are never finished keep nobody out and end by themselves', async () => {
+  extendedTest('1 000 handshakes that are never finished keep nobody out and end by themselves', async () => {
     const hello = await clientHello()
     const sockets: Socket[] = []
     let closed = 0

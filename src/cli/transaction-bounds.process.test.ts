@@ -1,7 +1,7 @@
 /** A node with the smallest memory budget, whose clients take all that transactions can hold (P11, P13). */
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { limits } from '../protocol/limits.ts'
+import { extendedTest as test } from '../testing/extended.ts'
 import { logInAsRoot, rawClient } from '../testing/postgres/port-fixture.ts'
 import { answerText, type WireClient } from '../testing/postgres/wire-client.ts'
 import { NO_REFUSALS, withCluster } from '../testing/processes/cluster.ts'

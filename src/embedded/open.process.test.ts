@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { afterEach, type TestContext, test } from 'node:test'
 import { Redis } from 'ioredis'
 import { createCa, makeCertificate } from '../cli/cert/files.ts'
+import { extendedTest } from '../testing/extended.ts'
 import { freePorts } from '../testing/free-ports.ts'
 import { runOrThrow } from '../testing/processes/executables.ts'
 import { until } from '../testing/processes/wait.ts'
@@ -78,33 +79,36 @@ test('nodes that open at once are separate, and the ports of a stopped one stay 
   assert.notEqual(other.first, port)
 })
 
-test('members stop, crash and come back at their addresses, and only an unrequested exit is an event', async (t) => {
-  const cluster = await opened({ nodes: 3 })
-  const exits: string[] = []
-  cluster.on('exit', ({ member, signal, reason }) => exits.push(`${member.name} ${signal} ${reason}`))
-  await cluster.client.set('a', 1)
-  const first = await cluster.leader()
-  await first.kill()
-  assert.equal(first.pid, null)
-  assert.notEqual(await cluster.leader(), first)
-  await cluster.client.set('a', 2)
-  await Promise.all([first.start(), first.start()])
-  assert.equal(await redisAt(t, first.urls.redis).get('a'), '2')
+extendedTest(
+  'members stop, crash and come back at their addresses, and only an unrequested exit is an event',
+  async (t) => {
+    const cluster = await opened({ nodes: 3 })
+    const exits: string[] = []
+    cluster.on('exit', ({ member, signal, reason }) => exits.push(`${member.name} ${signal} ${reason}`))
+    await cluster.client.set('a', 1)
+    const first = await cluster.leader()
+    await first.kill()
+    assert.equal(first.pid, null)
+    assert.notEqual(await cluster.leader(), first)
+    await cluster.client.set('a', 2)
+    await Promise.all([first.start(), first.start()])
+    assert.equal(await redisAt(t, first.urls.redis).get('a'), '2')
 
-  const frozen = await cluster.leader()
-  process.kill(frozen.pid as number, 'SIGSTOP')
-  assert.notEqual(await cluster.leader(), frozen)
-  process.kill(frozen.pid as number, 'SIGKILL')
-  await until('the event', () => exits.length > 0)
+    const frozen = await cluster.leader()
+    process.kill(frozen.pid as number, 'SIGSTOP')
+    assert.notEqual(await cluster.leader(), frozen)
+    process.kill(frozen.pid as number, 'SIGKILL')
+    await until('the event', () => exits.length > 0)
 
-  for (const member of cluster.members) await member.stop()
-  await assert.rejects(cluster.ready(), { message: 'No node is running' })
-  for (const member of cluster.members) await member.start()
-  await cluster.ready()
-  assert.equal(await cluster.client.get('a'), 2)
-  await cluster.close()
-  assert.deepEqual(exits, [`${frozen.name} SIGKILL The process was killed by SIGKILL`])
-})
+    for (const member of cluster.members) await member.stop()
+    await assert.rejects(cluster.ready(), { message: 'No node is running' })
+    for (const member of cluster.members) await member.start()
+    await cluster.ready()
+    assert.equal(await cluster.client.get('a'), 2)
+    await cluster.close()
+    assert.deepEqual(exits, [`${frozen.name} SIGKILL The process was killed by SIGKILL`])
+  },
+)
 
 test('port 0 is free and stays the same, and the last of start() and stop() wins', async () => {
   for (const options of [{ httpPort: 0 }, { addr: '127.0.0.1:0' }]) {
@@ -141,22 +145,25 @@ test('a node that cannot write its log (R6) gives the host an event with its rea
 })
 
 for (const nodes of [1, 3]) {
-  test(`the data of ${nodes} nodes is kept, opens only once at a time, and opens again at other ports`, async () => {
-    const data = join(root, `kept${nodes}`)
-    const first = await opened({ nodes, data })
-    await first.client.set('a', 1)
-    await assert.rejects(open({ nodes, data }), {
-      code: 'START_FAILED',
-      message: /kept.* is in use by process \d+/,
-    })
-    await assert.rejects(open({ nodes: 4 - nodes, data }), {
-      message: new RegExp(`created with nodes: ${nodes},`),
-    })
-    assert.equal(await first.client.get('a'), 1)
-    await first.close()
-    const peerPort = await freePorts(nodes)
-    assert.equal(await (await opened({ nodes, data, peerPort })).client.get('a'), 1)
-  })
+  extendedTest(
+    `the data of ${nodes} nodes is kept, opens only once at a time, and opens again at other ports`,
+    async () => {
+      const data = join(root, `kept${nodes}`)
+      const first = await opened({ nodes, data })
+      await first.client.set('a', 1)
+      await assert.rejects(open({ nodes, data }), {
+        code: 'START_FAILED',
+        message: /kept.* is in use by process \d+/,
+      })
+      await assert.rejects(open({ nodes: 4 - nodes, data }), {
+        message: new RegExp(`created with nodes: ${nodes},`),
+      })
+      assert.equal(await first.client.get('a'), 1)
+      await first.close()
+      const peerPort = await freePorts(nodes)
+      assert.equal(await (await opened({ nodes, data, peerPort })).client.get('a'), 1)
+    },
+  )
 }
 
 test('a failed open gives the reason and leaves nothing behind', async () => {

@@ -5,6 +5,7 @@ import type { EngineClient, TestArgument } from '../testing/engine/engine-client
 import { HyperLogLogGenerator } from '../testing/engine/hyperloglog-generator.ts'
 import { commandCount, describeWithRedis } from '../testing/engine/redis-oracle.ts'
 import { asSent } from '../testing/engine/sent-reply.ts'
+import { extendedTest } from '../testing/extended.ts'
 import {
   EMPTY_HYPERLOGLOG,
   encodeDense,
@@ -53,16 +54,19 @@ describeWithRedis('HyperLogLogs answer as those of redis-server', '7.4', [], (re
   }
 
   for (const maxBytes of [3_000, 100_000]) {
-    test(`while one value grows to 40 000 elements with hll-sparse-max-bytes ${maxBytes}`, async () => {
-      const commands = Array.from({ length: 40 }, (_, round): Words[] => [
-        ['PFADD', 'a', ...Array.from({ length: 1_000 }, (_, i) => `${round}:${i}`)],
-        ['GET', 'a'],
-        ...count('a'),
-        ['PFMERGE', `merged${round % 7}`, 'a'],
-        ['GET', `merged${round % 7}`],
-      ])
-      await compare(await begin(4, maxBytes), commands.flat())
-    })
+    extendedTest(
+      `while one value grows to 40 000 elements with hll-sparse-max-bytes ${maxBytes}`,
+      async () => {
+        const commands = Array.from({ length: 40 }, (_, round): Words[] => [
+          ['PFADD', 'a', ...Array.from({ length: 1_000 }, (_, i) => `${round}:${i}`)],
+          ['GET', 'a'],
+          ...count('a'),
+          ['PFMERGE', `merged${round % 7}`, 'a'],
+          ['GET', `merged${round % 7}`],
+        ])
+        await compare(await begin(4, maxBytes), commands.flat())
+      },
+    )
   }
 
   test('to elements whose rank is at or above the limit of the sparse encoding', async () => {

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../lib/assert.ts'
+import { extendedTest } from '../testing/extended.ts'
 import { PlacedCluster } from '../testing/node-sim/placed-cluster.ts'
 import { type ClusterSqlClient, clientOf } from '../testing/queries/cluster-client.ts'
 import { RowList } from '../testing/queries/sql-node.ts'
@@ -77,7 +78,7 @@ test('M24: the loss of a replica ends its transactions and waits, but no connect
   }
 })
 
-test('M24: a request that is pending when its replica is deleted is not refused', () => {
+extendedTest('M24: a request that is pending when its replica is deleted is not refused', () => {
   const { connect, place } = setUp()
   const errors = new Set<string>()
   for (const client of connect()) {

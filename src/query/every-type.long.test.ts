@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { builtinTypes } from '../sql/types/postgres/builtin-types.ts'
+import { extendedTest } from '../testing/extended.ts'
 import { TYPED_VALUES, typeDifferences } from '../testing/postgres/every-type.ts'
 import { LocalSession } from '../testing/postgres/local-session.ts'
 
@@ -22,7 +23,7 @@ const KNOWN: readonly (readonly [type: RegExp, form: RegExp, found: RegExp])[] =
   ],
 ]
 
-test("P1: every type and its NULL get PostgreSQL's answers, however they are used", async () => {
+extendedTest("P1: every type and its NULL get PostgreSQL's answers, however they are used", async () => {
   const differences = await typeDifferences(new LocalSession())
   const reasons = differences.map(({ type, form, found }) =>
     KNOWN.find(([types, forms, answers]) => types.test(type) && forms.test(form) && answers.test(found)),

@@ -4,6 +4,7 @@ import { test } from 'node:test'
 import { type Principal, ROOT } from '../api/execute.ts'
 import { internalCommands } from '../engine/commands/command-table.ts'
 import { must } from '../lib/assert.ts'
+import { extendedTest } from '../testing/extended.ts'
 import { type RowList, SqlNode } from '../testing/queries/sql-node.ts'
 
 const NAMES = ['alice', 'bob', 'sam', 'sue', 'dan', 'sys'] as const
@@ -85,7 +86,7 @@ test('each may act as those who may no more than he', async () => {
   }
 })
 
-test('one request may name as many as it has statements', async () => {
+extendedTest('one request may name as many as it has statements', async () => {
   const { as } = await fixture()
   const many = (name: string): string => `EXECUTE AS USER '${name}' (SELECT 1);`.repeat(9_000)
   assert.match(String(await as('bob', many('alice'))), /not authorized/)

@@ -1,6 +1,7 @@
 /** Tests of P7: parameter types are inferred without values, as PostgreSQL infers them. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { extendedTest } from '../testing/extended.ts'
 import { SqlNode } from '../testing/queries/sql-node.ts'
 import { openPglite } from '../testing/sql/pglite.ts'
 
@@ -69,7 +70,7 @@ async function withTable(): Promise<SqlNode> {
   return node
 }
 
-test('P7: the inferred types are those that PostgreSQL describes', async (t) => {
+extendedTest('P7: the inferred types are those that PostgreSQL describes', async (t) => {
   const node = await withTable()
   const postgres = await openPglite()
   t.after(() => postgres.close())

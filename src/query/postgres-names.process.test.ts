@@ -1,6 +1,6 @@
 /** P26: each name in the lists of a real PostgreSQL server works or is refused. None is reported as unknown. */
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { extendedTest as test } from '../testing/extended.ts'
 import { LocalSession } from '../testing/postgres/local-session.ts'
 import { startReferenceServer } from '../testing/postgres/reference-server.ts'
 import { answerLines } from '../testing/postgres/scripts.ts'

@@ -1,6 +1,7 @@
 /** The `postgres` dialect against the answers that PostgreSQL gave to the scripts in postgres-scripts/. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { extendedTest } from '../testing/extended.ts'
 import { withoutLargeCommits } from '../testing/node-sim/transactions/row-limit.ts'
 import { LocalSession } from '../testing/postgres/local-session.ts'
 import { scriptDifferences, scriptNames } from '../testing/postgres/scripts.ts'
@@ -12,7 +13,7 @@ for (const name of scriptNames()) {
   })
 }
 
-test("P23: large transactions also get PostgreSQL's answers on copies of their tables", async (t) => {
+extendedTest("P23: large transactions also get PostgreSQL's answers on copies of their tables", async (t) => {
   t.after(withoutLargeCommits())
   assert.deepEqual(await scriptDifferences('large-transactions.sql', new LocalSession(), 'kvorum'), [])
 })

@@ -1,7 +1,7 @@
 /** The answers in postgres-scripts/ are those of a real PostgreSQL server. */
 import { readFileSync } from 'node:fs'
-import { test } from 'node:test'
 import { SeededRandom } from '../lib/random.ts'
+import { extendedTest as test } from '../testing/extended.ts'
 import { EVERY_TYPE, recordedAnswers } from '../testing/postgres/every-type.ts'
 import { LocalSession } from '../testing/postgres/local-session.ts'
 import { RandomCalls } from '../testing/postgres/random-calls.ts'

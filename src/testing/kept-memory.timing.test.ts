@@ -4,11 +4,12 @@
  */
 
 import assert from 'node:assert/strict'
-import { type TestContext, test } from 'node:test'
+import type { TestContext } from 'node:test'
 import { SeededRandom } from '../lib/random.ts'
 import type { QueryService } from '../query/query-service.ts'
 import { PausedQueries } from '../query/runtime/paused-queries.ts'
 import { RespTestClient } from './clients/resp-client.ts'
+import { extendedTest as test } from './extended.ts'
 import { eventually } from './frontends/frontend-fixture.ts'
 import { liveBytes } from './garbage.ts'
 import { LiveNode } from './live/live-node.ts'

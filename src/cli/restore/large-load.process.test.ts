@@ -1,8 +1,8 @@
 /** Real nodes are killed, backed up and inspected in the middle of a COPY (P23). */
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
-import { test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'
+import { extendedTest as test } from '../../testing/extended.ts'
 import { freePorts } from '../../testing/free-ports.ts'
 import { COPY_DONE, copyData, exchange, query } from '../../testing/postgres/messages.ts'
 import { answerText, WireClient } from '../../testing/postgres/wire-client.ts'

@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
 import { httpRequest } from '../../testing/clients/http-client.ts'
+import { extendedTest } from '../../testing/extended.ts'
 import { freePorts } from '../../testing/free-ports.ts'
 import { SMALL_STORAGE, TestCluster, withCluster } from '../../testing/processes/cluster.ts'
 import { type KvorumResult, peerAddress, runKvorum, urlOf } from '../../testing/processes/kvorum.ts'
@@ -82,7 +83,7 @@ test('a node starts from a restored folder under another name, and others join i
     assert.match(again.stderr, /is not empty: it contains IDENTITY/)
   }))
 
-test('a whole cluster is restored for kvorum cluster start', () =>
+extendedTest('a whole cluster is restored for kvorum cluster start', () =>
   withBackup(async (destination, cluster, verify) => {
     const data = join(cluster.folder, 'local')
     const port = await freePorts(6)
@@ -100,9 +101,10 @@ test('a whole cluster is restored for kvorum cluster start', () =>
     } finally {
       await runKvorum(['cluster', 'stop', '--data', data])
     }
-  }))
+  }),
+)
 
-test('who watched the former cluster is told at the restored one to begin anew', () =>
+extendedTest('who watched the former cluster is told at the restored one to begin anew', () =>
   withBackup(async (destination, cluster) => {
     const former = cluster.node(0)
     const watch = new WatchReader([former], 0, 'prefix=seen', String((await former.status()).revision))
@@ -122,7 +124,8 @@ test('who watched the former cluster is told at the restored one to begin anew',
     } finally {
       await node.kill()
     }
-  }))
+  }),
+)
 
 test('damaged, cut and encrypted backups are refused by the name of the file, and leave nothing', () =>
   withBackup(async (destination, cluster) => {

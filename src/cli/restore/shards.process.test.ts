@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { test } from 'node:test'
+import { extendedTest as test } from '../../testing/extended.ts'
 import { withCluster } from '../../testing/processes/cluster.ts'
 import { runKvorum, urlOf } from '../../testing/processes/kvorum.ts'
 import { loadLayout } from '../cluster/layout.ts'

@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict'
 import { createServer, request } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { after, before, test } from 'node:test'
+import { after, before } from 'node:test'
 import { replyText } from '../../client/reply.ts'
+import { extendedTest as test } from '../../testing/extended.ts'
 import { NO_REFUSALS, openCluster, type TestCluster } from '../../testing/processes/cluster.ts'
 import type { NodeProcess } from '../../testing/processes/node-process.ts'
 

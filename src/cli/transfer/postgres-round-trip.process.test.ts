@@ -1,8 +1,9 @@
 /** Tests that the types and objects of the `postgres` dialect survive an export and an import, in every format. */
 
 import assert from 'node:assert/strict'
-import { after, before, test } from 'node:test'
+import { after, before } from 'node:test'
 import { rowsOf } from '../../testing/clients/sql-request.ts'
+import { extendedTest as test } from '../../testing/extended.ts'
 import { FIXTURE_CODE, FIXTURE_CODE_ANSWER, FIXTURE_CODE_USE } from '../../testing/postgres/fixture-code.ts'
 import {
   FIXTURE_DEFINITIONS,

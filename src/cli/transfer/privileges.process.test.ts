@@ -2,7 +2,8 @@
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { after, before, test } from 'node:test'
+import { after, before } from 'node:test'
+import { extendedTest as test } from '../../testing/extended.ts'
 import { freePorts } from '../../testing/free-ports.ts'
 import { FIXTURE_GRANTS, FIXTURE_PRIVILEGES, FIXTURE_ROLES } from '../../testing/postgres/fixture-roles.ts'
 import { WireClient } from '../../testing/postgres/wire-client.ts'

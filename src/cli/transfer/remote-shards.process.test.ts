@@ -1,11 +1,11 @@
 /** Tests of the HTTP API, import and export through a node that has only one of three shards (M26). */
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { connect } from '../../client/web.ts'
 import { groupOfOwner } from '../../protocol/shards.ts'
 import { httpRequest } from '../../testing/clients/http-client.ts'
 import { FORM_HEADERS, formOf } from '../../testing/clients/multipart-form.ts'
 import { rowsOf, runSql } from '../../testing/clients/sql-request.ts'
+import { extendedTest as test } from '../../testing/extended.ts'
 import { freePorts } from '../../testing/free-ports.ts'
 import { withCluster } from '../../testing/processes/cluster.ts'
 import { runKvorumOrThrow, urlOf } from '../../testing/processes/kvorum.ts'

@@ -3,9 +3,9 @@
  * that names a flag it needs. With those flags, it gives the right values and no message.
  */
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { isDeepStrictEqual } from 'node:util'
 import { type Random, SeededRandom } from '../../lib/random.ts'
+import { extendedTest as test } from '../../testing/extended.ts'
 import { flagText, type ImportOptions } from './options.ts'
 import { plainColumn, type TransferTable } from './tables/table.ts'
 import { type FileReading, readAsKeys, readAsRows, type TestFile } from './testing/read-file.ts'

@@ -7,6 +7,7 @@ import { toByteString } from '../../lib/bytes.ts'
 import { encodeAuthStamp } from '../../protocol/auth-stamp.ts'
 import { limits } from '../../protocol/limits.ts'
 import { EngineClient } from '../../testing/engine/engine-client.ts'
+import { extendedTest } from '../../testing/extended.ts'
 import { commandTable } from '../commands/command-table.ts'
 import { type AccountRole, newAccount } from './account.ts'
 import { AUDIT_RANGE, type AuditNote, type AuditRecord, decodeRecord, encodeNote } from './audit.ts'
@@ -108,7 +109,7 @@ test('what a user does again within an hour is counted in one record', () => {
   assert.equal(client.of('root').length, 2)
 })
 
-test('many users together have a bound, and leave nothing behind', () => {
+extendedTest('many users together have a bound, and leave nothing behind', () => {
   const client = new AuditedEngine()
   client.note({ details: 'root was here' })
   const details = 'x'.repeat(limits.auditUserBytes / 5)

@@ -9,6 +9,7 @@ import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { SqlEngine } from '../../testing/engine/sql-engine.ts'
 import { checkTable } from '../../testing/engine/table-invariants.ts'
+import { extendedTest } from '../../testing/extended.ts'
 import { MapStore } from '../../testing/storage/map-store.ts'
 import { internalCommands } from '../commands/command-table.ts'
 import { changedSinceArgs, decodeChangedSince } from '../tables/changed-since.ts'
@@ -227,71 +228,74 @@ interface ModelRow {
   readonly cameMs: number
 }
 
-test('Q15: whatever is written, swept or altered, a stream is what its model says, on every replica', () => {
-  for (let seed = 0; seed < 30; seed++) {
-    const random = new SeededRandom(seed)
-    const sql = new Streams(new MapStore(), 30)
-    const other = new Streams(new MapStore({ random: new SeededRandom(seed), missShare: 0.2 }), 30)
-    const models = new Map(['a', 'b'].map((owner) => [owner, new Map<number, ModelRow>()]))
-    const pass = (nowMs = sql.engine.stampMs): void => {
-      const overMs = nowMs - sql.table.options.ttlSeconds * 1000
-      for (const rows of models.values())
-        for (const [id, { cameMs }] of rows) if (cameMs <= overMs) rows.delete(id)
-    }
-    for (let at = 0; at < 150; at++) {
-      sql.nowMs += random.below(4) === 0 ? random.below(20_000) : random.below(300)
-      const [owner, model] = [...models][random.below(2)] as [string, Map<number, ModelRow>]
-      sql.owner = owner
-      const kind = random.below(10)
-      if (kind === 0) sql.sweepAll()
-      else if (kind === 1 && random.below(3) === 0) {
-        // The old TTL applies until then.
-        pass(sql.nowMs + 1)
-        sql.ttlSeconds = 5 + random.below(60)
-      } else if (kind < 4) {
-        const n = random.below(4)
-        const run = sql.prepare(`DELETE FROM t WHERE n = ${n}`)
-        const outcome = run()
-        pass()
-        const found = [...model].filter(([, row]) => row.n === n)
-        for (const [id] of found) model.delete(id)
-        assert(outcome.kind === 'done')
-        assert.equal(outcome.statements[0]?.count, found.length, `seed ${seed}`)
-      } else {
-        const isNothing = random.below(2) === 0
-        const rows = Array.from({ length: 1 + random.below(3) }, () => {
-          return {
-            id: random.below(12),
-            n: random.below(4),
-            u: random.below(3) === 0 ? null : random.below(12),
+extendedTest(
+  'Q15: whatever is written, swept or altered, a stream is what its model says, on every replica',
+  () => {
+    for (let seed = 0; seed < 30; seed++) {
+      const random = new SeededRandom(seed)
+      const sql = new Streams(new MapStore(), 30)
+      const other = new Streams(new MapStore({ random: new SeededRandom(seed), missShare: 0.2 }), 30)
+      const models = new Map(['a', 'b'].map((owner) => [owner, new Map<number, ModelRow>()]))
+      const pass = (nowMs = sql.engine.stampMs): void => {
+        const overMs = nowMs - sql.table.options.ttlSeconds * 1000
+        for (const rows of models.values())
+          for (const [id, { cameMs }] of rows) if (cameMs <= overMs) rows.delete(id)
+      }
+      for (let at = 0; at < 150; at++) {
+        sql.nowMs += random.below(4) === 0 ? random.below(20_000) : random.below(300)
+        const [owner, model] = [...models][random.below(2)] as [string, Map<number, ModelRow>]
+        sql.owner = owner
+        const kind = random.below(10)
+        if (kind === 0) sql.sweepAll()
+        else if (kind === 1 && random.below(3) === 0) {
+          // The old TTL applies until then.
+          pass(sql.nowMs + 1)
+          sql.ttlSeconds = 5 + random.below(60)
+        } else if (kind < 4) {
+          const n = random.below(4)
+          const run = sql.prepare(`DELETE FROM t WHERE n = ${n}`)
+          const outcome = run()
+          pass()
+          const found = [...model].filter(([, row]) => row.n === n)
+          for (const [id] of found) model.delete(id)
+          assert(outcome.kind === 'done')
+          assert.equal(outcome.statements[0]?.count, found.length, `seed ${seed}`)
+        } else {
+          const isNothing = random.below(2) === 0
+          const rows = Array.from({ length: 1 + random.below(3) }, () => {
+            return {
+              id: random.below(12),
+              n: random.below(4),
+              u: random.below(3) === 0 ? null : random.below(12),
+            }
+          })
+          const text = rows.map(({ id, n, u }) => `(${id}, ${n}, ${u})`).join()
+          const outcome = sql.run(`INSERT INTO t VALUES ${text}${isNothing ? ' ON CONFLICT DO NOTHING' : ''}`)
+          pass()
+          const next = new Map(model)
+          let isDone = true
+          for (const { id, n, u } of rows) {
+            const isTaken = next.has(id) || (u !== null && [...next.values()].some((row) => row.u === u))
+            if (isTaken) isDone &&= isNothing
+            else next.set(id, { n, u, cameMs: sql.nowMs })
           }
-        })
-        const text = rows.map(({ id, n, u }) => `(${id}, ${n}, ${u})`).join()
-        const outcome = sql.run(`INSERT INTO t VALUES ${text}${isNothing ? ' ON CONFLICT DO NOTHING' : ''}`)
-        pass()
-        const next = new Map(model)
-        let isDone = true
-        for (const { id, n, u } of rows) {
-          const isTaken = next.has(id) || (u !== null && [...next.values()].some((row) => row.u === u))
-          if (isTaken) isDone &&= isNothing
-          else next.set(id, { n, u, cameMs: sql.nowMs })
+          assert.equal(outcome.kind, isDone ? 'done' : 'failed', `seed ${seed}: ${text}`)
+          if (isDone) models.set(owner, next)
         }
-        assert.equal(outcome.kind, isDone ? 'done' : 'failed', `seed ${seed}: ${text}`)
-        if (isDone) models.set(owner, next)
+        pass()
+        for (const [one, rows] of models) {
+          const expected = [...rows].sort(([a], [b]) => a - b).map(([id, { n, u }]) => [id, n, u])
+          assert.deepEqual(sql.read(one, sql.engine.stampMs), expected, `seed ${seed}, step ${at}`)
+        }
       }
-      pass()
-      for (const [one, rows] of models) {
-        const expected = [...rows].sort(([a], [b]) => a - b).map(([id, { n, u }]) => [id, n, u])
-        assert.deepEqual(sql.read(one, sql.engine.stampMs), expected, `seed ${seed}, step ${at}`)
-      }
+      const counts = [...models.keys()].map((owner) => checkTable(sql.store, sql.table, owner))
+      assert.equal(
+        counts.reduce((sum, count) => sum + count),
+        sql.engine.tables.rowsOf(sql.table.id),
+      )
+      other.replay(sql)
+      assert.deepEqual(other.dump(), sql.dump(), `seed ${seed}`)
+      assert.deepEqual(other.engine.save(), sql.engine.save())
     }
-    const counts = [...models.keys()].map((owner) => checkTable(sql.store, sql.table, owner))
-    assert.equal(
-      counts.reduce((sum, count) => sum + count),
-      sql.engine.tables.rowsOf(sql.table.id),
-    )
-    other.replay(sql)
-    assert.deepEqual(other.dump(), sql.dump(), `seed ${seed}`)
-    assert.deepEqual(other.engine.save(), sql.engine.save())
-  }
-})
+  },
+)

@@ -9,6 +9,7 @@ import { keySuffix, kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { SqlEngine } from '../../testing/engine/sql-engine.ts'
 import { checkTable } from '../../testing/engine/table-invariants.ts'
+import { extendedTest } from '../../testing/extended.ts'
 import { MapStore } from '../../testing/storage/map-store.ts'
 import { internalCommands } from '../commands/command-table.ts'
 import { encodeBackfill } from './backfill.ts'
@@ -215,7 +216,7 @@ test('ON CONFLICT does not rest on an index that is not filled yet', () => {
   })
 })
 
-test('Q8: below the cluster version of the cost meter, steps and rows limit a write', () => {
+extendedTest('Q8: below the cluster version of the cost meter, steps and rows limit a write', () => {
   const { sql, table } = people(9)
   const rows = Array.from({ length: 1000 }, (_none, id) => `(${id}, 'x')`)
   assert.deepEqual(result(sql.run(`INSERT INTO people (id, name) VALUES ${rows.join()}`)), [1000])

@@ -1,7 +1,7 @@
 /** Test of M18 and M19 on a node that joins and leaves under load. */
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { Cluster, Redis } from 'ioredis'
+import { extendedTest as test } from '../../testing/extended.ts'
 import { freePorts } from '../../testing/free-ports.ts'
 import { TestCluster, withCluster } from '../../testing/processes/cluster.ts'
 import { askKvorum, peerAddress } from '../../testing/processes/kvorum.ts'

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { after, describe, test } from 'node:test'
 import { Client } from 'undici'
 import type { TestHttpResponse } from '../../testing/clients/http-client.ts'
+import { extendedTest } from '../../testing/extended.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 import {
   eventually,
@@ -120,7 +121,7 @@ describe('requests sent before their answers came', () => {
     )
   })
 
-  test('may be very many: they are read as they are answered', async () => {
+  extendedTest('may be very many: they are read as they are answered', async () => {
     const client = await fixture.webClient()
     const many = 3_000
     const write = `PUT /v1/kv/many HTTP/1.1\r\n${HOST}Content-Length: 1\r\n\r\n1`
@@ -197,28 +198,31 @@ describe('what cannot be read is refused in its place', () => {
   })
 })
 
-test('R20: more than may be in execution at once waits for its turn, at every frontend', async (t) => {
-  const executor = new FakeExecutor({ isHolding: true })
-  const busy = await fixtureFor(t, {}, executor)
-  const body = Buffer.alloc(1024 * 1024, 'x')
-  const many = 64
-  const base64 = JSON.stringify({ value: body.toString('base64') })
-  const answers = Promise.all(
-    Array.from({ length: many }, (_, i) =>
-      i % 2 === 0
-        ? busy.http(`/v1/kv/${i}`, { method: 'PUT', body })
-        : busy.http(`/kv/k:${i}`, { method: 'PUT', body: base64 }),
-    ),
-  )
-  const { gate, stats } = busy.frontends.frontend
-  await eventually(() => gate.inFlight.bytes > body.length && stats.httpRequests === many)
-  const read = busy.http('/v1/kv?limit=1')
-  assert.equal((await busy.http('/livez')).status, 200)
-  assert.ok(executor.held < many / 2)
-  executor.isHolding = false
-  executor.release()
-  for (const { status, text } of [...(await answers), await read]) assert.ok(status < 300, text)
-})
+extendedTest(
+  'R20: more than may be in execution at once waits for its turn, at every frontend',
+  async (t) => {
+    const executor = new FakeExecutor({ isHolding: true })
+    const busy = await fixtureFor(t, {}, executor)
+    const body = Buffer.alloc(1024 * 1024, 'x')
+    const many = 64
+    const base64 = JSON.stringify({ value: body.toString('base64') })
+    const answers = Promise.all(
+      Array.from({ length: many }, (_, i) =>
+        i % 2 === 0
+          ? busy.http(`/v1/kv/${i}`, { method: 'PUT', body })
+          : busy.http(`/kv/k:${i}`, { method: 'PUT', body: base64 }),
+      ),
+    )
+    const { gate, stats } = busy.frontends.frontend
+    await eventually(() => gate.inFlight.bytes > body.length && stats.httpRequests === many)
+    const read = busy.http('/v1/kv?limit=1')
+    assert.equal((await busy.http('/livez')).status, 200)
+    assert.ok(executor.held < many / 2)
+    executor.isHolding = false
+    executor.release()
+    for (const { status, text } of [...(await answers), await read]) assert.ok(status < 300, text)
+  },
+)
 
 describe('a client that sends no more is answered', () => {
   const write = `PUT /v1/kv/fin HTTP/1.1\r\n${HOST}Content-Length: 6\r\n\r\nclosed`

@@ -5,6 +5,7 @@ import { describe, test } from 'node:test'
 import { SeededRandom } from '../../lib/random.ts'
 import { limits } from '../../protocol/limits.ts'
 import { CALL_WINDOW } from '../../protocol/multiplex.ts'
+import { extendedTest } from '../../testing/extended.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 import { eventually, fixtureFor } from '../../testing/frontends/frontend-fixture.ts'
 import { basic, command, MultiplexCaller } from '../../testing/frontends/multiplex-caller.ts'
@@ -34,22 +35,25 @@ describe('R20: limits', () => {
     ['small', 15_000],
     ['large', 300_000],
   ] as const) {
-    test(`a client that does not read its ${name} responses stays within the budget, which it frees`, async (t) => {
-      const fixture = await fixtureFor(t, { httpReplyBytes: 16 * MiB })
-      const { responseBudget, gate } = fixture.frontends.frontend
-      await fixture.http('/v1/kv/k', { method: 'PUT', body: 'x'.repeat(bytes) })
-      const [stalled, other] = [
-        await MultiplexCaller.open(t, fixture),
-        await MultiplexCaller.open(t, fixture),
-      ]
-      stalled.socket.pause()
-      for (let part = 0; part < 40; part++) stalled.send('', ...gets(1 + part * 500, 500, 'k'))
-      await eventually(() => responseBudget.large.bytes > 0)
-      for (let round = 0; round < 50; round++) assert.match(await other.ask(command(1, 'PING')), /PONG/)
-      assert(responseBudget.large.bytes < 34 * MiB, `${responseBudget.large.bytes} bytes`)
-      stalled.socket.terminate()
-      await eventually(() => [...gate.budget.shares.values()].every((share) => share.bytes === 0))
-    })
+    extendedTest(
+      `a client that does not read its ${name} responses stays within the budget, which it frees`,
+      async (t) => {
+        const fixture = await fixtureFor(t, { httpReplyBytes: 16 * MiB })
+        const { responseBudget, gate } = fixture.frontends.frontend
+        await fixture.http('/v1/kv/k', { method: 'PUT', body: 'x'.repeat(bytes) })
+        const [stalled, other] = [
+          await MultiplexCaller.open(t, fixture),
+          await MultiplexCaller.open(t, fixture),
+        ]
+        stalled.socket.pause()
+        for (let part = 0; part < 40; part++) stalled.send('', ...gets(1 + part * 500, 500, 'k'))
+        await eventually(() => responseBudget.large.bytes > 0)
+        for (let round = 0; round < 50; round++) assert.match(await other.ask(command(1, 'PING')), /PONG/)
+        assert(responseBudget.large.bytes < 34 * MiB, `${responseBudget.large.bytes} bytes`)
+        stalled.socket.terminate()
+        await eventually(() => [...gate.budget.shares.values()].every((share) => share.bytes === 0))
+      },
+    )
   }
 
   test('while a budget is full, a call behind a slow one is refused, or starts once there is room', async (t) => {

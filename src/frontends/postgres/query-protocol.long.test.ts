@@ -5,6 +5,7 @@ import { setImmediate as nextIteration } from 'node:timers/promises'
 import { must } from '../../lib/assert.ts'
 import { POSTGRES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
+import { extendedTest } from '../../testing/extended.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 import { eventually } from '../../testing/frontends/frontend-fixture.ts'
 import { realClock } from '../../testing/frontends/real-clock.ts'
@@ -223,7 +224,7 @@ test('FunctionCall is refused, and broken framing ends the connection', async (t
   assert.equal(await exchange(await root(), wireMessage('X'), COUNT), '')
 })
 
-test('R20: portals and waiting statements are bounded, and their memory is released', async (t) => {
+extendedTest('R20: portals and waiting statements are bounded, and their memory is released', async (t) => {
   const { client, frontend } = await withTable(t)
   const portals = Array.from({ length: limits.postgresPortals + 1 }, (_, at) =>
     bind('', [], { portal: `p${at}` }),

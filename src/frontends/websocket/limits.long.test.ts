@@ -4,6 +4,7 @@ import { test } from 'node:test'
 import { WebSocket } from 'ws'
 import { SeededRandom } from '../../lib/random.ts'
 import { LiveSocket } from '../../testing/clients/live-socket.ts'
+import { extendedTest } from '../../testing/extended.ts'
 import { eventually, fixtureFor } from '../../testing/frontends/frontend-fixture.ts'
 import { chunks, mutate } from '../../testing/fuzz/mutate.ts'
 
@@ -59,7 +60,7 @@ test('what comes with a login waits until it is checked, but not any number of m
   assert.match(await talk(40), /Too many messages before authentication/)
 })
 
-test('a client that takes nothing is told no more than fits, and then what it missed', async (t) => {
+extendedTest('a client that takes nothing is told no more than fits, and then what it missed', async (t) => {
   const fixture = await fixtureFor(t)
   const { frontend, httpPort } = fixture.frontends
   await fixture.sql('CREATE NAMESPACE app; CREATE TABLE app.t (id INT PRIMARY KEY, text TEXT)')

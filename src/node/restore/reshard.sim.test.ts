@@ -16,6 +16,7 @@ import { readBackup } from '../../storage/backup/read-backup.ts'
 import { type TakenBackup, takeBackup } from '../../storage/backup/take-backup.ts'
 import type { BackupSource } from '../../storage/backup/types.ts'
 import type { Row } from '../../storage/lsm/types.ts'
+import { extendedTest } from '../../testing/extended.ts'
 import { SimBackupDestination } from '../../testing/node-sim/backup-destination.ts'
 import { addressOf, DATA_DIRECTORY, type Machine, SMALL_COLLECTIONS } from '../../testing/node-sim/machine.ts'
 import { openRemotely } from '../../testing/node-sim/remote-backup.ts'
@@ -208,7 +209,7 @@ describe('M22: an unsharded cluster that is restored to two shards, and then to 
   })
 })
 
-test('M22: Redis Cluster keys of every type follow their slots, with their TTLs and groups', () => {
+extendedTest('M22: Redis Cluster keys of every type follow their slots, with their TTLs and groups', () => {
   const it = new ReshardedCluster(2)
   const members = numbers(60).map((n) => `member ${n}`.padEnd(40, '.'))
   const tags = numbers(8).map((n) => `{${n}}`)

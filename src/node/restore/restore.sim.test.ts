@@ -5,6 +5,7 @@ import { must } from '../../lib/assert.ts'
 import { decodeMeta, encodeMeta } from '../../replica/durable/meta.ts'
 import type { BackupSource } from '../../storage/backup/types.ts'
 import { decodeManifest, encodeManifest } from '../../storage/lsm/manifest.ts'
+import { extendedTest } from '../../testing/extended.ts'
 import { InMemoryBackup } from '../../testing/node-sim/in-memory-backup.ts'
 import { type Machine, SMALL_COLLECTIONS } from '../../testing/node-sim/machine.ts'
 import { restoreOn } from '../../testing/node-sim/restore-helpers.ts'
@@ -62,50 +63,59 @@ test('a node starts from a restored backup with all it had, as a cluster of its 
   assert.equal(cluster.run(machine, ['get', 'k0']), '$3\r\nnew\r\n')
 })
 
-test('a restore that ended at any moment is begun again, and no node starts from what it left', () => {
-  const { cluster, source, backup } = saved()
-  const expected = content(cluster, source)
-  source.kill()
-  for (let events = 1, isWhole = false; !isWhole; events += 1 + Math.floor(events / 6)) {
-    const machine = emptyMachine(cluster, 'new')
-    const end = events % 2 === 0 ? 'kill' : 'crash'
-    isWhole = restoreOn(machine, backup, {}, { events, end }) !== null
-    if (!isWhole && machine.sim.disk.peek('/data/IDENTITY')?.includes('unfinished') === true) {
-      assert.throws(() => cluster.startAll(), /unfinished 'kvorum restore': run the same command again/)
+extendedTest(
+  'a restore that ended at any moment is begun again, and no node starts from what it left',
+  () => {
+    const { cluster, source, backup } = saved()
+    const expected = content(cluster, source)
+    source.kill()
+    for (let events = 1, isWhole = false; !isWhole; events += 1 + Math.floor(events / 6)) {
+      const machine = emptyMachine(cluster, 'new')
+      const end = events % 2 === 0 ? 'kill' : 'crash'
+      isWhole = restoreOn(machine, backup, {}, { events, end }) !== null
+      if (!isWhole && machine.sim.disk.peek('/data/IDENTITY')?.includes('unfinished') === true) {
+        assert.throws(() => cluster.startAll(), /unfinished 'kvorum restore': run the same command again/)
+        machine.kill()
+      }
+      if (!isWhole && !isFinished(machine)) assert.notEqual(restoreOn(machine, backup), null)
+      cluster.startAll()
+      assert.deepEqual(content(cluster, machine), expected, `${end} after ${events} events`)
       machine.kill()
     }
-    if (!isWhole && !isFinished(machine)) assert.notEqual(restoreOn(machine, backup), null)
-    cluster.startAll()
-    assert.deepEqual(content(cluster, machine), expected, `${end} after ${events} events`)
-    machine.kill()
-  }
-})
+  },
+)
 
-test('founders that are restored together begin with one state, whenever an earlier attempt has ended', () => {
-  const { cluster, source, backup } = saved()
-  source.kill()
-  const names = ['a', 'b', 'c']
-  const nodes = names.map((name) => ({ name, folder: `/${name}`, peerAddress: `${name}:9090` }))
-  const before = cluster.world.eventCount
-  restoreOn(emptyMachine(cluster, 'a'), backup, { nodes })
-  const all = cluster.world.eventCount - before
-  // Concentrates on the last steps, which finish one directory after the other.
-  for (let left = 1; left < all; left += 1 + Math.floor(left / 3)) {
-    const machine = emptyMachine(cluster, 'a')
-    const interruption = { events: all - left, end: left % 2 === 0 ? 'kill' : 'crash' } as const
-    if (restoreOn(machine, backup, { nodes }, interruption) !== null) continue
-    const { disk } = machine.sim
-    if (names.every((name) => isFinished(machine, name))) continue
-    const { clusterId, names: made } = must(restoreOn(machine, backup, { nodes }), 'answer')
-    assert.deepEqual(made, names)
-    for (const name of names) {
-      assert.match(String(disk.peek(`/${name}/formation`)), new RegExp(`"formed","clusterId":"${clusterId}"`))
-      assert.ok(isFinished(machine, name))
+extendedTest(
+  'founders that are restored together begin with one state, whenever an earlier attempt has ended',
+  () => {
+    const { cluster, source, backup } = saved()
+    source.kill()
+    const names = ['a', 'b', 'c']
+    const nodes = names.map((name) => ({ name, folder: `/${name}`, peerAddress: `${name}:9090` }))
+    const before = cluster.world.eventCount
+    restoreOn(emptyMachine(cluster, 'a'), backup, { nodes })
+    const all = cluster.world.eventCount - before
+    // Concentrates on the last steps, which finish one directory after the other.
+    for (let left = 1; left < all; left += 1 + Math.floor(left / 3)) {
+      const machine = emptyMachine(cluster, 'a')
+      const interruption = { events: all - left, end: left % 2 === 0 ? 'kill' : 'crash' } as const
+      if (restoreOn(machine, backup, { nodes }, interruption) !== null) continue
+      const { disk } = machine.sim
+      if (names.every((name) => isFinished(machine, name))) continue
+      const { clusterId, names: made } = must(restoreOn(machine, backup, { nodes }), 'answer')
+      assert.deepEqual(made, names)
+      for (const name of names) {
+        assert.match(
+          String(disk.peek(`/${name}/formation`)),
+          new RegExp(`"formed","clusterId":"${clusterId}"`),
+        )
+        assert.ok(isFinished(machine, name))
+      }
+      assert.throws(() => restoreOn(machine, backup, { nodes }), /NOT_EMPTY/)
+      machine.kill()
     }
-    assert.throws(() => restoreOn(machine, backup, { nodes }), /NOT_EMPTY/)
-    machine.kill()
-  }
-})
+  },
+)
 
 test('a second restore to one folder is refused, and the first comes to its end', () => {
   const { cluster, source, backup } = saved()

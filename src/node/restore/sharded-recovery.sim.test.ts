@@ -9,6 +9,7 @@ import { errorCode } from '../../lib/coded-error.ts'
 import { groupOfOwner, META_GROUP } from '../../protocol/shards.ts'
 import { inShard, type LogPosition } from '../../replica/apply-trace.ts'
 import { GroupLog } from '../../storage/wal/group-log.ts'
+import { extendedTest } from '../../testing/extended.ts'
 import { addressOf } from '../../testing/node-sim/machine.ts'
 import { ShardDisaster } from '../../testing/node-sim/shard-disaster.ts'
 import { administer, appendRecord, compact, groupOn } from '../../testing/node-sim/shard-helpers.ts'
@@ -261,7 +262,7 @@ test('M23: emptied nodes join the recovered cluster and get every shard', () => 
   for (const group of [0, 1, 2]) assert.equal(groupOn(it.survivor, group).cluster.voters.length, 3)
 })
 
-test('M23: a recovery resumes after a crash at every step that follows the confirmation', () => {
+extendedTest('M23: a recovery resumes after a crash at every step that follows the confirmation', () => {
   const it = struck('a shard lags', 2)
   const { disk } = it.survivor.sim
   const files = disk.folders.paths().map((path) => [path, must(disk.peek(path), path)] as const)
@@ -428,7 +429,7 @@ const BUGS: Record<string, readonly [() => () => void, DisasterName, RegExp]> = 
 }
 
 for (const [bug, [inject, name, violation]] of Object.entries(BUGS))
-  test(`M23, injected bug: ${bug}`, () => {
+  extendedTest(`M23, injected bug: ${bug}`, () => {
     const it = struck(name, 6)
     const undo = inject()
     try {

@@ -1,6 +1,6 @@
 /** P25: the built-in functions, aggregates, operators and casts in our catalogs against those of a real PostgreSQL. */
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { extendedTest as test } from '../../testing/extended.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { startReferenceServer } from '../../testing/postgres/reference-server.ts'
 import type { ScriptSession } from '../../testing/postgres/scripts.ts'

@@ -9,6 +9,7 @@ import { must } from '../../lib/assert.ts'
 import { JsonNumber } from '../../lib/exact-json.ts'
 import { groupOfOwner } from '../../protocol/shards.ts'
 import { WriteForwarder } from '../../replica/clients/write-forwarder.ts'
+import { extendedTest } from '../../testing/extended.ts'
 import { PlacedCluster } from '../../testing/node-sim/placed-cluster.ts'
 import { RecordedOutput } from '../../testing/postgres/local-session.ts'
 import { type ClusterSqlClient, clientOf } from '../../testing/queries/cluster-client.ts'
@@ -443,7 +444,7 @@ test('M26: requests wait for a target that has reached its limit', () => {
   assert.ok(cluster.nodes.world.nowMs - beganMs >= 4_000)
 })
 
-test('M26: no request fails or waits for a second while replicas leave and return', () => {
+extendedTest('M26: no request fails or waits for a second while replicas leave and return', () => {
   const { cluster, clients, near, place } = setUp(3)
   const problems: unknown[] = []
   let [writes, running, isOver] = [0, 0, false]

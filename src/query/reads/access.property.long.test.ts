@@ -1,6 +1,5 @@
 /** Property test: every access path (keys, ranges, indexes, in both directions) agrees with a full scan. */
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { fromByteString } from '../../lib/bytes.ts'
 import { type Random, SeededRandom } from '../../lib/random.ts'
 import { encodeIndexColumns, encodeKey } from '../../sql/rows/key-codec.ts'
@@ -10,6 +9,7 @@ import type { IndexDefinition, TableDefinition } from '../../sql/schema/definiti
 import type { Value } from '../../sql/types/value.ts'
 import type { PinnedState } from '../../storage/lsm/types.ts'
 import { CountedSlice } from '../../testing/counted-slice.ts'
+import { extendedTest as test } from '../../testing/extended.ts'
 import { DirectSelect } from '../../testing/queries/direct-select.ts'
 import { tableOf } from '../../testing/sql/tables.ts'
 import { MapStore } from '../../testing/storage/map-store.ts'

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type Random, SeededRandom } from '../../lib/random.ts'
+import { sized } from '../../testing/extended.ts'
 import { CountingSession } from '../../testing/queries/counting-session.ts'
 
 const TYPES: Readonly<Record<string, readonly string[]>> = {
@@ -132,7 +133,7 @@ class RandomTable {
 }
 
 test('reads and writes through random indexes agree with a table scan, also over uncommitted rows', async () => {
-  for (let seed = 0; seed < 12; seed++) {
+  for (let seed = 0; seed < sized(4, 12); seed++) {
     const table = new RandomTable(new SeededRandom(seed))
     const session = new CountingSession()
     await session.run(...table.definitions())

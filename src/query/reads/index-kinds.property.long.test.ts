@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SeededRandom } from '../../lib/random.ts'
+import { sized } from '../../testing/extended.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 
 const COLUMNS = '(id int PRIMARY KEY, a int, b int, s text, ok boolean)'
@@ -31,7 +32,7 @@ async function usesIndex(session: LocalSession, query: string): Promise<boolean>
   return /index/i.test((await rowsOf(session, `EXPLAIN ${query}`)).join())
 }
 
-for (const seed of [1, 2, 3, 4]) {
+for (const seed of sized([1], [1, 2, 3, 4])) {
   test(`Q3: no kind of index changes a result (seed ${seed})`, async () => {
     const random = new SeededRandom(seed)
     const pick = (items: readonly string[]): string => items[random.u32() % items.length] as string

@@ -1,6 +1,7 @@
 /** Tests of Q11: a query keeps no long values in memory without counting them, however many operators it has. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { extendedTest } from '../../testing/extended.ts'
 import { liveBytes } from '../../testing/garbage.ts'
 import { list } from '../../testing/queries/expensive-queries.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
@@ -104,7 +105,7 @@ test('Q11: the plans of running queries count for the node', async () => {
   assert.equal(await node.message(text), 'rows')
 })
 
-test('Q11: a long expression counts for the node, also in a query on one table', async () => {
+extendedTest('Q11: a long expression counts for the node, also in a query on one table', async () => {
   const node = await withOneRow()
   const text = `SELECT GREATEST(${list(30_000, () => 'k')}) FROM one`
   const outcomes = await Promise.all(Array.from({ length: 20 }, () => node.message(text)))

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ROOT } from '../../api/execute.ts'
 import { limits } from '../../protocol/limits.ts'
+import { extendedTest } from '../../testing/extended.ts'
 import { list } from '../../testing/queries/expensive-queries.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 import { queryMemoryPool } from './query-memory.ts'
@@ -23,7 +24,7 @@ test('Q11: one query, and all of a node, keep no more than their limits, and the
   assert.equal(node.bytes, 0)
 })
 
-test('Q11: an index scan whose keys would not fit switches to a table scan', async () => {
+extendedTest('Q11: an index scan whose keys would not fit switches to a table scan', async () => {
   const node = new SqlNode()
   await node.rows('CREATE TABLE t (k TEXT PRIMARY KEY, n INT); CREATE INDEX t_n ON t (n)')
   const batches = Math.ceil(limits.queryBytes / 4_000 / 1_000)

@@ -5,6 +5,7 @@ import { test } from 'node:test'
 import { commandRow } from '../../engine/commands/command-table.ts'
 import { SeededRandom } from '../../lib/random.ts'
 import { IndexBackfill } from '../../services/jobs/index-backfill.ts'
+import { extendedTest } from '../../testing/extended.ts'
 import { runLeaderJobs } from '../../testing/leader-jobs.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { CountingSession } from '../../testing/queries/counting-session.ts'
@@ -98,20 +99,23 @@ test('F20: one index on all columns, with and without statistics, and in transac
   }
 })
 
-test('F20: partial and expression indexes next to a B-tree, built by a transaction that has written', async () => {
-  const twins = new Twins(2)
-  await twins.create('text')
-  await twins.session.run('BEGIN')
-  await twins.write()
-  await twins.session.run(
-    'CREATE INDEX ON t (n)',
-    ...indexesOn('(tags)', '(words)', '(doc jsonb_path_ops)', "((doc->'cat'))", '(name gin_trgm_ops)'),
-    ...indexesOn('(amounts, tags, doc) WHERE n < 5'),
-  )
-  await twins.search(30)
-  await twins.session.run('COMMIT')
-  assert.ok((await twins.search(90)) > 0.1)
-})
+extendedTest(
+  'F20: partial and expression indexes next to a B-tree, built by a transaction that has written',
+  async () => {
+    const twins = new Twins(2)
+    await twins.create('text')
+    await twins.session.run('BEGIN')
+    await twins.write()
+    await twins.session.run(
+      'CREATE INDEX ON t (n)',
+      ...indexesOn('(tags)', '(words)', '(doc jsonb_path_ops)', "((doc->'cat'))", '(name gin_trgm_ops)'),
+      ...indexesOn('(amounts, tags, doc) WHERE n < 5'),
+    )
+    await twins.search(30)
+    await twins.session.run('COMMIT')
+    assert.ok((await twins.search(90)) > 0.1)
+  },
+)
 
 test('F20: searches and writes between the commands of a concurrent build', async () => {
   const node = new SqlNode()

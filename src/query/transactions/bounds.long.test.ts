@@ -7,6 +7,7 @@ import { runInNewContext } from 'node:vm'
 import type { AccountRole } from '../../engine/accounts/account.ts'
 import type { Clock } from '../../lib/clock.ts'
 import { limits } from '../../protocol/limits.ts'
+import { extendedTest } from '../../testing/extended.ts'
 import { eventually } from '../../testing/frontends/frontend-fixture.ts'
 import { realClock } from '../../testing/frontends/real-clock.ts'
 import { patch } from '../../testing/patch.ts'
@@ -77,7 +78,7 @@ test("P11: a user's write sets and lock waits count toward that user's memory", 
   assert.equal(await waiting, 'INSERT 0 1')
 })
 
-test('P11: transactions and lock waits keep little more memory than is counted', async (t) => {
+extendedTest('P11: transactions and lock waits keep little more memory than is counted', async (t) => {
   setFlagsFromString('--expose-gc')
   const collect = runInNewContext('gc') as () => void
   const used = (): number => {

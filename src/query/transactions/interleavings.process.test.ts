@@ -1,6 +1,7 @@
 /** Generated interleavings against a real PostgreSQL. `npm run postgres:interleavings` runs more of them. */
 import assert from 'node:assert/strict'
-import { after, test } from 'node:test'
+import { after } from 'node:test'
+import { extendedTest as test } from '../../testing/extended.ts'
 import { interleavingDifference } from '../../testing/postgres/random-interleavings.ts'
 import { startReferenceServer } from '../../testing/postgres/reference-server.ts'
 

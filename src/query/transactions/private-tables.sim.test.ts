@@ -7,6 +7,7 @@ import type { Entry } from '../../protocol/entry.ts'
 import { META_GROUP } from '../../protocol/shards.ts'
 import type { Row } from '../../storage/lsm/types.ts'
 import { checkAllTables } from '../../testing/engine/table-invariants.ts'
+import { extendedTest } from '../../testing/extended.ts'
 import { InMemoryBackup } from '../../testing/node-sim/in-memory-backup.ts'
 import type { Machine } from '../../testing/node-sim/machine.ts'
 import type { NodeSimParams } from '../../testing/node-sim/params.ts'
@@ -199,7 +200,7 @@ for (const [name, load] of Object.entries(LOADS)) {
     })
   }
 
-  test(`P23: a backup from any entry of ${name} has all of it or none`, () => {
+  extendedTest(`P23: a backup from any entry of ${name} has all of it or none`, () => {
     const cluster = newCluster()
     const backups: InMemoryBackup[] = []
     const commit = runInSteps(cluster, load, (leader) => backups.push(new InMemoryBackup(cluster, leader)))

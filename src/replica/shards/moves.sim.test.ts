@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
 import { MISSING_FILES_MS, ParquetExport } from '../../parquet/parquet-export.ts'
+import { extendedTest } from '../../testing/extended.ts'
 import { collectGarbage } from '../../testing/garbage.ts'
 import { addressOf, type Machine } from '../../testing/node-sim/machine.ts'
 import { PlacedCluster } from '../../testing/node-sim/placed-cluster.ts'
@@ -42,7 +43,7 @@ const counts = (cluster: PlacedCluster) => cluster.machines.map((machine) => sto
 const metaVoters = ({ placement }: PlacedCluster) =>
   placement.nodes.filter(({ isMetaVoter }) => isMetaVoter).length
 
-test('M24: a cluster grows to six nodes, survives the loss of a domain, and shrinks to three', () => {
+extendedTest('M24: a cluster grows to six nodes, survives the loss of a domain, and shrinks to three', () => {
   const cluster = new PlacedCluster(6)
   const check = fill(cluster)
   cluster.add('a2')
@@ -115,7 +116,7 @@ test('M24: a new replica starts from a fresh snapshot, even if the leader has it
   assert.ok(replayed < 20, `${replayed} commands were replayed`)
 })
 
-test('M24: a move without progress is reverted, and its node deletes the partial copy', () => {
+extendedTest('M24: a move without progress is reverted, and its node deletes the partial copy', () => {
   const cluster = new PlacedCluster(2)
   const a2 = cluster.add('a2', ({ deafGroups }) => deafGroups.add(1).add(2))
   cluster.await('the new replica', () => a2.node?.groups.shards.length === 1)

@@ -5,6 +5,7 @@ import type { ExecuteDone } from '../../api/execute.ts'
 import type { OwnCommand } from '../../api/group.ts'
 import { must } from '../../lib/assert.ts'
 import { EngineClient } from '../../testing/engine/engine-client.ts'
+import { extendedTest } from '../../testing/extended.ts'
 import { runLeaderJobs } from '../../testing/leader-jobs.ts'
 import { ttlExpiryJobs } from './ttl-expiry.ts'
 
@@ -58,7 +59,7 @@ class Fixture {
 }
 
 for (const latencyMs of [0, 5, 300]) {
-  test(`20 000 keys a second are removed as they end, ${latencyMs} ms from the majority`, () => {
+  extendedTest(`20 000 keys a second are removed as they end, ${latencyMs} ms from the majority`, () => {
     const fixture = new Fixture(latencyMs)
     for (let second = 0; second < 4; second++) {
       for (let i = 0; i < 20_000; i += 200) {

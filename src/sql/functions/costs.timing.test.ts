@@ -1,12 +1,12 @@
 /** Tests that functions are charged for the time and memory that they use (Q8). */
 
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { SeededRandom } from '../../lib/random.ts'
 import { UUID_FUNCTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
+import { extendedTest as test } from '../../testing/extended.ts'
 import { boundExpression, fixedStatementContext } from '../../testing/sql/expressions.ts'
 import {
   measureCall,

@@ -1,12 +1,14 @@
 /** Histories of clocks (R12): no seed has a violation, and a seed always gives the same history. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { sized } from '../extended.ts'
 import { runClockHistories, runClockHistory } from './simulation.ts'
 
 test('R12: lifetimes keep what is promised, whatever happens to clocks and machines', () => {
-  const { failures, judged } = runClockHistories({ from: 1, count: 80 })
+  const count = sized(10, 80)
+  const { failures, judged } = runClockHistories({ from: 1, count })
   for (const { seed, violation } of failures) assert.fail(`seed ${seed}: ${violation}`)
-  assert.ok(judged > 2_000, `${judged} answers judged`)
+  assert.ok(judged > 25 * count, `${judged} answers judged`)
 })
 
 test('a history is the same every time', () => {

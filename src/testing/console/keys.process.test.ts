@@ -1,9 +1,10 @@
 /** Tests of the console's keys page in Chromium. Its changes are verified through the Redis port. */
 import assert from 'node:assert/strict'
-import { after, before, describe, test } from 'node:test'
+import { after, before, describe } from 'node:test'
 import type { Browser, Locator, Page } from 'playwright-core'
 import type { Argument, Connection } from '../../client/connection.ts'
 import type { Reply } from '../../client/reply.ts'
+import { extendedTest as test } from '../extended.ts'
 import { openCluster, type TestCluster } from '../processes/cluster.ts'
 import { ConsoleDriver, openBrowser, originOf, PASSWORD, skipWithoutBrowser } from './console-driver.ts'
 

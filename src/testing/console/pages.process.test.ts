@@ -1,8 +1,9 @@
 /** Tests of the console in Chromium on three nodes: every page, the cluster actions, and losing the node. */
 import assert from 'node:assert/strict'
-import { after, before, describe, test } from 'node:test'
+import { after, before, describe } from 'node:test'
 import type { Browser, Page } from 'playwright-core'
 import { connect } from '../../client/web.ts'
+import { extendedTest as test } from '../extended.ts'
 import { until } from '../processes/wait.ts'
 import { ConsoleDriver, openBrowser, originOf, PASSWORD, skipWithoutBrowser } from './console-driver.ts'
 import { openSampleCluster, PAGES, type SampleCluster } from './sample.ts'

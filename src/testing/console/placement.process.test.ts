@@ -1,6 +1,6 @@
 /** Test of the console's grid of nodes and shards, in Chromium. */
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { extendedTest as test } from '../extended.ts'
 import { withCluster } from '../processes/cluster.ts'
 import { ConsoleDriver, openBrowser, PASSWORD, skipWithoutBrowser } from './console-driver.ts'
 

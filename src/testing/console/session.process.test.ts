@@ -1,7 +1,8 @@
 /** Tests of console sessions in Chromium: login, logout, and failover to another node on the same host. */
 import assert from 'node:assert/strict'
-import { after, before, describe, test } from 'node:test'
+import { after, before, describe } from 'node:test'
 import type { Browser } from 'playwright-core'
+import { extendedTest as test } from '../extended.ts'
 import { withCluster } from '../processes/cluster.ts'
 import { ConsoleDriver, openBrowser, originOf, PASSWORD, skipWithoutBrowser } from './console-driver.ts'
 

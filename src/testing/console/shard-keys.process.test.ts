@@ -1,7 +1,7 @@
 /** Test of the console's keys page on the Redis Cluster keyspace, in Chromium. */
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { Connection } from '../../client/connection.ts'
+import { extendedTest as test } from '../extended.ts'
 import { freePorts } from '../free-ports.ts'
 import { withCluster } from '../processes/cluster.ts'
 import { ConsoleDriver, openBrowser, PASSWORD, skipWithoutBrowser } from './console-driver.ts'

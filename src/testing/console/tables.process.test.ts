@@ -1,9 +1,10 @@
 /** Tests of the console's Tables page in Chromium. Its changes are verified through the client. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
-import { after, before, describe, test } from 'node:test'
+import { after, before, describe } from 'node:test'
 import type { Browser, Page } from 'playwright-core'
 import { type Client, connect } from '../../client/web.ts'
+import { extendedTest as test } from '../extended.ts'
 import { freePorts } from '../free-ports.ts'
 import { openCluster, type TestCluster } from '../processes/cluster.ts'
 import { ConsoleDriver, openBrowser, originOf, skipWithoutBrowser } from './console-driver.ts'

@@ -4,10 +4,11 @@
  */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { extendedTest, sized } from '../extended.ts'
 import { injectBug, raftBugs } from './injected-bugs.ts'
 import { runCoreSeed, runCoreSeeds } from './simulation.ts'
 
-const SEEDS = 2_000
+const SEEDS = sized(500, 2_000)
 const BUG_SEEDS = 600
 
 test('no invariant of the core breaks in any seed', (context) => {
@@ -31,7 +32,7 @@ test('a seed gives the same events every time, traced or not', () => {
 
 describe('injected bugs are found', () => {
   for (const name of raftBugs) {
-    test(name, (context) => {
+    extendedTest(name, (context) => {
       const remove = injectBug(name)
       try {
         const summary = runCoreSeeds({ from: 1, count: BUG_SEEDS, stopAtFirst: true, checkEvery: 0 })

@@ -1,8 +1,8 @@
 /** Tests of C13: no Redis command may take much longer, or reply with much more, than it was charged for. */
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { commandTable } from '../../engine/commands/command-table.ts'
 import { Work } from '../../engine/state/work.ts'
+import { extendedTest as test } from '../extended.ts'
 import { patch } from '../patch.ts'
 import { shapesOf } from './command-cases.ts'
 import { type Measurement, measureCommands } from './command-costs.ts'

@@ -1,10 +1,10 @@
 /** Tests of deploy/haproxy in front of a real cluster. npm run test:deploy runs the long version. */
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
-import { test } from 'node:test'
 import { connect } from '../../client/web.ts'
 import { httpRequest } from '../clients/http-client.ts'
 import { patternOf } from '../clients/multipart-form.ts'
+import { extendedTest as test } from '../extended.ts'
 import { freePorts } from '../free-ports.ts'
 import { type TestCluster, withCluster } from '../processes/cluster.ts'
 import { lacksExecutables, runWithInput } from '../processes/executables.ts'

@@ -3,8 +3,8 @@
  * page-setups.ts sets up what a reader already has. Everything else must be on the page.
  */
 import { join } from 'node:path'
-import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
+import { type DeclareTest, extendedTest } from '../extended.ts'
 import { lacksExecutables } from '../processes/executables.ts'
 import { skipWithoutS3 } from '../s3-server.ts'
 import { blocksOfPage, pagePaths } from './code-blocks.ts'
@@ -29,6 +29,14 @@ const EXECUTABLES = [
   'ip',
   'unshare',
   'nsenter',
+]
+/** These start many clusters, so their tests are extended. */
+export const SLOW_PAGES: readonly string[] = [
+  'docs/guides/embedded.md',
+  'docs/operations/backup.md',
+  'docs/operations/scale-out.md',
+  'docs/operations/security.md',
+  'docs/operations/shards.md',
 ]
 /** Pages that run one after another in the same sandbox, so that its cluster is started only once. */
 export const TOGETHER: readonly (readonly string[])[] = [
@@ -57,7 +65,7 @@ export function pagesToRun(root: string): string[] {
   return pagePaths(root).filter((page) => blocksOfPage(root, page).some(isRunnable))
 }
 
-export async function testPages(root: string, part: DocsPart): Promise<void> {
+export async function testPages(root: string, part: DocsPart, test: DeclareTest): Promise<void> {
   const dist = join(fileURLToPath(import.meta.url), '..', '..', '..')
   const skip = lacksExecutables(...EXECUTABLES) ?? (await lacksSandbox({ root, dist })) ?? false
   const alone = pagesToRun(root).filter((page) => !TOGETHER.flat().includes(page))
@@ -72,7 +80,10 @@ export async function testPages(root: string, part: DocsPart): Promise<void> {
       await machine.close()
     }
   }
-  for (const group of groups) test(`every command of ${group.join(', ')}`, { skip }, () => run(group))
+  for (const group of groups) {
+    const declare = group.some((page) => SLOW_PAGES.includes(page)) ? extendedTest : test
+    declare(`every command of ${group.join(', ')}`, { skip }, () => run(group))
+  }
   // For npm run test:deploy.
   if (part === 'disasters' && process.env.TEST_LONG_DOCUMENTS !== undefined)
     test(`every command of ${DISASTERS}, with a bucket`, { skip: skip || skipWithoutS3() }, () =>

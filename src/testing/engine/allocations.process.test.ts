@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
+import { extendedTest } from '../extended.ts'
 import { runExecutable } from '../processes/executables.ts'
 
 const PROGRAM = fileURLToPath(new URL('./allocations-main.js', import.meta.url))
@@ -24,7 +25,7 @@ test('a SET allocates no more than it did', async () => {
   assert.ok(buffers <= MAX_BUFFERS, `as much as ${buffers} Buffers`)
 })
 
-test('the injected bug of two Buffers more is found', async () => {
+extendedTest('the injected bug of two Buffers more is found', async () => {
   const buffers = await buffersOfSet('wasteful')
   assert.ok(buffers > MAX_BUFFERS, `as much as ${buffers} Buffers`)
 })

@@ -1,10 +1,11 @@
 /** Tests of user isolation: generated statements of several users must each behave as if the user were alone. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { extendedTest, sized } from '../extended.ts'
 import { injectNodeBug } from '../node-sim/injected-bugs.ts'
 import { compareUsers } from './comparison.ts'
 
-const SEEDS = 8
+const SEEDS = sized(3, 8)
 const ROUNDS = 60
 
 test('Q12: what a user is answered does not depend on the rows of others', async () => {
@@ -17,12 +18,12 @@ test('Q12: what a user is answered does not depend on the rows of others', async
     combined += compared.combined
   }
   assert.ok(refused < answers / 3, `${refused} of ${answers} were refused`)
-  assert.ok(combined > 50, `${combined} queries of several tables returned rows`)
-  assert.ok(notified > 20, `live queries told ${notified} times`)
+  assert.ok(combined > sized(0, 50), `${combined} queries of several tables returned rows`)
+  assert.ok(notified > sized(0, 20), `live queries told ${notified} times`)
 })
 
 for (const bug of ['ownerKeptWithTable', 'namesOwnRows', 'toldOfOthers'] as const) {
-  test(`the injected bug ${bug} is found`, async () => {
+  extendedTest(`the injected bug ${bug} is found`, async () => {
     const undo = injectNodeBug(bug)
     try {
       await assert.rejects(async () => {

@@ -1,6 +1,6 @@
 /** Tests of backups and restores under faults: a few seeds with many of both. */
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { extendedTest as test } from '../extended.ts'
 import { runNodeSeeds } from './seeds.ts'
 
 test('backups that are taken while everything fails restore exactly what the cluster had', () => {

@@ -1,6 +1,6 @@
 /** Tests of the bank workload: every class of SQL write moves money, and the total stays constant. */
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { extendedTest as test } from '../extended.ts'
 import { BUSY_TELLERS } from './params.ts'
 import { runNodeSeed } from './simulation.ts'
 

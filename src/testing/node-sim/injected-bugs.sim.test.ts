@@ -1,6 +1,6 @@
 /** The simulations of whole nodes, migrations and clocks find every injected bug. */
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { extendedTest as test } from '../extended.ts'
 import { INJECTED_BUG_CASES } from './injected-bug-cases.ts'
 import { findSeed, SEARCHED_SEEDS, storedSeeds } from './injected-bug-seeds.ts'
 

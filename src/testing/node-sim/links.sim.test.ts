@@ -3,8 +3,8 @@
  * a write with an unknown outcome does not take effect much later.
  */
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
+import { extendedTest as test } from '../extended.ts'
 import { command } from './commands.ts'
 import type { Machine } from './machine.ts'
 import { optionsOf, SmallCluster } from './small-cluster.ts'

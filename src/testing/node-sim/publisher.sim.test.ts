@@ -2,19 +2,20 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { EffectsHub } from '../../replica/effects-hub.ts'
+import { sized } from '../extended.ts'
 import { MessageOrder } from './publisher.ts'
 import { runNodeSeed } from './simulation.ts'
 
 test('all nodes deliver all messages in one order under faults', () => {
   let messages = 0
   let deliveries = 0
-  for (let seed = 1; seed <= 6; seed++) {
+  for (let seed = 1; seed <= sized(2, 6); seed++) {
     const { violation, faults } = runNodeSeed(seed, { params: { messengers: 2 } })
     assert.equal(violation, null, `seed ${seed}`)
     messages += faults.messages ?? 0
     deliveries += faults.deliveries ?? 0
   }
-  assert.ok(messages > 400, `${messages} messages`)
+  assert.ok(messages > sized(0, 400), `${messages} messages`)
   assert.ok(deliveries > 2 * messages, `${deliveries} deliveries`)
 })
 

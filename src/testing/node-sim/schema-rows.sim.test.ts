@@ -1,6 +1,7 @@
 /** Tests of schema changes on tables with rows: validation of the existing rows, and their values afterwards. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { extendedTest } from '../extended.ts'
 import type { Machine } from './machine.ts'
 import { SmallCluster } from './small-cluster.ts'
 import { runSql, runSqlAtOnce } from './sql-client.ts'
@@ -55,7 +56,7 @@ test('NOT NULL and CHECK count once the rows that are there obey them, else noth
   assert.throws(() => run("INSERT INTO app.t VALUES (7, 'c', 1000)"), /few/)
 })
 
-test('Q8: rows that are dear to judge, or large, go through the log a few at a time', () => {
+extendedTest('Q8: rows that are dear to judge, or large, go through the log a few at a time', () => {
   const { run } = withRows()
   const rows = Array.from({ length: 50 }, (_none, i) => `(${10 + i}, REPEAT('x', 300000), 1)`)
   run(`INSERT INTO app.t VALUES ${rows.join()}`)

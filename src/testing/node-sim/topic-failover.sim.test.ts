@@ -8,6 +8,7 @@ import {
   TopicHistory,
   type TopicSender,
 } from '../checkers/topic-history.ts'
+import { sized } from '../extended.ts'
 import { pick } from '../random-choice.ts'
 import { optionsOf, SmallCluster } from './small-cluster.ts'
 import { runSql, startSql } from './sql-client.ts'
@@ -36,7 +37,7 @@ function senderTo({ world, machines }: SmallCluster): TopicSender {
   }
 }
 
-for (const seed of [1, 2]) {
+for (const seed of sized([1], [1, 2])) {
   test(`seed ${seed}: through ten leader kills, a topic has every change of its table once, in order`, () => {
     const cluster = new SmallCluster({ seed })
     for (const sql of TOPIC_SCHEMA) runSql(cluster, cluster.leader, sql)

@@ -1,7 +1,7 @@
 /** A sample of the round trips of `npm run postgres:dumps`. */
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
+import { extendedTest as test } from '../extended.ts'
 import { skipWithoutApplication } from '../programs/applications.ts'
 import { DRIVERS } from '../programs/postgres/drivers.ts'
 import { withPostgres } from '../programs/postgres/servers.ts'

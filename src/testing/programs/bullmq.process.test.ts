@@ -1,6 +1,6 @@
 /** Test of unmodified BullMQ on a three-node cluster. `npm run test:programs` also runs the other applications. */
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { extendedTest as test } from '../extended.ts'
 import { withCluster } from '../processes/cluster.ts'
 import { findApplication, runApplication, skipWithoutApplication } from './applications.ts'
 

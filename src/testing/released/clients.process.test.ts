@@ -1,8 +1,8 @@
 /** Tests of the released client against this server, and of this client against the released server. */
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { connect } from '../../client/web.ts'
+import { extendedTest as test } from '../extended.ts'
 import { NO_REFUSALS, withCluster } from '../processes/cluster.ts'
 import { until } from '../processes/wait.ts'
 import * as current from '../runtimes/journey.ts'

@@ -1,8 +1,8 @@
 /** Tests that the released client and this one exclude each other, although they join a queue differently. */
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import * as current from '../../client/web.ts'
+import { extendedTest as test } from '../extended.ts'
 import { withCluster } from '../processes/cluster.ts'
 import { releasedEntry } from './released-build.ts'
 

@@ -1,7 +1,7 @@
 /** Tests what the release of cluster version 17 has stored while patterns took a NULL char(n) for an empty string. */
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { askSql, rowsOf, runSql } from '../clients/sql-request.ts'
+import { extendedTest as test } from '../extended.ts'
 import { withCluster } from '../processes/cluster.ts'
 import { withTemporaryFolder } from '../processes/temporary-folder.ts'
 import { releasedEntry } from './released-build.ts'

@@ -10,6 +10,7 @@ import {
   WALL_TIME_LEVEL,
 } from '../../protocol/cluster-versions.ts'
 import { httpRequest } from '../clients/http-client.ts'
+import { extendedTest, sized } from '../extended.ts'
 import { withCluster } from '../processes/cluster.ts'
 import { runOrThrow } from '../processes/executables.ts'
 import { ENTRY, type NodeProcess, WRONG_CLOCK_ENTRY } from '../processes/node-process.ts'
@@ -44,7 +45,7 @@ const sharded: FixtureRunner = {
 }
 
 // An open version has no stored fixtures, so this build writes them. Sharded ones have all the contents of the others.
-for (let level = SHARDS_LEVEL; level <= ENGINE_LEVEL; level++) {
+for (let level = SHARDS_LEVEL; level <= sized(LAST_STORED_LEVEL, ENGINE_LEVEL); level++) {
   const isOpen = level > LAST_STORED_LEVEL
   const writer = { entry: ENTRY, level, writtenBy: 'this build' }
   test(`R7: a sharded data directory of cluster version ${level} opens whole, and again after a kill`, async () => {
@@ -53,24 +54,27 @@ for (let level = SHARDS_LEVEL; level <= ENGINE_LEVEL; level++) {
       : readFixture('sharded-folder', level)
     await verifyDirectory(sharded, level, await fixture)
   })
-  test(`R7: kvorum restore restores a sharded backup of cluster version ${level}`, async () => {
+  extendedTest(`R7: kvorum restore restores a sharded backup of cluster version ${level}`, async () => {
     const fixture = isOpen ? makeBackup('sharded-backup', writer) : readFixture('sharded-backup', level)
     await verifyBackup(sharded, level, await fixture)
   })
 }
 
 for (const level of [FIRST_LEVEL, ...LEVELS])
-  test(`R7: a data folder of engine level ${level} opens whole, and again after a kill`, async () =>
-    verifyDirectory(processes, level, await readFixture('folder', level)))
+  extendedTest(`R7: a data folder of engine level ${level} opens whole, and again after a kill`, async () =>
+    verifyDirectory(processes, level, await readFixture('folder', level)),
+  )
 
 for (const level of [BACKUP_LEVEL, ...LEVELS.filter((one) => one > BACKUP_LEVEL)])
-  test(`R7: kvorum restore restores a backup of engine level ${level}`, async () =>
-    verifyBackup(processes, level, await readFixture('backup', level)))
+  extendedTest(`R7: kvorum restore restores a backup of engine level ${level}`, async () =>
+    verifyBackup(processes, level, await readFixture('backup', level)),
+  )
 
 // Encryption has had only one format.
 for (const level of [BACKUP_LEVEL, LAST_STORED_LEVEL])
-  test(`R7: kvorum restore restores an encrypted backup of engine level ${level}`, async () =>
-    verifyBackup(processes, level, await readFixture('encrypted', level)))
+  extendedTest(`R7: kvorum restore restores an encrypted backup of engine level ${level}`, async () =>
+    verifyBackup(processes, level, await readFixture('encrypted', level)),
+  )
 
 // The clock has had two stored formats. The current one is used from WALL_TIME_LEVEL on.
 for (const level of [FIRST_LEVEL, EARLY_RELEASE.engineLevel]) {

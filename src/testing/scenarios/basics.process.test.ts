@@ -1,5 +1,5 @@
 /** Smoke test of three nodes with standard clients. npm run faults -- basics runs the long version. */
-import { test } from 'node:test'
+import { extendedTest as test } from '../extended.ts'
 import { basics, hasRedisTools } from './basics.ts'
 
 test('redis-cli, redis-benchmark and unmodified clients work against any of three nodes', async (t) => {

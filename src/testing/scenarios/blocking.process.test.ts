@@ -5,6 +5,7 @@ import { Redis } from 'ioredis'
 import { createClient } from 'redis'
 import { nodeCounts } from '../bench/costs.ts'
 import { RespTestClient } from '../clients/resp-client.ts'
+import { extendedTest } from '../extended.ts'
 import { openCluster, type TestCluster } from '../processes/cluster.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 import { until } from '../processes/wait.ts'
@@ -99,7 +100,7 @@ test('C14: workers at an empty queue write nothing to the log, at whichever node
   for (const worker of workers) worker.close()
 })
 
-test('C14: 100 workers wait while the leader is killed, and each job is done once', async () => {
+extendedTest('C14: 100 workers wait while the leader is killed, and each job is done once', async () => {
   const leader = await cluster.leader()
   const survivors = cluster.others(leader)
   const done: string[] = []

@@ -1,9 +1,9 @@
 /** Browser test of the chat in docs/guides/live-queries.md: it keeps working when its node is killed. */
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { httpRequest } from '../clients/http-client.ts'
 import { blocksOfPage } from '../docs/code-blocks.ts'
+import { extendedTest as test } from '../extended.ts'
 import { BrowserPage } from '../processes/browser.ts'
 import { withCluster } from '../processes/cluster.ts'
 import { lacksExecutables } from '../processes/executables.ts'

@@ -1,7 +1,7 @@
 /** Tests of the named consistency levels on three real nodes: which reads a node without a quorum still serves. */
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { RespTestClient } from '../clients/resp-client.ts'
+import { extendedTest as test } from '../extended.ts'
 import { withCluster } from '../processes/cluster.ts'
 import { until } from '../processes/wait.ts'
 

@@ -1,5 +1,5 @@
 /** Test of a consumer group whose leader is killed. `npm run test:programs -- groups` runs the long version. */
-import { test } from 'node:test'
+import { extendedTest as test } from '../extended.ts'
 import { runGroupFailover } from './consumer-group.ts'
 
 test('a killed leader: > delivers each entry once, and every entry is acknowledged', async () => {

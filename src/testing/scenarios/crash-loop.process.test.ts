@@ -6,6 +6,7 @@ import { test } from 'node:test'
 import { encodeWords } from '../../client/connection.ts'
 import { replyText } from '../../client/reply.ts'
 import { httpRequest, type TestHttpResponse } from '../clients/http-client.ts'
+import { extendedTest } from '../extended.ts'
 import { freePorts } from '../free-ports.ts'
 import { NO_REFUSALS, withCluster } from '../processes/cluster.ts'
 import { runExecutable } from '../processes/executables.ts'
@@ -50,7 +51,7 @@ async function assertKept(node: NodeProcess): Promise<void> {
   assert.equal(replyText(await node.command('DBSIZE')), '3')
 }
 
-test('R21: a command that crashes every node is named and left out, and the cluster is rebuilt', () =>
+extendedTest('R21: a command that crashes every node is named and left out, and the cluster is rebuilt', () =>
   withCluster({ flags: NO_REFUSALS, entry: FAULTY_APPLY_ENTRY }, async (cluster) => {
     const leader = await cluster.leader()
     await poison(leader, 'fault:throw\x1b[2J')
@@ -73,7 +74,8 @@ test('R21: a command that crashes every node is named and left out, and the clus
     await askKvorum(node, 'node', 'add', other.name, peerAddress(other))
     await other.ready()
     await assertKept(other)
-  }))
+  }),
+)
 
 test('R21: a single node that hangs at one command and is killed is recovered in the same way', () =>
   withCluster({ size: 1, entry: FAULTY_APPLY_ENTRY }, async ({ nodes }) => {
@@ -90,7 +92,7 @@ test('R21: a single node that hangs at one command and is killed is recovered in
     await assertKept(node)
   }))
 
-test('M23: a command that crashes a shard is named and left out', async () => {
+extendedTest('M23: a command that crashes a shard is named and left out', async () => {
   const port = await freePorts(2)
   const flags = { shards: 2, 'redis-cluster-port': port }
   await withCluster({ size: 1, flags, entry: FAULTY_APPLY_ENTRY }, async ({ nodes }) => {

@@ -6,6 +6,7 @@ import { rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { replyText } from '../../client/reply.ts'
+import { extendedTest } from '../extended.ts'
 import { withCluster } from '../processes/cluster.ts'
 import { hasNamespaces, VirtualHosts } from '../processes/network-namespaces.ts'
 import { NodeProcess } from '../processes/node-process.ts'
@@ -37,7 +38,7 @@ async function refused(node: NodeProcess): Promise<void> {
   assert.equal(await node.exited(), 1)
 }
 
-test('two containers with the same process id do not get one data folder', { skip }, async () => {
+extendedTest('two containers with the same process id do not get one data folder', { skip }, async () => {
   const containers = hosts.all.map(inContainer)
   await withCluster({ size: 1, hosts: containers, flags }, async (cluster) => {
     const first = cluster.node(0)
@@ -84,7 +85,7 @@ async function loseLog({ options }: NodeProcess): Promise<() => Promise<void>> {
   }
 }
 
-test('a member that lost its log does not vote away what it had acknowledged', async () => {
+extendedTest('a member that lost its log does not vote away what it had acknowledged', async () => {
   await withCluster({ size: 3 }, async (cluster) => {
     const [n1, n2, n3] = [cluster.node(0), cluster.node(1), cluster.node(2)]
     await n1.command('SET', 'before', '1')

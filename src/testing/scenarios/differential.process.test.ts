@@ -1,5 +1,5 @@
 /** Differential test over RESP against a real redis-server. npm run faults -- differential runs the long version. */
-import { test } from 'node:test'
+import { extendedTest as test } from '../extended.ts'
 import { findRedisServer, skipWithout } from '../redis-server.ts'
 import { differential } from './differential.ts'
 

@@ -8,6 +8,7 @@ import { after, before, test } from 'node:test'
 import { replyText } from '../../client/reply.ts'
 import { httpRequest } from '../clients/http-client.ts'
 import { DnsServer } from '../dns/dns-server.ts'
+import { extendedTest } from '../extended.ts'
 import { freePorts } from '../free-ports.ts'
 import { TestCluster } from '../processes/cluster.ts'
 import { NodeProcess } from '../processes/node-process.ts'
@@ -103,7 +104,7 @@ test('R8: nodes that DNS names one by one form a cluster, and find each other wh
   }
 })
 
-test('R8: members that a service names keep these names wherever they are', async () => {
+extendedTest('R8: members that a service names keep these names wherever they are', async () => {
   const cluster = await prepare('pods.test', 61)
   const publish = (): void => {
     for (const { name, options } of cluster.nodes) dns.set(`${name}.pods.test`, { hosts: [options.host] })

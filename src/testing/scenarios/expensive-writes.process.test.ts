@@ -1,6 +1,6 @@
 /** The bounds are relative, because other tests share the machine. `npm run faults` shows the times. */
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { extendedTest as test } from '../extended.ts'
 import { expensiveWrites } from './expensive-writes.ts'
 
 test('Q21: a tenant does not wait for all the expensive writes of another', async () => {

@@ -1,6 +1,6 @@
 /** Test of real nodes with a round-trip time of 125 ms. npm run faults -- far-apart runs the long version. */
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { extendedTest as test } from '../extended.ts'
 import { farApart } from './far-apart.ts'
 
 test('125 ms apart: every node reads and writes, no leader is replaced without need, and a lost one is', async () => {

@@ -8,6 +8,7 @@ import { must } from '../../lib/assert.ts'
 import { httpRequest } from '../clients/http-client.ts'
 import { formHead, formOf, patternOf } from '../clients/multipart-form.ts'
 import { openBrowser, originOf, skipWithoutBrowser } from '../console/console-driver.ts'
+import { extendedTest } from '../extended.ts'
 import { RawClient } from '../frontends/frontend-fixture.ts'
 import { BrowserPage } from '../processes/browser.ts'
 import { NO_REFUSALS, openCluster, type TestCluster } from '../processes/cluster.ts'
@@ -80,37 +81,40 @@ test('a client downloads from the database that its statements use', async (t) =
   assert.equal(String(await contentOf(shop, 1)), 'of the shop')
 })
 
-test('the gateway or the leader is killed in the middle of a file, and after its last byte', async () => {
-  let id = 10
-  for (const isGateway of [true, false]) {
-    for (const isWhole of [false, true]) {
-      const leader = await cluster.leader()
-      const gateway = must(cluster.others(leader)[0], 'follower')
-      const content = patternOf(2 * MiB, ++id)
-      const body = formOf(
-        ['sql', `INSERT INTO docs (id, att) VALUES (${id}, FILE("a"))`],
-        ['file:a', content],
-      )
-      const client = await RawClient.open(gateway.options.httpPort)
-      const index = await commitIndexOf(leader)
-      client.send(formHead(body.length))
-      client.send(body.subarray(0, MiB))
-      await until('stored chunks', async () => (await commitIndexOf(leader)) >= index + 3)
-      if (isWhole) await new Promise((resolve) => client.socket.write(body.subarray(MiB), resolve))
-      const victim = isGateway ? gateway : leader
-      await victim.kill()
-      if (!isWhole) client.send(body.subarray(MiB))
-      const isAcknowledged = (await client.take(12)) === 'HTTP/1.1 200'
-      client.destroy()
-      victim.start()
-      await cluster.ready()
-      assert.ok(isGateway || isAcknowledged, 'the upload continues under the next leader')
-      const found = await contentOf(db, id)
-      if (isGateway && !isWhole) assert.equal(found, null)
-      else if (isAcknowledged || found !== null) assert.ok(found?.equals(content))
+extendedTest(
+  'the gateway or the leader is killed in the middle of a file, and after its last byte',
+  async () => {
+    let id = 10
+    for (const isGateway of [true, false]) {
+      for (const isWhole of [false, true]) {
+        const leader = await cluster.leader()
+        const gateway = must(cluster.others(leader)[0], 'follower')
+        const content = patternOf(2 * MiB, ++id)
+        const body = formOf(
+          ['sql', `INSERT INTO docs (id, att) VALUES (${id}, FILE("a"))`],
+          ['file:a', content],
+        )
+        const client = await RawClient.open(gateway.options.httpPort)
+        const index = await commitIndexOf(leader)
+        client.send(formHead(body.length))
+        client.send(body.subarray(0, MiB))
+        await until('stored chunks', async () => (await commitIndexOf(leader)) >= index + 3)
+        if (isWhole) await new Promise((resolve) => client.socket.write(body.subarray(MiB), resolve))
+        const victim = isGateway ? gateway : leader
+        await victim.kill()
+        if (!isWhole) client.send(body.subarray(MiB))
+        const isAcknowledged = (await client.take(12)) === 'HTTP/1.1 200'
+        client.destroy()
+        victim.start()
+        await cluster.ready()
+        assert.ok(isGateway || isAcknowledged, 'the upload continues under the next leader')
+        const found = await contentOf(db, id)
+        if (isGateway && !isWhole) assert.equal(found, null)
+        else if (isAcknowledged || found !== null) assert.ok(found?.equals(content))
+      }
     }
-  }
-})
+  },
+)
 
 test('the client repeats an upload at another node when its own is killed', async () => {
   const [gateway, other] = [cluster.node(0), cluster.node(1)]
@@ -140,7 +144,7 @@ test('kvorum export warns that it leaves the files out', async () => {
   assert.match((await runKvorum(command)).stderr, /warning: Uploaded files are not exported.*docs/)
 })
 
-test('a backup is restored with its files', async (t) => {
+extendedTest('a backup is restored with its files', async (t) => {
   const content = patternOf(3 * MiB + 5)
   await db.sql`INSERT INTO docs (id, att) VALUES (30, ${new Blob([content])})`
   const destination = join(cluster.folder, 'backups')
@@ -192,47 +196,51 @@ test("every node serves a user's export with its files, to that user only", asyn
   assert.deepEqual([status, text], [404, '{"error":"Export not found","code":"EXPORT_NOT_FOUND"}'])
 })
 
-test('R18: in a browser no file runs, and no other site uploads one', {
-  skip: skipWithoutBrowser,
-}, async (t) => {
-  const [browser, site] = await Promise.all([openBrowser(), BrowserPage.serve()])
-  t.after(() => Promise.all([browser.close(), site.close()]))
-  const origin = originOf(cluster.node(0))
-  const page = await browser.newPage()
-  /** A script that posts a form, as a page may do across origins without a preflight. */
-  const post = (id: number, content: string, type: string): string => `(() => {
+extendedTest(
+  'R18: in a browser no file runs, and no other site uploads one',
+  {
+    skip: skipWithoutBrowser,
+  },
+  async (t) => {
+    const [browser, site] = await Promise.all([openBrowser(), BrowserPage.serve()])
+    t.after(() => Promise.all([browser.close(), site.close()]))
+    const origin = originOf(cluster.node(0))
+    const page = await browser.newPage()
+    /** A script that posts a form, as a page may do across origins without a preflight. */
+    const post = (id: number, content: string, type: string): string => `(() => {
     const body = new FormData()
     body.append('sql', 'INSERT INTO docs (id, att) VALUES (${id}, FILE("a"))')
     body.append('file:a', new File([${JSON.stringify(content)}], 'größe.html', { type: '${type}' }))
     return fetch('${origin}/v1/api/sql', { method: 'POST', mode: 'no-cors', body }).then(({ status }) => status)
   })()`
-  site.html = '<!doctype html>'
-  await page.goto(site.origin)
-  await page.evaluate(post(40, 'x', 'text/plain'))
-  assert.equal(await contentOf(db, 40), null)
+    site.html = '<!doctype html>'
+    await page.goto(site.origin)
+    await page.evaluate(post(40, 'x', 'text/plain'))
+    assert.equal(await contentOf(db, 40), null)
 
-  const code = 'localStorage.ran = true'
-  const html = `<html><script>${code}</script></html>`
-  const files = [
-    ['text/html', html],
-    ['image/svg+xml', `<svg xmlns="http://www.w3.org/2000/svg"><script>${code}</script></svg>`],
-    ['text/javascript', code],
-    ['text/plain', html],
-  ] as const
-  for (const [at, [type, content]] of files.entries()) {
-    await page.goto(`${origin}/console`)
-    assert.equal(await page.evaluate(post(41 + at, content, type)), 200)
-    const [row] = await db.sql<{ att: string }>`SELECT att FROM docs WHERE id = ${41 + at}`
-    const url = `${origin}/v1/files/default/docs/f0001/${JSON.parse(row?.att ?? '').id}-a.html`
-    await assert.rejects(page.addScriptTag({ url }), type)
-    if (type === 'text/plain') {
-      await page.goto(url)
-      assert.deepEqual(await page.evaluate('[origin, document.body.innerText]'), ['null', html])
-    } else {
-      const [saved] = await Promise.all([page.waitForEvent('download'), page.goto(url).catch(() => {})])
-      assert.equal(saved.suggestedFilename(), 'größe.html')
+    const code = 'localStorage.ran = true'
+    const html = `<html><script>${code}</script></html>`
+    const files = [
+      ['text/html', html],
+      ['image/svg+xml', `<svg xmlns="http://www.w3.org/2000/svg"><script>${code}</script></svg>`],
+      ['text/javascript', code],
+      ['text/plain', html],
+    ] as const
+    for (const [at, [type, content]] of files.entries()) {
+      await page.goto(`${origin}/console`)
+      assert.equal(await page.evaluate(post(41 + at, content, type)), 200)
+      const [row] = await db.sql<{ att: string }>`SELECT att FROM docs WHERE id = ${41 + at}`
+      const url = `${origin}/v1/files/default/docs/f0001/${JSON.parse(row?.att ?? '').id}-a.html`
+      await assert.rejects(page.addScriptTag({ url }), type)
+      if (type === 'text/plain') {
+        await page.goto(url)
+        assert.deepEqual(await page.evaluate('[origin, document.body.innerText]'), ['null', html])
+      } else {
+        const [saved] = await Promise.all([page.waitForEvent('download'), page.goto(url).catch(() => {})])
+        assert.equal(saved.suggestedFilename(), 'größe.html')
+      }
     }
-  }
-  await page.goto(`${origin}/console`)
-  assert.equal(await page.evaluate('localStorage.ran'), undefined)
-})
+    await page.goto(`${origin}/console`)
+    assert.equal(await page.evaluate('localStorage.ran'), undefined)
+  },
+)

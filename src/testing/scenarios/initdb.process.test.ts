@@ -7,6 +7,7 @@ import { gzipSync } from 'node:zlib'
 import { replyText } from '../../client/reply.ts'
 import { open } from '../../embedded/index.ts'
 import { must } from '../../lib/assert.ts'
+import { extendedTest } from '../extended.ts'
 import { freePorts } from '../free-ports.ts'
 import { lacksExecutables, type RunResult, runExecutable } from '../processes/executables.ts'
 import { ENTRY, NodeProcess } from '../processes/node-process.ts'
@@ -94,7 +95,7 @@ function stalled(nodes: readonly NodeProcess[]): Promise<NodeProcess> {
 const options = { concurrency: 3, skip: lacksExecutables('psql', 'pg_dump', 'pg_isready') ?? false }
 
 describe("in place of PostgreSQL's image", options, () => {
-  test('a node runs files as people save them, once, and its own dump restores', () =>
+  extendedTest('a node runs files as people save them, once, and its own dump restores', () =>
     withContainers(1, SHOP, async ({ first, write }) => {
       const rows = Array.from({ length: 20_000 }, (_, at) => `${at + 10}\trow ${at}\n`).join('')
       await write({
@@ -123,9 +124,10 @@ describe("in place of PostgreSQL's image", options, () => {
         await copy.first.restart()
         assert.equal(await sql(copy.first, 'SELECT count(*) FROM t'), '20002')
       })
-    }))
+    }),
+  )
 
-  test('a new cluster gets its time zone, and an existing one keeps it', () =>
+  extendedTest('a new cluster gets its time zone, and an existing one keeps it', () =>
     withContainers(
       1,
       { ...SHOP, KVORUM_SHARDS: '2', TZ: 'Asia/Tokyo', POSTGRES_INITDB_ARGS: '-E UTF8 --locale de_DE' },
@@ -157,7 +159,8 @@ describe("in place of PostgreSQL's image", options, () => {
           await again.kill()
         }
       },
-    ))
+    ),
+  )
 
   test('a file can change template1, and no other database gets its objects unasked', () =>
     withContainers(1, SHOP, async ({ first, write }) => {
@@ -175,7 +178,7 @@ describe("in place of PostgreSQL's image", options, () => {
       assert.deepEqual(await Promise.all(found), ['t', 't', 'f'])
     }))
 
-  test('a single node lets nobody in, and starts afresh, until its files have succeeded', () =>
+  extendedTest('a single node lets nobody in, and starts afresh, until its files have succeeded', () =>
     withContainers(1, { POSTGRES_PASSWORD: PASSWORD, TZ: ':/etc/localtime' }, async ({ first, write }) => {
       await write({ 'init.sql': STALLS })
       await stalled([first])
@@ -199,9 +202,10 @@ describe("in place of PostgreSQL's image", options, () => {
       assert.equal(await sql(first, 'SELECT count(*), current_user FROM runs'), '1|postgres')
       assert.match(first.output, /initdb_time_zone_ignored/)
       assert.doesNotMatch(first.output, /secret/)
-    }))
+    }),
+  )
 
-  test('a node that has served clients is never discarded, and resumes only between files', () =>
+  extendedTest('a node that has served clients is never discarded, and resumes only between files', () =>
     withContainers(1, SHOP, async ({ first, write }) => {
       await write({ 'init.sql': STALLS })
       await (await stalled([first])).kill()
@@ -216,9 +220,10 @@ describe("in place of PostgreSQL's image", options, () => {
       await write({ 'next.sql': 'INSERT INTO runs VALUES (10)' })
       await first.restart()
       assert.equal(await sql(first, 'SELECT sum(n) FROM runs'), '11')
-    }))
+    }),
+  )
 
-  test('what an embedded server has written is never discarded', () =>
+  extendedTest('what an embedded server has written is never discarded', () =>
     withContainers(1, SHOP, async ({ first, write }) => {
       await write({ 'init.sql': STALLS })
       await (await stalled([first])).kill()
@@ -233,7 +238,8 @@ describe("in place of PostgreSQL's image", options, () => {
         replyText(await connection.command('GET', 'order').finally(() => connection.close())),
         'paid',
       )
-    }))
+    }),
+  )
 
   test('the command postgres starts the node, unless a setting must not be ignored', () =>
     withContainers(1, SHOP, async ({ first }) => {
@@ -285,12 +291,13 @@ describe("in place of PostgreSQL's image", options, () => {
       },
     ))
 
-  test('no node of a cluster serves after a crash within a file', () =>
+  extendedTest('no node of a cluster serves after a crash within a file', () =>
     withContainers(3, SHOP, async ({ nodes, write }) => {
       await write({ 'init.sql': STALLS })
       const runner = await stalled(nodes)
       await runner.kill()
       assert.match(await refusal(runner), /stopped while it ran .*init\.sql.*delete the volumes of all nodes/)
       for (const node of nodes) assert.doesNotMatch(node.output, /"listening"/)
-    }))
+    }),
+  )
 })

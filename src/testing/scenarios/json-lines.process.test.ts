@@ -6,6 +6,7 @@ import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { KVStoreClient } from '../../client/compat/kv-store-client.ts'
 import { askLine, exchangeLines, LinesClient } from '../clients/lines-client.ts'
+import { extendedTest } from '../extended.ts'
 import { openCluster, type TestCluster } from '../processes/cluster.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 import { withStableLeader } from '../processes/stable-leader.ts'
@@ -205,7 +206,7 @@ describe('KVStoreClient', () => {
   })
 })
 
-test('with two of three nodes down nothing is primary, and all agree again afterwards', async () => {
+extendedTest('with two of three nodes down nothing is primary, and all agree again afterwards', async () => {
   const [one, two] = cluster.others(primary)
   await Promise.all([one?.kill(), two?.kill()])
   const missing = /This node is not primary: no majority of the cluster is reachable/

@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { httpRequest, type TestHttpOptions, type TestHttpResponse } from '../clients/http-client.ts'
+import { extendedTest } from '../extended.ts'
 import type { TestCluster } from '../processes/cluster.ts'
 import { storeCluster } from '../processes/compat-cluster.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
@@ -363,42 +364,45 @@ describe('the cluster', () => {
     assert.equal(new Set(bodies).size, 1)
   })
 
-  test('one down: writes go on; two down: 500 at once and stale reads; healed: all agree', async () => {
-    await nodes[2].kill()
-    for (const node of [nodes[0], nodes[1]]) {
-      // The write is refused briefly if the other node stalls.
-      await until('a write to be taken', async (saw) => {
-        const answer = await put(node, `one-down:${node.name}`, 'yes')
-        saw(answer.text)
-        return answer.status === 201 || answer.status === 200
+  extendedTest(
+    'one down: writes go on; two down: 500 at once and stale reads; healed: all agree',
+    async () => {
+      await nodes[2].kill()
+      for (const node of [nodes[0], nodes[1]]) {
+        // The write is refused briefly if the other node stalls.
+        await until('a write to be taken', async (saw) => {
+          const answer = await put(node, `one-down:${node.name}`, 'yes')
+          saw(answer.text)
+          return answer.status === 201 || answer.status === 200
+        })
+      }
+      // Wait until all is applied, so that later stale reads are complete.
+      await cluster.settled()
+      await nodes[1].kill()
+      await until('the loss to be known', async () => {
+        const { text } = await at(nodes[0], `${BASE}/health/`)
+        return (JSON.parse(text) as { cluster: { has_quorum: boolean } }).cluster.has_quorum === false
       })
-    }
-    // Wait until all is applied, so that later stale reads are complete.
-    await cluster.settled()
-    await nodes[1].kill()
-    await until('the loss to be known', async () => {
-      const { text } = await at(nodes[0], `${BASE}/health/`)
-      return (JSON.parse(text) as { cluster: { has_quorum: boolean } }).cluster.has_quorum === false
-    })
-    const failed = (what: string): string =>
-      `{"detail":"Replication failed: Failed to replicate ${what} of nodes. Successful: 1 nodes"}`
-    await expect(put(nodes[0], 'two-down', 'no'), 500, failed('to quorum'))
-    await expect(at(nodes[0], `${BASE}/kv/user123/`, { method: 'DELETE' }), 500, failed('delete to quorum'))
-    await expect(batch(nodes[0], [{ key: 'two-down', value: 'no' }]), 500, failed('batch to quorum'))
-    const read = await at(nodes[0], `${BASE}/kv/user123/`)
-    assert.deepEqual([read.status, read.headers['x-kvorum-consistency']], [200, 'stale'])
-    const page = await range(nodes[0], 'start=one-down:&end=one-down:~')
-    assert.equal(page.count, 2)
+      const failed = (what: string): string =>
+        `{"detail":"Replication failed: Failed to replicate ${what} of nodes. Successful: 1 nodes"}`
+      await expect(put(nodes[0], 'two-down', 'no'), 500, failed('to quorum'))
+      await expect(at(nodes[0], `${BASE}/kv/user123/`, { method: 'DELETE' }), 500, failed('delete to quorum'))
+      await expect(batch(nodes[0], [{ key: 'two-down', value: 'no' }]), 500, failed('batch to quorum'))
+      const read = await at(nodes[0], `${BASE}/kv/user123/`)
+      assert.deepEqual([read.status, read.headers['x-kvorum-consistency']], [200, 'stale'])
+      const page = await range(nodes[0], 'start=one-down:&end=one-down:~')
+      assert.equal(page.count, 2)
 
-    nodes[1].start()
-    nodes[2].start()
-    await cluster.ready()
-    for (const node of nodes) {
-      await expect(at(node, `${BASE}/kv/two-down/`), 404, '{"detail":"Not found."}')
-      const { text, headers } = await at(node, `${BASE}/kv/user123/`)
-      assert.equal(text, read.text)
-      assert.equal(headers['x-kvorum-consistency'], 'linearizable')
-      assert.equal((await range(node, 'start=one-down:&end=one-down:~')).count, 2)
-    }
-  })
+      nodes[1].start()
+      nodes[2].start()
+      await cluster.ready()
+      for (const node of nodes) {
+        await expect(at(node, `${BASE}/kv/two-down/`), 404, '{"detail":"Not found."}')
+        const { text, headers } = await at(node, `${BASE}/kv/user123/`)
+        assert.equal(text, read.text)
+        assert.equal(headers['x-kvorum-consistency'], 'linearizable')
+        assert.equal((await range(node, 'start=one-down:&end=one-down:~')).count, 2)
+      }
+    },
+  )
 })

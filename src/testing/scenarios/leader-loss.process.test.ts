@@ -1,6 +1,7 @@
 /** Tests of leader failure under load from real clients. npm run faults -- leader-loss runs the long version. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { extendedTest } from '../extended.ts'
 import { leaderLoss, sqlLeaderLoss } from './leader-loss.ts'
 
 test('a killed leader: clients of the others see no error, every counter is exact', async () => {
@@ -13,7 +14,7 @@ test('a frozen leader: clients of the others see no error, every counter is exac
   assert.equal(report.gapMs.count, 1)
 })
 
-test('R17: a leader that leaves: no client sees an error, nothing is counted twice', async () => {
+extendedTest('R17: a leader that leaves: no client sees an error, nothing is counted twice', async () => {
   const report = await leaderLoss({ signal: 'SIGTERM', rounds: 1, clients: 12 })
   assert.equal(report.resent, 0)
 })

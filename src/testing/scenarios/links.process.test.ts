@@ -1,6 +1,6 @@
 /** Tests of slow and cut links between real processes. Long version: npm run faults -- late-writes overload. */
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { extendedTest as test } from '../extended.ts'
 import { hasNamespaces } from '../processes/network-namespaces.ts'
 import { lateWrites, overload } from './links.ts'
 

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { rowsOf, runSql } from '../clients/sql-request.ts'
 import { askDuckDb, skipWithoutDuckDb } from '../duckdb.ts'
+import { extendedTest } from '../extended.ts'
 import { type TestCluster, withCluster } from '../processes/cluster.ts'
 import { withTemporaryFolder } from '../processes/temporary-folder.ts'
 import { until } from '../processes/wait.ts'
@@ -92,33 +93,37 @@ test('DuckDB reads a flushed table from the folder of every node', {
   })
 })
 
-test('DuckDB finds the rows of each user in a folder of his own', { skip: skipWithoutDuckDb() }, async () => {
-  await withCluster({}, async (cluster) => {
-    const table = 'CREATE USER TABLE app.notes (id BIGINT PRIMARY KEY, text TEXT)'
-    await runSql(cluster.node(0), `CREATE NAMESPACE app; ${table}`)
-    const folders = { ann: 'ann', 'Carl-Größe': '%43arl-%47r%C3%B6%C3%9Fe' }
-    for (const user of Object.keys(folders)) {
-      const rows = `(1, '${user}'), (2, 'second')`
-      await runSql(cluster.node(1), `EXECUTE AS USER '${user}' (INSERT INTO app.notes VALUES ${rows})`)
-    }
-    await flush(cluster, 'app.notes')
-    await runSql(cluster.node(0), "EXECUTE AS USER 'ann' (DELETE FROM app.notes WHERE id = 2)")
-    await flush(cluster, 'app.notes')
-    const newest = 'QUALIFY row_number() OVER (PARTITION BY id ORDER BY _seq DESC) = 1 AND NOT _deleted'
-    for (const { options } of cluster.nodes) {
-      const storage = join(options.data, 'storage', 'app', 'notes')
-      assert.deepEqual(readdirSync(storage).sort(), Object.values(folders).sort())
-      for (const [user, folder] of Object.entries(folders)) {
-        const files = `read_parquet('${storage}/${folder}/batch-*.parquet')`
-        const found = askDuckDb(`SELECT id::INT AS id, text FROM ${files} ${newest} ORDER BY id`)
-        const second = user === 'ann' ? [] : [{ id: 2, text: 'second' }]
-        assert.deepEqual(found, [{ id: 1, text: user }, ...second])
+extendedTest(
+  'DuckDB finds the rows of each user in a folder of his own',
+  { skip: skipWithoutDuckDb() },
+  async () => {
+    await withCluster({}, async (cluster) => {
+      const table = 'CREATE USER TABLE app.notes (id BIGINT PRIMARY KEY, text TEXT)'
+      await runSql(cluster.node(0), `CREATE NAMESPACE app; ${table}`)
+      const folders = { ann: 'ann', 'Carl-Größe': '%43arl-%47r%C3%B6%C3%9Fe' }
+      for (const user of Object.keys(folders)) {
+        const rows = `(1, '${user}'), (2, 'second')`
+        await runSql(cluster.node(1), `EXECUTE AS USER '${user}' (INSERT INTO app.notes VALUES ${rows})`)
       }
-    }
-  })
-})
+      await flush(cluster, 'app.notes')
+      await runSql(cluster.node(0), "EXECUTE AS USER 'ann' (DELETE FROM app.notes WHERE id = 2)")
+      await flush(cluster, 'app.notes')
+      const newest = 'QUALIFY row_number() OVER (PARTITION BY id ORDER BY _seq DESC) = 1 AND NOT _deleted'
+      for (const { options } of cluster.nodes) {
+        const storage = join(options.data, 'storage', 'app', 'notes')
+        assert.deepEqual(readdirSync(storage).sort(), Object.values(folders).sort())
+        for (const [user, folder] of Object.entries(folders)) {
+          const files = `read_parquet('${storage}/${folder}/batch-*.parquet')`
+          const found = askDuckDb(`SELECT id::INT AS id, text FROM ${files} ${newest} ORDER BY id`)
+          const second = user === 'ann' ? [] : [{ id: 2, text: 'second' }]
+          assert.deepEqual(found, [{ id: 1, text: user }, ...second])
+        }
+      }
+    })
+  },
+)
 
-test('a flush that any node begins is one job, which every node has in the end', async () => {
+extendedTest('a flush that any node begins is one job, which every node has in the end', async () => {
   await withCluster({}, async (cluster) => {
     await fill(cluster)
     const names = cluster.nodes.map(({ name }) => [name, 'completed'])
@@ -141,23 +146,27 @@ test('a flush that any node begins is one job, which every node has in the end',
   })
 })
 
-test('nodes that share a storage root write each file once', { skip: skipWithoutDuckDb() }, async () => {
-  await withTemporaryFolder('storage', async (root) => {
-    await withCluster({ flags: { 'storage-root': root } }, async (cluster) => {
-      await fill(cluster)
-      await flush(cluster)
-      const rows = await rowsOf(cluster.node(1), 'SELECT id, name, price FROM app.items ORDER BY _seq')
-      assert.deepEqual(shownByDuckDb(root), rows)
-      await runSql(cluster.node(1), 'DROP TABLE app.items')
-      await until('the files to go', () => readdirSync(join(root, 'app', 'items')).length === 0)
-    })
-    await withCluster({ size: 1, flags: { 'storage-root': root } }, async (cluster) => {
-      await fill({ node: () => cluster.node(0) } as unknown as TestCluster)
-      await runSql(cluster.node(0), 'FLUSH TABLE app.items')
-      await until('the foreign root to be refused', async () => {
-        const rows = await rowsOf(cluster.node(0), 'SELECT error_message FROM system.jobs')
-        return /belongs to cluster .* move that folder away/.test(String(rows[0]?.[0]))
+extendedTest(
+  'nodes that share a storage root write each file once',
+  { skip: skipWithoutDuckDb() },
+  async () => {
+    await withTemporaryFolder('storage', async (root) => {
+      await withCluster({ flags: { 'storage-root': root } }, async (cluster) => {
+        await fill(cluster)
+        await flush(cluster)
+        const rows = await rowsOf(cluster.node(1), 'SELECT id, name, price FROM app.items ORDER BY _seq')
+        assert.deepEqual(shownByDuckDb(root), rows)
+        await runSql(cluster.node(1), 'DROP TABLE app.items')
+        await until('the files to go', () => readdirSync(join(root, 'app', 'items')).length === 0)
+      })
+      await withCluster({ size: 1, flags: { 'storage-root': root } }, async (cluster) => {
+        await fill({ node: () => cluster.node(0) } as unknown as TestCluster)
+        await runSql(cluster.node(0), 'FLUSH TABLE app.items')
+        await until('the foreign root to be refused', async () => {
+          const rows = await rowsOf(cluster.node(0), 'SELECT error_message FROM system.jobs')
+          return /belongs to cluster .* move that folder away/.test(String(rows[0]?.[0]))
+        })
       })
     })
-  })
-})
+  },
+)

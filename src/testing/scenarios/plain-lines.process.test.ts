@@ -9,6 +9,7 @@ import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { askLine, exchangeLines, LinesClient } from '../clients/lines-client.ts'
+import { extendedTest } from '../extended.ts'
 import { openCluster, type TestCluster, withCluster } from '../processes/cluster.ts'
 import { runExecutable } from '../processes/executables.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
@@ -210,7 +211,7 @@ describe('kv-cli.sh', () => {
     assert.equal(stdout, `Checking cluster status...\n${lines.join('\n')}\n`)
   })
 
-  test('test passes, and ends with status 1 when a node is not there', async () => {
+  extendedTest('test passes, and ends with status 1 when a node is not there', async () => {
     const passed = await cli('test')
     assert.equal(passed.status, 0)
     assert.equal(passed.stdout.match(/✓/g)?.length, 3)
@@ -239,7 +240,7 @@ describe('kv-cli.sh', () => {
     })
   })
 
-  test('demo stops a node and brings it back, with the commands it is given for that', async () => {
+  extendedTest('demo stops a node and brings it back, with the commands it is given for that', async () => {
     const node = cluster.node(1)
     const asked: string[] = []
     const sockets: Socket[] = []
@@ -292,22 +293,25 @@ describe('kv-cli.sh', () => {
   })
 })
 
-test('one of three down: writes go on; two down: refused, and reads answer; healed: all agree', async () => {
-  const leader = await cluster.leader()
-  const [one, two] = cluster.others(leader) as [NodeProcess, NodeProcess]
-  const indexOf = (node: NodeProcess): number => cluster.nodes.indexOf(node)
-  await one.kill()
-  // The write is refused briefly if the other node stalls.
-  await until('the write', async () => (await ask(indexOf(leader), 'SET down one')) === 'OK')
-  assert.equal(await ask(indexOf(two), 'GET down'), 'one')
-  await two.kill()
-  await until('the last node knows', async () => !(await leader.status()).quorum)
-  assert.match(await ask(indexOf(leader), 'SET down two'), /^Error: no majority/)
-  assert.equal(await ask(indexOf(leader), 'GET down'), 'one')
-  assert.match(await exchangeLines(leader.options.httpPort, 'SYNC\n'), /^SNAPSHOT:\n\{.*"down"/)
-  await Promise.all([one.restart(), two.restart()])
-  for (const index of [0, 1, 2]) assert.equal(await ask(index, 'GET down'), 'one')
-})
+extendedTest(
+  'one of three down: writes go on; two down: refused, and reads answer; healed: all agree',
+  async () => {
+    const leader = await cluster.leader()
+    const [one, two] = cluster.others(leader) as [NodeProcess, NodeProcess]
+    const indexOf = (node: NodeProcess): number => cluster.nodes.indexOf(node)
+    await one.kill()
+    // The write is refused briefly if the other node stalls.
+    await until('the write', async () => (await ask(indexOf(leader), 'SET down one')) === 'OK')
+    assert.equal(await ask(indexOf(two), 'GET down'), 'one')
+    await two.kill()
+    await until('the last node knows', async () => !(await leader.status()).quorum)
+    assert.match(await ask(indexOf(leader), 'SET down two'), /^Error: no majority/)
+    assert.equal(await ask(indexOf(leader), 'GET down'), 'one')
+    assert.match(await exchangeLines(leader.options.httpPort, 'SYNC\n'), /^SNAPSHOT:\n\{.*"down"/)
+    await Promise.all([one.restart(), two.restart()])
+    for (const index of [0, 1, 2]) assert.equal(await ask(index, 'GET down'), 'one')
+  },
+)
 
 /** Runs a server that ends each connection with `answer` ('' for none). `use` gets the setting that makes it node1. */
 async function withServer(answer: string, use: (nodes: string) => Promise<void>): Promise<void> {

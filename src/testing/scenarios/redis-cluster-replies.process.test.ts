@@ -1,8 +1,8 @@
 /** Differential test of the Redis Cluster ports: a real Redis Cluster must give replies of the same shape. */
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
 import { RespTestClient } from '../clients/resp-client.ts'
+import { extendedTest as test } from '../extended.ts'
 import { type SlotCluster, withKvorumSlots, withRedisSlots } from '../processes/slot-clusters.ts'
 import { findRedisServer, skipWithout } from '../redis-server.ts'
 

@@ -1,8 +1,8 @@
 /** Tests of slow commands on three real nodes with the default timeouts: every client gets its real reply. */
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { replyText } from '../../client/reply.ts'
 import { httpRequest } from '../clients/http-client.ts'
+import { extendedTest as test } from '../extended.ts'
 import { RULE_TIMES, withCluster } from '../processes/cluster.ts'
 import { FAULTY_APPLY_ENTRY, type NodeProcess } from '../processes/node-process.ts'
 

@@ -1,5 +1,5 @@
 /** One short cycle of the soak scenario, which checks only correctness. `npm run soak` runs the long version. */
-import { test } from 'node:test'
+import { extendedTest as test } from '../extended.ts'
 import { soak } from './soak.ts'
 
 test('a mixed load keeps every acknowledged write through migrations, a kill and a restore', async (t) => {

@@ -2,7 +2,7 @@
  * Tests of SQL on a real cluster, with all nodes and with one or two down. Long version: npm run faults --
  * sql-majority.
  */
-import { test } from 'node:test'
+import { extendedTest as test } from '../extended.ts'
 import { withCluster } from '../processes/cluster.ts'
 import { clusterInTables, throughEveryNode, withoutOne, withoutTwo } from './sql-cluster.ts'
 

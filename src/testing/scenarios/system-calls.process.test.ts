@@ -1,11 +1,11 @@
 /** Tests of a real node's system call count, from the kernel. A busy machine slows the calls but does not add any. */
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
-import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { systemCalls } from '../bench/costs.ts'
 import { getRequest, keyOf } from '../bench/requests.ts'
 import { respLoad, times } from '../bench/resp-load.ts'
+import { extendedTest as test } from '../extended.ts'
 import { withCluster } from '../processes/cluster.ts'
 import { ENTRY } from '../processes/node-process.ts'
 

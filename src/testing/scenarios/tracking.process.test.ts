@@ -1,7 +1,7 @@
 /** Tests of CLIENT TRACKING across a cluster, and of how a node that skipped log entries treats its listeners. */
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { RespTestClient } from '../clients/resp-client.ts'
+import { extendedTest as test } from '../extended.ts'
 import { NO_REFUSALS, SMALL_STORAGE, type TestCluster, withCluster } from '../processes/cluster.ts'
 import { LONG_COMMAND_TIMEOUT } from '../processes/counter-load.ts'
 import { until } from '../processes/wait.ts'

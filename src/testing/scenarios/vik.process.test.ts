@@ -6,6 +6,7 @@ import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { replyText } from '../../client/reply.ts'
 import { httpRequest, type TestHttpOptions, type TestHttpResponse } from '../clients/http-client.ts'
+import { extendedTest } from '../extended.ts'
 import type { TestCluster } from '../processes/cluster.ts'
 import { vikCluster } from '../processes/compat-cluster.ts'
 import { runExecutable } from '../processes/executables.ts'
@@ -336,49 +337,52 @@ describe('the cluster', () => {
     assert.equal(await keyNamed('curled'), 'yes')
   })
 
-  test('one down: redirects to the new leader; two down: refused at once, reads go on; healed: all agree', async () => {
-    const killed = leader
-    await killed.kill()
-    const [one, two] = cluster.running as [NodeProcess, NodeProcess]
-    // A write either succeeds within the one-second hold or reports that there is no leader.
-    const answers = await Promise.all([put(one, 'failover', '1'), put(two, 'failover', '2')])
-    for (const { status } of answers) assert.ok([200, 307, 503].includes(status), String(status))
-    await stored('one-down', 'yes')
-    await until('a redirect to the new leader', async (saw) => {
-      await lookForLeader()
-      const { status, headers } = await at(follower, '/kv/YQ==', { method: 'DELETE' })
-      saw([status, headers.location])
-      return status === 307 && headers.location === `http://127.0.0.1:${leader.options.httpPort}/kv/YQ==`
-    })
+  extendedTest(
+    'one down: redirects to the new leader; two down: refused at once, reads go on; healed: all agree',
+    async () => {
+      const killed = leader
+      await killed.kill()
+      const [one, two] = cluster.running as [NodeProcess, NodeProcess]
+      // A write either succeeds within the one-second hold or reports that there is no leader.
+      const answers = await Promise.all([put(one, 'failover', '1'), put(two, 'failover', '2')])
+      for (const { status } of answers) assert.ok([200, 307, 503].includes(status), String(status))
+      await stored('one-down', 'yes')
+      await until('a redirect to the new leader', async (saw) => {
+        await lookForLeader()
+        const { status, headers } = await at(follower, '/kv/YQ==', { method: 'DELETE' })
+        saw([status, headers.location])
+        return status === 307 && headers.location === `http://127.0.0.1:${leader.options.httpPort}/kv/YQ==`
+      })
 
-    // Wait until all is applied, so that later stale reads are complete.
-    await cluster.settled()
-    await leader.kill()
-    const last = cluster.running[0] as NodeProcess
-    await until('the loss to be known', async () => !(await last.status()).quorum)
-    const refused = await put(last, 'two-down', 'no')
-    assert.equal(refused.status, 503)
-    assert.equal(refused.text, NO_LEADER)
-    assert.equal(refused.headers['retry-after'], '1')
-    const read = await at(last, `/kv/${b64('one-down')}`)
-    assert.equal(read.text, `{"success":true,"value":"${b64('yes')}"}\n`)
-    assert.equal(read.headers['x-kvorum-consistency'], 'stale')
-    const range = await at(last, '/kv/range?start=key2&end=key4')
-    assert.equal((JSON.parse(range.text) as { items: unknown[] }).items.length, 2)
-    assert.equal(range.headers['x-kvorum-consistency'], 'stale')
-    assert.equal((JSON.parse((await at(last, '/health')).text) as { status: string }).status, 'unhealthy')
+      // Wait until all is applied, so that later stale reads are complete.
+      await cluster.settled()
+      await leader.kill()
+      const last = cluster.running[0] as NodeProcess
+      await until('the loss to be known', async () => !(await last.status()).quorum)
+      const refused = await put(last, 'two-down', 'no')
+      assert.equal(refused.status, 503)
+      assert.equal(refused.text, NO_LEADER)
+      assert.equal(refused.headers['retry-after'], '1')
+      const read = await at(last, `/kv/${b64('one-down')}`)
+      assert.equal(read.text, `{"success":true,"value":"${b64('yes')}"}\n`)
+      assert.equal(read.headers['x-kvorum-consistency'], 'stale')
+      const range = await at(last, '/kv/range?start=key2&end=key4')
+      assert.equal((JSON.parse(range.text) as { items: unknown[] }).items.length, 2)
+      assert.equal(range.headers['x-kvorum-consistency'], 'stale')
+      assert.equal((JSON.parse((await at(last, '/health')).text) as { status: string }).status, 'unhealthy')
 
-    for (const node of cluster.nodes) if (!node.isRunning) node.start()
-    await cluster.ready()
-    await stored('healed', 'yes')
-    for (const node of cluster.nodes) {
-      const answer = await at(node, '/kv/range?start=healed')
-      assert.equal(answer.headers['x-kvorum-consistency'], 'linearizable')
-      const items = (JSON.parse(answer.text) as { items: { key: string }[] }).items
-      assert.deepEqual(items, JSON.parse((await at(leader, '/kv/range?start=healed')).text).items)
-      assert.equal((await at(node, `/kv/${b64('two-down')}`)).status, 404)
-    }
-  })
+      for (const node of cluster.nodes) if (!node.isRunning) node.start()
+      await cluster.ready()
+      await stored('healed', 'yes')
+      for (const node of cluster.nodes) {
+        const answer = await at(node, '/kv/range?start=healed')
+        assert.equal(answer.headers['x-kvorum-consistency'], 'linearizable')
+        const items = (JSON.parse(answer.text) as { items: { key: string }[] }).items
+        assert.deepEqual(items, JSON.parse((await at(leader, '/kv/range?start=healed')).text).items)
+        assert.equal((await at(node, `/kv/${b64('two-down')}`)).status, 404)
+      }
+    },
+  )
 
   test('a deleted key stays deleted through flushes and restarts', async () => {
     await stored('gone', 'x')

@@ -4,6 +4,7 @@ import { after, before, describe, test } from 'node:test'
 import fc from 'fast-check'
 import { SeededRandom } from '../../lib/random.ts'
 import { REWRITES } from '../../sql/binder/rewrites.ts'
+import { extendedTest } from '../extended.ts'
 import { SmallCluster } from '../node-sim/small-cluster.ts'
 import { runSqlAtOnce } from '../node-sim/sql-client.ts'
 import { CREATE_TABLE, OBSERVATIONS, randomAlter, randomInsert } from './arbitrary-alters.ts'
@@ -81,68 +82,74 @@ describe('PostgreSQL as judge', () => {
     assert.ok(intended <= statements * INTENDED_SHARE, `${intended} of ${statements} differ on purpose`)
   })
 
-  test('P9: generated queries return the same rows, with and without rewrites, wherever they pause', async () => {
-    const missing = new Set(OPERATORS)
-    const observe = (plan: string): void => {
-      for (const operator of missing) if (operator.test(plan)) missing.delete(operator)
-    }
-    const comparison = new QueryComparison(oracle, { variants: 1, observe })
-    for (const seed of QUERY_SEEDS) await comparison.compare(seed)
-    const { reports, compared, withRows, refused, turnedOff, events } = comparison.totals
-    assert.equal(reports.join('\n\n'), '')
-    assert.deepEqual([...missing], [])
-    assert.deepEqual(
-      REWRITES.filter((name) => !turnedOff.has(name)),
-      [],
-    )
-    assert.deepEqual(
-      Object.keys(RUN_EVENTS).filter((name) => !events.has(name)),
-      [],
-    )
-    assert.ok(
-      withRows > 0.55 * compared && refused < 0.01 * compared,
-      `${withRows} with rows, ${refused} refused`,
-    )
-  })
-
-  test('Q18: ALTER TABLE with several actions succeeds or fails alike, and leaves the same table', async () => {
-    // Rows are validated by the leader, so this needs a whole node.
-    const cluster = new SmallCluster({ names: ['n1'] })
-    const random = new SeededRandom(SEED)
-    let history: string[] = []
-    /**
-     * Returns the rows that both return, or null if both refuse. If several errors apply, they may report different
-     * ones.
-     */
-    const agree = async (text: string) => {
-      history.push(text)
-      const theirs = await oracle.theirs(text)
-      const [ours] = runSqlAtOnce(cluster, [[cluster.leader, text]])
-      const report = `${history.join(';\n')}\nPostgreSQL: ${JSON.stringify(theirs)}\nhere: ${ours}`
-      assert.equal(ours instanceof Error, theirs.kind === 'error', report)
-      if (theirs.kind === 'error') return null
-      if (Array.isArray(ours))
-        assert.deepEqual(ours.map(String).sort(), theirs.rows.map(String).sort(), report)
-      return theirs.rows
-    }
-    let succeeded = 0
-    for (let round = 0; round < ALTERED_TABLES; round++) {
-      history = []
-      for (const text of ['DROP SCHEMA IF EXISTS o CASCADE', 'CREATE SCHEMA o', CREATE_TABLE])
-        await agree(text)
-      let columns = ['a', 'b', 'c']
-      for (let id = 0; id < ALTERS_PER_TABLE; id++) {
-        if ((await agree(randomAlter(random, columns))) !== null) succeeded++
-        for (const text of OBSERVATIONS) {
-          const rows = (await agree(text)) ?? assert.fail(text)
-          history.pop()
-          if (text.includes('column_name'))
-            columns = rows.map(([name]) => `${name}`).filter((it) => it !== 'id')
-        }
-        await agree(randomInsert(random, id, columns))
+  extendedTest(
+    'P9: generated queries return the same rows, with and without rewrites, wherever they pause',
+    async () => {
+      const missing = new Set(OPERATORS)
+      const observe = (plan: string): void => {
+        for (const operator of missing) if (operator.test(plan)) missing.delete(operator)
       }
-    }
-    const share = succeeded / (ALTERED_TABLES * ALTERS_PER_TABLE)
-    assert.ok(share > 0.2 && share < 0.8, `${succeeded} statements succeeded`)
-  })
+      const comparison = new QueryComparison(oracle, { variants: 1, observe })
+      for (const seed of QUERY_SEEDS) await comparison.compare(seed)
+      const { reports, compared, withRows, refused, turnedOff, events } = comparison.totals
+      assert.equal(reports.join('\n\n'), '')
+      assert.deepEqual([...missing], [])
+      assert.deepEqual(
+        REWRITES.filter((name) => !turnedOff.has(name)),
+        [],
+      )
+      assert.deepEqual(
+        Object.keys(RUN_EVENTS).filter((name) => !events.has(name)),
+        [],
+      )
+      assert.ok(
+        withRows > 0.55 * compared && refused < 0.01 * compared,
+        `${withRows} with rows, ${refused} refused`,
+      )
+    },
+  )
+
+  extendedTest(
+    'Q18: ALTER TABLE with several actions succeeds or fails alike, and leaves the same table',
+    async () => {
+      // Rows are validated by the leader, so this needs a whole node.
+      const cluster = new SmallCluster({ names: ['n1'] })
+      const random = new SeededRandom(SEED)
+      let history: string[] = []
+      /**
+       * Returns the rows that both return, or null if both refuse. If several errors apply, they may report different
+       * ones.
+       */
+      const agree = async (text: string) => {
+        history.push(text)
+        const theirs = await oracle.theirs(text)
+        const [ours] = runSqlAtOnce(cluster, [[cluster.leader, text]])
+        const report = `${history.join(';\n')}\nPostgreSQL: ${JSON.stringify(theirs)}\nhere: ${ours}`
+        assert.equal(ours instanceof Error, theirs.kind === 'error', report)
+        if (theirs.kind === 'error') return null
+        if (Array.isArray(ours))
+          assert.deepEqual(ours.map(String).sort(), theirs.rows.map(String).sort(), report)
+        return theirs.rows
+      }
+      let succeeded = 0
+      for (let round = 0; round < ALTERED_TABLES; round++) {
+        history = []
+        for (const text of ['DROP SCHEMA IF EXISTS o CASCADE', 'CREATE SCHEMA o', CREATE_TABLE])
+          await agree(text)
+        let columns = ['a', 'b', 'c']
+        for (let id = 0; id < ALTERS_PER_TABLE; id++) {
+          if ((await agree(randomAlter(random, columns))) !== null) succeeded++
+          for (const text of OBSERVATIONS) {
+            const rows = (await agree(text)) ?? assert.fail(text)
+            history.pop()
+            if (text.includes('column_name'))
+              columns = rows.map(([name]) => `${name}`).filter((it) => it !== 'id')
+          }
+          await agree(randomInsert(random, id, columns))
+        }
+      }
+      const share = succeeded / (ALTERED_TABLES * ALTERS_PER_TABLE)
+      assert.ok(share > 0.2 && share < 0.8, `${succeeded} statements succeeded`)
+    },
+  )
 })

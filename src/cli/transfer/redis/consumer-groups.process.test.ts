@@ -1,10 +1,11 @@
 /** Tests of consumer groups on their way between Kvorum and real servers: dumps, files, scans and --follow. */
 import assert from 'node:assert/strict'
 import { writeFile } from 'node:fs/promises'
-import { describe, test } from 'node:test'
+import { describe } from 'node:test'
 import type { Connection } from '../../../client/connection.ts'
 import { type Reply, replyText } from '../../../client/reply.ts'
 import { crc64 } from '../../../lib/crc64.ts'
+import { extendedTest as test } from '../../../testing/extended.ts'
 import { shareNode } from '../../../testing/processes/shared-node.ts'
 import { findRedisServer, skipWithout } from '../../../testing/redis-server.ts'
 import { withRedis } from '../../../testing/redis-sources.ts'

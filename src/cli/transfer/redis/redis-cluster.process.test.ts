@@ -1,9 +1,10 @@
 /** Tests of the tools on the keys of Redis Cluster: import from a real one, export, the command line and HTTP. */
 import assert from 'node:assert/strict'
 import { mkdirSync } from 'node:fs'
-import { after, before, describe, test } from 'node:test'
+import { after, before, describe } from 'node:test'
 import { Cluster } from 'ioredis'
 import { Connection } from '../../../client/connection.ts'
+import { extendedTest as test } from '../../../testing/extended.ts'
 import { freePorts } from '../../../testing/free-ports.ts'
 import { openCluster, type TestCluster } from '../../../testing/processes/cluster.ts'
 import { until } from '../../../testing/processes/wait.ts'

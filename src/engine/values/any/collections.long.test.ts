@@ -7,6 +7,7 @@ import { EngineClient, type TestArgument } from '../../../testing/engine/engine-
 import { script } from '../../../testing/engine/engine-script.ts'
 import { kvDelete, kvGet, kvPut, runKv } from '../../../testing/engine/kv-requests.ts'
 import { bytesIn } from '../../../testing/engine/sent-reply.ts'
+import { extendedTest } from '../../../testing/extended.ts'
 
 const FIELDS = Array.from({ length: 2_000 }, (_, i) => [`field ${i}`, 'v'.repeat(i % 400)]).flat()
 
@@ -88,7 +89,7 @@ test('C13, before the cost meter: what one command cannot copy is refused, and l
   assert.equal(client.run('RENAME', 'h', 'other'), '+OK\r\n')
 })
 
-test('C13, before the cost meter: small collections count by the entries that are visited', () => {
+extendedTest('C13, before the cost meter: small collections count by the entries that are visited', () => {
   const client = new EngineClient(undefined, undefined, LEASES_LEVEL)
   const members = Array.from({ length: 1_000 }, (_, i) => i.toString(36))
   const keys = Array.from({ length: 20 }, (_, i) => `s${i}`)

@@ -10,6 +10,7 @@ import { FIXES_15_LEVEL, LEASES_LEVEL } from '../../../protocol/cluster-versions
 import { limits } from '../../../protocol/limits.ts'
 import { EngineClient, type TestArgument } from '../../../testing/engine/engine-client.ts'
 import { assertNotifications, assertSameRevision, script } from '../../../testing/engine/engine-script.ts'
+import { extendedTest } from '../../../testing/extended.ts'
 import { patch } from '../../../testing/patch.ts'
 import { MapStore } from '../../../testing/storage/map-store.ts'
 import { SortedSet } from '../../keyspace/collections/sorted-set.ts'
@@ -168,7 +169,7 @@ test('C13, before the cost meter: a key that is named again and again is no work
   assert.match(client.run('ZINTERSTORE', 'b', 1_100, ...keys.slice(0, 1_100)), /^-.*named again have more/)
 })
 
-test('C13, before the cost meter: no read gathers more members than the heap has room for', () => {
+extendedTest('C13, before the cost meter: no read gathers more members than the heap has room for', () => {
   const client = new EngineClient(undefined, undefined, LEASES_LEVEL)
   const members = LEGACY_LIMITS.gatheredMembers + 1
   for (let from = 0; from < members; from += 30_000) {
@@ -209,20 +210,24 @@ test('ZINTERCARD ends at its limit, however many pages that takes', () => {
   }
 })
 
-test('C13, before the cost meter: a large part goes at once when as many members stay as one command may write', () => {
-  const client = new EngineClient(undefined, undefined, LEASES_LEVEL)
-  const members = (letter: string, count: number) => Array.from({ length: count }, (_, i) => `${letter}${i}`)
-  client.run('SADD', 'a', ...members('a', 32_000))
-  client.run('SADD', 'b', ...members('b', 32_000))
-  client.run('ZUNIONSTORE', 'z', 2, 'a', 'b')
-  client.run('ZADD', 'z', ...members('c', 4_000).flatMap((member) => [2, member]))
-  const undo = patch(SortedSet.prototype, 'each', () => () => assert.fail('went through all of them'))
-  assert.match(client.run('ZUNIONSTORE', 'y', 1, 'z'), /^-.*more than 65536 entries/)
-  assert.match(client.run('ZRANGESTORE', 'y', 'z', 0, -1), /^-.*more than 65536 entries/)
-  undo()
-  assert.equal(client.run('ZREMRANGEBYRANK', 'z', 0, 33_999), ':34000\r\n')
-  assert.equal(client.run('ZCARD', 'z'), ':34000\r\n')
-})
+extendedTest(
+  'C13, before the cost meter: a large part goes at once when as many members stay as one command may write',
+  () => {
+    const client = new EngineClient(undefined, undefined, LEASES_LEVEL)
+    const members = (letter: string, count: number) =>
+      Array.from({ length: count }, (_, i) => `${letter}${i}`)
+    client.run('SADD', 'a', ...members('a', 32_000))
+    client.run('SADD', 'b', ...members('b', 32_000))
+    client.run('ZUNIONSTORE', 'z', 2, 'a', 'b')
+    client.run('ZADD', 'z', ...members('c', 4_000).flatMap((member) => [2, member]))
+    const undo = patch(SortedSet.prototype, 'each', () => () => assert.fail('went through all of them'))
+    assert.match(client.run('ZUNIONSTORE', 'y', 1, 'z'), /^-.*more than 65536 entries/)
+    assert.match(client.run('ZRANGESTORE', 'y', 'z', 0, -1), /^-.*more than 65536 entries/)
+    undo()
+    assert.equal(client.run('ZREMRANGEBYRANK', 'z', 0, 33_999), ':34000\r\n')
+    assert.equal(client.run('ZCARD', 'z'), ':34000\r\n')
+  },
+)
 
 test('C13, before the cost meter: names count, whether they change anything or not', () => {
   const client = new EngineClient(undefined, undefined, LEASES_LEVEL)

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { limits } from '../../../protocol/limits.ts'
+import { extendedTest } from '../../../testing/extended.ts'
 import { FakeExecutor } from '../../../testing/frontends/fake-executor.ts'
 import { eventually, fixtureFor, type RawClient } from '../../../testing/frontends/frontend-fixture.ts'
 import { ask } from '../../../testing/frontends/text-request.ts'
@@ -25,7 +26,7 @@ describe('R20: limits', () => {
     assert.equal(await ask(witness, `SET w ${'y'.repeat(100_000)}`), 'OK\n')
   })
 
-  test('a client that takes no replies is not read any further', async (t) => {
+  extendedTest('a client that takes no replies is not read any further', async (t) => {
     const executor = new FakeExecutor()
     const fixture = await fixtureFor(t, { inline: 'plain' }, executor)
     const stalled = await fixture.client()

@@ -1,6 +1,7 @@
 /** The 22 queries derived from TPC-H, at the smallest scale: each finds rows, and the same ones as PostgreSQL. */
 import assert from 'node:assert/strict'
-import { after, before, describe, test } from 'node:test'
+import { after, before, describe } from 'node:test'
+import { extendedTest as test } from '../../extended.ts'
 import { type OracleResult, PostgresOracle } from '../../sql/oracle.ts'
 import { answerDifference, type TextRows } from './answers.ts'
 import { loadStatements, MIN_SCALE } from './data.ts'

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { LockEscalation } from '../../../query/locks/escalation.ts'
+import { extendedTest, sized } from '../../extended.ts'
 import { intercept } from '../../patch.ts'
 import { MANY_SNAPSHOTS, NO_FAULTS, type NodeSimParams, TRANSACTORS } from '../params.ts'
 import { runNodeSeed } from '../simulation.ts'
@@ -43,7 +44,7 @@ test('P18, P20: transactions keep their guarantees through snapshot installs and
   runUntilSeen({ ...params, transactionMix: 'all' }, ['snapshots with locks', 'kill', 'transactions unknown'])
 })
 
-test('P18: a write that arrives after the lease of its locks has expired is refused', () => {
+extendedTest('P18: a write that arrives after the lease of its locks has expired is refused', () => {
   const params = { faultyMs: 14_000, outageMs: 12_000, thinkMs: 200, transactorThinkMs: 100 }
   runUntilSeen({ ...params, transactionMix: 'advisory' }, ['leases expired', 'writes without their locks'])
 })
@@ -67,7 +68,7 @@ test('O16: large commits keep their guarantees when locks escalate and the lock 
 })
 
 test('transactions keep their guarantees under the faults that their seeds draw', () => {
-  for (let seed = 1; seed <= 5; seed++)
+  for (let seed = 1; seed <= sized(1, 5); seed++)
     assert.equal(runNodeSeed(seed, { params: TRANSACTORS }).violation, null, `seed ${seed}`)
 })
 

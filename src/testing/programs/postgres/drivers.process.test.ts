@@ -1,5 +1,5 @@
 /** Test of psql and the JavaScript drivers, unmodified. `npm run test:programs` also runs psycopg and JDBC. */
-import { test } from 'node:test'
+import { extendedTest as test } from '../../extended.ts'
 import { skipWithoutApplication } from '../applications.ts'
 import { DRIVERS, runDriversOnKvorum, runDriversOnPostgres } from './drivers.ts'
 

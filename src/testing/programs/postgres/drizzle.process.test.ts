@@ -1,6 +1,6 @@
 /** Test of unmodified Drizzle and drizzle-kit. `npm run test:programs` also runs the other ORMs. */
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { extendedTest as test } from '../../extended.ts'
 import { skipWithoutApplication } from '../applications.ts'
 import { ORMS, runOrm } from './orms.ts'
 import { type TestEndpoint, withKvorum, withPostgres } from './servers.ts'

@@ -1,7 +1,7 @@
 /** Test of psql's \d commands, which must print the same for Kvorum as for PostgreSQL. */
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { must } from '../../../lib/assert.ts'
+import { extendedTest as test } from '../../extended.ts'
 import { PROGRAMS, runApplication, skipWithoutApplication } from '../applications.ts'
 import { DRIVERS } from './drivers.ts'
 import { runOnce, type TestEndpoint, withKvorum, withPostgres } from './servers.ts'

@@ -1,7 +1,7 @@
 /** Test of createuser and of psql's commands for roles, which must print the same for Kvorum as for PostgreSQL. */
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
-import { test } from 'node:test'
+import { extendedTest as test } from '../../extended.ts'
 import { lacksExecutables } from '../../processes/executables.ts'
 import { runOnce, type TestEndpoint, withKvorum, withPostgres } from './servers.ts'
 

@@ -7,6 +7,7 @@ import { COLLECTIONS_LEVEL, REDIS_7_LEVEL, REDIS_8_LEVEL } from '../../../../pro
 import { limits } from '../../../../protocol/limits.ts'
 import { EngineClient } from '../../../../testing/engine/engine-client.ts'
 import { script } from '../../../../testing/engine/engine-script.ts'
+import { extendedTest } from '../../../../testing/extended.ts'
 import type { FullValue } from '../full-value.ts'
 import { DumpVersion, decodeDump, encodeDump, isDump } from './dump-format.ts'
 import { RdbReader } from './rdb-reader.ts'
@@ -184,7 +185,7 @@ test('what is damaged, cut off or newer is refused and harms nothing', () => {
   }
 })
 
-test('cut and changed dumps are read or refused, and nothing else happens', () => {
+extendedTest('cut and changed dumps are read or refused, and nothing else happens', () => {
   const random = new SeededRandom(5)
   const bodies = ALL.map((whole) => encodeDump(whole)).concat(Object.values(PACKED))
   for (let round = 0; round < 10_000; round++) {
