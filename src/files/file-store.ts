@@ -15,12 +15,7 @@ import type { OwnCommand } from '../api/group.ts'
 import type { Random } from '../lib/random.ts'
 import { FILES_LEVEL } from '../protocol/cluster-versions.ts'
 import { redactFailure } from '../query/authorization.ts'
-import {
-  denialNoteOf,
-  findImpersonatedUsers,
-  type Impersonation,
-  impersonation,
-} from '../query/execute-as.ts'
+import { denialNoteOf, type Impersonation, impersonation, lookUpImpersonated } from '../query/execute-as.ts'
 import type { QueryHost } from '../query/host.ts'
 import { withGrants } from '../query/privileges/holders.ts'
 import { authorizeAccess } from '../query/privileges/object-access.ts'
@@ -123,7 +118,7 @@ export class FileStore implements FileService {
       const caller = actorOf(options.principal)
       if (code !== null || caller === null)
         return answer(refusal(code ?? missingActorCode(options.principal)))
-      findImpersonatedUsers(accounts, user === undefined ? [] : [user], caller, options, (targets, error) => {
+      lookUpImpersonated(this.#host, user === undefined ? [] : [user], caller, options, (targets, error) => {
         if (error !== null) return answer(error)
         let reader: Impersonation
         let table: TableDefinition

@@ -11,9 +11,9 @@ import { authorizeStatement, checkOwned } from '../query/authorization.ts'
 import type { ExecutableStatement } from '../query/call.ts'
 import {
   effectiveStatement,
-  findImpersonatedUsers,
   type ImpersonatedUsers,
   impersonatedName,
+  lookUpImpersonated,
 } from '../query/execute-as.ts'
 import { checkFileTargets, withAnyFiles } from '../query/file-placeholders.ts'
 import type { QueryHost } from '../query/host.ts'
@@ -70,7 +70,7 @@ export function findUsableParts(
     if (account === null) return then([])
     const { definitions } = host.group.state.tables
     const caller = withGrants(account, definitions)
-    findImpersonatedUsers(host.accounts, names, caller, options, (users, error) => {
+    lookUpImpersonated(host, names, caller, options, (users, error) => {
       if (error !== null) return then(error.kind === 'sql' ? [] : null)
       if (preview.text === undefined)
         return then(definitions.tables.some((table) => takesFiles(table, caller, definitions)) ? null : [])

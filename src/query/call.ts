@@ -10,7 +10,7 @@ import type { SqlEnvironment } from '../sql/environment.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import type { Execution } from '../sql/executor/operators/operator-run.ts'
 import type { EvalFrame } from '../sql/expression/expression.ts'
-import type { Pauses } from '../sql/expression/pauses.ts'
+import type { MayPause, Pauses } from '../sql/expression/pauses.ts'
 import type { RoutineAccess } from '../sql/expression/routine-access.ts'
 import type { QualifiedName } from '../sql/names/object-name.ts'
 import type { Name } from '../sql/parser/query-syntax.ts'
@@ -23,6 +23,7 @@ import type { NameResolution } from '../sql/schema/resolver.ts'
 import type { ResultsSection } from '../sql/write-format/codec.ts'
 import type { CatalogView, QueryHost } from './host.ts'
 import type {
+  ResultList,
   StatementCallback,
   StatementOutcome,
   StepCallback,
@@ -95,7 +96,8 @@ export interface WriteRecord {
   replay(reply: Buffer): StepOutcome
   readonly isStoredBySchemaChange: boolean
   /** Like replay(), but waits for a pending schema change. */
-  follow(reply: Buffer, done: (outcome: StepOutcome) => void): void
+  follow(reply: Buffer): Pauses<StepOutcome>
+  followCallback(reply: Buffer, done: (outcome: StepOutcome) => void): void
 }
 
 /** Throws SqlFailure synchronously if the statement cannot be planned. Nothing has started in that case. */
@@ -135,7 +137,7 @@ export type RunnerOf<K extends StatementKind, Services = never> = (
   call: StatementCall,
   statement: SyntaxOf<K>,
   ...services: [Services] extends [never] ? [] : [Services]
-) => Pauses<StatementResult> | StatementResult
+) => MayPause<StatementResult>
 
 /** How the statements of one call of a stored routine run. */
 export interface RoutineFrame {
@@ -153,13 +155,12 @@ export interface RoutineFrame {
   readonly depth: number
 }
 
-/** F6: ends the session's transaction, and opens the next. `done` gets null on success. */
+/** F6: ends the session's transaction, and opens the next. Returns null on success. */
 export type EndTransaction = (
   control: RunControl,
   isCommit: boolean,
   isChained: boolean,
-  done: (error: ErrorReport | null) => void,
-) => void
+) => Pauses<ErrorReport | null>
 
 /** What the layers below StatementExecutor see of it. */
 export interface SessionExecutor
@@ -200,9 +201,14 @@ export interface SessionExecutor
   /** An authorized call of a statement, which is not run. Throws SqlFailure. */
   callOf(parsed: ExecutableStatement): StatementCall
   /** Runs one statement, or all from BEGIN to the end of their transaction as one command. */
-  execute(step: readonly ExecutableStatement[], done: StepCallback): void
-  /** Gives an authorized call of the statement to `work`, and another after each 'again'. */
-  withCall(parsed: ExecutableStatement, work: RunStatement, done: StepCallback): void
+  execute(step: readonly ExecutableStatement[]): Pauses<ResultList>
+  /** Gives an authorized call of the statement to `work`, and another after each Restart. */
+  withCall<Result>(
+    parsed: ExecutableStatement,
+    work: (call: StatementCall) => MayPause<Result>,
+  ): Pauses<Result>
+  executeCallback(step: readonly ExecutableStatement[], done: StepCallback): void
+  withCallCallback(parsed: ExecutableStatement, work: RunStatement, done: StepCallback): void
 }
 
 /** A schema change must know all that depends on what it changes, so it ignores its transaction's snapshot. */

@@ -6,14 +6,17 @@
 
 import { type Accounts, nameProblem } from '../api/accounts.ts'
 import { type Actor, actorOf } from '../api/actor.ts'
+import { errorOf, StatementFailure } from '../api/command-error.ts'
 import type { ExecuteOptions } from '../api/execute.ts'
 import type { StatementError } from '../api/sql.ts'
-import { clusterError } from '../api/sql.ts'
 import { type Account, type AccountRole, isAtLeast, ownerOf } from '../engine/accounts/account.ts'
 import type { AuditNote } from '../engine/accounts/audit.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
+import type { Pauses } from '../sql/expression/pauses.ts'
 import type { ParsedStatement, StatementSyntax } from '../sql/parser/syntax.ts'
-import { StepLoop } from './runtime/step-loop.ts'
+import type { QueryHost } from './host.ts'
+import { drive, wait } from './runtime/driver.ts'
+import { refusal } from './runtime/outcome.ts'
 
 const SUBJECT_LENGTH = 128
 
@@ -28,33 +31,50 @@ interface Impersonated {
 export type ImpersonatedUsers = ReadonlyMap<string, Impersonated>
 
 /** Looks up the users, provided that the caller may impersonate at all. */
-export function findImpersonatedUsers(
+export function* findImpersonatedUsers(
   accounts: Accounts,
   named: readonly string[],
   caller: Actor | null,
   options: ExecuteOptions,
-  done: (targets: ImpersonatedUsers, error: StatementError | null) => void,
-): void {
+): Pauses<ImpersonatedUsers> {
   const targets = new Map<string, Impersonated>([['root', { owner: 'root', role: 'system', account: null }]])
-  const names = caller === null || !isAtLeast(caller.role, 'service') ? [] : [...new Set(named)]
-  const fail = (name: string, problem: string): void =>
-    done(targets, { kind: 'sql', failure: new SqlFailure('INVALID_USER', [name, problem]) })
-  const steps = new StepLoop(() => {
-    const name = names.pop()
-    if (name === undefined) return done(targets, null)
-    if (targets.has(name)) return steps.next()
+  if (caller === null || !isAtLeast(caller.role, 'service')) return targets
+  for (const name of [...new Set(named)].reverse()) {
+    if (targets.has(name)) continue
+    const invalid = (problem: string): StatementFailure =>
+      new StatementFailure(new SqlFailure('INVALID_USER', [name, problem]))
     const problem = nameProblem(name)
-    if (problem !== null) return fail(name, problem)
-    accounts.read(name, options, (account, error) => {
-      if (error !== null) return done(targets, clusterError(error))
-      // The next user with this name will have a different set of rows.
-      if (account !== null && account.droppedMs > 0) return fail(name, 'was dropped')
-      const owner = account === null ? name : ownerOf(account)
-      targets.set(name, { owner, role: account?.role ?? 'user', account })
-      steps.next()
+    if (problem !== null) throw invalid(problem)
+    const [account, code] = yield* wait<Parameters<Parameters<Accounts['read']>[2]>>((done) =>
+      accounts.read(name, options, (...answer) => done(answer)),
+    )
+    if (code !== null) throw refusal(code)
+    // The next user with this name will have a different set of rows.
+    if (account !== null && account.droppedMs > 0) throw invalid('was dropped')
+    targets.set(name, {
+      owner: account === null ? name : ownerOf(account),
+      role: account?.role ?? 'user',
+      account,
     })
-  })
-  steps.next()
+  }
+  return targets
+}
+
+/** The same for a request that is no statement. */
+export function lookUpImpersonated(
+  host: Pick<QueryHost, 'accounts' | 'scheduler' | 'onBug'>,
+  named: readonly string[],
+  caller: Actor,
+  options: ExecuteOptions,
+  done: (users: ImpersonatedUsers, error: StatementError | null) => void,
+): void {
+  const work = findImpersonatedUsers(host.accounts, named, caller, options)
+  drive(
+    host.scheduler,
+    work,
+    (users) => done(users, null),
+    (thrown) => done(new Map(), errorOf(host, thrown)),
+  )
 }
 
 /** The user that EXECUTE AS USER names; '' for any other statement. */

@@ -187,7 +187,7 @@ export class QueryService implements SqlExecutor {
     if (columns !== undefined)
       statements = statements.map((parsed) => ({ ...parsed, resultType: new ResultType(columns) }))
     if (mayForward) this.#route(request, options, statements, beganMs, answer)
-    else new RequestRun(this.#services, request, options, statements, answer, reply).begin(beganMs)
+    else new RequestRun(this.#services, request, options, statements, reply).begin(beganMs, answer)
   }
 
   #route(
@@ -199,7 +199,7 @@ export class QueryService implements SqlExecutor {
   ): void {
     const host = this.#host
     const runHere = (sinceMs: number, end: AnswerCallback): void =>
-      new RequestRun(this.#services, request, options, statements, end).begin(sinceMs)
+      new RequestRun(this.#services, request, options, statements).begin(sinceMs, end)
     const forward = (shard: number, onRefused: () => void): void => {
       const mayWrite = (): boolean => {
         const isEnforced = isRepeatable(request, statements)

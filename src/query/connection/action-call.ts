@@ -2,12 +2,12 @@
 
 import type { RowSink } from '../../api/sql.ts'
 import type { DescribedColumn, RunOutput, StatementRun } from '../../api/sql-connection.ts'
-import type { ErrorReport } from '../../sql/printer/error-report.ts'
-import { type RoutineBody, RoutineRun } from '../routines/routine-run.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
+import { type RoutineRun, runRoutine } from '../routines/routine-run.ts'
 import type { RunControl } from '../runtime/run-control.ts'
 import type { ConnectionState, ConnectionStatement } from './connection-state.ts'
 
-/** A statement that a ConnectionRun executes, and how it is answered. */
+/** A statement that a ConnectionRun executes. */
 export interface ActionCall {
   readonly state: ConnectionState
   readonly parsed: ConnectionStatement
@@ -18,15 +18,15 @@ export interface ActionCall {
   /** Opens the result. Its rows are streamed to the client. */
   rows(columns: readonly DescribedColumn[]): RowSink
   startCursor(query: ConnectionStatement, output: RunOutput): StatementRun
-  complete(tag: string): void
-  /** Runs another statement in place of this one. */
-  replace(statement: ConnectionStatement): void
-  /** Opens the transaction, and runs this statement again. */
-  retryInTransaction(): void
-  fail(error: ErrorReport): void
 }
 
+/** The command tag of an action, or the statement that must run in its place. */
+export type ActionResult = string | ConnectionStatement
+
 /** Runs an action that has several steps. */
-export function startRoutine({ state, control, fail }: ActionCall, routine: RoutineBody): void {
-  new RoutineRun(state.services, state.executor(control), routine, ({ report }) => fail(report)).wake()
+export function asRoutine<Result>(
+  { state, control }: ActionCall,
+  body: (run: RoutineRun) => Pauses<Result>,
+): Pauses<Result> {
+  return runRoutine(state.services, state.executor(control), body)
 }

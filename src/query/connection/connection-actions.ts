@@ -4,7 +4,9 @@ import type { RowSink } from '../../api/sql.ts'
 import type { DescribedColumn } from '../../api/sql-connection.ts'
 import { assert, must } from '../../lib/assert.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { detachedText } from '../../sql/functions/characters.ts'
+import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import { DdlPrinter } from '../../sql/printer/expression-ddl.ts'
 import { builtinOf, oidOfType, postgresTypeText } from '../../sql/types/postgres/builtin-types.ts'
 import { withoutModifiers } from '../../sql/types/postgres/cast-rules.ts'
@@ -12,18 +14,19 @@ import { isComposite, type SqlType } from '../../sql/types/sql-type.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { SyntaxOf } from '../call.ts'
 import { hasUncountedWrites } from '../effect.ts'
-import { reportOf } from '../runtime/reports.ts'
+import { wait } from '../runtime/driver.ts'
+import { failureOfReport } from '../runtime/reports.ts'
 import { isChange } from '../statements/changes.ts'
 import { isRefusedIn } from '../statements/table.ts'
-import type { ActionCall } from './action-call.ts'
-import { type ConnectionState, innerStatement } from './connection-state.ts'
+import type { ActionCall, ActionResult } from './action-call.ts'
+import { type ConnectionState, type ConnectionStatement, innerStatement } from './connection-state.ts'
 import { performCopy } from './copy.ts'
 import { Cursor, type CursorClient } from './cursor.ts'
 import { prepare } from './preparation.ts'
 import { performFunctionAction } from './temporary-functions.ts'
 
-/** For a statement whose row has `isConnectionAction`. Throws SqlFailure. */
-export function performAction(call: ActionCall): void {
+/** For a statement whose row has `isConnectionAction`. */
+export function* performAction(call: ActionCall): Pauses<ActionResult> {
   const action = call.parsed.statement
   const { block, listener } = call.state
   switch (action.kind) {
@@ -47,22 +50,22 @@ export function performAction(call: ActionCall): void {
       listener.unlisten(action.channel)
       break
     case 'declare':
-      return declare(action, call)
+      return yield* declare(action, call)
     case 'fetch':
-      return fetch(action, call)
+      return yield* fetch(action, call)
     case 'prepare':
-      return prepareNamed(action, call)
+      return yield* prepareNamed(action, call)
     case 'execute':
-      return execute(action, call)
+      return yield* execute(action, call)
     case 'temporary routine':
-      return performFunctionAction(action, call)
+      return yield* performFunctionAction(action, call)
     case 'copy from':
     case 'copy to':
-      return performCopy(action, call)
+      return yield* performCopy(action, call)
     default:
       assert(false, () => `A connection has no action for ${action.kind}`)
   }
-  call.complete(call.tag)
+  return call.tag
 }
 
 function blockFor({ state: { block } }: ActionCall, command: string): ConnectionState['block'] {
@@ -70,7 +73,7 @@ function blockFor({ state: { block } }: ActionCall, command: string): Connection
   return block
 }
 
-function declare(action: SyntaxOf<'declare'>, call: ActionCall): void {
+function* declare(action: SyntaxOf<'declare'>, call: ActionCall): Pauses<string> {
   const { state, parsed, control } = call
   const query = innerStatement(action.query, parsed.values)
   if (query.statement.kind !== 'select' || hasUncountedWrites(query))
@@ -83,35 +86,37 @@ function declare(action: SyntaxOf<'declare'>, call: ActionCall): void {
   const memory = state.host.transactionMemory.open(state.session.principal)
   const cursor = new Cursor(state.host.clock, parsed.source, action, memory)
   portals.add(action.name, cursor)
-  const done: CursorClient['done'] = (error) => (error === null ? call.complete(call.tag) : call.fail(error))
-  cursor.open({ control, sink: null, done }, () => call.startCursor(query, cursor))
+  yield* answerOf((done) => cursor.open({ control, sink: null, done }, () => call.startCursor(query, cursor)))
+  return call.tag
 }
 
-function fetch(action: SyntaxOf<'fetch'>, call: ActionCall): void {
+function* fetch(action: SyntaxOf<'fetch'>, call: ActionCall): Pauses<string> {
   const cursor = call.state.block.portals.get(action.name)
   if (cursor === null) throw new SqlFailure('UNKNOWN_CURSOR', [action.name])
   if (!(cursor instanceof Cursor))
     throw new SqlFailure('NOT_SUPPORTED', [`${call.tag} on a portal of the protocol`, 'send Execute'])
-  cursor.fetch(action, {
-    control: call.control,
-    sink: action.isMove ? null : call.rows(cursor.columns ?? []),
-    done: (error, count) => (error === null ? call.complete(`${call.tag} ${count}`) : call.fail(error)),
-  })
+  const sink = action.isMove ? null : call.rows(cursor.columns ?? [])
+  return `${call.tag} ${yield* answerOf((done) => cursor.fetch(action, { control: call.control, sink, done }))}`
 }
 
-function prepareNamed({ name, types, text }: SyntaxOf<'prepare'>, call: ActionCall): void {
+/** Waits for a cursor, and returns the number of rows that it has passed. */
+function* answerOf(ask: (done: CursorClient['done']) => void): Pauses<number> {
+  const answer = yield* wait<ErrorReport | number>((done) => ask((error, count) => done(error ?? count)))
+  if (typeof answer !== 'number') throw failureOfReport(answer)
+  return answer
+}
+
+function* prepareNamed({ name, types, text }: SyntaxOf<'prepare'>, call: ActionCall): Pauses<string> {
   // A domain may refuse NULL, so the cast must not be evaluated.
   const nulls = types.map((type) => `CASE WHEN false THEN CAST(NULL AS ${type}) END`)
-  evaluate(nulls, call, (_row, columns) => {
-    const oids = columns.map(({ type }) => oidOfType(type))
-    // A substring would keep its whole message in memory.
-    prepare(call.state, detachedText(name), detachedText(text), oids, (error) =>
-      error === null ? call.complete(call.tag) : call.fail({ ...error, position: undefined }),
-    )
-  })
+  const oids = (yield* evaluate(nulls, call)).columns.map(({ type }) => oidOfType(type))
+  // A substring would keep its whole message in memory.
+  const error = yield* prepare(call.state, detachedText(name), detachedText(text), oids)
+  if (error !== null) throw failureOfReport({ ...error, position: undefined })
+  return call.tag
 }
 
-function execute({ name, values }: SyntaxOf<'execute'>, call: ActionCall): void {
+function* execute({ name, values }: SyntaxOf<'execute'>, call: ActionCall): Pauses<ConnectionStatement> {
   const prepared = call.state.statements.get(name)
   if (prepared === null) throw new SqlFailure('PREPARED_NOT_FOUND', [name])
   const { parameters, resultType, parsed } = prepared
@@ -121,10 +126,9 @@ function execute({ name, values }: SyntaxOf<'execute'>, call: ActionCall): void 
     throw new SqlFailure('EXECUTE_ARGUMENTS', [name, `${parameters.length}`, `${values.length}`])
   const printer = new DdlPrinter(call.state.definitions, 'postgres', call.state.environment.database)
   const casts = parameters.map((type, at) => `CAST((${values[at]}) AS ${unlimitedName(type, printer)})`)
-  evaluate(casts, call, (row) => {
-    const typed = parameters.map((type, at) => ({ type, value: row[at] ?? null }))
-    call.replace({ ...parsed, values: typed, resultType, source: '' })
-  })
+  const { row } = yield* evaluate(casts, call)
+  const typed = parameters.map((type, at) => ({ type, value: row[at] ?? null }))
+  return { ...parsed, values: typed, resultType, source: '' }
 }
 
 /** The name of a type without a length, since a cast would cut the value to it. */
@@ -135,24 +139,18 @@ function unlimitedName(type: SqlType, printer: DdlPrinter): string {
   return type.variant === undefined ? `${unlimitedName(type.element, printer)}[]` : postgresTypeText(type)
 }
 
-function evaluate(
+function* evaluate(
   expressions: readonly string[],
-  { state, control, fail, retryInTransaction }: ActionCall,
-  then: (row: readonly Value[], columns: readonly DescribedColumn[]) => void,
-): void {
-  if (expressions.length === 0) return then([], [])
-  let found: readonly Value[] = []
-  const add: RowSink['add'] = (row) => {
-    found = [...row]
+  { state, control }: ActionCall,
+): Pauses<{ readonly row: readonly Value[]; readonly columns: readonly DescribedColumn[] }> {
+  let row: readonly Value[] = []
+  if (expressions.length === 0) return { row, columns: [] }
+  const add: RowSink['add'] = (found) => {
+    row = [...found]
     return 0
   }
   const query = innerStatement(`SELECT ${expressions.join(', ')}`, [])
-  state
-    .executor(control, () => ({ add, isInternal: true }))
-    .execute([{ ...query, isInternal: true }], (outcome) => {
-      if (outcome.kind === 'error')
-        return outcome.needsTransaction ? retryInTransaction() : fail(reportOf(outcome.error))
-      const [result] = outcome.results
-      then(found, result?.kind === 'rows' ? result.columns : [])
-    })
+  const executor = state.executor(control, () => ({ add, isInternal: true }))
+  const [result] = yield* executor.execute([{ ...query, isInternal: true }])
+  return { row, columns: result?.kind === 'rows' ? result.columns : [] }
 }

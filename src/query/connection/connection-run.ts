@@ -19,8 +19,9 @@ import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import { lookUpRelation } from '../../sql/schema/resolver.ts'
 import type { ExecutableStatement } from '../call.ts'
 import { mayEmptyOnCommit } from '../routing/command-fit.ts'
+import { drive, rethrow } from '../runtime/driver.ts'
 import { SYNTAX_BYTES } from '../runtime/kept-values.ts'
-import { ENDED_WAIT, type StepOutcome } from '../runtime/outcome.ts'
+import { ENDED_WAIT, NeedsTransaction, outcomeOfThrown, type StepOutcome } from '../runtime/outcome.ts'
 import { reportOf, reportOfWrite, warning } from '../runtime/reports.ts'
 import { RunControl } from '../runtime/run-control.ts'
 import { StepLoop } from '../runtime/step-loop.ts'
@@ -39,11 +40,12 @@ import {
 import { Lookahead } from '../statements/lookahead.ts'
 import { checkUndoable, commandOf, endsTransaction, isRefusedIn, specOf, tagOf } from '../statements/table.ts'
 import { violatesDeferred } from '../write-sets/deferred-checks.ts'
-import type { ActionCall } from './action-call.ts'
+import type { ActionCall, ActionResult } from './action-call.ts'
 import { performAction } from './connection-actions.ts'
 import type { ConnectionState, ConnectionStatement } from './connection-state.ts'
 import { bytesOfInputs, HeldResults } from './held-results.ts'
 import { ResultBuffer } from './result-buffer.ts'
+import { ResultQueue } from './result-queue.ts'
 import { RoutineCommits } from './routine-commits.ts'
 
 /**
@@ -55,8 +57,6 @@ export type RunKind = 'query' | 'sync' | 'open' | 'pipeline' | 'cursor'
 
 /** How long statements may follow each other before other work runs. */
 const SLICE_MS = 5
-/** The objects of a run whose rows wait. */
-const RUN_BYTES = 2_048
 
 export class ConnectionRun implements StatementRun {
   readonly #state: ConnectionState
@@ -67,8 +67,7 @@ export class ConnectionRun implements StatementRun {
   readonly #joinsImplicit: boolean
   readonly #control = new RunControl(this)
   readonly #steps = new StepLoop(() => this.#advance())
-  /** The results that the client has yet to take, the first one last. */
-  #results: ResultBuffer[] = []
+  readonly #results: ResultQueue
   /** The first statement of the step that is running, or else of the next one. */
   #at = 0
   /** The number of statements in the step that is running; 0 between steps. */
@@ -83,7 +82,6 @@ export class ConnectionRun implements StatementRun {
   #sliceEndMs: number | null = null
   /** The revision of the account that was allowed to read the waiting results. */
   #revision: number | undefined
-  #held: HeldResults | null = null
   #heldInputs: HeldResults | null = null
   #ahead: Lookahead | null = null
   /** The route of the next statement has asked for the transaction. */
@@ -99,6 +97,7 @@ export class ConnectionRun implements StatementRun {
     this.#kind = kind
     this.#output = output
     this.#joinsImplicit = state.block.needsCommit
+    this.#results = new ResultQueue(state)
   }
 
   get hasUnresolvedWrite(): boolean {
@@ -140,7 +139,7 @@ export class ConnectionRun implements StatementRun {
   resume(): void {
     if (this.#isEnded) return
     this.#state.isolateOthers(this)
-    const isReading = this.#results.length > 0 && !this.#isChange
+    const isReading = !this.#results.isEmpty && !this.#isChange
     if (isReading && actorOf(this.#state.options.principal)?.revision !== this.#revision)
       this.#abandon(new SqlFailure('PRIVILEGES_CHANGED'))
     this.#control.resume()
@@ -165,7 +164,7 @@ export class ConnectionRun implements StatementRun {
   drop(): void {
     this.#isEnded = true
     this.#state.removeRun(this)
-    this.#dropResults()
+    this.#results.drop()
     this.#heldInputs?.release()
     this.#control.isDropped = true
     if (this.#running > 0) this.#control.cancel(new SqlFailure('CANCELED'))
@@ -184,15 +183,15 @@ export class ConnectionRun implements StatementRun {
     const isDone = parsed === undefined && this.#running === 0 && this.#error === null
     if (isDone && this.#kind === 'query' && this.#state.block.needsCommit) return this.#commitImplicit()
     try {
-      while (this.#results.at(-1)?.flush() === true) this.#results.pop()
-      if (this.#results.length === 0) this.#release()
-      else if (this.#running === 0) this.#held ??= this.#holdResults()
+      this.#results.flush()
+      if (this.#running === 0 && !this.#results.isEmpty)
+        this.#results.hold(() => this.#loseResults(new SqlFailure('SNAPSHOT_TOO_OLD')))
     } catch (error) {
       this.#loseResults(error)
     }
     if (this.#isEnded) return
     if (this.#error !== null) return this.#reportError()
-    if (this.#running > 0 || this.#results.length > 0) return
+    if (this.#running > 0 || !this.#results.isEmpty) return
     if (parsed === undefined) return this.#finish()
     if (this.#output.isFull || (this.#at > 0 && this.#yields())) return
     try {
@@ -217,14 +216,6 @@ export class ConnectionRun implements StatementRun {
     else if (this.#kind !== 'cursor' && this.#output.isSuspended !== true) block.fail()
   }
 
-  /** Q11: rows that outlast their statement count as the memory of a paused query. Throws SqlFailure. */
-  #holdResults(): HeldResults {
-    const bytes = this.#results.reduce((sum, result) => sum + result.bytes, 0)
-    return new HeldResults(this.#state, bytes === 0 ? 0 : RUN_BYTES + bytes, () =>
-      this.#loseResults(new SqlFailure('SNAPSHOT_TOO_OLD')),
-    )
-  }
-
   /** Q11: a query can sleep or wait for its client. Throws SqlFailure. */
   #holdInputs({ source, text }: ConnectionStatement): void {
     const { host, services, session } = this.#state
@@ -239,11 +230,6 @@ export class ConnectionRun implements StatementRun {
         this.#stop(new SqlFailure('QUERIES_TOO_LARGE', [`${services.reads.memory.maxBytes}`])),
       )
     })
-  }
-
-  #release(): void {
-    this.#held?.release()
-    this.#held = null
   }
 
   #loseResults(thrown: unknown): void {
@@ -393,7 +379,7 @@ export class ConnectionRun implements StatementRun {
 
   /** As in PostgreSQL, the last statement of a Query completes only when its transaction has committed. */
   #commitImplicit(): void {
-    const last = this.#results[0]
+    const last = this.#results.last
     const tag = last?.tag ?? null
     if (last !== undefined) last.tag = null
     this.#commit(() => {
@@ -406,23 +392,20 @@ export class ConnectionRun implements StatementRun {
     this.#running = 1
     this.#isChange = true
     this.#control.output = null
-    this.#state.commit(this.#control, (error) => {
+    const state = this.#state
+    const end = (error: ErrorReport | null): void => {
+      if (state.isClosed) return
       this.#running = 0
       if (error === null) then()
       else this.#answer(error)
-    })
+    }
+    drive(state.host.scheduler, state.commit(this.#control), end, rethrow)
   }
 
   #perform(parsed: ConnectionStatement, isInBlock: boolean): void {
     const { statement } = parsed
     const state = this.#state
     const control = this.#control
-    const end = (then: () => void): void => {
-      this.#running = 0
-      control.endStatement()
-      if (this.#isEnded || this.#error !== null) this.#steps.next()
-      else then()
-    }
     const call: ActionCall = {
       state,
       parsed,
@@ -431,39 +414,49 @@ export class ConnectionRun implements StatementRun {
       isInBlock,
       rows: this.#openSink,
       startCursor: (query, output) => new ConnectionRun(state, [query], 'cursor', output).start(),
-      complete: (own) => end(() => this.#complete(own)),
-      replace: (other) =>
-        end(() => {
-          this.#statements[this.#at] = other
-          this.#steps.next()
-        }),
-      retryInTransaction: () =>
-        end(() => {
-          this.#opensTransaction = true
-          this.#steps.next()
-        }),
-      fail: (error) =>
-        end(() =>
-          this.#answer(control.failure === null || this.#isChange ? error : state.reportOf(control.failure)),
-        ),
+    }
+    const end = (then: () => void): void => {
+      this.#running = 0
+      control.endStatement()
+      if (!this.#isEnded && this.#error === null) then()
+      this.#steps.next()
+    }
+    const succeed = (result: ActionResult): void => {
+      if (typeof result === 'string') this.#addTag(result)
+      else this.#statements[this.#at] = result
+    }
+    const fail = (thrown: unknown): void => {
+      if (thrown instanceof NeedsTransaction) this.#opensTransaction = true
+      else if (control.failure !== null && !this.#isChange) this.#fail(state.reportOf(control.failure))
+      // The positions of a StatementFailure refer to a statement that the action has made up.
+      else this.#fail(state.reportOf(thrown, thrown instanceof SqlFailure ? parsed.source : ''))
     }
     this.#running = 1
     control.output = statement.kind === 'fetch' && !statement.isMove ? this.#output : null
     control.beginStatement(state.host.clock, state.session.statementTimeoutMs)
-    performAction(call)
+    drive(
+      state.host.scheduler,
+      performAction(call),
+      (result) => end(() => succeed(result)),
+      (thrown) => end(() => fail(thrown)),
+    )
   }
 
   #complete(tag: string): void {
-    const result = this.#results[0] ?? new ResultBuffer(this.#output, null, this.#at, false)
-    result.tag = tag
-    this.#results = [result]
-    this.#at++
+    this.#addTag(tag)
     this.#steps.next()
+  }
+
+  #addTag(tag: string): void {
+    const result = this.#results.last ?? new ResultBuffer(this.#output, null, this.#at, false)
+    result.tag = tag
+    this.#results.replace([result])
+    this.#at++
   }
 
   /** `count` is the number of the client's statements among `statements`. */
   #run(statements: readonly ExecutableStatement[], count: number): void {
-    const { session, options, block } = this.#state
+    const { session, options, block, host } = this.#state
     this.#running = count
     this.#isChange =
       session.transaction === null && statements.at(-1) !== ROLLBACK && statements.some(isChange)
@@ -475,20 +468,25 @@ export class ConnectionRun implements StatementRun {
     this.#revision = actorOf(options.principal)?.revision
     const executor = this.#state.executor(this.#control, this.#openSink)
     this.#executor = executor
-    executor.endTransaction = this.#commits?.end ?? null
+    executor.endTransaction = this.#commits?.end.bind(this.#commits) ?? null
     executor.isInBlock = block.status === 'open' && !statements.some(avoidsWriteSet)
-    executor.execute(statements, (outcome) => this.#onOutcome(outcome, executor.workMs))
+    drive(
+      host.scheduler,
+      executor.execute(statements),
+      (results) => this.#onOutcome({ kind: 'results', results }, executor.workMs),
+      (thrown) => this.#onOutcome(outcomeOfThrown(host, thrown), executor.workMs),
+    )
   }
 
   readonly #openSink = (columns: readonly ResultColumn[]): RowSink => {
     if (this.#control.output === null) return new ResultBuffer(this.#output, columns, -1, false)
     const sink = new ResultBuffer(this.#output, columns, this.#at, true)
     // The query has started again, on a new snapshot or with a new plan, and must not repeat its rows.
-    const earlier = this.#results[0]
+    const earlier = this.#results.last
     if (earlier !== undefined && (earlier.hasBegun || this.#kind === 'cursor'))
       this.#abandon(new SqlFailure('SNAPSHOT_TOO_OLD'))
     sink.isDropped = this.#error !== null || this.#isEnded
-    if (!sink.isDropped) this.#results = [sink]
+    if (!sink.isDropped) this.#results.replace([sink])
     this.#revision = actorOf(this.#state.options.principal)?.revision
     this.#output.started?.(columns)
     // The statements after a DECLARE need no new run.
@@ -524,9 +522,8 @@ export class ConnectionRun implements StatementRun {
       const { results } = outcome
       // A transaction also has results for the BEGIN and the end that were added to it.
       const skipped = results.length > count ? 1 : 0
-      this.#results = []
-      for (let at = count - 1; at >= 0; at--)
-        this.#results.push(this.#bufferOf(results[at + skipped] as StatementResult, first + at))
+      const own = results.slice(skipped, skipped + count)
+      this.#results.replace(own.map((result, at) => this.#bufferOf(result, first + at)))
       // The arguments of an EXECUTE were counted only while it ran.
       const done = this.#statements[first] as ConnectionStatement
       if (done.source === '') this.#statements[first] = { ...done, values: [] }
@@ -574,13 +571,7 @@ export class ConnectionRun implements StatementRun {
 
   #fail(report: ErrorReport): void {
     this.#error ??= report
-    this.#dropResults()
-  }
-
-  #dropResults(): void {
-    for (const result of this.#results) result.isDropped = true
-    this.#results = []
-    this.#release()
+    this.#results.drop()
   }
 
   #finish(): void {

@@ -1,7 +1,6 @@
 /** ConnectionState: what the runs of one PostgreSQL connection share. */
 
 import { actorOf } from '../../api/actor.ts'
-import { errorOf } from '../../api/command-error.ts'
 import type { ExecuteOptions } from '../../api/execute.ts'
 import { effectOfError, type SqlRequest } from '../../api/sql.ts'
 import type { RunOutput, SqlConnectionOptions } from '../../api/sql-connection.ts'
@@ -9,6 +8,7 @@ import { must } from '../../lib/assert.ts'
 import { TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { SqlEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { SettingChange } from '../../sql/parser/session-syntax.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
@@ -19,6 +19,7 @@ import { parseMessage } from '../parse-message.ts'
 import { sessionActor } from '../privileges/holders.ts'
 import { applyStoredSettings } from '../roles/settings.ts'
 import { bytesOfReport } from '../routines/routine-run.ts'
+import { outcomeOfThrown, settle } from '../runtime/outcome.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import { reportOf, reportOfWrite, warning } from '../runtime/reports.ts'
 import type { RunControl } from '../runtime/run-control.ts'
@@ -191,7 +192,7 @@ export class ConnectionState {
   }
 
   reportOf(thrown: unknown, text = ''): ErrorReport {
-    return reportOf(errorOf(this.host, thrown), text)
+    return reportOf(outcomeOfThrown(this.host, thrown).error, text)
   }
 
   /** P17: `run` is about to start or continue, and may change the settings under the others. */
@@ -212,16 +213,13 @@ export class ConnectionState {
   }
 
   /** Commits `session.transaction`. The transaction block ends even if that fails. */
-  commit(control: RunControl, done: (error: ErrorReport | null) => void): void {
+  *commit(control: RunControl): Pauses<ErrorReport | null> {
     this.listener.beforeCommit()
-    this.executor(control).execute([COMMIT], (outcome) => {
-      // A routine must always run to its end, which releases its memory.
-      if (this.isClosed && control.outer === null) return
-      const error = outcome.kind === 'error' ? outcome.error : null
-      if (control.outer === null) this.block.end(error === null)
-      else this.block.endInRoutine(error === null)
-      done(error && reportOfWrite(reportOf(error), effectOfError(error)))
-    })
+    const outcome = yield* settle(this.host, this.executor(control).execute([COMMIT]))
+    const error = outcome.kind === 'error' ? outcome.error : null
+    if (control.outer !== null) this.block.endInRoutine(error === null)
+    else if (!this.isClosed) this.block.end(error === null)
+    return error && reportOfWrite(reportOf(error), effectOfError(error))
   }
 
   #discard(): void {

@@ -14,8 +14,10 @@ import type {
 import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import { isPauses, type MayPause } from '../../sql/expression/pauses.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import { parseMessage } from '../parse-message.ts'
+import { drive, rethrow } from '../runtime/driver.ts'
 import { SETTINGS } from '../session/setting-table.ts'
 import { textSettingsOf } from '../session/text-settings.ts'
 import { deferralBeforeUpgrade, deferralOf } from '../statements/grouping.ts'
@@ -114,7 +116,7 @@ export class ConnectionSession implements SqlConnection {
     oids: readonly number[],
     done: (error: ErrorReport | null) => void,
   ): void {
-    prepare(this.#state, name, text, oids, done)
+    this.#answer(prepare(this.#state, name, text, oids), done)
   }
 
   statement(name: string): PreparedStatement | null {
@@ -136,7 +138,14 @@ export class ConnectionSession implements SqlConnection {
   }
 
   validate(statement: PreparedStatement, done: (error: ErrorReport | null) => void): void {
-    validate(this.#state, statement as Prepared, done)
+    this.#answer(validate(this.#state, statement as Prepared), done)
+  }
+
+  /** A connection that has closed meanwhile gets no answer. */
+  #answer(work: MayPause<ErrorReport | null>, done: (error: ErrorReport | null) => void): void {
+    const state = this.#state
+    if (!isPauses(work)) done(work)
+    else drive(state.host.scheduler, work, (error) => (state.isClosed ? undefined : done(error)), rethrow)
   }
 
   deferral(statement: PreparedStatement, isAfterDeferred: boolean): ExecuteDeferral {

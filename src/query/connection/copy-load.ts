@@ -4,6 +4,7 @@
  * which applies, because two loads that both held a shared lock on the table would deadlock.
  */
 
+import { StatementFailure } from '../../api/command-error.ts'
 import { type CompiledInsert, compiledTemplate } from '../../engine/write-plans/compiled.ts'
 import { NewRow } from '../../engine/write-plans/new-row.ts'
 import { must } from '../../lib/assert.ts'
@@ -12,6 +13,7 @@ import { insertRunsCode } from '../../sql/binder/fired-triggers.ts'
 import { writableTable } from '../../sql/binder/written-table.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { NO_ROW } from '../../sql/expression/compile.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { inputsOf } from '../../sql/expression-binder/inputs.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import { reportOfFailure } from '../../sql/printer/error-report.ts'
@@ -23,29 +25,27 @@ import { type RowLimitName, rowLimitOf } from '../../sql/write-format/row-limit.
 import { planCopy } from '../../sql/write-plan/plan-insert.ts'
 import { evaluateAll } from '../../sql/write-plan/prepared-write.ts'
 import { authorizeNamedUse } from '../authorization.ts'
-import type { RunStatement, StatementCall, TransactionCall } from '../call.ts'
+import type { StatementCall, TransactionCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { checkPolicies, refuseUnderPolicies } from '../privileges/row-security.ts'
 import { type Routine, RoutineError, type RoutineRun } from '../routines/routine-run.ts'
-import { enterHomeCallback } from '../routing/enter-home.ts'
+import { enterHome } from '../routing/enter-home.ts'
 import { chooseRoute, type RoutingState, routingStateOf } from '../routing/route.ts'
-import { type FailedOutcome, failed, messageResult, type StatementCallback } from '../runtime/outcome.ts'
+import { fromCallback } from '../runtime/bridges.ts'
+import { failed, Restart, thrownError } from '../runtime/outcome.ts'
 import { reportOfWrite } from '../runtime/reports.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { holderOf } from '../session/session-holder.ts'
-import { inTransactionCallback } from '../write-sets/in-transaction.ts'
+import { releaseLocks, succeed } from '../waits.ts'
+import { inTransaction } from '../write-sets/in-transaction.ts'
 import { isCopyCheap, mayBePrivate } from '../write-sets/private-tables.ts'
 import { isSizeError } from '../write-sets/size-errors.ts'
 import { TableAppender } from '../write-sets/table-appender.ts'
 import { type TransactionWork, workOf } from '../write-sets/work.ts'
 import { CommittedBatches } from '../writes/committed-batches.ts'
-import { beginLargeWriteCallback, endLargeWriteCallback } from '../writes/large-write.ts'
-import { runWritePlanLocallyCallback } from '../writes/local-write.ts'
-import {
-  PlannedWrite,
-  runWithTriggersCallback,
-  type TriggeredPlan,
-} from '../writes/triggers/planned-write.ts'
+import { beginLargeWrite, endLargeWrite } from '../writes/large-write.ts'
+import { runWritePlanLocally } from '../writes/local-write.ts'
+import { PlannedWrite, runWithTriggers, type TriggeredPlan } from '../writes/triggers/planned-write.ts'
 import { triggerWaiter } from '../writes/triggers/trigger-waiter.ts'
 import type { ConnectionStatement } from './connection-state.ts'
 import type { CopyBatch, CopyInput, CopyTarget } from './copy-input.ts'
@@ -66,8 +66,7 @@ export interface LoadedTable extends CopyTarget {
   readonly rowLimit: RowLimitName
 }
 
-type StepDone = (outcome: FailedOutcome | { readonly kind: 'again' } | null) => void
-type LoadStep = (call: StatementCall, table: TableDefinition, done: StepDone) => void
+type LoadStep<Result = void> = (call: StatementCall, table: TableDefinition) => Pauses<Result>
 
 export class CopyLoad {
   readonly #run: RoutineRun
@@ -138,63 +137,56 @@ export class CopyLoad {
       yield* this.#perform(this.#commit(rows), lines)
       return null
     }
-    let excess: SqlFailure | null = null
-    const insert: LoadStep = (call, table, done) => {
-      const plan = this.#planOf(call, table, rows)
-      const hasTriggers = insertRunsCode(table)
-      if (!hasTriggers && rows.length === 0) return done(null)
-      const deps = this.#workOf(call)
-      const holder = holderOf(deps.host, call.session)
-      const { lastCommand } = holder
-      const write = (own: TransactionCall, end: StatementCallback): void => {
-        const answer: StatementCallback = (outcome) => {
-          if (outcome.kind === 'error' && outcome.error.kind === 'sql' && isSizeError(outcome.error))
-            excess = call.executor.restartRoutines() === null ? outcome.error.failure : null
-          end(outcome)
-        }
-        if (hasTriggers) runWithTriggersCallback(own, plan, answer)
-        else
-          runWritePlanLocallyCallback(own, plan, false, (outcome) =>
-            answer(outcome.kind === 'done' ? messageResult('') : outcome),
-          )
-      }
-      inTransactionCallback(deps, call, table, write, (outcome) => {
-        if (excess !== null) return holder.release(lastCommand, () => done(null))
-        if (outcome.kind !== 'result') return done(outcome)
-        if (hasTriggers) this.#count = outcome.result.count
-        done(null)
-      })
+    return yield* this.#perform((call, table) => this.#insert(call, table, rows), lines)
+  }
+
+  *#insert(call: StatementCall, table: TableDefinition, rows: readonly Value[][]): Pauses<SqlFailure | null> {
+    const plan = this.#planOf(call, table, rows)
+    const hasTriggers = insertRunsCode(table)
+    if (!hasTriggers && rows.length === 0) return null
+    const deps = this.#workOf(call)
+    const holder = holderOf(deps.host, call.session)
+    const { lastCommand } = holder
+    try {
+      if (hasTriggers)
+        this.#count = yield* inTransaction(deps, call, table, (own) => runWithTriggers(own, plan))
+      else yield* inTransaction(deps, call, table, (own) => runWritePlanLocally(own, plan, false))
+      return null
+    } catch (thrown) {
+      const error = thrownError(thrown)
+      if (error?.kind !== 'sql' || !isSizeError(error) || call.executor.restartRoutines() !== null)
+        throw thrown
+      yield* releaseLocks(holder, lastCommand)
+      return error.failure
     }
-    yield* this.#perform(insert, lines)
-    return excess
   }
 
   *#append(excess: SqlFailure): Routine {
-    yield* this.#perform((call, table, done) => {
+    yield* this.#perform((call, table) => {
       const run = this.#workOf(call)
       const attempt = {
         route: 'local run',
         error: failed(excess).error,
         mayBePrivate: mayBePrivate(run, table),
       } as const
-      if (chooseRoute({ kind: 'copy' }, routingStateOf(call), attempt) === 'copy append')
-        beginLargeWriteCallback(run, table)(done)
-      else done(failed(excess))
+      if (chooseRoute({ kind: 'copy' }, routingStateOf(call), attempt) !== 'copy append')
+        throw new StatementFailure(excess)
+      return beginLargeWrite(run, table)
     })
     const { call } = this.#workOf(this.#run.callOf(this.#statement))
     const table = this.#tableOf(call)
     if (insertRunsCode(table)) return yield* this.#writeWithTriggers(call, table)
     yield* this.#eachBatch(({ rows, lines }) => this.#perform(this.#stage(rows), lines))
-    yield* this.#perform((call, _table, done) => endLargeWriteCallback(this.#workOf(call))(done))
+    yield* this.#perform((call) => endLargeWrite(this.#workOf(call)))
   }
 
-  #stage(rows: readonly Value[][]): LoadStep {
-    return (call, table, done) => {
+  #stage(rows: readonly Value[][]): LoadStep<unknown> {
+    return (call, table) => {
       const { template, inputs } = this.#planOf(call, table, rows)
       const [form = []] = (compiledTemplate(template) as CompiledInsert).forms
-      this.#appender.appendCallback(this.#workOf(call), table, inputs.rows, (shape, { values }, context) =>
+      return this.#appender.append(this.#workOf(call), table, inputs.rows, (shape, { values }, context) =>
         NewRow.inserted(shape, form, NO_ROW, { values, context }),
-      )(done)
+      )
     }
   }
 
@@ -219,12 +211,14 @@ export class CopyLoad {
     }
   }
 
-  #commit(rows: readonly Value[][]): LoadStep {
-    return (call, table, done) =>
-      must(this.#committed, 'batches').insert(this.#home, call, this.#planOf(call, table, rows), done)
+  #commit(rows: readonly Value[][]): LoadStep<unknown> {
+    return (call, table) =>
+      fromCallback<null>((done) =>
+        must(this.#committed, 'batches').insert(this.#home, call, this.#planOf(call, table, rows), done),
+      )
   }
 
-  *#eachBatch(write: (batch: CopyBatch) => Routine): Routine {
+  *#eachBatch(write: (batch: CopyBatch) => Routine<unknown>): Routine {
     for (;;) {
       const batch = this.#buffered.shift() ?? (yield* this.#input.next())
       if (batch === null) return
@@ -234,26 +228,25 @@ export class CopyLoad {
   }
 
   /** `lines` are those of the rows that the step writes. */
-  *#perform(step: LoadStep, lines: readonly number[] = []): Routine {
-    const work: RunStatement = (call, done) => {
-      const { transaction, session, options } = call
-      if (this.#run.host.hosts.hasShards) {
-        const relations = [{ relation: this.#tableOf(call), use: 'write to', at: -1 } as const]
-        const home = enterHomeCallback(this.#run, call, { relations }, done)
-        if (home === null) return
-        this.#home = home
-      }
-      if (transaction?.isStarted === false)
-        return transaction.start(session.isolation, options, (error) =>
-          done(error === null ? { kind: 'again' } : { kind: 'error', error }),
-        )
-      step(call, this.#tableOf(call), (outcome) => done(outcome ?? messageResult('')))
-    }
+  *#perform<Result>(step: LoadStep<Result>, lines: readonly number[] = []): Routine<Result> {
     try {
-      yield* this.#run.withCall(this.#statement, work)
+      return yield* this.#run.withCall(this.#statement, (call) => this.#inHome(call, step))
     } catch (thrown) {
       throw this.#atLine(this.#run.errorOf(thrown), lines, lines.length === 1 ? 0 : undefined)
     }
+  }
+
+  *#inHome<Result>(call: StatementCall, step: LoadStep<Result>): Pauses<Result> {
+    const { transaction, session, options } = call
+    if (this.#run.host.hosts.hasShards) {
+      const relations = [{ relation: this.#tableOf(call), use: 'write to', at: -1 } as const]
+      this.#home = yield* enterHome(this.#run, call, { relations })
+    }
+    if (transaction?.isStarted === false) {
+      yield* succeed((done) => transaction.start(session.isolation, options, done))
+      throw new Restart('transaction')
+    }
+    return yield* step(call, this.#tableOf(call))
   }
 
   #atLine(thrown: RoutineError, lines: readonly number[], row?: number): RoutineError {

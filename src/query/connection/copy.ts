@@ -5,33 +5,27 @@ import { namedColumns } from '../../sql/binder/assigned-columns.ts'
 import { findTable } from '../../sql/binder/find-table.ts'
 import type { CopyColumn } from '../../sql/copy/copy-decoder.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { quoteName } from '../../sql/functions/quotes.ts'
 import type { CopyAction } from '../../sql/parser/session-syntax.ts'
 import { liveColumns } from '../../sql/schema/definition.ts'
 import { isTemporaryObject } from '../../sql/schema/temporary.ts'
 import { authorizeNamedUse } from '../authorization.ts'
-import type { RunStatement } from '../call.ts'
 import { writeOf } from '../effect.ts'
 import type { Routine, RoutineRun } from '../routines/routine-run.ts'
 import { routingStateOf } from '../routing/route.ts'
-import { messageResult } from '../runtime/outcome.ts'
-import { type ActionCall, startRoutine } from './action-call.ts'
+import { type ActionCall, type ActionResult, asRoutine } from './action-call.ts'
 import { type ConnectionStatement, innerStatement } from './connection-state.ts'
 import { CopyInput } from './copy-input.ts'
 import { CopyLoad, copyRowLimit, type LoadedTable, refuseCopyUnderPolicies } from './copy-load.ts'
 
-export function performCopy(action: CopyAction, call: ActionCall): void {
-  startRoutine(call, function* (run) {
-    if (action.kind === 'copy from') {
-      const count = yield* copyFrom(run, call, action)
-      return () => call.complete(`COPY ${count}`)
-    }
-    const [query, oid] = yield* queryOf(run, call, action)
-    return () => {
-      call.state.output?.copy?.send(action.format, oid)
-      call.replace(query)
-    }
-  })
+export function* performCopy(action: CopyAction, call: ActionCall): Pauses<ActionResult> {
+  if (action.kind === 'copy from')
+    return `COPY ${yield* asRoutine(call, (run) => copyFrom(run, call, action))}`
+  const [query, oid] = yield* asRoutine(call, (run) => queryOf(run, call, action))
+  if (call.control.failure !== null) throw call.control.failure
+  call.state.output?.copy?.send(action.format, oid)
+  return query
 }
 
 function* queryOf(
@@ -60,14 +54,9 @@ function listOf(columns: readonly CopyColumn[]): string {
   return columns.map(({ name }) => quoteName(name)).join(', ')
 }
 
-function* targetOf(
-  run: RoutineRun,
-  action: CopyAction,
-  statement: ConnectionStatement,
-): Routine<LoadedTable> {
+function targetOf(run: RoutineRun, action: CopyAction, statement: ConnectionStatement): Routine<LoadedTable> {
   const written = must(action.table, 'table of COPY')
-  let target: LoadedTable | null = null
-  const lookUp: RunStatement = (call, done) => {
+  return run.withCall(statement, (call) => {
     const { definitions, namespace, environment, actor } = call
     authorizeNamedUse(actor, call, { name: written, use: action.kind === 'copy from' ? 'write to' : 'read' })
     const table = findTable(definitions, namespace, written, [], environment)
@@ -83,7 +72,7 @@ function* targetOf(
     const columns =
       named.length > 0 ? named : liveColumns(table).filter((column) => column.generated === undefined)
     const rowLimit = action.kind === 'copy from' ? copyRowLimit(call, table) : 'sqlChangedRows'
-    target = {
+    return {
       name: table.name,
       oid: table.oid ?? 0,
       isTemporary: isTemporaryObject(table),
@@ -92,10 +81,7 @@ function* targetOf(
       routing: routingStateOf(call),
       rowLimit,
     }
-    done(messageResult(''))
-  }
-  yield* run.withCall(statement, lookUp)
-  return must<LoadedTable>(target, 'table of COPY')
+  })
 }
 
 function* copyFrom(run: RoutineRun, { state, parsed }: ActionCall, action: CopyAction): Routine<number> {

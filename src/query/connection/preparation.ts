@@ -1,36 +1,33 @@
 /** Preparation (P7): describes the statements that a connection prepares, and again when they may have changed. */
 
 import { actorOf } from '../../api/actor.ts'
-import { clusterError } from '../../api/sql.ts'
 import type { DescribedColumn } from '../../api/sql-connection.ts'
 import { isSameEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { MayPause, Pauses } from '../../sql/expression/pauses.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import { visibleVersion } from '../../sql/schema/temporary.ts'
 import { oidOfType } from '../../sql/types/postgres/builtin-types.ts'
-import type { RunStatement } from '../call.ts'
 import { parseMessage } from '../parse-message.ts'
-import type { StepOutcome } from '../runtime/outcome.ts'
-import { reportOf } from '../runtime/reports.ts'
 import { RunControl } from '../runtime/run-control.ts'
 import type { Description } from '../statements/describe.ts'
 import { endsTransaction } from '../statements/table.ts'
+import { readBarrier } from '../waits.ts'
 import type { ConnectionState } from './connection-state.ts'
 import { Prepared } from './prepared-statements.ts'
 import { areSameInputs, type ParseInputs } from './unnamed-cache.ts'
 
-type ReportDone = (error: ErrorReport | null) => void
-
-/** An OID of 0 leaves the type to be inferred. The name '' replaces the unnamed statement. */
-export function prepare(
+/**
+ * An OID of 0 leaves the type to be inferred. The name '' replaces the unnamed statement. Returns the error, or null.
+ */
+export function* prepare(
   state: ConnectionState,
   name: string,
   text: string,
   oids: readonly number[],
-  done: ReportDone,
-): void {
-  const { statements, unnamed } = state
+): Pauses<ErrorReport | null> {
+  const { statements, unnamed, host, session } = state
   const known = unnamed.get(text)
   let parsed: ParsedStatement | undefined
   if (name === '') statements.remove(name)
@@ -38,34 +35,23 @@ export function prepare(
     parsed = known?.parsed ?? parseOne(text)
     state.checkUsable(parsed)
     if (statements.get(name) !== null) throw new SqlFailure('PREPARED_EXISTS', [name])
-  } catch (error) {
-    return done(state.reportOf(error, text))
+    // The description of a follower that lags behind a schema change would make the first execution fail.
+    const mayLag =
+      host.group.leaderTimeMs() === null && (session.consistency ?? 'linearizable') === 'linearizable'
+    if (mayLag && dependsOnSchema(parsed)) yield* readBarrier(host.group, state.options)
+  } catch (thrown) {
+    return state.reportOf(thrown, text)
   }
   const keep = (description: Description): void =>
     statements.add(name, new Prepared(text, parsed, description, borrowedColumns(state, parsed)))
-  const start = (): void => {
-    const inputs = name === '' ? cacheableInputs(state, oids) : null
-    if (known !== undefined && areSameInputs(known.inputs, inputs))
-      return complete(state, known.description, keep, done)
-    const cacheAndKeep = (description: Description): void => {
-      // Describing may have waited for a read barrier.
-      if (parsed !== undefined && inputs !== null && areSameInputs(inputs, cacheableInputs(state, oids)))
-        unnamed.add(text, { parsed, inputs, description })
-      keep(description)
-    }
-    describe(state, text, parsed, oids, cacheAndKeep, done)
-  }
-  const { group } = state.host
-  // The description of a follower that lags behind a schema change would make the first execution fail.
-  if (
-    !dependsOnSchema(parsed) ||
-    group.leaderTimeMs() !== null ||
-    (state.session.consistency ?? 'linearizable') !== 'linearizable'
-  )
-    return start()
-  group.readBarrier(state.options, (code) => {
-    if (code === null) start()
-    else done(reportOf(clusterError(code)))
+  const inputs = name === '' ? cacheableInputs(state, oids) : null
+  if (known !== undefined && areSameInputs(known.inputs, inputs))
+    return complete(state, known.description, keep)
+  return yield* describe(state, text, parsed, oids, (description) => {
+    // Describing may have waited for a read barrier.
+    if (parsed !== undefined && inputs !== null && areSameInputs(inputs, cacheableInputs(state, oids)))
+      unnamed.add(text, { parsed, inputs, description })
+    keep(description)
   })
 }
 
@@ -85,24 +71,23 @@ function cacheableInputs(state: ConnectionState, oids: readonly number[]): Parse
   return { definitions, environment, oids, account, role: session.role }
 }
 
-/** Checks that a statement can still run, and has the same result type. */
-export function validate(state: ConnectionState, statement: Prepared, done: ReportDone): void {
+/** Checks that a statement can still run, and has the same result type. Returns the error, or null. */
+export function validate(state: ConnectionState, statement: Prepared): MayPause<ErrorReport | null> {
   try {
     if (state.block.status === 'failed') state.checkUsable(statement.parsed)
   } catch (error) {
-    return done(state.reportOf(error))
+    return state.reportOf(error)
   }
   const { definitions, environment, parameters } = statement.description
   if (
     visibleVersion({ definitions, environment }) === visibleVersion(state) &&
     isSameEnvironment(environment, state.environment)
   )
-    return done(null)
-  const replace = (description: Description): void => {
+    return null
+  return describe(state, statement.text, statement.parsed, parameters.map(oidOfType), (description) => {
     statement.resultType?.check(description.columns ?? [])
     statement.description = description
-  }
-  describe(state, statement.text, statement.parsed, parameters.map(oidOfType), replace, done)
+  })
 }
 
 function dependsOnSchema(parsed: ParsedStatement | undefined): boolean {
@@ -123,49 +108,37 @@ function borrowedColumns(
 }
 
 /** `use` may throw SqlFailure. */
-function describe(
+function* describe(
   state: ConnectionState,
   text: string,
-  parsed: ParsedStatement | undefined,
+  given: ParsedStatement | undefined,
   oids: readonly number[],
   use: (description: Description) => void,
-  done: ReportDone,
-): void {
-  const statement = parsed?.statement
-  if (statement?.kind === 'declare') {
-    let query: ParsedStatement | undefined
-    try {
-      query = parseMessage(statement.query)[0]
-    } catch (error) {
-      return done(state.reportOf(error))
-    }
-    return describe(state, '', query, oids, (description) => use({ ...description, columns: null }), done)
-  }
-  const { definitions, environment } = state
+): Pauses<ErrorReport | null> {
+  const { definitions, environment, describer } = state
+  const cursor = given?.statement.kind === 'declare' ? given.statement : null
   let found: Description = { parameters: [], columns: null, definitions, environment }
-  const finish = (outcome?: StepOutcome): void => {
-    if (outcome?.kind !== 'error') complete(state, found, use, done)
-    else if (!state.isClosed) done(reportOf(outcome.error, text))
+  try {
+    const parsed = cursor === null ? given : parseMessage(cursor.query)[0]
+    if (parsed !== undefined && dependsOnSchema(parsed)) {
+      const executor = state.executor(new RunControl())
+      found = yield* executor.withCall({ values: [], ...parsed }, (call) => describer.describe(call, oids))
+    }
+  } catch (thrown) {
+    return state.reportOf(thrown, cursor === null ? text : '')
   }
-  if (parsed === undefined || !dependsOnSchema(parsed)) return finish()
-  const keep = (description: Description): void => {
-    found = description
-  }
-  const work: RunStatement = (call, onOutcome) => state.describer.describe(call, oids, keep, onOutcome)
-  state.executor(new RunControl()).withCall({ values: [], ...parsed }, work, finish)
+  return complete(state, cursor === null ? found : { ...found, columns: null }, use)
 }
 
 function complete(
   state: ConnectionState,
   description: Description,
   use: (description: Description) => void,
-  done: ReportDone,
-): void {
-  if (state.isClosed) return
+): ErrorReport | null {
   try {
-    use(description)
+    if (!state.isClosed) use(description)
+    return null
   } catch (thrown) {
-    return done(state.reportOf(thrown))
+    return state.reportOf(thrown)
   }
-  done(null)
 }

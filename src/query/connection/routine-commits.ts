@@ -1,8 +1,9 @@
 /** RoutineCommits (F6): COMMIT and ROLLBACK in a CALL or DO that is all of its implicit transaction. */
 
 import { actorOf } from '../../api/actor.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
-import type { EndTransaction } from '../call.ts'
+import { wait } from '../runtime/driver.ts'
 import type { RunControl } from '../runtime/run-control.ts'
 import { changeSettings } from '../session/change-settings.ts'
 import type { ConnectionState } from './connection-state.ts'
@@ -18,33 +19,29 @@ export class RoutineCommits {
     this.#state = state
   }
 
-  readonly end: EndTransaction = (control, isCommit, isChained, done) => {
-    const { block, session, host } = this.#state
+  /** See EndTransaction. */
+  *end(control: RunControl, isCommit: boolean, isChained: boolean): Pauses<ErrorReport | null> {
+    const state = this.#state
+    const { block, session, host } = state
     const modes = isChained ? block.modes() : []
-    this.#close(control, isCommit, (error) => {
-      if (error !== null || this.#state.isClosed) return done(error)
-      try {
-        changeSettings(session, modes)
-        block.openTransaction(actorOf(session.principal))
-      } catch (thrown) {
-        return done(this.#state.reportOf(thrown))
-      }
-      session.transactionMs = host.hosts.transactionTimeMs(session.principal)
-      done(null)
-    })
-  }
-
-  #close(control: RunControl, isCommit: boolean, done: (error: ErrorReport | null) => void): void {
-    const { block } = this.#state
-    if (!isCommit) {
-      block.endInRoutine(false)
-      return block.afterReleases(() => done(null))
-    }
-    this.isCommitting = true
-    this.#state.commit(control, (error) => {
+    if (isCommit) {
+      this.isCommitting = true
+      const error = yield* state.commit(control)
       this.isCommitting = false
       if (error?.severity === 'FATAL') this.fatal = error
-      done(error)
-    })
+      if (error !== null) return error
+    } else {
+      block.endInRoutine(false)
+      yield* wait((done) => block.afterReleases(done))
+    }
+    if (state.isClosed) return null
+    try {
+      changeSettings(session, modes)
+      block.openTransaction(actorOf(session.principal))
+    } catch (thrown) {
+      return state.reportOf(thrown)
+    }
+    session.transactionMs = host.hosts.transactionTimeMs(session.principal)
+    return null
   }
 }

@@ -5,7 +5,7 @@ import { limits } from '../../protocol/limits.ts'
 import { findRoutine, routineIfExists } from '../../sql/ddl/routine-names.ts'
 import { defineRoutine } from '../../sql/ddl/routines.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { withoutPauses } from '../../sql/expression/pauses.ts'
+import { type Pauses, withoutPauses } from '../../sql/expression/pauses.ts'
 import { type RoutineDefinition, SERVICE_AUTHOR } from '../../sql/schema/objects.ts'
 import { inputKey, temporaryLength, temporaryRoutinesOf } from '../../sql/schema/routines.ts'
 import type { StatementCall, SyntaxOf } from '../call.ts'
@@ -13,19 +13,21 @@ import { GatewayContext } from '../gateway-context.ts'
 import { checkedRoutine } from '../routines/routine-check.ts'
 import { routineSettings } from '../routines/routine-ddl.ts'
 import type { RoutineRun } from '../routines/routine-run.ts'
-import { messageResult } from '../runtime/outcome.ts'
-import { type ActionCall, startRoutine } from './action-call.ts'
+import { type ActionCall, asRoutine } from './action-call.ts'
 
 /** The schema never assigns an OID this high. */
 const FIRST_OID = 0xf000_0000
 
-export function performFunctionAction({ change }: SyntaxOf<'temporary routine'>, action: ActionCall): void {
+export function performFunctionAction(
+  { change }: SyntaxOf<'temporary routine'>,
+  action: ActionCall,
+): Pauses<string> {
   const { state, parsed, tag } = action
-  startRoutine(action, function* (run) {
+  return asRoutine(action, function* (run) {
     if (state.session.isReadOnly) throw new SqlFailure('READ_ONLY', [tag])
     if (change.kind === 'alter routine')
       throw new SqlFailure('NOT_SUPPORTED', ['altering a temporary function', 'use CREATE OR REPLACE'])
-    yield* run.withCall(parsed, (call, done) => {
+    yield* run.withCall(parsed, (call) => {
       const temporaryRoutines =
         change.kind === 'create routine'
           ? withCreated(call, change, new GatewayContext(run.host, call))
@@ -37,9 +39,8 @@ export function performFunctionAction({ change }: SyntaxOf<'temporary routine'>,
       }
       state.hold('functions', length)
       state.session.temporaryRoutines = temporaryRoutines.length === 0 ? undefined : temporaryRoutines
-      done(messageResult(tag))
     })
-    return () => action.complete(tag)
+    return tag
   })
 }
 

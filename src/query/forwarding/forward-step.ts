@@ -5,10 +5,12 @@
 
 import { effectOfError, type SqlRequest, type SqlRunResult } from '../../api/sql.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { ExecutableStatement, SessionExecutor } from '../call.ts'
 import { queryEffectsOf, writeOf } from '../effect.ts'
 import { ADVISORY_LOCK } from '../routing/home.ts'
-import { failed, type StepCallback, type StepOutcome } from '../runtime/outcome.ts'
+import { wait } from '../runtime/driver.ts'
+import { failed, type StepOutcome } from '../runtime/outcome.ts'
 import { fallbackOf, isUnavailable, onlyReads, remoteShardOf, seemsToUseShard } from './destination.ts'
 import type { ForwardedRequest } from './messages.ts'
 import { type ForwardingDeps, RemoteRun } from './remote-run.ts'
@@ -18,6 +20,7 @@ export interface RoutedStep {
     readonly step: readonly ExecutableStatement[]
     readonly namespace: string
     workMs: number
+    remoteAnswer: SqlRunResult | null
   }
   readonly client: Omit<ForwardedRequest, 'text' | 'parameters' | 'idempotency'>
   readonly rows: SqlRequest['rows']
@@ -25,49 +28,48 @@ export interface RoutedStep {
   /** See StepContext. */
   readonly usesKey?: boolean
   readonly isFirst?: boolean
-  readonly runHere: (done: StepCallback) => void
+  readonly runHere: () => Pauses<StepOutcome>
 }
 
-/** `answer` is set if the step has run on another node. */
-type RoutedDone = (outcome: StepOutcome, answer?: SqlRunResult) => void
-
-/** Runs the executor's current step on one node or the other. The session must have no open transaction. */
-export function routeStep(deps: ForwardingDeps, routed: RoutedStep, done: RoutedDone): void {
-  const { host } = deps
+/**
+ * Runs the executor's current step on one node or the other, and sets its `remoteAnswer` if it was the other. The
+ * session must have no open transaction.
+ */
+export function* routeStep(deps: ForwardingDeps, routed: RoutedStep): Pauses<StepOutcome> {
   const { step, options } = routed.executor
-  const shard = remoteShardOf(host, options.principal, step[0])
+  const shard = remoteShardOf(deps.host, options.principal, step[0])
   if (shard !== null && step.some((parsed) => seemsToUseShard(deps, parsed)))
-    return forward(deps, shard, routed, done)
-  routed.runHere((outcome) => {
-    const isRefused =
-      outcome.kind === 'error' && isUnavailable(outcome.error) && effectOfError(outcome.error) === 'none'
-    const moved = isRefused ? fallbackOf(deps, options.principal, step) : null
-    if (moved === null) done(outcome)
-    else forward(deps, moved, routed, done)
-  })
+    return yield* forward(deps, shard, routed)
+  const outcome = yield* routed.runHere()
+  const isRefused =
+    outcome.kind === 'error' && isUnavailable(outcome.error) && effectOfError(outcome.error) === 'none'
+  const moved = isRefused ? fallbackOf(deps, options.principal, step) : null
+  return moved === null ? outcome : yield* forward(deps, moved, routed)
 }
 
-function forward(deps: ForwardingDeps, shard: number, routed: RoutedStep, done: RoutedDone): void {
+function* forward(deps: ForwardingDeps, shard: number, routed: RoutedStep): Pauses<StepOutcome> {
   const { executor, rows } = routed
   const { step, session, control, options } = executor
   // P18: as in fixHome(), which cannot see this session's locks on the target.
   if (session.holder?.sessionLocks.size && step.some((parsed) => writeOf(parsed) ?? queryEffectsOf(parsed)))
-    return done(
-      failed(
-        new SqlFailure('CROSS_GROUP', ['a sharded table', ADVISORY_LOCK, 'take the lock in another session']),
-      ),
+    return failed(
+      new SqlFailure('CROSS_GROUP', ['a sharded table', ADVISORY_LOCK, 'take the lock in another session']),
     )
   const mayWrite = (): boolean => !step.every((parsed) => onlyReads(deps.host, parsed, session.isRepeatable))
   const work = { shard, request: requestOf(routed), rows, options, mayWrite, control, session }
-  new RemoteRun(deps, work, (answer, source) => {
-    const { error, results, effect } = answer
-    if (source === 'refused' && isUnavailable(error)) return routed.runHere(done)
-    executor.workMs += answer.workMs
-    if (error === null) return done({ kind: 'results', results }, answer)
-    const reason = error.kind === 'sql' && error.failure.code === 'CANCELED' ? control.cancellation : null
-    const own = { ...(reason === null ? error : failed(reason).error), effect }
-    done({ kind: 'error', error: own, ...(answer.failed > 0 && { statement: answer.failed - 1 }) }, answer)
-  }).start()
+  const answer = yield* wait<SqlRunResult | null>((done) =>
+    new RemoteRun(deps, work, (own, source) =>
+      done(source === 'refused' && isUnavailable(own.error) ? null : own),
+    ).start(),
+  )
+  if (answer === null) return yield* routed.runHere()
+  const { error, results, effect } = answer
+  executor.remoteAnswer = answer
+  executor.workMs += answer.workMs
+  if (error === null) return { kind: 'results', results }
+  const reason = error.kind === 'sql' && error.failure.code === 'CANCELED' ? control.cancellation : null
+  const own = { ...(reason === null ? error : failed(reason).error), effect }
+  return { kind: 'error', error: own, ...(answer.failed > 0 && { statement: answer.failed - 1 }) }
 }
 
 function requestOf({

@@ -5,8 +5,8 @@
 
 import { actorOf } from '../../api/actor.ts'
 import type { BackendActivity, BackendKey } from '../../api/backends.ts'
-import { errorOf } from '../../api/command-error.ts'
 import type { ExecuteOptions, Session } from '../../api/execute.ts'
+import type { RequestEffect } from '../../api/sql.ts'
 import {
   effectOfError,
   type InteractiveClient,
@@ -19,15 +19,16 @@ import { must } from '../../lib/assert.ts'
 import { TRANSACTION_LEASE_MS } from '../../protocol/transaction-lease.ts'
 import { DEFAULT_DATABASE } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { detachedText } from '../../sql/functions/characters.ts'
 import type { SettingChange } from '../../sql/parser/session-syntax.ts'
 import type { ExecutableStatement } from '../call.ts'
 import { type ConnectionDeps, ConnectionState } from '../connection/connection-state.ts'
 import { doneResult, transactionMessages } from '../results/transaction-results.ts'
+import { drive, rethrow, wait } from '../runtime/driver.ts'
+import { outcomeOfThrown, resultsOf, settle } from '../runtime/outcome.ts'
 import { RunControl } from '../runtime/run-control.ts'
-import { StepLoop } from '../runtime/step-loop.ts'
 import { StatementExecutor } from '../statements/executor.ts'
-import type { ExecutionScope } from '../statements/services.ts'
 import { checkUndoable, commandOf, endsTransaction, isRefusedIn, specOf } from '../statements/table.ts'
 import type { AnswerCallback } from './request-run.ts'
 
@@ -39,15 +40,8 @@ const NOTHING = (): void => {}
 
 /** The request that is running. */
 interface RunningRequest {
-  readonly scope: ExecutionScope
-  readonly rows: SqlRequest['rows']
   readonly options: ExecuteOptions
-  readonly statements: readonly ExecutableStatement[]
   readonly control: RunControl
-  readonly results: StatementResult[]
-  readonly done: AnswerCallback
-  workMs: number
-  isCommitted: boolean
   /** A ROLLBACK that has canceled it. */
   next: (() => void) | null
 }
@@ -62,7 +56,6 @@ export class InteractiveTransaction {
   readonly #key: BackendKey
   readonly #releaseAccount: () => void
   readonly #onClosed: () => void
-  readonly #steps = new StepLoop(() => this.#step())
   readonly #beganMs: number
   #running: RunningRequest | null = null
   /** It ends as soon as no request runs. */
@@ -153,25 +146,16 @@ export class InteractiveTransaction {
     this.#text = detachedText(request.text.slice(0, SHOWN_LENGTH))
     this.#activeMs = this.#state.host.clock.monotonicMs()
     this.#state.session.statementMs = this.#state.host.hosts.transactionTimeMs(options.principal)
-    const { scope } = this.#state
-    this.#running = {
-      scope: {
-        ...scope,
-        client: { ...request, ...this.language },
-        // Its locks belong to the transaction's session, which outlasts that of the request.
-        options: { ...scope.options, deadlineMs: options.deadlineMs },
-      },
-      rows: request.rows,
-      options,
-      statements,
-      control: new RunControl(),
-      results: [],
-      done,
-      workMs: 0,
-      isCommitted: false,
-      next: null,
+    const running: RunningRequest = { options, control: new RunControl(), next: null }
+    this.#running = running
+    const send = (answer: SqlRunResult): void => {
+      this.#running = null
+      this.#heardMs = this.#activeMs = this.#state.host.clock.monotonicMs()
+      done({ ...answer, transaction: this.summary })
+      if (this.#isDoomed) this.#close(NOTHING)
+      running.next?.()
     }
-    this.#steps.next()
+    drive(this.#state.host.scheduler, this.#run(request, running, statements), send, rethrow)
   }
 
   /** Called periodically. Ends the transaction if its client is gone or has been idle for too long (P18). */
@@ -196,23 +180,61 @@ export class InteractiveTransaction {
     else this.#running.control.cancel(new SqlFailure('TRANSACTION_TERMINATED', [reason]))
   }
 
-  #step(): void {
-    const running = must(this.#running, 'running request')
-    const parsed = running.statements[running.results.length]
-    if (parsed === undefined) return this.#answer(null)
+  *#run(
+    request: SqlRequest,
+    { options, control }: RunningRequest,
+    statements: readonly ExecutableStatement[],
+  ): Pauses<SqlRunResult> {
+    const { block, host, scope: shared } = this.#state
+    const scope = {
+      ...shared,
+      client: { ...request, ...this.language },
+      // Its locks belong to the transaction's session, which outlasts that of the request.
+      options: { ...shared.options, deadlineMs: options.deadlineMs },
+    }
+    const results: StatementResult[] = []
+    let error: StatementError | null = null
+    let effect: RequestEffect = 'none'
+    let workMs = 0
     try {
-      if (running.control.failure !== null) throw running.control.failure
-      const result = this.#perform(parsed, running)
-      if (result === null) return
-      running.results.push(result)
-      this.#steps.next()
-    } catch (error) {
-      this.#answer(errorOf(this.#state.host, error))
+      for (const parsed of statements) {
+        if (control.failure !== null) throw control.failure
+        const own = this.#perform(parsed)
+        if (own !== null) {
+          results.push(own)
+          continue
+        }
+        const executor = new StatementExecutor(scope, control, request.rows)
+        const outcome = yield* settle(host, executor.execute([parsed]))
+        const isCommit = parsed.statement.kind === 'commit'
+        workMs += executor.workMs
+        if (isCommit) block.end(outcome.kind === 'results')
+        if (outcome.kind === 'results') effect = isCommit ? 'applied' : 'none'
+        else if (isCommit && effect === 'none') effect = effectOfError(outcome.error)
+        results.push(...resultsOf(outcome))
+      }
+    } catch (thrown) {
+      error = outcomeOfThrown(host, thrown).error
+      block.fail()
+    }
+    const user = actorOf(shared.options.principal)?.user ?? ''
+    yield* wait((done) =>
+      block.status === 'idle' || this.#isDoomed ? this.#close(done) : block.afterReleases(done),
+    )
+    return {
+      results,
+      users: results.map(() => user),
+      error,
+      effect,
+      failed: results.length,
+      statements: statements.length,
+      isReplay: false,
+      workMs: workMs + control.waits.lockMs,
     }
   }
 
-  /** Returns null if the statement has been started, and will continue the request. Throws SqlFailure. */
-  #perform(parsed: ExecutableStatement, running: RunningRequest): StatementResult | null {
+  /** Performs a statement about the block itself. Returns null for one that an executor must run. Throws SqlFailure. */
+  #perform(parsed: ExecutableStatement): StatementResult | null {
     const state = this.#state
     const { block, session, host } = state
     const { statement } = parsed
@@ -226,10 +248,7 @@ export class InteractiveTransaction {
       block.openTransaction(actorOf(state.options.principal))
       return transactionMessages(host, true)[0]
     }
-    if (statement.kind === 'commit' && block.status === 'open') {
-      this.#execute(parsed, running)
-      return null
-    }
+    if (statement.kind === 'commit' && block.status === 'open') return null
     if (endsTransaction(statement)) {
       block.end(false)
       if (statement.kind === 'commit') throw new SqlFailure('FAILED_AT_COMMIT', [], statement.at)
@@ -243,51 +262,9 @@ export class InteractiveTransaction {
     else {
       checkUndoable(parsed)
       if (specOf(statement).fixesModes) session.hasQueried = true
-      this.#execute(parsed, running)
       return null
     }
     return doneResult(commandOf(parsed))
-  }
-
-  #execute(parsed: ExecutableStatement, running: RunningRequest): void {
-    const isCommit = parsed.statement.kind === 'commit'
-    const executor = new StatementExecutor(running.scope, running.control, running.rows)
-    executor.execute([parsed], (outcome) => {
-      running.workMs += executor.workMs
-      if (isCommit) this.#state.block.end(outcome.kind === 'results')
-      if (outcome.kind === 'error') return this.#answer(outcome.error, isCommit)
-      running.isCommitted = isCommit
-      running.results.push(...outcome.results)
-      this.#steps.next()
-    })
-  }
-
-  #answer(error: StatementError | null, isOfCommit = false): void {
-    const { block, host, options } = this.#state
-    const running = must(this.#running, 'running request')
-    const { results, statements, workMs } = running
-    const user = actorOf(options.principal)?.user ?? ''
-    const own = error !== null && isOfCommit ? effectOfError(error) : 'none'
-    const send = (): void => {
-      this.#running = null
-      this.#heardMs = this.#activeMs = host.clock.monotonicMs()
-      running.done({
-        results,
-        users: results.map(() => user),
-        error,
-        effect: running.isCommitted ? 'applied' : own,
-        failed: results.length,
-        statements: statements.length,
-        isReplay: false,
-        workMs: workMs + running.control.waits.lockMs,
-        transaction: this.summary,
-      })
-      if (this.#isDoomed) this.#close(NOTHING)
-      running.next?.()
-    }
-    if (error !== null) block.fail()
-    if (block.status === 'idle' || this.#isDoomed) this.#close(send)
-    else block.afterReleases(send)
   }
 
   /** Rolls back. `done` is called when all locks are free. */

@@ -14,10 +14,11 @@ import {
   type StatementError,
   type StatementResult,
 } from '../../api/sql.ts'
-import { assert, must } from '../../lib/assert.ts'
+import { assert } from '../../lib/assert.ts'
 import { INCOMPLETE_STEPS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { quoteName } from '../../sql/functions/quotes.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
 import { callsFunction } from '../../sql/parser/walk.ts'
@@ -30,9 +31,10 @@ import type { ReplyStream } from '../forwarding/reply-stream.ts'
 import { openStepSession, sessionChanges } from '../forwarding/step-session.ts'
 import type { QueryHost } from '../host.ts'
 import { returnsToApply } from '../routing/expensive-writes.ts'
-import type { StepCallback, StepOutcome } from '../runtime/outcome.ts'
+import { drive, rethrow, wait } from '../runtime/driver.ts'
+import type { StepOutcome } from '../runtime/outcome.ts'
+import { type FailedStep, failed, outcomeOfThrown, Restart, settle } from '../runtime/outcome.ts'
 import { RunControl } from '../runtime/run-control.ts'
-import { StepLoop } from '../runtime/step-loop.ts'
 import { SessionState } from '../session/session-state.ts'
 import { namespaceNamed } from '../session-statements/use-namespace.ts'
 import {
@@ -62,14 +64,11 @@ export class RequestRun {
   readonly #executor: StatementExecutor
   readonly #request: SqlRequest
   readonly #statements: readonly ExecutableStatement[]
-  readonly #done: AnswerCallback
   readonly #results: StatementResult[] = []
   /** The user that each statement ran as. */
   readonly #users: string[] = []
   /** Set if another node has forwarded the request, or one of its steps (M26). */
   readonly #reply: ReplyStream | undefined
-  /** The answer of the node that has run the current step; undefined if that is this one. */
-  #remote: SqlRunResult | undefined
   #revision: number | undefined
   #at = 0
   #isReplay = false
@@ -84,15 +83,12 @@ export class RequestRun {
   #hasHiddenChanges = false
   /** The first statement whose answer a repeat could not get; -1: none. */
   #lostAt = -1
-  /** Statements and transactions, in their order. */
-  readonly #steps = new StepLoop(() => this.#step())
 
   constructor(
     services: StatementServices,
     request: SqlRequest,
     options: ExecuteOptions,
     statements: readonly ExecutableStatement[],
-    done: AnswerCallback,
     reply?: ReplyStream,
   ) {
     const session = reply?.step
@@ -105,7 +101,6 @@ export class RequestRun {
     this.#executor.actor = actorOf(options.principal)
     this.#request = request
     this.#statements = statements
-    this.#done = done
     this.#reply = reply
     this.#idempotency =
       request.idempotency !== null && (reply?.step?.usesKey ?? statements.some(usesKey))
@@ -115,36 +110,47 @@ export class RequestRun {
   }
 
   /** Starts the request. `beganMs` is when parsing began. */
-  begin(beganMs: number): void {
+  begin(beganMs: number, done: AnswerCallback): void {
+    const { clock, scheduler } = this.#host
+    this.#executor.workMs = clock.monotonicMs() - beganMs
+    drive(scheduler, this.#run(), done, rethrow)
+  }
+
+  *#run(): Pauses<SqlRunResult> {
+    const executor = this.#executor
+    let failure = yield* this.#check()
+    while (failure === null && this.#at < this.#statements.length) failure = yield* this.#step()
+    const answer = this.#answer(failure && (yield* executor.report(failure.error)), failure?.statement)
+    // The advisory locks of the request end with it.
+    const { holder } = executor.session
+    if (holder !== null) yield* wait((done) => holder.unlockAll(done))
+    return answer
+  }
+
+  /** Returns why no statement may run, or null. */
+  *#check(): Pauses<FailedStep | null> {
     const executor = this.#executor
     const statements = this.#statements
-    executor.workMs = this.#host.clock.monotonicMs() - beganMs
     const refused = statements.findIndex((parsed) => isRefusedIn('request', parsed))
-    this.#at = Math.max(0, refused)
-    // Its runner says why.
-    if (refused >= 0)
-      return executor.run(statements[refused] as ExecutableStatement, (outcome) => this.#refuse(outcome))
-    const begin: StepCallback = (outcome) =>
-      outcome.kind === 'error' ? this.#refuseUnlessBegun(outcome) : this.#steps.next()
-    executor.findImpersonated(statements, begin, () =>
-      statements.length === 1 ? this.#steps.next() : executor.authorizeAll(statements, begin),
-    )
-  }
-
-  /** An earlier copy of the request may have passed the checks, and then changed what they depend on. */
-  #refuseUnlessBegun(refusal: StepOutcome): void {
-    const record = this.#recordOf(this.#stepAt(0))
-    if (record === null || refusal.kind !== 'error' || refusal.error.kind !== 'sql')
-      return this.#refuse(refusal)
-    record.lookUp((stored) => {
-      if (Buffer.isBuffer(stored)) this.#steps.next()
-      else this.#refuse(stored === null ? refusal : { kind: 'error', error: stored })
-    })
-  }
-
-  #refuse(outcome: StepOutcome): void {
-    assert(outcome.kind === 'error', 'A rejected request must not have results')
-    this.#end(outcome.error, outcome.statement)
+    try {
+      if (refused >= 0) {
+        this.#at = refused
+        // Its runner says why.
+        yield* executor.run(statements[refused] as ExecutableStatement)
+        assert(false, 'A rejected request must not have results')
+      }
+      yield* executor.findImpersonated(statements)
+      if (statements.length !== 1) yield* executor.authorizeAll(statements)
+      return null
+    } catch (thrown) {
+      const refusal = outcomeOfThrown(this.#host, thrown)
+      const record = refused >= 0 ? null : this.#recordOf(this.#stepAt(0))
+      if (record === null || refusal.error.kind !== 'sql') return refusal
+      // An earlier copy of the request may have passed the checks, and then changed what they depend on.
+      const stored = yield* record.lookUp()
+      if (Buffer.isBuffer(stored)) return null
+      return stored === null ? refusal : { kind: 'error', error: stored }
+    }
   }
 
   /** For a transaction that is never ended, the step is just its BEGIN. */
@@ -173,79 +179,71 @@ export class RequestRun {
     return new StepRecord(this.#host, options, key, step, this.#request, new SessionChanges(session, isLast))
   }
 
-  #step(): void {
-    this.#remote = undefined
-    if (this.#at === this.#statements.length) return this.#end(null)
+  /** Runs the next statement or transaction. Returns the failure that ends the request, or null. */
+  *#step(): Pauses<FailedStep | null> {
+    const executor = this.#executor
+    const { control, session } = executor
+    executor.remoteAnswer = null
+    if (control.failure !== null) return failed(control.failure)
     const step = this.#stepAt(this.#at)
-    const { failure } = this.#executor.control
-    if (failure !== null) return this.#end({ kind: 'sql', failure })
     const record = this.#recordOf(step)
     this.#record = record
-    this.#executor.session.setvalKey = this.#keyOfStep(this.#request.idempotency)
-    this.#executor.beginStep(step, record)
-    if (this.#reply !== undefined)
-      this.#executor.control.output = step.every((one) =>
-        isPlainQuery({ ...one, statement: effectiveSyntax(one) }),
-      )
-        ? this.#reply
-        : null
+    session.setvalKey = this.#keyOfStep(this.#request.idempotency)
+    executor.beginStep(step, record)
+    if (this.#reply !== undefined) {
+      const isStreamed = step.every((one) => isPlainQuery({ ...one, statement: effectiveSyntax(one) }))
+      control.output = isStreamed ? this.#reply : null
+    }
+    const { hasShards } = this.#host.hosts
     // An earlier release would run the step without the settings that are missing.
-    const mustStay =
-      this.#executor.session.isIncomplete && this.#host.group.state.engineLevel < INCOMPLETE_STEPS_LEVEL
+    const mustStay = session.isIncomplete && this.#host.group.state.engineLevel < INCOMPLETE_STEPS_LEVEL
     // A request of one step is forwarded as a whole, so a step that has been forwarded goes no further.
-    if (this.#host.hosts.hasShards && step.length < this.#statements.length && !mustStay) this.#route()
-    else this.#runHere(this.#finish)
+    const mayLeave = hasShards && step.length < this.#statements.length && !mustStay
+    let outcome: StepOutcome
+    try {
+      outcome = yield* mayLeave ? this.#route() : this.#runHere()
+    } catch (thrown) {
+      if (!(thrown instanceof Restart)) throw thrown
+      executor.endStep()
+      return null
+    }
+    if (executor.remoteAnswer !== null) return this.#endRemoteStep(outcome, executor.remoteAnswer)
+    // The answer is stored by now, so a retry after SHARD_BEHIND gets it once the shard has caught up.
+    if (hasShards) outcome = yield* executor.confirmInShards(outcome, null, record?.isReplay)
+    return record?.isReplay ? yield* this.#endReplay(outcome, record) : this.#endStep(outcome)
   }
 
-  #route(): void {
+  #route(): Pauses<StepOutcome> {
     const client = this.#request
-    const routed = {
+    return routeStep(this.#executor.services, {
       executor: this.#executor,
       client,
       rows: client.rows,
       idempotency: this.#keyOfStep(client.idempotency),
       usesKey: this.#idempotency !== null,
       isFirst: this.#at === 0,
-      runHere: (done: StepCallback) => this.#runHere(done),
-    }
-    routeStep(this.#executor.services, routed, (outcome, answer) => {
-      if (answer === undefined) return this.#finish(outcome)
-      const { effect, isReplay, error, revision = 0 } = answer
-      this.#remote = answer
-      this.#revision = Math.max(this.#revision ?? 0, revision)
-      this.#isReplay ||= isReplay
-      this.#hasHiddenChanges = effect !== 'none'
-      if (effect !== 'none') this.#idempotency = client.idempotency
-      this.#endStep(outcome, isReplay && error?.kind === 'cluster' && error.code === 'REPLY_NOT_KEPT')
+      runHere: () => this.#runHere(),
     })
   }
 
-  #runHere(done: StepCallback): void {
+  *#runHere(): Pauses<StepOutcome> {
     const record = this.#record
     const context = this.#reply?.step
-    if (this.#executor.session.isIncomplete) {
-      const end = (earlier: StepOutcome | null): void => done(earlier ?? sessionNotKept())
-      return record === null ? end(null) : record.recallAnswer(end)
-    }
-    if (record === null)
-      return this.#execute(context === undefined ? done : (outcome) => done(this.#forSender(outcome)))
+    const { services, options, step, session } = this.#executor
+    if (session.isIncomplete) return (record && (yield* record.recallAnswer())) ?? sessionNotKept()
+    if (record === null) return this.#forSender(yield* this.#execute())
     this.#changesSchema ??= this.#statements.some(
       (parsed) => isSchemaChange(parsed) || specOf(parsed.statement).changes === 'nested',
     )
-    const { services, options, step } = this.#executor
     // The rest of a forwarded step's request is not known here.
     const changesSchema = this.#changesSchema || context !== undefined
     // The step's names need no shard, or it would have been forwarded. Before a schema change, they may have.
     const staysHere = (): boolean =>
       remoteShardOf(this.#host, options.principal, step[0]) !== null &&
       (!changesSchema || fallbackOf(services, options.principal, step) === null)
-    record.begin(changesSchema, staysHere, (earlier) => {
-      if (earlier !== null) done(earlier)
-      else
-        this.#execute((outcome) =>
-          record.end(this.#forSender(outcome), context?.isFirst ?? this.#at === 0, done),
-        )
-    })
+    const earlier = yield* record.begin(changesSchema, staysHere)
+    if (earlier !== null) return earlier
+    return yield* record.end(this.#forSender(yield* this.#execute()), context?.isFirst ?? this.#at === 0)
   }
 
   /** How much further the statements are in the client's text than in this request. */
@@ -277,42 +275,40 @@ export class RequestRun {
     }
   }
 
-  /** P11: a request tries a write plan first. */
-  #execute(done: StepCallback): void {
+  /** P11: a request tries a write plan first. Throws Restart if the step must start again with the key. */
+  *#execute(): Pauses<StepOutcome> {
     const executor = this.#executor
-    if (needsWriteSet(this.#host, executor.step)) return this.#runOnWriteSet(done)
-    executor.runStep((outcome) => {
-      if (outcome.kind !== 'error') return done(outcome)
-      const { idempotency, dialect } = this.#request
+    const { idempotency, dialect } = this.#request
+    while (!needsWriteSet(this.#host, executor.step)) {
+      const outcome = yield* settle(this.#host, executor.runStep())
+      if (outcome.kind !== 'error') return outcome
       const { error, needsTransaction: needsOne } = outcome
       // The function may have been dropped since an earlier copy of the request called it.
       const isMissing =
         dialect === 'postgres' && error.kind === 'sql' && error.failure.form.state === UNDEFINED_FUNCTION
-      const needsKey = this.#idempotency !== idempotency && (needsOne ? this.#mayHideChanges() : isMissing)
-      if (!needsKey && !needsOne) return done(outcome)
+      if (this.#idempotency !== idempotency && (needsOne ? this.#mayHideChanges() : isMissing)) {
+        // The request seemed only to read, but it notifies or calls a routine.
+        this.#idempotency = idempotency
+        throw new Restart('route')
+      }
+      if (!needsOne) return outcome
       const isExpensive = executor.control.expensiveWrite === 'query'
-      if (!needsKey)
-        return this.#runOnWriteSet((last) =>
-          isExpensive && returnsToApply(executor.control, last) ? this.#execute(done) : done(last),
-        )
-      // The request seemed only to read, but it notifies or calls a routine. The step starts again with the key.
-      this.#idempotency = idempotency
-      executor.endStep()
-      this.#steps.next()
-    })
+      const last = yield* this.#runOnWriteSet()
+      if (!isExpensive || !returnsToApply(executor.control, last)) return last
+    }
+    return yield* this.#runOnWriteSet()
   }
 
-  #runOnWriteSet(done: StepCallback): void {
+  *#runOnWriteSet(): Pauses<StepOutcome> {
+    const record = this.#record
     this.#executor.control.output = null
-    const transaction = new RequestTransaction(this.#executor, this.#record, (outcome) => {
-      const record = this.#record
-      // An answer of an earlier release does not say whether its step has made such changes.
-      this.#hasHiddenChanges = record?.isReplay
-        ? (record.changes.hasHiddenChanges ?? this.#mayHideChanges())
-        : transaction.hasHiddenChanges
-      done(outcome)
-    })
-    transaction.begin()
+    const transaction = new RequestTransaction(this.#executor, record)
+    const outcome = yield* settle(this.#host, transaction.run())
+    // An answer of an earlier release does not say whether its step has made such changes.
+    this.#hasHiddenChanges = record?.isReplay
+      ? (record.changes.hasHiddenChanges ?? this.#mayHideChanges())
+      : transaction.hasHiddenChanges
+    return outcome
   }
 
   #mayHideChanges(): boolean {
@@ -326,19 +322,18 @@ export class RequestRun {
     )
   }
 
-  /** The answer is stored by now, so a retry after SHARD_BEHIND gets it once the shard has caught up. */
-  readonly #finish = (outcome: StepOutcome): void => {
-    const record = this.#record
-    this.#executor.confirmInShards(
-      outcome,
-      record?.isReplay ? this.#endReplay : this.#endStep,
-      null,
-      record?.isReplay,
-    )
+  #endRemoteStep(
+    outcome: StepOutcome,
+    { effect, isReplay, error, revision = 0 }: SqlRunResult,
+  ): FailedStep | null {
+    this.#revision = Math.max(this.#revision ?? 0, revision)
+    this.#isReplay ||= isReplay
+    this.#hasHiddenChanges = effect !== 'none'
+    if (effect !== 'none') this.#idempotency = this.#request.idempotency
+    return this.#endStep(outcome, isReplay && error?.kind === 'cluster' && error.code === 'REPLY_NOT_KEPT')
   }
 
-  readonly #endReplay = (outcome: StepOutcome): void => {
-    const { changes, isLost } = must(this.#record, 'record of a replay')
+  *#endReplay(outcome: StepOutcome, { changes, isLost }: StepRecord): Pauses<FailedStep | null> {
     const { options, control, step, session } = this.#executor
     const actor = actorOf(options.principal)
     // A request of queries stores answers only if it notifies or calls a volatile routine.
@@ -347,14 +342,16 @@ export class RequestRun {
       (outcome.kind === 'results' && !(this.#reply?.step?.usesKey ?? this.#statements.some(usesKey)))
     if ((outcome.kind === 'error' && !isLost) || actor === null) return this.#endStep(outcome)
     session.isIncomplete ||= changes.isIncomplete
-    changes.restoreLocks(this.#host, { options, control, actor }, (error) => {
-      if (error === null) return this.#endStep(outcome)
+    try {
+      yield* changes.restoreLocks(this.#host, { options, control, actor })
+    } catch (thrown) {
       this.#hasChanged ||= mayChange(step)
-      this.#endStep({ kind: 'error', error }, false)
-    })
+      return this.#endStep(outcomeOfThrown(this.#host, thrown), false)
+    }
+    return this.#endStep(outcome)
   }
 
-  readonly #endStep = (outcome: StepOutcome, isLost = this.#record?.isLost): void => {
+  #endStep(outcome: StepOutcome, isLost = this.#record?.isLost): FailedStep | null {
     const executor = this.#executor
     const { step, session } = executor
     executor.endStep()
@@ -363,7 +360,7 @@ export class RequestRun {
       // The later steps still have to run, in case the earlier request did not get to them.
       if (this.#lostAt < 0) this.#lostAt = this.#at
       this.#hasChanged ||= mayChange(step)
-    } else if (outcome.kind === 'error') return this.#end(outcome.error, outcome.statement)
+    } else if (outcome.kind === 'error') return outcome
     else {
       const user = impersonatedName(step[0] as ParsedStatement) || (executor.actor?.user ?? '')
       for (const result of outcome.results) {
@@ -378,7 +375,7 @@ export class RequestRun {
     if (statement.kind === 'use namespace') this.#use(statement.name.text)
     session.endTransaction(true)
     this.#at += step.length
-    this.#steps.next()
+    return null
   }
 
   /** The later statements need the namespace even if the answer to USE was a stored one. */
@@ -389,12 +386,7 @@ export class RequestRun {
   }
 
   /** `inner` is the failed statement within a transaction. */
-  #end(error: StatementError | null, inner?: number): void {
-    if (error === null || this.#remote !== undefined) this.#answer(error, inner)
-    else this.#executor.report(error, (shown) => this.#answer(shown, inner))
-  }
-
-  #answer(ended: StatementError | null, inner?: number): void {
+  #answer(ended: StatementError | null, inner: number | undefined): SqlRunResult {
     const { session, workMs, control } = this.#executor
     const lost = this.#lostAt < 0 ? null : clusterError('REPLY_NOT_KEPT')
     const error = ended ?? lost
@@ -414,9 +406,7 @@ export class RequestRun {
     }
     if (this.#reply?.step)
       this.#reply.changeSession(sessionChanges(session, this.#reply.step), session.isIncomplete)
-    // The advisory locks of the request end with it.
-    if (session.holder === null) this.#done(answer)
-    else session.holder.unlockAll(() => this.#done(answer))
+    return answer
   }
 
   /** `at` is where the failed step begins. */

@@ -7,34 +7,36 @@
  */
 
 import { type Actor, actorOf, isUnchanged, missingActorCode } from '../../api/actor.ts'
+import { StatementFailure } from '../../api/command-error.ts'
+import type { StatementError } from '../../api/sql.ts'
 import { effectOfError, type RowSink, type StatementResult } from '../../api/sql.ts'
 import { objectLock } from '../../engine/locks/lock-request.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
-import type { ExecutableStatement, StatementCall } from '../call.ts'
+import type { ExecutableStatement } from '../call.ts'
 import { linearizableInShard, type QueryHost } from '../host.ts'
 import { withGrants } from '../privileges/holders.ts'
 import { mayWrite } from '../privileges/object-access.ts'
 import { storedAnswerOf } from '../results/stored-answer.ts'
 import { rolledBack, transactionMessages } from '../results/transaction-results.ts'
+import { wait } from '../runtime/driver.ts'
 import {
   atStatement,
-  failed,
   isConflict,
   outcomeOfThrown,
-  refusedWith,
-  type StepCallback,
-  type StepOutcome,
+  type ResultList,
+  refusal,
+  resultsOf,
 } from '../runtime/outcome.ts'
-import { StepLoop } from '../runtime/step-loop.ts'
 import { changeSettings } from '../session/change-settings.ts'
 import { holderOf } from '../session/session-holder.ts'
-import type { SavedSettings } from '../session/session-state.ts'
 import type { StatementExecutor } from '../statements/executor.ts'
 import { checkUndoable, isRefusedIn } from '../statements/table.ts'
 import { Transaction } from '../transactions/transaction.ts'
-import { commitTransactionCallback } from '../write-sets/commit.ts'
+import { lock, readBarrier } from '../waits.ts'
+import { commitTransaction } from '../write-sets/commit.ts'
 import type { StepRecord } from './step-record.ts'
 
 /** The number of failed attempts after which tables are locked. */
@@ -46,72 +48,85 @@ export class RequestTransaction {
   readonly #host: QueryHost
   readonly #executor: StatementExecutor
   readonly #record: StepRecord | null
-  readonly #done: StepCallback
   readonly #statements: readonly ExecutableStatement[]
-  readonly #steps = new StepLoop(() => this.#step())
   /** The ids of the tables that failed attempts have read. */
   readonly #readTables = new Set<number>()
-  /** Each attempt begins with these. */
-  readonly #settings: SavedSettings
-  #results: StatementResult[] = []
-  #failures = 0
-  #transaction: Transaction
-  /** The account as it was when the attempt began. */
-  #actor: Actor | null = null
 
   /** It runs the current step of `executor`. */
-  constructor(executor: StatementExecutor, record: StepRecord | null, done: StepCallback) {
-    const { session, step } = executor
-    const { host, reads } = executor.services
+  constructor(executor: StatementExecutor, record: StepRecord | null) {
+    const { step, services } = executor
     // A write must not miss rows, whatever the request has chosen for its reads.
-    executor.options = host.hosts.hasShards
+    executor.options = services.host.hosts.hasShards
       ? linearizableInShard(executor.options)
       : { ...executor.options, consistency: 'linearizable' }
-    this.#host = host
+    this.#host = services.host
     this.#executor = executor
     this.#record = record
-    this.#done = done
-    this.#settings = session.saveSettings()
     this.#statements = step.length === 1 ? step : step.slice(1, -1)
-    this.#transaction = new Transaction(host, reads, session)
   }
 
-  begin(): void {
-    const host = this.#host
-    const record = this.#record
-    try {
-      for (const [index, parsed] of this.#statements.entries()) atStatement(index, () => checkAllowed(parsed))
-    } catch (error) {
-      return this.#done(outcomeOfThrown(host, error))
-    }
+  *run(): Pauses<ResultList> {
+    const { session, options, services } = this.#executor
+    const { host, reads } = services
+    const settings = session.saveSettings()
+    for (const [index, parsed] of this.#statements.entries()) atStatement(index, () => checkAllowed(parsed))
     // A repeat must not draw from sequences, or wait for locks, only to find at its commit that it is one.
-    if (record === null) this.#attempt()
-    else record.recallAnswer((earlier) => (earlier === null ? this.#attempt() : this.#done(earlier)))
+    const earlier = this.#record && (yield* this.#record.recallAnswer())
+    if (earlier !== null) return resultsOf(earlier)
+    let transaction = new Transaction(host, reads, session)
+    let isCommitted = false
+    try {
+      for (let failures = 1; ; failures++) {
+        const actor = actorOf(options.principal)
+        if (actor === null) throw refusal(missingActorCode(options.principal))
+        const results: StatementResult[] = []
+        session.restoreSettings(settings)
+        try {
+          yield* this.#begin(transaction, actor, failures > ATTEMPTS_BEFORE_TABLE_LOCKS)
+          yield* this.#runStatements(results)
+          const answer = yield* this.#finish(transaction, actor, results)
+          isCommitted = this.#isKept
+          return answer
+        } catch (thrown) {
+          const isLate = options.session.closed || host.clock.monotonicMs() >= options.deadlineMs
+          const { error, statement } = outcomeOfThrown(host, thrown)
+          if (!mayPass(error) || isLate) throw new StatementFailure(error, statement)
+          this.#noteReads(transaction)
+          for (const result of results) sinkOf(result)?.discard?.()
+          // Two transactions that keep their shared locks on a table could never lock it exclusively.
+          const locksTables = failures >= ATTEMPTS_BEFORE_TABLE_LOCKS && this.#lockableOids(actor).length > 0
+          if (locksTables || !mayKeepLocks(error)) yield* wait((done) => transaction.rollBack(done))
+          else transaction.end()
+        }
+        const { group } = transaction.host
+        transaction = new Transaction(host, reads, session)
+        // After the barrier, this node knows of whatever the attempt conflicted with.
+        yield* readBarrier(group, options)
+      }
+    } finally {
+      session.transaction = null
+      if (!isCommitted) {
+        session.endTransaction(false)
+        yield* wait((done) => transaction.rollBack(done))
+      }
+    }
   }
 
-  #attempt(): void {
+  get #isKept(): boolean {
+    return this.#executor.step.at(-1)?.statement.kind !== 'rollback'
+  }
+
+  *#begin(transaction: Transaction, actor: Actor, locksTables: boolean): Pauses {
     const host = this.#host
     const { session, control, options, step } = this.#executor
     const first = (step[0] as ExecutableStatement).statement
-    const actor = actorOf(options.principal)
-    if (actor === null) return this.#end(refusedWith(missingActorCode(options.principal)))
-    this.#actor = actor
     control.isWriting = false
-    session.restoreSettings(this.#settings)
     session.endTransaction(false)
-    session.transaction = this.#transaction
+    session.transaction = transaction
     session.transactionMs = host.hosts.transactionTimeMs(options.principal)
-    try {
-      if (first.kind === 'begin') changeSettings(session, first.modes ?? [])
-    } catch (error) {
-      return this.#end(outcomeOfThrown(host, error))
-    }
-    if (this.#failures < ATTEMPTS_BEFORE_TABLE_LOCKS) return this.#steps.next()
-    const locks = this.#lockableOids(actor).map((oid) => objectLock(oid, 'exclusive'))
-    if (locks.length === 0) return this.#steps.next()
-    holderOf(host, session).lock({ options, control, actor }, locks, 'wait', (error) =>
-      error === null ? this.#steps.next() : this.#fail({ kind: 'error', error }),
-    )
+    if (first.kind === 'begin') changeSettings(session, first.modes ?? [])
+    const locks = locksTables ? this.#lockableOids(actor).map((oid) => objectLock(oid, 'exclusive')) : []
+    if (locks.length > 0) yield* lock(holderOf(host, session), { options, control, actor }, locks)
   }
 
   /** P13: an account may not block writers that it could not block with row locks. The order prevents deadlocks. */
@@ -130,104 +145,59 @@ export class RequestTransaction {
     return oids.sort((a, b) => a - b)
   }
 
-  #step(): void {
+  *#runStatements(results: StatementResult[]): Pauses {
     const { control, step } = this.#executor
-    const index = this.#results.length
-    const parsed = this.#statements[index]
-    if (control.failure !== null) return this.#end(failed(control.failure))
-    if (parsed === undefined) return this.#finish()
-    this.#executor.run(parsed, (outcome) => {
-      if (outcome.kind === 'error')
-        return this.#fail(step.length === 1 ? outcome : { ...outcome, statement: index })
-      this.#results.push(...outcome.results)
-      this.#steps.next()
-    })
+    for (const [index, parsed] of this.#statements.entries()) {
+      if (control.failure !== null) break
+      try {
+        results.push(...(yield* this.#executor.run(parsed)))
+      } catch (thrown) {
+        throw step.length > 1 && thrown instanceof StatementFailure
+          ? new StatementFailure(thrown.error, index)
+          : thrown
+      }
+    }
+    if (control.failure !== null) throw control.failure
   }
 
-  #finish(): void {
-    const host = this.#host
+  /** Commits, unless the step ends with ROLLBACK. */
+  *#finish(transaction: Transaction, actor: Actor, own: ResultList): Pauses<ResultList> {
     const record = this.#record
-    const { step, options } = this.#executor
-    const last = step.at(-1) as ExecutableStatement
-    const actor = this.#actor as Actor
+    const { step, options, session, hasRunRoutines } = this.#executor
     // The statements were authorized with other privileges.
-    if (!isUnchanged(actor, options.principal)) return this.#retry(refusedWith('ACCOUNT_CHANGED'), false)
-    let call: StatementCall
-    try {
-      call = this.#executor.callOf(last)
-    } catch (error) {
-      return this.#end(outcomeOfThrown(host, error))
-    }
-    const isKept = last.statement.kind !== 'rollback'
-    const isPlain = isKept || call.environment.dialect === 'postgres'
-    const inner = isPlain ? this.#results : this.#results.map(rolledBack)
-    const [begun, ended] = step.length === 1 ? [] : transactionMessages(host, isKept)
+    if (!isUnchanged(actor, options.principal)) throw refusal('ACCOUNT_CHANGED')
+    const call = this.#executor.callOf(step.at(-1) as ExecutableStatement)
+    const isKept = this.#isKept
+    const inner = isKept || call.environment.dialect === 'postgres' ? own : own.map(rolledBack)
+    const [begun, ended] = step.length === 1 ? [] : transactionMessages(this.#host, isKept)
     const results = begun === undefined || ended === undefined ? inner : [begun, ...inner, ended]
-    if (!isKept) return this.#end({ kind: 'results', results })
-    this.#noteReads()
-    const { session, hasRunRoutines } = this.#executor
-    const hasRoutineChanges = hasRunRoutines && this.#transaction.hasChanged()
-    if (hasRoutineChanges && session.isRepeatable) return this.#end(failed(new SqlFailure('WRITE_NEEDS_KEY')))
-    this.hasHiddenChanges = hasRoutineChanges || this.#transaction.state.notifications.bytes > 0
+    if (!isKept) return results
+    this.#noteReads(transaction)
+    const hasRoutineChanges = hasRunRoutines && transaction.hasChanged()
+    if (hasRoutineChanges && session.isRepeatable) throw new SqlFailure('WRITE_NEEDS_KEY')
+    this.hasHiddenChanges = hasRoutineChanges || transaction.state.notifications.bytes > 0
     const answer = record && {
       idempotency: record.idempotency,
       reply: storedAnswerOf(results, record.changes.encode(this.hasHiddenChanges)),
     }
-    commitTransactionCallback(
-      this.#transaction,
-      call,
-      (error) => {
-        if (error !== null) return this.#fail({ kind: 'error', error })
-        if (record !== null) record.isChecked = true
-        this.#executor.session.transaction = null
-        this.#done({ kind: 'results', results })
-      },
-      answer,
-    )
+    yield* commitTransaction(transaction, call, answer)
+    if (record !== null) record.isChecked = true
+    return results
   }
 
-  #fail(outcome: Extract<StepOutcome, { readonly kind: 'error' }>): void {
-    const { error } = outcome
-    if (effectOfError(error) !== 'none') return this.#end(outcome)
-    if (error.kind === 'cluster')
-      return error.code === 'ACCOUNT_CHANGED' ? this.#retry(outcome, false) : this.#end(outcome)
-    if (isConflict(error.failure)) this.#retry(outcome, error.failure.form.state !== '40P01')
-    else this.#end(outcome)
+  #noteReads({ snapshot }: Transaction): void {
+    for (const id of snapshot?.reads?.tableIds ?? []) this.#readTables.add(id)
   }
+}
 
-  #retry(failure: StepOutcome, mayKeepLocks: boolean): void {
-    const { host, reads } = this.#executor.services
-    const { session, options } = this.#executor
-    if (options.session.closed || host.clock.monotonicMs() >= options.deadlineMs) return this.#end(failure)
-    const earlier = this.#transaction
-    this.#noteReads()
-    for (const result of this.#results) sinkOf(result)?.discard?.()
-    this.#results = []
-    const again = (): void => {
-      this.#transaction = new Transaction(host, reads, session)
-      // After the barrier, this node knows of whatever the attempt conflicted with.
-      earlier.host.group.readBarrier(options, (code) =>
-        code === null ? this.#attempt() : this.#end(refusedWith(code)),
-      )
-    }
-    // Two transactions that keep their shared locks on a table could never lock it exclusively.
-    const locksTables =
-      ++this.#failures >= ATTEMPTS_BEFORE_TABLE_LOCKS && this.#lockableOids(this.#actor as Actor).length > 0
-    if (locksTables || !mayKeepLocks) return earlier.rollBack(again)
-    earlier.end()
-    again()
-  }
+/** Whether another attempt may succeed. */
+function mayPass(error: StatementError): boolean {
+  if (effectOfError(error) !== 'none') return false
+  return error.kind === 'cluster' ? error.code === 'ACCOUNT_CHANGED' : isConflict(error.failure)
+}
 
-  #noteReads(): void {
-    for (const id of this.#transaction.snapshot?.reads?.tableIds ?? []) this.#readTables.add(id)
-  }
-
-  #end(outcome: StepOutcome): void {
-    const { session } = this.#executor
-    session.transaction = null
-    session.endTransaction(false)
-    this.#transaction.rollBack(() => this.#done(outcome))
-  }
+function mayKeepLocks(error: StatementError): boolean {
+  return error.kind === 'sql' && error.failure.form.state !== '40P01'
 }
 
 /** Throws SqlFailure. */

@@ -3,15 +3,18 @@
  * that a retry runs the remaining statements in the session that the first attempt would have given them.
  */
 
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { noteDrawn } from '../../sql/schema/sequence-counter.ts'
 import { integerOf } from '../../sql/types/integer.ts'
 import type { Integer } from '../../sql/types/value.ts'
 import type { QueryHost } from '../host.ts'
-import type { LockCaller, LockDone } from '../locks/holder.ts'
+import type { LockCaller } from '../locks/holder.ts'
 import { isCounted, requestOfKey } from '../locks/session-locks.ts'
+import { wait } from '../runtime/driver.ts'
 import { holderOf } from '../session/session-holder.ts'
 import type { SessionState } from '../session/session-state.ts'
 import { changesBetween, type SettingValues } from '../session/setting-map.ts'
+import { lock } from '../waits.ts'
 
 type LockCounts = readonly (readonly [key: string, count: number])[]
 
@@ -100,19 +103,18 @@ export class SessionChanges {
   }
 
   /** Completes restore(). The locks of the earlier attempt have ended with it, so this one may have to wait. */
-  restoreLocks({ hosts }: QueryHost, caller: LockCaller, done: LockDone): void {
+  *restoreLocks({ hosts }: QueryHost, caller: LockCaller): Pauses {
     const wanted = this.#wantedLocks
     const held = locksOf(this.#session)
-    if (wanted === null || ifChanged(wanted, held) === undefined) return done(null)
+    if (wanted === null || ifChanged(wanted, held) === undefined) return
     const holder = holderOf(hosts.meta, this.#session)
     const { sessionLocks } = holder
-    const missing = wanted.map(([key]) => requestOfKey(key)).filter((lock) => !isCounted(sessionLocks, lock))
+    const missing = wanted.map(([key]) => requestOfKey(key)).filter((one) => !isCounted(sessionLocks, one))
     sessionLocks.clear()
     for (const [key, count] of wanted) sessionLocks.set(key, count)
-    const surplus = held.map(([key]) => requestOfKey(key)).filter((lock) => !isCounted(sessionLocks, lock))
-    const take = (): void => holder.lock(caller, missing, 'wait', done, 'session')
-    if (surplus.length === 0) take()
-    else holder.unlock(surplus, take)
+    const surplus = held.map(([key]) => requestOfKey(key)).filter((one) => !isCounted(sessionLocks, one))
+    if (surplus.length > 0) yield* wait((done) => holder.unlock(surplus, done))
+    yield* lock(holder, caller, missing, 'wait', 'session')
   }
 }
 

@@ -5,14 +5,16 @@
  * effect. A retry that finds an attempt which has only begun cannot know the outcome, and reports that.
  */
 
-import type { ExecuteOptions } from '../../api/execute.ts'
+import type { ExecuteOptions, ExecuteResult } from '../../api/execute.ts'
 import type { StatementError } from '../../api/sql.ts'
 import { clusterError } from '../../api/sql.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import { encodeKv, type KvIdempotency } from '../../protocol/kv.ts'
 import { decodeKvReply, isKvFailure } from '../../protocol/kv-reply.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { QueryHost } from '../host.ts'
+import { wait } from '../runtime/driver.ts'
 
 const TRIES_MAX = 100
 const BEGUN = 'an earlier request with this idempotency key already started the statement'
@@ -20,7 +22,7 @@ const BEGUN = 'an earlier request with this idempotency key already started the 
 /** The reply stored under a key, null if there is none, or the error that prevented the lookup. */
 export type StoredReply = Buffer | null | StatementError
 
-type Recall = (key: KvIdempotency, done: (stored: StoredReply) => void) => void
+type Recall = (key: KvIdempotency) => Pauses<StoredReply>
 type Mark = 'begun' | 'done' | 'failed'
 
 export class StatementMarks {
@@ -42,37 +44,28 @@ export class StatementMarks {
     return { key: Buffer.concat([key, Buffer.from(`#${mark[0]}${this.#try}`)]), fingerprint }
   }
 
-  /** `done` gets null when the statement is to run now, or the reply in the `done` mark of an earlier attempt. */
-  begin(done: (stored: StoredReply) => void): void {
-    const refuse = (code: ErrorCode, detail = ''): void => done(clusterError(code, detail))
-    const whenFailed = (failed: StoredReply): void => {
-      if (failed === null) refuse('UNKNOWN_OUTCOME', BEGUN)
-      else if (!Buffer.isBuffer(failed)) done(failed)
-      else if (++this.#try < TRIES_MAX) this.begin(done)
-      else refuse('IDEMPOTENCY_REUSED', `the statement has failed ${TRIES_MAX} times with this key`)
+  /** Returns null when the statement is to run now, or the reply in the `done` mark of an earlier attempt. */
+  *begin(): Pauses<StoredReply> {
+    for (; this.#try < TRIES_MAX; this.#try++) {
+      const wasBegun = yield* this.put('begun')
+      if (typeof wasBegun === 'string') return clusterError(wasBegun)
+      if (!wasBegun) return null
+      const stored = yield* this.#recall(this.keyOf('done'))
+      if (stored !== null) return stored
+      const failed = yield* this.#recall(this.keyOf('failed'))
+      if (!Buffer.isBuffer(failed)) return failed ?? clusterError('UNKNOWN_OUTCOME', BEGUN)
     }
-    this.put('begun', (wasBegun) => {
-      if (typeof wasBegun === 'string') return refuse(wasBegun)
-      if (!wasBegun) return done(null)
-      this.#recall(this.keyOf('done'), (stored) => {
-        if (stored === null) this.#recall(this.keyOf('failed'), whenFailed)
-        else done(stored)
-      })
-    })
+    return clusterError('IDEMPOTENCY_REUSED', `the statement has failed ${TRIES_MAX} times with this key`)
   }
 
-  /** `done` gets whether the mark already existed. */
-  put(mark: Mark, done: (found: boolean | ErrorCode) => void): void {
+  /** Returns whether the mark already existed. */
+  *put(mark: Mark): Pauses<boolean | ErrorCode> {
     const args = encodeKv({ compares: [], then: [], otherwise: [], idempotency: this.keyOf(mark) })
-    this.#host.group.execute(
-      { spec: internalCommands.kv, database: 0, args },
-      this.#options,
-      ({ error, reply }) => {
-        const decoded = error === null ? decodeKvReply(reply) : { error, text: '' }
-        // A key counts as present even if its reply was not stored.
-        if (isKvFailure(decoded)) done(decoded.error === 'REPLY_NOT_KEPT' || decoded.error)
-        else done(decoded.replayed)
-      },
+    const { error, reply } = yield* wait<ExecuteResult>((done) =>
+      this.#host.group.execute({ spec: internalCommands.kv, database: 0, args }, this.#options, done),
     )
+    const decoded = error === null ? decodeKvReply(reply) : { error, text: '' }
+    // A key counts as present even if its reply was not stored.
+    return isKvFailure(decoded) ? decoded.error === 'REPLY_NOT_KEPT' || decoded.error : decoded.replayed
   }
 }

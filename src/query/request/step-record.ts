@@ -16,7 +16,7 @@
  */
 
 import { actorOf } from '../../api/actor.ts'
-import type { ExecuteOptions } from '../../api/execute.ts'
+import type { ExecuteOptions, ExecuteResult } from '../../api/execute.ts'
 import {
   effectOfError,
   type ResultColumn,
@@ -33,6 +33,7 @@ import { errorCodeOf } from '../../protocol/kv-reply.ts'
 import { decodeOnceReply } from '../../protocol/once.ts'
 import { errorCodeReply, isErrorReply, OK_REPLY } from '../../protocol/reply.ts'
 import type { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
 import type { ResultsSection } from '../../sql/write-format/codec.ts'
 import { encodeResultsReply, NO_MEMO } from '../../sql/write-format/results-reply.ts'
@@ -47,9 +48,17 @@ import {
   storedReply,
   unwrapped,
 } from '../results/stored-answer.ts'
-import { absentShard, refusedWith, type StepOutcome } from '../runtime/outcome.ts'
+import { drive, rethrow, wait } from '../runtime/driver.ts'
+import {
+  absentShard,
+  type FailedStep,
+  outcomeOfThrown,
+  type ResultList,
+  refusedWith,
+  type StepOutcome,
+} from '../runtime/outcome.ts'
 import { jobOf } from '../schema/change-schema.ts'
-import { awaitJobCallback } from '../schema/validation.ts'
+import { awaitJob } from '../schema/validation.ts'
 import { actsWithoutKey, isDdl, isSchemaChange, leavesSettings } from '../statements/changes.ts'
 import { specOf } from '../statements/table.ts'
 import { replayed } from './replayed-answer.ts'
@@ -114,7 +123,7 @@ export class StepRecord {
     const owner = impersonatedName(step[0] as ParsedStatement) || (actorOf(options.principal)?.owner ?? '')
     this.#shard =
       host.hosts.hasShards && step.some(mayUseRows) && !isMarked ? host.hosts.idOfOwner(owner) : null
-    this.#marks = isMarked ? new StatementMarks(host, options, idempotency, this.#recall) : null
+    this.#marks = isMarked ? new StatementMarks(host, options, idempotency, (key) => this.#recall(key)) : null
   }
 
   /** Opens the sinks of the step's results. */
@@ -130,65 +139,65 @@ export class StepRecord {
   }
 
   /** Finds out whether an earlier request has reached this step. */
-  lookUp(done: (stored: StoredReply) => void): void {
-    this.#recall(this.idempotency, (stored) => {
-      if (stored === null && this.#marks !== null) this.#recall(this.#marks.keyOf('begun'), done)
-      else if (stored === null && this.#otherHome !== null)
-        this.#execute(recallCommand(this.idempotency), done, this.#otherHome)
-      else done(stored)
-    })
+  *lookUp(): Pauses<StoredReply> {
+    const stored = yield* this.#recall(this.idempotency)
+    if (stored !== null) return stored
+    if (this.#marks !== null) return yield* this.#recall(this.#marks.keyOf('begun'))
+    return this.#otherHome === null ? null : yield* this.#recall(this.idempotency, this.#otherHome)
   }
 
-  /** `done` gets the outcome of an earlier request that has completed the step, or null. */
-  recallAnswer(done: (earlier: StepOutcome | null) => void): void {
-    this.lookUp((stored) => this.#resolve(stored, done))
+  /** Returns the outcome of an earlier request that has completed the step, or null. */
+  *recallAnswer(): Pauses<StepOutcome | null> {
+    return yield* this.#resolve(yield* this.lookUp())
   }
 
   /**
-   * `done` gets null when the step is to run now; then end() must follow. If the request changes the schema, an earlier
+   * Returns null when the step is to run now; then end() must follow. If the request changes the schema, an earlier
    * copy may have run the step in another group. A step that `staysHere` runs without its absent shard.
    */
-  begin(changesSchema: boolean, staysHere: () => boolean, done: (earlier: StepOutcome | null) => void): void {
-    const marks = this.#marks
-    if (marks === null) {
-      if (!(changesSchema && this.#shard !== null) && !this.#step.some(actsWithoutKey)) return done(null)
-      if (!staysHere()) return this.recallAnswer(done)
-      return this.#recall(this.idempotency, (stored) => this.#resolve(stored, done))
-    }
+  *begin(changesSchema: boolean, staysHere: () => boolean): Pauses<StepOutcome | null> {
+    if (this.#marks !== null) return yield* this.#resolve(yield* this.#beginDdl(this.#marks))
+    if (!(changesSchema && this.#shard !== null) && !this.#step.some(actsWithoutKey)) return null
+    return yield* this.#resolve(yield* staysHere() ? this.#recall(this.idempotency) : this.lookUp())
+  }
+
+  *#beginDdl(marks: StatementMarks): Pauses<StoredReply> {
     const needsNoMarks = (): boolean =>
       this.#step.every(
         (parsed) =>
           isSchemaChange(parsed) && this.#host.group.state.engineLevel >= specOf(parsed.statement).keyLevel,
       )
-    const withoutMarks = (stored: StoredReply): void => {
+    const withoutMarks = (stored: StoredReply): StoredReply => {
       this.#marks = null
       this.isStoredBySchemaChange = true
-      this.#resolve(stored, done)
+      return stored
     }
-    const withMarks = (): void =>
-      marks.begin((stored) =>
-        stored === null && needsNoMarks() ? withoutMarks(null) : this.#resolve(stored, done),
-      )
-    if (!needsNoMarks()) return withMarks()
-    this.#recall(this.idempotency, (stored) => {
+    if (needsNoMarks()) {
+      const stored = yield* this.#recall(this.idempotency)
       if (stored !== null) return withoutMarks(stored)
       // An attempt may have begun before the cluster reached that version.
-      this.#recall(marks.keyOf('begun'), (begun) =>
-        Buffer.isBuffer(begun) ? withMarks() : withoutMarks(begun),
-      )
-    })
+      const begun = yield* this.#recall(marks.keyOf('begun'))
+      if (!Buffer.isBuffer(begun)) return withoutMarks(begun)
+    }
+    const marked = yield* marks.begin()
+    return marked === null && needsNoMarks() ? withoutMarks(null) : marked
   }
 
-  follow(reply: Buffer, done: (outcome: StepOutcome) => void): void {
+  *follow(reply: Buffer): Pauses<StepOutcome> {
     const job = this.isStoredBySchemaChange ? jobOf(reply) : null
-    if (job === null) return done(this.replay(reply))
+    if (job === null) return this.replay(reply)
     this.isReplay = true
-    const succeed = (): void =>
-      this.#recall(this.#messageKey, (message) =>
-        done(this.replay(Buffer.isBuffer(message) ? message : reply)),
-      )
-    if (job === '') succeed()
-    else awaitJobCallback(this.#host, { options: this.#options }, job, done, succeed)
+    try {
+      if (job !== '') yield* awaitJob(this.#host, { options: this.#options }, job)
+    } catch (thrown) {
+      return outcomeOfThrown(this.#host, thrown)
+    }
+    const message = yield* this.#recall(this.#messageKey)
+    return this.replay(Buffer.isBuffer(message) ? message : reply)
+  }
+
+  followCallback(reply: Buffer, done: (outcome: StepOutcome) => void): void {
+    drive(this.#host.scheduler, this.follow(reply), done, rethrow)
   }
 
   /** The outcome of the earlier request that stored `reply`. */
@@ -205,71 +214,85 @@ export class StepRecord {
   }
 
   /**
-   * Stores the outcome. `done` gets the outcome to report. The failure of a first step is not stored, because the
-   * request has had no effect and a retry may succeed.
+   * Stores the outcome, and returns the one to report. The failure of a first step is not stored, because the request
+   * has had no effect and a retry may succeed.
    */
-  end(outcome: StepOutcome, isFirst: boolean, done: (outcome: StepOutcome) => void): void {
-    if (this.isReplay)
-      return done(
-        outcome.kind === 'results' ? { ...outcome, results: outcome.results.map(unwrapped) } : outcome,
-      )
-    const canStore = this.#host.group.state.engineLevel >= RESULTS_LEVEL
-    if (this.isStoredBySchemaChange && this.isChecked) return this.#storeMessage(outcome, done)
-    if (outcome.kind === 'results') {
-      const own = { ...outcome, results: outcome.results.map(unwrapped) }
-      if (this.isChecked) return done(own)
-      if (!canStore) return this.#marks === null ? done(own) : this.#marks.put('done', () => done(own))
-      this.#hasRun = true
-      return this.#store(storedAnswerOf(outcome.results, this.changes.encode()), NOT_KEPT, (stored) => {
-        // The step has succeeded even if its answer cannot be stored.
-        // But no later step may run under a key that belongs to another request.
-        const isFinal = stored === null || Buffer.isBuffer(stored) || hasCode(stored, 'IDEMPOTENCY_REUSED')
-        this.#resolve(isFinal ? stored : null, (earlier) => done(earlier ?? own))
-      })
+  *end(outcome: StepOutcome, isFirst: boolean): Pauses<StepOutcome> {
+    const own = outcome.kind === 'results' ? { ...outcome, results: outcome.results.map(unwrapped) } : outcome
+    if (this.isReplay) return own
+    if (this.isStoredBySchemaChange && this.isChecked) {
+      if (outcome.kind === 'results') yield* this.#storeMessage(outcome.results)
+      return outcome
     }
-    const settle = (stored: StoredReply): void => this.#resolve(stored, (earlier) => done(earlier ?? outcome))
-    if (hasCode(outcome.error, 'REPLY_NOT_KEPT')) {
-      this.lookUp((stored) => settle(Buffer.isBuffer(stored) ? stored : null))
-    } else if (effectOfError(outcome.error) !== 'none') done(outcome)
-    else if (canStore && !isFirst && isPermanent(outcome.error)) {
-      this.#storeFailure(storedReply([outcome], this.changes.encode()) ?? LOST_FAILURE, settle)
-    } else if (this.#marks !== null) this.#marks.put('failed', () => done(outcome))
-    else if (this.isChecked || isRefusal(outcome.error)) done(outcome)
-    else this.lookUp(settle)
+    const earlier = yield* outcome.kind === 'results'
+      ? this.#endSuccess(outcome.results)
+      : this.#endFailure(outcome, isFirst)
+    return (yield* this.#resolve(earlier)) ?? own
   }
 
-  #resolve(stored: StoredReply, done: (earlier: StepOutcome | null) => void): void {
-    if (Buffer.isBuffer(stored)) this.follow(stored, done)
-    else done(stored && { kind: 'error', error: stored })
+  /** Returns what another copy of the request has stored first. */
+  *#endSuccess(results: ResultList): Pauses<StoredReply> {
+    if (this.isChecked) return null
+    if (!this.#canStore) {
+      if (this.#marks !== null) yield* this.#marks.put('done')
+      return null
+    }
+    this.#hasRun = true
+    const stored = yield* this.#store(storedAnswerOf(results, this.changes.encode()), NOT_KEPT)
+    // The step has succeeded even if its answer cannot be stored.
+    // But no later step may run under a key that belongs to another request.
+    return stored === null || Buffer.isBuffer(stored) || hasCode(stored, 'IDEMPOTENCY_REUSED') ? stored : null
+  }
+
+  /** Returns what another copy of the request has stored first. */
+  *#endFailure(outcome: FailedStep, isFirst: boolean): Pauses<StoredReply> {
+    const { error } = outcome
+    if (hasCode(error, 'REPLY_NOT_KEPT')) {
+      const stored = yield* this.lookUp()
+      return Buffer.isBuffer(stored) ? stored : null
+    }
+    if (effectOfError(error) !== 'none') return null
+    if (this.#canStore && !isFirst && isPermanent(error))
+      return yield* this.#storeFailure(storedReply([outcome], this.changes.encode()) ?? LOST_FAILURE)
+    if (this.#marks !== null) yield* this.#marks.put('failed')
+    else if (!this.isChecked && !isRefusal(error)) return yield* this.lookUp()
+    return null
+  }
+
+  get #canStore(): boolean {
+    return this.#host.group.state.engineLevel >= RESULTS_LEVEL
+  }
+
+  *#resolve(stored: StoredReply): Pauses<StepOutcome | null> {
+    return Buffer.isBuffer(stored) ? yield* this.follow(stored) : stored && { kind: 'error', error: stored }
   }
 
   get #messageKey(): KvIdempotency {
     return { ...this.idempotency, key: Buffer.concat([this.idempotency.key, Buffer.from('#m')]) }
   }
 
-  #storeMessage(outcome: StepOutcome, done: (outcome: StepOutcome) => void): void {
-    const reply =
-      outcome.kind === 'results' ? storedReply(memoOf(outcome.results) ?? [], this.changes.encode()) : null
-    if (reply === null) done(outcome)
-    else this.#execute(rememberCommand(this.#messageKey, reply, OK_REPLY), () => done(outcome))
+  *#storeMessage(results: ResultList): Pauses {
+    const reply = storedReply(memoOf(results) ?? [], this.changes.encode())
+    if (reply !== null) yield* this.#execute(rememberCommand(this.#messageKey, reply, OK_REPLY))
   }
 
-  readonly #recall = (key: KvIdempotency, done: (stored: StoredReply) => void): void =>
-    this.#execute(recallCommand(key), done)
-
-  #store(reply: Buffer, shortReply: Buffer, done: (stored: StoredReply) => void): void {
-    this.#execute(rememberCommand(this.#marks?.keyOf('done') ?? this.idempotency, reply, shortReply), done)
+  #recall(key: KvIdempotency, group?: number): Pauses<StoredReply> {
+    return this.#execute(recallCommand(key), group)
   }
 
-  #storeFailure(reply: Buffer, done: (stored: StoredReply) => void): void {
+  #store(reply: Buffer, shortReply: Buffer): Pauses<StoredReply> {
+    return this.#execute(rememberCommand(this.#marks?.keyOf('done') ?? this.idempotency, reply, shortReply))
+  }
+
+  *#storeFailure(reply: Buffer): Pauses<StoredReply> {
     const shard = this.#otherHome
-    const store: typeof done = (stored) =>
-      stored === null ? this.#store(reply, LOST_FAILURE, done) : done(stored)
-    if (shard === null) return store(null)
-    this.#recall(this.idempotency, (stored) => {
-      if (stored === null) this.#execute(rememberCommand(this.idempotency, reply, LOST_FAILURE), store, shard)
-      else done(stored)
-    })
+    if (shard !== null) {
+      const stored =
+        (yield* this.#recall(this.idempotency)) ??
+        (yield* this.#execute(rememberCommand(this.idempotency, reply, LOST_FAILURE), shard))
+      if (stored !== null) return stored
+    }
+    return yield* this.#store(reply, LOST_FAILURE)
   }
 
   /** The shard, while it is not known whether that or the meta group is the home. */
@@ -277,22 +300,19 @@ export class StepRecord {
     return this.home === null ? this.#shard : null
   }
 
-  #execute(
-    command: Command,
-    done: (stored: StoredReply) => void,
-    id = (this.home ?? this.#host).group.id,
-  ): void {
+  *#execute(command: Command, id = (this.home ?? this.#host).group.id): Pauses<StoredReply> {
     const group = this.#host.hosts.serving(id)?.group
-    if (group === undefined) return done(absentShard(id).error)
-    group.execute(command, { ...this.#options, consistency: 'linearizable' }, ({ error, reply }) => {
-      if (error !== null) return done({ kind: 'cluster', code: error, detail: '', effect: 'none' })
-      if (reply.equals(NOT_KEPT)) return done(reply)
-      const once = decodeOnceReply(reply)
-      if (!isErrorReply(reply)) return done(once.isReplay ? once.reply : null)
-      const code = errorCodeOf(reply.toString('utf8', 1, reply.length - 2)) ?? 'INTERNAL'
-      // A lookup answers DISK_FULL for a key that has no reply.
-      done(code === 'DISK_FULL' ? null : { kind: 'cluster', code, detail: '', effect: 'none' })
-    })
+    if (group === undefined) return absentShard(id).error
+    const { error, reply } = yield* wait<ExecuteResult>((done) =>
+      group.execute(command, { ...this.#options, consistency: 'linearizable' }, done),
+    )
+    if (error !== null) return { kind: 'cluster', code: error, detail: '', effect: 'none' }
+    if (reply.equals(NOT_KEPT)) return reply
+    const once = decodeOnceReply(reply)
+    if (!isErrorReply(reply)) return once.isReplay ? once.reply : null
+    const code = errorCodeOf(reply.toString('utf8', 1, reply.length - 2)) ?? 'INTERNAL'
+    // A lookup answers DISK_FULL for a key that has no reply.
+    return code === 'DISK_FULL' ? null : { kind: 'cluster', code, detail: '', effect: 'none' }
   }
 }
 

@@ -10,14 +10,16 @@ import type { DescribedColumn } from '../../api/sql-connection.ts'
 import type { Slice } from '../../lib/slice.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { detached } from '../../sql/expression/compile.ts'
+import type { MayPause } from '../../sql/expression/pauses.ts'
 import { awaited, type PauseReason, type Pauses } from '../../sql/expression/suspension.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import { contentBytesOf, type Value } from '../../sql/types/value.ts'
 import type { ExecutableStatement, RunStatement, SessionExecutor, StatementCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import type { QueryHost } from '../host.ts'
-import { drivenBy, wait } from '../runtime/driver.ts'
-import { isConflict, type StepCallback, type StepOutcome } from '../runtime/outcome.ts'
+import { toRunner } from '../runtime/bridges.ts'
+import { drivenBy, resultOf, wait } from '../runtime/driver.ts'
+import { isConflict, message, type StepCallback, type StepOutcome } from '../runtime/outcome.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import { reportOf } from '../runtime/reports.ts'
 import type { RoutineMemory, RunControl } from '../runtime/run-control.ts'
@@ -295,9 +297,7 @@ export class RoutineRun {
       throw new SqlFailure('TRANSACTION_TERMINATION', [text, ''])
     }
     yield* this.pause()
-    const report = yield* awaited<ErrorReport | null>(this, (done) =>
-      endTransaction(this.executor.control.nested(), kind === 'commit', isChained, done),
-    )
+    const report = yield* endTransaction(this.executor.control.nested(), kind === 'commit', isChained)
     this.#context = null
     if (report !== null)
       throw new RoutineError(
@@ -328,7 +328,7 @@ export class RoutineRun {
     const mayCommit = (kind === 'do' || kind === 'call') && this.executor.endTransaction !== null
     const [result] = yield* this.#nested(open, (nested, done) => {
       if (mayCommit) nested.endTransaction = this.executor.endTransaction
-      nested.execute([statement], done)
+      nested.executeCallback([statement], done)
     })
     if (mayCommit) this.#context = null
     if (result?.kind === 'done' && result.notice !== undefined) this.notice(result.notice)
@@ -337,10 +337,20 @@ export class RoutineRun {
   }
 
   /** Does a part of the work of the routine's own statement, with a fresh call. Throws RoutineError. */
-  *withCall(statement: ExecutableStatement, work: RunStatement): Routine<readonly StatementResult[]> {
+  *withCall<T>(statement: ExecutableStatement, work: (call: StatementCall) => MayPause<T>): Routine<T> {
+    let result: T | undefined
+    function* keep(call: StatementCall): Pauses<StatementResult> {
+      result = yield* resultOf(work(call))
+      return message('')
+    }
+    yield* this.withCallCallback(statement, (call, done) => toRunner(this.host, keep(call), done))
+    return result as T
+  }
+
+  *withCallCallback(statement: ExecutableStatement, work: RunStatement): Routine<readonly StatementResult[]> {
     return yield* this.#nested(
       () => ({ add: () => 0 }),
-      (nested, done) => nested.withCall(statement, work, done),
+      (nested, done) => nested.withCallCallback(statement, work, done),
     )
   }
 

@@ -65,7 +65,7 @@ function* betweenTriggers(
     const events: EventTriggers[] = []
     for (const change of changes) events.push(yield* triggers.begin(change))
     control.relations = []
-    const [result] = yield* run.withCall({ ...call.parsed, values: call.parameters }, work)
+    const [result] = yield* run.withCallCallback({ ...call.parsed, values: call.parameters }, work)
     control.relations = used
     for (const event of events) yield* triggers.end(event)
     yield* triggers.fireQueued()

@@ -14,6 +14,7 @@
 
 import { must } from '../../lib/assert.ts'
 import type { Scheduler, Task } from '../../lib/scheduler.ts'
+import { isPauses, type MayPause } from '../../sql/expression/pauses.ts'
 import { awaited, type Pauses } from '../../sql/expression/suspension.ts'
 
 /** What a running generator sees of its driver. */
@@ -39,9 +40,8 @@ export function wait<Answer = void>(start: (done: (answer: Answer) => void) => v
 }
 
 /** For code that returns a generator only if it has to wait. */
-export function* resultOf<Result>(work: Pauses<Result> | Result): Pauses<Result> {
-  const isGenerator = typeof (work as Partial<Pauses> | null | undefined)?.next === 'function'
-  return isGenerator ? yield* work as Pauses<Result> : (work as Result)
+export function* resultOf<Result>(work: MayPause<Result>): Pauses<Result> {
+  return isPauses(work) ? yield* work : work
 }
 
 /** For a task that resumes generators by itself. */
@@ -63,6 +63,11 @@ export function drive<Result>(
   fail: (thrown: unknown) => void,
 ): void {
   new Driver(scheduler, work, done, fail).ready()
+}
+
+/** The `fail` of a generator that answers all its failures itself. Anything that it throws is a bug. */
+export function rethrow(thrown: unknown): never {
+  throw thrown
 }
 
 class Driver<Result> implements RunningDriver, Task {

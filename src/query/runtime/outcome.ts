@@ -4,6 +4,7 @@ import { errorOf, StatementFailure } from '../../api/command-error.ts'
 import { clusterError, type StatementError, type StatementResult } from '../../api/sql.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
 
 /** What has changed since the statement was planned. */
@@ -66,11 +67,16 @@ export function absentShard(id: number): FailedOutcome {
   return refusedWith('NOT_READY', `this node does not serve shard ${id}; try another node`)
 }
 
+type BugHandler = { readonly onBug: (error: Error) => void }
+
+/** One for each statement. A transaction also has one for its BEGIN, and one for its end. */
+export type ResultList = readonly StatementResult[]
+
 /** The outcome of a statement or of a whole transaction. */
-export type StepOutcome =
-  | { readonly kind: 'results'; readonly results: readonly StatementResult[] }
-  /** `statement` is the index of the one that failed. */
-  | (FailedOutcome & { readonly statement?: number })
+export type StepOutcome = { readonly kind: 'results'; readonly results: ResultList } | FailedStep
+
+/** `statement` is the index of the one that failed. */
+export type FailedStep = FailedOutcome & { readonly statement?: number }
 
 export type TransactionOutcome = StepOutcome | { readonly kind: 'again' }
 
@@ -112,14 +118,34 @@ export function atStatement<T>(statement: number, work: () => T): T {
   }
 }
 
-export function outcomeOfThrown(
-  host: { readonly onBug: (error: Error) => void },
-  error: unknown,
-): Extract<StepOutcome, { readonly kind: 'error' }> {
-  if (error instanceof StatementFailure && error.statement !== undefined)
-    return { kind: 'error', error: error.error, statement: error.statement }
-  if (!(error instanceof TransactionFailure)) return { kind: 'error', error: errorOf(host, error) }
-  return { kind: 'error', error: { kind: 'sql', failure: error.failure }, statement: error.statement }
+export function outcomeOfThrown(host: BugHandler, error: unknown): FailedStep {
+  if (error instanceof NeedsTransaction) return { kind: 'error', error: error.error, needsTransaction: true }
+  if (error instanceof TransactionFailure) return { ...failed(error.failure), statement: error.statement }
+  const statement = error instanceof StatementFailure ? error.statement : undefined
+  return { kind: 'error', error: errorOf(host, error), ...(statement !== undefined && { statement }) }
+}
+
+/** The error of a statement that has failed. Undefined for Restart, for NeedsTransaction and for a bug. */
+export function thrownError(thrown: unknown): StatementError | undefined {
+  if (thrown instanceof SqlFailure) return { kind: 'sql', failure: thrown }
+  return thrown instanceof StatementFailure ? thrown.error : undefined
+}
+
+/** For the callers that store a step's failure, or answer with it. */
+export function* settle(host: BugHandler, step: Pauses<ResultList>): Pauses<StepOutcome> {
+  try {
+    return { kind: 'results', results: yield* step }
+  } catch (thrown) {
+    return outcomeOfThrown(host, thrown)
+  }
+}
+
+/** The reverse of settle(). */
+export function resultsOf(outcome: StepOutcome): ResultList {
+  if (outcome.kind === 'results') return outcome.results
+  throw outcome.needsTransaction
+    ? new NeedsTransaction()
+    : new StatementFailure(outcome.error, outcome.statement)
 }
 
 export type StepCallback = (outcome: StepOutcome) => void

@@ -1,5 +1,6 @@
 /** The report that a connection sends for a statement that failed in SQL or in the cluster. */
 
+import { StatementFailure } from '../../api/command-error.ts'
 import type { RequestEffect, StatementError } from '../../api/sql.ts'
 import { type ErrorCode, errorMeaning } from '../../protocol/errors.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -62,6 +63,15 @@ export function reportOfWrite(report: ErrorReport, effect: RequestEffect): Error
   const outcome =
     effect === 'applied' ? 'was committed, but its result was lost' : 'may or may not have been committed'
   return { severity: 'FATAL', code: '08007', message: `the transaction ${outcome}`, detail: message }
+}
+
+/** Ends a statement with an error that has already been put into words. */
+export function failureOfReport(report: ErrorReport): StatementFailure {
+  return new StatementFailure({
+    kind: 'sql',
+    failure: new SqlFailure('RAISED', [report.message, '']),
+    report,
+  })
 }
 
 export function warning(code: string, message: string): ErrorReport {

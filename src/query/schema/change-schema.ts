@@ -93,7 +93,7 @@ export function changeSchemaCallback(
     if (error !== null) return done({ kind: 'error', error })
     const { reply } = result
     if (record !== null && reply[0] === ARRAY) {
-      return record.follow(decodeOnceReply(reply).reply, (earlier) =>
+      return record.followCallback(decodeOnceReply(reply).reply, (earlier) =>
         done(
           earlier.kind === 'error'
             ? earlier

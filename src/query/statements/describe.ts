@@ -7,6 +7,7 @@ import { bindStatement } from '../../sql/binder/bind-query.ts'
 import { planGeneric } from '../../sql/binder/parameters.ts'
 import { isSameEnvironment, type SqlEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { MayPause, Pauses } from '../../sql/expression/pauses.ts'
 import type { StatementInputs } from '../../sql/expression-binder/inputs.ts'
 import { checkTypeVersion } from '../../sql/expression-binder/named-type.ts'
 import { detachedText } from '../../sql/functions/characters.ts'
@@ -20,7 +21,7 @@ import { type SqlType, TEXT } from '../../sql/types/sql-type.ts'
 import type { StatementCall } from '../call.ts'
 import { mayUseType } from '../privileges/object-access.ts'
 import { planColumn } from '../reads/explain.ts'
-import { messageResult, type StatementOutcome } from '../runtime/outcome.ts'
+import { resultOf } from '../runtime/driver.ts'
 import { columnsOf } from '../system/small-answer.ts'
 import { writePlanOrNull } from '../writes/write-plans.ts'
 import type { StatementServices } from './services.ts'
@@ -54,32 +55,22 @@ export class Describer {
     this.#services = services
   }
 
-  /** `found` is called before a successful outcome. Throws SqlFailure. */
-  describe(
-    call: StatementCall,
-    oids: readonly number[],
-    found: (description: Description) => void,
-    done: (outcome: StatementOutcome) => void,
-  ): void {
+  /** Throws SqlFailure. */
+  describe(call: StatementCall, oids: readonly number[]): MayPause<Description> {
     const { parsed, definitions, environment } = call
-    const { statement } = parsed
-    const spec = specOf(statement)
-    const columns = propertyOf(spec.columns, statement)
-    if (columns === 'bind') {
-      found(this.#cached(call, oids))
-      return done(messageResult(''))
-    }
+    const columns = propertyOf(specOf(parsed.statement).columns, parsed.statement)
+    if (columns === 'bind') return this.#cached(call, oids)
     const parameters = declaredTypes(call, oids).map((type) => type ?? TEXT)
-    if (columns !== 'run') {
-      found({ parameters, columns, definitions, environment })
-      return done(messageResult(''))
-    }
-    const onOutcome = (outcome: StatementOutcome): void => {
-      const rows = outcome.kind === 'result' && outcome.result.kind === 'rows' ? outcome.result : null
-      found({ parameters, columns: rows?.columns ?? null, definitions, environment })
-      done(outcome)
-    }
-    spec.runCallback(this.#services.host, call, statement, onOutcome, this.#services)
+    const known = { parameters, definitions, environment }
+    return columns === 'run' ? this.#byRunning(call, known) : { ...known, columns }
+  }
+
+  *#byRunning(call: StatementCall, known: Omit<Description, 'columns'>): Pauses<Description> {
+    const { statement } = call.parsed
+    const result = yield* resultOf(
+      specOf(statement).run(this.#services.host, call, statement, this.#services),
+    )
+    return { ...known, columns: result.kind === 'rows' ? result.columns : null }
   }
 
   #cached(call: StatementCall, oids: readonly number[]): Description {

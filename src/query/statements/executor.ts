@@ -1,20 +1,21 @@
 /**
  * StatementExecutor: the one path of a statement, for every protocol and for nested statements. It authorizes the
- * statement, gives a StatementCall to the runner in its row, and does both again while the schema or the account
- * changes. A statement that fails to plan is planned again after a ReadIndex round, so that a lagging node never denies
- * an object that was just created through another node.
+ * statement, gives a StatementCall to the runner in its row, and does both again for each attempt
+ * (attempts.ts).
  *
  * A step is one statement, or all from BEGIN to the end of their transaction. execute() is a whole step. A request
  * calls its parts, because it stores answers and retries conflicts between them.
  */
 
-import { type Actor, actorOf, isUnchanged, missingActorCode } from '../../api/actor.ts'
-import { awaitShards, type ShardsDone } from '../../api/catalog-wait.ts'
+import { type Actor, actorOf, isUnchanged } from '../../api/actor.ts'
+import { awaitShards } from '../../api/catalog-wait.ts'
+import { StatementFailure } from '../../api/command-error.ts'
 import type { ExecuteOptions } from '../../api/execute.ts'
-import { effectOfError, type SqlRequest, type StatementError } from '../../api/sql.ts'
+import type { SqlRequest, SqlRunResult, StatementError } from '../../api/sql.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import type { SqlEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import { isPauses, type MayPause, type Pauses } from '../../sql/expression/pauses.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
 import type { NameResolution } from '../../sql/schema/resolver.ts'
 import { authorizeStatement, checkOwned, redactFailure } from '../authorization.ts'
@@ -48,27 +49,32 @@ import { RoutineInvoker } from '../routines/invoker.ts'
 import { routineEnvironment } from '../routines/routine-environment.ts'
 import { SessionMark } from '../routines/session-mark.ts'
 import { crossGroup, SCHEMA_CHANGE } from '../routing/home.ts'
+import { fromRunner } from '../runtime/bridges.ts'
+import { drive, rethrow, wait } from '../runtime/driver.ts'
 import {
-  absentShard,
   atStatement,
-  failed,
-  isTooExpensive,
+  type FailedStep,
+  NeedsTransaction,
   outcomeOfThrown,
+  Restart,
+  type ResultList,
+  refusal,
   refusedWith,
-  type StatementCallback,
+  resultsOf,
   type StepCallback,
   type StepOutcome,
-  type TransactionOutcome,
+  settle,
 } from '../runtime/outcome.ts'
 import type { RunControl } from '../runtime/run-control.ts'
 import type { SharedSnapshot } from '../scans/shared-snapshot.ts'
 import { changeSettings } from '../session/change-settings.ts'
 import type { SavedSettings, SessionState } from '../session/session-state.ts'
 import { isInShard, type Transaction } from '../transactions/transaction.ts'
-import { catchesUp } from '../write-sets/index-catch-up.ts'
+import { succeed } from '../waits.ts'
+import { catchUp, needsCatchUp } from '../write-sets/index-catch-up.ts'
+import { runAttempts } from './attempts.ts'
 import { isSchemaChange, mayRunCatalogStatement } from './changes.ts'
-import { waitsForJob } from './key-wait.ts'
-import { measure } from './measure.ts'
+import { measured } from './measure.ts'
 import { checkNestable } from './nesting.ts'
 import type { ExecutionScope, StatementServices } from './services.ts'
 import { checkSession } from './session-check.ts'
@@ -76,10 +82,6 @@ import { propertyOf } from './spec.ts'
 import { statementNote } from './statement-note.ts'
 import { checkDatabase, checkRole, endsTransaction, specOf } from './table.ts'
 
-/** A statement that has to be planned this often is racing with a loop of schema changes. */
-const PLANS_MAX = 32
-/** Of concurrent changes of views, sequences or types, only one succeeds in each round. */
-const SCHEMA_PLANS_MAX = 1_000
 const NOBODY: ImpersonatedUsers = new Map()
 const NO_STEP: readonly ExecutableStatement[] = []
 
@@ -97,8 +99,12 @@ export class StatementExecutor implements SessionExecutor {
   actor: Actor | null = null
   /** The current step, or the last one. */
   step = NO_STEP
+  /** Stores the answer of the current step. */
+  record: WriteRecord | null = null
   /** This node's execution time, without waits. */
   workMs = 0
+  /** M26: the answer of the node that has run the current step; null if that is this one. */
+  remoteAnswer: SqlRunResult | null = null
   /** The current step has called a stored routine. */
   hasRunRoutines = false
   routine: RoutineFrame | null = null
@@ -109,7 +115,6 @@ export class StatementExecutor implements SessionExecutor {
   readonly #host: QueryHost
   readonly #scope: ExecutionScope
   readonly #rows: SqlRequest['rows']
-  #record: WriteRecord | null = null
   /** The users that EXECUTE AS USER statements name. */
   #impersonated = NOBODY
   /** That of the enclosing statement. */
@@ -135,6 +140,10 @@ export class StatementExecutor implements SessionExecutor {
 
   get resolution(): NameResolution {
     return this.#resolutionIn(this.namespace)
+  }
+
+  get isNested(): boolean {
+    return this.#outer !== null
   }
 
   get isWholeStep(): boolean {
@@ -191,66 +200,69 @@ export class StatementExecutor implements SessionExecutor {
     return obstacle
   }
 
-  execute(step: readonly ExecutableStatement[], done: StepCallback): void {
-    this.#asStep(step, null, done)
+  execute(step: readonly ExecutableStatement[]): Pauses<ResultList> {
+    const mayUseShards = this.#outer === null && this.#host.hosts.hasShards
+    return this.#asStep(step, () => (mayUseShards ? this.#runWithShards() : this.runStep()))
   }
 
-  withCall(parsed: ExecutableStatement, work: RunStatement, done: StepCallback): void {
-    this.#asStep([parsed], work, done)
+  withCall<Result>(
+    parsed: ExecutableStatement,
+    work: (call: StatementCall) => MayPause<Result>,
+  ): Pauses<Result> {
+    return this.#asStep([parsed], () =>
+      runAttempts(this, (actor) => work(this.#call(this.#authorize(parsed, actor), parsed))),
+    )
   }
 
-  #asStep(step: readonly ExecutableStatement[], work: RunStatement | null, done: StepCallback): void {
-    const answer: StepCallback = (outcome) => {
+  executeCallback(step: readonly ExecutableStatement[], done: StepCallback): void {
+    drive(this.#host.scheduler, settle(this.#host, this.execute(step)), done, rethrow)
+  }
+
+  withCallCallback(parsed: ExecutableStatement, work: RunStatement, done: StepCallback): void {
+    const fail = (thrown: unknown): void => done(outcomeOfThrown(this.#host, thrown))
+    const step = this.withCall(parsed, (call) => fromRunner((end) => work(call, end)))
+    drive(this.#host.scheduler, step, (result) => done({ kind: 'results', results: [result] }), fail)
+  }
+
+  *#asStep<Result>(step: readonly ExecutableStatement[], run: () => Pauses<Result>): Pauses<Result> {
+    let failure: FailedStep
+    try {
+      if (step.some(isImpersonation)) yield* this.findImpersonated(step)
+      if (this.control.failure !== null) throw this.control.failure
+      this.beginStep(step, null)
+      return yield* run()
+    } catch (thrown) {
+      if (thrown instanceof NeedsTransaction) throw thrown
+      failure = outcomeOfThrown(this.#host, thrown)
+    } finally {
       this.endStep()
       if (this.#outer !== null) this.#outer.workMs += this.workMs
-      if (outcome.kind === 'results') done(outcome)
-      else this.report(outcome.error, (error) => done({ ...outcome, error }))
     }
-    const { transaction } = this.session
-    const end: StepCallback =
-      work === null && this.#outer === null && this.#host.hosts.hasShards
-        ? (outcome) => this.confirmInShards(outcome, answer, transaction)
-        : answer
-    this.findImpersonated(step, end, () => {
-      if (this.control.failure !== null) return end(failed(this.control.failure))
-      this.beginStep(step, null)
-      if (work === null) return this.#host.hosts.hasShards ? this.#route(end, done) : this.runStep(end)
-      this.#attempt((actor, done) => {
-        const parsed = step[0] as ExecutableStatement
-        work(this.#call(this.#authorize(parsed, actor), parsed), (outcome) =>
-          done(outcome.kind === 'result' ? { kind: 'results', results: [outcome.result] } : outcome),
-        )
-      }, end)
-    })
+    throw new StatementFailure(yield* this.report(failure.error), failure.statement)
   }
 
   /** M26: a connection runs on a node of its own shard, but the users that it impersonates can be anywhere. */
-  #route(endHere: StepCallback, done: StepCallback): void {
-    if (!this.isWholeStep || this.transaction !== null || !this.step.every(isImpersonation))
-      return this.runStep(endHere)
-    const runHere = (end: StepCallback): void => this.runStep(end)
+  *#runWithShards(): Pauses<ResultList> {
+    const { transaction } = this.session
+    const runHere = (): Pauses<StepOutcome> => settle(this.#host, this.runStep())
     const routed = { executor: this, client: this.#scope.client, rows: this.#rows, runHere }
-    routeStep(this.services, routed, (outcome, answer) => {
-      if (answer === undefined) return endHere(outcome)
-      // The target has audited and redacted the outcome.
-      this.endStep()
-      done(outcome)
-    })
+    const mayLeave = this.isWholeStep && this.transaction === null && this.step.every(isImpersonation)
+    const outcome = yield* mayLeave ? routeStep(this.services, routed) : runHere()
+    return resultsOf(yield* this.confirmInShards(outcome, transaction))
   }
 
   /**
    * M9: holds the success of the current step until all shards have the catalog that it saw or made. `transaction` is
    * the one that was open before the step. A stored answer waits too, and does not tell what a routine has run.
    */
-  confirmInShards(
+  *confirmInShards(
     outcome: StepOutcome,
-    done: StepCallback,
     transaction: Transaction | null,
     isReplay = false,
-  ): void {
+  ): Pauses<StepOutcome> {
     const { step, control } = this
     const { hosts, clock } = this.#host
-    if (!hosts.hasShards || outcome.kind !== 'results') return done(outcome)
+    if (outcome.kind !== 'results' || this.remoteAnswer !== null) return outcome
     const last = step.at(-1)?.statement.kind
     const hasRun = isReplay ? step.some(mayRunCatalogStatement) : this.#hasCatalogStatement
     if (transaction !== null) transaction.hasCatalogStatement ||= hasRun
@@ -258,9 +270,11 @@ export class StatementExecutor implements SessionExecutor {
       transaction === null
         ? hasRun && last !== 'rollback'
         : transaction.hasCatalogStatement && last === 'commit'
-    if (!waits) return done(outcome)
-    const end: ShardsDone = (behind) => done(behind === null ? outcome : refusedWith('SHARD_BEHIND', behind))
-    awaitShards(hosts.meta.group, clock, this.options, end, () => control.failure !== null)
+    if (!waits) return outcome
+    const behind = yield* wait<string | null>((done) =>
+      awaitShards(hosts.meta.group, clock, this.options, done, () => control.failure !== null),
+    )
+    return behind === null ? outcome : refusedWith('SHARD_BEHIND', behind)
   }
 
   #noteCatalogStatement(): void {
@@ -271,19 +285,16 @@ export class StatementExecutor implements SessionExecutor {
   }
 
   /** Must precede the authorization of the statements. */
-  findImpersonated(statements: readonly ParsedStatement[], fail: StepCallback, then: () => void): void {
-    if (!statements.some(isImpersonation)) return then()
+  *findImpersonated(statements: readonly ParsedStatement[]): Pauses {
     const names = statements.filter(isImpersonation).map(impersonatedName)
-    findImpersonatedUsers(this.#host.accounts, names, this.currentActor(), this.options, (users, error) => {
-      this.#impersonated = new Map([...this.#impersonated, ...users])
-      if (error === null) then()
-      else fail({ kind: 'error', error })
-    })
+    if (names.length === 0) return
+    const users = yield* findImpersonatedUsers(this.#host.accounts, names, this.currentActor(), this.options)
+    this.#impersonated = new Map([...this.#impersonated, ...users])
   }
 
   /** Authorizes statements against the current schema. Each is authorized again when it runs. */
-  authorizeAll(statements: readonly ParsedStatement[], end: StepCallback): void {
-    this.#attempt((actor, done) => {
+  authorizeAll(statements: readonly ParsedStatement[]): Pauses {
+    return runAttempts(this, (actor) => {
       let { namespace } = this
       let isTransaction = false
       for (const [index, parsed] of statements.entries()) {
@@ -296,8 +307,7 @@ export class StatementExecutor implements SessionExecutor {
         if (statement.kind === 'use namespace') namespace = statement.name.text
         isTransaction = statement.kind === 'begin' || (isTransaction && !endsTransaction(statement))
       }
-      done({ kind: 'results', results: [] })
-    }, end)
+    })
   }
 
   /** Applies the session's timeout and consistency. `record` stores the step's answer. */
@@ -307,7 +317,8 @@ export class StatementExecutor implements SessionExecutor {
     this.step = step
     this.#hasCatalogStatement = false
     this.hasRunRoutines = false
-    this.#record = record
+    this.remoteAnswer = null
+    this.record = record
     this.control.beginStatement(this.#host.clock, this.#outer === null ? statementTimeoutMs : 0)
     // The transaction of a request has chosen the consistency of its nested statements.
     if (this.isRequest && transaction !== null) return
@@ -320,74 +331,75 @@ export class StatementExecutor implements SessionExecutor {
   }
 
   /** Runs the current step. A transaction is sent as one command. */
-  runStep(end: StepCallback): void {
+  runStep(): Pauses<ResultList> {
     const { step, session } = this
     const first = step[0] as ExecutableStatement
-    if (step.length === 1) return this.run(first, end)
+    if (step.length === 1) return this.run(first)
     const statements = step.slice(1, -1)
-    const measured = this.#measured(statements, end)
-    this.#attempt((actor, done) => {
+    const attempts = runAttempts(this, (actor) => {
       const { statement } = first
       if (statement.kind === 'begin' && !session.isInCommand) changeSettings(session, statement.modes ?? [])
       session.isInCommand = true
       const calls = statements.map((parsed, index) => atStatement(index, () => this.callOf(parsed, actor)))
-      this.services.dispatcher.transactionCallback(calls, step.at(-1)?.statement.kind === 'commit', done)
-    }, measured)
+      return this.services.dispatcher.transaction(calls, step.at(-1)?.statement.kind === 'commit')
+    })
+    return this.#measured(statements, attempts)
   }
 
   /** The time of a nested statement belongs to the one that contains it. */
-  #measured(statements: readonly ParsedStatement[], end: StepCallback): StepCallback {
-    return this.#outer === null ? measure(this.#host, this, this.#scope.client, statements, end) : end
+  #measured(statements: readonly ParsedStatement[], work: Pauses<ResultList>): Pauses<ResultList> {
+    return this.#outer === null ? measured(this.#host, this, this.#scope.client, statements, work) : work
   }
 
   /** Runs one statement of the current step, in `session.transaction` if that is open. */
-  run(parsed: ExecutableStatement, end: StepCallback): void {
+  *run(parsed: ExecutableStatement): Pauses<ResultList> {
     const { statement } = parsed
     const { session, transaction } = this
     const { hasShards } = this.#host.hosts
     if (hasShards && transaction !== null && isSchemaChange(parsed)) {
       const { anchor } = transaction
       if (anchor === null) transaction.fixHome(this.services, SCHEMA_CHANGE)
-      else if (isInShard(anchor)) return end(failed(crossGroup(anchor, SCHEMA_CHANGE)))
+      else if (isInShard(anchor)) throw new StatementFailure(crossGroup(anchor, SCHEMA_CHANGE))
     }
     // M14: a query or write must be bound to know the group of its snapshot.
     const knowsHome = !hasShards || isSchemaChange(parsed)
     const takesSnapshot = propertyOf(specOf(statement).takesSnapshot, statement)
     if (transaction?.isStarted === false && knowsHome && takesSnapshot) {
       if (this.#outer?.endTransaction) session.hasQueried = true
-      return transaction.start(this.isRequest ? 'serializable' : session.isolation, this.options, (error) =>
-        error === null ? this.run(parsed, end) : end({ kind: 'error', error }),
-      )
+      const isolation = this.isRequest ? 'serializable' : session.isolation
+      yield* succeed((done) => transaction.start(isolation, this.options, done))
     }
     if (takesSnapshot) this.#settings = session.saveSettings()
-    const measured = parsed.isInternal ? end : this.#measured([parsed], end)
-    this.#attempt((actor, done) => {
-      if (this.#outer !== null) checkNestable(parsed, this)
-      const effective = this.#authorize(parsed, actor)
-      const isAlone = this.isRequest && this.isWholeStep
-      if (transaction !== null && !isAlone) checkSameOwner(effective, statement)
-      checkSession(this, parsed)
-      const call = this.#call(effective, parsed)
-      // A commit plans nothing.
-      if (statement.kind !== 'commit' && catchesUp(call, done)) return
-      const own = effective.parsed.statement
-      const { runCallback: run, changes, changesCatalog, isRead } = specOf(own)
-      if (changes === 'schema' || changesCatalog) this.#noteCatalogStatement()
-      const onOutcome: StatementCallback = (outcome) => {
-        if (outcome.kind !== 'result') return done(outcome)
-        const results = { kind: 'results', results: [outcome.result] } as const
-        if (!isRead) return done(results)
-        // A commit that changes nothing leaves no audit note, so a read as another user needs its own.
-        if (hasUncountedWrites(parsed) && (transaction === null || effective.note === null))
-          return done(results)
-        if (!isUnchanged(actor, this.options.principal)) return done({ kind: 'again' })
-        if (effective.note === null) return done(results)
-        // If the impersonated user was dropped meanwhile, the purge may have removed rows before the read.
-        const onAudited = (code: ErrorCode | null): void => done(code === null ? results : refusedWith(code))
-        this.#host.accounts.audit(effective.note, this.options, onAudited, effective.subject)
-      }
-      run(this.#host, changes === 'schema' ? withNewestSchema(call) : call, own, onOutcome, this.services)
-    }, measured)
+    const attempts = runAttempts(this, (actor) => this.#runOnce(parsed, actor, transaction))
+    return yield* parsed.isInternal ? attempts : this.#measured([parsed], attempts)
+  }
+
+  *#runOnce(parsed: ExecutableStatement, actor: Actor, transaction: Transaction | null): Pauses<ResultList> {
+    const { statement } = parsed
+    if (this.#outer !== null) checkNestable(parsed, this)
+    const effective = this.#authorize(parsed, actor)
+    const isAlone = this.isRequest && this.isWholeStep
+    if (transaction !== null && !isAlone) checkSameOwner(effective, statement)
+    checkSession(this, parsed)
+    const call = this.#call(effective, parsed)
+    // A commit plans nothing.
+    if (statement.kind !== 'commit' && needsCatchUp(call)) yield* catchUp(call)
+    const own = effective.parsed.statement
+    const { run, changes, changesCatalog, isRead } = specOf(own)
+    if (changes === 'schema' || changesCatalog) this.#noteCatalogStatement()
+    const work = run(this.#host, changes === 'schema' ? withNewestSchema(call) : call, own, this.services)
+    const results = [isPauses(work) ? yield* work : work]
+    const { note, subject } = effective
+    // A commit that changes nothing leaves no audit note, so a read as another user needs its own.
+    if (!isRead || (hasUncountedWrites(parsed) && (transaction === null || note === null))) return results
+    if (!isUnchanged(actor, this.options.principal)) throw new Restart('privileges')
+    if (note === null) return results
+    // If the impersonated user was dropped meanwhile, the purge may have removed rows before the read.
+    const code = yield* wait<ErrorCode | null>((done) =>
+      this.#host.accounts.audit(note, this.options, done, subject),
+    )
+    if (code !== null) throw refusal(code)
+    return results
   }
 
   /** The call of a statement, with the user that it runs as. Throws SqlFailure. */
@@ -398,92 +410,29 @@ export class StatementExecutor implements SessionExecutor {
     return this.#call(effective, parsed)
   }
 
-  /** Audits a denied impersonation. `done` gets the error as the account may see it. */
-  report(error: StatementError, done: (error: StatementError) => void): void {
-    if (error.kind === 'cluster' && this.actor !== null) return this.#host.hosts.explain(error, done)
+  /** Audits a denied impersonation. Returns the error as the account may see it. */
+  *report(error: StatementError): Pauses<StatementError> {
+    // The node that has run the step has done this.
+    if (this.remoteAnswer !== null) return error
+    if (error.kind === 'cluster' && this.actor !== null)
+      return yield* wait<StatementError>((done) => this.#host.hosts.explain(error, done))
     // The error of a routine has passed through here when its nested statement failed.
-    if (error.kind !== 'sql' || error.report !== undefined) return done(error)
+    if (error.kind !== 'sql' || error.report !== undefined) return error
     const environment = this.#environment(this.namespace)
     const failure = withoutHiddenValues(error.failure, this.actor, this.newestDefinitions, environment)
     const shown = { ...error, failure: redactFailure(this.actor, failure, environment) }
     const denial = denialNoteOf(shown, this.options, this.#scope.client.address ?? '')
-    if (denial === null) done(shown)
-    else this.#host.accounts.audit(denial, this.options, () => done(shown))
+    if (denial !== null) yield* wait<unknown>((done) => this.#host.accounts.audit(denial, this.options, done))
+    return shown
   }
 
-  /** Plans and runs, and retries while the schema changes. A planning error is final only after a read barrier. */
-  #attempt(
-    run: (actor: Actor, done: (outcome: TransactionOutcome) => void) => void,
-    done: StepCallback,
-  ): void {
-    const host = this.#host
-    const end: StepCallback = (outcome) => {
-      const mark = this.#mark
-      this.#mark = null
-      this.#settings = null
-      this.control.endQuery()
-      if (mark === null) done(outcome)
-      else mark.end(() => done(outcome))
-    }
-    let plans = 0
-    let isConfirmed = this.options.consistency === 'stale' || this.control.outer?.isFresh === true
-    const onOutcome = (outcome: TransactionOutcome): void => {
-      if (outcome.kind === 'again') return plan()
-      if (outcome.kind === 'error' && this.#hasLostOwnLocks(outcome.error)) return plan()
-      // A routine cannot start again, because its transaction has the changes of its earlier statements.
-      if (outcome.kind === 'results' || outcome.error.report !== undefined) return end(outcome)
-      const { error } = outcome
-      const onJob = (failure: SqlFailure | null): void =>
-        failure === null ? plan() : end({ ...outcome, ...failed(failure) })
-      if (waitsForJob(host, this, error, onJob)) return
-      if (error.kind !== 'cluster' || error.code !== 'ACCOUNT_CHANGED' || effectOfError(error) !== 'none')
-        return end(outcome)
-      // The account's privileges changed after the statement was authorized, and it had no effect.
-      this.#readBarrier(end, () => this.findImpersonated(this.step.slice(0, 1), end, plan))
-    }
-    const plan = (): void => {
-      const obstacle = this.restartRoutines()
-      if (obstacle !== null) return end(failed(obstacle))
-      if (this.#record !== null) {
-        this.#record.isChecked = false
-        this.#record.home = null
-      }
-      if (this.transaction === null) this.session.forgetAbortedHolder()
-      else if (this.transaction.host.holders.isRemoved)
-        return end(absentShard(this.transaction.host.group.id))
-      else if (this.session.holder?.isAborted()) return end(failed(new SqlFailure('LOCKS_ENDED')))
-      if (++plans > PLANS_MAX && (plans > SCHEMA_PLANS_MAX || !this.step.some(isSchemaChange)))
-        return end(failed(new SqlFailure('SCHEMA_CHANGES')))
-      const actor = this.currentActor()
-      if (actor === null) return end(refusedWith(missingActorCode(this.options.principal)))
-      // F26: the privileges of a routine were derived from those that the account had when it was called.
-      if (this.routine !== null && !isUnchanged(actor, this.options.principal))
-        return end(failed(new SqlFailure('PRIVILEGES_CHANGED')))
-      const beganMs = host.clock.monotonicMs()
-      try {
-        run(actor, onOutcome)
-        this.workMs += host.clock.monotonicMs() - beganMs
-      } catch (error) {
-        const failure = outcomeOfThrown(host, error)
-        if (isConfirmed || isTooExpensive(failure.error)) return onOutcome(failure)
-        isConfirmed = true
-        this.#readBarrier(end, plan)
-      }
-    }
-    plan()
-  }
-
-  /** M8: a step that is a transaction by itself can start again, as after any other schema change. */
-  #hasLostOwnLocks(error: StatementError): boolean {
-    const isLost =
-      error.kind === 'sql' && error.failure.code === 'LOCKS_ENDED' && effectOfError(error) === 'none'
-    return isLost && this.session.transaction === null && this.#outer === null
-  }
-
-  #readBarrier(fail: StepCallback, then: () => void): void {
-    this.#host.group.readBarrier(this.options, (error) =>
-      error === null ? then() : fail(refusedWith(error)),
-    )
+  /** The statement will not start again. */
+  endAttempts(): Pauses | null {
+    const mark = this.#mark
+    this.#mark = null
+    this.#settings = null
+    this.control.endQuery()
+    return mark && wait((done) => mark.end(done))
   }
 
   /** Null if the account was dropped or disabled. */
@@ -554,11 +503,11 @@ export class StatementExecutor implements SessionExecutor {
       options: note === null ? options : { ...options, note },
       isRootOpen,
       isSecure,
-      record: session.transaction === null ? this.#record : null,
+      record: session.transaction === null ? this.record : null,
       worked: (ms) => {
         this.workMs += ms
       },
-      rows: this.#record?.rows ?? this.#rows,
+      rows: this.record?.rows ?? this.#rows,
       executor: this,
     }
   }

@@ -1,9 +1,11 @@
 /** Statement timing (P27): the one measurement behind pg_stat_statements and log_min_duration_statement. */
 
 import type { Actor } from '../../api/actor.ts'
+import { StatementFailure } from '../../api/command-error.ts'
 import type { StatementError } from '../../api/sql.ts'
 import type { StatementIdentity } from '../../api/statement-statistics.ts'
 import { DEFAULT_DATABASE, type Dialect, type DialectChoice } from '../../sql/environment.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { detachedText } from '../../sql/functions/characters.ts'
 import { normalizeSql } from '../../sql/parser/redact.ts'
 import type { ParsedStatement, StatementSyntax } from '../../sql/parser/syntax.ts'
@@ -11,7 +13,7 @@ import { canonicalDatabase } from '../../sql/schema/namespace-names.ts'
 import type { SessionExecutor } from '../call.ts'
 import { effectiveSyntax } from '../effect.ts'
 import type { QueryHost } from '../host.ts'
-import { ENDED_WAIT, type StepCallback } from '../runtime/outcome.ts'
+import { ENDED_WAIT, type ResultList } from '../runtime/outcome.ts'
 import { commandOf, specOf } from './table.ts'
 
 type NormalizedStatement = Pick<StatementIdentity, 'query' | 'queryId'>
@@ -23,43 +25,34 @@ const QUERY_LENGTH = 8_192
 const normalized = new WeakMap<StatementSyntax, NormalizedStatement>()
 
 /**
- * Starts to time one statement, or those of one command, which share its time equally. The result calls `done`. Invalid
- * statements are not recorded, since they may have a secret in place of a name.
+ * Times one statement, or those of one command, which share its time equally. Invalid statements are not recorded,
+ * since they may have a secret in place of a name.
  */
-export function measure(
+export function* measured(
   { clock, backends }: QueryHost,
   executor: SessionExecutor & { readonly actor: Actor | null },
   { dialect = 'classic', database: chosen = DEFAULT_DATABASE }: DialectChoice,
   statements: readonly ParsedStatement[],
-  done: StepCallback,
-): StepCallback {
+  work: Pauses<ResultList>,
+): Pauses<ResultList> {
   const { session, control } = executor
   const { lockMs, clientMs } = control.waits
   const beganMs = clock.monotonicMs()
-  return (outcome) => {
+  const record = (results: ResultList, interrupted: number): ResultList => {
     const { actor } = executor
-    if (actor === null || (outcome.kind === 'error' && !isInterruption(outcome.error))) return done(outcome)
+    if (actor === null) return results
     const database = dialect === 'postgres' ? canonicalDatabase(chosen) : DEFAULT_DATABASE
     const { length } = statements
-    // Closing a cursor or a portal before its last row cancels the query, but nothing has gone wrong.
-    const interrupted = outcome.kind === 'error' && !control.isDropped ? 1 : 0
     control.endClientWait()
     const elapsedMs = clock.monotonicMs() - beganMs - (control.waits.clientMs - clientMs)
     const ms = elapsedMs / length
     const { logFromMs } = session
-    const results = outcome.kind === 'results' ? outcome.results : []
     for (let at = 0; at < length; at++) {
       const { query, queryId } = normalize(statements[at] as ParsedStatement, dialect)
       // The results of a command begin with that of BEGIN.
       const result = results[results.length > length ? at + 1 : at]
       const execution = {
-        identity: {
-          owner: actor.owner,
-          user: actor.user,
-          database,
-          queryId,
-          query,
-        },
+        identity: { owner: actor.owner, user: actor.user, database, queryId, query },
         counters: {
           calls: 1,
           interrupted,
@@ -74,7 +67,15 @@ export function measure(
       if (logFromMs >= 0 && elapsedMs >= logFromMs) backends.statements.onSlow(execution, session.processId)
       backends.statements.add(execution)
     }
-    done(outcome)
+    return results
+  }
+  try {
+    return record(yield* work, 0)
+  } catch (thrown) {
+    // Closing a cursor or a portal before its last row cancels the query, but nothing has gone wrong.
+    if (thrown instanceof StatementFailure && isInterruption(thrown.error))
+      record([], control.isDropped ? 0 : 1)
+    throw thrown
   }
 }
 

@@ -12,7 +12,7 @@ import type { StatementKind } from '../call.ts'
 import { effectiveSyntax } from '../effect.ts'
 import { isService } from '../privileges/holders.ts'
 import { removesOnlyTemporary } from '../privileges/temporary-access.ts'
-import { fromRunner, toRunner } from '../runtime/bridges.ts'
+import { fromRunner } from '../runtime/bridges.ts'
 import { ADMINISTRATION_ROWS } from './rows/administration.ts'
 import { DATA_ROWS } from './rows/data.ts'
 import { ROLE_ROWS } from './rows/roles.ts'
@@ -42,14 +42,7 @@ const SPECS = new Map(
       given ??
       ((host, call, statement, services) =>
         fromRunner((done) => callback?.(host, call, statement, done, services)))
-    const runCallback: StatementSpec['runCallback'] =
-      callback ??
-      ((host, call, statement, done, services) => {
-        const work = run(host, call, statement, services)
-        if ('kind' in work) done({ kind: 'result', result: work })
-        else toRunner(host, work, done)
-      })
-    return [kind, { role, changes, run, runCallback, tag: kind.toUpperCase(), ...SPEC_DEFAULTS, ...optional }]
+    return [kind, { role, changes, run, tag: kind.toUpperCase(), ...SPEC_DEFAULTS, ...optional }]
   }),
 )
 

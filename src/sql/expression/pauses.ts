@@ -4,6 +4,13 @@
 export type PauseReason = 'again' | 'waiting'
 export type Pauses<Result = void> = Generator<PauseReason, Result, void>
 
+/** The return type of a function that is a generator only if it can wait. */
+export type MayPause<Result> = Pauses<Result> | Result
+
+export function isPauses<Result>(work: MayPause<Result>): work is Pauses<Result> {
+  return typeof (work as Partial<Pauses<Result>> | null | undefined)?.next === 'function'
+}
+
 /** Runs work that never waits to its end. */
 export function withoutPauses<Result>(work: Pauses<Result>): Result {
   for (;;) {

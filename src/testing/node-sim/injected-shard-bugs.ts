@@ -13,6 +13,7 @@ import { Tables } from '../../engine/tables/tables.ts'
 import { DiskDestination } from '../../parquet/destinations/disk-destination.ts'
 import { entryFrameSize } from '../../protocol/entry.ts'
 import { OK_REPLY } from '../../protocol/reply.ts'
+import { resultOf } from '../../query/runtime/driver.ts'
 import { StatementExecutor } from '../../query/statements/executor.ts'
 import { LogRetention } from '../../replica/durable/log-retention.ts'
 import { RaftGroup } from '../../replica/raft-group.ts'
@@ -83,13 +84,13 @@ export const shardBugs = {
     ),
   /** M9: a catalog statement answers once the meta group has committed it. */
   earlyAnswer: () =>
-    intercept(StatementExecutor.prototype, 'confirmInShards', (_call, outcome, done) => done(outcome)),
+    intercept(StatementExecutor.prototype, 'confirmInShards', (_call, outcome) => resultOf(outcome)),
   /** M9: a statement that finds nothing to do does not wait. */
   noOpAnswersAtOnce: () =>
-    intercept(StatementExecutor.prototype, 'confirmInShards', ({ original }, outcome, done, ...rest) => {
+    intercept(StatementExecutor.prototype, 'confirmInShards', ({ original }, outcome, ...rest) => {
       const [result] = outcome.kind === 'results' ? outcome.results : []
-      if (result?.kind === 'done' && /does not exist|already exists/.test(result.message)) done(outcome)
-      else original(outcome, done, ...rest)
+      const isNoOp = result?.kind === 'done' && /does not exist|already exists/.test(result.message)
+      return isNoOp ? resultOf(outcome) : original(outcome, ...rest)
     }),
   /** M10: a command is sent to a shard that is behind the meta replica. */
   noWaitBefore: () => intercept(CatalogHold.prototype, 'isOpen', ({ original }) => original(true)),

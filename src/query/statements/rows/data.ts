@@ -1,6 +1,7 @@
 /** The rows of the statement table for queries, writes, and the statements that contain them. */
 
-import { assert } from '../../../lib/assert.ts'
+import type { StatementResult } from '../../../api/sql.ts'
+import { must } from '../../../lib/assert.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { callProcedure } from '../../routines/call-procedure.ts'
 import { doBlock } from '../../routines/do-block.ts'
@@ -22,7 +23,7 @@ function write(tag: string): StatementSpec {
     ...QUERY,
     changes: 'rows',
     countedTag: ({ count }) => `${tag} ${count}`,
-    runCallback: (_host, call, _statement, done, { dispatcher }) => dispatcher.writeCallback(call, done),
+    run: (_host, call, _statement, { dispatcher }) => dispatcher.write(call),
   }
 }
 
@@ -33,7 +34,7 @@ export const DATA_ROWS = {
     countedTag: ({ count }) => `SELECT ${count}`,
     isRead: true,
     mayPause: true,
-    runCallback: (_host, call, _statement, done, { dispatcher }) => dispatcher.queryCallback(call, done),
+    run: (_host, call, _statement, { dispatcher }) => dispatcher.query(call),
   },
   insert: write('INSERT 0'),
   update: write('UPDATE'),
@@ -47,7 +48,7 @@ export const DATA_ROWS = {
     takesSnapshot: true,
     isRead: true,
     placement: 'by names',
-    runCallback: (_host, call, _statement, done, { dispatcher }) => dispatcher.explainCallback(call, done),
+    run: (_host, call, _statement, { dispatcher }) => dispatcher.explain(call),
   },
   // It has the tag and the changes of its inner statement, which is authorized and run as the target user's.
   'execute as': {
@@ -57,7 +58,7 @@ export const DATA_ROWS = {
     fitsCommand: true,
     fitsBatch: true,
     placement: 'by names',
-    runCallback: () => assert(false, 'EXECUTE AS USER must have been replaced by its inner statement'),
+    run: () => must<StatementResult>(null, 'inner statement in place of EXECUTE AS USER'),
   },
   do: {
     role: 'none',
@@ -97,7 +98,7 @@ export const DATA_ROWS = {
     refusedIn: ['request'],
     // Its own error says more than that of a batch.
     fitsBatch: true,
-    runCallback: (_host, _call, { what, hint, at }) => {
+    run: (_host, _call, { what, hint, at }) => {
       throw new SqlFailure('NOT_SUPPORTED', [what, hint], at)
     },
   },

@@ -228,13 +228,17 @@ export function commitWithTriggers(
         end(isOutdated ? messageResult('') : outcome)
       },
     )
-  call.executor.nested(call.rows).withCall({ ...call.parsed, values: call.parameters }, work, (outcome) => {
-    if (outcome.kind === 'error') done(outcome)
-    else
-      done(
-        isOutdated ? { kind: 'again' } : { kind: 'done', counts: outcome.results.map(({ count }) => count) },
-      )
-  })
+  call.executor
+    .nested(call.rows)
+    .withCallCallback({ ...call.parsed, values: call.parameters }, work, (outcome) => {
+      if (outcome.kind === 'error') done(outcome)
+      else
+        done(
+          isOutdated
+            ? { kind: 'again' }
+            : { kind: 'done', counts: outcome.results.map(({ count }) => count) },
+        )
+    })
 }
 
 /** Returns the number of written rows. */
