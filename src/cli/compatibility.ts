@@ -7,7 +7,7 @@ import { displaySyntax } from '../protocol/command-syntax.ts'
 import type { CommandSpec } from '../protocol/commands.ts'
 import { code, table } from './markdown.ts'
 
-/** One table per command group, sorted by group name. */
+/** One section per command group, sorted by group name. */
 export function supportedCommands(): string {
   const groups = new Map<string, CommandSpec[]>()
   for (const spec of publicSpecs()) groups.set(spec.group, [...(groups.get(spec.group) ?? []), spec])
@@ -35,12 +35,15 @@ export function refusedTable(): string {
   )
 }
 
-/** The parameters of CONFIG, and whether they can change. */
+/** The parameters of CONFIG, grouped by whether they can change. */
 export function parameterTable(): string {
-  return table(
-    ['Parameter', 'CONFIG SET'],
-    configParameters.map((parameter) => [code(parameter.name), changeText(parameter)]),
-  )
+  const groups = new Map<string, string[]>()
+  for (const parameter of configParameters) {
+    const text = changeText(parameter)
+    groups.set(text, [...(groups.get(text) ?? []), code(parameter.name)])
+  }
+  const rows = [...groups.keys()].sort().map((text) => [(groups.get(text) ?? []).join(' '), text])
+  return table(['Parameters', 'CONFIG SET'], rows)
 }
 
 function changeText({ change }: ConfigParameter): string {
@@ -48,14 +51,19 @@ function changeText({ change }: ConfigParameter): string {
   return change.kind === 'cluster' ? 'Changes the whole cluster permanently' : `Rejected: ${change.why}`
 }
 
+/** Lists the commands that have no note, and then the others with theirs. Only Kvorum's own show their syntax. */
 function commandRows(specs: readonly CommandSpec[]): string {
-  return table(
-    ['Command', 'Differences from Redis'],
-    specs.map(({ name, syntax, note }) => [
-      code(`${shownName(name)} ${displaySyntax(syntax)}`.trimEnd()),
-      note,
-    ]),
-  )
+  const notes = new Map<string, string[]>()
+  for (const { name, syntax, note } of specs) {
+    const isOwn = /^kvorum\b|^client\|consistency$/.test(name)
+    const shown = isOwn ? `${shownName(name)} ${displaySyntax(syntax)}`.trimEnd() : shownName(name)
+    notes.set(note ?? '', [...(notes.get(note ?? '') ?? []), code(shown)])
+  }
+  const rows = [...notes].filter(([note]) => note !== '').map(([note, names]) => [names.join(' '), note])
+  const same = notes.get('')?.join(' ')
+  return [same, rows.length > 0 && table(['Command', 'Differences from Redis'], rows)]
+    .filter(Boolean)
+    .join('\n\n')
 }
 
 function shownName(name: string): string {

@@ -6,11 +6,9 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Command, Option } from 'commander'
 import { type FamilyGroup, familyGroups } from '../frontends/http/metrics/families.ts'
-import type { MetricFamily } from '../frontends/http/metrics/family.ts'
 import { errors } from '../protocol/errors.ts'
 import { limits } from '../protocol/limits.ts'
-import { envName, fileKey, type Setting, settingRows } from '../server/config-settings.ts'
-import { formatBytes } from '../server/config-values.ts'
+import { settingRows } from '../server/config-settings.ts'
 import { aggregateFunctions } from '../sql/functions/aggregates.ts'
 import type { FunctionSignature, ParameterType, SqlFunction } from '../sql/functions/function.ts'
 import { functionGroups, postgresSets } from '../sql/functions/function-table.ts'
@@ -30,7 +28,7 @@ const SECTIONS: Readonly<Record<string, () => string>> = {
   'exit statuses': exitTable,
   errors: errorTable,
   client: clientSections,
-  limits: limitTable,
+  limits: limitSections,
   metrics: metricsSections,
   'supported commands': supportedCommands,
   'refused commands': refusedTable,
@@ -64,23 +62,28 @@ export function regenerate(document: string): string {
   })
 }
 
+/** The page explains how the names of variables and file keys follow from the flags. */
 function settingsTable(hidden: boolean): string {
   const rows = settingRows().filter(([, setting]) => setting.hidden === hidden)
   return table(
-    ['Flag', 'Environment variable', 'File key', 'Default', 'Description'],
-    rows.map(([, setting]) => [
-      code(`--${setting.flag}`),
-      environment(setting),
-      code(fileKey(setting.flag)),
-      code(setting.kind.format(setting.fallback)),
-      `${setting.help} Value: ${setting.kind.wanted}.`,
+    ['Flag', 'Default', 'Value', 'Description'],
+    rows.map(([, { flag, kind, fallback, help, secret }]) => [
+      code(`--${flag}`),
+      code(kind.format(fallback)),
+      secret ? 'a secret' : shortValue(kind.wanted),
+      help,
     ]),
   )
 }
 
-function environment(setting: Setting<unknown>): string {
-  const name = envName(setting.flag)
-  return setting.secret ? `${code(name)}, ${code(`${name}_FILE`)}` : code(name)
+/** Leaves out what the page says once for all ports, sizes, durations and Redis parameters. */
+function shortValue(wanted: string): string {
+  return wanted
+    .replace(/^a port from .* free port/, 'a port')
+    .replace(/^a value that CONFIG SET .*/, 'as for `CONFIG SET`')
+    .replace(/^(?:a size|a duration|an integer) from (\S+ to [^\s,]+)(?:, e\.g\. .*)?$/, '$1')
+    .replace(/^(host:port), e\.g\. .*/, '$1')
+    .replace(/^one of /, '')
 }
 
 /** One section per runnable subcommand. Command groups get none. */
@@ -104,7 +107,9 @@ function commandSection(command: Command, path: string): string {
   const options = takesNodeSettings
     ? command.options.filter(({ long }) => !SETTING_FLAGS.has(long))
     : command.options
-  const lines = options.filter((option) => !option.hidden).map(optionLine)
+  const start = command.name() === 'restart' ? subcommand(command.parent, 'start') : undefined
+  const lines = ownOptionLines(options, start)
+  if (start !== undefined) lines.push('- Accepts the options of `kvorum cluster start`.')
   const more = takesNodeSettings
     ? ['- Accepts every node setting as a flag. See [configuration](configuration.md).']
     : []
@@ -114,10 +119,23 @@ function commandSection(command: Command, path: string): string {
   )
 }
 
+function subcommand(parent: Command | null, name: string): Command | undefined {
+  return parent?.commands.find((command) => command.name() === name)
+}
+
+/** Leaves out the options that `other` documents, and a `--json` that adds nothing to the global one. */
+function ownOptionLines(options: readonly Option[], other: Command | undefined): string[] {
+  const known = new Set(other?.options.map(optionLine))
+  return options
+    .filter(({ hidden }) => !hidden)
+    .map(optionLine)
+    .filter((line) => !known.has(line) && !/^- `--json`: Print (JSON|.* as JSON)\.$/.test(line))
+}
+
 function kalamSection(): string {
-  const shown = buildKalamProgram('').options.filter((option) => !option.hidden)
+  const shown = ownOptionLines(buildKalamProgram('').options, subcommand(buildProgram(), 'sql'))
   const rows = refusedFlags.map(({ flags, why, instead }) => [flags.map(code).join(' '), why, instead])
-  return [...shown.map(optionLine), '', table(['Unsupported flag', 'Reason', 'Alternative'], rows)].join('\n')
+  return [...shown, '', table(['Unsupported flag', 'Reason', 'Alternative'], rows)].join('\n')
 }
 
 function optionLine(option: Option): string {
@@ -147,23 +165,31 @@ function errorTable(): string {
   )
 }
 
-/** The descriptions are the doc comments in protocol/limits.ts. */
-function limitTable(): string {
+/** One table for each heading in protocol/limits.ts. The descriptions are its doc comments. */
+function limitSections(): string {
   const source = readFileSync(join(projectRoot(), 'src', 'protocol', 'limits.ts'), 'utf8')
-  const meanings = commentsByProperty(source)
-  return table(
-    ['Limit', 'Value', 'Description'],
-    Object.entries(limits).map(([name, value]) => [
-      code(name),
-      limitValue(name, value),
-      meanings.get(name) ?? '',
-    ]),
-  )
+  const groups = source.split('\n  // # ').slice(1)
+  return groups
+    .filter((group) => !group.startsWith('Internal\n'))
+    .map((group) => {
+      const rows = [...commentsByProperty(group)].map(([name, meaning]) => [
+        meaning,
+        limitValue(name, limits[name as keyof typeof limits]),
+        code(name),
+      ])
+      return `## ${group.split('\n')[0]}\n\n${table(['Limit', 'Value', 'Name'], rows)}`
+    })
+    .join('\n\n')
 }
 
+/** Units with their sizes, the largest first. */
+const BYTE_UNITS = { GiB: 1024 ** 3, MiB: 1024 ** 2, KiB: 1024, bytes: 1 }
+const TIME_UNITS = { h: 3_600_000, min: 60_000, s: 1000, ms: 1 }
+
 function limitValue(name: string, value: number): string {
-  if (/Bytes(Max)?$/.test(name)) return formatBytes(value)
-  return name.endsWith('Ms') ? `${value} ms` : String(value)
+  const units = /Bytes(Max)?$/.test(name) ? BYTE_UNITS : name.endsWith('Ms') ? TIME_UNITS : {}
+  const [unit, size] = Object.entries<number>(units).find(([, size]) => value % size === 0) ?? ['', 1]
+  return `${(value / size).toLocaleString('en-US')} ${unit}`.trimEnd()
 }
 
 /** A comment applies to the properties that follow it, up to the next comment. */
@@ -177,28 +203,18 @@ export function commentsByProperty(source: string): Map<string, string> {
   return found
 }
 
-/** Unit suffixes by Prometheus convention. A name without one is a count or a state. */
-const UNITS = ['seconds', 'bytes', 'ratio'] as const
-
 /** The tables of docs/reference/metrics.md: every metric family that /metrics serves, by group. */
 function metricsSections(): string {
   return familyGroups.map(section).join('\n\n')
 }
 
 function section({ title, families }: FamilyGroup): string {
-  const rows = families.map((family) => [
-    code(family.name),
-    family.type,
-    family.labels.map(code).join(' '),
-    unitOf(family),
-    family.help,
+  const rows = families.map(({ name, labels, type, help }) => [
+    code(labels.length === 0 ? name : `${name}{${labels.join(',')}}`),
+    type,
+    help,
   ])
-  return `### ${title}\n\n${table(['Metric', 'Type', 'Labels', 'Unit', 'Description'], rows)}`
-}
-
-function unitOf({ name }: MetricFamily): string {
-  const words = name.replace(/_total$/, '').split('_')
-  return UNITS.find((unit) => words.includes(unit)) ?? ''
+  return `## ${title}\n\n${table(['Metric', 'Type', 'Description'], rows)}`
 }
 
 /** Names for parameters that accept more than one type. */
@@ -214,13 +230,13 @@ function functionTables(): string {
   return functionGroups
     .map(({ title, functions }) => {
       const named = functions.filter(({ names }) => names.length > 0)
-      return `### ${title}\n\n${table(['Function', 'Return type', 'Aliases'], rowsOf(named))}`
+      return `### ${title}\n\n${table(['Function', 'Return type'], rowsOf(named))}`
     })
     .join('\n\n')
 }
 
 function aggregateTable(): string {
-  return table(['Function', 'Return type', 'Aliases'], rowsOf(aggregateFunctions))
+  return table(['Function', 'Return type'], rowsOf(aggregateFunctions))
 }
 
 function postgresFunctionTable(): string {
@@ -231,7 +247,7 @@ function postgresFunctionTable(): string {
   return table(['Topic', 'Functions and operators'], rows)
 }
 
-/** One row per name, covering all of its overloads. */
+/** One row per name, covering all of its overloads. Neighbors that have one form and the same result share a row. */
 function rowsOf(functions: readonly Pick<SqlFunction, 'names' | 'signatures'>[]): string[][] {
   const rows = new Map<string, { calls: string[]; results: Set<string>; others: string }>()
   for (const { names, signatures } of functions) {
@@ -243,11 +259,19 @@ function rowsOf(functions: readonly Pick<SqlFunction, 'names' | 'signatures'>[])
     for (const signature of signatures) found.results.add(code(resultText(signature)))
     rows.set(key, found)
   }
-  return Array.from(rows.values(), ({ calls, results, others }) => [
-    calls.join(' '),
-    [...results].join(' '),
-    others,
-  ])
+  const merged: [calls: string, result: string][] = []
+  let open: (typeof merged)[number] | undefined
+  for (const { calls, results, others } of rows.values()) {
+    const isSimple = calls.length === 1 && others === ''
+    const text = calls.join(' ') + (others === '' ? '' : `, also ${others}`)
+    const result = [...results].join(' ')
+    if (isSimple && open?.[1] === result) open[0] += ` ${text}`
+    else {
+      merged.push([text, result])
+      open = isSimple ? merged.at(-1) : undefined
+    }
+  }
+  return merged
 }
 
 function isOperator(name: string): boolean {

@@ -165,9 +165,9 @@ test('every kind of statement has a synopsis', () => {
 })
 
 test('every system table is listed', () => {
-  const guide = readFileSync(join(projectRoot(), 'docs/guides/postgres.md'), 'utf8')
+  const compatibility = readFileSync(join(projectRoot(), 'docs/reference/postgres-compatibility.md'), 'utf8')
   const [, system = ''] = /^## System tables\n([\s\S]*?)^## /m.exec(markdown) ?? []
-  const [, catalogs = ''] = guide.split('\n## Catalogs\n')
+  const [, catalogs = ''] = compatibility.split('\n## Catalogs\n')
   const tables = [...systemNamespaces.values()].flatMap(({ tables }) => [...tables.values()])
   assert.ok(tables.length > 20)
   assert.deepEqual(

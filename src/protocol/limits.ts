@@ -1,25 +1,250 @@
 /**
- * The table of limits (R20). Every queue, buffer and cache is bounded by a number from here. The table in
- * docs/reference/limits.md is generated from these comments, and a test compares the two.
+ * The table of limits (R20). Every queue, buffer and cache is bounded by a number from here. docs/reference/limits.md
+ * is generated from these comments, with a section for each `// #` heading except the last.
  */
 const KiB = 1024
 const MiB = 1024 * KiB
 
 export const limits = {
+  // # Common limits
   /** Size of a key. */
   keyBytes: 64 * KiB,
   /** Size of a value. */
   valueBytes: 16 * MiB,
   /** Total size of the arguments of one command. */
   requestBytes: 64 * MiB,
+  /** CPU cost of one command, transaction, script or SQL write. One unit is about a nanosecond. */
+  commandCost: 5_000_000_000,
+  /** Memory used by one command, transaction, script or SQL write. */
+  commandMemoryBytes: 192 * MiB,
+  /** Commands queued in one MULTI. */
+  multiCommands: 10_000,
+  /** Size of a script's source code. */
+  scriptBytes: 128 * KiB,
+  /** Client connections to one node. */
+  clientConnections: 10_000,
+  /** Size of the SQL text in one request. */
+  sqlBytes: 1 * MiB,
+  /** Parameters in one SQL request. */
+  sqlParameters: 65_535,
+  /** Rows that one statement or transaction may change in the `postgres` dialect without copying a table. */
+  sqlCommitRows: 20_000, // O16
+  /** Rows that one statement or transaction may change in the `classic` dialect, and rows of one batch. */
+  sqlChangedRows: 5_000,
+  /** Total size of the rows that one SQL statement or transaction may change, including keys. */
+  sqlChangedBytes: 16 * MiB,
+  /** Rows of a table that a large transaction copies without `LOCK TABLE`. */
+  sqlCopiedRows: 100_000, // P23
+  /** Memory of one query. Sorts, groupings and joins spill to disk to stay within it. */
+  queryBytes: 64 * MiB,
+  /** Permanent tables in a cluster. The role `user` can use half of this limit. */
+  sqlTables: 10_000,
+  /** Namespaces in a cluster. */
+  sqlNamespaces: 1_000,
+  /** Columns in a table. The role `user` can use half of this limit. */
+  sqlColumns: 1_000,
+  /** Indexes on a table. */
+  sqlIndexes: 128,
+  /** Encoded size of a row's primary key, or of its indexed columns. */
+  sqlKeyBytes: 4 * KiB,
+  /** Characters in the name of a namespace, table, column, index or constraint. `postgres` cuts names at 63 bytes. */
+  sqlNameLength: 64,
+  /** Size of a file in a FILE column. */
+  uploadedFileBytes: 25 * MiB,
+  /** Size of a JSON request body for /v1/batch, /v1/txn and /v1/command. */
+  jsonBodyBytes: 32 * MiB,
+  /** Retention time of an idempotency key, measured by the timestamps in the log. */
+  idempotencyMs: 24 * 60 * 60 * 1000,
+
+  // # Redis commands
   /** Number of arguments of one command. */
   requestArguments: 1024 * 1024,
   /** Length of an inline command. */
   inlineBytes: 64 * KiB,
   /** Length of a line in the text protocols (--inline json or plain). */
   textLineBytes: 16 * MiB + 65 * KiB,
-  /** Total size of long incomplete text protocol lines, and of large PostgreSQL messages and portals, on one node. */
-  textUnfinishedBytes: 128 * MiB,
+  /** Total size of the commands queued in one MULTI. */
+  multiBytes: 32 * MiB,
+  /** Keys watched by one connection. */
+  watchedKeys: 1_000,
+  /** Keys that one DEL or UNLINK deletes atomically. More keys are deleted in batches. */
+  atomicDeleteKeys: 200_000,
+  /** SCAN cursors kept by one node. The oldest is evicted. */
+  scanCursors: 16_384,
+  /** Keys that one SCAN call examines, regardless of COUNT. */
+  scanRows: 1_000,
+  /** Elements in one RESTORE, in an XREAD of several streams, or in a random sample with a negative count. */
+  commandEntries: 65_536,
+  /** Size of an MGET reply, or of all replies in one transaction. */
+  multipleReplyBytes: 256 * MiB,
+  /** Cells in the table that LCS computes: (first length + 1) × (second length + 1). */
+  lcsCells: 4 * 1024 * 1024,
+  /** Keys that one client may block on, in BLPOP and similar commands. */
+  waitingKeys: 1_024,
+  /** Memory for all blocked clients on one node. */
+  waitingBytes: 64 * MiB,
+  /** Size of a reply that is stored for retries. */
+  keptReplyBytes: 4 * KiB, // R13
+
+  // # Lua scripts and functions
+  /** Scripts cached for EVALSHA. The oldest is evicted. */
+  scripts: 4_096,
+  /** Total size of the cached scripts. The oldest is evicted. */
+  scriptCacheBytes: 64 * MiB,
+  /** Size of a script's reply. */
+  scriptReplyBytes: 64 * MiB,
+  /** Function libraries in a cluster. */
+  libraries: 1_000,
+  /** Functions in all libraries. */
+  functions: 8_192,
+  /** Length of the name of a function or a library. */
+  functionNameBytes: 256,
+  /** Size of a library's source code. */
+  libraryBytes: 256 * KiB,
+  /** Size of the source code of all libraries. One FUNCTION RESTORE can compile this much. */
+  libraryTotalBytes: 640 * KiB,
+  /** Estimated memory of all libraries when they are loaded. */
+  libraryMemoryBytes: 96 * MiB,
+  /** CPU cost of the top-level code of all libraries. One unit is about a nanosecond. */
+  libraryLoadCost: 500_000_000,
+
+  // # Subscriptions and live queries
+  /** Channels and patterns that one connection subscribes to. */
+  subscriptions: 65_536,
+  /** Memory for all subscriptions on one node. Each counts as its name plus 64 bytes. */
+  subscriptionBytes: 64 * MiB,
+  /** Messages queued for one subscriber or MONITOR client before it is disconnected. */
+  pushBytes: 32 * MiB,
+  /** Soft limit on the messages queued for one subscriber or MONITOR client. */
+  pushSoftBytes: 8 * MiB,
+  /** Time that a client may stay above pushSoftBytes before it is disconnected. */
+  pushSoftMs: 60_000,
+  /** Messages or invalidations from one command, multiplied by their receivers on one node. */
+  commandDeliveries: 8_000_000,
+  /** Subscriptions of one connection to the Sentinel port. */
+  sentinelSubscriptions: 32,
+  /** Pattern subscriptions of all connections to one Sentinel port. Every event is matched against them. */
+  sentinelPatterns: 20_000,
+  /** The length of a channel name or pattern on the Sentinel port. */
+  sentinelChannelBytes: 64,
+  /** Keys that one node tracks for CLIENT TRACKING. The oldest are evicted. */
+  trackedKeys: 1_000_000,
+  /** Memory for CLIENT TRACKING on one node. The oldest keys are evicted. */
+  trackingBytes: 128 * MiB,
+  /** Open watches on one node. */
+  watchers: 10_000,
+  /** Recent changes that a node retains for watches. The latest change is always retained. */
+  watchHistoryBytes: 64 * MiB,
+  /** Size of a WebSocket message from a client. */
+  socketMessageBytes: 64 * KiB,
+  /** Subscriptions on one WebSocket connection. */
+  socketSubscriptions: 1_000,
+  /** Unauthenticated WebSocket connections on one node. */
+  socketStrangers: 1_024,
+  /** Open live queries on one node. */
+  liveQueries: 100_000,
+  /** Size of the SQL text of one live query. */
+  liveTextBytes: 8 * KiB,
+  /** Total size of the SQL text of all open live queries on one node. */
+  liveTextsBytes: 32 * MiB,
+  /** Memory for the plans and constants of all open live queries on one node. */
+  livePlansBytes: 256 * MiB,
+  /** Channels that one connection listens on. */
+  sqlChannels: 1_000,
+  /** The notifications of one transaction, with 32 bytes for each in addition to its channel and payload. */
+  sqlNotifyBytes: 1 * MiB,
+  /** Notifications that wait for one connection. Those of a whole node may take four times as much. */
+  sqlNotifyQueueBytes: 8 * MiB,
+
+  // # HTTP API
+  /** Comparisons and operations in one HTTP batch or transaction. */
+  kvOperations: 10_000,
+  /** Total size of the values that one HTTP batch or transaction may return or rewrite. */
+  kvReplyBytes: 64 * MiB,
+  /** Longest TTL that the HTTP API accepts (100 years). */
+  ttlMs: 100 * 365 * 24 * 60 * 60 * 1000,
+  /** Keys attached to one lease. They are all deleted atomically. */
+  leaseKeys: 1_000,
+  /** Total size of the key names attached to one lease. */
+  leaseKeyBytes: 1 * MiB,
+  /** Shortest lease TTL. A lease must outlast an election. */
+  shortestLeaseMs: 1_000,
+  /** Longest lease TTL. */
+  longestLeaseMs: 24 * 60 * 60 * 1000,
+  /** Size of an idempotency key, and of the fingerprint of its request. */
+  idempotencyKeyBytes: 255,
+  /** Idempotency keys stored in a cluster. The oldest are evicted. */
+  idempotencyKeys: 1_000_000,
+  /** Total size of the stored idempotency keys and their replies. The oldest are evicted. */
+  idempotencyBytes: 256 * MiB,
+  /** Keys in one page of a listing. */
+  pageKeys: 10_000,
+  /** Size of the keys and values in one page of an HTTP listing. A larger item gets its own page. */
+  pageBytes: 4 * MiB,
+  /** Open HTTP listing cursors on one node. The least recently used is evicted. */
+  listingCursors: 128,
+  /** Idle timeout of a listing cursor. */
+  cursorLeaseMs: 60_000,
+  /** Read snapshots held open for listings on one node. */
+  openSnapshots: 256,
+  /** Files that one request may upload. */
+  requestFiles: 20,
+  /** Length of a file's name, of its media type and of the name of its part. */
+  fileNameBytes: KiB,
+  /** Size of the parts of a multipart SQL request that are not files. */
+  formTextBytes: MiB,
+  /** Lowest average rate of a multipart SQL request, in bytes a second, after its first minute. */
+  uploadBytesPerSecond: 64 * KiB,
+
+  // # SQL statements and values
+  /** Statements in one SQL request. */
+  sqlStatements: 10_000,
+  /** Tokens in one SQL request. */
+  sqlTokens: 250_000,
+  /** Nesting depth of SQL expressions and queries. */
+  sqlNesting: 500,
+  /** Nesting depth of statements that run other statements, such as DO. */
+  sqlStatementDepth: 64,
+  /** Tables and subqueries in one FROM clause. */
+  sqlJoinedTables: 100,
+  /** Relations in one SQL statement. Each table, subquery and SELECT counts as one or two. */
+  sqlRelations: 4_000,
+  /** Grouping sets in one GROUP BY, after ROLLUP and CUBE are expanded. */
+  sqlGroupingSets: 4_096,
+  /** CPU cost of planning, and again of compiling, a query with joins, subqueries, long policies or the like. */
+  sqlPlanningCost: 150_000_000,
+  /** Nodes that rewriting may duplicate in a SQL expression. For example, x BETWEEN 1 AND 2 duplicates x. */
+  sqlExpressionCopies: 10_000,
+  /** Characters in a string that a SQL expression produces. */
+  sqlTextLength: 16 * 1024 * 1024,
+  /** Nesting depth of a JSON value in SQL. */
+  sqlJsonDepth: 1_000,
+  /** JSON elements that one @> or <@ operator compares. */
+  sqlJsonSteps: 100_000,
+  /** Characters in a `jsonpath`. */
+  sqlJsonPathLength: 16_384,
+  /** Nested operators and successive accessors in a `jsonpath`. */
+  sqlJsonPathDepth: 128,
+  /** Operands and operators in a `tsquery`. */
+  sqlTsqueryNodes: 10_000,
+  /** Nesting depth of a `tsquery`. Each operator of a chain such as `a & b & c` is one level. */
+  sqlTsqueryDepth: 1_000,
+  /** Length of a bit string. */
+  sqlBits: 1_048_576,
+  /** Steps that one function call may take on one string. Longer strings are rejected. */
+  sqlCallSteps: 64 * MiB,
+  /** The highest cost of a bcrypt hash in `crypt()`. Each step doubles its time. */
+  sqlBcryptCost: 14,
+  /** Total size of the matching rows that a SQL write reads or changes when it is applied. */
+  sqlFoundBytes: 64 * MiB,
+  /** Memory for the plans, values, sorts and results of all statements on one node. A small --memory lowers it. */
+  queriesBytes: 256 * MiB,
+  /** Temporary files of the queries on one node. Accounts with the role `user` share half of it. */
+  sqlTemporaryBytes: 32 * 1024 * MiB,
+  /** Temporary files of one account with the role `user`, on one node. */
+  sqlUserTemporaryBytes: 2 * 1024 * MiB,
+
+  // # SQL sessions and transactions
   /** Size of a PostgreSQL message before the login. */
   postgresStartupBytes: 10_000,
   /** Length of a parameter or array element of a PostgreSQL client that must be parsed: any but text and bytea. */
@@ -28,24 +253,212 @@ export const limits = {
   postgresPortals: 256,
   /** Memory for the portals of one PostgreSQL connection, and for its statements that wait for a Sync. */
   postgresPortalBytes: 64 * MiB,
-  /** Commands queued in one MULTI. */
-  multiCommands: 10_000,
-  /** Total size of the commands queued in one MULTI. */
-  multiBytes: 32 * MiB,
-  /** Keys watched by one connection. */
-  watchedKeys: 1_000,
+  /** Memory for the prepared statements of one PostgreSQL connection. */
+  sqlPreparedBytes: 16 * MiB,
+  /** Memory for the named prepared statements of all connections of one node. */
+  sqlAllPreparedBytes: 256 * MiB,
+  /** How long a query may keep its snapshot while it waits for its client. */
+  sqlPausedMs: 600_000,
+  /** Characters in the names and values of the settings of one SQL session. */
+  sqlSettingsLength: 64 * KiB,
+  /** The total length of the temporary functions of a connection. */
+  sqlFunctionsLength: 256 * KiB,
+  /** Open transactions of the PostgreSQL connections of a node. An account with the role `user` gets a tenth. */
+  sqlOpenTransactions: 5_000,
+  /** Memory for the transactions, lock waits, cursors, channels and settings of a node. A small --memory lowers it. */
+  sqlTransactionsBytes: 256 * MiB,
+  /** The same for one account with the role `user`. These accounts share three quarters of the node's. */
+  sqlUserTransactionsBytes: 32 * MiB,
+  /** Savepoints of one transaction that have not been released. */
+  sqlSavepoints: 10_000,
+  /** Tokens of one row in all GIN indexes of its table. Every 32 bytes of an indexed value count as one more. */
+  sqlRowTokens: 100_000, // F19
+  /** GIN tokens of the old and new rows of one SQL statement or transaction, unless it becomes a large transaction. */
+  sqlChangedTokens: 400_000, // F19
+  /** Size of the definitions that one transaction replaces, and of the audit records of its schema changes. */
+  sqlTransactionSchemaBytes: 4 * MiB,
+  /** Connections and HTTP requests in the cluster that hold SQL locks or wait for one. */
+  sqlLockHolders: 10_000, // P13
+  /** Row locks of one connection or HTTP request before it locks whole tables. It can have a quarter more locks. */
+  sqlHolderLocks: 20_000, // P13
+  /** The same limit on their size. A lock counts as its key plus about 130 bytes. */
+  sqlHolderLockBytes: 4 * MiB, // P13
+  /** Size of the SQL locks of one account with the role `user`, unless it has CONNECT on a database. */
+  sqlUserLockBytes: MiB, // P13
+  /** Size of all SQL locks at which holders of many locks take turns. `user` accounts without CONNECT share 75%. */
+  sqlLockTableBytes: 16 * MiB, // P13
+  /** How long the SQL locks of a node's clients outlast the last sign of life from that node. */
+  sqlHolderLeaseMs: 10_000, // P18
+  /** The most that expensive commands can add to that time. */
+  sqlHolderExtensionMs: 60_000, // P18
+
+  // # SQL schema
+  /** Databases, roles, and permanent views, sequences, types, functions and procedures in a cluster. */
+  sqlObjects: 20_000,
+  /** Total size of permanent definitions, with earlier versions and each shard's copy. The role `user` gets half. */
+  sqlSchemaBytes: 32 * MiB,
+  /** Temporary tables, views, sequences and types in a cluster. Roles below `service` can use half of this limit. */
+  sqlTemporaryObjects: 5_000, // F11
+  /** Total size of their definitions. Roles below `service` can use half of this limit. */
+  sqlTemporarySchemaBytes: 8 * MiB, // F11
+  /** Columns in a table, including dropped ones. The role `user` can use half of this limit. */
+  sqlColumnSlots: 8_000,
+  /** Total size of a table's column defaults when the role `user` adds one. */
+  sqlUserDefaultBytes: 1 * KiB,
+  /** CHECK constraints on a table. */
+  sqlChecks: 2_000,
+  /** Triggers on a table. */
+  sqlTriggers: 100,
+  /** Characters in the conditions and arguments of all triggers on a table. */
+  sqlTriggerLength: 100_000,
+  /** Policies on a table. */
+  sqlPolicies: 100,
+  /** Foreign keys of a table. */
+  sqlForeignKeys: 128,
+  /** Foreign keys that reference one table. */
+  sqlReferences: 2_000,
+  /** Actions in one ALTER TABLE. */
+  sqlAlterActions: 5_000,
+  /** Characters in the query of a view. */
+  sqlViewLength: 100_000,
+  /** Views in a chain in which each reads the next. */
+  sqlViewNesting: 32,
+  /** Characters in the body, defaults and settings of a function or procedure. */
+  sqlRoutineLength: 100_000,
+  /** Input parameters of a function or procedure. */
+  sqlRoutineInputs: 100,
+  /** Functions and procedures with one name in a schema. */
+  sqlRoutineOverloads: 100,
+  /** Routines that one DROP names, and SET clauses in one CREATE or ALTER. */
+  sqlRoutineItems: 1_000,
+  /** Expression nodes after which the check of a new body in the language sql binds no further statement. */
+  sqlRoutineNodes: 5_000,
+  /** Size of a comment on a table or another object. */
+  sqlCommentBytes: 16 * KiB,
+  /** Size of the options of one namespace. */
+  sqlOptionBytes: 4 * KiB,
+  /** The same for the stored settings of one database, of one role in all databases, or of `ALTER ROLE ALL`. */
+  sqlStoredSettingsLength: 16 * KiB,
+  /** Roles in one list of a statement, such as the grantees of a GRANT. */
+  sqlNamedRoles: 100, // F24
+  /** Pairs of a grantee and a grantor on one object. */
+  sqlGrants: 500, // F24
+
+  // # Topics
+  /** Partitions of a topic. */
+  topicPartitions: 256,
+  /** Topics that one table feeds with one kind of change. Each gets its own copy of a changed row. */
+  tableTopics: 16,
+  /** Size of the payload of a topic's message. */
+  topicPayloadBytes: 8 * MiB,
+  /** Messages that one CONSUME returns. A larger limit is lowered to this. */
+  topicBatchMessages: 1_000,
+  /** Size of the messages that one CONSUME returns. A larger message is returned by itself. */
+  topicBatchBytes: 1 * MiB,
+  /** Consumer groups in one partition of a topic. */
+  topicGroups: 1_000,
+  /** Size of the name of a consumer group. */
+  topicGroupNameBytes: 255,
+  /** Unacknowledged batches of one consumer group in one partition. */
+  topicClaims: 500,
+  /** The longest timeout of a consumer's claim on a batch. */
+  topicClaimSeconds: 86_400,
+  /** How long a consumer waits for messages in one request. A longer timeout is lowered to this. */
+  topicPollMs: 20_000,
+  /** Consumers that wait for messages on one node. */
+  topicPolls: 10_000,
+  /** Size of the topic messages, notifications and audit records that one shard holds for the meta group. */
+  outboxBytes: 64 * MiB, // M13
+  /** Size of the messages of a write that a shard still accepts beyond `outboxBytes`. */
+  outboxSmallBytes: 64 * KiB, // M13
+  /** Size of a shard's undelivered messages at which it refuses those small writes too. */
+  outboxBytesMax: 192 * MiB, // M13
+
+  // # Backups and exports
+  /** Concurrent backups from one node. */
+  openBackups: 4,
+  /** Idle timeout of a backup. It is long because the backup destination may be slow. */
+  backupIdleMs: 600_000,
+  /** Log that the leader retains until it is archived. Above the limit, it is dropped and a new backup is taken. */
+  backupLogBytes: 512 * MiB,
+  /** Unfinished BACKUP DATABASE jobs in a cluster. */
+  sqlTasks: 16,
+  /** Finished jobs shown in system.jobs. The oldest are evicted. */
+  sqlJobs: 1_000,
+  /** Parquet export destinations (CREATE STORAGE) in a cluster. */
+  storages: 1_000,
+  /** How long the job and the archive of EXPORT USER DATA are kept after the job has ended. */
+  userExportMs: 24 * 60 * 60 * 1_000,
+  /** Jobs of EXPORT USER DATA that have not expired, for one user. Only the newest completed one keeps its archive. */
+  userExports: 5,
+  /** Jobs of EXPORT USER DATA that have not expired, in a cluster. */
+  clusterExports: 1_000,
+  /** The size of one archive of EXPORT USER DATA. */
+  userExportBytes: 1024 * MiB,
+  /** Parquet files and uploaded files in one archive of EXPORT USER DATA. Each takes 1.3 KB of the leader's memory. */
+  userExportEntries: 20_000,
+  /** The total size of the archives of EXPORT USER DATA. A node may store all of them. */
+  clusterExportBytes: 8 * 1024 * MiB,
+
+  // # Accounts
+  /** Size of the ACL rules of one user. */
+  aclBytes: 16 * KiB,
+  /** Passwords of one account. */
+  accountPasswords: 16,
+  /** Iterations of a SCRAM verifier that a client supplies. A node repeats them for each password that it checks. */
+  scramIterations: 100_000,
+  /** Passwords waiting to be verified or hashed. At the limit, logins are temporarily refused. */
+  passwordWork: 1_000,
+  /** Audit log records, counted separately for administrators and other users. The oldest are deleted. */
+  auditRecords: 100_000,
+  /** Size of the audit log, counted separately for administrators and other users. The oldest records are deleted. */
+  auditBytes: 64 * MiB,
+  /** Audit log records of one user who is not an administrator. */
+  auditUserRecords: 1_000,
+  /** Size of the audit log records of one user who is not an administrator. */
+  auditUserBytes: 640 * KiB,
+
+  // # Connections and their memory
+  /** Time that a command waits for a leader. */
+  holdMs: 5_000, // R15
+  /** Pipelined commands in progress on one connection. At the limit, the node stops reading from it. */
+  pipelineCommands: 4_096,
+  /** Incoming peer connections, authenticated or not. Further connections are closed. */
+  peerConnections: 256,
+  /** TLS handshakes in progress on one port. Above the limit, the oldest is closed. */
+  tlsHandshakes: 1_024,
+  /** Memory for the requests and replies of all clients on one node. */
+  clientBytes: 1024 * MiB,
+  /** Total size of the pending commands on one gateway node. At the limit, its clients are paused. */
+  originBytes: 64 * MiB,
+  /** Total size of long incomplete text protocol lines, and of large PostgreSQL messages and portals, on one node. */
+  textUnfinishedBytes: 128 * MiB,
+  /** Replies queued for one client before the node stops reading from it. */
+  replyQueueBytes: 8 * MiB,
+  /** Replies queued for one client before it is disconnected. */
+  replyQueueBytesMax: 256 * MiB,
+  /** Output queued for all clients of one node. Above the limit, the client with the most is disconnected. */
+  unsentBytes: 512 * MiB,
+  /** Memory for HTTP request bodies on one node. At the limit, uploads over 16 KiB are paused. */
+  httpBodiesBytes: 512 * MiB,
+  /** Memory for large HTTP responses and watch events that clients have not read yet, on one node. */
+  httpReplyBytes: 192 * MiB,
+  /** Memory for HTTP responses of 16 KiB to 256 KiB that clients have not read yet, on one node. */
+  httpSmallReplyBytes: 64 * MiB,
+  /** Large HTTP responses waiting for memory on one node. Further requests for them are refused. */
+  httpWaitingAnswers: 1_000,
+  /** HTTP requests on one node that are waiting for memory or for the load to drop. */
+  httpWaitingRequests: 10_000,
+  /** Entries in the slow log of one node, regardless of slowlog-max-len. */
+  slowLogEntries: 10_000,
+
+  // # Internal
   /** Size of a log entry. A larger command gets an entry of its own. */
   entryBytes: 1 * MiB, // R1
   /** Commands in one log entry. */
   entryCommands: 1_000, // R1
   /** Total data that the commands of one log entry may write. */
   entryWriteBytes: 128 * MiB,
-  /** CPU cost of one command, transaction, script or SQL write. One unit is about a nanosecond. */
-  commandCost: 5_000_000_000,
-  /** Memory used by one command, transaction, script or SQL write. */
-  commandMemoryBytes: 192 * MiB,
-  /** Keys that one DEL or UNLINK deletes atomically. More keys are deleted in batches. */
-  atomicDeleteKeys: 200_000,
   /** Size of a log entry received from a peer. It fits the largest request plus framing. */
   entryBytesMax: 68 * MiB,
   /** Batching delay at the gateway node, and again at the leader. It drops to 1 ms if a round trip takes longer. */
@@ -80,8 +493,6 @@ export const limits = {
   blockCacheBytes: 128 * MiB,
   /** Pending writes of one node session, which is the window for deduplicating retries. */
   sessionWindow: 8_192, // R13
-  /** Size of a reply that is stored for retries. */
-  keptReplyBytes: 4 * KiB, // R13
   /** Total size of the replies stored for retries in one session. */
   keptRepliesBytes: 4 * MiB, // R13
   /**
@@ -89,244 +500,18 @@ export const limits = {
    * such commands wait.
    */
   keptRowsBytes: 512 * MiB, // C18
-  /** Total size of the pending commands on one gateway node. At the limit, its clients are paused. */
-  originBytes: 64 * MiB,
   /** Unapplied entries of the shards that wait for their node's meta replica. At the limit, they accept no more. */
   waitingEntryBytes: 64 * MiB,
   /** Reads waiting for a ReadIndex round on one node. */
   pendingReads: 100_000,
-  /** Time that a command waits for a leader. */
-  holdMs: 5_000, // R15
-  /** Memory for the requests and replies of all clients on one node. */
-  clientBytes: 1024 * MiB,
-  /** Replies queued for one client before the node stops reading from it. */
-  replyQueueBytes: 8 * MiB,
-  /** Replies queued for one client before it is disconnected. */
-  replyQueueBytesMax: 256 * MiB,
-  /** Output queued for all clients of one node. Above the limit, the client with the most is disconnected. */
-  unsentBytes: 512 * MiB,
-  /** Messages queued for one subscriber or MONITOR client before it is disconnected. */
-  pushBytes: 32 * MiB,
-  /** Soft limit on the messages queued for one subscriber or MONITOR client. */
-  pushSoftBytes: 8 * MiB,
-  /** Time that a client may stay above pushSoftBytes before it is disconnected. */
-  pushSoftMs: 60_000,
-  /** Messages or invalidations from one command, multiplied by their receivers on one node. */
-  commandDeliveries: 8_000_000,
-  /** Channels and patterns that one connection subscribes to. */
-  subscriptions: 65_536,
-  /** Memory for all subscriptions on one node. Each counts as its name plus 64 bytes. */
-  subscriptionBytes: 64 * MiB,
-  /** Subscriptions of one connection to the Sentinel port. */
-  sentinelSubscriptions: 32,
-  /** Pattern subscriptions of all connections to one Sentinel port. Every event is matched against them. */
-  sentinelPatterns: 20_000,
-  /** The length of a channel name or pattern on the Sentinel port. */
-  sentinelChannelBytes: 64,
-  /** Keys that one node tracks for CLIENT TRACKING. The oldest are evicted. */
-  trackedKeys: 1_000_000,
-  /** Memory for CLIENT TRACKING on one node. The oldest keys are evicted. */
-  trackingBytes: 128 * MiB,
-  /** Pipelined commands in progress on one connection. At the limit, the node stops reading from it. */
-  pipelineCommands: 4_096,
-  /** Client connections to one node. */
-  clientConnections: 10_000,
-  /** Entries in the slow log of one node, regardless of slowlog-max-len. */
-  slowLogEntries: 10_000,
   /** The entries of pg_stat_statements on one node. Each counts as its text and 512 bytes. */
   sqlStatementStatisticsBytes: 2 * MiB,
-  /** SCAN cursors kept by one node. The oldest is evicted. */
-  scanCursors: 16_384,
-  /** Keys that one SCAN call examines, regardless of COUNT. */
-  scanRows: 1_000,
-  /** Elements in one RESTORE, in an XREAD of several streams, or in a random sample with a negative count. */
-  commandEntries: 65_536,
-  /** Size of an MGET reply, or of all replies in one transaction. */
-  multipleReplyBytes: 256 * MiB,
-  /** Size of a script's source code. */
-  scriptBytes: 128 * KiB,
-  /** Scripts cached for EVALSHA. The oldest is evicted. */
-  scripts: 4_096,
-  /** Total size of the cached scripts. The oldest is evicted. */
-  scriptCacheBytes: 64 * MiB,
-  /** Size of a script's reply. */
-  scriptReplyBytes: 64 * MiB,
-  /** Function libraries in a cluster. */
-  libraries: 1_000,
-  /** Functions in all libraries. */
-  functions: 8_192,
-  /** Length of the name of a function or a library. */
-  functionNameBytes: 256,
-  /** Size of a library's source code. */
-  libraryBytes: 256 * KiB,
-  /** Size of the source code of all libraries. One FUNCTION RESTORE can compile this much. */
-  libraryTotalBytes: 640 * KiB,
-  /** Estimated memory of all libraries when they are loaded. */
-  libraryMemoryBytes: 96 * MiB,
-  /** CPU cost of the top-level code of all libraries. One unit is about a nanosecond. */
-  libraryLoadCost: 500_000_000,
-  /** Cells in the table that LCS computes: (first length + 1) × (second length + 1). */
-  lcsCells: 4 * 1024 * 1024,
-  /** Size of the SQL text in one request. */
-  sqlBytes: 1 * MiB,
-  /** Parameters in one SQL request. */
-  sqlParameters: 65_535,
-  /** Memory of one query. Sorts, groupings and joins spill to disk to stay within it. */
-  queryBytes: 64 * MiB,
-  /** Memory for the plans, values, sorts and results of all statements on one node. A small --memory lowers it. */
-  queriesBytes: 256 * MiB,
-  /** Temporary files of the queries on one node. Accounts with the role `user` share half of it. */
-  sqlTemporaryBytes: 32 * 1024 * MiB,
-  /** Temporary files of one account with the role `user`, on one node. */
-  sqlUserTemporaryBytes: 2 * 1024 * MiB,
-  /** Nodes that rewriting may duplicate in a SQL expression. For example, x BETWEEN 1 AND 2 duplicates x. */
-  sqlExpressionCopies: 10_000,
-  /** Characters in a string that a SQL expression produces. */
-  sqlTextLength: 16 * 1024 * 1024,
-  /** Nesting depth of a JSON value in SQL. */
-  sqlJsonDepth: 1_000,
-  /** JSON elements that one @> or <@ operator compares. */
-  sqlJsonSteps: 100_000,
-  /** Characters in a `jsonpath`. */
-  sqlJsonPathLength: 16_384,
-  /** Nested operators and successive accessors in a `jsonpath`. */
-  sqlJsonPathDepth: 128,
-  /** Operands and operators in a `tsquery`. */
-  sqlTsqueryNodes: 10_000,
-  /** Nesting depth of a `tsquery`. Each operator of a chain such as `a & b & c` is one level. */
-  sqlTsqueryDepth: 1_000,
-  /** Length of a bit string. */
-  sqlBits: 1_048_576,
-  /** Encoded size of a row's primary key, or of its indexed columns. */
-  sqlKeyBytes: 4 * KiB,
-  /** Characters in the names and values of the settings of one SQL session. */
-  sqlSettingsLength: 64 * KiB,
-  /** The same for the stored settings of one database, of one role in all databases, or of `ALTER ROLE ALL`. */
-  sqlStoredSettingsLength: 16 * KiB,
-  /** Open transactions of the PostgreSQL connections of a node. An account with the role `user` gets a tenth. */
-  sqlOpenTransactions: 5_000,
-  /** Memory for the transactions, lock waits, cursors, channels and settings of a node. A small --memory lowers it. */
-  sqlTransactionsBytes: 256 * MiB,
-  /** The same for one account with the role `user`. These accounts share three quarters of the node's. */
-  sqlUserTransactionsBytes: 32 * MiB,
-  /** Savepoints of one transaction that have not been released. */
-  sqlSavepoints: 10_000,
-  /** The total length of the temporary functions of a connection. */
-  sqlFunctionsLength: 256 * KiB,
-  /** Channels that one connection listens on. */
-  sqlChannels: 1_000,
-  /** The notifications of one transaction, with 32 bytes for each in addition to its channel and payload. */
-  sqlNotifyBytes: 1 * MiB,
-  /** Notifications that wait for one connection. Those of a whole node may take four times as much. */
-  sqlNotifyQueueBytes: 8 * MiB,
-  /** Memory for the prepared statements of one PostgreSQL connection. */
-  sqlPreparedBytes: 16 * MiB,
-  /** Memory for the named prepared statements of all connections of one node. */
-  sqlAllPreparedBytes: 256 * MiB,
   /** Length of the longest prepared or repeated statement whose syntax tree and plan are kept. */
   sqlPreparedLength: 32 * KiB,
-  /** How long a query may keep its snapshot while it waits for its client. */
-  sqlPausedMs: 600_000,
-  /** Statements in one SQL request. */
-  sqlStatements: 10_000,
-  /** Tokens in one SQL request. */
-  sqlTokens: 250_000,
-  /** Nesting depth of SQL expressions and queries. */
-  sqlNesting: 500,
-  /** Nesting depth of statements that run other statements, such as DO. */
-  sqlStatementDepth: 64,
-  /** Tables and subqueries in one FROM clause. */
-  sqlJoinedTables: 100,
-  /** Relations in one SQL statement. Each table, subquery and SELECT counts as one or two. */
-  sqlRelations: 4_000,
-  /** Grouping sets in one GROUP BY, after ROLLUP and CUBE are expanded. */
-  sqlGroupingSets: 4_096,
-  /** CPU cost of planning, and again of compiling, a query with joins, subqueries, long policies or the like. */
-  sqlPlanningCost: 150_000_000,
   /** Parsed statements that a node caches. */
   sqlShapes: 2_048,
   /** Length of the longest statement that a node caches at its first use. */
   sqlShapeLength: 2_048,
-  /** Namespaces in a cluster. */
-  sqlNamespaces: 1_000,
-  /** Permanent tables in a cluster. The role `user` can use half of this limit. */
-  sqlTables: 10_000,
-  /** Databases, roles, and permanent views, sequences, types, functions and procedures in a cluster. */
-  sqlObjects: 20_000,
-  /** Temporary tables, views, sequences and types in a cluster. Roles below `service` can use half of this limit. */
-  sqlTemporaryObjects: 5_000, // F11
-  /** Total size of their definitions. Roles below `service` can use half of this limit. */
-  sqlTemporarySchemaBytes: 8 * MiB, // F11
-  /** Partitions of a topic. */
-  topicPartitions: 256,
-  /** Topics that one table feeds with one kind of change. Each gets its own copy of a changed row. */
-  tableTopics: 16,
-  /** Size of the payload of a topic's message. */
-  topicPayloadBytes: 8 * MiB,
-  /** Characters in the query of a view. */
-  sqlViewLength: 100_000,
-  /** Characters in the body, defaults and settings of a function or procedure. */
-  sqlRoutineLength: 100_000,
-  /** Input parameters of a function or procedure. */
-  sqlRoutineInputs: 100,
-  /** Functions and procedures with one name in a schema. */
-  sqlRoutineOverloads: 100,
-  /** Routines that one DROP names, and SET clauses in one CREATE or ALTER. */
-  sqlRoutineItems: 1_000,
-  /** Expression nodes after which the check of a new body in the language sql binds no further statement. */
-  sqlRoutineNodes: 5_000,
-  /** Views in a chain in which each reads the next. */
-  sqlViewNesting: 32,
-  /** Size of a comment on a table or another object. */
-  sqlCommentBytes: 16 * KiB,
-  /** Total size of permanent definitions, with earlier versions and each shard's copy. The role `user` gets half. */
-  sqlSchemaBytes: 32 * MiB,
-  /** Size of the definitions that one transaction replaces, and of the audit records of its schema changes. */
-  sqlTransactionSchemaBytes: 4 * MiB,
-  /** Size of the options of one namespace. */
-  sqlOptionBytes: 4 * KiB,
-  /** Columns in a table. The role `user` can use half of this limit. */
-  sqlColumns: 1_000,
-  /** Columns in a table, including dropped ones. The role `user` can use half of this limit. */
-  sqlColumnSlots: 8_000,
-  /** Total size of a table's column defaults when the role `user` adds one. */
-  sqlUserDefaultBytes: 1 * KiB,
-  /** Indexes on a table. */
-  sqlIndexes: 128,
-  /** CHECK constraints on a table. */
-  sqlChecks: 2_000,
-  /** Triggers on a table. */
-  sqlTriggers: 100,
-  /** Characters in the conditions and arguments of all triggers on a table. */
-  sqlTriggerLength: 100_000,
-  /** Policies on a table. */
-  sqlPolicies: 100,
-  /** Foreign keys of a table. */
-  sqlForeignKeys: 128,
-  /** Foreign keys that reference one table. */
-  sqlReferences: 2_000,
-  /** Actions in one ALTER TABLE. */
-  sqlAlterActions: 5_000,
-  /** Characters in the name of a namespace, table, column, index or constraint. `postgres` cuts names at 63 bytes. */
-  sqlNameLength: 64,
-  /** Finished jobs shown in system.jobs. The oldest are evicted. */
-  sqlJobs: 1_000,
-  /** Unfinished BACKUP DATABASE jobs in a cluster. */
-  sqlTasks: 16,
-  /** How long the job and the archive of EXPORT USER DATA are kept after the job has ended. */
-  userExportMs: 24 * 60 * 60 * 1_000,
-  /** Jobs of EXPORT USER DATA that have not expired, for one user. Only the newest completed one keeps its archive. */
-  userExports: 5,
-  /** Jobs of EXPORT USER DATA that have not expired, in a cluster. */
-  clusterExports: 1_000,
-  /** The size of one archive of EXPORT USER DATA. */
-  userExportBytes: 1024 * MiB,
-  /** Parquet files and uploaded files in one archive of EXPORT USER DATA. Each takes 1.3 KB of the leader's memory. */
-  userExportEntries: 20_000,
-  /** The total size of the archives of EXPORT USER DATA. A node may store all of them. */
-  clusterExportBytes: 8 * 1024 * MiB,
-  /** Parquet export destinations (CREATE STORAGE) in a cluster. */
-  storages: 1_000,
   /**
    * Export directories of dropped tables that are remembered, so that a recreated table continues their file numbering.
    */
@@ -341,217 +526,57 @@ export const limits = {
   tableFiles: 1_000,
   /** Users whose Parquet files are written and committed in one batch, for a USER table. */
   fileOwners: 250,
-  /** Rows that one statement or transaction may change in the `classic` dialect, and rows of one batch. */
-  sqlChangedRows: 5_000,
-  /** Rows that one statement or transaction may change in the `postgres` dialect without copying a table. */
-  sqlCommitRows: 20_000, // O16
   /** Estimated CPU cost above which a SQL write runs in time slices on its gateway node, or else waits for its turn. */
   sqlCheapWriteCost: 10_000_000, // Q21
   /** Estimated CPU cost of the expensive SQL writes that a node sends at once. A larger one is sent alone. */
   sqlWritesInFlightCost: 100_000_000, // Q21
-  /** Total size of the rows that one SQL statement or transaction may change, including keys. */
-  sqlChangedBytes: 16 * MiB,
-  /** Tokens of one row in all GIN indexes of its table. Every 32 bytes of an indexed value count as one more. */
-  sqlRowTokens: 100_000, // F19
-  /** GIN tokens of the old and new rows of one SQL statement or transaction, unless it becomes a large transaction. */
-  sqlChangedTokens: 400_000, // F19
-  /** Roles in one list of a statement, such as the grantees of a GRANT. */
-  sqlNamedRoles: 100, // F24
-  /** Pairs of a grantee and a grantor on one object. */
-  sqlGrants: 500, // F24
-  /** Size of a file in a FILE column. */
-  uploadedFileBytes: 25 * MiB,
-  /** Files that one request may upload. */
-  requestFiles: 20,
-  /** Length of a file's name, of its media type and of the name of its part. */
-  fileNameBytes: KiB,
-  /** Rows of a table that a large transaction copies without `LOCK TABLE`. */
-  sqlCopiedRows: 100_000, // P23
-  /** Total size of the matching rows that a SQL write reads or changes when it is applied. */
-  sqlFoundBytes: 64 * MiB,
   /**
    * Evaluation steps of one SQL write, below cluster version 10. A function call takes at least 120 steps, plus at
    * least 2 per input character.
    */
   sqlSteps: 150_000_000,
-  /** Steps that one function call may take on one string. Longer strings are rejected. */
-  sqlCallSteps: 64 * MiB,
-  /** The highest cost of a bcrypt hash in `crypt()`. Each step doubles its time. */
-  sqlBcryptCost: 14,
   /**
    * Changes to a table between a write's search for rows and its execution. Above the limit, the search is refreshed.
    */
   sqlChangesSince: 2_000,
   /** Changes that one refresh of a search may process. */
   sqlFollowedChanges: 1_000_000,
-  /** Connections and HTTP requests in the cluster that hold SQL locks or wait for one. */
-  sqlLockHolders: 10_000, // P13
-  /** Row locks of one connection or HTTP request before it locks whole tables. It can have a quarter more locks. */
-  sqlHolderLocks: 20_000, // P13
-  /** The same limit on their size. A lock counts as its key plus about 130 bytes. */
-  sqlHolderLockBytes: 4 * MiB, // P13
-  /** Size of the SQL locks of one account with the role `user`, unless it has CONNECT on a database. */
-  sqlUserLockBytes: MiB, // P13
-  /** Size of all SQL locks at which holders of many locks take turns. `user` accounts without CONNECT share 75%. */
-  sqlLockTableBytes: 16 * MiB, // P13
-  /** How long the SQL locks of a node's clients outlast the last sign of life from that node. */
-  sqlHolderLeaseMs: 10_000, // P18
-  /** The most that expensive commands can add to that time. */
-  sqlHolderExtensionMs: 60_000, // P18
   /** Size of a frame sent between nodes. */
   frameBytes: 72 * MiB,
   /** Data queued for one peer connection. Above the limit, messages are dropped and Raft resends them. */
   peerQueueBytes: 64 * MiB,
   /** Size of a frame from a peer that has not authenticated yet. */
   handshakeBytes: 8 * KiB,
-  /** Incoming peer connections, authenticated or not. Further connections are closed. */
-  peerConnections: 256,
   /** Open tunnels to and from a node: one for each proxied connection, subscription or request in progress. */
   tunnels: 100_000,
   /** What a tunnel sends before the other end has read it. */
   tunnelWindowBytes: 256 * KiB,
   /** Peer addresses taken from DNS. */
   discoveredAddresses: 64,
-  /** TLS handshakes in progress on one port. Above the limit, the oldest is closed. */
-  tlsHandshakes: 1_024,
   /** Client addresses tracked for failed logins. The least recently active is evicted. */
   authAddresses: 4_096,
-  /** Size of the ACL rules of one user. */
-  aclBytes: 16 * KiB,
-  /** Passwords of one account. */
-  accountPasswords: 16,
-  /** Iterations of a SCRAM verifier that a client supplies. A node repeats them for each password that it checks. */
-  scramIterations: 100_000,
   /** Accounts that a node caches, in addition to those in use. */
   knownAccounts: 10_000,
   /** Verified passwords that a node caches for a few minutes to avoid hashing them again. */
   knownPasswords: 10_000,
-  /** Passwords waiting to be verified or hashed. At the limit, logins are temporarily refused. */
-  passwordWork: 1_000,
-  /** Audit log records, counted separately for administrators and other users. The oldest are deleted. */
-  auditRecords: 100_000,
-  /** Size of the audit log, counted separately for administrators and other users. The oldest records are deleted. */
-  auditBytes: 64 * MiB,
-  /** Audit log records of one user who is not an administrator. */
-  auditUserRecords: 1_000,
-  /** Size of the audit log records of one user who is not an administrator. */
-  auditUserBytes: 640 * KiB,
   /** Size of a chunk in a snapshot transfer. */
   snapshotChunkBytes: 1 * MiB,
   /** Size of the largest snapshot chunk that a receiver may request over a fast, high-latency link. */
   snapshotChunkBytesMax: 4 * MiB,
-  /** Comparisons and operations in one HTTP batch or transaction. */
-  kvOperations: 10_000,
-  /** Total size of the values that one HTTP batch or transaction may return or rewrite. */
-  kvReplyBytes: 64 * MiB,
-  /** Longest TTL that the HTTP API accepts (100 years). */
-  ttlMs: 100 * 365 * 24 * 60 * 60 * 1000,
-  /** Keys attached to one lease. They are all deleted atomically. */
-  leaseKeys: 1_000,
-  /** Total size of the key names attached to one lease. */
-  leaseKeyBytes: 1 * MiB,
-  /** Shortest lease TTL. A lease must outlast an election. */
-  shortestLeaseMs: 1_000,
-  /** Longest lease TTL. */
-  longestLeaseMs: 24 * 60 * 60 * 1000,
-  /** Size of an idempotency key, and of the fingerprint of its request. */
-  idempotencyKeyBytes: 255,
-  /** Retention time of an idempotency key, measured by the timestamps in the log. */
-  idempotencyMs: 24 * 60 * 60 * 1000,
-  /** Idempotency keys stored in a cluster. The oldest are evicted. */
-  idempotencyKeys: 1_000_000,
-  /** Total size of the stored idempotency keys and their replies. The oldest are evicted. */
-  idempotencyBytes: 256 * MiB,
-  /** Open HTTP listing cursors on one node. The least recently used is evicted. */
-  listingCursors: 128,
-  /** Idle timeout of a listing cursor. */
-  cursorLeaseMs: 60_000,
-  /** Memory for large HTTP responses and watch events that clients have not read yet, on one node. */
-  httpReplyBytes: 192 * MiB,
-  /** Memory for HTTP responses of 16 KiB to 256 KiB that clients have not read yet, on one node. */
-  httpSmallReplyBytes: 64 * MiB,
-  /** Large HTTP responses waiting for memory on one node. Further requests for them are refused. */
-  httpWaitingAnswers: 1_000,
-  /** HTTP requests on one node that are waiting for memory or for the load to drop. */
-  httpWaitingRequests: 10_000,
-  /** Memory for HTTP request bodies on one node. At the limit, uploads over 16 KiB are paused. */
-  httpBodiesBytes: 512 * MiB,
-  /** Size of a JSON request body for /v1/batch, /v1/txn and /v1/command. */
-  jsonBodyBytes: 32 * MiB,
-  /** Size of the parts of a multipart SQL request that are not files. */
-  formTextBytes: MiB,
   /** Memory that a multipart SQL request counts against httpBodiesBytes while it is streamed. */
   uploadMemoryBytes: 4 * MiB,
-  /** Lowest average rate of a multipart SQL request, in bytes a second, after its first minute. */
-  uploadBytesPerSecond: 64 * KiB,
-  /** Size of the keys and values in one page of an HTTP listing. A larger item gets its own page. */
-  pageBytes: 4 * MiB,
-  /** Read snapshots held open for listings on one node. */
-  openSnapshots: 256,
-  /** Concurrent backups from one node. */
-  openBackups: 4,
   /** Data returned by one backup read. */
   backupReadBytes: 1 * MiB,
-  /** Idle timeout of a backup. It is long because the backup destination may be slow. */
-  backupIdleMs: 600_000,
-  /** Log that the leader retains until it is archived. Above the limit, it is dropped and a new backup is taken. */
-  backupLogBytes: 512 * MiB,
   /** Memory retained only for open read snapshots. Above the limit, the oldest snapshot is closed. */
   snapshotMemoryBytes: 256 * MiB,
-  /** Keys in one page of a listing. */
-  pageKeys: 10_000,
   /** Size of the file that contains a backup's manifest and metadata. */
   backupFileBytes: 1024 * MiB,
-  /** Recent changes that a node retains for watches. The latest change is always retained. */
-  watchHistoryBytes: 64 * MiB,
-  /** Keys that one client may block on, in BLPOP and similar commands. */
-  waitingKeys: 1_024,
-  /** Memory for all blocked clients on one node. */
-  waitingBytes: 64 * MiB,
-  /** Messages that one CONSUME returns. A larger limit is lowered to this. */
-  topicBatchMessages: 1_000,
-  /** Size of the messages that one CONSUME returns. A larger message is returned by itself. */
-  topicBatchBytes: 1 * MiB,
-  /** Consumer groups in one partition of a topic. */
-  topicGroups: 1_000,
-  /** Size of the name of a consumer group. */
-  topicGroupNameBytes: 255,
-  /** Unacknowledged batches of one consumer group in one partition. */
-  topicClaims: 500,
-  /** The longest timeout of a consumer's claim on a batch. */
-  topicClaimSeconds: 86_400,
-  /** How long a consumer waits for messages in one request. A longer timeout is lowered to this. */
-  topicPollMs: 20_000,
-  /** Consumers that wait for messages on one node. */
-  topicPolls: 10_000,
-  /** Open watches on one node. */
-  watchers: 10_000,
-  /** Size of a WebSocket message from a client. */
-  socketMessageBytes: 64 * KiB,
-  /** Subscriptions on one WebSocket connection. */
-  socketSubscriptions: 1_000,
-  /** Unauthenticated WebSocket connections on one node. */
-  socketStrangers: 1_024,
-  /** Open live queries on one node. */
-  liveQueries: 100_000,
   /** Size of the row changes queued for live queries on one node. */
   liveQueueBytes: 32 * MiB,
-  /** Size of the SQL text of one live query. */
-  liveTextBytes: 8 * KiB,
-  /** Total size of the SQL text of all open live queries on one node. */
-  liveTextsBytes: 32 * MiB,
-  /** Memory for the plans and constants of all open live queries on one node. */
-  livePlansBytes: 256 * MiB,
   /** Size of the catalog records that a shard may lack before only administrators can add more. */
   catalogLogBytes: 64 * MiB, // M7
   /** How long the meta group keeps a catalog record that every shard has. */
   catalogLogMs: 86_400_000, // M7
-  /** Size of the topic messages, notifications and audit records that one shard holds for the meta group. */
-  outboxBytes: 64 * MiB, // M13
-  /** Size of the messages of a write that a shard still accepts beyond `outboxBytes`. */
-  outboxSmallBytes: 64 * KiB, // M13
-  /** Size of a shard's undelivered messages at which it refuses those small writes too. */
-  outboxBytesMax: 192 * MiB, // M13
   /** Size of the catalog records or outbox items that are passed to another group at once, unless it is only one. */
   relayBatchBytes: 1 * MiB, // M13
   /** How long the reply to a shard's write waits for the delivery of its messages. */
