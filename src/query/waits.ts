@@ -1,9 +1,12 @@
 /** What a statement can wait for: a read barrier, a command, a lock and a job. Each throws StatementFailure. */
 
+import type { Accounts } from '../api/accounts.ts'
 import { errorOfResult, StatementFailure } from '../api/command-error.ts'
 import type { ExecuteOptions, ExecuteResult } from '../api/execute.ts'
 import type { Group } from '../api/group.ts'
 import type { StatementError } from '../api/sql.ts'
+import type { TopicDone } from '../api/topics.ts'
+import type { Account } from '../engine/accounts/account.ts'
 import type { LockRequest } from '../engine/locks/lock-request.ts'
 import type { LockScope } from '../engine/locks/lock-view.ts'
 import { type Backoff, backoffMs } from '../lib/backoff.ts'
@@ -11,8 +14,9 @@ import type { Clock } from '../lib/clock.ts'
 import type { Command } from '../protocol/commands.ts'
 import type { ErrorCode } from '../protocol/errors.ts'
 import type { Pauses } from '../sql/expression/pauses.ts'
+import { awaited } from '../sql/expression/suspension.ts'
 import type { Holder, LockCaller, LockWait } from './locks/holder.ts'
-import { wait } from './runtime/driver.ts'
+import { currentDriver, wait } from './runtime/driver.ts'
 import { refusal } from './runtime/outcome.ts'
 import type { RunControl } from './runtime/run-control.ts'
 
@@ -82,4 +86,26 @@ export function* poll(
     yield* wait((done) => clock.setTimer(backoffMs(POLL_BACKOFF, retries), done))
   }
   return true
+}
+
+/** The current record of a name, even if the account was dropped. */
+export function* readAccount(
+  accounts: Accounts,
+  name: string,
+  options: ExecuteOptions,
+): Pauses<Account | null> {
+  const [account, code] = yield* wait<[Account | null, ErrorCode | null]>((done) =>
+    accounts.read(name, options, (...answer) => done(answer)),
+  )
+  if (code !== null) throw refusal(code)
+  return account
+}
+
+/** `start` checks the request against the topic's definition, so a SqlFailure that it throws is a planning error. */
+export function* topicRequest<Value>(start: (done: TopicDone<Value>) => void): Pauses<Value> {
+  const driver = currentDriver()
+  const result = yield* awaited(driver, start)
+  driver.waits++
+  if (result.error !== null) throw new StatementFailure(result.error)
+  return result.value
 }

@@ -1,7 +1,8 @@
 /** CREATE, ALTER and DROP USER. They are authorized here, against the account as it is when it is changed. */
 
-import type { AccountDraft, PasswordChange } from '../../api/accounts.ts'
+import type { AccountChangeDone, AccountDraft, EditAccount, PasswordChange } from '../../api/accounts.ts'
 import { actorOf } from '../../api/actor.ts'
+import type { StatementResult } from '../../api/sql.ts'
 import {
   type Account,
   type AccountRole,
@@ -10,18 +11,15 @@ import {
   type SqlRole,
 } from '../../engine/accounts/account.ts'
 import { ALL_PRIVILEGES } from '../../engine/accounts/acl/rules.ts'
+import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { Name } from '../../sql/parser/query-syntax.ts'
 import type { UserChange } from '../../sql/parser/syntax.ts'
-import type { CallbackRunnerOf, StatementCall } from '../call.ts'
+import type { RunnerOf, StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
-import {
-  failed,
-  messageResult,
-  refusedWith,
-  type StatementCallback,
-  type StatementOutcome,
-} from '../runtime/outcome.ts'
+import { wait } from '../runtime/driver.ts'
+import { message, Restart, refusal } from '../runtime/outcome.ts'
 import { encryptedPassword } from './encrypted-password.ts'
 
 /** Role names, including KalamDB's aliases. */
@@ -40,39 +38,31 @@ const EMAIL_BYTES = 254
 const OPEN_ROOT_WARNING =
   'root has no password, so anyone who can connect has full access until you set --password'
 
-export function createdResult({ isRootOpen }: StatementCall, created: string): StatementOutcome {
-  if (!isRootOpen) return messageResult(created)
+export function createdResult({ isRootOpen }: StatementCall, created: string): StatementResult {
+  if (!isRootOpen) return message(created)
   const notice = { severity: 'WARNING', code: '01000', message: OPEN_ROOT_WARNING } as const
-  return messageResult(`${created}; warning: ${OPEN_ROOT_WARNING}`, notice)
+  return message(`${created}; warning: ${OPEN_ROOT_WARNING}`, notice)
 }
 
-export const createUser: CallbackRunnerOf<'create user'> = (
-  host,
-  call,
-  { name, ifNotExists, changes },
-  done,
-) => {
+export const createUser: RunnerOf<'create user'> = function* (host, call, { name, ifNotExists, changes }) {
   const exists = new SqlFailure('USER_EXISTS', [name.text], name.at)
-  const made = createdResult(call, `User '${name.text}' created`)
   const password = changes.find(({ kind }) => kind === 'password')
   if (password === undefined) {
     throw new SqlFailure('INVALID_USER', [name.text, "WITH PASSWORD '…' is required"], name.at)
   }
-  changeAccount(
-    host,
-    call,
-    name,
-    done,
-    made,
-    (before) => {
+  try {
+    yield* changeAccount(host, call, name, (before) => {
       if (before !== null && before.droppedMs === 0) throw exists
       return applyChanges(newAccount(name.text, before), changes, call)
-    },
-    (failure) => (ifNotExists && failure === exists ? messageResult(exists.message) : null),
-  )
+    })
+  } catch (thrown) {
+    if (ifNotExists && thrown === exists) return message(exists.message)
+    throw thrown
+  }
+  return createdResult(call, `User '${name.text}' created`)
 }
 
-export const alterUser: CallbackRunnerOf<'alter user'> = (host, call, { name, changes }, done) => {
+export const alterUser: RunnerOf<'alter user'> = function* (host, call, { name, changes }) {
   const { role, user } = call.actor
   const isAdmin = isAtLeast(role, 'dba')
   // Neither SET ROLE nor SECURITY DEFINER gives away the password of an account.
@@ -82,7 +72,7 @@ export const alterUser: CallbackRunnerOf<'alter user'> = (host, call, { name, ch
     changes.every(({ kind }) => kind === 'password' || kind === 'email')
   if (!isAdmin && !isOwn) throw new SqlFailure('ADMIN_ONLY', ['user operations'], name.at)
   const isRestored = changes.some(({ kind }) => kind === 'restore')
-  changeAccount(host, call, name, done, messageResult(`User '${name.text}' updated`), (before) => {
+  yield* changeAccount(host, call, name, (before) => {
     if (before === null || (before.droppedMs > 0 && !isRestored)) {
       throw new SqlFailure('USER_NOT_FOUND', [name.text], name.at)
     }
@@ -92,57 +82,51 @@ export const alterUser: CallbackRunnerOf<'alter user'> = (host, call, { name, ch
     checkRank(before, role, name.at)
     return applyChanges({ ...before, droppedMs: 0 }, changes, call)
   })
+  return message(`User '${name.text}' updated`)
 }
 
-export const dropUser: CallbackRunnerOf<'drop user'> = (host, call, { name, ifExists, isPurged }, done) => {
+export const dropUser: RunnerOf<'drop user'> = function* (host, call, { name, ifExists, isPurged }) {
   const missing = new SqlFailure('USER_NOT_FOUND', [name.text], name.at)
-  changeAccount(
-    host,
-    call,
-    name,
-    done,
-    messageResult(`User '${name.text}' dropped (${isPurged ? 'permanently' : 'soft delete'})`),
-    (before) => {
+  try {
+    yield* changeAccount(host, call, name, (before) => {
       const isGone = before !== null && (isPurged ? before.isErased : before.droppedMs > 0)
       if (before === null || isGone) throw missing
       checkRank(before, call.actor.role, name.at)
       return { account: { ...before, droppedMs: 1, isErased: isPurged } }
-    },
-    (failure) =>
-      ifExists && failure === missing ? messageResult(`User '${name.text}' does not exist`) : null,
-  )
+    })
+  } catch (thrown) {
+    if (ifExists && thrown === missing) return message(`User '${name.text}' does not exist`)
+    throw thrown
+  }
+  return message(`User '${name.text}' dropped (${isPurged ? 'permanently' : 'soft delete'})`)
 }
 
-/** `edit` may throw SqlFailure. `recover` can turn that failure into a result, as for IF EXISTS. */
-export function changeAccount(
+/** Returns the account as `edit` has left it. `edit` runs again after a concurrent change, and may throw SqlFailure. */
+export function* changeAccount(
   { accounts }: QueryHost,
   { options }: StatementCall,
   { text, at }: Name,
-  done: StatementCallback,
-  outcome: StatementOutcome,
   edit: (before: Account | null) => AccountDraft,
-  recover: (failure: SqlFailure) => StatementOutcome | null = () => null,
-): void {
-  let failure: SqlFailure | null = null
-  const tryEdit = (before: Account | null): AccountDraft | string => {
+): Pauses<Account> {
+  let edited: AccountDraft | SqlFailure | undefined
+  // It runs on the stack of the account service, which takes a text in place of an exception.
+  const tryEdit: EditAccount = (before) => {
     try {
-      return edit(before)
+      edited = edit(before)
+      return edited
     } catch (error) {
       if (!(error instanceof SqlFailure)) throw error
-      failure = error
+      edited = error
       return error.message
     }
   }
-  accounts.change(text, tryEdit, options, (refusal) => {
-    if (refusal === null) return done(outcome)
-    if ('text' in refusal) {
-      const reason = failure ?? new SqlFailure('INVALID_USER', [text, refusal.text], at)
-      return done(recover(reason) ?? failed(reason))
-    }
-    const { code } = refusal
-    if (code === 'ACCOUNT_CHANGED') done({ kind: 'again' })
-    else done(refusedWith(code))
-  })
+  const failure = yield* wait<Parameters<AccountChangeDone>[0]>((done) =>
+    accounts.change(text, tryEdit, options, done),
+  )
+  if (edited instanceof SqlFailure) throw edited
+  if (failure === null) return must(edited, 'draft of a changed account').account
+  if ('text' in failure) throw new SqlFailure('INVALID_USER', [text, failure.text], at)
+  throw failure.code === 'ACCOUNT_CHANGED' ? new Restart('privileges') : refusal(failure.code)
 }
 
 /** An admin cannot change a user with a higher role. */

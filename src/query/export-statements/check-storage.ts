@@ -1,9 +1,11 @@
 /** STORAGE CHECK: tests which operations the gateway node can perform in a storage's directory. */
 
+import type { DirectoryProbe } from '../../parquet/storage-root.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Value } from '../../sql/types/value.ts'
-import type { CallbackRunnerOf } from '../call.ts'
-import { answerRowsCallback, columnsOf } from '../system/small-answer.ts'
+import type { RunnerOf } from '../call.ts'
+import { wait } from '../runtime/driver.ts'
+import { answerRows, columnsOf } from '../system/small-answer.ts'
 import { filesOf } from './storages.ts'
 
 const COLUMNS = columnsOf({
@@ -20,35 +22,33 @@ const COLUMNS = columnsOf({
   tested_at: 'timestamp?',
 })
 
-export const checkStorage: CallbackRunnerOf<'check storage'> = (host, call, { storage: name, at }, done) => {
+export const checkStorage: RunnerOf<'check storage'> = function* (host, call, { storage: name, at }) {
   const storage = host.group.state.tables.maintenance.storage(name)
   if (storage === null) throw new SqlFailure('STORAGE_NOT_FOUND', [name], at)
   const { clock } = host
   const startedMs = clock.monotonicMs()
-  filesOf(host)
-    .destinationOf(storage.folder)
-    .probe(storage.folder, ({ can, space, error }) => {
-      const { written, read, listed, removed } = can
-      const all = [written, read, listed, removed]
-      const status =
-        all.every(Boolean) && error === null ? 'healthy' : all.some(Boolean) ? 'degraded' : 'unreachable'
-      const latencyMs = Math.round(clock.monotonicMs() - startedMs)
-      const total = space?.totalBytes ?? null
-      const used = space === null ? null : space.totalBytes - space.freeBytes
-      const testedAt = Math.floor(clock.wallMs()) * 1_000
-      const row: readonly Value[] = [
-        storage.name,
-        status,
-        read,
-        written,
-        listed,
-        removed,
-        latencyMs,
-        total,
-        used,
-        error?.message ?? null,
-        testedAt,
-      ]
-      done(answerRowsCallback(call, COLUMNS, [row]))
-    })
+  const destination = filesOf(host).destinationOf(storage.folder)
+  const { can, space, error } = yield* wait<DirectoryProbe>((done) => destination.probe(storage.folder, done))
+  const { written, read, listed, removed } = can
+  const all = [written, read, listed, removed]
+  const status =
+    all.every(Boolean) && error === null ? 'healthy' : all.some(Boolean) ? 'degraded' : 'unreachable'
+  const latencyMs = Math.round(clock.monotonicMs() - startedMs)
+  const total = space?.totalBytes ?? null
+  const used = space === null ? null : space.totalBytes - space.freeBytes
+  const testedAt = Math.floor(clock.wallMs()) * 1_000
+  const row: readonly Value[] = [
+    storage.name,
+    status,
+    read,
+    written,
+    listed,
+    removed,
+    latencyMs,
+    total,
+    used,
+    error?.message ?? null,
+    testedAt,
+  ]
+  return answerRows(call, COLUMNS, [row])
 }

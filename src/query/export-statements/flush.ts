@@ -1,7 +1,6 @@
 /** FLUSH, STORAGE FLUSH and STORAGE COMPACT, which start export jobs, and KILL JOB. */
 
-import { errorOfResult } from '../../api/command-error.ts'
-import type { ExecuteDone } from '../../api/execute.ts'
+import type { StatementResult } from '../../api/sql.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { isInShards } from '../../engine/shards/task-scheduling.ts'
 import { groupOfJob, isUnfinished, jobId, jobNumber } from '../../engine/tables/maintenance/definitions.ts'
@@ -12,100 +11,74 @@ import type { Command } from '../../protocol/commands.ts'
 import { META_GROUP } from '../../protocol/shards.ts'
 import { findTable } from '../../sql/binder/find-table.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { StatementSyntax } from '../../sql/parser/syntax.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { lookUpNamespace } from '../../sql/schema/resolver.ts'
 import { isTemporaryObject } from '../../sql/schema/temporary.ts'
-import type { CallbackRunnerOf, StatementCall, SyntaxOf } from '../call.ts'
+import type { RunnerOf, StatementCall, SyntaxOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
-import {
-  failed,
-  messageResult,
-  refusedWith,
-  type StatementCallback,
-  type StatementOutcome,
-  startedResult,
-} from '../runtime/outcome.ts'
-import { submitCallback } from '../schema/change-schema.ts'
-import { callEveryShardCallback, callShardCallback, type ShardCall } from '../shards/shard-call.ts'
+import { message, Restart, started } from '../runtime/outcome.ts'
+import { submit } from '../schema/change-schema.ts'
+import { callEveryShard, callShard, type ShardCall } from '../shards/shard-call.ts'
+import { execute, readBarrier } from '../waits.ts'
 
 type FlushSyntax = Extract<StatementSyntax, { readonly kind: 'flush' | 'compact' }>
 
-export const flush: CallbackRunnerOf<'flush'> = (host, call, statement, done) =>
-  beginJobs(host, call, statement, done, (jobs, scope) => {
-    const ids = jobs.flatMap(({ id }) => id ?? [])
-    if (ids.length === 0) return messageResult(`Storage flush skipped: no pending writes${scope}`)
-    return started(statement.isOld ? 'Flush' : 'Storage flush', statement, scope, ids)
-  })
-
-export const compact: CallbackRunnerOf<'compact'> = (host, call, statement, done) =>
-  beginJobs(host, call, statement, done, (jobs, scope) => {
-    const ids = jobs.flatMap(({ id }) => id ?? [])
-    const busy = jobs.flatMap(({ id, table }) => (id === null ? `${table.namespace}.${table.name}` : []))
-    if (ids.length === 0 && busy.length > 0)
-      return failed(new SqlFailure('FLUSHES_WAITING', busy, statement.at))
-    const skipped = busy.length === 0 ? '' : ` (skipped while flushes are queued: ${busy.join(', ')})`
-    return started('Storage compaction', statement, scope + skipped, ids)
-  })
-
-/** `id` is null if the table got no job. */
-interface BegunJob {
-  readonly table: TableDefinition
-  readonly id: string | null
+export const flush: RunnerOf<'flush'> = function* (host, call, statement) {
+  const { ids, scope } = yield* beginJobs(host, call, statement)
+  if (ids.length === 0) return message(`Storage flush skipped: no pending writes${scope}`)
+  return jobsStarted(statement.isOld ? 'Flush' : 'Storage flush', statement, scope, ids)
 }
 
-/** `answer` also gets the statement's scope, as a part of its message. */
-function beginJobs(
-  host: QueryHost,
-  call: StatementCall,
-  statement: FlushSyntax,
-  done: StatementCallback,
-  answer: (jobs: readonly BegunJob[], scope: string) => StatementOutcome,
-): void {
+export const compact: RunnerOf<'compact'> = function* (host, call, statement) {
+  const { ids, skipped, scope } = yield* beginJobs(host, call, statement)
+  if (ids.length === 0 && skipped.length > 0) throw new SqlFailure('FLUSHES_WAITING', skipped, statement.at)
+  const note = skipped.length === 0 ? '' : ` (skipped while flushes are queued: ${skipped.join(', ')})`
+  return jobsStarted('Storage compaction', statement, scope + note, ids)
+}
+
+interface BegunJobs {
+  readonly ids: readonly string[]
+  /** The names of the tables that got no job. */
+  readonly skipped: readonly string[]
+  /** What the statement has named, as a part of its message. */
+  readonly scope: string
+}
+
+function* beginJobs(host: QueryHost, call: StatementCall, statement: FlushSyntax): Pauses<BegunJobs> {
   const { kind, table, namespace } = statement
   const tables = tablesOf(call, statement)
   const { group } = host
-  const spec = kind === 'flush' ? internalCommands.beginFlushes : internalCommands.beginCompactions
-  const onResult: ExecuteDone = (result) => {
-    const error = errorOfResult(result)
-    if (error !== null) return done({ kind: 'error', error })
-    const { definitions, maintenance } = group.state.tables
-    if (tables.some(({ id }) => definitions.tableById(id) === null)) return done({ kind: 'again' })
-    const jobs = numbersOf(result.reply).map((number, at) => ({
-      table: tables[at] as TableDefinition,
-      // A flush may be left to a compaction that is already queued.
-      id: number === 0 ? null : jobId(maintenance.job(number) ?? { kind, number }),
-    }))
-    const [only] = tables
-    const isOne = table !== null && only !== undefined
-    done(
-      answer(
-        jobs,
-        isOne ? ` for table '${only.namespace}.${only.name}'` : namespace && ` in namespace '${namespace}'`,
-      ),
-    )
+  let tableIds = tables.map(({ id }) => id)
+  if (kind === 'flush' && tables.some((each) => isInShards(group.state.sharding, each))) {
+    const options = { ...call.options, consistency: 'linearizable' } as const
+    const dueInShards = yield* callEveryShard(host, UNEXPORTED_TABLES, tableIds, { ...call, options })
+    yield* readBarrier(group, options)
+    const due = new Set([...unexported(host, tableIds), ...dueInShards.flat()])
+    // The meta group cannot tell at apply that the shards have nothing to write. No table has the id 0.
+    tableIds = tableIds.map((id) => (due.has(id) ? id : 0))
   }
-  const send = (ids: readonly number[]): void =>
-    group.execute({ spec, database: 0, args: flushCommand(ids).args }, call.options, onResult)
-  if (kind === 'compact' || !tables.some((each) => isInShards(group.state.sharding, each)))
-    return send(tables.map(({ id }) => id))
-  const options = { ...call.options, consistency: 'linearizable' } as const
-  const ids = tables.map(({ id }) => id)
-  callEveryShardCallback(host, UNEXPORTED_TABLES, ids, { ...call, options }, (outcome) => {
-    if (outcome.kind === 'error') return done(outcome)
-    group.readBarrier(options, (code) => {
-      if (code !== null) return done(refusedWith(code))
-      const due = new Set([...unexported(host, ids), ...outcome.answer.flat()])
-      // The meta group cannot tell at apply that the shards have nothing to write. No table has the id 0.
-      send(ids.map((id) => (due.has(id) ? id : 0)))
-    })
-  })
+  const spec = kind === 'flush' ? internalCommands.beginFlushes : internalCommands.beginCompactions
+  const command = { spec, database: 0, args: flushCommand(tableIds).args }
+  const numbers = numbersOf(yield* execute(group, command, call.options))
+  const { definitions, maintenance } = group.state.tables
+  if (tables.some(({ id }) => definitions.tableById(id) === null)) throw new Restart('schema')
+  const names = tables.map((each) => `${each.namespace}.${each.name}`)
+  return {
+    // A flush may be left to a compaction that is already queued.
+    ids: numbers.flatMap((number) =>
+      number === 0 ? [] : jobId(maintenance.job(number) ?? { kind, number }),
+    ),
+    skipped: names.filter((_, at) => numbers[at] === 0),
+    scope: table === null ? namespace && ` in namespace '${namespace}'` : ` for table '${names[0]}'`,
+  }
 }
 
 export const UNEXPORTED_TABLES: ShardCall<number[], number[]> = {
   name: 'unexported tables',
   needsBarrier: true,
-  runCallback: (host, ids, _caller, done) => done({ kind: 'answer', answer: unexported(host, ids) }),
+  run: unexported,
 }
 
 function unexported({ group }: QueryHost, ids: readonly number[]): number[] {
@@ -116,14 +89,14 @@ function unexported({ group }: QueryHost, ids: readonly number[]): number[] {
   )
 }
 
-function started(
+function jobsStarted(
   what: string,
   { table }: FlushSyntax,
   scope: string,
   ids: readonly string[],
-): StatementOutcome {
-  if (table !== null) return startedResult(`${what} started${scope}. Job ID: ${ids[0]}`)
-  return startedResult(`${what} started for ${ids.length} table(s)${scope}. Job IDs: [${ids.join(', ')}]`)
+): StatementResult {
+  if (table !== null) return started(`${what} started${scope}. Job ID: ${ids[0]}`)
+  return started(`${what} started for ${ids.length} table(s)${scope}. Job IDs: [${ids.join(', ')}]`)
 }
 
 /** The named table, or all tables of one namespace or of all namespaces. */
@@ -151,15 +124,13 @@ function tablesOf(
 }
 
 /** KILL JOB 'id'. Files that the job has written but not committed are removed. */
-export const killJob: CallbackRunnerOf<'kill job'> = (meta, call, statement, done) => {
+export const killJob: RunnerOf<'kill job'> = function* (meta, call, statement) {
   const number = jobNumber(statement.job)
   const group = number < 0 ? META_GROUP : groupOfJob(number, meta.group.state.sharding.count)
   const request = { ...statement, user: call.actor.user, note: call.options.note?.toString('base64') }
-  if (group === META_GROUP)
-    return submitCallback(meta, call, killCommand(meta, request), killed(statement), done)
-  callShardCallback(meta, group, KILL_SHARD_JOB, request, call, (outcome) =>
-    done(outcome.kind === 'error' ? outcome : outcome.answer ? killed(statement) : { kind: 'again' }),
-  )
+  if (group === META_GROUP) yield* submit(meta, call, killCommand(meta, request))
+  else if (!(yield* callShard(meta, group, KILL_SHARD_JOB, request, call))) throw new Restart('schema')
+  return message(`Job ${statement.job} killed: cancelled`)
 }
 
 interface KillRequest extends Pick<SyntaxOf<'kill job'>, 'job' | 'at'> {
@@ -173,22 +144,12 @@ export const KILL_SHARD_JOB: ShardCall<KillRequest, boolean> = {
   name: 'kill job',
   isChange: true,
   needsBarrier: true,
-  runCallback(host, request, { options }, done) {
+  *run(host, request, { options }) {
     const noted =
       request.note === undefined ? options : { ...options, note: Buffer.from(request.note, 'base64') }
-    host.group.execute(killCommand(host, request), noted, (result) => {
-      const error = errorOfResult(result)
-      done(
-        error === null
-          ? { kind: 'answer', answer: result.reply.toString() === ':1\r\n' }
-          : { kind: 'error', error },
-      )
-    })
+    const reply = yield* execute(host.group, killCommand(host, request), noted)
+    return reply.toString() === ':1\r\n'
   },
-}
-
-function killed({ job }: SyntaxOf<'kill job'>): StatementOutcome {
-  return messageResult(`Job ${job} killed: cancelled`)
 }
 
 /** Throws SqlFailure. */

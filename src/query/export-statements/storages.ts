@@ -18,14 +18,13 @@ import { directoryProblem, isInBucket, relativeTo, templateProblem } from '../..
 import { MAINTENANCE_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { OptionSyntax, StatementSyntax } from '../../sql/parser/syntax.ts'
-import type { CallbackRunnerOf, StatementCall } from '../call.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
+import type { OptionSyntax } from '../../sql/parser/syntax.ts'
+import type { RunnerOf, StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
-import { failed, messageResult, refusedWith, type StatementOutcome } from '../runtime/outcome.ts'
-import { confirmSchemaCallback, submitCallback } from '../schema/change-schema.ts'
-
-type Done = (outcome: StatementOutcome) => void
-type StorageSyntax = Extract<StatementSyntax, { readonly kind: 'create storage' | 'alter storage' }>
+import { wait } from '../runtime/driver.ts'
+import { message, refusal } from '../runtime/outcome.ts'
+import { confirmSchema, submit } from '../schema/change-schema.ts'
 
 const NAME = /^[A-Za-z0-9_-]{1,64}$/
 const TEXT_MAX = 1_000
@@ -34,18 +33,12 @@ const TYPES_HINT =
 const CONFIGURATION_HINT =
   "omit it: the endpoint and credentials come from each node's AWS_* environment variables"
 
-export function createStorage(
-  host: QueryHost,
-  call: StatementCall,
-  statement: StorageSyntax,
-  done: Done,
-): void {
+export const createStorage: RunnerOf<'create storage'> = function* (host, call, statement) {
   const { name, ifNotExists, options, at } = statement
   const { maintenance } = host.group.state.tables
-  const created = messageResult(`Storage '${name.text}' created successfully`)
+  const created = message(`Storage '${name.text}' created successfully`)
   if (maintenance.storage(name.text) !== null) {
-    if (ifNotExists)
-      return confirmSchemaCallback(host, call, () => maintenance.storage(name.text), created, done)
+    if (ifNotExists) return yield* confirmSchema(host, call, () => maintenance.storage(name.text), created)
     throw new SqlFailure('STORAGE_EXISTS', [name.text], name.at)
   }
   if (!NAME.test(name.text)) {
@@ -63,7 +56,7 @@ export function createStorage(
   const files = filesOf(host)
   const described = options.reduce(withOption, first)
   const isS3 = options.findLast((option) => option.name === 'type')?.value.toLowerCase() === 's3'
-  if (isS3 && call.environment.clusterVersion < MAINTENANCE_LEVEL) return done(refusedWith('UPGRADING'))
+  if (isS3 && call.environment.clusterVersion < MAINTENANCE_LEVEL) throw refusal('UPGRADING')
   const fail = (text: string, position: number): never => {
     throw new SqlFailure('INVALID_STORAGE', [first.name, text], position)
   }
@@ -75,19 +68,13 @@ export function createStorage(
     ? bucketDirectory(path, files.bucket.location, refuse)
     : localDirectory(path, files.root.path, refuse)
   const storage = { ...described, folder }
-  files.destinationOf(folder).prepare(folder, (error) => {
-    if (error === null) return change(host, call, { storage, isRemoved: false, replacedMs: 0 }, created, done)
-    const failure = new SqlFailure('STORAGE_UNUSABLE', [name.text, error.message], at)
-    done(failed(failure))
-  })
+  const error = yield* wait<Error | null>((done) => files.destinationOf(folder).prepare(folder, done))
+  if (error !== null) throw new SqlFailure('STORAGE_UNUSABLE', [name.text, error.message], at)
+  yield* change(host, call, { storage, isRemoved: false, replacedMs: 0 })
+  return created
 }
 
-export function alterStorage(
-  host: QueryHost,
-  call: StatementCall,
-  { name, options }: StorageSyntax,
-  done: Done,
-): void {
+export const alterStorage: RunnerOf<'alter storage'> = function* (host, call, { name, options }) {
   const before = host.group.state.tables.maintenance.storage(name.text)
   if (before === null) throw new SqlFailure('STORAGE_NOT_FOUND', [name.text], name.at)
   const moved = options.find((option) => isPathOption(option.name))
@@ -100,42 +87,29 @@ export function alterStorage(
     throw new SqlFailure('INVALID_STORAGE', [name.text, 'the type cannot be changed'], retyped.at)
   }
   const storage = options.reduce(withOption, before)
-  const altered = messageResult(`Storage '${name.text}' altered successfully`)
-  change(host, call, { storage, isRemoved: false, replacedMs: before.updatedMs }, altered, done)
+  yield* change(host, call, { storage, isRemoved: false, replacedMs: before.updatedMs })
+  return message(`Storage '${name.text}' altered successfully`)
 }
 
-export const dropStorage: CallbackRunnerOf<'drop storage'> = (host, call, { name, ifExists }, done) => {
-  const storage = host.group.state.tables.maintenance.storage(name.text)
+export const dropStorage: RunnerOf<'drop storage'> = function* (host, call, { name, ifExists }) {
+  const find = (): StorageDefinition | null => host.group.state.tables.maintenance.storage(name.text)
+  const storage = find()
   if (storage === null) {
-    const missing = messageResult(`Storage '${name.text}' does not exist`)
-    if (ifExists)
-      return confirmSchemaCallback(
-        host,
-        call,
-        () => host.group.state.tables.maintenance.storage(name.text),
-        missing,
-        done,
-      )
-    throw new SqlFailure('STORAGE_NOT_FOUND', [name.text], name.at)
+    if (!ifExists) throw new SqlFailure('STORAGE_NOT_FOUND', [name.text], name.at)
+    return yield* confirmSchema(host, call, find, message(`Storage '${name.text}' does not exist`))
   }
   if (storage.name === LOCAL_STORAGE) {
     throw new SqlFailure('INVALID_STORAGE', [storage.name, 'the built-in storage cannot be dropped'], name.at)
   }
   const tables = tablesIn(host.group.state.tables.definitions, storage.name)
   if (tables > 0) throw new SqlFailure('STORAGE_IN_USE', [storage.name, `${tables}`], name.at)
-  const dropped = messageResult(`Storage '${name.text}' dropped successfully`)
-  change(host, call, { storage, isRemoved: true, replacedMs: storage.updatedMs }, dropped, done)
+  yield* change(host, call, { storage, isRemoved: true, replacedMs: storage.updatedMs })
+  return message(`Storage '${name.text}' dropped successfully`)
 }
 
-function change(
-  host: QueryHost,
-  call: StatementCall,
-  change: StorageChange,
-  outcome: StatementOutcome,
-  done: Done,
-): void {
-  const command = { spec: internalCommands.changeStorage, database: 0, args: [encodeStorageChange(change)] }
-  submitCallback(host, call, command, outcome, done)
+function change(host: QueryHost, call: StatementCall, change: StorageChange): Pauses {
+  const args = [encodeStorageChange(change)]
+  return submit(host, call, { spec: internalCommands.changeStorage, database: 0, args })
 }
 
 function isPathOption(option: string): boolean {

@@ -4,19 +4,23 @@
  * that has it.
  */
 
-import type { ExecuteOptions, GroupStatus } from '../../api/execute.ts'
+import { errorOf } from '../../api/command-error.ts'
+import type { GroupStatus } from '../../api/execute.ts'
+import type { Group } from '../../api/group.ts'
 import { groupName } from '../../api/group-summary.ts'
 import type { ResultColumn } from '../../api/sql.ts'
 import { errorMeaning } from '../../protocol/errors.ts'
 import { META_GROUP } from '../../protocol/shards.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { ClusterAction } from '../../sql/parser/cluster-syntax.ts'
 import type { Value } from '../../sql/types/value.ts'
-import type { CallbackRunnerOf } from '../call.ts'
+import type { RunnerOf, StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
-import { refusedWith } from '../runtime/outcome.ts'
+import { inParallel, wait } from '../runtime/driver.ts'
+import { refusal } from '../runtime/outcome.ts'
 import { reportOf } from '../runtime/reports.ts'
-import { callShardCallback, type ShardCall } from '../shards/shard-call.ts'
-import { answerRowsCallback, columnsOf } from '../system/small-answer.ts'
+import { callShard, type ShardCall, type ShardCaller } from '../shards/shard-call.ts'
+import { answerRows, columnsOf } from '../system/small-answer.ts'
 
 const COLUMNS = columnsOf({
   action: 'text',
@@ -43,43 +47,46 @@ const CLEAR_COLUMNS = [
 const NOTHING_TO_CLEAR = [false, 0, 0, 0, 0, 0]
 
 /** `error` is null if the action took effect. */
-type ActionDone = (error: string | null, snapshotIndex?: number) => void
+type ActionAnswer = readonly [error: string | null, snapshotIndex?: number]
 
 export function clusterColumns({ name }: ClusterAction): readonly ResultColumn[] {
   return name === 'clear' ? CLEAR_COLUMNS : COLUMNS
 }
 
-export const cluster: CallbackRunnerOf<'cluster'> = (host, call, { action }, done) => {
+export const cluster: RunnerOf<'cluster'> = function* (host, call, { action }) {
   const { name: self, groups, reasons } = host.status()
-  if (groups.length === 0) return done(refusedWith('NOT_READY', reasons[0]))
+  if (groups.length === 0) throw refusal('NOT_READY', reasons[0])
   const count = 1 + host.group.state.sharding.count
   const target = 'node' in action && typeof action.node === 'number' ? action.node : null
   const upto = 'upto' in action ? action.upto : null
-  const rows: Value[][] = []
-  let left = count
-  for (let id = 0; id < count; id++) {
-    const answer: ActionDone = (error, snapshotIndex) => {
-      const row = [
-        action.name,
-        groupName(id, count),
-        error === null,
-        error,
-        snapshotIndex ?? null,
-        target,
-        upto,
-        null,
-      ]
-      rows[id] = action.name === 'clear' ? [...row, ...NOTHING_TO_CLEAR] : row
-      if (--left === 0) done(answerRowsCallback(call, clusterColumns(action), rows))
-    }
+  function* rowOf(id: number): Pauses<Value[]> {
     const leader = groups.find((group) => group.id === id)?.leader ?? ''
-    const isAboutSelf = action.name === 'stepdown' || action.name === 'trigger-election'
-    if (isAboutSelf && host.shardMap.localState(id) !== 'serving')
-      answer(`${self} is not a voter of this shard`)
-    else
-      callShardCallback(host, id, CLUSTER_ACTION, { action, self, leader }, call, (outcome) =>
-        outcome.kind === 'answer' ? answer(...outcome.answer) : answer(reportOf(outcome.error).message),
-      )
+    const [error, index = null] = yield* askGroup(host, call, id, { action, self, leader })
+    const row = [action.name, groupName(id, count), error === null, error, index, target, upto, null]
+    return action.name === 'clear' ? [...row, ...NOTHING_TO_CLEAR] : row
+  }
+  const rows = yield* inParallel(
+    host.scheduler,
+    Array.from({ length: count }, (_, id) => rowOf(id)),
+  )
+  return answerRows(call, clusterColumns(action), rows)
+}
+
+/** A group that cannot be reached fails only its own row. */
+function* askGroup(
+  host: QueryHost,
+  call: StatementCall,
+  id: number,
+  request: GroupAction,
+): Pauses<ActionAnswer> {
+  const { action, self } = request
+  const isAboutSelf = action.name === 'stepdown' || action.name === 'trigger-election'
+  if (isAboutSelf && host.shardMap.localState(id) !== 'serving')
+    return [`${self} is not a voter of this shard`]
+  try {
+    return yield* callShard(host, id, CLUSTER_ACTION, request, call)
+  } catch (thrown) {
+    return [reportOf(errorOf(host, thrown)).message]
   }
 }
 
@@ -89,75 +96,80 @@ interface GroupAction extends Pick<GroupStatus, 'leader'> {
   readonly self: string
 }
 
-export const CLUSTER_ACTION: ShardCall<GroupAction, Parameters<ActionDone>> = {
+export const CLUSTER_ACTION: ShardCall<GroupAction, ActionAnswer> = {
   name: 'cluster action',
   isChange: true,
-  runCallback: (host, request, { options }, done) =>
-    runInGroup(host, request, options, (...answer) => done({ kind: 'answer', answer })),
+  run: runInGroup,
 }
 
-function runInGroup(
-  host: QueryHost,
+function* runInGroup(
+  { group }: QueryHost,
   { action, self, leader }: GroupAction,
-  options: ExecuteOptions,
-  answer: ActionDone,
-): void {
-  const { group } = host
+  { options }: ShardCaller,
+): Pauses<ActionAnswer> {
   switch (action.name) {
     case 'snapshot':
-      return snapshot(host, answer)
+      return yield* snapshot(group)
     case 'purge':
-      return purge(host, action.upto, answer)
+      return yield* purge(group, action.upto)
     case 'transfer-leader':
-      return transferLeader(host, action.node, answer)
+      return yield* transferLeader(group, action.node)
     case 'trigger-election':
       // A follower cannot win against a working leader (PreVote), so the leader must hand over.
-      if (leader === self) return answer(`${self} is already the leader`)
-      return group.admin({ kind: 'transferLeader', to: self }, answer)
+      if (leader === self) return [`${self} is already the leader`]
+      return yield* administer(group, { kind: 'transferLeader', to: self })
     case 'stepdown':
       // Forwarded to the leader, this could make a leader of the very node that is meant to step down.
-      if (leader !== self) return answer(`${self} is not the leader${leader && `; ${leader} is`}`)
-      if (group.cluster.voters.length === 1) return answer(`${self} is the only voter`)
-      return group.admin({ kind: 'transferLeader', to: null }, answer)
+      if (leader !== self) return [`${self} is not the leader${leader && `; ${leader} is`}`]
+      if (group.cluster.voters.length === 1) return [`${self} is the only voter`]
+      return yield* administer(group, { kind: 'transferLeader', to: null })
     case 'rebalance':
-      if (group.id !== META_GROUP) return group.admin({ kind: 'rebalance' }, answer)
+      if (group.id !== META_GROUP) return yield* administer(group, { kind: 'rebalance' })
       // The meta group has no preferred leader (M5), so any will do.
-      return group.readBarrier({ ...options, consistency: 'linearizable' }, (code) =>
-        answer(code && errorMeaning(code)),
+      return yield* wait<ActionAnswer>((done) =>
+        group.readBarrier({ ...options, consistency: 'linearizable' }, (code) =>
+          done([code && errorMeaning(code)]),
+        ),
       )
     case 'clear':
-      return answer(null)
+      return [null]
   }
 }
 
-function snapshot({ group }: QueryHost, done: ActionDone): void {
-  group.checkpoint((checkpoint) => {
-    if (checkpoint === null) return done('the state could not be flushed to disk in time')
-    checkpoint.snapshot.release()
-    done(null, checkpoint.snapshot.index)
-  })
+function administer(group: Group, request: Parameters<Group['admin']>[0]): Pauses<ActionAnswer> {
+  return wait((done) => group.admin(request, (error) => done([error])))
+}
+
+function snapshot(group: Group): Pauses<ActionAnswer> {
+  return wait((done) =>
+    group.checkpoint((checkpoint) => {
+      if (checkpoint === null) return done(['the state could not be flushed to disk in time'])
+      checkpoint.snapshot.release()
+      done([null, checkpoint.snapshot.index])
+    }),
+  )
 }
 
 /** Only log that a snapshot covers can be discarded, so this takes one first. */
-function purge(host: QueryHost, upto: number, done: ActionDone): void {
-  const { appliedIndex } = host.group.cluster
-  if (upto > appliedIndex) return done(`this node has applied the log only up to ${appliedIndex}`)
-  snapshot(host, (error, index) => {
-    if (error !== null) return done(error)
-    const purged = host.group.discardLog(upto)
-    const needed = `a snapshot transfer or the log archive still needs the entries after ${purged}`
-    done(purged >= upto ? null : needed, index)
-  })
+function* purge(group: Group, upto: number): Pauses<ActionAnswer> {
+  const { appliedIndex } = group.cluster
+  if (upto > appliedIndex) return [`this node has applied the log only up to ${appliedIndex}`]
+  const [error, index] = yield* snapshot(group)
+  if (index === undefined) return [error]
+  const purged = group.discardLog(upto)
+  const needed = `a snapshot transfer or the log archive still needs the entries after ${purged}`
+  return [purged >= upto ? null : needed, index]
 }
 
 /** KalamDB's node 2 is node2 here. Any other name that ends in the number counts too, unless that is ambiguous. */
-function transferLeader({ group }: QueryHost, node: number | string, done: ActionDone): void {
+function* transferLeader(group: Group, node: number | string): Pauses<ActionAnswer> {
   const names = group.cluster.members.map(({ name }) => name)
   const exact = typeof node === 'string' ? node : names.find((name) => name === `node${node}`)
   const matches =
     exact === undefined ? names.filter((name) => Number(/\d+$/.exec(name)?.[0]) === node) : [exact]
   const [to] = matches
-  if (to !== undefined && matches.length === 1) return group.admin({ kind: 'transferLeader', to }, done)
+  if (to !== undefined && matches.length === 1)
+    return yield* administer(group, { kind: 'transferLeader', to })
   const which = to === undefined ? 'no member has' : 'several members have'
-  done(`${which} the number ${node}; give one of the names ${names.join(', ')}`)
+  return [`${which} the number ${node}; give one of the names ${names.join(', ')}`]
 }

@@ -1,27 +1,30 @@
 /** CREATE, ALTER and DROP POLICY (F28). */
 
+import type { StatementResult } from '../../api/sql.ts'
 import { ROLES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { findRelation } from '../../sql/binder/find-table.ts'
 import { findPolicy, policyNamed, withPolicy } from '../../sql/ddl/policies.ts'
 import { withConditions } from '../../sql/ddl/policy-conditions.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
+import type { RoleName } from '../../sql/parser/role-syntax.ts'
 import type { PolicyStatementSyntax } from '../../sql/parser/syntax.ts'
 import { PUBLIC_ROLE } from '../../sql/schema/access.ts'
 import { isTable, nextVersion, type TableDefinition } from '../../sql/schema/definition.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { lookUpRelation } from '../../sql/schema/resolver.ts'
-import { type CallbackRunnerOf, type StatementCall, tableOf } from '../call.ts'
+import { type RunnerOf, type StatementCall, tableOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
-import { withRoles } from '../roles/role-lookup.ts'
-import { messageResult, refusedWith, type StatementCallback } from '../runtime/outcome.ts'
-import { changeSchemaCallback, ddlContext, replaced } from '../schema/change-schema.ts'
-import { confirmUnchangedCallback } from '../schema/objects.ts'
-import { waitForTableCallback } from '../write-sets/table-wait.ts'
+import { findRoles } from '../roles/role-lookup.ts'
+import { message, refusal } from '../runtime/outcome.ts'
+import { changeSchema, ddlContext, replaced } from '../schema/change-schema.ts'
+import { confirmUnchanged } from '../schema/objects.ts'
+import { waitForTable } from '../write-sets/table-wait.ts'
 
-export const createPolicy: CallbackRunnerOf<'create policy'> = (host, call, statement, done) => {
-  if (call.environment.clusterVersion < ROLES_LEVEL) return done(refusedWith('UPGRADING'))
+export const createPolicy: RunnerOf<'create policy'> = (host, call, statement) => {
+  if (call.environment.clusterVersion < ROLES_LEVEL) throw refusal('UPGRADING')
   const { name, command, isRestrictive } = statement
-  changePolicies(host, call, statement, 'created', done, (table, roles = [PUBLIC_ROLE]) => {
+  return changePolicies(host, call, statement, 'created', (table, roles = [PUBLIC_ROLE]) => {
     const policy = { name: name.text, command, isRestrictive, roles }
     return withPolicy(
       table,
@@ -31,51 +34,47 @@ export const createPolicy: CallbackRunnerOf<'create policy'> = (host, call, stat
   })
 }
 
-export const alterPolicy: CallbackRunnerOf<'alter policy'> = (host, call, statement, done) =>
-  changePolicies(host, call, statement, 'altered', done, (table, roles) => {
+export const alterPolicy: RunnerOf<'alter policy'> = (host, call, statement) =>
+  changePolicies(host, call, statement, 'altered', (table, roles) => {
     const old = policyNamed(table, statement.name)
     const policy = { ...old, name: statement.to?.text ?? old.name, roles: roles ?? old.roles }
     return withPolicy(table, old, withConditions(policy, statement, table, ddlContext(host, call, table)))
   })
 
-export const dropPolicy: CallbackRunnerOf<'drop policy'> = (host, call, statement, done) => {
+export const dropPolicy: RunnerOf<'drop policy'> = (host, call, statement) => {
   const { name, table: wanted, ifExists } = statement
   const found = lookUpRelation(call, wanted)
   if (ifExists && (found === null || !isTable(found) || findPolicy(found, name) === undefined)) {
     const missing = `${found === null ? '' : `policy "${name.text}" for `}relation "${wanted.name}"`
-    return confirmUnchangedCallback(host, call, `${missing} does not exist, skipping`, done)
+    return confirmUnchanged(host, call, `${missing} does not exist, skipping`)
   }
-  changePolicies(host, call, statement, 'dropped', done, (table) =>
+  return changePolicies(host, call, statement, 'dropped', (table) =>
     withPolicy(table, policyNamed(table, name)),
   )
 }
 
 /** `change` gets the roles after TO, if the statement has that clause. */
-function changePolicies(
+function* changePolicies(
   host: QueryHost,
   call: StatementCall,
   statement: PolicyStatementSyntax,
   verb: string,
-  done: StatementCallback,
   change: (table: TableDefinition, roles?: readonly number[]) => TableDefinition,
-): void {
+): Pauses<StatementResult> {
   const { name, table: wanted } = statement
   const found = findRelation(call, wanted)
   if (!isTable(found)) throw new SqlFailure('WRONG_OBJECT_KIND', [found.name, 'a table', ''], wanted.at)
   const table = tableOf(call, wanted)
-  if (isBeingChanged(table)) return waitForTableCallback(host, call, table, done)
-  const propose = (roles?: readonly number[]): void =>
-    changeSchemaCallback(
-      host,
-      call,
-      { tables: [replaced(table, change(nextVersion(table), roles))] },
-      done,
-      () => done(messageResult(`Policy ${name.text} on ${table.namespace}.${table.name} ${verb}`)),
-    )
+  if (isBeingChanged(table)) return yield* waitForTable(host, call, table)
   const names = statement.kind === 'drop policy' ? null : statement.roles
-  if (names === null) return propose()
-  withRoles(host, call, names, done, (roles) => {
-    const oids = new Set(names.map((role) => roles.get(role, true).oid))
-    propose(oids.has(PUBLIC_ROLE) ? [PUBLIC_ROLE] : [...oids])
-  })
+  const roles = names === null ? undefined : yield* policyRoles(host, call, names)
+  const tables = [replaced(table, change(nextVersion(table), roles))]
+  const result = message(`Policy ${name.text} on ${table.namespace}.${table.name} ${verb}`)
+  return yield* changeSchema(host, call, { tables }, result)
+}
+
+function* policyRoles(host: QueryHost, call: StatementCall, names: readonly RoleName[]): Pauses<number[]> {
+  const roles = yield* findRoles(host, call, names)
+  const oids = new Set(names.map((name) => roles.get(name, true).oid))
+  return oids.has(PUBLIC_ROLE) ? [PUBLIC_ROLE] : [...oids]
 }

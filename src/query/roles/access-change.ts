@@ -1,7 +1,9 @@
 /** AccessChange: collects new owners and grants, and proposes them as one schema change (F24). */
 
+import type { StatementResult } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
 import { DEFAULT_DATABASE } from '../../sql/environment.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import {
   type Securable,
@@ -23,9 +25,8 @@ import type { SchemaChange } from '../../sql/schema/schema-change.ts'
 import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { changeQuotaFailure } from '../privileges/schema-quota.ts'
-import { messageResult, type StatementCallback } from '../runtime/outcome.ts'
-import { changeSchemaCallback, confirmSchemaCallback, replaced } from '../schema/change-schema.ts'
-import { waitForTableCallback } from '../write-sets/table-wait.ts'
+import { changeSchema, confirmSchema, replaced } from '../schema/change-schema.ts'
+import { waitForTable } from '../write-sets/table-wait.ts'
 
 /** An object that has an owner. A string is the canonical name of a database. */
 export type OwnedObject = string | NamespaceDefinition | TableDefinition | SchemaObject
@@ -88,16 +89,14 @@ export class AccessChange {
   /** The caller must have authorized it. `first` takes precedence over the changes of the same objects. */
   propose(
     host: QueryHost,
-    message: string,
-    notice: ErrorReport | undefined,
-    done: StatementCallback,
+    result: StatementResult,
     first: Partial<SchemaChange> = {},
-  ): void {
+  ): Pauses<StatementResult> {
     const call = this.#call
     const { namespaces = [], tables = [], objects = [] } = first
     const members = [...this.#members.values()]
     const busy = members.filter(isTable).find(isBeingChanged)
-    if (busy !== undefined) return waitForTableCallback(host, call, busy, done)
+    if (busy !== undefined) return waitForTable(host, call, busy)
     const taken = new Set([...namespaces.map(({ name }) => name), ...objects.map(({ oid }) => oid)])
     const takenIds = new Set(tables.map(({ id }) => id))
     const change = {
@@ -122,9 +121,8 @@ export class AccessChange {
         ...members.flatMap((one) => (isTable(one) || taken.has(one.oid) ? [] : { oid: one.oid, after: one })),
       ],
     }
-    const outcome = messageResult(message, notice)
     if (Object.values(change).every(({ length }) => length === 0))
-      return confirmSchemaCallback(host, call, (definitions) => definitions, outcome, done)
+      return confirmSchema(host, call, (definitions) => definitions, result)
     const { statement } = call.parsed
     const grows =
       statement.kind === 'set default'
@@ -132,7 +130,7 @@ export class AccessChange {
         : ['grant', 'grant role', 'default privileges'].includes(statement.kind)
     const overQuota = grows ? changeQuotaFailure(call.actor, call.definitions, change) : null
     if (overQuota !== null) throw overQuota
-    changeSchemaCallback(host, call, { ...change, isAuthorized: true }, done, () => done(outcome))
+    return changeSchema(host, call, { ...change, isAuthorized: true }, result)
   }
 
   #defaultNamespace(): NamespaceDefinition {

@@ -17,57 +17,49 @@ import { isOwned, isTable } from '../../sql/schema/definition.ts'
 import { canonicalDatabase, databaseOid } from '../../sql/schema/namespace-names.ts'
 import { ROOT_AUTHOR } from '../../sql/schema/objects.ts'
 import { routinesIn } from '../../sql/schema/routines.ts'
-import type { CallbackRunnerOf, StatementCall } from '../call.ts'
+import type { RunnerOf, StatementCall } from '../call.ts'
 import { isService } from '../privileges/holders.ts'
 import { roleMayRead } from '../privileges/object-access.ts'
+import { message } from '../runtime/outcome.ts'
 import { AccessChange, type OwnedObject, warning } from './access-change.ts'
 import { checkConnected, checkMember, denialOn, ownRole, privilegesOn } from './own-privileges.ts'
 import { liveDefaults } from './role-dependents.ts'
-import { type FoundRole, newRole, withRoles } from './role-lookup.ts'
+import { type FoundRole, findRoles, newRole } from './role-lookup.ts'
 
-export const grantOrRevoke: CallbackRunnerOf<'grant' | 'revoke'> = (
-  host,
-  call,
-  { kind, action, target },
-  done,
-) => {
+export const grantOrRevoke: RunnerOf<'grant' | 'revoke'> = function* (host, call, { kind, action, target }) {
   if (target.kind !== 'database') checkConnected(call)
   const objects = [...new Set(objectsOf(call, target))]
   const own = ownRole(call)
   const unreachable = own && objects.find((object) => privilegesOn(own.privileges, object) === 0)
   if (own && unreachable) throw denialOn(own, unreachable)
-  withRoles(host, call, action.grantees, done, (roles) => {
-    const found = action.grantees.map((name) => roles.get(name, true))
-    const grantees = found.map(({ oid }) => oid)
-    const change = new AccessChange(call)
-    let notice = maintainWarning(action)
-    for (const object of objects) {
-      const securable = change.securable(object)
-      const wanted = namedPrivileges(action, securable.kind)
-      const [grantor, privileges] = grantorOf(own?.privileges, securable, wanted)
-      const name = typeof object === 'string' ? object : object.name
-      if (privileges !== wanted && (privileges === 0 || action.privileges !== null)) {
-        const outcome = action.isRevoke ? 'could be revoked' : 'were granted'
-        const amount = privileges === 0 ? 'no' : 'not all'
-        notice ??= warning(
-          `${amount} privileges ${outcome} for "${name}"`,
-          action.isRevoke ? '01006' : '01007',
-        )
-      }
-      const keeper = action.isRevoke ? found.find((role) => keepsAccess(call, role, object)) : undefined
-      if (keeper !== undefined)
-        notice ??= warning(`the account role of ${keeper.name} still gives access to "${name}"`)
-      const grants = changedGrants(securable.grants, securable.owner, {
-        ...action,
-        grantees,
-        grantor,
-        privileges,
-      })
-      if (securable.isDefault ? privileges !== 0 : !isSameGrants(grants, securable.grants))
-        change.set(object, { grants })
+  const roles = yield* findRoles(host, call, action.grantees)
+  const found = action.grantees.map((name) => roles.get(name, true))
+  const grantees = found.map(({ oid }) => oid)
+  const change = new AccessChange(call)
+  let notice = maintainWarning(action)
+  for (const object of objects) {
+    const securable = change.securable(object)
+    const wanted = namedPrivileges(action, securable.kind)
+    const [grantor, privileges] = grantorOf(own?.privileges, securable, wanted)
+    const name = typeof object === 'string' ? object : object.name
+    if (privileges !== wanted && (privileges === 0 || action.privileges !== null)) {
+      const outcome = action.isRevoke ? 'could be revoked' : 'were granted'
+      const amount = privileges === 0 ? 'no' : 'not all'
+      notice ??= warning(`${amount} privileges ${outcome} for "${name}"`, action.isRevoke ? '01006' : '01007')
     }
-    change.propose(host, kind.toUpperCase(), notice, done)
-  })
+    const keeper = action.isRevoke ? found.find((role) => keepsAccess(call, role, object)) : undefined
+    if (keeper !== undefined)
+      notice ??= warning(`the account role of ${keeper.name} still gives access to "${name}"`)
+    const grants = changedGrants(securable.grants, securable.owner, {
+      ...action,
+      grantees,
+      grantor,
+      privileges,
+    })
+    if (securable.isDefault ? privileges !== 0 : !isSameGrants(grants, securable.grants))
+      change.set(object, { grants })
+  }
+  return yield* change.propose(host, message(kind.toUpperCase(), notice))
 }
 
 function maintainWarning({ hasMaintain, isRevoke }: GrantAction): ErrorReport | undefined {
@@ -150,12 +142,7 @@ function objectsOf(call: StatementCall, target: GrantTarget): readonly OwnedObje
   }
 }
 
-export const alterDefaultPrivileges: CallbackRunnerOf<'default privileges'> = (
-  host,
-  call,
-  statement,
-  done,
-) => {
+export const alterDefaultPrivileges: RunnerOf<'default privileges'> = function* (host, call, statement) {
   const { definitions, environment } = call
   const { of: kind, action, at } = statement
   if (kind === 'schema' && statement.schemas.length > 0)
@@ -172,31 +159,30 @@ export const alterDefaultPrivileges: CallbackRunnerOf<'default privileges'> = (
   const privileges = namedPrivileges(action, kind)
   const own = ownRole(call)
   const names = statement.roles.length > 0 ? statement.roles : [{ text: '', keyword: 'current', at } as const]
-  withRoles(host, call, [...names, ...action.grantees], done, (roles) => {
-    const grantees = action.grantees.map((name) => roles.get(name, true).oid)
-    const change = new AccessChange(call)
-    for (const creator of names.map((name) => roles.get(name))) {
-      const { oid, name } = creator
-      checkMember(own, creator)
-      const known = roleByOid(definitions, oid) ?? (oid === ROOT_AUTHOR ? newRole(oid, name, null) : null)
-      if (known === null) throw new SqlFailure('RESERVED_ROLE', [name], at)
-      let defaults = liveDefaults(definitions, change.current(known))
-      for (const namespace of namespaces) {
-        const old = defaults.find(
-          (one) => one.database === database && one.namespace === namespace && one.kind === kind,
-        )
-        const builtIn = initialDefaults(kind, oid, namespace !== 0)
-        const grants = changedGrants(old?.grants ?? builtIn, oid, {
-          ...action,
-          grantees,
-          grantor: oid,
-          privileges,
-        })
-        const others = defaults.filter((one) => one !== old)
-        defaults = isSameGrants(grants, builtIn) ? others : [...others, { database, namespace, kind, grants }]
-      }
-      change.put({ ...known, defaults })
+  const roles = yield* findRoles(host, call, [...names, ...action.grantees])
+  const grantees = action.grantees.map((name) => roles.get(name, true).oid)
+  const change = new AccessChange(call)
+  for (const creator of names.map((name) => roles.get(name))) {
+    const { oid, name } = creator
+    checkMember(own, creator)
+    const known = roleByOid(definitions, oid) ?? (oid === ROOT_AUTHOR ? newRole(oid, name, null) : null)
+    if (known === null) throw new SqlFailure('RESERVED_ROLE', [name], at)
+    let defaults = liveDefaults(definitions, change.current(known))
+    for (const namespace of namespaces) {
+      const old = defaults.find(
+        (one) => one.database === database && one.namespace === namespace && one.kind === kind,
+      )
+      const builtIn = initialDefaults(kind, oid, namespace !== 0)
+      const grants = changedGrants(old?.grants ?? builtIn, oid, {
+        ...action,
+        grantees,
+        grantor: oid,
+        privileges,
+      })
+      const others = defaults.filter((one) => one !== old)
+      defaults = isSameGrants(grants, builtIn) ? others : [...others, { database, namespace, kind, grants }]
     }
-    change.propose(host, 'ALTER DEFAULT PRIVILEGES', maintainWarning(action), done)
-  })
+    change.put({ ...known, defaults })
+  }
+  return yield* change.propose(host, message('ALTER DEFAULT PRIVILEGES', maintainWarning(action)))
 }

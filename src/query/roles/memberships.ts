@@ -6,10 +6,11 @@ import { roleByOid } from '../../sql/privileges/role-privileges.ts'
 import type { RoleMembership } from '../../sql/schema/access.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import { ROOT_AUTHOR, type RoleDefinition } from '../../sql/schema/objects.ts'
-import type { CallbackRunnerOf } from '../call.ts'
+import type { RunnerOf } from '../call.ts'
+import { message } from '../runtime/outcome.ts'
 import { AccessChange, warning } from './access-change.ts'
 import { ownRole } from './own-privileges.ts'
-import { type FoundRole, RESERVED_ROLES, withRoles } from './role-lookup.ts'
+import { type FoundRole, findRoles, RESERVED_ROLES } from './role-lookup.ts'
 
 type NamedRole = Pick<FoundRole, 'name' | 'oid'>
 
@@ -85,12 +86,7 @@ function checkInheritance(definitions: Definitions, member: NamedRole, inherits:
   ])
 }
 
-export const grantOrRevokeRole: CallbackRunnerOf<'grant role' | 'revoke role'> = (
-  host,
-  call,
-  statement,
-  done,
-) => {
+export const grantOrRevokeRole: RunnerOf<'grant role' | 'revoke role'> = function* (host, call, statement) {
   const { kind, isOption } = statement
   const own = ownRole(call)
   const change = new AccessChange(call)
@@ -103,19 +99,21 @@ export const grantOrRevokeRole: CallbackRunnerOf<'grant role' | 'revoke role'> =
       !memberships.hasAdminOption(grantor, call.definitions.role(text)?.oid ?? RESERVED_ROLES.get(text) ?? 0)
     )
       throw new SqlFailure('ADMIN_OPTION_ONLY', [text, own.name])
-  withRoles(host, call, [...statement.roles, ...statement.members], done, (roles) => {
-    let missing = ''
-    for (const role of statement.roles.map((name) => roles.get(name))) {
-      if (own !== null && !memberships.hasAdminOption(grantor, role.oid))
-        throw new SqlFailure('ADMIN_OPTION_ONLY', [role.name, own.name])
-      for (const member of statement.members.map((name) => roles.get(name))) {
-        checkInheritance(call.definitions, member, statement.inherits)
-        if (statement.endsOption === true) memberships.revoke(role.oid, member.oid, true)
-        if (kind === 'grant role') memberships.grant(role, member, grantor, isOption)
-        else if (!memberships.revoke(role.oid, member.oid, isOption))
-          missing ||= `role "${member.name}" is not a member of role "${role.name}"`
-      }
+  const roles = yield* findRoles(host, call, [...statement.roles, ...statement.members])
+  let missing = ''
+  for (const role of statement.roles.map((name) => roles.get(name))) {
+    if (own !== null && !memberships.hasAdminOption(grantor, role.oid))
+      throw new SqlFailure('ADMIN_OPTION_ONLY', [role.name, own.name])
+    for (const member of statement.members.map((name) => roles.get(name))) {
+      checkInheritance(call.definitions, member, statement.inherits)
+      if (statement.endsOption === true) memberships.revoke(role.oid, member.oid, true)
+      if (kind === 'grant role') memberships.grant(role, member, grantor, isOption)
+      else if (!memberships.revoke(role.oid, member.oid, isOption))
+        missing ||= `role "${member.name}" is not a member of role "${role.name}"`
     }
-    change.propose(host, kind.toUpperCase(), missing === '' ? undefined : warning(missing), done)
-  })
+  }
+  return yield* change.propose(
+    host,
+    message(kind.toUpperCase(), missing === '' ? undefined : warning(missing)),
+  )
 }

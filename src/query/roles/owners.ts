@@ -1,5 +1,6 @@
 /** OWNER TO, REASSIGN OWNED and DROP OWNED (F25). */
 
+import type { StatementResult } from '../../api/sql.ts'
 import { ROLES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { findRelation } from '../../sql/binder/find-table.ts'
 import { schemaNamed } from '../../sql/ddl/comments.ts'
@@ -9,6 +10,7 @@ import { findRoutine } from '../../sql/ddl/routine-names.ts'
 import { userTypeNamed } from '../../sql/ddl/type-names.ts'
 import { DEFAULT_DATABASE } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { ObjectName } from '../../sql/parser/name-syntax.ts'
 import type { RoleName } from '../../sql/parser/role-syntax.ts'
 import { supportedGrants } from '../../sql/privileges/grant-lists.ts'
@@ -22,19 +24,19 @@ import { canonicalDatabase, databaseOf, databaseOid } from '../../sql/schema/nam
 import { ROOT_AUTHOR, SERVICE_AUTHOR } from '../../sql/schema/objects.ts'
 import { policiesOf, withoutPolicyRoles } from '../../sql/schema/policies.ts'
 import { lookUpIndex, lookUpPrimaryKey, lookUpRelation, schemasOf } from '../../sql/schema/resolver.ts'
-import type { CallbackRunnerOf, StatementCall } from '../call.ts'
+import type { RunnerOf, StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import type { DeniedRole } from '../privileges/denials.ts'
 import { authorizeChangeByGrants } from '../privileges/granted-changes.ts'
 import { allows, isAdministrator, isService } from '../privileges/holders.ts'
-import { messageResult, type StatementCallback } from '../runtime/outcome.ts'
+import { message } from '../runtime/outcome.ts'
 import { replaced } from '../schema/change-schema.ts'
 import { contentsOf, removal } from '../schema/namespaces.ts'
 import { AccessChange, type OwnedObject, warning } from './access-change.ts'
 import { ownedDatabase } from './grants.ts'
 import { checkConnected, checkMember, denialOn, ownRole, privilegesOn } from './own-privileges.ts'
 import { liveDefaults } from './role-dependents.ts'
-import { type FoundRole, RESERVED_ROLES, roleText, withRoles } from './role-lookup.ts'
+import { type FoundRole, findRoles, RESERVED_ROLES, roleText } from './role-lookup.ts'
 
 const CREATE = maskOf('create')
 /** These hold SQL values and expressions. */
@@ -127,39 +129,39 @@ function ownerOid({ oid, accountRole }: FoundRole, target: OwnedObject): number 
       : oid
 }
 
-export const changeOwner: CallbackRunnerOf<'owner'> = (host, call, { target: name, ifExists, to }, done) => {
+function ownerUnchanged(reason: string): StatementResult {
+  const text = `the owner is unchanged: ${reason}`
+  return message(text, warning(text))
+}
+
+export const changeOwner: RunnerOf<'owner'> = function* (host, call, { target: name, ifExists, to }) {
   const { actor, environment } = call
   if (!isService(actor.role) && name.kind !== 'database') checkConnected(call)
   const target = ownedObject(call, name, ifExists)
-  const ignore = (reason: string): void => {
-    const message = `the owner is unchanged: ${reason}`
-    done(messageResult(message, warning(message)))
-  }
-  if (target === null) return done(messageResult('OWNER TO has no effect'))
-  if (environment.clusterVersion < ROLES_LEVEL) return ignore('the upgrade of the cluster is not finished')
+  if (target === null) return message('OWNER TO has no effect')
+  if (environment.clusterVersion < ROLES_LEVEL)
+    return ownerUnchanged('the upgrade of the cluster is not finished')
   if (!allows(actor, isAdministrator, (privileges) => (privilegesOn(privileges, target) & OWNERSHIP) !== 0)) {
-    if (isService(actor.role)) return ignore('only an administrator or the owner can change it')
+    if (isService(actor.role)) return ownerUnchanged('only an administrator or the owner can change it')
     throw denialOn(ownRole(call) as DeniedRole, target)
   }
   const own = ownRole(call)
-  const run = (role: FoundRole | null): void => {
-    if (role === null) return ignore(`role "${roleText(call, to)}" does not exist`)
-    const change = new AccessChange(call)
-    const member = typeof target !== 'string' && 'kind' in target ? target : null
-    const owner = ownerOid(role, target)
-    if (own !== null && role.oid !== change.securable(target).owner) checkNewOwner(call, own, target, role)
-    // F26: a dump names kvorum_service as the owner of a view that a service has written.
-    if (member?.kind === 'view' && role.oid === SERVICE_AUTHOR) {
-      if (member.author !== undefined) change.put({ ...member, author: SERVICE_AUTHOR })
-    } else if (owner === null || (own !== null && owner !== role.oid))
-      return ignore(`role "${role.name}" cannot own this object`)
-    else if (member?.kind === 'sequence' && member.owner !== undefined) {
-      if (change.securable(member).owner !== owner)
-        return ignore('the sequence of a column belongs to the owner of its table')
-    } else transfer(call.definitions, change, target, owner)
-    change.propose(host, 'Owner changed', undefined, done)
-  }
-  withRoles(host, call, [to], done, (roles) => run(roles.find(to)), true)
+  const role = (yield* findRoles(host, call, [to], true)).find(to)
+  if (role === null) return ownerUnchanged(`role "${roleText(call, to)}" does not exist`)
+  const change = new AccessChange(call)
+  const member = typeof target !== 'string' && 'kind' in target ? target : null
+  const owner = ownerOid(role, target)
+  if (own !== null && role.oid !== change.securable(target).owner) checkNewOwner(call, own, target, role)
+  // F26: a dump names kvorum_service as the owner of a view that a service has written.
+  if (member?.kind === 'view' && role.oid === SERVICE_AUTHOR) {
+    if (member.author !== undefined) change.put({ ...member, author: SERVICE_AUTHOR })
+  } else if (owner === null || (own !== null && owner !== role.oid))
+    return ownerUnchanged(`role "${role.name}" cannot own this object`)
+  else if (member?.kind === 'sequence' && member.owner !== undefined) {
+    if (change.securable(member).owner !== owner)
+      return ownerUnchanged('the sequence of a column belongs to the owner of its table')
+  } else transfer(call.definitions, change, target, owner)
+  return yield* change.propose(host, message('Owner changed'))
 }
 
 /** The objects of the session's database that have an owner, and all databases. */
@@ -173,106 +175,108 @@ function allObjects(call: StatementCall): readonly OwnedObject[] {
   return [DEFAULT_DATABASE, ...databases, ...members.filter(hasOwner)]
 }
 
-/** `then` gets the OIDs of `names`, and the role `to` if there is one. */
-function withOldOwners(
-  host: QueryHost,
-  call: StatementCall,
-  [names, to]: readonly [readonly RoleName[], RoleName?],
-  done: StatementCallback,
-  then: (oids: ReadonlySet<number>, to: FoundRole | undefined, own: DeniedRole | null) => void,
-): void {
-  const own = ownRole(call)
-  const database = canonicalDatabase(call.environment.database)
-  withRoles(host, call, to ? [...names, to] : names, done, (roles) => {
-    const old = names.map((name) => roles.get(name))
-    const heir = to && roles.get(to)
-    for (const { name, oid } of heir ? [...old, heir] : old)
-      if (own !== null && !own.privileges.hasPrivilegesOf(oid, database))
-        throw new SqlFailure('MEMBER_ONLY', [name, own.name])
-    const builtIn = old.find(({ name, oid }) => RESERVED_ROLES.get(name) === oid)
-    if (builtIn !== undefined)
-      throw new SqlFailure('OBJECT_REQUIRED', [`the objects of role ${builtIn.name}`, 'the database system'])
-    then(new Set(old.map(({ oid }) => oid)), heir, own)
-  })
+interface OldOwners {
+  readonly oids: ReadonlySet<number>
+  /** The role `to`, if the statement has one. */
+  readonly heir: FoundRole | undefined
+  readonly own: DeniedRole | null
 }
 
-export const reassignOwned: CallbackRunnerOf<'reassign owned'> = (host, call, { roles, to }, done) =>
-  withOldOwners(host, call, [roles, to], done, (oids, heir, own) => {
-    const change = new AccessChange(call)
-    for (const object of allObjects(call)) {
-      const isOwner = oids.has(change.securable(object).owner)
-      const member = typeof object !== 'string' && 'kind' in object ? object : null
-      // A role can have written triggers, views and expressions for the objects of others.
-      const authors = member === null ? [] : authorsIn(member).filter((author) => oids.has(author))
-      if (heir === undefined || (!isOwner && authors.length === 0)) continue
-      const owner = ownerOid(heir, object)
-      if (owner === null || (own !== null && owner !== heir.oid))
-        throw new SqlFailure('INVALID_GRANT', [`role "${heir.name}" cannot own these objects`], to.at)
-      if (isOwner) transfer(call.definitions, change, object, owner)
-      if (member !== null)
-        for (const author of authors) change.put(withAuthor(change.current(member), author, owner, true))
-    }
-    change.propose(host, 'REASSIGN OWNED', undefined, done)
-  })
+function* findOldOwners(
+  host: QueryHost,
+  call: StatementCall,
+  names: readonly RoleName[],
+  to?: RoleName,
+): Pauses<OldOwners> {
+  const own = ownRole(call)
+  const database = canonicalDatabase(call.environment.database)
+  const roles = yield* findRoles(host, call, to ? [...names, to] : names)
+  const old = names.map((name) => roles.get(name))
+  const heir = to && roles.get(to)
+  for (const { name, oid } of heir ? [...old, heir] : old)
+    if (own !== null && !own.privileges.hasPrivilegesOf(oid, database))
+      throw new SqlFailure('MEMBER_ONLY', [name, own.name])
+  const builtIn = old.find(({ name, oid }) => RESERVED_ROLES.get(name) === oid)
+  if (builtIn !== undefined)
+    throw new SqlFailure('OBJECT_REQUIRED', [`the objects of role ${builtIn.name}`, 'the database system'])
+  return { oids: new Set(old.map(({ oid }) => oid)), heir, own }
+}
 
-export const dropOwned: CallbackRunnerOf<'drop owned'> = (host, call, { roles, isCascade, at }, done) =>
-  withOldOwners(host, call, [[...roles]], done, (oids, _heir, own) => {
-    const { definitions, environment, actor } = call
-    const change = new AccessChange(call)
-    const all = allObjects(call)
-    const owned = all
-      .filter((object) => typeof object !== 'string')
-      .filter((object) => oids.has(change.securable(object).owner))
-    const schemas = owned.filter((object) => !('kind' in object)) as NamespaceDefinition[]
-    const members = new Set(owned.filter((object) => 'kind' in object))
-    for (const schema of schemas) {
-      const others = contentsOf(definitions, schema).filter((member) => !members.has(member))
-      if (others.length > 0 && !isCascade)
-        throw new SqlFailure('HAS_DEPENDENTS', [
-          `schema ${schema.name}`,
-          `${others[0]?.name} belongs to another role`,
-        ])
-      for (const member of others) members.add(member)
-    }
-    const tables = [...members].filter(isTable).map((table) => replaced(table, null))
-    const objects = [...members].flatMap((member) =>
-      isTable(member) ? [] : { oid: member.oid, after: null },
-    )
-    const dropped = {
-      namespaces: schemas.map(removal),
-      ...withDependents(definitions, { tables, objects }, isCascade),
-    }
-    if (own !== null) authorizeChangeByGrants(actor, dropped, definitions, 0, at)
-    // CASCADE changes some tables that remain, and those lose their grants too.
-    for (const { after } of dropped.tables) if (after !== null) change.put(after)
-    for (const object of all) {
-      const { owner, grants } = change.securable(object)
-      // As with REVOKE, a role that is no administrator changes only the grants of its own objects.
-      if (oids.has(owner) || (own !== null && (privilegesOn(own.privileges, object) & OWNERSHIP) === 0))
-        continue
-      const table = typeof object !== 'string' && 'rowSecurity' in object ? object : null
-      if (table !== null && policiesOf(table).some((policy) => policy.roles.some((oid) => oids.has(oid))))
-        change.put(withoutPolicyRoles(change.current(table), oids))
-      const kept = grants.filter(({ grantee }) => !oids.has(grantee))
-      if (kept.length < grants.length) change.set(object, { grants: supportedGrants(kept, owner) })
-    }
-    const database = databaseOid(definitions, environment.database)
-    for (const role of definitions.objects) {
-      if (role.kind !== 'role' || (own !== null && !own.privileges.isMemberOf(role.oid))) continue
-      const isAffected = ({ grantee }: { readonly grantee: number }): boolean => oids.has(grantee)
-      if (
-        !role.defaults.some(
-          (one) => one.database === database && (oids.has(role.oid) || one.grants.some(isAffected)),
-        )
+export const reassignOwned: RunnerOf<'reassign owned'> = function* (host, call, { roles, to }) {
+  const { oids, heir, own } = yield* findOldOwners(host, call, roles, to)
+  const change = new AccessChange(call)
+  for (const object of allObjects(call)) {
+    const isOwner = oids.has(change.securable(object).owner)
+    const member = typeof object !== 'string' && 'kind' in object ? object : null
+    // A role can have written triggers, views and expressions for the objects of others.
+    const authors = member === null ? [] : authorsIn(member).filter((author) => oids.has(author))
+    if (heir === undefined || (!isOwner && authors.length === 0)) continue
+    const owner = ownerOid(heir, object)
+    if (owner === null || (own !== null && owner !== heir.oid))
+      throw new SqlFailure('INVALID_GRANT', [`role "${heir.name}" cannot own these objects`], to.at)
+    if (isOwner) transfer(call.definitions, change, object, owner)
+    if (member !== null)
+      for (const author of authors) change.put(withAuthor(change.current(member), author, owner, true))
+  }
+  return yield* change.propose(host, message('REASSIGN OWNED'))
+}
+
+export const dropOwned: RunnerOf<'drop owned'> = function* (host, call, { roles, isCascade, at }) {
+  const { oids, own } = yield* findOldOwners(host, call, roles)
+  const { definitions, environment, actor } = call
+  const change = new AccessChange(call)
+  const all = allObjects(call)
+  const owned = all
+    .filter((object) => typeof object !== 'string')
+    .filter((object) => oids.has(change.securable(object).owner))
+  const schemas = owned.filter((object) => !('kind' in object)) as NamespaceDefinition[]
+  const members = new Set(owned.filter((object) => 'kind' in object))
+  for (const schema of schemas) {
+    const others = contentsOf(definitions, schema).filter((member) => !members.has(member))
+    if (others.length > 0 && !isCascade)
+      throw new SqlFailure('HAS_DEPENDENTS', [
+        `schema ${schema.name}`,
+        `${others[0]?.name} belongs to another role`,
+      ])
+    for (const member of others) members.add(member)
+  }
+  const tables = [...members].filter(isTable).map((table) => replaced(table, null))
+  const objects = [...members].flatMap((member) => (isTable(member) ? [] : { oid: member.oid, after: null }))
+  const dropped = {
+    namespaces: schemas.map(removal),
+    ...withDependents(definitions, { tables, objects }, isCascade),
+  }
+  if (own !== null) authorizeChangeByGrants(actor, dropped, definitions, 0, at)
+  // CASCADE changes some tables that remain, and those lose their grants too.
+  for (const { after } of dropped.tables) if (after !== null) change.put(after)
+  for (const object of all) {
+    const { owner, grants } = change.securable(object)
+    // As with REVOKE, a role that is no administrator changes only the grants of its own objects.
+    if (oids.has(owner) || (own !== null && (privilegesOn(own.privileges, object) & OWNERSHIP) === 0))
+      continue
+    const table = typeof object !== 'string' && 'rowSecurity' in object ? object : null
+    if (table !== null && policiesOf(table).some((policy) => policy.roles.some((oid) => oids.has(oid))))
+      change.put(withoutPolicyRoles(change.current(table), oids))
+    const kept = grants.filter(({ grantee }) => !oids.has(grantee))
+    if (kept.length < grants.length) change.set(object, { grants: supportedGrants(kept, owner) })
+  }
+  const database = databaseOid(definitions, environment.database)
+  for (const role of definitions.objects) {
+    if (role.kind !== 'role' || (own !== null && !own.privileges.isMemberOf(role.oid))) continue
+    const isAffected = ({ grantee }: { readonly grantee: number }): boolean => oids.has(grantee)
+    if (
+      !role.defaults.some(
+        (one) => one.database === database && (oids.has(role.oid) || one.grants.some(isAffected)),
       )
-        continue
-      const defaults = liveDefaults(definitions, role).flatMap((one) => {
-        if (one.database !== database) return one
-        const grants = one.grants.filter((grant) => !isAffected(grant))
-        return oids.has(role.oid) || (grants.length === 0 && one.namespace !== 0) ? [] : { ...one, grants }
-      })
-      change.put({ ...role, defaults })
-    }
-    const revoked = dropped.tables.map((one) => ({ ...one, after: one.after && change.current(one.after) }))
-    change.propose(host, 'DROP OWNED', undefined, done, { ...dropped, tables: revoked })
-  })
+    )
+      continue
+    const defaults = liveDefaults(definitions, role).flatMap((one) => {
+      if (one.database !== database) return one
+      const grants = one.grants.filter((grant) => !isAffected(grant))
+      return oids.has(role.oid) || (grants.length === 0 && one.namespace !== 0) ? [] : { ...one, grants }
+    })
+    change.put({ ...role, defaults })
+  }
+  const revoked = dropped.tables.map((one) => ({ ...one, after: one.after && change.current(one.after) }))
+  return yield* change.propose(host, message('DROP OWNED'), { ...dropped, tables: revoked })
+}

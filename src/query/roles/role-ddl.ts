@@ -3,38 +3,38 @@
  * own. Each statement orders its two commands so that no failure between them gives anybody a privilege.
  */
 
-import type { AccountDraft } from '../../api/accounts.ts'
-import { nameProblem } from '../../api/accounts.ts'
+import { type AccountDraft, nameProblem } from '../../api/accounts.ts'
 import { actorOf } from '../../api/actor.ts'
-import { errorOf } from '../../api/command-error.ts'
+import { errorOf, StatementFailure } from '../../api/command-error.ts'
+import type { StatementResult } from '../../api/sql.ts'
 import { type Account, newAccount, ownerOf } from '../../engine/accounts/account.ts'
 import { DEFAULT_DATABASE } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { RoleName, RoleOptions } from '../../sql/parser/role-syntax.ts'
 import { isTable } from '../../sql/schema/definition.ts'
 import { databaseOf } from '../../sql/schema/namespace-names.ts'
 import { objectKindOf } from '../../sql/schema/object-kinds.ts'
 import { ROOT_AUTHOR, type RoleDefinition } from '../../sql/schema/objects.ts'
 import { applyChanges, changeAccount, checkRank, createdResult } from '../accounts/users.ts'
-import type { CallbackRunnerOf, StatementCall } from '../call.ts'
+import type { RunnerOf, StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { isAdministrator } from '../privileges/holders.ts'
-import { messageResult, refusedWith, type StatementCallback } from '../runtime/outcome.ts'
+import { message, Restart } from '../runtime/outcome.ts'
+import { readAccount } from '../waits.ts'
 import { AccessChange } from './access-change.ts'
 import { Memberships } from './memberships.ts'
 import { dependentOf } from './role-dependents.ts'
 import {
+  findAccounts,
+  findRoles,
   type NamedRoles,
   newRole,
   RESERVED_ROLES,
   roleText,
   vacatedName,
-  withAccounts,
   withoutRecord,
-  withRoles,
 } from './role-lookup.ts'
-
-const DONE = messageResult('')
 
 function checkName({ text, keyword, at }: RoleName): void {
   if (
@@ -90,12 +90,11 @@ function addRole(
   role: RoleDefinition,
   roles: NamedRoles,
   options: RoleOptions,
-  done: StatementCallback,
-): void {
+): Pauses<StatementResult> {
   const change = roleChange(call, role, roles, options)
   const objects =
     call.definitions.role(role.name)?.oid === role.oid ? [] : vacatedName(call.definitions, role.name)
-  change.propose(host, `Role '${role.name}' created`, undefined, done, { objects })
+  return change.propose(host, message(`Role '${role.name}' created`), { objects })
 }
 
 function roleChange(
@@ -115,16 +114,13 @@ function roleChange(
   return change
 }
 
-export const createRole: CallbackRunnerOf<'create role'> = (host, call, { name, options }, done) => {
+export const createRole: RunnerOf<'create role'> = function* (host, call, { name, options }) {
   checkName(name)
-  const { definitions } = call
-  withAccounts(host, call, [name], done, (accounts) => {
-    if (accounts.size > 0 || isWithoutAccount(call, name.text))
-      throw new SqlFailure('ROLE_EXISTS', [name.text], name.at)
-    withRoles(host, call, relatedRoles(options), done, (roles) =>
-      addRole(host, call, newRole(definitions.nextOid, name.text, null), roles, options, done),
-    )
-  })
+  const accounts = yield* findAccounts(host, call, [name])
+  if (accounts.size > 0 || isWithoutAccount(call, name.text))
+    throw new SqlFailure('ROLE_EXISTS', [name.text], name.at)
+  const roles = yield* findRoles(host, call, relatedRoles(options))
+  return yield* addRole(host, call, newRole(call.definitions.nextOid, name.text, null), roles, options)
 }
 
 function isWithoutAccount({ definitions }: StatementCall, name: string): boolean {
@@ -133,142 +129,118 @@ function isWithoutAccount({ definitions }: StatementCall, name: string): boolean
 }
 
 /** The account comes first. Without its role object, it has no privileges. */
-export const createLogin: CallbackRunnerOf<'create login'> = (
-  host,
-  call,
-  { name, options, isUser },
-  done,
-) => {
+export const createLogin: RunnerOf<'create login'> = function* (host, call, { name, options, isUser }) {
   checkName(name)
   const exists = new SqlFailure('ROLE_EXISTS', [name.text], name.at)
-  withRoles(host, call, relatedRoles(options), done, (roles) => {
-    if (isWithoutAccount(call, name.text)) throw exists
-    // This only finds the errors, while nothing has changed yet.
-    roleChange(call, newRole(call.definitions.nextOid, name.text, null), roles, options)
-    let account: Account
-    const edit = (before: Account | null): AccountDraft => {
-      if (before?.droppedMs === 0) throw exists
-      account = { ...newAccount(name.text, before), ...(!isUser && { hasOnlyGrants: true as const }) }
-      return withLogin(account, options, call)
-    }
-    const addObject = (): void => {
-      const newest = { ...withoutRecord(call), definitions: call.tables.definitions }
-      const known = newest.definitions.role(name.text)
-      const role =
-        known?.account === ownerOf(account) ? known : newRole(newest.definitions.nextOid, name.text, account)
-      const end: StatementCallback = (outcome) => {
-        if (outcome.kind === 'again') addObject()
-        else if (outcome.kind === 'result') done(createdResult(call, `Role '${name.text}' created`))
-        else done({ kind: 'error', error: { ...outcome.error, effect: 'unknown' } })
-      }
-      try {
-        addRole(host, newest, role, roles, options, end)
-      } catch (error) {
-        end({ kind: 'error', error: errorOf(host, error) })
-      }
-    }
-    changeAccount(host, call, name, (outcome) => (outcome === DONE ? addObject() : done(outcome)), DONE, edit)
+  const roles = yield* findRoles(host, call, relatedRoles(options))
+  if (isWithoutAccount(call, name.text)) throw exists
+  // This only finds the errors, while nothing has changed yet.
+  roleChange(call, newRole(call.definitions.nextOid, name.text, null), roles, options)
+  const account = yield* changeAccount(host, call, name, (before) => {
+    if (before?.droppedMs === 0) throw exists
+    const added = { ...newAccount(name.text, before), ...(!isUser && { hasOnlyGrants: true as const }) }
+    return withLogin(added, options, call)
   })
+  // The statement as a whole cannot start again, because it would find its own account.
+  for (;;) {
+    const newest = { ...withoutRecord(call), definitions: call.tables.definitions }
+    const known = newest.definitions.role(name.text)
+    const role =
+      known?.account === ownerOf(account) ? known : newRole(newest.definitions.nextOid, name.text, account)
+    try {
+      yield* addRole(host, newest, role, roles, options)
+      return createdResult(call, `Role '${name.text}' created`)
+    } catch (thrown) {
+      if (!(thrown instanceof Restart)) throw halfDone(host, thrown)
+    }
+  }
+}
+
+/** The failure of a statement's second command, after the first has taken effect. */
+function halfDone(host: QueryHost, thrown: unknown): StatementFailure {
+  return new StatementFailure({ ...errorOf(host, thrown), effect: 'unknown' })
 }
 
 /** The role object comes first, so that a new account is tied to it from the start. Repeating either is harmless. */
-export const alterRole: CallbackRunnerOf<'alter role'> = (host, call, { name: written, options }, done) => {
+export const alterRole: RunnerOf<'alter role'> = function* (host, call, { name: written, options }) {
   const name = { text: roleText(call, written), at: written.at }
   const { canLogIn, password, isNoSuperuser } = options
   if (RESERVED_ROLES.has(name.text)) throw new SqlFailure('RESERVED_ROLE', [name.text], name.at)
-  withRoles(host, call, [name], done, (roles) => {
-    const { accountRole } = roles.get(name)
-    const role = call.definitions.role(name.text) as RoleDefinition
-    if (isNoSuperuser && isAdministrator(accountRole))
-      throw new SqlFailure(
-        'NOT_SUPPORTED',
-        ['NOSUPERUSER', `run ALTER USER "${name.text}" SET ROLE user`],
-        name.at,
-      )
-    const message = `Role '${name.text}' updated`
+  const roles = yield* findRoles(host, call, [name])
+  const { accountRole } = roles.get(name)
+  const role = call.definitions.role(name.text) as RoleDefinition
+  if (isNoSuperuser && isAdministrator(accountRole))
+    throw new SqlFailure(
+      'NOT_SUPPORTED',
+      ['NOSUPERUSER', `run ALTER USER "${name.text}" SET ROLE user`],
+      name.at,
+    )
+  const result = message(`Role '${name.text}' updated`)
+  const needsAccount = canLogIn === true || Boolean(password)
+  if (!needsAccount && (role.account === undefined || (canLogIn === undefined && password === undefined))) {
     const change = new AccessChange(call)
-    const needsAccount = canLogIn === true || Boolean(password)
-    if (!needsAccount && (role.account === undefined || (canLogIn === undefined && password === undefined))) {
-      change.put(withAttributes(role, options))
-      return change.propose(host, message, undefined, done)
-    }
-    checkAlone(call, 'changing the login of a role')
-    const problem = nameProblem(name.text)
-    if (problem !== null) throw new SqlFailure('INVALID_USER', [name.text, problem], name.at)
-    host.accounts.read(name.text, call.options, (stored, code) => {
-      if (code !== null) return done(refusedWith(code))
-      const accountOf = (before: Account | null): Account =>
-        before?.droppedMs === 0
-          ? before
-          : { ...newAccount(name.text, before), hasOnlyGrants: true, isOn: false }
-      const edit = (before: Account | null): AccountDraft => {
-        checkRank(accountOf(before), call.actor.role, name.at)
-        return withLogin(accountOf(before), options, call)
-      }
-      try {
-        edit(stored)
-      } catch (error) {
-        return done({ kind: 'error', error: errorOf(host, error) })
-      }
-      const own = new AccessChange(withoutRecord(call))
-      own.put({ ...withAttributes(role, options), account: ownerOf(accountOf(stored)) })
-      own.propose(host, message, undefined, (outcome) => {
-        if (outcome.kind !== 'result') return done(outcome)
-        changeAccount(
-          host,
-          call,
-          name,
-          (end) => done(end.kind === 'error' ? { ...end, error: { ...end.error, effect: 'unknown' } } : end),
-          outcome,
-          edit,
-        )
-      })
-    })
-  })
+    change.put(withAttributes(role, options))
+    return yield* change.propose(host, result)
+  }
+  checkAlone(call, 'changing the login of a role')
+  const problem = nameProblem(name.text)
+  if (problem !== null) throw new SqlFailure('INVALID_USER', [name.text, problem], name.at)
+  const stored = yield* readAccount(host.accounts, name.text, call.options)
+  const accountOf = (before: Account | null): Account =>
+    before?.droppedMs === 0 ? before : { ...newAccount(name.text, before), hasOnlyGrants: true, isOn: false }
+  const edit = (before: Account | null): AccountDraft => {
+    checkRank(accountOf(before), call.actor.role, name.at)
+    return withLogin(accountOf(before), options, call)
+  }
+  // This only finds the errors, while nothing has changed yet.
+  edit(stored)
+  const change = new AccessChange(withoutRecord(call))
+  change.put({ ...withAttributes(role, options), account: ownerOf(accountOf(stored)) })
+  yield* change.propose(host, result)
+  try {
+    yield* changeAccount(host, call, name, edit)
+  } catch (thrown) {
+    throw thrown instanceof Restart ? thrown : halfDone(host, thrown)
+  }
+  return result
 }
 
 /** Each account goes first, and the statement starts again after it. A role without its account is still a role. */
-export const dropRole: CallbackRunnerOf<'drop role'> = (host, call, { names, ifExists }, done) => {
+export const dropRole: RunnerOf<'drop role'> = function* (host, call, { names, ifExists }) {
   const { definitions, actor, options } = call
-  withAccounts(host, call, names, done, (accounts) => {
-    const dropped = new Set<RoleDefinition>()
-    for (const { text, keyword, at } of names) {
-      if (keyword !== undefined || text === actor.user || text === actorOf(options.principal)?.user)
-        throw new SqlFailure('CURRENT_ROLE_IN_USE', [], at)
-      if (RESERVED_ROLES.has(text) && !accounts.has(text)) throw new SqlFailure('RESERVED_ROLE', [text], at)
-      const role = definitions.role(text)
-      if (role === null && !accounts.has(text) && !ifExists)
-        throw new SqlFailure('ROLE_NOT_FOUND', [text], at)
-      if (role !== null) dropped.add(checkUnused(call, role))
-    }
-    const [account] = accounts.values()
-    if (account !== undefined) return dropAccounts(host, call, [...accounts.values()], done)
-    const change = new AccessChange(call)
-    const memberships = new Memberships(definitions, change)
-    for (const member of definitions.objects)
-      for (const { oid } of member.kind === 'role' ? dropped : []) memberships.revoke(oid, member.oid, false)
-    const objects = [...dropped].map(({ oid }) => ({ oid, after: null }))
-    change.propose(host, `Dropped ${objects.length} role(s)`, undefined, done, { objects })
-  })
+  const accounts = yield* findAccounts(host, call, names)
+  const dropped = new Set<RoleDefinition>()
+  for (const { text, keyword, at } of names) {
+    if (keyword !== undefined || text === actor.user || text === actorOf(options.principal)?.user)
+      throw new SqlFailure('CURRENT_ROLE_IN_USE', [], at)
+    if (RESERVED_ROLES.has(text) && !accounts.has(text)) throw new SqlFailure('RESERVED_ROLE', [text], at)
+    const role = definitions.role(text)
+    if (role === null && !accounts.has(text) && !ifExists) throw new SqlFailure('ROLE_NOT_FOUND', [text], at)
+    if (role !== null) dropped.add(checkUnused(call, role))
+  }
+  if (accounts.size > 0) {
+    yield* dropFirstAccount(host, call, [...accounts.values()])
+    throw new Restart('schema')
+  }
+  const change = new AccessChange(call)
+  const memberships = new Memberships(definitions, change)
+  for (const member of definitions.objects)
+    for (const { oid } of member.kind === 'role' ? dropped : []) memberships.revoke(oid, member.oid, false)
+  const objects = [...dropped].map(({ oid }) => ({ oid, after: null }))
+  return yield* change.propose(host, message(`Dropped ${objects.length} role(s)`), { objects })
 }
 
 /** An account without a role object gets one first, so that the statement finds something when it starts again. */
-function dropAccounts(
-  host: QueryHost,
-  call: StatementCall,
-  accounts: readonly Account[],
-  done: StatementCallback,
-): void {
+function* dropFirstAccount(host: QueryHost, call: StatementCall, accounts: readonly Account[]): Pauses {
   checkAlone(call, 'dropping a role that can log in')
   for (const account of accounts) checkRank(account, call.actor.role, -1)
   const names = accounts.map(({ name }) => ({ text: name, at: -1 }))
-  withRoles(host, call, names, done, () =>
-    changeAccount(host, withoutRecord(call), names[0] as RoleName, done, { kind: 'again' }, (before) => {
-      const account = before ?? (accounts[0] as Account)
-      checkRank(account, call.actor.role, -1)
-      return { account: { ...account, droppedMs: 1 } }
-    }),
-  )
+  yield* findRoles(host, call, names)
+  yield* changeAccount(host, withoutRecord(call), names[0] as RoleName, (before) => {
+    const account = before ?? (accounts[0] as Account)
+    checkRank(account, call.actor.role, -1)
+    return { account: { ...account, droppedMs: 1 } }
+  })
 }
 
 function checkUnused({ definitions }: StatementCall, role: RoleDefinition): RoleDefinition {

@@ -2,10 +2,10 @@
 
 import { nameProblem } from '../../api/accounts.ts'
 import { actorOf } from '../../api/actor.ts'
-import { errorOf } from '../../api/command-error.ts'
 import { type Account, ownerOf, type SqlRole, sqlRoleOf } from '../../engine/accounts/account.ts'
 import { ROLES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { RoleName } from '../../sql/parser/role-syntax.ts'
 import { BUILT_IN_ROLES } from '../../sql/privileges/role-names.ts'
 import { PUBLIC_ROLE } from '../../sql/schema/access.ts'
@@ -16,8 +16,9 @@ import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { isAdministrator } from '../privileges/holders.ts'
 import { quotaFailure } from '../privileges/schema-quota.ts'
-import { refusedWith, type StatementCallback } from '../runtime/outcome.ts'
-import { changeSchemaCallback } from '../schema/change-schema.ts'
+import { message, Restart, refusal } from '../runtime/outcome.ts'
+import { changeSchema } from '../schema/change-schema.ts'
+import { readAccount, readBarrier } from '../waits.ts'
 import { dependentOf } from './role-dependents.ts'
 
 /** The names that need no role object. */
@@ -74,91 +75,74 @@ export function vacatedName(definitions: Definitions, name: string): readonly Ob
   return [{ oid: role.oid, after: isNeeded ? { ...role, name: `${name} (dropped ${role.oid})` } : null }]
 }
 
-/** `then` runs with the newest schema in `call`, and may throw SqlFailure. */
-export function withAccounts(
+/** Afterward `call` has the newest schema, and any error of the statement is final. */
+export function* findAccounts(
   host: QueryHost,
   call: StatementCall,
   names: readonly RoleName[],
-  done: StatementCallback,
-  then: (accounts: NamedAccounts) => void,
-): void {
-  if (call.environment.clusterVersion < ROLES_LEVEL) return done(refusedWith('UPGRADING'))
-  const texts = [...new Set(names.map((name) => roleText(call, name)))]
-  const unread = texts.filter((text) => nameProblem(text) === null)
+): Pauses<NamedAccounts> {
+  if (call.environment.clusterVersion < ROLES_LEVEL) throw refusal('UPGRADING')
+  const texts = [...new Set(names.map((name) => roleText(call, name)))].filter(
+    (text) => nameProblem(text) === null,
+  )
+  // Reading an account includes a read barrier.
+  if (texts.length === 0) yield* readBarrier(host.group, call.options)
   const accounts = new Map<string, Account>()
-  const next = (): void => {
-    const name = unread.pop()
-    if (name === undefined) return finish()
-    host.accounts.read(name, call.options, (account, code) => {
-      if (code !== null) return done(refusedWith(code))
-      if (account?.droppedMs === 0) accounts.set(name, account)
-      next()
-    })
+  for (const name of texts.reverse()) {
+    const account = yield* readAccount(host.accounts, name, call.options)
+    if (account?.droppedMs === 0) accounts.set(name, account)
   }
-  const finish = (): void => {
-    if (call.tables.definitions.permanentVersion !== call.definitions.permanentVersion)
-      return done({ kind: 'again' })
-    try {
-      then(accounts)
-    } catch (error) {
-      done({ kind: 'error', error: errorOf(host, error) })
-    }
-  }
-  // Any error of `then` is final, so it needs a read barrier even if no account is read.
-  if (unread.length > 0) next()
-  else host.group.readBarrier(call.options, (code) => (code === null ? finish() : done(refusedWith(code))))
+  if (call.tables.definitions.permanentVersion !== call.definitions.permanentVersion)
+    throw new Restart('schema')
+  return accounts
 }
 
 /**
- * Like withAccounts(). If an account lacks its role object, the statement adds that and starts again. `areOwners`
+ * Like findAccounts(). If an account lacks its role object, the statement adds that and starts again. `areOwners`
  * spares the accounts of administrators, whose objects belong to root.
  */
-export function withRoles(
+export function* findRoles(
   host: QueryHost,
   call: StatementCall,
   names: readonly RoleName[],
-  done: StatementCallback,
-  then: (roles: NamedRoles) => void,
   areOwners = false,
-): void {
+): Pauses<NamedRoles> {
   const { definitions, actor } = call
-  withAccounts(host, call, names, done, (accounts) => {
-    const isRoot = (account: Account | undefined): boolean =>
-      areOwners && isAdministrator(account?.role ?? 'none')
-    const unknown = [...accounts.values()].filter(
-      (one) => !isRoot(one) && definitions.role(one.name)?.account !== ownerOf(one),
-    )
-    if (unknown.length > 0) {
-      const overQuota = quotaFailure(actor, definitions, { sqlObjects: unknown.length })
-      if (overQuota !== null) throw overQuota
-      const objects = unknown.flatMap((account, at) => {
-        const after = newRole(definitions.nextOid + at, account.name, account)
-        return [...vacatedName(definitions, account.name), { oid: after.oid, after }]
-      })
-      return changeSchemaCallback(host, withoutRecord(call), { objects, isAuthorized: true }, done, () =>
-        done({ kind: 'again' }),
-      )
-    }
-    const find = (written: RoleName): FoundRole | null => {
-      const name = roleText(call, written)
-      const account = accounts.get(name)
-      const builtIn = account === undefined ? RESERVED_ROLES.get(name) : undefined
-      const oid = isRoot(account) ? ROOT_AUTHOR : (builtIn ?? definitions.role(name)?.oid)
-      return oid === undefined ? null : { name, oid, accountRole: account ? sqlRoleOf(account) : 'none' }
-    }
-    then({
-      find,
-      get: (name, mayBePublic = false) => {
-        const found = find(name)
-        if (found !== null && (mayBePublic || found.oid !== PUBLIC_ROLE)) return found
-        if (name.text.startsWith('pg_')) {
-          const hint = 'use GRANT … ON ALL TABLES IN SCHEMA, and ALTER DEFAULT PRIVILEGES'
-          throw new SqlFailure('NOT_SUPPORTED', [`the predefined role ${name.text}`, hint], name.at)
-        }
-        throw new SqlFailure('ROLE_NOT_FOUND', [roleText(call, name)], name.at)
-      },
+  const accounts = yield* findAccounts(host, call, names)
+  const isRoot = (account: Account | undefined): boolean =>
+    areOwners && isAdministrator(account?.role ?? 'none')
+  const unknown = [...accounts.values()].filter(
+    (one) => !isRoot(one) && definitions.role(one.name)?.account !== ownerOf(one),
+  )
+  if (unknown.length > 0) {
+    const overQuota = quotaFailure(actor, definitions, { sqlObjects: unknown.length })
+    if (overQuota !== null) throw overQuota
+    const objects = unknown.flatMap((account, at) => {
+      const after = newRole(definitions.nextOid + at, account.name, account)
+      return [...vacatedName(definitions, account.name), { oid: after.oid, after }]
     })
-  })
+    yield* changeSchema(host, withoutRecord(call), { objects, isAuthorized: true }, message(''))
+    throw new Restart('schema')
+  }
+  const find = (written: RoleName): FoundRole | null => {
+    const name = roleText(call, written)
+    const account = accounts.get(name)
+    const builtIn = account === undefined ? RESERVED_ROLES.get(name) : undefined
+    const oid = isRoot(account) ? ROOT_AUTHOR : (builtIn ?? definitions.role(name)?.oid)
+    return oid === undefined ? null : { name, oid, accountRole: account ? sqlRoleOf(account) : 'none' }
+  }
+  return {
+    find,
+    get: (name, mayBePublic = false) => {
+      const found = find(name)
+      if (found !== null && (mayBePublic || found.oid !== PUBLIC_ROLE)) return found
+      if (name.text.startsWith('pg_')) {
+        const hint = 'use GRANT … ON ALL TABLES IN SCHEMA, and ALTER DEFAULT PRIVILEGES'
+        throw new SqlFailure('NOT_SUPPORTED', [`the predefined role ${name.text}`, hint], name.at)
+      }
+      throw new SqlFailure('ROLE_NOT_FOUND', [roleText(call, name)], name.at)
+    },
+  }
 }
 
 /** For a step that is not the statement's own change: it is not audited, and does not answer a retry. */

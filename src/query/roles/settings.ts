@@ -1,10 +1,12 @@
 /** ALTER ROLE and ALTER DATABASE with SET or RESET, and the settings that a connection starts with (F27). */
 
 import { actorOf } from '../../api/actor.ts'
+import type { StatementResult } from '../../api/sql.ts'
 import { CLUSTER_SETTINGS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { DEFAULT_DATABASE } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { Name } from '../../sql/parser/query-syntax.ts'
 import type { SettingClause } from '../../sql/parser/routine-syntax.ts'
 import { OWNERSHIP, roleByOid } from '../../sql/privileges/role-privileges.ts'
@@ -13,34 +15,29 @@ import type { Definitions } from '../../sql/schema/definition.ts'
 import { databaseOid } from '../../sql/schema/namespace-names.ts'
 import type { DatabaseDefinition, RoleDefinition, RoutineSetting } from '../../sql/schema/objects.ts'
 import { checkRank } from '../accounts/users.ts'
-import type { CallbackRunnerOf, StatementCall } from '../call.ts'
+import type { RunnerOf, StatementCall } from '../call.ts'
+import type { QueryHost } from '../host.ts'
 import { accountRoleOid, isAdministrator } from '../privileges/holders.ts'
 import { routineSettings } from '../routines/routine-ddl.ts'
-import { refusedWith } from '../runtime/outcome.ts'
+import { message, refusal } from '../runtime/outcome.ts'
 import type { SessionState } from '../session/session-state.ts'
 import { lengthOfSettings } from '../session/setting-map.ts'
 import { LOG_MIN_DURATION } from '../session/setting-table.ts'
 import { AccessChange } from './access-change.ts'
 import { ownedDatabase } from './grants.ts'
 import { denialOn, ownRole } from './own-privileges.ts'
-import { RESERVED_ROLES, roleText, withRoles } from './role-lookup.ts'
+import { findRoles, RESERVED_ROLES, roleText } from './role-lookup.ts'
 
 /** Whether a session may set these depends on its account, or they last for only one transaction. */
 const NOT_STORED = new RegExp(`^(?:role|session_authorization|transaction_\\w+|${LOG_MIN_DURATION})$`, 'i')
 
-export const setDefault: CallbackRunnerOf<'set default'> = (host, call, statement, done) => {
-  const { role, database, setting } = statement
+export const setDefault: RunnerOf<'set default'> = function* (host, call, { role, database, setting }) {
   const { actor, definitions, options } = call
-  const propose = (changed: RoleDefinition | DatabaseDefinition): void => {
-    checkLength(`${changed.kind} '${changed.name}'`, changed.settings ?? [])
-    const change = new AccessChange(call)
-    change.put(changed)
-    change.propose(host, `The settings of ${changed.kind} '${changed.name}' have changed`, undefined, done)
+  if (role === null) {
+    if (database === null) return yield* setClusterDefault(host, call, setting)
+    yield* findRoles(host, call, [])
+    return yield* proposeSettings(host, call, changedDatabase(call, database, setting))
   }
-  if (role === null)
-    return database === null
-      ? setClusterDefault(host, call, statement, done)
-      : withRoles(host, call, [], done, () => propose(changedDatabase(call, database, setting)))
   const name = roleText(call, role)
   const denial = new SqlFailure('ADMIN_ONLY', ['the settings of another role'], role.at)
   if (!isAdministrator(actor.role) && name !== actorOf(options.principal)?.user) throw denial
@@ -50,32 +47,46 @@ export const setDefault: CallbackRunnerOf<'set default'> = (host, call, statemen
       [`a stored setting of the role ${name}`, 'use SET in the session'],
       role.at,
     )
-  withRoles(host, call, [role], done, (roles) => {
-    const { oid, accountRole } = roles.get(role)
-    // F26: the code of another role must not change the settings of the account that runs it.
-    if ((ownRole(call)?.privileges.oid ?? oid) !== oid) throw denial
-    if (accountRole === 'system') checkRank({ role: accountRole }, actor.role, role.at)
-    const old = roleByOid(definitions, oid) as RoleDefinition
-    const scope = database === null ? 0 : databaseOid(definitions, ownedDatabase(call, database))
-    const own = changedSettings(call, settingsIn(old, scope), setting).map((one) => ({
-      ...one,
-      database: scope,
-    }))
-    const others = liveSettings(definitions, old).filter((one) => one.database !== scope)
-    propose({ ...old, settings: [...others, ...own] })
-  })
+  const roles = yield* findRoles(host, call, [role])
+  const { oid, accountRole } = roles.get(role)
+  // F26: the code of another role must not change the settings of the account that runs it.
+  if ((ownRole(call)?.privileges.oid ?? oid) !== oid) throw denial
+  if (accountRole === 'system') checkRank({ role: accountRole }, actor.role, role.at)
+  const old = roleByOid(definitions, oid) as RoleDefinition
+  const scope = database === null ? 0 : databaseOid(definitions, ownedDatabase(call, database))
+  const own = changedSettings(call, settingsIn(old, scope), setting).map((one) => ({
+    ...one,
+    database: scope,
+  }))
+  const others = liveSettings(definitions, old).filter((one) => one.database !== scope)
+  return yield* proposeSettings(host, call, { ...old, settings: [...others, ...own] })
 }
 
-const setClusterDefault: CallbackRunnerOf<'set default'> = (host, call, { setting }, done) => {
+function proposeSettings(
+  host: QueryHost,
+  call: StatementCall,
+  changed: RoleDefinition | DatabaseDefinition,
+): Pauses<StatementResult> {
+  const holder = `${changed.kind} '${changed.name}'`
+  checkLength(holder, changed.settings ?? [])
+  const change = new AccessChange(call)
+  change.put(changed)
+  return change.propose(host, message(`The settings of ${holder} have changed`))
+}
+
+function* setClusterDefault(
+  host: QueryHost,
+  call: StatementCall,
+  setting: SettingClause,
+): Pauses<StatementResult> {
   if (!isAdministrator(call.actor.role)) throw new SqlFailure('ADMIN_ONLY', ['the settings of all roles'])
-  if (call.environment.clusterVersion < CLUSTER_SETTINGS_LEVEL) return done(refusedWith('UPGRADING'))
-  withRoles(host, call, [], done, () => {
-    const settings = changedSettings(call, clusterSettingsOf(call.definitions), setting)
-    checkLength('all roles', settings)
-    const change = new AccessChange(call)
-    change.setClusterSettings(settings)
-    change.propose(host, 'The settings of all roles have changed', undefined, done)
-  })
+  if (call.environment.clusterVersion < CLUSTER_SETTINGS_LEVEL) throw refusal('UPGRADING')
+  yield* findRoles(host, call, [])
+  const settings = changedSettings(call, clusterSettingsOf(call.definitions), setting)
+  checkLength('all roles', settings)
+  const change = new AccessChange(call)
+  change.setClusterSettings(settings)
+  return yield* change.propose(host, message('The settings of all roles have changed'))
 }
 
 /** Stored settings must leave room for the client's own, or nobody could connect. */

@@ -3,6 +3,7 @@
  * transaction. Other sessions read the earlier rows until it commits.
  */
 
+import type { StatementResult } from '../../api/sql.ts'
 import { EXTENDED_DDL_LEVEL } from '../../protocol/cluster-versions.ts'
 import { defineView } from '../../sql/binder/define-view.ts'
 import { findRelation } from '../../sql/binder/find-table.ts'
@@ -15,6 +16,7 @@ import {
   withSourceAccess,
 } from '../../sql/ddl/materialized-views.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { markedAuthor } from '../../sql/printer/author-marks.ts'
 import type { MaterializedView, TableDefinition } from '../../sql/schema/definition.ts'
 import { isMaterialized } from '../../sql/schema/materialized-views.ts'
@@ -22,60 +24,55 @@ import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { creationNamespace } from '../../sql/schema/resolver.ts'
 import type { TableReplacement } from '../../sql/schema/schema-change.ts'
 import { authorOf } from '../authorize-change.ts'
-import type { CallbackRunnerOf, SyntaxOf, TransactionCall } from '../call.ts'
+import type { RunnerOf, SyntaxOf, TransactionCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import type { QueryHost } from '../host.ts'
-import { messageResult, refusedWith, type StatementCallback } from '../runtime/outcome.ts'
+import { message, refusal } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
-import { changeSchemaCallback, checkStorage, ddlContext, replaced } from '../schema/change-schema.ts'
-import { skipRelationCallback } from '../schema/objects.ts'
-import { inSchemaTransactionCallback } from '../schema/own-transaction.ts'
+import { changeSchema, checkStorage, ddlContext, replaced } from '../schema/change-schema.ts'
+import { skipRelation } from '../schema/objects.ts'
+import { inSchemaTransaction } from '../schema/own-transaction.ts'
 import { resultColumn } from '../schema/table-as.ts'
-import { runStepsCallback, type SchemaStep } from '../schema/table-steps.ts'
-import { waitForTableCallback } from '../write-sets/table-wait.ts'
+import { runSteps } from '../schema/table-steps.ts'
+import { waitForTable } from '../write-sets/table-wait.ts'
 import { insertQueryRows } from './view-query.ts'
 
-export const createMaterializedView: CallbackRunnerOf<'create materialized view', ReadDeps> = (
+export const createMaterializedView: RunnerOf<'create materialized view', ReadDeps> = (
   host,
   given,
   statement,
-  done,
   deps,
 ) => {
-  if (given.environment.clusterVersion < EXTENDED_DDL_LEVEL) return done(refusedWith('UPGRADING'))
-  const create = (call: TransactionCall, end: StatementCallback): void => {
+  if (given.environment.clusterVersion < EXTENDED_DDL_LEVEL) throw refusal('UPGRADING')
+  return inSchemaTransaction(deps, given, (call) => {
     const { view, ifNotExists, hasData } = statement
     const { name: namespace } = creationNamespace(call, view)
     if (isRelationName(call.definitions, namespace, view.name)) {
-      if (ifNotExists) return skipRelationCallback(host, call, namespace, view.name, end)
+      if (ifNotExists) return skipRelation(host, call, namespace, view.name)
       throw new SqlFailure('NAME_TAKEN', [view.name], view.at)
     }
     const after = newView(host, call, statement)
     const change = { id: 0, before: 0, after, isEmptied: false, isEmpty: false }
-    replaceRows(deps, call, change, { hasData, verb: 'created' }, end)
-  }
-  inSchemaTransactionCallback(host, deps.reads, given, create, done)
+    return replaceRows(deps, call, change, { hasData, verb: 'created' })
+  })
 }
 
-export const refreshMaterializedView: CallbackRunnerOf<'refresh materialized view', ReadDeps> = (
+export const refreshMaterializedView: RunnerOf<'refresh materialized view', ReadDeps> = (
   host,
   given,
   { view: name, isConcurrently, hasData },
-  done,
   deps,
-) => {
-  const refresh = (call: TransactionCall, end: StatementCallback): void => {
+) =>
+  inSchemaTransaction(deps, given, (call) => {
     const view = findRelation(call, name)
     if (!isMaterialized(view)) throw new SqlFailure('NOT_REFRESHABLE', [view.name], name.at)
-    if (isBeingChanged(view)) return waitForTableCallback(host, call, view, end)
+    if (isBeingChanged(view)) return waitForTable(host, call, view)
     if (isConcurrently) checkConcurrentRefresh(view)
     // A source may have been replaced or restricted since the view was created.
     const after = withSourceAccess(call.definitions, unpopulated(view))
     const change = { ...replaced(view, after), after, isEmptied: true }
-    replaceRows(deps, call, change, { hasData, verb: 'refreshed' }, end)
-  }
-  inSchemaTransactionCallback(host, deps.reads, given, refresh, done)
-}
+    return replaceRows(deps, call, change, { hasData, verb: 'refreshed' })
+  })
 
 function newView(
   host: QueryHost,
@@ -106,32 +103,27 @@ function newView(
 }
 
 /** `change` leaves the view without rows. A routine in the query therefore cannot read some of the new ones. */
-function replaceRows(
+function* replaceRows(
   deps: ReadDeps,
   call: TransactionCall,
   change: TableReplacement & { readonly after: TableDefinition },
   { hasData, verb }: { readonly hasData: boolean; readonly verb: string },
-  done: StatementCallback,
-): void {
+): Pauses<StatementResult> {
   const { host } = deps
   const { namespace, name } = change.after
   const current = ({ definitions }: TransactionCall): MaterializedView =>
     definitions.table(namespace, name, 'postgres') as MaterializedView
-  const message = `Materialized view ${namespace}.${name} ${verb} successfully`
+  const text = `Materialized view ${namespace}.${name} ${verb} successfully`
   let count = 0
-  const replace = (own: TransactionCall, table: TableReplacement, end: StatementCallback): void =>
-    changeSchemaCallback(host, own, { tables: [table] }, end, () => end(messageResult(message)))
-  const empty: SchemaStep = (_own, end) => replace(call, change, end)
-  const fill: SchemaStep = (own, end) => {
-    const filled = (rows: number): void => {
-      count = rows
-      end(messageResult(message))
-    }
-    insertQueryRows(deps, call, current(own), filled, end)
+  const replace = (own: TransactionCall, table: TableReplacement): Pauses<StatementResult> =>
+    changeSchema(host, own, { tables: [table] }, message(text))
+  const empty = (): Pauses<StatementResult> => replace(call, change)
+  function* fill(own: TransactionCall): Pauses<StatementResult> {
+    count = yield* insertQueryRows(deps, call, current(own))
+    return message(text)
   }
-  const populate: SchemaStep = (own, end) =>
-    replace(own, replaced(current(own), withPopulated(current(own), true)), end)
-  runStepsCallback(host, call, hasData ? [empty, fill, populate] : [empty], (outcome) =>
-    done(outcome.kind === 'result' ? { kind: 'result', result: { kind: 'done', message, count } } : outcome),
-  )
+  const populate = (own: TransactionCall): Pauses<StatementResult> =>
+    replace(own, replaced(current(own), withPopulated(current(own), true)))
+  yield* runSteps(call, hasData ? [empty, fill, populate] : [empty])
+  return { kind: 'done', message: text, count }
 }

@@ -1,7 +1,5 @@
 /** CREATE, ALTER and DROP for functions and procedures (F1). */
 
-import { errorOf } from '../../api/command-error.ts'
-import type { Task } from '../../lib/scheduler.ts'
 import { ROUTINES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { checkNotOfExtension } from '../../sql/ddl/extension-names.ts'
@@ -16,11 +14,12 @@ import { ROOT_AUTHOR, type RoutineDefinition, type RoutineSetting } from '../../
 import { creationNamespace } from '../../sql/schema/resolver.ts'
 import { inputKey } from '../../sql/schema/routines.ts'
 import { authorOf } from '../authorize-change.ts'
-import type { CallbackRunnerOf, StatementCall } from '../call.ts'
+import type { RunnerOf, StatementCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
-import { messageResult } from '../runtime/outcome.ts'
-import { confirmSchemaCallback } from '../schema/change-schema.ts'
-import { changeObjectsCallback, confirmUnchangedCallback } from '../schema/objects.ts'
+import { message, Restart } from '../runtime/outcome.ts'
+import type { ReadDeps } from '../scans/reads.ts'
+import { confirmSchema } from '../schema/change-schema.ts'
+import { changeObjects, confirmUnchanged } from '../schema/objects.ts'
 import { settingText } from '../session/change-settings.ts'
 import { SessionState } from '../session/session-state.ts'
 import { SETTINGS } from '../session/setting-table.ts'
@@ -31,7 +30,12 @@ const LONG_BODY = 2_000
 /** The statements during whose check the schema has changed. Their next check does not pause, so they cannot starve. */
 const overtaken = new WeakSet<object>()
 
-export const createRoutine: CallbackRunnerOf<'create routine'> = (host, call, statement, done) => {
+export const createRoutine: RunnerOf<'create routine', ReadDeps> = function* (
+  host,
+  call,
+  statement,
+  { reads },
+) {
   const { definitions, environment, session } = call
   if (environment.clusterVersion < ROUTINES_LEVEL)
     throw new SqlFailure('NOT_SUPPORTED', [
@@ -54,64 +58,35 @@ export const createRoutine: CallbackRunnerOf<'create routine'> = (host, call, st
   if (old === undefined && session.setting('check_function_bodies') === 'on')
     refuseServiceOverloads(definitions, after)
   const check = checkedRoutine(call, after, new GatewayContext(host, call))
-  const message = `${old === undefined ? 'Created' : 'Replaced'} ${statement.word} ${routineLabel(definitions, after)}`
-  const store = (checked: RoutineDefinition): void =>
-    changeObjectsCallback(host, call, { objects: [{ oid: checked.oid, after: checked }] }, message, done)
+  const text = `${old === undefined ? 'Created' : 'Replaced'} ${statement.word} ${routineLabel(definitions, after)}`
   if (after.bodyForm === 'string' || after.body.length < LONG_BODY || overtaken.has(statement))
-    return store(withoutPauses(check))
-  const { epoch } = host.group.state.tables.definitions
-  const step: Task['step'] = (slice) => {
-    try {
-      if (call.control.failure !== null) throw call.control.failure
-      let next = check.next()
-      while (!next.done && slice.hasTime()) next = check.next()
-      if (!next.done) return 'again'
-      if (host.group.state.tables.definitions.epoch === epoch) store(next.value)
-      else {
-        overtaken.add(statement)
-        done({ kind: 'again' })
-      }
-    } catch (error) {
-      done({ kind: 'error', error: errorOf(host, error) })
+    after = withoutPauses(check)
+  else {
+    const { epoch } = host.group.state.tables.definitions
+    after = yield* reads.inSlices(call, check)
+    if (host.group.state.tables.definitions.epoch !== epoch) {
+      overtaken.add(statement)
+      throw new Restart('schema')
     }
-    return 'done'
   }
-  host.scheduler.wake({ step }, 'low')
+  return yield* changeObjects(host, call, { objects: [{ oid: after.oid, after }] }, text)
 }
 
-export const alterRoutine: CallbackRunnerOf<'alter routine'> = (
-  host,
-  call,
-  { word, target, change },
-  done,
-) => {
+export const alterRoutine: RunnerOf<'alter routine'> = (host, call, { word, target, change }) => {
   const old = findRoutine(call, target)
   const after = altered(call, old, change)
   checkNotOfExtension(call.definitions, after)
-  const message = `Altered ${word} ${routineLabel(call.definitions, old)}`
-  if (after !== old)
-    return changeObjectsCallback(host, call, { objects: [{ oid: old.oid, after }] }, message, done)
-  confirmSchemaCallback(
-    host,
-    call,
-    (definitions) => definitions.objectByOid(old.oid),
-    messageResult(message),
-    done,
-  )
+  const text = `Altered ${word} ${routineLabel(call.definitions, old)}`
+  if (after !== old) return changeObjects(host, call, { objects: [{ oid: old.oid, after }] }, text)
+  return confirmSchema(host, call, (definitions) => definitions.objectByOid(old.oid), message(text))
 }
 
-export const dropRoutine: CallbackRunnerOf<'drop routine'> = (
-  host,
-  call,
-  { word, targets, ifExists, isCascade },
-  done,
-) => {
+export const dropRoutine: RunnerOf<'drop routine'> = (host, call, { word, targets, ifExists, isCascade }) => {
   const found = targets.map((target) => (ifExists ? routineIfExists : findRoutine)(call, target))
   const oids = new Set(found.flatMap((each) => (each instanceof SqlFailure ? [] : each.oid)))
-  if (oids.size === 0)
-    return confirmUnchangedCallback(host, call, `${(found[0] as SqlFailure).message}, skipping`, done)
+  if (oids.size === 0) return confirmUnchanged(host, call, `${(found[0] as SqlFailure).message}, skipping`)
   const objects = [...oids].map((oid) => ({ oid, after: null }))
-  changeObjectsCallback(host, call, { objects }, `Dropped ${oids.size} ${word}(s)`, done, isCascade)
+  return changeObjects(host, call, { objects }, `Dropped ${oids.size} ${word}(s)`, isCascade)
 }
 
 function altered(call: StatementCall, old: RoutineDefinition, change: RoutineChange): RoutineDefinition {

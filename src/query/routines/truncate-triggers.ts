@@ -4,50 +4,44 @@ import type { StatementResult } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
 import { firedTriggers, type TableEvent } from '../../sql/binder/fired-triggers.ts'
 import { truncatedWith } from '../../sql/ddl/key-dependencies.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import {
-  type CallbackRunnerOf,
+  type RunnerOf,
   type RunStatement,
+  type StatementCall,
   type TransactionCall,
   tableOf,
   withNewestSchema,
 } from '../call.ts'
-import { declined } from '../routing/route.ts'
+import { toRunner } from '../runtime/bridges.ts'
+import { NeedsTransaction } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { checkUnused } from '../schema/draft-change.ts'
-import { waitsForLocks } from '../schema/table-steps.ts'
-import { truncateCallback } from '../schema/tables.ts'
+import { requireExclusiveLocks } from '../schema/table-steps.ts'
+import { truncate } from '../schema/tables.ts'
 import type { EventTriggers } from '../writes/triggers/event-triggers.ts'
 import { TriggerRun } from '../writes/triggers/trigger-run.ts'
 import { triggerWaiter } from '../writes/triggers/trigger-waiter.ts'
-import { type Routine, RoutineRun } from './routine-run.ts'
+import type { Routine, RoutineRun } from './routine-run.ts'
+import { runForStatement } from './statement-routine.ts'
 
-export const truncateWithTriggers: CallbackRunnerOf<'truncate', ReadDeps> = (
-  host,
-  call,
-  statement,
-  done,
-  deps,
-) => {
+export const truncateWithTriggers: RunnerOf<'truncate', ReadDeps> = function* (host, call, statement, deps) {
   const named = statement.tables.map((name) => tableOf(call, name))
   const tables = [...truncatedWith(call.definitions, named, statement.isCascade)]
   const changes = tables.map((table): TableEvent => ({ table, event: 'truncate', assigned: [] }))
-  const empty: RunStatement = (own, end) => truncateCallback(host, withNewestSchema(own), statement, end)
+  const empty = (own: StatementCall): Pauses<StatementResult> =>
+    truncate(host, withNewestSchema(own), statement)
   // For a table that is being changed, it only waits, and then the statement is planned again.
   if (changes.every((change) => firedTriggers(change).length === 0) || tables.some(isBeingChanged))
-    return empty(call, done)
+    return yield* empty(call)
   const { transaction } = call
-  if (transaction === null) return done(declined('transaction'))
+  if (transaction === null) throw new NeedsTransaction()
   const own = { ...call, transaction }
   checkUnused(own, { tables })
-  if (waitsForLocks(own, tables, done)) return
-  function* body(run: RoutineRun): Routine<() => void> {
-    const result = yield* betweenTriggers(run, own, changes, empty)
-    return () => done({ kind: 'result', result })
-  }
-  new RoutineRun(deps, call.executor, body, ({ error }) =>
-    done({ kind: 'error', error: { ...error, effect: 'none' } }),
-  ).schedule()
+  yield* requireExclusiveLocks(own, tables)
+  const work: RunStatement = (nested, done) => toRunner(host, empty(nested), done)
+  return yield* runForStatement(deps, own, (run) => betweenTriggers(run, own, changes, work))
 }
 
 function* betweenTriggers(

@@ -3,6 +3,7 @@
  * so it gains nothing from whoever refreshes the view, and cannot change that session's role or settings.
  */
 
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { ResolvedRoutine } from '../../sql/expression/routine-access.ts'
 import { printName } from '../../sql/names/print-name.ts'
 import { NO_TABLES, plainSelect, queryOf } from '../../sql/parser/queries.ts'
@@ -12,36 +13,29 @@ import { schemaName } from '../../sql/schema/namespace-names.ts'
 import { declaredOid } from '../../sql/types/postgres/builtin-types.ts'
 import type { ExecutableStatement, TransactionCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
-import type { StatementCallback } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { insertOf } from '../schema/table-as.ts'
 import { RoutineInvoker } from './invoker.ts'
 import type { RoutineLanguage } from './languages.ts'
-import { type Routine, RoutineRun } from './routine-run.ts'
+import { runForStatement } from './statement-routine.ts'
 
 const ROW_COUNT = { kind: 'bigint' } as const
 
-/** Inserts the rows of the view's query, and passes their number to `then`. */
+/** Inserts the rows of the view's query, and returns their number. */
 export function insertQueryRows(
   deps: ReadDeps,
   call: TransactionCall,
   view: MaterializedView,
-  then: (count: number) => void,
-  fail: StatementCallback,
-): void {
+): Pauses<number> {
   const statement = refreshStatement(call.definitions, view)
   const insert: RoutineLanguage = function* (run) {
     return (yield* run.execute(statement, 0)).count
   }
   const { nowMs } = new GatewayContext(deps.host, call)
   const invoker = new RoutineInvoker(deps, call, nowMs, insert)
-  function* body(run: RoutineRun): Routine<() => void> {
-    const count = yield* invoker.invoke(routineOf(view), [], undefined, run.ready)
-    return () => then(count as number)
-  }
-  new RoutineRun(deps, call.executor, body, ({ error }) =>
-    fail({ kind: 'error', error: { ...error, effect: 'none' } }),
-  ).schedule()
+  return runForStatement(deps, call, function* (run) {
+    return (yield* invoker.invoke(routineOf(view), [], undefined, run.ready)) as number
+  })
 }
 
 /** INSERT INTO view SELECT * FROM view, with the marks by which the binder reads the query and allows the write. */

@@ -70,6 +70,34 @@ export function rethrow(thrown: unknown): never {
   throw thrown
 }
 
+/** Runs all of `works` at once, and returns their results in order. Throws the first failure when all have ended. */
+export function* inParallel<Result>(
+  scheduler: Scheduler,
+  works: readonly Pauses<Result>[],
+): Pauses<Result[]> {
+  const results: Result[] = []
+  const failures: unknown[] = []
+  let left = works.length
+  if (left > 0)
+    yield* wait((done) => {
+      const end = (): void => {
+        if (--left === 0) done()
+      }
+      for (const [at, work] of works.entries()) {
+        const succeed = (result: Result): void => {
+          results[at] = result
+          end()
+        }
+        drive(scheduler, work, succeed, (thrown) => {
+          failures.push(thrown)
+          end()
+        })
+      }
+    })
+  if (failures.length > 0) throw failures[0]
+  return results
+}
+
 class Driver<Result> implements RunningDriver, Task {
   waits = 0
   readonly #scheduler: Scheduler

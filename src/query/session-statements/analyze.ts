@@ -9,12 +9,14 @@ import { withPartitions } from '../../sql/schema/partitions.ts'
 import { lookUpIndex, lookUpPrimaryKey, lookUpRelation } from '../../sql/schema/resolver.ts'
 import { isOtherTemporary } from '../../sql/schema/temporary.ts'
 import { authorizeNamedUse } from '../authorization.ts'
-import type { CallbackRunnerOf } from '../call.ts'
+import type { RunnerOf } from '../call.ts'
 import { sharesDatabase } from '../privileges/holders.ts'
 import { mayUse } from '../privileges/object-access.ts'
-import { failed, messageResult, refusedWith } from '../runtime/outcome.ts'
+import { wait } from '../runtime/driver.ts'
+import { message } from '../runtime/outcome.ts'
+import { readBarrier } from '../waits.ts'
 
-export const analyze: CallbackRunnerOf<'vacuum' | 'analyze'> = ({ hosts, clock }, call, statement, done) => {
+export const analyze: RunnerOf<'vacuum' | 'analyze'> = function* ({ hosts, clock }, call, statement) {
   const { definitions, environment, actor, options, control } = call
   // For this role, a hidden table must fail like a missing one.
   if (!sharesDatabase(actor, canonicalDatabase(environment.database)))
@@ -22,8 +24,8 @@ export const analyze: CallbackRunnerOf<'vacuum' | 'analyze'> = ({ hosts, clock }
   const isIndex = (name: QualifiedName): boolean =>
     lookUpRelation(call, name) === null && (lookUpIndex(call, name) ?? lookUpPrimaryKey(call, name)) !== null
   const named = statement.tables.flatMap((name) => (isIndex(name) ? [] : findRelation(call, name)))
-  const result = messageResult(statement.kind.toUpperCase())
-  if (!statement.analyzes) return done(result)
+  const result = message(statement.kind.toUpperCase())
+  if (!statement.analyzes) return result
   const database = canonicalDatabase(environment.database)
   const all =
     statement.tables.length > 0
@@ -35,13 +37,12 @@ export const analyze: CallbackRunnerOf<'vacuum' | 'analyze'> = ({ hosts, clock }
   const tables = [...new Set(all)].filter(
     (table) => table.kind === 'shared' && mayUse(actor, definitions, table, { use: 'alter' }),
   )
-  const next = (): void => {
-    const table = tables.pop()
-    if (table === undefined) done(result)
-    else if (control.failure !== null) done(failed(control.failure))
-    else if (options.session.closed || clock.monotonicMs() >= options.deadlineMs)
-      done(failed(new SqlFailure('QUERY_TIMEOUT')))
-    else hosts.statistics.analyze(table.id, next)
+  yield* readBarrier(hosts.meta.group, options)
+  for (const { id } of tables.reverse()) {
+    if (control.failure !== null) throw control.failure
+    if (options.session.closed || clock.monotonicMs() >= options.deadlineMs)
+      throw new SqlFailure('QUERY_TIMEOUT')
+    yield* wait((done) => hosts.statistics.analyze(id, done))
   }
-  hosts.meta.group.readBarrier(options, (error) => (error === null ? next() : done(refusedWith(error))))
+  return result
 }

@@ -1,20 +1,20 @@
 /** DISCARD ALL and DEALLOCATE. */
 
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { CallbackRunnerOf, StatementCall, SyntaxOf } from '../call.ts'
-import { messageResult } from '../runtime/outcome.ts'
+import type { RunnerOf, StatementCall, SyntaxOf } from '../call.ts'
+import { wait } from '../runtime/driver.ts'
+import { message } from '../runtime/outcome.ts'
 
-export const discardAll: CallbackRunnerOf<'discard all'> = (_host, { session }, _statement, done) => {
+export const discardAll: RunnerOf<'discard all'> = function* (_host, { session }) {
   session.set('role', null, false)
   session.resetAll()
   session.sequenceValues.clear()
   session.connection.discard()
-  const { temporarySchema } = session
+  const { holder, temporarySchema } = session
   session.temporarySchema = null
-  const answer = (): void => done(messageResult('DISCARD ALL'))
-  const finish = (): void => (temporarySchema === null ? answer() : temporarySchema.drop(answer))
-  if (session.holder === null) finish()
-  else session.holder.unlockAll(finish)
+  if (holder !== null) yield* wait((done) => holder.unlockAll(done))
+  if (temporarySchema !== null) yield* wait((done) => temporarySchema.drop(done))
+  return message('DISCARD ALL')
 }
 
 export function deallocate({ session }: StatementCall, { name }: SyntaxOf<'deallocate'>): void {

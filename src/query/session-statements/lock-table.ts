@@ -9,14 +9,15 @@ import { isTable } from '../../sql/schema/definition.ts'
 import { withPartitions } from '../../sql/schema/partitions.ts'
 import { lookUpRelation } from '../../sql/schema/resolver.ts'
 import { authorizeStatement } from '../authorization.ts'
-import type { CallbackRunnerOf, StatementCall } from '../call.ts'
+import type { RunnerOf, StatementCall } from '../call.ts'
 import { hasOutdatedGrants } from '../privileges/holders.ts'
 import { LOCKING_PRIVILEGES } from '../privileges/object-access.ts'
 import { fixHome } from '../routing/enter-home.ts'
 import { homeOf } from '../routing/home.ts'
-import { messageResult } from '../runtime/outcome.ts'
+import { message, Restart } from '../runtime/outcome.ts'
 import { holderOf } from '../session/session-holder.ts'
 import { isInShard } from '../transactions/transaction.ts'
+import { lock } from '../waits.ts'
 
 /** A view is locked with everything that it reads. Catalogs have no writers to keep out. */
 const oidsOfView = foldViews<readonly number[]>(
@@ -24,14 +25,13 @@ const oidsOfView = foldViews<readonly number[]>(
   (inputs, { oid }) => [...new Set([oid, ...inputs.flat()])],
 )
 
-export const lockTable: CallbackRunnerOf<'lock table'> = (host, call, statement, done) => {
+export const lockTable: RunnerOf<'lock table'> = function* (host, call, statement) {
   const { tables, mode, isNowait } = statement
   if (call.transaction === null) throw new SqlFailure('BLOCK_REQUIRED', ['LOCK TABLE'])
   const oids = tables.flatMap((name) => oidsOf(call, name))
   if (mode === 'read') {
     // P17: the snapshot already keeps the tables as they are, so a dump neither waits for writers nor delays them.
-    if (call.session.isReadOnly && call.transaction.snapshot !== null)
-      return done(messageResult('LOCK TABLE'))
+    if (call.session.isReadOnly && call.transaction.snapshot !== null) return message('LOCK TABLE')
     authorizeStatement(
       call.actor,
       statement,
@@ -57,22 +57,13 @@ export const lockTable: CallbackRunnerOf<'lock table'> = (host, call, statement,
       ])
     fixHome(call.transaction, call, anchor)
   }
-  holderOf(call.transaction.host, call.session).lock(
-    call,
-    requests,
-    isNowait ? 'nowait' : 'wait',
-    (error) => {
-      if (error !== null) return done({ kind: 'error', error })
-      // The names may have come to mean other tables during the wait.
-      const now = { ...call, definitions: call.tables.definitions }
-      const isCurrent = tables.every((name) => lookUpRelation(now, name) === lookUpRelation(call, name))
-      done(
-        isCurrent && !hasOutdatedGrants(call.actor, host.hosts.tables.definitions)
-          ? messageResult('LOCK TABLE')
-          : { kind: 'again' },
-      )
-    },
-  )
+  yield* lock(holderOf(call.transaction.host, call.session), call, requests, isNowait ? 'nowait' : 'wait')
+  // The names may have come to mean other tables during the wait.
+  const now = { ...call, definitions: call.tables.definitions }
+  if (tables.some((name) => lookUpRelation(now, name) !== lookUpRelation(call, name)))
+    throw new Restart('schema')
+  if (hasOutdatedGrants(call.actor, host.hosts.tables.definitions)) throw new Restart('privileges')
+  return message('LOCK TABLE')
 }
 
 function oidsOf(call: StatementCall, name: QualifiedName): readonly number[] {

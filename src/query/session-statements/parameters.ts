@@ -3,10 +3,10 @@
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { readPostgresInterval } from '../../sql/types/postgres/interval-input.ts'
 import { offsetZoneName } from '../../sql/types/postgres/time-zone.ts'
-import type { CallbackRunnerOf, StatementCall, SyntaxOf } from '../call.ts'
+import type { RunnerOf, StatementCall, SyntaxOf } from '../call.ts'
 import { changeSettings } from '../session/change-settings.ts'
 import { SETTINGS } from '../session/setting-table.ts'
-import { answerOfCallback } from '../system/small-answer.ts'
+import { answerOf } from '../system/small-answer.ts'
 
 export function setParameters(
   { session }: StatementCall,
@@ -22,14 +22,14 @@ export function setOffset(
   session.set('timezone', zoneOfInterval(interval, unit), isLocal)
 }
 
-export const showParameter: CallbackRunnerOf<'show parameter'> = (_host, call, { name }, done) => {
+export const showParameter: RunnerOf<'show parameter'> = (_host, call, { name }) => {
   const value = call.session.show(name)
-  done(answerOfCallback(call, { [SETTINGS.get(name.toLowerCase())?.name ?? name]: 'text' }, [[value]]))
+  return answerOf(call, { [SETTINGS.get(name.toLowerCase())?.name ?? name]: 'text' }, [[value]])
 }
 
-export const showAll: CallbackRunnerOf<'show all'> = (_host, call, _statement, done) => {
+export const showAll: RunnerOf<'show all'> = (_host, call) => {
   const rows = call.session.listSettings().map(({ name, shown, description }) => [name, shown, description])
-  done(answerOfCallback(call, { name: 'text', setting: 'text', description: 'text' }, rows))
+  return answerOf(call, { name: 'text', setting: 'text', description: 'text' }, rows)
 }
 
 function zoneOfInterval(text: string, unit: string): string {

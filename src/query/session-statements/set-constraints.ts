@@ -9,26 +9,21 @@ import type { DeferrableConstraint } from '../../sql/schema/definition-parts.ts'
 import { isDeferrable } from '../../sql/schema/index-keys.ts'
 import { partitionsOf } from '../../sql/schema/partitions.ts'
 import { lookUpNamespace, pathNamespaces } from '../../sql/schema/resolver.ts'
-import type { CallbackRunnerOf, StatementCall } from '../call.ts'
+import type { RunnerOf, StatementCall } from '../call.ts'
 import { maySee } from '../privileges/object-access.ts'
-import { messageResult } from '../runtime/outcome.ts'
+import { message } from '../runtime/outcome.ts'
 import { type ConstraintModes, isDeferredIn } from '../transactions/constraint-modes.ts'
-import { checkDeferredCallback } from '../write-sets/deferred-checks.ts'
-import { inSequence, workOf } from '../write-sets/work.ts'
+import { checkDeferred } from '../write-sets/deferred-checks.ts'
+import { workOf } from '../write-sets/work.ts'
 
 const DONE = 'SET CONSTRAINTS'
 
-export const setConstraints: CallbackRunnerOf<'set constraints'> = (
-  _host,
-  call,
-  { names, isDeferred },
-  done,
-) => {
+export const setConstraints: RunnerOf<'set constraints'> = function* (_host, call, { names, isDeferred }) {
   const { transaction } = call
   const keys = names?.flatMap((name) => keysNamed(call, name, isDeferred))
   if (transaction === null) {
-    const { message, form } = new SqlFailure('BLOCK_REQUIRED', [DONE])
-    return done(messageResult(DONE, { severity: 'WARNING', code: form.state, message }))
+    const { message: text, form } = new SqlFailure('BLOCK_REQUIRED', [DONE])
+    return message(DONE, { severity: 'WARNING', code: form.state, message: text })
   }
   const before = transaction.state.constraints
   const constraints: ConstraintModes =
@@ -37,11 +32,9 @@ export const setConstraints: CallbackRunnerOf<'set constraints'> = (
       : { ...before, named: new Map([...before.named, ...keys.map(({ oid }) => [oid, isDeferred] as const)]) }
   const isDue = (key: DeferrableConstraint): boolean =>
     isDeferredIn(before, key) && !isDeferredIn(constraints, key)
-  const run = workOf({ ...call, transaction })
-  inSequence(isDeferred ? [] : [checkDeferredCallback(run, isDue)])((failure) => {
-    if (failure === null) transaction.restore({ ...transaction.state, constraints })
-    done(failure ?? messageResult(DONE))
-  })
+  if (!isDeferred) yield* checkDeferred(workOf({ ...call, transaction }), isDue)
+  transaction.restore({ ...transaction.state, constraints })
+  return message(DONE)
 }
 
 /** As in PostgreSQL, a name stands for all such constraints in the first schema that has one. */

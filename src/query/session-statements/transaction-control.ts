@@ -4,10 +4,11 @@
  */
 
 import { isUnchanged } from '../../api/actor.ts'
+import { StatementFailure } from '../../api/command-error.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { CallbackRunnerOf, ExecutableStatement } from '../call.ts'
-import { failed, messageResult } from '../runtime/outcome.ts'
-import { commitTransactionCallback } from '../write-sets/commit.ts'
+import type { ExecutableStatement, RunnerOf } from '../call.ts'
+import { message } from '../runtime/outcome.ts'
+import { commitTransaction } from '../write-sets/commit.ts'
 
 export const BEGIN = implicit('begin')
 export const COMMIT = implicit('commit')
@@ -17,21 +18,29 @@ function implicit(kind: 'begin' | 'commit' | 'rollback'): ExecutableStatement {
   return { statement: { kind, at: -1 }, text: '', literals: [], parameters: 0, values: [] }
 }
 
-export const unpairedBegin: CallbackRunnerOf<'begin'> = (_host, _call, _statement, done) =>
-  done(failed(new SqlFailure('OPEN_TRANSACTION')))
+export const unpairedBegin: RunnerOf<'begin'> = () => {
+  throw new StatementFailure(new SqlFailure('OPEN_TRANSACTION'))
+}
 
-export const unpairedRollback: CallbackRunnerOf<'rollback'> = (_host, _call, { at }, done) =>
-  done(failed(new SqlFailure('NO_TRANSACTION', ['ROLLBACK'], at)))
+export const unpairedRollback: RunnerOf<'rollback'> = (_host, _call, { at }) => {
+  throw new StatementFailure(new SqlFailure('NO_TRANSACTION', ['ROLLBACK'], at))
+}
 
-export const commit: CallbackRunnerOf<'commit'> = (_host, call, { at }, done) => {
+export const commit: RunnerOf<'commit'> = function* (_host, call, { at }) {
   const { transaction, session, options } = call
-  if (transaction === null) return done(failed(new SqlFailure('NO_TRANSACTION', ['COMMIT'], at)))
-  const refuse = (): void => done(failed(new SqlFailure('PRIVILEGES_CHANGED')))
-  if (session.blockActor === null || !isUnchanged(session.blockActor, options.principal)) return refuse()
-  commitTransactionCallback(transaction, call, (error) => {
-    if (error === null) done(messageResult('Transaction committed'))
+  if (transaction === null) throw new StatementFailure(new SqlFailure('NO_TRANSACTION', ['COMMIT'], at))
+  if (session.blockActor === null || !isUnchanged(session.blockActor, options.principal))
+    throw privilegesChanged()
+  try {
+    yield* commitTransaction(transaction, call)
+  } catch (thrown) {
+    const error = thrown instanceof StatementFailure ? thrown.error : null
     // The executor would try again, but the transaction has ended.
-    else if (error.kind === 'cluster' && error.code === 'ACCOUNT_CHANGED') refuse()
-    else done({ kind: 'error', error })
-  })
+    throw error?.kind === 'cluster' && error.code === 'ACCOUNT_CHANGED' ? privilegesChanged() : thrown
+  }
+  return message('Transaction committed')
+}
+
+function privilegesChanged(): StatementFailure {
+  return new StatementFailure(new SqlFailure('PRIVILEGES_CHANGED'))
 }

@@ -5,10 +5,10 @@ import { quoteName } from '../../sql/functions/quotes.ts'
 import { aliasMode, databaseOf, PUBLIC_SCHEMA, schemaName } from '../../sql/schema/namespace-names.ts'
 import { lookUpNamespace, type NameResolution } from '../../sql/schema/resolver.ts'
 import { mayEnterDatabase } from '../authorization.ts'
-import type { CallbackRunnerOf } from '../call.ts'
-import { messageResult } from '../runtime/outcome.ts'
+import type { RunnerOf } from '../call.ts'
+import { message } from '../runtime/outcome.ts'
 
-export const useNamespace: CallbackRunnerOf<'use namespace'> = (_host, call, { name: { text } }, done) => {
+export const useNamespace: RunnerOf<'use namespace'> = (_host, call, { name: { text } }) => {
   const namespace = namespaceNamed(call, text)
   const isClassic = call.environment.dialect === 'classic'
   if (
@@ -17,7 +17,7 @@ export const useNamespace: CallbackRunnerOf<'use namespace'> = (_host, call, { n
   )
     throw new SqlFailure('NAMESPACE_NOT_FOUND', [text])
   if (!isClassic) call.session.set('search_path', quoteName(text), false)
-  done(messageResult(`Namespace switched to '${namespace}'`))
+  return message(`Namespace switched to '${namespace}'`)
 }
 
 /** The name as it is stored, or in `postgres` as the database knows the schema. Null if there is none. */

@@ -1,15 +1,17 @@
 /** CONSUME, ACK, RESET CONSUMER GROUP and DROP CONSUMER GROUP, with KalamDB's columns. */
 
+import { StatementFailure } from '../../api/command-error.ts'
 import type { ResultColumn } from '../../api/sql.ts'
-import type { TopicDone } from '../../api/topics.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import { findTopic } from '../../sql/schema/topics.ts'
-import { Consumption, NO_ROOM, rangeOf } from '../../topics/consumption.ts'
-import type { CallbackRunnerOf, StatementCall, StatementKind, SyntaxOf } from '../call.ts'
+import { Consumption, NO_ROOM, type PolledBatch, rangeOf } from '../../topics/consumption.ts'
+import type { RunnerOf, StatementCall, StatementKind, SyntaxOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
-import { failed, messageResult, type StatementCallback, type StatementOutcome } from '../runtime/outcome.ts'
-import { answerOfCallback, type ColumnSpec, columnsOf } from '../system/small-answer.ts'
+import { wait } from '../runtime/driver.ts'
+import { message } from '../runtime/outcome.ts'
+import { answerOf, type ColumnSpec, columnsOf } from '../system/small-answer.ts'
+import { topicRequest } from '../waits.ts'
 
 const POSITION = { topic: 'text', group_id: 'text', partition: 'int' } as const
 
@@ -37,58 +39,45 @@ function open(host: QueryHost, call: StatementCall, name: QualifiedName): Consum
   return new Consumption(host, findTopic(call, name), call)
 }
 
-function answering<T>(done: StatementCallback, outcomeOf: (value: T) => StatementOutcome): TopicDone<T> {
-  return (result) =>
-    done(result.error === null ? outcomeOf(result.value) : { kind: 'error', error: result.error })
-}
-
-export const consume: CallbackRunnerOf<'consume'> = (host, call, statement, done) => {
+export const consume: RunnerOf<'consume'> = function* (host, call, statement) {
   const consumption = open(host, call, statement.topic)
   const request = { ...statement, consumer: 0 }
-  consumption.consume(request, (result) => {
-    if (result.error !== null) return done({ kind: 'error', error: result.error })
-    const { topic, partition, messages } = result.value
-    const columns = columnsOf(COLUMNS.consume)
-    const sink = call.rows(columns)
-    const fits = messages.every(({ offset, key, payload, timestampMs, user, op }) =>
-      Number.isFinite(sink.add([topic, partition, offset, key, payload, timestampMs, user, op])),
-    )
-    if (fits) return done({ kind: 'result', result: { kind: 'rows', columns, sink, count: messages.length } })
-    consumption.abandon(request, partition, rangeOf(result.value), () =>
-      done({ kind: 'error', error: NO_ROOM }),
-    )
-  })
-}
-
-export const acknowledge: CallbackRunnerOf<'ack'> = (host, call, statement, done) => {
-  const consumption = open(host, call, statement.topic)
-  const onMoved = answering(done, (committed: number) =>
-    answerOfCallback(call, COLUMNS.ack, [
-      [consumption.name, statement.group, statement.partition, committed],
-    ]),
+  const batch = yield* topicRequest<PolledBatch>((done) => consumption.consume(request, done))
+  const { topic, partition, messages } = batch
+  const columns = columnsOf(COLUMNS.consume)
+  const sink = call.rows(columns)
+  const fits = messages.every(({ offset, key, payload, timestampMs, user, op }) =>
+    Number.isFinite(sink.add([topic, partition, offset, key, payload, timestampMs, user, op])),
   )
-  consumption.move('ack', { ...statement, consumer: 0 }, onMoved)
+  if (fits) return { kind: 'rows', columns, sink, count: messages.length }
+  yield* wait((done) => consumption.abandon(request, partition, rangeOf(batch), done))
+  throw new StatementFailure(NO_ROOM)
 }
 
-export const resetConsumerGroup: CallbackRunnerOf<'reset consumer group'> = (host, call, statement, done) => {
+export const acknowledge: RunnerOf<'ack'> = function* (host, call, statement) {
+  const { topic, group, partition } = statement
+  const consumption = open(host, call, topic)
+  const committed = yield* topicRequest<number>((done) =>
+    consumption.move('ack', { ...statement, consumer: 0 }, done),
+  )
+  return answerOf(call, COLUMNS.ack, [[consumption.name, group, partition, committed]])
+}
+
+export const resetConsumerGroup: RunnerOf<'reset consumer group'> = function* (host, call, statement) {
   const { kind, topic, group, partition, offset } = statement
   const consumption = open(host, call, topic)
-  const onMoved = answering(done, () =>
-    answerOfCallback(call, COLUMNS[kind], [[consumption.name, group, partition, offset]]),
-  )
-  consumption.move('reset', { ...statement, consumer: 0 }, onMoved)
+  yield* topicRequest<number>((done) => consumption.move('reset', { ...statement, consumer: 0 }, done))
+  return answerOf(call, COLUMNS[kind], [[consumption.name, group, partition, offset]])
 }
 
-export const dropConsumerGroup: CallbackRunnerOf<'drop consumer group'> = (
-  host,
-  call,
-  { topic, group, ifExists },
-  done,
-) => {
-  const onDropped = answering(done, (partitions: number) => {
-    if (partitions > 0) return messageResult(`Dropped consumer group '${group}'`)
-    const failure = new SqlFailure('GROUP_NOT_FOUND', [group])
-    return ifExists ? messageResult(failure.message) : failed(failure)
-  })
-  open(host, call, topic).inAllPartitions('drop', group, 0, onDropped)
+export const dropConsumerGroup: RunnerOf<'drop consumer group'> = function* (host, call, statement) {
+  const { topic, group, ifExists } = statement
+  const consumption = open(host, call, topic)
+  const partitions = yield* topicRequest<number>((done) =>
+    consumption.inAllPartitions('drop', group, 0, done),
+  )
+  if (partitions > 0) return message(`Dropped consumer group '${group}'`)
+  const failure = new SqlFailure('GROUP_NOT_FOUND', [group])
+  if (ifExists) return message(failure.message)
+  throw failure
 }

@@ -1,9 +1,11 @@
 /** CREATE, ALTER, CLEAR and DROP TOPIC. Each is one schema change, so it can also be part of a transaction. */
 
+import type { StatementResult } from '../../api/sql.ts'
 import { TOPICS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { storedComputation } from '../../sql/ddl/stored-expression.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { TopicChange, TopicSourceName } from '../../sql/parser/syntax.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { encodeObject } from '../../sql/schema/object-codec.ts'
@@ -11,12 +13,12 @@ import type { TopicDefinition, TopicSource } from '../../sql/schema/objects.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { creationNamespace, searchedName } from '../../sql/schema/resolver.ts'
 import { findTopic, lookUpTopic, routesOf, topicName } from '../../sql/schema/topics.ts'
-import { type CallbackRunnerOf, type StatementCall, tableOf } from '../call.ts'
+import { type RunnerOf, type StatementCall, tableOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
-import { refusedWith, type StatementCallback } from '../runtime/outcome.ts'
+import { refusal } from '../runtime/outcome.ts'
 import { ddlContext } from '../schema/change-schema.ts'
-import { changeObjectsCallback, confirmUnchangedCallback } from '../schema/objects.ts'
-import { waitForTableCallback } from '../write-sets/table-wait.ts'
+import { changeObjects, confirmUnchanged } from '../schema/objects.ts'
+import { waitForTable } from '../write-sets/table-wait.ts'
 import {
   checkPartitions,
   DEFAULT_RETENTION,
@@ -26,19 +28,14 @@ import {
 } from './topic-options.ts'
 
 /** Only this statement needs the cluster version checked: the others need a topic. */
-export const createTopic: CallbackRunnerOf<'create topic'> = (host, call, statement, done) => {
-  if (host.group.state.engineLevel < TOPICS_LEVEL) return done(refusedWith('UPGRADING'))
+export const createTopic: RunnerOf<'create topic'> = (host, call, statement) => {
+  if (host.group.state.engineLevel < TOPICS_LEVEL) throw refusal('UPGRADING')
   const { name, ifNotExists, partitions, options, at } = statement
   const namespace = creationNamespace(call, name).name
   const known = call.definitions.topic(namespace, name.name)
   if (known !== null) {
     if (!ifNotExists) throw new SqlFailure('TOPIC_EXISTS', [topicName(known)], name.at)
-    return confirmUnchangedCallback(
-      host,
-      call,
-      `Topic ${topicName(known)} already exists (IF NOT EXISTS)`,
-      done,
-    )
+    return confirmUnchanged(host, call, `Topic ${topicName(known)} already exists (IF NOT EXISTS)`)
   }
   checkPartitions(partitions, at)
   const createdMs = nowMs(host)
@@ -56,20 +53,19 @@ export const createTopic: CallbackRunnerOf<'create topic'> = (host, call, statem
     updatedMs: createdMs,
   }
   const message = `Created topic '${topicName(topic)}' with ${partitions} partition(s)`
-  changeObjectsCallback(
+  return changeObjects(
     host,
     call,
     { objects: [{ oid: topic.oid, after: withRetention(topic, options) }] },
     message,
-    done,
   )
 }
 
-export const alterTopic: CallbackRunnerOf<'alter topic'> = (host, call, { name, change, at }, done) => {
+export const alterTopic: RunnerOf<'alter topic'> = (host, call, { name, change, at }) => {
   const topic = findTopic(call, name)
   switch (change.kind) {
     case 'add source':
-      return addSource(host, call, topic, change, done)
+      return addSource(host, call, topic, change)
     case 'drop source': {
       const table = sourceTable(call, topic, change)
       const sources = topic.sources.filter((each) => each.table !== table.oid || each.op !== change.op)
@@ -77,7 +73,7 @@ export const alterTopic: CallbackRunnerOf<'alter topic'> = (host, call, { name, 
       if (sources.length === topic.sources.length)
         throw new SqlFailure('UNKNOWN_TOPIC_SOURCE', [topicName(topic), source], change.table.at)
       const message = `Dropped source ${source} from topic '${topicName(topic)}'`
-      return replaceTopic(host, call, { ...topic, sources }, message, done)
+      return replaceTopic(host, call, { ...topic, sources }, message)
     }
     case 'set retention': {
       if (change.options.length === 0)
@@ -87,40 +83,33 @@ export const alterTopic: CallbackRunnerOf<'alter topic'> = (host, call, { name, 
         limit === undefined ? 'None' : `Some(${limit})`,
       )
       const summary = `retention_seconds=${seconds}, retention_max_bytes=${bytes}`
-      return replaceTopic(
-        host,
-        call,
-        after,
-        `Updated retention for topic '${topicName(topic)}': ${summary}`,
-        done,
-      )
+      return replaceTopic(host, call, after, `Updated retention for topic '${topicName(topic)}': ${summary}`)
     }
     case 'clear retention': {
       const { retentionSeconds: _seconds, retentionBytes: _bytes, ...after } = topic
-      return replaceTopic(host, call, after, `Cleared retention for topic '${topicName(topic)}'`, done)
+      return replaceTopic(host, call, after, `Cleared retention for topic '${topicName(topic)}'`)
     }
   }
 }
 
-export const clearTopic: CallbackRunnerOf<'clear topic'> = (host, call, { name }, done) => {
+export const clearTopic: RunnerOf<'clear topic'> = (host, call, { name }) => {
   const topic = findTopic(call, name)
-  replaceTopic(
+  return replaceTopic(
     host,
     call,
     { ...topic, clears: topic.clears + 1 },
     `Cleared topic '${topicName(topic)}'`,
-    done,
   )
 }
 
-export const dropTopic: CallbackRunnerOf<'drop topic'> = (host, call, { name, ifExists }, done) => {
+export const dropTopic: RunnerOf<'drop topic'> = (host, call, { name, ifExists }) => {
   if (ifExists && lookUpTopic(call, name) === null) {
     const message = `Topic '${searchedName(call, name)}.${name.name}' does not exist (skipped)`
-    return confirmUnchangedCallback(host, call, message, done)
+    return confirmUnchanged(host, call, message)
   }
   const topic = findTopic(call, name)
   const objects = [{ oid: topic.oid, after: null }]
-  changeObjectsCallback(host, call, { objects }, `Dropped topic '${topicName(topic)}'`, done)
+  return changeObjects(host, call, { objects }, `Dropped topic '${topicName(topic)}'`)
 }
 
 function addSource(
@@ -128,8 +117,7 @@ function addSource(
   call: StatementCall,
   topic: TopicDefinition,
   change: Extract<TopicChange, { readonly kind: 'add source' }>,
-  done: StatementCallback,
-): void {
+): Pauses<StatementResult> {
   const { op, filter, options } = change
   const table = sourceTable(call, topic, change)
   if (table.partitioning !== undefined)
@@ -138,7 +126,7 @@ function addSource(
       'add each partition',
     ])
   // A pending change may drop or retype a column of the filter.
-  if (isBeingChanged(table)) return waitForTableCallback(host, call, table, done)
+  if (isBeingChanged(table)) return waitForTable(host, call, table)
   const ddl = ddlContext(host, call, table)
   const source: TopicSource = {
     table: table.oid ?? 0,
@@ -150,7 +138,7 @@ function addSource(
   const known = topic.sources.find((each) => each.table === table.oid && each.op === op)
   if (known !== undefined) {
     if (!isSameSource(topic, known, source)) throw new SqlFailure('TOPIC_SOURCE_DIFFERS', [name, text])
-    return confirmUnchangedCallback(host, call, `Route for ${text} already exists in topic '${name}'`, done)
+    return confirmUnchanged(host, call, `Route for ${text} already exists in topic '${name}'`)
   }
   // The commit would publish the earlier changes too, and cannot publish staged rows at all (P23).
   if (call.transaction?.state.writeSet.has(table.id)) {
@@ -166,7 +154,7 @@ function addSource(
       'tableTopics',
     ])
   const after = { ...topic, sources: [...topic.sources, source] }
-  replaceTopic(host, call, after, `Added source ${text} to topic '${name}'`, done)
+  return replaceTopic(host, call, after, `Added source ${text} to topic '${name}'`)
 }
 
 /** As in KalamDB, `classic` looks for an unqualified table in the namespace of the topic. */
@@ -196,10 +184,9 @@ function replaceTopic(
   call: StatementCall,
   topic: TopicDefinition,
   message: string,
-  done: StatementCallback,
-): void {
+): Pauses<StatementResult> {
   const after = { ...topic, updatedMs: nowMs(host) }
-  changeObjectsCallback(host, call, { objects: [{ oid: topic.oid, after }] }, message, done)
+  return changeObjects(host, call, { objects: [{ oid: topic.oid, after }] }, message)
 }
 
 function nowMs({ group }: QueryHost): number {

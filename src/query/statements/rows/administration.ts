@@ -29,7 +29,7 @@ export const ADMINISTRATION_ROWS = {
     role: ['dba', 'user operations'],
     tag: 'CREATE ROLE',
     audit: { ...BY_NAME, of: 'user', details: userChanges },
-    runCallback: createUser,
+    run: createUser,
   },
   // Users may change their own password and email address.
   'alter user': {
@@ -37,46 +37,46 @@ export const ADMINISTRATION_ROWS = {
     role: 'none',
     tag: 'ALTER ROLE',
     audit: { ...BY_NAME, of: 'user', details: userChanges },
-    runCallback: alterUser,
+    run: alterUser,
   },
   'drop user': {
     ...CATALOG,
     role: ['dba', 'user operations'],
     tag: 'DROP ROLE',
     audit: { ...BY_NAME, of: 'user', details: ({ isPurged }) => (isPurged ? 'purge' : '') },
-    runCallback: dropUser,
+    run: dropUser,
   },
   'export user data': {
     ...METADATA,
     role: ['user', 'export user data'],
     placement: 'shard',
-    runCallback: exportUserData,
+    run: exportUserData,
   },
   'show export': {
     role: ['user', 'export user data'],
     changes: 'nothing',
     columns: 'run',
     placement: 'shard',
-    runCallback: showExport,
+    run: showExport,
   },
 
   'create storage': {
     ...CATALOG,
     role: ['dba', 'storage operations'],
     audit: BY_NAME,
-    runCallback: createStorage,
+    run: createStorage,
   },
   'alter storage': {
     ...CATALOG,
     role: ['dba', 'storage operations'],
     audit: BY_NAME,
-    runCallback: alterStorage,
+    run: alterStorage,
   },
   'drop storage': {
     ...CATALOG,
     role: ['dba', 'storage operations'],
     audit: BY_NAME,
-    runCallback: dropStorage,
+    run: dropStorage,
   },
   'check storage': {
     role: ['dba', 'storage operations'],
@@ -84,15 +84,15 @@ export const ADMINISTRATION_ROWS = {
     columns: 'run',
     refusedIn: ['request transaction'],
     placement: 'own node',
-    runCallback: checkStorage,
+    run: checkStorage,
   },
-  flush: { ...METADATA, role: ['service', 'flush tables'], runCallback: flush },
+  flush: { ...METADATA, role: ['service', 'flush tables'], run: flush },
   compact: {
     ...METADATA,
     role: ['service', 'compact tables'],
     tag: 'STORAGE COMPACT',
     placement: 'own node',
-    runCallback: compact,
+    run: compact,
   },
 
   'backup database': {
@@ -100,14 +100,14 @@ export const ADMINISTRATION_ROWS = {
     role: ['dba', 'backup operations'],
     placement: 'own node',
     audit: { targets: ({ path, at }) => [{ text: path, at }] },
-    runCallback: backupDatabase,
+    run: backupDatabase,
   },
   check: {
     role: ['dba', 'CHECK commands'],
     changes: 'nothing',
     columns: CHECK_COLUMNS,
     placement: 'own node',
-    runCallback: check,
+    run: check,
   },
   cluster: {
     placement: 'own node',
@@ -115,23 +115,23 @@ export const ADMINISTRATION_ROWS = {
     changes: 'untracked',
     transaction: 'unsupported',
     columns: ({ action }) => clusterColumns(action),
-    runCallback: cluster,
+    run: cluster,
   },
-  'kill job': { ...CATALOG, role: ['dba', 'KILL commands'], runCallback: killJob },
+  'kill job': { ...CATALOG, role: ['dba', 'KILL commands'], run: killJob },
   'kill live': { ...METADATA, role: ['dba', 'KILL commands'], placement: 'own node', runCallback: killLive },
 
   // A topic has the rows of all users.
-  consume: { ...OFFSETS, role: ['service', 'consume topics'], runCallback: consume },
-  ack: { ...OFFSETS, role: ['service', 'consume topics'], runCallback: acknowledge },
+  consume: { ...OFFSETS, role: ['service', 'consume topics'], run: consume },
+  ack: { ...OFFSETS, role: ['service', 'consume topics'], run: acknowledge },
   'reset consumer group': {
     ...METADATA,
     role: ['dba', 'RESET CONSUMER GROUP'],
     columns: consumerColumns,
-    runCallback: resetConsumerGroup,
+    run: resetConsumerGroup,
   },
   'drop consumer group': {
     ...METADATA,
     role: ['dba', 'DROP CONSUMER GROUP'],
-    runCallback: dropConsumerGroup,
+    run: dropConsumerGroup,
   },
 } satisfies Partial<StatementRows>

@@ -42,7 +42,7 @@ const GRANT = {
     details: ({ action, target }: SyntaxOf<'grant' | 'revoke'>) =>
       `${target.kind === 'all' ? `every ${target.of} in the schema` : target.kind}: ${actionText(action)}`,
   },
-  runCallback: grantOrRevoke,
+  run: grantOrRevoke,
 }
 const GRANT_ROLE = {
   ...BY_GRANTS,
@@ -51,11 +51,11 @@ const GRANT_ROLE = {
     details: ({ members, isOption }: SyntaxOf<'grant role' | 'revoke role'>) =>
       `${listed(members)}${isOption ? ' (admin option)' : ''}`,
   },
-  runCallback: grantOrRevokeRole,
+  run: grantOrRevokeRole,
 }
 
 export const ROLE_ROWS = {
-  'create role': { ...ROLE, audit: ROLE_AUDIT, runCallback: createRole },
+  'create role': { ...ROLE, audit: ROLE_AUDIT, run: createRole },
   'create login': {
     role: ROLE.role,
     changes: 'metadata',
@@ -63,10 +63,10 @@ export const ROLE_ROWS = {
     changesCatalog: true,
     tag: 'CREATE ROLE',
     audit: ROLE_AUDIT,
-    runCallback: createLogin,
+    run: createLogin,
   },
-  'alter role': { ...ROLE, audit: ROLE_AUDIT, runCallback: alterRole },
-  'drop role': { ...ROLE, audit: { targets: ({ names }) => names, of: 'user' }, runCallback: dropRole },
+  'alter role': { ...ROLE, audit: ROLE_AUDIT, run: alterRole },
+  'drop role': { ...ROLE, audit: { targets: ({ names }) => names, of: 'user' }, run: dropRole },
   'set default': {
     ...ROLE,
     role: 'none',
@@ -76,7 +76,7 @@ export const ROLE_ROWS = {
       // The value of a setting can be a secret.
       details: ({ setting }) => `${setting.values === null ? 'reset' : 'set'} ${setting.name ?? 'all'}`,
     },
-    runCallback: setDefault,
+    run: setDefault,
   },
   grant: GRANT,
   revoke: GRANT,
@@ -91,7 +91,7 @@ export const ROLE_ROWS = {
       details: ({ roles, of, action }) =>
         `each new ${of}${roles.length > 0 ? ` of ${listed(roles)}` : ''}: ${actionText(action)}`,
     },
-    runCallback: alterDefaultPrivileges,
+    run: alterDefaultPrivileges,
   },
   owner: {
     ...BY_GRANTS,
@@ -101,12 +101,12 @@ export const ROLE_ROWS = {
       targets: ({ target }) => [target.name],
       details: ({ target, to }) => `${target.kind} to ${to.text}`,
     },
-    runCallback: changeOwner,
+    run: changeOwner,
   },
   'reassign owned': {
     ...OWNED,
     audit: { targets: ({ roles }) => roles, details: ({ to }) => `to ${to.text}` },
-    runCallback: reassignOwned,
+    run: reassignOwned,
   },
-  'drop owned': { ...OWNED, audit: { targets: ({ roles }) => roles }, runCallback: dropOwned },
+  'drop owned': { ...OWNED, audit: { targets: ({ roles }) => roles }, run: dropOwned },
 } satisfies Partial<StatementRows>

@@ -7,17 +7,14 @@ import { alterTableKeepingOwner, withNamedOwner } from '../../roles/named-owner.
 import { createMaterializedView, refreshMaterializedView } from '../../routines/materialized-views.ts'
 import { alterRoutine, createRoutine, dropRoutine } from '../../routines/routine-ddl.ts'
 import { truncateWithTriggers } from '../../routines/truncate-triggers.ts'
+import { toRunner } from '../../runtime/bridges.ts'
+import { resultOf } from '../../runtime/driver.ts'
 import { alterIndex, createIndex, dropIndex, reindex } from '../../schema/alter-table.ts'
 import { comment } from '../../schema/comments.ts'
-import { createDatabaseCallback, dropDatabase } from '../../schema/databases.ts'
+import { createDatabase, dropDatabase } from '../../schema/databases.ts'
 import { alterDomain, createDomain } from '../../schema/domains.ts'
 import { alterExtension, createExtension, dropExtension } from '../../schema/extensions.ts'
-import {
-  alterNamespace,
-  createNamespaceCallback,
-  dropNamespace,
-  renameNamespace,
-} from '../../schema/namespaces.ts'
+import { alterNamespace, createNamespace, dropNamespace, renameNamespace } from '../../schema/namespaces.ts'
 import { dropObjectsCallback } from '../../schema/objects.ts'
 import { repeatedOnPartitions } from '../../schema/partitioned-ddl.ts'
 import { attachIndex, attachPartition, detachPartition } from '../../schema/partitions.ts'
@@ -75,9 +72,9 @@ export const SCHEMA_ROWS = {
     byGrants: 'anywhere',
     transaction: 'forbidden',
     audit: BY_NAME,
-    runCallback: (host, call, statement, done, services) =>
-      withNamedOwner(host, call, statement.owner, done, (own, end) =>
-        createDatabaseCallback(host, call, { ...statement, ...own }, end, services),
+    run: (host, call, statement, services) =>
+      withNamedOwner(host, call, statement.owner, (own) =>
+        createDatabase(host, call, { ...statement, ...own }, services),
       ),
   },
   'drop database': {
@@ -93,9 +90,9 @@ export const SCHEMA_ROWS = {
     ...GRANTABLE,
     tag: 'CREATE SCHEMA',
     audit: { ...BY_NAME, of: 'schema' },
-    runCallback: (host, call, statement, done) =>
-      withNamedOwner(host, call, statement.owner, done, (own, end) =>
-        createNamespaceCallback(host, call, { ...statement, ...own }, end),
+    run: (host, call, statement) =>
+      withNamedOwner(host, call, statement.owner, (own) =>
+        createNamespace(host, call, { ...statement, ...own }),
       ),
   },
   'alter namespace': {
@@ -145,7 +142,9 @@ export const SCHEMA_ROWS = {
           .join(', '),
     },
     uses: alterTableUses,
-    runCallback: repeatedOnPartitions<'alter table'>(alterTableKeepingOwner),
+    runCallback: repeatedOnPartitions<'alter table'>((host, call, statement, done, deps) =>
+      toRunner(host, resultOf(alterTableKeepingOwner(host, call, statement, deps)), done),
+    ),
   },
   'attach partition': { ...PARTITION, runCallback: attachPartition },
   'detach partition': { ...PARTITION, runCallback: detachPartition },
@@ -169,7 +168,7 @@ export const SCHEMA_ROWS = {
     tag: 'TRUNCATE TABLE',
     audit: { targets: ({ tables }) => tables },
     uses: ({ tables }) => tables.map((name) => ({ name, use: 'alter', privileges: maskOf('truncate') })),
-    runCallback: truncateWithTriggers,
+    run: truncateWithTriggers,
   },
   'create index': {
     role: 'none',
@@ -200,9 +199,9 @@ export const SCHEMA_ROWS = {
   'alter trigger': { ...TRIGGER, runCallback: alterTrigger },
   'drop trigger': { ...TRIGGER, runCallback: dropTrigger },
 
-  'create policy': { ...POLICY, runCallback: createPolicy },
-  'alter policy': { ...POLICY, runCallback: alterPolicy },
-  'drop policy': { ...POLICY, runCallback: dropPolicy },
+  'create policy': { ...POLICY, run: createPolicy },
+  'alter policy': { ...POLICY, run: alterPolicy },
+  'drop policy': { ...POLICY, run: dropPolicy },
 
   'create view': {
     role: ['service', 'create views'],
@@ -230,7 +229,7 @@ export const SCHEMA_ROWS = {
     countedTag: (result, { hasData }) => (hasData && !('notice' in result) ? `SELECT ${result.count}` : null),
     takesSnapshot: true,
     audit: { targets: ({ view }) => [view], of: 'new object' },
-    runCallback: createMaterializedView,
+    run: createMaterializedView,
   },
   'refresh materialized view': {
     role: ['service', 'refresh materialized views'],
@@ -238,7 +237,7 @@ export const SCHEMA_ROWS = {
     takesSnapshot: true,
     audit: { targets: ({ view }) => [view] },
     uses: ({ view }) => [{ name: view, use: 'alter' }],
-    runCallback: refreshMaterializedView,
+    run: refreshMaterializedView,
   },
 
   'create sequence': {
@@ -313,7 +312,7 @@ export const SCHEMA_ROWS = {
     tag: ({ word }) => `CREATE ${word.toUpperCase()}`,
     audit: { ...BY_NAME, of: 'new object' },
     uses: signatureUses,
-    runCallback: createRoutine,
+    run: createRoutine,
   },
   'alter routine': {
     ...OBJECT,
@@ -321,7 +320,7 @@ export const SCHEMA_ROWS = {
     tag: ({ word }) => `ALTER ${word.toUpperCase()}`,
     audit: { targets: ({ target }) => [target.name], of: 'routine', details: ({ change }) => change.kind },
     uses: signatureUses,
-    runCallback: alterRoutine,
+    run: alterRoutine,
   },
   'drop routine': {
     ...OBJECT,
@@ -330,14 +329,14 @@ export const SCHEMA_ROWS = {
     tag: ({ word }) => `DROP ${word.toUpperCase()}`,
     audit: { targets: ({ targets }) => targets.map(({ name }) => name), of: 'routine' },
     uses: signatureUses,
-    runCallback: dropRoutine,
+    run: dropRoutine,
   },
 
   'create topic': {
     role: ['dba', 'CREATE TOPIC'],
     changes: 'schema',
     audit: { ...BY_NAME, of: 'new object' },
-    runCallback: createTopic,
+    run: createTopic,
   },
   'alter topic': {
     role: ['dba', 'ALTER TOPIC'],
@@ -348,19 +347,19 @@ export const SCHEMA_ROWS = {
       details: ({ change }) =>
         'op' in change ? `${change.kind} ${change.table.name} on ${change.op}` : change.kind,
     },
-    runCallback: alterTopic,
+    run: alterTopic,
   },
   'clear topic': {
     role: ['dba', 'CLEAR TOPIC'],
     changes: 'schema',
     audit: { ...BY_NAME, of: 'topic' },
-    runCallback: clearTopic,
+    run: clearTopic,
   },
   'drop topic': {
     role: ['dba', 'DROP TOPIC'],
     changes: 'schema',
     audit: { ...BY_NAME, of: 'topic' },
-    runCallback: dropTopic,
+    run: dropTopic,
   },
 
   comment: {

@@ -1,11 +1,12 @@
 /** The rows of the statement table for transaction control, settings, and what belongs to a connection. */
 
+import type { StatementResult } from '../../../api/sql.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { notify } from '../../../sql/expression/gateway-state.ts'
 import type { StatementCall, SyntaxOf } from '../../call.ts'
 import type { QueryHost } from '../../host.ts'
 import { LOCKING_PRIVILEGES } from '../../privileges/object-access.ts'
-import { messageResult, type StatementCallback } from '../../runtime/outcome.ts'
+import { message } from '../../runtime/outcome.ts'
 import { set } from '../../schema/session-settings.ts'
 import { discardTemporary } from '../../schema/temporary-objects.ts'
 import { WIDE_STATEMENTS } from '../../session/setting-table.ts'
@@ -35,16 +36,16 @@ function immediate<S>(
   tag: string | ((statement: S) => string),
   act?: (call: StatementCall, statement: S) => void,
 ) {
-  const run = (_host: QueryHost, call: StatementCall, statement: S, done: StatementCallback): void => {
+  const run = (_host: QueryHost, call: StatementCall, statement: S): StatementResult => {
     act?.(call, statement)
-    done(messageResult(typeof tag === 'string' ? tag : tag(statement)))
+    return message(typeof tag === 'string' ? tag : tag(statement))
   }
-  return { tag, runCallback: run }
+  return { tag, run }
 }
 
 /** The row of a statement that a request cannot run. */
 function connectionAction(tag: string, hint?: string): StatementSpec {
-  return { ...UTILITY, tag, isConnectionAction: true, runCallback: () => refuseInRequest(tag, hint) }
+  return { ...UTILITY, tag, isConnectionAction: true, run: () => refuseInRequest(tag, hint) }
 }
 
 function refuseInRequest(what: string, hint = "connect with PostgreSQL's protocol"): never {
@@ -60,10 +61,10 @@ export const SESSION_ROWS = {
     ...PLAIN,
     tag: (_statement, text) => (/^start/i.test(text) ? 'START TRANSACTION' : 'BEGIN'),
     refusedIn: ['routine', 'request transaction'],
-    runCallback: unpairedBegin,
+    run: unpairedBegin,
   },
-  commit: { ...PLAIN, refusedIn: ['routine'], endsFailure: true, countsAsWrite: true, runCallback: commit },
-  rollback: { ...PLAIN, refusedIn: ['routine'], endsFailure: true, runCallback: unpairedRollback },
+  commit: { ...PLAIN, refusedIn: ['routine'], endsFailure: true, countsAsWrite: true, run: commit },
+  rollback: { ...PLAIN, refusedIn: ['routine'], endsFailure: true, run: unpairedRollback },
   'commit and chain': {
     ...connectionAction('AND CHAIN'),
     tag: 'COMMIT',
@@ -77,7 +78,7 @@ export const SESSION_ROWS = {
   },
   release: connectionAction('RELEASE', USE_INTERACTIVE),
   'rollback to': { ...connectionAction('ROLLBACK TO', USE_INTERACTIVE), tag: 'ROLLBACK', endsFailure: true },
-  'set constraints': { ...PLAIN, runCallback: setConstraints },
+  'set constraints': { ...PLAIN, run: setConstraints },
   'lock table': {
     placement: 'shard',
     ...PLAIN,
@@ -89,7 +90,7 @@ export const SESSION_ROWS = {
         use: mode === 'read' ? 'read' : mode === 'shared' ? 'write to' : 'alter',
         privileges: LOCKING_PRIVILEGES[mode === 'read' || mode === 'shared' ? mode : 'stronger'],
       })),
-    runCallback: lockTable,
+    run: lockTable,
   },
 
   'use namespace': {
@@ -97,7 +98,7 @@ export const SESSION_ROWS = {
     tag: 'SET',
     transaction: 'ignored',
     refusedIn: ['request transaction'],
-    runCallback: useNamespace,
+    run: useNamespace,
   },
   set: {
     // This setting only affects the user's own writes.
@@ -110,12 +111,12 @@ export const SESSION_ROWS = {
   'set offset': { ...NESTABLE, ...immediate('SET', setOffset) },
   'reset parameter': { ...NESTABLE, ...immediate('RESET', setParameters) },
   'reset all': { ...NESTABLE, ...immediate('RESET', ({ session }) => session.resetAll()) },
-  'show parameter': { ...NESTABLE, tag: 'SHOW', columns: 'run', runCallback: showParameter },
-  'show all': { ...NESTABLE, tag: 'SHOW', columns: 'run', runCallback: showAll },
+  'show parameter': { ...NESTABLE, tag: 'SHOW', columns: 'run', run: showParameter },
+  'show all': { ...NESTABLE, tag: 'SHOW', columns: 'run', run: showAll },
   'discard all': {
     ...UTILITY,
     refusedIn: [...UTILITY.refusedIn, 'connection block', 'interactive transaction'],
-    runCallback: discardAll,
+    run: discardAll,
   },
   'discard plans': { ...UTILITY, ...immediate('DISCARD PLANS') },
   'discard sequences': {
@@ -125,17 +126,17 @@ export const SESSION_ROWS = {
   'discard temp': { ...UTILITY, runCallback: discardTemporary },
   vacuum: {
     ...UTILITY,
-    runCallback: analyze,
+    run: analyze,
     refusedIn: [...UTILITY.refusedIn, 'connection block'],
   },
-  analyze: { ...NESTABLE, runCallback: analyze },
+  analyze: { ...NESTABLE, run: analyze },
   'no effect': { ...UTILITY, ...immediate<SyntaxOf<'no effect'>>(({ tag }) => tag), transaction: 'optional' },
 
   declare: { ...connectionAction('DECLARE CURSOR'), transaction: 'optional' },
   fetch: {
     ...connectionAction('FETCH'),
     tag: fetchTag,
-    runCallback: (_host, _call, statement) => refuseInRequest(fetchTag(statement)),
+    run: (_host, _call, statement) => refuseInRequest(fetchTag(statement)),
   },
   close: {
     ...UTILITY,
