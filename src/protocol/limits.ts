@@ -337,7 +337,7 @@ export const limits = {
   sqlCommentBytes: 16 * KiB,
   /** Size of the options of one namespace. */
   sqlOptionBytes: 4 * KiB,
-  /** The same for the stored settings of one database, of one role in all databases, or of `ALTER ROLE ALL`. */
+  /** Characters in the stored settings of one database, of one role in all databases, or of `ALTER ROLE ALL`. */
   sqlStoredSettingsLength: 16 * KiB,
   /** Roles in one list of a statement, such as the grantees of a GRANT. */
   sqlNamedRoles: 100, // F24
