@@ -3,7 +3,7 @@
 import type { Dialect } from '../environment.ts'
 import type { SchemaObject } from '../schema/objects.ts'
 
-/** Only an object from `classic`, which cannot grant, has separate `privileges`. */
+/** Only an object from `classic`, which cannot grant, has separate `privileges`. They include a schema's comment. */
 const AFTER_ROWS = [
   'foreign key',
   'check',

@@ -251,7 +251,7 @@ export class SchemaDdl {
   *#classicPrivileges(): Generator<ObjectDdl> {
     const { namespaces, tables } = this.#definitions
     const all = [
-      ...namespaces.map((one) => [this.#namespace(one), this.#access.ofSchema(one)] as const),
+      ...namespaces.map((one) => [this.#namespace(one), this.#postgresPartOf(one)] as const),
       ...tables.map((one) => [this.table(one), this.#access.of(one)] as const),
       ...this.#all('view').map((one) => [this.#view(one), this.#access.of(one)] as const),
     ]
@@ -458,9 +458,16 @@ export class SchemaDdl {
       ...base,
       dialect: isPostgres ? 'postgres' : 'classic',
       database,
-      statements: [...create, ...commentOn(`SCHEMA ${schema}`, comment)],
-      isClassic: !isPostgres && comment === undefined,
+      statements: [...create, ...(isPostgres ? commentOn(`SCHEMA ${schema}`, comment) : [])],
+      isClassic: !isPostgres,
     }
+  }
+
+  /** `classic` has neither GRANT nor COMMENT. */
+  #postgresPartOf(namespace: NamespaceDefinition): AccessDdl {
+    const access = this.#access.ofSchema(namespace)
+    const target = `SCHEMA ${printName(schemaName(this.#definitions, namespace.name))}`
+    return { ...access, statements: [...access.statements, ...commentOn(target, namespace.comment)] }
   }
 
   #extension(extension: ExtensionDefinition): ObjectDdl {
