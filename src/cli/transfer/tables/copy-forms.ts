@@ -28,6 +28,8 @@ import type { TransferColumn } from './table.ts'
 /** Three numbers of which the year is the last. They are no part of a time, an offset or a longer date. */
 const YEAR_LAST = /(?<![\d:./+-])(\d\d?)(?:[-/.]|[ ,]+)(\d\d?)(?:[-/.]|[ ,]+)(\d+)(?![\d:])/g
 const MONTH_NAME = new RegExp(`(?<![a-z/])(?:${MONTHS.map((name) => name.slice(0, 3)).join('|')})`, 'i')
+const WHOLE = /.+/gs
+const ELEMENT = /"[^"]*"|[^{},"]+/g
 const MONTH_FIRST =
   'has dates whose day and month could be swapped. They were read month first, as COPY reads them (use --date-order dmy for day first, or --date-order mdy to confirm)'
 const AS_FRACTION =
@@ -45,19 +47,25 @@ export class CopyCellReader {
 
   /** Throws the BadInput of readCell() if COPY would refuse the cell too. */
   read(cell: FileCell, column: TransferColumn, locale: CellLocale): SqlText {
+    const { name, type } = column
+    let text = isJsonCell(cell) && cell.json.startsWith('"') ? jsonText(cell.json) : cell
+    let refusal: BadInput | null = null
     try {
-      return readCell(cell, column, locale)
+      text = readCell(cell, column, locale)
+      // readCell() does not apply the locale to the elements of an array.
+      if (text === null || type.kind !== 'array' || !DATE_KINDS.has(type.element.kind)) return text
     } catch (error) {
-      const text = isJsonCell(cell) && cell.json.startsWith('"') ? jsonText(cell.json) : cell
       if (!(error instanceof BadInput) || typeof text !== 'string') throw error
-      try {
-        const value = this.#readAsCopy(text, column, locale)
-        if (value !== null) return value
-      } catch (other) {
-        if (!(other instanceof SqlFailure)) throw other
-      }
-      throw error
+      refusal = error
     }
+    try {
+      const value = this.#readAsCopy(text, column, locale)
+      if (value !== null) return value
+    } catch (error) {
+      if (!(error instanceof SqlFailure)) throw error
+    }
+    const message = `column ${name}: ${quoteValue(text)} does not agree with --date-order or --first-year`
+    throw refusal ?? new BadInput(message, 'write its dates as 2024-01-31')
   }
 
   /** Returns null, or throws SqlFailure, if the text is no value of the column. */
@@ -71,13 +79,14 @@ export class CopyCellReader {
     if (NUMBER_KINDS.has(type.kind) && locale.decimal === 'comma' && text.includes('.')) return null
     const hasDates = DATE_KINDS.has((type.kind === 'array' ? type.element : type).kind)
     const { ordered, isAmbiguous } = hasDates
-      ? monthFirst(text, locale)
+      ? monthFirst(text, type.kind === 'array' ? ELEMENT : WHOLE, locale)
       : { ordered: text, isAmbiguous: false }
     // An import converts a TIMESTAMP with a time zone to UTC.
     const readAs: SqlType = type.kind === 'timestamp' ? { kind: 'datetime' } : type
     const read = readPostgresText(ordered, readAs, 'UTC', { clock: this.#clock })
     const value = printValue(read as NonNullable<Value>, type)
     valueOfText(value, type)
+    if (hasDates && hasOtherCentury(ordered, value, locale)) return null
     const example = `${quoteValue(text)} as ${value}`
     if (isAmbiguous) this.#tally.warn(`Column ${name} ${MONTH_FIRST}`, example)
     if (NUMBER_KINDS.has(type.kind) && POINT_OR_THOUSANDS.test(text.trim()))
@@ -88,17 +97,31 @@ export class CopyCellReader {
   }
 }
 
-/** Applies --date-order and --first-year, so that COPY's rules give the date that they mean. */
+/** Applies --date-order and --first-year to each match of `dates`, so that COPY reads what they mean. */
 function monthFirst(
   text: string,
+  dates: RegExp,
   { dateOrder, firstYear }: CellLocale,
 ): { ordered: string; isAmbiguous: boolean } {
   let isAmbiguous = false
-  if (MONTH_NAME.test(text)) return { ordered: text, isAmbiguous }
-  const ordered = text.replace(YEAR_LAST, (_, first: string, second: string, year: string) => {
+  const reorder = (_: string, first: string, second: string, year: string): string => {
     isAmbiguous ||= dateOrder === undefined && Number(second) <= 12 && Number(first) !== Number(second)
     const full = firstYear !== undefined && year.length === 2 ? fullYear(year, firstYear) : year
     return dateOrder === 'dmy' ? `${second}/${first}/${full}` : `${first}/${second}/${full}`
-  })
+  }
+  const ordered = text.replace(dates, (date) =>
+    MONTH_NAME.test(date) ? date : date.replace(YEAR_LAST, reorder),
+  )
   return { ordered, isAmbiguous }
+}
+
+/** Whether COPY has completed a year of two digits against --first-year, in a form that monthFirst() leaves alone. */
+function hasOtherCentury(text: string, value: string, { firstYear }: CellLocale): boolean {
+  if (firstYear === undefined || /^\D*$|\bj\d/i.test(text)) return false
+  return [...value.matchAll(/\b(\d{4})-\d\d-/g)].some(([, digits]) => {
+    const year = Number(digits)
+    // The conversion to UTC can change the year.
+    const isWritten = [year - 1, year, year + 1].some((near) => text.includes(`${near}`))
+    return !isWritten && (year < firstYear || year > firstYear + 99)
+  })
 }

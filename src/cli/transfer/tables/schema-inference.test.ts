@@ -224,3 +224,29 @@ test('NUL characters are kept, with a warning', async () => {
   assert.equal(records[0]?.[0], 'x\0')
   assert.match(messages.join('\n'), /^Column a has NUL .*pg_dump.*\nColumn b has NUL .*$/)
 })
+
+test('no form of a date escapes --date-order or --first-year', async () => {
+  const date = { kind: 'date' } as const
+  const read = async (type: SqlType, cell: string, options: ImportOptions): Promise<string> => {
+    const { records, messages } = await readAsRows(
+      { content: `v\n"${cell}"\n`, options },
+      tableOf({ v: type }),
+    )
+    return `${records}${messages}`
+  }
+  const dates = { kind: 'array', element: date } as const
+  assert.equal(await read(dates, '{01/02/2024,2024-01-02}', { dateOrder: 'dmy' }), '{2024-02-01,2024-01-02}')
+  assert.match(await read(dates, '{01/02/2024}', {}), /^{2024-01-02}Column v .*month first/)
+  assert.match(
+    await read(dates, '{1-Feb-2024,01/02/2024}', { dateOrder: 'dmy' }),
+    /^{2024-02-01,2024-02-01}$/,
+  )
+  assert.match(await read(dates, '{02/13/2024}', { dateOrder: 'dmy' }), /^2: column v: .*--date-order/)
+  assert.equal(await read(dates, '{infinity,NULL}', {}), '{infinity,NULL}')
+  for (const cell of ['Feb 1, 45', '01/Feb/45', '450201', 'Feb 1, 45 20:45']) {
+    assert.match(await read(date, cell, { firstYear: 1930 }), /^2: column v: .*is not a valid/, cell)
+    assert.match(await read(date, cell, { firstYear: 1950 }), /^2045-02-01/, cell)
+  }
+  for (const cell of ['2045-Feb-01', '20450201', '1.2.2045', 'J2468013'])
+    assert.match(await read(date, cell, { firstYear: 1930, dateOrder: 'dmy' }), /^2045-0[12]-/, cell)
+})
