@@ -22,7 +22,9 @@ export async function trialGuard(
   query: (sql: string) => Promise<TransferSqlResult>,
 ): Promise<TrialGuard> {
   const countOf = async (sql: string): Promise<number> => (await query(sql)).results[0]?.rows?.length ?? 0
-  const hasCode = (await countOf(hasTriggersQuery(table))) + (await countOf(readingChecksQuery(table))) > 0
+  let hasCode = false
+  for (const queryOf of [hasTriggersQuery, hiddenPartitionsQuery, readingChecksQuery])
+    hasCode ||= (await countOf(queryOf(table))) > 0
   const needed = hasCode ? Number.POSITIVE_INFINITY : await countOf(requiredColumnsQuery(table))
   const rows = hasCode
     ? 'rows that a trigger or the function of a check would see'
@@ -42,6 +44,12 @@ export function countValues(values: readonly unknown[]): number {
   return values.filter((value) => value !== undefined).length
 }
 
+/** The catalogs may hide a partition, with its triggers and checks, from anyone but an administrator. */
+function hiddenPartitionsQuery(table: string): string {
+  return `SELECT 1 FROM pg_class WHERE oid = ${quoteLiteral(table)}::regclass AND relkind = 'p'
+    AND current_setting('is_superuser') = 'off'`
+}
+
 /** The checks of a table, its partitions and its domains that call a function which may read tables. */
 function readingChecksQuery(table: string): string {
   const oid = `${quoteLiteral(table)}::regclass`
@@ -52,11 +60,12 @@ function readingChecksQuery(table: string): string {
       OR contypid IN (SELECT atttypid FROM pg_attribute WHERE attrelid = ${oid}))`
 }
 
-/** The columns that take values, if the default of one of them uses a sequence or a user's function. */
+/** The columns that take values, if the default of one of them or of its domain may advance a sequence. */
 function requiredColumnsQuery(table: string): string {
   const oid = `${quoteLiteral(table)}::regclass`
   const columns = `SELECT 1 FROM pg_attribute WHERE attrelid = ${oid} AND attnum > 0 AND NOT attisdropped`
   return `${columns} AND attgenerated = '' AND EXISTS (${columns} AND attidentity <> '' UNION ALL
+    ${columns} AND NOT atthasdef AND atttypid IN (SELECT oid FROM pg_type WHERE typdefault LIKE '%(%') UNION ALL
     SELECT 1 FROM pg_attrdef d JOIN pg_depend ON classid = 'pg_attrdef'::regclass AND objid = d.oid
     WHERE adrelid = ${oid} AND refobjid <> adrelid AND refclassid <> 'pg_type'::regclass)`
 }

@@ -15,6 +15,8 @@ import { findTable } from './table.ts'
 const WITHOUT_EFFECT = /^(?:set|begin|commit|use namespace)$/
 /** Statements that cannot remove an obstacle to an INSERT into a table that exists. */
 const HARMLESS = /^(?:insert|select|create (?:namespace|table|index)|alter namespace)$/
+/** The parts of an INSERT that could advance a sequence. A table may be a view that calls a function. */
+const ACTIVE = /^(?:call|table|insert|update|delete|merge)$/
 const ONLY_SYNTAX = 'The dry run checked only the syntax of some statements'
 
 /** The rows of INSERT … VALUES, or null for any other statement. */
@@ -65,7 +67,7 @@ export class StatementDryRun {
     rows: readonly (readonly ExpressionSyntax[])[],
     context: FileContext,
   ): Promise<boolean> {
-    if (hasCall(insert)) return false
+    if (contains(Object.values(insert), ACTIVE) || contains(insert.conflict, /^default$/)) return false
     const { table } = insert
     const name = {
       namespace: namespaceName(context.database, table.namespace || context.namespace),
@@ -83,8 +85,8 @@ export class StatementDryRun {
   }
 }
 
-/** A function could advance a sequence. */
-function hasCall(syntax: unknown): boolean {
+function contains(syntax: unknown, kinds: RegExp): boolean {
   if (typeof syntax !== 'object' || syntax === null) return false
-  return ('kind' in syntax && syntax.kind === 'call') || Object.values(syntax).some(hasCall)
+  if ('kind' in syntax && kinds.test(`${syntax.kind}`)) return true
+  return Object.values(syntax).some((part) => contains(part, kinds))
 }
