@@ -49,8 +49,8 @@ const LAYERS: Readonly<Record<string, readonly string[]>> = {
   client: ['lib', 'protocol'],
   console: ['lib', 'protocol', 'client'],
   server: [...CORE, ...NODE, 'frontends'],
-  // The command line starts the server in its own process, so it may import it. A dry run starts an embedded node.
-  cli: [...CORE, ...NODE, 'frontends', 'client', 'server', 'embedded'],
+  // The command line starts the server in its own process, so it may import it.
+  cli: [...CORE, ...NODE, 'frontends', 'client', 'server'],
   // It runs in the application's process, so it shares only types with the server.
   embedded: ['lib', 'client', 'cli'],
   testing: [...CORE, ...NODE, 'frontends', 'client', 'console', 'embedded'],

@@ -133,7 +133,7 @@ async function summarized(
       remedy: failure.remedy,
       place: positionUnit,
       resume_at: positionUnit === null ? null : loader.next,
-      unknown_to: loader.unknownTo,
+      unknown_to: isDryRun ? null : loader.unknownTo,
     },
     exit_status: failure?.exitCode ?? (loader.errors > 0 ? exitCodes.failed : exitCodes.ok),
   }

@@ -2,7 +2,6 @@
  * The scratch copy of a dry run: a temporary node on this machine with the schema of the target, and with the rows that
  * the input can reach. The real import runs against it, so it finds the same errors, and the target is only read.
  */
-import { randomBytes } from 'node:crypto'
 import { ENGINE_LEVEL } from '../../../engine/level.ts'
 import { grouped } from '../../../lib/grouped.ts'
 import { alwaysQuoted, quoteLiteral } from '../../../sql/functions/quotes.ts'
@@ -10,15 +9,16 @@ import type { ObjectDdl } from '../../../sql/printer/ddl-objects.ts'
 import { DEFAULT_NAMESPACE, PUBLIC_SCHEMA } from '../../../sql/schema/namespace-names.ts'
 import { CliError, exitCodes } from '../../exit.ts'
 import { BadInput } from '../bad-input.ts'
-import { ClusterLink } from '../cluster-link.ts'
+import { ClusterLink, UnknownOutcome } from '../cluster-link.ts'
 import { linesOf } from '../files/text.ts'
 import { readDefinitions } from '../tables/definitions.ts'
 import { tablesAsSql } from '../tables/sql-dump.ts'
 import { resultOf, runSql, textsOf } from '../tables/sql-requests.ts'
 import { requestContext, statementsIn } from '../tables/statement-file.ts'
 import { type TransferTableName, tableText } from '../tables/table.ts'
-import { interruptedError, TransferStats, type TransferTask } from '../task.ts'
+import { interruptedError, TransferStats, type TransferTask, unlessStopped } from '../task.ts'
 import { bareName, NameMentions, neededObjects } from './needed-objects.ts'
+import { randomPassword, ScratchNode } from './scratch-node.ts'
 
 /** These bound the load on the target, and the space in the temporary directory. */
 const ROWS_MAX = 1_000_000
@@ -59,40 +59,48 @@ export async function onScratchCopy(
   if (!task.isDryRun) return run(task)
   // An unreachable cluster or a wrong password is an error, and no reason to continue without a copy.
   await resultOf(task.link, { sql: 'SELECT 1' })
-  const closers: (() => unknown)[] = []
+  const copy = await openCopy(task, input).catch((error: Error) => {
+    if (task.stop.aborted) throw interruptedError()
+    const why = `it could not use a temporary copy (${error.message})`
+    task.tally.warn(`The dry run is incomplete, because ${why}. It did not check ${input.unchecked}`)
+    return null
+  })
+  if (copy === null) return run(task)
+  const { node, link } = copy
   try {
-    const link = await openCopy(task, input, closers).catch((error: Error) => {
-      if (task.stop.aborted) throw interruptedError()
-      const why = `it could not use a temporary copy (${error.message})`
-      task.tally.warn(`The dry run is incomplete, because ${why}. It did not check ${input.unchecked}`)
-      return null
-    })
-    await run(link === null ? task : { ...task, link, isDryRun: false, isScratch: true })
+    await run({ ...task, link, isDryRun: false, isScratch: true })
+  } catch (error) {
+    if (task.stop.aborted) throw interruptedError()
+    // The outcome of a request to the copy does not matter.
+    if (!node.exited.aborted && !(error instanceof UnknownOutcome)) throw error
+    const { message } = (node.exited.reason ?? error) as Error
+    throw new CliError(exitCodes.failed, `The dry run did not finish, because ${message}`)
   } finally {
-    for (const close of closers.reverse()) await close()
+    link.close()
+    await node.close()
   }
 }
 
 async function openCopy(
   task: TransferTask,
   input: DryRunInput,
-  closers: (() => unknown)[],
-): Promise<ClusterLink> {
+): Promise<{ node: ScratchNode; link: ClusterLink }> {
   const plan = await planCopy(task, input)
-  const { open } = await import('../../../embedded/index.ts')
-  // Other users of this machine can reach the ports.
-  const password = randomPassword()
-  const node = await open({ password, postgresPort: 'off', ...(plan.shards > 0 && { shards: plan.shards }) })
-  closers.push(() => node.close())
-  const link = await ClusterLink.open({ url: [node.urls.http.replace('//', `//root:${password}@`)] }, task)
-  closers.push(() => link.close())
-  for (const sql of plan.accounts) await resultOf(link, { sql })
-  await copyTables(task, link, plan)
-  return link
-}
-
-function randomPassword(): string {
-  return randomBytes(24).toString('hex')
+  const node = new ScratchNode(plan.shards)
+  let link: ClusterLink | undefined
+  try {
+    const url = [await unlessStopped(node.url, task.stop)]
+    // Nothing can be resumed, so the first Ctrl-C does not wait for a request.
+    link = await ClusterLink.open({ url }, { ...task, abort: AbortSignal.any([task.stop, node.exited]) })
+    for (const sql of plan.accounts) await resultOf(link, { sql })
+    await copyTables(task, link, plan)
+    return { node, link }
+  } catch (error) {
+    const cause = node.exited.reason ?? error
+    link?.close()
+    await node.close()
+    throw cause
+  }
 }
 
 /** Throws if a copy would not behave as the target does, or would be too large. */
