@@ -15,9 +15,9 @@ import type { Command } from '../protocol/commands.ts'
 import type { ErrorCode } from '../protocol/errors.ts'
 import type { Pauses } from '../sql/expression/pauses.ts'
 import { awaited } from '../sql/expression/suspension.ts'
-import type { Holder, LockCaller, LockWait } from './locks/holder.ts'
+import type { HeldWriteDone, Holder, LockCaller, LockWait } from './locks/holder.ts'
 import { currentDriver, wait } from './runtime/driver.ts'
-import { refusal } from './runtime/outcome.ts'
+import { refusal, thrownError } from './runtime/outcome.ts'
 import type { RunControl } from './runtime/run-control.ts'
 
 const POLL_BACKOFF: Backoff = { initialMs: 5, maxMs: 200 }
@@ -61,9 +61,46 @@ export function lock(
   return succeed((done) => holder.lock(caller, requests, policy, done, scope))
 }
 
+/** Returns false if `request` fails because a lock is busy. */
+export function* unlessBusy(request: Pauses): Pauses<boolean> {
+  try {
+    yield* request
+    return true
+  } catch (thrown) {
+    const error = thrownError(thrown)
+    if (error?.kind === 'sql' && error.failure.code === 'LOCK_BUSY') return false
+    throw thrown
+  }
+}
+
 /** Releases the transaction locks that were taken after the holder's command number `command`. */
 export function releaseLocks(holder: Holder, command: number): Pauses {
   return wait((done) => holder.release(command, done))
+}
+
+/** See Holder.write(). It throws only if the write had no effect, because it did not get or keep its locks. */
+export function heldWrite(
+  holder: Holder,
+  caller: LockCaller,
+  command: Command,
+  conflicts?: readonly LockRequest[],
+): Pauses<ExecuteResult> {
+  return resultOfWrite((done) => holder.write(caller, command, done, conflicts))
+}
+
+/** Like heldWrite(), but see Holder.writeKeepingLocks(). */
+export function writeKeepingLocks(
+  holder: Holder,
+  caller: LockCaller,
+  command: Command,
+): Pauses<ExecuteResult> {
+  return resultOfWrite((done) => holder.writeKeepingLocks(caller, command, done))
+}
+
+function* resultOfWrite(start: (done: HeldWriteDone) => void): Pauses<ExecuteResult> {
+  const result = yield* wait(start)
+  if ('kind' in result) throw new StatementFailure(result)
+  return result
 }
 
 export interface WaitingCaller {

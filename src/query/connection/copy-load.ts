@@ -31,7 +31,6 @@ import { checkPolicies, refuseUnderPolicies } from '../privileges/row-security.t
 import { type Routine, RoutineError, type RoutineRun } from '../routines/routine-run.ts'
 import { enterHome } from '../routing/enter-home.ts'
 import { chooseRoute, type RoutingState, routingStateOf } from '../routing/route.ts'
-import { fromCallback } from '../runtime/bridges.ts'
 import { failed, Restart, thrownError } from '../runtime/outcome.ts'
 import { reportOfWrite } from '../runtime/reports.ts'
 import type { ReadDeps } from '../scans/reads.ts'
@@ -203,19 +202,16 @@ export class CopyLoad {
       })
       this.#count = yield* write.end()
     } catch (thrown) {
-      const cause = write.failureOf(this.#run.errorOf(thrown).error)
-      if (cause.kind === 'again') throw new SqlFailure('CONCURRENT_UPDATE', ['schema change'])
-      throw this.#atLine(new RoutineError(cause.error, false), lines)
+      if (thrown instanceof Restart) throw new SqlFailure('CONCURRENT_UPDATE', ['schema change'])
+      throw this.#atLine(new RoutineError(write.locate(this.#run.errorOf(thrown).error), false), lines)
     } finally {
-      write.close(() => {})
+      yield* write.close()
     }
   }
 
-  #commit(rows: readonly Value[][]): LoadStep<unknown> {
+  #commit(rows: readonly Value[][]): LoadStep {
     return (call, table) =>
-      fromCallback<null>((done) =>
-        must(this.#committed, 'batches').insert(this.#home, call, this.#planOf(call, table, rows), done),
-      )
+      must(this.#committed, 'batches').insert(this.#home, call, this.#planOf(call, table, rows))
   }
 
   *#eachBatch(write: (batch: CopyBatch) => Routine<unknown>): Routine {

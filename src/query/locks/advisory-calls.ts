@@ -1,5 +1,6 @@
 /** AdvisoryCalls: the advisory lock functions of one query (P13). Each call waits for its own command (F4). */
 
+import { StatementFailure } from '../../api/command-error.ts'
 import type { StatementError } from '../../api/sql.ts'
 import type { LockRequest } from '../../engine/locks/lock-request.ts'
 import type { ByteString } from '../../lib/bytes.ts'
@@ -9,7 +10,7 @@ import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import type { QueryRequests } from '../runtime/query-requests.ts'
 import { warning } from '../runtime/reports.ts'
-import type { Holder, LockCaller, LockDone } from './holder.ts'
+import type { Holder, LockCaller } from './holder.ts'
 import { countKey, isConfinedKey, isCounted } from './session-locks.ts'
 
 /** Each call can add a command to the log, or a warning to the client's output. */
@@ -25,7 +26,7 @@ interface AdvisoryQuery {
   /** F26: whether a call of this author is the code of a service in an administrator's session. */
   readonly isConfined: (author?: number) => boolean
   readonly notice: (report: ErrorReport) => void
-  readonly readBarrier: (done: LockDone) => void
+  readonly readBarrier: () => Pauses
 }
 
 export class AdvisoryCalls implements AdvisoryAccess {
@@ -44,8 +45,8 @@ export class AdvisoryCalls implements AdvisoryAccess {
 
   *call({ action, scope, mode }: AdvisoryCall, key: AdvisoryKey, author?: number): Pauses<boolean> {
     if (++this.#calls > CALLS_MAX) throw new SqlFailure('TOO_MANY_ADVISORY_CALLS', [`${CALLS_MAX}`])
-    const { call, holder, nameOf, namesNeedBarrier, readBarrier } = this.#query
-    if (namesNeedBarrier) this.#isFresh ||= yield* this.#succeeds(readBarrier)
+    const { call, holder, requests, nameOf, namesNeedBarrier } = this.#query
+    if (namesNeedBarrier) yield* this.#catchUp()
     const request = { name: nameOf(key), mode }
     const isConfined = this.#query.isConfined(author)
     const lock = countKey(request, isConfined)
@@ -55,9 +56,12 @@ export class AdvisoryCalls implements AdvisoryAccess {
     if (!isHeld && action === 'try' && (yield* this.#isBusy(request))) return false
     const before = holder.sessionLocks.get(lock) ?? 0
     if (scope === 'session' && !this.#requested.has(lock)) this.#requested.set(lock, { request, before })
-    const wait = action === 'try' ? 'nowait' : 'wait'
-    if (!(yield* this.#succeeds((done) => holder.lock(call, isHeld ? [] : [request], wait, done, scope))))
-      return false
+    const policy = action === 'try' ? 'nowait' : 'wait'
+    const error = yield* requests.send<StatementError | null>((done) =>
+      holder.lock(call, isHeld ? [] : [request], policy, done, scope),
+    )
+    if (error?.kind === 'sql' && error.failure.code === 'LOCK_BUSY') return false
+    if (error !== null) throw new StatementFailure(error)
     if (scope === 'session') this.#setCount(lock, before + 1)
     return true
   }
@@ -95,9 +99,9 @@ export class AdvisoryCalls implements AdvisoryAccess {
 
   /** A lock that is not free needs no command, but this node must not have missed its release. */
   *#isBusy(request: LockRequest): Pauses<boolean> {
-    const { holder, readBarrier } = this.#query
+    const { holder } = this.#query
     if (!holder.isBlocked(request)) return false
-    this.#isFresh ||= yield* this.#succeeds(readBarrier)
+    yield* this.#catchUp()
     return holder.isBlocked(request)
   }
 
@@ -127,13 +131,9 @@ export class AdvisoryCalls implements AdvisoryAccess {
     else sessionLocks.delete(lock)
   }
 
-  /** Returns false if a lock is busy. Any other error ends the query. */
-  *#succeeds(request: (done: LockDone) => void): Pauses<boolean> {
-    const { requests } = this.#query
-    const error = yield* requests.send<StatementError | null>(request)
-    if (error === null) return true
-    if (error.kind === 'sql' && error.failure.code === 'LOCK_BUSY') return false
-    throw requests.stop({ kind: 'error', error })
+  *#catchUp(): Pauses {
+    if (!this.#isFresh) yield* this.#query.requests.perform(this.#query.readBarrier())
+    this.#isFresh = true
   }
 }
 

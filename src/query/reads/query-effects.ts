@@ -117,7 +117,7 @@ function advisoryCalls(
     namesNeedBarrier: sharesByGrants(actor),
     isConfined: (author = ROOT_AUTHOR) => actorOfCode(call, author).isConfined === true,
     notice: (report) => session.connection.notice(report),
-    readBarrier: (done) => reads.confirmCallback({ ...options, consistency: 'linearizable' }, done),
+    readBarrier: () => reads.confirm({ ...options, consistency: 'linearizable' }),
   })
 }
 

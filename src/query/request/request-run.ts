@@ -294,7 +294,7 @@ export class RequestRun {
       if (!needsOne) return outcome
       const isExpensive = executor.control.expensiveWrite === 'query'
       const last = yield* this.#runOnWriteSet()
-      if (!isExpensive || !returnsToApply(executor.control, last)) return last
+      if (!isExpensive || last.kind !== 'error' || !returnsToApply(executor.control, last.error)) return last
     }
     return yield* this.#runOnWriteSet()
   }

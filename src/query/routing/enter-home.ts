@@ -5,17 +5,18 @@
 
 import { actorOf } from '../../api/actor.ts'
 import { StatementFailure } from '../../api/command-error.ts'
+import type { StatementResult } from '../../api/sql.ts'
 import type { StatementUses } from '../../sql/binder/uses.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { isOwned, isTable, type TableDefinition } from '../../sql/schema/definition.ts'
 import { isTemporaryObject } from '../../sql/schema/temporary.ts'
 import type { StatementCall } from '../call.ts'
 import { linearizableInShard } from '../host.ts'
-import { thrownOf } from '../runtime/bridges.ts'
-import { wait } from '../runtime/driver.ts'
-import { absentShard, type FailedOutcome, refusedWith } from '../runtime/outcome.ts'
+import { toRunner, type Unsuccessful } from '../runtime/bridges.ts'
+import { absentShard, message, Restart } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { type HomeAnchor, type Isolation, isInShard } from '../transactions/transaction.ts'
+import { readBarrier, succeed } from '../waits.ts'
 import {
   ADVISORY_LOCK,
   checkSameGroup,
@@ -31,18 +32,11 @@ export interface EnteredHome extends ReadDeps {
   readonly readsBothGroups: boolean
 }
 
-export type PostponeStatement = (outcome: FailedOutcome | { readonly kind: 'again' }) => void
-
 /**
- * For a cluster with shards. Returns null if the statement has to wait for its shard or for its transaction's snapshot;
- * `postpone` is then told to plan it again. Throws SqlFailure, before anything has happened.
+ * For a cluster with shards. Throws Restart after it has waited for the shard or for the transaction's snapshot, and
+ * SqlFailure before anything has happened.
  */
-export function enterHomeCallback(
-  deps: ReadDeps,
-  given: StatementCall,
-  uses: StatementUses,
-  postpone: PostponeStatement,
-): EnteredHome | null {
+export function* enterHome(deps: ReadDeps, given: StatementCall, uses: StatementUses): Pauses<EnteredHome> {
   const { transaction, record } = given
   const home = homeOf(uses)
   const { anchor, foreign } = home
@@ -63,16 +57,21 @@ export function enterHomeCallback(
   if (uses.advisoryLocks) checkSameGroup(transaction?.anchor ?? null, ADVISORY_LOCK)
   if (keepsSnapshot) checkSameGroup(anchor, foreign, true)
   if (usesShard && !isInShard(transaction?.anchor ?? null)) checkNotDeparting(deps, call)
-  if (usesShard && waitsForShard(deps, call, uses, postpone)) return null
+  if (usesShard && isShardBehind(deps, call, uses)) {
+    yield* readBarrier(deps.host.hosts.ofOwner(call.actor.owner).group, linearizableInShard(call.options))
+    throw new Restart('schema')
+  }
   // The catalogs must come from the snapshot too. A query without tables leaves the choice to a later statement.
   const read = keepsSnapshot ? uses.relations.map(({ relation }) => relation).find(isTable) : undefined
   if (anchor !== null && (home.isLocking || read)) fixHome(deps, call, anchor, !home.isLocking)
   else if (read && transaction?.anchor === null) fixHome(deps, call, read, true)
   if (transaction?.isStarted === false && (read || !keepsSnapshot)) {
-    transaction.start(isolation, call.options, (error) => {
-      if (keepsSnapshot) postpone(error === null ? { kind: 'again' } : { kind: 'error', error })
-    })
-    if (keepsSnapshot) return null
+    // Without a snapshot there is nothing to wait for.
+    if (!keepsSnapshot) transaction.start(isolation, call.options, () => {})
+    else {
+      yield* succeed((done) => transaction.start(isolation, call.options, done))
+      throw new Restart('transaction')
+    }
   }
   const { host, reads } = depsOf(deps, call, anchor)
   // The routines of a query may write in the other group, whose commit then stores the answer.
@@ -116,24 +115,18 @@ function checkNotDeparting({ host }: ReadDeps, { actor }: StatementCall): void {
 }
 
 /** Stale reads and local runs skip M10's wait, so they could meet a replica that lacks the planned definitions. */
-function waitsForShard(
+function isShardBehind(
   { host }: ReadDeps,
-  call: StatementCall,
+  { transaction, actor }: StatementCall,
   uses: StatementUses,
-  postpone: PostponeStatement,
 ): boolean {
-  const { transaction, actor, options } = call
   if (transaction?.snapshot) return false
   const { group } = host.hosts.ofOwner(actor.owner)
   for (const { relation: table } of uses.relations) {
     if (!isTable(table) || !isOwned(table)) continue
     // The shard learns of a transaction's schema changes only after its commit.
     if (host.hosts.tables.definitions.tableById(table.id) !== table) throw crossGroup(table, SCHEMA_CHANGE)
-    if (isCopyOf(table, group.state.tables.definitions.tableById(table.id))) continue
-    group.readBarrier(linearizableInShard(options), (code) =>
-      postpone(code === null ? { kind: 'again' } : refusedWith(code)),
-    )
-    return true
+    if (!isCopyOf(table, group.state.tables.definitions.tableById(table.id))) return true
   }
   return false
 }
@@ -146,14 +139,17 @@ function isCopyOf(table: TableDefinition, copy: TableDefinition | null): boolean
   )
 }
 
-/** For a cluster with shards. Throws Restart after it has waited for the shard or for the transaction's snapshot. */
-export function* enterHome(deps: ReadDeps, call: StatementCall, uses: StatementUses): Pauses<EnteredHome> {
-  let postpone: PostponeStatement = () => {}
-  let early: Parameters<PostponeStatement>[0] | null = null
-  const home = enterHomeCallback(deps, call, uses, (outcome) => {
-    early = outcome
-    postpone(outcome)
-  })
-  if (home !== null) return home
-  throw thrownOf(early ?? (yield* wait<Parameters<PostponeStatement>[0]>((done) => (postpone = done))))
+export function enterHomeCallback(
+  deps: ReadDeps,
+  call: StatementCall,
+  uses: StatementUses,
+  postpone: (outcome: Unsuccessful) => void,
+): EnteredHome | null {
+  let home: EnteredHome | null = null
+  function* enter(): Pauses<StatementResult> {
+    home = yield* enterHome(deps, call, uses)
+    return message('')
+  }
+  toRunner(deps.host, enter(), (outcome) => outcome.kind !== 'result' && postpone(outcome))
+  return home
 }

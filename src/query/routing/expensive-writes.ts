@@ -3,11 +3,11 @@
  * write needs locks and memory, and can meet a conflict. Neither must refuse what would succeed at apply.
  */
 
-import { effectOfError } from '../../api/sql.ts'
+import { effectOfError, type StatementError } from '../../api/sql.ts'
 import type { StatementUses } from '../../sql/binder/uses.ts'
 import type { StatementCall } from '../call.ts'
 import { hasServiceLimits } from '../privileges/holders.ts'
-import { isConflict, type StatementOutcome, type StepOutcome } from '../runtime/outcome.ts'
+import { isConflict } from '../runtime/outcome.ts'
 import type { RunControl } from '../runtime/run-control.ts'
 import { isResourceError, isSizeError } from '../write-sets/size-errors.ts'
 
@@ -28,9 +28,8 @@ export function mayLeaveApply(call: StatementCall, statements: number): boolean 
 }
 
 /** Whether the statement must run again with its write plan. Its transaction must have been rolled back. */
-export function returnsToApply(control: RunControl, outcome: StatementOutcome | StepOutcome): boolean {
-  if (control.expensiveWrite !== 'query' || outcome.kind !== 'error') return false
-  const { error } = outcome
+export function returnsToApply(control: RunControl, error: StatementError | undefined): boolean {
+  if (control.expensiveWrite !== 'query' || error === undefined) return false
   const mayPassAtApply =
     isSizeError(error) ||
     isResourceError(error) ||

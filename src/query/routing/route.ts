@@ -27,8 +27,11 @@ export type SqlWriteRoute =
   | 'batched insert'
   | 'copy append'
 
-/** 'transaction' means that the session must open one, and run the statement again. */
-export type ChosenRoute = SqlWriteRoute | 'read' | 'transaction'
+/**
+ * 'transaction' means that the session must open one, and run the statement again. 'query' means that the write plan is
+ * of no use, so the statement must be bound and routed as a query.
+ */
+export type ChosenRoute = SqlWriteRoute | 'read' | 'transaction' | 'query'
 
 /** What a write needs from a group other than its home, and what replicas therefore cannot do (M15, M16). */
 export type ForeignUse = 'rows' | 'sequences' | null
@@ -112,10 +115,6 @@ export function soleRowLimit(call: StatementCall, { table, template, uses }: Pre
   return prefersQuery ? 'sqlChangedRows' : planRowLimit(call)
 }
 
-export function isDeclined(route: ChosenRoute | StatementError): route is 'transaction' | StatementError {
-  return route === 'transaction' || typeof route !== 'string'
-}
-
 /** The outcome of a statement that cannot go on where it is. */
 export function declined(route: 'transaction' | StatementError): FailedOutcome {
   if (route !== 'transaction') return { kind: 'error', error: route }
@@ -130,6 +129,12 @@ function firstRoute(statement: RoutedStatement, state: RoutingState): ChosenRout
     return mayOpenTransaction(state) ? 'transaction' : { kind: 'sql', failure: statement.misfit }
   }
   const { uses } = statement.plan
+  // F3: replicas fire no triggers. A local run can fire those that follow the write, and a batch all of them.
+  if (statement.kind === 'write plan' && uses.triggers) {
+    if (state.allowsBatches && !isOpen)
+      return batchesTriggers(statement.plan, state) ? 'batched write' : 'query'
+    if (statement.plan.afterEvent === undefined) return 'query'
+  }
   // P19: notifications travel in a commit.
   if (uses.notifications && mayOpenTransaction(state)) return 'transaction'
   if (writesUntilCommit(uses) && mayOpenTransaction(state)) return 'transaction'
@@ -219,10 +224,9 @@ function insertsInBatches(
 }
 
 /** F3: whether an UPDATE or DELETE that only its triggers keep from being a write plan runs in batches. */
-export function batchesTriggers(plan: PreparedWrite, state: RoutingState): boolean {
-  const { triggers, sequences } = plan.uses
-  const isPlain = plan.verb !== 'insert' && !sequences && !usesSession(plan.uses)
-  return triggers === true && isPlain && batchedWrite(plan, state) === 'batched write'
+function batchesTriggers(plan: PreparedWrite, state: RoutingState): boolean {
+  const isPlain = plan.verb !== 'insert' && !plan.uses.sequences && !usesSession(plan.uses)
+  return isPlain && batchedWrite(plan, state) === 'batched write'
 }
 
 function batchedWrite(

@@ -18,7 +18,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import { compileRowList } from '../../sql/executor/operators/row-lists.ts'
 import { entryFilter, spanSkipper } from '../../sql/executor/operators/search-filters.ts'
 import { compile } from '../../sql/expression/compile.ts'
-import type { EvalFrame, Expression } from '../../sql/expression/expression.ts'
+import type { EvalFrame, Expression, StatementContext } from '../../sql/expression/expression.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { conjunctsOf } from '../../sql/expression-binder/conditions.ts'
 import { searchPath } from '../../sql/planner/search-path.ts'
@@ -124,9 +124,10 @@ export class SqlReads {
   }
 
   /** Like run(), for a generator. It finds its slice in the scheduler, and its `ready` in currentDriver(). */
-  *inSlices<Result>(caller: QueryCaller, work: Pauses<Result>): Pauses<Result> {
+  *inSlices<Result>(caller: QueryCaller, work: Pauses<Result>, context?: StatementContext): Pauses<Result> {
     let last: ReturnType<typeof work.next> | undefined
-    const step: QueryExecution['step'] = () => {
+    const step: QueryExecution['step'] = (slice) => {
+      context?.beginSlice?.(slice)
       last = work.next()
       return last.done ? 'done' : last.value
     }

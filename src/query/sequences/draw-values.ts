@@ -1,7 +1,8 @@
 /** The gateway's side of the `draw` command (P6), with the locks that it needs. */
 
 import { createHash } from 'node:crypto'
-import { errorOfResult, StatementFailure } from '../../api/command-error.ts'
+import { errorOf, StatementFailure } from '../../api/command-error.ts'
+import type { ExecuteResult } from '../../api/execute.ts'
 import { effectOfError, type StatementError } from '../../api/sql.ts'
 import { onceCommand } from '../../engine/kv/once-command.ts'
 import { type LockRequest, objectLock } from '../../engine/locks/lock-request.ts'
@@ -29,52 +30,46 @@ import {
 import { PLAN_AGAIN } from '../../sql/write-format/outcome.ts'
 import type { StatementCall, TransactionCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
-import type { HeldWriteDone, LockDone, LockDraws } from '../locks/holder.ts'
-import { fromCallback } from '../runtime/bridges.ts'
-import { wait } from '../runtime/driver.ts'
-import type { StatementOutcome } from '../runtime/outcome.ts'
-import { holderOf, newHolder, sendWriteCallback } from '../session/session-holder.ts'
+import type { LockDraws } from '../locks/holder.ts'
+import { toCallback, type Unsuccessful } from '../runtime/bridges.ts'
+import { drive, wait } from '../runtime/driver.ts'
+import { Restart } from '../runtime/outcome.ts'
+import { holderOf, newHolder, sendWrite } from '../session/session-holder.ts'
+import { heldWrite, lock, replyOf, succeed, unlessBusy, writeKeepingLocks } from '../waits.ts'
 import { pendingDrawsOf } from './pending-draws.ts'
 import type { Reservation } from './tentative-sequences.ts'
 
-export type DrawOutcome =
-  /** The counts are 0 if the command was not applied. */
-  | {
-      readonly kind: 'drawn'
-      readonly isApplied: boolean
-      readonly reserved: ReadonlyMap<number, Reservation>
-    }
-  | Exclude<StatementOutcome, { readonly kind: 'result' }>
+/** The counts are 0 if the command was not applied. */
+export interface DrawnValues {
+  readonly isApplied: boolean
+  readonly reserved: ReadonlyMap<number, Reservation>
+}
+
+const NO_DRAWS: DrawnValues = { isApplied: true, reserved: new Map() }
 
 /** P6: the sequences that the transaction has created or restarted count here, and the others in the log. */
-export function drawValuesCallback(
+export function* drawValues(
   host: QueryHost,
   call: StatementCall,
   draws: readonly SequenceDraw[],
-  done: (outcome: DrawOutcome) => void,
   key: KvIdempotency | null = null,
-): void {
-  const { returnUnusedValues } = call.session
-  if (returnUnusedValues !== null)
-    return returnUnusedValues(() => drawValuesCallback(host, call, draws, done, key))
+): Pauses<DrawnValues> {
+  const { session } = call
+  while (session.returnUnusedValues !== null) yield* wait(session.returnUnusedValues)
   const schema = call.transaction?.schema
   const own = draws.filter(({ oid }) => schema?.countsHere(oid))
-  if (schema === undefined || own.length === 0) return sendDraws(host, call, draws, done, key)
-  const drawOwn = (others: DrawOutcome): void => {
-    if (others.kind !== 'drawn') return done(others)
-    const { isApplied } = others
-    const reserved = new Map(others.reserved)
-    for (const draw of own) {
-      const sequence = sequenceOf(schema.newest, draw.oid)
-      const start = schema.counterOf(sequence)
-      reserved.set(draw.oid, { start, count: isApplied ? draw.count : 0 })
-      if (isApplied) schema.setCounter(sequence, afterDraw(sequence, start, draw))
-    }
-    done({ ...others, reserved })
-  }
+  if (schema === undefined || own.length === 0) return yield* sendDraws(host, call, draws, key)
   const others = draws.filter((draw) => !own.includes(draw))
-  if (others.length > 0) sendDraws(host, call, others, drawOwn, key)
-  else drawOwn({ kind: 'drawn', isApplied: true, reserved: new Map() })
+  const sent = others.length > 0 ? yield* sendDraws(host, call, others, key) : NO_DRAWS
+  const { isApplied } = sent
+  const reserved = new Map(sent.reserved)
+  for (const draw of own) {
+    const sequence = sequenceOf(schema.newest, draw.oid)
+    const start = schema.counterOf(sequence)
+    reserved.set(draw.oid, { start, count: isApplied ? draw.count : 0 })
+    if (isApplied) schema.setCounter(sequence, afterDraw(sequence, start, draw))
+  }
+  return { isApplied, reserved }
 }
 
 /**
@@ -82,14 +77,9 @@ export function drawValuesCallback(
  * of its step. The key therefore stands for the step and all its calls so far. A retry with other values gets other
  * keys.
  */
-export function setCounter(
-  host: QueryHost,
-  call: StatementCall,
-  draw: SequenceDraw,
-  done: (outcome: DrawOutcome) => void,
-): void {
+export function* setCounter(host: QueryHost, call: StatementCall, draw: SequenceDraw): Pauses<DrawnValues> {
   const { session, transaction } = call
-  if (transaction?.schema.countsHere(draw.oid)) return drawValuesCallback(host, call, [draw], done)
+  if (transaction?.schema.countsHere(draw.oid)) return yield* drawValues(host, call, [draw])
   const { value, isCalled } = must(draw.replacement, 'counter of setval()')
   session.setvalKey &&= {
     key: createHash('sha256')
@@ -98,46 +88,38 @@ export function setCounter(
       .digest(),
     fingerprint: session.setvalKey.fingerprint,
   }
-  const onOutcome = (outcome: DrawOutcome): void => {
-    const mayBeSet =
-      outcome.kind === 'error'
-        ? effectOfError(outcome.error) !== 'none'
-        : outcome.kind === 'drawn' && outcome.isApplied
-    if (mayBeSet) session.setvalCalls++
-    done(outcome)
-  }
   const hasKeys = host.group.state.engineLevel >= KEYED_DRAWS_LEVEL
-  drawValuesCallback(host, call, [draw], onOutcome, hasKeys ? session.setvalKey : null)
+  try {
+    const drawn = yield* drawValues(host, call, [draw], hasKeys ? session.setvalKey : null)
+    if (drawn.isApplied) session.setvalCalls++
+    return drawn
+  } catch (thrown) {
+    if (thrown instanceof StatementFailure && effectOfError(thrown.error) !== 'none') session.setvalCalls++
+    throw thrown
+  }
 }
 
-function sendDraws(
+function* sendDraws(
   host: QueryHost,
   call: StatementCall,
   draws: readonly SequenceDraw[],
-  done: (outcome: DrawOutcome) => void,
   key: KvIdempotency | null,
-): void {
+): Pauses<DrawnValues> {
   const isDrafted = draws.some(({ oid }) => call.transaction?.state.draft.replacesObject(oid))
   const args = [encodeDraws(draws), ...(isDrafted ? [Buffer.alloc(0)] : [])]
   const draw = { spec: writePlanCommands.draw, database: 0, args }
   const command = key === null ? draw : onceCommand(key, draw)
-  sendDraw(host.hosts.meta, call, command, sequenceLocks(call, draws), (result) => {
-    if ('kind' in result) return done({ kind: 'error', error: result })
-    if (result.reply.equals(PLAN_AGAIN)) {
-      // With a snapshot, planning again would use the same outdated definition.
-      if (call.transaction?.snapshot == null) return done({ kind: 'again' })
-      return done({
-        kind: 'error',
-        error: { kind: 'sql', failure: new SqlFailure('CONCURRENT_UPDATE', ['schema change']) },
-      })
-    }
-    const error = errorOfResult(result)
-    if (error !== null) return done({ kind: 'error', error })
-    done(outcomeOfReply(draws, key === null ? result.reply : decodeOnceReply(result.reply).reply))
-  })
+  const result = yield* sendDraw(host.hosts.meta, call, command, sequenceLocks(call, draws))
+  if (result.reply.equals(PLAN_AGAIN)) {
+    // With a snapshot, planning again would use the same outdated definition.
+    if (call.transaction?.snapshot == null) throw new Restart('schema')
+    throw new StatementFailure(new SqlFailure('CONCURRENT_UPDATE', ['schema change']))
+  }
+  const reply = replyOf(result)
+  return valuesOfReply(draws, key === null ? reply : decodeOnceReply(reply).reply)
 }
 
-function outcomeOfReply(draws: readonly SequenceDraw[], reply: Buffer): DrawOutcome & { kind: 'drawn' } {
+function valuesOfReply(draws: readonly SequenceDraw[], reply: Buffer): DrawnValues {
   const { isApplied, counters } = decodeDrawReply(reply)
   const reserved = new Map(
     draws.map(({ oid, count }, at) => [
@@ -145,7 +127,7 @@ function outcomeOfReply(draws: readonly SequenceDraw[], reply: Buffer): DrawOutc
       { start: counters[at] as SequenceCounter, count: isApplied ? count : 0 },
     ]),
   )
-  return { kind: 'drawn', isApplied, reserved }
+  return { isApplied, reserved }
 }
 
 /** O15: the counters must be those of the log, and in the group that has the transaction's locks. */
@@ -160,20 +142,21 @@ export function mayDrawWithLocks(call: TransactionCall): boolean {
 }
 
 /** Takes the locks that are free and draws, in one command. Nothing is reserved if a table or sequence is locked. */
-export function drawWithLocksCallback(
+export function* drawWithLocks(
   call: TransactionCall,
   draws: readonly SequenceDraw[],
   requests: readonly LockRequest[],
-  done: (error: StatementError | null, reserved: ReadonlyMap<number, Reservation>) => void,
-): void {
+): Pauses<DrawnValues['reserved']> {
   const { host } = call.transaction
   const sent: LockDraws = { request: encodeDraws(draws), reply: null }
   pendingDrawsOf(host).count(draws, 1)
-  holderOf(host, call.session).lockAndDraw(call, requests, sent, (error) => {
+  try {
+    yield* unlessBusy(succeed((done) => holderOf(host, call.session).lockAndDraw(call, requests, sent, done)))
+  } finally {
     pendingDrawsOf(host).count(draws, -1)
-    const { reply } = sent
-    done(error, reply === null || reply.equals(OK_REPLY) ? new Map() : outcomeOfReply(draws, reply).reserved)
-  })
+  }
+  const { reply } = sent
+  return (reply === null || reply.equals(OK_REPLY) ? NO_DRAWS : valuesOfReply(draws, reply)).reserved
 }
 
 /** P6: the locks that keep other transactions from altering the sequences. Reading a counter needs none. */
@@ -201,26 +184,21 @@ function hasLocksIn({ group }: QueryHost, { session: { holder } }: StatementCall
  * Takes the locks that a query must have before it draws. `host` is that of the meta group. A query that sends rows
  * between its draws cannot start again if a sequence is altered, so it needs them outside a transaction too.
  */
-export function lockSequences(
+export function* lockSequences(
   host: QueryHost,
   call: StatementCall,
   draws: readonly SequenceDraw[],
   isStreamed: boolean,
-  done: LockDone,
-): void {
+): Pauses {
   const { engineLevel } = host.group.state
   const isNeeded =
     keepsSequenceLocks(call) ||
     (isStreamed && (call.transaction ?? call.session.transaction) === null) ||
     (engineLevel < SEQUENCE_LOCKS_LEVEL && hasLocksIn(host, call))
-  if (!isNeeded || engineLevel < TRANSACTIONS_LEVEL) return done(null)
+  if (!isNeeded || engineLevel < TRANSACTIONS_LEVEL) return
   const holder = holderOf(host, call.session)
-  holder.lock(
-    call,
-    sequenceLocks(call, draws).filter((lock) => !holder.holds(lock)),
-    'wait',
-    done,
-  )
+  const missing = sequenceLocks(call, draws).filter((request) => !holder.holds(request))
+  yield* lock(holder, call, missing)
 }
 
 function sendDraw(
@@ -228,46 +206,43 @@ function sendDraw(
   call: StatementCall,
   command: Command,
   locks: readonly LockRequest[],
-  done: HeldWriteDone,
-): void {
+): Pauses<ExecuteResult> {
+  const { session } = call
   const { engineLevel } = host.group.state
+  if (locks.length === 0 || engineLevel < TRANSACTIONS_LEVEL)
+    return wait((done) => host.group.execute(command, call.options, done))
+  if (keepsSequenceLocks(call)) return writeKeepingLocks(holderOf(host, session), call, command)
+  // The session's holder is in the shard. No holder of the meta group waits for that, so there can be no deadlock.
+  if ((call.transaction?.host ?? host) !== host) return heldWrite(newHolder(host, session), call, command)
+  if (hasLocksIn(host, call)) return writeKeepingLocks(holderOf(host, session), call, command)
   // Replicas of earlier versions would not report a conflict, so the locks come first there.
   const firstLocks = engineLevel < SEQUENCE_LOCKS_LEVEL ? locks : undefined
-  if (locks.length === 0 || engineLevel < TRANSACTIONS_LEVEL) host.group.execute(command, call.options, done)
-  else if (keepsSequenceLocks(call)) holderOf(host, call.session).writeKeepingLocks(call, command, done)
-  // The session's holder is in the shard. No holder of the meta group waits for that, so there can be no deadlock.
-  else if ((call.transaction?.host ?? host) !== host) newHolder(host, call.session).write(call, command, done)
-  else if (hasLocksIn(host, call)) holderOf(host, call.session).writeKeepingLocks(call, command, done)
   // Nothing waits for the last draw of a dropped query, which must not release the locks of later statements.
-  else if (call.control.isDropped) newHolder(host, call.session).write(call, command, done, firstLocks)
-  else if (firstLocks === undefined) sendWriteCallback(host, call, command, done)
-  else holderOf(host, call.session).write(call, command, done, firstLocks)
+  if (call.control.isDropped) return heldWrite(newHolder(host, session), call, command, firstLocks)
+  if (firstLocks === undefined) return sendWrite(host, call, command)
+  return heldWrite(holderOf(host, session), call, command, firstLocks)
 }
 
-/** The counts are 0 if the command was not applied. */
-export interface DrawnValues {
-  readonly isApplied: boolean
-  readonly reserved: ReadonlyMap<number, Reservation>
-}
-
-export function drawValues(
+export function drawValuesCallback(
   host: QueryHost,
   call: StatementCall,
   draws: readonly SequenceDraw[],
-): Pauses<DrawnValues> {
-  return fromCallback<DrawOutcome & { kind: 'drawn' }>((done) => drawValuesCallback(host, call, draws, done))
+  done: (outcome: (DrawnValues & { readonly kind: 'drawn' }) | Unsuccessful) => void,
+): void {
+  toCallback(host, drawValues(host, call, draws), (drawn) => done({ kind: 'drawn', ...drawn }), done)
 }
 
-/** A lock that is busy is no error. */
-export function* drawWithLocks(
+export function drawWithLocksCallback(
   call: TransactionCall,
   draws: readonly SequenceDraw[],
   requests: readonly LockRequest[],
-): Pauses<ReadonlyMap<number, Reservation>> {
-  const [error, reserved] = yield* wait<[StatementError | null, ReadonlyMap<number, Reservation>]>((done) =>
-    drawWithLocksCallback(call, draws, requests, (...answer) => done(answer)),
+  done: (error: StatementError | null, reserved: ReadonlyMap<number, Reservation>) => void,
+): void {
+  const { host } = call.transaction
+  drive(
+    host.scheduler,
+    drawWithLocks(call, draws, requests),
+    (reserved) => done(null, reserved),
+    (thrown) => done(errorOf(host, thrown), new Map()),
   )
-  if (error !== null && (error.kind !== 'sql' || error.failure.code !== 'LOCK_BUSY'))
-    throw new StatementFailure(error)
-  return reserved
 }

@@ -7,10 +7,9 @@
  * generation shows that no setval() came in between, so a cluster without generations takes no values back.
  */
 
-import type { StatementError } from '../../api/sql.ts'
+import { StatementFailure } from '../../api/command-error.ts'
 import { must } from '../../lib/assert.ts'
 import { SEQUENCE_LOCKS_LEVEL } from '../../protocol/cluster-versions.ts'
-import type { ErrorCode } from '../../protocol/errors.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { SequenceCounter, WaitingSequences } from '../../sql/expression/sequence-access.ts'
@@ -35,9 +34,11 @@ import { CatalogObjects } from '../catalogs/objects.ts'
 import type { QueryHost } from '../host.ts'
 import { refreshed, withoutGrants } from '../privileges/holders.ts'
 import { authorizeSequenceUse, SEQUENCE_USES } from '../privileges/object-access.ts'
-import { failed, refusedWith } from '../runtime/outcome.ts'
+import { drive } from '../runtime/driver.ts'
+import { Restart, thrownError } from '../runtime/outcome.ts'
 import type { QueryRequests } from '../runtime/query-requests.ts'
-import { type DrawOutcome, drawValuesCallback, lockSequences, setCounter } from './draw-values.ts'
+import { readBarrier } from '../waits.ts'
+import { drawValues, lockSequences, setCounter } from './draw-values.ts'
 import { SEQUENCES_MAX } from './tentative-sequences.ts'
 
 const BLOCK_MAX = 1_024
@@ -135,8 +136,13 @@ export class QuerySequences implements WaitingSequences {
       .filter(({ left, generation }) => left > 0 && generation !== undefined)
       .map((block) => drawOf(block.sequence, returnOf(block)))
     this.#blocks.clear()
-    if (draws.length === 0) done()
-    else drawValuesCallback(this.#host, this.#call, draws, () => done())
+    if (draws.length === 0) return done()
+    const host = this.#host
+    const leaveGap = (thrown: unknown): void => {
+      if (!(thrown instanceof Restart) && thrownError(thrown) === undefined) host.onBug(thrown as Error)
+      done()
+    }
+    drive(host.scheduler, drawValues(host, this.#call, draws), () => done(), leaveGap)
   };
 
   /** Authorization sees neither the views that a statement reads nor the names that it computes. */
@@ -145,10 +151,7 @@ export class QuerySequences implements WaitingSequences {
     const { dialect, database } = this.#call.environment
     // F24: a query without tables has had no read barrier, and a draw does not compare the rules epoch.
     if (this.#call.actor.holders !== undefined && !this.#isFresh && control.outer?.isFresh !== true) {
-      const code = yield* this.#requests.send<ErrorCode | null>((done) =>
-        this.#host.group.readBarrier(options, done),
-      )
-      if (code !== null) throw this.#requests.stop(refusedWith(code))
+      yield* this.#requests.perform(readBarrier(this.#host.group, options))
       this.#isFresh = true
     }
     const actor = refreshed(this.#call.actor, executor.newestDefinitions)
@@ -175,18 +178,12 @@ export class QuerySequences implements WaitingSequences {
       yield* requests.send<void>(this.returnUnused)
     // The query keeps its blocks of other sequences through its own requests.
     if (session.returnUnusedValues === this.returnUnused) session.returnUnusedValues = null
-    const error = yield* requests.send<StatementError | null>((done) =>
-      lockSequences(host, call, [draw], this.#isStreamed, done),
-    )
-    if (error !== null) throw requests.stop({ kind: 'error', error })
+    yield* requests.perform(lockSequences(host, call, [draw], this.#isStreamed))
     const hasGenerations = host.group.state.engineLevel >= SEQUENCE_LOCKS_LEVEL
-    const drawn = yield* requests.send<DrawOutcome>((done) =>
-      replacement === null || mayLeaveGap
-        ? drawValuesCallback(host, call, [draw], done)
-        : setCounter(host, call, draw, done),
+    const drawn = yield* requests.perform(
+      replacement === null || mayLeaveGap ? drawValues(host, call, [draw]) : setCounter(host, call, draw),
     )
-    if (drawn.kind !== 'drawn') throw requests.stop(drawn)
-    if (!drawn.isApplied && !mayLeaveGap) throw requests.stop(failed(new SqlFailure('SEQUENCE_CONTENDED')))
+    if (!drawn.isApplied && !mayLeaveGap) throw new StatementFailure(new SqlFailure('SEQUENCE_CONTENDED'))
     const { generation = 0, ...start } = must(drawn.reserved.get(oid), 'counter of a draw').start
     const end = afterDraw(sequence, start, draw)
     const block = {

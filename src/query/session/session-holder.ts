@@ -1,15 +1,15 @@
 /** The way from a session to its lock holder, which it gets only when it first needs a lock (P13, P14). */
 
-import { StatementFailure } from '../../api/command-error.ts'
+import { errorOf } from '../../api/command-error.ts'
 import type { ExecuteResult } from '../../api/execute.ts'
-import type { StatementError } from '../../api/sql.ts'
 import { readConflicts } from '../../engine/locks/lock-codec.ts'
 import type { Command } from '../../protocol/commands.ts'
 import type { SqlEnvironment } from '../../sql/environment.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { QueryHost } from '../host.ts'
 import { type HeldWriteDone, Holder, type LockCaller } from '../locks/holder.ts'
-import { wait } from '../runtime/driver.ts'
+import { drive, wait } from '../runtime/driver.ts'
+import { heldWrite } from '../waits.ts'
 import type { SessionState } from './session-state.ts'
 
 export interface HolderCaller extends LockCaller {
@@ -47,26 +47,19 @@ export function newHolder(host: QueryHost, session: SessionState): Holder {
 }
 
 /** Like Holder.write(), but a session without a holder gets one only if the write meets a lock. */
+export function* sendWrite(host: QueryHost, caller: HolderCaller, command: Command): Pauses<ExecuteResult> {
+  const { session } = caller
+  if (session.holder?.isIdle === false) return yield* heldWrite(holderOf(host, session), caller, command)
+  const result = yield* wait<ExecuteResult>((done) => host.group.execute(command, caller.options, done))
+  const conflicts = readConflicts(result.reply)
+  return conflicts === null ? result : yield* heldWrite(holderOf(host, session), caller, command, conflicts)
+}
+
 export function sendWriteCallback(
   host: QueryHost,
   caller: HolderCaller,
   command: Command,
   done: HeldWriteDone,
 ): void {
-  const { session } = caller
-  if (session.holder?.isIdle === false) return holderOf(host, session).write(caller, command, done)
-  host.group.execute(command, caller.options, (result) => {
-    const conflicts = readConflicts(result.reply)
-    if (conflicts === null) done(result)
-    else holderOf(host, session).write(caller, command, done, conflicts)
-  })
-}
-
-/** Throws StatementFailure if the write had no effect, because it did not get or keep its locks. */
-export function* sendWrite(host: QueryHost, caller: HolderCaller, command: Command): Pauses<ExecuteResult> {
-  const result = yield* wait<ExecuteResult | StatementError>((done) =>
-    sendWriteCallback(host, caller, command, done),
-  )
-  if ('kind' in result) throw new StatementFailure(result)
-  return result
+  drive(host.scheduler, sendWrite(host, caller, command), done, (thrown) => done(errorOf(host, thrown)))
 }

@@ -3,66 +3,103 @@
  * query on one snapshot, and commits its rows as they come.
  */
 
+import { StatementFailure } from '../../api/command-error.ts'
+import type { StatementResult } from '../../api/sql.ts'
 import { assert, must } from '../../lib/assert.ts'
 import type { WriteOperation } from '../../sql/binder/write-operation.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { NewRowValues, RowWriter, Waits } from '../../sql/executor/operators/row-writer.ts'
+import type { NewRowValues, RowWriter } from '../../sql/executor/operators/row-writer.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { columnOf } from '../../sql/rows/layout.ts'
 import type { WriteTemplate } from '../../sql/write-format/write-plan.ts'
 import type { StatementCall } from '../call.ts'
-import { type PreparedQuery, runSelectCallback } from '../reads/select.ts'
+import { type PreparedQuery, runSelect } from '../reads/select.ts'
 import type { OpenWriter } from '../reads/select-run.ts'
-import { failed, type StatementOutcome } from '../runtime/outcome.ts'
+import { wait } from '../runtime/driver.ts'
+import { Restart, thrownError } from '../runtime/outcome.ts'
+import { QueryRequests } from '../runtime/query-requests.ts'
 import { reportOf } from '../runtime/reports.ts'
 import { CommittedBatches } from './committed-batches.ts'
 import type { WriteDeps } from './statement-part.ts'
+import type { TriggeredPlan } from './triggers/planned-write.ts'
 
-type Done = (outcome: StatementOutcome) => void
+export function* runBatchedInsert(
+  deps: WriteDeps,
+  given: StatementCall,
+  { prepared, frame }: PreparedQuery,
+): Pauses<StatementResult> {
+  const options = { ...given.options, consistency: 'linearizable' } as const
+  const call = { ...given, options, rows: () => ({ add: () => 0 }) }
+  const committed = new CommittedBatches()
+  let writer = null as BatchWriter | null
+  const open: OpenWriter = ({ ready }) => {
+    // A query that started again would repeat its rows.
+    if (committed.batches > 0) throw new SqlFailure('SNAPSHOT_TOO_OLD')
+    writer = new BatchWriter(deps, call, committed, frame.context.nowMicros / 1000, ready)
+    return writer
+  }
+  try {
+    try {
+      yield* runSelect(deps.host, deps.reads, call, prepared, frame, open)
+    } finally {
+      if (writer !== null) yield* writer.close()
+    }
+  } catch (thrown) {
+    const error = thrownError(thrown instanceof Restart ? new SqlFailure('SCHEMA_CHANGES') : thrown)
+    const failure = error && committed.endedBy(reportOf(error).message)
+    if (!failure) throw thrown
+    throw new StatementFailure({ kind: 'sql', failure, effect: committed.isInDoubt ? 'unknown' : 'partial' })
+  }
+  return { kind: 'changed', verb: 'insert', count: committed.rows, returned: null }
+}
 
-export class BatchedInsert implements RowWriter {
+class BatchWriter implements RowWriter {
   readonly hasRivals = false
   readonly isLarge = true
   readonly rowLimit = 'sqlChangedRows'
   readonly isRowByRow = false
   readonly #deps: WriteDeps
   readonly #call: StatementCall
-  readonly #query: PreparedQuery
-  readonly #done: Done
   readonly #committed: CommittedBatches
-  /** Why a batch has failed. The query only learns that it must stop. */
-  #failure: Exclude<StatementOutcome, { readonly kind: 'result' }> | null = null
-  /** Set while a batch is unanswered: what to call after it. */
-  #afterBatch: (() => void) | null = null
-  #resumeQuery: () => void = () => {}
+  readonly #nowMs: number
+  readonly #requests: QueryRequests
+  /** What a batch has thrown. The query may have ended by then, for another reason. */
+  #thrown: unknown = null
 
-  constructor(deps: WriteDeps, call: StatementCall, query: PreparedQuery, done: Done) {
+  constructor(
+    deps: WriteDeps,
+    call: StatementCall,
+    committed: CommittedBatches,
+    nowMs: number,
+    ready: () => void,
+  ) {
     this.#deps = deps
-    this.#call = {
-      ...call,
-      options: { ...call.options, consistency: 'linearizable' },
-      rows: () => ({ add: () => 0 }),
-    }
-    this.#query = query
-    this.#done = done
-    this.#committed = new CommittedBatches()
+    this.#call = call
+    this.#committed = committed
+    this.#nowMs = nowMs
+    this.#requests = new QueryRequests(deps.reads.paused, call, {
+      ready,
+      releaseSnapshot: null,
+      heldBytes: () => 0,
+    })
   }
 
-  begin(): void {
-    const { host, reads } = this.#deps
-    const open: OpenWriter = ({ ready }) => {
-      // A query that started again would repeat its rows.
-      if (this.#committed.batches > 0 || this.#afterBatch !== null) throw new SqlFailure('SNAPSHOT_TOO_OLD')
-      this.#resumeQuery = ready
-      return this
-    }
-    const end: Done = (outcome) => {
-      if (this.#afterBatch === null) this.#end(outcome)
-      else this.#afterBatch = () => this.#end(outcome)
-    }
-    runSelectCallback(host, reads, this.#call, this.#query.prepared, this.#query.frame, end, open)
+  /** P20: waits for the batch in flight. Its failure replaces that of the query, because it may have had an effect. */
+  *close(): Pauses {
+    yield* wait((done) => this.#requests.close(done))
+    if (this.#thrown !== null) throw this.#thrown
   }
 
-  *insert(write: WriteOperation, given: readonly NewRowValues[]): Waits<readonly never[]> {
+  *#commit(plan: TriggeredPlan): Pauses {
+    try {
+      yield* this.#committed.insert(this.#deps, this.#call, plan)
+    } catch (thrown) {
+      this.#thrown = thrown
+      throw thrown
+    }
+  }
+
+  *insert(write: WriteOperation, given: readonly NewRowValues[]): Pauses<readonly never[]> {
     assert(write.checks === undefined, 'A batched insert cannot check policies')
     const numbers = new Map(write.forms.map((cells, form) => [cells, form]))
     const rows = given.map(({ cells, values }) => ({
@@ -71,34 +108,24 @@ export class BatchedInsert implements RowWriter {
     }))
     const plan = {
       table: write.table,
-      nowMs: this.#query.frame.context.nowMicros / 1000,
+      nowMs: this.#nowMs,
       template: templateOf(write),
       inputs: { values: [], rows, keys: [], found: null },
     }
-    let isAnswered = false
-    this.#committed.insert(this.#deps, this.#call, plan, (failure) => {
-      const then = this.#afterBatch
-      isAnswered = true
-      this.#failure = failure
-      this.#afterBatch = null
-      then?.()
-    })
-    if (!isAnswered) this.#afterBatch = this.#resumeQuery
-    while (!isAnswered) yield 'waiting'
-    if (this.#failure !== null) throw new SqlFailure('CANCELED')
+    yield* this.#requests.perform(this.#commit(plan))
     return []
   }
 
   // biome-ignore lint/correctness/useYield: each batch fires its own triggers.
-  *beginWrite(): Waits<boolean> {
+  *beginWrite(): Pauses<boolean> {
     return false
   }
 
-  *endBatch(): Waits<void> {}
+  *endBatch(): Pauses {}
 
-  *endWrite(): Waits<void> {}
+  *endWrite(): Pauses {}
 
-  *finish(): Waits<void> {}
+  *finish(): Pauses {}
 
   needsLocks(): boolean {
     return true
@@ -114,23 +141,6 @@ export class BatchedInsert implements RowWriter {
 
   change(): never {
     throw new Error('A batched insert cannot change rows')
-  }
-
-  #end(ended: StatementOutcome): void {
-    const committed = this.#committed
-    const outcome = this.#failure ?? ended
-    if (outcome.kind === 'result')
-      return this.#done({
-        kind: 'result',
-        result: { kind: 'changed', verb: 'insert', count: committed.rows, returned: null },
-      })
-    const { error } = outcome.kind === 'again' ? failed(new SqlFailure('SCHEMA_CHANGES')) : outcome
-    const failure = committed.endedBy(reportOf(error).message)
-    if (failure === null) return this.#done(outcome)
-    this.#done({
-      kind: 'error',
-      error: { kind: 'sql', failure, effect: committed.isInDoubt ? 'unknown' : 'partial' },
-    })
   }
 }
 

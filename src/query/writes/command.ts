@@ -1,24 +1,25 @@
 /** Commands: sends the write plans of a statement or a transaction as one log entry, and makes their results. */
 
-import { errorOf } from '../../api/command-error.ts'
-import type { StatementError, StatementResult } from '../../api/sql.ts'
+import { StatementFailure } from '../../api/command-error.ts'
+import type { StatementResult } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
 import { RESULTS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { LONG_KINDS } from '../../sql/types/descriptors.ts'
 import { checkEncodedSize } from '../../sql/types/type-codec.ts'
 import type { ResultsSection } from '../../sql/write-format/codec.ts'
 import { NO_MEMO } from '../../sql/write-format/results-reply.ts'
 import { encodeResultQuery } from '../../sql/write-plan/encode-result-query.ts'
-import { failureOfRow } from '../../sql/write-plan/prepared-write.ts'
 import type { StatementCall } from '../call.ts'
 import type { GatewayContext } from '../gateway-context.ts'
 import { encodeMemo, type MemoEntry } from '../results/memo.ts'
-import { deliverResultCallback, type MakeResultCallback, makeResultsCallback } from '../results/results.ts'
+import { deliverResult, type MakeResult, makeResults } from '../results/results.ts'
 import { memoEntryOf } from '../results/stored-answer.ts'
 import { rolledBack } from '../results/transaction-results.ts'
-import type { TransactionOutcome } from '../runtime/outcome.ts'
-import type { AppliedWritePlans } from './send.ts'
+import { resultOf } from '../runtime/driver.ts'
+import { resultsOf, thrownError } from '../runtime/outcome.ts'
+import type { AppliedWritePlans, ReplayedWrite } from './send.ts'
 import {
   isFinder,
   type StatementOutput,
@@ -26,7 +27,7 @@ import {
   type WriteDeps,
   type WriteStep,
 } from './statement-part.ts'
-import { WritePlanRequest } from './write-plan-request.ts'
+import { requestWritePlans } from './write-plan-request.ts'
 
 type PartOrResult = StatementPart | StatementResult
 
@@ -42,65 +43,56 @@ interface Execution {
 /** The memos of single statements, by the result columns of their cached plans. */
 const memos = new WeakMap<StatementOutput['columns'], Buffer>()
 
+const NOTHING_APPLIED: AppliedWritePlans = { kind: 'done', counts: [], returned: null }
+
 /** A SELECT that reads no table runs first, so that its failure prevents the commit. */
-export function sendTransaction(
+export function* sendTransaction(
   deps: WriteDeps,
   parts: readonly StatementPart[],
   execution: Execution,
-  done: (outcome: TransactionOutcome) => void,
-): void {
-  const early = parts.filter(({ step }) => step === null)
-  const makers = early.map(
-    (part): MakeResultCallback =>
-      (onResult) =>
-        part.answer(null, onResult),
-  )
-  makeResultsCallback(makers, 0, (outcome) => {
-    if (outcome.kind === 'again') return done(outcome)
-    if (outcome.kind === 'error')
-      return done({ ...outcome, statement: parts.indexOf(early[outcome.statement ?? 0] as StatementPart) })
-    const results = outcome.results.values()
-    const planned = parts.map((part) =>
-      part.step === null ? (results.next().value as StatementResult) : part,
-    )
-    sendCommand(deps, planned, execution, done)
-  })
+): Pauses<readonly StatementResult[]> {
+  const planned: PartOrResult[] = []
+  try {
+    for (const part of parts) planned.push(part.step === null ? yield* resultOf(part.answer(null)) : part)
+  } catch (thrown) {
+    throw ofStatement(thrown, planned.length)
+  }
+  return yield* sendCommand(deps, planned, execution)
 }
 
 /** `parts` has, for each statement, what to send or the result that it already has. */
-export function sendCommand(
+export function* sendCommand(
   deps: WriteDeps,
   parts: readonly PartOrResult[],
   execution: Execution,
-  done: (outcome: TransactionOutcome) => void,
-): void {
+): Pauses<readonly StatementResult[]> {
   const { call, context, isKept, messages } = execution
   const steps: WriteStep[] = []
   for (const part of parts) if ('step' in part && part.step !== null) steps.push(part.step)
-  const answer = (applied: AppliedWritePlans): void => {
-    const changed = isKept ? applied.counts.reduce((sum, count) => sum + count, 0) : 0
-    makeResultsCallback(makersOf(deps, parts, call, applied), changed, (outcome) => {
-      if (outcome.kind !== 'results' || messages === null) return done(outcome)
-      const isPlain = isKept || call.environment.dialect === 'postgres'
-      const inner = isPlain ? outcome.results : outcome.results.map(rolledBack)
-      done({ kind: 'results', results: [messages[0], ...inner, messages[1]] })
-    })
-  }
-  if (steps.length === 0) return answer({ kind: 'done', counts: [], returned: null })
-  let results: ResultsSection | undefined
+  let applied: AppliedWritePlans | ReplayedWrite = NOTHING_APPLIED
   try {
-    results = resultsSection(deps, parts, steps, execution)
-  } catch (error) {
-    return done({ kind: 'error', error: errorOf(deps.host, error) })
+    if (steps.length > 0) {
+      const results = resultsSection(deps, parts, steps, execution)
+      applied = yield* requestWritePlans({ deps, call, context, isKept, results }, steps)
+    }
+  } catch (thrown) {
+    if (!(thrown instanceof StatementFailure)) throw ofStatement(thrown)
+    const step = steps[thrown.statement ?? 0]
+    const statement = parts.findIndex((part) => 'step' in part && part.step === step)
+    throw ofStatement(thrown, statement)
   }
-  new WritePlanRequest({ deps, call, context, isKept, results }, steps, (outcome) => {
-    if (outcome.kind === 'error') {
-      const step = steps[outcome.statement ?? 0]
-      const statement = parts.findIndex((part) => 'step' in part && part.step === step)
-      done({ kind: 'error', error: errorOfRow(outcome.error, step), statement })
-    } else if (outcome.kind === 'done') answer(outcome)
-    else done(outcome.kind === 'replayed' ? outcome.outcome : outcome)
-  }).begin()
+  if (applied.kind === 'replayed') return resultsOf(applied.outcome)
+  const changed = isKept ? applied.counts.reduce((sum, count) => sum + count, 0) : 0
+  const results = yield* makeResults(makersOf(deps, parts, call, applied), changed)
+  if (messages === null) return results
+  const isPlain = isKept || call.environment.dialect === 'postgres'
+  return [messages[0], ...(isPlain ? results : results.map(rolledBack)), messages[1]]
+}
+
+/** Makes a failure final, and attributes it to a statement. */
+function ofStatement(thrown: unknown, statement?: number): unknown {
+  const error = thrownError(thrown)
+  return error === undefined ? thrown : new StatementFailure(error, statement)
 }
 
 /** Undefined if the replicas only count the rows and the gateway computes any results. Throws SqlFailure. */
@@ -133,19 +125,18 @@ function makersOf(
   parts: readonly PartOrResult[],
   call: StatementCall,
   { counts, returned }: AppliedWritePlans,
-): MakeResultCallback[] {
+): MakeResult[] {
   const computed = returned?.kind === 'computed' ? returned.results.values() : null
   let at = 0
-  return parts.map((part): MakeResultCallback => {
-    if (!('step' in part)) return (onResult) => onResult({ kind: 'result', result: part })
+  return parts.map((part): MakeResult => {
+    if (!('step' in part)) return () => part
     const { template, output } = must(part.step, 'plan step of a statement')
     const stored = returned?.kind === 'stored' ? returned.rows[at] : null
     const count = counts[at++] as number
-    if (output === null || computed === null)
-      return (onResult) => part.answer({ count, rows: stored ?? null }, onResult)
+    if (output === null || computed === null) return () => part.answer({ count, rows: stored ?? null })
     const rows = must(computed.next().value ?? null, 'result of a statement')
     const result = { kind: template.kind, columns: output.columns, count, rows }
-    return (onResult) => deliverResultCallback(deps.reads, call, result, onResult)
+    return () => deliverResult(deps.reads, call, result)
   })
 }
 
@@ -172,9 +163,4 @@ function memoFor(parts: readonly PartOrResult[]): Buffer {
   }
   const memo = encodeMemo(entries)
   return memo.length > limits.keptReplyBytes ? NO_MEMO : memo
-}
-
-function errorOfRow(error: StatementError, step: WriteStep | undefined): StatementError {
-  if (error.kind !== 'sql' || step === undefined) return error
-  return { ...error, failure: failureOfRow(error.failure, step.rows) }
 }

@@ -22,10 +22,12 @@ import { CostLimitExceeded } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { STEP_COST } from '../../sql/functions/costs.ts'
 import type { WritePlan, WriteTemplate } from '../../sql/write-format/write-plan.ts'
 import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
+import { wait } from '../runtime/driver.ts'
 import { TentativeSequences } from '../sequences/tentative-sequences.ts'
 import { localPlan } from './local-plan.ts'
 
@@ -65,12 +67,11 @@ export function rowCountOf({ inputs }: WritePlan): number {
   return inputs.rows.length + inputs.keys.length
 }
 
-export function estimateCost(
+export function* estimateCost(
   host: QueryHost,
   call: StatementCall,
   write: EstimatedWrite,
-  done: (estimate: CostEstimate) => void,
-): void {
+): Pauses<CostEstimate> {
   const { group } = host
   let lastCost = 0
   let needsTrial = false
@@ -80,15 +81,14 @@ export function estimateCost(
     lastCost = Math.max(lastCost, cost ?? 0)
   }
   if (!needsTrial || group.state.engineLevel < TRANSACTIONS_LEVEL)
-    return done({ cost: lastCost, prefersQuery: false })
+    return { cost: lastCost, prefersQuery: false }
   let tried = CHEAP
   const trial = localRead(LOCAL_RUN, (base) => {
     tried = tryOut(host, base, call, write)
   })
   // If the node cannot read now, the write itself will meet the reason and report it.
-  group.execute(trial, group.ownReadOptions('stale'), () =>
-    done({ cost: Math.max(tried.cost, lastCost), prefersQuery: tried.prefersQuery }),
-  )
+  yield* wait<unknown>((done) => group.execute(trial, group.ownReadOptions('stale'), done))
+  return { cost: Math.max(tried.cost, lastCost), prefersQuery: tried.prefersQuery }
 }
 
 function tryOut(

@@ -1,60 +1,72 @@
-/** SqlDispatcher: binds SELECT, INSERT, UPDATE, DELETE and whole transactions, and starts them on their routes. */
+/**
+ * SqlDispatcher: binds SELECT, INSERT, UPDATE, DELETE and whole transactions, asks chooseRoute() how to run them, and
+ * runs that route. A route whose attempt fails without an effect may be followed by another.
+ */
 
+import { StatementFailure } from '../../api/command-error.ts'
 import type { StatementError, StatementResult } from '../../api/sql.ts'
-import { assert, must } from '../../lib/assert.ts'
+import { assert } from '../../lib/assert.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { StatementUses } from '../../sql/binder/uses.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { Pauses } from '../../sql/expression/pauses.ts'
+import type { MayPause, Pauses } from '../../sql/expression/pauses.ts'
 import { QueryMeter } from '../../sql/expression-binder/query-meter.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
 import { tooManyRows } from '../../sql/write-format/row-limit.ts'
 import type { PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
 import { checkRowSecurity } from '../authorization.ts'
-import type { RunStatement, RunTransaction, StatementCall, TransactionCall } from '../call.ts'
+import type { StatementCall } from '../call.ts'
 import { queryEffectsOf, writeOf } from '../effect.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import type { QueryHost } from '../host.ts'
 import type { BoundPlan, PlannedCall } from '../plan-cache.ts'
-import { type PreparedQuery, runSelectCallback, type SelectPlans, withValues } from '../reads/select.ts'
+import { type PreparedQuery, runSelect, type SelectPlans, withValues } from '../reads/select.ts'
 import { transactionMessages } from '../results/transaction-results.ts'
 import { CommandFit, noWritePlan } from '../routing/command-fit.ts'
-import { type EnteredHome, enterHomeCallback, type PostponeStatement } from '../routing/enter-home.ts'
+import { type EnteredHome, enterHome } from '../routing/enter-home.ts'
 import { returnsToApply } from '../routing/expensive-writes.ts'
 import { homeOf } from '../routing/home.ts'
 import {
-  batchesTriggers,
   type ChosenRoute,
   chooseRoute,
-  declined,
+  type FailedAttempt,
   type ForeignUse,
-  isDeclined,
   routingStateOf,
   soleRowLimit,
 } from '../routing/route.ts'
-import { fromCallback, fromRunner } from '../runtime/bridges.ts'
-import { bytesOfParameters } from '../runtime/kept-values.ts'
-import { atStatement, type StatementCallback } from '../runtime/outcome.ts'
+import { toRunner } from '../runtime/bridges.ts'
+import { currentDriver } from '../runtime/driver.ts'
+import {
+  atStatement,
+  NeedsTransaction,
+  Restart,
+  type StatementCallback,
+  thrownError,
+} from '../runtime/outcome.ts'
 import type { SqlReads } from '../scans/reads.ts'
 import { mayDraw } from '../sequences/drawing-writes.ts'
 import { checkReturnsNoSeq } from '../transactions/provisional-seq.ts'
-import { inTransactionCallback } from '../write-sets/in-transaction.ts'
+import { releaseLocks } from '../waits.ts'
+import { inTransaction } from '../write-sets/in-transaction.ts'
 import { isSizeError } from '../write-sets/size-errors.ts'
-import { BatchedInsert } from './batched-insert.ts'
-import { BatchedWrite } from './batched-write.ts'
+import { runBatchedInsert } from './batched-insert.ts'
+import { runBatchedWrite } from './batched-write.ts'
 import { sendCommand, sendTransaction } from './command.ts'
 import { runExplain } from './explain.ts'
-import { runPartLocally } from './local-write.ts'
+import { runLocalWrite } from './local-write.ts'
 import { computeLongConstants, hasLongConstants } from './long-constants.ts'
-import { runQueryWriteCallback, withQueryPlanCallback } from './query-write.ts'
+import { planAsQuery, runQueryWrite } from './query-write.ts'
 import { selectPart } from './select-part.ts'
-import type { StatementPart, WriteDeps } from './statement-part.ts'
-import { writePart } from './write-part.ts'
+import type { RoutedWrite, StatementPart, WriteDeps, WriteStep } from './statement-part.ts'
+import { holdValues, writePart } from './write-part.ts'
 import { WritePlans } from './write-plans.ts'
 
 /** Without shards, they are only those of the meta group. */
 type HomeDeps = WriteDeps & Partial<EnteredHome>
+
+/** A write plan that was sent leaves its step, so that batches can go on with the same values. */
+type FailedWrite = FailedAttempt & { readonly step?: WriteStep }
 
 /** F2: then the statement becomes a query write, which a series of schema changes cannot starve. */
 const OUTDATED_PLANS_MAX = 3
@@ -69,90 +81,65 @@ export class SqlDispatcher {
   }
 
   /** INSERT, UPDATE and DELETE. */
-  write(call: StatementCall): Pauses<StatementResult> {
-    return fromRunner((done) => this.writeCallback(call, done))
-  }
-
-  query(call: StatementCall): Pauses<StatementResult> {
-    return fromRunner((done) => this.queryCallback(call, done))
-  }
-
-  explain(call: StatementCall): Pauses<StatementResult> {
-    return fromRunner((done) => this.explainCallback(call, done))
-  }
-
-  /** See RunTransaction. A StatementFailure has the index of its statement. */
-  *transaction(calls: readonly StatementCall[], isKept: boolean): Pauses<readonly StatementResult[]> {
-    type Results = { readonly kind: 'results'; readonly results: readonly StatementResult[] }
-    return (yield* fromCallback<Results>((done) => this.transactionCallback(calls, isKept, done))).results
-  }
-
-  readonly writeCallback: RunStatement = (given, done) => {
-    const context = new GatewayContext(this.#deps.host, given)
+  *write(given: StatementCall): Pauses<StatementResult> {
+    const { host } = this.#deps
+    const context = new GatewayContext(host, given)
     const planned = this.#writePlan(given, context, true)
-    if (planned === null)
-      return this.queryCallback(given, (outcome) =>
-        done(
-          given.transaction === null && returnsToApply(given.control, outcome) ? { kind: 'again' } : outcome,
-        ),
-      )
-    const { plan } = planned
-    if (hasLongConstants(this.#deps, given, plan.uses, planned.inputs.values))
-      return computeLongConstants(this.#deps, given, plan.uses, planned.inputs.values, done)
-    if (plan.uses.triggers) {
-      if (given.session.allowsBatches && given.transaction === null)
-        return this.#batchWithTriggers(given, planned, context, done)
-      if (plan.afterEvent === undefined) return this.queryCallback(given, done)
-    }
-    const deps = this.#enter(given, plan.uses, context, done)
-    if (deps === null) return
+    if (planned === null) return yield* this.#writeAsQuery(given)
+    const { plan, inputs } = planned
+    if (hasLongConstants(this.#deps, given, plan.uses, inputs.values))
+      yield* computeLongConstants(this.#deps, given, plan.uses, inputs.values)
+    const deps: HomeDeps = host.hosts.hasShards ? yield* this.#enter(given, plan.uses, context) : this.#deps
     const { call = given } = deps
-    const foreignUse = foreignUseOf(deps, plan)
-    if (foreignUse !== null) checkReturnsNoSeq(plan)
-    const route = chooseRoute({ kind: 'write plan', plan, foreignUse }, routingStateOf(call))
-    if (route === 'write plan') this.#send(deps, call, planned, context, done)
-    else if (route === 'local run') this.#runLocally(deps, call, planned, context, done)
-    else this.#continueAsQuery(deps, route, call, done)
+    const statement = { kind: 'write plan', plan, foreignUse: foreignUseOf(deps, plan) } as const
+    let route = chooseRoute(statement, routingStateOf(call))
+    if (route === 'query') return yield* this.query(given)
+    if (statement.foreignUse !== null) checkReturnsNoSeq(plan)
+    const write = { deps, call, planned, context }
+    if (route === 'batched write') return yield* runBatchedWrite(write)
+    let obstacle: StatementError | undefined
+    if (route === 'write plan' || route === 'local run') {
+      const outcome = yield* route === 'write plan' ? tryWritePlan(write) : tryLocalRun(write)
+      if (!('route' in outcome)) return outcome
+      route = chooseRoute(statement, routingStateOf(call), outcome)
+      if (route === 'batched write') return yield* runBatchedWrite(write, outcome.step)
+      obstacle = outcome.error
+    }
+    return yield* runQuery(deps, accepted(route), call, planAsQuery(deps, call), obstacle)
   }
 
   /** SELECT, and a write that has no write plan. */
-  readonly queryCallback: RunStatement = (given, done) => {
+  *query(given: StatementCall): Pauses<StatementResult> {
     const { host, reads, selects } = this.#deps
     const context = new GatewayContext(host, given, reads.ids)
     const bound = selects.get(given, context.meter)
     const { plan } = bound.plan
     if (hasLongConstants(this.#deps, given, plan.uses, bound.inputs.values))
-      return computeLongConstants(this.#deps, given, plan.uses, bound.inputs.values, done)
-    const deps = this.#enter(given, plan.uses, context, done)
-    if (deps === null) return
+      yield* computeLongConstants(this.#deps, given, plan.uses, bound.inputs.values)
+    const deps: HomeDeps = host.hosts.hasShards ? yield* this.#enter(given, plan.uses, context) : this.#deps
     const { call = given } = deps
     const query = withValues(bound, context)
-    const route = chooseRoute({ kind: 'query', plan }, routingStateOf(call))
-    if (isDeclined(route)) done(declined(route))
-    else this.#runQuery(deps, route, call, query, done)
+    return yield* runQuery(
+      deps,
+      accepted(chooseRoute({ kind: 'query', plan }, routingStateOf(call))),
+      call,
+      query,
+    )
   }
 
-  #batchWithTriggers(
-    given: StatementCall,
-    planned: BoundPlan<PreparedWrite>,
-    context: GatewayContext,
-    done: StatementCallback,
-  ): void {
-    if (!batchesTriggers(planned.plan, routingStateOf(given))) return this.queryCallback(given, done)
-    const deps = this.#enter(given, planned.plan.uses, context, done)
-    if (deps === null) return
-    const { call = given } = deps
-    const { step } = writePart(deps, planned, call, context)
-    holdValues(deps, call, context)
-    const options = { ...call.options, consistency: 'linearizable' } as const
-    new BatchedWrite(
-      deps,
-      { ...call, options },
-      planned.plan,
-      must(step, 'plan step of a write'),
-      context,
-      done,
-    ).next()
+  queryCallback(call: StatementCall, done: StatementCallback): void {
+    toRunner(this.#deps.host, this.query(call), done)
+  }
+
+  /** Q21: a write that has left its write plan only because of its cost may come back to it. */
+  *#writeAsQuery(call: StatementCall): Pauses<StatementResult> {
+    try {
+      return yield* this.query(call)
+    } catch (thrown) {
+      throw call.transaction === null && returnsToApply(call.control, thrownError(thrown))
+        ? new Restart('route')
+        : thrown
+    }
   }
 
   #writePlan(
@@ -166,24 +153,17 @@ export class SqlDispatcher {
       : null
   }
 
-  /** See enterHome(). */
-  #enter(
-    call: StatementCall,
-    uses: StatementUses,
-    context: GatewayContext,
-    postpone: PostponeStatement,
-  ): HomeDeps | null {
-    const deps = this.#deps
-    if (!deps.host.hosts.hasShards) return deps
-    const home = enterHomeCallback(deps, call, uses, postpone)
-    if (home === null) return null
+  /** For a cluster with shards. */
+  *#enter(call: StatementCall, uses: StatementUses, context: GatewayContext): Pauses<HomeDeps> {
+    const home = yield* enterHome(this.#deps, call, uses)
     context.moveTo(home)
     const { host, reads, readsBothGroups } = home
-    return { host, reads, selects: deps.selects, call: home.call, readsBothGroups }
+    return { host, reads, selects: this.#deps.selects, call: home.call, readsBothGroups }
   }
 
-  readonly explainCallback: RunStatement = (call, done) =>
-    runExplain(this.#deps, this.#plans, this.queryCallback, call, done)
+  explain(call: StatementCall): MayPause<StatementResult> {
+    return runExplain(this.#deps, this.#plans, (inner) => this.query(inner), call)
+  }
 
   /** Binds a query or write without running it. The plan is cached for its execution. Throws SqlFailure. */
   usesOf(call: PlannedCall, meter: Meter): StatementUses {
@@ -191,45 +171,42 @@ export class SqlDispatcher {
     return (write ?? this.#deps.selects.get(call, meter).plan).plan.uses
   }
 
-  readonly transactionCallback: RunTransaction = (calls, isKept, done) => {
-    const messages = transactionMessages(this.#deps.host, isKept)
+  /**
+   * Runs the statements of a transaction as one command. `isKept` is true if it ends with COMMIT. A failure has the
+   * index of its statement.
+   */
+  *transaction(calls: readonly StatementCall[], isKept: boolean): Pauses<readonly StatementResult[]> {
+    const { host } = this.#deps
+    const messages = transactionMessages(host, isKept)
     const [first] = calls
-    if (first === undefined) return done({ kind: 'results', results: messages })
-    const context = new GatewayContext(this.#deps.host, first)
-    const deps = this.#deps.host.hosts.hasShards ? this.#enterCommand(calls, context, done) : this.#deps
-    if (deps === null) return
+    if (first === undefined) return messages
+    const context = new GatewayContext(host, first)
+    const deps = host.hosts.hasShards
+      ? yield* this.#enter(first, this.#usesOfCommand(calls), context)
+      : this.#deps
     const fit = new CommandFit(first.definitions, first.environment.clusterVersion)
-    const parts: StatementPart[] = []
-    for (const [index, call] of calls.entries()) {
-      const part = atPart(index, call, () => this.#routePart(deps, inHome(deps, call), context, fit))
-      if (part === 'transaction') return done(declined(part))
-      parts.push(part)
+    const parts = calls.map((call, index) =>
+      atPart(index, call, () => this.#routePart(deps, inHome(deps, call), context, fit)),
+    )
+    if (!first.isRequest && fit.prefersWriteSet) throw new NeedsTransaction()
+    holdValues({ deps, call: first, context })
+    try {
+      return yield* sendTransaction(deps, parts, { call: first, context, isKept, messages })
+    } catch (thrown) {
+      const error = thrownError(thrown)
+      const route =
+        error &&
+        chooseRoute({ kind: 'command', misfit: null }, routingStateOf(first), { route: 'command', error })
+      throw route === 'transaction' ? new NeedsTransaction() : thrown
     }
-    if (!first.isRequest && fit.prefersWriteSet) return done(declined('transaction'))
-    holdValues(deps, first, context)
-    sendTransaction(deps, parts, { call: first, context, isKept, messages }, (outcome) => {
-      if (outcome.kind !== 'error') return done(outcome)
-      const attempt = { route: 'command', error: outcome.error } as const
-      const route = chooseRoute({ kind: 'command', misfit: null }, routingStateOf(first), attempt)
-      done(route === 'transaction' ? declined(route) : outcome)
-    })
   }
 
   /** A transaction that needs two groups cannot be one command. Its statements then run, or are refused, one by one. */
-  #enterCommand(
-    calls: readonly StatementCall[],
-    context: GatewayContext,
-    postpone: PostponeStatement,
-  ): HomeDeps | null {
-    const first = calls[0] as StatementCall
+  #usesOfCommand(calls: readonly StatementCall[]): StatementUses {
     const relations = this.#relationsOf(calls)
-    if (relations !== null) {
-      const asReads = relations.map((use) => ({ ...use, use: 'read' as const }))
-      if (homeOf({ relations: asReads }).foreign === null)
-        return this.#enter(first, { relations }, context, postpone)
-    }
-    postpone(declined('transaction'))
-    return null
+    const asReads = relations?.map((use) => ({ ...use, use: 'read' as const })) ?? []
+    if (relations === null || homeOf({ relations: asReads }).foreign !== null) throw new NeedsTransaction()
+    return { relations }
   }
 
   /** Null if a statement cannot be bound ahead of its turn. */
@@ -244,17 +221,11 @@ export class SqlDispatcher {
   }
 
   /** A misfit that has no other route is thrown like a binding error, so that a lagging node catches up first. */
-  #routePart(
-    deps: HomeDeps,
-    call: StatementCall,
-    context: GatewayContext,
-    fit: CommandFit,
-  ): StatementPart | 'transaction' {
+  #routePart(deps: HomeDeps, call: StatementCall, context: GatewayContext, fit: CommandFit): StatementPart {
     const part = this.#partOf(deps, call, context, fit)
     if (!(part instanceof SqlFailure)) return part
     const route = chooseRoute({ kind: 'command', misfit: part }, routingStateOf(call))
-    if (route === 'transaction') return route
-    throw part
+    throw route === 'transaction' ? new NeedsTransaction() : part
   }
 
   /** Returns the statement's part of a command, or why it has none. */
@@ -279,107 +250,82 @@ export class SqlDispatcher {
     if (planned === null || foreignUseOf(deps, planned.plan) !== null) return noWritePlan(statement.kind)
     if (hasLongConstants(deps, call, planned.plan.uses, planned.inputs.values))
       return noWritePlan(statement.kind)
-    return fit.addWrite(planned.plan) ?? writePart(deps, planned, call, context)
+    return fit.addWrite(planned.plan) ?? writePart({ deps, call, planned, context })
   }
+}
 
-  #send(
-    deps: WriteDeps,
-    call: StatementCall,
-    planned: BoundPlan<PreparedWrite>,
-    context: GatewayContext,
-    done: StatementCallback,
-  ): void {
-    const { plan } = planned
-    const rowLimit = soleRowLimit(call, plan)
-    if (plan.rows.length > limits[rowLimit]) {
-      // O17: replicas know only the higher limit.
-      const error = { kind: 'sql', failure: tooManyRows(rowLimit, plan.rows.length) } as const
-      const route = chooseRoute({ kind: 'write plan', plan }, routingStateOf(call), {
-        route: 'write plan',
-        error,
-      })
-      if (typeof route === 'string') return this.#continueAsQuery(deps, route, call, done, error)
-    }
-    const part = writePart(deps, planned, call, context, rowLimit)
-    holdValues(deps, call, context)
-    sendCommand(deps, [part], { call, context, isKept: true, messages: null }, (outcome) => {
-      if (outcome.kind === 'results')
-        return done({ kind: 'result', result: outcome.results[0] as StatementResult })
-      if (outcome.kind === 'again') return done(outcome)
-      const attempt = { route: 'write plan', error: outcome.error } as const
-      const route = chooseRoute({ kind: 'write plan', plan }, routingStateOf(call), attempt)
-      if (route !== 'batched write') return this.#continueAsQuery(deps, route, call, done, outcome.error)
-      new BatchedWrite(deps, call, plan, must(part.step, 'plan step of a write'), context, done).next()
-    })
+/** Throws if the statement cannot go on where it is. */
+function accepted(route: ChosenRoute | StatementError): ChosenRoute {
+  if (typeof route !== 'string') throw new StatementFailure(route)
+  if (route === 'transaction') throw new NeedsTransaction()
+  return route
+}
+
+function* tryWritePlan(write: RoutedWrite): Pauses<StatementResult | FailedWrite> {
+  const { deps, call, context } = write
+  const { plan } = write.planned
+  const rowLimit = soleRowLimit(call, plan)
+  if (plan.rows.length > limits[rowLimit]) {
+    // O17: replicas know only the higher limit.
+    const attempt = {
+      route: 'write plan',
+      error: { kind: 'sql', failure: tooManyRows(rowLimit, plan.rows.length) },
+    } as const
+    if (typeof chooseRoute({ kind: 'write plan', plan }, routingStateOf(call), attempt) === 'string')
+      return attempt
   }
-
-  #runLocally(
-    deps: WriteDeps,
-    call: StatementCall,
-    planned: BoundPlan<PreparedWrite>,
-    context: GatewayContext,
-    done: StatementCallback,
-  ): void {
-    const lastCommand = call.session.holder?.lastCommand ?? 0
-    const run = (own: TransactionCall, end: StatementCallback): void => {
-      const part = writePart(deps, planned, own, context, soleRowLimit(own, planned.plan))
-      holdValues(deps, own, context)
-      runPartLocally(deps, own, part, context.nowMs, planned.plan.afterEvent, end)
-    }
-    inTransactionCallback(deps, call, planned.plan.table, run, (outcome) => {
-      // An error with a report comes from a trigger, which has tried its own routes.
-      if (outcome.kind !== 'error' || outcome.error.report !== undefined) return done(outcome)
-      const { holder } = call.session
-      const attempt = { route: 'local run', error: outcome.error } as const
-      const route = chooseRoute({ kind: 'write plan', plan: planned.plan }, routingStateOf(call), attempt)
-      const next = (): void => this.#continueAsQuery(deps, route, call, done, outcome.error)
-      // P23: the next attempt needs room for its table locks.
-      if (holder !== null && isSizeError(outcome.error)) holder.release(lastCommand, next)
-      else next()
-    })
+  const part = writePart(write, rowLimit)
+  holdValues(write)
+  try {
+    const results = yield* sendCommand(deps, [part], { call, context, isKept: true, messages: null })
+    return results[0] as StatementResult
+  } catch (thrown) {
+    const error = thrownError(thrown)
+    if (error === undefined) throw thrown
+    return { route: 'write plan', error, step: part.step }
   }
+}
 
-  /** For a write that has a write plan, but whose route does not use it. */
-  #continueAsQuery(
-    deps: WriteDeps,
-    route: ChosenRoute | StatementError,
-    call: StatementCall,
-    done: StatementCallback,
-    obstacle?: StatementError,
-  ): void {
-    if (isDeclined(route)) return done(declined(route))
-    withQueryPlanCallback(deps, call, done, (query) =>
-      route === 'query write'
-        ? runQueryWriteCallback(deps, call, query, done, obstacle)
-        : this.#runQuery(deps, route, call, query, done),
+function* tryLocalRun(write: RoutedWrite): Pauses<StatementResult | FailedWrite> {
+  const { deps, call, planned } = write
+  const { session } = call
+  const lastCommand = session.holder?.lastCommand ?? 0
+  const driver = currentDriver()
+  const { waits } = driver
+  try {
+    return yield* inTransaction(deps, call, planned.plan.table, (own) =>
+      runLocalWrite({ ...write, call: own }),
     )
+  } catch (thrown) {
+    const error = thrownError(thrown)
+    const isPlanningError = thrown instanceof SqlFailure && driver.waits === waits
+    // An error with a report comes from a trigger, which has tried its own routes.
+    if (error === undefined || isPlanningError || error.report !== undefined) throw thrown
+    // P23: the next attempt needs room for its table locks.
+    if (session.holder !== null && isSizeError(error)) yield* releaseLocks(session.holder, lastCommand)
+    return { route: 'local run', error }
   }
+}
 
-  #runQuery(
-    deps: WriteDeps,
-    route: ChosenRoute,
-    call: StatementCall,
-    query: PreparedQuery,
-    done: StatementCallback,
-  ): void {
-    if (route === 'query write') return runQueryWriteCallback(deps, call, query, done)
-    if (route === 'batched insert') return new BatchedInsert(deps, call, query, done).begin()
-    assert(route === 'read', 'The other routes need a write plan')
-    const { prepared, frame } = query
-    call.resultType?.check(prepared.plan.columns)
-    checkRowSecurity(call.session, prepared.plan.tables.keys())
-    if (!prepared.plan.uses.volatileRoutines || call.transaction === null || call.executor.routine?.snapshot)
-      return runSelectCallback(deps.host, deps.reads, call, prepared, frame, done)
-    // F3: like any write, it must be over before the next statement begins, so its rows wait in memory.
-    call.control.output = null
-    inTransactionCallback(
-      deps,
-      call,
-      null,
-      (own, end) => runSelectCallback(deps.host, deps.reads, own, prepared, frame, end),
-      done,
-    )
-  }
+/** `obstacle` has ended an attempt with a write plan. */
+function runQuery(
+  deps: WriteDeps,
+  route: ChosenRoute,
+  call: StatementCall,
+  query: PreparedQuery,
+  obstacle?: StatementError,
+): Pauses<StatementResult> {
+  if (route === 'query write') return runQueryWrite(deps, call, query, obstacle)
+  if (route === 'batched insert') return runBatchedInsert(deps, call, query)
+  assert(route === 'read', 'The other routes need a write plan')
+  const { prepared, frame } = query
+  call.resultType?.check(prepared.plan.columns)
+  checkRowSecurity(call.session, prepared.plan.tables.keys())
+  if (!prepared.plan.uses.volatileRoutines || call.transaction === null || call.executor.routine?.snapshot)
+    return runSelect(deps.host, deps.reads, call, prepared, frame)
+  // F3: like any write, it must be over before the next statement begins, so its rows wait in memory.
+  call.control.output = null
+  return inTransaction(deps, call, null, (own) => runSelect(deps.host, deps.reads, own, prepared, frame))
 }
 
 function foreignUseOf({ call, readsBothGroups }: HomeDeps, plan: PreparedWrite): ForeignUse {
@@ -401,9 +347,4 @@ function atPart<T>(index: number, { parsed }: StatementCall, work: () => T): T {
       throw error instanceof SqlFailure ? error.withPosition(parsed.statement.at) : error
     }
   })
-}
-
-/** Q11: a write keeps its values while it searches or waits. The meter holds those that have just been evaluated. */
-function holdValues({ reads }: WriteDeps, call: StatementCall, { meter }: GatewayContext): void {
-  reads.hold(call, Math.max(meter.heldBytes, bytesOfParameters(call.parameters)))
 }

@@ -1,5 +1,6 @@
 /** EXPLAIN of a statement whose parameters have no values: its generic plan, and the types inferred for them (P7). */
 
+import type { StatementResult } from '../../api/sql.ts'
 import { type GenericPlan, type InferredParameter, planGeneric } from '../../sql/binder/parameters.ts'
 import type { PlanContext } from '../../sql/binder/statement.ts'
 import { evaluateOnce } from '../../sql/expression/compile.ts'
@@ -17,8 +18,7 @@ import type { StatementCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import type { QueryHost } from '../host.ts'
 import { policyReaderOf } from '../privileges/row-security.ts'
-import { linesResultCallback, planResultCallback } from '../reads/explain.ts'
-import type { StatementOutcome } from '../runtime/outcome.ts'
+import { linesResult, planResult } from '../reads/explain.ts'
 import { writePlanOrNull } from './write-plans.ts'
 
 /** `call` has the explained statement. Throws SqlFailure. */
@@ -26,7 +26,7 @@ export function explainGeneric(
   host: QueryHost,
   call: StatementCall,
   options: ExplainOptions,
-): StatementOutcome {
+): StatementResult {
   const { parsed, definitions, namespace } = call
   const { statement } = parsed
   const contextOf = (inputs: StatementInputs): PlanContext => ({
@@ -58,13 +58,13 @@ export function explainGeneric(
   const types = generic.parameters.map(parameterText)
   const line = `Parameters: ${types.join(', ')}`
   if ('root' in plan)
-    return planResultCallback(call, options, plan, valuesOf(plan.taken, generic), {
+    return planResult(call, options, plan, valuesOf(plan.taken, generic), {
       line,
       properties: { Parameters: types },
     })
   const select = plan.computed && planStatement(plan.computed.select.query, contextOf(inputs))
   const query = select === null ? [] : explainSelect(select, valuesOf(select.taken, generic))
-  return linesResultCallback(call, options, [
+  return linesResult(call, options, [
     ...explainWrite({ plan, values: valuesOf(plan.taken, generic), query, estimates: host.hosts.estimates }),
     line,
   ])

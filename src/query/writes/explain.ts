@@ -3,17 +3,18 @@
  * a write is therefore planned as a query write.
  */
 
+import type { StatementResult } from '../../api/sql.ts'
 import { underPolicies } from '../../sql/binder/under-policies.ts'
+import type { MayPause, Pauses } from '../../sql/expression/pauses.ts'
 import type { StatementSyntax } from '../../sql/parser/syntax.ts'
 import { explainSelect } from '../../sql/planner/explain.ts'
 import { explainWrite } from '../../sql/write-plan/explain.ts'
 import { evaluateAll } from '../../sql/write-plan/prepared-write.ts'
-import type { RunStatement, StatementCall, SyntaxOf } from '../call.ts'
+import type { StatementCall, SyntaxOf } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { estimatesFor } from '../host.ts'
-import { analyzeCallback, linesResultCallback, planResultCallback } from '../reads/explain.ts'
+import { analyze, linesResult, planResult } from '../reads/explain.ts'
 import { prepare } from '../reads/select.ts'
-import type { StatementCallback } from '../runtime/outcome.ts'
 import { explainGeneric } from './explain-generic.ts'
 import type { WriteDeps } from './statement-part.ts'
 import type { WritePlans } from './write-plans.ts'
@@ -21,27 +22,26 @@ import type { WritePlans } from './write-plans.ts'
 export function runExplain(
   { host, reads, selects }: WriteDeps,
   plans: WritePlans,
-  runQuery: RunStatement,
+  runQuery: (call: StatementCall) => Pauses<StatementResult>,
   given: StatementCall,
-  done: StatementCallback,
-): void {
+): MayPause<StatementResult> {
   const options = given.parsed.statement as SyntaxOf<'explain'>
   const callOf = (statement: StatementSyntax): StatementCall => ({
     ...given,
     parsed: { ...given.parsed, statement },
   })
   const call = callOf(options.statement)
-  if (call.parsed.parameters > call.parameters.length) return done(explainGeneric(host, call, options))
+  if (call.parsed.parameters > call.parameters.length) return explainGeneric(host, call, options)
   if (options.isAnalyze) {
     const [secured] = selects.get(call).plan.plan.uses.securedTables ?? []
     if (secured !== undefined)
       throw underPolicies('EXPLAIN ANALYZE is', secured, 'use EXPLAIN without ANALYZE')
-    return analyzeCallback(host, runQuery, call, options, done)
+    return analyze(host.clock, runQuery, call, options)
   }
   const planned = options.statement.kind === 'select' || options.format === 'json' ? null : plans.get(call)
   if (planned === null) {
     const { prepared, frame } = prepare(host, reads, selects, call)
-    return done(planResultCallback(call, options, prepared.plan, frame.values))
+    return planResult(call, options, prepared.plan, frame.values)
   }
   const { plan, inputs } = planned
   const context = new GatewayContext(host, call)
@@ -53,5 +53,5 @@ export function runExplain(
     query,
     estimates: { ...estimatesFor(host, call), rowsOf: (table) => call.tables.rowsOf(table) },
   })
-  done(linesResultCallback(call, options, lines))
+  return linesResult(call, options, lines)
 }

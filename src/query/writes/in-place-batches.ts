@@ -3,17 +3,17 @@
  * the node serves other clients. Its foreign keys are enforced after the last batch.
  */
 
+import { StatementFailure } from '../../api/command-error.ts'
 import type { StatementError } from '../../api/sql.ts'
 import type { KeyedChange, TableRows } from '../../engine/write-plans/table-rows.ts'
 import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
 import { tooExpensive, tooManyRows } from '../../sql/write-format/row-limit.ts'
-import { type FailedOutcome, failed } from '../runtime/outcome.ts'
 import type { Transaction } from '../transactions/transaction.ts'
-import type { LocalOutcome } from '../write-sets/local-run.ts'
 import { isResourceError } from '../write-sets/size-errors.ts'
 
 const UNIQUE_VIOLATION = '23505'
@@ -27,24 +27,27 @@ function rowsPerRun(): number {
  * Calls `write` for consecutive ranges of `count` rows, and returns its results. A later row of an update may vacate
  * the key that a batch finds taken, as in `SET id = id + 1`, so all remaining rows are then written as one set.
  */
-export function* writeInBatches<Pause, Result>(
+export function* writeInBatches<Result>(
   transaction: Transaction,
   count: number,
   isUpdate: boolean,
-  write: (from: number, to: number) => Generator<Pause, LocalOutcome<Result>, void>,
-): Generator<Pause, LocalOutcome<Result[]>, void> {
+  write: (from: number, to: number) => Pauses<Result>,
+): Pauses<Result[]> {
   const results: Result[] = []
   for (let from = 0, size = rowsPerRun(); from < count; ) {
-    const outcome = yield* write(from, from + size)
-    if (outcome.kind === 'again') return outcome
-    if (outcome.kind === 'done') {
-      if (transaction.excess !== null) return failed(excessError(transaction, count))
-      results.push(outcome.value)
-      from += size
-    } else if (isUpdate && from + size < count && isDuplicate(outcome.error)) size = count
-    else return failureOfBatch(outcome, from, count)
+    try {
+      results.push(yield* write(from, from + size))
+    } catch (thrown) {
+      if (!(thrown instanceof StatementFailure)) throw thrown
+      if (!isUpdate || from + size >= count || !isDuplicate(thrown.error))
+        throw failureOfBatch(thrown, from, count)
+      size = count
+      continue
+    }
+    if (transaction.excess !== null) throw new StatementFailure(excessError(transaction, count))
+    from += size
   }
-  return { kind: 'done', value: results }
+  return results
 }
 
 /** A size error, so that the statement starts again on a copy if it can. */
@@ -60,14 +63,14 @@ function isDuplicate(error: StatementError): boolean {
 }
 
 /** The batch has begun at row `from` of the statement's `count` rows. */
-export function failureOfBatch(outcome: FailedOutcome, from: number, count: number): FailedOutcome {
-  const { error } = outcome
-  if (isResourceError(error)) return failed(tooExpensive(count))
-  if (error.kind !== 'sql' || from === 0) return outcome
+export function failureOfBatch(thrown: StatementFailure, from: number, count: number): StatementFailure {
+  const { error } = thrown
+  if (isResourceError(error)) return new StatementFailure(tooExpensive(count))
+  if (error.kind !== 'sql' || from === 0) return thrown
   const { code, values, at, row } = error.failure
   // The error of a single row has no row number.
-  if (row < 0 && from === count - 1) return failed(error.failure.inRow(from))
-  return row < 0 ? outcome : failed(new SqlFailure(code, values, at, from + row))
+  if (row < 0 && from === count - 1) return new StatementFailure(error.failure.inRow(from))
+  return row < 0 ? thrown : new StatementFailure(new SqlFailure(code, values, at, from + row))
 }
 
 /**

@@ -3,11 +3,13 @@
  * if the source table has not changed meanwhile (Q10).
  */
 
+import { StatementFailure } from '../../api/command-error.ts'
 import type { RowSink } from '../../api/sql.ts'
 import { limits } from '../../protocol/limits.ts'
 import { hasLargeTransactions } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Evaluate, StatementContext } from '../../sql/expression/expression.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { evaluateHoisted } from '../../sql/expression-binder/hoist.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
 import type { Value } from '../../sql/types/value.ts'
@@ -16,9 +18,8 @@ import { isLargeCommit, type RowLimitName, tooManyRows } from '../../sql/write-f
 import type { InsertedRow } from '../../sql/write-format/write-plan.ts'
 import { type ComputedRows, evaluateAll } from '../../sql/write-plan/prepared-write.ts'
 import type { StatementCall } from '../call.ts'
-import { runSelectCallback } from '../reads/select.ts'
-import { failed } from '../runtime/outcome.ts'
-import type { FinderDone, InputFinder, WriteDeps } from './statement-part.ts'
+import { runSelect } from '../reads/select.ts'
+import type { FoundInputs, InputFinder, WriteDeps } from './statement-part.ts'
 
 /** The statement fails if the source table changes during each of this many attempts. */
 const ROUNDS = 20
@@ -47,40 +48,39 @@ export class InsertSelectFinder implements InputFinder {
     this.#context = context
   }
 
-  /** May throw SqlFailure synchronously. */
-  begin(done: FinderDone): void {
-    const { host, reads, selects } = this.#deps
-    const { table, select } = this.#computed
-    if (++this.#rounds > ROUNDS) {
-      return done(failed(new SqlFailure('SEARCH_OVERTAKEN', [table?.name ?? ''])))
+  *begin(): Pauses<FoundInputs> {
+    const { table } = this.#computed
+    // In a table with owners, most changes are to other owners' rows, so the check is left to apply.
+    const isCheckedHere = !(table !== null && isOwned(table)) && this.#call.transaction === null
+    while (++this.#rounds <= ROUNDS) {
+      // The last `_seq` of a state that is no newer than the one that will be read.
+      const found = { seq: this.#deps.host.group.state.tables.lastSeq, changes: this.#changes() }
+      const rows = yield* this.#select()
+      if (!isCheckedHere || this.#changes() === found.changes) return { rows, keys: [], found }
     }
-    // The last `_seq` of a state that is no newer than the one that will be read.
-    const seq = host.group.state.tables.lastSeq
-    const changes = this.#changes()
-    const limit = this.#limit
-    // A large transaction takes over, so the number of rows is of no interest.
-    const counted = hasLargeTransactions(this.#call.environment) ? limits[limit] : COUNTED_ROWS
-    const rows = new InsertRowSink(this.#computed, this.#context, limit, counted)
-    const parsed = { ...this.#call.parsed, statement: select }
-    const call = { ...this.#call, parsed, rows: () => rows.clear() }
-    const { plan: prepared, inputs } = selects.get(call)
-    const context = this.#context
-    context.beginRow?.()
-    const values = evaluateHoisted(prepared.plan.taken, { values: inputs.values, context })
-    runSelectCallback(host, reads, call, prepared, { values, context }, (outcome) => {
-      if (outcome.kind !== 'result') return done(outcome)
-      const { count } = rows
-      if (count > limits[limit]) return done(failed(tooManyRows(limit, count)))
-      if (rows.bytes > limits.sqlChangedBytes) return done(failed(rows.tooManyBytes()))
-      // In a table with owners, most changes are to other owners' rows, so the check is left to apply.
-      const isOwners = table !== null && isOwned(table)
-      if (!isOwners && call.transaction === null && this.#changes() !== changes) return this.begin(done)
-      done({ kind: 'found', inputs: { rows: rows.rows, keys: [], found: { seq, changes } } })
-    })
+    throw new StatementFailure(new SqlFailure('SEARCH_OVERTAKEN', [table?.name ?? '']))
   }
 
-  follow(done: FinderDone): void {
-    this.begin(done)
+  follow(): Pauses<FoundInputs> {
+    return this.begin()
+  }
+
+  *#select(): Pauses<InsertedRow[]> {
+    const { host, reads, selects } = this.#deps
+    const limit = this.#limit
+    const context = this.#context
+    // A large transaction takes over, so the number of rows is of no interest.
+    const counted = hasLargeTransactions(this.#call.environment) ? limits[limit] : COUNTED_ROWS
+    const sink = new InsertRowSink(this.#computed, context, limit, counted)
+    const parsed = { ...this.#call.parsed, statement: this.#computed.select }
+    const call = { ...this.#call, parsed, rows: () => sink.clear() }
+    const { plan: prepared, inputs } = selects.get(call)
+    context.beginRow?.()
+    const values = evaluateHoisted(prepared.plan.taken, { values: inputs.values, context })
+    yield* runSelect(host, reads, call, prepared, { values, context })
+    if (sink.count > limits[limit]) throw new StatementFailure(tooManyRows(limit, sink.count))
+    if (sink.bytes > limits.sqlChangedBytes) throw new StatementFailure(sink.tooManyBytes())
+    return sink.rows
   }
 
   #changes(): number {

@@ -3,6 +3,7 @@
  * scan it repeatedly reads what has changed meanwhile, until so few changes remain that apply can evaluate the rest.
  */
 
+import { StatementFailure } from '../../api/command-error.ts'
 import { must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Slice } from '../../lib/slice.ts'
@@ -10,6 +11,7 @@ import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { compile } from '../../sql/expression/compile.ts'
 import type { EvalFrame, Evaluate, StatementContext } from '../../sql/expression/expression.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { readChange } from '../../sql/rows/changes.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { keySuffix, TableKeyspace } from '../../sql/rows/storage-keys.ts'
@@ -18,11 +20,10 @@ import { type RowLimitName, tooManyRows } from '../../sql/write-format/row-limit
 import type { SearchSnapshot } from '../../sql/write-format/write-plan.ts'
 import type { TargetAccess } from '../../sql/write-plan/prepared-write.ts'
 import type { StatementCall } from '../call.ts'
-import { failed } from '../runtime/outcome.ts'
 import { guardKeyspace, type ReadableState } from '../scans/keyspace-guard.ts'
 import { metered, type QueryExecution } from '../scans/query-task.ts'
 import { RangeScan } from '../scans/range-scan.ts'
-import type { FinderDone, FinderOutcome, InputFinder, WriteDeps } from './statement-part.ts'
+import type { FoundInputs, InputFinder, WriteDeps } from './statement-part.ts'
 
 /** The most catch-up rounds. A table that needs more changes faster than it can be read. */
 const ROUNDS = 20
@@ -34,9 +35,6 @@ export class TargetKeySearch implements InputFinder {
   readonly #frame: EvalFrame
   readonly #matches: Evaluate
   readonly #keys = new Set<ByteString>()
-  /** Matches beyond the limit of one statement are counted but not kept. */
-  #count = 0
-  #bytes = 0
   #found: SearchSnapshot = { seq: 0, changes: 0 }
   #rounds = 0
   readonly #isRead: boolean
@@ -59,9 +57,12 @@ export class TargetKeySearch implements InputFinder {
     this.#matches = access.condition === null ? () => true : compile(access.condition)
   }
 
-  begin(done: FinderDone): void {
+  *begin(): Pauses<FoundInputs> {
     const { table, condition } = this.#access
-    const search = {
+    // Matches beyond the limit of one statement are counted but not kept.
+    let count = 0
+    let bytes = 0
+    this.#found = yield* this.#deps.reads.searchRows({
       call: this.#call,
       table,
       condition,
@@ -69,75 +70,69 @@ export class TargetKeySearch implements InputFinder {
       frame: this.#frame,
       begin: () => {
         this.#keys.clear()
-        this.#count = 0
-        this.#bytes = 0
+        count = 0
+        bytes = 0
       },
-      visit: (storageKey: ByteString, { size }: StoredRow) => {
-        this.#count++
-        this.#bytes += size
-        if (this.#count <= limits[this.#limit]) this.#keys.add(keySuffix(storageKey))
+      visit: (storageKey, { size }) => {
+        bytes += size
+        if (++count <= limits[this.#limit]) this.#keys.add(keySuffix(storageKey))
         return true
       },
-    }
-    this.#deps.reads.searchRowsCallback(search, (outcome, state) => {
-      if (outcome.kind !== 'done') return done(outcome)
-      this.#found = state
-      if (this.#count > limits[this.#limit]) return done(this.#tooMany(this.#count))
-      if (this.#bytes > limits.sqlFoundBytes) {
-        // Every node holds all these rows in memory at once when it applies the write plan.
-        const values = [`${this.#bytes}`, `${limits.sqlFoundBytes}`]
-        return done(failed(new SqlFailure('TOO_MUCH_FOUND', values)))
-      }
-      this.follow(done)
     })
+    this.#checkCount(count)
+    // Every node holds all these rows in memory at once when it applies the write plan.
+    if (bytes > limits.sqlFoundBytes)
+      throw new StatementFailure(new SqlFailure('TOO_MUCH_FOUND', [`${bytes}`, `${limits.sqlFoundBytes}`]))
+    return yield* this.follow()
   }
 
   /** Brings the keys up to date. Also called when too much had changed by the time the write plan was applied. */
-  follow(done: FinderDone): void {
-    const { tables } = this.#deps.host.group.state
-    this.#follow(tables.changesOf(this.#access.table.id) - this.#found.changes, done)
-  }
-
-  /** `changes` is the approximate number of changes since the last round. */
-  #follow(changes: number, done: FinderDone): void {
+  *follow(): Pauses<FoundInputs> {
     const { table } = this.#access
     const { tables } = this.#deps.host.group.state
+    const changesSince = (): number => tables.changesOf(table.id) - this.#found.changes
+    let changes = changesSince()
     // P15: in a transaction, rows that have come to match since the search are not targets.
-    if (changes < limits.sqlChangesSince / 2 || this.#call.transaction !== null) {
-      return done({ kind: 'found', inputs: { rows: [], keys: [...this.#keys].sort(), found: this.#found } })
+    while (changes >= limits.sqlChangesSince / 2 && this.#call.transaction === null) {
+      if (++this.#rounds > ROUNDS)
+        throw new StatementFailure(new SqlFailure('SEARCH_OVERTAKEN', [table.name]))
+      const read = yield* this.#readChanges()
+      // The table's counter includes other owners, so this round's number of changes is the estimate.
+      changes = isOwned(table) ? read : changesSince()
     }
-    if (++this.#rounds > ROUNDS) return done(failed(new SqlFailure('SEARCH_OVERTAKEN', [table.name])))
-    const keyspace = TableKeyspace.visibleTo(this.#call.actor.owner, table)
-    const { context } = this.#frame
-    let state = this.#found
-    let rows: ChangesSinceSearch | null = null
-    this.#deps.reads.pinnedCallback(
-      this.#call,
-      table,
-      (pinned, ready) => {
-        state = { seq: tables.lastSeq, changes: tables.changesOf(table.id) }
-        const matches = (row: StoredRow): boolean => this.#matches(row, this.#frame) === true
-        rows = new ChangesSinceSearch(pinned, table, keyspace, this.#found.seq, matches, context, ready)
-        return metered(rows, context)
-      },
-      (outcome) => {
-        if (outcome.kind !== 'done') return done(outcome)
-        const { changed, matching } = must(rows, 'changed rows')
-        for (const key of changed) this.#keys.delete(key)
-        for (const key of matching) this.#keys.add(key)
-        this.#found = state
-        const { size } = this.#keys
-        if (size > limits[this.#limit]) return done(this.#tooMany(size))
-        // The table's counter includes other owners, so this round's number of changes is the estimate.
-        if (isOwned(table)) this.#follow(changed.length, done)
-        else this.follow(done)
-      },
-    )
+    return { rows: [], keys: [...this.#keys].sort(), found: this.#found }
   }
 
-  #tooMany(count: number): FinderOutcome {
-    if (!this.#isRead) return failed(tooManyRows(this.#limit, count))
-    return failed(new SqlFailure('TOO_MANY_READ', [`${count}`, `${limits[this.#limit]}`]))
+  /** One round. Returns the number of changes. */
+  *#readChanges(): Pauses<number> {
+    const { table } = this.#access
+    const { tables } = this.#deps.host.group.state
+    const keyspace = TableKeyspace.visibleTo(this.#call.actor.owner, table)
+    const { context } = this.#frame
+    const matches = (row: StoredRow): boolean => this.#matches(row, this.#frame) === true
+    let state = this.#found
+    let rows: ChangesSinceSearch | null = null
+    yield* this.#deps.reads.pinned(this.#call, table, (pinned, ready) => {
+      state = { seq: tables.lastSeq, changes: tables.changesOf(table.id) }
+      rows = new ChangesSinceSearch(pinned, table, keyspace, this.#found.seq, matches, context, ready)
+      return metered(rows, context)
+    })
+    const { changed, matching } = must<ChangesSinceSearch>(rows, 'changed rows')
+    for (const key of changed) this.#keys.delete(key)
+    for (const key of matching) this.#keys.add(key)
+    this.#found = state
+    this.#checkCount(this.#keys.size)
+    return changed.length
+  }
+
+  #checkCount(count: number): void {
+    const most = limits[this.#limit]
+    if (count <= most) return
+    throw new StatementFailure(
+      this.#isRead
+        ? new SqlFailure('TOO_MANY_READ', [`${count}`, `${most}`])
+        : tooManyRows(this.#limit, count),
+    )
   }
 }
 

@@ -3,6 +3,7 @@
  * and writes in batches. Keys among the tables that it changes are checked after the last batch.
  */
 
+import { StatementFailure } from '../../api/command-error.ts'
 import type { StatementError } from '../../api/sql.ts'
 import { linksOfTable, parseLinkKey } from '../../engine/files/file-records.ts'
 import { type KeyLink, linksOf } from '../../engine/write-plans/key-link.ts'
@@ -17,17 +18,11 @@ import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
 import { isDeferrable } from '../../sql/schema/index-keys.ts'
 import { partitionsOf } from '../../sql/schema/partitions.ts'
 import { rowLimitOf } from '../../sql/write-format/row-limit.ts'
-import { fromCallback } from '../runtime/bridges.ts'
-import { failed } from '../runtime/outcome.ts'
+import { wait } from '../runtime/driver.ts'
 import { isDeferredIn } from '../transactions/constraint-modes.ts'
-import {
-  checkPrivateKeysCallback,
-  copyRefusal,
-  makePrivateCallback,
-  mayBePrivate,
-} from '../write-sets/private-tables.ts'
-import { stageAllCallback } from '../write-sets/staging.ts'
-import { inSequence, type TransactionWork, type WorkStep } from '../write-sets/work.ts'
+import { checkPrivateKeys, copyRefusal, makePrivate, mayBePrivate } from '../write-sets/private-tables.ts'
+import { stageAll } from '../write-sets/staging.ts'
+import { currentTable, type TransactionWork } from '../write-sets/work.ts'
 
 /**
  * The other tables that the write's referential actions reach. Null if an action or a RESTRICT leads back to its own
@@ -73,12 +68,12 @@ function cascadesOfOperation(
  * `cascades` become private too if they can. The caller must have checked mayBePrivate() for `table`. `cause` is
  * the size error of the statement. O17: what is certain to fail is refused before the first copy.
  */
-export function beginLargeWriteCallback(
+export function* beginLargeWrite(
   run: TransactionWork,
   table: TableDefinition,
   cascades: readonly TableDefinition[] = [],
   cause?: StatementError,
-): WorkStep {
+): Pauses {
   const { transaction } = run.call
   const overflow =
     cause?.kind === 'sql' && cause.failure.code === 'CASCADE_EXCEEDS_COMMIT' ? cause.failure : null
@@ -88,47 +83,41 @@ export function beginLargeWriteCallback(
     const refusal = mayBePrivate(run, each)
       ? copyRefusal(run, each, [...partitions, ...cascades])
       : (overflow ?? notPrivate(each))
-    if (refusal !== null) return (done) => done(failed(refusal))
+    if (refusal !== null) throw new StatementFailure(refusal)
   }
   const others = cascades.filter(
     (other) =>
       transaction.tables.rowsOf(other.id) > 0 && mayBePrivate(run, other) && copyRefusal(run, other) === null,
   )
+  for (const each of required) yield* refuseFiles(run, each)
+  yield* makePrivate(run, oidOf(table))
+  // F23: partitions can come and go until their parent is locked.
+  const locked = currentTable(run, table)
+  if (locked.partitioning?.revision !== table.partitioning?.revision)
+    return yield* beginLargeWrite(run, locked, cascades, cause)
+  for (const each of partitions) yield* makePrivate(run, oidOf(each))
+  // The copy of a table with uploaded files would fail, whereas a small cascade into it succeeds.
+  for (const other of others)
+    if ((yield* findLink(run, other)) === null) yield* makePrivate(run, oidOf(other))
+  yield* stageAll(run)
   const changed = new Set([table, ...partitions, ...cascades].map(({ oid }) => oid))
-  const postpone: WorkStep = (done) => {
-    const { constraints } = transaction.state
-    // A later batch may add the parent of a row, remove a row that has lost its parent, or free a unique value.
-    const keys = [table, ...partitions, ...others]
-      .map(({ oid = 0 }) => must(transaction.schema.newest.tableByOid(oid), 'locked table'))
-      .filter(({ id }) => transaction.state.writeSet.isPrivate(id))
-      .flatMap((own) => [
-        ...own.indexes.filter(isDeferrable),
-        ...foreignKeysOf(own).filter(
-          ({ parent, onDelete }) => parent === own.oid || (changed.has(parent) && onDelete === 'no action'),
-        ),
-      ])
-    const postponed = new Set(keys.filter((key) => !isDeferredIn(constraints, key)).map(({ oid }) => oid))
-    transaction.restore({ ...transaction.state, constraints: { ...constraints, postponed } })
-    done(null)
-  }
-  const oid = must(table.oid, 'OID of a table')
-  const copyOthers: WorkStep = (done) => {
-    // F23: partitions can come and go until their parent is locked.
-    const locked = must(transaction.schema.newest.tableByOid(oid), 'locked table')
-    if (locked.partitioning?.revision !== table.partitioning?.revision)
-      return beginLargeWriteCallback(run, locked, cascades, cause)(done)
-    inSequence([
-      ...partitions.map((each) => makePrivateCallback(run, must(each.oid, 'OID of a table'))),
-      ...others.map((other) => makePrivateUnlessLinked(run, other)),
-      stageAllCallback(run),
-      postpone,
-    ])(done)
-  }
-  return inSequence([
-    ...required.map((each) => refuseFiles(run, each)),
-    makePrivateCallback(run, oid),
-    copyOthers,
-  ])
+  // A later batch may add the parent of a row, remove a row that has lost its parent, or free a unique value.
+  const keys = [table, ...partitions, ...others]
+    .map((each) => currentTable(run, each))
+    .filter(({ id }) => transaction.state.writeSet.isPrivate(id))
+    .flatMap((own) => [
+      ...own.indexes.filter(isDeferrable),
+      ...foreignKeysOf(own).filter(
+        ({ parent, onDelete }) => parent === own.oid || (changed.has(parent) && onDelete === 'no action'),
+      ),
+    ])
+  const { constraints } = transaction.state
+  const postponed = new Set(keys.filter((key) => !isDeferredIn(constraints, key)).map(({ oid }) => oid))
+  transaction.restore({ ...transaction.state, constraints: { ...constraints, postponed } })
+}
+
+function oidOf({ oid }: TableDefinition): number {
+  return must(oid, 'OID of a table')
 }
 
 function notPrivate({ name }: TableDefinition): SqlFailure {
@@ -139,51 +128,31 @@ function notPrivate({ name }: TableDefinition): SqlFailure {
   ])
 }
 
-/** The copy of a table with uploaded files would fail, whereas a small cascade into it succeeds. */
-function makePrivateUnlessLinked(run: TransactionWork, table: TableDefinition): WorkStep {
-  const step = makePrivateCallback(run, must(table.oid, 'OID of a table'))
-  return (done) => findLink(run, table, (link) => (link === null ? step(done) : done(null)))
-}
-
 /** A transaction that has written to the table may have removed its files, which only the copy can tell. */
-function refuseFiles(run: TransactionWork, table: TableDefinition): WorkStep {
+function* refuseFiles(run: TransactionWork, table: TableDefinition): Pauses {
   const { transaction, environment } = run.call
-  return (done) =>
-    findLink(run, table, (link) => {
-      const column =
-        link === null ? undefined : fileColumnsOf(table).find(({ id }) => id === parseLinkKey(link).column)
-      if (column === undefined || transaction.state.writeSet.has(table.id)) return done(null)
-      const values = [column.name, table.name, `${limits[rowLimitOf(environment)]}`]
-      done(failed(new SqlFailure('FILE_IN_LARGE_TRANSACTION', values)))
-    })
+  const link = yield* findLink(run, table)
+  const column =
+    link === null ? undefined : fileColumnsOf(table).find(({ id }) => id === parseLinkKey(link).column)
+  if (column === undefined || transaction.state.writeSet.has(table.id)) return
+  const values = [column.name, table.name, `${limits[rowLimitOf(environment)]}`]
+  throw new StatementFailure(new SqlFailure('FILE_IN_LARGE_TRANSACTION', values))
 }
 
 /** Finds the key of some link from the table to an uploaded file. */
-function findLink(
-  { host }: TransactionWork,
-  table: TableDefinition,
-  done: (link: ByteString | null) => void,
-): void {
-  if (fileColumnsOf(table).length === 0) return done(null)
-  host.group.readRange(linksOfTable(table.id), 1, (error, links) =>
-    host.clock.defer(() => done(error === null ? (links[0]?.key ?? null) : null)),
+function* findLink({ host }: TransactionWork, table: TableDefinition): Pauses<ByteString | null> {
+  if (fileColumnsOf(table).length === 0) return null
+  return yield* wait<ByteString | null>((done) =>
+    host.group.readRange(linksOfTable(table.id), 1, (error, links) =>
+      host.clock.defer(() => done(error === null ? (links[0]?.key ?? null) : null)),
+    ),
   )
 }
 
 /** Must follow the last batch. */
-export function endLargeWriteCallback(run: TransactionWork): WorkStep {
-  const { transaction } = run.call
-  return (done) => {
-    const { postponed, ...constraints } = transaction.state.constraints
-    transaction.restore({ ...transaction.state, constraints })
-    checkPrivateKeysCallback(run, ({ oid }) => postponed?.has(oid) === true)(done)
-  }
-}
-
-export function* beginLargeWrite(run: TransactionWork, table: TableDefinition): Pauses {
-  yield* fromCallback<null>(beginLargeWriteCallback(run, table))
-}
-
 export function* endLargeWrite(run: TransactionWork): Pauses {
-  yield* fromCallback<null>(endLargeWriteCallback(run))
+  const { transaction } = run.call
+  const { postponed, ...constraints } = transaction.state.constraints
+  transaction.restore({ ...transaction.state, constraints })
+  yield* checkPrivateKeys(run, ({ oid }) => postponed?.has(oid) === true)
 }

@@ -5,10 +5,12 @@
  */
 
 import type { Group } from '../../api/group.ts'
-import type { StatementError } from '../../api/sql.ts'
 import { type LockRequest, tableLock } from '../../engine/locks/lock-request.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
 import type { Holder, LockCaller } from '../locks/holder.ts'
+import { Restart } from '../runtime/outcome.ts'
+import { lock, unlessBusy } from '../waits.ts'
 
 export class LateTableLocks {
   /** The snapshot is of no use, and the statement must start again with its table locks. */
@@ -31,17 +33,19 @@ export class LateTableLocks {
   }
 
   /** Takes the table locks, and then `rows` up to the first one that is locked. It never waits. */
-  take(call: LockCaller, rows: readonly LockRequest[], done: (error: StatementError | null) => void): void {
+  *take(call: LockCaller, rows: readonly LockRequest[]): Pauses {
     const isHeld = (): boolean => this.#requests.every((request) => this.#holder.holds(request))
-    if (isHeld()) return done(null)
-    this.#holder.lock(call, [...this.#requests, ...rows], 'nowait', (error) => {
-      if (error !== null && (error.kind !== 'sql' || error.failure.code !== 'LOCK_BUSY')) return done(error)
-      const { locks, tables } = this.#group.state
-      this.isTooLate =
-        !isHeld() ||
-        locks.exclusiveObjectGrants !== this.#exclusiveGrants ||
-        tables.definitions !== this.#definitions
-      done(null)
-    })
+    if (isHeld()) return
+    yield* unlessBusy(lock(this.#holder, call, [...this.#requests, ...rows], 'nowait'))
+    const { locks, tables } = this.#group.state
+    this.isTooLate =
+      !isHeld() ||
+      locks.exclusiveObjectGrants !== this.#exclusiveGrants ||
+      tables.definitions !== this.#definitions
+    this.check()
+  }
+
+  check(): void {
+    if (this.isTooLate) throw new Restart('locks')
   }
 }

@@ -1,13 +1,12 @@
 /** Local writes: INSERT, UPDATE and DELETE in a transaction, as write plans that run at the gateway node. */
 
-import { errorOf } from '../../api/command-error.ts'
+import { StatementFailure } from '../../api/command-error.ts'
+import type { StatementResult } from '../../api/sql.ts'
 import { WriteBudget } from '../../engine/write-plans/budget.ts'
 import { compiledTemplate } from '../../engine/write-plans/compiled.ts'
 import { runStatement } from '../../engine/write-plans/run.ts'
 import type { StatementEffect } from '../../engine/write-plans/table-rows.ts'
 import { WritePlanTables } from '../../engine/write-plans/targets.ts'
-import { must } from '../../lib/assert.ts'
-import type { TableEvent } from '../../sql/binder/fired-triggers.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { hasOutdatedRules } from '../../sql/schema/rules-epoch.ts'
 import { extentOf } from '../../sql/types/value.ts'
@@ -17,15 +16,17 @@ import { failureOfRow } from '../../sql/write-plan/prepared-write.ts'
 import type { TransactionCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { hasOutdatedGrants } from '../privileges/holders.ts'
-import { fromCallback } from '../runtime/bridges.ts'
-import { failed, type StatementOutcome } from '../runtime/outcome.ts'
-import { KEPT_BYTES, type LocalOutcome, runLocallyCallback } from '../write-sets/local-run.ts'
+import { soleRowLimit } from '../routing/route.ts'
+import { resultOf } from '../runtime/driver.ts'
+import { Restart, thrownError } from '../runtime/outcome.ts'
+import { KEPT_BYTES, runLocally } from '../write-sets/local-run.ts'
 import { estimateCost, noteCost, rowCountOf } from './cost-estimate.ts'
 import { localPlan } from './local-plan.ts'
-import { keptBatchBytes, PlanBatches, type RunPlanWork } from './plan-batches.ts'
-import { isFinder, type StatementPart, type WriteDeps } from './statement-part.ts'
+import { keptBatchBytes, type RunPlanWork, runPlanInBatches } from './plan-batches.ts'
+import { type RoutedWrite, isFinder } from './statement-part.ts'
 import { fireAfterLocalRun } from './triggers/after-local-run.ts'
 import { commitWithInsert, triggerEndedBy } from './triggers/final-insert.ts'
+import { holdValues, writePart } from './write-part.ts'
 
 /** The memory of a value, apart from its contents. */
 const VALUE_BYTES = 16
@@ -34,24 +35,21 @@ const VALUE_BYTES = 16
  * P15: a target's condition is evaluated on its newest version, so a row that no longer matches is skipped. `isFresh`
  * says that the statement has passed a read barrier.
  */
-export function runWritePlanLocallyCallback(
+export function* runWritePlanLocally(
   call: TransactionCall,
   { template, inputs }: WritePlan,
   isFresh: boolean,
-  done: (outcome: LocalOutcome<StatementEffect>) => void,
   nowMs?: number,
-): void {
+): Pauses<StatementEffect> {
   const header = { owner: call.actor.owner, isPostgres: call.environment.dialect === 'postgres' }
   const plan = localPlan(compiledTemplate(template), inputs.found)
-  const inputBytes = sizeOfInputs(inputs)
-  call.control.heldBytes += inputBytes
   const rowLimit = rowLimitOf(call.environment)
   // Source rows are not locked, so they must all be read from one state.
   const hasSource = plan.kind === 'insert' && plan.source !== null
   const isBatched = isLargeCommit(rowLimit, inputs.rows.length + inputs.keys.length) && !hasSource
   const fixedMs = nowMs ?? (isBatched ? new GatewayContext(call.transaction.host, call).nowMs : undefined)
-  const run: RunPlanWork = (work, then) =>
-    runLocallyCallback(
+  const run: RunPlanWork = function* (work) {
+    const done = yield* runLocally(
       call,
       (context, statement) => {
         if (
@@ -64,25 +62,25 @@ export function runWritePlanLocallyCallback(
           context: fixedMs === undefined ? statement : { ...statement, nowMicros: fixedMs * 1000 },
         })
         noteCost([{ template, inputs }], context.meter.cost)
-        return { kind: 'done', value } as const
-      },
-      (outcome) => {
-        if (outcome.kind !== 'done') return then(outcome)
-        if (outcome.value !== null) return then(outcome.value)
-        // F2: unlike a changed table, this does not fail a snapshot's transaction, because a query write can go on.
-        call.control.outdatedPlans++
-        then({ kind: 'again' })
+        return { value }
       },
       isFresh,
       isBatched ? keptBatchBytes() : KEPT_BYTES,
     )
-  const end: typeof done = (outcome) => {
-    call.control.heldBytes -= inputBytes
-    done(outcome)
+    if (done !== null) return done.value
+    // F2: unlike a changed table, this does not fail a snapshot's transaction, because a query write can go on.
+    call.control.outdatedPlans++
+    throw new Restart('schema')
   }
   const local = inputs.found === null ? inputs : { ...inputs, found: null }
-  if (isBatched) new PlanBatches(call, plan, local, run).run(end)
-  else run((tables, frame) => runStatement(tables, plan, local, frame), end)
+  const inputBytes = sizeOfInputs(inputs)
+  call.control.heldBytes += inputBytes
+  try {
+    if (isBatched) return yield* runPlanInBatches(call, plan, local, run)
+    return yield* run((tables, frame) => runStatement(tables, plan, local, frame))
+  } finally {
+    call.control.heldBytes -= inputBytes
+  }
 }
 
 function sizeOfInputs({ rows, keys }: WritePlan['inputs']): number {
@@ -91,67 +89,43 @@ function sizeOfInputs({ rows, keys }: WritePlan['inputs']): number {
   return bytes
 }
 
-export function runPartLocally(
-  { host }: WriteDeps,
-  call: TransactionCall,
-  part: StatementPart,
-  nowMs: number,
-  afterEvent: TableEvent | undefined,
-  done: (outcome: StatementOutcome) => void,
-): void {
-  const lastCommand = call.session.holder?.lastCommand ?? 0
-  const { template, values, inputs, rows, output, mayBecomeQuery } = must(part.step, 'plan step of a write')
-  const answer = (outcome: LocalOutcome<StatementEffect>): void => {
-    if (outcome.kind === 'error' && outcome.error.kind === 'sql')
-      return done(failed(failureOfRow(outcome.error.failure, rows)))
-    if (outcome.kind !== 'done') return done(outcome)
-    let isAnswered = false
-    try {
-      part.answer({ count: outcome.value.changed.length, rows: outcome.value.returned }, (result) => {
-        isAnswered = true
-        if (afterEvent === undefined || result.kind !== 'result') return done(result)
-        // A lock command has brought this node as far as a read barrier would.
-        call.control.isFresh ||=
-          host === host.hosts.meta && (call.session.holder?.lastCommand ?? 0) !== lastCommand
-        fireAfterLocalRun(call, afterEvent, outcome.value, nowMs, (fired) =>
-          done(fired.kind === 'done' ? result : fired),
-        )
-      })
-    } catch (error) {
-      if (isAnswered) throw error
-      done({ kind: 'error', error: errorOf(host, error) })
+/** The route 'local run': finds the rows, locks and changes them, makes the result, and fires the AFTER triggers. */
+export function* runLocalWrite(
+  write: RoutedWrite & { readonly call: TransactionCall },
+): Pauses<StatementResult> {
+  const { call, planned, context } = write
+  const { host } = write.deps
+  const { control, session } = call
+  const { afterEvent } = planned.plan
+  const { step, answer } = writePart(write, soleRowLimit(call, planned.plan))
+  holdValues(write)
+  const { nowMs } = context
+  const lastCommand = session.holder?.lastCommand ?? 0
+  const { template, values, inputs } = step
+  const { rows, keys, found } = isFinder(inputs) ? yield* inputs.begin() : inputs
+  const plan = { template, inputs: { values, rows, keys, found } }
+  if (!isFinder(inputs) && afterEvent === undefined && step.output === null) {
+    const last = triggerEndedBy(call, plan, () => sizeOfInputs(plan.inputs))
+    if (last !== null && (yield* commitWithInsert(last, call, plan, nowMs)))
+      return yield* resultOf(answer({ count: 1, rows: null }))
+  }
+  if (rowCountOf(plan) > 1 && step.mayBecomeQuery && control.expensiveWrite === null) {
+    if ((yield* estimateCost(host, call, { plans: [plan] })).prefersQuery) {
+      control.expensiveWrite = 'query'
+      throw new Restart('route')
     }
   }
-  const planWith = ({ rows, keys, found }: Omit<WritePlan['inputs'], 'values'>): WritePlan => ({
-    template,
-    inputs: { values, rows, keys, found },
-  })
-  const run = (plan: WritePlan): void =>
-    runWritePlanLocallyCallback(call, plan, isFinder(inputs), answer, afterEvent && nowMs)
-  const write = (plan: WritePlan): void => {
-    if (rowCountOf(plan) <= 1 || !mayBecomeQuery || call.control.expensiveWrite !== null) return run(plan)
-    estimateCost(host, call, { plans: [plan] }, ({ prefersQuery }) => {
-      if (!prefersQuery) return run(plan)
-      call.control.expensiveWrite = 'query'
-      done({ kind: 'again' })
-    })
+  let effect: StatementEffect
+  try {
+    effect = yield* runWritePlanLocally(call, plan, isFinder(inputs), afterEvent && nowMs)
+  } catch (thrown) {
+    const error = thrownError(thrown)
+    throw error?.kind === 'sql' ? new StatementFailure(failureOfRow(error.failure, step.rows)) : thrown
   }
-  if (isFinder(inputs))
-    return inputs.begin((found) => (found.kind === 'found' ? write(planWith(found.inputs)) : done(found)))
-  const plan = planWith(inputs)
-  const isPlain = afterEvent === undefined && output === null
-  const last = isPlain ? triggerEndedBy(call, plan, () => sizeOfInputs(plan.inputs)) : null
-  if (last === null) return write(plan)
-  commitWithInsert(last, call, plan, nowMs, () =>
-    last.outcome === null ? write(plan) : part.answer({ count: 1, rows: null }, done),
-  )
-}
-
-export function* runWritePlanLocally(
-  call: TransactionCall,
-  plan: WritePlan,
-  isFresh: boolean,
-): Pauses<StatementEffect> {
-  type Done = { readonly kind: 'done'; readonly value: StatementEffect }
-  return (yield* fromCallback<Done>((done) => runWritePlanLocallyCallback(call, plan, isFresh, done))).value
+  const result = yield* resultOf(answer({ count: effect.changed.length, rows: effect.returned }))
+  if (afterEvent === undefined) return result
+  // A lock command has brought this node as far as a read barrier would.
+  control.isFresh ||= host === host.hosts.meta && (session.holder?.lastCommand ?? 0) !== lastCommand
+  yield* fireAfterLocalRun(call, afterEvent, effect, nowMs)
+  return result
 }

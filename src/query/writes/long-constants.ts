@@ -17,8 +17,8 @@ import { extentOf, type Value } from '../../sql/types/value.ts'
 import { writeValue } from '../../sql/types/value-codec.ts'
 import type { StatementCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
-import type { StatementCallback } from '../runtime/outcome.ts'
-import { metered } from '../scans/query-task.ts'
+import { currentDriver } from '../runtime/driver.ts'
+import { Restart } from '../runtime/outcome.ts'
 import type { WriteDeps } from './statement-part.ts'
 import { statementWaiter } from './triggers/trigger-waiter.ts'
 
@@ -59,29 +59,22 @@ export function hasLongConstants(
   return false
 }
 
-/** Ends with 'again' or an error. */
-export function computeLongConstants(
+/** Always throws: Restart, or the failure of a call. */
+export function* computeLongConstants(
   deps: WriteDeps,
   call: StatementCall,
   { longConstants = [] }: StatementUses,
   values: readonly Value[],
-  done: StatementCallback,
-): void {
+): Pauses<never> {
   const context = new GatewayContext(deps.host, call)
   const known = new LongConstants()
   call.control.longConstants = known
-  deps.reads.runCallback(
-    call,
-    (ready) => {
-      const work = known.compute(
-        longConstants,
-        { values, context },
-        statementWaiter(deps, call, context, ready),
-      )
-      return metered({ step: () => work.next().value ?? 'done' }, context)
-    },
-    (outcome) => done(outcome.kind === 'error' ? outcome : { kind: 'again' }),
-  )
+  function* compute(): Pauses {
+    const waiter = statementWaiter(deps, call, context, currentDriver().ready)
+    yield* known.compute(longConstants, { values, context }, waiter)
+  }
+  yield* deps.reads.inSlices(call, compute(), context)
+  throw new Restart('route')
 }
 
 class LongConstants implements KnownCalls {

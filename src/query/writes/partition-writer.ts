@@ -37,7 +37,7 @@ import { compareValues } from '../../sql/types/compare.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
 import { ANY_CONSTRAINT, PRIMARY_KEY } from '../../sql/write-format/write-plan.ts'
 import type { TransactionCall } from '../call.ts'
-import { failed } from '../runtime/outcome.ts'
+import { thrownError } from '../runtime/outcome.ts'
 import { RowCompleter } from './row-completer.ts'
 import type { TransactionWriter } from './transaction-writer.ts'
 
@@ -243,17 +243,14 @@ export class PartitionWriter {
 
   /** PostgreSQL would move a row that an update takes out of its partition. */
   *#refusingMoves<T>(work: Pauses<T>): Pauses<T> {
-    const { requests } = this.#writer.store
     try {
       return yield* work
     } catch (thrown) {
-      const error = requests.failure?.kind === 'error' ? requests.failure.error : null
-      const failure = error?.kind === 'sql' ? error.failure : thrown
-      if (!(failure instanceof SqlFailure) || failure.code !== 'ROW_OUTSIDE_PARTITION') throw thrown
+      const error = thrownError(thrown)
+      // An error with a report comes from a trigger.
+      const isMove = error?.kind === 'sql' && error.failure.code === 'ROW_OUTSIDE_PARTITION' && !error.report
       const hint = 'delete the row, and insert it with its new key'
-      const refusal = new SqlFailure('NOT_SUPPORTED', ['moving a row to another partition', hint])
-      if (error !== null) requests.failure = failed(refusal)
-      throw refusal
+      throw isMove ? new SqlFailure('NOT_SUPPORTED', ['moving a row to another partition', hint]) : thrown
     }
   }
 }

@@ -16,9 +16,10 @@ import { targetOf } from '../../sql/write-plan/plan-target.ts'
 import { keysOf } from '../../sql/write-plan/prepared-write.ts'
 import type { StatementCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
-import { runSelectCallback } from '../reads/select.ts'
+import { runSelect } from '../reads/select.ts'
 import { SelectRun } from '../reads/select-run.ts'
 import { fitsEitherRoute } from '../routing/expensive-writes.ts'
+import { fromRunner } from '../runtime/bridges.ts'
 import { TargetKeySearch } from './key-search.ts'
 import type { StatementPart, WriteDeps } from './statement-part.ts'
 
@@ -39,7 +40,7 @@ export function selectPart(
     if (!fitsEitherRoute(prepared.plan.uses)) call.control.expensiveWrite = 'apply'
     return {
       step: null,
-      answer: (_applied, done) => runSelectCallback(host, reads, call, prepared, frame, done),
+      answer: () => runSelect(host, reads, call, prepared, frame),
     }
   }
   const run = new SelectRun(call, prepared, frame, reads.memory)
@@ -57,13 +58,15 @@ export function selectPart(
       rows: [],
       mayBecomeQuery: fitsEitherRoute(prepared.plan.uses),
     },
-    answer: (applied, done) => {
+    answer: (applied) => {
       if (applied === null || applied.rows === null) throw new SqlFailure('ROWS_GONE', ['0'])
       const tuples = storedRows(table, call.actor.owner, applied.rows, run.frame)
-      reads.runCallback(
-        call,
-        () => run.overFound(tuples),
-        (outcome) => done(run.end(outcome)),
+      return fromRunner((done) =>
+        reads.runCallback(
+          call,
+          () => run.overFound(tuples),
+          (outcome) => done(run.end(outcome)),
+        ),
       )
     },
   }

@@ -1,14 +1,17 @@
 /** Sends write plans through the log and decodes the replica's reply. */
 
 import { actorOf } from '../../api/actor.ts'
-import { clusterError, type StatementError } from '../../api/sql.ts'
+import { StatementFailure } from '../../api/command-error.ts'
+import type { StatementError } from '../../api/sql.ts'
 import { onceCommand } from '../../engine/kv/once-command.ts'
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
 import type { Returned } from '../../engine/write-plans/returned-rows.ts'
+import type { Command } from '../../protocol/commands.ts'
 import { limits } from '../../protocol/limits.ts'
 import { decodeOnceReply } from '../../protocol/once.ts'
 import { errorCodeReply, isErrorReply } from '../../protocol/reply.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { type Definitions, isOwned } from '../../sql/schema/definition.ts'
 import { noteDrawn } from '../../sql/schema/sequence-counter.ts'
 import { checkEncodedSize } from '../../sql/types/type-codec.ts'
@@ -19,10 +22,10 @@ import type { WritePlan, WriteTemplate } from '../../sql/write-format/write-plan
 import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { mayLeaveApply } from '../routing/expensive-writes.ts'
-import type { StepOutcome } from '../runtime/outcome.ts'
+import { Restart, refusal, type StepOutcome } from '../runtime/outcome.ts'
 import { refusalOf } from '../runtime/write-errors.ts'
-import { type HolderCaller, sendWriteCallback } from '../session/session-holder.ts'
-import { inTurnCallback } from '../write-sets/write-turns.ts'
+import { type HolderCaller, sendWrite } from '../session/session-holder.ts'
+import { inTurn } from '../write-sets/write-turns.ts'
 import { estimateCost, isKnownToBeCheap, noteCost } from './cost-estimate.ts'
 
 const NOT_KEPT = errorCodeReply('REPLY_NOT_KEPT')
@@ -54,12 +57,8 @@ export interface ReplayedWrite {
   readonly outcome: StepOutcome
 }
 
-export type WritePlansOutcome =
-  | AppliedWritePlans
-  | ReplayedWrite
-  | { readonly kind: 'plan' }
-  | { readonly kind: 'search' }
-  | { readonly kind: 'error'; readonly error: StatementError; readonly statement: number }
+/** 'search' means that too much has changed since the inputs were found. */
+export type WritePlansOutcome = AppliedWritePlans | ReplayedWrite | { readonly kind: 'search' }
 
 /** Whether the template touches a USER or STREAM table. */
 function reachesOwned(template: WriteTemplate, definitions: Definitions): boolean {
@@ -71,43 +70,73 @@ function reachesOwned(template: WriteTemplate, definitions: Definitions): boolea
   return isOwnedOne(template) || isOwnedOne(template.source) || isOwnedOne(template.basis)
 }
 
+/** Throws Restart if the plans are outdated. A StatementFailure has the index of its plan, if that is known. */
 export function sendWritePlans(
   host: QueryHost,
   call: StatementCall,
   batch: WritePlanBatch,
-  done: (outcome: WritePlansOutcome) => void,
-): void {
-  if (batch.plans.every(isKnownToBeCheap)) return send(host, call, batch, call, done)
-  estimateCost(host, call, batch, ({ cost, prefersQuery }) => {
-    if (prefersQuery && batch.mayBecomeQuery && mayLeaveApply(call, batch.plans.length)) {
-      call.control.expensiveWrite = 'query'
-      return done({ kind: 'plan' })
-    }
-    inTurnCallback(host, call, cost, (caller, end) => send(host, call, batch, caller, end), done)
-  })
+): Pauses<WritePlansOutcome> {
+  return batch.plans.every(isKnownToBeCheap) ? send(host, call, batch, call) : sendInTurn(host, call, batch)
 }
 
-function send(
+function* sendInTurn(host: QueryHost, call: StatementCall, batch: WritePlanBatch): Pauses<WritePlansOutcome> {
+  const { cost, prefersQuery } = yield* estimateCost(host, call, batch)
+  if (prefersQuery && batch.mayBecomeQuery && mayLeaveApply(call, batch.plans.length)) {
+    call.control.expensiveWrite = 'query'
+    throw new Restart('route')
+  }
+  return yield* inTurn(host, call, cost, (caller) => send(host, call, batch, caller))
+}
+
+function* send(
   host: QueryHost,
   call: StatementCall,
   batch: WritePlanBatch,
   caller: HolderCaller,
-  done: (outcome: WritePlansOutcome) => void,
-): void {
+): Pauses<WritePlansOutcome> {
   const { group } = host
   const { plans, wantsRows, isKept } = batch
   const { actor, definitions, options, record, control, environment, session } = call
   // The privileges may have changed since the rows were found. From here on, the authorization stamp covers that.
-  if (actorOf(options.principal)?.revision !== actor.revision) return done({ kind: 'plan' })
-  const { failure } = control
-  if (failure !== null) return done({ kind: 'error', error: { kind: 'sql', failure }, statement: 0 })
+  if (actorOf(options.principal)?.revision !== actor.revision) throw new Restart('privileges')
+  if (control.failure !== null) throw new StatementFailure(control.failure)
   const isPostgres = environment.dialect === 'postgres'
   const rowsFor = wantsRows || isPostgres ? group.returnedRows.nextNumber() : 0
-  const { rulesEpoch } = definitions
   // A transaction that is rolled back is safe to repeat.
   const once = isKept ? record : null
   const results = once?.withSessionChanges(batch.results, plans.length) ?? batch.results
-  const args = [headerOf(host, call, results === batch.results ? batch : { ...batch, results }, rowsFor)]
+  const header = headerOf(host, call, results === batch.results ? batch : { ...batch, results }, rowsFor)
+  const command = commandOf(header, plans)
+  control.isWriting = true
+  const result = yield* sendWrite(
+    host,
+    caller,
+    once === null ? command : onceCommand(once.idempotency, command),
+  )
+  let { reply } = result
+  if (isErrorReply(reply) && reply.equals(NOT_KEPT)) throw new StatementFailure(REPLY_LOST)
+  if (result.error !== null) throw refusal(result.error)
+  const returned = rowsFor !== 0 ? group.returnedRows.take(rowsFor) : null
+  if (once !== null) {
+    once.isChecked = true
+    const inner = decodeOnceReply(reply)
+    if (inner.isReplay) return { kind: 'replayed', outcome: once.replay(inner.reply) }
+    reply = inner.reply
+  }
+  const outcome = outcomeOf(reply, returned)
+  // If the drawn values are lost, currval() must fail rather than return an older one.
+  if (outcome.kind === 'done' && isPostgres && returned === null) session.sequenceValues.clear()
+  for (const [oid, value] of returned?.drawn ?? []) noteDrawn(session.sequenceValues, oid, value)
+  if (outcome.kind === 'done' || outcome.kind === 'error') noteCost(plans, group.state.lastWriteCost)
+  control.isWriting = outcome.kind === 'done' && wantsRows
+  if (outcome.kind === 'error') throw new StatementFailure(outcome.error, outcome.statement)
+  if (outcome.kind !== 'plan') return outcome
+  if (group.state.tables.definitions.rulesEpoch !== definitions.rulesEpoch) control.outdatedPlans++
+  throw new Restart('schema')
+}
+
+function commandOf(header: Buffer, plans: readonly WritePlan[]): Command {
+  const args = [header]
   let templateBytes = 0
   for (const [statement, plan] of plans.entries()) {
     try {
@@ -116,48 +145,11 @@ function send(
       checkEncodedSize(templateBytes, limits.requestBytes)
       args.push(template, inputs)
     } catch (error) {
-      // The original caller may have returned long ago, so nothing else would catch this.
-      if (!(error instanceof SqlFailure)) throw error
-      return done({ kind: 'error', error: { kind: 'sql', failure: error }, statement })
+      throw error instanceof SqlFailure ? new StatementFailure(error, statement) : error
     }
   }
   const grows = plans.some(({ template }) => template.kind === 'insert' || template.kind === 'update')
-  const command = {
-    spec: grows ? writePlanCommands.changeRows : writePlanCommands.deleteRows,
-    database: 0,
-    args,
-  }
-  control.isWriting = true
-  sendWriteCallback(
-    host,
-    caller,
-    once === null ? command : onceCommand(once.idempotency, command),
-    (result) => {
-      if ('kind' in result) return done({ kind: 'error', error: result, statement: 0 })
-      const { error, reply } = result
-      if (isErrorReply(reply) && reply.equals(NOT_KEPT))
-        return done({ kind: 'error', error: REPLY_LOST, statement: 0 })
-      if (error !== null) {
-        return done({ kind: 'error', error: clusterError(error), statement: 0 })
-      }
-      const returned = rowsFor !== 0 ? group.returnedRows.take(rowsFor) : null
-      const end = (outcome: WritePlansOutcome): void => {
-        // If the drawn values are lost, currval() must fail rather than return an older one.
-        if (outcome.kind === 'done' && isPostgres && returned === null) session.sequenceValues.clear()
-        for (const [oid, value] of returned?.drawn ?? []) noteDrawn(session.sequenceValues, oid, value)
-        if (outcome.kind === 'plan' && group.state.tables.definitions.rulesEpoch !== rulesEpoch)
-          control.outdatedPlans++
-        if (outcome.kind === 'done' || outcome.kind === 'error') noteCost(plans, group.state.lastWriteCost)
-        control.isWriting = outcome.kind === 'done' && wantsRows
-        done(outcome)
-      }
-      if (once === null) return end(outcomeOf(reply, returned))
-      once.isChecked = true
-      const inner = decodeOnceReply(reply)
-      if (inner.isReplay) done({ kind: 'replayed', outcome: once.replay(inner.reply) })
-      else end(outcomeOf(inner.reply, returned))
-    },
-  )
+  return { spec: grows ? writePlanCommands.changeRows : writePlanCommands.deleteRows, database: 0, args }
 }
 
 function headerOf(
@@ -185,7 +177,12 @@ function headerOf(
   })
 }
 
-function outcomeOf(reply: Buffer, returned: Returned | null): WritePlansOutcome {
+type ReplicaOutcome =
+  | Exclude<WritePlansOutcome, ReplayedWrite>
+  | { readonly kind: 'plan' }
+  | { readonly kind: 'error'; readonly error: StatementError; readonly statement: number }
+
+function outcomeOf(reply: Buffer, returned: Returned | null): ReplicaOutcome {
   const computed = decodeResultsReply(reply)
   if (computed !== null) {
     const { counts, results } = computed

@@ -1,14 +1,17 @@
 /** StatementPart: the gateway's view of one statement of a write: what it sends, and how it builds its result. */
 
-import type { ResultColumn, StatementError } from '../../api/sql.ts'
+import type { ResultColumn, StatementResult } from '../../api/sql.ts'
 import type { ReturnedRow } from '../../engine/write-plans/returned-rows.ts'
 import type { PipelinePlan } from '../../sql/executor/pipeline/pipeline.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
+import type { MayPause, Pauses } from '../../sql/expression/pauses.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { WriteInputs, WriteTemplate } from '../../sql/write-format/write-plan.ts'
-import type { PlannedRow } from '../../sql/write-plan/prepared-write.ts'
+import type { PlannedRow, PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
+import type { StatementCall } from '../call.ts'
+import type { GatewayContext } from '../gateway-context.ts'
+import type { BoundPlan } from '../plan-cache.ts'
 import type { SelectPlans } from '../reads/select.ts'
-import type { StatementOutcome } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 
 /** The services that a write uses. */
@@ -16,19 +19,22 @@ export interface WriteDeps extends ReadDeps {
   readonly selects: SelectPlans
 }
 
-export type FinderOutcome =
-  | { readonly kind: 'found'; readonly inputs: Omit<WriteInputs, 'values'> }
-  /** The schema has changed. */
-  | { readonly kind: 'again' }
-  | { readonly kind: 'error'; readonly error: StatementError }
+/** A write with a write plan, in its home group. */
+export interface RoutedWrite {
+  readonly deps: WriteDeps
+  readonly call: StatementCall
+  readonly planned: BoundPlan<PreparedWrite>
+  /** All its routes share one NOW(). */
+  readonly context: GatewayContext
+}
 
-export type FinderDone = (outcome: FinderOutcome) => void
+export type FoundInputs = Omit<WriteInputs, 'values'>
 
 /** Finds the inputs that a statement does not contain itself: its target keys, or the rows to insert. */
 export interface InputFinder {
-  begin(done: FinderDone): void
+  begin(): Pauses<FoundInputs>
   /** Updates the inputs after apply has found that too much had changed. */
-  follow(done: FinderDone): void
+  follow(): Pauses<FoundInputs>
 }
 
 /** RETURNING, or a SELECT. */
@@ -43,7 +49,7 @@ export interface WriteStep {
   /** The values for the template's expressions. */
   readonly values: readonly Value[]
   /** The remaining inputs, or the finder for them. */
-  readonly inputs: Omit<WriteInputs, 'values'> | InputFinder
+  readonly inputs: FoundInputs | InputFinder
   /** Null if the statement returns no rows. */
   readonly output: StatementOutput | null
   /** The rows that are written out in the statement. */
@@ -63,7 +69,7 @@ export interface StatementPart {
   /** Null if the statement needs no write plan. */
   readonly step: WriteStep | null
   /** Makes the result on the gateway: from the stored rows, unless the replicas compute it. Throws SqlFailure. */
-  readonly answer: (applied: AppliedStatement | null, done: (outcome: StatementOutcome) => void) => void
+  readonly answer: (applied: AppliedStatement | null) => MayPause<StatementResult>
 }
 
 export function isFinder(inputs: WriteStep['inputs']): inputs is InputFinder {

@@ -19,11 +19,12 @@ import type { RowMark } from '../../sql/binder/bound-query.ts'
 import { actionsRunCode, eventsOfOperation, withTriggerAssignments } from '../../sql/binder/fired-triggers.ts'
 import type { RowOperation } from '../../sql/binder/write-operation.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { NewRowValues, RowConflict, TargetRow, Waits } from '../../sql/executor/operators/row-writer.ts'
+import type { NewRowValues, RowConflict, TargetRow } from '../../sql/executor/operators/row-writer.ts'
 import { WRITE_OPERATOR } from '../../sql/executor/operators/write-rows.ts'
 import { sizeOfValues } from '../../sql/executor/pipeline/retained-values.ts'
 import { detached, NO_ROW } from '../../sql/expression/compile.ts'
 import type { EvalFrame, StatementContext } from '../../sql/expression/expression.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { StoredRow, seqOf } from '../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import {
@@ -37,18 +38,21 @@ import type { Tuple, Value } from '../../sql/types/value.ts'
 import { isLargeCommit, rowLimitOf, tooExpensive } from '../../sql/write-format/row-limit.ts'
 import type { TransactionCall } from '../call.ts'
 import { mayReadAllRows } from '../privileges/row-security.ts'
+import { wait } from '../runtime/driver.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import { QueryRequests, type WaitingQuery } from '../runtime/query-requests.ts'
 import type { RunControl } from '../runtime/run-control.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { holderOf } from '../session/session-holder.ts'
-import { type LocalOutcome, runLocallyCallback } from '../write-sets/local-run.ts'
+import { lock } from '../waits.ts'
+import { inHalves } from '../write-sets/halves.ts'
+import { runLocally } from '../write-sets/local-run.ts'
 import { isResourceError, isSizeError } from '../write-sets/size-errors.ts'
-import { stageIfDueCallback } from '../write-sets/staging.ts'
-import { type WorkStep, workOf } from '../write-sets/work.ts'
+import { stageIfDue } from '../write-sets/staging.ts'
+import { workOf } from '../write-sets/work.ts'
 import { assignmentsOf } from './cell-assignments.ts'
 import { postponeKeys, writeInBatches } from './in-place-batches.ts'
-import { endLargeWriteCallback } from './large-write.ts'
+import { endLargeWrite } from './large-write.ts'
 import type { LateTableLocks } from './late-table-locks.ts'
 import { proposalShape } from './row-completer.ts'
 
@@ -76,27 +80,20 @@ export function cascadesToTriggers(definitions: Definitions, write: RowOperation
 }
 
 /** Runs `work` locally, with the clock of the statement, which has passed a read barrier or is about to. */
-export function runOnTables<T>(
-  call: TransactionCall,
-  nowMicros: number,
-  work: Work<T>,
-  done: (outcome: LocalOutcome<T>) => void,
-): void {
+export function runOnTables<T>(call: TransactionCall, nowMicros: number, work: Work<T>): Pauses<T> {
   const header = { owner: call.actor.owner, isPostgres: call.environment.dialect === 'postgres' }
-  runLocallyCallback(
+  return runLocally(
     call,
     (context, statement) =>
       work(new WritePlanTables(context, header, new WriteBudget(rowLimitOf(call.environment))), {
         values: [],
         context: { ...statement, nowMicros },
       }),
-    done,
     true,
   )
 }
 
 export class TransactionWriter {
-  readonly requests: QueryRequests
   /** The table locks that the statement has yet to take. They go with its first request. */
   tableLocks: LateTableLocks | null = null
   /** The query has looked for rows with SKIP LOCKED. */
@@ -108,6 +105,7 @@ export class TransactionWriter {
   readonly #deps: ReadDeps
   readonly #call: TransactionCall
   readonly #context: StatementContext
+  readonly #requests: QueryRequests
   readonly #memory: QueryMemory
   readonly #relations: RunControl['relations']
   readonly #counts = new Map<RowOperation, number>()
@@ -138,7 +136,7 @@ export class TransactionWriter {
     this.#call = call
     this.#relations = call.control.relations
     this.#context = context
-    this.requests = new QueryRequests(deps.reads.paused, call, query)
+    this.#requests = new QueryRequests(deps.reads.paused, call, query)
     this.#memory = deps.reads.memory.open(call.options.principal)
   }
 
@@ -182,35 +180,35 @@ export class TransactionWriter {
   }
 
   /** Must follow the last write. */
-  *finish(): Waits<void> {
+  *finish(): Pauses {
     if (!this.isLarge) return
     this.#call.transaction.batchedTable = null
-    yield* this.#perform(endLargeWriteCallback(workOf(this.#call)))
+    yield* this.#request(endLargeWrite(workOf(this.#call)))
   }
 
-  *endBatch(): Waits<void> {
+  *endBatch(): Pauses {
     this.#written.clear()
     this.#memory.take(this.#lockedBytes - this.#memory.bytes, OPERATOR)
     // Cascades may have filled tables that are not private.
     const { excess } = this.#call.transaction
     if (excess !== null) throw excess
-    yield* this.#perform(stageIfDueCallback(workOf(this.#call)))
+    yield* this.#request(stageIfDue(workOf(this.#call)))
   }
 
-  #perform(step: WorkStep): Waits<null> {
-    return this.#request((done) => step((failure) => done(failure ?? { kind: 'done', value: null })))
-  }
-
-  /** A canceled query can end while a request is unanswered. `done` is called once nothing can change the write set. */
-  close(done: () => void): void {
+  /** awaitRequest() must follow, unless the query has ended by itself. */
+  close(): void {
     this.#memory.release()
     this.#call.control.relations = this.#relations
     if (this.isLarge) this.#call.transaction.batchedTable = null
-    this.requests.close(done)
+  }
+
+  /** A canceled query can end while a request is unanswered. After this, nothing can change the write set. */
+  awaitRequest(): Pauses {
+    return wait((done) => this.#requests.close(done))
   }
 
   /** The statement is planned again if the table has changed. */
-  lockTable({ id, version }: TableDefinition): Waits<void> {
+  lockTable({ id, version }: TableDefinition): Pauses {
     return this.run((tables) => tables.open(id, version).lockTable())
   }
 
@@ -223,7 +221,7 @@ export class TransactionWriter {
     return this.#written.has(key)
   }
 
-  *lock(mark: LockTarget, keys: readonly ByteString[], most: number): Waits<readonly (Tuple | null)[]> {
+  *lock(mark: LockTarget, keys: readonly ByteString[], most: number): Pauses<readonly (Tuple | null)[]> {
     const { table, strength, wait } = mark
     const tried = wait === 'wait' ? keys : yield* this.#tryLocks(mark, keys, most)
     const wanted = tried.filter((key): key is ByteString => key !== null && this.#isUnwritten(table, key))
@@ -272,7 +270,7 @@ export class TransactionWriter {
     { table, strength, wait }: LockTarget,
     keys: readonly ByteString[],
     most: number,
-  ): Waits<readonly (ByteString | null)[]> {
+  ): Pauses<readonly (ByteString | null)[]> {
     const call = this.#call
     const holder = holderOf(this.#deps.host, call.session)
     const isSkipping = wait === 'skip locked'
@@ -287,13 +285,8 @@ export class TransactionWriter {
       requests = requests.filter(isWorthTrying)
     }
     const wanted = isSkipping ? Math.min(most, requests.length) : requests.length
-    if (!requests.slice(0, wanted).every((request) => holder.holds(request))) {
-      yield* this.#request<null>((done) =>
-        holder.lock(call, requests, isSkipping ? { skip: wanted } : 'nowait', (error) =>
-          done(error === null ? { kind: 'done', value: null } : { kind: 'error', error }),
-        ),
-      )
-    }
+    if (!requests.slice(0, wanted).every((request) => holder.holds(request)))
+      yield* this.#request(lock(holder, call, requests, isSkipping ? { skip: wanted } : 'nowait'))
     const tried: (ByteString | null)[] = []
     let left = isSkipping ? most : keys.length
     for (const key of keys) {
@@ -304,7 +297,7 @@ export class TransactionWriter {
     return tried
   }
 
-  insert(write: RowOperation, rows: readonly NewRowValues[]): Waits<readonly (Tuple | RowConflict)[]> {
+  insert(write: RowOperation, rows: readonly NewRowValues[]): Pauses<readonly (Tuple | RowConflict)[]> {
     return this.#inParts(rows, (part) => this.#insert(write, part))
   }
 
@@ -313,7 +306,7 @@ export class TransactionWriter {
     write: RowOperation,
     rows: readonly TargetRow[],
     oldRows?: Map<ByteString, Tuple>,
-  ): Waits<readonly (Tuple | null)[]> {
+  ): Pauses<readonly (Tuple | null)[]> {
     return this.#inParts(rows, (part) => this.#change(write, part, oldRows), write.verb !== 'delete')
   }
 
@@ -325,7 +318,7 @@ export class TransactionWriter {
     write: RowOperation,
     rows: readonly NewRowValues[],
     areNew: boolean,
-  ): Waits<readonly (RowVersions | null)[]> {
+  ): Pauses<readonly (RowVersions | null)[]> {
     return this.#inParts(rows, (part) => this.#propose(write, part, areNew))
   }
 
@@ -333,7 +326,7 @@ export class TransactionWriter {
     write: RowOperation,
     given: readonly NewRowValues[],
     areNew: boolean,
-  ): Waits<readonly (RowVersions | null)[]> {
+  ): Pauses<readonly (RowVersions | null)[]> {
     const { table, verb } = write
     const { length } = this.#keyspaceOf(table).row('')
     const keys = areNew
@@ -390,54 +383,24 @@ export class TransactionWriter {
     return isToBlame ? { kind: 'sql', failure: tooExpensive(rows) } : error
   }
 
-  /** After a failure: whether a large statement can try again with half as many rows. It then forgets the failure. */
-  retriesInHalves(rows: number): boolean {
-    const { failure } = this.requests
-    if (!this.isLarge || rows < 2 || failure?.kind !== 'error' || !isSizeError(failure.error)) return false
-    this.requests.failure = null
-    return true
-  }
+  /** Whether a large statement can try again with half as many rows. */
+  readonly isTooLarge = (error: StatementError): boolean => this.isLarge && isSizeError(error);
 
   /** A batch of a large statement is halved if its rows, or those of its cascades, are too much for one local run. */
   *#inParts<Row, Outcome>(
     rows: readonly Row[],
-    write: (part: readonly Row[]) => Waits<readonly Outcome[]>,
+    write: (part: readonly Row[]) => Pauses<readonly Outcome[]>,
     isUpdate = false,
-  ): Waits<readonly Outcome[]> {
+  ): Pauses<readonly Outcome[]> {
     this.#offeredRows = Math.max(this.#offeredRows, rows.length)
     const { transaction, environment } = this.#call
-    if (!this.isLarge && isLargeCommit(rowLimitOf(environment), rows.length)) {
-      const outcome = yield* writeInBatches(transaction, rows.length, isUpdate, (from, to) =>
-        this.#outcomeOf(write(rows.slice(from, to))),
-      )
-      if (outcome.kind === 'done') return outcome.value.flat()
-      throw this.requests.stop(outcome)
-    }
-    try {
-      return yield* write(rows)
-    } catch (error) {
-      if (!this.retriesInHalves(rows.length)) throw error
-      const half = rows.length >> 1
-      return [
-        ...(yield* this.#inParts(rows.slice(0, half), write)),
-        ...(yield* this.#inParts(rows.slice(half), write)),
-      ]
-    }
+    if (this.isLarge) return (yield* inHalves(rows, this.isTooLarge, write)).flat()
+    if (!isLargeCommit(rowLimitOf(environment), rows.length)) return yield* write(rows)
+    const batch = (from: number, to: number): Pauses<readonly Outcome[]> => write(rows.slice(from, to))
+    return (yield* writeInBatches(transaction, rows.length, isUpdate, batch)).flat()
   }
 
-  /** Returns the failure of a request, instead of ending the query with it. */
-  *#outcomeOf<T>(work: Waits<T>): Waits<LocalOutcome<T>> {
-    try {
-      return { kind: 'done', value: yield* work }
-    } catch (error) {
-      const { failure } = this.requests
-      if (failure === null) throw error
-      this.requests.failure = null
-      return failure
-    }
-  }
-
-  *#insert(write: RowOperation, given: readonly NewRowValues[]): Waits<readonly (Tuple | RowConflict)[]> {
+  *#insert(write: RowOperation, given: readonly NewRowValues[]): Pauses<readonly (Tuple | RowConflict)[]> {
     if (given.length === 0) return []
     const { table, conflict } = write
     const forms = [...new Set(given.map(({ cells }) => cells))]
@@ -481,7 +444,7 @@ export class TransactionWriter {
     write: RowOperation,
     given: readonly TargetRow[],
     oldRows?: Map<ByteString, Tuple>,
-  ): Waits<readonly (Tuple | null)[]> {
+  ): Pauses<readonly (Tuple | null)[]> {
     const { table } = write
     const targets = new Map(
       given.filter(({ key }) => this.#isUnwritten(table, key, write)).map((row) => [row.key, row]),
@@ -544,7 +507,7 @@ export class TransactionWriter {
   }
 
   /** Leaves the foreign keys for later. A large statement enforces them at once, unless that could fire a trigger. */
-  *#write<T>(write: RowOperation, work: Work<T>): Waits<T> {
+  *#write<T>(write: RowOperation, work: Work<T>): Pauses<T> {
     const { table } = write
     const { value, changes } = yield* this.run((tables, frame) => {
       const rows = tables.open(table.id, table.version)
@@ -565,33 +528,25 @@ export class TransactionWriter {
     return value
   }
 
-  *#lockTables(rows: readonly LockRequest[]): Waits<void> {
-    const locks = this.tableLocks
-    if (locks === null) return
-    yield* this.#request<null>((done) =>
-      locks.take(this.#call, rows, (error) =>
-        done(error === null ? { kind: 'done', value: null } : { kind: 'error', error }),
-      ),
-    )
-    if (locks.isTooLate) throw new SqlFailure('CANCELED')
+  *#lockTables(rows: readonly LockRequest[]): Pauses {
+    if (this.tableLocks === null) return
+    yield* this.#request(this.tableLocks.take(this.#call, rows))
     this.tableLocks = null
   }
 
-  *run<T>(work: Work<T>): Waits<T> {
+  *run<T>(work: Work<T>): Pauses<T> {
     yield* this.#lockTables([])
     const { transaction } = this.#call
     const { batchedTable } = transaction
     if (this.isLarge) transaction.batchedTable = null
     try {
-      return yield* this.#request((done) => runOnTables(this.#call, this.#context.nowMicros, work, done))
+      return yield* this.#request(runOnTables(this.#call, this.#context.nowMicros, work))
     } finally {
       transaction.batchedTable = batchedTable
     }
   }
 
-  *#request<T>(send: (done: (outcome: LocalOutcome<T>) => void) => void): Waits<T> {
-    const answer = yield* this.requests.send(send, this.#memory.bytes)
-    if (answer.kind === 'done') return answer.value
-    throw this.requests.stop(answer)
+  #request<T>(request: Pauses<T>): Pauses<T> {
+    return this.#requests.perform(request, this.#memory.bytes)
   }
 }

@@ -1,30 +1,30 @@
 /** Turns INSERT, UPDATE and DELETE into the StatementParts of a write. */
 
+import type { StatementResult } from '../../api/sql.ts'
+import type { ReturnedRow } from '../../engine/write-plans/returned-rows.ts'
 import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { mapRows } from '../../sql/errors/rows.ts'
-import type { EvalFrame, StatementContext } from '../../sql/expression/expression.ts'
+import type { EvalFrame } from '../../sql/expression/expression.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { isLargeCommit, type RowLimitName, rowLimitOf } from '../../sql/write-format/row-limit.ts'
 import { projection } from '../../sql/write-plan/encode-result-query.ts'
 import { evaluateAll, keysOf, type PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
 import type { StatementCall } from '../call.ts'
-import type { BoundPlan } from '../plan-cache.ts'
 import { fitsEitherRoute } from '../routing/expensive-writes.ts'
 import { planRowLimit } from '../routing/route.ts'
-import type { SqlReadOutcome } from '../scans/reads.ts'
+import { bytesOfParameters } from '../runtime/kept-values.ts'
 import { InsertSelectFinder } from './insert-select.ts'
 import { TargetKeySearch } from './key-search.ts'
 import { Returning } from './returning.ts'
-import type { StatementOutput, StatementPart, WriteDeps, WriteStep } from './statement-part.ts'
+import type { RoutedWrite, StatementOutput, StatementPart, WriteDeps, WriteStep } from './statement-part.ts'
 
-export function writePart(
-  deps: WriteDeps,
-  { plan, inputs }: BoundPlan<PreparedWrite>,
-  call: StatementCall,
-  context: StatementContext,
-  rowLimit: RowLimitName = planRowLimit(call),
-): StatementPart {
+export type WritePart = StatementPart & { readonly step: WriteStep }
+
+export function writePart(write: RoutedWrite, rowLimit: RowLimitName = planRowLimit(write.call)): WritePart {
+  const { deps, call, context } = write
+  const { plan, inputs } = write.planned
   const given = { values: inputs.values, context }
   const wantsRows = plan.returning.length > 0
   const output = wantsRows ? outputOf(plan, given) : null
@@ -39,24 +39,32 @@ export function writePart(
       rows: plan.rows,
       mayBecomeQuery: fitsEitherRoute(plan.uses),
     },
-    answer: (applied, done) => {
+    answer: (applied) => {
       const { count, rows } = must(applied, 'result of a write statement')
-      const { verb } = plan
-      if (!wantsRows)
-        return done({ kind: 'result', result: { kind: 'changed', verb, count, returned: null } })
+      if (!wantsRows) return { kind: 'changed', verb: plan.verb, count, returned: null }
       if (rows === null) throw new SqlFailure('ROWS_GONE', [`${count}`])
-      const returning = new Returning(plan, call, given, rows)
-      const end = (outcome: SqlReadOutcome): void => {
-        if (outcome.kind !== 'done') return done(outcome)
-        done({ kind: 'result', result: { kind: 'changed', verb, count, returned: returning.result } })
-      }
-      // The most common case, such as RETURNING id, does not queue behind queries.
-      const isPlain =
-        rows.length === 1 && plan.returning.every(({ expression }) => expression.kind === 'column')
-      if (isPlain) end(deps.reads.runNowCallback(call, () => returning))
-      else deps.reads.runCallback(call, () => returning, end)
+      return evaluateReturning(write, given, count, rows)
     },
   }
+}
+
+function* evaluateReturning(
+  { deps, call, planned: { plan } }: RoutedWrite,
+  frame: EvalFrame,
+  count: number,
+  rows: readonly ReturnedRow[],
+): Pauses<StatementResult> {
+  const returning = new Returning(plan, call, frame, rows)
+  // The most common case, such as RETURNING id, does not queue behind queries.
+  const isPlain = rows.length === 1 && plan.returning.every(({ expression }) => expression.kind === 'column')
+  if (isPlain) deps.reads.runNow(call, () => returning)
+  else yield* deps.reads.run(call, () => returning)
+  return { kind: 'changed', verb: plan.verb, count, returned: returning.result }
+}
+
+/** Q11: a write keeps its values while it searches or waits. The meter holds those that have just been evaluated. */
+export function holdValues({ deps, call, context }: Omit<RoutedWrite, 'planned'>): void {
+  deps.reads.hold(call, Math.max(context.meter.heldBytes, bytesOfParameters(call.parameters)))
 }
 
 const outputs = new WeakMap<PreparedWrite, Omit<StatementOutput, 'frame'>>()

@@ -3,10 +3,12 @@
  * needs no commands for its locks and sequence values. Most audit triggers end with one.
  */
 
+import type { ExecuteResult } from '../../../api/execute.ts'
 import type { StatementError } from '../../../api/sql.ts'
 import { readConflicts } from '../../../engine/locks/lock-codec.ts'
 import { isErrorReply } from '../../../protocol/reply.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
+import type { Pauses } from '../../../sql/expression/pauses.ts'
 import { isFinalStatement } from '../../../sql/plpgsql/final-statements.ts'
 import type { RoutineDefinition } from '../../../sql/schema/objects.ts'
 import { noteDrawn } from '../../../sql/schema/sequence-counter.ts'
@@ -15,6 +17,7 @@ import { encodeFinalInsert } from '../../../sql/write-format/commit-request.ts'
 import { readOutcome } from '../../../sql/write-format/outcome.ts'
 import type { WritePlan } from '../../../sql/write-format/write-plan.ts'
 import type { TransactionCall } from '../../call.ts'
+import { wait } from '../../runtime/driver.ts'
 import type { RunControl } from '../../runtime/run-control.ts'
 import { holderOf } from '../../session/session-holder.ts'
 import { commitCommand, outcomeOfCommit } from '../../write-sets/send-commit.ts'
@@ -34,19 +37,22 @@ export interface LastTrigger {
 const lastTriggers = new WeakMap<RunControl, LastTrigger>()
 
 /** For a statement that has written one row and has only its AFTER triggers left. endLastTrigger() must follow. */
-export function noteLastTrigger(call: TransactionCall, { afterRow, afterStatement }: EventTriggers): void {
+export function noteLastTrigger(
+  call: TransactionCall,
+  { afterRow, afterStatement }: EventTriggers,
+): LastTrigger | null {
   const { control, executor, transaction } = call
-  if (control.outer !== null || executor.ownTransaction !== transaction) return
+  if (control.outer !== null || executor.ownTransaction !== transaction) return null
   const routines = [...afterRow, ...afterStatement].map(({ routine }) => routine?.definition)
   const routine = routines.pop()
-  if (routine !== undefined && !routines.includes(routine))
-    lastTriggers.set(control, { call, routine, outcome: null })
+  if (routine === undefined || routines.includes(routine)) return null
+  const last = { call, routine, outcome: null }
+  lastTriggers.set(control, last)
+  return last
 }
 
-export function endLastTrigger({ control }: TransactionCall): LastTrigger['outcome'] {
-  const outcome = lastTriggers.get(control)?.outcome ?? null
+export function endLastTrigger({ control }: TransactionCall): void {
   lastTriggers.delete(control)
-  return outcome
 }
 
 /** Returns the trigger that this write ends, if it is a final insert. The write must fire no triggers itself. */
@@ -69,16 +75,15 @@ export function triggerEndedBy(
 }
 
 /**
- * If replicas refuse the commit, the transaction keeps its write set and locks, and `last` has no outcome. The insert
- * must then run locally, where it waits or fails like any other.
+ * Returns whether `last` has an outcome now. If replicas refuse the commit, the transaction keeps its write set and
+ * locks. The insert must then run locally, where it waits or fails like any other.
  */
-export function commitWithInsert(
+export function* commitWithInsert(
   last: LastTrigger,
   { transaction, session, actor, definitions }: TransactionCall,
   plan: WritePlan,
   nowMs: number,
-  done: () => void,
-): void {
+): Pauses<boolean> {
   const { host, state, tables } = transaction
   const { returnedRows } = host.group
   const { call } = last
@@ -86,30 +91,31 @@ export function commitWithInsert(
   try {
     encoded = encodeWritePlan(plan)
   } catch (error) {
-    if (error instanceof SqlFailure) return done()
+    if (error instanceof SqlFailure) return false
     throw error
   }
   const commit = commitCommand(call, { state, tables, reads: [], schema: null }, null)
-  if (commit === null || call.control.failure !== null) return done()
+  if (commit === null || call.control.failure !== null) return false
   const rowsFor = returnedRows.nextNumber()
   const { user, owner } = actor
   const { rulesEpoch } = definitions
   const header = encodeHeader({ rowsFor, nowMs, isKept: true, isPostgres: true, user, owner, rulesEpoch })
   const command = { ...commit, args: [...commit.args, encodeFinalInsert([header, ...encoded])] }
   call.control.isWriting = true
-  holderOf(host, session).tryWrite(call, command, (result) => {
-    if (!('kind' in result) && result.error === null && isRefusal(result.reply)) {
-      call.control.isWriting = false
-      return done()
-    }
-    last.outcome = outcomeOfCommit(host, result)
-    if (last.outcome !== 'committed') return done()
-    const returned = returnedRows.take(rowsFor)
-    // If the drawn values are lost, currval() must fail rather than return an older one.
-    if (returned === null) session.sequenceValues.clear()
-    for (const [oid, value] of returned?.drawn ?? []) noteDrawn(session.sequenceValues, oid, value)
-    done()
-  })
+  const result = yield* wait<ExecuteResult | StatementError>((done) =>
+    holderOf(host, session).tryWrite(call, command, done),
+  )
+  if (!('kind' in result) && result.error === null && isRefusal(result.reply)) {
+    call.control.isWriting = false
+    return false
+  }
+  last.outcome = outcomeOfCommit(host, result)
+  if (last.outcome !== 'committed') return last.outcome !== null
+  const returned = returnedRows.take(rowsFor)
+  // If the drawn values are lost, currval() must fail rather than return an older one.
+  if (returned === null) session.sequenceValues.clear()
+  for (const [oid, value] of returned?.drawn ?? []) noteDrawn(session.sequenceValues, oid, value)
+  return true
 }
 
 function isRefusal(reply: Buffer): boolean {

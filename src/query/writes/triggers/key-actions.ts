@@ -9,6 +9,7 @@ import {
   isRestricted,
   type KeyConstraints,
 } from '../../../engine/write-plans/key-constraints.ts'
+import type { KeyedChange } from '../../../engine/write-plans/table-rows.ts'
 import type { WritePlanTables } from '../../../engine/write-plans/targets.ts'
 import type { RowOperation } from '../../../sql/binder/write-operation.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
@@ -16,8 +17,9 @@ import type { RowWriter } from '../../../sql/executor/operators/row-writer.ts'
 import type { Pauses, Waiter } from '../../../sql/expression/suspension.ts'
 import type { TableDefinition } from '../../../sql/schema/definition.ts'
 import { withoutValues } from '../../privileges/hidden-values.ts'
-import { failed } from '../../runtime/outcome.ts'
+import { thrownError } from '../../runtime/outcome.ts'
 import type { RunControl } from '../../runtime/run-control.ts'
+import { inHalves } from '../../write-sets/halves.ts'
 import { keyBatches } from '../in-place-batches.ts'
 import { cascadesToTriggers, type TransactionWriter, type UncheckedChanges } from '../transaction-writer.ts'
 
@@ -60,6 +62,9 @@ export function* enforceKeys(
   unchecked.length = 0
 }
 
+/** Some or all of the changes of a write. */
+type Changes = Pick<UncheckedChanges, 'write'> & { readonly changes: readonly KeyedChange[] }
+
 class KeyActions {
   readonly #store: TransactionWriter
   readonly #writer: RowWriter
@@ -83,27 +88,28 @@ class KeyActions {
     }
   }
 
-  *#actOn(changed: UncheckedChanges, first: number): Pauses {
-    const store = this.#store
-    const { write, changes } = changed
-    for (let step = first; ; ) {
-      if (!this.#waiter.slice.shouldContinue()) yield 'again'
-      let action: DueAction | null
-      try {
-        action = yield* store.run((tables) => this.#keysOf(tables, changed)?.nextAction(step) ?? null)
-      } catch (error) {
-        if (!store.retriesInHalves(changes.length)) throw error
-        const half = changes.length >> 1
-        yield* this.#actOn({ write, changes: changes.slice(0, half) }, step)
-        return yield* this.#actOn({ write, changes: changes.slice(half) }, step)
-      }
-      if (action === null) return
-      step = action.step + 1
-      yield* this.#write(action)
-    }
+  /** Takes the actions from `step` on. */
+  #actOn({ write, changes }: Changes, step: number): Pauses<unknown> {
+    return inHalves(
+      changes,
+      this.#store.isTooLarge,
+      (part) => this.#nextAction({ write, changes: part }, step),
+      (action, part) => this.#take(action, { write, changes: part }),
+    )
   }
 
-  #keysOf(tables: WritePlanTables, { write: { table }, changes }: UncheckedChanges): KeyConstraints | null {
+  *#nextAction(changed: Changes, step: number): Pauses<DueAction | null> {
+    if (!this.#waiter.slice.shouldContinue()) yield 'again'
+    return yield* this.#store.run((tables) => this.#keysOf(tables, changed)?.nextAction(step) ?? null)
+  }
+
+  *#take(action: DueAction | null, changed: Changes): Pauses {
+    if (action === null) return
+    yield* this.#write(action)
+    yield* this.#actOn(changed, action.step + 1)
+  }
+
+  #keysOf(tables: WritePlanTables, { write: { table }, changes }: Changes): KeyConstraints | null {
     const rows = tables.open(table.id, table.version)
     tables.keys?.beginActions(this.#isAdministrator)
     rows.onChange?.(changes)
@@ -126,27 +132,21 @@ class KeyActions {
       const isOneByOne = yield* writer.beginWrite(write, this.#waiter)
       for (const part of isOneByOne ? rows.map((row) => [row]) : [rows]) yield* writer.change(write, part)
       yield* writer.endWrite(write)
-    } catch (error) {
-      // Q12: the writer may not be allowed to read this table.
-      const cause = store.requests.failure?.kind === 'error' ? store.requests.failure.error : null
-      const failure = cause?.kind === 'sql' ? cause.failure : error
-      const showsRow = failure instanceof SqlFailure && /^2[23]/.test(failure.form.state)
-      if (showsRow && isRestricted(table) && !this.#isAdministrator)
-        store.requests.failure = failed(new SqlFailure('HIDDEN_CASCADE'))
-      else this.#hideValues(table, failure)
-      throw error
+    } catch (thrown) {
+      throw this.#withoutHiddenValues(table, thrown)
     }
   }
 
-  /** F29: a data error does not name its table, so only the action knows whose values it shows. */
-  #hideValues(table: TableDefinition, thrown: unknown): void {
-    const failure =
-      thrown instanceof StatementFailure && thrown.error.kind === 'sql' ? thrown.error.failure : thrown
-    if (
-      failure instanceof SqlFailure &&
-      failure.form.state.startsWith('22') &&
-      !this.#store.mayReadAllRows(table)
-    )
-      this.#store.requests.failure = failed(withoutValues(failure))
+  #withoutHiddenValues(table: TableDefinition, thrown: unknown): unknown {
+    const error = thrownError(thrown)
+    if (error?.kind !== 'sql') return thrown
+    const { state } = error.failure.form
+    // Q12: the writer may not be allowed to read this table. An error with a report comes from a trigger.
+    const showsRow = error.report === undefined && /^2[23]/.test(state)
+    if (showsRow && isRestricted(table) && !this.#isAdministrator)
+      return new StatementFailure(new SqlFailure('HIDDEN_CASCADE'))
+    // F29: a data error does not name its table, so only the action knows whose values it shows.
+    const showsValues = state.startsWith('22') && !this.#store.mayReadAllRows(table)
+    return showsValues ? new StatementFailure(withoutValues(error.failure)) : thrown
   }
 }

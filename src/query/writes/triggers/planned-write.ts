@@ -3,6 +3,7 @@
  * evaluates their plan, and passes the rows to the same writer as a query write does.
  */
 
+import { StatementFailure } from '../../../api/command-error.ts'
 import type { StatementError } from '../../../api/sql.ts'
 import {
   type CompiledAssignment,
@@ -19,12 +20,11 @@ import { TableKeyspace } from '../../../sql/rows/storage-keys.ts'
 import { ROW_KEY_COLUMN, type TableDefinition } from '../../../sql/schema/definition.ts'
 import type { Tuple, Value } from '../../../sql/types/value.ts'
 import type { WriteInputs, WritePlan, WriteTemplate } from '../../../sql/write-format/write-plan.ts'
-import type { RunStatement, StatementCall, TransactionCall } from '../../call.ts'
-import { fromRunner } from '../../runtime/bridges.ts'
-import { messageResult, type StatementCallback, type StatementOutcome } from '../../runtime/outcome.ts'
-import type { RequestFailure } from '../../runtime/query-requests.ts'
+import type { StatementCall, TransactionCall } from '../../call.ts'
+import { currentDriver } from '../../runtime/driver.ts'
+import { Restart, thrownError } from '../../runtime/outcome.ts'
 import type { ReadDeps } from '../../scans/reads.ts'
-import { inTransactionCallback } from '../../write-sets/in-transaction.ts'
+import { inTransaction } from '../../write-sets/in-transaction.ts'
 import { TransactionWriter } from '../transaction-writer.ts'
 import { triggerWaiter } from './trigger-waiter.ts'
 import { TriggerWriter } from './trigger-writer.ts'
@@ -100,20 +100,19 @@ export class PlannedWrite {
     return this.#writer.store.countOf(this.#operation)
   }
 
-  close(done: () => void): void {
-    this.#writer.close(done)
+  close(): Pauses {
+    this.#writer.close()
+    return this.#writer.store.awaitRequest()
   }
 
-  /** The cause of a thrown error. If one inserted row has caused it, it has the position of that in its inputs. */
-  failureOf(thrown: StatementError): RequestFailure {
-    const own = this.#writer.store.requests.failure
-    if (own?.kind === 'again') return own
-    const error = this.#writer.store.blameSize(own?.error ?? thrown)
-    if (error.kind !== 'sql') return { kind: 'error', error }
+  /** If one inserted row has caused the error, the result has the position of that in its inputs. */
+  locate(given: StatementError): StatementError {
+    const error = this.#writer.store.blameSize(given)
+    if (error.kind !== 'sql') return error
     const { code, values, at, row } = error.failure
     const rows = this.#writer.current as readonly Partial<NumberedRow>[]
     const position = rows[rows.length === 1 ? 0 : row]?.position ?? -1
-    return { kind: 'error', error: { ...error, failure: new SqlFailure(code, values, at, position) } }
+    return { ...error, failure: new SqlFailure(code, values, at, position) }
   }
 
   *#insert(inputs: WriteInputs): Pauses {
@@ -175,73 +174,45 @@ function cellsOf(assignments: readonly CompiledAssignment[]): readonly WrittenCe
   return assignments.map(({ column, value }, index) => ({ column, index: value && index }))
 }
 
-/** Runs the plan as one statement of the call's transaction. */
-export function runWithTriggersCallback(
-  call: TransactionCall,
-  plan: TriggeredPlan,
-  done: StatementCallback,
-): void {
-  let write: PlannedWrite | null = null
-  let count = 0
-  function* run(ready: () => void): Pauses {
-    write = new PlannedWrite(call, yield* triggerWaiter(call, ready, plan.nowMs), plan.table, plan.template)
+/** Runs the plan as one statement of the call's transaction, and returns the number of written rows. */
+export function* runWithTriggers(call: TransactionCall, plan: TriggeredPlan): Pauses<number> {
+  let write = null as PlannedWrite | null
+  function* run(): Pauses<number> {
+    const waiter = yield* triggerWaiter(call, currentDriver().ready, plan.nowMs)
+    write = new PlannedWrite(call, waiter, plan.table, plan.template)
     yield* write.begin()
     yield* write.write(plan.inputs)
-    count = yield* write.end()
+    return yield* write.end()
   }
-  call.transaction.reads.runCallback(
-    call,
-    (ready) => {
-      const work = run(ready)
-      return { step: () => work.next().value ?? 'done' }
-    },
-    (ended) => {
-      const outcome: StatementOutcome =
-        ended.kind === 'done'
-          ? { kind: 'result', result: { kind: 'done', message: '', count } }
-          : ((ended.kind === 'error' ? write?.failureOf(ended.error) : null) ?? ended)
-      if (write === null) done(outcome)
-      else write.close(() => done(outcome))
-    },
-  )
+  try {
+    return yield* call.transaction.reads.inSlices(call, run())
+  } catch (thrown) {
+    const error = thrownError(thrown)
+    throw write === null || error === undefined ? thrown : new StatementFailure(write.locate(error))
+  } finally {
+    if (write !== null) yield* write.close()
+  }
 }
 
-export type BatchOutcome = RequestFailure | { readonly kind: 'done'; readonly counts: readonly number[] }
-
-/** Runs the plan as a nested statement, in a transaction of its own. `deps` are those of the table's group. */
-export function commitWithTriggers(
+/** Like runWithTriggers(), as a nested statement in a transaction of its own. `deps` are those of the table's group. */
+export function* commitWithTriggers(
   deps: ReadDeps,
   call: StatementCall,
   plan: TriggeredPlan,
-  done: (outcome: BatchOutcome) => void,
-): void {
-  let isOutdated = false
-  const work: RunStatement = ({ executor, control, definitions }, end) =>
-    inTransactionCallback(
-      deps,
-      { ...call, executor, control, definitions },
-      plan.table,
-      (own, answer) => runWithTriggersCallback(own, plan, answer),
-      (outcome) => {
-        // Only the caller can make another plan.
-        isOutdated = outcome.kind === 'again'
-        end(isOutdated ? messageResult('') : outcome)
-      },
-    )
-  call.executor
+): Pauses<number> {
+  function* commit({ executor, control, definitions }: StatementCall): Pauses<number | Restart> {
+    try {
+      const inner = { ...call, executor, control, definitions }
+      return yield* inTransaction(deps, inner, plan.table, (own) => runWithTriggers(own, plan))
+    } catch (thrown) {
+      // Only the caller can make another plan, so the nested executor must not try again.
+      if (thrown instanceof Restart) return thrown
+      throw thrown
+    }
+  }
+  const count = yield* call.executor
     .nested(call.rows)
-    .withCallCallback({ ...call.parsed, values: call.parameters }, work, (outcome) => {
-      if (outcome.kind === 'error') done(outcome)
-      else
-        done(
-          isOutdated
-            ? { kind: 'again' }
-            : { kind: 'done', counts: outcome.results.map(({ count }) => count) },
-        )
-    })
-}
-
-/** Returns the number of written rows. */
-export function* runWithTriggers(call: TransactionCall, plan: TriggeredPlan): Pauses<number> {
-  return (yield* fromRunner((done) => runWithTriggersCallback(call, plan, done))).count
+    .withCall({ ...call.parsed, values: call.parameters }, commit)
+  if (count instanceof Restart) throw count
+  return count
 }

@@ -1,24 +1,17 @@
 /** The Waiter with which a statement that has no query plan, such as COPY or TRUNCATE, fires its triggers. */
 
-import { StatementFailure } from '../../../api/command-error.ts'
-import { clusterError, type StatementError } from '../../../api/sql.ts'
-import { awaited, type Pauses, type Waiter } from '../../../sql/expression/suspension.ts'
+import type { Pauses, Waiter } from '../../../sql/expression/suspension.ts'
 import type { StatementCall, TransactionCall } from '../../call.ts'
 import { actorOfCode } from '../../code-actor.ts'
 import { GatewayContext } from '../../gateway-context.ts'
+import { readBarrier, succeed } from '../../waits.ts'
 import type { WriteDeps } from '../statement-part.ts'
 
 /** F2: it passes a read barrier, so that the triggers call the newest functions. */
 export function* triggerWaiter(call: TransactionCall, ready: () => void, nowMs?: number): Pauses<Waiter> {
   const { host, reads } = call.transaction
-  const error = yield* awaited<StatementError | null>({ ready }, (done) => {
-    const prepare = (): void => reads.ids.prepare(call.options, done)
-    if (call.control.isFresh) return prepare()
-    host.hosts.meta.group.readBarrier(call.options, (code) =>
-      code === null ? prepare() : done(clusterError(code)),
-    )
-  })
-  if (error !== null) throw new StatementFailure(error)
+  if (!call.control.isFresh) yield* readBarrier(host.hosts.meta.group, call.options)
+  yield* succeed((done) => reads.ids.prepare(call.options, done))
   const context = new GatewayContext(host, call, reads.ids)
   context.nowMs = nowMs ?? context.nowMs
   return statementWaiter(call.transaction, call, context, ready)

@@ -176,9 +176,9 @@ export class TriggerWriter implements RowWriter {
   }
 
   /** See TransactionWriter.close(). */
-  close(done: () => void): void {
+  close(): void {
     this.#triggers?.close()
-    this.store.close(done)
+    this.store.close()
   }
 
   *#insert(
