@@ -4,7 +4,7 @@
  * and are authorized like any other. All its work counts toward the time slices of the scheduler.
  */
 
-import { errorOf } from '../../api/command-error.ts'
+import { errorOf, StatementFailure } from '../../api/command-error.ts'
 import type { RowSink, SqlRequest, StatementError, StatementResult } from '../../api/sql.ts'
 import type { DescribedColumn } from '../../api/sql-connection.ts'
 import type { Slice } from '../../lib/slice.ts'
@@ -89,7 +89,7 @@ const BODY: ExecutableStatement = {
 /** The memory of a value, apart from its contents. */
 export const VALUE_BYTES = 32
 
-/** Runs `body` at once. Its failures are thrown as RoutineError. */
+/** Runs `body` at once. Its failures are thrown as StatementFailure, with their reports. */
 export function* runRoutine<T>(
   deps: ReadDeps,
   executor: SessionExecutor,
@@ -102,7 +102,7 @@ export function* runRoutine<T>(
     }
     new RoutineRun(deps, executor, answered, done).wake()
   })
-  if (end instanceof RoutineError) throw end
+  if (end instanceof RoutineError) throw new StatementFailure(end.error)
   return end.result
 }
 
