@@ -3,6 +3,7 @@
  * accept. Both the leader's job (Q18) and a transaction (P22) build indexes with it.
  */
 
+import type { Row } from '../engine/state/store.ts'
 import { batchFailureOf } from '../engine/write-plans/backfill.ts'
 import type { ByteString } from '../lib/bytes.ts'
 import { isErrorReply, OK_REPLY } from '../protocol/reply.ts'
@@ -17,16 +18,18 @@ import {
   tableRange,
 } from '../sql/rows/storage-keys.ts'
 import { isOwned, type TableDefinition } from '../sql/schema/definition.ts'
-import type { JobPass, JobSteps } from './group.ts'
 
 /** Each row takes a few microseconds on every replica. */
 const BATCH_ROWS = 1_000
 /** A batch that was too large is halved; after each success it grows by this factor. */
 const BATCH_GROWTH = 1.25
 
-export interface BackfillDriver extends Pick<JobPass, 'read'> {
+/** A job and a statement wait in different ways, and the scan passes on whatever they yield. */
+export interface BackfillDriver<Pause, Resumption> {
+  /** Like Group.readRange(). */
+  read(range: StorageKeyRange, limit: number, valueBytes: number): Generator<Pause, Row[], Resumption>
   /** `keys` are as in encodeBackfill(). */
-  submit(keys: readonly ByteString[]): JobSteps<Buffer>
+  submit(keys: readonly ByteString[]): Generator<Pause, Buffer, Resumption>
   skips?(storageKey: ByteString): boolean
 }
 
@@ -55,7 +58,9 @@ export class BackfillScan {
   }
 
   /** Processes one batch. If that fails for another reason than its size, it returns the reply and does not advance. */
-  *step(driver: BackfillDriver): JobSteps<'more' | 'end' | Buffer> {
+  *step<Pause, Resumption>(
+    driver: BackfillDriver<Pause, Resumption>,
+  ): Generator<Pause, 'more' | 'end' | Buffer, Resumption> {
     const scanned = (yield* driver.read(this.#range, this.#batchRows, 1)).map(({ key }) => key)
     if (scanned.length === 0) return 'end'
     const keys = scanned.filter((key) => this.#includes(key) && !driver.skips?.(key))

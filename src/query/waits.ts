@@ -28,6 +28,15 @@ export function* succeed(start: (done: (error: StatementError | null) => void) =
   if (error !== null) throw new StatementFailure(error)
 }
 
+/** For a request whose callback gets an error or a value that has no `kind`. */
+export function* obtain<Value extends number | object>(
+  start: (done: (answer: Value | StatementError) => void) => void,
+): Pauses<Value> {
+  const answer = yield* wait(start)
+  if (typeof answer === 'object' && 'kind' in answer) throw new StatementFailure(answer as StatementError)
+  return answer
+}
+
 /** Afterward the group's applied state is as new as `options` demands. */
 export function* readBarrier(group: Pick<Group, 'readBarrier'>, options: ExecuteOptions): Pauses {
   const code = yield* wait<ErrorCode | null>((done) => group.readBarrier(options, done))

@@ -131,6 +131,17 @@ export function thrownError(thrown: unknown): StatementError | undefined {
   return thrown instanceof StatementFailure ? thrown.error : undefined
 }
 
+/** Like thrownError(), for SQL errors only. */
+export function thrownFailure(thrown: unknown): SqlFailure | null {
+  const error = thrownError(thrown)
+  return error?.kind === 'sql' ? error.failure : null
+}
+
+/** What a scope throws in place of `thrown`, so that it is not taken for a planning error. */
+export function asFinal(thrown: unknown): unknown {
+  return thrown instanceof SqlFailure ? new StatementFailure(thrown) : thrown
+}
+
 /** For the callers that store a step's failure, or answer with it. */
 export function* settle(host: BugHandler, step: Pauses<ResultList>): Pauses<StepOutcome> {
   try {

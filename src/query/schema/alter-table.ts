@@ -27,62 +27,56 @@ import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
 import { hiddenColumnsOf } from '../../sql/schema/gateway-expressions.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { lookUpIndex, lookUpPrimaryKey, lookUpRelation, searchedName } from '../../sql/schema/resolver.ts'
-import { type CallbackRunnerOf, type StatementCall, type SyntaxOf, storedRelationOf } from '../call.ts'
+import { type RunnerOf, type StatementCall, type SyntaxOf, storedRelationOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { authorizeAccess } from '../privileges/object-access.ts'
-import { fromRunner } from '../runtime/bridges.ts'
-import {
-  messageResult,
-  refusedWith,
-  type StatementCallback,
-  type StatementOutcome,
-} from '../runtime/outcome.ts'
+import { message, refusal } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
-import { waitForTableCallback } from '../write-sets/table-wait.ts'
+import { waitForTable } from '../write-sets/table-wait.ts'
 import {
-  changeSchemaCallback,
+  changeSchema,
   checkStorage,
-  confirmSchemaCallback,
+  confirmNewest,
+  confirmSchema,
   ddlContext,
   replaced,
 } from './change-schema.ts'
-import { confirmUnchangedCallback, skipRelationCallback } from './objects.ts'
-import { inSchemaTransactionCallback } from './own-transaction.ts'
+import { confirmUnchanged, skipRelation } from './objects.ts'
+import { inSchemaTransaction } from './own-transaction.ts'
 import { alterSequence } from './sequences.ts'
-import { explainingAssumedRows, mayHaveShardedRows, whenUnlockedInShards } from './sharded-rows.ts'
+import { checkUnlockedInShards, explainingAssumedRows, mayHaveShardedRows } from './sharded-rows.ts'
 import { replaceTable } from './validation.ts'
 import { alterView, viewsLosingKey } from './views.ts'
 
-export const alterTableCallback: CallbackRunnerOf<'alter table', ReadDeps> = (
-  host,
-  call,
-  statement,
-  done,
-  { reads },
-) => {
+export function* alterTable(
+  host: QueryHost,
+  call: StatementCall,
+  statement: SyntaxOf<'alter table'>,
+  deps: ReadDeps,
+): Pauses<StatementResult> {
   const { table: name, changes, ifExists, at } = statement
   const found = alteredRelation(call, statement)
   const isPostgres = call.environment.dialect === 'postgres'
   const index = isPostgres && found === null ? findIndex(call, name) : null
   if (index !== null) {
     authorizeAccess(call.actor, call.definitions, index.table, { use: 'alter' }, name.at)
-    return alterOtherRelation(host, call, statement, 'index', done)
+    return yield* alterOtherRelation(host, call, statement, 'index')
   }
   if (ifExists && found === null) {
-    const missing = messageResult(`Table ${searchedName(call, name)}.${name.name} does not exist (skipped)`)
+    const missing = message(`Table ${searchedName(call, name)}.${name.name} does not exist (skipped)`)
     const find = (definitions: Definitions): unknown =>
       lookUpRelation({ ...call, definitions }, name) ??
       (isPostgres && findIndex({ ...call, definitions }, name))
-    return confirmSchemaCallback(host, call, find, missing, done)
+    return yield* confirmSchema(host, call, find, missing)
   }
   if (found !== null && changes.every(({ kind }) => kind === 'no effect'))
-    return confirmUnchangedCallback(host, call, `${found.name} unchanged`, done)
+    return yield* confirmUnchanged(host, call, `${found.name} unchanged`)
   if (isPostgres && (found?.kind === 'sequence' || found?.kind === 'view'))
-    return alterOtherRelation(host, call, statement, found.kind, done)
+    return yield* alterOtherRelation(host, call, statement, found.kind)
   if (call.environment.clusterVersion < VECTORS_LEVEL && changes.some(({ kind }) => kind === 'vector index'))
-    return done(refusedWith('UPGRADING'))
+    throw refusal('UPGRADING')
   const table = storedRelationOf(call, name)
-  if (isBeingChanged(table)) return waitForTableCallback(host, call, table, done)
+  if (isBeingChanged(table)) return yield* waitForTable(host, call, table)
   const ddl = ddlContext(host, call, table)
   const plan = (context = ddl): AlteredTable => alteredTable(table, nextVersion(table), changes, context)
   const altered = mayHaveShardedRows(host, table)
@@ -91,39 +85,33 @@ export const alterTableCallback: CallbackRunnerOf<'alter table', ReadDeps> = (
   const { table: after, said, isChanged } = altered
   const label = `Table ${table.namespace}.${table.name}`
   if (!isChanged) {
-    const unchanged = messageResult(
-      `${label} unchanged: ${said} (version ${table.version} - no changes needed)`,
-    )
-    return confirmSchemaCallback(host, call, (newest) => newest.tableById(table.id), unchanged, done)
+    const unchanged = message(`${label} unchanged: ${said} (version ${table.version} - no changes needed)`)
+    return yield* confirmSchema(host, call, (newest) => newest.tableById(table.id), unchanged)
   }
-  if (after.rowSecurity && call.environment.clusterVersion < ROLES_LEVEL)
-    return done(refusedWith('UPGRADING'))
+  if (after.rowSecurity && call.environment.clusterVersion < ROLES_LEVEL) throw refusal('UPGRADING')
   checkStorage(host, after, at)
   const isByUser = !isAtLeast(call.actor.role, 'service') && table.kind !== 'shared'
   if (isByUser) checkUserChange(call, statement, table, after)
   const isCascade = changes.some((change) => 'isCascade' in change && change.isCascade)
   if (isCascade) checkRestrictedDrops(host, call, [table], () => changes)
-  const inTransaction = (): void =>
-    inSchemaTransactionCallback(
-      host,
-      reads,
-      call,
-      (own, end) => alterTableCallback(host, own, statement, end, { host, reads }),
-      done,
-    )
+  const inTransaction = (): Pauses<StatementResult> =>
+    inSchemaTransaction(deps, call, (own) => alterTable(host, own, statement, deps))
   // Row-level security and the modes of triggers do not depend on the table being empty.
   const hasRows =
     ddl.hasRows || changes.every(({ kind }) => kind === 'trigger mode' || kind === 'row security')
-  const replace = (): void =>
-    replaceTable(host, call, { ...ddl, hasRows, table, after, isCascade, inTransaction }, done, (version) => {
-      const message =
+  if (isByUser && mayHaveShardedRows(host, table)) yield* checkUnlockedInShards(host, call, table)
+  return yield* replaceTable(
+    host,
+    call,
+    { ...ddl, hasRows, table, after, isCascade, inTransaction },
+    (version) => {
+      const text =
         vectorIndexMessage(table, changes) ?? `${label} altered successfully: ${said} (version ${version})`
       const loss =
         ddl.hasRows && call.environment.clusterVersion >= FILES_LEVEL ? fileLoss(table, after) : null
-      done(resultWithWarning(message, loss))
-    })
-  if (isByUser && mayHaveShardedRows(host, table)) whenUnlockedInShards(host, call, table, done, replace)
-  else replace()
+      return resultWithWarning(text, loss)
+    },
+  )
 }
 
 function checkUserChange(
@@ -136,9 +124,9 @@ function checkUserChange(
   checkUserQuota(table, after, at)
 }
 
-function resultWithWarning(message: string, loss: string | null): StatementOutcome {
-  if (loss === null) return messageResult(message)
-  return messageResult(`${message}; warning: ${loss}`, { severity: 'WARNING', code: '01000', message: loss })
+function resultWithWarning(text: string, loss: string | null): StatementResult {
+  if (loss === null) return message(text)
+  return message(`${text}; warning: ${loss}`, { severity: 'WARNING', code: '01000', message: loss })
 }
 
 /** F10: that is no mere extension, because the constraints of a domain could block the writes of other users. */
@@ -152,17 +140,16 @@ function alterOtherRelation(
   call: StatementCall,
   { table: name, changes, ifExists, at }: SyntaxOf<'alter table'>,
   kind: 'index' | 'sequence' | 'view',
-  done: StatementCallback,
-): void {
+): Pauses<StatementResult> {
   const change = changes.length === 1 ? changes[0] : undefined
-  const changeView = (change: ViewChange): void =>
-    alterView(host, call, { kind: 'alter view', view: name, ifExists, change, at }, done)
+  const changeView = (change: ViewChange): Pauses<StatementResult> =>
+    alterView(host, call, { kind: 'alter view', view: name, ifExists, change, at })
   if (change?.kind === 'rename table' && kind === 'index')
-    return alterIndex(host, call, { kind: 'alter index', name, ifExists, to: change.to, at }, done)
+    return alterIndex(host, call, { kind: 'alter index', name, ifExists, to: change.to, at })
   if ((change?.kind === 'rename table' || change?.kind === 'set schema') && kind !== 'index') {
     const own = { kind: change.kind === 'set schema' ? 'set schema' : 'rename', to: change.to } as const
     if (kind === 'view') return changeView(own)
-    return alterSequence(host, call, { kind: 'alter sequence', name, ifExists, change: own, at }, done)
+    return alterSequence(host, call, { kind: 'alter sequence', name, ifExists, change: own, at })
   }
   if (kind === 'view' && change?.kind === 'rename column') return changeView(change)
   const validInPostgres = {
@@ -217,13 +204,12 @@ export function checkRestrictedDrops(
   withDependents(call.definitions, { tables: replacements }, false)
 }
 
-export const createIndex: CallbackRunnerOf<'create index', ReadDeps> = (
-  host,
-  call,
-  statement,
-  done,
-  { reads },
-) => {
+export function createIndex(
+  host: QueryHost,
+  call: StatementCall,
+  statement: SyntaxOf<'create index'>,
+  deps: ReadDeps,
+): Pauses<StatementResult> {
   const { name, table: wanted, ifNotExists } = statement
   const { definitions, environment } = call
   const table = storedRelationOf(call, wanted)
@@ -231,36 +217,29 @@ export const createIndex: CallbackRunnerOf<'create index', ReadDeps> = (
   // The name is taken only if the statement that is building that index succeeds.
   const busy = known?.index.state === 'filling' ? known.table : table
   const isSkipped = ifNotExists && known?.index.state === 'ready'
-  if (!isSkipped && isBeingChanged(busy)) return waitForTableCallback(host, call, busy, done)
+  if (!isSkipped && isBeingChanged(busy)) return waitForTable(host, call, busy)
   if (isSkipped) {
-    const exists = messageResult(`Index ${name} already exists (IF NOT EXISTS)`)
-    return confirmSchemaCallback(host, call, (newest) => newest.tableById(known.table.id), exists, done)
+    const exists = message(`Index ${name} already exists (IF NOT EXISTS)`)
+    return confirmSchema(host, call, (newest) => newest.tableById(known.table.id), exists)
   }
   if (ifNotExists && environment.dialect === 'postgres' && isRelationName(definitions, table.namespace, name))
-    return skipRelationCallback(host, call, table.namespace, name, done)
+    return skipRelation(host, call, table.namespace, name)
   const ddl = ddlContext(host, call, table)
   const plan = (context = ddl): TableDefinition => withIndex(nextVersion(table), statement, context, 'idx')
   const after = mayHaveShardedRows(host, table)
     ? explainingAssumedRows(table, plan, () => plan(ddlContext(host, call, table, 0)))
     : plan()
   const made = after.indexes.at(-1) as IndexDefinition
-  const message = substitutionNotice(made)
-  const notice = message === null ? undefined : ({ severity: 'NOTICE', code: '00000', message } as const)
-  const inTransaction = (): void =>
-    inSchemaTransactionCallback(
-      host,
-      reads,
-      call,
-      (own, end) => createIndex(host, own, statement, end, { host, reads }),
-      done,
-    )
-  replaceTable(host, call, { ...ddl, table, after, inTransaction }, done, () =>
-    done(
-      messageResult(
-        `Index ${made.name} on ${table.namespace}.${table.name} created successfully`,
-        rewriteWarning(call, ddl) ?? notice,
-      ),
-    ),
+  const substitution = substitutionNotice(made)
+  const notice =
+    substitution === null
+      ? undefined
+      : ({ severity: 'NOTICE', code: '00000', message: substitution } as const)
+  const inTransaction = (): Pauses<StatementResult> =>
+    inSchemaTransaction(deps, call, (own) => createIndex(host, own, statement, deps))
+  const text = `Index ${made.name} on ${table.namespace}.${table.name} created successfully`
+  return replaceTable(host, call, { ...ddl, table, after, inTransaction }, () =>
+    message(text, rewriteWarning(call, ddl) ?? notice),
   )
 }
 
@@ -277,7 +256,11 @@ export function findIndex(
   return table && { table, index: null }
 }
 
-export const alterIndex: CallbackRunnerOf<'alter index'> = (host, call, { name, ifExists, to }, done) => {
+export function alterIndex(
+  host: QueryHost,
+  call: StatementCall,
+  { name, ifExists, to }: SyntaxOf<'alter index'>,
+): Pauses<StatementResult> {
   if (lookUpIndex(call, name) === null && lookUpRelation(call, name) !== null)
     throw new SqlFailure(
       'NOT_SUPPORTED',
@@ -286,10 +269,10 @@ export const alterIndex: CallbackRunnerOf<'alter index'> = (host, call, { name, 
     )
   const found = findIndex(call, name)
   if (found === null && ifExists)
-    return confirmUnchangedCallback(host, call, `Index ${name.name} does not exist (skipped)`, done)
+    return confirmUnchanged(host, call, `Index ${name.name} does not exist (skipped)`)
   if (found === null) throw new SqlFailure('NO_SUCH_RELATION', [name.name], name.at)
   const { table, index } = found
-  if (isBeingChanged(table)) return waitForTableCallback(host, call, table, done)
+  if (isBeingChanged(table)) return waitForTable(host, call, table)
   const next = nextVersion(table)
   const after =
     'parameters' in to
@@ -300,42 +283,39 @@ export const alterIndex: CallbackRunnerOf<'alter index'> = (host, call, { name, 
           ),
         }
       : renameIndex(next, index, to, ddlContext(host, call, table))
-  changeSchemaCallback(host, call, { tables: [replaced(table, after)] }, done, () =>
-    done(messageResult(`Index ${name.name} ${'parameters' in to ? 'altered' : 'renamed'}`)),
+  return changeSchema(
+    host,
+    call,
+    { tables: [replaced(table, after)] },
+    message(`Index ${name.name} ${'parameters' in to ? 'altered' : 'renamed'}`),
   )
 }
 
 /** F16: only hidden columns can be outdated, so no other index needs any work. */
-export const reindex: CallbackRunnerOf<'reindex', ReadDeps> = (
-  host,
-  given,
-  { target, name, at },
-  done,
-  { reads },
-) => {
-  const run = (call: StatementCall, end: StatementCallback): void => {
+export const reindex: RunnerOf<'reindex', ReadDeps> = (host, given, { target, name, at }, deps) => {
+  const run = (call: StatementCall): Pauses<StatementResult> => {
     const found =
       target === 'table' ? { table: storedRelationOf(call, name), index: null } : findIndex(call, name)
     if (found === null) throw new SqlFailure('NO_SUCH_RELATION', [name.name], name.at)
     const { table } = found
     authorizeAccess(call.actor, call.definitions, table, { use: 'alter' }, name.at)
-    if (isBeingChanged(table)) return waitForTableCallback(host, call, table, end)
+    if (isBeingChanged(table)) return waitForTable(host, call, table)
     const indexes = table.indexes.filter((index) => target === 'table' || index === found.index)
     if (indexes.every((index) => hiddenColumnsOf(table, index).length === 0))
-      return confirmUnchangedCallback(host, call, `${name.name} is up to date`, end)
+      return confirmUnchanged(host, call, `${name.name} is up to date`)
     const ddl = ddlContext(host, call, table)
     ddl.effects.rewrite('REINDEX', at)
-    replaceTable(host, call, { ...ddl, table, after: nextVersion(table) }, end, () =>
-      end(messageResult(`${name.name} reindexed`, rewriteWarning(call, ddl))),
+    return replaceTable(host, call, { ...ddl, table, after: nextVersion(table) }, () =>
+      message(`${name.name} reindexed`, rewriteWarning(call, ddl)),
     )
   }
-  inSchemaTransactionCallback(host, reads, given, run, done)
+  return inSchemaTransaction(deps, given, run)
 }
 
 function rewriteWarning(
   { parsed }: StatementCall,
   { effects }: TableDdlContext,
-): Parameters<typeof messageResult>[1] {
+): Parameters<typeof message>[1] {
   if (!effects.isRewritten || !('isConcurrent' in parsed.statement)) return undefined
   return {
     severity: 'WARNING',
@@ -344,12 +324,11 @@ function rewriteWarning(
   }
 }
 
-export const dropIndex: CallbackRunnerOf<'drop index'> = (
-  host,
-  call,
-  { indexes, ifExists, isCascade },
-  done,
-) => {
+export function* dropIndex(
+  host: QueryHost,
+  call: StatementCall,
+  { indexes, ifExists, isCascade }: SyntaxOf<'drop index'>,
+): Pauses<StatementResult> {
   const changed = new Map<TableDefinition, TableDefinition>()
   const messages: string[] = []
   for (const name of indexes) {
@@ -367,27 +346,18 @@ export const dropIndex: CallbackRunnerOf<'drop index'> = (
         [`index ${name.name}`, `constraint ${name.name} on table ${table.name}`],
         name.at,
       )
-    if (table.pending !== undefined) return waitForTableCallback(host, call, table, done)
+    if (table.pending !== undefined) return yield* waitForTable(host, call, table)
     changed.set(table, withoutIndex(changed.get(table) ?? nextVersion(table), index))
     messages.push(`Index ${namespace}.${index.name} dropped successfully`)
   }
-  const answer = messageResult(messages.join('; '))
+  const answer = message(messages.join('; '))
   const dropped = [...changed].map(([table, after]) => replaced(table, after))
   const { tables } = withDependents(call.definitions, { tables: dropped }, isCascade)
-  const drop = (): void => changeSchemaCallback(host, call, { tables }, done, () => done(answer))
-  if (indexes.every((name) => lookUpIndex(call, name) !== null)) return drop()
   const existing = (definitions: Definitions): number =>
     indexes.filter((name) => lookUpIndex({ ...call, definitions }, name)).length
-  confirmSchemaCallback(host, call, existing, answer, (outcome) =>
-    outcome.kind === 'result' && tables.length > 0 ? drop() : done(outcome),
-  )
-}
-
-export function alterTable(
-  host: QueryHost,
-  call: StatementCall,
-  statement: SyntaxOf<'alter table'>,
-  deps: ReadDeps,
-): Pauses<StatementResult> {
-  return fromRunner((done) => alterTableCallback(host, call, statement, done, deps))
+  if (existing(call.definitions) < indexes.length) {
+    if (tables.length === 0) return yield* confirmSchema(host, call, existing, answer)
+    yield* confirmNewest(host, call, existing)
+  }
+  return yield* changeSchema(host, call, { tables }, answer)
 }

@@ -1,6 +1,6 @@
 /** Schema changes: how a DDL statement proposes its change, or confirms that there is nothing to do. */
 
-import { errorOf, errorOfResult } from '../../api/command-error.ts'
+import { errorOf, StatementFailure } from '../../api/command-error.ts'
 import type { StatementResult } from '../../api/sql.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { assert } from '../../lib/assert.ts'
@@ -26,17 +26,10 @@ import { authorizedChange, authorOf } from '../authorize-change.ts'
 import type { StatementCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import type { QueryHost } from '../host.ts'
-import { fromRunner } from '../runtime/bridges.ts'
-import {
-  type FailedOutcome,
-  failed,
-  messageResult,
-  refusedWith,
-  type StatementCallback,
-  type StatementOutcome,
-} from '../runtime/outcome.ts'
-import { sendWriteCallback } from '../session/session-holder.ts'
-import { waitForTableCallback } from '../write-sets/table-wait.ts'
+import { message, Restart, refusal } from '../runtime/outcome.ts'
+import { sendWrite } from '../session/session-holder.ts'
+import { readBarrier, replyOf } from '../waits.ts'
+import { waitForTable } from '../write-sets/table-wait.ts'
 import { draftChange, type PlannedChange } from './draft-change.ts'
 import { mayHaveShardedRows } from './sharded-rows.ts'
 
@@ -44,17 +37,26 @@ const ZERO = 0x30
 const BULK = 0x24
 const ARRAY = 0x2a
 
+/** Returns `result` once the change is in force, or the result of an earlier request with the same key. */
+export function* changeSchema(
+  host: QueryHost,
+  call: StatementCall,
+  change: Partial<PlannedChange>,
+  result: StatementResult,
+): Pauses<StatementResult> {
+  const answer = yield* proposeChange(host, call, change)
+  return typeof answer === 'string' ? result : answer
+}
+
 /**
- * Proposes a schema change, or adds it to the statement's transaction. `then` runs once it is in force for the session,
- * or with the id of its job if it is pending.
+ * Proposes a schema change, or adds it to the statement's transaction. Returns '' once it is in force for the session,
+ * or the id of its job if it is pending. Returns a result if an earlier request with the same key has made it.
  */
-export function changeSchemaCallback(
+export function* proposeChange(
   host: QueryHost,
   given: StatementCall,
   planned: Partial<PlannedChange>,
-  done: StatementCallback,
-  then: (job: string) => void,
-): void {
+): Pauses<string | StatementResult> {
   const { transaction, definitions } = given
   // F11: temporary objects leave nothing behind, not even in the audit log.
   const { note: _note, ...options } = given.options
@@ -66,50 +68,40 @@ export function changeSchemaCallback(
     assertSameLayouts(definitions, change)
     checkTypeUsers(call, change)
     checkTemporaryRules(definitions, change)
-  } catch (error) {
-    const outcome = { kind: 'error', error: errorOf(host, error) } as const
+  } catch (thrown) {
+    const failure = new StatementFailure(errorOf(host, thrown))
     // F24: this node may not have applied a GRANT yet.
-    if (call.actor.holders === undefined) return done(outcome)
-    return confirmSchemaCallback(host, call, ({ rulesEpoch }) => rulesEpoch, outcome, done)
+    if (call.actor.holders !== undefined) yield* confirmNewest(host, call, ({ rulesEpoch }) => rulesEpoch)
+    throw failure
   }
   const busy = busyDependency(definitions, change)
-  if (busy !== undefined) return waitForTableCallback(host, call, busy, done)
+  if (busy !== undefined) return yield* waitForTable(host, call, busy)
   if (transaction !== null) {
-    if (host.group.state.engineLevel < TRANSACTIONS_LEVEL) return done(refusedWith('UPGRADING'))
-    return draftChange(
-      host,
-      { ...call, transaction },
-      { namespaces: [], tables: [], ...change },
-      (outcome) => (outcome === null ? then('') : done(outcome)),
-    )
+    if (host.group.state.engineLevel < TRANSACTIONS_LEVEL) throw refusal('UPGRADING')
+    yield* draftChange(host, { ...call, transaction }, { namespaces: [], tables: [], ...change })
+    return ''
   }
   const { epoch, nextOid } = call.definitions
   const args = [encodeSchemaChange({ namespaces: [], tables: [], ...change, ...(nextOid > 0 && { epoch }) })]
   const record = call.record?.isStoredBySchemaChange ? call.record : null
   if (record !== null) args.push(encodeIdempotency(record.idempotency))
-  sendWriteCallback(host, call, { spec: internalCommands.changeSchema, database: 0, args }, (result) => {
-    if ('kind' in result) return done({ kind: 'error', error: result })
-    const error = errorOfResult(result)
-    if (error !== null) return done({ kind: 'error', error })
-    const { reply } = result
-    if (record !== null && reply[0] === ARRAY) {
-      return record.followCallback(decodeOnceReply(reply).reply, (earlier) =>
-        done(
-          earlier.kind === 'error'
-            ? earlier
-            : { kind: 'result', result: earlier.results[0] as StatementResult },
-        ),
-      )
-    }
-    const job = jobOf(reply)
-    if (job !== null) {
-      if (record !== null) record.isChecked = true
-      return then(job)
-    }
+  const reply = replyOf(
+    yield* sendWrite(host, call, { spec: internalCommands.changeSchema, database: 0, args }),
+  )
+  if (record !== null && reply[0] === ARRAY) {
+    const earlier = yield* record.follow(decodeOnceReply(reply).reply)
+    if (earlier.kind === 'error') throw new StatementFailure(earlier.error)
+    return earlier.results[0] as StatementResult
+  }
+  const job = jobOf(reply)
+  if (job === null) {
     const limit = SCHEMA_LIMITS[(reply[1] as number) - ZERO - 2]
-    if (limit === undefined) done({ kind: 'again' })
-    else done(failed(limitFailure(limit, call.tables.definitions)))
-  })
+    throw limit === undefined
+      ? new Restart('schema')
+      : new StatementFailure(limitFailure(limit, call.tables.definitions))
+  }
+  if (record !== null) record.isChecked = true
+  return job
 }
 
 /** The job that the reply to a schema change names; '' if the change is complete; null for any other reply. */
@@ -119,51 +111,43 @@ export function jobOf(reply: Buffer): string | null {
 }
 
 /** Submits a command that replies 1 on success, or 0 if it lost a race. On 0 the statement is planned again. */
-export function submitCallback(
-  host: QueryHost,
-  call: StatementCall,
-  command: Command,
-  outcome: StatementOutcome,
-  done: StatementCallback,
-): void {
-  sendWriteCallback(host, call, command, (result) => {
-    if ('kind' in result) return done({ kind: 'error', error: result })
-    const error = errorOfResult(result)
-    if (error !== null) done({ kind: 'error', error })
-    else done(result.reply[1] === ZERO + 1 ? outcome : { kind: 'again' })
-  })
+export function* submit(host: QueryHost, call: StatementCall, command: Command): Pauses {
+  const reply = replyOf(yield* sendWrite(host, call, command))
+  if (reply[1] !== ZERO + 1) throw new Restart('schema')
 }
 
-/**
- * For results that depend only on the schema. Reports `outcome` if `select` finds the same in the cluster's newest
- * schema. Otherwise the statement is planned again.
- */
-export function confirmSchemaCallback(
+/** Throws Restart unless `select` finds the same in the cluster's newest schema as in the planned one. */
+export function* confirmNewest(
   host: QueryHost,
   call: StatementCall,
   select: (definitions: Definitions) => unknown,
-  outcome: StatementOutcome,
-  done: StatementCallback,
-): void {
+): Pauses {
   const planned = select(call.definitions)
-  host.group.readBarrier(call.options, (code) => {
-    if (code !== null) return done(refusedWith(code))
-    done(select(call.tables.definitions) === planned ? withSkipNotice(call, outcome) : { kind: 'again' })
-  })
+  yield* readBarrier(host.group, call.options)
+  if (select(call.tables.definitions) !== planned) throw new Restart('schema')
+}
+
+/** For a result that depends only on what `select` finds in the schema. Returns it after confirmNewest(). */
+export function* confirmSchema(
+  host: QueryHost,
+  call: StatementCall,
+  select: (definitions: Definitions) => unknown,
+  result: StatementResult,
+): Pauses<StatementResult> {
+  yield* confirmNewest(host, call, select)
+  return withSkipNotice(call, result)
 }
 
 /** PostgreSQL sends a notice when IF EXISTS or IF NOT EXISTS makes a statement do nothing. */
 function withSkipNotice(
   { environment, parsed: { statement } }: StatementCall,
-  outcome: StatementOutcome,
-): StatementOutcome {
-  if (environment.dialect !== 'postgres' || outcome.kind !== 'result' || outcome.result.kind !== 'done')
-    return outcome
+  result: StatementResult,
+): StatementResult {
+  if (environment.dialect !== 'postgres' || result.kind !== 'done') return result
   const isCreation = 'ifNotExists' in statement && statement.ifNotExists
-  if (!isCreation && !('ifExists' in statement && statement.ifExists)) return outcome
+  if (!isCreation && !('ifExists' in statement && statement.ifExists)) return result
   const code = !isCreation ? '00000' : statement.kind === 'create namespace' ? '42P06' : '42P07'
-  const { message } = outcome.result
-  return messageResult(message, { severity: 'NOTICE', code, message })
+  return message(result.message, { severity: 'NOTICE', code, message: result.message })
 }
 
 /** A version must fit into the header of a row. Some are kept in reserve for validating existing rows. */
@@ -227,9 +211,9 @@ export function ddlContext(
 export function stillValidating(
   { namespace, name }: Pick<TableDefinition, 'namespace' | 'name'>,
   where: string,
-): FailedOutcome {
+): StatementFailure {
   const failure = new SqlFailure('ROWS_NOT_SEEN', [`${namespace}.${name}`, where])
-  return { kind: 'error', error: { kind: 'sql', failure, effect: 'unknown' } }
+  return new StatementFailure({ kind: 'sql', failure, effect: 'unknown' })
 }
 
 /**
@@ -252,29 +236,4 @@ function busyDependency(
     if (now && next && (next.droppedIn !== 0 || isRetyped(now, next))) return table
   }
   return definitions.tablesReferencing(rewrite?.table.oid ?? 0).find(({ pending }) => pending !== undefined)
-}
-
-/** Returns `result` once the change is in force, or the result of an earlier request with the same key. */
-export function changeSchema(
-  host: QueryHost,
-  call: StatementCall,
-  change: Partial<PlannedChange>,
-  result: StatementResult,
-): Pauses<StatementResult> {
-  return fromRunner((done) =>
-    changeSchemaCallback(host, call, change, done, () => done({ kind: 'result', result })),
-  )
-}
-
-export function* submit(host: QueryHost, call: StatementCall, command: Command): Pauses {
-  yield* fromRunner((done) => submitCallback(host, call, command, messageResult(''), done))
-}
-
-export function confirmSchema(
-  host: QueryHost,
-  call: StatementCall,
-  select: (definitions: Definitions) => unknown,
-  result: StatementResult,
-): Pauses<StatementResult> {
-  return fromRunner((done) => confirmSchemaCallback(host, call, select, { kind: 'result', result }, done))
 }

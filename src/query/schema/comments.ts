@@ -7,22 +7,21 @@ import { isTable, nextVersion } from '../../sql/schema/definition.ts'
 import { AVAILABLE_EXTENSIONS } from '../../sql/schema/extensions.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import type { SchemaChange } from '../../sql/schema/schema-change.ts'
-import type { CallbackRunnerOf } from '../call.ts'
-import { messageResult } from '../runtime/outcome.ts'
-import { waitForTableCallback } from '../write-sets/table-wait.ts'
-import { changeSchemaCallback, replaced } from './change-schema.ts'
+import type { RunnerOf } from '../call.ts'
+import { message } from '../runtime/outcome.ts'
+import { waitForTable } from '../write-sets/table-wait.ts'
+import { changeSchema, replaced } from './change-schema.ts'
 
-export const comment: CallbackRunnerOf<'comment'> = (host, call, { target, text, at }, done) => {
+export const comment: RunnerOf<'comment'> = (host, call, { target, text, at }) => {
   const { sqlCommentBytes } = limits
   if (Buffer.byteLength(text) > sqlCommentBytes)
     throw new SqlFailure('SCHEMA_LIMIT', ['bytes in a comment', `${sqlCommentBytes}`, 'sqlCommentBytes'], at)
-  const answer = messageResult(text === '' ? 'Comment removed' : 'Comment set')
+  const answer = message(text === '' ? 'Comment removed' : 'Comment set')
   // A dump repeats the comment that the extension comes with.
-  if (target.kind === 'extension' && AVAILABLE_EXTENSIONS.has(target.name.text)) return done(answer)
+  if (target.kind === 'extension' && AVAILABLE_EXTENSIONS.has(target.name.text)) return answer
   const after = withComment(call, target, text)
-  if ('kind' in after && isTable(after) && isBeingChanged(after))
-    return waitForTableCallback(host, call, after, done)
-  changeSchemaCallback(host, call, replacing(after), done, () => done(answer))
+  if ('kind' in after && isTable(after) && isBeingChanged(after)) return waitForTable(host, call, after)
+  return changeSchema(host, call, replacing(after), answer)
 }
 
 function replacing(after: Commented): Partial<SchemaChange> {

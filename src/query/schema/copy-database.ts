@@ -5,8 +5,7 @@
  */
 
 import type { Actor } from '../../api/actor.ts'
-import { errorOf } from '../../api/command-error.ts'
-import { type LockRequest, nameLock, privateTableLock } from '../../engine/locks/lock-request.ts'
+import { nameLock, privateTableLock } from '../../engine/locks/lock-request.ts'
 import { StageWriter } from '../../engine/write-plans/stage.ts'
 import { WriteSet } from '../../engine/write-plans/write-set.ts'
 import { assert, must } from '../../lib/assert.ts'
@@ -14,6 +13,7 @@ import type { ByteString } from '../../lib/bytes.ts'
 import { DatabaseTemplate, refuseCopy } from '../../sql/ddl/database-template.ts'
 import { type IdBlock, SchemaDraft } from '../../sql/ddl/schema-draft.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { SequenceCounter } from '../../sql/expression/sequence-access.ts'
 import { QueryMeter } from '../../sql/expression-binder/query-meter.ts'
 import { foldName } from '../../sql/names/name-match.ts'
@@ -35,60 +35,51 @@ import { databaseDenial } from '../privileges/denials.ts'
 import { allows, isAdministrator, refreshed } from '../privileges/holders.ts'
 import { RangeScan } from '../scans/range-scan.ts'
 import { holderOf } from '../session/session-holder.ts'
+import { lock, obtain, succeed } from '../waits.ts'
 import { sendStages } from '../write-sets/staging.ts'
-import { inSequence, type TransactionWork, type WorkStep, workOf } from '../write-sets/work.ts'
+import { type TransactionWork, workOf } from '../write-sets/work.ts'
 
 /** `call` has a transaction of its own, which has just begun. */
-export function copyDatabase(call: TransactionCall, template: Name, database: DatabaseDefinition): WorkStep {
+export function* copyDatabase(call: TransactionCall, template: Name, database: DatabaseDefinition): Pauses {
   const run = workOf(call)
   const { host, reads } = run
+  const { options } = run.call
   const { transaction } = call
-  const applied = host.group.state.tables
-  /** Makes a step when its turn comes. `make` may throw SqlFailure. */
-  const lazily =
-    (make: () => WorkStep): WorkStep =>
-    (done) => {
-      let step: WorkStep
-      try {
-        step = make()
-      } catch (error) {
-        return done({ kind: 'error', error: errorOf(host, error) })
-      }
-      step(done)
-    }
-
-  // The applied state is still that of the snapshot, which has no counters of its own.
-  const readTemplate = (): WorkStep => {
-    const { definitions } = applied
-    if (!hasDatabase(definitions, template.text))
-      throw new SqlFailure('UNKNOWN_DATABASE', [template.text], template.at)
-    authorizeTemplate(refreshed(call.actor, definitions), canonicalDatabase(template.text))
-    const source = new DatabaseTemplate(definitions, { ...call.environment, database: template.text }, (id) =>
-      applied.rowsOf(id),
-    )
-    const counters = new Map(
-      source.objects.flatMap((each) =>
-        each.kind === 'sequence' ? [[each.oid, applied.sequences.counterOf(each)]] : [],
-      ),
-    )
-    // A draft keeps room for one more table. The block is not returned after a failure, as its ids may have records.
-    const needed = { oids: source.oidCount + TABLE_OIDS.count, tableIds: source.tables.length }
-    const copy: WorkStep = (done) =>
-      reads.schemaIds.borrow(needed, run.call.options, (block) =>
-        'kind' in block
-          ? done({ kind: 'error', error: block })
-          : scheduled(run, () => draftCopy(call, database, { source, counters }, block))(done),
-      )
-    return inSequence([lock(run, [nameLock('', foldName(database.name))]), copy])
+  const holder = holderOf(host, call.session)
+  if (transaction.snapshot === null)
+    yield* succeed((done) => transaction.start('repeatable read', options, done))
+  const state = readTemplate(call, template)
+  yield* lock(holder, run.call, [nameLock('', foldName(database.name))])
+  // A draft keeps room for one more table. The block is not returned after a failure, as its ids may have records.
+  const needed = { oids: state.source.oidCount + TABLE_OIDS.count, tableIds: state.source.tables.length }
+  const block = yield* obtain<IdBlock>((done) => reads.schemaIds.borrow(needed, options, done))
+  let copies: Copies = new Map()
+  const step = (): 'done' => {
+    copies = draftCopy(call, database, state, block)
+    return 'done'
   }
+  // The draft is made in a time slice. In the callback of a command, concurrent drafts would together hold up the log.
+  yield* reads.run(run.call, () => ({ step }))
+  yield* lock(holder, run.call, transaction.state.writeSet.privateIds.map(privateTableLock))
+  yield* copyRecords(run, copies)
+}
 
-  const takeSnapshot: WorkStep = (done) =>
-    transaction.snapshot !== null
-      ? done(null)
-      : transaction.start('repeatable read', run.call.options, (error) =>
-          done(error && { kind: 'error', error }),
-        )
-  return inSequence([takeSnapshot, lazily(readTemplate)])
+/** The applied state must still be that of the snapshot, which has no counters of its own. Throws SqlFailure. */
+function readTemplate({ transaction, actor, environment }: TransactionCall, template: Name): TemplateState {
+  const applied = transaction.host.group.state.tables
+  const { definitions } = applied
+  if (!hasDatabase(definitions, template.text))
+    throw new SqlFailure('UNKNOWN_DATABASE', [template.text], template.at)
+  authorizeTemplate(refreshed(actor, definitions), canonicalDatabase(template.text))
+  const source = new DatabaseTemplate(definitions, { ...environment, database: template.text }, (id) =>
+    applied.rowsOf(id),
+  )
+  const counters = new Map(
+    source.objects.flatMap((each) =>
+      each.kind === 'sequence' ? [[each.oid, applied.sequences.counterOf(each)]] : [],
+    ),
+  )
+  return { source, counters }
 }
 
 /** F27: the copy has all that the template has, whatever its access level. Throws SqlFailure. */
@@ -104,16 +95,18 @@ interface TemplateState {
   readonly counters: ReadonlyMap<number, SequenceCounter>
 }
 
-/** Drafts the definitions, and returns the step that stages the records. Throws SqlFailure. */
+/** The copies of the tables that have rows, by the ids of the template's tables. */
+type Copies = ReadonlyMap<number, TableDefinition>
+
+/** Drafts the definitions. Throws SqlFailure. */
 function draftCopy(
   call: TransactionCall,
   database: DatabaseDefinition,
   { source, counters }: TemplateState,
   block: IdBlock,
-): WorkStep {
-  const run = workOf(call)
+): Copies {
   const { transaction } = call
-  const { group } = run.host
+  const { group } = transaction.host
   const { definitions } = group.state.tables
   const { firstOid } = block
   const { name } = database
@@ -142,33 +135,11 @@ function draftCopy(
   const writeSet = WriteSet.ofPrivateTables([...copies].map(([id, copy]) => [copy.id, rowsOf(id)]))
   transaction.isExactCopy = true
   transaction.update({ draft, writeSet })
-  return inSequence([lock(run, writeSet.privateIds.map(privateTableLock)), copyRecords(run, copies)])
+  return copies
 }
 
-/** Makes a step in a time slice. In the callback of a command, concurrent drafts would together hold up the log. */
-function scheduled({ reads, call }: TransactionWork, make: () => WorkStep): WorkStep {
-  let made: WorkStep
-  const step = (): 'done' => {
-    made = make()
-    return 'done'
-  }
-  return (done) =>
-    reads.runCallback(
-      call,
-      () => ({ step }),
-      (outcome) => (outcome.kind === 'error' ? done(outcome) : made(done)),
-    )
-}
-
-function lock({ host, call }: TransactionWork, requests: readonly LockRequest[]): WorkStep {
-  return (done) =>
-    holderOf(host, call.session).lock(call, requests, 'wait', (error) =>
-      done(error && { kind: 'error', error }),
-    )
-}
-
-/** Stages rows and index entries, one command at a time. `copies` is keyed by the ids of the template's tables. */
-function copyRecords(run: TransactionWork, copies: ReadonlyMap<number, TableDefinition>): WorkStep {
+/** Stages rows and index entries, one command at a time. */
+function* copyRecords(run: TransactionWork, copies: Copies): Pauses {
   const all = [...copies]
     .flatMap(([table, { indexes }]) => {
       const keyspace = TableKeyspace.ofRecord(table, '')
@@ -178,31 +149,25 @@ function copyRecords(run: TransactionWork, copies: ReadonlyMap<number, TableDefi
       ]
     })
     .sort((a, b) => (a.from < b.from ? -1 : 1))
-  const copyFrom =
-    (start: ByteString): WorkStep =>
-    (done) => {
-      const ranges = all
-        .filter(({ to }) => to > start)
-        .map(({ from, to }) => ({ from: from > start ? from : start, to, reverse: false }))
-      const writer = new StageWriter(0)
-      let rest = inSequence([])
-      const visit: VisitBorrowedRow = (record) => {
-        const { key, bytes } = record
-        const [kind, copy] = [kindAt(key), must(copies.get(tableAt(key)), 'copy of a table')]
-        if (kind === kinds.row) refuseUploadedFiles(copy, record)
-        writer.switchTo(copy.id)
-        writer.add(kind, keySuffix(key), bytes.subarray(record.start, record.end))
-        if (writer.hasCommand) rest = copyFrom(`${key}\0`)
-        return !writer.hasCommand
-      }
-      run.reads.pinnedStepCallback(
-        run.call,
-        (state, ready) => new RangeScan(state, ranges, visit, ready),
-        (failure) =>
-          failure ? done(failure) : inSequence([sendStages(run, writer.finish().values()), rest])(done),
-      )
+  for (let next: ByteString | null = ''; next !== null; ) {
+    const start: ByteString = next
+    const ranges = all
+      .filter(({ to }) => to > start)
+      .map(({ from, to }) => ({ from: from > start ? from : start, to, reverse: false }))
+    const writer = new StageWriter(0)
+    const visit: VisitBorrowedRow = (record) => {
+      const { key, bytes } = record
+      const [kind, copy] = [kindAt(key), must(copies.get(tableAt(key)), 'copy of a table')]
+      if (kind === kinds.row) refuseUploadedFiles(copy, record)
+      writer.switchTo(copy.id)
+      writer.add(kind, keySuffix(key), bytes.subarray(record.start, record.end))
+      if (writer.hasCommand) next = `${key}\0`
+      return !writer.hasCommand
     }
-  return copyFrom('')
+    next = null
+    yield* run.reads.pinnedStep(run.call, (state, ready) => new RangeScan(state, ranges, visit, ready))
+    yield* sendStages(run, writer.finish())
+  }
 }
 
 /** Replicas store staged rows unread, so nothing would link their files. */

@@ -18,22 +18,21 @@ import {
   PUBLIC_SCHEMA,
 } from '../../sql/schema/namespace-names.ts'
 import type { DatabaseDefinition } from '../../sql/schema/objects.ts'
-import type { CallbackRunnerOf, StatementCall, SyntaxOf } from '../call.ts'
+import type { RunnerOf, StatementCall, SyntaxOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { isAdministrator } from '../privileges/holders.ts'
-import { fromRunner } from '../runtime/bridges.ts'
-import { messageResult, refusedWith, type StatementCallback } from '../runtime/outcome.ts'
+import { message, refusal } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
-import { changeSchemaCallback, confirmSchemaCallback } from './change-schema.ts'
+import { changeSchema, confirmSchema } from './change-schema.ts'
 import { copyDatabase } from './copy-database.ts'
-import { dropNamespaces } from './namespaces.ts'
-import { inSchemaTransactionCallback } from './own-transaction.ts'
+import { namespaceDrops } from './namespaces.ts'
+import { inSchemaTransaction } from './own-transaction.ts'
 
 const EMPTY_TEMPLATES = ['template0', 'template1']
 const COMPATIBLE = namespaceOptions({ compatibility: 'postgresql' }, [])
 
 /** `access` has the owner that the statement names. */
-export function createDatabaseCallback(
+export function createDatabase(
   host: QueryHost,
   call: StatementCall,
   {
@@ -42,9 +41,8 @@ export function createDatabaseCallback(
     template,
     access,
   }: SyntaxOf<'create database'> & Pick<DatabaseDefinition, 'access'>,
-  done: StatementCallback,
-  { reads }: ReadDeps,
-): void {
+  deps: ReadDeps,
+): Pauses<StatementResult> {
   const { definitions } = call
   // An export may have a database named template1, which takes the place of the built-in one.
   if (hasDatabase(definitions, name) && !isBuiltInTemplate(definitions, name))
@@ -73,24 +71,21 @@ export function createDatabaseCallback(
     objects: [{ oid: database.oid, after: database }],
   }
   const caveat = locale && `the locale "${locale}" is not supported, so text is sorted by its bytes`
-  const message = `Database '${name}' created successfully${caveat && `; ${caveat}`}`
-  const answer = messageResult(
-    message,
+  const text = `Database '${name}' created successfully${caveat && `; ${caveat}`}`
+  const answer = message(
+    text,
     caveat === '' ? undefined : { severity: 'WARNING', code: '01000', message: caveat },
   )
   if (
     template === null ||
     (EMPTY_TEMPLATES.includes(template.text) && definitions.database(template.text) === null)
   )
-    return changeSchemaCallback(host, call, change, done, () => done(answer))
-  if (call.environment.clusterVersion < EXTENDED_DDL_LEVEL) return done(refusedWith('UPGRADING'))
-  inSchemaTransactionCallback(
-    host,
-    reads,
-    call,
-    (own, end) => copyDatabase(own, template, database)((failure) => end(failure ?? answer)),
-    done,
-  )
+    return changeSchema(host, call, change, answer)
+  if (call.environment.clusterVersion < EXTENDED_DDL_LEVEL) throw refusal('UPGRADING')
+  return inSchemaTransaction(deps, call, function* (own) {
+    yield* copyDatabase(own, template, database)
+    return answer
+  })
 }
 
 /**
@@ -105,11 +100,10 @@ function checkHarmlessName(definitions: Definitions, name: string, at: number): 
 }
 
 /** Connections of other sessions stay open, and find no schemas from then on. */
-export const dropDatabase: CallbackRunnerOf<'drop database'> = (
+export const dropDatabase: RunnerOf<'drop database'> = (
   host,
   call,
   { name: { text: name, at }, ifExists },
-  done,
 ) => {
   const { definitions, environment } = call
   if (canonicalDatabase(name) === canonicalDatabase(environment.database))
@@ -124,19 +118,10 @@ export const dropDatabase: CallbackRunnerOf<'drop database'> = (
         [name],
         at,
       )
-    const missing = messageResult(`Database '${name}' does not exist (skipped)`)
-    return confirmSchemaCallback(host, call, (newest) => newest.database(name), missing, done)
+    const missing = message(`Database '${name}' does not exist (skipped)`)
+    return confirmSchema(host, call, (newest) => newest.database(name), missing)
   }
   const namespaces = definitions.namespaces.filter((namespace) => databaseOf(namespace.name) === name)
-  const dropped = messageResult(`Database '${name}' dropped successfully`)
-  dropNamespaces(host, call, namespaces, [database], done, () => done(dropped))
-}
-
-export function createDatabase(
-  host: QueryHost,
-  call: StatementCall,
-  statement: Parameters<typeof createDatabaseCallback>[2],
-  deps: Parameters<typeof createDatabaseCallback>[4],
-): Pauses<StatementResult> {
-  return fromRunner((done) => createDatabaseCallback(host, call, statement, done, deps))
+  const dropped = message(`Database '${name}' dropped successfully`)
+  return changeSchema(host, call, namespaceDrops(host, call, namespaces, [database]), dropped)
 }

@@ -1,5 +1,6 @@
 /** CREATE and ALTER DOMAIN (F10). */
 
+import type { StatementResult } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
 import { EXTENDED_TYPES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { tablesUsing } from '../../sql/ddl/dependencies.ts'
@@ -7,54 +8,42 @@ import { checkCopiedBytes, withDomainCopies } from '../../sql/ddl/domain-columns
 import { alteredDomain, newDomain } from '../../sql/ddl/domains.ts'
 import { withChange } from '../../sql/ddl/schema-draft.ts'
 import { domainNamed } from '../../sql/ddl/type-names.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { nextVersion } from '../../sql/schema/definition.ts'
 import { allUsersOf } from '../../sql/schema/object-users.ts'
 import type { DomainDefinition } from '../../sql/schema/objects.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
-import type { CallbackRunnerOf, StatementCall } from '../call.ts'
+import type { RunnerOf, StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
-import { refusedWith, type StatementCallback } from '../runtime/outcome.ts'
+import { refusal } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
-import { waitForTableCallback } from '../write-sets/table-wait.ts'
+import { waitForTable } from '../write-sets/table-wait.ts'
 import { ddlContext, replaced } from './change-schema.ts'
-import { changeObjectsCallback, confirmUnchangedCallback } from './objects.ts'
-import { inSchemaTransactionCallback } from './own-transaction.ts'
+import { changeObjects, confirmUnchanged } from './objects.ts'
+import { inSchemaTransaction } from './own-transaction.ts'
 
-export const createDomain: CallbackRunnerOf<'create domain'> = (host, call, statement, done) => {
-  if (call.environment.clusterVersion < EXTENDED_TYPES_LEVEL) return done(refusedWith('UPGRADING'))
+export const createDomain: RunnerOf<'create domain'> = (host, call, statement) => {
+  if (call.environment.clusterVersion < EXTENDED_TYPES_LEVEL) throw refusal('UPGRADING')
   const after = newDomain(statement, call, ddlContext(host, call, null))
-  changeObjectsCallback(
-    host,
-    call,
-    { objects: [{ oid: after.oid, after }] },
-    `Domain ${after.name} created`,
-    done,
-  )
+  return changeObjects(host, call, { objects: [{ oid: after.oid, after }] }, `Domain ${after.name} created`)
 }
 
 /** The domain and the copies in all tables change in one transaction, which validates their rows under locks. */
-export const alterDomain: CallbackRunnerOf<'alter domain', ReadDeps> = (
-  host,
-  given,
-  { name, change },
-  done,
-  { reads },
-) => {
-  const run = (call: StatementCall, end: StatementCallback): void => {
+export const alterDomain: RunnerOf<'alter domain', ReadDeps> = (host, given, { name, change }, deps) => {
+  const run = (call: StatementCall): Pauses<StatementResult> => {
     const old = domainNamed(call, name)
     const after = alteredDomain(old, change, call, ddlContext(host, call, null))
-    if (after === old) return confirmUnchangedCallback(host, call, `Domain ${old.name} unchanged`, end)
-    replaceDomain(host, call, after, end)
+    if (after === old) return confirmUnchanged(host, call, `Domain ${old.name} unchanged`)
+    return replaceDomain(host, call, after)
   }
-  inSchemaTransactionCallback(host, reads, given, run, done)
+  return inSchemaTransaction(deps, given, run)
 }
 
 export function replaceDomain(
   host: QueryHost,
   call: StatementCall,
   after: DomainDefinition,
-  done: StatementCallback,
-): void {
+): Pauses<StatementResult> {
   const { definitions } = call
   // The domains that are based on it are replaced by themselves, which locks them against new columns.
   const domains = [
@@ -64,11 +53,11 @@ export function replaceDomain(
   const objects = domains.map((domain) => ({ oid: domain.oid, after: domain }))
   const users = [...new Set(domains.flatMap(({ oid }) => tablesUsing(definitions, oid)))]
   const busy = users.find(isBeingChanged)
-  if (busy !== undefined) return waitForTableCallback(host, call, busy, done)
+  if (busy !== undefined) return waitForTable(host, call, busy)
   const changed = must(withChange(definitions, { objects }), 'schema with the domain')
   checkCopiedBytes(users, changed, 'sqlSchemaBytes')
   const tables = users.map((table) =>
     replaced(table, withDomainCopies(nextVersion(table), changed, 'of old columns')),
   )
-  changeObjectsCallback(host, call, { tables, objects }, `Domain ${after.name} altered`, done)
+  return changeObjects(host, call, { tables, objects }, `Domain ${after.name} altered`)
 }

@@ -3,8 +3,6 @@
  * transaction's draft. Nothing reaches the public schema before the commit.
  */
 
-import { errorOf } from '../../api/command-error.ts'
-import type { StatementError } from '../../api/sql.ts'
 import { type LockRequest, objectLock } from '../../engine/locks/lock-request.ts'
 import { locksOfSchemaChange } from '../../engine/locks/schema-locks.ts'
 import { linksOf } from '../../engine/write-plans/key-link.ts'
@@ -12,8 +10,9 @@ import { must } from '../../lib/assert.ts'
 import { SEQUENCE_LOCKS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { locksRows, type RelationUse, reachesTable } from '../../sql/binder/uses.ts'
 import { tablesUsing } from '../../sql/ddl/dependencies.ts'
-import { type IdBlock, SchemaDraft } from '../../sql/ddl/schema-draft.ts'
+import { SchemaDraft } from '../../sql/ddl/schema-draft.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { columnOf } from '../../sql/rows/layout.ts'
 import {
   type Definitions,
@@ -29,15 +28,16 @@ import type { ProposedChange } from '../authorize-change.ts'
 import type { TransactionCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { leadingLocks } from '../locks/partition-locks.ts'
-import { type FailedOutcome, failed } from '../runtime/outcome.ts'
+import { asFinal, Restart, thrownFailure } from '../runtime/outcome.ts'
 import { holderOf } from '../session/session-holder.ts'
 import { isDeferredIn } from '../transactions/constraint-modes.ts'
-import { checkDeferredCallback } from '../write-sets/deferred-checks.ts'
-import { keyValidation } from '../write-sets/existing-rows.ts'
+import { lock } from '../waits.ts'
+import { checkDeferred } from '../write-sets/deferred-checks.ts'
+import { validateKey } from '../write-sets/existing-rows.ts'
 import { makeRoom, mayBeLarge, orInCopy } from '../write-sets/private-tables.ts'
-import { inSequence, type TransactionWork, type WorkStep, workOf } from '../write-sets/work.ts'
+import { addIdBlock, type TransactionWork, workOf } from '../write-sets/work.ts'
 import { checkNarrowings, checkRewritable, rewriteRows, type TableRewrite } from './rewrite.ts'
-import { uniqueValidations, validationSteps } from './row-validation.ts'
+import { validateUniqueKeys, validationSteps } from './row-validation.ts'
 import { mayHaveShardedRows } from './sharded-rows.ts'
 
 export interface PlannedChange extends ProposedChange {
@@ -48,23 +48,14 @@ export interface PlannedChange extends ProposedChange {
 const REWRITE_HINT =
   'add a new column and fill it in batches, or drop the source until the table is rewritten'
 
-type DraftDone = (outcome: FailedOutcome | { readonly kind: 'again' } | null) => void
-
-/** `done` gets null on success. After a failure, the transaction's state is as before. */
-export function draftChange(
-  host: QueryHost,
-  given: TransactionCall,
-  planned: PlannedChange,
-  done: DraftDone,
-): void {
+/** After a failure, the transaction's state is as before. */
+export function* draftChange(host: QueryHost, given: TransactionCall, planned: PlannedChange): Pauses {
   const { note } = given.options
   const run = workOf(given)
   const { call } = run
   const { transaction } = call
   const { state } = transaction
-  const again = (error: StatementError | null): void =>
-    done(error === null ? { kind: 'again' } : { kind: 'error', error })
-  if (call.definitions !== transaction.schema.newest) return again(null)
+  if (call.definitions !== transaction.schema.newest) throw new Restart('schema')
   const applied = host.group.state.tables
   const tables = planned.tables.map((table) =>
     finished(table, applied.rowsOf(table.id) > 0 || state.writeSet.isPrivate(table.id)),
@@ -77,53 +68,49 @@ export function draftChange(
     tables,
     objects: mayCopyCounters ? transaction.schema.withOwnCounters(objects) : objects,
   }
-  const holder = holderOf(host, call.session)
-  const end: DraftDone = (outcome) => {
-    if (outcome !== null) transaction.restore(state)
-    const error = outcome?.kind === 'error' ? outcome.error : null
-    if (error?.kind !== 'sql' || error.failure.code !== 'TOO_LARGE_TO_REWRITE' || !mayBeLarge(call))
-      return done(outcome)
-    call.control.mustRewrite = true
-    again(null)
-  }
-  const nextStep = (): (() => void) => {
-    const { rewrite } = planned
+  try {
     checkUnused(call, planned)
-    // M11: only the shards' leaders can validate their rows.
-    for (const { after, isEmptied } of planned.tables) {
-      if (after !== null && !isEmptied && unvalidatedOf(after).length > 0 && mayHaveShardedRows(host, after))
-        throw new SqlFailure('SHARDED_VALIDATION', [`${after.namespace}.${after.name}`])
-    }
-    if (rewrite !== undefined && !mayBeLarge(call))
-      checkRewritable(rewrite, call.tables.rowsOf(rewrite.table.id))
+    checkRowsReachable(host, call, planned)
     const draft = state.draft.with(applied.definitions, change, note, Math.floor(host.group.logTimeMs()))
-    if (!(draft instanceof SchemaDraft))
-      return () => transaction.schema.nextBlock(draft, call.options, useBlock)
-    const locks = locksOf(call, change, draft.over(applied.definitions))
-    const missing = locks.filter((lock) => !holder.holds(lock))
-    if (missing.length > 0) return () => holder.lock(call, missing, 'wait', again)
-    const applyDraft = (): (() => void) => {
-      const steps = adopt(run, planned, draft)
-      return () => inSequence([...steps, makeRoom(run)])(end)
+    if (!(draft instanceof SchemaDraft)) {
+      yield* addIdBlock(run, draft)
+      throw new Restart('transaction')
     }
-    const settle = settleKeys(run, change)
-    return () => settle((failure) => (failure === null ? perform(applyDraft) : end(failure)))
+    yield* requireLocks(call, locksOf(call, change, draft.over(applied.definitions)))
+    yield* settleKeys(run, change)
+    for (const step of adopt(run, planned, draft)) yield* step
+    yield* makeRoom(run)
+  } catch (thrown) {
+    if (thrown instanceof Restart) throw thrown
+    transaction.restore(state)
+    if (thrownFailure(thrown)?.code !== 'TOO_LARGE_TO_REWRITE' || !mayBeLarge(call)) throw asFinal(thrown)
+    call.control.mustRewrite = true
+    throw new Restart('route')
   }
-  const useBlock = (block: IdBlock | StatementError): void => {
-    if ('kind' in block) return again(block)
-    transaction.restore({ ...state, draft: state.draft.withBlock(applied.definitions, block) })
-    again(null)
+}
+
+/** Takes the locks. Throws Restart if the transaction lacked one of them, because the schema may then have changed. */
+export function* requireLocks(call: TransactionCall, requests: readonly LockRequest[]): Pauses {
+  const holder = holderOf(call.transaction.host, call.session)
+  const missing = requests.filter((request) => !holder.holds(request))
+  if (missing.length === 0) return
+  yield* lock(holder, call, missing)
+  throw new Restart('locks')
+}
+
+/** Throws SqlFailure if the transaction cannot validate or rewrite all the rows that the change concerns. */
+function checkRowsReachable(
+  host: QueryHost,
+  call: TransactionCall,
+  { tables, rewrite }: PlannedChange,
+): void {
+  // M11: only the shards' leaders can validate their rows.
+  for (const { after, isEmptied } of tables) {
+    if (after !== null && !isEmptied && unvalidatedOf(after).length > 0 && mayHaveShardedRows(host, after))
+      throw new SqlFailure('SHARDED_VALIDATION', [`${after.namespace}.${after.name}`])
   }
-  const perform = (prepare: () => () => void): void => {
-    let next: () => void
-    try {
-      next = prepare()
-    } catch (error) {
-      next = () => end({ kind: 'error', error: errorOf(host, error) })
-    }
-    next()
-  }
-  perform(nextStep)
+  if (rewrite !== undefined && !mayBeLarge(call))
+    checkRewritable(rewrite, call.tables.rowsOf(rewrite.table.id))
 }
 
 /**
@@ -189,7 +176,7 @@ function locksOf(
  * P12: runs the deferred checks that the commit would miss after the change. It assumes that immediate keys have been
  * checked, and does not know which rows a parent had lost under an earlier id.
  */
-function settleKeys(run: TransactionWork, { tables, rewrite }: PlannedChange): WorkStep {
+function* settleKeys(run: TransactionWork, { tables, rewrite }: PlannedChange): Pauses {
   const { definitions, transaction } = run.call
   const { constraints, writeSet } = transaction.state
   const changes = new Map(tables.map((change) => [change.id, change]))
@@ -216,23 +203,25 @@ function settleKeys(run: TransactionWork, { tables, rewrite }: PlannedChange): W
     const { outgoing, incoming } = linksOf(definitions, table)
     for (const { declaredKey: key } of [...outgoing, ...incoming]) if (!isDeferred(key)) due.add(key.oid)
   }
-  const check = due.size === 0 ? inSequence([]) : checkDeferredCallback(run, ({ oid }) => due.has(oid))
-  return (done) =>
-    check((outcome) => {
-      const failure = outcome?.error.kind === 'sql' ? outcome.error.failure : null
-      const isViolation = failure?.form.state === '23503'
-      done(isViolation ? failed(new SqlFailure('DEFERRED_CHECK_FAILS', [failure.message])) : outcome)
-    })
+  try {
+    if (due.size > 0) yield* checkDeferred(run, ({ oid }) => due.has(oid))
+  } catch (thrown) {
+    const failure = thrownFailure(thrown)
+    throw failure?.form.state === '23503' ? new SqlFailure('DEFERRED_CHECK_FAILS', [failure.message]) : thrown
+  }
 }
 
-/** Makes `draft` the transaction's, and returns what remains to be done to the rows. Throws SqlFailure. */
-function adopt(run: TransactionWork, planned: PlannedChange, draft: SchemaDraft): readonly WorkStep[] {
+/**
+ * Makes `draft` the transaction's, and returns the work that remains to be done to the rows, which has not started.
+ * That work is prepared first, because it must read the rows with the earlier write set. Throws SqlFailure.
+ */
+function adopt(run: TransactionWork, planned: PlannedChange, draft: SchemaDraft): readonly Pauses[] {
   const { definitions, transaction, session } = run.call
   const { rewrite, objects = [] } = planned
   const applied = run.host.group.state.tables.definitions
   const schema = draft.over(applied)
   transaction.snapshot?.checkDraft(draft, applied, planned.tables)
-  const steps: WorkStep[] = []
+  const steps: Pauses[] = []
   const keyed: [TableDefinition, ForeignKeyDefinition][] = []
   let { writeSet } = transaction.state
   for (const { id, after, isEmptied, isEmpty } of planned.tables) {
@@ -260,7 +249,7 @@ function adopt(run: TransactionWork, planned: PlannedChange, draft: SchemaDraft)
     }
     if (own?.effects.narrowings.size) steps.push(checkNarrowings(run, own))
     if (own?.effects.isRewritten)
-      steps.push(rewriteRows(run, own, table, after), ...uniqueValidations(run, table))
+      steps.push(rewriteRows(run, own, table, after), validateUniqueKeys(run, table))
     else if (!isEmptied && !isEmpty)
       steps.push(...validationSteps(run, after, table).map((step) => orInCopy(run, table, step)))
     const isConverted = (columns: readonly number[]): boolean =>
@@ -278,5 +267,5 @@ function adopt(run: TransactionWork, planned: PlannedChange, draft: SchemaDraft)
   transaction.update({ draft, writeSet })
   // A statement that was rolled back may have used the same OID.
   for (const { oid } of objects) if (definitions.objectByOid(oid) === null) session.sequenceValues.delete(oid)
-  return [...steps, ...keyed.map(([table, key]) => keyValidation(run, table, key))]
+  return [...steps, ...keyed.map(([table, key]) => validateKey(run, table, key))]
 }

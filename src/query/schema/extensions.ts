@@ -14,54 +14,53 @@ import {
 import type { ExtensionDefinition } from '../../sql/schema/objects.ts'
 import { creationNamespace, type NameResolution } from '../../sql/schema/resolver.ts'
 import { usesGrantsIn } from '../authorization.ts'
-import type { CallbackRunnerOf } from '../call.ts'
-import { messageResult, refusedWith } from '../runtime/outcome.ts'
-import { changeObjectsCallback, confirmUnchangedCallback } from './objects.ts'
+import type { RunnerOf } from '../call.ts'
+import { message, refusal } from '../runtime/outcome.ts'
+import { changeObjects, confirmUnchanged } from './objects.ts'
 
-export const createExtension: CallbackRunnerOf<'create extension'> = (host, call, statement, done) => {
+export const createExtension: RunnerOf<'create extension'> = (host, call, statement) => {
   const { name, ifNotExists } = statement
   const { definitions, environment } = call
-  if (!isStoredExtension(name.name)) return done(messageResult('The extension is built in'))
+  if (!isStoredExtension(name.name)) return message('The extension is built in')
   if (extensionNamed(call, name.name) !== null) {
     if (!ifNotExists) throw new SqlFailure('OBJECT_EXISTS', ['extension', name.name], name.at)
-    return confirmUnchangedCallback(host, call, `Extension ${name.name} already exists (skipped)`, done)
+    return confirmUnchanged(host, call, `Extension ${name.name} already exists (skipped)`)
   }
   if (!isAtLeast(call.actor.role, 'service') && !usesGrantsIn(call.actor, environment))
     throw new SqlFailure('NOT_PERMITTED', ['create extensions'], name.at)
-  if (environment.clusterVersion < EXTENSIONS[name.name].level) return done(refusedWith('UPGRADING'))
+  if (environment.clusterVersion < EXTENSIONS[name.name].level) throw refusal('UPGRADING')
   const namespace = creationNamespace(call, name).name
   checkNamesFree(call, namespace, { text: name.name, at: name.at })
   const oid = definitions.nextOid
   const after = { kind: 'extension', oid, namespace, name: name.name, dialect: 'postgres' } as const
-  changeObjectsCallback(host, call, { objects: [{ oid, after }] }, `Extension ${name.name} created`, done)
+  return changeObjects(host, call, { objects: [{ oid, after }] }, `Extension ${name.name} created`)
 }
 
-export const alterExtension: CallbackRunnerOf<'alter extension'> = (host, call, { name, schema }, done) => {
+export const alterExtension: RunnerOf<'alter extension'> = (host, call, { name, schema }) => {
   const found = extensionNamed(call, name.text) ?? refuseMissing(name)
   const namespace =
     schema && creationNamespace(call, { namespace: schema.text, name: name.text, at: schema.at }).name
   if (namespace === null || namespace === found.namespace)
-    return confirmUnchangedCallback(host, call, `Extension ${name.text} is unchanged`, done)
+    return confirmUnchanged(host, call, `Extension ${name.text} is unchanged`)
   // Views and routines name such a type in their texts.
   if (typeOfExtension(found) !== null)
     throw new SqlFailure('NOT_SUPPORTED', ['moving an extension that has a type', ''], name.at)
   checkNamesFree(call, namespace, name)
   const objects = [{ oid: found.oid, after: { ...found, namespace } }]
-  changeObjectsCallback(host, call, { objects }, `Extension ${name.text} moved`, done)
+  return changeObjects(host, call, { objects }, `Extension ${name.text} moved`)
 }
 
-export const dropExtension: CallbackRunnerOf<'drop extension'> = (host, call, statement, done) => {
+export const dropExtension: RunnerOf<'drop extension'> = (host, call, statement) => {
   const { names, ifExists, isCascade } = statement
   const found = new Set(
     names.flatMap((name) => extensionNamed(call, name.text) ?? (ifExists ? [] : refuseMissing(name))),
   )
   const shown = names.map(({ text }) => text).join(', ')
-  if (found.size === 0)
-    return confirmUnchangedCallback(host, call, `Extension ${shown} does not exist (skipped)`, done)
+  if (found.size === 0) return confirmUnchanged(host, call, `Extension ${shown} does not exist (skipped)`)
   if (!isAtLeast(call.actor.role, 'dba') && !usesGrantsIn(call.actor, call.environment))
     throw new SqlFailure('NOT_PERMITTED', ['drop extensions'], statement.at)
   const objects = Array.from(found, ({ oid }) => ({ oid, after: null }))
-  changeObjectsCallback(host, call, { objects }, `Extension ${shown} dropped`, done, isCascade)
+  return changeObjects(host, call, { objects }, `Extension ${shown} dropped`, isCascade)
 }
 
 function extensionNamed(

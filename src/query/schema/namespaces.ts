@@ -35,44 +35,39 @@ import {
 import type { SchemaObject } from '../../sql/schema/objects.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { lookUpNamespace } from '../../sql/schema/resolver.ts'
-import type { NamespaceReplacement } from '../../sql/schema/schema-change.ts'
-import type { CallbackRunnerOf, StatementCall, SyntaxOf } from '../call.ts'
+import type { NamespaceReplacement, SchemaChange } from '../../sql/schema/schema-change.ts'
+import type { RunnerOf, StatementCall, SyntaxOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
-import { fromRunner } from '../runtime/bridges.ts'
-import { messageResult, type StatementCallback } from '../runtime/outcome.ts'
-import { waitForTableCallback } from '../write-sets/table-wait.ts'
-import { changeSchemaCallback, confirmSchemaCallback, replaced } from './change-schema.ts'
-import { dropTables } from './tables.ts'
+import { message } from '../runtime/outcome.ts'
+import { waitForTable } from '../write-sets/table-wait.ts'
+import { changeSchema, confirmNewest, confirmSchema, replaced } from './change-schema.ts'
+import { tableDrops } from './tables.ts'
 
 type Properties = Omit<NamespaceDefinition, 'name' | 'revision' | 'createdMs'>
 
 /** `access` has the owner that the statement names. */
-export function createNamespaceCallback(
+export function* createNamespace(
   host: QueryHost,
   call: StatementCall,
   statement: SyntaxOf<'create namespace'> & Pick<Properties, 'access'>,
-  done: StatementCallback,
-): void {
+): Pauses<StatementResult> {
   const { name, ifNotExists, access } = statement
   const find = (definitions: Definitions): NamespaceDefinition | null =>
     lookUpNamespace({ ...call, definitions }, name.text)
   const known = find(call.definitions)
-  const created = messageResult(
+  const created = message(
     `Namespace '${known === null || isAlias(call, name) ? name.text : known.name}' created successfully`,
   )
-  if (known !== null && ifNotExists) return confirmSchemaCallback(host, call, find, created, done)
+  if (known !== null && ifNotExists) return yield* confirmSchema(host, call, find, created)
   checkNewName(call, name)
   const properties = { ...namespaceOptions({}, statement.options), ...(access && { access }) }
-  const apply = (change: NamespaceReplacement): void =>
-    changeSchemaCallback(host, call, { namespaces: [change] }, done, () => done(created))
-  if (call.environment.dialect !== 'classic' || foldName(name.text) !== PUBLIC_SCHEMA)
-    return apply(creation(call, name.text, properties))
-  const change = needsAlias(call.definitions)
-    ? aliasChange(call, modeOf(properties))
-    : creation(call, name.text, properties)
-  confirmSchemaCallback(host, call, needsAlias, created, (outcome) =>
-    outcome.kind === 'result' ? apply(change) : done(outcome),
-  )
+  const isPublic = call.environment.dialect === 'classic' && foldName(name.text) === PUBLIC_SCHEMA
+  const change =
+    isPublic && needsAlias(call.definitions)
+      ? aliasChange(call, modeOf(properties))
+      : creation(call, name.text, properties)
+  if (isPublic) yield* confirmNewest(host, call, needsAlias)
+  return yield* changeSchema(host, call, { namespaces: [change] }, created)
 }
 
 /** P3: whether a namespace named `public` would hide objects that PostgreSQL clients find under that name now. */
@@ -102,17 +97,21 @@ function isAlias({ definitions, environment }: StatementCall, { text }: Name): b
 }
 
 /** Nothing records which tables were created through the alias, so it is dropped without any. */
-const dropAlias: CallbackRunnerOf<'drop namespace'> = (host, call, { name, isCascade }, done) => {
+function dropAlias(
+  host: QueryHost,
+  call: StatementCall,
+  { name, isCascade }: SyntaxOf<'drop namespace'>,
+): Pauses<StatementResult> {
   if (isCascade && isDefaultInUse(call.definitions)) {
-    const message =
+    const text =
       "Namespace 'public' is an alias of 'default'. Use DROP TABLE to remove its tables, and drop it without CASCADE."
-    throw new SqlFailure('INVALID_NAME', [message], name.at)
+    throw new SqlFailure('INVALID_NAME', [text], name.at)
   }
-  const dropped = messageResult(`Namespace '${PUBLIC_SCHEMA}' dropped successfully`)
-  changeSchemaCallback(host, call, { namespaces: [aliasChange(call, '')] }, done, () => done(dropped))
+  const dropped = message(`Namespace '${PUBLIC_SCHEMA}' dropped successfully`)
+  return changeSchema(host, call, { namespaces: [aliasChange(call, '')] }, dropped)
 }
 
-export const alterNamespace: CallbackRunnerOf<'alter namespace'> = (host, call, { name, options }, done) => {
+export const alterNamespace: RunnerOf<'alter namespace'> = (host, call, { name, options }) => {
   const known = schemaNamed(call, name)
   // The compatibility mode of the alias must not change what `default` shows under its own name.
   const stored = options.map((option) =>
@@ -121,18 +120,18 @@ export const alterNamespace: CallbackRunnerOf<'alter namespace'> = (host, call, 
       : option,
   )
   const change = replacement(known, { ...known, ...namespaceOptions(known.options, stored) })
-  const altered = messageResult(`Namespace '${known.name}' altered successfully`)
-  changeSchemaCallback(host, call, { namespaces: [change] }, done, () => done(altered))
+  const altered = message(`Namespace '${known.name}' altered successfully`)
+  return changeSchema(host, call, { namespaces: [change] }, altered)
 }
 
 /** Every member records its namespace, so all of them are replaced. */
-export const renameNamespace: CallbackRunnerOf<'alter schema'> = (host, call, { name, to }, done) => {
+export const renameNamespace: RunnerOf<'alter schema'> = (host, call, { name, to }) => {
   const { definitions } = call
   const known = schemaNamed(call, name)
   checkNewName(call, to)
   const members = contentsOf(definitions, known)
   const busy = members.filter(isTable).find(isBeingChanged)
-  if (busy !== undefined) return waitForTableCallback(host, call, busy, done)
+  if (busy !== undefined) return waitForTable(host, call, busy)
   // `default` stays, and keeps its OID.
   const { oid, isDropped: _, databaseAccess: _access, clusterSettings: _settings, ...properties } = known
   const made = creation(
@@ -149,59 +148,48 @@ export const renameNamespace: CallbackRunnerOf<'alter schema'> = (host, call, { 
     namespaces: [removal(known), made],
     ...withDependents(definitions, { tables, objects }, false),
   }
-  changeSchemaCallback(host, call, change, done, () =>
-    done(messageResult(`Namespace '${known.name}' renamed to '${namespace}'`)),
-  )
+  return changeSchema(host, call, change, message(`Namespace '${known.name}' renamed to '${namespace}'`))
 }
 
 /** CASCADE also drops what is in them, and what depends on that. */
-export const dropNamespace: CallbackRunnerOf<'drop namespace'> = (host, call, statement, done) => {
+export function* dropNamespace(
+  host: QueryHost,
+  call: StatementCall,
+  statement: SyntaxOf<'drop namespace'>,
+): Pauses<StatementResult> {
   const { name, others = [], ifExists, isCascade } = statement
-  if (isAlias(call, name)) return dropAlias(host, call, statement, done)
+  if (isAlias(call, name)) return yield* dropAlias(host, call, statement)
   const existing = (definitions: Definitions): readonly Name[] =>
     [name, ...others].filter(({ text }) => lookUpNamespace({ ...call, definitions }, text) !== null)
   const count = (definitions: Definitions): number => existing(definitions).length
   const names = ifExists ? existing(call.definitions) : [name, ...others]
   if (names.length === 0) {
-    const missing = messageResult(`Namespace '${name.text}' does not exist`)
-    return confirmSchemaCallback(host, call, count, missing, done)
+    const missing = message(`Namespace '${name.text}' does not exist`)
+    return yield* confirmSchema(host, call, count, missing)
   }
   const namespaces = [...new Set(names.map((each) => droppable(call, each, isCascade)))]
-  const dropped = messageResult(
+  const dropped = message(
     `Namespace '${namespaces.map((each) => each.name).join("', '")}' dropped successfully`,
   )
-  const drop = (): void => dropNamespaces(host, call, namespaces, [], done, () => done(dropped))
-  if (names.length > others.length) return drop()
-  confirmSchemaCallback(host, call, count, dropped, (outcome) =>
-    outcome.kind === 'result' ? drop() : done(outcome),
-  )
+  if (names.length <= others.length) yield* confirmNewest(host, call, count)
+  return yield* changeSchema(host, call, namespaceDrops(host, call, namespaces, []), dropped)
 }
 
-/** Drops namespaces with all that is in them, and `others` too, in one command. */
-export function dropNamespaces(
+/** The change that drops namespaces with all that is in them, and `others` too. */
+export function namespaceDrops(
   host: QueryHost,
-  call: StatementCall,
+  { definitions }: StatementCall,
   dropped: readonly NamespaceDefinition[],
   others: readonly SchemaObject[],
-  done: StatementCallback,
-  then: () => void,
-): void {
-  const { definitions } = call
+): Partial<SchemaChange> {
   const namespaces = dropped.map(removal)
   const members = dropped.flatMap((namespace) => contentsOf(definitions, namespace))
-  if (host.group.state.engineLevel < POSTGRES_LEVEL)
-    return dropTables(host, call, members.filter(isTable), namespaces, done, then)
-  const tables = members.filter(isTable).map((table) => replaced(table, null))
+  const tables = tableDrops(host, members.filter(isTable))
+  if (host.group.state.engineLevel < POSTGRES_LEVEL) return { namespaces, tables }
   const objects = [...members, ...others].flatMap((each) =>
     isTable(each) ? [] : { oid: each.oid, after: null },
   )
-  changeSchemaCallback(
-    host,
-    call,
-    { namespaces, ...withDependents(definitions, { tables, objects }, true) },
-    done,
-    then,
-  )
+  return { namespaces, ...withDependents(definitions, { tables, objects }, true) }
 }
 
 export function contentsOf(
@@ -276,12 +264,4 @@ function replacement(
   after: NamespaceDefinition | null,
 ): NamespaceReplacement {
   return { name, before: revision, after: after && { ...after, revision: revision + 1 } }
-}
-
-export function createNamespace(
-  host: QueryHost,
-  call: StatementCall,
-  statement: Parameters<typeof createNamespaceCallback>[2],
-): Pauses<StatementResult> {
-  return fromRunner((done) => createNamespaceCallback(host, call, statement, done))
 }

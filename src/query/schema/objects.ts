@@ -17,32 +17,27 @@ import type { SchemaChange } from '../../sql/schema/schema-change.ts'
 import { visibleVersion } from '../../sql/schema/temporary.ts'
 import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
-import { fromRunner } from '../runtime/bridges.ts'
-import { messageResult, type StatementCallback } from '../runtime/outcome.ts'
-import { changeSchemaCallback, confirmSchemaCallback } from './change-schema.ts'
+import { message } from '../runtime/outcome.ts'
+import { changeSchema, confirmSchema } from './change-schema.ts'
 
-export function changeObjectsCallback(
+export function changeObjects(
   host: QueryHost,
   call: StatementCall,
   change: Partial<Pick<SchemaChange, 'tables' | 'objects'>>,
-  message: string,
-  done: StatementCallback,
+  text: string,
   isCascade = false,
-): void {
-  changeSchemaCallback(host, call, withDependents(call.definitions, change, isCascade), done, () =>
-    done(messageResult(message)),
-  )
+): Pauses<StatementResult> {
+  return changeSchema(host, call, withDependents(call.definitions, change, isCascade), message(text))
 }
 
 /** Reports that there is nothing to do, once the schema is known to be the newest. */
-export function confirmUnchangedCallback(
+export function confirmUnchanged(
   host: QueryHost,
   call: StatementCall,
-  message: string,
-  done: StatementCallback,
-): void {
+  text: string,
+): Pauses<StatementResult> {
   const versionOf = (definitions: Definitions): object => visibleVersion({ ...call, definitions })
-  confirmSchemaCallback(host, call, versionOf, messageResult(message), done)
+  return confirmSchema(host, call, versionOf, message(text))
 }
 
 /** The sequence of an identity column is part of that column. */
@@ -58,12 +53,11 @@ export function checkNotIdentity(
   throw new SqlFailure(code, [`sequence ${name}`, `column ${column.name} of table ${table?.name}`])
 }
 
-export function dropObjectsCallback(
+export function dropObjects(
   host: QueryHost,
   call: StatementCall,
   statement: Extract<ObjectStatementSyntax, { readonly isCascade: boolean }>,
-  done: StatementCallback,
-): void {
+): Pauses<StatementResult> {
   const { kind, names, ifExists, isCascade } = statement
   const oids = new Set<number>()
   for (const name of names) {
@@ -78,14 +72,13 @@ export function dropObjectsCallback(
       oids.add(found.oid)
     }
   }
-  const message = `Dropped ${oids.size} ${kind.slice('drop '.length)}(s)`
-  if (oids.size === 0) return confirmUnchangedCallback(host, call, message, done)
-  changeObjectsCallback(
+  const text = `Dropped ${oids.size} ${kind.slice('drop '.length)}(s)`
+  if (oids.size === 0) return confirmUnchanged(host, call, text)
+  return changeObjects(
     host,
     call,
     { objects: [...oids].map((oid) => ({ oid, after: null })) },
-    message,
-    done,
+    text,
     isCascade,
   )
 }
@@ -94,13 +87,12 @@ export function dropObjectsCallback(
  * Answers IF NOT EXISTS for a relation whose name is taken. Types and extensions share the names of relations, but do
  * not make the statement unnecessary. Throws SqlFailure.
  */
-export function skipRelationCallback(
+export function skipRelation(
   host: QueryHost,
   call: StatementCall,
   namespace: string,
   name: string,
-  done: StatementCallback,
-): void {
+): Pauses<StatementResult> {
   const member = call.definitions.member(namespace, name, call.environment.dialect)
   if (member?.kind === 'extension' && typeOfExtension(member) === null)
     throw new SqlFailure('NOT_SUPPORTED', [
@@ -109,40 +101,5 @@ export function skipRelationCallback(
     ])
   if (member?.kind === 'extension' || member?.kind === 'enum' || member?.kind === 'domain')
     throw new SqlFailure('OBJECT_EXISTS', ['type', name])
-  confirmUnchangedCallback(host, call, `Relation ${name} already exists (skipped)`, done)
-}
-
-export function changeObjects(
-  host: QueryHost,
-  call: StatementCall,
-  change: Partial<Pick<SchemaChange, 'tables' | 'objects'>>,
-  text: string,
-  isCascade = false,
-): Pauses<StatementResult> {
-  return fromRunner((done) => changeObjectsCallback(host, call, change, text, done, isCascade))
-}
-
-export function confirmUnchanged(
-  host: QueryHost,
-  call: StatementCall,
-  text: string,
-): Pauses<StatementResult> {
-  return fromRunner((done) => confirmUnchangedCallback(host, call, text, done))
-}
-
-export function dropObjects(
-  host: QueryHost,
-  call: StatementCall,
-  statement: Extract<ObjectStatementSyntax, { readonly isCascade: boolean }>,
-): Pauses<StatementResult> {
-  return fromRunner((done) => dropObjectsCallback(host, call, statement, done))
-}
-
-export function skipRelation(
-  host: QueryHost,
-  call: StatementCall,
-  namespace: string,
-  name: string,
-): Pauses<StatementResult> {
-  return fromRunner((done) => skipRelationCallback(host, call, namespace, name, done))
+  return confirmUnchanged(host, call, `Relation ${name} already exists (skipped)`)
 }

@@ -1,9 +1,11 @@
 /** ALTER TABLE and CREATE INDEX on a partitioned table (F23): they change the parent first, and then each partition. */
 
+import type { StatementResult } from '../../api/sql.ts'
 import { alteredTable } from '../../sql/ddl/alter-table.ts'
 import { invalidChange } from '../../sql/ddl/partition-bounds.ts'
 import { withInherited, withKeyAttached } from '../../sql/ddl/partition-inheritance.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { matchName } from '../../sql/names/name-match.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import type { Name } from '../../sql/parser/query-syntax.ts'
@@ -19,7 +21,8 @@ import {
 } from '../../sql/schema/definition.ts'
 import { partitionsOf } from '../../sql/schema/partitions.ts'
 import { lookUpRelation } from '../../sql/schema/resolver.ts'
-import type { CallbackRunnerOf, RunStatement, StatementCall } from '../call.ts'
+import type { RunnerOf, StatementCall } from '../call.ts'
+import { resultOf } from '../runtime/driver.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { checkRestrictedDrops } from './alter-table.ts'
 import { validityStep } from './partitions.ts'
@@ -44,19 +47,19 @@ const COLUMN_ACTIONS: readonly TableChange['kind'][] = [
 ]
 
 export function repeatedOnPartitions<Kind extends 'alter table' | 'create index'>(
-  run: CallbackRunnerOf<Kind, ReadDeps>,
-): CallbackRunnerOf<Kind, ReadDeps> {
-  return (host, given, statement, done, deps) => {
+  run: RunnerOf<Kind, ReadDeps>,
+): RunnerOf<Kind, ReadDeps> {
+  return (host, given, statement, deps) => {
     const parentIn = (call: StatementCall): TableDefinition | null => {
       const found = lookUpRelation(call, statement.table)
       return found !== null && isTable(found) && found.partitioning !== undefined ? found : null
     }
-    const own: RunStatement = (call, end) => run(host, call, statement, end, deps)
+    const own = (call: StatementCall): Pauses<StatementResult> => resultOf(run(host, call, statement, deps))
     const changes: readonly TableChange[] = 'changes' in statement ? statement.changes : []
     const isOwn = changes.length > 0 && changes.every(({ kind }) => OWN_ACTIONS.includes(kind))
     for (const change of changes)
       if (change.kind === 'column type') checkOwnColumn(given, statement.table, change.column)
-    if (isOwn || parentIn(given) === null) return own(given, done)
+    if (isOwn || parentIn(given) === null) return own(given)
     if (given.environment.dialect !== 'postgres')
       throw new SqlFailure('NOT_SUPPORTED', [
         'changing a partitioned table in classic',
@@ -105,7 +108,7 @@ export function repeatedOnPartitions<Kind extends 'alter table' | 'create index'
         changesColumns: changes.some(({ kind }) => COLUMN_ACTIONS.includes(kind)),
       }
     }
-    inTableSteps(deps, given, plan, done)
+    return inTableSteps(deps, given, plan)
   }
 }
 

@@ -1,5 +1,6 @@
 /** CREATE TABLE … PARTITION OF, ATTACH PARTITION, DETACH PARTITION and ALTER INDEX … ATTACH PARTITION (F23). */
 
+import type { StatementResult } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
 import { partitionMapOf } from '../../sql/binder/partition-map.ts'
 import { alteredTable } from '../../sql/ddl/alter-table.ts'
@@ -23,6 +24,7 @@ import {
   withValidity,
 } from '../../sql/ddl/partition-inheritance.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import type {
   BoundSyntax,
@@ -33,21 +35,14 @@ import type {
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { partitionsOf } from '../../sql/schema/partitions.ts'
 import { creationNamespace, lookUpRelation } from '../../sql/schema/resolver.ts'
-import {
-  type CallbackRunnerOf,
-  type RunStatement,
-  type StatementCall,
-  type SyntaxOf,
-  tableOf,
-} from '../call.ts'
+import { type RunnerOf, type StatementCall, type SyntaxOf, tableOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { authorizeAccess } from '../privileges/object-access.ts'
-import type { StatementCallback } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { findIndex } from './alter-table.ts'
 import { ddlContext } from './change-schema.ts'
-import { confirmUnchangedCallback } from './objects.ts'
-import { inTableSteps, newestOf, type TableSteps, tableStep } from './table-steps.ts'
+import { confirmUnchanged } from './objects.ts'
+import { inTableSteps, newestOf, type SchemaStep, type TableSteps, tableStep } from './table-steps.ts'
 import { createTable } from './tables.ts'
 
 function partitionedTable(call: StatementCall, name: QualifiedName): TableDefinition {
@@ -72,7 +67,7 @@ function attachment(
   const { defaultPartition } = partitionMapOf(call.definitions, parent)
   const others = defaultPartition === null ? [] : [defaultPartition]
   const steps = [
-    tableStep(host, newestOf(parent), withNextRevision, { message: `Partition ${name} attached` }),
+    tableStep(host, newestOf(parent), withNextRevision, { text: `Partition ${name} attached` }),
     tableStep(host, find, (table, ddl) =>
       withBound(withInherited({ ...table, partitionOf }, parent, ddl, true), parent, siblings, ddl.hasRows),
     ),
@@ -90,25 +85,24 @@ export function createPartition(
   given: StatementCall,
   statement: CreateTableSyntax,
   syntax: PartitionOfSyntax,
-  done: StatementCallback,
-): void {
+): Pauses<StatementResult> {
   const { host } = deps
   const { name } = statement.table
   const plan = (call: StatementCall): TableSteps => {
     const namespace = creationNamespace(call, statement.table, statement.at).name
     // This reports the name, or skips the statement.
     if (isRelationName(call.definitions, namespace, name))
-      return { tables: [], steps: [(own, end) => createTable(host, own, statement, end)] }
+      return { tables: [], steps: [(own) => createTable(host, own, statement)] }
     const parent = partitionedTable(call, syntax.parent)
     const find = ({ definitions }: StatementCall): TableDefinition =>
       must(definitions.table(namespace, name, 'postgres'), 'new partition')
     const { tables, steps } = attachment(host, call, parent, name, syntax.bound, find)
     const changes = changesOf(syntax)
-    const create: RunStatement = (own, end) => createTable(host, own, statement, end, parent)
+    const create: SchemaStep = (own) => createTable(host, own, statement, parent)
     const alter = tableStep(host, find, (table, ddl) => alteredTable(table, table, changes, ddl).table)
     return { tables, steps: [create, ...(changes.length > 0 ? [alter] : []), ...steps] }
   }
-  inTableSteps(deps, given, plan, done)
+  return inTableSteps(deps, given, plan)
 }
 
 /** What PARTITION OF adds to the columns and constraints of the parent. */
@@ -135,14 +129,14 @@ function partitionChange<Kind extends 'attach partition' | 'detach partition'>(
     parent: TableDefinition,
     table: TableDefinition,
   ) => TableSteps,
-): CallbackRunnerOf<Kind, ReadDeps> {
-  return (host, given, statement, done, deps) => {
+): RunnerOf<Kind, ReadDeps> {
+  return (host, given, statement, deps) => {
     const { parent, partition, ifExists } = statement
     if (ifExists && lookUpRelation(given, parent) === null)
-      return confirmUnchangedCallback(host, given, `Table ${parent.name} does not exist (skipped)`, done)
+      return confirmUnchanged(host, given, `Table ${parent.name} does not exist (skipped)`)
     const plan = (call: StatementCall): TableSteps =>
       stepsOf(host, call, statement, partitionedTable(call, parent), tableOf(call, partition))
-    inTableSteps(deps, given, plan, done)
+    return inTableSteps(deps, given, plan)
   }
 }
 
@@ -164,32 +158,21 @@ export const detachPartition = partitionChange<'detach partition'>(
   (host, _call, statement, parent, table) => {
     if (table.partitionOf?.parent !== parent.oid)
       throw new SqlFailure('NOT_A_PARTITION', [table.name, parent.name], statement.partition.at)
-    const step = tableStep(host, newestOf(table), detached, { message: `Partition ${table.name} detached` })
+    const step = tableStep(host, newestOf(table), detached, { text: `Partition ${table.name} detached` })
     return { tables: [parent, table], steps: [step] }
   },
 )
 
 /** The step that marks the indexes of a parent as valid or invalid. */
-export function validityStep(host: QueryHost, parent: TableDefinition): RunStatement {
+export function validityStep(host: QueryHost, parent: TableDefinition): SchemaStep {
   return tableStep(host, newestOf(parent), (table, { definitions }) =>
     withValidity(table, partitionsOf(definitions, table)),
   )
 }
 
-export const attachIndex: CallbackRunnerOf<'attach index', ReadDeps> = (
-  host,
-  given,
-  statement,
-  done,
-  deps,
-) => {
+export const attachIndex: RunnerOf<'attach index', ReadDeps> = (host, given, statement, deps) => {
   if (statement.ifExists && findIndex(given, statement.parent) === null)
-    return confirmUnchangedCallback(
-      host,
-      given,
-      `Index ${statement.parent.name} does not exist (skipped)`,
-      done,
-    )
+    return confirmUnchanged(host, given, `Index ${statement.parent.name} does not exist (skipped)`)
   const plan = (call: StatementCall): TableSteps => {
     const named = (name: QualifiedName): NonNullable<ReturnType<typeof findIndex>> => {
       const found = findIndex(call, name)
@@ -217,11 +200,11 @@ export const attachIndex: CallbackRunnerOf<'attach index', ReadDeps> = (
       refuse(`Another index is already attached for partition "${table.name}".`)
     const attach = (next: TableDefinition): TableDefinition =>
       own && index ? withIndexAttached(next, own, index.id) : withKeyAttached(next, true)
-    const message = `Index ${statement.partition.name} attached`
+    const text = `Index ${statement.partition.name} attached`
     return {
       tables: [parent, table],
-      steps: [tableStep(host, newestOf(table), attach, { message }), validityStep(host, parent)],
+      steps: [tableStep(host, newestOf(table), attach, { text }), validityStep(host, parent)],
     }
   }
-  inTableSteps(deps, given, plan, done)
+  return inTableSteps(deps, given, plan)
 }

@@ -14,7 +14,8 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import { sizeOfValues } from '../../sql/executor/pipeline/retained-values.ts'
 import { compileOutput } from '../../sql/expression/compile.ts'
 import { columnsOf, type Evaluate } from '../../sql/expression/expression.ts'
-import { type Pauses, RowCalls, type Waiter } from '../../sql/expression/suspension.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
+import { RowCalls, type Waiter } from '../../sql/expression/suspension.ts'
 import { maySuspend } from '../../sql/expression-binder/hoist.ts'
 import { inSessionZone } from '../../sql/expression-binder/session-zone.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
@@ -29,18 +30,14 @@ import { sizeOfValue } from '../../sql/types/value-codec.ts'
 import type { BorrowedRow } from '../../storage/lsm/types.ts'
 import type { TransactionCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
+import { succeed } from '../waits.ts'
 import { blamingRows } from '../write-sets/existing-rows.ts'
-import { makePrivateCallback, makeRoom, mayBeLarge, mayBePrivate } from '../write-sets/private-tables.ts'
+import { inHalves } from '../write-sets/halves.ts'
+import { makePrivate, makeRoom, mayBeLarge, mayBePrivate } from '../write-sets/private-tables.ts'
+import { hasTooManyTokens } from '../write-sets/size-errors.ts'
 import { type MakeRow, TableAppender } from '../write-sets/table-appender.ts'
 import { TableWalk, type WalkedRow, walkedRow } from '../write-sets/table-walk.ts'
-import {
-  currentTable,
-  inFittingParts,
-  inSequence,
-  locally,
-  type TransactionWork,
-  type WorkStep,
-} from '../write-sets/work.ts'
+import { currentTable, locally, type TransactionWork } from '../write-sets/work.ts'
 import { proposalShape, RowCompleter, rowTuple } from '../writes/row-completer.ts'
 import { onExistingRows } from './row-validation.ts'
 
@@ -50,6 +47,7 @@ export interface TableRewrite extends Pick<TableDdlContext, 'effects' | 'inputs'
 }
 
 type Batch = readonly (readonly Value[])[]
+type StoreBatch = (batch: Batch) => Pauses<unknown>
 
 /** The size of the completed rows that are inserted together. An expression can make much of a short row. */
 const COMPLETED_BYTES = 2 * 1024 * 1024
@@ -69,7 +67,7 @@ function tooManyRows(cause: string, { name }: TableDefinition): SqlFailure {
 }
 
 /** Spares a large table its rewrite, by checking that every value already fits its column's lower limit. */
-export function checkNarrowings(run: TransactionWork, { table, effects, inputs }: TableRewrite): WorkStep {
+export function checkNarrowings(run: TransactionWork, { table, effects, inputs }: TableRewrite): Pauses {
   const context = new GatewayContext(run.host, run.call)
   const frame = { values: inputs.values, context }
   const casts = [...effects.narrowings].map(([column, cast]) => ({ column, evaluate: compileOutput(cast) }))
@@ -91,7 +89,7 @@ export function rewriteRows(
   rewrite: TableRewrite,
   after: TableDefinition,
   planned: TableDefinition,
-): WorkStep {
+): Pauses {
   const { reads, call } = run
   const { table, effects } = rewrite
   const assignments = carriedColumns(after, effects).map(({ id }, at) => ({
@@ -103,10 +101,10 @@ export function rewriteRows(
     return NewRow.inserted(shape, assignments, source, { values: [], context: statement })
   }
   const appender = new TableAppender(false)
-  const insert = (batch: Batch, make: MakeRow<readonly Value[]>): WorkStep => {
+  const insert = (batch: Batch, make: MakeRow<readonly Value[]>): Pauses => {
     const shape = shapeForOldRows(shapeOf(currentTable(run, after)))
     if (call.transaction.state.writeSet.isPrivate(shape.table.id))
-      return appender.appendCallback(run, shape.table, batch, make)
+      return appender.append(run, shape.table, batch, make)
     return locally(run, (local, statement) => {
       const rows = new TableRows(local, shape, TableKeyspace.of(shape.table, ''), new WriteBudget(), true)
       const changes = batch.map((values) => {
@@ -118,16 +116,27 @@ export function rewriteRows(
     })
   }
   const store = completing(run, { after, planned, effects }, makeRow, (batch, make) =>
-    inFittingParts(batch, (part) => insert(part, make), makeRoom(run)),
+    inHalves(
+      batch,
+      hasTooManyTokens,
+      (part) => insert(part, make),
+      () => makeRoom(run),
+    ),
   )
-  const prepareIds: WorkStep = (done) =>
-    reads.ids.prepare(call.options, (error) => done(error && { kind: 'error', error }))
-  const batches = convertRows(run, rewrite, after, (batch) => inSequence([store(batch), prepareIds]))
+  const prepareIds = (): Pauses => succeed((done) => reads.ids.prepare(call.options, done))
+  const batches = convertRows(run, rewrite, after, function* (batch) {
+    yield* store(batch)
+    yield* prepareIds()
+  })
   // A table that is private from its first row on can be appended to without lookups.
   const isLarge = call.transaction.newestTables.rowsOf(table.id) > limits.sqlChangedRows
-  const begin =
-    isLarge && mayBePrivate(run, after) ? [makePrivateCallback(run, must(after.oid, 'OID of a table'))] : []
-  return blamingRows(after, inSequence([...begin, prepareIds, batches]))
+  const beginsPrivate = isLarge && mayBePrivate(run, after)
+  function* rewriteAll(): Pauses {
+    if (beginsPrivate) yield* makePrivate(run, must(after.oid, 'OID of a table'))
+    yield* prepareIds()
+    yield* batches
+  }
+  return blamingRows(after, rewriteAll())
 }
 
 /** The columns whose values come from the old row. */
@@ -140,8 +149,8 @@ function convertRows(
   run: TransactionWork,
   { table, effects, inputs }: TableRewrite,
   after: TableDefinition,
-  storeBatch: (batch: Batch) => WorkStep,
-): WorkStep {
+  storeBatch: StoreBatch,
+): Pauses {
   const { host, reads, call } = run
   const context = new GatewayContext(host, call, reads.ids)
   const frame = { values: inputs.values, context }
@@ -193,36 +202,33 @@ function convertRows(
 type RowMaker<Item> = (call: TransactionCall, waiter: Waiter) => (item: Item) => Pauses<Value[]>
 
 /** Empties `items`, makes a row of each with expressions that can pause, and stores the rows in bounded chunks. */
-function inChunks<Item>(
+function* inChunks<Item>(
   run: TransactionWork,
   table: TableDefinition,
   items: Item[],
   makerOf: RowMaker<Item>,
-  store: (rows: Batch) => WorkStep,
-): WorkStep {
+  store: StoreBatch,
+): Pauses {
   const { control, transaction } = run.call
-  const rows: Value[][] = []
-  const makeRows = onExistingRows(run, table, function* (call, waiter) {
-    const make = makerOf(call, waiter)
-    for (let size = 0; items.length > 0 && size < COMPLETED_BYTES; ) {
-      if (!waiter.slice.shouldContinue()) yield 'again'
-      if (control.failure !== null) throw control.failure
-      const values = yield* make(items.shift() as Item)
-      size += sizeOfValues(values)
-      rows.push(values)
-    }
-  })
-  return inSequence([
-    (done) => {
-      transaction.rewrittenTables.push(table)
-      makeRows((failure) => {
-        transaction.rewrittenTables.pop()
-        done(failure)
+  do {
+    const rows: Value[][] = []
+    transaction.rewrittenTables.push(table)
+    try {
+      yield* onExistingRows(run, table, function* (call, waiter) {
+        const make = makerOf(call, waiter)
+        for (let size = 0; items.length > 0 && size < COMPLETED_BYTES; ) {
+          if (!waiter.slice.shouldContinue()) yield 'again'
+          if (control.failure !== null) throw control.failure
+          const values = yield* make(items.shift() as Item)
+          size += sizeOfValues(values)
+          rows.push(values)
+        }
       })
-    },
-    (done) => store(rows.splice(0))(done),
-    (done) => (items.length === 0 ? done(null) : inChunks(run, table, items, makerOf, store)(done)),
-  ])
+    } finally {
+      transaction.rewrittenTables.pop()
+    }
+    yield* store(rows)
+  } while (items.length > 0)
 }
 
 interface RewrittenTable extends Pick<TableRewrite, 'effects'> {
@@ -230,13 +236,13 @@ interface RewrittenTable extends Pick<TableRewrite, 'effects'> {
   readonly planned: TableDefinition
 }
 
-/** Returns the step that stores a batch. Gateway expressions can pause, so they run between two local runs. */
+/** Returns the function that stores a batch. Gateway expressions can pause, so they run between two local runs. */
 function completing(
   run: TransactionWork,
   { after, planned, effects }: RewrittenTable,
   makeRow: MakeRow<readonly Value[]>,
-  insert: (batch: Batch, make: typeof makeRow) => WorkStep,
-): (batch: Batch) => WorkStep {
+  insert: (batch: Batch, make: typeof makeRow) => Pauses<unknown>,
+): StoreBatch {
   const due = dueInRewrite(after, planned, effects)
   if (due.length === 0) return (batch) => insert(batch, makeRow)
   const validated = { ...after, checks: after.checks.filter(({ state }) => state !== 'not valid') }
@@ -248,14 +254,13 @@ function completing(
       return values
     }
   }
-  const store = (rows: Batch): WorkStep => insert(rows, (_shape, values) => rowTuple(values))
-  return (batch) => {
-    let proposed: Tuple[] = []
-    const shape = proposalShape(shapeOf(after))
-    const propose = locally(run, (_local, statement) => {
-      proposed = batch.map((values) => makeRow(shape, values, statement))
-    })
-    return inSequence([propose, (done) => inChunks(run, after, proposed, complete, store)(done)])
+  const store: StoreBatch = (rows) => insert(rows, (_shape, values) => rowTuple(values))
+  const shape = proposalShape(shapeOf(after))
+  return function* (batch) {
+    const proposed = yield* locally(run, (_local, statement) =>
+      batch.map((values) => makeRow(shape, values, statement)),
+    )
+    yield* inChunks(run, after, proposed, complete, store)
   }
 }
 

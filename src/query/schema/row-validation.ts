@@ -14,11 +14,11 @@ import { isDeferrable } from '../../sql/schema/index-keys.ts'
 import { isUnvalidated, notNullName } from '../../sql/schema/pending-change.ts'
 import { type TransactionCall, withNewestSchema } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
-import { failed } from '../runtime/outcome.ts'
+import { currentDriver } from '../runtime/driver.ts'
 import { blamingRows, buildIndex } from '../write-sets/existing-rows.ts'
 import { TableWalk } from '../write-sets/table-walk.ts'
-import { uniqueValidation } from '../write-sets/unique-validation.ts'
-import { currentTable, type TransactionWork, type WorkStep } from '../write-sets/work.ts'
+import { validateUnique } from '../write-sets/unique-validation.ts'
+import { currentTable, type TransactionWork, withoutRestart } from '../write-sets/work.ts'
 import { RowCompleter } from '../writes/row-completer.ts'
 import { triggerWaiter } from '../writes/triggers/trigger-waiter.ts'
 
@@ -27,27 +27,27 @@ export function validationSteps(
   run: TransactionWork,
   planned: TableDefinition,
   table: TableDefinition,
-): WorkStep[] {
+): Pauses[] {
   const indexes = table.indexes.filter((_index, at) => planned.indexes[at]?.state === 'filling')
+  const { writeSet } = run.call.transaction.state
   return [
     ...(planned.checks.some(isUnvalidated) ? [blamingRows(table, checkRows(run, planned))] : []),
-    ...indexes.map((index) => blamingRows(table, buildIndex(run, table, index), index.name)),
-    ...uniqueValidations(run, table, indexes),
+    ...indexes.map((index) => blamingRows(table, buildIndex(run, table, index, writeSet), index.name)),
+    validateUniqueKeys(run, table, indexes),
   ]
 }
 
 /** F14: filling an index finds no duplicates if its constraint is deferrable. */
-export function uniqueValidations(
+export function* validateUniqueKeys(
   run: TransactionWork,
   table: TableDefinition,
   indexes = table.indexes,
-): WorkStep[] {
-  return indexes
-    .filter(isDeferrable)
-    .map((index) => blamingRows(table, uniqueValidation(run, table, index), index.name))
+): Pauses {
+  for (const index of indexes.filter(isDeferrable))
+    yield* blamingRows(table, validateUnique(run, table, index), index.name)
 }
 
-function checkRows(run: TransactionWork, planned: TableDefinition): WorkStep {
+function checkRows(run: TransactionWork, planned: TableDefinition): Pauses {
   const table = { ...planned, checks: planned.checks.filter(isUnvalidated) }
   const due = table.checks.map(({ condition }) => condition).filter(isGateway)
   if (due.length > 0)
@@ -83,32 +83,23 @@ function oldRowViolation(table: TableDefinition, broken: CheckShape): SqlFailure
 }
 
 /** F16: a task for expressions that can pause. Their routines can neither alter nor write the table. */
-export function onExistingRows(
+export function* onExistingRows(
   run: TransactionWork,
   table: TableDefinition,
   use: (call: TransactionCall, waiter: Waiter) => Pauses,
-): WorkStep {
+): Pauses {
   const { control, transaction } = run.call
-  function* evaluate(ready: () => void): Pauses {
+  function* evaluate(): Pauses {
     const call = withNewestSchema(run.call)
-    yield* use(call, yield* triggerWaiter(call, ready))
+    yield* use(call, yield* triggerWaiter(call, currentDriver().ready))
   }
-  return (done) => {
-    const [{ relations }, { batchedTable }] = [control, transaction]
-    control.relations = [...relations, { relation: table, use: 'write to', at: -1 }]
-    transaction.batchedTable = currentTable(run, table)
-    run.reads.runCallback(
-      run.call,
-      (ready) => {
-        const work = evaluate(ready)
-        return { step: () => work.next().value ?? 'done' }
-      },
-      (outcome) => {
-        control.relations = relations
-        transaction.batchedTable = batchedTable
-        if (outcome.kind === 'again') done(failed(new SqlFailure('SCHEMA_CONFLICT')))
-        else done(outcome.kind === 'error' ? outcome : null)
-      },
-    )
+  const [{ relations }, { batchedTable }] = [control, transaction]
+  control.relations = [...relations, { relation: table, use: 'write to', at: -1 }]
+  transaction.batchedTable = currentTable(run, table)
+  try {
+    yield* withoutRestart(run.reads.inSlices(run.call, evaluate()))
+  } finally {
+    control.relations = relations
+    transaction.batchedTable = batchedTable
   }
 }

@@ -1,50 +1,46 @@
 /** CREATE and ALTER SEQUENCE. */
 
+import type { StatementResult } from '../../api/sql.ts'
 import { findRelation } from '../../sql/binder/find-table.ts'
 import { columnOfRelation } from '../../sql/ddl/columns.ts'
 import { isRelationName } from '../../sql/ddl/default-names.ts'
 import { alteredSequence, newSequence, withResolvedType } from '../../sql/ddl/sequences.ts'
 import { movedRelation } from '../../sql/ddl/set-schema.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { SequenceOptions } from '../../sql/parser/object-syntax.ts'
 import type { SequenceDefinition } from '../../sql/schema/objects.ts'
 import { creationNamespace, lookUpRelation } from '../../sql/schema/resolver.ts'
-import { type CallbackRunnerOf, type StatementCall, tableOf } from '../call.ts'
-import {
-  changeObjectsCallback,
-  checkNotIdentity,
-  confirmUnchangedCallback,
-  skipRelationCallback,
-} from './objects.ts'
+import { type RunnerOf, type StatementCall, type SyntaxOf, tableOf } from '../call.ts'
+import type { QueryHost } from '../host.ts'
+import { changeObjects, checkNotIdentity, confirmUnchanged, skipRelation } from './objects.ts'
 
-export const createSequence: CallbackRunnerOf<'create sequence'> = (
+export const createSequence: RunnerOf<'create sequence'> = (
   host,
   call,
   { name, ifNotExists, settings: options },
-  done,
 ) => {
   const { definitions } = call
   const namespace = creationNamespace(call, name).name
   if (isRelationName(definitions, namespace, name.name)) {
     if (!ifNotExists) throw new SqlFailure('NAME_TAKEN', [name.name], name.at)
-    return skipRelationCallback(host, call, namespace, name.name, done)
+    return skipRelation(host, call, namespace, name.name)
   }
   const made = newSequence(
     { oid: definitions.nextOid, namespace, name: name.name },
     withResolvedType(options, call),
   )
   const objects = [{ oid: made.oid, after: withOwner(call, made, options) }]
-  changeObjectsCallback(host, call, { objects }, `Sequence ${name.name} created`, done)
+  return changeObjects(host, call, { objects }, `Sequence ${name.name} created`)
 }
 
-export const alterSequence: CallbackRunnerOf<'alter sequence'> = (
-  host,
-  call,
-  { name, ifExists, change },
-  done,
-) => {
+export function alterSequence(
+  host: QueryHost,
+  call: StatementCall,
+  { name, ifExists, change }: SyntaxOf<'alter sequence'>,
+): Pauses<StatementResult> {
   if (ifExists && lookUpRelation(call, name) === null)
-    return confirmUnchangedCallback(host, call, `Sequence ${name.name} does not exist (skipped)`, done)
+    return confirmUnchanged(host, call, `Sequence ${name.name} does not exist (skipped)`)
   const sequence = findRelation(call, name)
   if (sequence.kind !== 'sequence')
     throw new SqlFailure('WRONG_OBJECT_KIND', [sequence.name, 'a sequence', ''], name.at)
@@ -68,13 +64,7 @@ export const alterSequence: CallbackRunnerOf<'alter sequence'> = (
       ['moving an owned sequence into another schema', 'move its table'],
       name.at,
     )
-  changeObjectsCallback(
-    host,
-    call,
-    { objects: [{ oid: after.oid, after }] },
-    `Sequence ${name.name} altered`,
-    done,
-  )
+  return changeObjects(host, call, { objects: [{ oid: after.oid, after }] }, `Sequence ${name.name} altered`)
 }
 
 function withOwner(

@@ -1,9 +1,9 @@
 /** The settings of the `classic` dialect, which clients set and query on connecting. A request is a session. */
 
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { CallbackRunnerOf, StatementCall } from '../call.ts'
+import type { RunnerOf, StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
-import { messageResult } from '../runtime/outcome.ts'
+import { message } from '../runtime/outcome.ts'
 import { WIDE_STATEMENTS } from '../session/setting-table.ts'
 
 /** Each of these has a fixed value, which is followed by its aliases. */
@@ -30,20 +30,20 @@ export function settingValue(
 }
 
 /** Accepts only the fixed value of a setting. The exception is wide_statements, which a request may choose. */
-export const set: CallbackRunnerOf<'set'> = (_host, { session }, { name, value, at }, done) => {
+export const set: RunnerOf<'set'> = (_host, { session }, { name, value, at }) => {
   if (name === WIDE_STATEMENTS) {
     const mode = value.toLowerCase() === 'default' ? 'refuse' : value.toLowerCase()
     if (mode !== 'refuse' && mode !== 'batches') {
       throw new SqlFailure('INVALID_OPTION', [`${name} must be 'refuse' or 'batches'`], at)
     }
     session.set(name, mode, false)
-    return done(messageResult('SET'))
+    return message('SET')
   }
   const values = allowedFor(name, at)
   if (value !== 'default' && !values.some((each) => each.toLowerCase() === value.toLowerCase())) {
     throw new SqlFailure('INVALID_OPTION', [`${name} cannot be changed; it is always ${values[0]}`], at)
   }
-  done(messageResult('SET'))
+  return message('SET')
 }
 
 function allowedFor(name: string, at: number): readonly string[] {

@@ -1,8 +1,10 @@
 /** DESCRIBE and SHOW. */
 
+import type { StatementResult } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
 import { findRelation, findTable } from '../../sql/binder/find-table.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import { columnTypeText, defaultText, indexKeysText } from '../../sql/printer/describe.ts'
 import { type Definitions, isOwned, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
@@ -13,24 +15,15 @@ import { isUnvalidated } from '../../sql/schema/pending-change.ts'
 import { lookUpNamespace } from '../../sql/schema/resolver.ts'
 import { typeText } from '../../sql/types/print.ts'
 import type { Value } from '../../sql/types/value.ts'
-import type { CallbackRunnerOf, StatementCall } from '../call.ts'
+import type { StatementCall, SyntaxOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
-import {
-  outcomeOfThrown,
-  refusedWith,
-  type StatementCallback,
-  type StatementOutcome,
-} from '../runtime/outcome.ts'
+import { wait } from '../runtime/driver.ts'
 import { ROW_COUNTS, ShardFacts } from '../shards/shard-facts.ts'
 import { EXPORT_STATES } from '../system/export-tables.ts'
 import { FACT_OF_TABLE } from '../system/needed-facts.ts'
 import { systemRows } from '../system/rows.ts'
-import {
-  answerOfCallback,
-  answerRowsCallback,
-  type ColumnSpec,
-  resultColumn,
-} from '../system/small-answer.ts'
+import { answerOf, answerRows, type ColumnSpec, resultColumn } from '../system/small-answer.ts'
+import { readBarrier } from '../waits.ts'
 import { settingValue } from './session-settings.ts'
 
 const DESCRIBED: ColumnSpec = {
@@ -73,49 +66,55 @@ const LISTS: ReadonlyMap<string, string> = new Map([
   ['cluster groups', 'cluster_groups'],
 ])
 
-export const describe: CallbackRunnerOf<'describe'> = (host, call, { table: name, isHistory }, done) =>
-  answerAfterBarrier(host, call, done, () => {
-    const { definitions } = call.tables
-    const found = findRelation({ ...call, definitions }, name)
-    if (found.kind === 'view') return answerOfCallback(call, DESCRIBED, viewColumns(found))
-    const table = currentTable(call, name)
-    const versions = isHistory && table.kind !== 'system' ? definitions.versionsOf(table.id) : [table]
-    return answerOfCallback(
-      call,
-      DESCRIBED,
-      versions.flatMap((table) => describedColumns(table, call.tables.definitions)),
-    )
-  })
+export function* describe(
+  host: QueryHost,
+  call: StatementCall,
+  { table: name, isHistory }: SyntaxOf<'describe'>,
+): Pauses<StatementResult> {
+  yield* readBarrier(host.group, call.options)
+  const { definitions } = call.tables
+  const found = findRelation({ ...call, definitions }, name)
+  if (found.kind === 'view') return answerOf(call, DESCRIBED, viewColumns(found))
+  const table = currentTable(call, name)
+  const versions = isHistory && table.kind !== 'system' ? definitions.versionsOf(table.id) : [table]
+  return answerOf(
+    call,
+    DESCRIBED,
+    versions.flatMap((table) => describedColumns(table, call.tables.definitions)),
+  )
+}
 
-export const show: CallbackRunnerOf<'show'> = (host, call, { what, table: name, namespace, at }, done) => {
+export function* show(
+  host: QueryHost,
+  call: StatementCall,
+  { what, table: name, namespace, at }: SyntaxOf<'show'>,
+): Pauses<StatementResult> {
   const list = LISTS.get(what)
   const shards = new ShardFacts(host)
-  const answer = (): StatementOutcome => {
-    if (name !== null) return showTable(host, call, what, currentTable(call, name), shards)
-    if (list === undefined)
-      return answerOfCallback(call, { [what]: 'text' }, [[settingValue(host, call, what, at)]])
-    const { definitions } = call.tables
-    const table = must(definitions.table('system', list), 'system table')
-    const position = table.columns.findIndex((column) => column.name === 'namespace_id')
-    const wanted = namespace === '' ? null : lookUpNamespace({ ...call, definitions }, namespace)
-    if (namespace !== '' && wanted === null) throw new SqlFailure('NAMESPACE_NOT_FOUND', [namespace], at)
-    const columns = table.columns.map(({ name: title, type, isNullable }) =>
-      resultColumn(title, type, !isNullable),
-    )
-    const rows = [...systemRows(table, host, call.actor, shards)]
-    if (list === 'namespaces' && aliasMode(definitions, PUBLIC_SCHEMA) !== undefined) {
-      const aliased = rows.find((row) => row[position] === DEFAULT_NAMESPACE)
-      if (aliased) rows.push(aliased.map((value) => (value === DEFAULT_NAMESPACE ? PUBLIC_SCHEMA : value)))
-    }
-    return answerRowsCallback(
-      call,
-      columns,
-      wanted === null ? rows : rows.filter((row) => row[position] === wanted.name),
-    )
-  }
   const fact = FACT_OF_TABLE.get(list ?? '')
   const facts = fact === undefined ? [] : name === null ? [fact] : [ROW_COUNTS, EXPORT_STATES]
-  shards.gather(facts, call, () => answerAfterBarrier(host, call, done, answer))
+  yield* wait((done) => shards.gather(facts, call, done))
+  yield* readBarrier(host.group, call.options)
+  if (name !== null) return showTable(host, call, what, currentTable(call, name), shards)
+  if (list === undefined) return answerOf(call, { [what]: 'text' }, [[settingValue(host, call, what, at)]])
+  const { definitions } = call.tables
+  const table = must(definitions.table('system', list), 'system table')
+  const position = table.columns.findIndex((column) => column.name === 'namespace_id')
+  const wanted = namespace === '' ? null : lookUpNamespace({ ...call, definitions }, namespace)
+  if (namespace !== '' && wanted === null) throw new SqlFailure('NAMESPACE_NOT_FOUND', [namespace], at)
+  const columns = table.columns.map(({ name: title, type, isNullable }) =>
+    resultColumn(title, type, !isNullable),
+  )
+  const rows = [...systemRows(table, host, call.actor, shards)]
+  if (list === 'namespaces' && aliasMode(definitions, PUBLIC_SCHEMA) !== undefined) {
+    const aliased = rows.find((row) => row[position] === DEFAULT_NAMESPACE)
+    if (aliased) rows.push(aliased.map((value) => (value === DEFAULT_NAMESPACE ? PUBLIC_SCHEMA : value)))
+  }
+  return answerRows(
+    call,
+    columns,
+    wanted === null ? rows : rows.filter((row) => row[position] === wanted.name),
+  )
 }
 
 function showTable(
@@ -124,10 +123,9 @@ function showTable(
   what: string,
   table: TableDefinition,
   shards: ShardFacts,
-): StatementOutcome {
-  if (what === 'columns')
-    return answerOfCallback(call, DESCRIBED, describedColumns(table, call.tables.definitions))
-  if (what === 'indexes') return answerOfCallback(call, INDEXES, describedIndexes(table))
+): StatementResult {
+  if (what === 'columns') return answerOf(call, DESCRIBED, describedColumns(table, call.tables.definitions))
+  if (what === 'indexes') return answerOf(call, INDEXES, describedIndexes(table))
   const { tables } = host.group.state
   const isSharded = host.hosts.hasShards && isOwned(table)
   const rows = isSharded
@@ -140,7 +138,7 @@ function showTable(
         .reduce((sum, parts) => sum + (parts[table.id]?.files ?? 0), 0)
     : (tables.maintenance.directoryOf(table.id)?.files ?? 0)
   const { name, namespace, version } = table
-  return answerOfCallback(call, STATS, [[name, namespace, version, rows, files, 0, null]])
+  return answerOf(call, STATS, [[name, namespace, version, rows, files, 0, null]])
 }
 
 function describedColumns(table: TableDefinition, definitions: Definitions): Value[][] {
@@ -186,25 +184,6 @@ function describedIndexes(table: TableDefinition): Value[][] {
         index.problem === '' ? null : index.problem,
       ]
     })
-}
-
-/** Runs `make` on the newest schema. */
-export function answerAfterBarrier(
-  host: QueryHost,
-  call: StatementCall,
-  done: StatementCallback,
-  make: () => StatementOutcome,
-): void {
-  host.group.readBarrier(call.options, (code) => {
-    if (code !== null) return done(refusedWith(code))
-    let outcome: StatementOutcome
-    try {
-      outcome = make()
-    } catch (failure) {
-      outcome = outcomeOfThrown(host, failure)
-    }
-    done(outcome)
-  })
 }
 
 function currentTable(

@@ -1,29 +1,31 @@
 /** SUBSCRIBE TO: returns the WebSocket URL and the message that open the live query. It opens nothing itself. */
 
+import type { StatementResult } from '../../api/sql.ts'
 import { crc32 } from '../../lib/crc32.ts'
 import type { Dialect } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import { SqlTokens } from '../../sql/parser/lexer.ts'
 import { parse } from '../../sql/parser/parse.ts'
 import { lookUpNamespace, lookUpRelation, type NameResolution } from '../../sql/schema/resolver.ts'
-import type { CallbackRunnerOf } from '../call.ts'
+import type { StatementCall, SyntaxOf } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
+import type { QueryHost } from '../host.ts'
 import { LiveFailure } from '../live/live-failure.ts'
 import { LivePlans } from '../live/live-plan.ts'
-import { answerOfCallback, type ColumnSpec } from '../system/small-answer.ts'
-import { answerAfterBarrier } from './show.ts'
+import { answerOf, type ColumnSpec } from '../system/small-answer.ts'
+import { readBarrier } from '../waits.ts'
 
 const COLUMNS: ColumnSpec = { status: 'text', ws_url: 'text', subscription: 'json', message: 'text' }
 const OPTIONS = ['last_rows', 'batch_size', 'from']
 const INSTRUCTIONS = 'Connect to ws_url, authenticate, and send {"type":"subscribe","subscription":…}'
 
-export const subscribe: CallbackRunnerOf<'subscribe'> = (
-  host,
-  call,
-  { sql: text, options: given, at },
-  done,
-) => {
+export function* subscribe(
+  host: QueryHost,
+  call: StatementCall,
+  { sql: text, options: given, at }: SyntaxOf<'subscribe'>,
+): Pauses<StatementResult> {
   const options: Record<string, number> = {}
   for (const { name, value, at: optionAt } of given) {
     const count = Number(value)
@@ -36,31 +38,30 @@ export const subscribe: CallbackRunnerOf<'subscribe'> = (
     }
     options[name] = count
   }
-  answerAfterBarrier(host, call, done, () => {
-    const { environment } = call
-    const { dialect, database } = environment
-    const choice = dialect === 'postgres' ? { dialect, database } : {}
-    let namespace: string | undefined
-    let sql = text
-    try {
-      if (dialect === 'classic') sql = withNamespace(text, call.namespace)
-      else namespace = schemaFor(text, { definitions: host.group.state.tables.definitions, environment })
-      new LivePlans(host).get(
-        { sql, namespace, ...choice },
-        new GatewayContext(host, call.actor.user),
-        call.actor,
-      )
-    } catch (error) {
-      if (error instanceof LiveFailure || error instanceof SqlFailure)
-        throw new SqlFailure('INVALID_OPTION', [error.message], at)
-      throw error
-    }
-    const { httpAddress: address } = host.status()
-    const id = `sub-${crc32(Buffer.from(sql)).toString(16).padStart(8, '0')}`
-    const url = address === '' ? null : `${call.isSecure ? 'wss' : 'ws'}://${address}/v1/ws`
-    const subscription = JSON.stringify({ id, sql, namespace_id: namespace, ...choice, options })
-    return answerOfCallback(call, COLUMNS, [['active', url, subscription, INSTRUCTIONS]])
-  })
+  yield* readBarrier(host.group, call.options)
+  const { environment } = call
+  const { dialect, database } = environment
+  const choice = dialect === 'postgres' ? { dialect, database } : {}
+  let namespace: string | undefined
+  let sql = text
+  try {
+    if (dialect === 'classic') sql = withNamespace(text, call.namespace)
+    else namespace = schemaFor(text, { definitions: host.group.state.tables.definitions, environment })
+    new LivePlans(host).get(
+      { sql, namespace, ...choice },
+      new GatewayContext(host, call.actor.user),
+      call.actor,
+    )
+  } catch (error) {
+    if (error instanceof LiveFailure || error instanceof SqlFailure)
+      throw new SqlFailure('INVALID_OPTION', [error.message], at)
+    throw error
+  }
+  const { httpAddress: address } = host.status()
+  const id = `sub-${crc32(Buffer.from(sql)).toString(16).padStart(8, '0')}`
+  const url = address === '' ? null : `${call.isSecure ? 'wss' : 'ws'}://${address}/v1/ws`
+  const subscription = JSON.stringify({ id, sql, namespace_id: namespace, ...choice, options })
+  return answerOf(call, COLUMNS, [['active', url, subscription, INSTRUCTIONS]])
 }
 
 /** Qualifies the table's name, because the client opens the live query without the namespace of this request. */

@@ -1,9 +1,10 @@
 /** CREATE TABLE AS and SELECT INTO: a CREATE TABLE and an INSERT … SELECT in one transaction. */
 
-import { errorOf } from '../../api/command-error.ts'
+import type { StatementResult } from '../../api/sql.ts'
 import { TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { bindStatement } from '../../sql/binder/bind-query.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { inputsOf } from '../../sql/expression-binder/inputs.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import type { InsertSyntax, Name, QuerySyntax } from '../../sql/parser/query-syntax.ts'
@@ -12,45 +13,32 @@ import { mapSyntax, tablesInFrom, writesInWith } from '../../sql/parser/walk.ts'
 import { schemaName } from '../../sql/schema/namespace-names.ts'
 import { creationNamespace, lookUpRelation } from '../../sql/schema/resolver.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
-import type { CallbackRunnerOf, StatementCall, TransactionCall } from '../call.ts'
-import { type EnteredHome, enterHomeCallback } from '../routing/enter-home.ts'
-import { refusedWith, type StatementCallback } from '../runtime/outcome.ts'
-import { runQueryWriteCallback, withQueryPlanCallback } from '../writes/query-write.ts'
+import type { RunnerOf, StatementCall, TransactionCall } from '../call.ts'
+import { enterHome } from '../routing/enter-home.ts'
+import { asFinal, refusal } from '../runtime/outcome.ts'
+import { planAsQuery, runQueryWrite } from '../writes/query-write.ts'
 import type { WriteDeps } from '../writes/statement-part.ts'
-import { inSchemaTransactionCallback } from './own-transaction.ts'
+import { inSchemaTransaction } from './own-transaction.ts'
 import { createPartition } from './partitions.ts'
 import { createTableLike } from './table-like.ts'
 import { createTable } from './tables.ts'
 
 /** The runner of every CREATE TABLE. */
-export const createAnyTable: CallbackRunnerOf<'create table', WriteDeps> = (
-  host,
-  call,
-  statement,
-  done,
-  deps,
-) => {
+export const createAnyTable: RunnerOf<'create table', WriteDeps> = (host, call, statement, deps) => {
   const { contents, likes, partitionOf } = statement
-  if (partitionOf !== undefined) return createPartition(deps, call, statement, partitionOf, done)
-  if (likes !== undefined) return createTableLike(host, call, likes, done)
-  if (contents === undefined) return createTable(host, call, statement, done)
-  if (call.environment.clusterVersion < TRANSACTIONS_LEVEL) return done(refusedWith('UPGRADING'))
-  inSchemaTransactionCallback(
-    host,
-    deps.reads,
-    call,
-    (own, end) => createAndFill(deps, own, statement, contents, end),
-    done,
-  )
+  if (partitionOf !== undefined) return createPartition(deps, call, statement, partitionOf)
+  if (likes !== undefined) return createTableLike(host, call, likes)
+  if (contents === undefined) return createTable(host, call, statement)
+  if (call.environment.clusterVersion < TRANSACTIONS_LEVEL) throw refusal('UPGRADING')
+  return inSchemaTransaction(deps, call, (own) => createAndFill(deps, own, statement, contents))
 }
 
-function createAndFill(
+function* createAndFill(
   deps: WriteDeps,
   call: TransactionCall,
   statement: CreateTableSyntax,
   contents: TableContents,
-  done: StatementCallback,
-): void {
+): Pauses<StatementResult> {
   const { transaction } = call
   const { state } = transaction
   const { name: namespace } = creationNamespace(call, statement.table, statement.at)
@@ -66,16 +54,15 @@ function createAndFill(
     ...statement.table,
     namespace: isPostgres ? schemaName(call.definitions, namespace) : namespace,
   }
-  createTable(deps.host, call, { ...statement, columns: columnsOf(call, contents) }, (created) => {
-    if (created.kind !== 'result' || !contents.hasData || transaction.state.draft === state.draft)
-      return done(created)
-    fill(deps, call, insertOf(table, contents.query), (filled) => {
-      if (filled.kind === 'result')
-        return done({ kind: 'result', result: { ...created.result, count: filled.result.count } })
-      transaction.restore(state)
-      done(filled)
-    })
-  })
+  const created = yield* createTable(deps.host, call, { ...statement, columns: columnsOf(call, contents) })
+  if (!contents.hasData || transaction.state.draft === state.draft) return created
+  try {
+    const { count } = yield* fill(deps, call, insertOf(table, contents.query))
+    return { ...created, count }
+  } catch (thrown) {
+    transaction.restore(state)
+    throw asFinal(thrown)
+  }
 }
 
 function columnsOf(call: StatementCall, { query, names }: TableContents): readonly ColumnSyntax[] {
@@ -144,7 +131,7 @@ function withHiddenNames(call: StatementCall, insert: InsertSyntax): InsertSynta
 }
 
 /** `before` has the schema without the new table. */
-function fill(deps: WriteDeps, before: TransactionCall, insert: InsertSyntax, done: StatementCallback): void {
+function* fill(deps: WriteDeps, before: TransactionCall, insert: InsertSyntax): Pauses<StatementResult> {
   const { tables } = before.transaction
   const call = {
     ...before,
@@ -152,13 +139,7 @@ function fill(deps: WriteDeps, before: TransactionCall, insert: InsertSyntax, do
     definitions: tables.definitions,
     parsed: { ...before.parsed, statement: withHiddenNames(before, insert) },
   }
-  withQueryPlanCallback(deps, call, done, (query) => {
-    let home: Pick<EnteredHome, 'call'> | null = { call }
-    try {
-      if (deps.host.hosts.hasShards) home = enterHomeCallback(deps, call, query.prepared.plan.uses, done)
-    } catch (error) {
-      return done({ kind: 'error', error: errorOf(deps.host, error) })
-    }
-    if (home !== null) runQueryWriteCallback(deps, home.call, query, done)
-  })
+  const query = planAsQuery(deps, call)
+  const home = deps.host.hosts.hasShards ? yield* enterHome(deps, call, query.prepared.plan.uses) : { call }
+  return yield* runQueryWrite(deps, home.call, query)
 }

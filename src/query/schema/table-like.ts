@@ -1,9 +1,11 @@
 /** CREATE TABLE … (LIKE other): each LIKE is replaced by the definitions that it stands for, and the text is parsed. */
 
+import type { StatementResult } from '../../api/sql.ts'
 import { isAtLeast } from '../../engine/accounts/account.ts'
 import { limits } from '../../protocol/limits.ts'
 import { findRelation } from '../../sql/binder/find-table.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { isLiteral } from '../../sql/expression-binder/inputs.ts'
 import { printName } from '../../sql/names/print-name.ts'
 import { parse } from '../../sql/parser/parse.ts'
@@ -15,15 +17,13 @@ import { ownedSequences } from '../../sql/schema/object-users.ts'
 import { usesGrantsIn } from '../authorization.ts'
 import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
-import type { StatementCallback } from '../runtime/outcome.ts'
 import { createTable } from './tables.ts'
 
-export function createTableLike(
+export function* createTableLike(
   host: QueryHost,
   call: StatementCall,
   likes: readonly LikeSyntax[],
-  done: StatementCallback,
-): void {
+): Pauses<StatementResult> {
   let { text } = call.parsed
   const keyTexts: string[] = []
   const indexTexts: string[] = []
@@ -49,7 +49,7 @@ export function createTableLike(
     const [keys] = parse(`CREATE TABLE copied (${keyTexts.join(', ')})`, 'postgres') as [ParsedStatement]
     const copiedKeys = (keys.statement as CreateTableSyntax).constraints
     const statement = { ...parsed.statement, copiedKeys, indexes } as CreateTableSyntax
-    createTable(host, { ...call, parsed: { ...parsed, literals } }, statement, done)
+    return yield* createTable(host, { ...call, parsed: { ...parsed, literals } }, statement)
   } catch (error) {
     // A position in the expanded text means nothing to the client.
     throw error instanceof SqlFailure ? Object.assign(error, { at: -1 }) : error

@@ -1,5 +1,6 @@
 /** CREATE, DROP and TRUNCATE TABLE. */
 
+import { StatementFailure } from '../../api/command-error.ts'
 import type { StatementResult } from '../../api/sql.ts'
 import { ACCOUNTS_LEVEL, ATOMIC_SCHEMA_LEVEL, EXTENDED_DDL_LEVEL } from '../../protocol/cluster-versions.ts'
 import { findRelation } from '../../sql/binder/find-table.ts'
@@ -22,31 +23,31 @@ import {
 import { ownedSequences } from '../../sql/schema/object-users.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { creationNamespace, lookUpRelation, searchedName } from '../../sql/schema/resolver.ts'
-import type { NamespaceReplacement } from '../../sql/schema/schema-change.ts'
+import type { TableReplacement } from '../../sql/schema/schema-change.ts'
 import { newTableKind } from '../authorization.ts'
-import { type CallbackRunnerOf, type StatementCall, type SyntaxOf, tableOf } from '../call.ts'
+import { type StatementCall, type SyntaxOf, tableOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
-import { fromRunner } from '../runtime/bridges.ts'
-import { failed, messageResult, refusedWith, type StatementCallback } from '../runtime/outcome.ts'
-import { waitForTableCallback } from '../write-sets/table-wait.ts'
+import { message, refusal } from '../runtime/outcome.ts'
+import { waitForTable } from '../write-sets/table-wait.ts'
 import {
-  changeSchemaCallback,
+  changeSchema,
   checkStorage,
-  confirmSchemaCallback,
+  confirmNewest,
+  confirmSchema,
   ddlContext,
+  proposeChange,
   replaced,
 } from './change-schema.ts'
-import { skipRelationCallback } from './objects.ts'
+import { skipRelation } from './objects.ts'
 import { referencedTables } from './validation.ts'
 
 /** `parent` is given for PARTITION OF. */
-export function createTable(
+export function* createTable(
   host: QueryHost,
   call: StatementCall,
   statement: SyntaxOf<'create table'>,
-  done: StatementCallback,
   parent?: TableDefinition,
-): void {
+): Pauses<StatementResult> {
   const { table, at } = statement
   const { definitions } = call
   const namespace = creationNamespace(call, table, at)
@@ -59,14 +60,13 @@ export function createTable(
       : known === null && definitions.isTaken(namespaceName, table)
   ) {
     if (!statement.ifNotExists) throw new SqlFailure('NAME_TAKEN', [table.name], table.at)
-    return skipRelationCallback(host, call, namespaceName, table.name, done)
+    return yield* skipRelation(host, call, namespaceName, table.name)
   }
   const kind = newTableKind(statement, call.actor, namespaceName)
   // R7: members of the previous cluster version do not support these kinds of tables.
-  if (kind !== 'shared' && host.group.state.engineLevel < ACCOUNTS_LEVEL)
-    return done(refusedWith('UPGRADING'))
+  if (kind !== 'shared' && host.group.state.engineLevel < ACCOUNTS_LEVEL) throw refusal('UPGRADING')
   if (statement.partitionBy && call.environment.clusterVersion < EXTENDED_DDL_LEVEL)
-    return done(refusedWith('UPGRADING'))
+    throw refusal('UPGRADING')
   if (parent !== undefined && kind !== 'shared')
     throw new SqlFailure('NOT_SUPPORTED', [`a ${kind.toUpperCase()} table as a partition`, ''], at)
   const ddl = ddlContext(host, call, null)
@@ -77,27 +77,27 @@ export function createTable(
     if (!statement.ifNotExists && !isSameTable(known, after)) {
       throw new SqlFailure('TABLE_EXISTS', [known.namespace, known.name], table.at)
     }
-    const exists = messageResult(`Table ${known.namespace}.${known.name} already exists (IF NOT EXISTS)`)
-    return confirmSchemaCallback(
-      host,
-      call,
-      (newest) => newest.table(namespaceName, table.name),
-      exists,
-      done,
-    )
+    const exists = message(`Table ${known.namespace}.${known.name} already exists (IF NOT EXISTS)`)
+    return yield* confirmSchema(host, call, (newest) => newest.table(namespaceName, table.name), exists)
   }
-  const created = messageResult(
+  const created = message(
     `${kind[0]?.toUpperCase()}${kind.slice(1)} table ${after.namespace}.${after.name} created successfully`,
   )
   const change = { id: 0, before: 0, after, isEmptied: false, isEmpty: false }
-  const parents = referencedTables(host, call, after, done)
-  if (parents === null) return
-  changeSchemaCallback(host, call, { tables: [change, ...parents], objects: ddl.effects.objects }, done, () =>
-    done(created),
+  const parents = yield* referencedTables(host, call, after)
+  return yield* changeSchema(
+    host,
+    call,
+    { tables: [change, ...parents], objects: ddl.effects.objects },
+    created,
   )
 }
 
-export const dropTable: CallbackRunnerOf<'drop table'> = (host, call, statement, done) => {
+export function* dropTable(
+  host: QueryHost,
+  call: StatementCall,
+  statement: SyntaxOf<'drop table'>,
+): Pauses<StatementResult> {
   const { tableKind, tables, ifExists } = statement
   const found = new Set<TableDefinition>()
   const missing: QualifiedName[] = []
@@ -124,79 +124,59 @@ export const dropTable: CallbackRunnerOf<'drop table'> = (host, call, statement,
     { tables: [...found].map((table) => replaced(table, null)) },
     statement.isCascade,
   )
-  const propose = (then: () => void): void =>
-    change.objects.length > 0 || change.tables.length > found.size
-      ? changeSchemaCallback(host, call, change, done, then)
-      : dropTables(host, call, [...found], [], done, then)
-  const drop = (): void =>
-    propose(() => {
-      const dropped = [...found].map(({ id, namespace, name }) => {
-        const job = host.group.state.tables.maintenance.cleanupOf(id)
-        return `Table ${namespace}.${name} dropped successfully${job === '' ? '' : `. Cleanup job: ${job}`}`
-      })
-      done(messageResult([...dropped, ...skipped].join('; ')))
-    })
-  if (missing.length === 0) return drop()
-  const anyExists = (definitions: Definitions): boolean =>
-    missing.some((name) => lookUpRelation({ ...call, definitions }, name) !== null)
-  const answer = messageResult(skipped.join('; '))
-  confirmSchemaCallback(host, call, anyExists, answer, (outcome) => {
-    if (outcome.kind === 'result' && found.size > 0) drop()
-    else done(outcome)
+  if (missing.length > 0) {
+    const anyExists = (definitions: Definitions): boolean =>
+      missing.some((name) => lookUpRelation({ ...call, definitions }, name) !== null)
+    if (found.size === 0) return yield* confirmSchema(host, call, anyExists, message(skipped.join('; ')))
+    yield* confirmNewest(host, call, anyExists)
+  }
+  const hasDependents = change.objects.length > 0 || change.tables.length > found.size
+  const earlier = yield* proposeChange(
+    host,
+    call,
+    hasDependents ? change : { tables: tableDrops(host, [...found]) },
+  )
+  if (typeof earlier !== 'string') return earlier
+  const dropped = [...found].map(({ id, namespace, name }) => {
+    const job = host.group.state.tables.maintenance.cleanupOf(id)
+    return `Table ${namespace}.${name} dropped successfully${job === '' ? '' : `. Cleanup job: ${job}`}`
   })
+  return message([...dropped, ...skipped].join('; '))
 }
 
 /** A binary of cluster version 9 takes quadratic time to drop many tables in one command. */
 const LEVEL_9_DROPS_MAX = 1_000
 
-/** Drops all tables and namespaces in one command. */
-export function dropTables(
-  host: QueryHost,
-  call: StatementCall,
-  tables: readonly TableDefinition[],
-  namespaces: readonly NamespaceReplacement[],
-  done: StatementCallback,
-  then: () => void,
-): void {
-  if (tables.length > LEVEL_9_DROPS_MAX && host.group.state.engineLevel < ATOMIC_SCHEMA_LEVEL) {
-    return done(
-      failed(new SqlFailure('NEEDS_ATOMIC_CHANGES', [`dropping more than ${LEVEL_9_DROPS_MAX} tables`])),
+/** Throws StatementFailure if one command cannot drop that many tables. */
+export function tableDrops(host: QueryHost, tables: readonly TableDefinition[]): readonly TableReplacement[] {
+  if (tables.length > LEVEL_9_DROPS_MAX && host.group.state.engineLevel < ATOMIC_SCHEMA_LEVEL)
+    throw new StatementFailure(
+      new SqlFailure('NEEDS_ATOMIC_CHANGES', [`dropping more than ${LEVEL_9_DROPS_MAX} tables`]),
     )
-  }
-  changeSchemaCallback(
-    host,
-    call,
-    { namespaces, tables: tables.map((table) => replaced(table, null)) },
-    done,
-    then,
-  )
+  return tables.map((table) => replaced(table, null))
 }
 
 /** Each table gets a new id, so the time does not depend on the number of rows. */
-export const truncateCallback: CallbackRunnerOf<'truncate'> = (host, call, statement, done) => {
-  const named = statement.tables.map((name) => tableOf(call, name))
-  if (named.some(({ partitioning }, at) => partitioning && statement.tables[at]?.isOnly))
-    throw new SqlFailure('WRONG_PARTITION_OBJECT', ['cannot truncate only a partitioned table'], statement.at)
-  const tables = truncatedWith(call.definitions, named, statement.isCascade)
-  const busy = [...tables].find(isBeingChanged)
-  if (busy !== undefined) return waitForTableCallback(host, call, busy, done)
-  const changes = [...tables].map((table) => {
-    const after = emptied(nextVersion(withRestartedVersions(table)))
-    return { ...replaced(table, after), isEmptied: true }
-  })
-  const names = [...tables].map(({ namespace, name }) => `${namespace}.${name}`)
-  const answer = messageResult(`Table ${names.join(', ')} truncated successfully`)
-  const sequences = statement.restartsIdentity
-    ? [...tables].flatMap((table) => ownedSequences(call.definitions, table))
-    : []
-  const objects = sequences.map((sequence) => ({ oid: sequence.oid, after: restarted(sequence) }))
-  changeSchemaCallback(host, call, { tables: changes, objects }, done, () => done(answer))
-}
-
 export function truncate(
   host: QueryHost,
   call: StatementCall,
   statement: SyntaxOf<'truncate'>,
 ): Pauses<StatementResult> {
-  return fromRunner((done) => truncateCallback(host, call, statement, done))
+  const named = statement.tables.map((name) => tableOf(call, name))
+  if (named.some(({ partitioning }, at) => partitioning && statement.tables[at]?.isOnly))
+    throw new SqlFailure('WRONG_PARTITION_OBJECT', ['cannot truncate only a partitioned table'], statement.at)
+  const tables = truncatedWith(call.definitions, named, statement.isCascade)
+  const busy = [...tables].find(isBeingChanged)
+  if (busy !== undefined) return waitForTable(host, call, busy)
+  const changes = [...tables].map((table) => {
+    const after = emptied(nextVersion(withRestartedVersions(table)))
+    return { ...replaced(table, after), isEmptied: true }
+  })
+  const names = [...tables].map(({ namespace, name }) => `${namespace}.${name}`)
+  const answer = message(`Table ${names.join(', ')} truncated successfully`)
+  const sequences = statement.restartsIdentity
+    ? [...tables].flatMap((table) => ownedSequences(call.definitions, table))
+    : []
+  const objects = sequences.map((sequence) => ({ oid: sequence.oid, after: restarted(sequence) }))
+  return changeSchema(host, call, { tables: changes, objects }, answer)
 }

@@ -1,15 +1,17 @@
 /** The creation of a session's temporary schema (F11), and DISCARD TEMP. */
 
+import type { StatementResult } from '../../api/sql.ts'
 import { temporarySchemaLock } from '../../engine/tables/temporary-namespaces.ts'
 import { TEMPORARY_LEVEL } from '../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import { isBuiltInTemplate } from '../../sql/schema/namespace-names.ts'
 import { isTemporaryTarget } from '../../sql/schema/resolver.ts'
 import { ownTemporary, PG_TEMP } from '../../sql/schema/temporary.ts'
 import { temporaryRemoval } from '../../sql/schema/temporary-changes.ts'
 import {
-  type CallbackRunnerOf,
+  type RunnerOf,
   type StatementCall,
   type StatementKind,
   type SyntaxOf,
@@ -19,41 +21,42 @@ import type { QueryHost } from '../host.ts'
 import { authorizeTemporary } from '../privileges/temporary-access.ts'
 import { fixHome } from '../routing/enter-home.ts'
 import { SCHEMA_CHANGE } from '../routing/home.ts'
-import { declined } from '../routing/route.ts'
-import { messageResult, refusedWith, type StatementCallback } from '../runtime/outcome.ts'
+import { resultOf } from '../runtime/driver.ts'
+import { message, NeedsTransaction, Restart, refusal } from '../runtime/outcome.ts'
 import { newHolder } from '../session/session-holder.ts'
 import { TemporarySchema } from '../session/temporary-schema.ts'
 import type { Transaction } from '../transactions/transaction.ts'
+import { lock, obtain } from '../waits.ts'
 import { workOf } from '../write-sets/work.ts'
-import { changeSchemaCallback } from './change-schema.ts'
+import { proposeChange } from './change-schema.ts'
 
 /** Makes the runner of a CREATE statement prepare the session for a temporary object, if `nameOf` gives one. */
 export function mayBeTemporary<K extends StatementKind, Services>(
   nameOf: (statement: SyntaxOf<K>) => QualifiedName,
-  run: CallbackRunnerOf<K, Services>,
-): CallbackRunnerOf<K, Services> {
-  return (host, call, statement, done, ...services) => {
-    if (!isTemporaryTarget(call, nameOf(statement)) || isReadyForTemporary(host, call, done))
-      run(host, call, statement, done, ...services)
+  run: RunnerOf<K, Services>,
+): RunnerOf<K, Services> {
+  return function* (host, call, statement, ...services) {
+    if (isTemporaryTarget(call, nameOf(statement))) yield* prepareForTemporary(host, call)
+    return yield* resultOf(run(host, call, statement, ...services))
   }
 }
 
 /**
- * Whether a statement can create a temporary object now. If not, this takes the next step toward that, and has the
- * statement planned again. Throws SqlFailure.
+ * Returns if the statement can create a temporary object now. Otherwise it takes the next step toward that, and has the
+ * statement planned again.
  *
  * Such a statement always runs in a transaction. Its ids are then reserved, so concurrent sessions do not make each
  * other plan again (Q5), and there is a commit for ON COMMIT to act on.
  */
-export function isReadyForTemporary(host: QueryHost, call: StatementCall, done: StatementCallback): boolean {
+export function* prepareForTemporary(host: QueryHost, call: StatementCall): Pauses {
   const { definitions, environment, transaction, executor, actor } = call
   if (isBuiltInTemplate(definitions, environment.database)) throw new SqlFailure('BUILT_IN_TEMPLATE')
   authorizeTemporary(actor, environment.database)
   if (call.isRequest && executor.isWholeStep) throw new SqlFailure('TEMPORARY_IN_REQUEST')
-  if (environment.clusterVersion < TEMPORARY_LEVEL) done(refusedWith('UPGRADING'))
-  else if (transaction === null) done(declined('transaction'))
-  else if (environment.temporary === undefined) reserveSchema(transaction, call, done)
-  else if (ownTemporary(call) !== null) return true
+  if (environment.clusterVersion < TEMPORARY_LEVEL) throw refusal('UPGRADING')
+  if (transaction === null) throw new NeedsTransaction()
+  if (environment.temporary === undefined) yield* reserveSchema(transaction, call)
+  else if (ownTemporary(call) !== null) return
   else {
     const name = environment.temporary.namespace
     const after = {
@@ -65,49 +68,37 @@ export function isReadyForTemporary(host: QueryHost, call: StatementCall, done: 
       isPlain: true,
     } as const
     const change = { namespaces: [{ name, before: 0, after }], isAuthorized: true } as const
-    changeSchemaCallback(host, call, change, done, () => done({ kind: 'again' }))
+    yield* proposeChange(host, call, change)
   }
-  return false
+  throw new Restart('schema')
 }
 
 /** The number of the schema is a table id, because those are never used again, not even after a restore. */
-function reserveSchema(transaction: Transaction, given: StatementCall, done: StatementCallback): void {
+function* reserveSchema(transaction: Transaction, given: StatementCall): Pauses {
   const { host, reads, call } = workOf({ ...given, transaction })
   const { session } = call
-  reads.schemaIds.takeTableId(call.options, (id) => {
-    if (typeof id !== 'number') return done({ kind: 'error', error: id })
-    const schema = new TemporarySchema(`${PG_TEMP}_${id}`, call.isRequest ? null : newHolder(host, session))
-    const { name, holder } = schema
-    const adopt = (): void => {
-      session.temporarySchema = schema
-      done({ kind: 'again' })
-    }
-    if (holder === null) return adopt()
-    holder.lock(
-      call,
-      [temporarySchemaLock(name)],
-      'nowait',
-      (error) => {
-        if (error === null) return adopt()
-        holder.close()
-        done({ kind: 'error', error })
-      },
-      'session',
-    )
-  })
+  const id = yield* obtain<number>((done) => reads.schemaIds.takeTableId(call.options, done))
+  const schema = new TemporarySchema(`${PG_TEMP}_${id}`, call.isRequest ? null : newHolder(host, session))
+  const { name, holder } = schema
+  try {
+    if (holder !== null) yield* lock(holder, call, [temporarySchemaLock(name)], 'nowait', 'session')
+  } catch (thrown) {
+    holder?.close()
+    throw thrown
+  }
+  session.temporarySchema = schema
 }
 
 /** Unlike DISCARD ALL, it is part of the transaction, and a rollback brings the objects back. */
-export const discardTemporary: CallbackRunnerOf<'discard temp'> = (host, given, _statement, done) => {
+export function* discardTemporary(host: QueryHost, given: StatementCall): Pauses<StatementResult> {
   const call = withNewestSchema(given)
-  const finish = (): void => {
-    call.session.temporaryRoutines = undefined
-    done(messageResult('DISCARD TEMP'))
-  }
   const own = ownTemporary(call)
   const { tables, objects } = temporaryRemoval(call.definitions, own === null ? [] : [own])
-  if (tables.length + objects.length === 0) return finish()
-  if (call.transaction === null) return done(declined('transaction'))
-  if (host.hosts.hasShards) fixHome({ host, reads: call.transaction.reads }, call, SCHEMA_CHANGE)
-  changeSchemaCallback(host, call, { tables, objects, isAuthorized: true }, done, finish)
+  if (tables.length + objects.length > 0) {
+    if (call.transaction === null) throw new NeedsTransaction()
+    if (host.hosts.hasShards) fixHome({ host, reads: call.transaction.reads }, call, SCHEMA_CHANGE)
+    yield* proposeChange(host, call, { tables, objects, isAuthorized: true })
+  }
+  call.session.temporaryRoutines = undefined
+  return message('DISCARD TEMP')
 }

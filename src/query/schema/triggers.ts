@@ -1,32 +1,34 @@
 /** CREATE, ALTER and DROP TRIGGER. */
 
+import type { StatementResult } from '../../api/sql.ts'
 import { ROUTINES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { findRelation } from '../../sql/binder/find-table.ts'
 import { findTrigger, triggerNamed, withCreatedTrigger, withTrigger } from '../../sql/ddl/triggers.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { markedAuthor } from '../../sql/printer/author-marks.ts'
 import { isTable, nextVersion, type TableDefinition } from '../../sql/schema/definition.ts'
 import { SERVICE_AUTHOR } from '../../sql/schema/objects.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { lookUpRelation } from '../../sql/schema/resolver.ts'
 import { authorOf } from '../authorize-change.ts'
-import { type CallbackRunnerOf, type StatementCall, type SyntaxOf, tableOf } from '../call.ts'
+import { type RunnerOf, type StatementCall, type SyntaxOf, tableOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
-import { messageResult, refusedWith, type StatementCallback } from '../runtime/outcome.ts'
-import { waitForTableCallback } from '../write-sets/table-wait.ts'
-import { changeSchemaCallback, ddlContext, replaced } from './change-schema.ts'
-import { confirmUnchangedCallback } from './objects.ts'
+import { message, refusal } from '../runtime/outcome.ts'
+import { waitForTable } from '../write-sets/table-wait.ts'
+import { changeSchema, ddlContext, replaced } from './change-schema.ts'
+import { confirmUnchanged } from './objects.ts'
 
-export const createTrigger: CallbackRunnerOf<'create trigger'> = (host, call, statement, done) => {
-  if (call.environment.clusterVersion < ROUTINES_LEVEL) return done(refusedWith('UPGRADING'))
+export const createTrigger: RunnerOf<'create trigger'> = (host, call, statement) => {
+  if (call.environment.clusterVersion < ROUTINES_LEVEL) throw refusal('UPGRADING')
   const author = markedAuthor(statement.marks, authorOf(call), call.definitions)
-  changeTriggers(host, call, statement, 'created', done, (table) =>
+  return changeTriggers(host, call, statement, 'created', (table) =>
     withCreatedTrigger(table, statement, author, ddlContext(host, call, table)),
   )
 }
 
-export const alterTrigger: CallbackRunnerOf<'alter trigger'> = (host, call, statement, done) =>
-  changeTriggers(host, call, statement, 'altered', done, (table) => {
+export const alterTrigger: RunnerOf<'alter trigger'> = (host, call, statement) =>
+  changeTriggers(host, call, statement, 'altered', (table) => {
     const trigger = triggerNamed(table, statement.name)
     return withTrigger(table, trigger, {
       ...trigger,
@@ -34,14 +36,14 @@ export const alterTrigger: CallbackRunnerOf<'alter trigger'> = (host, call, stat
     })
   })
 
-export const dropTrigger: CallbackRunnerOf<'drop trigger'> = (host, call, statement, done) => {
+export const dropTrigger: RunnerOf<'drop trigger'> = (host, call, statement) => {
   const { name, table: wanted, ifExists } = statement
   const found = lookUpRelation(call, wanted)
   if (ifExists && (found === null || !isTable(found) || findTrigger(found, name) === undefined)) {
     const missing = `${found === null ? '' : `trigger "${name.text}" for `}relation "${wanted.name}"`
-    return confirmUnchangedCallback(host, call, `${missing} does not exist, skipping`, done)
+    return confirmUnchanged(host, call, `${missing} does not exist, skipping`)
   }
-  changeTriggers(host, call, statement, 'dropped', done, (table) =>
+  return changeTriggers(host, call, statement, 'dropped', (table) =>
     withTrigger(table, triggerNamed(table, name)),
   )
 }
@@ -51,9 +53,8 @@ function changeTriggers(
   call: StatementCall,
   statement: SyntaxOf<'create trigger' | 'alter trigger' | 'drop trigger'>,
   verb: string,
-  done: StatementCallback,
   change: (table: TableDefinition) => TableDefinition,
-): void {
+): Pauses<StatementResult> {
   const { name, table: wanted } = statement
   const found = findRelation(call, wanted)
   if (!isTable(found)) {
@@ -70,8 +71,11 @@ function changeTriggers(
       ['a trigger on a partitioned table', 'create it on each partition'],
       wanted.at,
     )
-  if (isBeingChanged(table)) return waitForTableCallback(host, call, table, done)
-  changeSchemaCallback(host, call, { tables: [replaced(table, change(nextVersion(table)))] }, done, () =>
-    done(messageResult(`Trigger ${name.text} on ${table.namespace}.${table.name} ${verb}`)),
+  if (isBeingChanged(table)) return waitForTable(host, call, table)
+  return changeSchema(
+    host,
+    call,
+    { tables: [replaced(table, change(nextVersion(table)))] },
+    message(`Trigger ${name.text} on ${table.namespace}.${table.name} ${verb}`),
   )
 }

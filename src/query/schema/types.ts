@@ -1,5 +1,6 @@
 /** CREATE and ALTER TYPE. */
 
+import type { StatementResult } from '../../api/sql.ts'
 import { EXTENDED_TYPES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { withAttributes } from '../../sql/ddl/composite-types.ts'
 import { tablesUsing, viewsUsing } from '../../sql/ddl/dependencies.ts'
@@ -14,22 +15,23 @@ import {
 } from '../../sql/ddl/enums.ts'
 import { newTypeName, userTypeNamed, withTypeName } from '../../sql/ddl/type-names.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { UserTypeChange } from '../../sql/parser/object-syntax.ts'
 import { nextVersion } from '../../sql/schema/definition.ts'
 import { allUsersOf, usersOf } from '../../sql/schema/object-users.ts'
 import type { EnumDefinition, UserTypeDefinition } from '../../sql/schema/objects.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
-import type { CallbackRunnerOf, StatementCall } from '../call.ts'
+import type { RunnerOf, StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
-import { refusedWith, type StatementCallback } from '../runtime/outcome.ts'
-import { waitForTableCallback } from '../write-sets/table-wait.ts'
+import { refusal } from '../runtime/outcome.ts'
+import { waitForTable } from '../write-sets/table-wait.ts'
 import { replaced } from './change-schema.ts'
 import { replaceDomain } from './domains.ts'
-import { changeObjectsCallback, confirmUnchangedCallback } from './objects.ts'
+import { changeObjects, confirmUnchanged } from './objects.ts'
 
-export const createType: CallbackRunnerOf<'create type'> = (host, call, statement, done) => {
+export const createType: RunnerOf<'create type'> = (host, call, statement) => {
   if ('attributes' in statement && call.environment.clusterVersion < EXTENDED_TYPES_LEVEL)
-    return done(refusedWith('UPGRADING'))
+    throw refusal('UPGRADING')
   const named = newTypeName(call, statement.name)
   const after: UserTypeDefinition =
     'labels' in statement
@@ -39,28 +41,21 @@ export const createType: CallbackRunnerOf<'create type'> = (host, call, statemen
           statement.attributes.map((attribute) => ({ kind: 'add', ...attribute })),
           call,
         )
-  changeObjectsCallback(
-    host,
-    call,
-    { objects: [{ oid: after.oid, after }] },
-    `Type ${after.name} created`,
-    done,
-  )
+  return changeObjects(host, call, { objects: [{ oid: after.oid, after }] }, `Type ${after.name} created`)
 }
 
-export const alterType: CallbackRunnerOf<'alter type'> = (host, call, { name, change }, done) => {
+export const alterType: RunnerOf<'alter type'> = (host, call, { name, change }) => {
   const old = userTypeNamed(call, name)
   const after = alteredType(call, old, change)
-  if (after === old) return confirmUnchangedCallback(host, call, `Type ${old.name} unchanged`, done)
-  if (after.kind === 'domain') return replaceDomain(host, call, after, done)
-  if (after.kind === 'enum') return replaceEnum(host, call, old, after, done)
+  if (after === old) return confirmUnchanged(host, call, `Type ${old.name} unchanged`)
+  if (after.kind === 'domain') return replaceDomain(host, call, after)
+  if (after.kind === 'enum') return replaceEnum(host, call, old, after)
   const isCascade = change.kind === 'attributes' && change.isCascade
-  changeObjectsCallback(
+  return changeObjects(
     host,
     call,
     { objects: [{ oid: after.oid, after }] },
     `Type ${old.name} altered`,
-    done,
     isCascade,
   )
 }
@@ -86,12 +81,11 @@ function replaceEnum(
   call: StatementCall,
   old: UserTypeDefinition,
   after: EnumDefinition,
-  done: StatementCallback,
-): void {
+): Pauses<StatementResult> {
   const { definitions } = call
   const users = tablesUsing(definitions, old.oid)
   const busy = users.find(isBeingChanged)
-  if (busy !== undefined) return waitForTableCallback(host, call, busy, done)
+  if (busy !== undefined) return waitForTable(host, call, busy)
   const type = enumTypeOf(after)
   const tables = users.map((table) => replaced(table, tableWithEnum(nextVersion(table), type)))
   const views = viewsUsing(definitions, old.oid).map((view) => ({
@@ -108,5 +102,5 @@ function replaceEnum(
     oid: object.oid,
     after: object,
   }))
-  changeObjectsCallback(host, call, { tables, objects }, `Type ${old.name} altered`, done)
+  return changeObjects(host, call, { tables, objects }, `Type ${old.name} altered`)
 }

@@ -4,6 +4,8 @@
  */
 
 import { awaitShards } from '../../api/catalog-wait.ts'
+import { StatementFailure } from '../../api/command-error.ts'
+import type { StatementResult } from '../../api/sql.ts'
 import { isUnfinished, jobNumber, type TableJob } from '../../engine/tables/maintenance/definitions.ts'
 import { ATOMIC_SCHEMA_LEVEL, ROUTINES_LEVEL, TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { withoutIndex } from '../../sql/ddl/alter-table.ts'
@@ -32,17 +34,11 @@ import {
 import type { TableReplacement } from '../../sql/schema/schema-change.ts'
 import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
-import { fromCallback } from '../runtime/bridges.ts'
-import {
-  type FailedOutcome,
-  failed,
-  refusedWith,
-  type StatementCallback,
-  unknownOutcome,
-} from '../runtime/outcome.ts'
-import type { WaitingCaller } from '../waits.ts'
-import { pollCallback, waitForTableCallback } from '../write-sets/table-wait.ts'
-import { changeSchemaCallback, replaced, stillValidating } from './change-schema.ts'
+import { wait } from '../runtime/driver.ts'
+import { Restart, refusal, thrownFailure } from '../runtime/outcome.ts'
+import { poll, type WaitingCaller } from '../waits.ts'
+import { waitForTable } from '../write-sets/table-wait.ts'
+import { changeSchema, proposeChange, replaced, stillValidating } from './change-schema.ts'
 import { asPostgresFailure, failureOfJob } from './job-failure.ts'
 import { viewsLosingKey } from './views.ts'
 
@@ -51,19 +47,17 @@ interface TableChange extends Pick<TableDdlContext, 'hasRows' | 'effects' | 'inp
   readonly after: TableDefinition
   readonly isCascade?: boolean
   /** Runs the statement again as a transaction, for what a pending change cannot do. */
-  readonly inTransaction?: () => void
+  readonly inTransaction?: () => Pauses<StatementResult>
 }
 
-/** Replaces the definition. `then` gets the new version once the whole change is in force. */
-export function replaceTable(
+/** Replaces the definition. `resultOfVersion` gets the new version once the whole change is in force. */
+export function* replaceTable(
   host: QueryHost,
   call: StatementCall,
   { table, after: planned, hasRows, effects, inputs, isCascade = false, inTransaction }: TableChange,
-  done: StatementCallback,
-  then: (version: number) => void,
-): void {
-  if (planned.defersKeys && call.environment.clusterVersion < ROUTINES_LEVEL)
-    return done(refusedWith('UPGRADING'))
+  resultOfVersion: (version: number) => StatementResult,
+): Pauses<StatementResult> {
+  if (planned.defersKeys && call.environment.clusterVersion < ROUTINES_LEVEL) throw refusal('UPGRADING')
   const { isRewritten } = effects
   const objects = [...effects.objects, ...viewsLosingKey(call, table, planned, isCascade)]
   const own = {
@@ -78,15 +72,12 @@ export function replaceTable(
     isCascade,
   )
   const after = change.tables.find(({ id }) => id === table.id)?.after ?? planned
-  const parents = referencedTables(host, call, after, done)
-  if (parents === null) return
+  const parents = yield* referencedTables(host, call, after)
   const convertsRows = hasRows && (isRewritten || effects.narrowings.size > 0)
   if (call.transaction !== null || (!convertsRows && unvalidatedOf(after).length === 0)) {
     const rewrite = convertsRows && { rewrite: { table, effects, inputs } }
     const tables = [...change.tables, ...parents]
-    return changeSchemaCallback(host, call, { ...change, tables, ...rewrite }, done, () =>
-      then(after.version),
-    )
+    return yield* changeSchema(host, call, { ...change, tables, ...rewrite }, resultOfVersion(after.version))
   }
   const needsNewIndex = foreignKeysOf(after).some(
     (key) =>
@@ -102,25 +93,22 @@ export function replaceTable(
     change.tables.length > 1
   ) {
     if (inTransaction !== undefined && host.group.state.engineLevel >= TRANSACTIONS_LEVEL)
-      return inTransaction()
-    return done(refusedWith('UPGRADING'))
+      return yield* inTransaction()
+    throw refusal('UPGRADING')
   }
-  if (host.group.state.engineLevel < ATOMIC_SCHEMA_LEVEL) {
-    return addConstraintAtLevel9(host, call, table, after, done, then)
+  if (host.group.state.engineLevel < ATOMIC_SCHEMA_LEVEL)
+    return yield* addConstraintAtLevel9(host, call, table, after, resultOfVersion)
+  const job = yield* proposeChange(host, call, {
+    tables: [replaced(table, { ...table, pending: after }), ...parents],
+  })
+  if (typeof job !== 'string') return job
+  try {
+    yield* awaitJob(host, call, job)
+  } catch (thrown) {
+    const failure = call.environment.dialect === 'postgres' ? thrownFailure(thrown) : null
+    throw failure === null ? thrown : new StatementFailure(asPostgresFailure(failure, after))
   }
-  const fail = (outcome: FailedOutcome): void =>
-    done(
-      call.environment.dialect === 'postgres' && outcome.error.kind === 'sql'
-        ? failed(asPostgresFailure(outcome.error.failure, after))
-        : outcome,
-    )
-  changeSchemaCallback(
-    host,
-    call,
-    { tables: [replaced(table, { ...table, pending: after }), ...parents] },
-    done,
-    (id) => awaitJobCallback(host, call, id, fail, () => then(after.version)),
-  )
+  return resultOfVersion(after.version)
 }
 
 function mustWaitForWriters(table: TableDefinition, after: TableDefinition): boolean {
@@ -141,44 +129,32 @@ function mustWaitForWriters(table: TableDefinition, after: TableDefinition): boo
   return changesTiming || addsNotValidCheck || changesTriggers || needsGateway || addsDeferrable
 }
 
-/**
- * P12: new versions of the tables that the new foreign keys of `table` reference. Returns null if the statement cannot
- * go on now, and then calls `done`.
- */
-export function referencedTables(
+/** P12: new versions of the tables that the new foreign keys of `table` reference. */
+export function* referencedTables(
   host: QueryHost,
   call: StatementCall,
   table: TableDefinition,
-  done: StatementCallback,
-): readonly TableReplacement[] | null {
+): Pauses<readonly TableReplacement[]> {
   const parents = newParentsOf(call.definitions, table)
-  const busy = parents.find(isBeingChanged)
   if (foreignKeysOf(table).length > 0 && host.group.state.engineLevel < TRANSACTIONS_LEVEL)
-    done(refusedWith('UPGRADING'))
-  else if (busy !== undefined) waitForTableCallback(host, call, busy, done)
-  else return parents.map((parent) => replaced(parent, nextVersion(parent)))
-  return null
+    throw refusal('UPGRADING')
+  const busy = parents.find(isBeingChanged)
+  if (busy !== undefined) return yield* waitForTable(host, call, busy)
+  return parents.map((parent) => replaced(parent, nextVersion(parent)))
 }
 
-/** Waits for the job of a pending change, until the deadline at most. `then` runs if it has committed. */
-export function awaitJobCallback(
-  host: QueryHost,
-  caller: WaitingCaller,
-  id: string,
-  fail: (outcome: FailedOutcome) => void,
-  then: () => void,
-): void {
+/** Waits for the job of a pending change, until the deadline at most. Throws StatementFailure unless it commits. */
+export function* awaitJob(host: QueryHost, caller: WaitingCaller, id: string): Pauses {
   const currentJob = (): TableJob | null => host.group.state.tables.maintenance.job(jobNumber(id))
-  const isOver = (): boolean => currentJob()?.state !== 'running'
-  pollCallback(host, caller, isOver, () => {
-    const job = currentJob()
-    if (job === null) return fail(unknownOutcome(`job ${id} has ended and is no longer in system.jobs`))
-    if (job.state === 'completed') return then()
-    // M9: a shard enforces the pending constraints until it has the rollback. The failure is true either way.
-    if (!isUnfinished(job))
-      return awaitShards(host.group, host.clock, caller.options, () => fail(failed(failureOfJob(job))))
-    fail(stillValidating({ namespace: job.namespace, name: job.table }, `job ${id} in system.jobs`))
-  })
+  yield* poll(host.clock, caller, () => currentJob()?.state !== 'running')
+  const job = currentJob()
+  if (job === null) throw refusal('UNKNOWN_OUTCOME', `job ${id} has ended and is no longer in system.jobs`)
+  if (job.state === 'completed') return
+  if (isUnfinished(job))
+    throw stillValidating({ namespace: job.namespace, name: job.table }, `job ${id} in system.jobs`)
+  // M9: a shard enforces the pending constraints until it has the rollback. The failure is true either way.
+  yield* wait<unknown>((done) => awaitShards(host.group, host.clock, caller.options, done))
+  throw new StatementFailure(failureOfJob(job))
 }
 
 /**
@@ -186,14 +162,13 @@ export function awaitJobCallback(
  * once, and the leader marks each new index or check as ready or failed. That is atomic only for a statement that adds
  * one of them and changes nothing else, so all others are refused.
  */
-function addConstraintAtLevel9(
+function* addConstraintAtLevel9(
   host: QueryHost,
   call: StatementCall,
   table: TableDefinition,
   after: TableDefinition,
-  done: StatementCallback,
-  then: (version: number) => void,
-): void {
+  resultOfVersion: (version: number) => StatementResult,
+): Pauses<StatementResult> {
   const added = unvalidatedOf(after)[0] as Constraint
   const rest = {
     ...after,
@@ -202,7 +177,7 @@ function addConstraintAtLevel9(
   }
   if (after.name !== table.name || !isSameTable(table, rest)) {
     const what = 'combining a new constraint with other actions on a table that has rows'
-    return done(failed(new SqlFailure('NEEDS_ATOMIC_CHANGES', [what])))
+    throw new StatementFailure(new SqlFailure('NEEDS_ATOMIC_CHANGES', [what]))
   }
   const find = (): FoundConstraint | null =>
     findSame(host.group.state.tables.definitions.tableById(table.id), added)
@@ -210,27 +185,31 @@ function addConstraintAtLevel9(
     const found = find()
     return found === null || !isUnvalidated(found.constraint)
   }
-  const report = (): void => {
+  const earlier = yield* proposeChange(host, call, { tables: [replaced(table, after)] })
+  if (typeof earlier !== 'string') return earlier
+  yield* poll(host.clock, call, isOver)
+  for (;;) {
     const found = find()
-    if (found === null) return done(unknownOutcome('another statement changed the table during validation'))
+    if (found === null)
+      throw refusal('UNKNOWN_OUTCOME', 'another statement changed the table during validation')
     const { current, constraint } = found
     if (isUnvalidated(constraint))
-      return done(stillValidating(table, 'SHOW INDEXES or information_schema.table_constraints'))
+      throw stillValidating(table, 'SHOW INDEXES or information_schema.table_constraints')
     const isReady = constraint.state === 'ready'
-    const code = 'columns' in constraint ? 'ROW_BREAKS_INDEX' : 'ROW_BREAKS_CHECK'
-    const answer = (version: number): void =>
-      isReady ? then(version) : done(failed(new SqlFailure(code, [constraint.problem])))
     const tidied = isReady ? withNotNull(current) : without(current, constraint)
-    if (tidied === current) return answer(current.version)
-    // The outcome is decided, whether or not this last step succeeds: only a ready constraint is enforced.
-    const next = { ...tidied, version: current.version + 1 }
-    const retry: StatementCallback = ({ kind }) =>
-      kind === 'again' && find()?.current.version !== current.version ? report() : answer(current.version)
-    changeSchemaCallback(host, call, { tables: [replaced(current, next)] }, retry, () => answer(next.version))
+    let { version } = current
+    try {
+      const tables = [replaced(current, { ...tidied, version: version + 1 })]
+      if (tidied !== current && typeof (yield* proposeChange(host, call, { tables })) === 'string') version++
+    } catch (thrown) {
+      // The outcome is decided, whether or not this last step succeeds: only a ready constraint is enforced.
+      if (!(thrown instanceof Restart || thrown instanceof StatementFailure)) throw thrown
+      if (thrown instanceof Restart && find()?.current.version !== current.version) continue
+    }
+    if (isReady) return resultOfVersion(version)
+    const code = 'columns' in constraint ? 'ROW_BREAKS_INDEX' : 'ROW_BREAKS_CHECK'
+    throw new StatementFailure(new SqlFailure(code, [constraint.problem]))
   }
-  changeSchemaCallback(host, call, { tables: [replaced(table, after)] }, done, () =>
-    pollCallback(host, call, isOver, report),
-  )
 }
 
 interface FoundConstraint {
@@ -256,8 +235,4 @@ function findSame(current: TableDefinition | null, target: Constraint): FoundCon
 function without(table: TableDefinition, constraint: Constraint): TableDefinition {
   if ('columns' in constraint) return withoutIndex(table, constraint)
   return { ...table, checks: table.checks.filter((check) => check !== constraint) }
-}
-
-export function* awaitJob(host: QueryHost, caller: WaitingCaller, id: string): Pauses {
-  yield* fromCallback<null>((done) => awaitJobCallback(host, caller, id, done, () => done(null)))
 }

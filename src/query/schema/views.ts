@@ -1,5 +1,6 @@
 /** CREATE, ALTER and DROP VIEW (P10). */
 
+import type { StatementResult } from '../../api/sql.ts'
 import { POSTGRES_LEVEL, ROLES_LEVEL, ROUTINES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { defineView } from '../../sql/binder/define-view.ts'
 import { findRelation } from '../../sql/binder/find-table.ts'
@@ -12,6 +13,7 @@ import { withTable } from '../../sql/ddl/schema-draft.ts'
 import { movedRelation } from '../../sql/ddl/set-schema.ts'
 import { temporaryAmong } from '../../sql/ddl/temporary-rules.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { QueryMeter } from '../../sql/expression-binder/query-meter.ts'
 import { matchName } from '../../sql/names/name-match.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
@@ -26,19 +28,24 @@ import { creationNamespace, lookUpRelation } from '../../sql/schema/resolver.ts'
 import type { ObjectReplacement } from '../../sql/schema/schema-change.ts'
 import { isTemporaryNamespace } from '../../sql/schema/temporary.ts'
 import { authorOf } from '../authorize-change.ts'
-import type { CallbackRunnerOf, StatementCall } from '../call.ts'
+import type { RunnerOf, StatementCall, SyntaxOf } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
-import { messageResult, refusedWith } from '../runtime/outcome.ts'
-import { changeSchemaCallback, confirmSchemaCallback, replaced } from './change-schema.ts'
-import { isReadyForTemporary } from './temporary-objects.ts'
+import type { QueryHost } from '../host.ts'
+import { message, refusal } from '../runtime/outcome.ts'
+import { changeSchema, confirmSchema, replaced } from './change-schema.ts'
+import { prepareForTemporary } from './temporary-objects.ts'
 
 /** The most views that a message names. */
 const LISTED = 20
 
-export const createView: CallbackRunnerOf<'create view'> = (host, call, statement, done) => {
+export function createView(
+  host: QueryHost,
+  call: StatementCall,
+  statement: SyntaxOf<'create view'>,
+): Pauses<StatementResult> {
   const { definitions, environment } = call
   const { dialect } = environment
-  if (environment.clusterVersion < POSTGRES_LEVEL) return done(refusedWith('UPGRADING'))
+  if (environment.clusterVersion < POSTGRES_LEVEL) throw refusal('UPGRADING')
   const { name, at } = statement.view
   const { name: namespace } = creationNamespace(call, statement.view)
   const known = statement.isReplace ? definitions.member(namespace, name, dialect) : null
@@ -47,7 +54,7 @@ export const createView: CallbackRunnerOf<'create view'> = (host, call, statemen
   const { hasSideEffects, ...query } = defineView(statement, call, known, new GatewayContext(host, call))
   const oids = query.dependsOn.map(({ oid }) => oid)
   if (!isTemporaryNamespace(namespace) && temporaryAmong(definitions, oids) !== undefined)
-    return createAsTemporary(host, call, statement, done)
+    return createAsTemporary(host, call, statement)
   if (known === null) checkNewName(call, namespace, { text: name, at })
   // Routines have an author, and so do the views that use them or have side effects.
   const hasAuthor =
@@ -66,52 +73,43 @@ export const createView: CallbackRunnerOf<'create view'> = (host, call, statemen
     isBarrier: environment.clusterVersion >= ROLES_LEVEL ? statement.isBarrier : undefined,
     ...(hasAuthor && { author: markedAuthor(statement.text, authorOf(call), definitions) }),
   }
-  const answer = messageResult(
+  const answer = message(
     `View ${namespace}.${after.name} ${known === null ? 'created' : 'replaced'} successfully`,
   )
-  changeSchemaCallback(host, call, { objects: [{ oid: after.oid, after }] }, done, () => done(answer))
+  return changeSchema(host, call, { objects: [{ oid: after.oid, after }] }, answer)
 }
 
 /** F11: a view that uses a temporary object is temporary itself. */
-const createAsTemporary: CallbackRunnerOf<'create view'> = (host, call, statement, done) => {
+function* createAsTemporary(
+  host: QueryHost,
+  call: StatementCall,
+  statement: SyntaxOf<'create view'>,
+): Pauses<StatementResult> {
   const view = temporaryName(statement.view)
-  if (!isReadyForTemporary(host, call, done)) return
-  const message = `view "${view.name}" will be a temporary view`
-  createView(host, call, { ...statement, view }, (outcome) =>
-    done(
-      outcome.kind === 'result'
-        ? messageResult(message, { severity: 'NOTICE', code: '00000', message })
-        : outcome,
-    ),
-  )
+  yield* prepareForTemporary(host, call)
+  yield* createView(host, call, { ...statement, view })
+  const text = `view "${view.name}" will be a temporary view`
+  return message(text, { severity: 'NOTICE', code: '00000', message: text })
 }
 
-export const alterView: CallbackRunnerOf<'alter view'> = (
-  host,
-  call,
-  { view: name, ifExists, change },
-  done,
-) => {
+export function alterView(
+  host: QueryHost,
+  call: StatementCall,
+  { view: name, ifExists, change }: SyntaxOf<'alter view'>,
+): Pauses<StatementResult> {
   const find = (definitions: Definitions): unknown => lookUpRelation({ ...call, definitions }, name)
   if (ifExists && find(call.definitions) === null)
-    return confirmSchemaCallback(
-      host,
-      call,
-      find,
-      messageResult(`View ${name.name} does not exist (skipped)`),
-      done,
-    )
+    return confirmSchema(host, call, find, message(`View ${name.name} does not exist (skipped)`))
   const view = viewNamed(call, name)
-  const answer = messageResult(`View ${view.namespace}.${view.name} altered successfully`)
+  const answer = message(`View ${view.namespace}.${view.name} altered successfully`)
   const objects = [{ oid: view.oid, after: altered(call, view, change) }]
-  changeSchemaCallback(host, call, { objects }, done, () => done(answer))
+  return changeSchema(host, call, { objects }, answer)
 }
 
-export const dropView: CallbackRunnerOf<'drop view'> = (
+export const dropView: RunnerOf<'drop view'> = (
   host,
   call,
   { views: names, ifExists, isCascade, isRestrict },
-  done,
 ) => {
   const existing = (definitions: Definitions): readonly QualifiedName[] =>
     names.filter((name) => lookUpRelation({ ...call, definitions }, name) !== null)
@@ -119,8 +117,8 @@ export const dropView: CallbackRunnerOf<'drop view'> = (
     ...new Set((ifExists ? existing(call.definitions) : names).map((name) => viewNamed(call, name))),
   ]
   if (views.length === 0) {
-    const skipped = messageResult(`View ${names.map(({ name }) => name).join(', ')} does not exist (skipped)`)
-    return confirmSchemaCallback(host, call, (definitions) => existing(definitions).length, skipped, done)
+    const skipped = message(`View ${names.map(({ name }) => name).join(', ')} does not exist (skipped)`)
+    return confirmSchema(host, call, (definitions) => existing(definitions).length, skipped)
   }
   const objects = views.map(({ oid }) => ({ oid, after: null }))
   const dropped = new Set(views)
@@ -136,9 +134,7 @@ export const dropView: CallbackRunnerOf<'drop view'> = (
     views.every(({ oid }) => queriesUsing(call.definitions, oid).length === 0)
   const change = isLenient ? { objects } : withDependents(call.definitions, { objects }, isCascade)
   const warning = isLenient && users.length > 0 ? `. These views no longer work: ${listed(users)}` : ''
-  changeSchemaCallback(host, call, change, done, () =>
-    done(messageResult(`View ${listed(views)} dropped successfully${warning}`)),
-  )
+  return changeSchema(host, call, change, message(`View ${listed(views)} dropped successfully${warning}`))
 }
 
 /**

@@ -5,32 +5,46 @@
 
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { TransactionCall } from '../call.ts'
+import type { TransactionState } from '../transactions/transaction.ts'
 import { releaseLocks } from '../waits.ts'
 
-export interface AttemptMark {
+/** Must be called before the attempt. */
+export function markAttempt(call: TransactionCall): AttemptMark {
+  return new AttemptMark(call)
+}
+
+export class AttemptMark {
+  readonly #call: TransactionCall
+  readonly #state: TransactionState
+  readonly #lastCommand: number
+
+  constructor(call: TransactionCall) {
+    this.#call = call
+    this.#state = call.transaction.state
+    this.#lastCommand = call.session.holder?.lastCommand ?? 0
+  }
+
   /** Whether the session may have taken locks since the mark. */
-  hasNewLocks(): boolean
+  hasNewLocks(): boolean {
+    return this.#call.session.holder?.lastCommand !== this.#lastCommand
+  }
+
   /** P23: false once rows have been staged since the mark. */
-  canRestore(): boolean
+  canRestore(): boolean {
+    return this.#call.transaction.canRestore(this.#state)
+  }
+
   /**
    * Undoes what the attempt has done to the write set, and its routines to the session, and releases its locks. Returns
    * false, and changes nothing, if some of that cannot be undone (F6, P23).
    */
-  restore(options?: { readonly keepsLocks: boolean }): Pauses<boolean>
-}
-
-/** Must be called before the attempt. */
-export function markAttempt({ transaction, session, executor }: TransactionCall): AttemptMark {
-  const { state } = transaction
-  const lastCommand = session.holder?.lastCommand ?? 0
-  return {
-    hasNewLocks: () => session.holder?.lastCommand !== lastCommand,
-    canRestore: () => transaction.canRestore(state),
-    *restore(options) {
-      if (!transaction.canRestore(state) || executor.restartRoutines() !== null) return false
-      transaction.restore(state)
-      if (!options?.keepsLocks && session.holder !== null) yield* releaseLocks(session.holder, lastCommand)
-      return true
-    },
+  *restore({ keepsLocks = false } = {}): Pauses<boolean> {
+    const { transaction, session, executor } = this.#call
+    if (!this.canRestore() || executor.restartRoutines() !== null) return false
+    const { draft } = transaction.state
+    // A schema change starts again in order to use the locks and the ids that it has got. An empty draft has only ids.
+    transaction.restore(keepsLocks && draft.isEmpty ? { ...this.#state, draft } : this.#state)
+    if (!keepsLocks && session.holder !== null) yield* releaseLocks(session.holder, this.#lastCommand)
+    return true
   }
 }

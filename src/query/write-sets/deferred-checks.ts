@@ -13,15 +13,11 @@ import type { DeferrableConstraint } from '../../sql/schema/definition-parts.ts'
 import { isDeferrable } from '../../sql/schema/index-keys.ts'
 import { lookUpRelation, type NameResolution } from '../../sql/schema/resolver.ts'
 import type { CommittedTable } from '../../sql/write-format/commit-request.ts'
-import { fromCallback } from '../runtime/bridges.ts'
-import { checkPrivateKeysCallback } from './private-tables.ts'
+import { checkPrivateKeys } from './private-tables.ts'
 import { committedTables } from './send-commit.ts'
-import { inSequence, locally, type TransactionWork, type WorkStep } from './work.ts'
+import { locally, type TransactionWork } from './work.ts'
 
-export function checkDeferredCallback(
-  run: TransactionWork,
-  isDue: (key: DeferrableConstraint) => boolean,
-): WorkStep {
+export function* checkDeferred(run: TransactionWork, isDue: (key: DeferrableConstraint) => boolean): Pauses {
   const { transaction, actor } = run.call
   const definitions = transaction.schema.newest
   const changed = committedTables(transaction, actor.owner).filter(({ table: id }) => {
@@ -35,8 +31,8 @@ export function checkDeferredCallback(
     for (const table of changed) noteChanges(context, tables, table)
     tables.keys?.verify(isDue)
   }
-  const steps = changed.length === 0 ? [] : [locally(run, verify, false)]
-  return inSequence([...steps, checkPrivateKeysCallback(run, isDue)])
+  if (changed.length > 0) yield* locally(run, verify, false)
+  yield* checkPrivateKeys(run, isDue)
 }
 
 /** Whether the error is the violation of a constraint that is INITIALLY DEFERRED. */
@@ -67,8 +63,4 @@ function noteChanges(
       return { key, before: old && { key, bytes: old }, after }
     }),
   )
-}
-
-export function* checkDeferred(run: TransactionWork, isDue: (key: DeferrableConstraint) => boolean): Pauses {
-  yield* fromCallback<null>(checkDeferredCallback(run, isDue))
 }

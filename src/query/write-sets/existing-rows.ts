@@ -4,8 +4,7 @@
  */
 
 import { type BackfillDriver, BackfillScan } from '../../api/backfill-scan.ts'
-import { errorOfAnyResult } from '../../api/command-error.ts'
-import type { JobSteps } from '../../api/group.ts'
+import { errorOfAnyResult, StatementFailure } from '../../api/command-error.ts'
 import type { StatementError } from '../../api/sql.ts'
 import type { Row } from '../../engine/state/store.ts'
 import { WriteBudget } from '../../engine/write-plans/budget.ts'
@@ -18,9 +17,11 @@ import { KeyLookups, type ReferencingRow } from '../../engine/write-plans/key-lo
 import { TableRows } from '../../engine/write-plans/table-rows.ts'
 import { shapeOf } from '../../engine/write-plans/table-shape.ts'
 import { schemaOf } from '../../engine/write-plans/violations.ts'
+import type { WriteSet } from '../../engine/write-plans/write-set.ts'
 import { must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { PauseReason, Pauses } from '../../sql/expression/pauses.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { keySuffix, kindAt, kinds, ownerAt, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import {
@@ -30,21 +31,24 @@ import {
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
 import { isGinIndex } from '../../sql/schema/index-keys.ts'
-import { failed } from '../runtime/outcome.ts'
-import { holderOf } from '../session/session-holder.ts'
-import { stageIfDueCallback } from './staging.ts'
+import type { Completion } from '../../storage/disk.ts'
+import { wait } from '../runtime/driver.ts'
+import { thrownError } from '../runtime/outcome.ts'
+import { inHalves } from './halves.ts'
+import { hasTooManyTokens } from './size-errors.ts'
+import { stageIfDue } from './staging.ts'
 import { rowRangeOf, TableWalk, type WalkedRow } from './table-walk.ts'
 import {
+  checkCanceled,
   currentTable,
-  inFittingParts,
-  inSequence,
   locally,
   type TransactionWork,
-  type WorkStep,
+  withoutEffect,
+  writeUncommitted,
 } from './work.ts'
 
 /** Reports violations as those of an existing row, and reveals nothing about the rows of other owners (Q12). */
-export function blamingRows(table: TableDefinition, step: WorkStep, index = ''): WorkStep {
+export function* blamingRows(table: TableDefinition, work: Pauses, index = ''): Pauses {
   const translated = (failure: SqlFailure, isOfRoutine: boolean): SqlFailure => {
     const { code, values, form } = failure
     if (form.isStatementLevel === true || /^(0A|40|5|72)/.test(form.state)) return failure
@@ -61,37 +65,52 @@ export function blamingRows(table: TableDefinition, step: WorkStep, index = ''):
       return new SqlFailure('INDEX_HAS_DUPLICATES', [schemaOf(table.namespace), table.name, index, ...values])
     return new SqlFailure(code === 'ROW_FAILS_CHECK' ? 'SOME_ROW_FAILS_CHECK' : code, values)
   }
-  return (done) =>
-    step((outcome) => {
-      // The error of a routine has a report, which can quote the row.
-      if (outcome?.error.kind !== 'sql' || (outcome.error.report && !isOwned(table))) done(outcome)
-      else done(failed(translated(outcome.error.failure, outcome.error.report !== undefined)))
-    })
+  try {
+    yield* work
+  } catch (thrown) {
+    const error = thrownError(thrown)
+    // The error of a routine has a report, which can quote the row.
+    if (error?.kind !== 'sql' || (error.report && !isOwned(table))) throw thrown
+    throw new StatementFailure(translated(error.failure, error.report !== undefined))
+  }
 }
 
-/** The committed rows come first, because only the transaction's own rows can be compared with both kinds. */
-export function buildIndex(run: TransactionWork, table: TableDefinition, index: IndexDefinition): WorkStep {
-  const { writeSet } = run.call.transaction.state
+/**
+ * Indexes the rows as `writeSet` shows them. The committed rows come first, because only the transaction's own rows can
+ * be compared with both kinds.
+ */
+export function* buildIndex(
+  run: TransactionWork,
+  table: TableDefinition,
+  index: IndexDefinition,
+  writeSet: WriteSet,
+): Pauses {
   if (writeSet.isPrivate(table.id))
-    return new TableWalk(run, table).eachBatch((rows) =>
-      inFittingParts(rows, (part) => indexRows(run, table, index, part), stageIfDueCallback(run)),
+    return yield* new TableWalk(run, table, { writeSet }).eachBatch((rows) =>
+      inHalves(
+        rows,
+        hasTooManyTokens,
+        (part) => indexRows(run, table, index, part),
+        () => stageIfDue(run),
+      ),
     )
   const { from, to } = rowRangeOf(table)
   const changed = [...writeSet.range(from, to)].filter(({ key }) => kindAt(key) === kinds.row)
   const written = changed.flatMap(({ key, value: { bytes } }) => (bytes ? { storageKey: key, bytes } : []))
-  const own = written.length === 0 ? inSequence([]) : indexRows(run, table, index, written)
-  if (run.host.group.state.tables.rowsOf(table.id) === 0) return own
-  // Rows expire whatever the locks are, and would leave their entries behind.
-  if (table.kind === 'stream') return (done) => done(failed(new SqlFailure('STREAM_INDEX_IN_TRANSACTION')))
-  const replaced = changed.flatMap(({ key, value }) =>
-    isGinIndex(index) && value.replacedSeq > 0 ? key : [],
-  )
-  const recount = replaced.length > 0 ? [countTokens(run, table, replaced)] : []
-  return inSequence([...recount, storeEntries(run, table, index), own])
+  if (run.host.group.state.tables.rowsOf(table.id) > 0) {
+    // Rows expire whatever the locks are, and would leave their entries behind.
+    if (table.kind === 'stream') throw new SqlFailure('STREAM_INDEX_IN_TRANSACTION')
+    const replaced = changed.flatMap(({ key, value }) =>
+      isGinIndex(index) && value.replacedSeq > 0 ? key : [],
+    )
+    if (replaced.length > 0) yield* countTokens(run, table, replaced)
+    yield* storeEntries(run, table, index)
+  }
+  if (written.length > 0) yield* indexRows(run, table, index, written)
 }
 
 /** F19: the commit extracts the tokens of the committed rows that it replaces, even those that a build has left out. */
-function countTokens(run: TransactionWork, table: TableDefinition, keys: readonly ByteString[]): WorkStep {
+function countTokens(run: TransactionWork, table: TableDefinition, keys: readonly ByteString[]): Pauses {
   const keyspace = TableKeyspace.visibleTo(run.call.actor.owner, table)
   return locally(run, (context) => {
     const { committed, meter } = context
@@ -110,54 +129,33 @@ function countTokens(run: TransactionWork, table: TableDefinition, keys: readonl
 }
 
 /** The scan needs no read barrier, because this node has applied the command that begins the build. */
-function storeEntries(
-  { host, reads, call }: TransactionWork,
-  table: TableDefinition,
-  index: IndexDefinition,
-): WorkStep {
-  return (done) => {
-    const fail = (error: StatementError): void => done({ kind: 'error', error: { ...error, effect: 'none' } })
-    let refusal: StatementError | null = null
-    const driver: BackfillDriver = {
-      skips: (key) => call.transaction.state.writeSet.get(key) !== undefined,
-      *read(range, limit, valueBytes) {
-        return (yield (resume) =>
-          host.group.readRange(
-            range,
-            limit,
-            (error, rows) => host.clock.defer(() => (error ? fail(reads.errorOf(error)) : resume(rows))),
-            valueBytes,
-          )) as Row[]
-      },
-      *submit(keys) {
-        const command = {
-          spec: writePlanCommands.buildIndex,
-          database: 0,
-          args: encodeBuild(table, index, keys),
-        }
-        return (yield (resume) =>
-          holderOf(host, call.session).writeKeepingLocks(call, command, (result) => {
-            refusal = 'kind' in result ? result : errorOfAnyResult(result)
-            if ('reply' in result) resume(result.reply)
-            else fail(must(refusal, 'error of a build'))
-          })) as Buffer
-      },
-    }
-    function* build(): JobSteps {
-      const scan = new BackfillScan(table)
-      yield* driver.submit([])
-      if (refusal === null) while ((yield* scan.step(driver)) === 'more') refusal = null
-    }
-    const steps = build()
-    const resume = (value?: unknown): void => {
-      if (call.control.failure !== null) return done(failed(call.control.failure))
-      const next = steps.next(value)
-      if (!next.done) next.value(resume)
-      else if (refusal === null) done(null)
-      else fail(refusal)
-    }
-    resume()
+function* storeEntries(run: TransactionWork, table: TableDefinition, index: IndexDefinition): Pauses {
+  const { host, reads, call } = run
+  let lastError: StatementError | null = null
+  const driver: BackfillDriver<PauseReason, void> = {
+    skips: (key) => call.transaction.state.writeSet.get(key) !== undefined,
+    *read(range, limit, valueBytes) {
+      const [error, rows] = yield* wait<Completion<Row[]>>((done) =>
+        host.group.readRange(range, limit, (...answer) => host.clock.defer(() => done(answer)), valueBytes),
+      )
+      if (error) throw withoutEffect(reads.errorOf(error))
+      checkCanceled(call)
+      return rows
+    },
+    *submit(keys) {
+      const args = encodeBuild(table, index, keys)
+      const result = yield* writeUncommitted(run, { spec: writePlanCommands.buildIndex, database: 0, args })
+      checkCanceled(call)
+      lastError = errorOfAnyResult(result)
+      return result.reply
+    },
   }
+  const scan = new BackfillScan(table)
+  checkCanceled(call)
+  yield* driver.submit([])
+  // The scan continues after an error that a smaller batch can avoid.
+  if (lastError === null) while ((yield* scan.step(driver)) === 'more') lastError = null
+  if (lastError !== null) throw withoutEffect(lastError)
 }
 
 /** Adds the entries of these rows to the write set. */
@@ -166,7 +164,7 @@ function indexRows(
   table: TableDefinition,
   index: IndexDefinition,
   rows: readonly WalkedRow[],
-): WorkStep {
+): Pauses {
   const shape = shapeOf(table)
   const built = must(
     shape.indexes.find(({ definition }) => definition === index),
@@ -183,37 +181,34 @@ function indexRows(
 }
 
 /** Checks that each row of the table has its parent. */
-export function keyValidation(
+export function* validateKey(
   run: TransactionWork,
   planned: TableDefinition,
   { name }: ForeignKeyDefinition,
-): WorkStep {
-  const validate: WorkStep = (done) => {
-    const table = currentTable(run, planned)
-    const { transaction } = run.call
-    const { state } = transaction
-    transaction.restore({ ...state, writeSet: withNewKeyForecast(state.writeSet, table.id) })
-    new TableWalk(run, table).eachBatch((rows) =>
-      locally(run, (context) => {
-        const { definitions } = context.tables
-        const { outgoing } = linksOf(definitions, must(definitions.tableById(table.id), 'referencing table'))
-        const link = must(
-          outgoing.find(({ key }) => key.name === name),
-          'foreign key',
-        )
-        const byOwner = new Map<string, ReferencingRow[]>()
-        for (const { storageKey, bytes } of rows) {
-          const owner = isOwned(table) ? ownerAt(storageKey) : ''
-          const own = byOwner.get(owner) ?? []
-          own.push({ link, row: new StoredRow(context.meter).set(table, storageKey, bytes) })
-          byOwner.set(owner, own)
-        }
-        context.rows.needEach([...byOwner], ([owner, own]) => {
-          const orphan = new KeyLookups(context, owner).firstOrphan(own, false)
-          if (orphan !== null) throw link.orphanFailure(orphan.row)
-        })
-      }),
-    )(done)
-  }
-  return blamingRows(planned, validate)
+): Pauses {
+  const table = currentTable(run, planned)
+  const { transaction } = run.call
+  const { state } = transaction
+  transaction.restore({ ...state, writeSet: withNewKeyForecast(state.writeSet, table.id) })
+  const validate = (rows: readonly WalkedRow[]): Pauses =>
+    locally(run, (context) => {
+      const { definitions } = context.tables
+      const { outgoing } = linksOf(definitions, must(definitions.tableById(table.id), 'referencing table'))
+      const link = must(
+        outgoing.find(({ key }) => key.name === name),
+        'foreign key',
+      )
+      const byOwner = new Map<string, ReferencingRow[]>()
+      for (const { storageKey, bytes } of rows) {
+        const owner = isOwned(table) ? ownerAt(storageKey) : ''
+        const own = byOwner.get(owner) ?? []
+        own.push({ link, row: new StoredRow(context.meter).set(table, storageKey, bytes) })
+        byOwner.set(owner, own)
+      }
+      context.rows.needEach([...byOwner], ([owner, own]) => {
+        const orphan = new KeyLookups(context, owner).firstOrphan(own, false)
+        if (orphan !== null) throw link.orphanFailure(orphan.row)
+      })
+    })
+  yield* blamingRows(planned, new TableWalk(run, table).eachBatch(validate))
 }

@@ -10,38 +10,38 @@ import type { Pauses } from '../../sql/expression/pauses.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { keySuffix, kinds } from '../../sql/rows/storage-keys.ts'
 import type { StatementCall } from '../call.ts'
-import { fromRunner } from '../runtime/bridges.ts'
-import { Restart, type StatementOutcome } from '../runtime/outcome.ts'
+import { Restart } from '../runtime/outcome.ts'
+import type { Transaction } from '../transactions/transaction.ts'
 import type { UnbuiltIndex } from '../transactions/unbuilt-indexes.ts'
-import { runLocallyCallback } from './local-run.ts'
+import { runLocally } from './local-run.ts'
 
-/**
- * Returns false if the statement can be planned now. Otherwise `done` is told to plan again, or gets the violation of a
- * row that the transaction wrote earlier. The table's lock keeps a second job from starting.
- */
-export function catchesUp(
-  call: StatementCall,
-  done: (outcome: Exclude<StatementOutcome, { readonly kind: 'result' }>) => void,
-): boolean {
-  const { transaction } = call
-  if (transaction === null || transaction.state.unbuilt.length === 0) return false
-  const { state, schema } = transaction
-  const ended = state.unbuilt.filter(({ table }) => schema.newest.tableById(table)?.pending === undefined)
-  if (ended.length === 0) return false
+/** Whether catchUp() must run before the statement is planned. */
+export function needsCatchUp({ transaction }: StatementCall): boolean {
+  return transaction !== null && transaction.state.unbuilt.length > 0 && endedBuilds(transaction).length > 0
+}
+
+/** The table's lock keeps a second job from starting. */
+function endedBuilds({ state, schema }: Transaction): readonly UnbuiltIndex[] {
+  return state.unbuilt.filter(({ table }) => schema.newest.tableById(table)?.pending === undefined)
+}
+
+/** Always throws: Restart, or the violation of a row that the transaction wrote earlier. */
+export function* catchUp(call: StatementCall): Pauses<never> {
+  const transaction = must(call.transaction, 'transaction with unbuilt indexes')
+  const { state } = transaction
+  const ended = endedBuilds(transaction)
   const writeSet = ended.reduce((set, { table, index }) => set.withoutIndex(table, index), state.writeSet)
+  const derive = (context: PrivateContext): void => {
+    for (const each of ended) deriveEntries(context, call, writeSet, each)
+  }
   transaction.update({ writeSet, unbuilt: state.unbuilt.filter((each) => !ended.includes(each)) })
-  runLocallyCallback(
-    { ...call, transaction },
-    (context) => {
-      for (const each of ended) deriveEntries(context, call, writeSet, each)
-    },
-    (outcome) => {
-      if (outcome.kind !== 'done') transaction.restore(state)
-      done(outcome.kind === 'done' ? { kind: 'again' } : outcome)
-    },
-    true,
-  )
-  return true
+  try {
+    yield* runLocally({ ...call, transaction }, derive, true)
+  } catch (thrown) {
+    transaction.restore(state)
+    throw thrown
+  }
+  throw new Restart('transaction')
 }
 
 /** The writes have already locked every value that their rows gave up or took. Throws SqlFailure. */
@@ -76,18 +76,4 @@ function deriveEntries(
     return row ? { key, row } : []
   })
   rows.backfillIndex(index, changed)
-}
-
-/** Whether catchUp() must run before the statement is planned. */
-export function needsCatchUp({ transaction }: StatementCall): boolean {
-  if (transaction === null) return false
-  return transaction.state.unbuilt.some(
-    ({ table }) => transaction.schema.newest.tableById(table)?.pending === undefined,
-  )
-}
-
-/** Always throws: Restart, or the violation of a row that the transaction wrote earlier. */
-export function* catchUp(call: StatementCall): Pauses<never> {
-  yield* fromRunner((done) => catchesUp(call, done))
-  throw new Restart('schema')
 }

@@ -5,8 +5,7 @@
  * changed meanwhile stands for its own repetition (O15).
  */
 
-import { errorOf, errorOfResult } from '../../api/command-error.ts'
-import type { StatementError } from '../../api/sql.ts'
+import { errorOf, StatementFailure } from '../../api/command-error.ts'
 import { localRead } from '../../engine/commands/local-read.ts'
 import type { CommandContext } from '../../engine/context.ts'
 import type { LockRequest } from '../../engine/locks/lock-request.ts'
@@ -28,12 +27,12 @@ import type { SequenceDraw } from '../../sql/write-format/draw-request.ts'
 import type { TransactionCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import type { Holder } from '../locks/holder.ts'
-import { fromCallback } from '../runtime/bridges.ts'
-import { type FailedOutcome, failed, refusedWith } from '../runtime/outcome.ts'
+import { wait } from '../runtime/driver.ts'
+import { asFinal, type FailedOutcome, Restart, refusal } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import {
-  drawValuesCallback,
-  drawWithLocksCallback,
+  drawValues,
+  drawWithLocks,
   keepsSequenceLocks,
   mayDrawWithLocks,
   sequenceLocks,
@@ -42,6 +41,7 @@ import { pendingDrawsOf } from '../sequences/pending-draws.ts'
 import { type Reservation, TentativeSequences } from '../sequences/tentative-sequences.ts'
 import { holderOf } from '../session/session-holder.ts'
 import type { TransactionState } from '../transactions/transaction.ts'
+import { execute, lock, succeed, unlessBusy } from '../waits.ts'
 import { NeededLocks } from './needed-locks.ts'
 
 /** O15: the memory of an attempt that is kept, which is too little to be counted. */
@@ -53,8 +53,8 @@ const NOT_RESERVED: ReadonlyMap<number, Reservation> = new Map()
 /** May run many times, and must have no effect outside `context`. It throws SqlFailure, and passes all else on. */
 export type LocalWork<T> = (context: PrivateContext, statement: StatementContext) => T
 
-/** 'again' means that a table's definition has changed since the statement was planned. */
-export type LocalOutcome<T> =
+/** What an attempt would end with. 'again' means that a table's definition has changed since planning. */
+type LocalOutcome<T> =
   | { readonly kind: 'done'; readonly value: T }
   | { readonly kind: 'again' }
   | FailedOutcome
@@ -62,7 +62,6 @@ export type LocalOutcome<T> =
 interface LocalRunOptions<T> extends ReadDeps {
   readonly call: TransactionCall
   readonly work: LocalWork<T>
-  readonly done: (outcome: LocalOutcome<T>) => void
   /** The statement has already passed a read barrier. */
   readonly isFresh: boolean
   /**
@@ -83,29 +82,37 @@ interface LocalAttempt<T> {
   readonly records: WrittenRecords | null
 }
 
-/** Runs `work`, and adds its changes to the write set of the call's transaction. */
-export function runLocallyCallback<T>(
+/** What follows an attempt. It never refers to the attempt, whose rows must not stay in memory during a wait (Q11). */
+type NextStep<T> =
+  | { readonly kind: 'return'; readonly value: T }
+  | { readonly kind: 'acquire'; readonly missing: Pauses }
+  | { readonly kind: 'read barrier' }
+
+/**
+ * Runs `work`, and adds its changes to the write set of the call's transaction. Throws StatementFailure, or Restart if
+ * a table's definition has changed since the statement was planned.
+ */
+export function* runLocally<T>(
   call: TransactionCall,
   work: LocalWork<T>,
-  end: (outcome: LocalOutcome<T>) => void,
   isFresh = false,
   keptBytes: number | null = null,
-): void {
+): Pauses<T> {
   const { transaction } = call
   const { host, reads } = transaction
-  if (host.group.state.engineLevel < TRANSACTIONS_LEVEL) return end(refusedWith('UPGRADING'))
-  if (!transaction.canRestore(transaction.state)) return end(failed(new SqlFailure('SAVEPOINT_STAGED')))
-  const done: typeof end = (outcome) => {
+  if (host.group.state.engineLevel < TRANSACTIONS_LEVEL) throw refusal('UPGRADING')
+  try {
+    if (!transaction.canRestore(transaction.state)) throw new SqlFailure('SAVEPOINT_STAGED')
+    return yield* new LocalRun({ host, reads, call, work, isFresh, keptBytes }).run()
+  } catch (thrown) {
     // Planning again would use the same outdated schema.
-    const isOutdated = outcome.kind === 'again' && transaction.snapshot !== null
-    end(isOutdated ? failed(new SqlFailure('CONCURRENT_UPDATE', ['schema change'])) : outcome)
+    const isOutdated = thrown instanceof Restart && transaction.snapshot !== null
+    throw asFinal(isOutdated ? new SqlFailure('CONCURRENT_UPDATE', ['schema change']) : thrown)
   }
-  new LocalRun({ host, reads, call, work, done, isFresh, keptBytes }).begin()
 }
 
 export class LocalRun<T> {
   readonly options: LocalRunOptions<T>
-  readonly #done: (outcome: LocalOutcome<T>) => void
   readonly #holder: Holder
   readonly #nowMicros: number
   readonly #clockMicros: number
@@ -122,7 +129,6 @@ export class LocalRun<T> {
   constructor(options: LocalRunOptions<T>) {
     const { host, call } = options
     this.options = options
-    this.#done = options.done
     this.#holder = holderOf(host, call.session)
     const context = new GatewayContext(host, call)
     this.#nowMicros = context.nowMicros
@@ -130,26 +136,53 @@ export class LocalRun<T> {
     this.#isFresh = options.isFresh || (call.control.outer?.isFresh === true && host === host.hosts.meta)
   }
 
-  begin(): void {
+  *run(): Pauses<T> {
     const { reads, call } = this.options
-    reads.ids.prepare(call.options, (error) => this.#next(error, false))
+    if (!reads.ids.isPrepared) yield* succeed((done) => reads.ids.prepare(call.options, done))
+    for (let needsBarrier = false; ; ) {
+      if (call.control.failure !== null) throw call.control.failure
+      const next: NextStep<T> = yield* this.#tryOnce(needsBarrier)
+      if (next.kind === 'return') return next.value
+      if (next.kind === 'acquire') yield* next.missing
+      needsBarrier = next.kind === 'read barrier'
+    }
   }
 
-  #next(error: StatementError | null, needsBarrier: boolean): void {
+  *#tryOnce(needsBarrier: boolean): Pauses<NextStep<T>> {
     const { host, call } = this.options
-    if (error !== null) return this.#done({ kind: 'error', error })
-    if (call.control.failure !== null) return this.#done(failed(call.control.failure))
-    let attempt: LocalAttempt<T> | null = null
+    let made: LocalAttempt<T> | null = null
     const command = localRead(LOCAL_RUN, (base) => {
-      attempt = this.#reuse(base) ?? this.#attempt(base)
+      made = this.#reuse(base) ?? this.#attempt(base)
     })
-    const consistency = needsBarrier ? 'linearizable' : 'stale'
-    host.group.execute(command, { ...call.options, consistency }, (result) => {
-      const refusal = errorOfResult(result)
-      if (refusal !== null) return this.#done({ kind: 'error', error: refusal })
-      this.#isFresh ||= needsBarrier
-      this.#continueAfter(must<LocalAttempt<T>>(attempt, 'attempt of a local run'))
+    yield* execute(host.group, command, {
+      ...call.options,
+      consistency: needsBarrier ? 'linearizable' : 'stale',
     })
+    this.#isFresh ||= needsBarrier
+    const attempt = must<LocalAttempt<T>>(made, 'attempt of a local run')
+    const { outcome, context, locks, sequences, records } = attempt
+    if (outcome.kind === 'again') throw new Restart('schema')
+    if (call.session.isReadOnly && !sequences.areTemporary)
+      throw new SqlFailure('READ_ONLY', ['nextval() or setval()'])
+    if (records !== null) this.#kept = attempt
+    const missing = this.#acquisitionFor(attempt)
+    if (missing !== null) return { kind: 'acquire', missing }
+    if (!this.#isFresh && !locks.protect(context.storedReads)) return { kind: 'read barrier' }
+
+    this.#kept = null
+    for (const [oid, value] of sequences.drawn) noteDrawn(call.session.sequenceValues, oid, value)
+    if (outcome.kind === 'error') throw new StatementFailure(outcome.error)
+    call.transaction.keep(
+      records ?? context.finish(),
+      context.tables.definitions,
+      context.entries,
+      context.meter,
+    )
+    const unneeded = this.#taken.filter((request) =>
+      locks.isUnneeded(request, (key) => context.hasFound(key)),
+    )
+    if (unneeded.length > 0) yield* wait((done) => this.#holder.releaseUnneeded(unneeded, done))
+    return { kind: 'return', value: outcome.value }
   }
 
   #reuse(base: CommandContext): LocalAttempt<T> | null {
@@ -211,98 +244,64 @@ export class LocalRun<T> {
     }
   }
 
-  #continueAfter(attempt: LocalAttempt<T>): void {
-    const { outcome, context, locks, sequences, records } = attempt
+  /** The wait, not yet started, for the sequence values or locks that the attempt has lacked; null if it had all. */
+  #acquisitionFor({ locks, sequences }: LocalAttempt<T>): Pauses | null {
     const { call } = this.options
-    if (outcome.kind === 'again') return this.#done(outcome)
     const { draws } = sequences
-    if (call.session.isReadOnly && !sequences.areTemporary)
-      return this.#done(failed(new SqlFailure('READ_ONLY', ['nextval() or setval()'])))
-    if (records !== null) this.#kept = attempt
     const drawLocks = draws.length > 0 && keepsSequenceLocks(call) ? sequenceLocks(call, draws) : []
-    for (const lock of drawLocks) locks.require(lock)
+    for (const request of drawLocks) locks.require(request)
     const missing = [...locks.missing.values()]
     const objects = missing.filter(isOnObject)
     if (!sequences.isCoveredBy(this.#reserved)) {
       // Whoever has locked a table or sequence may be about to set the counter.
       this.#reserved = NOT_RESERVED
-      if (objects.some((lock) => this.#holder.isBlocked(lock))) return this.#lock(objects)
+      if (objects.some((request) => this.#holder.isBlocked(request))) return this.#lock(objects)
       const hasFewLocks = missing.length > 0 && this.#holder.lockCount + missing.length <= DRAWING_LOCKS_MAX
       if (this.#hasPredicted || !hasFewLocks || !mayDrawWithLocks(call)) return this.#draw(draws)
       return this.#drawWithLocks(sequences.predictedDraws, objectsFirst(missing))
     }
     if (objects.length > 0 && drawLocks.length > 0) return this.#lockAfterDraw(objects, missing)
-    if (missing.length > 0) return this.#lock(missing)
-    if (!this.#isFresh && !locks.protect(context.storedReads)) return this.#next(null, true)
-    this.#kept = null
-    for (const [oid, value] of sequences.drawn) noteDrawn(call.session.sequenceValues, oid, value)
-    try {
-      if (outcome.kind === 'done')
-        call.transaction.keep(
-          records ?? context.finish(),
-          context.tables.definitions,
-          context.entries,
-          context.meter,
-        )
-    } catch (error) {
-      if (!(error instanceof SqlFailure)) throw error
-      return this.#done(failed(error))
-    }
-    const unneeded = this.#taken.filter((request) =>
-      locks.isUnneeded(request, (key) => context.hasFound(key)),
-    )
-    if (unneeded.length === 0 || outcome.kind !== 'done') this.#done(outcome)
-    else this.#holder.releaseUnneeded(unneeded, () => this.#done(outcome))
+    return missing.length > 0 ? this.#lock(missing) : null
   }
 
-  #draw(draws: readonly SequenceDraw[]): void {
+  *#draw(draws: readonly SequenceDraw[]): Pauses {
     this.#draws = draws
     this.#kept = null
-    drawValuesCallback(this.options.host, this.options.call, draws, (drawn) => {
-      if (drawn.kind !== 'drawn') return this.#done(drawn)
-      this.#reserved = drawn.reserved
-      this.#next(null, false)
-    })
+    this.#reserved = (yield* drawValues(this.options.host, this.options.call, draws)).reserved
   }
 
-  #drawWithLocks(draws: readonly SequenceDraw[], requests: readonly LockRequest[]): void {
+  *#drawWithLocks(draws: readonly SequenceDraw[], requests: readonly LockRequest[]): Pauses {
     this.#draws = draws
     this.#hasPredicted = true
-    this.#isFresh = true
-    this.#taken = this.#taken.concat(requests)
-    drawWithLocksCallback(this.options.call, draws, requests, (error, reserved) => {
-      this.#reserved = reserved
-      this.#next(isLockBusy(error) ? null : error, false)
-    })
+    this.#noteRequested(requests)
+    this.#reserved = yield* drawWithLocks(this.options.call, draws, requests)
   }
 
-  /** A callback that was made next to the attempt would keep its rows in memory throughout the wait. */
-  #lock(requests: readonly LockRequest[]): void {
-    this.#isFresh = true
-    this.#taken = this.#taken.concat(requests)
+  #lock(requests: readonly LockRequest[]): Pauses {
+    this.#noteRequested(requests)
     const { options, control, actor } = this.options.call
     const onQueued = (): void => {
       this.#kept = null
     }
-    this.#holder.lock({ options, control, actor, onQueued }, requests, 'wait', (error) =>
-      this.#next(error, false),
-    )
+    return lock(this.#holder, { options, control, actor, onQueued }, requests)
   }
 
   /**
    * Values are drawn before the locks are taken, which saves a command. Whoever gets a table or sequence first may set
    * the counter back, so the run waits for those with neither the values nor locks on the keys that they form.
    */
-  #lockAfterDraw(objects: readonly LockRequest[], requests: readonly LockRequest[]): void {
+  *#lockAfterDraw(objects: readonly LockRequest[], requests: readonly LockRequest[]): Pauses {
+    this.#noteRequested(requests)
+    const hasAll = yield* unlessBusy(lock(this.#holder, this.options.call, objectsFirst(requests), 'nowait'))
+    const mustWait = !hasAll && !objects.every((request) => this.#holder.holds(request))
+    if (mustWait || !this.#draws.every((draw) => this.#isStillReserved(draw))) this.#reserved = NOT_RESERVED
+    if (mustWait) yield* this.#lock(objects)
+  }
+
+  /** A lock command passes through the log, so it also serves as a read barrier. */
+  #noteRequested(requests: readonly LockRequest[]): void {
     this.#isFresh = true
     this.#taken = this.#taken.concat(requests)
-    this.#holder.lock(this.options.call, objectsFirst(requests), 'nowait', (error) => {
-      const isBusy = isLockBusy(error)
-      const mustWait = isBusy && !objects.every((lock) => this.#holder.holds(lock))
-      if (mustWait || !this.#draws.every((draw) => this.#isStillReserved(draw))) this.#reserved = NOT_RESERVED
-      if (mustWait) this.#lock(objects)
-      else this.#next(isBusy ? null : error, false)
-    })
   }
 
   /** False if the sequence has been altered or set back since the draw. */
@@ -328,10 +327,6 @@ function objectsFirst(requests: readonly LockRequest[]): readonly LockRequest[] 
   return ordered
 }
 
-function isLockBusy(error: StatementError | null): boolean {
-  return error?.kind === 'sql' && error.failure.code === 'LOCK_BUSY'
-}
-
 /** Returns the values of `tape` from its start, and then new ones, which it adds. */
 function replaying<T>(tape: T[], make: () => T): () => T {
   let at = 0
@@ -339,17 +334,4 @@ function replaying<T>(tape: T[], make: () => T): () => T {
     if (at === tape.length) tape.push(make())
     return tape[at++] as T
   }
-}
-
-/** Throws Restart if a table's definition has changed since the statement was planned. */
-export function* runLocally<T>(
-  call: TransactionCall,
-  work: LocalWork<T>,
-  isFresh = false,
-  keptBytes: number | null = null,
-): Pauses<T> {
-  const { value } = yield* fromCallback<{ readonly kind: 'done'; readonly value: T }>((done) =>
-    runLocallyCallback(call, work, done, isFresh, keptBytes),
-  )
-  return value
 }

@@ -3,10 +3,10 @@
  * table with ON COMMIT DROP never reaches the cluster, and neither do the rows of one with ON COMMIT DELETE ROWS.
  */
 
-import { errorOf } from '../../api/command-error.ts'
 import { withDependents } from '../../sql/ddl/dependencies.ts'
 import { SchemaDraft } from '../../sql/ddl/schema-draft.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import {
   type Definitions,
   emptied,
@@ -18,11 +18,11 @@ import type { SchemaChange } from '../../sql/schema/schema-change.ts'
 import { isTemporaryObject, temporaryNamespacesOf } from '../../sql/schema/temporary.ts'
 import { temporaryRemoval } from '../../sql/schema/temporary-changes.ts'
 import type { TransactionCall } from '../call.ts'
-import { checkDeferredCallback } from './deferred-checks.ts'
-import { inSequence, type TransactionWork, type WorkStep } from './work.ts'
+import { checkDeferred } from './deferred-checks.ts'
+import { addIdBlock, type TransactionWork } from './work.ts'
 
 /** Must be the last step before the commit is sent, because it removes rows that deferred checks have to see. */
-export function applyOnCommit(run: TransactionWork): WorkStep {
+export function* applyOnCommit(run: TransactionWork): Pauses {
   const { transaction, isRequest } = run.call
   const { writeSet, draft } = transaction.state
   const definitions = transaction.schema.newest
@@ -30,13 +30,13 @@ export function applyOnCommit(run: TransactionWork): WorkStep {
   const own = [...ids]
     .flatMap((id) => definitions.tableById(id) ?? [])
     .filter((table) => (isRequest ? isTemporaryObject(table) : table.onCommit !== undefined))
-  if (own.length === 0 && !isRequest) return inSequence([])
+  if (own.length === 0 && !isRequest) return
   // As in PostgreSQL, only DROP reaches the partitions of a table.
   const reached = own.flatMap((table) => (table.onCommit === 'drop' ? partitionsOf(definitions, table) : []))
   const tables = [...new Set([...own, ...reached])]
   const due = new Set(tables.flatMap((table) => constraintsOn(definitions, table)))
-  const check = checkDeferredCallback(run, ({ oid }) => due.has(oid))
-  return inSequence([check, (done) => removeFromCommit(run, tables, done)])
+  yield* checkDeferred(run, ({ oid }) => due.has(oid))
+  yield* removeFromCommit(run, tables)
 }
 
 /** The OIDs of the indexes and foreign keys that the rows of the table can violate. */
@@ -46,32 +46,22 @@ function constraintsOn(definitions: Definitions, table: TableDefinition): (numbe
   return [...table.indexes, ...keys].map(({ oid }) => oid)
 }
 
-function removeFromCommit(
-  run: TransactionWork,
-  tables: readonly TableDefinition[],
-  done: Parameters<WorkStep>[0],
-): void {
+function* removeFromCommit(run: TransactionWork, tables: readonly TableDefinition[]): Pauses {
   const { host, call } = run
   const { transaction } = call
-  const applied = host.hosts.tables
-  try {
+  for (;;) {
     const change = call.isRequest ? removalOfRequest(call) : removalOf(call, tables)
     const { state } = transaction
+    const { definitions } = host.hosts.tables
     const isChanged = change.namespaces.length + change.tables.length > 0
     const nowMs = Math.floor(host.group.logTimeMs())
-    const draft = isChanged ? state.draft.with(applied.definitions, change, undefined, nowMs) : state.draft
-    if (!(draft instanceof SchemaDraft))
-      return transaction.schema.nextBlock(draft, call.options, (block) => {
-        if ('kind' in block) return done({ kind: 'error', error: block })
-        transaction.restore({ ...state, draft: state.draft.withBlock(applied.definitions, block) })
-        removeFromCommit(run, tables, done)
-      })
-    const writeSet = tables.reduce((rest, { id }) => rest.withWrites(id, null), state.writeSet)
-    transaction.update({ draft, writeSet })
-  } catch (error) {
-    return done({ kind: 'error', error: errorOf(host, error) })
+    const draft = isChanged ? state.draft.with(definitions, change, undefined, nowMs) : state.draft
+    if (draft instanceof SchemaDraft) {
+      const writeSet = tables.reduce((rest, { id }) => rest.withWrites(id, null), state.writeSet)
+      return transaction.update({ draft, writeSet })
+    }
+    yield* addIdBlock(run, draft)
   }
-  done(null)
 }
 
 /**

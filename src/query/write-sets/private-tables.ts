@@ -3,7 +3,7 @@
  * a new id, which only it can see. Its changes to the copy are staged, and the commit only switches the id.
  */
 
-import { errorOf } from '../../api/command-error.ts'
+import { StatementFailure } from '../../api/command-error.ts'
 import { objectLock, privateTableLock, tableLock } from '../../engine/locks/lock-request.ts'
 import { WriteBudget } from '../../engine/write-plans/budget.ts'
 import { linksOf } from '../../engine/write-plans/key-link.ts'
@@ -30,16 +30,17 @@ import { isLargeCommit, rowLimitOf } from '../../sql/write-format/row-limit.ts'
 import type { StatementCall } from '../call.ts'
 import { hasServiceLimits } from '../privileges/holders.ts'
 import { mayWrite } from '../privileges/object-access.ts'
-import { fromCallback } from '../runtime/bridges.ts'
-import { failed } from '../runtime/outcome.ts'
+import { asFinal, thrownError } from '../runtime/outcome.ts'
 import { holderOf } from '../session/session-holder.ts'
-import { keyValidation } from './existing-rows.ts'
+import { lock, obtain } from '../waits.ts'
+import { validateKey } from './existing-rows.ts'
+import { inHalves } from './halves.ts'
 import { hasTooManyTokens } from './size-errors.ts'
-import { isStagingDue, stageAllCallback, stageIfDueCallback } from './staging.ts'
-import { waitForTableCallback } from './table-wait.ts'
+import { isStagingDue, stageAll, stageIfDue } from './staging.ts'
+import { waitForChangeOf } from './table-wait.ts'
 import { TableWalk, type WalkedRow } from './table-walk.ts'
-import { uniqueValidation } from './unique-validation.ts'
-import { inFittingParts, inSequence, locally, type TransactionWork, type WorkStep, workOf } from './work.ts'
+import { validateUnique } from './unique-validation.ts'
+import { locally, type TransactionWork, workOf } from './work.ts'
 
 /** Without lock escalation, a holder with fewer free locks than this makes its tables private while it still can. */
 const SPARE_LOCKS = 256
@@ -150,8 +151,8 @@ export function copyRefusal(
 function needsConsent({ host, call }: TransactionWork, { id, oid }: TableDefinition): boolean {
   if (host.group.state.tables.rowsOf(id) <= limits.sqlCopiedRows) return false
   const holder = holderOf(host, call.session)
-  const lock = objectLock(must(oid, 'OID of a table'), 'exclusive')
-  return !holder.holds(lock) || holder.escalation.hasTaken(lock)
+  const request = objectLock(must(oid, 'OID of a table'), 'exclusive')
+  return !holder.holds(request) || holder.escalation.hasTaken(request)
 }
 
 /** Q20: replicas do not evaluate staged rows, so they could not publish them. */
@@ -170,42 +171,44 @@ function sourceRefusal({ call }: TransactionWork, table: TableDefinition): SqlFa
  * Runs between statements or batches, because tables may get new ids. It keeps the write set within what one commit
  * can carry (Q8), by making its largest tables private, and fails if that is not possible.
  */
-export function makeRoom(run: TransactionWork): WorkStep {
-  const { transaction } = run.call
-  const step: WorkStep = (done) => {
-    const copy = ({ oid }: TableDefinition): void =>
-      inSequence([makePrivateCallback(run, must(oid, 'OID of a table')), step])(done)
-    const early = tableToCopyEarly(run.call)
-    if (early !== undefined) return copy(early)
-    const excess = transaction.excess
-    if (excess === null && !needsLocks(run.call)) return stageIfDueCallback(run)(done)
-    const candidates = largestTables(run.call).filter((table) =>
-      needsLocks(run.call) ? mayBePrivate(run, table) : isEligible(run, table),
-    )
-    const copyable = candidates.filter((table) => copyRefusal(run, table) === null)
-    // The copy of a table fails if it has uploaded files.
-    const chosen = copyable.find((table) => fileColumnsOf(table).length === 0) ?? copyable[0]
-    // The enclosing statement makes room when it ends. Until then, the limits on locks and memory bound the excess.
-    if (chosen !== undefined && isOuterTarget(run, chosen)) return stageIfDueCallback(run)(done)
-    if (chosen !== undefined) return copy(chosen)
-    if (excess === null) return stageIfDueCallback(run)(done)
-    done(failed((candidates[0] && copyRefusal(run, candidates[0])) ?? excess))
-  }
-  return step
+export function* makeRoom(run: TransactionWork): Pauses {
+  for (let table = nextTableToCopy(run); table !== undefined; table = nextTableToCopy(run))
+    yield* makePrivate(run, must(table.oid, 'OID of a table'))
+  yield* stageIfDue(run)
+}
+
+/** Throws StatementFailure if the write set is too large, and no table can be copied. */
+function nextTableToCopy(run: TransactionWork): TableDefinition | undefined {
+  const { call } = run
+  const early = tableToCopyEarly(call)
+  if (early !== undefined) return early
+  const { excess } = call.transaction
+  if (excess === null && !needsLocks(call)) return undefined
+  const candidates = largestTables(call).filter((table) =>
+    needsLocks(call) ? mayBePrivate(run, table) : isEligible(run, table),
+  )
+  const copyable = candidates.filter((table) => copyRefusal(run, table) === null)
+  // The copy of a table fails if it has uploaded files.
+  const chosen = copyable.find((table) => fileColumnsOf(table).length === 0) ?? copyable[0]
+  // The enclosing statement makes room when it ends. Until then, the limits on locks and memory bound the excess.
+  if (chosen !== undefined) return isOuterTarget(run, chosen) ? undefined : chosen
+  if (excess === null) return undefined
+  throw new StatementFailure((candidates[0] && copyRefusal(run, candidates[0])) ?? excess)
 }
 
 /**
  * F19: `build` may find that the transaction's own rows have too many tokens for one commit. The table then becomes
  * private, and its copy fills the new index with all others.
  */
-export function orInCopy(run: TransactionWork, table: TableDefinition, build: WorkStep): WorkStep {
-  return (done) =>
-    build((failure) => {
-      if (!hasTooManyTokens(failure?.error) || !mayBePrivate(run, table)) return done(failure)
-      const refusal = copyRefusal(run, table)
-      if (refusal === null) makePrivateCallback(run, must(table.oid, 'OID of a table'))(done)
-      else done(failed(refusal))
-    })
+export function* orInCopy(run: TransactionWork, table: TableDefinition, build: Pauses): Pauses {
+  try {
+    yield* build
+  } catch (thrown) {
+    if (!hasTooManyTokens(thrownError(thrown)) || !mayBePrivate(run, table)) throw thrown
+    const refusal = copyRefusal(run, table)
+    if (refusal !== null) throw new StatementFailure(refusal)
+    yield* makePrivate(run, must(table.oid, 'OID of a table'))
+  }
 }
 
 /** Whether makeRoom() has anything to do. */
@@ -224,51 +227,42 @@ function needsLocks({ session: { holder }, environment }: StatementCall): boolea
 }
 
 /** The locks on the linked tables let the gateway node alone check the foreign keys, without row locks. */
-export function makePrivateCallback(run: TransactionWork, oid: number): WorkStep {
+export function* makePrivate(run: TransactionWork, oid: number): Pauses {
   const { host, reads, call } = run
   const { transaction } = call
   const holder = holderOf(host, call.session)
-  const step: WorkStep = (done) => {
+  const conflict = (): StatementFailure => new StatementFailure(new SqlFailure('SCHEMA_CONFLICT'))
+  // The schema can change during each wait, until all the locks are held.
+  for (;;) {
     const definitions = transaction.schema.newest
     const table = definitions.tableByOid(oid)
-    if (table === null) return done(failed(new SqlFailure('SCHEMA_CONFLICT')))
-    if (transaction.state.writeSet.isPrivate(table.id)) return done(null)
+    if (table === null) throw conflict()
+    if (transaction.state.writeSet.isPrivate(table.id)) return
     // With the exclusive locks, a write could no longer wait for a key that is not ready.
     const unready = linksOf(definitions, table).incoming.filter(
       (link) => link.isPending || link.children === null,
     )
     const busy = [table, ...unready.map((link) => link.table)].find(isBeingChanged)
-    // The job of a pending change ignores locks, so this wait cannot be part of a deadlock.
-    if (busy !== undefined)
-      return waitForTableCallback(host, call, busy, (outcome) => {
-        if (outcome.kind === 'error') done(outcome)
-        // A draft that no longer fits keeps its last schema, in which the change never ends.
-        else if (transaction.schema.newest.tableById(busy.id) === busy)
-          done(failed(new SqlFailure('SCHEMA_CONFLICT')))
-        else step(done)
-      })
+    if (busy !== undefined) {
+      // The job of a pending change ignores locks, so this wait cannot be part of a deadlock.
+      yield* waitForChangeOf(host, call, busy)
+      // A draft that no longer fits keeps its last schema, in which the change never ends.
+      if (transaction.schema.newest.tableById(busy.id) === busy) throw conflict()
+      continue
+    }
     const missing = linkedTables(definitions, table)
       .map((each) => tableLock(each, 'exclusive'))
-      .filter((lock) => !holder.holds(lock))
-    if (missing.length > 0)
-      return holder.lock(call, missing, 'wait', (error) =>
-        error ? done({ kind: 'error', error }) : step(done),
-      )
-    reads.schemaIds.takeTableId(call.options, (id) => {
-      if (typeof id !== 'number') return done({ kind: 'error', error: id })
-      holder.lock(call, [privateTableLock(id)], 'wait', (error) => {
-        if (error !== null) return done({ kind: 'error', error })
-        let copying: WorkStep
-        try {
-          copying = beginCopy(run, must(transaction.schema.newest.tableByOid(oid), 'locked table'), id)
-        } catch (thrown) {
-          return done({ kind: 'error', error: errorOf(host, thrown) })
-        }
-        copying(done)
-      })
-    })
+      .filter((request) => !holder.holds(request))
+    if (missing.length === 0) break
+    yield* lock(holder, call, missing)
   }
-  return step
+  const id = yield* obtain<number>((done) => reads.schemaIds.takeTableId(call.options, done))
+  yield* lock(holder, call, [privateTableLock(id)])
+  try {
+    yield* copyTable(run, must(transaction.schema.newest.tableByOid(oid), 'locked table'), id)
+  } catch (thrown) {
+    throw asFinal(thrown)
+  }
 }
 
 /** The table itself and those that foreign keys link it to, in one order for all transactions. */
@@ -285,8 +279,8 @@ function linkedTables(definitions: Definitions, planned: TableDefinition): reado
   return [...tables].sort((a, b) => (a.oid ?? 0) - (b.oid ?? 0))
 }
 
-/** Gives the table its new id, and returns the step that copies its rows. Throws SqlFailure. */
-function beginCopy(run: TransactionWork, table: TableDefinition, id: number): WorkStep {
+/** Gives the table its new id, and copies its rows. */
+function* copyTable(run: TransactionWork, table: TableDefinition, id: number): Pauses {
   const { transaction } = run.call
   const { snapshot } = transaction
   const { draft, writeSet } = transaction.state
@@ -303,7 +297,7 @@ function beginCopy(run: TransactionWork, table: TableDefinition, id: number): Wo
   const writes = { ...NO_WRITES, hasReplaced: writeSet.writesOf(table.id).hasReplaced, stagings: 0 }
   transaction.update({ draft: next, writeSet: writeSet.withWrites(table.id, null).withWrites(id, writes) })
   const copy = must(transaction.schema.newest.tableById(id), 'copy of a table')
-  const insert = (batch: readonly WalkedRow[]): WorkStep =>
+  const insert = (batch: readonly WalkedRow[]): Pauses =>
     locally(run, (context) => {
       const changes = batch.map(({ storageKey, bytes }) => {
         snapshot?.checkUnchanged(bytes)
@@ -313,47 +307,33 @@ function beginCopy(run: TransactionWork, table: TableDefinition, id: number): Wo
         changes,
       )
     })
-  return walk.eachBatch((batch) => inFittingParts(batch, insert, stageIfDueCallback(run)))
+  yield* walk.eachBatch((batch) => inHalves(batch, hasTooManyTokens, insert, () => stageIfDue(run)))
 }
 
 /**
  * P12: checks the keys that `isDue` selects for the private tables, whose changes are no longer known one by one. A
  * table that references one is scanned only if that has lost a row or a key.
  */
-export function checkPrivateKeysCallback(
+export function* checkPrivateKeys(
   run: TransactionWork,
   isDue: (key: DeferrableConstraint) => boolean,
-): WorkStep {
+): Pauses {
   const { schema, state } = run.call.transaction
   const links = state.writeSet.privateIds.flatMap((id) => {
     const { outgoing, incoming } = linksOf(schema.newest, must(schema.newest.tableById(id), 'private table'))
     return state.writeSet.writesOf(id).hasReplaced ? [...outgoing, ...incoming] : outgoing
   })
   const due = new Map(links.filter(({ key }) => isDue(key)).map((link) => [link.key.oid, link]))
-  const unique = state.writeSet.privateIds.flatMap((id) => {
+  for (const id of state.writeSet.privateIds) {
     const table = must(schema.newest.tableById(id), 'private table')
-    return table.indexes
-      .filter(isDeferrable)
-      .flatMap((index) => (isDue(index) ? uniqueValidation(run, table, index) : []))
-  })
-  return inSequence([...unique, ...[...due.values()].map(({ table, key }) => keyValidation(run, table, key))])
+    for (const index of table.indexes.filter(isDeferrable))
+      if (isDue(index)) yield* validateUnique(run, table, index)
+  }
+  for (const { table, key } of due.values()) yield* validateKey(run, table, key)
 }
 
 /** What must precede the commit of a transaction with private tables. */
-export function finishPrivateTables(run: TransactionWork): WorkStep {
-  return inSequence([
-    checkPrivateKeysCallback(run, ({ timing }) => timing !== 'immediate'),
-    stageAllCallback(run),
-  ])
-}
-
-export function* checkPrivateKeys(
-  run: TransactionWork,
-  isDue: (key: DeferrableConstraint) => boolean,
-): Pauses {
-  yield* fromCallback<null>(checkPrivateKeysCallback(run, isDue))
-}
-
-export function* makePrivate(run: TransactionWork, oid: number): Pauses {
-  yield* fromCallback<null>(makePrivateCallback(run, oid))
+export function* finishPrivateTables(run: TransactionWork): Pauses {
+  yield* checkPrivateKeys(run, ({ timing }) => timing !== 'immediate')
+  yield* stageAll(run)
 }

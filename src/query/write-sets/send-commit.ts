@@ -1,6 +1,6 @@
 /** Builds the `commit` command of a transaction, sends it and decodes the reply (P11, P20). */
 
-import { errorOfResult } from '../../api/command-error.ts'
+import { StatementFailure } from '../../api/command-error.ts'
 import type { ExecuteResult } from '../../api/execute.ts'
 import { clusterError, type StatementError } from '../../api/sql.ts'
 import { localRead } from '../../engine/commands/local-read.ts'
@@ -10,6 +10,7 @@ import type { Command } from '../../protocol/commands.ts'
 import { type Meter, RECORD_TOKENS } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
 import { OK_REPLY } from '../../protocol/reply.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { keySuffix, kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { encodeSchemaCommit } from '../../sql/schema/schema-commit.ts'
 import { encodeHeader } from '../../sql/write-format/codec.ts'
@@ -26,57 +27,65 @@ import { encodeNotifications } from '../../sql/write-format/committed-notificati
 import type { QueryHost } from '../host.ts'
 import { changeQuotaFailure } from '../privileges/schema-quota.ts'
 import { errorOfReply } from '../runtime/write-errors.ts'
-import { type HolderCaller, sendWriteCallback } from '../session/session-holder.ts'
+import { type HolderCaller, sendWrite } from '../session/session-holder.ts'
 import { scopeOf } from '../transactions/notifications.ts'
 import type { CommitContent } from '../transactions/transaction.ts'
-import { inTurnCallback } from './write-turns.ts'
+import { execute } from '../waits.ts'
+import { inTurn } from './write-turns.ts'
 
-/** 'empty' means that there was nothing to send. */
+/** Returns false if there was nothing to send. */
 export function sendCommit(
   host: QueryHost,
   caller: HolderCaller,
   content: CommitContent,
   stored: CommittedAnswer | null,
-  done: (outcome: 'committed' | 'empty' | StatementError) => void,
-): void {
+): Pauses<boolean> {
   const cost = limits.commandCost * content.state.writeSet.total('commitShare', false)
-  inTurnCallback(host, caller, cost, (own, end) => sendNow(host, own, content, stored, end), done)
+  return inTurn(host, caller, cost, (own) => sendNow(host, own, content, stored))
 }
 
-function sendNow(
+function* sendNow(
   host: QueryHost,
   caller: HolderCaller,
   content: CommitContent,
   stored: CommittedAnswer | null,
-  done: (outcome: 'committed' | 'empty' | StatementError) => void,
-): void {
+): Pauses<boolean> {
   const { actor, control } = caller
-  const send = (command: Command | null): void => {
-    if (command === null) return done('empty')
-    // The statements did not see what other transactions have added to the schema since.
-    const { definitions } = host.group.state.tables
-    const failure =
-      control.failure ?? (content.schema && changeQuotaFailure(actor, definitions, content.schema.change))
-    if (failure !== null) return done({ kind: 'sql', failure })
-    control.isWriting = true
-    // The schema section has the audit notes.
-    const sender = content.schema === null ? caller : withoutNote(caller)
-    sendWriteCallback(host, sender, command, (result) => done(outcomeOfCommit(host, result)))
-  }
-  if (content.state.writeSet.total('changedRows', false) <= limits.sqlChangedRows)
-    return send(commitCommand(caller, content, stored))
-  // O16: in a read, the encoding lets heartbeats leave. The read also extends the lease (P18), which no renewal can
-  // while the commit is on its way, or while the leader applies it before this node has it.
+  const command =
+    content.state.writeSet.total('changedRows', false) <= limits.sqlChangedRows
+      ? commitCommand(caller, content, stored)
+      : yield* largeCommitCommand(host, caller, content, stored)
+  if (command === null) return false
+  // The statements did not see what other transactions have added to the schema since.
+  const { definitions } = host.group.state.tables
+  const failure =
+    control.failure ?? (content.schema && changeQuotaFailure(actor, definitions, content.schema.change))
+  if (failure !== null) throw new StatementFailure(failure)
+  control.isWriting = true
+  // The schema section has the audit notes.
+  const sender = content.schema === null ? caller : withoutNote(caller)
+  const outcome = outcomeOfCommit(host, yield* sendWrite(host, sender, command))
+  if (outcome !== 'committed') throw new StatementFailure(outcome)
+  return true
+}
+
+/**
+ * O16: in a read, the encoding lets heartbeats leave. The read also extends the lease (P18), which no renewal can
+ * while the commit is on its way, or while the leader applies it before this node has it.
+ */
+function* largeCommitCommand(
+  host: QueryHost,
+  caller: HolderCaller,
+  content: CommitContent,
+  stored: CommittedAnswer | null,
+): Pauses<Command | null> {
   let command: Command | null = null
   const encoding = localRead(LOCAL_RUN, ({ meter }) => {
     meter.requireFullLimit()
     command = commitCommand(caller, content, stored, meter)
   })
-  host.group.execute(encoding, { ...withoutNote(caller).options, consistency: 'stale' }, (result) => {
-    const refusal = errorOfResult(result)
-    if (refusal === null) send(command)
-    else done(refusal)
-  })
+  yield* execute(host.group, encoding, { ...withoutNote(caller).options, consistency: 'stale' })
+  return command
 }
 
 /** Null if there is nothing to commit. */

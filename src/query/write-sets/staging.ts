@@ -6,16 +6,20 @@ import { encodeStages } from '../../engine/write-plans/stage.ts'
 import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
-import { fromCallback } from '../runtime/bridges.ts'
-import { failed } from '../runtime/outcome.ts'
-import { holderOf } from '../session/session-holder.ts'
 import type { Transaction } from '../transactions/transaction.ts'
-import { inSequence, type TransactionWork, type WorkStep } from './work.ts'
+import { checkCanceled, type TransactionWork, withoutEffect, writeUncommitted } from './work.ts'
 
 /** Stages all private tables. */
-export function stageAllCallback(run: TransactionWork): WorkStep {
-  return (done) =>
-    inSequence(run.call.transaction.state.writeSet.privateIds.map((id) => stage(run, id)))(done)
+export function* stageAll(run: TransactionWork): Pauses {
+  const { transaction } = run.call
+  for (const table of transaction.state.writeSet.privateIds) {
+    const writes = transaction.state.writeSet.writesOf(table)
+    if (writes.heldBytes === 0) continue
+    const finish = transaction.stagings.begin(table, writes)
+    yield* sendStages(run, encodeStages(table, writes.records.range('', null)))
+    finish()
+    transaction.forgetStaged()
+  }
 }
 
 /**
@@ -35,75 +39,33 @@ export function isStagingDue(transaction: Transaction): boolean {
   return share > 1 || (isUseful && !transaction.hasWrittenSinceSavepoint)
 }
 
-export function stageIfDueCallback(run: TransactionWork): WorkStep {
-  return (done) => (isStagingDue(run.call.transaction) ? stageAllCallback(run)(done) : done(null))
-}
-
-function stage(run: TransactionWork, table: number): WorkStep {
-  const { transaction } = run.call
-  return (done) => {
-    const writes = transaction.state.writeSet.writesOf(table)
-    if (writes.heldBytes === 0) return done(null)
-    const finish = transaction.stagings.begin(table, writes)
-    sendStages(
-      run,
-      encodeStages(table, writes.records.range('', null)),
-    )((failure) => {
-      if (failure !== null) return done(failure)
-      finish()
-      transaction.forgetStaged()
-      done(null)
-    })
-  }
+export function* stageIfDue(run: TransactionWork): Pauses {
+  if (isStagingDue(run.call.transaction)) yield* stageAll(run)
 }
 
 /** Stages rows that were never in the write set, so no earlier version of that is of use afterward. */
-export function stageNewRows(
+export function* stageNewRows(
   run: TransactionWork,
   table: number,
   rows: number,
   commands: readonly Buffer[][],
-): WorkStep {
+): Pauses {
   const { transaction } = run.call
-  return (done) => {
-    const writes = transaction.state.writeSet.writesOf(table)
-    transaction.stagings.begin(table, writes)
-    sendStages(
-      run,
-      commands.values(),
-    )((failure) => {
-      if (failure !== null) return done(failure)
-      const stagings = must(writes.stagings, 'stagings of a private table') + 1
-      const next = { ...writes, addedRows: writes.addedRows + rows, stagings }
-      const { state } = transaction
-      transaction.restore({ ...state, writeSet: state.writeSet.withWrites(table, next) })
-      done(null)
-    })
+  const writes = transaction.state.writeSet.writesOf(table)
+  transaction.stagings.begin(table, writes)
+  yield* sendStages(run, commands)
+  const stagings = must(writes.stagings, 'stagings of a private table') + 1
+  const next = { ...writes, addedRows: writes.addedRows + rows, stagings }
+  const { state } = transaction
+  transaction.restore({ ...state, writeSet: state.writeSet.withWrites(table, next) })
+}
+
+export function* sendStages(run: TransactionWork, commands: Iterable<Buffer[]>): Pauses {
+  checkCanceled(run.call)
+  for (const args of commands) {
+    const result = yield* writeUncommitted(run, { spec: writePlanCommands.stage, database: 0, args })
+    const error = errorOfAnyResult(result)
+    if (error !== null) throw withoutEffect(error)
+    checkCanceled(run.call)
   }
-}
-
-export function sendStages(
-  { host, call }: TransactionWork,
-  commands: Iterator<Buffer[], undefined>,
-): WorkStep {
-  const next: WorkStep = (done) => {
-    if (call.control.failure !== null) return done(failed(call.control.failure))
-    const args = commands.next().value
-    if (args === undefined) return done(null)
-    const command = { spec: writePlanCommands.stage, database: 0, args }
-    holderOf(host, call.session).writeKeepingLocks(call, command, (result) => {
-      const error = 'kind' in result ? result : errorOfAnyResult(result)
-      if (error === null) next(done)
-      else done({ kind: 'error', error: { ...error, effect: 'none' } })
-    })
-  }
-  return next
-}
-
-export function* stageAll(run: TransactionWork): Pauses {
-  yield* fromCallback<null>(stageAllCallback(run))
-}
-
-export function* stageIfDue(run: TransactionWork): Pauses {
-  yield* fromCallback<null>(stageIfDueCallback(run))
 }

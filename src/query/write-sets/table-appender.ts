@@ -3,20 +3,20 @@
  * because the write set would only keep them sorted until they are staged.
  */
 
+import { StatementFailure } from '../../api/command-error.ts'
 import { type AppendedRows, encodeAppended, type HighestKeys } from '../../engine/write-plans/append.ts'
 import { shapeForOldRows, shapeOf, type TableShape } from '../../engine/write-plans/table-shape.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
 import { mapRows } from '../../sql/errors/rows.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { Tuple } from '../../sql/types/value.ts'
-import { fromCallback } from '../runtime/bridges.ts'
-import { failed } from '../runtime/outcome.ts'
-import { runLocallyCallback } from './local-run.ts'
+import { thrownFailure } from '../runtime/outcome.ts'
+import { inHalves } from './halves.ts'
+import { type LocalWork, runLocally } from './local-run.ts'
 import { isSizeError } from './size-errors.ts'
-import { stageAllCallback, stageNewRows } from './staging.ts'
-import { inSequence, type TransactionWork, type WorkStep } from './work.ts'
+import { stageAll, stageNewRows } from './staging.ts'
+import { type TransactionWork, withoutRestart } from './work.ts'
 
 export type MakeRow<Item> = (shape: TableShape, item: Item, context: StatementContext) => Tuple
 
@@ -31,50 +31,44 @@ export class TableAppender {
   }
 
   /** `table` must be private. An error names the position of its item. */
-  append<Item>(
+  *append<Item>(
     run: TransactionWork,
     table: TableDefinition,
     items: readonly Item[],
     make: MakeRow<Item>,
-  ): Pauses<unknown> {
-    return fromCallback<null>(this.appendCallback(run, table, items, make))
+  ): Pauses {
+    const shape = this.#areRowsNew ? shapeOf(table) : shapeForOldRows(shapeOf(table))
+    const encode = (part: readonly Item[], from: number): Pauses<AppendedRows> =>
+      this.#encode(run, shape, part, from, make)
+    const stage = ({ highest, commands }: AppendedRows, part: readonly Item[]): Pauses => {
+      this.#highest = highest
+      return stageNewRows(run, table.id, part.length, commands)
+    }
+    yield* stageAll(run)
+    yield* withoutRestart(inHalves(items, isSizeError, encode, stage))
   }
 
-  appendCallback<Item>(
-    run: TransactionWork,
-    table: TableDefinition,
-    items: readonly Item[],
+  /** `from` is the position of the first item of `part`. */
+  *#encode<Item>(
+    { call }: TransactionWork,
+    shape: TableShape,
+    part: readonly Item[],
+    from: number,
     make: MakeRow<Item>,
-  ): WorkStep {
-    const { transaction } = run.call
-    const shape = this.#areRowsNew ? shapeOf(table) : shapeForOldRows(shapeOf(table))
-    const appendPart =
-      (from: number, to: number): WorkStep =>
-      (done) => {
-        if (transaction.newestTables.rowsOf(table.id) === 0) this.#highest = new Map()
-        runLocallyCallback<AppendedRows>(
-          run.call,
-          (context, statement) => {
-            const rows = mapRows(items.slice(from, to), (item) => make(shape, item, statement))
-            const options = { highest: this.#highest, checksReferences: this.#areRowsNew }
-            return encodeAppended(context, statement, shape, rows, options)
-          },
-          (outcome) => {
-            if (outcome.kind === 'again') return done(failed(new SqlFailure('SCHEMA_CONFLICT')))
-            if (outcome.kind === 'done') {
-              this.#highest = outcome.value.highest
-              return stageNewRows(run, table.id, to - from, outcome.value.commands)(done)
-            }
-            const { error } = outcome
-            const half = (from + to) >> 1
-            if (half > from && isSizeError(error))
-              return inSequence([appendPart(from, half), appendPart(half, to)])(done)
-            const row = error.kind !== 'sql' ? -1 : half === from ? 0 : error.failure.row
-            done(error.kind === 'sql' && row >= 0 ? failed(error.failure.inRow(from + row)) : outcome)
-          },
-          true,
-        )
-      }
-    return inSequence([stageAllCallback(run), appendPart(0, items.length)])
+  ): Pauses<AppendedRows> {
+    if (call.transaction.newestTables.rowsOf(shape.table.id) === 0) this.#highest = new Map()
+    const options = { highest: this.#highest, checksReferences: this.#areRowsNew }
+    const encode: LocalWork<AppendedRows> = (context, statement) => {
+      const rows = mapRows(part, (item) => make(shape, item, statement))
+      return encodeAppended(context, statement, shape, rows, options)
+    }
+    try {
+      return yield* runLocally(call, encode, true)
+    } catch (thrown) {
+      const failure = thrownFailure(thrown)
+      if (failure === null) throw thrown
+      const row = part.length > 1 ? failure.row : 0
+      throw row < 0 ? thrown : new StatementFailure(failure.inRow(from + row))
+    }
   }
 }

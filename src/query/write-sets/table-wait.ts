@@ -9,39 +9,30 @@ import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import type { Holder } from '../locks/holder.ts'
-import { fromRunner, toCallback } from '../runtime/bridges.ts'
-import { wait } from '../runtime/driver.ts'
-import { failed, Restart, type StatementCallback } from '../runtime/outcome.ts'
-import { poll, type WaitingCaller } from '../waits.ts'
+import { Restart } from '../runtime/outcome.ts'
+import { poll } from '../waits.ts'
 
 /** Q18: waits for another statement's change of `table` to end, then has the statement planned again. */
-export function waitForTableCallback(
-  host: QueryHost,
-  call: StatementCall,
-  table: TableDefinition,
-  done: StatementCallback,
-): void {
+export function* waitForTable(host: QueryHost, call: StatementCall, table: TableDefinition): Pauses<never> {
+  yield* waitForChangeOf(host, call, table)
+  throw new Restart('schema')
+}
+
+export function waitForChangeOf(host: QueryHost, call: StatementCall, table: TableDefinition): Pauses {
   const busy = new SqlFailure('TABLE_BUSY', [`${table.namespace}.${table.name}`])
-  waitForChangeCallback(
-    host,
-    call,
-    (definitions) => definitions.tableById(table.id),
-    busy,
-    (failure) => done(failure === null ? { kind: 'again' } : failed(failure)),
-  )
+  return waitForChange(host, call, (definitions) => definitions.tableById(table.id), busy)
 }
 
 /**
- * Waits until the table is gone or no longer being changed. To the client, this is a wait for a lock. `done` gets
+ * Waits until the table is gone or no longer being changed. To the client, this is a wait for a lock. It fails with
  * `busy` if the statement times out or may be in a deadlock.
  */
-export function waitForChangeCallback(
+export function* waitForChange(
   host: QueryHost,
   caller: Pick<StatementCall, 'options' | 'control' | 'session'>,
   find: (definitions: Definitions) => TableDefinition | null,
   busy: SqlFailure,
-  done: (failure: SqlFailure | null) => void,
-): void {
+): Pauses {
   const { clock, group } = host
   const { session, control } = caller
   const untilMs = clock.monotonicMs() + (session.lockTimeoutMs || Number.POSITIVE_INFINITY)
@@ -54,7 +45,8 @@ export function waitForChangeCallback(
     else return mayDeadlock(host, session.holder, table)
     return true
   }
-  pollCallback(host, caller, isOver, () => done(failure))
+  yield* poll(clock, caller, isOver)
+  if (failure !== null) throw new StatementFailure(failure)
 }
 
 /**
@@ -74,32 +66,4 @@ function mayDeadlock({ group }: QueryHost, holder: Holder | null, table: TableDe
     locks.holders().some((other) => other.waiting !== null && locks.holds(other, exclusive(table))) ||
     tables.definitions.tables.some((each) => isBeingChanged(each) && holder.holds(exclusive(each)))
   )
-}
-
-/** Calls `then` once `isOver` holds, or the statement is canceled, has lost its client or is past its deadline. */
-export function pollCallback(
-  host: QueryHost,
-  caller: WaitingCaller,
-  isOver: () => boolean,
-  then: () => void,
-): void {
-  toCallback(host, poll(host.clock, caller, isOver), then, then)
-}
-
-/** Always throws: Restart, or the failure of the wait. */
-export function* waitForTable(host: QueryHost, call: StatementCall, table: TableDefinition): Pauses<never> {
-  yield* fromRunner((done) => waitForTableCallback(host, call, table, done))
-  throw new Restart('schema')
-}
-
-export function* waitForChange(
-  host: QueryHost,
-  caller: Pick<StatementCall, 'options' | 'control' | 'session'>,
-  find: (definitions: Definitions) => TableDefinition | null,
-  busy: SqlFailure,
-): Pauses {
-  const failure = yield* wait<SqlFailure | null>((done) =>
-    waitForChangeCallback(host, caller, find, busy, done),
-  )
-  if (failure !== null) throw new StatementFailure(failure)
 }

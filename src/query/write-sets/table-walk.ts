@@ -7,6 +7,7 @@ import type { WriteSet } from '../../engine/write-plans/write-set.ts'
 import { type ByteString, copyToKeep } from '../../lib/bytes.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import {
   indexAt,
@@ -24,7 +25,7 @@ import { metered } from '../scans/query-task.ts'
 import { RangeScan } from '../scans/range-scan.ts'
 import type { SqlReads } from '../scans/reads.ts'
 import { withWriteSet } from '../transactions/merged-state.ts'
-import type { TransactionWork, WorkStep } from './work.ts'
+import type { TransactionWork } from './work.ts'
 
 export interface WalkedRow {
   readonly storageKey: ByteString
@@ -52,6 +53,13 @@ function entryRangeOf(table: TableDefinition, index: number): StorageKeyRange {
   return { from: keyspace.index(index), to: keyspace.index(index + 1) }
 }
 
+interface WalkOptions {
+  /** It takes precedence over the committed rows. The default is that of the transaction when the walk is created. */
+  readonly writeSet?: WriteSet
+  /** The id of an index, whose entries the walk reads instead of the rows. */
+  readonly index?: number
+}
+
 export class TableWalk {
   readonly #reads: SqlReads
   readonly #call: TransactionCall
@@ -60,26 +68,26 @@ export class TableWalk {
   readonly #index: number | undefined
   #range: StorageKeyRange
 
-  /**
-   * The write set, as it is now, takes precedence over the committed rows. With the id of an index, the walk reads its
-   * entries instead of the rows.
-   */
-  constructor({ reads, call }: TransactionWork, table: TableDefinition, index?: number) {
+  constructor(
+    { reads, call }: TransactionWork,
+    table: TableDefinition,
+    { writeSet, index }: WalkOptions = {},
+  ) {
     this.#reads = reads
     this.#call = call
     this.#table = table
-    this.#writeSet = call.transaction.state.writeSet
+    this.#writeSet = writeSet ?? call.transaction.state.writeSet
     this.#index = index
     this.#range = index === undefined || isOwned(table) ? rowRangeOf(table) : entryRangeOf(table, index)
   }
 
   /** Visits the storage keys in order, until `visit` returns false. */
-  eachKey(visit: (key: ByteString) => boolean): WorkStep {
+  eachKey(visit: (key: ByteString) => boolean): Pauses {
     return this.#read(null, ({ key }) => visit(key))
   }
 
   /** Visits each row once, in time slices. `visit` may throw SqlFailure, and `row` is reused. */
-  eachRow(context: StatementContext, visit: (row: StoredRow) => void): WorkStep {
+  eachRow(context: StatementContext, visit: (row: StoredRow) => void): Pauses {
     const row = new StoredRow(context.meter)
     return this.#read(context, (record) => {
       context.beginRow?.()
@@ -88,57 +96,50 @@ export class TableWalk {
     })
   }
 
-  /** Runs a step for each batch of rows, up to the first failure. */
-  eachBatch(stepFor: (rows: readonly WalkedRow[]) => WorkStep): WorkStep {
-    return this.eachBatchOf(null, walkedRow, ({ bytes }) => bytes.length, stepFor)
+  /** Calls `handle` with each batch of rows. */
+  eachBatch(handle: (rows: readonly WalkedRow[]) => Pauses<unknown>): Pauses {
+    return this.eachBatchOf(null, walkedRow, ({ bytes }) => bytes.length, handle)
   }
 
   /** The same for what `convert` makes of each row, in time slices. It may throw SqlFailure. */
-  eachBatchOf<Item>(
+  *eachBatchOf<Item>(
     context: StatementContext | null,
     convert: (record: BorrowedRow) => Item,
     sizeOf: (item: Item) => number,
-    stepFor: (items: readonly Item[]) => WorkStep,
-  ): WorkStep {
+    handle: (items: readonly Item[]) => Pauses<unknown>,
+  ): Pauses {
     const { columns, indexes } = this.#table
     const fitting = Math.ceil(BATCH_VALUES / (columns.length + 10 * indexes.length))
     const most = Math.min(BATCH_ROWS, limits.sqlChangedRows, fitting)
     const mostBytes = indexes.some(isGinIndex) ? GIN_BATCH_BYTES : BATCH_BYTES
-    const next: WorkStep = (done) => {
+    for (let isFull = true; isFull; ) {
       const items: Item[] = []
       let size = 0
-      const isFull = (): boolean => items.length >= most || size >= mostBytes
-      this.#read(context, (record) => {
+      isFull = false
+      yield* this.#read(context, (record) => {
         context?.beginRow?.()
         const item = convert(record)
         items.push(item)
         size += sizeOf(item)
-        return !isFull()
-      })((failure) => {
-        if (failure !== null || items.length === 0) return done(failure)
-        stepFor(items)((failure) => (failure === null && isFull() ? next(done) : done(failure)))
+        isFull = items.length >= most || size >= mostBytes
+        return !isFull
       })
+      if (items.length > 0) yield* handle(items)
     }
-    return next
   }
 
   /** Continues after the last row that was visited, also if the snapshot is evicted. */
-  #read(context: StatementContext | null, visit: VisitBorrowedRow): WorkStep {
+  #read(context: StatementContext | null, visit: VisitBorrowedRow): Pauses {
     const visitRecord: VisitBorrowedRow = (record) => {
       this.#range = { from: `${record.key}\0`, to: this.#range.to }
       const isWanted =
         this.#index === undefined ? kindAt(record.key) === kinds.row : indexAt(record.key) === this.#index
       return !isWanted || visit(record)
     }
-    return (done) =>
-      this.#reads.pinnedStepCallback(
-        { ...this.#call, transaction: null },
-        (stored, ready) => {
-          const state = withWriteSet(stored, this.#writeSet)
-          const scan = new RangeScan(state, [{ ...this.#range, reverse: false }], visitRecord, ready)
-          return context === null ? scan : metered(scan, context)
-        },
-        done,
-      )
+    return this.#reads.pinnedStep({ ...this.#call, transaction: null }, (stored, ready) => {
+      const state = withWriteSet(stored, this.#writeSet)
+      const scan = new RangeScan(state, [{ ...this.#range, reverse: false }], visitRecord, ready)
+      return context === null ? scan : metered(scan, context)
+    })
   }
 }

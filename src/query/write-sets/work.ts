@@ -1,17 +1,20 @@
 /** TransactionWork: work of several steps in a transaction, such as a schema change, a large write or a commit. */
 
+import { StatementFailure } from '../../api/command-error.ts'
+import type { ExecuteResult } from '../../api/execute.ts'
+import type { StatementError } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
+import type { Command } from '../../protocol/commands.ts'
+import type { IdBlock, IdCounts } from '../../sql/ddl/schema-draft.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { TransactionCall } from '../call.ts'
-import { type FailedOutcome, failed } from '../runtime/outcome.ts'
-import { StepLoop } from '../runtime/step-loop.ts'
+import { Restart } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
-import { type LocalWork, runLocallyCallback } from './local-run.ts'
-import { hasTooManyTokens } from './size-errors.ts'
-
-/** A step reports null on success. */
-export type WorkStep = (done: (failure: FailedOutcome | null) => void) => void
+import { holderOf } from '../session/session-holder.ts'
+import { obtain, writeKeepingLocks } from '../waits.ts'
+import { type LocalWork, runLocally } from './local-run.ts'
 
 export interface TransactionWork extends ReadDeps {
   readonly call: TransactionCall
@@ -27,49 +30,47 @@ export function workOf(call: TransactionCall): TransactionWork {
   }
 }
 
-export function inSequence(steps: readonly WorkStep[]): WorkStep {
-  return (done) => {
-    let at = 0
-    const loop = new StepLoop(() => {
-      const step = steps[at++]
-      if (step === undefined) done(null)
-      else step((failure) => (failure ? done(failure) : loop.next()))
-    })
-    loop.next()
+/** For work in the middle of a statement, which cannot be planned again because it has already changed the schema. */
+export function* withoutRestart<Result>(work: Pauses<Result>): Pauses<Result> {
+  try {
+    return yield* work
+  } catch (thrown) {
+    throw thrown instanceof Restart ? new StatementFailure(new SqlFailure('SCHEMA_CONFLICT')) : thrown
   }
 }
 
-/**
- * F19: runs `write` and then `after`, but on each half of the rows if they have too many GIN tokens for one local run.
- * `write` must have no effect if it fails for that reason.
- */
-export function inFittingParts<Row>(
-  rows: readonly Row[],
-  write: (part: readonly Row[]) => WorkStep,
-  after: WorkStep,
-): WorkStep {
-  return (done) =>
-    write(rows)((failure) => {
-      const half = rows.length >> 1
-      if (failure === null) return after(done)
-      if (half === 0 || !hasTooManyTokens(failure.error)) return done(failure)
-      inSequence([rows.slice(0, half), rows.slice(half)].map((part) => inFittingParts(part, write, after)))(
-        done,
-      )
-    })
+export function locally<Result>(
+  { call }: TransactionWork,
+  work: LocalWork<Result>,
+  isFresh = true,
+): Pauses<Result> {
+  return withoutRestart(runLocally(call, work, isFresh))
 }
 
-export function locally({ call }: TransactionWork, work: LocalWork<void>, isFresh = true): WorkStep {
-  return (done) =>
-    runLocallyCallback(
-      call,
-      work,
-      (outcome) => {
-        if (outcome.kind === 'again') done(failed(new SqlFailure('SCHEMA_CONFLICT')))
-        else done(outcome.kind === 'done' ? null : outcome)
-      },
-      isFresh,
-    )
+/** Sends a command whose writes count only once the transaction commits, so no failure of it has an effect. */
+export function* writeUncommitted({ host, call }: TransactionWork, command: Command): Pauses<ExecuteResult> {
+  try {
+    return yield* writeKeepingLocks(holderOf(host, call.session), call, command)
+  } catch (thrown) {
+    throw thrown instanceof StatementFailure ? withoutEffect(thrown.error) : thrown
+  }
+}
+
+export function withoutEffect(error: StatementError): StatementFailure {
+  return new StatementFailure({ ...error, effect: 'none' })
+}
+
+/** Throws StatementFailure if the statement has been canceled or has timed out. */
+export function checkCanceled({ control }: TransactionCall): void {
+  if (control.failure !== null) throw new StatementFailure(control.failure)
+}
+
+/** Gives the transaction's draft a new block of ids. A change must be planned again with it. */
+export function* addIdBlock({ host, call }: TransactionWork, needed: IdCounts): Pauses {
+  const { transaction, options } = call
+  const { state } = transaction
+  const block = yield* obtain<IdBlock>((done) => transaction.schema.nextBlock(needed, options, done))
+  transaction.restore({ ...state, draft: state.draft.withBlock(host.hosts.tables.definitions, block) })
 }
 
 /** A locked table as it is now. It gets a new id when it becomes private (P23). */

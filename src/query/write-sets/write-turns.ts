@@ -32,18 +32,40 @@ const byHost = new WeakMap<QueryHost, WriteTurns>()
 
 /**
  * Calls `send` when a write of this estimated cost may go to the log. If the statement is canceled or times out before
- * that, `send` is called at once, and finds the reason in `control.failure`. The caller and the callback that `send`
- * gets end the turn.
+ * that, `send` is called at once, and finds the reason in `control.failure`. The turn ends with `send`, or when
+ * the caller that it gets has to wait for a lock.
  */
-export function inTurnCallback<Outcome>(
+export function inTurn<Result>(
   host: QueryHost,
   caller: HolderCaller,
   cost: number,
-  send: (caller: HolderCaller, done: (outcome: Outcome) => void) => void,
-  done: (outcome: Outcome) => void,
-): void {
+  send: (caller: HolderCaller) => Pauses<Result>,
+): Pauses<Result> {
+  const needsTurn = cost > limits.sqlCheapWriteCost && caller.control.failure === null
+  return needsTurn ? afterQueue(host, caller, cost, send) : send(caller)
+}
+
+function* afterQueue<Result>(
+  host: QueryHost,
+  caller: HolderCaller,
+  cost: number,
+  send: (caller: HolderCaller) => Pauses<Result>,
+): Pauses<Result> {
   const { actor, options, control, environment, session } = caller
-  if (cost <= limits.sqlCheapWriteCost || control.failure !== null) return send(caller, done)
+  const end = yield* wait<EndTurn>((done) => enqueue(host, caller, cost, done))
+  try {
+    return yield* send({ actor, options, control, environment, session, onQueued: end })
+  } finally {
+    end()
+  }
+}
+
+function enqueue(
+  host: QueryHost,
+  { options, control }: HolderCaller,
+  cost: number,
+  done: (end: EndTurn) => void,
+): void {
   const { clock } = host
   const turns = byHost.get(host) ?? new WriteTurns(clock)
   byHost.set(host, turns)
@@ -54,10 +76,7 @@ export function inTurnCallback<Outcome>(
   const start = (end: EndTurn): void => {
     timer?.cancel()
     control.onCancel = null
-    send({ actor, options, control, environment, session, onQueued: end }, (outcome) => {
-      end()
-      done(outcome)
-    })
+    done(end)
   }
   const write = { cost, start }
   control.onCancel = () => {
@@ -113,27 +132,5 @@ class WriteTurns {
       if (cost < limits.sqlWritesInFlightCost || tookMs === 0) clock.defer(leave)
       else clock.setTimer(PAUSE_SHARE * tookMs, leave)
     }
-  }
-}
-
-export function* inTurn<Result>(
-  host: QueryHost,
-  caller: HolderCaller,
-  cost: number,
-  send: (caller: HolderCaller) => Pauses<Result>,
-): Pauses<Result> {
-  const [own, end] = yield* wait<[HolderCaller, (outcome: null) => void]>((done) =>
-    inTurnCallback<null>(
-      host,
-      caller,
-      cost,
-      (...turn) => done(turn),
-      () => {},
-    ),
-  )
-  try {
-    return yield* send(own)
-  } finally {
-    end(null)
   }
 }

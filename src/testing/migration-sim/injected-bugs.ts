@@ -23,13 +23,12 @@ export const migrationBugs = {
     ),
   /** P12: a key that stops being deferred loses the checks that were still due. */
   deferredChecksLost: () =>
-    intercept(LocalRun.prototype, 'begin', ({ self, original }) => {
-      const { call, done } = self.options
+    intercept(LocalRun.prototype, 'run', function* ({ self, original }) {
+      const { call } = self.options
       const { statement } = call.parsed
       const isTiming =
         statement.kind === 'alter table' && statement.changes.every(({ kind }) => kind === 'alter constraint')
-      if (isTiming) done({ kind: 'done', value: undefined })
-      else original()
+      return isTiming ? undefined : yield* original()
     }),
   /** P12: changes of a parent overlook the keys that are still being validated. */
   pendingKeysOverlooked: () =>

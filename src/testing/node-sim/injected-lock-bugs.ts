@@ -48,7 +48,7 @@ export const lockBugs = {
     }),
   /** P15: after its grants, a statement uses the rows that have appeared meanwhile without locking them. */
   trustsAbsent: () =>
-    intercept(LocalRun.prototype, 'begin', ({ self, original }) => {
+    intercept(LocalRun.prototype, 'run', ({ self, original }) => {
       const { work } = self.options
       let hasLocked = false
       const trusting: typeof work = (context, statement) => {
@@ -59,7 +59,7 @@ export const lockBugs = {
         return value
       }
       Object.assign(self.options, { work: trusting })
-      original()
+      return original()
     }),
   /** P13: session locks belong to a holder of their own, which never waits. A cycle through one goes unnoticed. */
   twoHolders: () =>

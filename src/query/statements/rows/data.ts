@@ -89,7 +89,7 @@ export const DATA_ROWS = {
     changes: 'nothing',
     columns: 'run',
     refusedIn: ['request transaction'],
-    runCallback: subscribe,
+    run: subscribe,
   },
   unsupported: {
     role: 'none',

@@ -7,15 +7,13 @@ import { alterTableKeepingOwner, withNamedOwner } from '../../roles/named-owner.
 import { createMaterializedView, refreshMaterializedView } from '../../routines/materialized-views.ts'
 import { alterRoutine, createRoutine, dropRoutine } from '../../routines/routine-ddl.ts'
 import { truncateWithTriggers } from '../../routines/truncate-triggers.ts'
-import { toRunner } from '../../runtime/bridges.ts'
-import { resultOf } from '../../runtime/driver.ts'
 import { alterIndex, createIndex, dropIndex, reindex } from '../../schema/alter-table.ts'
 import { comment } from '../../schema/comments.ts'
 import { createDatabase, dropDatabase } from '../../schema/databases.ts'
 import { alterDomain, createDomain } from '../../schema/domains.ts'
 import { alterExtension, createExtension, dropExtension } from '../../schema/extensions.ts'
 import { alterNamespace, createNamespace, dropNamespace, renameNamespace } from '../../schema/namespaces.ts'
-import { dropObjectsCallback } from '../../schema/objects.ts'
+import { dropObjects } from '../../schema/objects.ts'
 import { repeatedOnPartitions } from '../../schema/partitioned-ddl.ts'
 import { attachIndex, attachPartition, detachPartition } from '../../schema/partitions.ts'
 import { alterSequence, createSequence } from '../../schema/sequences.ts'
@@ -83,7 +81,7 @@ export const SCHEMA_ROWS = {
     byGrants: 'anywhere',
     transaction: 'forbidden',
     audit: BY_NAME,
-    runCallback: dropDatabase,
+    run: dropDatabase,
   },
   'create namespace': {
     role: ['dba', 'namespace operations'],
@@ -100,20 +98,20 @@ export const SCHEMA_ROWS = {
     changes: 'schema',
     tag: 'ALTER SCHEMA',
     audit: { ...BY_NAME, of: 'schema' },
-    runCallback: alterNamespace,
+    run: alterNamespace,
   },
   'alter schema': {
     role: ['dba', 'namespace operations'],
     ...GRANTABLE,
     audit: { targets: ({ name, to }) => [name, to], of: 'schema' },
-    runCallback: renameNamespace,
+    run: renameNamespace,
   },
   'drop namespace': {
     role: ['dba', 'namespace operations'],
     ...GRANTABLE,
     tag: 'DROP SCHEMA',
     audit: { targets: ({ name, others = [] }) => [name, ...others], of: 'schema' },
-    runCallback: dropNamespace,
+    run: dropNamespace,
   },
 
   'create table': {
@@ -128,7 +126,7 @@ export const SCHEMA_ROWS = {
     takesSnapshot: ({ contents }) => contents !== undefined,
     audit: { targets: ({ table }) => [table], of: 'new object' },
     uses: createTableUses,
-    runCallback: mayBeTemporary(({ table }) => table, createAnyTable),
+    run: mayBeTemporary(({ table }) => table, createAnyTable),
   },
   'alter table': {
     role: 'none',
@@ -142,25 +140,23 @@ export const SCHEMA_ROWS = {
           .join(', '),
     },
     uses: alterTableUses,
-    runCallback: repeatedOnPartitions<'alter table'>((host, call, statement, done, deps) =>
-      toRunner(host, resultOf(alterTableKeepingOwner(host, call, statement, deps)), done),
-    ),
+    run: repeatedOnPartitions<'alter table'>(alterTableKeepingOwner),
   },
-  'attach partition': { ...PARTITION, runCallback: attachPartition },
-  'detach partition': { ...PARTITION, runCallback: detachPartition },
+  'attach partition': { ...PARTITION, run: attachPartition },
+  'detach partition': { ...PARTITION, run: detachPartition },
   'attach index': {
     role: ['service', 'attach indexes'],
     ...GRANTABLE,
     tag: 'ALTER INDEX',
     audit: { targets: ({ parent, partition }) => [parent, partition] },
-    runCallback: attachIndex,
+    run: attachIndex,
   },
   'drop table': {
     role: ['dba', 'DROP TABLE'],
     ...GRANTABLE,
     tag: ({ isMaterialized }) => (isMaterialized ? 'DROP MATERIALIZED VIEW' : 'DROP TABLE'),
     audit: { targets: ({ tables }) => tables },
-    runCallback: dropTable,
+    run: dropTable,
   },
   truncate: {
     role: ['dba', 'TRUNCATE'],
@@ -175,29 +171,29 @@ export const SCHEMA_ROWS = {
     ...GRANTABLE,
     audit: { targets: ({ table }) => [table] },
     uses: ({ table }) => [{ name: table, use: 'alter' }],
-    runCallback: repeatedOnPartitions<'create index'>(createIndex),
+    run: repeatedOnPartitions<'create index'>(createIndex),
   },
-  reindex: { role: ['service', 'rebuild indexes'], ...GRANTABLE, audit: BY_NAME, runCallback: reindex },
+  reindex: { role: ['service', 'rebuild indexes'], ...GRANTABLE, audit: BY_NAME, run: reindex },
   'alter index': {
     role: ['service', 'rename indexes'],
     ...GRANTABLE,
     audit: BY_NAME,
-    runCallback: alterIndex,
+    run: alterIndex,
   },
   'drop index': {
     role: 'none',
     ...GRANTABLE,
     audit: { targets: ({ indexes }) => indexes },
-    runCallback: dropIndex,
+    run: dropIndex,
   },
 
   'create trigger': {
     ...TRIGGER,
     uses: ({ table }) => [{ name: table, use: 'alter', privileges: maskOf('trigger') }],
-    runCallback: createTrigger,
+    run: createTrigger,
   },
-  'alter trigger': { ...TRIGGER, runCallback: alterTrigger },
-  'drop trigger': { ...TRIGGER, runCallback: dropTrigger },
+  'alter trigger': { ...TRIGGER, run: alterTrigger },
+  'drop trigger': { ...TRIGGER, run: dropTrigger },
 
   'create policy': { ...POLICY, run: createPolicy },
   'alter policy': { ...POLICY, run: alterPolicy },
@@ -208,20 +204,20 @@ export const SCHEMA_ROWS = {
     ...GRANTABLE,
     audit: { targets: ({ view }) => [view], of: 'new object' },
     uses: ({ view, isReplace }) => (isReplace ? [{ name: view, use: 'alter' }] : []),
-    runCallback: mayBeTemporary(({ view }) => view, createView),
+    run: mayBeTemporary(({ view }) => view, createView),
   },
   'alter view': {
     role: ['service', 'alter views'],
     ...GRANTABLE,
     audit: { targets: ({ view }) => [view] },
     uses: ({ view }) => [{ name: view, use: 'alter' }],
-    runCallback: alterView,
+    run: alterView,
   },
   'drop view': {
     role: ['dba', 'DROP VIEW'],
     ...GRANTABLE,
     audit: { targets: ({ views }) => views },
-    runCallback: dropView,
+    run: dropView,
   },
   'create materialized view': {
     role: ['service', 'create views'],
@@ -245,65 +241,65 @@ export const SCHEMA_ROWS = {
     role: ['service', 'create sequences'],
     audit: { ...BY_NAME, of: 'new object' },
     uses: ({ settings }) => ownerUses(settings),
-    runCallback: mayBeTemporary(({ name }) => name, createSequence),
+    run: mayBeTemporary(({ name }) => name, createSequence),
   },
   'alter sequence': {
     ...OBJECT,
     role: ['service', 'alter sequences'],
     audit: BY_NAME,
     uses: alterSequenceUses,
-    runCallback: alterSequence,
+    run: alterSequence,
   },
   'drop sequence': {
     ...OBJECT,
     role: ['dba', 'DROP SEQUENCE'],
     audit: { targets: ({ names }) => names },
-    runCallback: dropObjectsCallback,
+    run: dropObjects,
   },
   'create type': {
     ...OBJECT,
     role: ['service', 'create types'],
     audit: { ...BY_NAME, of: 'new object' },
-    runCallback: mayBeTemporary(({ name }) => name, createType),
+    run: mayBeTemporary(({ name }) => name, createType),
   },
   // It changes every table that uses the type, whatever its access level.
-  'alter type': { ...OBJECT, role: ['dba', 'ALTER TYPE'], audit: BY_NAME, runCallback: alterType },
+  'alter type': { ...OBJECT, role: ['dba', 'ALTER TYPE'], audit: BY_NAME, run: alterType },
   'drop type': {
     ...OBJECT,
     role: ['dba', 'DROP TYPE'],
     audit: { targets: ({ names }) => names },
-    runCallback: dropObjectsCallback,
+    run: dropObjects,
   },
   'create domain': {
     ...OBJECT,
     role: ['service', 'create domains'],
     audit: { ...BY_NAME, of: 'new object' },
-    runCallback: mayBeTemporary(({ name }) => name, createDomain),
+    run: mayBeTemporary(({ name }) => name, createDomain),
   },
-  'alter domain': { ...OBJECT, role: ['dba', 'ALTER DOMAIN'], audit: BY_NAME, runCallback: alterDomain },
+  'alter domain': { ...OBJECT, role: ['dba', 'ALTER DOMAIN'], audit: BY_NAME, run: alterDomain },
   'drop domain': {
     ...OBJECT,
     role: ['dba', 'DROP DOMAIN'],
     audit: { targets: ({ names }) => names },
-    runCallback: dropObjectsCallback,
+    run: dropObjects,
   },
   'create extension': {
     ...OBJECT,
     role: 'none',
     audit: { ...BY_NAME, of: 'new object' },
-    runCallback: createExtension,
+    run: createExtension,
   },
   'alter extension': {
     ...OBJECT,
     role: ['dba', 'ALTER EXTENSION'],
     audit: BY_NAME,
-    runCallback: alterExtension,
+    run: alterExtension,
   },
   'drop extension': {
     ...OBJECT,
     role: 'none',
     audit: { targets: ({ names }) => names },
-    runCallback: dropExtension,
+    run: dropExtension,
   },
 
   'create routine': {
@@ -372,20 +368,20 @@ export const SCHEMA_ROWS = {
         : 'namespace' in target.name
           ? [{ name: target.name, use: 'alter' }]
           : [],
-    runCallback: comment,
+    run: comment,
   },
   describe: {
     role: ['dba', 'DESCRIBE commands'],
     changes: 'nothing',
     columns: 'run',
     isRead: true,
-    runCallback: describe,
+    run: describe,
   },
   show: {
     role: ['dba', 'SHOW commands'],
     changes: 'nothing',
     columns: 'run',
     isRead: true,
-    runCallback: show,
+    run: show,
   },
 } satisfies Partial<StatementRows>

@@ -105,7 +105,7 @@ export const SESSION_ROWS = {
     role: ({ name }) => (name === WIDE_STATEMENTS ? 'none' : ['dba', 'SET commands']),
     changes: 'nothing',
     fixesModes: false,
-    runCallback: set,
+    run: set,
   },
   'set parameter': { ...NESTABLE, ...immediate('SET', setParameters) },
   'set offset': { ...NESTABLE, ...immediate('SET', setOffset) },
@@ -123,7 +123,7 @@ export const SESSION_ROWS = {
     ...UTILITY,
     ...immediate('DISCARD SEQUENCES', ({ session }) => session.sequenceValues.clear()),
   },
-  'discard temp': { ...UTILITY, runCallback: discardTemporary },
+  'discard temp': { ...UTILITY, run: discardTemporary },
   vacuum: {
     ...UTILITY,
     run: analyze,
