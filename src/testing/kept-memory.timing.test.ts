@@ -8,6 +8,7 @@ import type { TestContext } from 'node:test'
 import { SeededRandom } from '../lib/random.ts'
 import type { QueryService } from '../query/query-service.ts'
 import { PausedQueries } from '../query/runtime/paused-queries.ts'
+import { QueryTask } from '../query/scans/query-task.ts'
 import { RespTestClient } from './clients/resp-client.ts'
 import { extendedTest as test } from './extended.ts'
 import { eventually } from './frontends/frontend-fixture.ts'
@@ -220,7 +221,7 @@ test('Q11: counted memory covers what a PostgreSQL client keeps', async (t) => {
           'add',
           (add) =>
             function (this: PausedQueries, paused, principal) {
-              if (waits && 'step' in paused) sleepers.add(paused)
+              if (waits && paused instanceof QueryTask) sleepers.add(paused)
               add.call(this, paused, principal)
             },
         ),

@@ -3,8 +3,11 @@
 import type { Actor } from '../../api/actor.ts'
 import { ownerOf, sqlRoleOf } from '../../engine/accounts/account.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
+import { wait } from '../runtime/driver.ts'
+import { refusal } from '../runtime/outcome.ts'
 import { accountOid } from './role-directory.ts'
 
 const ACCOUNT_BYTES = 400
@@ -18,24 +21,19 @@ export class AccountDirectory {
   readonly #accounts = new Map<string | number, ListedAccount>()
   bytes = 0
 
-  static read(
-    host: QueryHost,
-    call: StatementCall,
-    done: (result: AccountDirectory | ErrorCode) => void,
-  ): void {
+  static *read(host: QueryHost, call: StatementCall): Pauses<AccountDirectory> {
     const directory = new AccountDirectory()
-    host.accounts.list(
-      (account) => {
-        const [user, owner] = [account.name, ownerOf(account)]
-        const oid = accountOid(call.definitions, user, owner)
-        const listed = { oid, user, owner, role: sqlRoleOf(account), revision: 0 }
-        directory.#accounts.set(user, listed).set(oid, listed)
-        directory.bytes += ACCOUNT_BYTES
-        return true
-      },
-      call.options,
-      (code) => done(code ?? directory),
-    )
+    const add: Parameters<typeof host.accounts.list>[0] = (account) => {
+      const [user, owner] = [account.name, ownerOf(account)]
+      const oid = accountOid(call.definitions, user, owner)
+      const listed = { oid, user, owner, role: sqlRoleOf(account), revision: 0 }
+      directory.#accounts.set(user, listed).set(oid, listed)
+      directory.bytes += ACCOUNT_BYTES
+      return true
+    }
+    const code = yield* wait<ErrorCode | null>((done) => host.accounts.list(add, call.options, done))
+    if (code !== null) throw refusal(code)
+    return directory
   }
 
   find(nameOrOid: string | number): ListedAccount | undefined {

@@ -1,4 +1,5 @@
 /** Tests of the database check. Damage is made by changing the store or the schema behind the engine's back. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { internalCommands } from '../../engine/commands/command-table.ts'
@@ -6,6 +7,7 @@ import { indexAt, kindAt, kinds, tableRange } from '../../sql/rows/storage-keys.
 import { nextVersion, type TableDefinition } from '../../sql/schema/definition.ts'
 import { encodeSchemaChange } from '../../sql/schema/schema-change.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
+import { wait } from '../runtime/driver.ts'
 import { SqlReads } from '../scans/reads.ts'
 import { replaced } from '../schema/change-schema.ts'
 
@@ -271,16 +273,12 @@ test('system.check_progress has a row while a check runs', async (t) => {
     'INSERT INTO b VALUES (1)',
   )
   const progress = async () => (await db.node.rows('SELECT * FROM system.check_progress')).join(';')
-  const { pinnedCallback: pinned } = SqlReads.prototype
+  const { pinned } = SqlReads.prototype
   const shown: string[] = []
-  t.mock.method(
-    SqlReads.prototype,
-    'pinnedCallback',
-    async function (this: SqlReads, ...args: Parameters<typeof pinned>) {
-      shown.push(await progress())
-      pinned.apply(this, args)
-    },
-  )
+  t.mock.method(SqlReads.prototype, 'pinned', function* (this: SqlReads, ...args: Parameters<typeof pinned>) {
+    shown.push(yield* wait<string>((done) => progress().then(done)))
+    yield* pinned.apply(this, args)
+  })
   await db.problems()
   assert.deepEqual([...shown, await progress()], ['default.a,0,3,0', 'default.b,2,3,0', ''])
 })

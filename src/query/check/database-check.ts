@@ -12,7 +12,6 @@ import { isTable, type TableDefinition } from '../../sql/schema/definition.ts'
 import { type RunnerOf, type StatementCall, storedRelationOf } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import type { CheckProgress, QueryHost } from '../host.ts'
-import { wait } from '../runtime/driver.ts'
 import { Restart } from '../runtime/outcome.ts'
 import { FINISHED } from '../scans/query-task.ts'
 import type { ReadDeps, SqlReads } from '../scans/reads.ts'
@@ -29,7 +28,7 @@ export const CHECK_COLUMNS = columnsOf({ kind: 'text', object: 'text', problem: 
 
 export const check: RunnerOf<'check', ReadDeps> = function* (host, given, { table: name }, { reads }) {
   const shards = new ShardFacts(host)
-  yield* wait((done) => shards.gather([ROW_COUNTS], given, done))
+  yield* shards.gather([ROW_COUNTS], given)
   yield* readBarrier(host.group, given.options)
   // The time limit of a request would make a large table impossible to check.
   const options = { ...given.options, deadlineMs: Number.POSITIVE_INFINITY }

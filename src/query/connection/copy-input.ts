@@ -143,7 +143,7 @@ export class CopyInput implements CopyReceiver, PausedQuery {
     this.#decode()
     if (failure === null) return
     this.#fail(failure)
-    this.#run.wake()
+    this.#run.ready()
   }
 
   pausedMs(nowMs: number): number {
@@ -154,7 +154,7 @@ export class CopyInput implements CopyReceiver, PausedQuery {
     const run = this.#run
     this.#fail(new SqlFailure('QUERIES_TOO_LARGE', [`${run.reads.memory.maxBytes}`]))
     this.#memory.release()
-    run.host.clock.defer(() => run.wake())
+    run.host.clock.defer(() => run.ready())
   }
 
   #limitIdleTime(ms: number): void {
@@ -198,7 +198,7 @@ export class CopyInput implements CopyReceiver, PausedQuery {
     } catch (thrown) {
       this.#fail(thrown)
     }
-    if (this.isFull) this.#run.wake()
+    if (this.isFull) this.#run.ready()
   }
 
   #fillBatch(): void {

@@ -205,7 +205,7 @@ export class CopyLoad {
       if (thrown instanceof Restart) throw new SqlFailure('CONCURRENT_UPDATE', ['schema change'])
       throw this.#atLine(new RoutineError(write.locate(this.#run.errorOf(thrown).error), false), lines)
     } finally {
-      yield* write.close()
+      write.close()
     }
   }
 

@@ -356,13 +356,11 @@ test('who loses his right while his first rows are read is told none of them', a
   const ann = new TestAccount('ann', 'service')
   const undo = patch(
     SqlReads.prototype,
-    'pinnedCallback',
+    'pinned',
     (pinned) =>
-      function (this: SqlReads, caller, table, begin, done) {
-        pinned.call(this, caller, table, begin, (outcome) => {
-          ann.change({ role: 'user' })
-          done(outcome)
-        })
+      function* (this: SqlReads, caller, table, begin) {
+        yield* pinned.call(this, caller, table, begin)
+        ann.change({ role: 'user' })
       },
   )
   const sql = 'SELECT id FROM default.t WHERE id IN (1, 2, 3)'

@@ -1,15 +1,13 @@
 /** KILL LIVE QUERY. */
 
-import { errorOfResult } from '../../api/command-error.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
-import type { CallbackRunnerOf } from '../call.ts'
-import { messageResult } from '../runtime/outcome.ts'
+import type { RunnerOf } from '../call.ts'
+import { message } from '../runtime/outcome.ts'
+import { execute } from '../waits.ts'
 
 /** The command is applied on every node, and the one that has the live query ends it. */
-export const killLive: CallbackRunnerOf<'kill live'> = (host, { options }, { query }, done) => {
+export const killLive: RunnerOf<'kill live'> = function* (host, { options }, { query }) {
   const command = { spec: internalCommands.killLive, database: 0, args: [Buffer.from(query)] }
-  host.group.execute(command, options, (result) => {
-    const error = errorOfResult(result)
-    done(error === null ? messageResult(`Live query killed: ${query}`) : { kind: 'error', error })
-  })
+  yield* execute(host.group, command, options)
+  return message(`Live query killed: ${query}`)
 }

@@ -6,7 +6,7 @@
  */
 
 import { type Actor, actorOf } from '../../api/actor.ts'
-import { errorOfResult, StatementFailure } from '../../api/command-error.ts'
+import { errorOf, errorOfResult, StatementFailure } from '../../api/command-error.ts'
 import type { ExecuteOptions, Principal } from '../../api/execute.ts'
 import type {
   LiveChange,
@@ -16,6 +16,7 @@ import type {
   LiveSink,
   LiveSubscription,
 } from '../../api/live.ts'
+import { clusterError } from '../../api/sql.ts'
 import type { Account } from '../../engine/accounts/account.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import {
@@ -30,13 +31,15 @@ import type { Task } from '../../lib/scheduler.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { sizeOfValues } from '../../sql/executor/pipeline/retained-values.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { readTombstone } from '../../sql/rows/changes.ts'
 import { bornOf, seqOf } from '../../sql/rows/row-codec.ts'
 import { isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { linearizableInShard, type QueryHost } from '../host.ts'
 import { hasOutdatedGrants, withGrants } from '../privileges/holders.ts'
-import { absentShard } from '../runtime/outcome.ts'
+import { drive, rethrow } from '../runtime/driver.ts'
+import { absentShard, Restart } from '../runtime/outcome.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import type { SqlReads } from '../scans/reads.ts'
 import { InitialRows } from './initial-rows.ts'
@@ -262,9 +265,10 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
       const memory = this.#hub.reads.memory.open(this.#options.principal)
       const tableRows = this.#hub.host.group.state.tables.rowsOf(reader.plan.form.table.id)
       const scan = initialScanOf(reader, tableRows, this.#request.lastRows, memory)
-      if (scan !== null) return this.#runInitialScan(reader, scan, memory, done)
+      if (scan !== null) return this.#drive(this.#runInitialScan(reader, scan, memory), done)
     }
-    if (this.#initial?.skipper.isDue === true) return this.#skipTombstones(reader, this.#initial, done)
+    if (this.#initial?.skipper.isDue === true)
+      return this.#drive(this.#skipTombstones(reader, this.#initial), done)
     const command = {
       spec: internalCommands.changedSince,
       database: 0,
@@ -354,9 +358,9 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     const options: ExecuteOptions = this.#mayLag
       ? this.#options
       : { ...this.#options, consistency: 'linearizable' }
-    this.#hub.reads.confirmCallback(options, (error) =>
+    this.#hub.host.group.readBarrier(options, (code) =>
       this.#try(() => {
-        if (error !== null) throw failureOf(error)
+        if (code !== null) throw failureOf(clusterError(code))
         this.#isConfirmed = true
         done('again')
       }),
@@ -472,53 +476,46 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     this.#sentSeq = seq
   }
 
-  #runInitialScan(
-    reader: LiveQuery,
-    scan: InitialScan,
-    memory: QueryMemory,
-    done: (next: Step) => void,
-  ): void {
+  /** A subscription's scans do not queue behind those of queries. */
+  #drive(scan: Pauses, done: (next: Step) => void): void {
+    const fail = (thrown: unknown): void => this.#try(() => rethrow(thrown))
+    drive(this.#hub.host.scheduler, scan, () => this.#try(() => done('again')), fail, 'normal')
+  }
+
+  *#runInitialScan(reader: LiveQuery, scan: InitialScan, memory: QueryMemory): Pauses {
     const { reads, host } = this.#hub
     const { table, shape } = reader.plan.form
+    const caller = { options: this.#localReadOptions, worked: () => {}, actor: reader.plan }
     let lastSeq = 0
-    reads.pinnedCallback(
-      { options: this.#localReadOptions, worked: () => {}, actor: reader.plan, priority: 'normal' },
-      table,
-      (state, ready) => {
+    try {
+      yield* reads.pinned(caller, table, (state, ready) => {
         memory.release()
         lastSeq = host.group.state.tables.lastSeq
         return scan.begin(state, ready)
-      },
-      (outcome) => {
-        memory.release()
-        this.#try(() => {
-          // A user who has lost the privilege meanwhile gets none of the rows.
-          if (outcome.kind === 'done' && this.#isAuthorized) {
-            this.#begin(reader, lastSeq, scan.rows.length)
-            for (const row of scan.rows) this.#initial?.add(row, Number(row[shape.seqAt]), sizeOfValues(row))
-            this.#sentSeq = lastSeq
-          } else if (outcome.kind === 'error') {
-            // The rows do not fit in memory at once, so they are read in batches through the change index.
-            this.#isLarge = isTooLarge(outcome.error) && this.#request.lastRows === null
-            if (!this.#isLarge) throw failureOf(outcome.error)
-          }
-          done('again')
-        })
-      },
-    )
+      })
+    } catch (thrown) {
+      if (thrown instanceof Restart) return
+      const error = errorOf(host, thrown)
+      // The rows do not fit in memory at once, so they are read in batches through the change index.
+      this.#isLarge = isTooLarge(error) && this.#request.lastRows === null
+      if (this.#isLarge) return
+      throw failureOf(error)
+    } finally {
+      memory.release()
+    }
+    // A user who has lost the privilege meanwhile gets none of the rows.
+    if (this.#isClosed || !this.#isAuthorized) return
+    this.#begin(reader, lastSeq, scan.rows.length)
+    for (const row of scan.rows) this.#initial?.add(row, Number(row[shape.seqAt]), sizeOfValues(row))
+    this.#sentSeq = lastSeq
   }
 
-  #skipTombstones(reader: LiveQuery, initial: InitialRows, done: (next: Step) => void): void {
+  *#skipTombstones(reader: LiveQuery, initial: InitialRows): Pauses {
     const seqs = [this.#sentSeq, this.#beginSeq ?? 0] as const
-    initial.skipper.scan(this.#hub.reads, this.#localReadOptions, reader, seqs, (window) =>
-      this.#try(() => {
-        if (window !== null && this.#isAuthorized) {
-          for (const { row, seq, bytes } of window.rows) initial.add(row, seq, bytes)
-          this.#sentSeq = window.upToSeq
-        }
-        done('again')
-      }),
-    )
+    const window = yield* initial.skipper.scan(this.#hub.reads, this.#localReadOptions, reader, seqs)
+    if (window === null || this.#isClosed || !this.#isAuthorized) return
+    for (const { row, seq, bytes } of window.rows) initial.add(row, seq, bytes)
+    this.#sentSeq = window.upToSeq
   }
 
   /** Waits until the client's buffer has room, or drops the client after SLOW_MS. */

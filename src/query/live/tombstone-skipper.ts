@@ -8,9 +8,11 @@ import type { ExecuteOptions } from '../../api/execute.ts'
 import type { LiveRow } from '../../api/live.ts'
 import type { MemoryAccount } from '../../sql/executor/pipeline/operator.ts'
 import { sizeOfValues } from '../../sql/executor/pipeline/retained-values.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { seqOf } from '../../sql/rows/row-codec.ts'
 import { kinds } from '../../sql/rows/storage-keys.ts'
 import type { VisitBorrowedRow } from '../../storage/lsm/types.ts'
+import { Restart } from '../runtime/outcome.ts'
 import { RangeScan } from '../scans/range-scan.ts'
 import type { SqlReads } from '../scans/reads.ts'
 import type { LiveQuery } from './live-query.ts'
@@ -84,14 +86,13 @@ export class TombstoneSkipper {
     return this.#tombstones >= Math.max(TOMBSTONES_MIN, this.#scanRows / ROWS_PER_TOMBSTONE)
   }
 
-  /** `done` gets null if the scan fails; the rows are then read through the change index. */
-  scan(
+  /** Returns null if the scan fails; the rows are then read through the change index. */
+  *scan(
     reads: SqlReads,
     options: ExecuteOptions,
     query: LiveQuery,
     [afterSeq, upToSeq]: readonly [number, number],
-    done: (window: RowWindow | null) => void,
-  ): void {
+  ): Pauses<RowWindow | null> {
     const { plan } = query
     const memory = reads.memory.open(options.principal)
     let window = new RowWindow(afterSeq, upToSeq)
@@ -102,22 +103,21 @@ export class TombstoneSkipper {
       if (row !== null) window.add(row, seq, memory)
       return true
     }
-    reads.pinnedCallback(
-      { options, worked: () => {}, actor: plan, priority: 'normal' },
-      plan.form.table,
-      (state, ready) => {
+    try {
+      yield* reads.pinned({ options, worked: () => {}, actor: plan }, plan.form.table, (state, ready) => {
         memory.release()
         window = new RowWindow(afterSeq, upToSeq)
         this.#scanRows = 0
         return new RangeScan(state, [{ ...plan.keyspace.range(kinds.row), reverse: false }], visit, ready)
-      },
-      ({ kind }) => {
-        memory.release()
-        this.#tombstones = 0
-        if (kind === 'error') this.#scanRows = Number.POSITIVE_INFINITY
-        window.sort()
-        done(kind === 'done' ? window : null)
-      },
-    )
+      })
+    } catch (thrown) {
+      if (!(thrown instanceof Restart)) this.#scanRows = Number.POSITIVE_INFINITY
+      return null
+    } finally {
+      memory.release()
+      this.#tombstones = 0
+    }
+    window.sort()
+    return window
   }
 }

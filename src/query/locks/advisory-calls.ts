@@ -72,7 +72,7 @@ export class AdvisoryCalls implements AdvisoryAccess {
     if (isConfined(author) && ![...holder.sessionLocks.keys()].every(isConfinedKey)) throw releaseDenied()
     this.hasUnlocked ||= holder.sessionLocks.size > 0
     this.#requested.clear()
-    yield* requests.send<void>((done) => holder.unlockAll(done))
+    yield* requests.send((done) => holder.unlockAll(done))
   }
 
   /** Stops counting the session locks that the query took. They stay granted until close(), for its next attempt. */
@@ -121,7 +121,7 @@ export class AdvisoryCalls implements AdvisoryAccess {
     this.#setCount(lock, count - 1)
     if (isCounted(sessionLocks, request)) return true
     this.#requested.delete(lock)
-    yield* requests.send<void>((done) => holder.unlock([request], done))
+    yield* requests.send((done) => holder.unlock([request], done))
     return true
   }
 

@@ -65,10 +65,7 @@ export const cluster: RunnerOf<'cluster'> = function* (host, call, { action }) {
     const row = [action.name, groupName(id, count), error === null, error, index, target, upto, null]
     return action.name === 'clear' ? [...row, ...NOTHING_TO_CLEAR] : row
   }
-  const rows = yield* inParallel(
-    host.scheduler,
-    Array.from({ length: count }, (_, id) => rowOf(id)),
-  )
+  const rows = yield* inParallel(Array.from({ length: count }, (_, id) => rowOf(id)))
   return answerRows(call, clusterColumns(action), rows)
 }
 

@@ -1,11 +1,14 @@
 /** A role's statement of several steps must survive unrelated changes of privileges, and obey those that concern it. */
+
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { lowerRowLimit } from '../../testing/node-sim/transactions/row-limit.ts'
 import { intercept } from '../../testing/patch.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { answerText } from '../../testing/postgres/wire-client.ts'
 import { until } from '../../testing/processes/wait.ts'
+import { wait } from '../runtime/driver.ts'
 import { SqlReads } from '../scans/reads.ts'
 
 const COPY_TABLE = 'CREATE TABLE copy AS SELECT * FROM t'
@@ -19,7 +22,7 @@ async function run(session: LocalSession, sql: string) {
 /** Root runs `change` before the calls of `read` that are due. By default, that is unrelated to the role. */
 async function disturbedRole(
   t: TestContext,
-  read: 'pinnedCallback' | 'pinnedTables' | 'pinnedStepCallback',
+  read: 'pinned' | 'pinnedTables' | 'pinnedStep',
   isDue: (call: number) => boolean,
   change?: string,
 ) {
@@ -40,12 +43,15 @@ async function disturbedRole(
   await run(app, 'SET ROLE app')
   let calls = 0
   t.after(lowerRowLimit())
+  const disturb = async (): Promise<void> => {
+    const unrelated = calls % 2 === 0 ? 'GRANT ALL ON other TO writers' : 'REVOKE ALL ON other FROM writers'
+    if (isDue(++calls)) assert.match(`${await run(root, change ?? unrelated)}`, /^(GRANT|REVOKE)/)
+    assert.ok(calls < 500, 'The statement starts again without end')
+  }
   t.after(
-    intercept(SqlReads.prototype, read, async ({ original }, ...args) => {
-      const unrelated = calls % 2 === 0 ? 'GRANT ALL ON other TO writers' : 'REVOKE ALL ON other FROM writers'
-      if (isDue(++calls)) assert.match(`${await run(root, change ?? unrelated)}`, /^(GRANT|REVOKE)/)
-      assert.ok(calls < 500, 'The statement starts again without end')
-      Reflect.apply(original, null, args)
+    intercept(SqlReads.prototype, read, function* ({ original }, ...args) {
+      yield* wait((done) => disturb().then(done))
+      yield* Reflect.apply(original, null, args) as Pauses
     }),
   )
   return { root, app }
@@ -69,18 +75,13 @@ test('F2: CREATE TABLE AS fails if the role loses its source', async (t) => {
 })
 
 test('F2: a large write succeeds although privileges change whenever it copies its table', async (t) => {
-  const { root, app } = await disturbedRole(t, 'pinnedStepCallback', () => true)
+  const { root, app } = await disturbedRole(t, 'pinnedStep', () => true)
   assert.equal(await run(app, UPDATE), 'UPDATE 30')
   assert.equal(await run(root, 'SELECT sum(v) FROM t'), '30')
 })
 
 test('F2: a large write fails if the role loses its privilege during the copy', async (t) => {
-  const { root, app } = await disturbedRole(
-    t,
-    'pinnedStepCallback',
-    (call) => call === 1,
-    'REVOKE writers FROM app',
-  )
+  const { root, app } = await disturbedRole(t, 'pinnedStep', (call) => call === 1, 'REVOKE writers FROM app')
   assert.equal(await run(app, UPDATE), '42501')
   assert.equal(await run(root, 'SELECT sum(v) FROM t'), '0')
 })
@@ -91,7 +92,7 @@ for (const [change, answer, sum] of [
 ]) {
   test(`F2: a batched write answers ${answer} if ${change} follows its first batch`, async (t) => {
     // The first read finds that the statement is too large.
-    const { root, app } = await disturbedRole(t, 'pinnedCallback', (call) => call === 3, change)
+    const { root, app } = await disturbedRole(t, 'pinned', (call) => call === 3, change)
     await run(app, "SET wide_statements = 'batches'")
     assert.equal(await run(app, UPDATE), answer)
     assert.equal(await run(root, 'SELECT sum(v) FROM t'), sum)
@@ -99,7 +100,7 @@ for (const [change, answer, sum] of [
 }
 
 test('F6: a statement that starts again undoes its own set_config()', async (t) => {
-  const { root, app } = await disturbedRole(t, 'pinnedStepCallback', () => false)
+  const { root, app } = await disturbedRole(t, 'pinnedStep', () => false)
   await run(root, 'CREATE TABLE log (who text, n text); GRANT ALL ON log TO writers')
   await run(root, 'GRANT CONNECT ON DATABASE app TO writers')
   await run(root, 'SELECT pg_advisory_lock(1)')

@@ -15,6 +15,7 @@ import type { HolderRecord } from '../../engine/locks/lock-view.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { InMemoryRows, type RowSource } from '../../sql/executor/operators/row-source.ts'
 import type { BackendAccess } from '../../sql/expression/lock-access.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { PG_CATALOG_COLUMNS } from '../../sql/schema/catalog-columns.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { databaseOf, databaseOid } from '../../sql/schema/namespace-names.ts'
@@ -27,10 +28,12 @@ import { catalogTuple } from '../catalogs/rows.ts'
 import type { QueryHost } from '../host.ts'
 import { advisoryColumns } from '../locks/advisory-names.ts'
 import { lockedObject } from '../locks/lock-failures.ts'
-import { type FailedOutcome, failed, refusedWith } from '../runtime/outcome.ts'
+import { wait } from '../runtime/driver.ts'
+import type { FailedOutcome } from '../runtime/outcome.ts'
 import type { ShardFacts } from '../shards/shard-facts.ts'
 import { EXPLAINED_WAITS, HELD_LOCKS, LOCK_WAITS } from '../system/lock-facts.ts'
 import type { SystemRow } from '../system/system-row.ts'
+import { readBarrier } from '../waits.ts'
 import type { SelectRun } from './select-run.ts'
 
 /** PostgreSQL's names for the locks that conflict as ours do. */
@@ -162,28 +165,29 @@ export class ClusterActivity implements BackendAccess {
   readonly #statements: readonly StatementEntry[]
 
   /** Asks the other nodes for their connections, and then waits for the locks that those have taken. */
-  static gather(
+  static *gather(
     host: QueryHost,
     reader: Reader,
     shards: ShardFacts,
     withStatements: boolean,
-    done: (activity: ClusterActivity | FailedOutcome) => void,
-  ): void {
+  ): Pauses<ClusterActivity> {
     const { options, control } = reader
-    const list = (finished?: () => void): void =>
-      host.backends.list(options.principal, withStatements, (listing) =>
-        host.group.readBarrier(options, (error) => {
-          finished?.()
-          done(error === null ? new ClusterActivity(host, reader, listing, shards) : refusedWith(error))
-        }),
-      )
-    if (!withStatements) return list()
     // Each node may answer with megabytes, so many readers at once would stall them all.
-    host.statementListings.add((finished) => {
-      if (control.failure === null && host.clock.monotonicMs() < options.deadlineMs) return list(finished)
-      finished()
-      done(failed(control.failure ?? new SqlFailure('QUERY_TIMEOUT')))
-    })
+    const finished = withStatements
+      ? yield* wait<() => void>((done) => host.statementListings.add(done))
+      : null
+    let listing: BackendListing
+    try {
+      if (withStatements && (control.failure !== null || host.clock.monotonicMs() >= options.deadlineMs))
+        throw control.failure ?? new SqlFailure('QUERY_TIMEOUT')
+      listing = yield* wait<BackendListing>((done) =>
+        host.backends.list(options.principal, withStatements, done),
+      )
+      yield* readBarrier(host.group, options)
+    } finally {
+      finished?.()
+    }
+    return new ClusterActivity(host, reader, listing, shards)
   }
 
   private constructor(
@@ -225,9 +229,9 @@ export class ClusterActivity implements BackendAccess {
   }
 
   /** A statement ends only after its signals have arrived, or they could hit a statement that starts after it. */
-  afterSignals(then: () => void): void {
-    if (this.#signaled.size === 0) then()
-    else this.#host.backends.confirmSignals(this.#signaled, then)
+  *confirmSignals(): Pauses {
+    if (this.#signaled.size > 0)
+      yield* wait((done) => this.#host.backends.confirmSignals(this.#signaled, done))
   }
 
   /** An HTTP request has no process id and appears as 0, as a prepared transaction does in PostgreSQL. */

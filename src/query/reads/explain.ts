@@ -9,10 +9,7 @@ import { explainSelect, rowsText, spilledText, withoutEstimate } from '../../sql
 import { explainAsJson } from '../../sql/planner/explain-json.ts'
 import type { QueryPlan } from '../../sql/planner/plan.ts'
 import type { PrintedValue } from '../../sql/printer/expression.ts'
-import type { AnalyzedRun, RunStatement, StatementCall } from '../call.ts'
-import type { QueryHost } from '../host.ts'
-import { fromRunner, toRunner } from '../runtime/bridges.ts'
-import type { StatementCallback, StatementOutcome } from '../runtime/outcome.ts'
+import type { AnalyzedRun, StatementCall } from '../call.ts'
 import { answerOf, type ColumnSpec } from '../system/small-answer.ts'
 
 /** What follows the plan, in each format. */
@@ -90,26 +87,4 @@ export function* analyze(
   }
   const summary = options.showsSummary ? { line, properties } : null
   return planResult(call, options, plan, frame.values, summary, counts)
-}
-
-export function analyzeCallback(
-  host: QueryHost,
-  runQuery: RunStatement,
-  call: StatementCall,
-  options: ExplainOptions,
-  done: StatementCallback,
-): void {
-  toRunner(
-    host,
-    analyze(host.clock, (own) => fromRunner((end) => runQuery(own, end)), call, options),
-    done,
-  )
-}
-
-export function linesResultCallback(...args: Parameters<typeof linesResult>): StatementOutcome {
-  return { kind: 'result', result: linesResult(...args) }
-}
-
-export function planResultCallback(...args: Parameters<typeof planResult>): StatementOutcome {
-  return { kind: 'result', result: planResult(...args) }
 }

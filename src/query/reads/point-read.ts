@@ -3,7 +3,7 @@
  * command on the applied state, without a pin. If there turn out to be more rows, the query restarts on a pinned state.
  */
 
-import { errorOfResult } from '../../api/command-error.ts'
+import { StatementFailure } from '../../api/command-error.ts'
 import type { ExecuteOptions } from '../../api/execute.ts'
 import type { Row } from '../../engine/state/store.ts'
 import { type PointReadTarget, RowRead } from '../../engine/tables/read-rows.ts'
@@ -11,14 +11,16 @@ import type { WriteSet } from '../../engine/write-plans/write-set.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { isPointLookup, keyRanges } from '../../sql/executor/key-ranges.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { TableQuery } from '../../sql/planner/plan.ts'
 import { kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
 import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { hasOutdatedGrants } from '../privileges/holders.ts'
-import { absentShard } from '../runtime/outcome.ts'
-import { isCurrent, type SqlReadOutcome } from '../scans/reads.ts'
+import { absentShard, Restart } from '../runtime/outcome.ts'
+import { isCurrent } from '../scans/reads.ts'
+import { execute } from '../waits.ts'
 
 /** The most rows that one command reads. */
 const ROWS_MAX = 256
@@ -58,46 +60,36 @@ function spanOf({ table, access }: TableQuery, frame: EvalFrame): number {
   return from === null || to === null ? Number.POSITIVE_INFINITY : Number(to) - Number(from) + 1
 }
 
-export type PointReadOutcome =
-  /** In key order. */
-  | { readonly kind: 'rows'; readonly rows: readonly Row[] }
-  | { readonly kind: 'many' }
-  | Exclude<SqlReadOutcome, { readonly kind: 'done' }>
-
-export function pointRead(
+/** Returns the rows in key order, or null if there are too many. */
+export function* pointRead(
   host: QueryHost,
   { table }: TableQuery,
   target: PointReadTarget,
   { tables, transaction, actor }: StatementCall,
   options: ExecuteOptions,
-  done: (outcome: PointReadOutcome) => void,
-): void {
+): Pauses<readonly Row[] | null> {
   const writeSet = transaction?.state.writeSet
   if (writeSet?.has(table.id) === true) {
-    if ('from' in target || table.kind === 'stream') return done({ kind: 'many' })
-    if (target.some((key) => writeSet.get(key) !== undefined)) return done(writtenRows(writeSet, target))
+    if ('from' in target || table.kind === 'stream') return null
+    if (target.some((key) => writeSet.get(key) !== undefined)) return writtenRows(writeSet, target)
   }
   const read = new RowRead(target, ROWS_MAX)
   const id = host.hosts.idOfTable(table, actor.owner)
   const home = host.hosts.serving(id)
-  if (home === undefined) return done(absentShard(id))
-  home.group.execute(read.command, options, (result) => {
-    const error = errorOfResult(result)
-    if (error !== null) return done({ kind: 'error', error })
-    if (!isCurrent(table, tables.definitions) || hasOutdatedGrants(actor, host.hosts.tables.definitions))
-      return done({ kind: 'again' })
-    const { rows } = read
-    done(rows === null ? { kind: 'many' } : { kind: 'rows', rows })
-  })
+  if (home === undefined) throw new StatementFailure(absentShard(id).error)
+  yield* execute(home.group, read.command, options)
+  if (!isCurrent(table, tables.definitions)) throw new Restart('schema')
+  if (hasOutdatedGrants(actor, host.hosts.tables.definitions)) throw new Restart('privileges')
+  return read.rows
 }
 
 /** P11: a transaction has locked its own rows and their table, so it needs no read barrier for them. */
-function writtenRows(writeSet: WriteSet, keys: readonly ByteString[]): PointReadOutcome {
+function writtenRows(writeSet: WriteSet, keys: readonly ByteString[]): Row[] | null {
   const rows: Row[] = []
   for (const key of keys) {
     const written = writeSet.get(key)
-    if (written === undefined) return { kind: 'many' }
+    if (written === undefined) return null
     if (written.bytes !== null) rows.push({ key, value: written.bytes })
   }
-  return { kind: 'rows', rows }
+  return rows
 }

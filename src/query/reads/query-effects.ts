@@ -1,7 +1,10 @@
 /** EffectfulQuery: gives a query its sequences and advisory locks (F4), and cleans up after them when it ends. */
 
+import { StatementFailure } from '../../api/command-error.ts'
+import type { StatementResult } from '../../api/sql.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { QueryPlan } from '../../sql/planner/plan.ts'
 import { canonicalDatabase, databaseOid } from '../../sql/schema/namespace-names.ts'
 import { ROOT_AUTHOR } from '../../sql/schema/objects.ts'
@@ -10,7 +13,8 @@ import { actorOfCode } from '../code-actor.ts'
 import { AdvisoryCalls } from '../locks/advisory-calls.ts'
 import { advisoryName } from '../locks/advisory-names.ts'
 import { refreshed, sharesByGrants, sharesDatabase } from '../privileges/holders.ts'
-import { failed, type StatementCallback, type StatementOutcome } from '../runtime/outcome.ts'
+import { wait } from '../runtime/driver.ts'
+import { Restart, thrownError } from '../runtime/outcome.ts'
 import { QueryRequests, type WaitingQuery } from '../runtime/query-requests.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { QuerySequences } from '../sequences/query-sequences.ts'
@@ -20,14 +24,13 @@ import { holderOf } from '../session/session-holder.ts'
 const SETVAL_ATTEMPTS = 20
 
 /** Runs the query, and calls `onAttempt` whenever it starts to read. */
-type RunQuery = (onAttempt: (query: WaitingQuery) => void, done: StatementCallback) => void
+type RunQuery = (onAttempt: (query: WaitingQuery) => void) => Pauses<StatementResult>
 
 export class EffectfulQuery {
   readonly #call: StatementCall
   readonly #context: StatementContext
   /** The current attempt. */
-  readonly #query: WaitingQuery = { ready: () => {}, releaseSnapshot: null, heldBytes: () => 0 }
-  readonly #requests: QueryRequests
+  readonly #query: WaitingQuery = { releaseSnapshot: null, heldBytes: () => 0 }
   readonly #sequences: QuerySequences
   readonly #locks: AdvisoryCalls | undefined
 
@@ -35,32 +38,53 @@ export class EffectfulQuery {
     const { host, reads } = deps
     this.#call = call
     this.#context = context
-    this.#requests = new QueryRequests(reads.paused, call, this.#query)
-    this.#sequences = new QuerySequences(host, call, this.#requests, plan)
-    this.#locks = plan.uses.advisoryLocks && advisoryCalls(deps, call, this.#requests)
+    const requests = new QueryRequests(reads.paused, call, this.#query)
+    this.#sequences = new QuerySequences(host, call, requests, plan)
+    this.#locks = plan.uses.advisoryLocks && advisoryCalls(deps, call, requests)
   }
 
-  run(query: RunQuery, done: StatementCallback, attempt = 1): void {
-    const { transaction, session, parsed } = this.#call
+  *run(query: RunQuery): Pauses<StatementResult> {
+    const { transaction, session, parsed, control } = this.#call
+    const locks = this.#locks
     // A write plan is applied after its queries have ended, and with them their transaction locks.
-    if (this.#locks && transaction === null && (session.isInCommand || parsed.statement.kind !== 'select')) {
+    if (locks && transaction === null && (session.isInCommand || parsed.statement.kind !== 'select')) {
       const hint = 'call it in a SELECT of its own'
-      return done(failed(new SqlFailure('NOT_SUPPORTED', ['an advisory lock function at this point', hint])))
+      throw new StatementFailure(
+        new SqlFailure('NOT_SUPPORTED', ['an advisory lock function at this point', hint]),
+      )
     }
-    const requests = this.#requests
-    requests.failure = null
-    this.#call.control.onDrop = () => this.#releaseLocks(() => {})
-    query(this.#onAttempt, (own) =>
-      requests.close(() =>
-        this.#sequences.returnUnused(() => {
-          const outcome = requests.failure ?? own
-          if (!isContended(outcome) || attempt >= SETVAL_ATTEMPTS) this.#end(outcome, done)
-          // F6: only the statement as a whole can undo what its routines have done.
-          else if (this.#call.control.hasCalledRoutine) this.#end({ kind: 'again' }, done)
-          else this.run(query, done, attempt + 1)
-        }),
-      ),
-    )
+    control.onDrop = () => this.#releaseLocks(() => {})
+    try {
+      return yield* this.#attempts(query)
+    } catch (thrown) {
+      // As in PostgreSQL, a failed query keeps its session locks. One that may be repeated must not have them twice.
+      if (thrown instanceof Restart || thrownError(thrown)?.kind === 'cluster') locks?.undo()
+      if (!(thrown instanceof Restart && locks?.hasUnlocked)) throw thrown
+      throw new StatementFailure(new SqlFailure('CONCURRENT_UPDATE', ['schema change']))
+    } finally {
+      control.onDrop = null
+      this.#context.waitingSequences = undefined
+      this.#context.advisoryLocks = undefined
+      if (locks !== undefined) yield* wait((done) => locks.close(done))
+      // P13: by now, the locks of a dropped query's session are those of later statements.
+      if (!control.isDropped) yield* wait((done) => this.#releaseLocks(done))
+    }
+  }
+
+  *#attempts(query: RunQuery): Pauses<StatementResult> {
+    for (let attempt = 1; ; attempt++) {
+      try {
+        return yield* query(this.#onAttempt)
+      } catch (thrown) {
+        const error = thrownError(thrown)
+        const isContended = error?.kind === 'sql' && error.failure.code === 'SEQUENCE_CONTENDED'
+        if (!isContended || attempt >= SETVAL_ATTEMPTS) throw thrown
+        // F6: only the statement as a whole can undo what its routines have done.
+        if (this.#call.control.hasCalledRoutine) throw new Restart('locks')
+      } finally {
+        yield* wait(this.#sequences.returnUnused)
+      }
+    }
   }
 
   readonly #onAttempt = (query: WaitingQuery): void => {
@@ -69,24 +93,6 @@ export class EffectfulQuery {
     Object.assign(this.#query, query)
     this.#context.waitingSequences = this.#sequences
     this.#context.advisoryLocks = this.#locks
-  }
-
-  #end(outcome: StatementOutcome, done: StatementCallback): void {
-    const { control } = this.#call
-    const locks = this.#locks
-    control.onDrop = null
-    this.#context.waitingSequences = undefined
-    this.#context.advisoryLocks = undefined
-    // As in PostgreSQL, a query that fails keeps its session locks. One that may be repeated must not have them twice.
-    if (outcome.kind === 'again' || (outcome.kind === 'error' && outcome.error.kind === 'cluster'))
-      locks?.undo()
-    const isStuck = outcome.kind === 'again' && locks?.hasUnlocked
-    const answer = (): void =>
-      done(isStuck ? failed(new SqlFailure('CONCURRENT_UPDATE', ['schema change'])) : outcome)
-    // P13: by now, the locks of a dropped query's session are those of later statements.
-    const release = (): void => (control.isDropped ? answer() : this.#releaseLocks(answer))
-    if (locks === undefined) release()
-    else locks.close(release)
   }
 
   /** Outside a transaction, the query's transaction locks end with it. */
@@ -119,12 +125,4 @@ function advisoryCalls(
     notice: (report) => session.connection.notice(report),
     readBarrier: () => reads.confirm({ ...options, consistency: 'linearizable' }),
   })
-}
-
-function isContended(outcome: StatementOutcome): boolean {
-  return (
-    outcome.kind === 'error' &&
-    outcome.error.kind === 'sql' &&
-    outcome.error.failure.code === 'SEQUENCE_CONTENDED'
-  )
 }

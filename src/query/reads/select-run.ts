@@ -1,7 +1,8 @@
 /** SelectRun: one execution of a SELECT, with its result and its memory. */
 
 import { isUnchanged } from '../../api/actor.ts'
-import type { RowSink } from '../../api/sql.ts'
+import { StatementFailure } from '../../api/command-error.ts'
+import type { RowSink, StatementResult } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
 import type { Slice } from '../../lib/slice.ts'
 import { limits } from '../../protocol/limits.ts'
@@ -13,6 +14,7 @@ import type { RowWriter } from '../../sql/executor/operators/row-writer.ts'
 import { QueryPipeline } from '../../sql/executor/pipeline/pipeline.ts'
 import { ResultSink } from '../../sql/executor/result-sink.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { QueryPlan, TableQuery } from '../../sql/planner/plan.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import { extentOf, type Tuple } from '../../sql/types/value.ts'
@@ -20,12 +22,11 @@ import type { StatementCall } from '../call.ts'
 import { withDumpChecks } from '../catalogs/portability.ts'
 import { withObjectNames } from '../catalogs/rows.ts'
 import { bytesOfConstants, bytesOfParameters, SMALL_VALUES_BYTES } from '../runtime/kept-values.ts'
-import type { StatementOutcome } from '../runtime/outcome.ts'
+import { Restart, thrownError } from '../runtime/outcome.ts'
 import type { QueryMemory, SqlMemoryPool } from '../runtime/query-memory.ts'
 import type { WaitingQuery } from '../runtime/query-requests.ts'
 import { QuerySpillSpace, type TemporaryFiles } from '../runtime/temporary-files.ts'
 import type { QueryExecution } from '../scans/query-task.ts'
-import type { SqlReadOutcome } from '../scans/reads.ts'
 import { withoutProvisionalSeq } from '../transactions/provisional-seq.ts'
 
 /** Compiled when a cached plan first needs one. */
@@ -105,24 +106,15 @@ export class SelectRun {
     return this.#memory.peakBytes
   }
 
-  /**
-   * Counts the plan and its values until end(), which includes the wait for a snapshot. Returns the failure if they do
-   * not fit.
-   */
-  holdPlan(isPausing = false): SqlFailure | null {
+  /** Counts the plan and its values until the run ends, which includes the wait for a snapshot. Throws SqlFailure. */
+  holdPlan(isPausing = false): void {
     const { bytes, plan } = this.#compiled
     this.#valueBytes ??=
       bytesOfParameters(this.call.parameters) + bytesOfConstants(plan.taken, this.frame.values)
     const isSmall = plan.isSimple && bytes <= SMALL_PLAN_BYTES && this.#valueBytes <= SMALL_VALUES_BYTES
-    if (isSmall && !isPausing) return null
-    try {
-      const planBytes = Math.min(bytes, this.#maxPlanBytes)
-      this.#planMemory.resize(RUN_BYTES + planBytes + this.#valueBytes + this.storedBytes, 'The plan')
-      return null
-    } catch (error) {
-      if (error instanceof SqlFailure) return error
-      throw error
-    }
+    if (isSmall && !isPausing) return
+    const planBytes = Math.min(bytes, this.#maxPlanBytes)
+    this.#planMemory.resize(RUN_BYTES + planBytes + this.#valueBytes + this.storedBytes, 'The plan')
   }
 
   /** Runs the plan on the rows of `sources`. */
@@ -161,6 +153,7 @@ export class SelectRun {
         this.#slice = slice
         return work.step(slice)
       },
+      close: work.close,
       memory: this,
     }
   }
@@ -202,7 +195,7 @@ export class SelectRun {
     const { definitions, control } = this.call
     if (this.schema !== null && this.schema.definitions !== definitions && !control.hasRecentSchema) {
       control.hasRecentSchema = true
-      throw new SqlFailure('SCHEMA_CHANGES')
+      throw new Restart('schema')
     }
     this.#release()
     this.counts?.clear()
@@ -231,18 +224,21 @@ export class SelectRun {
     this.#scanMemory.release()
   }
 
-  end(outcome: SqlReadOutcome): StatementOutcome {
-    this.#release()
-    this.#planMemory.release()
-    const failure = outcome.kind === 'error' && outcome.error.kind === 'sql' ? outcome.error.failure : null
-    const isOutdated =
-      failure?.code === 'SCHEMA_CHANGES' || (failure?.code === 'PRIVILEGES_CHANGED' && this.resultRows === 0)
-    if (isOutdated) return { kind: 'again' }
-    if (outcome.kind !== 'done') return outcome
-    const sink = must(this.#sink, 'result sink')
-    return {
-      kind: 'result',
-      result: { kind: 'rows', columns: this.plan.columns, sink, count: this.resultRows },
+  /** Returns the result of `read`, and releases the memory of the run. Every failure of a run is final. */
+  *complete(read: Pauses): Pauses<StatementResult> {
+    try {
+      yield* read
+    } catch (thrown) {
+      const error = thrownError(thrown)
+      const code = error?.kind === 'sql' ? error.failure.code : null
+      if (code === 'SCHEMA_CHANGES') throw new Restart('schema')
+      if (code === 'PRIVILEGES_CHANGED' && this.resultRows === 0) throw new Restart('privileges')
+      throw thrown instanceof SqlFailure ? new StatementFailure(thrown) : thrown
+    } finally {
+      this.#release()
+      this.#planMemory.release()
     }
+    const sink = must(this.#sink, 'result sink')
+    return { kind: 'rows', columns: this.plan.columns, sink, count: this.resultRows }
   }
 }

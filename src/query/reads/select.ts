@@ -2,11 +2,8 @@
 
 import { hasUserRole } from '../../api/account-pool.ts'
 import { actorOf } from '../../api/actor.ts'
-import { errorOf } from '../../api/command-error.ts'
 import type { StatementResult } from '../../api/sql.ts'
-import type { PointReadTarget } from '../../engine/tables/read-rows.ts'
 import { must } from '../../lib/assert.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
 import { CompiledPlan } from '../../sql/executor/operators/compile-plan.ts'
 import type { RowSource } from '../../sql/executor/operators/row-source.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
@@ -24,14 +21,13 @@ import { GatewayContext } from '../gateway-context.ts'
 import { estimatesFor, type QueryHost } from '../host.ts'
 import { type BoundPlan, PlanCache, type PlannedCall } from '../plan-cache.ts'
 import { isAdministrator } from '../privileges/holders.ts'
-import { fromRunner } from '../runtime/bridges.ts'
-import type { StatementOutcome } from '../runtime/outcome.ts'
-import { refusedWith } from '../runtime/outcome.ts'
+import { Restart } from '../runtime/outcome.ts'
 import type { QueryExecution } from '../scans/query-task.ts'
-import { isCurrent, type SqlReadOutcome, type SqlReads } from '../scans/reads.ts'
+import { isCurrent, type SqlReads } from '../scans/reads.ts'
 import { SharedSnapshot } from '../scans/shared-snapshot.ts'
 import { ShardFacts } from '../shards/shard-facts.ts'
 import { factsOfQuery } from '../system/needed-facts.ts'
+import { succeed } from '../waits.ts'
 import { activitySource, ClusterActivity } from './activity.ts'
 import { pointRead, pointReadTarget } from './point-read.ts'
 import { EffectfulQuery } from './query-effects.ts'
@@ -114,107 +110,76 @@ export function runSelect(
   frame: EvalFrame,
   openWriter?: OpenWriter,
 ): Pauses<StatementResult> {
-  return fromRunner((done) => runSelectCallback(host, reads, call, prepared, frame, done, openWriter))
-}
-
-export function runSelectCallback(
-  host: QueryHost,
-  reads: SqlReads,
-  call: StatementCall,
-  prepared: CompiledPlan,
-  frame: EvalFrame,
-  done: (outcome: StatementOutcome) => void,
-  openWriter?: OpenWriter,
-): void {
-  const run = (onAttempt: SelectRun['onAttempt'], end: typeof done): void => {
-    const select = new SelectRun(call, prepared, frame, reads.memory)
-    select.temporaryFiles = host.temporaryFiles
-    select.openWriter = openWriter
-    select.onAttempt = onAttempt
-    call.onRun?.(select)
-    executeSelect(host, reads, select, end)
+  const attempt = (onAttempt: SelectRun['onAttempt']): Pauses<StatementResult> => {
+    const run = new SelectRun(call, prepared, frame, reads.memory)
+    run.temporaryFiles = host.temporaryFiles
+    run.openWriter = openWriter
+    run.onAttempt = onAttempt
+    call.onRun?.(run)
+    return run.complete(executeSelect(host, reads, run))
   }
   const { plan } = prepared
   const { sequences, advisoryLocks, changesSettings } = plan.uses
   // F4: a cursor WITH HOLD must have no effects after its transaction, so it runs to its end and its rows wait.
   if ((sequences ?? advisoryLocks ?? changesSettings) && call.control.output?.isHoldable)
     call.control.output = null
-  if (!sequences && !advisoryLocks) run(undefined, done)
-  else new EffectfulQuery({ host, reads }, call, plan, frame.context).run(run, done)
+  if (!sequences && !advisoryLocks) return attempt(undefined)
+  return new EffectfulQuery({ host, reads }, call, plan, frame.context).run(attempt)
 }
 
-function executeSelect(
-  host: QueryHost,
-  reads: SqlReads,
-  run: SelectRun,
-  done: (outcome: StatementOutcome) => void,
-): void {
-  const { environment, tables, control } = run.call
-  const { routines, relations } = run.plan.uses
-  if (environment.dialect === 'postgres' || routines) run.schema = tables
-  control.relations = relations
+/** Fetches what the query's expressions cannot wait for, and then reads its rows. */
+function* executeSelect(host: QueryHost, reads: SqlReads, run: SelectRun): Pauses {
+  const { call, plan, frame } = run
+  const { environment, tables, control, options, actor } = call
+  const { uses } = plan
+  const { context } = frame
+  const { meta, hasShards } = host.hosts
+  if (environment.dialect === 'postgres' || uses.routines) run.schema = tables
+  control.relations = uses.relations
   control.hasLargePlan = run.hasLargePlan
-  const failure = run.holdPlan()
-  if (failure !== null) return done({ kind: 'error', error: { kind: 'sql', failure } })
-  if (!run.plan.isVolatile) return readSource(host, reads, run, done)
-  reads.ids.prepare(run.call.options, (error) => {
-    if (error === null) readSource(host, reads, run, done)
-    else done(run.end({ kind: 'error', error }))
-  })
-}
-
-function readSource(
-  host: QueryHost,
-  reads: SqlReads,
-  run: SelectRun,
-  done: (outcome: StatementOutcome) => void,
-): void {
-  const end = (outcome: SqlReadOutcome): void => done(run.end(outcome))
-  const { tableQuery, views, uses } = run.plan
-  const { context } = run.frame
-  if (host.hosts.hasShards && gathersShards(host, reads, run, done)) return
+  run.holdPlan()
+  if (plan.isVolatile) yield* succeed((done) => reads.ids.prepare(options, done))
+  if (hasShards) yield* gatherShards(host, run)
+  let activity: ClusterActivity | undefined
   if (uses.backends && context.backends === undefined) {
-    ClusterActivity.gather(
-      host.hosts.meta,
-      run.call,
+    activity = yield* ClusterActivity.gather(
+      meta,
+      call,
       shardsOf(host, run),
       uses.statementStatistics === true,
-      (activity) => {
-        if (!(activity instanceof ClusterActivity)) return end(activity)
-        context.backends = activity
-        run.storedBytes += activity.statementBytes
-        const failure = run.holdPlan(uses.statementStatistics)
-        if (failure !== null) return end({ kind: 'error', error: { kind: 'sql', failure } })
-        readSource(host, reads, run, (outcome) => activity.afterSignals(() => done(outcome)))
-      },
     )
-  } else if (uses.otherAccounts && context.accounts === undefined && isAdministrator(run.call.actor.role)) {
-    AccountDirectory.read(host.hosts.meta, run.call, (accounts) => {
-      if (typeof accounts === 'string') return end(refusedWith(accounts))
+    context.backends = activity
+    run.storedBytes += activity.statementBytes
+    run.holdPlan(uses.statementStatistics)
+  }
+  try {
+    if (uses.otherAccounts && context.accounts === undefined && isAdministrator(actor.role)) {
+      const accounts = yield* AccountDirectory.read(meta, call)
       context.accounts = accounts
       run.storedBytes += accounts.bytes
-      const failure = run.holdPlan(true)
-      if (failure !== null) return end({ kind: 'error', error: { kind: 'sql', failure } })
-      readSource(host, reads, run, done)
-    })
-  } else if (views.length > 0) readViews(host, reads, run, end)
-  else if (tableQuery === null || uses.routines || run.onAttempt || run.call.executor.routine?.snapshot)
-    readTables(host, reads, run, end)
-  else readOneTable(host, reads, run, tableQuery, end)
+      run.holdPlan(true)
+    }
+    yield* readSource(host, reads, run)
+  } finally {
+    if (activity !== undefined) yield* activity.confirmSignals()
+  }
 }
 
-/** Returns true if the query first has to ask the shards of other nodes. It then continues by itself. */
-function gathersShards(
-  host: QueryHost,
-  reads: SqlReads,
-  run: SelectRun,
-  done: (outcome: StatementOutcome) => void,
-): boolean {
+function readSource(host: QueryHost, reads: SqlReads, run: SelectRun): Pauses {
+  const { tableQuery, views, uses } = run.plan
+  if (views.length > 0) return readViews(host, reads, run)
+  if (tableQuery === null || uses.routines || run.onAttempt || run.call.executor.routine?.snapshot)
+    return readTables(host, reads, run)
+  return readOneTable(host, reads, run, tableQuery)
+}
+
+/** Asks the shards of other nodes for what the query's system tables show of them. */
+function* gatherShards(host: QueryHost, run: SelectRun): Pauses {
   const { call, plan, frame } = run
   const { context } = frame
-  if (!(context instanceof GatewayContext) || context.shards !== undefined) return false
+  if (!(context instanceof GatewayContext) || context.shards !== undefined) return
   const facts = factsOfQuery(plan.uses, call.actor)
-  if (facts.length === 0 || !host.hosts.lacksShard) return false
+  if (facts.length === 0 || !host.hosts.lacksShard) return
   // M16: an ordinary user must not make every node work.
   const shards = new ShardFacts(
     host,
@@ -223,20 +188,12 @@ function gathersShards(
       : null,
   )
   context.shards = shards
-  shards.gather(facts, call, () => {
-    try {
-      // The constants have been computed without the shards' row counts.
-      if (context.inputs)
-        Object.assign(frame.values, evaluateHoisted(plan.taken, { values: context.inputs, context }))
-    } catch (error) {
-      return done(run.end({ kind: 'error', error: errorOf(host, error) }))
-    }
-    run.storedBytes += shards.bytes
-    const failure = run.holdPlan(true)
-    if (failure === null) readSource(host, reads, run, done)
-    else done(run.end({ kind: 'error', error: { kind: 'sql', failure } }))
-  })
-  return true
+  yield* shards.gather(facts, call)
+  // The constants have been computed without the shards' row counts.
+  if (context.inputs)
+    Object.assign(frame.values, evaluateHoisted(plan.taken, { values: context.inputs, context }))
+  run.storedBytes += shards.bytes
+  run.holdPlan(true)
 }
 
 function shardsOf(host: QueryHost, { frame: { context } }: SelectRun): ShardFacts {
@@ -244,31 +201,34 @@ function shardsOf(host: QueryHost, { frame: { context } }: SelectRun): ShardFact
 }
 
 /** A view may have been replaced through another node, which the versions of its tables do not show. */
-function readViews(
-  host: QueryHost,
-  reads: SqlReads,
-  run: SelectRun,
-  end: (outcome: SqlReadOutcome) => void,
-): void {
-  reads.confirmCallback(reads.optionsOf(run.call, []), (error) => {
-    const { definitions } = run.call.tables
-    if (error !== null) end({ kind: 'error', error })
-    else if (run.plan.views.some((view) => definitions.objectByOid(view.oid) !== view)) end({ kind: 'again' })
-    else readTables(host, reads, run, end)
-  })
+function* readViews(host: QueryHost, reads: SqlReads, run: SelectRun): Pauses {
+  yield* reads.confirm(reads.optionsOf(run.call, []))
+  const { definitions } = run.call.tables
+  if (run.plan.views.some((view) => definitions.objectByOid(view.oid) !== view)) throw new Restart('schema')
+  yield* readTables(host, reads, run)
+}
+
+/** F5: the query shares its snapshot with its stable routines, if it has any. */
+function* readTables(host: QueryHost, reads: SqlReads, run: SelectRun): Pauses {
+  const { executor, transaction } = run.call
+  const { routines, stableTriggers } = run.plan.uses
+  const hasStable =
+    stableTriggers || [...(routines ?? [])].some(({ volatility }) => volatility !== 'volatile')
+  if (!hasStable || executor.routine?.snapshot) return yield* readSnapshot(host, reads, run)
+  const snapshot = new SharedSnapshot(transaction?.state.writeSet)
+  executor.snapshot = snapshot
+  try {
+    yield* readSnapshot(host, reads, run)
+  } finally {
+    snapshot.release()
+    executor.snapshot = null
+  }
 }
 
 /** P10: all tables of a group are read in one snapshot. */
-function readTables(
-  host: QueryHost,
-  reads: SqlReads,
-  run: SelectRun,
-  done: (outcome: SqlReadOutcome) => void,
-): void {
+function* readSnapshot(host: QueryHost, reads: SqlReads, run: SelectRun): Pauses {
   const { call } = run
   const { executor, transaction, control } = call
-  const { routines, stableTriggers } = run.plan.uses
-  const end = routines === undefined && !stableTriggers ? done : shareSnapshot(run, done)
   const own = executor.snapshot
   const tables = [...run.plan.tables.keys()]
   const stored = tables.filter((table) => table.kind !== 'system' || isStoredSystemTable(table))
@@ -282,7 +242,7 @@ function readTables(
     ready: () => void,
     releaseSnapshot: (() => void) | null = null,
   ): QueryExecution => {
-    const query = { ready, releaseSnapshot, heldBytes: () => run.heldBytes }
+    const query = { releaseSnapshot, heldBytes: () => run.heldBytes }
     run.onAttempt?.(query)
     const writer = run.openWriter?.(query)
     const sources = new Map(tables.map((table) => [table, sourceOf(table)]))
@@ -301,88 +261,40 @@ function readTables(
       return over(sourceOf, ready, transaction?.snapshot ? null : releaseSnapshot)
     }
     // The other system tables need the meta group's read barrier, unless the transaction has fixed what it sees.
-    return reads.pinnedTables(
-      call,
-      transaction?.snapshot ? stored : tables,
-      begin,
-      end,
-      own ?? executor.routine?.snapshot,
-    )
+    const needed = transaction?.snapshot ? stored : tables
+    return yield* reads.pinnedTables(call, needed, begin, own ?? executor.routine?.snapshot)
   }
   if (isStarted) own?.fix(call.tables, transaction?.state.writeSet)
-  const begin = (): void =>
-    reads.runCallback(call, (ready) => over((table) => systemSourceOf(table, null), ready), end)
   // The functions that only the gateway has may read the schema.
   const readsSchema = run.schema !== null && !run.plan.taken.every(isFrozen)
-  if (tables.length === 0 && !readsSchema && routines === undefined) return begin()
-  reads.confirmCallback(reads.optionsOf(call, []), (error) => {
-    if (error !== null) return end({ kind: 'error', error })
+  if (tables.length > 0 || readsSchema || run.plan.uses.routines !== undefined) {
+    yield* reads.confirm(reads.optionsOf(call, []))
     control.isFresh ||= call.options.consistency === 'linearizable'
-    begin()
-  })
-}
-
-/** F5: opens the snapshot of the query's stable routines, if it needs one. The result closes that and calls `done`. */
-function shareSnapshot(
-  { call: { executor, transaction }, plan }: SelectRun,
-  done: (outcome: SqlReadOutcome) => void,
-): typeof done {
-  const areVolatile = [...(plan.uses.routines ?? [])].every(({ volatility }) => volatility === 'volatile')
-  if ((areVolatile && !plan.uses.stableTriggers) || executor.routine?.snapshot) return done
-  const snapshot = new SharedSnapshot(transaction?.state.writeSet)
-  executor.snapshot = snapshot
-  return (outcome) => {
-    snapshot.release()
-    executor.snapshot = null
-    done(outcome)
   }
+  yield* reads.run(call, (ready) => over((table) => systemSourceOf(table, null), ready))
 }
 
 /** A count, or a few rows by key, needs no pinned state. */
-function readOneTable(
-  host: QueryHost,
-  reads: SqlReads,
-  run: SelectRun,
-  query: TableQuery,
-  end: (outcome: SqlReadOutcome) => void,
-): void {
+function* readOneTable(host: QueryHost, reads: SqlReads, run: SelectRun, query: TableQuery): Pauses {
   const { call, frame } = run
   const { table } = query
   const { tables, transaction } = call
-  if (transaction?.allowsFastPath(table.id) === false) return readTables(host, reads, run, end)
-  // The query gets a task only if it pauses.
-  const ready = (): void => call.control.ready?.()
-  const answer = (source: RowSource): void => reads.runAtOnce(call, () => run.over(() => source, ready), end)
+  if (transaction?.allowsFastPath(table.id) === false) return yield* readTables(host, reads, run)
+  const answer = (source: RowSource): Pauses =>
+    reads.runAtOnce(call, (ready) => run.over(() => source, ready))
   const options = call.control.outer === null ? call.options : reads.optionsOf(call, [table])
   if (query.isCounted) {
-    return reads.confirmCallback(options, (error) => {
-      if (error !== null) end({ kind: 'error', error })
-      else if (!isCurrent(table, tables.definitions)) end({ kind: 'again' })
-      else answer(fetchedSource(table, [], tables.rowsOf(table.id)))
-    })
+    yield* reads.confirm(options)
+    if (!isCurrent(table, tables.definitions)) throw new Restart('schema')
+    return yield* answer(fetchedSource(table, [], tables.rowsOf(table.id)))
   }
-  let target: PointReadTarget | null
-  try {
-    target = pointReadTarget(query, call.actor.owner, tables.rowsOf(table.id), frame)
-  } catch (error) {
-    // The run must end to release its plan, and after a wait for ids no caller would catch the error.
-    if (error instanceof SqlFailure) return end({ kind: 'error', error: { kind: 'sql', failure: error } })
-    throw error
-  }
-  if (target === null) return readTables(host, reads, run, end)
-  pointRead(host, query, target, call, options, (outcome) => {
-    if (outcome.kind === 'many') return readTables(host, reads, run, end)
-    if (outcome.kind !== 'rows') return end(outcome)
-    for (const { key, value } of outcome.rows)
-      run.storedBytes += FETCHED_ROW_BYTES + key.length + value.length
-    if (outcome.rows.length > 1 || run.counts !== null || run.hasLongCalls)
-      answer(fetchedSource(table, outcome.rows))
-    else {
-      // For a single row, starting the tree of generators would take longer than running it.
-      const found = outcome.rows.map(({ key, value }) =>
-        new StoredRow(frame.context.meter).set(table, key, value),
-      )
-      reads.runAtOnce(call, () => run.overFound(found), end)
-    }
-  })
+  const target = pointReadTarget(query, call.actor.owner, tables.rowsOf(table.id), frame)
+  const rows = target && (yield* pointRead(host, query, target, call, options))
+  if (rows === null) return yield* readTables(host, reads, run)
+  for (const { key, value } of rows) run.storedBytes += FETCHED_ROW_BYTES + key.length + value.length
+  if (rows.length > 1 || run.counts !== null || run.hasLongCalls)
+    return yield* answer(fetchedSource(table, rows))
+  // For a single row, starting the tree of generators would take longer than running it.
+  const found = rows.map(({ key, value }) => new StoredRow(frame.context.meter).set(table, key, value))
+  yield* reads.runAtOnce(call, () => run.overFound(found))
 }

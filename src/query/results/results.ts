@@ -10,12 +10,9 @@ import { leastBytes, type ResultRows } from '../../sql/write-format/results-repl
 import type { WriteTemplate } from '../../sql/write-format/write-plan.ts'
 import type { StatementCall } from '../call.ts'
 import { withObjectNames } from '../catalogs/rows.ts'
-import { fromRunner } from '../runtime/bridges.ts'
 import { resultOf } from '../runtime/driver.ts'
-import { failed, Restart, type StatementOutcome, type TransactionOutcome } from '../runtime/outcome.ts'
-import { StepLoop } from '../runtime/step-loop.ts'
-import type { QueryExecution } from '../scans/query-task.ts'
-import type { SqlReadOutcome, SqlReads } from '../scans/reads.ts'
+import { Restart, thrownError } from '../runtime/outcome.ts'
+import type { SqlReads } from '../scans/reads.ts'
 
 export type MakeResult = () => Pauses<StatementResult> | StatementResult
 
@@ -29,12 +26,10 @@ export function* makeResults(makers: readonly MakeResult[], changed: number): Pa
     for (const make of makers) results.push(yield* resultOf(make()))
     return results
   } catch (thrown) {
-    if (thrown instanceof Restart && changed > 0)
-      throw new StatementFailure(appliedWithout(null, changed), results.length)
-    const failure = thrown instanceof SqlFailure ? new StatementFailure(thrown) : thrown
-    if (!(failure instanceof StatementFailure)) throw thrown
+    const error = thrown instanceof Restart && changed > 0 ? null : thrownError(thrown)
+    if (error === undefined) throw thrown
     throw new StatementFailure(
-      changed > 0 ? appliedWithout(failure.error, changed) : failure.error,
+      error !== null && changed === 0 ? error : appliedWithout(error, changed),
       results.length,
     )
   }
@@ -50,44 +45,6 @@ function appliedWithout(cause: StatementError | null, changed: number): Statemen
   return { kind: 'sql', failure, effect: 'applied' }
 }
 
-/** Throws SqlFailure. */
-export type MakeResultCallback = (done: (outcome: StatementOutcome) => void) => void
-
-/** `changed` is the number of rows whose changes are committed, even if building the results fails. */
-export function makeResultsCallback(
-  makers: readonly MakeResultCallback[],
-  changed: number,
-  done: (outcome: TransactionOutcome) => void,
-): void {
-  const results: StatementResult[] = []
-  const onOutcome = (outcome: StatementOutcome): void => {
-    if (outcome.kind !== 'result') {
-      const reported = changed > 0 ? appliedAnyway(outcome, changed) : outcome
-      return done(reported.kind === 'error' ? { ...reported, statement: results.length } : reported)
-    }
-    results.push(outcome.result)
-    steps.next()
-  }
-  const steps = new StepLoop(() => {
-    const make = makers[results.length]
-    if (make === undefined) return done({ kind: 'results', results })
-    try {
-      make(onOutcome)
-    } catch (error) {
-      if (!(error instanceof SqlFailure)) throw error
-      onOutcome(failed(error))
-    }
-  })
-  steps.next()
-}
-
-function appliedAnyway(
-  outcome: Exclude<StatementOutcome, { readonly kind: 'result' }>,
-  changed: number,
-): TransactionOutcome {
-  return { kind: 'error', error: appliedWithout(outcome.kind === 'error' ? outcome.error : null, changed) }
-}
-
 export interface ComputedResult {
   readonly kind: WriteTemplate['kind']
   readonly columns: readonly ResultColumn[]
@@ -97,20 +54,11 @@ export interface ComputedResult {
 }
 
 /** Passes a result that the replicas computed to the frontend. */
-export function deliverResult(
-  reads: SqlReads,
-  call: StatementCall,
-  computed: ComputedResult,
-): Pauses<StatementResult> {
-  return fromRunner((done) => deliverResultCallback(reads, call, computed, done))
-}
-
-export function deliverResultCallback(
+export function* deliverResult(
   reads: SqlReads,
   call: StatementCall,
   { kind, columns, count, rows }: ComputedResult,
-  done: (outcome: StatementOutcome) => void,
-): void {
+): Pauses<StatementResult> {
   const returned = { columns, sink: call.rows(columns), count: rows.length }
   const sink = withObjectNames(returned.sink, columns, call)
   const left = rows.values()
@@ -123,13 +71,8 @@ export function deliverResultCallback(
     }
     return 'again'
   }
-  const work = (): QueryExecution => ({ step })
-  const end = (outcome: SqlReadOutcome): void => {
-    if (outcome.kind !== 'done') done(outcome)
-    else if (kind === 'select') done({ kind: 'result', result: { kind: 'rows', ...returned } })
-    else done({ kind: 'result', result: { kind: 'changed', verb: kind, count, returned } })
-  }
   // A small result does not wait for queries.
-  if (leastBytes(rows) <= limits.keptReplyBytes) end(reads.runNowCallback(call, work))
-  else reads.runCallback(call, work, end)
+  if (leastBytes(rows) <= limits.keptReplyBytes) reads.runNow(call, () => ({ step }))
+  else yield* reads.run(call, () => ({ step }))
+  return kind === 'select' ? { kind: 'rows', ...returned } : { kind: 'changed', verb: kind, count, returned }
 }

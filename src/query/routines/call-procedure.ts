@@ -1,21 +1,18 @@
 /** CALL: it is planned as a query that has the procedure in FROM, and returns a row only if that has outputs. */
 
-import type { CallbackRunnerOf, StatementCall } from '../call.ts'
-import { messageResult, refusedWith } from '../runtime/outcome.ts'
+import type { RunnerOf, StatementCall } from '../call.ts'
+import { message, refusal } from '../runtime/outcome.ts'
 import type { SqlDispatcher } from '../writes/dispatcher.ts'
 
-export const callProcedure: CallbackRunnerOf<'call', { readonly dispatcher: SqlDispatcher }> = (
+export const callProcedure: RunnerOf<'call', { readonly dispatcher: SqlDispatcher }> = function* (
   _host,
   call,
   _statement,
-  done,
   { dispatcher },
-) => {
-  if (call.transaction === null) return done(refusedWith('UPGRADING'))
+) {
+  if (call.transaction === null) throw refusal('UPGRADING')
   const rows: StatementCall['rows'] = (columns) =>
     columns.length > 0 ? call.rows(columns) : { add: () => 0 }
-  dispatcher.queryCallback({ ...call, rows }, (outcome) => {
-    const result = outcome.kind === 'result' ? outcome.result : null
-    done(result?.kind === 'rows' && result.columns.length === 0 ? messageResult('CALL') : outcome)
-  })
+  const result = yield* dispatcher.query({ ...call, rows })
+  return result.kind === 'rows' && result.columns.length === 0 ? message('CALL') : result
 }

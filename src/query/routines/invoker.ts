@@ -1,22 +1,23 @@
 /**
- * RoutineInvoker (F5): calls stored routines for the expressions and triggers of one statement. Each call is a
- * RoutineRun that drives itself, so it always runs to its end, and the JavaScript stack does not grow with recursion.
+ * RoutineInvoker (F5): calls stored routines for the expressions and triggers of one statement. Each call has a
+ * driver of its own, so it always runs to its end, and the JavaScript stack does not grow with recursion.
  */
 
-import { StatementFailure } from '../../api/command-error.ts'
+import type { StatementError } from '../../api/sql.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ResolvedRoutine, RoutineAccess, TriggerData } from '../../sql/expression/routine-access.ts'
 import { canonicalDatabase, databaseOf, PUBLIC_SCHEMA } from '../../sql/schema/namespace-names.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { RoutineFrame, StatementCall } from '../call.ts'
+import { currentDriver } from '../runtime/driver.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { SharedSnapshot } from '../scans/shared-snapshot.ts'
 import { DEFAULT_PATH } from '../session/setting-table.ts'
 import type { Transaction } from '../transactions/transaction.ts'
 import { LANGUAGES, type RoutineLanguage } from './languages.ts'
 import { actorInRoutine, exceedsCaller, isTemporary, redactedError } from './routine-actor.ts'
-import { type Routine, RoutineError, RoutineRun } from './routine-run.ts'
+import { type Routine, type RoutineError, type RoutineRun, runRoutine } from './routine-run.ts'
 
 /** A call starts on an empty stack if this many others are on the current one. */
 const MAX_ON_STACK = 3
@@ -35,14 +36,9 @@ export class RoutineInvoker implements RoutineAccess {
     this.#language = language
   }
 
-  *invoke(
-    given: ResolvedRoutine,
-    args: readonly Value[],
-    trigger?: TriggerData,
-    ready?: () => void,
-  ): Routine<Value> {
-    const { executor, control } = this.#call
-    const { isInRoutine, relations } = control
+  invoke(given: ResolvedRoutine, args: readonly Value[], trigger?: TriggerData): Routine<Value> {
+    const { executor, control, options } = this.#call
+    const { relations } = control
     const routine = this.#newest(given)
     const { volatility, isProcedure } = routine.definition
     const isVolatile = volatility === 'volatile' || isProcedure
@@ -51,29 +47,21 @@ export class RoutineInvoker implements RoutineAccess {
     const frame = this.#frameOf(routine, trigger, own ?? shared)
     // The arguments of CALL have been evaluated, and the procedure may run for hours.
     if (isProcedure) executor.snapshot?.release()
-    let outcome = undefined as Value | RoutineError | undefined
-    let resume: (() => void) | null = null
-    const end = (result: Value | RoutineError): void => {
-      outcome = result
+    const inner = executor.enter(frame)
+    const end = (): void => {
       own?.release()
-      control.isInRoutine = isInRoutine
       control.relations = relations
-      resume?.()
     }
-    const body = (run: RoutineRun) => this.#body(run, routine, args, trigger, end)
-    const run = new RoutineRun(this.#deps, executor.enter(frame), body, end)
-    control.isInRoutine = true
+    // Nothing has been committed, whatever became of the last command.
+    const shown = (failure: RoutineError): StatementError => ({
+      ...(exceedsCaller(frame, this.#call.actor) ? redactedError(failure) : failure.error),
+      effect: 'none',
+    })
+    const work = runRoutine(this.#deps, inner, (run) => this.#body(run, routine, args, trigger, end), shown)
     // A cascade or TRUNCATE reaches tables that no query names.
     if (trigger !== undefined)
       control.relations = [...relations, { relation: trigger.table, use: 'write to', at: -1 }]
-    if (control.hasLargePlan || (control.routines?.onStack ?? 0) >= MAX_ON_STACK) run.schedule()
-    else run.wake()
-    if (outcome === undefined) resume = this.#suspend(own?.release ?? control.releaseSnapshot, ready)
-    while (outcome === undefined) yield 'waiting'
-    if (!(outcome instanceof RoutineError)) return outcome
-    const error = exceedsCaller(frame, this.#call.actor) ? redactedError(outcome) : outcome.error
-    // Nothing has been committed, whatever became of the last command.
-    throw new StatementFailure({ ...error, effect: 'none' })
+    return this.#deps.reads.paused.waitFor(work, own?.release ?? control.releaseSnapshot, options.principal)
   }
 
   /** A write opens its own transaction only after it has been planned. */
@@ -127,9 +115,10 @@ export class RoutineInvoker implements RoutineAccess {
     routine: ResolvedRoutine,
     args: readonly Value[],
     trigger: TriggerData | undefined,
-    end: (result: Value) => void,
-  ): Routine<() => void> {
-    const { environment } = this.#call
+    end: () => void,
+  ): Routine<Value> {
+    const { environment, control } = this.#call
+    if (control.hasLargePlan || currentDriver().nesting > MAX_ON_STACK) yield 'again'
     const { session } = run
     const { definition } = routine
     const saved = session.saveSettings()
@@ -145,8 +134,7 @@ export class RoutineInvoker implements RoutineAccess {
       else if (environment.dialect === 'postgres' && environment.database !== frame.database)
         session.set('search_path', DEFAULT_PATH, true)
       for (const { name, value } of definition.settings) session.set(name, value, true)
-      const result = yield* (this.#language ?? LANGUAGES[definition.language])(run, routine, args, trigger)
-      return () => end(result)
+      return yield* (this.#language ?? LANGUAGES[definition.language])(run, routine, args, trigger)
     } finally {
       session.isConfined = isConfined
       session.isInRoutine = isInRoutine
@@ -155,18 +143,7 @@ export class RoutineInvoker implements RoutineAccess {
         for (const { name } of definition.settings) session.restoreSetting(name, saved)
         if (!isTemporary(definition)) session.restoreSearchPath(saved)
       }
-    }
-  }
-
-  /** Returns what wakes the caller. P17: the routine may wait for a query that needs this snapshot's room. */
-  #suspend(releaseSnapshot: (() => void) | null, ready: (() => void) | undefined): () => void {
-    const { control, options } = this.#call
-    const withdraw =
-      releaseSnapshot && this.#deps.reads.paused.offerSnapshot(releaseSnapshot, options.principal)
-    return () => {
-      const wake = ready ?? control.ready
-      withdraw?.()
-      wake?.()
+      end()
     }
   }
 }

@@ -1,39 +1,32 @@
 /**
- * RoutineRun: drives one call of a stored routine, or a statement that consists of others, such as DO or COPY.
+ * RoutineRun: one call of a stored routine, or a statement that consists of others, such as DO or COPY.
  * The routine is a generator, so it reads as a plain procedure. Its statements run in the transaction of their caller,
  * and are authorized like any other. All its work counts toward the time slices of the scheduler.
  */
 
 import { errorOf, StatementFailure } from '../../api/command-error.ts'
-import type { RowSink, SqlRequest, StatementError, StatementResult } from '../../api/sql.ts'
+import type { RowSink, SqlRequest, StatementError } from '../../api/sql.ts'
 import type { DescribedColumn } from '../../api/sql-connection.ts'
 import type { Slice } from '../../lib/slice.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { detached } from '../../sql/expression/compile.ts'
-import type { MayPause } from '../../sql/expression/pauses.ts'
-import { awaited, type PauseReason, type Pauses } from '../../sql/expression/suspension.ts'
+import type { MayPause, PauseReason, Pauses } from '../../sql/expression/pauses.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import { contentBytesOf, type Value } from '../../sql/types/value.ts'
-import type { ExecutableStatement, RunStatement, SessionExecutor, StatementCall } from '../call.ts'
+import type { ExecutableStatement, SessionExecutor, StatementCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import type { QueryHost } from '../host.ts'
-import { toRunner } from '../runtime/bridges.ts'
-import { drivenBy, resultOf, wait } from '../runtime/driver.ts'
-import { isConflict, message, type StepCallback, type StepOutcome } from '../runtime/outcome.ts'
+import { currentDriver, wait } from '../runtime/driver.ts'
+import { isConflict, NeedsTransaction, Restart } from '../runtime/outcome.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import { reportOf } from '../runtime/reports.ts'
 import type { RoutineMemory, RunControl } from '../runtime/run-control.ts'
-import { StepLoop } from '../runtime/step-loop.ts'
 import { FINISHED } from '../scans/query-task.ts'
-import type { ReadDeps, SqlReadOutcome, SqlReads } from '../scans/reads.ts'
+import type { ReadDeps, SqlReads } from '../scans/reads.ts'
 import type { SessionState } from '../session/session-state.ts'
 import { bytesOfSettings } from '../session/transaction-block.ts'
 
-/** After 'waiting', it continues when wake() is called. */
 export type Routine<T = void> = Pauses<T>
-
-/** It returns the function that answers its statement. */
-export type RoutineBody = (run: RoutineRun) => Routine<() => void>
 
 /** An error that has been put into words. */
 export class RoutineError extends Error {
@@ -89,21 +82,33 @@ const BODY: ExecutableStatement = {
 /** The memory of a value, apart from its contents. */
 export const VALUE_BYTES = 32
 
-/** Runs `body` at once. Its failures are thrown as StatementFailure, with their reports. */
+/** Runs `body` at once. Throws StatementFailure with what `shown` makes of its failure. */
 export function* runRoutine<T>(
   deps: ReadDeps,
   executor: SessionExecutor,
   body: (run: RoutineRun) => Routine<T>,
+  shown = ({ error }: RoutineError): StatementError => error,
 ): Pauses<T> {
-  const end = yield* wait<{ result: T } | RoutineError>((done) => {
-    function* answered(run: RoutineRun): Routine<() => void> {
-      const result = yield* body(run)
-      return () => done({ result })
-    }
-    new RoutineRun(deps, executor, answered, done).wake()
-  })
-  if (end instanceof RoutineError) throw new StatementFailure(end.error)
-  return end.result
+  const { session, control } = executor
+  const outer = control.routines
+  const outerBytes = outer === null ? 0 : outer.memory.bytes - outer.noticeBytes
+  const shared = outer ?? openRoutineMemory(deps.reads, session)
+  const run = new RoutineRun(deps, executor, shared)
+  control.routines = shared
+  try {
+    return yield* body(run)
+  } catch (thrown) {
+    if (thrown instanceof Restart || thrown instanceof NeedsTransaction) throw thrown
+    throw new StatementFailure(shown(run.errorOf(thrown)))
+  } finally {
+    control.routines = outer
+    if (outer === null) shared.memory.release()
+    else shared.memory.resize(outerBytes + shared.noticeBytes, '')
+  }
+}
+
+export function openRoutineMemory(reads: SqlReads, session: SessionState): RoutineMemory {
+  return { memory: reads.memory.open(session.principal), noticeBytes: 0, callStack: [], records: null }
 }
 
 export class RoutineRun {
@@ -118,70 +123,27 @@ export class RoutineRun {
   readonly #control: RunControl
   readonly #scheduler: QueryHost['scheduler']
   readonly #shared: RoutineMemory
-  /** What the enclosing routines hold, apart from notices. Null if there are none. */
-  readonly #outerBytes: number | null
-  readonly #fail: (error: RoutineError) => void
-  readonly #steps = new StepLoop(() => this.#step())
-  #routine: Routine<() => void> | null
-  /** What the control had before this run took it over. */
-  readonly #outer: Pick<RunControl, 'wake' | 'ready' | 'routines'>
+  readonly #driver = currentDriver()
+  /** The driver's count of slices when the deadline was last checked. */
+  #slices = this.#driver.slices
   /** Null whenever the schema or the transaction may have changed. */
   #context: GatewayContext | null = null
   #contextSettings: object | null = null
-  #isScheduled = false
 
-  constructor(
-    { host, reads }: ReadDeps,
-    executor: SessionExecutor,
-    body: RoutineBody,
-    fail: (error: RoutineError) => void,
-  ) {
-    const { session, control } = executor
-    const outer = control.routines
+  constructor({ host, reads }: ReadDeps, executor: SessionExecutor, shared: RoutineMemory) {
     this.host = host
     this.reads = reads
     this.executor = executor
-    this.session = session
-    this.#control = control
+    this.session = executor.session
+    this.memory = shared.memory
+    this.#control = executor.control
     this.#scheduler = host.scheduler
-    this.#shared = outer ?? {
-      memory: reads.memory.open(session.principal),
-      noticeBytes: 0,
-      onStack: 0,
-      callStack: [],
-      records: null,
-    }
-    this.#outerBytes = outer && outer.memory.bytes - outer.noticeBytes
-    this.memory = this.#shared.memory
-    this.#fail = fail
-    this.#outer = { wake: control.wake, ready: control.ready, routines: outer }
-    this.#routine = body(this)
-    control.routines = this.#shared
-    control.wake = this.ready
-    control.ready = this.ready
+    this.#shared = shared
   }
 
-  /** Starts or continues the routine. */
-  wake(): void {
-    this.#steps.next()
-  }
-
-  readonly ready = (): void => this.wake()
-
-  /** Like wake(), but in a new time slice and on an empty stack. */
-  schedule(): void {
-    const { clock, scheduler } = this.host
-    const { options, control } = this.executor
-    const step = (): 'done' => {
-      this.#isScheduled = false
-      this.wake()
-      return 'done'
-    }
-    this.#isScheduled = true
-    scheduler.wake({ step }, 'low')
-    // A loop without queries must end with its request too.
-    if (options.session.closed || clock.monotonicMs() >= options.deadlineMs)
-      control.cancel(new SqlFailure('QUERY_TIMEOUT'))
+  /** Continues the routine after 'waiting'. */
+  get ready(): () => void {
+    return this.#driver.ready
   }
 
   get callStack(): RoutineMemory['callStack'] {
@@ -224,16 +186,30 @@ export class RoutineRun {
   /** Whether pause() has anything to do. Every loop of a routine must ask, or call that. */
   isDue(): boolean {
     const control = this.#control
-    return !this.slice.shouldContinue() || control.sleepMs > 0 || control.failure !== null
+    const isOver = !this.slice.shouldContinue() || this.#slices !== this.#driver.slices
+    return isOver || control.sleepMs > 0 || control.failure !== null
   }
 
   /** Lets other work run if the time slice is over. Throws RoutineError if the statement has been canceled. */
   *pause(kind: PauseReason = 'again'): Routine {
+    const control = this.#control
     this.#checkCanceled()
-    if (kind === 'waiting') yield kind
-    else if (this.executor.control.sleepMs > 0) yield* this.#sleep()
-    else if (this.isDue()) yield kind
+    if (kind === 'waiting') {
+      control.wake = this.ready
+      yield kind
+      control.wake = null
+    } else if (control.sleepMs > 0) yield* this.#sleep()
+    else if (!this.slice.shouldContinue()) yield kind
+    if (this.#slices !== this.#driver.slices) this.#checkDeadline()
     this.#checkCanceled()
+  }
+
+  /** A loop without queries must end with its request too. */
+  #checkDeadline(): void {
+    const { session, deadlineMs } = this.executor.options
+    this.#slices = this.#driver.slices
+    if (session.closed || this.host.clock.monotonicMs() >= deadlineMs)
+      this.#control.cancel(new SqlFailure('QUERY_TIMEOUT'))
   }
 
   #checkCanceled(): void {
@@ -247,10 +223,11 @@ export class RoutineRun {
     const control = own.nested()
     control.sleepMs = own.sleepMs
     own.sleepMs = 0
-    const outcome = yield* awaited<SqlReadOutcome>(this, (done) =>
-      this.reads.runCallback({ options, control, worked: () => {} }, () => FINISHED, done),
-    )
-    if (outcome.kind === 'error') throw new RoutineError(outcome.error, false)
+    try {
+      yield* this.reads.run({ options, control, worked: () => {} }, () => FINISHED)
+    } catch (thrown) {
+      throw new RoutineError(errorOf(this.host, thrown), false)
+    }
   }
 
   /** If `work` fails, its changes are undone and its locks released. Returns its error if a handler may catch that. */
@@ -272,7 +249,7 @@ export class RoutineRun {
       session.rollBackSettings(settings)
       if (transaction === null || savepoint === undefined) return error
       if (!transaction.canRestore(savepoint.state)) throw new SqlFailure('SAVEPOINT_STAGED')
-      yield* awaited<void>(this, (done) => transaction.rollBackTo(savepoint, done))
+      yield* wait((done) => transaction.rollBackTo(savepoint, done))
       this.#checkCanceled()
       return error
     } finally {
@@ -326,9 +303,9 @@ export class RoutineRun {
     }
     const { kind } = statement.statement
     const mayCommit = (kind === 'do' || kind === 'call') && this.executor.endTransaction !== null
-    const [result] = yield* this.#nested(open, (nested, done) => {
+    const [result] = yield* this.#nested(open, (nested) => {
       if (mayCommit) nested.endTransaction = this.executor.endTransaction
-      nested.executeCallback([statement], done)
+      return nested.execute([statement])
     })
     if (mayCommit) this.#context = null
     if (result?.kind === 'done' && result.notice !== undefined) this.notice(result.notice)
@@ -337,35 +314,28 @@ export class RoutineRun {
   }
 
   /** Does a part of the work of the routine's own statement, with a fresh call. Throws RoutineError. */
-  *withCall<T>(statement: ExecutableStatement, work: (call: StatementCall) => MayPause<T>): Routine<T> {
-    let result: T | undefined
-    function* keep(call: StatementCall): Pauses<StatementResult> {
-      result = yield* resultOf(work(call))
-      return message('')
-    }
-    yield* this.withCallCallback(statement, (call, done) => toRunner(this.host, keep(call), done))
-    return result as T
-  }
-
-  *withCallCallback(statement: ExecutableStatement, work: RunStatement): Routine<readonly StatementResult[]> {
-    return yield* this.#nested(
+  withCall<T>(statement: ExecutableStatement, work: (call: StatementCall) => MayPause<T>): Routine<T> {
+    return this.#nested(
       () => ({ add: () => 0 }),
-      (nested, done) => nested.withCallCallback(statement, work, done),
+      (nested) => nested.withCall(statement, work),
     )
   }
 
-  *#nested(
-    rows: SqlRequest['rows'],
-    start: (nested: SessionExecutor, done: StepCallback) => void,
-  ): Routine<readonly StatementResult[]> {
+  *#nested<T>(rows: SqlRequest['rows'], work: (nested: SessionExecutor) => Pauses<T>): Routine<T> {
     yield* this.pause()
-    // Even a canceled statement must end before its transaction is rolled back.
-    const outcome = yield* awaited<StepOutcome>(this, (done) => start(this.executor.nested(rows), done))
-    this.slice.weigh?.(STATEMENT_WEIGHT)
-    this.#checkCanceled()
-    if (outcome.kind === 'results') return outcome.results
-    if (outcome.needsTransaction) throw new SqlFailure('NOT_VOLATILE', ['a notification or transaction lock'])
-    throw new RoutineError(outcome.error, this.#isCatchable(outcome.error))
+    const nested = this.executor.nested(rows)
+    try {
+      return yield* work(nested)
+    } catch (thrown) {
+      if (thrown instanceof NeedsTransaction)
+        throw new SqlFailure('NOT_VOLATILE', ['a notification or transaction lock'])
+      const error = errorOf(this.host, thrown)
+      throw new RoutineError(error, this.#isCatchable(error))
+    } finally {
+      this.slice.weigh?.(STATEMENT_WEIGHT)
+      // A cancellation replaces the result, and any error that a handler could catch.
+      this.#checkCanceled()
+    }
   }
 
   /** A request starts its transaction again after a conflict, so no handler may take that for a failure. */
@@ -393,33 +363,6 @@ export class RoutineRun {
     const own = new RoutineError(error, this.#isCatchable(error), { ...report, context })
     if (line !== undefined) own.placedBy = this
     return own
-  }
-
-  #step(): void {
-    if (this.#routine === null || this.#isScheduled) return
-    let step: ReturnType<Routine<() => void>['next']>
-    this.#shared.onStack++
-    try {
-      const routine = this.#routine
-      step = drivenBy({ ready: this.ready, waits: 0 }, () => routine.next())
-    } catch (thrown) {
-      step = { done: true, value: () => this.#fail(this.errorOf(thrown)) }
-    }
-    this.#shared.onStack--
-    if (step.done === true) {
-      this.#end()
-      step.value()
-    } else if (step.value === 'again') this.schedule()
-  }
-
-  #end(): void {
-    const { control } = this.executor
-    this.#routine = null
-    control.wake = this.#outer.wake
-    control.ready = this.#outer.ready
-    control.routines = this.#outer.routines
-    if (this.#outerBytes === null) this.memory.release()
-    else this.memory.resize(this.#outerBytes + this.#shared.noticeBytes, '')
   }
 }
 

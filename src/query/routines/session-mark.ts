@@ -4,10 +4,13 @@
  */
 
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { isCounted, requestOfKey } from '../locks/session-locks.ts'
+import { wait } from '../runtime/driver.ts'
 import type { RoutineMemory, RunControl } from '../runtime/run-control.ts'
 import type { SqlReads } from '../scans/reads.ts'
 import type { SavedSettings, SessionState } from '../session/session-state.ts'
+import { openRoutineMemory } from './routine-run.ts'
 
 const NO_LOCKS: ReadonlyMap<string, number> = new Map()
 
@@ -31,13 +34,7 @@ export class SessionMark {
     this.#locks = session.holder?.sessionLocks.size ? new Map(session.holder.sessionLocks) : NO_LOCKS
     control.hasCalledRoutine = true
     if (control.routines === null) {
-      this.#memory = {
-        memory: reads.memory.open(session.principal),
-        noticeBytes: 0,
-        onStack: 0,
-        callStack: [],
-        records: null,
-      }
+      this.#memory = openRoutineMemory(reads, session)
       control.routines = this.#memory
     }
     // Other statements of the session may run while a query waits for its client.
@@ -63,17 +60,16 @@ export class SessionMark {
     return null
   }
 
-  end(done: () => void): void {
+  *end(): Pauses {
     const { holder } = this.#session
     if (this.#memory !== null) {
       this.#memory.memory.release()
       this.#control.routines = null
     }
     if (this.#notices === null && !this.#control.mayPause) this.#sendNotices()
-    if (holder === null) return done()
+    if (holder === null) return
     const surplus = this.#undone.map(requestOfKey).filter((lock) => !isCounted(holder.sessionLocks, lock))
-    if (surplus.length === 0) done()
-    else holder.unlock(surplus, done)
+    if (surplus.length > 0) yield* wait((done) => holder.unlock(surplus, done))
   }
 
   #sendNotices(): void {

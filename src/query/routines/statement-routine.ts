@@ -1,23 +1,24 @@
-/** The routine that a schema statement runs as a part of its own work, such as the triggers of TRUNCATE. */
+/** The routine that a statement runs as its own work, such as the block of DO or the triggers of TRUNCATE. */
 
-import { StatementFailure } from '../../api/command-error.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
-import type { TransactionCall } from '../call.ts'
+import type { StatementCall } from '../call.ts'
+import { onOwnDriver } from '../runtime/driver.ts'
 import type { ReadDeps } from '../scans/reads.ts'
-import { RoutineError, type RoutineRun, runRoutine } from './routine-run.ts'
+import { positioned, type RoutineRun, runRoutine } from './routine-run.ts'
 
-/** `body` starts in a new time slice. Its failure has no effect, because the transaction is rolled back. */
-export function* runForStatement<T>(
+/** `body` starts on an empty stack, however deeply the statement is nested. Its failure gets the position `at`. */
+export function runForStatement<T>(
   deps: ReadDeps,
-  call: TransactionCall,
+  { executor }: StatementCall,
   body: (run: RoutineRun) => Pauses<T>,
+  at = -1,
 ): Pauses<T> {
-  try {
-    return yield* runRoutine(deps, call.executor, function* (run) {
-      yield 'again'
-      return yield* body(run)
-    })
-  } catch (thrown) {
-    throw thrown instanceof RoutineError ? new StatementFailure({ ...thrown.error, effect: 'none' }) : thrown
+  function* later(run: RoutineRun): Pauses<T> {
+    yield 'again'
+    return yield* body(run)
   }
+  // Nothing has been committed, whatever became of the last command.
+  return onOwnDriver(
+    runRoutine(deps, executor, later, ({ error }) => ({ ...positioned(error, at), effect: 'none' })),
+  )
 }

@@ -1,20 +1,17 @@
 /** TRUNCATE with triggers (F7): they fire before and after all its tables are emptied, in one transaction. */
 
 import type { StatementResult } from '../../api/sql.ts'
-import { must } from '../../lib/assert.ts'
 import { firedTriggers, type TableEvent } from '../../sql/binder/fired-triggers.ts'
 import { truncatedWith } from '../../sql/ddl/key-dependencies.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import {
   type RunnerOf,
-  type RunStatement,
   type StatementCall,
   type TransactionCall,
   tableOf,
   withNewestSchema,
 } from '../call.ts'
-import { toRunner } from '../runtime/bridges.ts'
 import { NeedsTransaction } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { checkUnused } from '../schema/draft-change.ts'
@@ -40,15 +37,14 @@ export const truncateWithTriggers: RunnerOf<'truncate', ReadDeps> = function* (h
   const own = { ...call, transaction }
   checkUnused(own, { tables })
   yield* requireExclusiveLocks(own, tables)
-  const work: RunStatement = (nested, done) => toRunner(host, empty(nested), done)
-  return yield* runForStatement(deps, own, (run) => betweenTriggers(run, own, changes, work))
+  return yield* runForStatement(deps, own, (run) => betweenTriggers(run, own, changes, empty))
 }
 
 function* betweenTriggers(
   run: RoutineRun,
   call: TransactionCall,
   changes: readonly TableEvent[],
-  work: RunStatement,
+  work: (call: StatementCall) => Pauses<StatementResult>,
 ): Routine<StatementResult> {
   const triggers = new TriggerRun(call, yield* triggerWaiter(call, run.ready))
   const { control } = call
@@ -59,11 +55,11 @@ function* betweenTriggers(
     const events: EventTriggers[] = []
     for (const change of changes) events.push(yield* triggers.begin(change))
     control.relations = []
-    const [result] = yield* run.withCallCallback({ ...call.parsed, values: call.parameters }, work)
+    const result = yield* run.withCall({ ...call.parsed, values: call.parameters }, work)
     control.relations = used
     for (const event of events) yield* triggers.end(event)
     yield* triggers.fireQueued()
-    return must(result, 'result of TRUNCATE')
+    return result
   } finally {
     triggers.close()
   }

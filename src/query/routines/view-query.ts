@@ -33,8 +33,8 @@ export function insertQueryRows(
   }
   const { nowMs } = new GatewayContext(deps.host, call)
   const invoker = new RoutineInvoker(deps, call, nowMs, insert)
-  return runForStatement(deps, call, function* (run) {
-    return (yield* invoker.invoke(routineOf(view), [], undefined, run.ready)) as number
+  return runForStatement(deps, call, function* () {
+    return (yield* invoker.invoke(routineOf(view), [])) as number
   })
 }
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Scheduler } from '../../lib/scheduler.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
-import { currentDriver, drive, wait } from './driver.ts'
+import { currentDriver, drive, inParallel, onOwnDriver, wait } from './driver.ts'
 
 function start(work: Pauses<unknown>) {
   const deferred: (() => void)[] = []
@@ -81,4 +81,44 @@ test('a generator that starts another keeps its own driver, also if the other on
   const { ends } = start(outer())
   answers[0]?.()
   assert.deepEqual(ends, [[{ thrown: 'failure' }]])
+})
+
+test('interrupt() does not wait for the next slice', () => {
+  let interrupt = (): void => {}
+  function* pause(): Pauses<string> {
+    const driver = currentDriver()
+    interrupt = () => driver.interrupt()
+    yield 'again'
+    return 'over'
+  }
+  const { ends, nextSlice } = start(pause())
+  interrupt()
+  assert.deepEqual(ends, ['over'])
+  nextSlice()
+  assert.deepEqual(ends, ['over'])
+})
+
+test('recursion through own drivers is resumed without the frames of its callers', () => {
+  let deepest = 0
+  function* descend(left: number): Pauses<number> {
+    deepest = Math.max(deepest, currentDriver().nesting)
+    yield 'again'
+    return left === 0 ? 0 : 1 + (yield* onOwnDriver(descend(left - 1)))
+  }
+  const { ends, nextSlice } = start(descend(200))
+  nextSlice()
+  assert.deepEqual([ends, deepest], [[200], 2])
+})
+
+test('parallel work throws its first failure only when all of it has ended', () => {
+  const answers: (() => void)[] = []
+  function* fail(name: string): Pauses {
+    yield* wait((done) => answers.push(done))
+    throw name
+  }
+  const { ends } = start(inParallel([fail('a'), fail('b')]))
+  answers[1]?.()
+  assert.deepEqual(ends, [])
+  answers[0]?.()
+  assert.deepEqual(ends, [{ thrown: 'b' }])
 })

@@ -10,49 +10,122 @@
  *
  * A driver never abandons its generator, so every `finally` runs. A cancellation (RunControl) makes a pending request
  * answer with a failure, or is thrown at the next check. A write in flight ignores it, because its answer must be true.
+ *
+ * A statement has one driver. Work gets another only to run in parallel, or through onOwnDriver().
  */
 
 import { must } from '../../lib/assert.ts'
-import type { Scheduler, Task } from '../../lib/scheduler.ts'
-import { isPauses, type MayPause } from '../../sql/expression/pauses.ts'
-import { awaited, type Pauses } from '../../sql/expression/suspension.ts'
+import type { Priority, Scheduler, Task } from '../../lib/scheduler.ts'
+import { isPauses, type MayPause, type Pauses } from '../../sql/expression/pauses.ts'
 
 /** What a running generator sees of its driver. */
 export interface RunningDriver {
   /** Resumes the generator after 'waiting'. It may be called too often, so every wait must check its condition. */
   readonly ready: () => void
+  /** Like ready(), but also after 'again', without waiting for the next slice. */
+  interrupt(): void
   /** The number of requests and pauses so far. */
   waits: number
+  /** How often it has given up its time slice. */
+  readonly slices: number
+  /** A request of wait() is unanswered. */
+  readonly isInFlight: boolean
+  /** How many of the drivers on the JavaScript stack were started by onOwnDriver(). */
+  readonly nesting: number
 }
 
 /** The innermost driver on the JavaScript stack. */
-let running: RunningDriver | null = null
+let running: Driver | null = null
 
 export function currentDriver(): RunningDriver {
+  return runningDriver()
+}
+
+function runningDriver(): Driver {
   return must(running, 'driver of a waiting generator')
 }
 
 /** Calls `start`, and waits for its callback. */
-export function wait<Answer = void>(start: (done: (answer: Answer) => void) => void): Pauses<Answer> {
-  const driver = currentDriver()
+export function* wait<Answer = void>(start: (done: (answer: Answer) => void) => void): Pauses<Answer> {
+  const driver = runningDriver()
+  let isAnswered = false
+  let result: Answer | undefined
+  let isPaused = false
   driver.waits++
-  return awaited(driver, start)
+  start((answer) => {
+    if (isAnswered) return
+    isAnswered = true
+    result = answer
+    if (!isPaused) return
+    driver.unanswered--
+    driver.ready()
+  })
+  isPaused = !isAnswered
+  if (isPaused) driver.unanswered++
+  while (!isAnswered) yield 'waiting'
+  return result as Answer
+}
+
+/**
+ * Waits for `work` as for one request. It is for work that the operators of a query start: they can be closed and run
+ * only in time slices, whereas `work` runs to its end and continues with each answer. It is also resumed without the
+ * frames of its caller, so recursion does not grow the stack. `onPause` is called if `work` does not end at once, and
+ * returns what to call when it does.
+ */
+export function* onOwnDriver<Result>(
+  work: Pauses<Result>,
+  onPause?: (() => () => void) | null,
+): Pauses<Result> {
+  const { scheduler, priority } = runningDriver()
+  let hasFailed = false
+  const outcome = yield* wait<unknown>((done) => {
+    let afterPause: (() => void) | undefined
+    const end = (result: unknown): void => {
+      afterPause?.()
+      done(result)
+    }
+    const fail = (thrown: unknown): void => {
+      hasFailed = true
+      end(thrown)
+    }
+    const driver = new Driver(scheduler, work, end, fail, priority, true)
+    driver.ready()
+    if (!driver.hasEnded) afterPause = onPause?.()
+  })
+  if (hasFailed) throw outcome
+  return outcome as Result
+}
+
+/** Runs all of `works` at the same time. Throws the first failure once all of them have ended. */
+export function* inParallel<Result>(works: readonly Pauses<Result>[]): Pauses<Result[]> {
+  const { scheduler, priority } = runningDriver()
+  const results: Result[] = []
+  const failures: unknown[] = []
+  let left = works.length
+  if (left === 0) return results
+  yield* wait((done) => {
+    const end = (): void => {
+      if (--left === 0) done()
+    }
+    const fail = (thrown: unknown): void => {
+      failures.push(thrown)
+      end()
+    }
+    for (const [at, work] of works.entries()) {
+      const keep = (result: Result): void => {
+        results[at] = result
+        end()
+      }
+      drive(scheduler, work, keep, fail, priority)
+    }
+  })
+  if (failures.length > 0) throw failures[0]
+  return results
 }
 
 /** For code that returns a generator only if it has to wait. */
 export function* resultOf<Result>(work: MayPause<Result>): Pauses<Result> {
   return isPauses(work) ? yield* work : work
-}
-
-/** For a task that resumes generators by itself. */
-export function drivenBy<Result>(driver: RunningDriver, step: () => Result): Result {
-  const outer = running
-  running = driver
-  try {
-    return step()
-  } finally {
-    running = outer
-  }
 }
 
 /** Runs `work` at once, until its first pause. Exactly one of the callbacks is called, possibly before this returns. */
@@ -61,8 +134,9 @@ export function drive<Result>(
   work: Pauses<Result>,
   done: (result: Result) => void,
   fail: (thrown: unknown) => void,
+  priority: Priority = 'low',
 ): void {
-  new Driver(scheduler, work, done, fail).ready()
+  new Driver(scheduler, work, done as (result: unknown) => void, fail, priority, false).ready()
 }
 
 /** The `fail` of a generator that answers all its failures itself. Anything that it throws is a bug. */
@@ -70,64 +144,61 @@ export function rethrow(thrown: unknown): never {
   throw thrown
 }
 
-/** Runs all of `works` at once, and returns their results in order. Throws the first failure when all have ended. */
-export function* inParallel<Result>(
-  scheduler: Scheduler,
-  works: readonly Pauses<Result>[],
-): Pauses<Result[]> {
-  const results: Result[] = []
-  const failures: unknown[] = []
-  let left = works.length
-  if (left > 0)
-    yield* wait((done) => {
-      const end = (): void => {
-        if (--left === 0) done()
-      }
-      for (const [at, work] of works.entries()) {
-        const succeed = (result: Result): void => {
-          results[at] = result
-          end()
-        }
-        drive(scheduler, work, succeed, (thrown) => {
-          failures.push(thrown)
-          end()
-        })
-      }
-    })
-  if (failures.length > 0) throw failures[0]
-  return results
-}
-
-class Driver<Result> implements RunningDriver, Task {
+class Driver implements RunningDriver, Task {
   waits = 0
-  readonly #scheduler: Scheduler
-  readonly #work: Pauses<Result>
-  readonly #done: (result: Result) => void
+  slices = 0
+  unanswered = 0
+  nesting = 0
+  readonly scheduler: Scheduler
+  readonly priority: Priority
+  readonly #work: Pauses<unknown>
+  readonly #done: (result: unknown) => void
   readonly #fail: (thrown: unknown) => void
+  readonly #isNested: boolean
   /** 'woken' means that ready() was called while the generator was running. */
   #state: 'waiting' | 'running' | 'woken' | 'scheduled' | 'ended' = 'waiting'
 
   constructor(
     scheduler: Scheduler,
-    work: Pauses<Result>,
-    done: (result: Result) => void,
+    work: Pauses<unknown>,
+    done: (result: unknown) => void,
     fail: (thrown: unknown) => void,
+    priority: Priority,
+    isNested: boolean,
   ) {
-    this.#scheduler = scheduler
+    this.scheduler = scheduler
+    this.priority = priority
     this.#work = work
     this.#done = done
     this.#fail = fail
+    this.#isNested = isNested
+  }
+
+  get isInFlight(): boolean {
+    return this.unanswered > 0
+  }
+
+  get hasEnded(): boolean {
+    return this.#state === 'ended'
   }
 
   readonly ready = (): void => {
     if (this.#state === 'running') this.#state = 'woken'
-    else if (this.#state === 'waiting' && this.step() === 'again') this.#scheduler.wake(this, 'low')
+    else if (this.#state === 'waiting' && this.step() === 'again') this.scheduler.wake(this, this.priority)
+  }
+
+  interrupt(): void {
+    if (this.#state === 'scheduled') this.#state = 'waiting'
+    this.ready()
   }
 
   step(): 'again' | 'waiting' | 'done' {
+    // After interrupt(), the scheduler still has the task.
+    if (this.hasEnded) return 'done'
     const outer = running
-    let step: ReturnType<Pauses<Result>['next']>
+    let step: ReturnType<Pauses<unknown>['next']>
     running = this
+    this.nesting = (outer?.nesting ?? 0) + (this.#isNested ? 1 : 0)
     try {
       do step = this.#resume()
       while (step.done !== true && step.value === 'waiting' && this.#state === 'woken')
@@ -144,11 +215,12 @@ class Driver<Result> implements RunningDriver, Task {
       return 'done'
     }
     this.waits++
+    if (step.value === 'again') this.slices++
     this.#state = step.value === 'again' ? 'scheduled' : 'waiting'
     return step.value
   }
 
-  #resume(): ReturnType<Pauses<Result>['next']> {
+  #resume(): ReturnType<Pauses<unknown>['next']> {
     this.#state = 'running'
     return this.#work.next()
   }

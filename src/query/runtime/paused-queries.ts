@@ -6,7 +6,8 @@
 import { type AccountPool, accountNameOf, ofLargestAccount } from '../../api/account-pool.ts'
 import { type Principal, ROOT } from '../../api/execute.ts'
 import type { Clock } from '../../lib/clock.ts'
-import type { Scheduler } from '../../lib/scheduler.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
+import { onOwnDriver } from './driver.ts'
 
 /** A client that reads its rows promptly stays below this, and is never ended for another query's sake. */
 const GRACE_MS = 1_000
@@ -33,10 +34,7 @@ export class PausedQueries {
   readonly #withSnapshot = new Map<PausedQuery, string>()
   readonly #clock: Clock
 
-  readonly scheduler: Scheduler
-
-  constructor(clock: Clock, scheduler: Scheduler) {
-    this.scheduler = scheduler
+  constructor(clock: Clock) {
     this.#clock = clock
   }
 
@@ -46,6 +44,14 @@ export class PausedQueries {
     if (!query.hasSnapshot || this.#withSnapshot.has(query)) return
     this.#withSnapshot.set(query, accountNameOf(principal))
     if (this.#withSnapshot.size > SNAPSHOTS_MAX) this.#endFirst(this.#ofLargestAccount())
+  }
+
+  /**
+   * Runs `work` to its end for a query that has a snapshot if `release` is given. The work may wait for a session that
+   * needs a snapshot to finish, so the query meanwhile gives up its own if there is no other room.
+   */
+  waitFor<Result>(work: Pauses<Result>, release: (() => void) | null, principal: Principal): Pauses<Result> {
+    return onOwnDriver(work, release && (() => this.offerSnapshot(release, principal)))
   }
 
   /** Adds a query that waits for others, and gives up only its snapshot. Returns what to call when it continues. */

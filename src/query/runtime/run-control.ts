@@ -23,8 +23,6 @@ export interface RoutineMemory {
   noticeBytes: number
   /** The calls of PL/pgSQL that are running, the innermost one last. */
   readonly callStack: RunningCall[]
-  /** The number of these routines that are on the JavaScript stack. */
-  onStack: number
   /** Collects the untyped records that are returned to the innermost nested statement, if its rows are needed. */
   records: { add(text: Value, record: Value, type: RowType): void } | null
 }
@@ -47,11 +45,7 @@ export class RunControl {
   outer: RunControl | null = null
   /** Null until the statement, or one that encloses it, runs a routine. */
   routines: RoutineMemory | null = null
-  /** A routine that the statement has called is running. The statement must not end before it. */
-  isInRoutine = false
   hasCalledRoutine = false
-  /** Continues the statement after such a call. */
-  ready: (() => void) | null = null
   /** F5: it has passed a read barrier, or an enclosing statement has, so its nested statements need none. */
   isFresh = false
   /** What its running query uses. */

@@ -1,11 +1,14 @@
 /** Group snapshots (P10, M15): the pinned states that one query reads, of which it has one for each of its groups. */
 
-import type { ExecuteOptions } from '../../api/execute.ts'
+import type { ExecuteOptions, ExecuteResult } from '../../api/execute.ts'
 import type { Group, SnapshotOptions } from '../../api/group.ts'
 import { settledCommand } from '../../engine/tables/changed-since.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
 import type { PinnedState } from '../../storage/lsm/types.ts'
+import { wait } from '../runtime/driver.ts'
+import { refusal } from '../runtime/outcome.ts'
 import type { ReadableState } from './keyspace-guard.ts'
 
 export interface QuerySnapshots {
@@ -26,46 +29,35 @@ interface PinRequest {
  * Pins `first`, and then `meta` if that is given, which has the SHARED and system tables. Its barrier starts only when
  * the shard is pinned, so the query sees every SHARED row that was written before a USER row that it sees.
  */
-export function pinGroups(
-  first: Group,
-  meta: Group | null,
-  request: PinRequest,
-  done: (snapshots: QuerySnapshots | ErrorCode) => void,
-): void {
-  pinSettled(first, request, 0, (state) => {
-    if (typeof state === 'string') return done(state)
-    const expired = expiredSeqs(first, request.tables, request.options)
-    if (meta === null) return done({ stateOf: () => state, expired, release: () => state.release() })
-    meta.snapshot({ ...request.options, hasRoom: true }, (shared) => {
-      if (typeof shared === 'string') {
-        state.release()
-        return done(shared)
-      }
-      const release = (): void => {
-        state.release()
-        shared.release()
-      }
-      done({ stateOf: (table) => (table !== null && isOwned(table) ? state : shared), expired, release })
-    })
-  })
+export function* pinGroups(first: Group, meta: Group | null, request: PinRequest): Pauses<QuerySnapshots> {
+  const { tables, owner, options } = request
+  // Q15: each STREAM table has its own barrier, which makes the expiry of its rows final.
+  const barriers = tables.filter(({ kind }) => kind === 'stream').map((table) => settledCommand(table, owner))
+  const barrier = barriers.pop()
+  for (const command of barriers) {
+    const { error } = yield* wait<ExecuteResult>((done) => first.execute(command, options, done))
+    if (error !== null) throw refusal(error)
+  }
+  const state = yield* pin(first, barrier === undefined ? options : { ...options, barrier })
+  const expired = expiredSeqs(first, tables, options)
+  if (meta === null) return { stateOf: () => state, expired, release: () => state.release() }
+  try {
+    const shared = yield* pin(meta, { ...options, hasRoom: true })
+    const release = (): void => {
+      state.release()
+      shared.release()
+    }
+    return { stateOf: (table) => (table !== null && isOwned(table) ? state : shared), expired, release }
+  } catch (thrown) {
+    state.release()
+    throw thrown
+  }
 }
 
-/** Each STREAM table has its own barrier, which makes the expiry of its rows final (Q15). */
-function pinSettled(
-  group: Group,
-  request: PinRequest,
-  settled: number,
-  done: (state: PinnedState | ErrorCode) => void,
-): void {
-  const { tables, owner, options } = request
-  const streams = tables.filter(({ kind }) => kind === 'stream')
-  const stream = streams[settled]
-  const barrier = stream && settledCommand(stream, owner)
-  if (barrier === undefined) return group.snapshot(options, done)
-  if (settled + 1 === streams.length) return group.snapshot({ ...options, barrier }, done)
-  group.execute(barrier, options, ({ error }) =>
-    error === null ? pinSettled(group, request, settled + 1, done) : done(error),
-  )
+export function* pin(group: Group, options: SnapshotOptions): Pauses<PinnedState> {
+  const state = yield* wait<PinnedState | ErrorCode>((done) => group.snapshot(options, done))
+  if (typeof state === 'string') throw refusal(state)
+  return state
 }
 
 /** Q15: rows of a STREAM table expire by the applied log time of their group, as they do for all other commands. */

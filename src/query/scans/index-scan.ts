@@ -10,6 +10,7 @@ import { StepSort } from '../../lib/step-sort.ts'
 import { limits } from '../../protocol/limits.ts'
 import { EntryRow } from '../../sql/executor/entry-row.ts'
 import type { AccessRange } from '../../sql/executor/key-ranges.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { isInKeyOrder } from '../../sql/planner/access-path.ts'
 import { LOOKUP_COST } from '../../sql/planner/costs.ts'
 import type { IndexRanges } from '../../sql/planner/index-ranges.ts'
@@ -17,7 +18,7 @@ import type { TokenCondition } from '../../sql/planner/token-matching.ts'
 import type { IndexDefinition } from '../../sql/schema/definition.ts'
 import type { SlicedRead, VisitBorrowedRow } from '../../storage/lsm/types.ts'
 import { KEY_BYTES } from './key-lookups.ts'
-import { ScanStepper, type ScanSteps } from './scan-steps.ts'
+import { ScanStepper } from './scan-stepper.ts'
 import type { AccessRead, TableReader } from './table-reader.ts'
 import { TokenScan } from './token-scan.ts'
 
@@ -39,7 +40,7 @@ export class IndexScan implements SlicedRead {
   readonly #read: AccessRead
   readonly #reader: TableReader
   readonly #stepper = new ScanStepper()
-  readonly #steps: ScanSteps
+  readonly #steps: Pauses
   /** With more rows than this, a table scan is faster. */
   readonly #maxRows: number
   readonly #diveEntries: number
@@ -67,12 +68,12 @@ export class IndexScan implements SlicedRead {
     else this.#steps = this.#sorted(parts)
   }
 
-  step(slice: Slice): 'again' | 'waiting' | 'done' | Error {
+  step(slice: Slice): 'again' | 'waiting' | 'done' {
     return this.#stepper.step(this.#steps, slice)
   }
 
   /** F20: visits the rows that GIN indexes select, in key order. */
-  *#streamTokens(conditions: readonly TokenCondition[]): ScanSteps {
+  *#streamTokens(conditions: readonly TokenCondition[]): Pauses {
     const reader = this.#reader
     const keys: ByteString[] = []
     const scan = new TokenScan(this.#read, reader, conditions, (key) => keys.push(key))
@@ -88,7 +89,7 @@ export class IndexScan implements SlicedRead {
   }
 
   /** Without tokens the path is as wide as the table, so any rival is better. */
-  *#withoutTokens(): ScanSteps {
+  *#withoutTokens(): Pauses {
     const { access, onSwitch } = this.#read
     const path = access.rivals.find(({ tokens }) => tokens === undefined)
     if (path?.index == null) return yield* this.#scanTable()
@@ -97,7 +98,7 @@ export class IndexScan implements SlicedRead {
   }
 
   /** Visits the rows in index order. If that is also key order, another path can take over after any row. */
-  *#stream(index: IndexDefinition, ranges: readonly AccessRange[]): ScanSteps {
+  *#stream(index: IndexDefinition, ranges: readonly AccessRange[]): Pauses {
     const { access, entries, isLogged, wanted = BATCH.first } = this.#read
     const reader = this.#reader
     const entry = this.#entryRow(index)
@@ -134,7 +135,7 @@ export class IndexScan implements SlicedRead {
   /** Visits the rows that are in any of `parts`, in key order. */
   *#sorted(
     parts: readonly { readonly path: IndexRanges; readonly ranges: readonly AccessRange[] }[],
-  ): ScanSteps {
+  ): Pauses {
     const { access, memory } = this.#read
     // The keys must leave memory for the rest of the query.
     const maxBytes =
@@ -173,7 +174,7 @@ export class IndexScan implements SlicedRead {
   }
 
   /** If a rival has only a few entries, this visits its rows and returns true. */
-  *#dive(): ScanSteps<boolean> {
+  *#dive(): Pauses<boolean> {
     const { access, onSwitch } = this.#read
     const reader = this.#reader
     this.#diveAfter = Number.POSITIVE_INFINITY
@@ -188,7 +189,7 @@ export class IndexScan implements SlicedRead {
     return false
   }
 
-  *#scanTable(): ScanSteps {
+  *#scanTable(): Pauses {
     this.#read.onSwitch?.(null)
     yield* this.#stepper.run(this.#reader.rowsIn(this.#reader.matchingRanges()))
   }

@@ -6,9 +6,9 @@
 
 import type { ByteString } from '../../lib/bytes.ts'
 import { lowerBound } from '../../lib/lower-bound.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { coveringCount } from '../../sql/planner/token-tree.ts'
 import { KEY_BYTES } from './key-lookups.ts'
-import type { ScanSteps } from './scan-steps.ts'
 
 /** Sorts after every ByteString. */
 export const END_OF_KEYS = '\u0100'
@@ -26,11 +26,11 @@ export interface PostingList {
    * Reads about `count` entries of each token that it needs, and returns the key below which it then knows all rows.
    * That is `from` if it knows nothing yet.
    */
-  reach(from: ByteString, count: number): ScanSteps<ByteString>
+  reach(from: ByteString, count: number): Pauses<ByteString>
   /** The keys in [from, to), which the last call of reach() must have covered. */
-  keysIn(from: ByteString, to: ByteString): ScanSteps<Keys>
+  keysIn(from: ByteString, to: ByteString): Pauses<Keys>
   /** Those of `keys` that it has or may have. */
-  filter(keys: Keys): ScanSteps<Keys>
+  filter(keys: Keys): Pauses<Keys>
 }
 
 export interface PostingSource {
@@ -38,11 +38,11 @@ export interface PostingSource {
    * Visits the keys that follow a token's `prefix` in its entries, starting at `from`, until `visit` returns false. It
    * may be offered that last key again. `wanted` is about how many it will take.
    */
-  read(prefix: ByteString, from: ByteString, wanted: number, visit: (key: ByteString) => boolean): ScanSteps
+  read(prefix: ByteString, from: ByteString, wanted: number, visit: (key: ByteString) => boolean): Pauses
   /** Appends the keys that have an entry to `found`. */
-  search(prefix: ByteString, keys: Keys, found: ByteString[]): ScanSteps
+  search(prefix: ByteString, keys: Keys, found: ByteString[]): Pauses
   /** Like search(), but reads on while that passes enough of the keys. Returns how many it has decided. */
-  merge(prefix: ByteString, keys: Keys, found: ByteString[]): ScanSteps<number>
+  merge(prefix: ByteString, keys: Keys, found: ByteString[]): Pauses<number>
   /** Counts memory, or with a negative number releases it. */
   hold(bytes: number): void
   /** Counts work on this many keys, and returns whether the time slice has ended. */
@@ -63,20 +63,20 @@ export class StoredList implements PostingList {
     this.#prefix = prefix
   }
 
-  *reach(from: ByteString, count: number): ScanSteps<ByteString> {
+  *reach(from: ByteString, count: number): Pauses<ByteString> {
     const left = this.#keys.length - lowerBound(this.#keys, from)
     if (this.#end !== END_OF_KEYS && left < Math.max(SAMPLE_ENTRIES, count / 2))
       yield* this.#load(from, count)
     return this.#keys[lowerBound(this.#keys, from) + count] ?? this.#end
   }
 
-  *keysIn(from: ByteString, to: ByteString): ScanSteps<Keys> {
+  *keysIn(from: ByteString, to: ByteString): Pauses<Keys> {
     const keys = this.#keys.slice(lowerBound(this.#keys, from), lowerBound(this.#keys, to))
     if (this.#source.mustPause(keys.length)) yield 'again'
     return keys
   }
 
-  *filter(keys: Keys): ScanSteps<Keys> {
+  *filter(keys: Keys): Pauses<Keys> {
     const found: ByteString[] = []
     let at = this.#match(keys, found)
     if (keys.length - at > FEW_KEYS) at += yield* this.#source.merge(this.#prefix, keys.slice(at), found)
@@ -97,7 +97,7 @@ export class StoredList implements PostingList {
     return end
   }
 
-  *#load(from: ByteString, count: number): ScanSteps {
+  *#load(from: ByteString, count: number): Pauses {
     const keys = this.#keys.slice(lowerBound(this.#keys, from))
     const start = from > this.#end ? from : this.#end
     let length = keys.reduce((sum, key) => sum + key.length, 0)
@@ -128,21 +128,21 @@ export class SortedList implements PostingList {
     this.#source = source
   }
 
-  *reach(from: ByteString, count: number): ScanSteps<ByteString> {
+  *reach(from: ByteString, count: number): Pauses<ByteString> {
     if (this.#source.mustPause(1)) yield 'again'
     if (this.keys === null) return from
     const last = this.keys[lowerBound(this.keys, from) + count]
     return last === undefined ? END_OF_KEYS : `${last}\0`
   }
 
-  *keysIn(from: ByteString, to: ByteString): ScanSteps<Keys> {
+  *keysIn(from: ByteString, to: ByteString): Pauses<Keys> {
     const all = this.keys ?? []
     const keys = all.slice(lowerBound(all, from), lowerBound(all, to))
     if (this.#source.mustPause(keys.length)) yield 'again'
     return keys.filter((key, at) => key !== keys[at + 1])
   }
 
-  *filter(keys: Keys): ScanSteps<Keys> {
+  *filter(keys: Keys): Pauses<Keys> {
     const all = this.keys
     if (this.#source.mustPause(keys.length)) yield 'again'
     return all === null ? keys : keys.filter((key) => all[lowerBound(all, key)] === key)
@@ -164,7 +164,7 @@ export class MergedList implements PostingList {
     this.#covering = coveringCount({ needed, parts })
   }
 
-  *reach(from: ByteString, count: number): ScanSteps<ByteString> {
+  *reach(from: ByteString, count: number): Pauses<ByteString> {
     if (this.#needed > 1) {
       const sampled = yield* this.#rank(from)
       if (count === SAMPLE_ENTRIES || sampled === END_OF_KEYS) return sampled
@@ -177,7 +177,7 @@ export class MergedList implements PostingList {
     return least
   }
 
-  *keysIn(from: ByteString, to: ByteString): ScanSteps<Keys> {
+  *keysIn(from: ByteString, to: ByteString): Pauses<Keys> {
     const lists: Keys[] = []
     for (const part of this.#parts.slice(0, this.#covering)) lists.push(yield* part.keysIn(from, to))
     const all = mergeSorted(lists)
@@ -193,13 +193,13 @@ export class MergedList implements PostingList {
     return yield* this.#narrow(keys, counts, this.#covering)
   }
 
-  filter(keys: Keys): ScanSteps<Keys> {
+  filter(keys: Keys): Pauses<Keys> {
     if (this.#covering === 1) return this.#intersect(keys, 0)
     return this.#narrow([...keys], new Array<number>(keys.length).fill(0), 0)
   }
 
   /** Orders the parts, and returns how far the samples of the covering ones reach. */
-  *#rank(from: ByteString): ScanSteps<ByteString> {
+  *#rank(from: ByteString): Pauses<ByteString> {
     const ranked: { readonly part: PostingList; readonly reach: ByteString }[] = []
     let ended = 0
     for (const part of this.#parts) {
@@ -213,7 +213,7 @@ export class MergedList implements PostingList {
   }
 
   /** Like #narrow() if all parts are needed, which requires no counts. */
-  *#intersect(candidates: Keys, asked: number): ScanSteps<Keys> {
+  *#intersect(candidates: Keys, asked: number): Pauses<Keys> {
     let keys = candidates
     for (let next = asked; next < this.#parts.length && keys.length > 0; next++) {
       if (this.#source.mustPause(keys.length)) yield 'again'
@@ -223,7 +223,7 @@ export class MergedList implements PostingList {
   }
 
   /** Discards keys as soon as too many parts lack them. `counts` says how many of the first `asked` parts have each. */
-  *#narrow(keys: ByteString[], counts: number[], asked: number): ScanSteps<Keys> {
+  *#narrow(keys: ByteString[], counts: number[], asked: number): Pauses<Keys> {
     for (let next = asked; next < this.#parts.length && keys.length > 0; next++) {
       if (this.#source.mustPause(keys.length)) yield 'again'
       const found = yield* (this.#parts[next] as PostingList).filter(keys)

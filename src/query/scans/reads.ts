@@ -19,43 +19,30 @@ import { compileRowList } from '../../sql/executor/operators/row-lists.ts'
 import { entryFilter, spanSkipper } from '../../sql/executor/operators/search-filters.ts'
 import { compile } from '../../sql/expression/compile.ts'
 import type { EvalFrame, Expression, StatementContext } from '../../sql/expression/expression.ts'
-import type { Pauses } from '../../sql/expression/pauses.ts'
+import type { PauseReason, Pauses } from '../../sql/expression/pauses.ts'
 import { conjunctsOf } from '../../sql/expression-binder/conditions.ts'
 import { searchPath } from '../../sql/planner/search-path.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { type Definitions, isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
-import type { PinnedState, VisitBorrowedRow } from '../../storage/lsm/types.ts'
+import type { VisitBorrowedRow } from '../../storage/lsm/types.ts'
 import { type CatalogView, estimatesFor, isSerializable, type QueryHost } from '../host.ts'
 import { hasOutdatedGrants } from '../privileges/holders.ts'
-import { fromCallback, outcomeOf, thrownOf } from '../runtime/bridges.ts'
+import { currentDriver } from '../runtime/driver.ts'
 import { SchemaIdPool } from '../runtime/id-pool.ts'
 import { SMALL_VALUES_BYTES } from '../runtime/kept-values.ts'
 import { NodeIds } from '../runtime/node-ids.ts'
-import {
-  absentShard,
-  type FailedOutcome,
-  failed,
-  NeedsTransaction,
-  Restart,
-  refusedWith,
-} from '../runtime/outcome.ts'
+import { absentShard, NeedsTransaction, Restart } from '../runtime/outcome.ts'
 import { PausedQueries } from '../runtime/paused-queries.ts'
 import { queryMemoryPool, type SqlMemoryPool } from '../runtime/query-memory.ts'
 import type { RunControl } from '../runtime/run-control.ts'
 import { readBarrier } from '../waits.ts'
-import { expiredSeqs, pinGroups, type QuerySnapshots } from './group-snapshots.ts'
+import { expiredSeqs, pin, pinGroups, type QuerySnapshots } from './group-snapshots.ts'
 import type { ReadableState } from './keyspace-guard.ts'
 import { finished, metered, type QueryCaller, type QueryExecution, QueryTask } from './query-task.ts'
 import type { SharedSnapshot } from './shared-snapshot.ts'
 import { scanByAccess } from './table-scan.ts'
 import { withoutExpiredRows } from './unexpired-rows.ts'
-
-/** 'again' means that the read is incomplete, and that its statement must be planned again. */
-export type SqlReadOutcome =
-  | { readonly kind: 'done' }
-  | { readonly kind: 'again' }
-  | { readonly kind: 'error'; readonly error: StatementError }
 
 /** Creates the execution for a pinned state. `ready` resumes it after 'waiting'. May throw SqlFailure. */
 export type BeginRead = (state: ReadableState, ready: () => void) => QueryExecution
@@ -99,7 +86,7 @@ export class SqlReads {
   constructor(host: QueryHost, sibling?: SqlReads) {
     this.#host = host
     this.#ofGroups = (sibling === undefined ? new WeakMap() : sibling.#ofGroups).set(host, this)
-    this.paused = sibling?.paused ?? new PausedQueries(host.clock, host.scheduler)
+    this.paused = sibling?.paused ?? new PausedQueries(host.clock)
     this.memory = sibling?.memory ?? queryMemoryPool(host.clientBytes, this.paused)
     this.ids = new NodeIds(host.group)
     this.schemaIds = sibling?.schemaIds ?? new SchemaIdPool(host.group)
@@ -110,90 +97,24 @@ export class SqlReads {
     return this.#ofGroups.get(host) ?? new SqlReads(host, this)
   }
 
-  /** Throws Restart if `table` is no longer the planned definition. */
-  *pinned(caller: ReadCaller, table: TableDefinition | null, begin: BeginRead): Pauses {
-    yield* fromCallback((done) => this.pinnedCallback(caller, table, begin, done))
-  }
-
-  *pinnedStep(caller: ReadCaller, begin: BeginRead): Pauses {
-    yield* fromCallback((done) => this.pinnedStepCallback(caller, begin, done))
-  }
-
-  *run(caller: QueryCaller, begin: (ready: () => void) => QueryExecution): Pauses {
-    yield* fromCallback((done) => this.runCallback(caller, begin, done))
-  }
-
-  /** Like run(), for a generator. It finds its slice in the scheduler, and its `ready` in currentDriver(). */
-  *inSlices<Result>(caller: QueryCaller, work: Pauses<Result>, context?: StatementContext): Pauses<Result> {
-    let last: ReturnType<typeof work.next> | undefined
-    const step: QueryExecution['step'] = (slice) => {
-      context?.beginSlice?.(slice)
-      last = work.next()
-      return last.done ? 'done' : last.value
-    }
-    yield* this.run(caller, () => ({ step }))
-    return last?.value as Result
-  }
-
-  /** Throws StatementFailure. */
-  runNow(caller: QueryCaller, work: () => QueryExecution): void {
-    const outcome = this.runNowCallback(caller, work)
-    if (outcome.kind !== 'done') throw thrownOf(outcome)
-  }
-
-  confirm(options: ExecuteOptions): Pauses {
-    return readBarrier(this.#host.group, options)
-  }
-
-  *searchRows(search: RowSearch): Pauses<SearchedState> {
-    type Found = { readonly kind: 'found'; readonly state: SearchedState }
-    const found = yield* fromCallback<Found>((done) =>
-      this.searchRowsCallback(search, (outcome, state) =>
-        done(outcome.kind === 'done' ? { kind: 'found', state } : outcome),
-      ),
-    )
-    return found.state
-  }
-
-  #outcomeOf(thrown: unknown): SqlReadOutcome {
-    if (thrown instanceof Restart || thrown instanceof NeedsTransaction) return outcomeOf(this.#host, thrown)
-    return { kind: 'error', error: this.errorOf(thrown as Error) }
-  }
-
   /**
-   * Runs on a pinned state of this group in which `table`, if given, is still the planned definition. If the pin is
-   * evicted, the read is retried once.
+   * Runs on a pinned state of this group. Throws Restart if `table` is no longer the planned definition there. If the
+   * pin is evicted, the read is retried once.
    */
-  pinnedCallback(
-    caller: ReadCaller,
-    table: TableDefinition | null,
-    begin: BeginRead,
-    done: (outcome: SqlReadOutcome) => void,
-  ): void {
+  *pinned(caller: ReadCaller, table: TableDefinition | null, begin: BeginRead): Pauses {
     const { count, isShard } = this.#host.group.state.sharding
-    if (table !== null && count > 0 && isOwned(table) !== isShard) return done(this.#wrongGroup())
+    if (table !== null && count > 0 && isOwned(table) !== isShard) throw this.#wrongGroup()
     const tables = table === null ? [] : [table]
-    this.#attempt(
-      { caller, tables, meta: null, begin: (stateOf, ready) => begin(stateOf(table), ready), done },
-      false,
-    )
+    yield* this.#read({ caller, tables, meta: null, begin: (stateOf, ready) => begin(stateOf(table), ready) })
   }
 
   /**
    * Like pinned(), for a step that copies or checks records in the middle of a statement. That statement has been
    * authorized and cannot start again, so the read either completes or fails. It must call no routine.
    */
-  pinnedStepCallback(
-    caller: ReadCaller,
-    begin: BeginRead,
-    done: (failure: FailedOutcome | null) => void,
-  ): void {
-    const end = (outcome: SqlReadOutcome): void => {
-      assert(outcome.kind !== 'again', 'A step of a statement cannot start it again')
-      done(outcome.kind === 'done' ? null : outcome)
-    }
+  pinnedStep(caller: ReadCaller, begin: BeginRead): Pauses {
     const start: PinnedRead['begin'] = (stateOf, ready) => begin(stateOf(null), ready)
-    this.#attempt({ caller, tables: [], meta: null, isStep: true, begin: start, done: end }, false)
+    return this.#read({ caller, tables: [], meta: null, isStep: true, begin: start })
   }
 
   /**
@@ -204,58 +125,68 @@ export class SqlReads {
     caller: ReadCaller,
     tables: readonly TableDefinition[],
     begin: PinnedRead['begin'],
-    done: (outcome: SqlReadOutcome) => void,
     shared: SharedSnapshot | null = null,
-  ): void {
+  ): Pauses {
     const { hosts } = this.#host
     const id = tables.some(isOwned) ? hosts.idOfOwner(caller.actor.owner) : META_GROUP
     const first = hosts.serving(id)
-    if (first === undefined) return done(absentShard(id))
+    if (first === undefined) throw new StatementFailure(absentShard(id).error)
     const meta = first === hosts.meta || tables.every(isOwned) ? null : hosts.meta.group
-    this.of(first).#attempt({ caller, tables, meta, begin, done, shared }, false)
+    return this.of(first).#read({ caller, tables, meta, begin, shared })
   }
 
   /** Runs in time slices on data that is already in memory. */
-  runCallback(
-    caller: QueryCaller,
-    begin: (ready: () => void) => QueryExecution,
-    done: (outcome: SqlReadOutcome) => void,
-  ): void {
-    new QueryTask(this.#host, this.paused, caller, false, (error) =>
-      done(error === null ? { kind: 'done' } : this.#outcomeOf(error)),
-    ).start(begin)
-  }
-
-  /** Like run(), but starts synchronously. Most executions on a few rows also finish within the call. */
-  runAtOnce(caller: QueryCaller, begin: () => QueryExecution, done: (outcome: SqlReadOutcome) => void): void {
-    const { clock } = this.#host
-    const beganMs = clock.monotonicMs()
-    let work: QueryExecution
-    let outcome: ReturnType<QueryExecution['step']>
+  *run(caller: QueryCaller, begin: (ready: () => void) => QueryExecution): Pauses {
     try {
-      if (caller.control?.failure != null) throw caller.control.failure
-      work = begin()
-      outcome = work.step(new WeighedSlice(AT_ONCE_BYTES))
-    } catch (error) {
-      outcome = error as Error
+      yield* new QueryTask(this.#host, this.paused, caller, false).run(begin)
+    } catch (thrown) {
+      throw this.#failureOf(thrown)
     }
-    caller.worked(clock.monotonicMs() - beganMs)
-    if (outcome instanceof Error) done({ kind: 'error', error: this.errorOf(outcome) })
-    else if (outcome !== 'done') this.runCallback(caller, () => work, done)
-    else if ((caller.control?.sleepMs ?? 0) > 0) this.runCallback(caller, () => finished(work), done)
-    else done({ kind: 'done' })
   }
 
-  /** Runs synchronously to the end. Only for work that takes no longer than a command. */
-  runNowCallback({ worked }: QueryCaller, work: () => QueryExecution): SqlReadOutcome {
+  /** Like run(), for a generator. It finds its slice in the scheduler, and its `ready` in currentDriver(). */
+  *inSlices<Result>(caller: QueryCaller, work: Pauses<Result>, context?: StatementContext): Pauses<Result> {
+    let last: IteratorResult<PauseReason, Result> | undefined
+    const step: QueryExecution['step'] = (slice) => {
+      context?.beginSlice?.(slice)
+      last = work.next()
+      return last.done ? 'done' : last.value
+    }
+    yield* this.run(caller, () => ({ step, close: () => work.return(undefined as Result) }))
+    return last?.value as Result
+  }
+
+  /** Like run(), but starts synchronously. Most executions on a few rows also finish without a pause. */
+  *runAtOnce(caller: QueryCaller, begin: (ready: () => void) => QueryExecution): Pauses {
+    const { control } = caller
+    if (control?.failure != null) throw new StatementFailure(control.failure)
+    const rest = this.#start(caller, begin, currentDriver().ready, new WeighedSlice(AT_ONCE_BYTES))
+    if (rest !== null) yield* this.run(caller, () => rest)
+  }
+
+  /** Runs synchronously to the end. Only for work that takes no longer than a command. Throws StatementFailure. */
+  runNow({ options, worked }: QueryCaller, begin: () => QueryExecution): void {
+    const rest = this.#start({ options, worked }, begin, () => {}, UNLIMITED)
+    assert(rest === null, 'A query on rows in memory must not wait')
+  }
+
+  /** Runs one step without a task. Returns what is left to do, or null. */
+  #start(
+    { control, worked }: QueryCaller,
+    begin: (ready: () => void) => QueryExecution,
+    ready: () => void,
+    slice: Slice,
+  ): QueryExecution | null {
     const { clock } = this.#host
     const beganMs = clock.monotonicMs()
     try {
-      const outcome = work().step(UNLIMITED)
-      assert(outcome === 'done', 'A query on rows in memory must not wait')
-      return { kind: 'done' }
-    } catch (error) {
-      return { kind: 'error', error: this.errorOf(error as Error) }
+      const work = begin(ready)
+      const outcome = work.step(slice)
+      if (outcome instanceof Error) throw outcome
+      if (outcome !== 'done') return work
+      return (control?.sleepMs ?? 0) > 0 ? finished(work) : null
+    } catch (thrown) {
+      throw this.#failureOf(thrown)
     } finally {
       worked(clock.monotonicMs() - beganMs)
     }
@@ -269,8 +200,8 @@ export class SqlReads {
   }
 
   /** Read barrier: waits until this node's applied state is as fresh as `options` require. */
-  confirmCallback(options: ExecuteOptions, done: (error: StatementError | null) => void): void {
-    this.#host.group.readBarrier(options, (error) => done(error === null ? null : clusterError(error)))
+  confirm(options: ExecuteOptions): Pauses {
+    return readBarrier(this.#host.group, options)
   }
 
   /**
@@ -285,13 +216,9 @@ export class SqlReads {
   }
 
   /** Visits the matching rows of a table, all from one snapshot. */
-  searchRowsCallback(
-    { call, table, condition, from, frame, begin, visit }: RowSearch,
-    done: (outcome: SqlReadOutcome, state: SearchedState) => void,
-  ): void {
+  *searchRows({ call, table, condition, from, frame, begin, visit }: RowSearch): Pauses<SearchedState> {
     const host = this.#host
-    if (host.hosts.idOfTable(table, call.actor.owner) !== host.group.id)
-      return done(this.#wrongGroup(), { seq: 0, changes: 0 })
+    if (host.hosts.idOfTable(table, call.actor.owner) !== host.group.id) throw this.#wrongGroup()
     const { tables } = host.group.state
     const memory = this.memory.open(call.options.principal)
     const conjuncts = condition === null ? [] : conjunctsOf(condition)
@@ -304,40 +231,38 @@ export class SqlReads {
       return visit(record.key, row)
     }
     let state: SearchedState = { seq: 0, changes: 0 }
-    this.pinnedCallback(
-      call,
-      table,
-      (pinned, ready) => {
-        begin()
-        memory.release()
-        state = { seq: tables.lastSeq, changes: tables.changesOf(table.id) }
-        const tableRows = call.tables.rowsOf(table.id)
-        const access = searchPath(table, condition, frame.values, {
-          ...estimatesFor(host, call),
-          rowsOf: () => tableRows,
-        })
-        const entries = entryFilter(table, access, filters, frame)
-        visitRecord.span = spanSkipper(table, conjuncts, frame)
-        const keyspace = TableKeyspace.visibleTo(call.actor.owner, table)
-        const read = {
-          table,
-          keyspace,
-          access,
-          from,
-          tableRows,
-          frame,
-          memory,
-          entries,
-          isLogged: isSerializable(call),
-          visit: visitRecord,
-        }
-        return metered(scanByAccess(read, pinned, ready), frame.context)
-      },
-      (outcome) => {
-        memory.release()
-        done(outcome, state)
-      },
-    )
+    const scan: BeginRead = (pinned, ready) => {
+      begin()
+      memory.release()
+      state = { seq: tables.lastSeq, changes: tables.changesOf(table.id) }
+      const tableRows = call.tables.rowsOf(table.id)
+      const access = searchPath(table, condition, frame.values, {
+        ...estimatesFor(host, call),
+        rowsOf: () => tableRows,
+      })
+      const entries = entryFilter(table, access, filters, frame)
+      visitRecord.span = spanSkipper(table, conjuncts, frame)
+      const keyspace = TableKeyspace.visibleTo(call.actor.owner, table)
+      const read = {
+        table,
+        keyspace,
+        access,
+        from,
+        tableRows,
+        frame,
+        memory,
+        entries,
+        isLogged: isSerializable(call),
+        visit: visitRecord,
+      }
+      return metered(scanByAccess(read, pinned, ready), frame.context)
+    }
+    try {
+      yield* this.pinned(call, table, scan)
+      return state
+    } finally {
+      memory.release()
+    }
   }
 
   errorOf(error: Error): StatementError {
@@ -351,15 +276,42 @@ export class SqlReads {
     return clusterError('INTERNAL')
   }
 
-  /** The read would find no rows there, which must never pass for an answer. */
-  #wrongGroup(): SqlReadOutcome {
-    return { kind: 'error', error: this.errorOf(new Error('A table was read outside its group')) }
+  /** Whatever an execution throws is final, because no SQL text may crash a node. */
+  #failureOf(thrown: unknown): unknown {
+    if (thrown instanceof Restart || thrown instanceof NeedsTransaction) return thrown
+    return thrown instanceof StatementFailure ? thrown : new StatementFailure(this.errorOf(thrown as Error))
   }
 
-  #attempt(read: PinnedRead, wasEvicted: boolean): void {
-    const { caller, tables, meta, done } = read
+  /** The read would find no rows there, which must never pass for an answer. */
+  #wrongGroup(): unknown {
+    return this.#failureOf(new Error('A table was read outside its group'))
+  }
+
+  *#read(read: PinnedRead): Pauses {
+    const { control } = read.caller
+    for (let wasEvicted = false; ; wasEvicted = true) {
+      const snapshots = yield* this.#pin(read, wasEvicted)
+      const releaseOuter = control?.releaseSnapshot ?? null
+      try {
+        const task = new QueryTask(this.#host, this.paused, read.caller, true)
+        return yield* task.run((ready) => this.#begin(read, snapshots, ready))
+      } catch (thrown) {
+        if (errorCode(thrown) !== 'GONE' || wasEvicted || control?.wasEvicted) throw this.#failureOf(thrown)
+      } finally {
+        snapshots.release()
+        // A step can run inside the statement's query.
+        if (control?.releaseSnapshot) control.releaseSnapshot = releaseOuter
+      }
+      if (read.isStep || control === undefined || (!control.hasCalledRoutine && !read.shared)) continue
+      // F6: only the statement as a whole can undo what its routines have done.
+      control.wasEvicted = true
+      throw new Restart('snapshot')
+    }
+  }
+
+  #pin(read: PinnedRead, wasEvicted: boolean): Pauses<QuerySnapshots> {
+    const { caller, tables, meta, shared } = read
     const { transaction, actor } = caller
-    const { group } = this.#host
     // V8 is slow to add properties to the result of a spread.
     const options = {
       isProtected: true,
@@ -369,68 +321,43 @@ export class SqlReads {
       ...this.optionsOf(caller, tables),
     }
     if (transaction?.snapshot == null) {
-      if (read.shared) return this.#pinShared(read, read.shared, options)
-      return pinGroups(group, meta, { tables, owner: actor.owner, options }, (snapshots) =>
-        typeof snapshots === 'string'
-          ? done(refusedWith(snapshots))
-          : this.#start(read, snapshots, wasEvicted),
-      )
+      if (shared) return this.#pinShared(read, shared, options)
+      return pinGroups(this.#host.group, meta, { tables, owner: actor.owner, options })
     }
-    if (transaction.host.holders.isRemoved) return done(absentShard(transaction.host.group.id))
-    if (transaction.host !== this.#host || meta !== null) return done(this.#wrongGroup())
-    const kept = transaction.snapshot
-    const state = wasEvicted ? null : kept.open()
-    if (state === null) return done(failed(new SqlFailure('SNAPSHOT_TOO_OLD')))
-    const isPrivate = (table: TableDefinition | null): boolean =>
-      table !== null && table.kind !== 'system' && transaction.state.writeSet.isPrivate(table.id)
-    const start = (newest: PinnedState | null): void => {
-      const release = (): void => {
-        kept.close()
-        newest?.release()
-      }
-      const stateOf: QuerySnapshots['stateOf'] = (table) =>
-        newest !== null && isPrivate(table) ? newest : state
-      this.#start(read, { stateOf, expired: expiredSeqs(group, tables, options), release }, false)
-    }
-    if (!tables.some(isPrivate)) return start(null)
-    // P23: the rows that the transaction has staged are newer than its snapshot.
-    group.snapshot(options, (newest) => {
-      if (typeof newest !== 'string') return start(newest)
-      kept.close()
-      done(refusedWith(newest))
-    })
+    if (transaction.host.holders.isRemoved)
+      throw new StatementFailure(absentShard(transaction.host.group.id).error)
+    if (transaction.host !== this.#host || meta !== null) throw this.#wrongGroup()
+    if (wasEvicted) throw snapshotTooOld()
+    return pinTransaction(transaction, transaction.snapshot, tables, options)
   }
 
-  #pinShared(read: PinnedRead, shared: SharedSnapshot, options: SnapshotOptions): void {
-    const { caller, tables, meta, done } = read
-    const { group } = this.#host
+  *#pinShared(
+    { caller, tables, meta }: PinnedRead,
+    shared: SharedSnapshot,
+    options: SnapshotOptions,
+  ): Pauses<QuerySnapshots> {
+    const { group, hosts } = this.#host
     const { pins } = shared
-    if (shared.isReleased) return done(failed(new SqlFailure('SNAPSHOT_TOO_OLD')))
     const groupOf = (table: TableDefinition | null): Group =>
       meta === null || (table !== null && isOwned(table)) ? group : meta
-    const missing = [group, meta ?? group].find((each) => !pins.has(each))
-    if (missing === undefined) {
-      const stateOf: QuerySnapshots['stateOf'] = (table) =>
-        must(pins.get(groupOf(table)), 'pin').stateOf(table)
-      return this.#start(
-        read,
-        { stateOf, expired: expiredSeqs(group, tables, options), release: () => {} },
-        false,
-      )
-    }
-    const request = {
-      tables: tables.filter((table) => groupOf(table) === missing),
-      owner: caller.actor.owner,
-      options: pins.size > 0 ? { ...options, hasRoom: true } : options,
-    }
-    pinGroups(missing, null, request, (pin) => {
-      if (typeof pin === 'string') return done(refusedWith(pin))
-      pins.set(missing, pin)
+    for (const each of [group, meta ?? group]) {
+      if (shared.isReleased || pins.has(each)) continue
+      const request = {
+        tables: tables.filter((table) => groupOf(table) === each),
+        owner: caller.actor.owner,
+        options: pins.size > 0 ? { ...options, hasRoom: true } : options,
+      }
+      pins.set(each, yield* pinGroups(each, null, request))
       // The rows of a group that is pinned later must still have the layout that the statement knows.
-      const { definitions } = caller.transaction?.tables ?? this.#host.hosts.tables
+      const { definitions } = caller.transaction?.tables ?? hosts.tables
       if (shared.isReleased || (shared.tables?.definitions ?? definitions) !== definitions) shared.release()
-      this.#pinShared(read, shared, options)
-    })
+    }
+    if (shared.isReleased) throw snapshotTooOld()
+    return {
+      stateOf: (table) => must(pins.get(groupOf(table)), 'pin').stateOf(table),
+      expired: expiredSeqs(group, tables, options),
+      release: () => {},
+    }
   }
 
   /** A statement has the meta group's definitions, whereas a reader of one shard may have that shard's copies. */
@@ -440,45 +367,60 @@ export class SqlReads {
     return group.state.sharding.isShard && isCurrent(table, group.state.tables.definitions)
   }
 
-  #start(read: PinnedRead, snapshots: QuerySnapshots, wasEvicted: boolean): void {
-    const { caller, tables, begin, done, shared, isStep } = read
+  #begin(read: PinnedRead, snapshots: QuerySnapshots, ready: () => void): QueryExecution {
+    const { caller, tables, shared, isStep } = read
     const { transaction, control } = caller
-    const { release, expired } = snapshots
     shared?.fix(transaction?.tables ?? this.#host.hosts.tables, transaction?.state.writeSet)
     const seen = shared?.tables ?? transaction?.tables
-    const isOutdated = !isStep && hasOutdatedGrants(caller.actor, this.#host.hosts.tables.definitions)
-    if (isOutdated || !tables.every((table) => this.#isCurrent(table, seen))) {
-      release()
-      return done({ kind: 'again' })
-    }
+    if (!isStep && hasOutdatedGrants(caller.actor, this.#host.hosts.tables.definitions))
+      throw new Restart('privileges')
+    if (!tables.every((table) => this.#isCurrent(table, seen))) throw new Restart('schema')
     const stateOf = (table: TableDefinition | null): ReadableState => {
       const stored = snapshots.stateOf(table)
       if (table === null || table.kind === 'system') return stored
       const state = transaction?.viewOf(table.id, stored, shared?.writeSet) ?? stored
-      const expiredSeq = expired.get(table)
+      const expiredSeq = snapshots.expired.get(table)
       return expiredSeq === undefined ? state : withoutExpiredRows(state, expiredSeq)
     }
-    const releaseOuter = control?.releaseSnapshot ?? null
-    const giveUp = shared?.release ?? release
+    const giveUp = shared?.release ?? snapshots.release
     if (control !== undefined && transaction?.snapshot == null) {
       control.releaseSnapshot = giveUp
       control.isFresh ||=
         caller.options.consistency === 'linearizable' && this.#host === this.#host.hosts.meta
     }
-    new QueryTask(this.#host, this.paused, caller, true, (failure) => {
-      release()
-      // A step can run inside the statement's query, which may have been canceled meanwhile.
-      if (control?.releaseSnapshot) control.releaseSnapshot = releaseOuter
-      if (failure === null) return done({ kind: 'done' })
-      if (errorCode(failure) !== 'GONE' || wasEvicted || control?.wasEvicted)
-        return done(this.#outcomeOf(failure))
-      if (isStep || control === undefined || (!control.hasCalledRoutine && !shared))
-        return this.#attempt(read, true)
-      // F6: only the statement as a whole can undo what its routines have done.
-      control.wasEvicted = true
-      done({ kind: 'again' })
-    }).start((ready) => begin(stateOf, ready, giveUp))
+    return read.begin(stateOf, ready, giveUp)
   }
+}
+
+function* pinTransaction(
+  { host: { group }, state: { writeSet } }: ReadingTransaction,
+  kept: NonNullable<ReadingTransaction['snapshot']>,
+  tables: readonly TableDefinition[],
+  options: SnapshotOptions,
+): Pauses<QuerySnapshots> {
+  const state = kept.open()
+  if (state === null) throw snapshotTooOld()
+  const isPrivate = (table: TableDefinition | null): boolean =>
+    table !== null && table.kind !== 'system' && writeSet.isPrivate(table.id)
+  try {
+    // P23: the rows that the transaction has staged are newer than its snapshot.
+    const newest = tables.some(isPrivate) ? yield* pin(group, options) : null
+    return {
+      stateOf: (table) => (newest !== null && isPrivate(table) ? newest : state),
+      expired: expiredSeqs(group, tables, options),
+      release: () => {
+        kept.close()
+        newest?.release()
+      },
+    }
+  } catch (thrown) {
+    kept.close()
+    throw thrown
+  }
+}
+
+function snapshotTooOld(): StatementFailure {
+  return new StatementFailure(new SqlFailure('SNAPSHOT_TOO_OLD'))
 }
 
 function hasSnapshot({ releaseSnapshot }: RunControl): boolean {
@@ -516,7 +458,6 @@ interface PinnedRead {
     ready: () => void,
     releaseSnapshot: () => void,
   ) => QueryExecution
-  readonly done: (outcome: SqlReadOutcome) => void
 }
 
 /** Whether `table` is still the definition that a statement was planned with (Q5). */

@@ -4,6 +4,7 @@ import type { ByteString } from '../../lib/bytes.ts'
 import type { Slice } from '../../lib/slice.ts'
 import { StepSort } from '../../lib/step-sort.ts'
 import { limits } from '../../protocol/limits.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { type TokenCondition, treeOfConditions } from '../../sql/planner/token-matching.ts'
 import {
   coveringLeaves,
@@ -27,7 +28,7 @@ import {
 } from './posting-lists.ts'
 import { CandidateMerge, keyAfter, keyBetween } from './posting-visitors.ts'
 import { RangeScan } from './range-scan.ts'
-import { ScanStepper, type ScanSteps } from './scan-steps.ts'
+import { ScanStepper } from './scan-stepper.ts'
 import { type AccessRead, ascending, type TableReader } from './table-reader.ts'
 
 /** The most lists in a merge. The tokens of a larger tree are sorted together. */
@@ -52,7 +53,7 @@ export class TokenScan implements SlicedRead, PostingSource {
   /** False if it has ended early, because no token is required or too many entries must be sorted. */
   isComplete = false
   readonly #stepper = new ScanStepper()
-  readonly #steps: ScanSteps
+  readonly #steps: Pauses
   readonly #read: AccessRead
   readonly #reader: TableReader
   readonly #pending = new Set<PendingList>()
@@ -70,16 +71,11 @@ export class TokenScan implements SlicedRead, PostingSource {
     this.#steps = this.#scan(conditions, add)
   }
 
-  step(slice: Slice): 'again' | 'waiting' | 'done' | Error {
+  step(slice: Slice): 'again' | 'waiting' | 'done' {
     return this.#stepper.step(this.#steps, slice)
   }
 
-  *read(
-    prefix: ByteString,
-    from: ByteString,
-    wanted: number,
-    visit: (key: ByteString) => boolean,
-  ): ScanSteps {
+  *read(prefix: ByteString, from: ByteString, wanted: number, visit: (key: ByteString) => boolean): Pauses {
     const { state, ready } = this.#reader
     const range = { from: [prefix, from].join(''), to: endOfPrefix(prefix), reverse: false }
     let count = 0
@@ -104,7 +100,7 @@ export class TokenScan implements SlicedRead, PostingSource {
     this.#read.onEntries?.(count)
   }
 
-  *merge(prefix: ByteString, keys: readonly ByteString[], found: ByteString[]): ScanSteps<number> {
+  *merge(prefix: ByteString, keys: readonly ByteString[], found: ByteString[]): Pauses<number> {
     const { state, ready } = this.#reader
     const range = {
       from: [prefix, keys[0]].join(''),
@@ -122,7 +118,7 @@ export class TokenScan implements SlicedRead, PostingSource {
     return merge.hasGivenUp ? merge.at : keys.length
   }
 
-  *search(prefix: ByteString, keys: readonly ByteString[], found: ByteString[]): ScanSteps {
+  *search(prefix: ByteString, keys: readonly ByteString[], found: ByteString[]): Pauses {
     const entries = keys.map((key) => [prefix, key].join(''))
     this.#read.onEntries?.(keys.length)
     yield* this.#stepper.run(
@@ -140,7 +136,7 @@ export class TokenScan implements SlicedRead, PostingSource {
     return !this.#stepper.slice.shouldContinue()
   }
 
-  *#scan(conditions: readonly TokenCondition[], add: (key: ByteString) => void): ScanSteps {
+  *#scan(conditions: readonly TokenCondition[], add: (key: ByteString) => void): Pauses {
     const root = this.#rootOf(conditions)
     if (this.mustPause(0)) yield 'again'
     if (root === null) return
@@ -219,7 +215,7 @@ export class TokenScan implements SlicedRead, PostingSource {
   }
 
   /** Reads more entries of a sorted list. It gives up on a list that would leave too little memory for the query. */
-  *#collect(pending: PendingList, entries: number): ScanSteps {
+  *#collect(pending: PendingList, entries: number): Pauses {
     const { list, scan, sort, count } = pending
     const isTooLarge = (): boolean => this.#heldBytes > limits.queryBytes / 4
     const isRead = yield* this.#stepper.run(scan, () => pending.count >= count + entries || isTooLarge())

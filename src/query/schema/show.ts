@@ -17,7 +17,6 @@ import { typeText } from '../../sql/types/print.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { StatementCall, SyntaxOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
-import { wait } from '../runtime/driver.ts'
 import { ROW_COUNTS, ShardFacts } from '../shards/shard-facts.ts'
 import { EXPORT_STATES } from '../system/export-tables.ts'
 import { FACT_OF_TABLE } from '../system/needed-facts.ts'
@@ -93,7 +92,7 @@ export function* show(
   const shards = new ShardFacts(host)
   const fact = FACT_OF_TABLE.get(list ?? '')
   const facts = fact === undefined ? [] : name === null ? [fact] : [ROW_COUNTS, EXPORT_STATES]
-  yield* wait((done) => shards.gather(facts, call, done))
+  yield* shards.gather(facts, call)
   yield* readBarrier(host.group, call.options)
   if (name !== null) return showTable(host, call, what, currentTable(call, name), shards)
   if (list === undefined) return answerOf(call, { [what]: 'text' }, [[settingValue(host, call, what, at)]])

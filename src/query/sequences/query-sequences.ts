@@ -174,8 +174,7 @@ export class QuerySequences implements WaitingSequences {
     const { oid, count, replacement } = draw
     if (session.isReadOnly && changesCounter(draw) && !isTemporaryObject(sequence))
       throw new SqlFailure('READ_ONLY', ['nextval() or setval()'])
-    if (this.#blocks.size === SEQUENCES_MAX && !this.#blocks.has(oid))
-      yield* requests.send<void>(this.returnUnused)
+    if (this.#blocks.size === SEQUENCES_MAX && !this.#blocks.has(oid)) yield* requests.send(this.returnUnused)
     // The query keeps its blocks of other sequences through its own requests.
     if (session.returnUnusedValues === this.returnUnused) session.returnUnusedValues = null
     yield* requests.perform(lockSequences(host, call, [draw], this.#isStreamed))

@@ -3,16 +3,16 @@
  * and answers are JSON. The calling node has authorized the statement.
  */
 
-import { errorOf } from '../../api/command-error.ts'
+import { errorOf, StatementFailure } from '../../api/command-error.ts'
 import type { AcceptedTunnel } from '../../api/shard-tunnels.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { Pauses } from '../../sql/expression/pauses.ts'
+import type { MayPause, Pauses } from '../../sql/expression/pauses.ts'
 import type { Tunnel } from '../../transport/tunnel.ts'
 import { linearizableInShard, type QueryHost } from '../host.ts'
-import { fromCallback } from '../runtime/bridges.ts'
-import { drive, resultOf } from '../runtime/driver.ts'
+import { drive, inParallel, resultOf, rethrow, wait } from '../runtime/driver.ts'
 import { type FailedOutcome, failed, refusedWith } from '../runtime/outcome.ts'
 import type { QueryCaller } from '../scans/query-task.ts'
+import { readBarrier } from '../waits.ts'
 
 /** `bytes` is the size in which it has come from another node. */
 export type ShardOutcome<Answer> =
@@ -31,14 +31,7 @@ export interface ShardCall<Request, Answer> {
   /** A read barrier of the caller's consistency precedes it. Otherwise it needs no quorum. */
   readonly needsBarrier?: true
   /** One that never waits is a plain function. */
-  run?(host: QueryHost, request: Request, caller: ShardCaller): Pauses<Answer> | Answer
-  /** It either throws, or calls `done` once. */
-  runCallback?(
-    host: QueryHost,
-    request: Request,
-    caller: ShardCaller,
-    done: (outcome: ShardOutcome<Answer>) => void,
-  ): void
+  run(host: QueryHost, request: Request, caller: ShardCaller): MayPause<Answer>
 }
 
 type CallMessage<Answer> = ShardOutcome<Answer> | { readonly kind: 'progress'; readonly progress: number }
@@ -55,107 +48,93 @@ export function* callShard<Request, Answer>(
   request: Request,
   caller: ShardCaller,
 ): Pauses<Answer> {
-  type Answered = Extract<ShardOutcome<Answer>, { kind: 'answer' }>
-  return (yield* fromCallback<Answered>((done) =>
-    callShardCallback(host, group, call, request, caller, done),
-  )).answer
+  const outcome = yield* tryShard(host, group, call, request, caller)
+  if (outcome.kind === 'error') throw new StatementFailure(outcome.error)
+  return outcome.answer
 }
 
 /** Calls all shards at once, and throws the first failure when all have answered. The cluster must have shards. */
-export function* callEveryShard<Request, Answer>(
+export function callEveryShard<Request, Answer>(
   host: QueryHost,
   call: ShardCall<Request, Answer>,
   request: Request,
   caller: ShardCaller,
 ): Pauses<Answer[]> {
-  type Answered = Extract<ShardOutcome<Answer[]>, { kind: 'answer' }>
-  return (yield* fromCallback<Answered>((done) => callEveryShardCallback(host, call, request, caller, done)))
-    .answer
+  const { count } = host.group.state.sharding
+  return inParallel(Array.from({ length: count }, (_, at) => callShard(host, at + 1, call, request, caller)))
 }
 
-export function callShardCallback<Request, Answer>(
-  { hosts, shardMap, clock, tunnels }: QueryHost,
+/** Like callShard(), but returns a failure. */
+export function* tryShard<Request, Answer>(
+  host: QueryHost,
   group: number,
   call: ShardCall<Request, Answer>,
   request: Request,
   caller: ShardCaller,
-  done: (outcome: ShardOutcome<Answer>) => void,
-): void {
-  const { options, control } = caller
-  let attempts = 0
-  const attempt = (): void => {
-    attempts++
-    const host = shardMap.localState(group) === 'serving' ? hosts.get(group) : undefined
-    if (host === undefined) return callRemote()
-    runCall(host, call, request, caller, (outcome) => {
-      if (outcome.kind === 'answer') done(outcome)
-      // The deletion of a replica is known only after the event in which it has refused its work.
-      else clock.defer(() => (hosts.get(group) === host ? done(outcome) : retry(outcome)))
-    })
+): Pauses<ShardOutcome<Answer>> {
+  const { hosts, shardMap, clock } = host
+  for (let attempt = 1; ; attempt++) {
+    const isLast = call.isChange || attempt === ATTEMPTS
+    const local = shardMap.localState(group) === 'serving' ? hosts.get(group) : undefined
+    if (local === undefined) {
+      const outcome = yield* wait<ShardOutcome<Answer> | null>((done) =>
+        callRemote(host, group, call, request, caller, done),
+      )
+      if (outcome !== null || isLast) return outcome ?? unanswered(call, group)
+      continue
+    }
+    const outcome = yield* runCall(local, call, request, caller)
+    if (outcome.kind === 'answer') return outcome
+    // The deletion of a replica is known only after the event in which it has refused its work.
+    yield* wait((done) => clock.defer(done))
+    if (hosts.get(group) === local || isLast) return outcome
   }
-  const retry = (outcome: FailedOutcome): void =>
-    call.isChange || attempts === ATTEMPTS ? done(outcome) : attempt()
-  const lost = (): FailedOutcome =>
-    refusedWith(call.isChange ? 'UNKNOWN_OUTCOME' : 'NOT_READY', `a node of shard ${group} did not answer`)
-
-  const callRemote = (): void => {
-    let tunnel: Tunnel | undefined
-    let isOver = false
-    let progress = 0
-    const end = (then: () => void): void => {
-      if (isOver) return
-      isOver = true
-      timer.cancel()
-      tunnel?.destroy()
-      then()
-    }
-    const poll = (): void => {
-      const failure = options.session.closed ? new SqlFailure('CANCELED') : control?.failure
-      if (failure && !call.isChange) end(() => done(failed(failure)))
-      else if (clock.monotonicMs() > options.deadlineMs + POLL_MS) end(() => done(lost()))
-      else timer = clock.setTimer(POLL_MS, poll)
-    }
-    let timer = clock.setTimer(POLL_MS, poll)
-    const receive = (bytes: Buffer): void => {
-      const message = decodeMessage<Answer>(bytes)
-      if (message.kind === 'progress') progress = message.progress
-      else end(() => done(message))
-    }
-    caller.trackProgress?.(() => progress)
-    const payload = [Buffer.from(JSON.stringify(request))]
-    tunnels.open(
-      { shard: group, service: call.name, payload, isRepeatable: !call.isChange },
-      options,
-      (opened) => {
-        if ('code' in opened) return end(() => done({ kind: 'error', error: opened }))
-        if (isOver) return opened.destroy()
-        tunnel = opened
-        opened.onMessage(receive)
-        opened.onClose(() => end(() => retry(lost())))
-      },
-    )
-  }
-  attempt()
 }
 
-/** Calls all shards at once. `done` gets their answers, or else the first failure. The cluster must have shards. */
-export function callEveryShardCallback<Request, Answer>(
-  host: QueryHost,
+function unanswered({ isChange }: Pick<ShardCall<never, unknown>, 'isChange'>, group: number): FailedOutcome {
+  return refusedWith(isChange ? 'UNKNOWN_OUTCOME' : 'NOT_READY', `a node of shard ${group} did not answer`)
+}
+
+/** `done` gets null if the tunnel closes without an answer. */
+function callRemote<Request, Answer>(
+  { clock, tunnels }: QueryHost,
+  shard: number,
   call: ShardCall<Request, Answer>,
   request: Request,
-  caller: ShardCaller,
-  done: (outcome: ShardOutcome<Answer[]>) => void,
+  { options, control, trackProgress }: ShardCaller,
+  done: (outcome: ShardOutcome<Answer> | null) => void,
 ): void {
-  const { count } = host.group.state.sharding
-  const answers: Answer[] = []
-  let failure: FailedOutcome | undefined
-  let left = count
-  for (let shard = 1; shard <= count; shard++)
-    callShardCallback(host, shard, call, request, caller, (outcome) => {
-      if (outcome.kind === 'answer') answers[shard - 1] = outcome.answer
-      else failure ??= outcome
-      if (--left === 0) done(failure ?? { kind: 'answer', answer: answers })
-    })
+  let tunnel: Tunnel | undefined
+  let isOver = false
+  let progress = 0
+  const end: typeof done = (outcome) => {
+    if (isOver) return
+    isOver = true
+    timer.cancel()
+    tunnel?.destroy()
+    done(outcome)
+  }
+  const poll = (): void => {
+    const failure = options.session.closed ? new SqlFailure('CANCELED') : control?.failure
+    if (failure && !call.isChange) end(failed(failure))
+    else if (clock.monotonicMs() > options.deadlineMs + POLL_MS) end(unanswered(call, shard))
+    else timer = clock.setTimer(POLL_MS, poll)
+  }
+  let timer = clock.setTimer(POLL_MS, poll)
+  const receive = (bytes: Buffer): void => {
+    const message = decodeMessage<Answer>(bytes)
+    if (message.kind === 'progress') progress = message.progress
+    else end(message)
+  }
+  trackProgress?.(() => progress)
+  const payload = [Buffer.from(JSON.stringify(request))]
+  tunnels.open({ shard, service: call.name, payload, isRepeatable: !call.isChange }, options, (opened) => {
+    if ('code' in opened) return end({ kind: 'error', error: opened })
+    if (isOver) return opened.destroy()
+    tunnel = opened
+    opened.onMessage(receive)
+    opened.onClose(() => end(null))
+  })
 }
 
 /** The session closes with the tunnel, which ends the work of a caller that has given up. */
@@ -171,18 +150,17 @@ export function serveShardCall(
     clock.setTimer(POLL_MS, () => trackProgress(progress))
   }
   const host = hosts.require(shard)
-  runCall(
-    host,
-    call,
-    JSON.parse(payload.toString()),
-    { options, worked: () => {}, trackProgress },
-    (outcome) =>
-      clock.defer(() => {
-        // If the replica or the node is going away, the caller gets no error and tries another.
-        if (outcome.kind === 'answer' || (hosts.get(shard) === host && !host.holders.isLeaving)) send(outcome)
-        tunnel.end()
-      }),
-  )
+  const answer = (outcome: ShardOutcome<unknown>): void => {
+    // If the replica or the node is going away, the caller gets no error and tries another.
+    if (outcome.kind === 'answer' || (hosts.get(shard) === host && !host.holders.isLeaving)) send(outcome)
+    tunnel.end()
+  }
+  const work = runCall(host, call, JSON.parse(payload.toString()), {
+    options,
+    worked: () => {},
+    trackProgress,
+  })
+  drive(host.scheduler, work, (outcome) => clock.defer(() => answer(outcome)), rethrow)
 }
 
 function decodeMessage<Answer>(bytes: Buffer): CallMessage<Answer> {
@@ -193,40 +171,20 @@ function decodeMessage<Answer>(bytes: Buffer): CallMessage<Answer> {
   return failed(new SqlFailure(code, values, at))
 }
 
-function runCall<Request, Answer>(
+function* runCall<Request, Answer>(
   host: QueryHost,
   call: ShardCall<Request, Answer>,
   request: Request,
   caller: ShardCaller,
-  done: (outcome: ShardOutcome<Answer>) => void,
-): void {
+): Pauses<ShardOutcome<Answer>> {
   const { options } = caller
   const isShard = host !== host.hosts.meta
   const own = isShard && options.minRevision ? { ...caller, options: linearizableInShard(options) } : caller
-  const run = (): void => {
-    let isDone = false
-    try {
-      if (call.run !== undefined) {
-        const work = resultOf(call.run(host, request, own))
-        isDone = true
-        return drive(
-          host.scheduler,
-          work,
-          (answer) => done({ kind: 'answer', answer }),
-          (thrown) => done({ kind: 'error', error: errorOf(host, thrown) }),
-        )
-      }
-      call.runCallback?.(host, request, own, (outcome) => {
-        isDone = true
-        done(outcome)
-      })
-    } catch (error) {
-      if (isDone) throw error
-      done({ kind: 'error', error: errorOf(host, error) })
-    }
+  try {
+    // A statement takes the meta group's barrier itself.
+    if (call.needsBarrier && isShard) yield* readBarrier(host.group, own.options)
+    return { kind: 'answer', answer: yield* resultOf(call.run(host, request, own)) }
+  } catch (thrown) {
+    return { kind: 'error', error: errorOf(host, thrown) }
   }
-  // A statement takes the meta group's barrier itself.
-  if (call.needsBarrier && isShard)
-    host.group.readBarrier(own.options, (code) => (code === null ? run() : done(refusedWith(code))))
-  else run()
 }

@@ -4,11 +4,14 @@
  */
 
 import { StatementFailure } from '../../api/command-error.ts'
+import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { QueryHost } from '../host.ts'
+import { inParallel } from '../runtime/driver.ts'
 import { absentShard, failed } from '../runtime/outcome.ts'
-import { callShardCallback, type ShardCall, type ShardCaller, type ShardOutcome } from './shard-call.ts'
+import { type ShardCall, type ShardCaller, type ShardOutcome, tryShard } from './shard-call.ts'
 
 /** The request names the only account whose data is wanted, or is null. */
 export interface ShardFact<Fact> extends ShardCall<string | null, Fact> {
@@ -53,23 +56,19 @@ export class ShardFacts {
     this.#only = only
   }
 
-  /** A failure is reported only when its fact is read. `done` may be called synchronously. */
-  gather(facts: readonly ShardFact<unknown>[], caller: ShardCaller, done: () => void): void {
+  /** A failure is reported only when its fact is read. */
+  *gather(facts: readonly ShardFact<unknown>[], caller: ShardCaller): Pauses {
     const host = this.#host
     const deadlineMs = Math.min(caller.options.deadlineMs, host.clock.monotonicMs() + GATHER_MS)
     const limited = { ...caller, options: { ...caller.options, deadlineMs } }
     const shards = this.#groups.filter((id) => host.shardMap.localState(id) !== 'serving')
-    let left = facts.length * shards.length
-    if (left === 0) return done()
-    for (const fact of facts) {
-      const outcomes: ShardOutcome<unknown>[] = []
-      this.#fetched.set(fact, outcomes)
-      for (const shard of shards)
-        callShardCallback(host, shard, fact, this.#only?.user ?? null, limited, (outcome) => {
-          outcomes[shard] = this.#counted(outcome)
-          if (--left === 0) done()
-        })
-    }
+    for (const fact of facts) this.#fetched.set(fact, [])
+    yield* inParallel(facts.flatMap((fact) => shards.map((shard) => this.#fetch(fact, shard, limited))))
+  }
+
+  *#fetch(fact: ShardFact<unknown>, shard: number, caller: ShardCaller): Pauses {
+    const outcome = yield* tryShard(this.#host, shard, fact, this.#only?.user ?? null, caller)
+    must(this.#fetched.get(fact), 'outcomes of a fact')[shard] = this.#counted(outcome)
   }
 
   /** In the order of the groups. Throws StatementFailure rather than leave one out. */

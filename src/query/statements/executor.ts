@@ -432,7 +432,7 @@ export class StatementExecutor implements SessionExecutor {
     this.#mark = null
     this.#settings = null
     this.control.endQuery()
-    return mark && wait((done) => mark.end(done))
+    return mark?.end() ?? null
   }
 
   /** Null if the account was dropped or disabled. */

@@ -6,12 +6,16 @@
 import type { Group } from '../../api/group.ts'
 import type { Clock } from '../../lib/clock.ts'
 import { errorCode } from '../../lib/coded-error.ts'
-import type { Scheduler, Task } from '../../lib/scheduler.ts'
+import type { Scheduler } from '../../lib/scheduler.ts'
+import type { Slice } from '../../lib/slice.ts'
+import type { ErrorCode } from '../../protocol/errors.ts'
+import type { PauseReason, Pauses } from '../../sql/expression/pauses.ts'
 import type { TableStatistics } from '../../sql/planner/statistics.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { PinnedState } from '../../storage/lsm/types.ts'
+import { currentDriver, drive, rethrow, wait } from '../runtime/driver.ts'
 import { bytesOfStatistics, coarser } from './summary.ts'
-import { type SampleSteps, TableSample } from './table-sample.ts'
+import { TableSample } from './table-sample.ts'
 
 export interface StatisticsHost {
   /** The meta group, which has the rows of all shared tables. */
@@ -113,7 +117,7 @@ export class StatisticsCache {
   }
 
   #startNext(): void {
-    const { group, clock } = this.#host
+    const { clock, scheduler } = this.#host
     const [next] = this.#queue
     this.#running = next?.[0] ?? null
     if (next === undefined) return
@@ -124,53 +128,50 @@ export class StatisticsCache {
       this.#startNext()
       for (const done of waiting) done()
     }
-    // The snapshot is not protected, so it is evicted before that of any query.
-    clock.defer(() =>
-      group.snapshot(group.ownReadOptions('stale'), (state) =>
-        typeof state === 'string' ? end(false) : this.#run(id, state, end),
-      ),
-    )
+    drive(scheduler, this.#sample(id), end, rethrow)
   }
 
-  #run(id: number, state: PinnedState, end: (isDone: boolean) => void): void {
+  /** Returns false if it should be tried again. */
+  *#sample(id: number): Pauses<boolean> {
     const { group, clock, scheduler, onBug } = this.#host
+    yield* wait((done) => clock.defer(done))
+    // The snapshot is not protected, so it is evicted before that of any query.
+    const state = yield* wait<PinnedState | ErrorCode>((done) =>
+      group.snapshot(group.ownReadOptions('stale'), done),
+    )
+    if (typeof state === 'string') return false
     const table = this.#sampled(id)
     const [rows, changes] = [group.state.tables.rowsOf(id), group.state.tables.changesOf(id)]
-    const wake = (): void => scheduler.wake(task, 'low')
     const version = ++this.#version
-    function* sample(): SampleSteps<TableStatistics | null> {
-      const found = table && (yield* new TableSample(table, rows).run(state, wake))
-      return found && { ...found, version }
+    yield 'again'
+    let [workMs, beganMs] = [0, clock.monotonicMs()]
+    function* nextSlice(reason: PauseReason): Pauses<Slice> {
+      workMs += clock.monotonicMs() - beganMs
+      if (reason === 'waiting') yield reason
+      yield 'again'
+      beganMs = clock.monotonicMs()
+      return scheduler.currentSlice
     }
-    const steps = sample()
-    let workMs = 0
-    /** Undefined means that the sample should be tried again. */
-    const finish = (statistics: TableStatistics | null | undefined): 'done' => {
-      const nowMs = clock.monotonicMs()
-      const refreshAtMs = nowMs + Math.max(MIN_REFRESH_MS, workMs / TABLE_TIME_SHARE)
-      state.release()
-      this.#refreshAtMs = nowMs + workMs / NODE_TIME_SHARE
-      if (table !== null && statistics !== undefined)
-        this.#store({ table, rows, changes, refreshAtMs, statistics, bytes: bytesOfStatistics(statistics) })
-      clock.defer(() => end(statistics !== undefined))
-      return 'done'
+    let statistics: TableStatistics | null = null
+    let isDone = true
+    try {
+      const found =
+        table && (yield* new TableSample(table, rows).run(state, currentDriver().ready, nextSlice))
+      statistics = found && { ...found, version }
+    } catch (error) {
+      const code = errorCode(error)
+      isDone = code !== 'GONE' && code !== 'CLOSED'
+      if (isDone && code !== 'CORRUPT') onBug(error as Error)
     }
-    const task: Task = {
-      step: (slice) => {
-        const beganMs = clock.monotonicMs()
-        try {
-          const { done, value } = steps.next(slice)
-          workMs += clock.monotonicMs() - beganMs
-          return done ? finish(value) : value
-        } catch (error) {
-          const code = errorCode(error as Error)
-          if (code === 'GONE' || code === 'CLOSED') return finish(undefined)
-          if (code !== 'CORRUPT') onBug(error as Error)
-          return finish(null)
-        }
-      },
-    }
-    wake()
+    state.release()
+    const nowMs = clock.monotonicMs()
+    workMs += nowMs - beganMs
+    const refreshAtMs = nowMs + Math.max(MIN_REFRESH_MS, workMs / TABLE_TIME_SHARE)
+    this.#refreshAtMs = nowMs + workMs / NODE_TIME_SHARE
+    if (table !== null && isDone)
+      this.#store({ table, rows, changes, refreshAtMs, statistics, bytes: bytesOfStatistics(statistics) })
+    yield* wait((done) => clock.defer(done))
+    return isDone
   }
 
   /** When memory is short, the largest statistics lose detail. Evicting them would only cause more samples. */

@@ -9,6 +9,7 @@ import type { Slice } from '../../lib/slice.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { retainValue } from '../../sql/executor/pipeline/retained-values.ts'
 import { compile } from '../../sql/expression/compile.ts'
+import type { PauseReason, Pauses } from '../../sql/expression/pauses.ts'
 import { immutableContext } from '../../sql/expression/row-context.ts'
 import { QueryMeter } from '../../sql/expression-binder/query-meter.ts'
 import {
@@ -65,7 +66,8 @@ interface Field {
   cost: number
 }
 
-export type SampleSteps<Result> = Generator<'again' | 'waiting', Result, Slice>
+/** Pauses, and returns the time slice in which the sample continues. */
+type NextSlice = (reason: PauseReason) => Pauses<Slice>
 
 export class TableSample {
   readonly #table: TableDefinition
@@ -120,24 +122,28 @@ export class TableSample {
   }
 
   /** Returns null if it finds no rows. Throws the errors of the snapshot. `ready` is called after 'waiting'. */
-  *run(state: PinnedState, ready: () => void): SampleSteps<Omit<TableStatistics, 'version'> | null> {
+  *run(
+    state: PinnedState,
+    ready: () => void,
+    nextSlice: NextSlice,
+  ): Pauses<Omit<TableStatistics, 'version'> | null> {
     if (this.#rows === 0) return null
     // If most blocks hold only tombstones, more of them must be read.
     for (let bytes = READ_BYTES; ; bytes *= 8) {
-      const isWhole = yield* this.#read(state, bytes, ready)
+      const isWhole = yield* this.#read(state, bytes, ready, nextSlice)
       if (isWhole || this.#count > SAMPLE_ROWS / 4 || this.#storedBytes > READ_BYTES / 16) break
     }
     const count = this.#count
     if (count === 0) return null
     const columns = new Map<number, ColumnStatistics>()
     for (const { key, type, values, changes } of usable(this.#columns)) {
-      yield 'again'
+      yield* nextSlice('again')
       // Equal values often lie together, as the items of an order do, and a sample then has no two of them.
       const runs = (this.#rows * (changes + 1)) / (this.#pairs + 1)
       columns.set(key, summarize(type, values, this.#rows, runs))
     }
     for (const [key, counts] of this.#tokens) {
-      yield 'again'
+      yield* nextSlice('again')
       columns.set(key, counts.summarize())
     }
     const indexes = new Map(
@@ -147,7 +153,7 @@ export class TableSample {
   }
 
   /** Returns whether it has passed all rows of the table. */
-  *#read(state: PinnedState, bytes: number, ready: () => void): SampleSteps<boolean> {
+  *#read(state: PinnedState, bytes: number, ready: () => void, nextSlice: NextSlice): Pauses<boolean> {
     const { fraction, ranges } = state.sample(
       TableKeyspace.of(this.#table, '').range(kinds.row),
       bytes,
@@ -163,7 +169,7 @@ export class TableSample {
       this.#position += skipped
       return skipped
     }
-    let slice = yield 'again'
+    let slice = yield* nextSlice('again')
     for (const range of ranges) {
       const walk = state.walk(range, visit, ready)
       this.#isPairDue = false
@@ -173,7 +179,7 @@ export class TableSample {
         const outcome = walk.step(slice)
         if (outcome === 'done') break
         if (outcome instanceof Error) throw outcome
-        slice = yield outcome
+        slice = yield* nextSlice(outcome)
       }
     }
     return fraction === 1

@@ -4,7 +4,6 @@ import type { ResultColumn, StatementResult } from '../../api/sql.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { StatementCall } from '../call.ts'
-import type { StatementOutcome } from '../runtime/outcome.ts'
 
 /** Column names and types, in order. A '?' after the type makes the column nullable. */
 export type ColumnSpec = Readonly<Record<string, SqlType['kind'] | `${SqlType['kind']}?`>>
@@ -40,12 +39,4 @@ export function answerRows(
     count++
   }
   return { kind: 'rows', columns, sink, count }
-}
-
-export function answerOfCallback(...args: Parameters<typeof answerOf>): StatementOutcome {
-  return { kind: 'result', result: answerOf(...args) }
-}
-
-export function answerRowsCallback(...args: Parameters<typeof answerRows>): StatementOutcome {
-  return { kind: 'result', result: answerRows(...args) }
 }

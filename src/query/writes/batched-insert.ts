@@ -15,7 +15,6 @@ import type { WriteTemplate } from '../../sql/write-format/write-plan.ts'
 import type { StatementCall } from '../call.ts'
 import { type PreparedQuery, runSelect } from '../reads/select.ts'
 import type { OpenWriter } from '../reads/select-run.ts'
-import { wait } from '../runtime/driver.ts'
 import { Restart, thrownError } from '../runtime/outcome.ts'
 import { QueryRequests } from '../runtime/query-requests.ts'
 import { reportOf } from '../runtime/reports.ts'
@@ -32,17 +31,17 @@ export function* runBatchedInsert(
   const call = { ...given, options, rows: () => ({ add: () => 0 }) }
   const committed = new CommittedBatches()
   let writer = null as BatchWriter | null
-  const open: OpenWriter = ({ ready }) => {
+  const open: OpenWriter = () => {
     // A query that started again would repeat its rows.
     if (committed.batches > 0) throw new SqlFailure('SNAPSHOT_TOO_OLD')
-    writer = new BatchWriter(deps, call, committed, frame.context.nowMicros / 1000, ready)
+    writer = new BatchWriter(deps, call, committed, frame.context.nowMicros / 1000)
     return writer
   }
   try {
     try {
       yield* runSelect(deps.host, deps.reads, call, prepared, frame, open)
     } finally {
-      if (writer !== null) yield* writer.close()
+      writer?.close()
     }
   } catch (thrown) {
     const error = thrownError(thrown instanceof Restart ? new SqlFailure('SCHEMA_CHANGES') : thrown)
@@ -66,27 +65,19 @@ class BatchWriter implements RowWriter {
   /** What a batch has thrown. The query may have ended by then, for another reason. */
   #thrown: unknown = null
 
-  constructor(
-    deps: WriteDeps,
-    call: StatementCall,
-    committed: CommittedBatches,
-    nowMs: number,
-    ready: () => void,
-  ) {
+  constructor(deps: WriteDeps, call: StatementCall, committed: CommittedBatches, nowMs: number) {
     this.#deps = deps
     this.#call = call
     this.#committed = committed
     this.#nowMs = nowMs
     this.#requests = new QueryRequests(deps.reads.paused, call, {
-      ready,
       releaseSnapshot: null,
       heldBytes: () => 0,
     })
   }
 
-  /** P20: waits for the batch in flight. Its failure replaces that of the query, because it may have had an effect. */
-  *close(): Pauses {
-    yield* wait((done) => this.#requests.close(done))
+  /** P20: the failure of a batch replaces that of the query, because the batch may have had an effect. */
+  close(): void {
     if (this.#thrown !== null) throw this.#thrown
   }
 

@@ -211,7 +211,6 @@ function* execute(
     if (writer !== null) {
       if (writer.store.isPoll && mayLockLate(deps, prepared)) polls.add(prepared)
       writer.close()
-      yield* writer.store.awaitRequest()
     }
   }
 }

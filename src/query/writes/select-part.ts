@@ -19,7 +19,6 @@ import { GatewayContext } from '../gateway-context.ts'
 import { runSelect } from '../reads/select.ts'
 import { SelectRun } from '../reads/select-run.ts'
 import { fitsEitherRoute } from '../routing/expensive-writes.ts'
-import { fromRunner } from '../runtime/bridges.ts'
 import { TargetKeySearch } from './key-search.ts'
 import type { StatementPart, WriteDeps } from './statement-part.ts'
 
@@ -61,13 +60,7 @@ export function selectPart(
     answer: (applied) => {
       if (applied === null || applied.rows === null) throw new SqlFailure('ROWS_GONE', ['0'])
       const tuples = storedRows(table, call.actor.owner, applied.rows, run.frame)
-      return fromRunner((done) =>
-        reads.runCallback(
-          call,
-          () => run.overFound(tuples),
-          (outcome) => done(run.end(outcome)),
-        ),
-      )
+      return run.complete(reads.run(call, () => run.overFound(tuples)))
     },
   }
 }

@@ -38,7 +38,6 @@ import type { Tuple, Value } from '../../sql/types/value.ts'
 import { isLargeCommit, rowLimitOf, tooExpensive } from '../../sql/write-format/row-limit.ts'
 import type { TransactionCall } from '../call.ts'
 import { mayReadAllRows } from '../privileges/row-security.ts'
-import { wait } from '../runtime/driver.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import { QueryRequests, type WaitingQuery } from '../runtime/query-requests.ts'
 import type { RunControl } from '../runtime/run-control.ts'
@@ -195,16 +194,10 @@ export class TransactionWriter {
     yield* this.#request(stageIfDue(workOf(this.#call)))
   }
 
-  /** awaitRequest() must follow, unless the query has ended by itself. */
   close(): void {
     this.#memory.release()
     this.#call.control.relations = this.#relations
     if (this.isLarge) this.#call.transaction.batchedTable = null
-  }
-
-  /** A canceled query can end while a request is unanswered. After this, nothing can change the write set. */
-  awaitRequest(): Pauses {
-    return wait((done) => this.#requests.close(done))
   }
 
   /** The statement is planned again if the table has changed. */

@@ -43,15 +43,13 @@ export interface TriggerData {
 
 export interface RoutineAccess {
   /**
-   * Pauses like an operator, and calls `ready` after 'waiting', which by default wakes the statement's task. The caller
-   * has supplied the defaults and handled STRICT. A set is returned as an array of its rows, whose memory the caller
-   * must count. An error need not be a SqlFailure, and must be passed on unchanged.
+   * Pauses like an operator. The caller has supplied the defaults and handled STRICT. A set is returned as an array of
+   * its rows, whose memory the caller must count. An error need not be a SqlFailure, and must be passed on unchanged.
    */
   invoke(
     routine: ResolvedRoutine,
     args: readonly Value[],
     trigger?: TriggerData,
-    ready?: () => void,
   ): Generator<'again' | 'waiting', Value, void>
 }
 

@@ -118,7 +118,7 @@ export const ADMINISTRATION_ROWS = {
     run: cluster,
   },
   'kill job': { ...CATALOG, role: ['dba', 'KILL commands'], run: killJob },
-  'kill live': { ...METADATA, role: ['dba', 'KILL commands'], placement: 'own node', runCallback: killLive },
+  'kill live': { ...METADATA, role: ['dba', 'KILL commands'], placement: 'own node', run: killLive },
 
   // A topic has the rows of all users.
   consume: { ...OFFSETS, role: ['service', 'consume topics'], run: consume },

@@ -70,7 +70,7 @@ export const DATA_ROWS = {
     mayPause: true,
     countsAsWrite: true,
     placement: 'shard',
-    runCallback: doBlock,
+    run: doBlock,
   },
   call: {
     ...QUERY,
@@ -81,7 +81,7 @@ export const DATA_ROWS = {
     mayPause: true,
     countsAsWrite: true,
     placement: 'shard',
-    runCallback: callProcedure,
+    run: callProcedure,
   },
   // Its runner authorizes the equivalent SELECT.
   subscribe: {

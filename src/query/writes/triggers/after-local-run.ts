@@ -19,7 +19,7 @@ export function* fireAfterLocalRun(
   { returned, replaced }: StatementEffect,
   nowMs: number,
 ): Pauses {
-  const { control, transaction } = call
+  const { transaction } = call
   const keyspace = TableKeyspace.visibleTo(call.actor.owner, change.table)
   const rowOf = (row?: ReturnedRow): StoredRow | null =>
     row === undefined ? null : new StoredRow().set(change.table, keyspace.row(row.key), row.bytes)
@@ -28,7 +28,6 @@ export function* fireAfterLocalRun(
   const { ready } = currentDriver()
   const triggers = new TriggerRun(call, yield* triggerWaiter(call, ready, nowMs))
   let last: LastTrigger | null = null
-  control.ready = ready
   try {
     const event = yield* triggers.begin(change)
     for (let at = 0; at < returned.length && event.afterRow.length > 0; at++)
@@ -40,7 +39,6 @@ export function* fireAfterLocalRun(
     const error = errorOf(transaction.host, thrown)
     if (last?.outcome == null) throw new StatementFailure(error)
   } finally {
-    control.ready = null
     triggers.close()
     endLastTrigger(call)
   }

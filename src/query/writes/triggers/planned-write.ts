@@ -60,7 +60,7 @@ export class PlannedWrite {
     template: WriteTemplate,
     isLarge = false,
   ) {
-    const query = { ready: waiter.ready, releaseSnapshot: null, heldBytes: () => 0 }
+    const query = { releaseSnapshot: null, heldBytes: () => 0 }
     const store = new TransactionWriter(
       call.transaction,
       call,
@@ -100,9 +100,8 @@ export class PlannedWrite {
     return this.#writer.store.countOf(this.#operation)
   }
 
-  close(): Pauses {
+  close(): void {
     this.#writer.close()
-    return this.#writer.store.awaitRequest()
   }
 
   /** If one inserted row has caused the error, the result has the position of that in its inputs. */
@@ -190,7 +189,7 @@ export function* runWithTriggers(call: TransactionCall, plan: TriggeredPlan): Pa
     const error = thrownError(thrown)
     throw write === null || error === undefined ? thrown : new StatementFailure(write.locate(error))
   } finally {
-    if (write !== null) yield* write.close()
+    write?.close()
   }
 }
 

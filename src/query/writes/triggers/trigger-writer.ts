@@ -175,7 +175,6 @@ export class TriggerWriter implements RowWriter {
     if (this.#triggers !== null) yield* this.#triggers.fireQueued()
   }
 
-  /** See TransactionWriter.close(). */
   close(): void {
     this.#triggers?.close()
     this.store.close()

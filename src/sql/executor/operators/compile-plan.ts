@@ -72,11 +72,11 @@ export class CompiledPlan {
     this.bytes = meter.heldBytes - heldBefore + bytesOfBound(inputs)
   }
 
-  /** Starts an execution that passes its rows to `output`. step() may throw. */
+  /** Starts an execution that passes its rows to `output`. step() may throw, and close() abandons it. */
   start(
     options: ExecutionOptions,
     output: Operator<ComputedRow>,
-  ): { step(slice: Slice): PauseReason | 'done' } {
+  ): { step(slice: Slice): PauseReason | 'done'; close(): void } {
     const { frame, memory, batchMemory, scanMemory, spill, sources, writer, counts, ready } = options
     const subqueries = this.#subqueries
     const execution: Execution = {
@@ -110,6 +110,7 @@ export class CompiledPlan {
         result ??= new OperatorRun(execution, { node: null, columns: [], run }, 0)
         return (result.next().value as PauseReason | undefined) ?? 'done'
       },
+      close: () => result?.return(),
     }
   }
 }

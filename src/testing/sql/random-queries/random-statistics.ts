@@ -1,8 +1,10 @@
 /** Random statistics: samples of a table that are true, skewed at random, or missing. No result may depend on them. */
 
 import { assert } from '../../../lib/assert.ts'
+import type { Slice } from '../../../lib/slice.ts'
 import { summarize } from '../../../query/statistics/summary.ts'
 import { TableSample } from '../../../query/statistics/table-sample.ts'
+import { type PauseReason, type Pauses, withoutPauses } from '../../../sql/expression/pauses.ts'
 import type { ColumnStatistics, TableStatistics } from '../../../sql/planner/statistics.ts'
 import type { TableDefinition } from '../../../sql/schema/definition.ts'
 import type { PinnedState } from '../../../storage/lsm/types.ts'
@@ -18,14 +20,14 @@ export function randomStatistics(
   state: PinnedState,
   choices: SeededChoices,
 ): readonly (TableStatistics | null)[] {
-  const steps = new TableSample(table, rows).run(state, () => {})
-  let step = steps.next()
-  while (step.done !== true) {
-    assert(step.value !== 'waiting', 'The store is in memory')
-    step = steps.next({ shouldContinue: () => true })
+  function* nextSlice(reason: PauseReason): Pauses<Slice> {
+    assert(reason !== 'waiting', 'The store is in memory')
+    yield reason
+    return { shouldContinue: () => true }
   }
-  if (step.value === null) return [null]
-  const real = { ...step.value, version: 1 }
+  const sampled = withoutPauses(new TableSample(table, rows).run(state, () => {}, nextSlice))
+  if (sampled === null) return [null]
+  const real = { ...sampled, version: 1 }
   const skewedColumn = (column: ColumnStatistics): ColumnStatistics => {
     if (choices.chance(25)) return column
     const values = choices.some([null, ...column.common, ...column.histogram], choices.pick([1, 3, 30]))
