@@ -10,7 +10,7 @@ import type { TargetOptions } from '../target.ts'
 import { bulkBytes, itemsOf } from './collection-copiers.ts'
 import { ConcurrencyLimiter } from './concurrency-limiter.ts'
 import { RestoreCounts } from './counts.ts'
-import { HttpLink } from './http-link.ts'
+import { httpLink } from './http-link.ts'
 import { copyMissingClusterKeys } from './missing-cluster-keys.ts'
 import { MissingKeys } from './missing-keys.ts'
 import { copyMissingLibraries } from './missing-libraries.ts'
@@ -66,7 +66,7 @@ export async function copyMissing(
   const reportProgress = (): void => onProgress(keys.total + rows.total, total)
   const redis = new RedisLink(target)
   const redisForLarge = new RedisLink(target)
-  const http = new HttpLink(target)
+  const http = httpLink(target)
   try {
     if (databases.length > 0 || wantsShards) {
       const task = {

@@ -1,11 +1,11 @@
-/** Tests of HttpLink against a mock server: which requests are retried, and the error when it gives up. */
+/** Tests of the HTTP link against a mock server: which requests are retried, and the error when it gives up. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { afterEach, beforeEach, test } from 'node:test'
-import { HttpLink } from './http-link.ts'
-import { RestoreRetryPolicy } from './retry-policy.ts'
+import { RetryPolicy } from '../retry-policy.ts'
+import { httpLink } from './http-link.ts'
 
 const FULL =
   '{"status":"error","results":[],"error":{"code":"DISK_FULL","message":"OOM the disks are full","effect":"none"}}'
@@ -33,19 +33,22 @@ afterEach(() => server.close())
 
 test('disks that are nearly full are waited for, and the same is asked again', async () => {
   refused = 1
-  const link = new HttpLink({ url: [url] })
-  const { value, isRepeated } = await link.post('/v1/api/sql', { sql: 'SELECT 1' }, 'key')
+  const link = httpLink({ url: [url] })
+  const { status, text, isRepeated } = await link.post('/v1/api/sql', { sql: 'SELECT 1' }, 'once', 'key')
   link.close()
-  assert.deepEqual([value, isRepeated], [{ status: 200, body: { asked: 'again' } }, false])
+  assert.deepEqual([status, JSON.parse(text), isRepeated], [200, { asked: 'again' }, false])
   assert.deepEqual(keys, ['key', 'key'])
 })
 
 test('who waits in vain is told why, in words', async () => {
   refused = Number.POSITIVE_INFINITY
   let nowMs = 0
-  const link = new HttpLink({ url: [url] }, new RestoreRetryPolicy(() => (nowMs += 121_000)))
+  const link = httpLink(
+    { url: [url] },
+    new RetryPolicy({ isResumable: true, nowMs: () => (nowMs += 121_000) }),
+  )
   await assert.rejects(
-    link.post('/v1/api/sql', {}),
+    link.post('/v1/api/sql', {}, 'harmless'),
     /not accepted a request for 120 s: 127\.0\.0\.1:\d+: OOM the disks are full$/,
   )
   link.close()

@@ -6,13 +6,13 @@ import type { Reply } from '../../client/reply.ts'
 import { globMatches } from '../../protocol/glob.ts'
 import type { KvItem } from '../../protocol/kv-reply.ts'
 import { quote } from '../format-reply.ts'
+import type { Answered } from '../retry-policy.ts'
+import { type ClusterLink, refusalIn } from '../transfer/cluster-link.ts'
 import type { ConcurrencyLimiter } from './concurrency-limiter.ts'
 import type { RestoreCounts } from './counts.ts'
-import type { HttpLink } from './http-link.ts'
 import { LargeCollections } from './large-collections.ts'
 import type { OfflineKeys } from './offline-node.ts'
 import type { RedisLink } from './redis-link.ts'
-import type { Answered } from './retry-policy.ts'
 
 const PAGE = { reverse: false, limit: 1_000, maxBytes: 4 * 1024 * 1024, keysOnly: false, to: null } as const
 /** The number of keys checked by one EXISTS. */
@@ -29,7 +29,7 @@ export interface KeyTask {
   readonly redis: RedisLink
   /** A connection reserved for large collections. */
   readonly redisForLarge: RedisLink
-  readonly http: HttpLink
+  readonly http: ClusterLink
   readonly pace: ConcurrencyLimiter
   readonly counts: RestoreCounts
   /** Null matches all keys. */
@@ -139,7 +139,7 @@ export class MissingKeys {
     const key_base64 = key.toString('base64')
     const leftMs = expiresAt - this.#nowMs()
     if (expiresAt !== 0 && leftMs <= 0) return 'expired'
-    const { value: answer, isRepeated } = await this.#task.http.post(`/v1/txn?db=${this.#database}`, {
+    const request = {
       compare: [{ key_base64, exists: false }],
       then: [
         {
@@ -151,10 +151,14 @@ export class MissingKeys {
         },
       ],
       else: [],
-    })
-    const { succeeded, detail, title } = answer.body as Readonly<Record<string, unknown>>
-    if (answer.status === 200) return succeeded === true || isRepeated ? 'brought' : 'present'
-    return { reason: String(detail ?? title ?? answer.status) }
+    }
+    const { status, text, isRepeated } = await this.#task.http.post(
+      `/v1/txn?db=${this.#database}`,
+      request,
+      'harmless',
+    )
+    if (status !== 200) return { reason: refusalIn(text).reason }
+    return JSON.parse(text).succeeded === true || isRepeated ? 'brought' : 'present'
   }
 
   #isExpired({ expiresAt }: KvItem): boolean {

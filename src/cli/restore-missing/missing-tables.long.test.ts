@@ -28,8 +28,9 @@ import {
 } from '../../testing/postgres/fixture-schema.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { type RowList, SqlNode } from '../../testing/queries/sql-node.ts'
+import type { ClusterLink } from '../transfer/cluster-link.ts'
 import { RestoreCounts } from './counts.ts'
-import { HttpLink } from './http-link.ts'
+import { httpLink } from './http-link.ts'
 import { MissingTables } from './missing-tables.ts'
 import { MissingUsers } from './missing-users.ts'
 import type { OfflineNode } from './offline-node.ts'
@@ -52,7 +53,7 @@ const STATEMENTS = [
 let backup: SqlNode
 let running: SqlNode
 let fixture: FrontendFixture
-let http: HttpLink
+let http: ClusterLink
 let sql: Pick<SqlLink, 'run' | 'rows'>
 let redis: RedisLink
 
@@ -62,7 +63,7 @@ beforeEach(async () => {
   // Both nodes create the tables at the same timestamps, so they count as the same tables.
   for (const node of [backup, running]) for (const text of STATEMENTS) await node.rows(text)
   fixture = await openFixture({}, running.executor)
-  http = new HttpLink({ url: [`http://127.0.0.1:${fixture.frontends.httpPort}`] })
+  http = httpLink({ url: [`http://127.0.0.1:${fixture.frontends.httpPort}`] })
   sql = new SqlLink(http)
   redis = new RedisLink({ url: [`redis://127.0.0.1:${fixture.frontends.redisPort}`] })
 })

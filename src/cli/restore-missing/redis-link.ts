@@ -2,8 +2,8 @@
 import { type Argument, type Connection, ConnectionError } from '../../client/connection.ts'
 import { type Reply, ReplyError } from '../../client/reply.ts'
 import { errors } from '../../protocol/errors.ts'
+import { type Answered, RetryableError, RetryPolicy } from '../retry-policy.ts'
 import { connectTarget, type ServerCandidate, type TargetOptions } from '../target.ts'
-import { type Answered, RestoreRetryPolicy, RetryableError } from './retry-policy.ts'
 
 /** After this time, a stalled node is abandoned for another one. */
 const COMMAND_TIMEOUT_MS = 20_000
@@ -11,7 +11,7 @@ const COMMAND_TIMEOUT_MS = 20_000
 export class RedisLink {
   readonly #target: TargetOptions
   readonly #servers: readonly ServerCandidate[] | undefined
-  readonly #retryPolicy = new RestoreRetryPolicy()
+  readonly #retryPolicy = new RetryPolicy({ isResumable: true })
   #connection: Promise<Connection> | null = null
   #database = 0
 

@@ -3,7 +3,7 @@ import type { DialectChoice } from '../../sql/environment.ts'
 import { CliError, exitCodes } from '../exit.ts'
 import { causeOf, type ErrorCause } from '../sql/error-cause.ts'
 import type { SqlApiResponse, SqlApiResult } from '../sql/response.ts'
-import type { HttpLink } from './http-link.ts'
+import type { ClusterLink } from '../transfer/cluster-link.ts'
 
 export type SqlLinkResult =
   | { readonly kind: 'done'; readonly results: readonly SqlApiResult[] }
@@ -18,9 +18,9 @@ export type SqlLinkResult =
     }
 
 export class SqlLink {
-  readonly #http: HttpLink
+  readonly #http: ClusterLink
 
-  constructor(http: HttpLink) {
+  constructor(http: ClusterLink) {
     this.#http = http
   }
 
@@ -31,16 +31,17 @@ export class SqlLink {
     choice: DialectChoice = {},
     files?: ReadonlyMap<string, File>,
   ): Promise<SqlLinkResult> {
-    const { value, isRepeated } = await this.#http.post(
+    const { text, isRepeated } = await this.#http.post(
       '/v1/api/sql',
       files === undefined
         ? { sql, params, ...choice }
         : formOf({ sql, params: JSON.stringify(params), ...choice }, files),
+      idempotencyKey === '' ? 'harmless' : 'once, slowly',
       idempotencyKey,
     )
-    const { results, error } = value.body as SqlApiResponse
+    const { results, error } = JSON.parse(text) as SqlApiResponse
     if (error == null) return { kind: 'done', results }
-    const { code, sqlstate: state = '', message: reason } = error
+    const { code = '', sqlstate: state = '', message: reason } = error
     return { kind: 'refused', code, state, cause: causeOf(error), reason, isRepeated }
   }
 

@@ -1,38 +1,35 @@
 /**
- * The HTTP requests of import and export, and their retry policy. Every write has an idempotency key and is retried for
- * up to two minutes until its outcome is known, so it is applied once, whichever node dies.
+ * ClusterLink: the HTTP requests of import, export and `restore --missing`. A request is retried until its outcome is
+ * known. A write that must not be repeated has an idempotency key, so it is applied once, whichever node dies.
  */
-import { setTimeout as pause } from 'node:timers/promises'
+
 import type { KvorumError } from '../../client/link/error.ts'
 import { Failures } from '../../client/link/failover.ts'
 import { describeSocketError } from '../../client/socket.ts'
 import { limits } from '../../protocol/limits.ts'
 import { type GroupIdentity, urlInShard } from '../../protocol/shards.ts'
 import { CliError, exitCodes } from '../exit.ts'
-import type { ExchangeOptions, TextResponse } from '../http-exchange.ts'
+import type { ExchangeOptions, HttpExchange, TextResponse } from '../http-exchange.ts'
+import { type BeforeRetry, type RetryOptions, RetryPolicy, UnknownOutcome } from '../retry-policy.ts'
 import { RETRYABLE_STATUSES, retryableFailure, ServerPool } from '../server-pool.ts'
 import { statesNoEffect } from '../sql/response.ts'
 import { type SqlServer, sqlServers } from '../sql/servers.ts'
 import type { TargetOptions } from '../target.ts'
-import type { TransferContext } from './task.ts'
 
 /** A stalled node is left after this time. A query may use the server's whole timeout of a minute. */
-const RESPONSE_TIMEOUT_MS = { once: 30_000, 'once, slowly': 70_000, read: 70_000 } as const
-const PAUSE_MS = 100
-const REPORT_AFTER_MS = 5_000
-const GIVE_UP_MS = 120_000
+const RESPONSE_TIMEOUT_MS = { once: 30_000, 'once, slowly': 70_000, harmless: 70_000, read: 70_000 } as const
 
-/** `once`: a write, which the cluster deduplicates by its idempotency key. `read`: a request that is safe to repeat. */
+/**
+ * `once`: a write, which the cluster deduplicates by its idempotency key. `harmless`: a write that is safe to repeat.
+ * `read`: a request without effect.
+ */
 export type RetryMode = keyof typeof RESPONSE_TIMEOUT_MS
-
-/** A write may or may not have been applied. */
-export class UnknownOutcome extends Error {
-  override readonly name = 'UnknownOutcome'
-}
 
 export interface TransferResponse extends TextResponse {
   /** An earlier attempt was applied, and its reply was too large for the cluster to keep. */
   readonly isLost: boolean
+  /** An earlier attempt may have taken effect, and may have written what exists now. */
+  readonly isRepeated: boolean
 }
 
 const TOO_LARGE: TransferResponse = {
@@ -42,6 +39,7 @@ const TOO_LARGE: TransferResponse = {
     error: { message: `the request is larger than the limit of ${limits.jsonBodyBytes} bytes` },
   }),
   isLost: false,
+  isRepeated: false,
 }
 
 /** What reading and writing keys needs. */
@@ -51,31 +49,53 @@ export interface KeyspaceLink extends Pick<ClusterLink, 'get' | 'post'> {
 }
 
 export class ClusterLink {
-  readonly #pool: ServerPool
-  readonly #context: TransferContext
+  readonly #target: TargetOptions
+  readonly #retries: RetryPolicy
+  readonly #headers: Readonly<Record<string, string>>
+  #servers: Promise<readonly SqlServer[]> | null = null
+  #pool: ServerPool | null = null
   /** Until some node has answered, a failure at every address means that the addresses are wrong. */
   #wasReached = false
-  #isClosed = false
 
-  static async open(target: TargetOptions, context: TransferContext): Promise<ClusterLink> {
-    return new ClusterLink(new ServerPool(await sqlServers(target, {})), context)
+  /** Looks the addresses up at once, and fails if it cannot. */
+  static async open(target: TargetOptions, options: RetryOptions): Promise<ClusterLink> {
+    const link = new ClusterLink(target, new RetryPolicy(options))
+    await link.#discover((error) => Promise.reject(error))
+    return link
   }
 
-  private constructor(pool: ServerPool, context: TransferContext) {
-    this.#pool = pool
-    this.#context = context
+  /** The first request looks the addresses up. Every request has the `headers`. */
+  constructor(target: TargetOptions, retries: RetryPolicy, headers: Readonly<Record<string, string>> = {}) {
+    this.#target = target
+    this.#retries = retries
+    this.#headers = headers
   }
 
   get(path: string): Promise<TransferResponse> {
-    return this.#send(path, undefined, 'read')
+    return this.#send(path, {}, 'read')
   }
 
-  /** Throws UnknownOutcome, or CliError when nothing was applied. */
-  async post(path: string, json: object, retryMode: RetryMode): Promise<TransferResponse> {
-    const body = Buffer.from(JSON.stringify(json))
+  /** Throws UnknownOutcome, or CliError when nothing was applied. The default key is random. */
+  async post(
+    path: string,
+    content: object | FormData,
+    retryMode: RetryMode,
+    idempotencyKey?: string,
+  ): Promise<TransferResponse> {
+    if (content instanceof FormData) {
+      const form = new Response(content)
+      const headers = { 'content-type': form.headers.get('content-type') ?? '' }
+      return this.#send(
+        path,
+        { body: Buffer.from(await form.arrayBuffer()), headers },
+        retryMode,
+        idempotencyKey,
+      )
+    }
+    const body = Buffer.from(JSON.stringify(content))
     // A node would close the connection, which would leave the outcome unknown.
     if (body.length > limits.jsonBodyBytes) return TOO_LARGE
-    return this.#send(path, body, retryMode)
+    return this.#send(path, { body }, retryMode, idempotencyKey)
   }
 
   /** One link for each shard of Redis Cluster. Throws CliError if it is not served. */
@@ -95,59 +115,69 @@ export class ClusterLink {
   }
 
   close(): void {
-    this.#isClosed = true
-    this.#pool.close()
+    this.#retries.close()
+    this.#pool?.close()
   }
 
-  #send(path: string, body: Buffer | undefined, retryMode: RetryMode): Promise<TransferResponse> {
-    const { abort, listener } = this.#context
-    const options = { body, timeout: RESPONSE_TIMEOUT_MS[retryMode], signal: abort }
+  async #discover(beforeRetry: BeforeRetry): Promise<ServerPool> {
+    for (;;) {
+      this.#servers ??= sqlServers(this.#target, {})
+      try {
+        const servers = await this.#servers
+        this.#pool ??= new ServerPool(servers)
+        return this.#pool
+      } catch (error) {
+        this.#servers = null
+        await beforeRetry(error as Error)
+      }
+    }
+  }
+
+  async #send(
+    path: string,
+    content: Pick<ExchangeOptions, 'body' | 'headers'>,
+    retryMode: RetryMode,
+    idempotencyKey?: string,
+  ): Promise<TransferResponse> {
+    const retries = this.#retries
+    const beforeRetry = retries.begin()
+    const pool = this.#pool ?? (await this.#discover(beforeRetry))
+    const options = { ...content, timeout: RESPONSE_TIMEOUT_MS[retryMode], signal: retries.abort }
     const failures = new Failures()
-    const startMs = performance.now()
-    let isReported = false
-    return this.#pool.failover.send<TransferResponse>(failures, {
-      kind: retryMode === 'read' ? 'read' : 'once',
-      attempt: (server, headers) =>
-        this.#attempt(server, path, { ...options, headers }).catch((error: Error) => {
-          throw failures.outcome === 'none' ? error : new UnknownOutcome(error.message)
-        }),
-      beforeRetry: ({ message }) => {
-        const waitedMs = performance.now() - startMs
-        this.#checkGiveUp(message, failures, waitedMs)
-        if (!isReported && waitedMs > REPORT_AFTER_MS) listener.note(`Waiting for the cluster: ${message}`)
-        isReported = waitedMs > REPORT_AFTER_MS
-        return pause(PAUSE_MS)
+    const mayHaveTaken = (): boolean => failures.outcome !== 'none'
+    const response = await pool.failover.send<Omit<TransferResponse, 'isRepeated'>>(failures, {
+      kind: retryMode === 'once, slowly' ? 'once' : retryMode,
+      ...(idempotencyKey !== undefined && { idempotencyKey }),
+      attempt: (server, own) => {
+        const headers = { ...own, ...this.#headers, ...content.headers }
+        return this.#responseOf(server, path, pool.start(server, path, { ...options, headers })).catch(
+          (error: Error) => {
+            throw mayHaveTaken() && !retries.isResumable ? new UnknownOutcome(error.message) : error
+          },
+        )
+      },
+      beforeRetry: (failure) => {
+        const isUnreachable = !this.#wasReached && failures.count >= pool.failover.all.length
+        return beforeRetry(failure, { mayHaveTaken: mayHaveTaken(), isUnreachable })
       },
     })
+    retries.answered()
+    return { ...response, isRepeated: mayHaveTaken() }
   }
 
-  #checkGiveUp(reason: string, failures: Failures, waitedMs: number): void {
-    const { aborted } = this.#context.abort
-    const isLate = waitedMs > GIVE_UP_MS
-    if (failures.outcome !== 'none' && (isLate || aborted)) throw new UnknownOutcome(reason)
-    if (aborted || this.#isClosed) {
-      throw new CliError(exitCodes.interrupted, `Interrupted while waiting for the cluster: ${reason}`)
-    }
-    if (isLate)
-      throw new CliError(exitCodes.noQuorum, `The cluster accepted no request for two minutes: ${reason}`)
-    if (!this.#wasReached && failures.count >= this.#pool.failover.all.length) {
-      const remedy = 'use -u http://HOST:PORT with a node whose HTTP port is reachable from this machine'
-      throw new CliError(exitCodes.unreachable, `Cannot connect to ${reason}`, remedy)
-    }
-  }
-
-  async #attempt(
+  async #responseOf(
     server: SqlServer,
     path: string,
-    options: ExchangeOptions,
-  ): Promise<TransferResponse | KvorumError> {
-    const exchange = this.#pool.start(server, path, options)
+    exchange: HttpExchange,
+  ): Promise<Omit<TransferResponse, 'isRepeated'> | KvorumError> {
     const response = await exchange.text().catch((error: Error) => error)
     if (response instanceof Error)
       return retryableFailure(server, describeSocketError(response), exchange.isSent)
     const { status, text } = response
     const { code, reason } = status < 400 ? { code: '', reason: '' } : refusalIn(text)
-    if (RETRYABLE_STATUSES.has(status) || (status === 500 && code.startsWith('INTERNAL'))) {
+    // After an internal error, only a retry can show whether the write was applied.
+    const isUnknown = status === 500 && code.startsWith('INTERNAL') && !this.#retries.isResumable
+    if (RETRYABLE_STATUSES.has(status) || isUnknown) {
       this.#wasReached = true
       return retryableFailure(server, reason, !statesNoEffect(text))
     }

@@ -3,8 +3,8 @@
  * read. Wherever it stops, everything before one position is processed and nothing after it is written.
  */
 import { CliError, exitCodes } from '../exit.ts'
+import { UnknownOutcome } from '../retry-policy.ts'
 import { BadInput, type InputRecord, type RecordBatches } from './bad-input.ts'
-import { UnknownOutcome } from './cluster-link.ts'
 import { interruptedError, unlessStopped } from './task.ts'
 
 export interface RecordRejection {

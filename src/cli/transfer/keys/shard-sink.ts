@@ -5,7 +5,7 @@
 
 import { must } from '../../../lib/assert.ts'
 import { keySlot, shardOfSlot } from '../../../protocol/shards.ts'
-import { UnknownOutcome } from '../cluster-link.ts'
+import { UnknownOutcome } from '../../retry-policy.ts'
 import type { ImportSink, SendResult } from '../loader.ts'
 import { bytesOf, type TransferKey } from './key-record.ts'
 import type { KeySink } from './key-sink.ts'
