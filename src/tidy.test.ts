@@ -244,9 +244,15 @@ describe('layers', () => {
   })
 
   test('type imports make no cycles either', () => {
-    // Lua's values, tables and machine are recursive by nature.
-    const exempt = ['lua', 'cli', 'testing', ...NODE.filter((layer) => layer !== 'query')]
-    const files = program.filter((file) => !exempt.includes(layerOf(file.path)))
+    const exempt = [
+      // Lua's values, tables and machine are recursive by nature.
+      'src/lua/',
+      // A blocked client and the queues that it is in refer to each other, and so do a replica and its loop.
+      'src/services/blocking/waiter.ts',
+      'src/replica/replica-loop.ts',
+      'src/testing/',
+    ]
+    const files = program.filter(({ path }) => !exempt.some((prefix) => path.startsWith(prefix)))
     none(importCycles(files, true).map((cycle) => cycle.join(' -> ')))
   })
 

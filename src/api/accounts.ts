@@ -1,23 +1,11 @@
 /** The account API for frontends: user lookup, password authentication and the keys that sign tokens. */
+
 import type { Account, ScramVerifier } from '../engine/accounts/account.ts'
 import type { AuditNote } from '../engine/accounts/audit.ts'
 import type { TokenKey } from '../engine/accounts/token-keys.ts'
 import type { ErrorCode } from '../protocol/errors.ts'
-import type { ExecuteOptions } from './execute.ts'
+import type { ExecuteOptions, LiveAccount } from './execute.ts'
 import type { PasswordProof, ScramChallenge } from './scram.ts'
-
-/** An account as this node has applied it. All its users share one object for as long as it is held. */
-export interface LiveAccount {
-  readonly name: string
-  /** Null if it was dropped or this node's state was replaced: the client must authenticate again. */
-  readonly now: Account | null
-  /** `now` is null only because this node has stopped tracking the account, which may well exist. */
-  readonly isForgotten?: boolean
-  /** Set by throughVerifier(). */
-  readonly verifier?: number
-  /** `changed` is called asynchronously, once for several changes. The returned function releases the hold. */
-  hold(changed: () => void): () => void
-}
 
 export type LoginResult =
   /** `verifier` is the id of the matching password, or 0 if none is needed. See throughVerifier(). */

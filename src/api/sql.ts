@@ -1,4 +1,4 @@
-/** The SQL API for frontends: requests, results and errors. It is frozen, like execute.ts. */
+/** The SQL API for frontends: requests, results and errors. It is frozen, like executor.ts. */
 
 import { type ErrorCode, errors } from '../protocol/errors.ts'
 import type { KvIdempotency } from '../protocol/kv.ts'

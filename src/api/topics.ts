@@ -1,4 +1,4 @@
-/** The API for consuming topics outside SQL. It is frozen, like execute.ts. */
+/** The API for consuming topics outside SQL. It is frozen, like executor.ts. */
 
 import type { TopicMessage } from '../engine/topics/messages.ts'
 import type { StartPosition } from '../sql/schema/topics.ts'

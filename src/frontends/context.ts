@@ -3,7 +3,8 @@
  * and the client registry. openFrontends() creates one. It does no socket I/O.
  */
 import type { Socket } from 'node:net'
-import type { Executor, Session } from '../api/execute.ts'
+import type { Session } from '../api/execute.ts'
+import type { Executor } from '../api/executor.ts'
 import { must } from '../lib/assert.ts'
 import type { Clock, Timer } from '../lib/clock.ts'
 import { RefusalReporter } from '../transport/refusal-reporter.ts'

@@ -12,7 +12,6 @@ import type {
   EffectsListener,
   ExecuteDone,
   ExecuteOptions,
-  Executor,
   NodeMetrics,
   NodePosition,
   NodeStatus,
@@ -20,6 +19,7 @@ import type {
   RandomKeyRange,
   Session,
 } from '../api/execute.ts'
+import type { Executor } from '../api/executor.ts'
 import type { FileService } from '../api/files.ts'
 import type { Groups } from '../api/groups.ts'
 import type { ListingDone, ListingOptions } from '../api/listing.ts'

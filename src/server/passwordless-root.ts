@@ -1,5 +1,6 @@
 /** A startup warning for a cluster that has users but no root password, so that any client may do anything. */
-import { type Executor, ROOT } from '../api/execute.ts'
+import { ROOT } from '../api/execute.ts'
+import type { Executor } from '../api/executor.ts'
 import type { Clock } from '../lib/clock.ts'
 
 const TIMEOUT_MS = 30_000

@@ -1,5 +1,6 @@
 /** InitSession: a PostgreSQL session inside the node's process, which needs no open port. */
-import type { Executor, Principal, Session } from '../../api/execute.ts'
+import type { Principal, Session } from '../../api/execute.ts'
+import type { Executor } from '../../api/executor.ts'
 import type { CopyReceiver, RunOutput, SqlConnection } from '../../api/sql-connection.ts'
 import type { Logger } from '../../lib/logger.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'

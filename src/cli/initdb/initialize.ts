@@ -11,11 +11,11 @@ import { setTimeout as delay } from 'node:timers/promises'
 import {
   type ExecuteOptions,
   type ExecuteResult,
-  type Executor,
   type Principal,
   ROOT,
   type Session,
 } from '../../api/execute.ts'
+import type { Executor } from '../../api/executor.ts'
 import { ROOT_NAMES } from '../../frontends/security/login.ts'
 import { must } from '../../lib/assert.ts'
 import type { Clock } from '../../lib/clock.ts'

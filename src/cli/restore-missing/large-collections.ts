@@ -23,7 +23,7 @@ import {
   itemsOf,
   streamMetadataCommand,
 } from './collection-copiers.ts'
-import type { KeyOutcome, KeyTask } from './missing-keys.ts'
+import type { KeyOutcome, KeyTask } from './tasks.ts'
 
 const PART_ENTRIES = 1_000
 const PART_BYTES = 1024 * 1024

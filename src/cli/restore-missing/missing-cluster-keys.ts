@@ -13,10 +13,11 @@ import {
   type TargetOptions,
   withConnection,
 } from '../target.ts'
-import { type KeyTask, MissingKeys } from './missing-keys.ts'
+import { MissingKeys } from './missing-keys.ts'
 import { copyMissingLibraries } from './missing-libraries.ts'
 import type { OfflineNode } from './offline-node.ts'
 import { RedisLink } from './redis-link.ts'
+import type { KeyTask } from './tasks.ts'
 
 export interface ClusterKeysTask extends Omit<KeyTask, 'node' | 'redis' | 'redisForLarge' | 'isInShard'> {
   readonly node: OfflineNode

@@ -4,8 +4,8 @@
  */
 import { type FileRef, storedFileIn } from '../../sql/types/file-ref.ts'
 import type { MatchedColumn } from './matched-table.ts'
-import type { RowTexts } from './missing-rows.ts'
 import type { OfflineNode } from './offline-node.ts'
+import type { RowTexts } from './sql-link.ts'
 
 /** How many new references are kept for later rows that share their files. */
 const REMEMBERED_MAX = 50_000

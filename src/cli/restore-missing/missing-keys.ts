@@ -7,12 +7,9 @@ import { globMatches } from '../../protocol/glob.ts'
 import type { KvItem } from '../../protocol/kv-reply.ts'
 import { quote } from '../format-reply.ts'
 import type { Answered } from '../retry-policy.ts'
-import { type ClusterLink, refusalIn } from '../transfer/cluster-link.ts'
-import type { ConcurrencyLimiter } from './concurrency-limiter.ts'
-import type { RestoreCounts } from './counts.ts'
+import { refusalIn } from '../transfer/cluster-link.ts'
 import { LargeCollections } from './large-collections.ts'
-import type { OfflineKeys } from './offline-node.ts'
-import type { RedisLink } from './redis-link.ts'
+import type { KeyOutcome, KeyTask } from './tasks.ts'
 
 const PAGE = { reverse: false, limit: 1_000, maxBytes: 4 * 1024 * 1024, keysOnly: false, to: null } as const
 /** The number of keys checked by one EXISTS. */
@@ -20,25 +17,6 @@ const GROUP = 100
 /** The limits for restoring a collection with a single RESTORE. */
 const DUMP_BYTES = 4 * 1024 * 1024
 const DUMP_MEMBERS = 10_000
-
-/** The source, the destination and the progress reporting of a key restore. */
-export interface KeyTask {
-  readonly node: OfflineKeys
-  /** Present if the connections are to a Redis Cluster port. It selects the keys of that shard. */
-  readonly isInShard?: (key: Buffer) => boolean
-  readonly redis: RedisLink
-  /** A connection reserved for large collections. */
-  readonly redisForLarge: RedisLink
-  readonly http: ClusterLink
-  readonly pace: ConcurrencyLimiter
-  readonly counts: RestoreCounts
-  /** Null matches all keys. */
-  readonly pattern: Buffer | null
-  readonly isDryRun: boolean
-  /** Cluster's clock minus this machine's. */
-  readonly aheadMs: number
-  readonly onProgress: () => void
-}
 
 interface FoundKey {
   readonly key: Buffer
@@ -169,8 +147,6 @@ export class MissingKeys {
     return Date.now() + this.#task.aheadMs
   }
 }
-
-export type KeyOutcome = 'brought' | 'present' | 'expired' | { readonly reason: string }
 
 /** The outcome of SET … NX or RESTORE. A key that exists after an unanswered attempt counts as written by it. */
 function outcomeOf({ value, isRepeated }: Answered<Reply>): KeyOutcome {

@@ -29,7 +29,7 @@ import {
 import type { SequenceDefinition } from '../../sql/schema/objects.ts'
 import { policiesOf } from '../../sql/schema/policies.ts'
 import { codeNamesOf, lostCodeOf } from './lost-code.ts'
-import type { TableTask } from './missing-tables.ts'
+import type { TableTask } from './tasks.ts'
 
 const OBJECTS = `SELECT object_type, namespace_id, object_name, CAST(next_value AS TEXT), CAST(oid AS TEXT)
   FROM system.definitions WHERE object_type <> 'table'`

@@ -1,4 +1,5 @@
 /** Restore of the rows of one table whose primary keys are absent from the running cluster. */
+
 import { randomUUID } from 'node:crypto'
 import { printName } from '../../sql/names/print-name.ts'
 import { dialectOf } from '../../sql/printer/object-ddl.ts'
@@ -7,9 +8,9 @@ import type { RestoreTableName } from './current-tables.ts'
 import { tableName } from './ddl.ts'
 import type { MatchedColumn } from './matched-table.ts'
 import { MissingFiles, type RowFiles } from './missing-files.ts'
-import type { TableTask } from './missing-tables.ts'
 import type { PostponedRows } from './restore-order.ts'
-import type { SqlLinkResult } from './sql-link.ts'
+import type { RowTexts, SqlLinkResult } from './sql-link.ts'
+import type { TableTask } from './tasks.ts'
 
 /** The limits for one statement. */
 const BATCH_ROWS = 500
@@ -21,9 +22,6 @@ const BATCH_KEYS = 2_000
 const ANY_CONFLICT = ' ON CONFLICT DO NOTHING'
 /** Give up on a table that has accepted no row and refused this many, each sent on its own. */
 const REFUSED_MAX = 100
-
-/** Values in SQL text form, in column order. */
-export type RowTexts = readonly (string | null)[]
 
 export class MissingRows {
   readonly #task: TableTask

@@ -20,7 +20,6 @@ import {
 import { printValue } from '../../sql/types/print.ts'
 import { DUPLICATE_STATES, MISSING_STATES } from '../sql/error-cause.ts'
 import { ConcurrencyLimiter } from './concurrency-limiter.ts'
-import type { RestoreCounts } from './counts.ts'
 import {
   type CurrentTable,
   currentTables,
@@ -32,13 +31,13 @@ import {
 import { storageText, tableName } from './ddl.ts'
 import { type MatchedColumn, type MatchedTable, matchTable } from './matched-table.ts'
 import { MissingObjects } from './missing-objects.ts'
-import { MissingRows, type RowTexts } from './missing-rows.ts'
-import { linkAs, type MissingUsers } from './missing-users.ts'
-import type { OfflineNode } from './offline-node.ts'
+import { MissingRows } from './missing-rows.ts'
+import { linkAs } from './missing-users.ts'
 import { PostponedRows, parentsFirst } from './restore-order.ts'
 import { RowMultiset } from './row-multiset.ts'
 import { runningDefaults } from './running-defaults.ts'
-import type { SqlLink } from './sql-link.ts'
+import type { RowTexts, SqlLink } from './sql-link.ts'
+import type { TableTask } from './tasks.ts'
 
 const DIGITS = 12
 const TABLE_OIDS = `SELECT namespace_id, object_name, CAST(oid AS TEXT) FROM system.definitions
@@ -47,19 +46,6 @@ const TABLE_OIDS = `SELECT namespace_id, object_name, CAST(oid AS TEXT) FROM sys
 /** The size of one read from the backup. */
 const PAGE = { rows: 5_000, bytes: 4 * 1024 * 1024 } as const
 const STATEMENTS_MAX = 6
-
-export interface TableTask {
-  readonly node: OfflineNode
-  readonly users: Pick<MissingUsers, 'userOf' | 'noteSkipped'>
-  readonly sql: SqlLink
-  readonly counts: RestoreCounts
-  /** Descriptions of the objects that were recreated. */
-  readonly made: string[]
-  /** Further notes for the operator. */
-  readonly notes: string[]
-  readonly isDryRun: boolean
-  readonly onProgress: () => void
-}
 
 /** An owner of rows. The owner '' stands for all rows of a shared table. */
 interface RowOwnerLink {

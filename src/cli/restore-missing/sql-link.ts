@@ -5,6 +5,9 @@ import { causeOf, type ErrorCause } from '../sql/error-cause.ts'
 import type { SqlApiResponse, SqlApiResult } from '../sql/response.ts'
 import type { ClusterLink } from '../transfer/cluster-link.ts'
 
+/** Values in SQL text form, in column order. */
+export type RowTexts = readonly (string | null)[]
+
 export type SqlLinkResult =
   | { readonly kind: 'done'; readonly results: readonly SqlApiResult[] }
   | {

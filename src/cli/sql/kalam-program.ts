@@ -7,9 +7,10 @@ import { clientPassword } from '../target.ts'
 import type { ConsumeFlags } from './consume.ts'
 import { type KalamConfig, readKalamConfig } from './kalam-config.ts'
 import { unsupportedKalamFeatures } from './kalam-unsupported.ts'
+import type { SqlOptions } from './run-sql.ts'
 import { runSql } from './run-sql.ts'
 import type { SqlTimeouts } from './session.ts'
-import { type SqlOptions, withSqlOptions } from './sql-command.ts'
+import { withSqlOptions } from './sql-command.ts'
 
 interface KalamOptions extends SqlOptions {
   readonly url?: string

@@ -4,6 +4,7 @@ import { createInterface } from 'node:readline'
 import { Writable } from 'node:stream'
 import { ReplyError } from '../../client/reply.ts'
 import { formatHostPort } from '../../lib/host-port.ts'
+import type { Dialect } from '../../sql/environment.ts'
 import { CliError, exitCodeOf, exitCodes, note, usageError } from '../exit.ts'
 import type { TargetOptions } from '../target.ts'
 import { SqlConsole } from './console.ts'
@@ -15,7 +16,24 @@ import { RequestProgress } from './progress.ts'
 import { basicAuthorization, type SqlCredentials, type SqlServer, sqlServers } from './servers.ts'
 import { SqlSession, type SqlTimeouts } from './session.ts'
 import { runSqlShell } from './shell.ts'
-import type { SqlOptions } from './sql-command.ts'
+
+export interface SqlOptions {
+  readonly host?: string
+  readonly port?: number
+  readonly user?: string
+  readonly username?: string
+  /** True means prompt for it. */
+  readonly password?: string | true
+  readonly token?: string
+  readonly command?: string
+  readonly file?: string
+  readonly format?: OutputFormat
+  readonly json?: boolean
+  readonly csv?: boolean
+  readonly spinner?: boolean
+  readonly dialect?: Dialect
+  readonly database?: string
+}
 
 const HTTP_PORT = 8080
 

@@ -1,26 +1,10 @@
 /** The flags of `kvorum sql`, shared with `kalam-cli`. The implementation is large, so it is loaded lazily. */
-import { type Command, Option } from 'commander'
-import { DIALECTS, type Dialect } from '../../sql/environment.ts'
-import { PORT_MAX, targetOf, wholeNumber, withExamples } from '../subcommand.ts'
-import { FORMATS, type OutputFormat } from './formats.ts'
 
-export interface SqlOptions {
-  readonly host?: string
-  readonly port?: number
-  readonly user?: string
-  readonly username?: string
-  /** True means prompt for it. */
-  readonly password?: string | true
-  readonly token?: string
-  readonly command?: string
-  readonly file?: string
-  readonly format?: OutputFormat
-  readonly json?: boolean
-  readonly csv?: boolean
-  readonly spinner?: boolean
-  readonly dialect?: Dialect
-  readonly database?: string
-}
+import { type Command, Option } from 'commander'
+import { DIALECTS } from '../../sql/environment.ts'
+import { PORT_MAX, targetOf, wholeNumber, withExamples } from '../subcommand.ts'
+import { FORMATS } from './formats.ts'
+import type { SqlOptions } from './run-sql.ts'
 
 export function addSqlCommand(program: Command): void {
   const sql = program

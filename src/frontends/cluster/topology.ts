@@ -3,7 +3,8 @@
  * Any replica serves its shard, so the master need not be the Raft leader, and an outdated view costs only speed.
  */
 
-import type { Executor, GroupStatus, NodeStatus, PeerStatus } from '../../api/execute.ts'
+import type { GroupStatus, NodeStatus, PeerStatus } from '../../api/execute.ts'
+import type { Executor } from '../../api/executor.ts'
 import { must } from '../../lib/assert.ts'
 import type { Clock } from '../../lib/clock.ts'
 import { isWildcardHost, parseHostPort } from '../../lib/host-port.ts'

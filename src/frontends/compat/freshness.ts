@@ -2,7 +2,8 @@
  * Stale-read fallback for compatibility frontends: reads are linearizable while a majority can confirm them, and stale
  * otherwise. The frontend reports which it was if its protocol allows.
  */
-import type { Consistency, Executor } from '../../api/execute.ts'
+import type { Consistency } from '../../api/execute.ts'
+import type { Executor } from '../../api/executor.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import type { HttpCall, ReadConsistency } from '../http/call.ts'
 

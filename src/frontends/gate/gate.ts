@@ -6,14 +6,8 @@
 
 import { AccountPool } from '../../api/account-pool.ts'
 import type { BlockedCommand, BlockedDone } from '../../api/blocking.ts'
-import type {
-  Consistency,
-  ExecuteDone,
-  ExecuteOptions,
-  Executor,
-  Principal,
-  Session,
-} from '../../api/execute.ts'
+import type { Consistency, ExecuteDone, ExecuteOptions, Principal, Session } from '../../api/execute.ts'
+import type { Executor } from '../../api/executor.ts'
 import type { ListingDone, ListingOptions } from '../../api/listing.ts'
 import type { LiveRequest, LiveSink, LiveSubscription } from '../../api/live.ts'
 import type { SqlRequest, SqlRunResult } from '../../api/sql.ts'

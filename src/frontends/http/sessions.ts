@@ -3,7 +3,8 @@
  * disconnected client are dropped (R15).
  */
 import type { Socket } from 'node:net'
-import type { Executor, Session } from '../../api/execute.ts'
+import type { Session } from '../../api/execute.ts'
+import type { Executor } from '../../api/executor.ts'
 import { META_GROUP } from '../../protocol/shards.ts'
 
 export class ConnectionSessions {

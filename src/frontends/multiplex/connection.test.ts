@@ -1,7 +1,8 @@
 /** Tests of /v1/calls on the wire: the same checks as HTTP, and shutdown (R17). */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import type { Executor, Session } from '../../api/execute.ts'
+import type { Session } from '../../api/execute.ts'
+import type { Executor } from '../../api/executor.ts'
 import { SLOTS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 import { eventually, fixtureFor } from '../../testing/frontends/frontend-fixture.ts'

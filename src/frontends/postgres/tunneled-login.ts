@@ -1,7 +1,8 @@
 /** Tunneled logins (M26): how a client that has logged in is handed to a node that serves its account's shard. */
 import type { Socket } from 'node:net'
 import { actorOf } from '../../api/actor.ts'
-import type { Executor, Principal } from '../../api/execute.ts'
+import type { Principal } from '../../api/execute.ts'
+import type { Executor } from '../../api/executor.ts'
 import type { AcceptedTunnel } from '../../api/shard-tunnels.ts'
 import { groupOfOwner, META_GROUP } from '../../protocol/shards.ts'
 import type { Tunnel } from '../../transport/tunnel.ts'

@@ -1,6 +1,7 @@
 /** Listens to the effects of the meta group and of every shard, each of which has Redis keys of its own (M17). */
 
-import type { EffectsListener, Executor } from '../../api/execute.ts'
+import type { EffectsListener } from '../../api/execute.ts'
+import type { Executor } from '../../api/executor.ts'
 
 export class KeyspaceListeners {
   readonly #executor: Executor

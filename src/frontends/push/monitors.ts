@@ -3,7 +3,7 @@
  * scripts called, once applied. Without monitors, a command costs one read of `size`. A monitor that does not read is
  * closed by its output limit (output-limits.ts).
  */
-import type { Executor } from '../../api/execute.ts'
+import type { Executor } from '../../api/executor.ts'
 import { commandTable } from '../../engine/commands/command-table.ts'
 import type { Clock } from '../../lib/clock.ts'
 import type { CommandSpec } from '../../protocol/commands.ts'

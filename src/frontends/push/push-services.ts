@@ -2,7 +2,7 @@
  * The services that push data to this node's clients as the log is applied: pub/sub, CLIENT TRACKING and MONITOR. Each
  * keeps its own per-client state, as does the broker of Sentinel events.
  */
-import type { Executor } from '../../api/execute.ts'
+import type { Executor } from '../../api/executor.ts'
 import type { Clock } from '../../lib/clock.ts'
 import type { RedisClient } from '../connection/client.ts'
 import type { FrontendConfig, LogFunction } from '../settings/config.ts'

@@ -2,7 +2,8 @@
  * Command submission for one RESP connection: reserves each command's reply slot, sends it to the executor, records its
  * statistics, and passes it to CLIENT TRACKING.
  */
-import type { ExecuteDone, ExecuteOptions, Executor } from '../../api/execute.ts'
+import type { ExecuteDone, ExecuteOptions } from '../../api/execute.ts'
+import type { Executor } from '../../api/executor.ts'
 import type { Command } from '../../protocol/commands.ts'
 import type { DeferredReply, RedisClient, ReplyMode } from '../connection/client.ts'
 import type { FrontendContext } from '../context.ts'

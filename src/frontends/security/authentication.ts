@@ -2,8 +2,8 @@
  * Authentication of HTTP requests and upgrades, for every API (R19). Root is verified locally; accounts and their token
  * keys may have to be read from the cluster. The gate does authorization.
  */
-import { type LiveAccount, throughVerifier } from '../../api/accounts.ts'
-import type { Consistency } from '../../api/execute.ts'
+import { throughVerifier } from '../../api/accounts.ts'
+import type { Consistency, LiveAccount } from '../../api/execute.ts'
 import type { Account } from '../../engine/accounts/account.ts'
 import type { TokenKey } from '../../engine/accounts/token-keys.ts'
 import { hostOf } from '../../transport/address.ts'

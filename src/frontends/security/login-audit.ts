@@ -1,5 +1,5 @@
 /** Audit records for HTTP logins that outlast a single request. */
-import type { LiveAccount } from '../../api/accounts.ts'
+import type { LiveAccount } from '../../api/execute.ts'
 import { isAtLeast } from '../../engine/accounts/account.ts'
 import type { HttpCall } from '../http/call.ts'
 import type { Identity } from './identity.ts'

@@ -2,7 +2,8 @@
  * Password authentication (R19): checks, rate-limits and logs attempts in the same way for every protocol. Root's
  * password is checked locally. Accounts are read from the cluster, which may take a while.
  */
-import type { Consistency, Executor, Session } from '../../api/execute.ts'
+import type { Consistency, Session } from '../../api/execute.ts'
+import type { Executor } from '../../api/executor.ts'
 import type { PasswordProof, ScramChallenge } from '../../api/scram.ts'
 import type { Clock } from '../../lib/clock.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'

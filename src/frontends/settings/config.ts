@@ -5,7 +5,7 @@
 
 import type { Socket } from 'node:net'
 import type { BackupPlan } from '../../api/backup-plan.ts'
-import type { Executor } from '../../api/execute.ts'
+import type { Executor } from '../../api/executor.ts'
 import type { Clock } from '../../lib/clock.ts'
 import type { LogFields } from '../../lib/logger.ts'
 import { limits } from '../../protocol/limits.ts'

@@ -5,7 +5,8 @@
  */
 
 import { AccountPool } from '../../api/account-pool.ts'
-import type { ExecuteOptions, Executor } from '../../api/execute.ts'
+import type { ExecuteOptions } from '../../api/execute.ts'
+import type { Executor } from '../../api/executor.ts'
 import type { AcceptedTunnel } from '../../api/shard-tunnels.ts'
 import type { SqlRequest, SqlRunResult } from '../../api/sql.ts'
 import { ByteReader } from '../../lib/byte-reader.ts'

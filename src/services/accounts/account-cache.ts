@@ -3,7 +3,7 @@
  * the log is applied. Other accounts take no memory here, however many there are.
  */
 
-import type { LiveAccount } from '../../api/accounts.ts'
+import type { LiveAccount } from '../../api/execute.ts'
 import { type Account, decodeAccount } from '../../engine/accounts/account.ts'
 import type { AccountEvent } from '../../engine/effects/effects.ts'
 import type { Scheduler, Task } from '../../lib/scheduler.ts'

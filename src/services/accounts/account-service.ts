@@ -10,12 +10,12 @@ import {
   type AccountDraft,
   type Accounts,
   type EditAccount,
-  type LiveAccount,
   type LoginResult,
   nameProblem,
   type SecretChange,
   throughVerifier,
 } from '../../api/accounts.ts'
+import type { LiveAccount } from '../../api/execute.ts'
 import { type EffectsListener, type ExecuteOptions, ROOT } from '../../api/execute.ts'
 import type { Group } from '../../api/group.ts'
 import {

@@ -6,7 +6,8 @@
 
 import { AccountPool } from '../../api/account-pool.ts'
 import { actorOf } from '../../api/actor.ts'
-import type { ExecuteDone, ExecuteOptions, ExecuteResult, Executor, Session } from '../../api/execute.ts'
+import type { ExecuteDone, ExecuteOptions, ExecuteResult, Session } from '../../api/execute.ts'
+import type { Executor } from '../../api/executor.ts'
 import type { Group } from '../../api/group.ts'
 import type { Listing, ListingDone, ListingOptions } from '../../api/listing.ts'
 import type { AcceptedTunnel } from '../../api/shard-tunnels.ts'

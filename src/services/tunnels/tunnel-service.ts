@@ -1,6 +1,7 @@
 /** The ShardTunnels of a node (M26). It admits the tunnels of other nodes, and hands each to the service it names. */
 import { type Accounts, throughVerifier } from '../../api/accounts.ts'
-import { type ExecuteOptions, type Executor, type Principal, ROOT } from '../../api/execute.ts'
+import { type ExecuteOptions, type Principal, ROOT } from '../../api/execute.ts'
+import type { Executor } from '../../api/executor.ts'
 import type {
   AcceptedTunnel,
   ShardTunnels,

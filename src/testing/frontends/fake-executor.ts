@@ -11,7 +11,6 @@ import type {
   ExecuteDone,
   ExecuteOptions,
   ExecuteResult,
-  Executor,
   NodeMetrics,
   NodePosition,
   NodeStatus,
@@ -19,6 +18,7 @@ import type {
   Session,
 } from '../../api/execute.ts'
 import { type BackupApi, type RandomKeyRange, ROOT, rulesOf } from '../../api/execute.ts'
+import type { Executor } from '../../api/executor.ts'
 import type { FileService } from '../../api/files.ts'
 import type { Group } from '../../api/group.ts'
 import type { ListingDone, ListingOptions } from '../../api/listing.ts'

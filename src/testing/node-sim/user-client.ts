@@ -4,7 +4,7 @@
  * see only its own rows, and nothing at all after it has lost the privilege (Q12).
  */
 
-import type { LiveAccount } from '../../api/accounts.ts'
+import type { LiveAccount } from '../../api/execute.ts'
 import { type ExecuteOptions, type Principal, ROOT } from '../../api/execute.ts'
 import type { LiveRow, LiveSubscription } from '../../api/live.ts'
 import { ownerOf } from '../../engine/accounts/account.ts'

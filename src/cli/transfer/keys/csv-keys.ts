@@ -6,7 +6,7 @@ import type { CsvWriter } from '../files/csv.ts'
 import type { ExportContent } from '../files/output.ts'
 import { type RowFile, spelledName, UNNAMED_IGNORED } from '../files/rows.ts'
 import type { TransferStats } from '../task.ts'
-import type { KeyImportOptions } from './import-keys.ts'
+import type { KeyImportOptions } from './key-columns.ts'
 import { formatExpiry, KeyColumns } from './key-columns.ts'
 import type { TextOrBytes, TransferKey } from './key-record.ts'
 

@@ -13,6 +13,7 @@ import { keysInRdbFile } from '../rdb/rdb-file.ts'
 import { keyspaceTasksOf, type TransferTask, unlessStopped } from '../task.ts'
 import { keysInCsv, POSITIONAL_NAMES } from './csv-keys.ts'
 import { keysInJson } from './json-keys.ts'
+import type { KeyImportOptions } from './key-columns.ts'
 import { KeyCommands } from './key-commands.ts'
 import { bytesOf, checkLimits, isLast, type TransferKey } from './key-record.ts'
 import { KeySink } from './key-sink.ts'
@@ -46,11 +47,6 @@ export async function importKeyFile(
         : keysInJson(openJsonLines(texts, input), keyOptions)
   }
   await loadKeys(task, loader, records, keyOptions)
-}
-
-export interface KeyImportOptions extends ImportOptions {
-  /** The cluster's time. */
-  readonly nowMs: () => number
 }
 
 export async function loadKeys(

@@ -7,7 +7,7 @@ import { readTimestamp } from '../../../sql/types/times.ts'
 import { BadInput, quoteValue } from '../bad-input.ts'
 import { jsonText } from '../files/json-lines.ts'
 import { type FileCell, type FileRow, isJsonCell, normalizeName } from '../files/rows.ts'
-import type { KeyImportOptions } from './import-keys.ts'
+import type { ImportOptions } from '../options.ts'
 import type { KeyHead, TextOrBytes, TransferKey } from './key-record.ts'
 
 const HEAD_COLUMNS = ['key', 'key_base64', 'ttl', 'expires_at', 'db']
@@ -19,6 +19,11 @@ const FIRST_MS = 1e11
 const LAST_DATE_MS = 253_402_300_799_999
 const JSON_TYPE = 'application/json'
 const MEDIA_TYPE = /^[\x20-\x7e]{1,255}$/
+
+export interface KeyImportOptions extends ImportOptions {
+  /** The cluster's time. */
+  readonly nowMs: () => number
+}
 
 /** Locates the cells in rows that share the same column names. */
 export class KeyColumns {

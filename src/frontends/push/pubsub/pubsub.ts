@@ -3,7 +3,8 @@
  * entry is applied. All nodes share one log, so all subscribers see the same order. It listens to effects only while
  * there are subscribers. Installing a snapshot skips messages, so subscribers are disconnected to let them know.
  */
-import type { Executor, Session } from '../../../api/execute.ts'
+import type { Session } from '../../../api/execute.ts'
+import type { Executor } from '../../../api/executor.ts'
 import type { Effects, KeyspaceNotification } from '../../../engine/effects/effects.ts'
 import { notificationClasses, parseNotificationClasses } from '../../../protocol/notification-classes.ts'
 import { channelKey } from '../../../protocol/receivers.ts'

@@ -3,7 +3,8 @@
  * read is recorded as it executes, before anything else can be applied, so no change is missed in between. An
  * invalidation is sent after the replies that precede it (resp/reply-queue.ts).
  */
-import type { ExecuteDone, Executor, Session } from '../../../api/execute.ts'
+import type { ExecuteDone, Session } from '../../../api/execute.ts'
+import type { Executor } from '../../../api/executor.ts'
 import { commandRow, internalCommands } from '../../../engine/commands/command-table.ts'
 import type { Effects, RecordChange } from '../../../engine/effects/effects.ts'
 import { type ByteString, fromByteString, toByteString } from '../../../lib/bytes.ts'
