@@ -15,7 +15,7 @@ import type { Command } from '../protocol/commands.ts'
 import type { ErrorCode } from '../protocol/errors.ts'
 import type { Pauses } from '../sql/expression/pauses.ts'
 import { awaited } from '../sql/expression/suspension.ts'
-import type { HeldWriteDone, Holder, LockCaller, LockWait } from './locks/holder.ts'
+import type { Holder, LockCaller, LockWait } from './locks/holder.ts'
 import { currentDriver, wait } from './runtime/driver.ts'
 import { refusal, thrownError } from './runtime/outcome.ts'
 import type { RunControl } from './runtime/run-control.ts'
@@ -94,7 +94,7 @@ export function heldWrite(
   command: Command,
   conflicts?: readonly LockRequest[],
 ): Pauses<ExecuteResult> {
-  return resultOfWrite((done) => holder.write(caller, command, done, conflicts))
+  return obtain<ExecuteResult>((done) => holder.write(caller, command, done, conflicts))
 }
 
 /** Like heldWrite(), but see Holder.writeKeepingLocks(). */
@@ -103,13 +103,7 @@ export function writeKeepingLocks(
   caller: LockCaller,
   command: Command,
 ): Pauses<ExecuteResult> {
-  return resultOfWrite((done) => holder.writeKeepingLocks(caller, command, done))
-}
-
-function* resultOfWrite(start: (done: HeldWriteDone) => void): Pauses<ExecuteResult> {
-  const result = yield* wait(start)
-  if ('kind' in result) throw new StatementFailure(result)
-  return result
+  return obtain<ExecuteResult>((done) => holder.writeKeepingLocks(caller, command, done))
 }
 
 export interface WaitingCaller {

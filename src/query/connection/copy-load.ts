@@ -191,7 +191,7 @@ export class CopyLoad {
 
   /** F7: all batches are one statement to the triggers. */
   *#writeWithTriggers(call: TransactionCall, table: TableDefinition): Routine {
-    const waiter = yield* triggerWaiter(call, this.#run.ready)
+    const waiter = yield* triggerWaiter(call)
     const write = new PlannedWrite(call, waiter, table, this.#planOf(call, table, []).template, true)
     let lines: readonly number[] = []
     try {

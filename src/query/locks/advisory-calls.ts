@@ -8,6 +8,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { AdvisoryAccess, AdvisoryCall, AdvisoryKey } from '../../sql/expression/lock-access.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
+import { wait } from '../runtime/driver.ts'
 import type { QueryRequests } from '../runtime/query-requests.ts'
 import { warning } from '../runtime/reports.ts'
 import type { Holder, LockCaller } from './holder.ts'
@@ -83,13 +84,12 @@ export class AdvisoryCalls implements AdvisoryAccess {
   }
 
   /** Releases what the client does not know of: locks that were undone, or granted after a cancellation (P16). */
-  close(done: () => void): void {
+  *close(): Pauses {
     const { holder } = this.#query
     const surplus = [...this.#requested.values()]
       .map(({ request }) => request)
       .filter((request) => !isCounted(holder.sessionLocks, request) && holder.holds(request, 'session'))
-    if (surplus.length === 0) done()
-    else holder.unlock(surplus, done)
+    if (surplus.length > 0) yield* wait((done) => holder.unlock(surplus, done))
   }
 
   /** An earlier pg_sleep() decides how long a lock is held. The task serves it between two time slices. */

@@ -65,7 +65,7 @@ export class EffectfulQuery {
       control.onDrop = null
       this.#context.waitingSequences = undefined
       this.#context.advisoryLocks = undefined
-      if (locks !== undefined) yield* wait((done) => locks.close(done))
+      if (locks !== undefined) yield* locks.close()
       // P13: by now, the locks of a dropped query's session are those of later statements.
       if (!control.isDropped) yield* wait((done) => this.#releaseLocks(done))
     }

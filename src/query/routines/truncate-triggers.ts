@@ -46,7 +46,7 @@ function* betweenTriggers(
   changes: readonly TableEvent[],
   work: (call: StatementCall) => Pauses<StatementResult>,
 ): Routine<StatementResult> {
-  const triggers = new TriggerRun(call, yield* triggerWaiter(call, run.ready))
+  const triggers = new TriggerRun(call, yield* triggerWaiter(call))
   const { control } = call
   // F5: the tables are in use for the triggers, but not for the statement that empties them.
   const used = changes.map(({ table }) => ({ relation: table, use: 'write to', at: -1 }) as const)

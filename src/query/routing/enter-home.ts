@@ -5,15 +5,13 @@
 
 import { actorOf } from '../../api/actor.ts'
 import { StatementFailure } from '../../api/command-error.ts'
-import type { StatementResult } from '../../api/sql.ts'
 import type { StatementUses } from '../../sql/binder/uses.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { isOwned, isTable, type TableDefinition } from '../../sql/schema/definition.ts'
 import { isTemporaryObject } from '../../sql/schema/temporary.ts'
 import type { StatementCall } from '../call.ts'
 import { linearizableInShard } from '../host.ts'
-import { toRunner, type Unsuccessful } from '../runtime/bridges.ts'
-import { absentShard, message, Restart } from '../runtime/outcome.ts'
+import { absentShard, Restart } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { type HomeAnchor, type Isolation, isInShard } from '../transactions/transaction.ts'
 import { readBarrier, succeed } from '../waits.ts'
@@ -137,19 +135,4 @@ function isCopyOf(table: TableDefinition, copy: TableDefinition | null): boolean
     ({ id, state }) =>
       state !== 'ready' || copy.indexes.some((index) => index.id === id && index.state === state),
   )
-}
-
-export function enterHomeCallback(
-  deps: ReadDeps,
-  call: StatementCall,
-  uses: StatementUses,
-  postpone: (outcome: Unsuccessful) => void,
-): EnteredHome | null {
-  let home: EnteredHome | null = null
-  function* enter(): Pauses<StatementResult> {
-    home = yield* enterHome(deps, call, uses)
-    return message('')
-  }
-  toRunner(deps.host, enter(), (outcome) => outcome.kind !== 'result' && postpone(outcome))
-  return home
 }

@@ -12,7 +12,6 @@ import type { QueryPlan } from '../../sql/planner/plan.ts'
 import { type RowLimitName, rowLimitOf } from '../../sql/write-format/row-limit.ts'
 import type { PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
 import type { StatementCall } from '../call.ts'
-import { type FailedOutcome, failed } from '../runtime/outcome.ts'
 import { hasLittleToCopy, mayBeLarge } from '../write-sets/private-tables.ts'
 import { drawsAtGateway, usesSession, writesUntilCommit } from './command-fit.ts'
 import { needsFewerKeys, obstacleOf } from './obstacles.ts'
@@ -113,12 +112,6 @@ export function soleRowLimit(call: StatementCall, { table, template, uses }: Pre
   const readsLocally = call.transaction !== null && template.kind === 'insert' && template.source !== null
   const prefersQuery = mayBeLarge(call) && !uses.sequences && (readsLocally || hasLittleToCopy(call, table))
   return prefersQuery ? 'sqlChangedRows' : planRowLimit(call)
-}
-
-/** The outcome of a statement that cannot go on where it is. */
-export function declined(route: 'transaction' | StatementError): FailedOutcome {
-  if (route !== 'transaction') return { kind: 'error', error: route }
-  return { ...failed(new SqlFailure('NO_WRITE_PLAN', ['statement'])), needsTransaction: true }
 }
 
 function firstRoute(statement: RoutedStatement, state: RoutingState): ChosenRoute | StatementError {

@@ -14,7 +14,6 @@ import { isDeferrable } from '../../sql/schema/index-keys.ts'
 import { isUnvalidated, notNullName } from '../../sql/schema/pending-change.ts'
 import { type TransactionCall, withNewestSchema } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
-import { currentDriver } from '../runtime/driver.ts'
 import { blamingRows, buildIndex } from '../write-sets/existing-rows.ts'
 import { TableWalk } from '../write-sets/table-walk.ts'
 import { validateUnique } from '../write-sets/unique-validation.ts'
@@ -91,7 +90,7 @@ export function* onExistingRows(
   const { control, transaction } = run.call
   function* evaluate(): Pauses {
     const call = withNewestSchema(run.call)
-    yield* use(call, yield* triggerWaiter(call, currentDriver().ready))
+    yield* use(call, yield* triggerWaiter(call))
   }
   const [{ relations }, { batchedTable }] = [control, transaction]
   control.relations = [...relations, { relation: table, use: 'write to', at: -1 }]

@@ -1,9 +1,9 @@
 /** The gateway's side of the `draw` command (P6), with the locks that it needs. */
 
 import { createHash } from 'node:crypto'
-import { errorOf, StatementFailure } from '../../api/command-error.ts'
+import { StatementFailure } from '../../api/command-error.ts'
 import type { ExecuteResult } from '../../api/execute.ts'
-import { effectOfError, type StatementError } from '../../api/sql.ts'
+import { effectOfError } from '../../api/sql.ts'
 import { onceCommand } from '../../engine/kv/once-command.ts'
 import { type LockRequest, objectLock } from '../../engine/locks/lock-request.ts'
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
@@ -31,8 +31,7 @@ import { PLAN_AGAIN } from '../../sql/write-format/outcome.ts'
 import type { StatementCall, TransactionCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import type { LockDraws } from '../locks/holder.ts'
-import { toCallback, type Unsuccessful } from '../runtime/bridges.ts'
-import { drive, wait } from '../runtime/driver.ts'
+import { wait } from '../runtime/driver.ts'
 import { Restart } from '../runtime/outcome.ts'
 import { holderOf, newHolder, sendWrite } from '../session/session-holder.ts'
 import { heldWrite, lock, replyOf, succeed, unlessBusy, writeKeepingLocks } from '../waits.ts'
@@ -221,28 +220,4 @@ function sendDraw(
   if (call.control.isDropped) return heldWrite(newHolder(host, session), call, command, firstLocks)
   if (firstLocks === undefined) return sendWrite(host, call, command)
   return heldWrite(holderOf(host, session), call, command, firstLocks)
-}
-
-export function drawValuesCallback(
-  host: QueryHost,
-  call: StatementCall,
-  draws: readonly SequenceDraw[],
-  done: (outcome: (DrawnValues & { readonly kind: 'drawn' }) | Unsuccessful) => void,
-): void {
-  toCallback(host, drawValues(host, call, draws), (drawn) => done({ kind: 'drawn', ...drawn }), done)
-}
-
-export function drawWithLocksCallback(
-  call: TransactionCall,
-  draws: readonly SequenceDraw[],
-  requests: readonly LockRequest[],
-  done: (error: StatementError | null, reserved: ReadonlyMap<number, Reservation>) => void,
-): void {
-  const { host } = call.transaction
-  drive(
-    host.scheduler,
-    drawWithLocks(call, draws, requests),
-    (reserved) => done(null, reserved),
-    (thrown) => done(errorOf(host, thrown), new Map()),
-  )
 }

@@ -1,14 +1,13 @@
 /** The way from a session to its lock holder, which it gets only when it first needs a lock (P13, P14). */
 
-import { errorOf } from '../../api/command-error.ts'
 import type { ExecuteResult } from '../../api/execute.ts'
 import { readConflicts } from '../../engine/locks/lock-codec.ts'
 import type { Command } from '../../protocol/commands.ts'
 import type { SqlEnvironment } from '../../sql/environment.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { QueryHost } from '../host.ts'
-import { type HeldWriteDone, Holder, type LockCaller } from '../locks/holder.ts'
-import { drive, wait } from '../runtime/driver.ts'
+import { Holder, type LockCaller } from '../locks/holder.ts'
+import { wait } from '../runtime/driver.ts'
 import { heldWrite } from '../waits.ts'
 import type { SessionState } from './session-state.ts'
 
@@ -53,13 +52,4 @@ export function* sendWrite(host: QueryHost, caller: HolderCaller, command: Comma
   const result = yield* wait<ExecuteResult>((done) => host.group.execute(command, caller.options, done))
   const conflicts = readConflicts(result.reply)
   return conflicts === null ? result : yield* heldWrite(holderOf(host, session), caller, command, conflicts)
-}
-
-export function sendWriteCallback(
-  host: QueryHost,
-  caller: HolderCaller,
-  command: Command,
-  done: HeldWriteDone,
-): void {
-  drive(host.scheduler, sendWrite(host, caller, command), done, (thrown) => done(errorOf(host, thrown)))
 }

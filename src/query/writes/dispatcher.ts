@@ -35,15 +35,8 @@ import {
   routingStateOf,
   soleRowLimit,
 } from '../routing/route.ts'
-import { toRunner } from '../runtime/bridges.ts'
 import { currentDriver } from '../runtime/driver.ts'
-import {
-  atStatement,
-  NeedsTransaction,
-  Restart,
-  type StatementCallback,
-  thrownError,
-} from '../runtime/outcome.ts'
+import { atStatement, NeedsTransaction, Restart, thrownError } from '../runtime/outcome.ts'
 import type { SqlReads } from '../scans/reads.ts'
 import { mayDraw } from '../sequences/drawing-writes.ts'
 import { checkReturnsNoSeq } from '../transactions/provisional-seq.ts'
@@ -119,16 +112,8 @@ export class SqlDispatcher {
     const deps: HomeDeps = host.hosts.hasShards ? yield* this.#enter(given, plan.uses, context) : this.#deps
     const { call = given } = deps
     const query = withValues(bound, context)
-    return yield* runQuery(
-      deps,
-      accepted(chooseRoute({ kind: 'query', plan }, routingStateOf(call))),
-      call,
-      query,
-    )
-  }
-
-  queryCallback(call: StatementCall, done: StatementCallback): void {
-    toRunner(this.#deps.host, this.query(call), done)
+    const route = chooseRoute({ kind: 'query', plan }, routingStateOf(call))
+    return yield* runQuery(deps, accepted(route), call, query)
   }
 
   /** Q21: a write that has left its write plan only because of its cost may come back to it. */

@@ -17,7 +17,6 @@ import { extentOf, type Value } from '../../sql/types/value.ts'
 import { writeValue } from '../../sql/types/value-codec.ts'
 import type { StatementCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
-import { currentDriver } from '../runtime/driver.ts'
 import { Restart } from '../runtime/outcome.ts'
 import type { WriteDeps } from './statement-part.ts'
 import { statementWaiter } from './triggers/trigger-waiter.ts'
@@ -69,11 +68,8 @@ export function* computeLongConstants(
   const context = new GatewayContext(deps.host, call)
   const known = new LongConstants()
   call.control.longConstants = known
-  function* compute(): Pauses {
-    const waiter = statementWaiter(deps, call, context, currentDriver().ready)
-    yield* known.compute(longConstants, { values, context }, waiter)
-  }
-  yield* deps.reads.inSlices(call, compute(), context)
+  const work = known.compute(longConstants, { values, context }, statementWaiter(deps, call, context))
+  yield* deps.reads.inSlices(call, work, context)
   throw new Restart('route')
 }
 

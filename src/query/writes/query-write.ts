@@ -16,8 +16,7 @@ import { type PreparedQuery, prepare, runSelect } from '../reads/select.ts'
 import type { OpenWriter } from '../reads/select-run.ts'
 import { usesSession } from '../routing/command-fit.ts'
 import { chooseRoute, routingStateOf, writesOnce } from '../routing/route.ts'
-import { toRunner } from '../runtime/bridges.ts'
-import { Restart, type StatementCallback, thrownError } from '../runtime/outcome.ts'
+import { Restart, thrownError } from '../runtime/outcome.ts'
 import { holderOf } from '../session/session-holder.ts'
 import { type AttemptMark, markAttempt } from '../write-sets/attempt-mark.ts'
 import { inTransaction } from '../write-sets/in-transaction.ts'
@@ -32,7 +31,7 @@ import { TriggerWriter } from './triggers/trigger-writer.ts'
 
 type QueryResult = Extract<StatementResult, { readonly kind: 'rows' }>
 
-/** P15: an attempt that has locked no table by the time of its snapshot must take its table locks late. */
+/** With 'late locks', the snapshot precedes the table locks (P15). With 'large', the table is private (P23). */
 type AttemptMode = 'normal' | 'late locks' | 'large'
 
 /** The plans that have polled a queue, and can take their table locks late. */
@@ -221,28 +220,4 @@ function resultOf(rows: QueryResult, write: BlockWrite | null, writer: Transacti
   const returned = columns.length === 0 ? null : { columns, sink, count }
   const changed = operationsOf(write).reduce((sum, each) => sum + writer.countOf(each), 0)
   return { kind: 'changed', verb: write.verb, count: changed, returned }
-}
-
-export function runQueryWriteCallback(
-  deps: WriteDeps,
-  call: StatementCall,
-  query: PreparedQuery,
-  done: StatementCallback,
-): void {
-  toRunner(deps.host, runQueryWrite(deps, call, query), done)
-}
-
-export function withQueryPlanCallback(
-  deps: WriteDeps,
-  call: StatementCall,
-  done: StatementCallback,
-  run: (query: PreparedQuery) => void,
-): void {
-  let query: PreparedQuery
-  try {
-    query = planAsQuery(deps, call)
-  } catch (error) {
-    return done({ kind: 'error', error: errorOf(deps.host, error) })
-  }
-  run(query)
 }

@@ -8,7 +8,6 @@ import type { Pauses } from '../../../sql/expression/suspension.ts'
 import { StoredRow } from '../../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../../sql/rows/storage-keys.ts'
 import type { TransactionCall } from '../../call.ts'
-import { currentDriver } from '../../runtime/driver.ts'
 import { endLastTrigger, type LastTrigger, noteLastTrigger } from './final-insert.ts'
 import { TriggerRun } from './trigger-run.ts'
 import { triggerWaiter } from './trigger-waiter.ts'
@@ -25,8 +24,7 @@ export function* fireAfterLocalRun(
     row === undefined ? null : new StoredRow().set(change.table, keyspace.row(row.key), row.bytes)
   const [oldRows, newRows] = change.event === 'delete' ? [returned, undefined] : [replaced, returned]
   // A QueryTask would wait for the scheduler twice, and so miss the group commit that its next command could join.
-  const { ready } = currentDriver()
-  const triggers = new TriggerRun(call, yield* triggerWaiter(call, ready, nowMs))
+  const triggers = new TriggerRun(call, yield* triggerWaiter(call, nowMs))
   let last: LastTrigger | null = null
   try {
     const event = yield* triggers.begin(change)

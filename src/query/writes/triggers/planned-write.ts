@@ -21,7 +21,6 @@ import { ROW_KEY_COLUMN, type TableDefinition } from '../../../sql/schema/defini
 import type { Tuple, Value } from '../../../sql/types/value.ts'
 import type { WriteInputs, WritePlan, WriteTemplate } from '../../../sql/write-format/write-plan.ts'
 import type { StatementCall, TransactionCall } from '../../call.ts'
-import { currentDriver } from '../../runtime/driver.ts'
 import { Restart, thrownError } from '../../runtime/outcome.ts'
 import type { ReadDeps } from '../../scans/reads.ts'
 import { inTransaction } from '../../write-sets/in-transaction.ts'
@@ -177,7 +176,7 @@ function cellsOf(assignments: readonly CompiledAssignment[]): readonly WrittenCe
 export function* runWithTriggers(call: TransactionCall, plan: TriggeredPlan): Pauses<number> {
   let write = null as PlannedWrite | null
   function* run(): Pauses<number> {
-    const waiter = yield* triggerWaiter(call, currentDriver().ready, plan.nowMs)
+    const waiter = yield* triggerWaiter(call, plan.nowMs)
     write = new PlannedWrite(call, waiter, plan.table, plan.template)
     yield* write.begin()
     yield* write.write(plan.inputs)

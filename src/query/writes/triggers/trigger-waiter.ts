@@ -4,17 +4,18 @@ import type { Pauses, Waiter } from '../../../sql/expression/suspension.ts'
 import type { StatementCall, TransactionCall } from '../../call.ts'
 import { actorOfCode } from '../../code-actor.ts'
 import { GatewayContext } from '../../gateway-context.ts'
+import { currentDriver } from '../../runtime/driver.ts'
 import { readBarrier, succeed } from '../../waits.ts'
 import type { WriteDeps } from '../statement-part.ts'
 
 /** F2: it passes a read barrier, so that the triggers call the newest functions. */
-export function* triggerWaiter(call: TransactionCall, ready: () => void, nowMs?: number): Pauses<Waiter> {
+export function* triggerWaiter(call: TransactionCall, nowMs?: number): Pauses<Waiter> {
   const { host, reads } = call.transaction
   if (!call.control.isFresh) yield* readBarrier(host.hosts.meta.group, call.options)
   yield* succeed((done) => reads.ids.prepare(call.options, done))
   const context = new GatewayContext(host, call, reads.ids)
   context.nowMs = nowMs ?? context.nowMs
-  return statementWaiter(call.transaction, call, context, ready)
+  return statementWaiter(call.transaction, call, context)
 }
 
 /** The most memory that its calls have held counts until the statement ends. */
@@ -22,7 +23,6 @@ export function statementWaiter(
   { host, reads }: Pick<WriteDeps, 'host' | 'reads'>,
   call: StatementCall,
   context: GatewayContext,
-  ready: () => void,
 ): Waiter {
   let heldBytes = 0
   return {
@@ -31,7 +31,7 @@ export function statementWaiter(
       context.meter.slice = host.scheduler.currentSlice
       return host.scheduler.currentSlice
     },
-    ready,
+    ready: currentDriver().ready,
     batchMemory: {
       take(bytes) {
         reads.hold(call, heldBytes + bytes)

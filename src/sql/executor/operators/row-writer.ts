@@ -7,9 +7,6 @@ import type { Pauses, Waiter } from '../../expression/suspension.ts'
 import type { Tuple, Value } from '../../types/value.ts'
 import type { RowLimitName } from '../../write-format/row-limit.ts'
 
-/** Work that may have to wait for the log. The writer wakes the query when it can continue. */
-export type Waits<Result> = Generator<'waiting', Result, void>
-
 export interface NewRowValues {
   readonly cells: readonly WrittenCell[]
   readonly values: readonly Value[]
