@@ -1,14 +1,10 @@
-/**
- * Tests of the node simulation: the first seeds and the regression corpus pass, and runs are deterministic. Longer
- * runs use `npm run sim`.
- */
+/** Tests of the node simulation: the first seeds pass, and runs are deterministic. `npm run sim` runs more. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { KvEngine } from '../../engine/engine.ts'
 import { CostMeter } from '../../protocol/cost-meter.ts'
 import { extendedTest, sized } from '../extended.ts'
 import { patch } from '../patch.ts'
-import { corpus } from './corpus.ts'
 import { WITHOUT_WATCHERS } from './params.ts'
 import { runNodeSeeds } from './seeds.ts'
 import { runNodeSeed } from './simulation.ts'
@@ -60,9 +56,9 @@ extendedTest(
   },
 )
 
-test('seeds that found bugs pass', () => {
-  for (const { seed, found } of corpus)
-    assert.equal(runNodeSeed(seed, { params: WITHOUT_WATCHERS }).violation, null, `seed ${seed}: ${found}`)
+extendedTest('whole nodes keep their promises at the first cluster version, without watchers', () => {
+  for (const seed of [14, 20, 22, 28, 41, 792, 1365])
+    assert.equal(runNodeSeed(seed, { params: WITHOUT_WATCHERS }).violation, null, `seed ${seed}`)
 })
 
 test('a seed gives the same events every time', () => {

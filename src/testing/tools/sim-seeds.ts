@@ -1,33 +1,39 @@
 /**
- * `npm run sim:seeds [-- BUG... --seeds N]`: checks the stored seed of each injected bug, searches for a new one where
- * it is stale, and rewrites injected-bug-seeds.json.
+ * `npm run sim:seeds [-- NAME... --seeds N]`: checks the stored seeds of the regression corpus and of injected bugs,
+ * searches for a new one where a seed is stale, and rewrites their files. The name `corpus` selects the whole corpus.
  */
 import { writeFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
+import { CORPUS, CORPUS_SEEDS_FILE, corpusSeeds, findCorpusSeed } from '../node-sim/corpus.ts'
 import { INJECTED_BUG_CASES } from '../node-sim/injected-bug-cases.ts'
 import { findSeed, SEARCHED_SEEDS, SEEDS_FILE, storedSeeds } from '../node-sim/injected-bug-seeds.ts'
 
-process.exitCode = main()
+const { values, positionals } = parseArgs({
+  options: { seeds: { type: 'string', default: String(SEARCHED_SEEDS) } },
+  allowPositionals: true,
+})
+const names = positionals.flatMap((word) => (word === 'corpus' ? CORPUS.map(({ name }) => name) : [word]))
+const unknown = names.find((word) => ![...CORPUS, ...INJECTED_BUG_CASES].some(({ name }) => name === word))
+if (unknown !== undefined || !/^\d+$/.test(values.seeds)) {
+  console.error(unknown === undefined ? '--seeds takes a number' : `There is no stored seed ${unknown}`)
+  process.exit(2)
+}
+refresh(CORPUS_SEEDS_FILE, corpusSeeds(), CORPUS, findCorpusSeed)
+refresh(SEEDS_FILE, storedSeeds(), INJECTED_BUG_CASES, findSeed)
 
-function main(): number {
-  const { values, positionals: names } = parseArgs({
-    options: { seeds: { type: 'string', default: String(SEARCHED_SEEDS) } },
-    allowPositionals: true,
-  })
-  const unknown = names.find((name) => !INJECTED_BUG_CASES.some((bugCase) => bugCase.name === name))
-  if (unknown !== undefined || !/^\d+$/.test(values.seeds)) {
-    console.error(unknown === undefined ? '--seeds takes a number' : `There is no injected bug ${unknown}`)
-    return 2
+/** Writes the file after each case, so that an interrupted search keeps its results. */
+function refresh<Case extends { readonly name: string }>(
+  file: URL,
+  seeds: Record<string, number>,
+  cases: readonly Case[],
+  find: (each: Case, stored: number | undefined, last: number) => number | null,
+): void {
+  for (const each of cases.filter(({ name }) => names.length === 0 || names.includes(name))) {
+    const seed = find(each, seeds[each.name], Number(values.seeds))
+    console.log(`${each.name}: ${seed === null ? `NOT FOUND in ${values.seeds} seeds` : `seed ${seed}`}`)
+    if (seed === null) process.exitCode = 1
+    else seeds[each.name] = seed
+    const entries = cases.map(({ name }) => [name, seeds[name]])
+    writeFileSync(file, `${JSON.stringify(Object.fromEntries(entries), null, 2)}\n`)
   }
-  const seeds = storedSeeds()
-  let status = 0
-  for (const bugCase of INJECTED_BUG_CASES.filter(({ name }) => names.length === 0 || names.includes(name))) {
-    const seed = findSeed(bugCase, seeds[bugCase.name], Number(values.seeds))
-    console.log(`${bugCase.name}: ${seed === null ? `NOT FOUND in ${values.seeds} seeds` : `seed ${seed}`}`)
-    if (seed === null) status = 1
-    else seeds[bugCase.name] = seed
-    const entries = INJECTED_BUG_CASES.map(({ name }) => [name, seeds[name]])
-    writeFileSync(SEEDS_FILE, `${JSON.stringify(Object.fromEntries(entries), null, 2)}\n`)
-  }
-  return status
 }
