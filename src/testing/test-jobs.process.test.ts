@@ -54,6 +54,17 @@ for (const [name, source] of Object.entries(FAULTS)) {
   })
 }
 
+test('the gate neither runs nor skips an extended test, and every other run includes it', async () => {
+  const source = (setup: string) => `${setup}
+    const { extendedTest, sized } = await import('${new URL('./extended.js', import.meta.url)}')
+    test('size ' + sized(1, 2), () => {})
+    extendedTest('slow', () => {})`
+  const gate = await outputOfJob(source("process.env.TEST_GATE = 'true'"))
+  assert.match(gate, /size 1.*passed/s)
+  assert.doesNotMatch(gate, /slow/)
+  assert.match(await outputOfJob(source('delete process.env.TEST_GATE')), /size 2.*✔ slow.*passed/s)
+})
+
 test('only a timeout of a process test, or a failed measurement, is worth another run', async () => {
   const { mayBeDueToLoad } = await import(join(ROOT, 'scripts', 'test-jobs.mjs'))
   const [passed, failed, timedOut] = [{}, { failed: true }, { failed: true, timedOut: true }]
