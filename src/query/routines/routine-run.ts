@@ -322,7 +322,7 @@ export class RoutineRun {
   }
 
   *#nested<T>(rows: SqlRequest['rows'], work: (nested: SessionExecutor) => Pauses<T>): Routine<T> {
-    yield* this.pause()
+    if (this.isDue()) yield* this.pause()
     const nested = this.executor.nested(rows)
     try {
       return yield* work(nested)
