@@ -1,12 +1,12 @@
 /** Tests of M23 when no node has every shard: recovery from several directories, and of one shard. */
 
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
 import { flushCommand } from '../../parquet/export-job.ts'
 import { keySlot, shardOfSlot } from '../../protocol/shards.ts'
 import { RaftGroup } from '../../replica/raft-group.ts'
 import { makeShardFolder } from '../../storage/data-directory.ts'
+import { extendedTest as test } from '../../testing/extended.ts'
 import { DATA_DIRECTORY, type Machine, SMALL_COLLECTIONS } from '../../testing/node-sim/machine.ts'
 import { PlacedCluster } from '../../testing/node-sim/placed-cluster.ts'
 import { type ProcessInterruption, runOn } from '../../testing/node-sim/restore-helpers.ts'

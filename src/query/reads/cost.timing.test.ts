@@ -1,8 +1,8 @@
 /** Tests of Q11: each uninterrupted step of a query on the gateway has the limits of a command. */
 
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'
+import { extendedTest as test } from '../../testing/extended.ts'
 import { LiveNode, until } from '../../testing/live/live-node.ts'
 import { EXPENSIVE_SCHEMA, LARGE_PLANS, list } from '../../testing/queries/expensive-queries.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
 import { MISSING_FILES_MS, ParquetExport } from '../../parquet/parquet-export.ts'
-import { extendedTest } from '../../testing/extended.ts'
+import { extendedTest, sized } from '../../testing/extended.ts'
 import { collectGarbage } from '../../testing/garbage.ts'
 import { addressOf, type Machine } from '../../testing/node-sim/machine.ts'
 import { PlacedCluster } from '../../testing/node-sim/placed-cluster.ts'
@@ -304,7 +304,9 @@ const STAGES: Record<string, (cluster: PlacedCluster) => boolean | undefined> = 
   'marked as deleted': (cluster) => records(cluster, 'a1').some(({ isDeleted }) => isDeleted),
 }
 
-for (const [stage, isReached] of Object.entries(STAGES)) {
+const TESTED_STAGES = sized(['being installed', 'in a joint configuration'], Object.keys(STAGES))
+
+for (const [stage, isReached] of Object.entries(STAGES).filter(([name]) => TESTED_STAGES.includes(name))) {
   test(`M25: a move survives a power loss of either end, or of all nodes, when the replica is ${stage}`, () => {
     for (const [seed, victims] of [/a1/, /a2/, /./].entries()) {
       const cluster = new PlacedCluster(2, { seed })

@@ -4,7 +4,6 @@
  */
 
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import type { FileReader } from '../../api/files.ts'
 import type { RequestEffect, StatementError } from '../../api/sql.ts'
 import { CHUNK_BYTES, FILES_RANGE } from '../../engine/files/file-records.ts'
@@ -13,6 +12,7 @@ import { parseFileRef } from '../../sql/types/file-ref.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { Row } from '../../storage/lsm/types.ts'
 import { patternOf } from '../clients/multipart-form.ts'
+import { extendedTest as test } from '../extended.ts'
 import { orThrow } from '../or-throw.ts'
 import type { Machine } from './machine.ts'
 import { optionsOf, SmallCluster } from './small-cluster.ts'

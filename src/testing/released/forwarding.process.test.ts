@@ -1,8 +1,8 @@
 /** Tests of SQL that a node forwards to its shard (M26) while the cluster is upgraded from the latest release. */
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
 import { askSql, runSql } from '../clients/sql-request.ts'
+import { extendedTest as test } from '../extended.ts'
 import { withCluster } from '../processes/cluster.ts'
 import { runKvorumOrThrow, urlOf } from '../processes/kvorum.ts'
 import { ENTRY } from '../processes/node-process.ts'

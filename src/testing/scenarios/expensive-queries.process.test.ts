@@ -1,10 +1,11 @@
 /** Tests of Q11 on a real node: the most expensive queries end with a clear error while other clients are served. */
 import assert from 'node:assert/strict'
-import { after, before, test } from 'node:test'
+import { after, before } from 'node:test'
 import { replyText } from '../../client/reply.ts'
 import { httpRequest } from '../clients/http-client.ts'
 import { parseMetrics } from '../clients/metrics-text.ts'
 import { askSql, rowsOf, runSql } from '../clients/sql-request.ts'
+import { extendedTest as test } from '../extended.ts'
 import { NO_REFUSALS, openCluster, type TestCluster } from '../processes/cluster.ts'
 import { until } from '../processes/wait.ts'
 import { ENDLESS, EXPENSIVE_SCHEMA, LARGE_PLANS, OVERSIZED } from '../queries/expensive-queries.ts'

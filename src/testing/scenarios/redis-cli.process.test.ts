@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { test } from 'node:test'
+import { extendedTest as test } from '../extended.ts'
 import { withCluster } from '../processes/cluster.ts'
 import { startExecutable } from '../processes/executables.ts'
 import { hasRedisTools } from './basics.ts'

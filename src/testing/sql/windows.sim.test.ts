@@ -1,6 +1,7 @@
 /** Differential tests of window functions: the same rows and the same SQLSTATEs as in PostgreSQL. */
 import assert from 'node:assert/strict'
-import { after, before, describe, test } from 'node:test'
+import { after, before, describe } from 'node:test'
+import { extendedTest as test } from '../extended.ts'
 import { SeededChoices } from '../random-choice.ts'
 import { disagreement, PostgresOracle } from './oracle.ts'
 

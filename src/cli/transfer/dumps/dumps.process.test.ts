@@ -3,10 +3,11 @@
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { after, before, test } from 'node:test'
+import { after, before } from 'node:test'
 import { promisify } from 'node:util'
 import { gzipSync } from 'node:zlib'
 import { startPostgres } from '../../../testing/bench/postgres.ts'
+import { extendedTest as test } from '../../../testing/extended.ts'
 import {
   FIXTURE_CODE,
   FIXTURE_CODE_ANSWER,
