@@ -9,7 +9,7 @@ import { refuseMaterializedView } from '../sql/ddl/materialized-views.ts'
 import type { SqlEnvironment } from '../sql/environment.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import type { Execution } from '../sql/executor/operators/operator-run.ts'
-import type { EvalFrame } from '../sql/expression/expression.ts'
+import type { EvalFrame, KnownCalls } from '../sql/expression/expression.ts'
 import type { MayPause, Pauses } from '../sql/expression/pauses.ts'
 import type { RoutineAccess } from '../sql/expression/routine-access.ts'
 import type { QualifiedName } from '../sql/names/object-name.ts'
@@ -22,14 +22,7 @@ import type { RoutineDefinition } from '../sql/schema/objects.ts'
 import type { NameResolution } from '../sql/schema/resolver.ts'
 import type { ResultsSection } from '../sql/write-format/codec.ts'
 import type { CatalogView, QueryHost } from './host.ts'
-import type {
-  ResultList,
-  StatementCallback,
-  StatementOutcome,
-  StepCallback,
-  StepOutcome,
-  TransactionOutcome,
-} from './runtime/outcome.ts'
+import type { ResultList, StepOutcome } from './runtime/outcome.ts'
 import type { ResultType } from './runtime/result-type.ts'
 import type { RunControl } from './runtime/run-control.ts'
 import type { SharedSnapshot } from './scans/shared-snapshot.ts'
@@ -53,6 +46,7 @@ export interface StatementCall {
   readonly actor: Actor
   readonly session: SessionState
   readonly control: RunControl
+  readonly hints: PlanHints
   /** For a prepared statement that returns rows. */
   readonly resultType: ResultType | undefined
   readonly options: ExecuteOptions
@@ -69,6 +63,30 @@ export interface StatementCall {
   readonly executor: SessionExecutor
   /** EXPLAIN ANALYZE is told of each run of the plan before it starts. */
   readonly onRun?: (run: AnalyzedRun) => void
+}
+
+/** What the attempts of a step have found out for the next one, before they threw Restart. */
+export interface PlanHints {
+  /** The statement was planned again after a read barrier, so its schema is recent enough. */
+  hasRecentSchema: boolean
+  /** F2: how often the rules epoch has moved on from the statement's write plan. */
+  outdatedPlans: number
+  /** Q21: the route of an expensive write. It becomes 'apply' once a query write is ruled out. */
+  expensiveWrite: 'query' | 'apply' | null
+  /** P22: a scan has shown that a lower limit of a column changes values, so its table must be rewritten after all. */
+  mustRewrite: boolean
+  /** F22: those of the current statement. */
+  longConstants: KnownCalls | undefined
+}
+
+export function noHints(): PlanHints {
+  return {
+    hasRecentSchema: false,
+    outdatedPlans: 0,
+    expensiveWrite: null,
+    mustRewrite: false,
+    longConstants: undefined,
+  }
 }
 
 /** What EXPLAIN ANALYZE needs of a SelectRun. */
@@ -97,36 +115,10 @@ export interface WriteRecord {
   readonly isStoredBySchemaChange: boolean
   /** Like replay(), but waits for a pending schema change. */
   follow(reply: Buffer): Pauses<StepOutcome>
-  followCallback(reply: Buffer, done: (outcome: StepOutcome) => void): void
 }
-
-/** Throws SqlFailure synchronously if the statement cannot be planned. Nothing has started in that case. */
-export type RunStatement = (call: StatementCall, done: (outcome: StatementOutcome) => void) => void
-
-/**
- * Runs the statements of a transaction as one step. `isKept` is true if it ends with COMMIT. There is one result for
- * each statement, plus one for BEGIN and one for the COMMIT or ROLLBACK.
- */
-export type RunTransaction = (
-  calls: readonly StatementCall[],
-  isKept: boolean,
-  done: (outcome: TransactionOutcome) => void,
-) => void
 
 export type StatementKind = StatementSyntax['kind']
 export type SyntaxOf<K extends StatementKind> = StatementSyntax & { readonly kind: K }
-
-/**
- * Executes one kind of statement. Throws SqlFailure synchronously if it cannot be planned. `services` has the parts of
- * the node's StatementServices that the runner asks for.
- */
-export type CallbackRunnerOf<K extends StatementKind, Services = never> = (
-  host: QueryHost,
-  call: StatementCall,
-  statement: SyntaxOf<K>,
-  done: StatementCallback,
-  ...services: [Services] extends [never] ? [] : [Services]
-) => void
 
 /**
  * Executes one kind of statement, and throws its failure or Restart. A runner that never waits is a plain function.
@@ -207,8 +199,6 @@ export interface SessionExecutor
     parsed: ExecutableStatement,
     work: (call: StatementCall) => MayPause<Result>,
   ): Pauses<Result>
-  executeCallback(step: readonly ExecutableStatement[], done: StepCallback): void
-  withCallCallback(parsed: ExecutableStatement, work: RunStatement, done: StepCallback): void
 }
 
 /** A schema change must know all that depends on what it changes, so it ignores its transaction's snapshot. */

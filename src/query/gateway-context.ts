@@ -134,7 +134,7 @@ export class GatewayContext implements StatementContext {
   }
 
   get longConstants(): StatementContext['longConstants'] {
-    return this.gateway?.control.longConstants
+    return this.gateway?.hints.longConstants
   }
 
   get crypto(): CryptoAccess | undefined {

@@ -207,7 +207,8 @@ export class ConnectionRun implements StatementRun {
   #reportError(): void {
     const { session, block } = this.#state
     // A statement that may have changes or locks to undo must stop before its transaction is rolled back.
-    const mayUndo = session.transaction !== null || session.holder !== null || this.#control.hasCalledRoutine
+    const mayUndo =
+      session.transaction !== null || session.holder !== null || this.#control.statement.hasCalledRoutine
     if (this.#running > 0 && (mayUndo || this.#commits !== null)) return
     // The error may wait for long, and the memory of an evicted run is no longer counted.
     if (this.#running === 0) this.#statements.length = 0
@@ -259,7 +260,7 @@ export class ConnectionRun implements StatementRun {
     const { session, block } = state
     const spec = specOf(statement)
     if (spec.mayPause) this.#holdInputs(parsed)
-    if (this.#kind === 'query') this.#control.heldBytes = SYNTAX_BYTES * parsed.source.length
+    if (this.#kind === 'query') this.#control.statement.heldBytes = SYNTAX_BYTES * parsed.source.length
     if (this.#opensTransaction) this.#openTransaction()
     if (this.#kind === 'cursor') return this.#run([parsed], 1)
     state.checkUsable(parsed)

@@ -217,7 +217,7 @@ export class ConnectionState {
     this.listener.beforeCommit()
     const outcome = yield* settle(this.host, this.executor(control).execute([COMMIT]))
     const error = outcome.kind === 'error' ? outcome.error : null
-    if (control.outer !== null) this.block.endInRoutine(error === null)
+    if (control.statement.outer !== null) this.block.endInRoutine(error === null)
     else if (!this.isClosed) this.block.end(error === null)
     return error && reportOfWrite(reportOf(error), effectOfError(error))
   }

@@ -80,7 +80,7 @@ export class LockEscalation {
       for (const { name, mode } of requests) if (mode === 'exclusive') this.#taken.delete(name)
     const tables = isRetry ? requests : this.#choose(actor, record, requests)
     if (tables.length === 0) return take(requests, done)
-    if (mayWait && this.#invitesDeadlock(record, tables) && control.mayYieldLocks?.()) {
+    if (mayWait && this.#invitesDeadlock(record, tables) && control.statement.mayYieldLocks?.()) {
       this.contested = tables
       const failure = new SqlFailure('DEADLOCK', ['The statement needs a table that others are writing.'])
       return done({ kind: 'sql', failure })

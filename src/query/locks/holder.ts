@@ -422,7 +422,10 @@ export class Holder implements RegisteredHolder {
     const { control, options } = call
     const { memory } = this.#owner
     // The command has a copy of each name.
-    const bytes = requests.reduce((sum, { name }) => sum + REQUEST_BYTES + 2 * name.length, control.heldBytes)
+    const bytes = requests.reduce(
+      (sum, { name }) => sum + REQUEST_BYTES + 2 * name.length,
+      control.statement.heldBytes,
+    )
     try {
       if (bytes >= COUNTED_BYTES) memory.take(bytes, 'The statement')
     } catch (error) {
@@ -534,12 +537,12 @@ export class Holder implements RegisteredHolder {
     }
     // The statement keeps the values that the command was encoded from.
     const commandBytes = command.args.reduce((sum, arg) => sum + 2 * arg.length, 0)
-    control.heldBytes += commandBytes
+    control.statement.heldBytes += commandBytes
     // P13: all other users of a table would queue behind a request for its exclusive lock.
     const mayWait = hasServiceLimits(call.actor) || conflicts.every(({ mode }) => mode !== 'exclusive')
     const requests = this.#withParents(withTableLocks(conflicts, this.group.state.tables.definitions))
     this.#take(call, requests, mayWait ? 'wait' : 'nowait', 'transaction', (error) => {
-      control.heldBytes -= commandBytes
+      control.statement.heldBytes -= commandBytes
       if (error === null) return resend()
       // P16: any other lock could close the same cycle forever.
       if (isDeadlock(error) && this.#isOnlyForWrite) this.#release({ kind: 'end' }, resend)

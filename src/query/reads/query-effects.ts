@@ -80,7 +80,7 @@ export class EffectfulQuery {
         const isContended = error?.kind === 'sql' && error.failure.code === 'SEQUENCE_CONTENDED'
         if (!isContended || attempt >= SETVAL_ATTEMPTS) throw thrown
         // F6: only the statement as a whole can undo what its routines have done.
-        if (this.#call.control.hasCalledRoutine) throw new Restart('locks')
+        if (this.#call.control.statement.hasCalledRoutine) throw new Restart('locks')
       } finally {
         yield* wait(this.#sequences.returnUnused)
       }

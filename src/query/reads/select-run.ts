@@ -192,9 +192,9 @@ export class SelectRun {
   /** Each attempt gets a new result, so that no output of a failed attempt is returned. */
   #begin(): ResultSink {
     const { columns } = this.plan
-    const { definitions, control } = this.call
-    if (this.schema !== null && this.schema.definitions !== definitions && !control.hasRecentSchema) {
-      control.hasRecentSchema = true
+    const { definitions, hints } = this.call
+    if (this.schema !== null && this.schema.definitions !== definitions && !hints.hasRecentSchema) {
+      hints.hasRecentSchema = true
       throw new Restart('schema')
     }
     this.#release()

@@ -135,8 +135,8 @@ function* executeSelect(host: QueryHost, reads: SqlReads, run: SelectRun): Pause
   const { context } = frame
   const { meta, hasShards } = host.hosts
   if (environment.dialect === 'postgres' || uses.routines) run.schema = tables
-  control.relations = uses.relations
-  control.hasLargePlan = run.hasLargePlan
+  control.statement.relations = uses.relations
+  control.statement.hasLargePlan = run.hasLargePlan
   run.holdPlan()
   if (plan.isVolatile) yield* succeed((done) => reads.ids.prepare(options, done))
   if (hasShards) yield* gatherShards(host, run)
@@ -269,7 +269,7 @@ function* readSnapshot(host: QueryHost, reads: SqlReads, run: SelectRun): Pauses
   const readsSchema = run.schema !== null && !run.plan.taken.every(isFrozen)
   if (tables.length > 0 || readsSchema || run.plan.uses.routines !== undefined) {
     yield* reads.confirm(reads.optionsOf(call, []))
-    control.isFresh ||= call.options.consistency === 'linearizable'
+    control.statement.isFresh ||= call.options.consistency === 'linearizable'
   }
   yield* reads.run(call, (ready) => over((table) => systemSourceOf(table, null), ready))
 }
@@ -282,7 +282,7 @@ function* readOneTable(host: QueryHost, reads: SqlReads, run: SelectRun, query: 
   if (transaction?.allowsFastPath(table.id) === false) return yield* readTables(host, reads, run)
   const answer = (source: RowSource): Pauses =>
     reads.runAtOnce(call, (ready) => run.over(() => source, ready))
-  const options = call.control.outer === null ? call.options : reads.optionsOf(call, [table])
+  const options = call.control.statement.outer === null ? call.options : reads.optionsOf(call, [table])
   if (query.isCounted) {
     yield* reads.confirm(options)
     if (!isCurrent(table, tables.definitions)) throw new Restart('schema')

@@ -292,9 +292,9 @@ export class RequestRun {
         throw new Restart('route')
       }
       if (!needsOne) return outcome
-      const isExpensive = executor.control.expensiveWrite === 'query'
+      const isExpensive = executor.hints.expensiveWrite === 'query'
       const last = yield* this.#runOnWriteSet()
-      if (!isExpensive || last.kind !== 'error' || !returnsToApply(executor.control, last.error)) return last
+      if (!isExpensive || last.kind !== 'error' || !returnsToApply(executor.hints, last.error)) return last
     }
     return yield* this.#runOnWriteSet()
   }

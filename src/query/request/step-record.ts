@@ -48,7 +48,7 @@ import {
   storedReply,
   unwrapped,
 } from '../results/stored-answer.ts'
-import { drive, rethrow, wait } from '../runtime/driver.ts'
+import { wait } from '../runtime/driver.ts'
 import {
   absentShard,
   type FailedStep,
@@ -194,10 +194,6 @@ export class StepRecord {
     }
     const message = yield* this.#recall(this.#messageKey)
     return this.replay(Buffer.isBuffer(message) ? message : reply)
-  }
-
-  followCallback(reply: Buffer, done: (outcome: StepOutcome) => void): void {
-    drive(this.#host.scheduler, this.follow(reply), done, rethrow)
   }
 
   /** The outcome of the earlier request that stored `reply`. */

@@ -13,7 +13,11 @@ export const doBlock: RunnerOf<'do', ReadDeps> = function* (_host, call, { body,
   const before = transaction.state
   // F2: the block must call the newest routines.
   yield* deps.reads.confirm(deps.reads.optionsOf(call, []))
-  control.isFresh ||= call.options.consistency === 'linearizable'
+  control.statement.isFresh ||= call.options.consistency === 'linearizable'
   yield* runForStatement(deps, call, (run) => runInlineBlock(run, body), at)
-  return { kind: 'done', message: 'DO', count: transaction.hasChanged(before) && control.depth === 0 ? 1 : 0 }
+  return {
+    kind: 'done',
+    message: 'DO',
+    count: transaction.hasChanged(before) && control.statement.depth === 0 ? 1 : 0,
+  }
 }

@@ -38,7 +38,6 @@ export class RoutineInvoker implements RoutineAccess {
 
   invoke(given: ResolvedRoutine, args: readonly Value[], trigger?: TriggerData): Routine<Value> {
     const { executor, control, options } = this.#call
-    const { relations } = control
     const routine = this.#newest(given)
     const { volatility, isProcedure } = routine.definition
     const isVolatile = volatility === 'volatile' || isProcedure
@@ -48,10 +47,7 @@ export class RoutineInvoker implements RoutineAccess {
     // The arguments of CALL have been evaluated, and the procedure may run for hours.
     if (isProcedure) executor.snapshot?.release()
     const inner = executor.enter(frame)
-    const end = (): void => {
-      own?.release()
-      control.relations = relations
-    }
+    const end = (): void => own?.release()
     // Nothing has been committed, whatever became of the last command.
     const shown = (failure: RoutineError): StatementError => ({
       ...(exceedsCaller(frame, this.#call.actor) ? redactedError(failure) : failure.error),
@@ -59,9 +55,13 @@ export class RoutineInvoker implements RoutineAccess {
     })
     const work = runRoutine(this.#deps, inner, (run) => this.#body(run, routine, args, trigger, end), shown)
     // A cascade or TRUNCATE reaches tables that no query names.
-    if (trigger !== undefined)
-      control.relations = [...relations, { relation: trigger.table, use: 'write to', at: -1 }]
-    return this.#deps.reads.paused.waitFor(work, own?.release ?? control.releaseSnapshot, options.principal)
+    const { statement } = control
+    const scoped = trigger === undefined ? work : statement.writing([trigger.table], work)
+    return this.#deps.reads.paused.waitFor(
+      scoped,
+      own?.release ?? statement.releaseSnapshot,
+      options.principal,
+    )
   }
 
   /** A write opens its own transaction only after it has been planned. */
@@ -118,7 +118,7 @@ export class RoutineInvoker implements RoutineAccess {
     end: () => void,
   ): Routine<Value> {
     const { environment, control } = this.#call
-    if (control.hasLargePlan || currentDriver().nesting > MAX_ON_STACK) yield 'again'
+    if (control.statement.hasLargePlan || currentDriver().nesting > MAX_ON_STACK) yield 'again'
     const { session } = run
     const { definition } = routine
     const saved = session.saveSettings()

@@ -20,7 +20,8 @@ import { currentDriver, wait } from '../runtime/driver.ts'
 import { isConflict, NeedsTransaction, Restart } from '../runtime/outcome.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import { reportOf } from '../runtime/reports.ts'
-import type { RoutineMemory, RunControl } from '../runtime/run-control.ts'
+import type { RunControl } from '../runtime/run-control.ts'
+import type { RoutineMemory } from '../runtime/running-statement.ts'
 import { FINISHED } from '../scans/query-task.ts'
 import type { ReadDeps, SqlReads } from '../scans/reads.ts'
 import type { SessionState } from '../session/session-state.ts'
@@ -90,18 +91,18 @@ export function* runRoutine<T>(
   shown = ({ error }: RoutineError): StatementError => error,
 ): Pauses<T> {
   const { session, control } = executor
-  const outer = control.routines
+  const outer = control.statement.routines
   const outerBytes = outer === null ? 0 : outer.memory.bytes - outer.noticeBytes
   const shared = outer ?? openRoutineMemory(deps.reads, session)
   const run = new RoutineRun(deps, executor, shared)
-  control.routines = shared
+  control.statement.routines = shared
   try {
     return yield* body(run)
   } catch (thrown) {
     if (thrown instanceof Restart || thrown instanceof NeedsTransaction) throw thrown
     throw new StatementFailure(shown(run.errorOf(thrown)))
   } finally {
-    control.routines = outer
+    control.statement.routines = outer
     if (outer === null) shared.memory.release()
     else shared.memory.resize(outerBytes + shared.noticeBytes, '')
   }

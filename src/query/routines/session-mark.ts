@@ -7,7 +7,8 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { isCounted, requestOfKey } from '../locks/session-locks.ts'
 import { wait } from '../runtime/driver.ts'
-import type { RoutineMemory, RunControl } from '../runtime/run-control.ts'
+import type { RunControl } from '../runtime/run-control.ts'
+import type { RoutineMemory } from '../runtime/running-statement.ts'
 import type { SqlReads } from '../scans/reads.ts'
 import type { SavedSettings, SessionState } from '../session/session-state.ts'
 import { openRoutineMemory } from './routine-run.ts'
@@ -32,10 +33,10 @@ export class SessionMark {
     this.#settings = session.saveSettings()
     this.#notices = session.heldNotices?.length ?? null
     this.#locks = session.holder?.sessionLocks.size ? new Map(session.holder.sessionLocks) : NO_LOCKS
-    control.hasCalledRoutine = true
-    if (control.routines === null) {
+    control.statement.hasCalledRoutine = true
+    if (control.statement.routines === null) {
       this.#memory = openRoutineMemory(reads, session)
-      control.routines = this.#memory
+      control.statement.routines = this.#memory
     }
     // Other statements of the session may run while a query waits for its client.
     if (!control.mayPause) session.heldNotices ??= []
@@ -64,7 +65,7 @@ export class SessionMark {
     const { holder } = this.#session
     if (this.#memory !== null) {
       this.#memory.memory.release()
-      this.#control.routines = null
+      this.#control.statement.routines = null
     }
     if (this.#notices === null && !this.#control.mayPause) this.#sendNotices()
     if (holder === null) return

@@ -51,12 +51,12 @@ function* betweenTriggers(
   // F5: the tables are in use for the triggers, but not for the statement that empties them.
   const used = changes.map(({ table }) => ({ relation: table, use: 'write to', at: -1 }) as const)
   try {
-    control.relations = used
+    control.statement.relations = used
     const events: EventTriggers[] = []
     for (const change of changes) events.push(yield* triggers.begin(change))
-    control.relations = []
+    control.statement.relations = []
     const result = yield* run.withCall({ ...call.parsed, values: call.parameters }, work)
-    control.relations = used
+    control.statement.relations = used
     for (const event of events) yield* triggers.end(event)
     yield* triggers.fireQueued()
     return result

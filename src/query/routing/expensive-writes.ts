@@ -5,10 +5,9 @@
 
 import { effectOfError, type StatementError } from '../../api/sql.ts'
 import type { StatementUses } from '../../sql/binder/uses.ts'
-import type { StatementCall } from '../call.ts'
+import type { PlanHints, StatementCall } from '../call.ts'
 import { hasServiceLimits } from '../privileges/holders.ts'
 import { isConflict } from '../runtime/outcome.ts'
-import type { RunControl } from '../runtime/run-control.ts'
 import { isResourceError, isSizeError } from '../write-sets/size-errors.ts'
 
 const INSUFFICIENT_RESOURCES = '53'
@@ -23,19 +22,19 @@ export function fitsEitherRoute({ rowVersions, sideEffects }: StatementUses): bo
 
 /** A connection cannot come back from a transaction that it has opened, so there the account needs room for locks. */
 export function mayLeaveApply(call: StatementCall, statements: number): boolean {
-  if (call.control.expensiveWrite === 'apply') return false
+  if (call.hints.expensiveWrite === 'apply') return false
   return call.isRequest || (statements === 1 && !call.executor.isInBlock) || hasServiceLimits(call.actor)
 }
 
 /** Whether the statement must run again with its write plan. Its transaction must have been rolled back. */
-export function returnsToApply(control: RunControl, error: StatementError | undefined): boolean {
-  if (control.expensiveWrite !== 'query' || error === undefined) return false
+export function returnsToApply(hints: PlanHints, error: StatementError | undefined): boolean {
+  if (hints.expensiveWrite !== 'query' || error === undefined) return false
   const mayPassAtApply =
     isSizeError(error) ||
     isResourceError(error) ||
     (error.kind === 'sql' &&
       (isConflict(error.failure) || error.failure.form.state.startsWith(INSUFFICIENT_RESOURCES)))
   if (!mayPassAtApply || effectOfError(error) !== 'none') return false
-  control.expensiveWrite = 'apply'
+  hints.expensiveWrite = 'apply'
   return true
 }

@@ -1,4 +1,4 @@
-/** Outcomes: how a statement or a transaction reports its result, its failure, or that it must be planned again. */
+/** Outcomes: what a statement returns and throws, and the form in which requests and connections keep that. */
 
 import { errorOf, StatementFailure } from '../../api/command-error.ts'
 import { clusterError, type StatementError, type StatementResult } from '../../api/sql.ts'
@@ -41,16 +41,10 @@ export function started(text: string): StatementResult {
   return message(text, { severity: 'NOTICE', code: '00000', message: text })
 }
 
-/** 'again' means that the schema changed after planning, and the statement had no effect. */
-export type StatementOutcome =
-  | { readonly kind: 'result'; readonly result: StatementResult }
-  | FailedOutcome
-  | { readonly kind: 'again' }
-
 export interface FailedOutcome {
   readonly kind: 'error'
   readonly error: StatementError
-  /** Nothing has happened. A session that can open a transaction runs the step again in it, and reports no error. */
+  /** It was NeedsTransaction. */
   readonly needsTransaction?: true
 }
 
@@ -78,22 +72,8 @@ export type StepOutcome = { readonly kind: 'results'; readonly results: ResultLi
 /** `statement` is the index of the one that failed. */
 export type FailedStep = FailedOutcome & { readonly statement?: number }
 
-export type TransactionOutcome = StepOutcome | { readonly kind: 'again' }
-
-export type StatementCallback = (outcome: StatementOutcome) => void
-
 export function unknownOutcome(detail: string): FailedOutcome {
   return refusedWith('UNKNOWN_OUTCOME', detail)
-}
-
-/** The outcome of a statement that returns a message and no rows. */
-export function messageResult(message: string, notice?: ErrorReport): StatementOutcome {
-  return { kind: 'result', result: { kind: 'done', message, count: 0, ...(notice && { notice }) } }
-}
-
-/** The outcome of a statement that starts jobs. PostgreSQL clients get no message, so a notice carries the ids. */
-export function startedResult(message: string): StatementOutcome {
-  return messageResult(message, { severity: 'NOTICE', code: '00000', message })
 }
 
 /** A SqlFailure of one statement of a transaction. */
@@ -158,8 +138,6 @@ export function resultsOf(outcome: StepOutcome): ResultList {
     ? new NeedsTransaction()
     : new StatementFailure(outcome.error, outcome.statement)
 }
-
-export type StepCallback = (outcome: StepOutcome) => void
 
 /** A serialization failure, a deadlock, or a snapshot that another query needed the room of. */
 export function isConflict({ form: { state } }: SqlFailure): boolean {

@@ -47,10 +47,10 @@ export class QueryRequests {
 
 /** Q11: a lock that `request` has to wait for counts the memory that its query keeps meanwhile. */
 function* holding<Answer>(control: RunControl, bytes: number, request: Pauses<Answer>): Pauses<Answer> {
-  control.heldBytes += bytes
+  control.statement.heldBytes += bytes
   try {
     return yield* request
   } finally {
-    control.heldBytes -= bytes
+    control.statement.heldBytes -= bytes
   }
 }

@@ -109,7 +109,8 @@ export class QueryTask implements PausedQuery {
     try {
       this.#execution = begin(driver.ready)
       // A routine may run a statement for each row, and each would otherwise queue behind all other queries.
-      if (control?.outer == null || !this.#host.scheduler.currentSlice.shouldContinue()) yield 'again'
+      if (control?.statement.outer == null || !this.#host.scheduler.currentSlice.shouldContinue())
+        yield 'again'
       for (let outcome = this.#step(); outcome !== 'done'; outcome = this.#step()) {
         if (outcome === 'waiting') yield 'waiting'
         while (driver.isInFlight) yield 'waiting'

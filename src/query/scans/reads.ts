@@ -36,6 +36,7 @@ import { absentShard, NeedsTransaction, Restart } from '../runtime/outcome.ts'
 import { PausedQueries } from '../runtime/paused-queries.ts'
 import { queryMemoryPool, type SqlMemoryPool } from '../runtime/query-memory.ts'
 import type { RunControl } from '../runtime/run-control.ts'
+import type { RunningStatement } from '../runtime/running-statement.ts'
 import { readBarrier } from '../waits.ts'
 import { expiredSeqs, pin, pinGroups, type QuerySnapshots } from './group-snapshots.ts'
 import type { ReadableState } from './keyspace-guard.ts'
@@ -195,8 +196,8 @@ export class SqlReads {
   /** Q11: counts at least `bytes` until the statement ends, unless they are few. Throws SqlFailure. */
   hold({ control, options }: QueryCaller & { readonly control: RunControl }, bytes: number): void {
     if (bytes <= SMALL_VALUES_BYTES) return
-    control.memory ??= this.memory.open(options.principal, Number.POSITIVE_INFINITY)
-    if (bytes > control.memory.bytes) control.memory.resize(bytes, 'The statement')
+    control.statement.memory ??= this.memory.open(options.principal, Number.POSITIVE_INFINITY)
+    if (bytes > control.statement.memory.bytes) control.statement.memory.resize(bytes, 'The statement')
   }
 
   /** Read barrier: waits until this node's applied state is as fresh as `options` require. */
@@ -209,7 +210,7 @@ export class SqlReads {
    * and does not settle the expiry of STREAM rows.
    */
   optionsOf({ options, control }: QueryCaller, tables: readonly TableDefinition[]): ExecuteOptions {
-    if (control?.outer?.isFresh !== true) return options
+    if (control?.statement.outer?.isFresh !== true) return options
     const { hasShards } = this.#host.hosts
     const needsBarrier = tables.some((table) => table.kind === 'stream' || (hasShards && isOwned(table)))
     return needsBarrier ? options : { ...options, consistency: 'stale' }
@@ -291,20 +292,22 @@ export class SqlReads {
     const { control } = read.caller
     for (let wasEvicted = false; ; wasEvicted = true) {
       const snapshots = yield* this.#pin(read, wasEvicted)
-      const releaseOuter = control?.releaseSnapshot ?? null
+      const releaseOuter = control?.statement.releaseSnapshot ?? null
       try {
         const task = new QueryTask(this.#host, this.paused, read.caller, true)
         return yield* task.run((ready) => this.#begin(read, snapshots, ready))
       } catch (thrown) {
-        if (errorCode(thrown) !== 'GONE' || wasEvicted || control?.wasEvicted) throw this.#failureOf(thrown)
+        if (errorCode(thrown) !== 'GONE' || wasEvicted || control?.statement.wasEvicted)
+          throw this.#failureOf(thrown)
       } finally {
         snapshots.release()
         // A step can run inside the statement's query.
-        if (control?.releaseSnapshot) control.releaseSnapshot = releaseOuter
+        if (control?.statement.releaseSnapshot) control.statement.releaseSnapshot = releaseOuter
       }
-      if (read.isStep || control === undefined || (!control.hasCalledRoutine && !read.shared)) continue
+      if (read.isStep || control === undefined || (!control.statement.hasCalledRoutine && !read.shared))
+        continue
       // F6: only the statement as a whole can undo what its routines have done.
-      control.wasEvicted = true
+      control.statement.wasEvicted = true
       throw new Restart('snapshot')
     }
   }
@@ -317,7 +320,7 @@ export class SqlReads {
       isProtected: true,
       makeRoom: this.paused.freeSnapshot,
       // F5: the room that it would wait for may be that of its caller.
-      hasRoom: caller.control?.isInside(hasSnapshot) === true,
+      hasRoom: caller.control?.statement.isInside(hasSnapshot) === true,
       ...this.optionsOf(caller, tables),
     }
     if (transaction?.snapshot == null) {
@@ -384,8 +387,8 @@ export class SqlReads {
     }
     const giveUp = shared?.release ?? snapshots.release
     if (control !== undefined && transaction?.snapshot == null) {
-      control.releaseSnapshot = giveUp
-      control.isFresh ||=
+      control.statement.releaseSnapshot = giveUp
+      control.statement.isFresh ||=
         caller.options.consistency === 'linearizable' && this.#host === this.#host.hosts.meta
     }
     return read.begin(stateOf, ready, giveUp)
@@ -423,7 +426,7 @@ function snapshotTooOld(): StatementFailure {
   return new StatementFailure(new SqlFailure('SNAPSHOT_TOO_OLD'))
 }
 
-function hasSnapshot({ releaseSnapshot }: RunControl): boolean {
+function hasSnapshot({ releaseSnapshot }: RunningStatement): boolean {
   return releaseSnapshot !== null
 }
 

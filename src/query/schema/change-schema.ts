@@ -192,7 +192,7 @@ export function ddlContext(
   const { sequences } = call.tables
   const rows = assumedRows ?? (table === null ? 0 : call.tables.rowsOf(table.id))
   const mayRewriteRows = table?.kind === 'shared' && environment.clusterVersion >= TRANSACTIONS_LEVEL
-  const effects = new DdlSideEffects(definitions, rows, mayRewriteRows, call.control.mustRewrite)
+  const effects = new DdlSideEffects(definitions, rows, mayRewriteRows, call.hints.mustRewrite)
   return {
     definitions,
     namespace: call.namespace,

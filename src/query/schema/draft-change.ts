@@ -84,7 +84,7 @@ export function* draftChange(host: QueryHost, given: TransactionCall, planned: P
     if (thrown instanceof Restart) throw thrown
     transaction.restore(state)
     if (thrownFailure(thrown)?.code !== 'TOO_LARGE_TO_REWRITE' || !mayBeLarge(call)) throw asFinal(thrown)
-    call.control.mustRewrite = true
+    call.hints.mustRewrite = true
     throw new Restart('route')
   }
 }
@@ -126,7 +126,7 @@ export function checkUnused(
     if (table === null) continue
     const keepsRows = !isEmptied && after?.columns === table.columns && after.indexes === table.indexes
     const minds = (each: RelationUse): boolean => reachesTable(each, table) && (locksRows(each) || !keepsRows)
-    if (control.isInside(({ relations }) => relations.some(minds)))
+    if (control.statement.isInside(({ relations }) => relations.some(minds)))
       throw new SqlFailure('TABLE_IN_USE', [table.name])
   }
 }

@@ -92,13 +92,11 @@ export function* onExistingRows(
     const call = withNewestSchema(run.call)
     yield* use(call, yield* triggerWaiter(call))
   }
-  const [{ relations }, { batchedTable }] = [control, transaction]
-  control.relations = [...relations, { relation: table, use: 'write to', at: -1 }]
+  const { batchedTable } = transaction
   transaction.batchedTable = currentTable(run, table)
   try {
-    yield* withoutRestart(run.reads.inSlices(run.call, evaluate()))
+    yield* control.statement.writing([table], withoutRestart(run.reads.inSlices(run.call, evaluate())))
   } finally {
-    control.relations = relations
     transaction.batchedTable = batchedTable
   }
 }

@@ -44,17 +44,12 @@ export function inTableSteps(
     const busy = tables.find(isBeingChanged)
     if (busy !== undefined) return yield* waitForTable(deps.host, call, busy)
     yield* requireExclusiveLocks(call, tables)
-    const { control } = call
-    const { relations } = control
     const { rewrittenTables } = call.transaction
     const outerCount = rewrittenTables.length
-    // F5: a routine that one step calls must not alter or drop the table of another.
-    control.relations = relations.concat(tables.map((relation) => ({ relation, use: 'write to', at: -1 })))
     if (changesColumns) rewrittenTables.push(...tables)
     try {
-      return yield* runSteps(call, steps)
+      return yield* call.control.statement.writing(tables, runSteps(call, steps))
     } finally {
-      control.relations = relations
       rewrittenTables.length = outerCount
     }
   })

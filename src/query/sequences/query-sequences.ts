@@ -150,7 +150,11 @@ export class QuerySequences implements WaitingSequences {
     const { definitions, options, control, executor } = this.#call
     const { dialect, database } = this.#call.environment
     // F24: a query without tables has had no read barrier, and a draw does not compare the rules epoch.
-    if (this.#call.actor.holders !== undefined && !this.#isFresh && control.outer?.isFresh !== true) {
+    if (
+      this.#call.actor.holders !== undefined &&
+      !this.#isFresh &&
+      control.statement.outer?.isFresh !== true
+    ) {
       yield* this.#requests.perform(readBarrier(this.#host.group, options))
       this.#isFresh = true
     }

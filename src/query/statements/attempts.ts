@@ -53,7 +53,8 @@ export function* runAttempts<Result>(
 ): Pauses<Result> {
   const { host } = executor.services
   const driver = currentDriver()
-  let isConfirmed = executor.options.consistency === 'stale' || executor.control.outer?.isFresh === true
+  let isConfirmed =
+    executor.options.consistency === 'stale' || executor.control.statement.outer?.isFresh === true
   try {
     for (let plans = 1; ; plans++) {
       const actor = beginAttempt(executor, plans)
@@ -61,6 +62,7 @@ export function* runAttempts<Result>(
       try {
         const beganMs = host.clock.monotonicMs()
         const work = run(actor)
+        // The planning ends at the first pause. A query reports the time of its own slices.
         const first = isPauses(work) ? work.next() : { done: true as const, value: work }
         executor.workMs += host.clock.monotonicMs() - beganMs
         if (first.done === true) return first.value

@@ -22,8 +22,8 @@ import { authorizeStatement, checkOwned, redactFailure } from '../authorization.
 import {
   type EndTransaction,
   type ExecutableStatement,
+  noHints,
   type RoutineFrame,
-  type RunStatement,
   type SessionExecutor,
   type StatementCall,
   type WriteRecord,
@@ -49,8 +49,7 @@ import { RoutineInvoker } from '../routines/invoker.ts'
 import { routineEnvironment } from '../routines/routine-environment.ts'
 import { SessionMark } from '../routines/session-mark.ts'
 import { crossGroup, SCHEMA_CHANGE } from '../routing/home.ts'
-import { fromRunner } from '../runtime/bridges.ts'
-import { drive, rethrow, wait } from '../runtime/driver.ts'
+import { wait } from '../runtime/driver.ts'
 import {
   atStatement,
   type FailedStep,
@@ -61,7 +60,6 @@ import {
   refusal,
   refusedWith,
   resultsOf,
-  type StepCallback,
   type StepOutcome,
   settle,
 } from '../runtime/outcome.ts'
@@ -101,6 +99,7 @@ export class StatementExecutor implements SessionExecutor {
   step = NO_STEP
   /** Stores the answer of the current step. */
   record: WriteRecord | null = null
+  hints = noHints()
   /** This node's execution time, without waits. */
   workMs = 0
   /** M26: the answer of the node that has run the current step; null if that is this one. */
@@ -214,16 +213,6 @@ export class StatementExecutor implements SessionExecutor {
     )
   }
 
-  executeCallback(step: readonly ExecutableStatement[], done: StepCallback): void {
-    drive(this.#host.scheduler, settle(this.#host, this.execute(step)), done, rethrow)
-  }
-
-  withCallCallback(parsed: ExecutableStatement, work: RunStatement, done: StepCallback): void {
-    const fail = (thrown: unknown): void => done(outcomeOfThrown(this.#host, thrown))
-    const step = this.withCall(parsed, (call) => fromRunner((end) => work(call, end)))
-    drive(this.#host.scheduler, step, (result) => done({ kind: 'results', results: [result] }), fail)
-  }
-
   *#asStep<Result>(step: readonly ExecutableStatement[], run: () => Pauses<Result>): Pauses<Result> {
     let failure: FailedStep
     try {
@@ -327,6 +316,7 @@ export class StatementExecutor implements SessionExecutor {
 
   endStep(): void {
     this.control.endStatement()
+    this.hints = noHints()
     if (this.step.length > 1) this.session.isInCommand = false
   }
 
@@ -431,7 +421,8 @@ export class StatementExecutor implements SessionExecutor {
     const mark = this.#mark
     this.#mark = null
     this.#settings = null
-    this.control.endQuery()
+    this.hints.longConstants = undefined
+    this.control.statement.endQuery()
     return mark?.end() ?? null
   }
 
@@ -499,6 +490,7 @@ export class StatementExecutor implements SessionExecutor {
       actor: effective.actor,
       session,
       control: this.control,
+      hints: this.hints,
       resultType,
       options: note === null ? options : { ...options, note },
       isRootOpen,

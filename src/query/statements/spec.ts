@@ -5,7 +5,7 @@ import type { DescribedColumn } from '../../api/sql-connection.ts'
 import { RESULTS_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { StatementSyntax } from '../../sql/parser/syntax.ts'
 import type { NamedUse } from '../authorization.ts'
-import type { CallbackRunnerOf, RunnerOf, StatementKind, SyntaxOf } from '../call.ts'
+import type { RunnerOf, StatementKind, SyntaxOf } from '../call.ts'
 import type { StatementPlacement } from '../forwarding/destination.ts'
 import type { AuditSpec } from './audit-notes.ts'
 import type { StatementServices } from './services.ts'
@@ -57,8 +57,7 @@ export interface StatementSpec<K extends StatementKind = StatementKind> {
   /** M9: it may change a part of the catalog other than the schema. */
   readonly changesCatalog?: boolean
   readonly placement?: StatementPlacement
-  readonly run?: RunnerOf<K, StatementServices>
-  readonly runCallback?: CallbackRunnerOf<K, StatementServices>
+  readonly run: RunnerOf<K, StatementServices>
   /** PostgreSQL's command tag. The default is the kind in upper case. */
   readonly tag?: string | ((statement: SyntaxOf<K>, text: string) => string)
   /** The tag on completion, if it has a row count. */
@@ -95,10 +94,7 @@ export interface StatementSpec<K extends StatementKind = StatementKind> {
   readonly keyLevel?: number
 }
 
-export const SPEC_DEFAULTS: Omit<
-  Required<StatementSpec>,
-  'role' | 'changes' | 'run' | 'runCallback' | 'tag'
-> = {
+export const SPEC_DEFAULTS: Omit<Required<StatementSpec>, 'role' | 'changes' | 'run' | 'tag'> = {
   uses: [],
   byGrants: 'never',
   changesCatalog: false,

@@ -12,7 +12,6 @@ import type { StatementKind } from '../call.ts'
 import { effectiveSyntax } from '../effect.ts'
 import { isService } from '../privileges/holders.ts'
 import { removesOnlyTemporary } from '../privileges/temporary-access.ts'
-import { fromRunner } from '../runtime/bridges.ts'
 import { ADMINISTRATION_ROWS } from './rows/administration.ts'
 import { DATA_ROWS } from './rows/data.ts'
 import { ROLE_ROWS } from './rows/roles.ts'
@@ -37,11 +36,7 @@ const ROWS: StatementRows = {
 /** All have their fields in one order, which keeps reading them fast. */
 const SPECS = new Map(
   (Object.entries(ROWS) as [StatementKind, StatementSpec][]).map(([kind, row]) => {
-    const { role, changes, run: given, runCallback: callback, ...optional } = row
-    const run: StatementSpec['run'] =
-      given ??
-      ((host, call, statement, services) =>
-        fromRunner((done) => callback?.(host, call, statement, done, services)))
+    const { role, changes, run, ...optional } = row
     return [kind, { role, changes, run, tag: kind.toUpperCase(), ...SPEC_DEFAULTS, ...optional }]
   }),
 )

@@ -94,13 +94,13 @@ function* runWithinLimits<Result>(call: TransactionCall, run: Run<Result>): Paus
   // F6: a second run must not repeat what cannot be undone, such as counting a session lock.
   const mayRestart = (): boolean =>
     !hadSessionLocks && session.holder?.sessionLocks.size === 0 && mark.canRestore()
-  control.mayYieldLocks = () => mark.hasNewLocks() && mayRestart()
+  control.statement.mayYieldLocks = () => mark.hasNewLocks() && mayRestart()
   let result: Result
   try {
     result = yield* run(call)
-    control.mayYieldLocks = null
+    control.statement.mayYieldLocks = null
   } catch (thrown) {
-    control.mayYieldLocks = null
+    control.statement.mayYieldLocks = null
     const { holder } = session
     if (!isDeadlock(thrownError(thrown) ?? null) || !holder?.escalation.contested.length) throw thrown
     if (!mayRestart() || !(yield* mark.restore())) throw thrown

@@ -133,7 +133,8 @@ export class LocalRun<T> {
     const context = new GatewayContext(host, call)
     this.#nowMicros = context.nowMicros
     this.#clockMicros = context.clockMicros
-    this.#isFresh = options.isFresh || (call.control.outer?.isFresh === true && host === host.hosts.meta)
+    this.#isFresh =
+      options.isFresh || (call.control.statement.outer?.isFresh === true && host === host.hosts.meta)
   }
 
   *run(): Pauses<T> {
@@ -197,7 +198,7 @@ export class LocalRun<T> {
 
   #attempt(base: CommandContext): LocalAttempt<T> {
     const { host, call, work, keptBytes } = this.options
-    const state = call.transaction.privateState((table) => call.control.isOuterTarget(table))
+    const state = call.transaction.privateState((table) => call.control.statement.isOuterTarget(table))
     const locks = new NeededLocks(this.#holder, state.definitions)
     const context = new PrivateContext(base, state, locks)
     // The statement has been authorized, and a column's default needs no privilege on its sequence.

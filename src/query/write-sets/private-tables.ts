@@ -61,7 +61,7 @@ export function mayBePrivate(run: TransactionWork, table: TableDefinition): bool
 
 /** F5: a running statement cannot follow a table that it writes or locks to a new id. */
 function isOuterTarget({ call }: TransactionWork, table: TableDefinition): boolean {
-  return call.executor.routine !== null && call.control.isOuterTarget(table)
+  return call.executor.routine !== null && call.control.statement.isOuterTarget(table)
 }
 
 function isEligible({ call }: TransactionWork, table: TableDefinition): boolean {

@@ -121,7 +121,7 @@ export class SqlDispatcher {
     try {
       return yield* this.query(call)
     } catch (thrown) {
-      throw call.transaction === null && returnsToApply(call.control, thrownError(thrown))
+      throw call.transaction === null && returnsToApply(call.hints, thrownError(thrown))
         ? new Restart('route')
         : thrown
     }
@@ -132,7 +132,7 @@ export class SqlDispatcher {
     { meter }: GatewayContext,
     firesTriggers = false,
   ): BoundPlan<PreparedWrite> | null {
-    const { outdatedPlans, expensiveWrite } = call.control
+    const { outdatedPlans, expensiveWrite } = call.hints
     return outdatedPlans < OUTDATED_PLANS_MAX && expensiveWrite !== 'query'
       ? this.#plans.get(call, meter, firesTriggers)
       : null

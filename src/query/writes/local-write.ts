@@ -69,17 +69,17 @@ export function* runWritePlanLocally(
     )
     if (done !== null) return done.value
     // F2: unlike a changed table, this does not fail a snapshot's transaction, because a query write can go on.
-    call.control.outdatedPlans++
+    call.hints.outdatedPlans++
     throw new Restart('schema')
   }
   const local = inputs.found === null ? inputs : { ...inputs, found: null }
   const inputBytes = sizeOfInputs(inputs)
-  call.control.heldBytes += inputBytes
+  call.control.statement.heldBytes += inputBytes
   try {
     if (isBatched) return yield* runPlanInBatches(call, plan, local, run)
     return yield* run((tables, frame) => runStatement(tables, plan, local, frame))
   } finally {
-    call.control.heldBytes -= inputBytes
+    call.control.statement.heldBytes -= inputBytes
   }
 }
 
@@ -109,9 +109,9 @@ export function* runLocalWrite(
     if (last !== null && (yield* commitWithInsert(last, call, plan, nowMs)))
       return yield* resultOf(answer({ count: 1, rows: null }))
   }
-  if (rowCountOf(plan) > 1 && step.mayBecomeQuery && control.expensiveWrite === null) {
+  if (rowCountOf(plan) > 1 && step.mayBecomeQuery && call.hints.expensiveWrite === null) {
     if ((yield* estimateCost(host, call, { plans: [plan] })).prefersQuery) {
-      control.expensiveWrite = 'query'
+      call.hints.expensiveWrite = 'query'
       throw new Restart('route')
     }
   }
@@ -125,7 +125,7 @@ export function* runLocalWrite(
   const result = yield* resultOf(answer({ count: effect.changed.length, rows: effect.returned }))
   if (afterEvent === undefined) return result
   // A lock command has brought this node as far as a read barrier would.
-  control.isFresh ||= host === host.hosts.meta && (session.holder?.lastCommand ?? 0) !== lastCommand
+  control.statement.isFresh ||= host === host.hosts.meta && (session.holder?.lastCommand ?? 0) !== lastCommand
   yield* fireAfterLocalRun(call, afterEvent, effect, nowMs)
   return result
 }

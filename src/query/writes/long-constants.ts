@@ -41,7 +41,7 @@ export function hasLongConstants(
   { longConstants }: StatementUses,
   values: readonly Value[],
 ): boolean {
-  if (longConstants === undefined || call.control.longConstants !== undefined) return false
+  if (longConstants === undefined || call.hints.longConstants !== undefined) return false
   const frame = { values, context: new GatewayContext(host, call) }
   let length = 0
   for (const { args } of longConstants) {
@@ -67,7 +67,7 @@ export function* computeLongConstants(
 ): Pauses<never> {
   const context = new GatewayContext(deps.host, call)
   const known = new LongConstants()
-  call.control.longConstants = known
+  call.hints.longConstants = known
   const work = known.compute(longConstants, { values, context }, statementWaiter(deps, call, context))
   yield* deps.reads.inSlices(call, work, context)
   throw new Restart('route')

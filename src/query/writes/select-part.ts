@@ -36,7 +36,7 @@ export function selectPart(
   const frame = { values, context: query !== null ? given.context : contextWithIds(deps, call) }
   if (query === null) {
     // Q21: it runs before the cost of the writes is known.
-    if (!fitsEitherRoute(prepared.plan.uses)) call.control.expensiveWrite = 'apply'
+    if (!fitsEitherRoute(prepared.plan.uses)) call.hints.expensiveWrite = 'apply'
     return {
       step: null,
       answer: () => runSelect(host, reads, call, prepared, frame),

@@ -82,7 +82,7 @@ export function sendWritePlans(
 function* sendInTurn(host: QueryHost, call: StatementCall, batch: WritePlanBatch): Pauses<WritePlansOutcome> {
   const { cost, prefersQuery } = yield* estimateCost(host, call, batch)
   if (prefersQuery && batch.mayBecomeQuery && mayLeaveApply(call, batch.plans.length)) {
-    call.control.expensiveWrite = 'query'
+    call.hints.expensiveWrite = 'query'
     throw new Restart('route')
   }
   return yield* inTurn(host, call, cost, (caller) => send(host, call, batch, caller))
@@ -131,7 +131,7 @@ function* send(
   control.isWriting = outcome.kind === 'done' && wantsRows
   if (outcome.kind === 'error') throw new StatementFailure(outcome.error, outcome.statement)
   if (outcome.kind !== 'plan') return outcome
-  if (group.state.tables.definitions.rulesEpoch !== definitions.rulesEpoch) control.outdatedPlans++
+  if (group.state.tables.definitions.rulesEpoch !== definitions.rulesEpoch) call.hints.outdatedPlans++
   throw new Restart('schema')
 }
 

@@ -40,7 +40,7 @@ import type { TransactionCall } from '../call.ts'
 import { mayReadAllRows } from '../privileges/row-security.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import { QueryRequests, type WaitingQuery } from '../runtime/query-requests.ts'
-import type { RunControl } from '../runtime/run-control.ts'
+import type { RunningStatement } from '../runtime/running-statement.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { holderOf } from '../session/session-holder.ts'
 import { lock } from '../waits.ts'
@@ -106,7 +106,7 @@ export class TransactionWriter {
   readonly #context: StatementContext
   readonly #requests: QueryRequests
   readonly #memory: QueryMemory
-  readonly #relations: RunControl['relations']
+  readonly #relations: RunningStatement['relations']
   readonly #counts = new Map<RowOperation, number>()
   /** By storage key. As in PostgreSQL, one statement writes a row only once. */
   readonly #written = new Set<ByteString>()
@@ -133,7 +133,7 @@ export class TransactionWriter {
     this.#foundWrites = call.transaction.state.writeSet
     this.#deps = deps
     this.#call = call
-    this.#relations = call.control.relations
+    this.#relations = call.control.statement.relations
     this.#context = context
     this.#requests = new QueryRequests(deps.reads.paused, call, query)
     this.#memory = deps.reads.memory.open(call.options.principal)
@@ -161,9 +161,14 @@ export class TransactionWriter {
     const { control } = this.#call
     // F5: no query names the table of an action, but nested statements must not change its definition either.
     if (
-      !control.relations.some(({ relation, use }) => relation.oid === write.table.oid && use === 'write to')
+      !control.statement.relations.some(
+        ({ relation, use }) => relation.oid === write.table.oid && use === 'write to',
+      )
     )
-      control.relations = [...control.relations, { relation: write.table, use: 'write to', at: -1 }]
+      control.statement.relations = [
+        ...control.statement.relations,
+        { relation: write.table, use: 'write to', at: -1 },
+      ]
     if (write.verb !== 'insert') this.#changing.set(write.table.id, write)
     if (write.table.id === this.#largeTable) this.#call.transaction.batchedTable = write.table
   }
@@ -196,7 +201,7 @@ export class TransactionWriter {
 
   close(): void {
     this.#memory.release()
-    this.#call.control.relations = this.#relations
+    this.#call.control.statement.relations = this.#relations
     if (this.isLarge) this.#call.transaction.batchedTable = null
   }
 

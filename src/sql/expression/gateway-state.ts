@@ -18,7 +18,7 @@ export interface GatewayState {
   readonly control: {
     /** pg_sleep() adds to this, and the query pauses before its next row. */
     sleepMs: number
-    readonly triggers: { readonly depth: number }
+    readonly statement: { readonly triggers: { readonly depth: number } }
   }
 }
 

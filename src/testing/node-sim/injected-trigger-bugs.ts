@@ -1,7 +1,7 @@
 /** Injected bugs of triggers and routines (see injected-bugs.ts): plausible but wrong versions of F2, F6 and F8. */
 
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
-import { RunControl } from '../../query/runtime/run-control.ts'
+import { StatementExecutor } from '../../query/statements/executor.ts'
 import { Transaction } from '../../query/transactions/transaction.ts'
 import { TransactionWriter } from '../../query/writes/transaction-writer.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
@@ -18,8 +18,8 @@ export const triggerBugs = {
   inlinedWithoutEpoch: withoutRulesEpoch,
   /** F2: a query keeps the routines that it was bound with before its read barrier. */
   routinesNotRebound: () =>
-    intercept(RunControl.prototype, 'beginStatement', ({ self, original }, ...args) => {
-      self.hasRecentSchema = true
+    intercept(StatementExecutor.prototype, 'beginStep', ({ self, original }, ...args) => {
+      self.hints.hasRecentSchema = true
       original(...args)
     }),
   /** F6: a commit does not store its answer under the idempotency key. */

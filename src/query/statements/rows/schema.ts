@@ -38,24 +38,21 @@ import {
 const GRANTABLE = { changes: 'schema', byGrants: 'in database' } as const
 const OBJECT = { ...GRANTABLE, keyLevel: OBJECT_KEYS_LEVEL } as const
 
-const TRIGGER: Omit<
-  StatementSpec<'create trigger' | 'alter trigger' | 'drop trigger'>,
-  'run' | 'runCallback'
-> = {
+const TRIGGER: Omit<StatementSpec<'create trigger' | 'alter trigger' | 'drop trigger'>, 'run'> = {
   role: ['service', 'change triggers'],
   ...GRANTABLE,
   audit: { targets: ({ table }) => [table], details: ({ name }) => name.text },
   uses: ({ table }) => [{ name: table, use: 'alter' }],
 }
 
-const POLICY: Omit<StatementSpec<'create policy' | 'alter policy' | 'drop policy'>, 'run' | 'runCallback'> = {
+const POLICY: Omit<StatementSpec<'create policy' | 'alter policy' | 'drop policy'>, 'run'> = {
   role: ['service', 'change policies'],
   ...GRANTABLE,
   audit: { targets: ({ table }) => [table], details: ({ name }) => name.text },
   uses: ({ table }) => [{ name: table, use: 'alter' }],
 }
 
-const PARTITION: Omit<StatementSpec<'attach partition' | 'detach partition'>, 'run' | 'runCallback'> = {
+const PARTITION: Omit<StatementSpec<'attach partition' | 'detach partition'>, 'run'> = {
   role: ['service', 'change partitions'],
   ...GRANTABLE,
   tag: 'ALTER TABLE',

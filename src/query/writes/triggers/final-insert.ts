@@ -18,7 +18,7 @@ import { readOutcome } from '../../../sql/write-format/outcome.ts'
 import type { WritePlan } from '../../../sql/write-format/write-plan.ts'
 import type { TransactionCall } from '../../call.ts'
 import { wait } from '../../runtime/driver.ts'
-import type { RunControl } from '../../runtime/run-control.ts'
+import type { RunningStatement } from '../../runtime/running-statement.ts'
 import { holderOf } from '../../session/session-holder.ts'
 import { commitCommand, outcomeOfCommit } from '../../write-sets/send-commit.ts'
 import type { EventTriggers } from './event-triggers.ts'
@@ -34,7 +34,7 @@ export interface LastTrigger {
   outcome: 'committed' | StatementError | null
 }
 
-const lastTriggers = new WeakMap<RunControl, LastTrigger>()
+const lastTriggers = new WeakMap<RunningStatement, LastTrigger>()
 
 /** For a statement that has written one row and has only its AFTER triggers left. endLastTrigger() must follow. */
 export function noteLastTrigger(
@@ -42,17 +42,17 @@ export function noteLastTrigger(
   { afterRow, afterStatement }: EventTriggers,
 ): LastTrigger | null {
   const { control, executor, transaction } = call
-  if (control.outer !== null || executor.ownTransaction !== transaction) return null
+  if (control.statement.outer !== null || executor.ownTransaction !== transaction) return null
   const routines = [...afterRow, ...afterStatement].map(({ routine }) => routine?.definition)
   const routine = routines.pop()
   if (routine === undefined || routines.includes(routine)) return null
   const last = { call, routine, outcome: null }
-  lastTriggers.set(control, last)
+  lastTriggers.set(control.statement, last)
   return last
 }
 
 export function endLastTrigger({ control }: TransactionCall): void {
-  lastTriggers.delete(control)
+  lastTriggers.delete(control.statement)
 }
 
 /** Returns the trigger that this write ends, if it is a final insert. The write must fire no triggers itself. */
@@ -61,7 +61,7 @@ export function triggerEndedBy(
   { template, inputs }: WritePlan,
   inputBytes: () => number,
 ): LastTrigger | null {
-  const last = control.outer && lastTriggers.get(control.outer)
+  const last = control.statement.outer && lastTriggers.get(control.statement.outer)
   if (!last || executor.routine?.depth !== 1 || control.sleepMs > 0) return null
   if (template.kind !== 'insert' || template.conflict !== null || inputs.rows.length !== 1) return null
   // F11: this commit would skip ON COMMIT.

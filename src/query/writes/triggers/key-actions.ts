@@ -27,7 +27,7 @@ export function* enforceKeys(
   store: TransactionWriter,
   writer: RowWriter,
   waiter: Waiter,
-  { triggers }: RunControl,
+  { statement: { triggers } }: RunControl,
 ): Pauses {
   const { unchecked } = store
   const [first] = unchecked

@@ -152,7 +152,7 @@ export class TriggerRun {
     const timing = definition.timing === 'before' ? 'BEFORE' : 'AFTER'
     const level = definition.level === 'row' ? 'ROW' : 'STATEMENT'
     const data = { name, timing, level, operation, table, args, author, rowType, oldRow, newRow } as const
-    const { triggers } = this.#call.control
+    const { triggers } = this.#call.control.statement
     const depth = triggers.depth++
     try {
       return yield* routinesOf(context).invoke(routine, [], data)

@@ -11,7 +11,7 @@ import type { WriteDeps } from '../statement-part.ts'
 /** F2: it passes a read barrier, so that the triggers call the newest functions. */
 export function* triggerWaiter(call: TransactionCall, nowMs?: number): Pauses<Waiter> {
   const { host, reads } = call.transaction
-  if (!call.control.isFresh) yield* readBarrier(host.hosts.meta.group, call.options)
+  if (!call.control.statement.isFresh) yield* readBarrier(host.hosts.meta.group, call.options)
   yield* succeed((done) => reads.ids.prepare(call.options, done))
   const context = new GatewayContext(host, call, reads.ids)
   context.nowMs = nowMs ?? context.nowMs

@@ -112,7 +112,13 @@ export const sessionSet: FunctionSet = {
     onGateway(CHANGED_SETTING, 'current_setting', 'text [boolean] -> text', 'never', currentSetting),
     onGateway(1906, 'set_config', 'text text boolean -> text', 'never', setConfig),
     onGateway(1907, 'pg_backend_pid', '-> int', 'statement', ({ session }) => session.processId),
-    onGateway(1914, 'pg_trigger_depth', '-> int', 'statement', ({ control }) => control.triggers.depth),
+    onGateway(
+      1914,
+      'pg_trigger_depth',
+      '-> int',
+      'statement',
+      ({ control }) => control.statement.triggers.depth,
+    ),
     onGateway(1908, 'pg_sleep', 'double -> void', 'never', sleep),
     // Every node accepts writes.
     define(
