@@ -48,8 +48,8 @@ export function* runWritePlanLocally(
   const hasSource = plan.kind === 'insert' && plan.source !== null
   const isBatched = isLargeCommit(rowLimit, inputs.rows.length + inputs.keys.length) && !hasSource
   const fixedMs = nowMs ?? (isBatched ? new GatewayContext(call.transaction.host, call).nowMs : undefined)
-  const run: RunPlanWork = function* (work) {
-    const done = yield* runLocally(
+  const run: RunPlanWork = (work) => {
+    const attempt = runLocally(
       call,
       (context, statement) => {
         if (
@@ -67,10 +67,7 @@ export function* runWritePlanLocally(
       isFresh,
       isBatched ? keptBatchBytes() : KEPT_BYTES,
     )
-    if (done !== null) return done.value
-    // F2: unlike a changed table, this does not fail a snapshot's transaction, because a query write can go on.
-    call.hints.outdatedPlans++
-    throw new Restart('schema')
+    return unlessOutdated(call, attempt)
   }
   const local = inputs.found === null ? inputs : { ...inputs, found: null }
   const inputBytes = sizeOfInputs(inputs)
@@ -81,6 +78,17 @@ export function* runWritePlanLocally(
   } finally {
     call.control.statement.heldBytes -= inputBytes
   }
+}
+
+/** F2: unlike a changed table, outdated rules do not fail a snapshot's transaction, because a query write can go on. */
+function* unlessOutdated<T>(
+  { hints }: TransactionCall,
+  attempt: Pauses<{ readonly value: T } | null>,
+): Pauses<T> {
+  const done = yield* attempt
+  if (done !== null) return done.value
+  hints.outdatedPlans++
+  throw new Restart('schema')
 }
 
 function sizeOfInputs({ rows, keys }: WritePlan['inputs']): number {
