@@ -3,8 +3,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { AccountRole } from '../../engine/accounts/account.ts'
+import type { Task } from '../../lib/scheduler.ts'
 import { ROUTINES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
+import { realClock } from '../../testing/frontends/real-clock.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { until } from '../../testing/processes/wait.ts'
 import { TestAccount } from '../../testing/queries/accounts.ts'
@@ -209,6 +211,25 @@ test('Q11: other statements run while a long body is checked, and the check noti
   await first('CREATE TABLE t (n int)')
   const created = first(`CREATE PROCEDURE p() BEGIN ATOMIC ${'TABLE t;'.repeat(300)} END`)
   assert.deepEqual([await second('DROP TABLE t'), await created], ['', '42P01'])
+})
+
+test('Q11: the check of a long body uses its whole time slice when other queries run', async () => {
+  // With a clock that stands still, a slice ends after a fixed number of steps.
+  const node = new SqlNode({ clock: { ...realClock, monotonicMs: () => 0 } })
+  let rivalSlices = 0
+  let isCreated = false
+  const rival: Task = {
+    step: (slice) => {
+      rivalSlices++
+      while (slice.hasTime());
+      return isCreated ? 'done' : 'again'
+    },
+  }
+  node.executor.scheduler.wake(rival, 'low')
+  const answer = await sessionOn(node)(`CREATE PROCEDURE p() BEGIN ATOMIC ${'SELECT 1;'.repeat(500)} END`)
+  isCreated = true
+  assert.equal(answer, '')
+  assert.ok(rivalSlices < 100, `${rivalSlices} slices`)
 })
 
 test('an unsupported statement in an unquoted body is refused by its name', async () => {

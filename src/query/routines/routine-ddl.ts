@@ -1,12 +1,13 @@
 /** CREATE, ALTER and DROP for functions and procedures (F1). */
 
+import type { Scheduler } from '../../lib/scheduler.ts'
 import { ROUTINES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { checkNotOfExtension } from '../../sql/ddl/extension-names.ts'
 import { findRoutine, routineIfExists, routineLabel } from '../../sql/ddl/routine-names.ts'
 import { defineRoutine, inPlaceOfRoutine, withAttributes } from '../../sql/ddl/routines.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { withoutPauses } from '../../sql/expression/pauses.ts'
+import { type Pauses, withoutPauses } from '../../sql/expression/pauses.ts'
 import type { RoutineChange, SettingClause } from '../../sql/parser/routine-syntax.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import { schemaName } from '../../sql/schema/namespace-names.ts'
@@ -24,6 +25,7 @@ import { settingText } from '../session/change-settings.ts'
 import { SessionState } from '../session/session-state.ts'
 import { SETTINGS } from '../session/setting-table.ts'
 import { checkedRoutine } from './routine-check.ts'
+import { STATEMENT_WEIGHT } from './routine-run.ts'
 
 /** Q11: an unquoted body of this many characters is checked in time slices. */
 const LONG_BODY = 2_000
@@ -63,13 +65,23 @@ export const createRoutine: RunnerOf<'create routine', ReadDeps> = function* (
     after = withoutPauses(check)
   else {
     const { epoch } = host.group.state.tables.definitions
-    after = yield* reads.inSlices(call, check)
+    after = yield* reads.inSlices(call, fillingSlices(host.scheduler, check))
     if (host.group.state.tables.definitions.epoch !== epoch) {
       overtaken.add(statement)
       throw new Restart('schema')
     }
   }
   return yield* changeObjects(host, call, { objects: [{ oid: after.oid, after }] }, text)
+}
+
+/** `check` pauses before every statement of a body. Each such pause would wait for all other queries. */
+function* fillingSlices<Result>(scheduler: Scheduler, check: Pauses<Result>): Pauses<Result> {
+  for (;;) {
+    const step = check.next()
+    if (step.done) return step.value
+    scheduler.currentSlice.weigh?.(STATEMENT_WEIGHT)
+    if (!scheduler.currentSlice.shouldContinue()) yield 'again'
+  }
 }
 
 export const alterRoutine: RunnerOf<'alter routine'> = (host, call, { word, target, change }) => {

@@ -71,7 +71,7 @@ const UNCATCHABLE: ReadonlySet<string> = new Set([
   'PRIVILEGES_CHANGED',
 ])
 /** The weight of starting a statement in a time slice, which makes that read the clock. */
-const STATEMENT_WEIGHT = 8 * 1024
+export const STATEMENT_WEIGHT = 8 * 1024
 /** Stands for the routine itself where its expressions need a statement. */
 const BODY: ExecutableStatement = {
   statement: { kind: 'do', body: '', at: -1 },
