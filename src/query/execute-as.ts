@@ -15,8 +15,8 @@ import { SqlFailure } from '../sql/errors/failure.ts'
 import type { Pauses } from '../sql/expression/pauses.ts'
 import type { ParsedStatement, StatementSyntax } from '../sql/parser/syntax.ts'
 import type { QueryHost } from './host.ts'
-import { drive, wait } from './runtime/driver.ts'
-import { refusal } from './runtime/outcome.ts'
+import { drive } from './runtime/driver.ts'
+import { readAccount } from './waits.ts'
 
 const SUBJECT_LENGTH = 128
 
@@ -45,10 +45,7 @@ export function* findImpersonatedUsers(
       new StatementFailure(new SqlFailure('INVALID_USER', [name, problem]))
     const problem = nameProblem(name)
     if (problem !== null) throw invalid(problem)
-    const [account, code] = yield* wait<Parameters<Parameters<Accounts['read']>[2]>>((done) =>
-      accounts.read(name, options, (...answer) => done(answer)),
-    )
-    if (code !== null) throw refusal(code)
+    const account = yield* readAccount(accounts, name, options)
     // The next user with this name will have a different set of rows.
     if (account !== null && account.droppedMs > 0) throw invalid('was dropped')
     targets.set(name, {

@@ -14,10 +14,9 @@ import type { Clock } from '../lib/clock.ts'
 import type { Command } from '../protocol/commands.ts'
 import type { ErrorCode } from '../protocol/errors.ts'
 import type { Pauses } from '../sql/expression/pauses.ts'
-import { awaited } from '../sql/expression/suspension.ts'
 import type { Holder, LockCaller, LockWait } from './locks/holder.ts'
-import { currentDriver, wait } from './runtime/driver.ts'
-import { refusal, thrownError } from './runtime/outcome.ts'
+import { wait } from './runtime/driver.ts'
+import { refusal, thrownFailure } from './runtime/outcome.ts'
 import type { RunControl } from './runtime/run-control.ts'
 
 const POLL_BACKOFF: Backoff = { initialMs: 5, maxMs: 200 }
@@ -76,8 +75,7 @@ export function* unlessBusy(request: Pauses): Pauses<boolean> {
     yield* request
     return true
   } catch (thrown) {
-    const error = thrownError(thrown)
-    if (error?.kind === 'sql' && error.failure.code === 'LOCK_BUSY') return false
+    if (thrownFailure(thrown)?.code === 'LOCK_BUSY') return false
     throw thrown
   }
 }
@@ -143,9 +141,7 @@ export function* readAccount(
 
 /** `start` checks the request against the topic's definition, so a SqlFailure that it throws is a planning error. */
 export function* topicRequest<Value>(start: (done: TopicDone<Value>) => void): Pauses<Value> {
-  const driver = currentDriver()
-  const result = yield* awaited(driver, start)
-  driver.waits++
+  const result = yield* wait(start)
   if (result.error !== null) throw new StatementFailure(result.error)
   return result.value
 }

@@ -4,7 +4,6 @@
  * that has it.
  */
 
-import { errorOf } from '../../api/command-error.ts'
 import type { GroupStatus } from '../../api/execute.ts'
 import type { Group } from '../../api/group.ts'
 import { groupName } from '../../api/group-summary.ts'
@@ -19,7 +18,7 @@ import type { QueryHost } from '../host.ts'
 import { inParallel, wait } from '../runtime/driver.ts'
 import { refusal } from '../runtime/outcome.ts'
 import { reportOf } from '../runtime/reports.ts'
-import { callShard, type ShardCall, type ShardCaller } from '../shards/shard-call.ts'
+import { type ShardCall, type ShardCaller, tryShard } from '../shards/shard-call.ts'
 import { answerRows, columnsOf } from '../system/small-answer.ts'
 
 const COLUMNS = columnsOf({
@@ -80,11 +79,8 @@ function* askGroup(
   const isAboutSelf = action.name === 'stepdown' || action.name === 'trigger-election'
   if (isAboutSelf && host.shardMap.localState(id) !== 'serving')
     return [`${self} is not a voter of this shard`]
-  try {
-    return yield* callShard(host, id, CLUSTER_ACTION, request, call)
-  } catch (thrown) {
-    return [reportOf(errorOf(host, thrown)).message]
-  }
+  const outcome = yield* tryShard(host, id, CLUSTER_ACTION, request, call)
+  return outcome.kind === 'answer' ? outcome.answer : [reportOf(outcome.error).message]
 }
 
 interface GroupAction extends Pick<GroupStatus, 'leader'> {

@@ -329,7 +329,7 @@ export function mayDrawFrom(actor: Actor, definitions: Definitions, oid: number 
 }
 
 /** F26: a view without an author is as trusted as its owner. If that is root, a service may have written it. */
-export function authorOfView({ author, access }: ViewDefinition): number {
+function authorOfView({ author, access }: ViewDefinition): number {
   return author ?? access?.owner ?? SERVICE_AUTHOR
 }
 

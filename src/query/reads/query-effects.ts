@@ -14,7 +14,7 @@ import { AdvisoryCalls } from '../locks/advisory-calls.ts'
 import { advisoryName } from '../locks/advisory-names.ts'
 import { refreshed, sharesByGrants, sharesDatabase } from '../privileges/holders.ts'
 import { wait } from '../runtime/driver.ts'
-import { Restart, thrownError } from '../runtime/outcome.ts'
+import { Restart, thrownError, thrownFailure } from '../runtime/outcome.ts'
 import { QueryRequests, type WaitingQuery } from '../runtime/query-requests.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { QuerySequences } from '../sequences/query-sequences.ts'
@@ -76,11 +76,9 @@ export class EffectfulQuery {
       try {
         return yield* query(this.#onAttempt)
       } catch (thrown) {
-        const error = thrownError(thrown)
-        const isContended = error?.kind === 'sql' && error.failure.code === 'SEQUENCE_CONTENDED'
-        if (!isContended || attempt >= SETVAL_ATTEMPTS) throw thrown
+        if (thrownFailure(thrown)?.code !== 'SEQUENCE_CONTENDED' || attempt >= SETVAL_ATTEMPTS) throw thrown
         // F6: only the statement as a whole can undo what its routines have done.
-        if (this.#call.control.statement.hasCalledRoutine) throw new Restart('locks')
+        if (this.#call.control.statement.hasCalledRoutine) throw new Restart('sequence')
       } finally {
         yield* wait(this.#sequences.returnUnused)
       }

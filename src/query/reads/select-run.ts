@@ -1,7 +1,6 @@
 /** SelectRun: one execution of a SELECT, with its result and its memory. */
 
 import { isUnchanged } from '../../api/actor.ts'
-import { StatementFailure } from '../../api/command-error.ts'
 import type { RowSink, StatementResult } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
 import type { Slice } from '../../lib/slice.ts'
@@ -22,7 +21,7 @@ import type { StatementCall } from '../call.ts'
 import { withDumpChecks } from '../catalogs/portability.ts'
 import { withObjectNames } from '../catalogs/rows.ts'
 import { bytesOfConstants, bytesOfParameters, SMALL_VALUES_BYTES } from '../runtime/kept-values.ts'
-import { Restart, thrownError } from '../runtime/outcome.ts'
+import { asFinal, Restart, thrownFailure } from '../runtime/outcome.ts'
 import type { QueryMemory, SqlMemoryPool } from '../runtime/query-memory.ts'
 import type { WaitingQuery } from '../runtime/query-requests.ts'
 import { QuerySpillSpace, type TemporaryFiles } from '../runtime/temporary-files.ts'
@@ -229,11 +228,10 @@ export class SelectRun {
     try {
       yield* read
     } catch (thrown) {
-      const error = thrownError(thrown)
-      const code = error?.kind === 'sql' ? error.failure.code : null
+      const code = thrownFailure(thrown)?.code
       if (code === 'SCHEMA_CHANGES') throw new Restart('schema')
       if (code === 'PRIVILEGES_CHANGED' && this.resultRows === 0) throw new Restart('privileges')
-      throw thrown instanceof SqlFailure ? new StatementFailure(thrown) : thrown
+      throw asFinal(thrown)
     } finally {
       this.#release()
       this.#planMemory.release()

@@ -5,7 +5,7 @@ import type { ResultColumn, StatementError, StatementResult } from '../../api/sq
 import type { Slice } from '../../lib/slice.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { Pauses } from '../../sql/expression/pauses.ts'
+import type { MayPause, Pauses } from '../../sql/expression/pauses.ts'
 import { leastBytes, type ResultRows } from '../../sql/write-format/results-reply.ts'
 import type { WriteTemplate } from '../../sql/write-format/write-plan.ts'
 import type { StatementCall } from '../call.ts'
@@ -14,7 +14,7 @@ import { resultOf } from '../runtime/driver.ts'
 import { Restart, thrownError } from '../runtime/outcome.ts'
 import type { SqlReads } from '../scans/reads.ts'
 
-export type MakeResult = () => Pauses<StatementResult> | StatementResult
+export type MakeResult = () => MayPause<StatementResult>
 
 /**
  * `changed` is the number of rows whose changes are committed, even if building the results fails. A failure has the

@@ -2,7 +2,7 @@
 
 import type { StatementResult } from '../../api/sql.ts'
 import { ROLES_LEVEL } from '../../protocol/cluster-versions.ts'
-import type { Pauses } from '../../sql/expression/pauses.ts'
+import type { MayPause, Pauses } from '../../sql/expression/pauses.ts'
 import type { RoleName } from '../../sql/parser/role-syntax.ts'
 import { securableOf } from '../../sql/privileges/securable.ts'
 import type { Access } from '../../sql/schema/access.ts'
@@ -25,7 +25,7 @@ export function* withNamedOwner(
   host: QueryHost,
   call: StatementCall,
   owner: RoleName | undefined,
-  create: (own: { readonly access?: Access }) => Pauses<StatementResult> | StatementResult,
+  create: (own: { readonly access?: Access }) => MayPause<StatementResult>,
 ): Pauses<StatementResult> {
   if (owner === undefined) return yield* resultOf(create({}))
   const oid = yield* newOwner(host, call, owner)

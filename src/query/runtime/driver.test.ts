@@ -27,6 +27,16 @@ test('answers that come at once cause no pause, and do not grow the stack', () =
   assert.deepEqual(start(count()).ends, [100_000])
 })
 
+test('a request that throws before it is sent does not count as a wait', () => {
+  function* refused(): Pauses<number> {
+    try {
+      yield* wait(() => assert.fail('refused'))
+    } catch {}
+    return currentDriver().waits
+  }
+  assert.deepEqual(start(refused()).ends, [0])
+})
+
 test('an answer resumes the generator at once, and no other call does', () => {
   let answer = (_text: string): void => {}
   let ready = (): void => {}

@@ -25,7 +25,7 @@ export interface RunningDriver {
   /** Like ready(), but also after 'again', without waiting for the next slice. */
   interrupt(): void
   /** The number of requests and pauses so far. */
-  waits: number
+  readonly waits: number
   /** How often it has given up its time slice. */
   readonly slices: number
   /** A request of wait() is unanswered. */
@@ -45,13 +45,12 @@ function runningDriver(): Driver {
   return must(running, 'driver of a waiting generator')
 }
 
-/** Calls `start`, and waits for its callback. */
+/** Calls `start`, and waits for its callback. If `start` throws, it does not count as a wait. */
 export function* wait<Answer = void>(start: (done: (answer: Answer) => void) => void): Pauses<Answer> {
   const driver = runningDriver()
   let isAnswered = false
   let result: Answer | undefined
   let isPaused = false
-  driver.waits++
   start((answer) => {
     if (isAnswered) return
     isAnswered = true
@@ -60,6 +59,7 @@ export function* wait<Answer = void>(start: (done: (answer: Answer) => void) => 
     driver.unanswered--
     driver.ready()
   })
+  driver.waits++
   isPaused = !isAnswered
   if (isPaused) driver.unanswered++
   while (!isAnswered) yield 'waiting'

@@ -8,7 +8,14 @@ import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
 
 /** What has changed since the statement was planned. */
-export type RestartReason = 'schema' | 'snapshot' | 'privileges' | 'locks' | 'route' | 'transaction'
+export type RestartReason =
+  | 'schema'
+  | 'snapshot'
+  | 'privileges'
+  | 'locks'
+  | 'sequence'
+  | 'route'
+  | 'transaction'
 
 /** Thrown to have a statement planned and run again. The scopes that it leaves must undo all effects of the attempt. */
 export class Restart {

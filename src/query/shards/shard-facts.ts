@@ -22,11 +22,7 @@ export interface ShardFact<Fact> extends ShardCall<string | null, Fact> {
 const GATHER_MS = 2_000
 
 export function shardFact<Fact>(name: string, of: ShardFact<Fact>['of']): ShardFact<Fact> {
-  return {
-    name,
-    of,
-    run: of,
-  }
+  return { name, of, run: of }
 }
 
 /** By table id, without the empty tables. */

@@ -1,7 +1,6 @@
 /**
  * StatementExecutor: the one path of a statement, for every protocol and for nested statements. It authorizes the
- * statement, gives a StatementCall to the runner in its row, and does both again for each attempt
- * (attempts.ts).
+ * statement, gives a StatementCall to the runner in its row, and does both again for each attempt (attempts.ts).
  *
  * A step is one statement, or all from BEGIN to the end of their transaction. execute() is a whole step. A request
  * calls its parts, because it stores answers and retries conflicts between them.

@@ -60,24 +60,9 @@ export const ADMINISTRATION_ROWS = {
     run: showExport,
   },
 
-  'create storage': {
-    ...CATALOG,
-    role: ['dba', 'storage operations'],
-    audit: BY_NAME,
-    run: createStorage,
-  },
-  'alter storage': {
-    ...CATALOG,
-    role: ['dba', 'storage operations'],
-    audit: BY_NAME,
-    run: alterStorage,
-  },
-  'drop storage': {
-    ...CATALOG,
-    role: ['dba', 'storage operations'],
-    audit: BY_NAME,
-    run: dropStorage,
-  },
+  'create storage': { ...CATALOG, role: ['dba', 'storage operations'], audit: BY_NAME, run: createStorage },
+  'alter storage': { ...CATALOG, role: ['dba', 'storage operations'], audit: BY_NAME, run: alterStorage },
+  'drop storage': { ...CATALOG, role: ['dba', 'storage operations'], audit: BY_NAME, run: dropStorage },
   'check storage': {
     role: ['dba', 'storage operations'],
     changes: 'nothing',
@@ -129,9 +114,5 @@ export const ADMINISTRATION_ROWS = {
     columns: consumerColumns,
     run: resetConsumerGroup,
   },
-  'drop consumer group': {
-    ...METADATA,
-    role: ['dba', 'DROP CONSUMER GROUP'],
-    run: dropConsumerGroup,
-  },
+  'drop consumer group': { ...METADATA, role: ['dba', 'DROP CONSUMER GROUP'], run: dropConsumerGroup },
 } satisfies Partial<StatementRows>

@@ -171,12 +171,7 @@ export const SCHEMA_ROWS = {
     run: repeatedOnPartitions<'create index'>(createIndex),
   },
   reindex: { role: ['service', 'rebuild indexes'], ...GRANTABLE, audit: BY_NAME, run: reindex },
-  'alter index': {
-    role: ['service', 'rename indexes'],
-    ...GRANTABLE,
-    audit: BY_NAME,
-    run: alterIndex,
-  },
+  'alter index': { role: ['service', 'rename indexes'], ...GRANTABLE, audit: BY_NAME, run: alterIndex },
   'drop index': {
     role: 'none',
     ...GRANTABLE,
@@ -286,18 +281,8 @@ export const SCHEMA_ROWS = {
     audit: { ...BY_NAME, of: 'new object' },
     run: createExtension,
   },
-  'alter extension': {
-    ...OBJECT,
-    role: ['dba', 'ALTER EXTENSION'],
-    audit: BY_NAME,
-    run: alterExtension,
-  },
-  'drop extension': {
-    ...OBJECT,
-    role: 'none',
-    audit: { targets: ({ names }) => names },
-    run: dropExtension,
-  },
+  'alter extension': { ...OBJECT, role: ['dba', 'ALTER EXTENSION'], audit: BY_NAME, run: alterExtension },
+  'drop extension': { ...OBJECT, role: 'none', audit: { targets: ({ names }) => names }, run: dropExtension },
 
   'create routine': {
     ...OBJECT,
@@ -374,11 +359,5 @@ export const SCHEMA_ROWS = {
     isRead: true,
     run: describe,
   },
-  show: {
-    role: ['dba', 'SHOW commands'],
-    changes: 'nothing',
-    columns: 'run',
-    isRead: true,
-    run: show,
-  },
+  show: { role: ['dba', 'SHOW commands'], changes: 'nothing', columns: 'run', isRead: true, run: show },
 } satisfies Partial<StatementRows>
