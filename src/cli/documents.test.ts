@@ -129,16 +129,24 @@ test('folders that the pages about the source name exist', () => {
 function checkoutProblems(command: string): string[] {
   const scripts = (JSON.parse(read('package.json')) as { scripts: Record<string, string> }).scripts
   const [npm, ...words] = command.replace(/\s+#.*$/, '').split(/\s+/)
+  if (npm === '.ci/run') return []
   const name = words[0] === 'run' ? words[1] : words[0]
   const script = scripts[name ?? '']
   if (npm !== 'npm' || script === undefined) return [`${command}: no such npm script`]
   const given = words.includes('--') ? words.slice(words.indexOf('--') + 1) : []
-  if (script.includes('scripts/test.mjs'))
-    return given.filter((word) => !testFiles.some((path) => path.includes(word)))
-  const [, program] = /run\.mjs (\S+)\.js/.exec(script) ?? []
-  const path = program === undefined ? /scripts\/\S+\.mjs/.exec(script)?.[0] : `src/${program}.ts`
+  const literal = given.filter((word) => !/^(\d+|[A-Z]+|…)$/.test(word))
+  const isFile = (word: string): boolean => script.includes('scripts/test.mjs') && !word.startsWith('--')
+  const missing = literal.filter((word) => isFile(word) && !testFiles.some((path) => path.includes(word)))
+  if (missing.length > 0) return missing
+  const [, program, own] = /run\.mjs (\S+)\.js ?(\S+)?/.exec(script) ?? []
+  const tool =
+    program === 'testing/tools-main'
+      ? (own ?? (literal[0] === given[0] ? literal.shift() : undefined))
+      : undefined
+  const entry = tool === undefined ? program : `testing/tools/${tool}`
+  const path = entry === undefined ? /scripts\/\S+\.mjs/.exec(script)?.[0] : `src/${entry}.ts`
   const source = path === undefined ? '' : read(path)
-  const names = given.filter((word) => !/^(\d+|[A-Z]+)$/.test(word)).map((word) => word.replace(/^--/, ''))
+  const names = literal.filter((word) => !isFile(word)).map((word) => word.replace(/^--/, ''))
   return names
     .filter((word) => !new RegExp(`(['"\\s{,]|--)${word}\\b`).test(source))
     .map((word) => `${command}: no ${word}`)
