@@ -9,7 +9,6 @@ import {
   isRestricted,
   type KeyConstraints,
 } from '../../../engine/write-plans/key-constraints.ts'
-import type { KeyedChange } from '../../../engine/write-plans/table-rows.ts'
 import type { WritePlanTables } from '../../../engine/write-plans/targets.ts'
 import type { RowOperation } from '../../../sql/binder/write-operation.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
@@ -19,7 +18,6 @@ import type { TableDefinition } from '../../../sql/schema/definition.ts'
 import { withoutValues } from '../../privileges/hidden-values.ts'
 import { thrownError } from '../../runtime/outcome.ts'
 import type { RunControl } from '../../runtime/run-control.ts'
-import { inHalves } from '../../write-sets/halves.ts'
 import { keyBatches } from '../in-place-batches.ts'
 import { cascadesToTriggers, type TransactionWriter, type UncheckedChanges } from '../transaction-writer.ts'
 
@@ -62,9 +60,6 @@ export function* enforceKeys(
   unchecked.length = 0
 }
 
-/** Some or all of the changes of a write. */
-type Changes = Pick<UncheckedChanges, 'write'> & { readonly changes: readonly KeyedChange[] }
-
 class KeyActions {
   readonly #store: TransactionWriter
   readonly #writer: RowWriter
@@ -88,28 +83,28 @@ class KeyActions {
     }
   }
 
-  /** Takes the actions from `step` on. */
-  #actOn({ write, changes }: Changes, step: number): Pauses<unknown> {
-    return inHalves(
-      changes,
-      this.#store.isTooLarge,
-      (part) => this.#nextAction({ write, changes: part }, step),
-      (action, part) => this.#take(action, { write, changes: part }),
-    )
+  /** Takes the actions from step `first` on. There can be thousands, so only the halves of `changes` may recurse. */
+  *#actOn(changed: UncheckedChanges, first: number): Pauses {
+    const store = this.#store
+    const { write, changes } = changed
+    for (let step = first; ; ) {
+      if (!this.#waiter.slice.shouldContinue()) yield 'again'
+      let action: DueAction | null
+      try {
+        action = yield* store.run((tables) => this.#keysOf(tables, changed)?.nextAction(step) ?? null)
+      } catch (thrown) {
+        const half = changes.length >> 1
+        if (half === 0 || !(thrown instanceof StatementFailure && store.isTooLarge(thrown.error))) throw thrown
+        yield* this.#actOn({ write, changes: changes.slice(0, half) }, step)
+        return yield* this.#actOn({ write, changes: changes.slice(half) }, step)
+      }
+      if (action === null) return
+      step = action.step + 1
+      yield* this.#write(action)
+    }
   }
 
-  *#nextAction(changed: Changes, step: number): Pauses<DueAction | null> {
-    if (!this.#waiter.slice.shouldContinue()) yield 'again'
-    return yield* this.#store.run((tables) => this.#keysOf(tables, changed)?.nextAction(step) ?? null)
-  }
-
-  *#take(action: DueAction | null, changed: Changes): Pauses {
-    if (action === null) return
-    yield* this.#write(action)
-    yield* this.#actOn(changed, action.step + 1)
-  }
-
-  #keysOf(tables: WritePlanTables, { write: { table }, changes }: Changes): KeyConstraints | null {
+  #keysOf(tables: WritePlanTables, { write: { table }, changes }: UncheckedChanges): KeyConstraints | null {
     const rows = tables.open(table.id, table.version)
     tables.keys?.beginActions(this.#isAdministrator)
     rows.onChange?.(changes)

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { after, type TestContext, test } from 'node:test'
 import { limits } from '../../../protocol/limits.ts'
+import { extendedTest } from '../../../testing/extended.ts'
 import { lowerRowLimit } from '../../../testing/node-sim/transactions/row-limit.ts'
 import { patch } from '../../../testing/patch.ts'
 import { LocalSession, RecordedOutput } from '../../../testing/postgres/local-session.ts'
@@ -370,4 +371,16 @@ test('F6: a final insert that meets a lock waits, and sees what its holder has d
   const seven = trigger('b', 'BEFORE INSERT ON audit FOR EACH ROW', 'NEW.n := 7')
   assert.equal(await run(other, 'ROLLBACK TO s', seven, 'COMMIT'), '')
   assert.equal(await waiting, '1,1,7')
+})
+
+extendedTest('F8: a write takes the actions of all foreign keys that can reference a table', async () => {
+  const session = await sessionWith('INSERT INTO t VALUES (1, 0)')
+  const keysPerTable = 125
+  const columns = Array.from(
+    { length: keysPerTable },
+    (_none, at) => `c${at} int REFERENCES t ON DELETE CASCADE`,
+  )
+  for (let table = 0; table < limits.sqlReferences / keysPerTable; table++)
+    assert.equal(await run(session, `CREATE TABLE child${table} (${columns.join(', ')})`), '')
+  assert.equal(await run(session, logging('a', 'AFTER DELETE ON child0'), 'DELETE FROM t', LOGGED), 'a,1,0,0')
 })
