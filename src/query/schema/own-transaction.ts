@@ -7,7 +7,7 @@ import { withNewestGrants } from '../newest-grants.ts'
 import { SCHEMA_CHANGE } from '../routing/home.ts'
 import { Restart } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
-import { markAttempt } from '../write-sets/attempt-mark.ts'
+import { AttemptMark } from '../write-sets/attempt-mark.ts'
 import { inTransaction } from '../write-sets/in-transaction.ts'
 
 type Run = (call: TransactionCall) => Pauses<StatementResult>
@@ -31,7 +31,7 @@ export function* inSchemaTransaction(deps: ReadDeps, call: StatementCall, run: R
 
 /** A schema change starts again after it has taken locks, which a new transaction would not have. */
 function* runKeepingLocks(own: TransactionCall, run: Run): Pauses<StatementResult> {
-  const mark = markAttempt(own)
+  const mark = new AttemptMark(own)
   for (;;) {
     const call = withNewestGrants(withNewestSchema(own))
     call.executor.authorizeNames(call, call)

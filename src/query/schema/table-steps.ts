@@ -57,10 +57,8 @@ export function inTableSteps(
 
 /** Locks the tables exclusively. Throws Restart if the transaction lacked one of the locks. */
 export function requireExclusiveLocks(call: TransactionCall, tables: readonly TableDefinition[]): Pauses {
-  return requireLocks(
-    call,
-    tables.map((table) => tableLock(table, 'exclusive')),
-  )
+  const requests = tables.map((table) => tableLock(table, 'exclusive'))
+  return requireLocks(call, requests)
 }
 
 /** Returns the result of the first step. After a failure, the transaction's state is as before. */

@@ -84,13 +84,8 @@ export function* createTable(
     `${kind[0]?.toUpperCase()}${kind.slice(1)} table ${after.namespace}.${after.name} created successfully`,
   )
   const change = { id: 0, before: 0, after, isEmptied: false, isEmpty: false }
-  const parents = yield* referencedTables(host, call, after)
-  return yield* changeSchema(
-    host,
-    call,
-    { tables: [change, ...parents], objects: ddl.effects.objects },
-    created,
-  )
+  const tables = [change, ...(yield* referencedTables(host, call, after))]
+  return yield* changeSchema(host, call, { tables, objects: ddl.effects.objects }, created)
 }
 
 export function* dropTable(
@@ -131,11 +126,8 @@ export function* dropTable(
     yield* confirmNewest(host, call, anyExists)
   }
   const hasDependents = change.objects.length > 0 || change.tables.length > found.size
-  const earlier = yield* proposeChange(
-    host,
-    call,
-    hasDependents ? change : { tables: tableDrops(host, [...found]) },
-  )
+  const proposed = hasDependents ? change : { tables: tableDrops(host, [...found]) }
+  const earlier = yield* proposeChange(host, call, proposed)
   if (typeof earlier !== 'string') return earlier
   const dropped = [...found].map(({ id, namespace, name }) => {
     const job = host.group.state.tables.maintenance.cleanupOf(id)

@@ -148,13 +148,10 @@ export class QuerySequences implements WaitingSequences {
   /** Authorization sees neither the views that a statement reads nor the names that it computes. */
   *#sequenceOf(oid: number, needed: number): Pauses<SequenceDefinition> {
     const { definitions, options, control, executor } = this.#call
+    const isFresh = this.#isFresh || control.statement.outer?.isFresh === true
     const { dialect, database } = this.#call.environment
     // F24: a query without tables has had no read barrier, and a draw does not compare the rules epoch.
-    if (
-      this.#call.actor.holders !== undefined &&
-      !this.#isFresh &&
-      control.statement.outer?.isFresh !== true
-    ) {
+    if (this.#call.actor.holders !== undefined && !isFresh) {
       yield* this.#requests.perform(readBarrier(this.#host.group, options))
       this.#isFresh = true
     }

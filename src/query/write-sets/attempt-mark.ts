@@ -8,11 +8,7 @@ import type { TransactionCall } from '../call.ts'
 import type { TransactionState } from '../transactions/transaction.ts'
 import { releaseLocks } from '../waits.ts'
 
-/** Must be called before the attempt. */
-export function markAttempt(call: TransactionCall): AttemptMark {
-  return new AttemptMark(call)
-}
-
+/** Must be created before the attempt. */
 export class AttemptMark {
   readonly #call: TransactionCall
   readonly #state: TransactionState

@@ -11,7 +11,7 @@ import { asFinal, Restart, thrownError } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { type HomeAnchor, Transaction } from '../transactions/transaction.ts'
 import { lock, succeed } from '../waits.ts'
-import { markAttempt } from './attempt-mark.ts'
+import { AttemptMark } from './attempt-mark.ts'
 import { commitTransaction } from './commit.ts'
 import { makeRoom, needsRoom } from './private-tables.ts'
 import { isStagingDue, stageAll } from './staging.ts'
@@ -89,7 +89,7 @@ function* inOwnTransaction<Result>(
 function* runWithinLimits<Result>(call: TransactionCall, run: Run<Result>): Pauses<Result> {
   const { transaction, session, control, environment } = call
   if (transaction.rowLimit !== 'sqlCommitRows') transaction.rowLimit = rowLimitOf(environment)
-  const mark = markAttempt(call)
+  const mark = new AttemptMark(call)
   const hadSessionLocks = Boolean(session.holder?.sessionLocks.size)
   // F6: a second run must not repeat what cannot be undone, such as counting a session lock.
   const mayRestart = (): boolean =>

@@ -1,7 +1,8 @@
 /**
  * LateTableLocks (P15): the table locks of a statement that has taken its snapshot without them. They can share a
  * command with its first row locks, and a poll of an idle queue never needs them. The outcome is as if they had
- * come first, provided that nobody has locked a table exclusively or changed the schema in between.
+ * come first, provided that nobody has locked a table exclusively or changed the schema in between. Otherwise
+ * the snapshot is of no use, and Restart('locks') has the statement start again with its table locks.
  */
 
 import type { Group } from '../../api/group.ts'
@@ -13,8 +14,6 @@ import { Restart } from '../runtime/outcome.ts'
 import { lock, unlessBusy } from '../waits.ts'
 
 export class LateTableLocks {
-  /** The snapshot is of no use, and the statement must start again with its table locks. */
-  isTooLate: boolean
   readonly #holder: Holder
   readonly #group: Group
   readonly #requests: readonly LockRequest[]
@@ -29,7 +28,7 @@ export class LateTableLocks {
     this.#requests = tables.map((table) => tableLock(table, 'shared'))
     this.#exclusiveGrants = holder.group.state.locks.exclusiveObjectGrants
     this.#definitions = holder.group.state.tables.definitions
-    this.isTooLate = this.#requests.some((request) => holder.isBlocked(request))
+    if (this.#requests.some((request) => holder.isBlocked(request))) throw new Restart('locks')
   }
 
   /** Takes the table locks, and then `rows` up to the first one that is locked. It never waits. */
@@ -38,14 +37,8 @@ export class LateTableLocks {
     if (isHeld()) return
     yield* unlessBusy(lock(this.#holder, call, [...this.#requests, ...rows], 'nowait'))
     const { locks, tables } = this.#group.state
-    this.isTooLate =
-      !isHeld() ||
-      locks.exclusiveObjectGrants !== this.#exclusiveGrants ||
-      tables.definitions !== this.#definitions
-    this.check()
-  }
-
-  check(): void {
-    if (this.isTooLate) throw new Restart('locks')
+    const hasChanged =
+      locks.exclusiveObjectGrants !== this.#exclusiveGrants || tables.definitions !== this.#definitions
+    if (hasChanged || !isHeld()) throw new Restart('locks')
   }
 }

@@ -16,9 +16,9 @@ import { type PreparedQuery, prepare, runSelect } from '../reads/select.ts'
 import type { OpenWriter } from '../reads/select-run.ts'
 import { usesSession } from '../routing/command-fit.ts'
 import { chooseRoute, routingStateOf, writesOnce } from '../routing/route.ts'
-import { Restart, thrownError } from '../runtime/outcome.ts'
+import { Restart, thrownError, thrownFailure } from '../runtime/outcome.ts'
 import { holderOf } from '../session/session-holder.ts'
-import { type AttemptMark, markAttempt } from '../write-sets/attempt-mark.ts'
+import { AttemptMark } from '../write-sets/attempt-mark.ts'
 import { inTransaction } from '../write-sets/in-transaction.ts'
 import { isCopyCheap, mayBePrivate } from '../write-sets/private-tables.ts'
 import { exceedsCommit } from '../write-sets/size-errors.ts'
@@ -79,7 +79,7 @@ function* runAtAnySize(
   obstacle?: StatementError,
 ): Pauses<StatementResult> {
   const { plan } = query.prepared
-  const mark = markAttempt(call)
+  const mark = new AttemptMark(call)
   try {
     // O17: another attempt would only lock and compute the same rows.
     if (obstacle !== undefined && exceedsCommit(obstacle)) throw new StatementFailure(obstacle)
@@ -142,8 +142,7 @@ function* runOnCopy(
   try {
     yield* beginLargeWrite(workOf(planned), table, cascades, cause)
   } catch (thrown) {
-    const error = thrownError(thrown)
-    const isConflict = error?.kind === 'sql' && error.failure.code === 'SCHEMA_CONFLICT'
+    const isConflict = thrownFailure(thrown)?.code === 'SCHEMA_CONFLICT'
     const isDropped = [table, ...cascades].some(
       ({ oid = 0 }) => transaction.schema.newest.tableByOid(oid) === null,
     )
@@ -182,7 +181,7 @@ function* execute(
 ): Pauses<StatementResult> {
   const { write, uses, locked } = prepared.plan
   const largeTable = mode === 'large' ? must(write, 'write').table.id : null
-  const mark = markAttempt(call)
+  const mark = new AttemptMark(call)
   let writer = null as TriggerWriter | null
   const openWriter: OpenWriter = (query) => {
     // A query starts again if its snapshot is evicted or a counter that it sets has changed. It keeps only its locks.
@@ -194,14 +193,12 @@ function* execute(
     writer.prefersCopy = () => prefersCopy(call, prepared)
     if (mode === 'late locks')
       store.tableLocks = new LateTableLocks(holderOf(deps.host, call.session), locked)
-    store.tableLocks?.check()
     return writer
   }
   try {
     const rows = yield* runSelect(deps.host, deps.reads, call, prepared, frame, openWriter)
     return writer === null ? rows : resultOf(rows as QueryResult, write, writer.store)
   } catch (thrown) {
-    if (writer?.store.tableLocks?.isTooLate) throw new Restart('locks')
     const error = thrownError(thrown)
     throw writer === null || error === undefined
       ? thrown

@@ -37,10 +37,7 @@ export function selectPart(
   if (query === null) {
     // Q21: it runs before the cost of the writes is known.
     if (!fitsEitherRoute(prepared.plan.uses)) call.hints.expensiveWrite = 'apply'
-    return {
-      step: null,
-      answer: () => runSelect(host, reads, call, prepared, frame),
-    }
+    return { step: null, answer: () => runSelect(host, reads, call, prepared, frame) }
   }
   const run = new SelectRun(call, prepared, frame, reads.memory)
   const { table, where } = query

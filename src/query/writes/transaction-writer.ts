@@ -158,17 +158,11 @@ export class TransactionWriter {
   }
 
   beginWrite(write: RowOperation): void {
-    const { control } = this.#call
+    const { statement } = this.#call.control
+    const { relations } = statement
     // F5: no query names the table of an action, but nested statements must not change its definition either.
-    if (
-      !control.statement.relations.some(
-        ({ relation, use }) => relation.oid === write.table.oid && use === 'write to',
-      )
-    )
-      control.statement.relations = [
-        ...control.statement.relations,
-        { relation: write.table, use: 'write to', at: -1 },
-      ]
+    if (!relations.some(({ relation, use }) => relation.oid === write.table.oid && use === 'write to'))
+      statement.relations = [...relations, { relation: write.table, use: 'write to', at: -1 }]
     if (write.verb !== 'insert') this.#changing.set(write.table.id, write)
     if (write.table.id === this.#largeTable) this.#call.transaction.batchedTable = write.table
   }

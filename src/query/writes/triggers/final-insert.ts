@@ -110,7 +110,7 @@ export function* commitWithInsert(
     return false
   }
   last.outcome = outcomeOfCommit(host, result)
-  if (last.outcome !== 'committed') return last.outcome !== null
+  if (last.outcome !== 'committed') return true
   const returned = returnedRows.take(rowsFor)
   // If the drawn values are lost, currval() must fail rather than return an older one.
   if (returned === null) session.sequenceValues.clear()

@@ -94,7 +94,8 @@ class KeyActions {
         action = yield* store.run((tables) => this.#keysOf(tables, changed)?.nextAction(step) ?? null)
       } catch (thrown) {
         const half = changes.length >> 1
-        if (half === 0 || !(thrown instanceof StatementFailure && store.isTooLarge(thrown.error))) throw thrown
+        if (half === 0 || !(thrown instanceof StatementFailure && store.isTooLarge(thrown.error)))
+          throw thrown
         yield* this.#actOn({ write, changes: changes.slice(0, half) }, step)
         return yield* this.#actOn({ write, changes: changes.slice(half) }, step)
       }
