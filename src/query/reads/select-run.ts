@@ -230,7 +230,9 @@ export class SelectRun {
     } catch (thrown) {
       const code = thrownFailure(thrown)?.code
       if (code === 'SCHEMA_CHANGES') throw new Restart('schema')
-      if (code === 'PRIVILEGES_CHANGED' && this.resultRows === 0) throw new Restart('privileges')
+      // P18: a demotion ends the lock holder, which would refuse every further attempt.
+      const mayRestart = this.resultRows === 0 && this.call.session.holder?.isEnded !== true
+      if (code === 'PRIVILEGES_CHANGED' && mayRestart) throw new Restart('privileges')
       throw asFinal(thrown)
     } finally {
       this.#release()

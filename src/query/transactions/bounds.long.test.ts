@@ -42,7 +42,7 @@ async function setUp(clock?: Clock) {
   await root('CREATE TABLE t (id int PRIMARY KEY, v text)')
   await root('INSERT INTO t SELECT generate_series(1, 10)')
   const waiters = (count: number) => eventually(() => node.executor.engine.locks.stats.waiters === count)
-  return { connect, root, waiters, terminated }
+  return { node, connect, root, waiters, terminated }
 }
 
 const account = (name: string, role: AccountRole = 'user'): TestAccount => new TestAccount(name, role)
@@ -176,6 +176,19 @@ test('P18: an account that is demoted loses its locks', async () => {
   await root('SET lock_timeout = 5000')
   assert.equal(await root('DELETE FROM t'), 'DELETE 10')
   assert.deepEqual(terminated, ['because its account has lost privileges'])
+})
+
+test('P18: a request that waits for a lock learns that its account was demoted', async () => {
+  const { node, root, waiters } = await setUp(realClock)
+  const app = account('app', 'service')
+  await root('SELECT pg_advisory_lock(2)')
+  const text = 'SELECT pg_advisory_lock(1), pg_advisory_lock(2)'
+  const answer = node.answer(text, [], { principal: app.principal }, { dialect: 'postgres' })
+  await waiters(1)
+  app.change({ role: 'user' })
+  const { error } = await answer
+  await root('SELECT pg_advisory_unlock_all()')
+  assert.equal(error?.kind === 'sql' && error.failure.code, 'PRIVILEGES_CHANGED')
 })
 
 test('P12: CASCADE drops only the foreign keys of tables that the account may alter', async () => {
