@@ -98,19 +98,19 @@ test('the pages speak of the version that INFO, HELLO and scripts name', () => {
   }
 })
 
-test('docs/guides/scripts.md has the limits of the program', () => {
+test('docs/guides/scripts.md leads to the limits of the program', () => {
+  assert.match(page('guides/scripts.md'), /reference\/limits\.md#lua-scripts-and-functions/)
   const mebibytes = (bytes: number): string => `${bytes / 2 ** 20} MiB`
-  const text = page('guides/scripts.md')
-  for (const row of [
-    `| Script source | ${limits.scriptBytes / 1024} KiB |`,
-    `| Script cache | ${limits.scripts.toLocaleString('en-US')} scripts or ${mebibytes(limits.scriptCacheBytes)};`,
-    `or a whole \`MULTI\` | about ${limits.commandCost / 1e9} seconds |`,
-    `read and written | ${mebibytes(limits.commandMemoryBytes)} |`,
-    `| Library source | ${limits.libraryBytes / 1024} KiB |`,
-    `${limits.libraries.toLocaleString('en-US')} libraries, ${limits.functions.toLocaleString('en-US')} functions`,
-    `${limits.libraryTotalBytes / 1024} KiB of source, ${mebibytes(limits.libraryMemoryBytes)} of memory`,
-    `| Reply | ${mebibytes(limits.scriptReplyBytes)} |`,
-  ]) {
-    assert.ok(text.includes(row), row)
-  }
+  const text = page('reference/limits.md')
+  for (const name of ['scriptBytes', 'libraryBytes', 'libraryTotalBytes'] as const)
+    assert.ok(text.includes(`| ${limits[name] / 1024} KiB | \`${name}\` |`), name)
+  for (const name of [
+    'scriptCacheBytes',
+    'commandMemoryBytes',
+    'libraryMemoryBytes',
+    'scriptReplyBytes',
+  ] as const)
+    assert.ok(text.includes(`| ${mebibytes(limits[name])} | \`${name}\` |`), name)
+  for (const name of ['scripts', 'commandCost', 'libraries', 'functions'] as const)
+    assert.ok(text.includes(`| ${limits[name].toLocaleString('en-US')} | \`${name}\` |`), name)
 })

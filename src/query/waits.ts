@@ -22,18 +22,20 @@ import type { RunControl } from './runtime/run-control.ts'
 const POLL_BACKOFF: Backoff = { initialMs: 5, maxMs: 200 }
 
 /** For a request whose callback gets an error or null. */
-export function* succeed(start: (done: (error: StatementError | null) => void) => void): Pauses {
-  const error = yield* wait(start)
-  if (error !== null) throw new StatementFailure(error)
+export function succeed(start: (done: (error: StatementError | null) => void) => void): Pauses {
+  return wait(start, (error) => {
+    if (error !== null) throw new StatementFailure(error)
+  })
 }
 
 /** For a request whose callback gets an error or a value that has no `kind`. */
-export function* obtain<Value extends number | object>(
+export function obtain<Value extends number | object>(
   start: (done: (answer: Value | StatementError) => void) => void,
 ): Pauses<Value> {
-  const answer = yield* wait(start)
-  if (typeof answer === 'object' && 'kind' in answer) throw new StatementFailure(answer as StatementError)
-  return answer
+  return wait(start, (answer) => {
+    if (typeof answer === 'object' && 'kind' in answer) throw new StatementFailure(answer as StatementError)
+    return answer as Value
+  })
 }
 
 /** Afterward the group's applied state is as new as `options` demands. */
@@ -43,12 +45,12 @@ export function* readBarrier(group: Pick<Group, 'readBarrier'>, options: Execute
 }
 
 /** Returns the reply of a command that ignores locks. See sendWrite() for one that does not. */
-export function* execute(
+export function execute(
   group: Pick<Group, 'execute'>,
   command: Command,
   options: ExecuteOptions,
 ): Pauses<Buffer> {
-  return replyOf(yield* wait<ExecuteResult>((done) => group.execute(command, options, done)))
+  return wait((done) => group.execute(command, options, done), replyOf)
 }
 
 /** Throws StatementFailure if the cluster or the command has returned an error. */

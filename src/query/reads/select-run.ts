@@ -224,9 +224,9 @@ export class SelectRun {
   }
 
   /** Returns the result of `read`, and releases the memory of the run. Every failure of a run is final. */
-  *complete(read: Pauses): Pauses<StatementResult> {
+  *complete(read: () => Pauses): Pauses<StatementResult> {
     try {
-      yield* read
+      yield* read()
     } catch (thrown) {
       const code = thrownFailure(thrown)?.code
       if (code === 'SCHEMA_CHANGES') throw new Restart('schema')

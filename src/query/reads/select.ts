@@ -116,7 +116,7 @@ export function runSelect(
     run.openWriter = openWriter
     run.onAttempt = onAttempt
     call.onRun?.(run)
-    return run.complete(executeSelect(host, reads, run))
+    return run.complete(() => executeSelect(host, reads, run))
   }
   const { plan } = prepared
   const { sequences, advisoryLocks, changesSettings } = plan.uses
@@ -127,17 +127,24 @@ export function runSelect(
   return new EffectfulQuery({ host, reads }, call, plan, frame.context).run(attempt)
 }
 
-/** Fetches what the query's expressions cannot wait for, and then reads its rows. */
-function* executeSelect(host: QueryHost, reads: SqlReads, run: SelectRun): Pauses {
-  const { call, plan, frame } = run
-  const { environment, tables, control, options, actor } = call
-  const { uses } = plan
-  const { context } = frame
-  const { meta, hasShards } = host.hosts
+function executeSelect(host: QueryHost, reads: SqlReads, run: SelectRun): Pauses {
+  const { environment, tables, control } = run.call
+  const { uses, isVolatile } = run.plan
   if (environment.dialect === 'postgres' || uses.routines) run.schema = tables
   control.statement.relations = uses.relations
   control.statement.hasLargePlan = run.hasLargePlan
   run.holdPlan()
+  const mayFetch = isVolatile || host.hosts.hasShards || uses.backends || uses.otherAccounts
+  return mayFetch ? fetchAndRead(host, reads, run) : readSource(host, reads, run)
+}
+
+/** Fetches what the query's expressions cannot wait for, and then reads its rows. */
+function* fetchAndRead(host: QueryHost, reads: SqlReads, run: SelectRun): Pauses {
+  const { call, plan, frame } = run
+  const { options, actor } = call
+  const { uses } = plan
+  const { context } = frame
+  const { meta, hasShards } = host.hosts
   if (plan.isVolatile) yield* succeed((done) => reads.ids.prepare(options, done))
   if (hasShards) yield* gatherShards(host, run)
   let activity: ClusterActivity | undefined

@@ -6,11 +6,11 @@ import type { Slice } from '../../lib/slice.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { MayPause, Pauses } from '../../sql/expression/pauses.ts'
+import { isPauses } from '../../sql/expression/pauses.ts'
 import { leastBytes, type ResultRows } from '../../sql/write-format/results-reply.ts'
 import type { WriteTemplate } from '../../sql/write-format/write-plan.ts'
 import type { StatementCall } from '../call.ts'
 import { withObjectNames } from '../catalogs/rows.ts'
-import { resultOf } from '../runtime/driver.ts'
 import { Restart, thrownError } from '../runtime/outcome.ts'
 import type { SqlReads } from '../scans/reads.ts'
 
@@ -23,7 +23,10 @@ export type MakeResult = () => MayPause<StatementResult>
 export function* makeResults(makers: readonly MakeResult[], changed: number): Pauses<StatementResult[]> {
   const results: StatementResult[] = []
   try {
-    for (const make of makers) results.push(yield* resultOf(make()))
+    for (const make of makers) {
+      const made = make()
+      results.push(isPauses(made) ? yield* made : made)
+    }
     return results
   } catch (thrown) {
     const error = thrown instanceof Restart && changed > 0 ? null : thrownError(thrown)

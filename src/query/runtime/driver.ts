@@ -45,8 +45,19 @@ function runningDriver(): Driver {
   return must(running, 'driver of a waiting generator')
 }
 
-/** Calls `start`, and waits for its callback. If `start` throws, it does not count as a wait. */
-export function* wait<Answer = void>(start: (done: (answer: Answer) => void) => void): Pauses<Answer> {
+/**
+ * Calls `start`, and waits for its callback. If `start` throws, it does not count as a wait. `check` turns the answer
+ * into the result or a failure, which saves its caller a generator.
+ */
+export function wait<Answer = void>(start: (done: (answer: Answer) => void) => void): Pauses<Answer>
+export function wait<Answer, Result>(
+  start: (done: (answer: Answer) => void) => void,
+  check: (answer: Answer) => Result,
+): Pauses<Result>
+export function* wait<Answer, Result>(
+  start: (done: (answer: Answer) => void) => void,
+  check?: (answer: Answer) => Result,
+): Pauses<Result> {
   const driver = runningDriver()
   let isAnswered = false
   let result: Answer | undefined
@@ -63,7 +74,7 @@ export function* wait<Answer = void>(start: (done: (answer: Answer) => void) => 
   isPaused = !isAnswered
   if (isPaused) driver.unanswered++
   while (!isAnswered) yield 'waiting'
-  return result as Answer
+  return check === undefined ? (result as Result) : check(result as Answer)
 }
 
 /**

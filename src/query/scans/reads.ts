@@ -20,6 +20,7 @@ import { entryFilter, spanSkipper } from '../../sql/executor/operators/search-fi
 import { compile } from '../../sql/expression/compile.ts'
 import type { EvalFrame, Expression, StatementContext } from '../../sql/expression/expression.ts'
 import type { PauseReason, Pauses } from '../../sql/expression/pauses.ts'
+import { NO_PAUSE } from '../../sql/expression/pauses.ts'
 import { conjunctsOf } from '../../sql/expression-binder/conditions.ts'
 import { searchPath } from '../../sql/planner/search-path.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
@@ -158,11 +159,11 @@ export class SqlReads {
   }
 
   /** Like run(), but starts synchronously. Most executions on a few rows also finish without a pause. */
-  *runAtOnce(caller: QueryCaller, begin: (ready: () => void) => QueryExecution): Pauses {
+  runAtOnce(caller: QueryCaller, begin: (ready: () => void) => QueryExecution): Pauses {
     const { control } = caller
     if (control?.failure != null) throw new StatementFailure(control.failure)
     const rest = this.#start(caller, begin, currentDriver().ready, new WeighedSlice(AT_ONCE_BYTES))
-    if (rest !== null) yield* this.run(caller, () => rest)
+    return rest === null ? NO_PAUSE : this.run(caller, () => rest)
   }
 
   /** Runs synchronously to the end. Only for work that takes no longer than a command. Throws StatementFailure. */

@@ -46,10 +46,11 @@ interface AttemptingExecutor extends SessionExecutor {
   endAttempts(): Pauses | null
 }
 
-/** Throws only StatementFailure and NeedsTransaction. */
+/** Throws only StatementFailure and NeedsTransaction. `onEnd` gets the result or the StatementFailure. */
 export function* runAttempts<Result>(
   executor: AttemptingExecutor,
   run: (actor: Actor) => MayPause<Result>,
+  onEnd?: (outcome: Result | StatementFailure) => void,
 ): Pauses<Result> {
   const { host } = executor.services
   const driver = currentDriver()
@@ -65,9 +66,10 @@ export function* runAttempts<Result>(
         // The planning ends at the first pause. A query reports the time of its own slices.
         const first = isPauses(work) ? work.next() : { done: true as const, value: work }
         executor.workMs += host.clock.monotonicMs() - beganMs
-        if (first.done === true) return first.value
-        yield first.value
-        return yield* work as Pauses<Result>
+        if (first.done !== true) yield first.value
+        const result = first.done === true ? first.value : yield* work as Pauses<Result>
+        onEnd?.(result)
+        return result
       } catch (thrown) {
         if (thrown instanceof Restart) continue
         if (thrown instanceof NeedsTransaction) throw thrown
@@ -80,6 +82,9 @@ export function* runAttempts<Result>(
           throw new StatementFailure(failure.error, failure.statement)
       }
     }
+  } catch (thrown) {
+    if (thrown instanceof StatementFailure) onEnd?.(thrown)
+    throw thrown
   } finally {
     const unlocking = executor.endAttempts()
     if (unlocking !== null) yield* unlocking

@@ -71,7 +71,7 @@ import { succeed } from '../waits.ts'
 import { catchUp, needsCatchUp } from '../write-sets/index-catch-up.ts'
 import { runAttempts } from './attempts.ts'
 import { isSchemaChange, mayRunCatalogStatement } from './changes.ts'
-import { measured } from './measure.ts'
+import { startTiming } from './measure.ts'
 import { checkNestable } from './nesting.ts'
 import type { ExecutionScope, StatementServices } from './services.ts'
 import { checkSession } from './session-check.ts'
@@ -325,42 +325,50 @@ export class StatementExecutor implements SessionExecutor {
     const first = step[0] as ExecutableStatement
     if (step.length === 1) return this.run(first)
     const statements = step.slice(1, -1)
-    const attempts = runAttempts(this, (actor) => {
+    const run = (actor: Actor): Pauses<ResultList> => {
       const { statement } = first
       if (statement.kind === 'begin' && !session.isInCommand) changeSettings(session, statement.modes ?? [])
       session.isInCommand = true
       const calls = statements.map((parsed, index) => atStatement(index, () => this.callOf(parsed, actor)))
       return this.services.dispatcher.transaction(calls, step.at(-1)?.statement.kind === 'commit')
-    })
-    return this.#measured(statements, attempts)
+    }
+    return runAttempts(this, run, this.#startTiming(statements))
   }
 
   /** The time of a nested statement belongs to the one that contains it. */
-  #measured(statements: readonly ParsedStatement[], work: Pauses<ResultList>): Pauses<ResultList> {
-    return this.#outer === null ? measured(this.#host, this, this.#scope.client, statements, work) : work
+  #startTiming(statements: readonly ParsedStatement[]): ReturnType<typeof startTiming> | undefined {
+    return this.#outer === null ? startTiming(this.#host, this, this.#scope.client, statements) : undefined
   }
 
   /** Runs one statement of the current step, in `session.transaction` if that is open. */
-  *run(parsed: ExecutableStatement): Pauses<ResultList> {
-    const { statement } = parsed
-    const { session, transaction } = this
+  run(parsed: ExecutableStatement): Pauses<ResultList> {
+    const { transaction } = this
+    const isReady = transaction === null || (transaction.isStarted && !this.#host.hosts.hasShards)
+    return isReady ? this.#attempts(parsed, transaction) : this.#startAndRun(parsed, transaction)
+  }
+
+  *#startAndRun(parsed: ExecutableStatement, transaction: Transaction): Pauses<ResultList> {
+    const { session } = this
     const { hasShards } = this.#host.hosts
-    if (hasShards && transaction !== null && isSchemaChange(parsed)) {
+    if (hasShards && isSchemaChange(parsed)) {
       const { anchor } = transaction
       if (anchor === null) transaction.fixHome(this.services, SCHEMA_CHANGE)
       else if (isInShard(anchor)) throw new StatementFailure(crossGroup(anchor, SCHEMA_CHANGE))
     }
     // M14: a query or write must be bound to know the group of its snapshot.
     const knowsHome = !hasShards || isSchemaChange(parsed)
-    const takesSnapshot = propertyOf(specOf(statement).takesSnapshot, statement)
-    if (transaction?.isStarted === false && knowsHome && takesSnapshot) {
+    if (!transaction.isStarted && knowsHome && takesSnapshot(parsed)) {
       if (this.#outer?.endTransaction) session.hasQueried = true
       const isolation = this.isRequest ? 'serializable' : session.isolation
       yield* succeed((done) => transaction.start(isolation, this.options, done))
     }
-    if (takesSnapshot) this.#settings = session.saveSettings()
-    const attempts = runAttempts(this, (actor) => this.#runOnce(parsed, actor, transaction))
-    return yield* parsed.isInternal ? attempts : this.#measured([parsed], attempts)
+    return yield* this.#attempts(parsed, transaction)
+  }
+
+  #attempts(parsed: ExecutableStatement, transaction: Transaction | null): Pauses<ResultList> {
+    if (takesSnapshot(parsed)) this.#settings = this.session.saveSettings()
+    const onEnd = parsed.isInternal ? undefined : this.#startTiming([parsed])
+    return runAttempts(this, (actor) => this.#runOnce(parsed, actor, transaction), onEnd)
   }
 
   *#runOnce(parsed: ExecutableStatement, actor: Actor, transaction: Transaction | null): Pauses<ResultList> {
@@ -526,4 +534,8 @@ export class StatementExecutor implements SessionExecutor {
     if (routine === null) return session.environment(dialect, database, namespace, engineLevel)
     return routineEnvironment(routine, session, namespace, engineLevel)
   }
+}
+
+function takesSnapshot({ statement }: ParsedStatement): boolean {
+  return propertyOf(specOf(statement).takesSnapshot, statement)
 }

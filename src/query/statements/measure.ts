@@ -5,7 +5,6 @@ import { StatementFailure } from '../../api/command-error.ts'
 import type { StatementError } from '../../api/sql.ts'
 import type { StatementIdentity } from '../../api/statement-statistics.ts'
 import { DEFAULT_DATABASE, type Dialect, type DialectChoice } from '../../sql/environment.ts'
-import type { Pauses } from '../../sql/expression/pauses.ts'
 import { detachedText } from '../../sql/functions/characters.ts'
 import { normalizeSql } from '../../sql/parser/redact.ts'
 import type { ParsedStatement, StatementSyntax } from '../../sql/parser/syntax.ts'
@@ -25,22 +24,25 @@ const QUERY_LENGTH = 8_192
 const normalized = new WeakMap<StatementSyntax, NormalizedStatement>()
 
 /**
- * Times one statement, or those of one command, which share its time equally. Invalid statements are not recorded,
- * since they may have a secret in place of a name.
+ * Starts to time one statement, or those of one command, which share its time equally. The result records it. Invalid
+ * statements are not recorded, since they may have a secret in place of a name.
  */
-export function* measured(
+export function startTiming(
   { clock, backends }: QueryHost,
   executor: SessionExecutor & { readonly actor: Actor | null },
   { dialect = 'classic', database: chosen = DEFAULT_DATABASE }: DialectChoice,
   statements: readonly ParsedStatement[],
-  work: Pauses<ResultList>,
-): Pauses<ResultList> {
+): (outcome: ResultList | StatementFailure) => void {
   const { session, control } = executor
   const { lockMs, clientMs } = control.waits
   const beganMs = clock.monotonicMs()
-  const record = (results: ResultList, interrupted: number): ResultList => {
+  return (outcome) => {
     const { actor } = executor
-    if (actor === null) return results
+    const hasFailed = outcome instanceof StatementFailure
+    if (actor === null || (hasFailed && !isInterruption(outcome.error))) return
+    const results = hasFailed ? [] : outcome
+    // Closing a cursor or a portal before its last row cancels the query, but nothing has gone wrong.
+    const interrupted = hasFailed && !control.isDropped ? 1 : 0
     const database = dialect === 'postgres' ? canonicalDatabase(chosen) : DEFAULT_DATABASE
     const { length } = statements
     control.endClientWait()
@@ -67,15 +69,6 @@ export function* measured(
       if (logFromMs >= 0 && elapsedMs >= logFromMs) backends.statements.onSlow(execution, session.processId)
       backends.statements.add(execution)
     }
-    return results
-  }
-  try {
-    return record(yield* work, 0)
-  } catch (thrown) {
-    // Closing a cursor or a portal before its last row cancels the query, but nothing has gone wrong.
-    if (thrown instanceof StatementFailure && isInterruption(thrown.error))
-      record([], control.isDropped ? 0 : 1)
-    throw thrown
   }
 }
 

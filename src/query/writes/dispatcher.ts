@@ -102,18 +102,27 @@ export class SqlDispatcher {
   }
 
   /** SELECT, and a write that has no write plan. */
-  *query(given: StatementCall): Pauses<StatementResult> {
+  query(call: StatementCall): Pauses<StatementResult> {
     const { host, reads, selects } = this.#deps
-    const context = new GatewayContext(host, given, reads.ids)
-    const bound = selects.get(given, context.meter)
-    const { plan } = bound.plan
-    if (hasLongConstants(this.#deps, given, plan.uses, bound.inputs.values))
-      yield* computeLongConstants(this.#deps, given, plan.uses, bound.inputs.values)
-    const deps: HomeDeps = host.hosts.hasShards ? yield* this.#enter(given, plan.uses, context) : this.#deps
-    const { call = given } = deps
-    const query = withValues(bound, context)
-    const route = chooseRoute({ kind: 'query', plan }, routingStateOf(call))
-    return yield* runQuery(deps, accepted(route), call, query)
+    const context = new GatewayContext(host, call, reads.ids)
+    const bound = selects.get(call, context.meter)
+    const hasLong = hasLongConstants(this.#deps, call, bound.plan.plan.uses, bound.inputs.values)
+    if (hasLong || host.hosts.hasShards) return this.#prepareQuery(call, bound, context, hasLong)
+    return routeQuery(this.#deps, call, withValues(bound, context))
+  }
+
+  *#prepareQuery(
+    given: StatementCall,
+    bound: ReturnType<SelectPlans['get']>,
+    context: GatewayContext,
+    hasLong: boolean,
+  ): Pauses<StatementResult> {
+    const { uses } = bound.plan.plan
+    if (hasLong) yield* computeLongConstants(this.#deps, given, uses, bound.inputs.values)
+    const deps: HomeDeps = this.#deps.host.hosts.hasShards
+      ? yield* this.#enter(given, uses, context)
+      : this.#deps
+    return yield* routeQuery(deps, deps.call ?? given, withValues(bound, context))
   }
 
   /** Q21: a write that has left its write plan only because of its cost may come back to it. */
@@ -290,6 +299,11 @@ function* tryLocalRun(write: RoutedWrite): Pauses<StatementResult | FailedWrite>
     if (session.holder !== null && isSizeError(error)) yield* releaseLocks(session.holder, lastCommand)
     return { route: 'local run', error }
   }
+}
+
+function routeQuery(deps: WriteDeps, call: StatementCall, query: PreparedQuery): Pauses<StatementResult> {
+  const route = chooseRoute({ kind: 'query', plan: query.prepared.plan }, routingStateOf(call))
+  return runQuery(deps, accepted(route), call, query)
 }
 
 /** `obstacle` has ended an attempt with a write plan. */

@@ -8,6 +8,7 @@ import { runStatement } from '../../engine/write-plans/run.ts'
 import type { StatementEffect } from '../../engine/write-plans/table-rows.ts'
 import { WritePlanTables } from '../../engine/write-plans/targets.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
+import { isPauses } from '../../sql/expression/pauses.ts'
 import { hasOutdatedRules } from '../../sql/schema/rules-epoch.ts'
 import { extentOf } from '../../sql/types/value.ts'
 import { isLargeCommit, rowLimitOf } from '../../sql/write-format/row-limit.ts'
@@ -130,7 +131,8 @@ export function* runLocalWrite(
     const error = thrownError(thrown)
     throw error?.kind === 'sql' ? new StatementFailure(failureOfRow(error.failure, step.rows)) : thrown
   }
-  const result = yield* resultOf(answer({ count: effect.changed.length, rows: effect.returned }))
+  const made = answer({ count: effect.changed.length, rows: effect.returned })
+  const result = isPauses(made) ? yield* made : made
   if (afterEvent === undefined) return result
   // A lock command has brought this node as far as a read barrier would.
   control.statement.isFresh ||= host === host.hosts.meta && (session.holder?.lastCommand ?? 0) !== lastCommand

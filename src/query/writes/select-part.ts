@@ -57,7 +57,7 @@ export function selectPart(
     answer: (applied) => {
       if (applied === null || applied.rows === null) throw new SqlFailure('ROWS_GONE', ['0'])
       const tuples = storedRows(table, call.actor.owner, applied.rows, run.frame)
-      return run.complete(reads.run(call, () => run.overFound(tuples)))
+      return run.complete(() => reads.run(call, () => run.overFound(tuples)))
     },
   }
 }

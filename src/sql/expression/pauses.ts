@@ -11,6 +11,11 @@ export function isPauses<Result>(work: MayPause<Result>): work is Pauses<Result>
   return typeof (work as Partial<Pauses<Result>> | null | undefined)?.next === 'function'
 }
 
+function* nothing(): Pauses {}
+
+/** For a function that has found nothing to wait for. It saves a generator, because an ended one can be shared. */
+export const NO_PAUSE = nothing()
+
 /** Runs work that never waits to its end. */
 export function withoutPauses<Result>(work: Pauses<Result>): Result {
   for (;;) {
