@@ -7,8 +7,7 @@ import type { SqlEnvironment } from '../../sql/environment.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { QueryHost } from '../host.ts'
 import { Holder, type LockCaller } from '../locks/holder.ts'
-import { wait } from '../runtime/driver.ts'
-import { heldWrite } from '../waits.ts'
+import { heldWrite, obtain } from '../waits.ts'
 import type { SessionState } from './session-state.ts'
 
 export interface HolderCaller extends LockCaller {
@@ -46,10 +45,14 @@ export function newHolder(host: QueryHost, session: SessionState): Holder {
 }
 
 /** Like Holder.write(), but a session without a holder gets one only if the write meets a lock. */
-export function* sendWrite(host: QueryHost, caller: HolderCaller, command: Command): Pauses<ExecuteResult> {
+export function sendWrite(host: QueryHost, caller: HolderCaller, command: Command): Pauses<ExecuteResult> {
   const { session } = caller
-  if (session.holder?.isIdle === false) return yield* heldWrite(holderOf(host, session), caller, command)
-  const result = yield* wait<ExecuteResult>((done) => host.group.execute(command, caller.options, done))
-  const conflicts = readConflicts(result.reply)
-  return conflicts === null ? result : yield* heldWrite(holderOf(host, session), caller, command, conflicts)
+  if (session.holder?.isIdle === false) return heldWrite(holderOf(host, session), caller, command)
+  return obtain<ExecuteResult>((done) =>
+    host.group.execute(command, caller.options, (result) => {
+      const conflicts = readConflicts(result.reply)
+      if (conflicts === null) done(result)
+      else holderOf(host, session).write(caller, command, done, conflicts)
+    }),
+  )
 }
