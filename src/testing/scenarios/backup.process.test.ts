@@ -1,5 +1,5 @@
 /** Test of backup and disaster recovery. npm run faults -- backup runs the long version. */
-import { extendedTest as test } from '../extended.ts'
+import { test } from 'node:test'
 import { backupDrill } from './backup.ts'
 
 test('a cluster is restored key by key and row by row, whoever is killed on the way', async () => {

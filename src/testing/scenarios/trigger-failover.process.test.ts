@@ -1,5 +1,5 @@
 /** Test of triggers and writing functions under leader kills. `npm run faults -- triggers` runs the long version. */
-import { extendedTest as test } from '../extended.ts'
+import { test } from 'node:test'
 import { triggerFailover } from './trigger-failover.ts'
 
 test('F3, F6: through leader kills, an audit trigger and a writing function take effect once', async () => {
