@@ -1,13 +1,14 @@
 /** Tests of `kvorum restore --missing` between clusters with different numbers of shards. */
+
 import assert from 'node:assert/strict'
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
+import { test } from 'node:test'
 import { type Argument, Connection } from '../../client/connection.ts'
 import { keySlot, shardOfSlot } from '../../protocol/shards.ts'
 import { httpRequest } from '../../testing/clients/http-client.ts'
 import { FORM_HEADERS, formOf } from '../../testing/clients/multipart-form.ts'
 import { loginHeaders, rowsOf, runSql } from '../../testing/clients/sql-request.ts'
-import { extendedTest as test } from '../../testing/extended.ts'
 import { freePorts } from '../../testing/free-ports.ts'
 import { withCluster } from '../../testing/processes/cluster.ts'
 import { runKvorum, urlOf } from '../../testing/processes/kvorum.ts'

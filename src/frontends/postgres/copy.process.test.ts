@@ -1,9 +1,10 @@
 /** Large loads with real processes: pgbench's own initialization, and loads whose nodes die. */
+
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
+import { test } from 'node:test'
 import { promisify } from 'node:util'
 import { HOST, withKvorum } from '../../testing/bench/port-targets.ts'
-import { extendedTest as test } from '../../testing/extended.ts'
 import { exchange, query } from '../../testing/postgres/messages.ts'
 import { WireClient } from '../../testing/postgres/wire-client.ts'
 import { largeLoad } from '../../testing/scenarios/large-load.ts'

@@ -1,5 +1,5 @@
 /** Test of growing and shrinking under load. `npm run faults -- scale-out` moves more data, and reports the pauses. */
-import { extendedTest as test } from '../extended.ts'
+import { test } from 'node:test'
 import { hasNamespaces } from '../processes/network-namespaces.ts'
 import { scaleOut } from './scale-out.ts'
 
