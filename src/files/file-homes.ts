@@ -113,7 +113,7 @@ export class FileHomes {
 
   #openHere(id: number, address: FileAddress, options: ExecuteOptions, done: OpenDone): void {
     const host = this.#host.hosts.serving(id)
-    if (host === undefined) return done(absentShard(id).error)
+    if (host === undefined) return done(absentShard(id))
     const { group } = host
     group.readBarrier(linearizableInShard(options), (code) => {
       if (code !== null) return done(refusal(code))

@@ -77,6 +77,6 @@ function readValue(
 }
 
 function readError(group: Group, error: Error): StatementError {
-  if (errorCode(error) === 'CLOSED' && group.state.sharding.isShard) return absentShard(group.id).error
+  if (errorCode(error) === 'CLOSED' && group.state.sharding.isShard) return absentShard(group.id)
   return { ...clusterError('INTERNAL', error.message), effect: 'none' }
 }

@@ -138,7 +138,7 @@ export class GroupHosts {
   /** Throws StatementFailure unless this node serves the group. */
   require(id: number): QueryHost {
     const host = this.serving(id)
-    if (host === undefined) throw new StatementFailure(absentShard(id).error)
+    if (host === undefined) throw new StatementFailure(absentShard(id))
     return host
   }
 
@@ -178,7 +178,7 @@ export class GroupHosts {
     if (!isStop || !this.hasShards || this.meta.holders.isLeaving) return done(error)
     this.meta.clock.defer(() => {
       const id = this.#lastRemoved
-      done(id === null || this.serving(id) ? error : { ...error, ...absentShard(id).error })
+      done(id === null || this.serving(id) ? error : { ...error, ...absentShard(id) })
     })
   }
 

@@ -291,7 +291,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
   #leaveHub(): void {
     const { group, hosts } = this.host
     if (this.#initial === null) this.#resumeAt(group.id, this.#sentSeq)
-    else if (hosts.serving(group.id) !== this.host) throw failureOf(absentShard(group.id).error)
+    else if (hosts.serving(group.id) !== this.host) throw failureOf(absentShard(group.id))
   }
 
   #resumeAt(group: number, seq: number): void {

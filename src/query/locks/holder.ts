@@ -250,7 +250,7 @@ export class Holder implements RegisteredHolder {
   }
 
   lose(): void {
-    if (this.#registry.isRemoved) this.#end(absentShard(this.group.id).error)
+    if (this.#registry.isRemoved) this.#end(absentShard(this.group.id))
     else if (this.#registry.isLeaving)
       this.#terminate('because the node is shutting down', clusterError('SHUTTING_DOWN'))
     else

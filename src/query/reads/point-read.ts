@@ -76,7 +76,7 @@ export function* pointRead(
   const read = new RowRead(target, ROWS_MAX)
   const id = host.hosts.idOfTable(table, actor.owner)
   const home = host.hosts.serving(id)
-  if (home === undefined) throw new StatementFailure(absentShard(id).error)
+  if (home === undefined) throw new StatementFailure(absentShard(id))
   yield* execute(home.group, read.command, options)
   if (!isCurrent(table, tables.definitions)) throw new Restart('schema')
   if (hasOutdatedGrants(actor, host.hosts.tables.definitions)) throw new Restart('privileges')

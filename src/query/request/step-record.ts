@@ -298,7 +298,7 @@ export class StepRecord {
 
   *#execute(command: Command, id = (this.home ?? this.#host).group.id): Pauses<StoredReply> {
     const group = this.#host.hosts.serving(id)?.group
-    if (group === undefined) return absentShard(id).error
+    if (group === undefined) return absentShard(id)
     const { error, reply } = yield* wait<ExecuteResult>((done) =>
       group.execute(command, { ...this.#options, consistency: 'linearizable' }, done),
     )

@@ -109,7 +109,7 @@ function isolationOf(call: StatementCall, { isLocking, foreign }: StatementHome)
 /** M24: a departing replica only finishes its transactions, because it may never learn the outcome of a late write. */
 function checkNotDeparting({ host }: ReadDeps, { actor }: StatementCall): void {
   const shard = host.hosts.idOfOwner(actor.owner)
-  if (host.shardMap.localState(shard) === 'departing') throw new StatementFailure(absentShard(shard).error)
+  if (host.shardMap.localState(shard) === 'departing') throw new StatementFailure(absentShard(shard))
 }
 
 /** Stale reads and local runs skip M10's wait, so they could meet a replica that lacks the planned definitions. */

@@ -64,8 +64,8 @@ export function refusedWith(code: ErrorCode, detail = ''): FailedOutcome {
 }
 
 /** M24: the request needs a shard that this node lacks, is still copying, or has lost meanwhile. */
-export function absentShard(id: number): FailedOutcome {
-  return refusedWith('NOT_READY', `this node does not serve shard ${id}; try another node`)
+export function absentShard(id: number): StatementError {
+  return clusterError('NOT_READY', `this node does not serve shard ${id}; try another node`)
 }
 
 type BugHandler = { readonly onBug: (error: Error) => void }
@@ -78,10 +78,6 @@ export type StepOutcome = { readonly kind: 'results'; readonly results: ResultLi
 
 /** `statement` is the index of the one that failed. */
 export type FailedStep = FailedOutcome & { readonly statement?: number }
-
-export function unknownOutcome(detail: string): FailedOutcome {
-  return refusedWith('UNKNOWN_OUTCOME', detail)
-}
 
 /** A SqlFailure of one statement of a transaction. */
 class TransactionFailure extends Error {

@@ -132,7 +132,7 @@ export class SqlReads {
     const { hosts } = this.#host
     const id = tables.some(isOwned) ? hosts.idOfOwner(caller.actor.owner) : META_GROUP
     const first = hosts.serving(id)
-    if (first === undefined) throw new StatementFailure(absentShard(id).error)
+    if (first === undefined) throw new StatementFailure(absentShard(id))
     const meta = first === hosts.meta || tables.every(isOwned) ? null : hosts.meta.group
     return this.of(first).#read({ caller, tables, meta, begin, shared })
   }
@@ -328,8 +328,7 @@ export class SqlReads {
       if (shared) return this.#pinShared(read, shared, options)
       return pinGroups(this.#host.group, meta, { tables, owner: actor.owner, options })
     }
-    if (transaction.host.holders.isRemoved)
-      throw new StatementFailure(absentShard(transaction.host.group.id).error)
+    if (transaction.host.holders.isRemoved) throw new StatementFailure(absentShard(transaction.host.group.id))
     if (transaction.host !== this.#host || meta !== null) throw this.#wrongGroup()
     if (wasEvicted) throw snapshotTooOld()
     return pinTransaction(transaction, transaction.snapshot, tables, options)

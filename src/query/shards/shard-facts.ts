@@ -108,7 +108,12 @@ export class ShardFacts {
   }
 
   #remote<Fact>(fact: ShardFact<Fact>, shard: number): ShardOutcome<Fact> {
-    return (this.#fetched.get(fact)?.[shard] as ShardOutcome<Fact> | undefined) ?? absentShard(shard)
+    return (
+      (this.#fetched.get(fact)?.[shard] as ShardOutcome<Fact> | undefined) ?? {
+        kind: 'error',
+        error: absentShard(shard),
+      }
+    )
   }
 
   #counted(outcome: ShardOutcome<unknown>): ShardOutcome<unknown> {

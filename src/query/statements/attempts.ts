@@ -102,7 +102,7 @@ function beginAttempt(executor: AttemptingExecutor, plans: number): Actor {
   }
   if (transaction === null) session.forgetAbortedHolder()
   else if (transaction.host.holders.isRemoved)
-    throw new StatementFailure(absentShard(transaction.host.group.id).error)
+    throw new StatementFailure(absentShard(transaction.host.group.id))
   else if (session.holder?.isAborted()) throw new StatementFailure(new SqlFailure('LOCKS_ENDED'))
   if (plans > PLANS_MAX && (plans > SCHEMA_PLANS_MAX || !executor.step.some(isSchemaChange)))
     throw new StatementFailure(new SqlFailure('SCHEMA_CHANGES'))
