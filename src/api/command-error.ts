@@ -47,10 +47,10 @@ export class StatementFailure extends Error {
   }
 }
 
-/** No SQL text may crash a node, even if it hits a bug: unexpected errors become INTERNAL. */
+/** No SQL text may crash a node, so a bug becomes INTERNAL. Its effect is unknown, because it may follow a commit. */
 export function errorOf(host: { readonly onBug: (error: Error) => void }, error: unknown): StatementError {
   if (error instanceof SqlFailure) return { kind: 'sql', failure: error }
   if (error instanceof StatementFailure) return error.error
   host.onBug(error as Error)
-  return { kind: 'cluster', code: 'INTERNAL', detail: 'the statement was not started', effect: 'none' }
+  return clusterError('INTERNAL')
 }

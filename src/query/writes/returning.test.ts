@@ -48,3 +48,17 @@ test('a point statement sends its RETURNING to the replicas only if that can fai
     assert.deepEqual([error, head.results !== undefined], [null, isSent], list)
   }
 })
+
+test('a bug after the commit is not reported as a write without an effect', async () => {
+  const node = new SqlNode()
+  await node.rows('CREATE TABLE t (id INT PRIMARY KEY)')
+  const bugs: string[] = []
+  Object.assign(node.executor.hosts.meta, { onBug: ({ message }: Error) => bugs.push(message) })
+  const rows = (): never => assert.fail('injected bug')
+  const { error, effect } = await node.answer('INSERT INTO t VALUES (1) RETURNING id', [], {}, { rows })
+  assert.deepEqual(await node.rows('SELECT id FROM t'), [[1]])
+  assert.deepEqual(
+    [error?.kind === 'cluster' && error.code, effect, bugs],
+    ['INTERNAL', 'unknown', ['injected bug']],
+  )
+})
