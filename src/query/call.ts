@@ -194,10 +194,11 @@ export interface SessionExecutor
   callOf(parsed: ExecutableStatement): StatementCall
   /** Runs one statement, or all from BEGIN to the end of their transaction as one command. */
   execute(step: readonly ExecutableStatement[]): Pauses<ResultList>
-  /** Gives an authorized call of the statement to `work`, and another after each Restart. */
+  /** Gives an authorized call of the statement to `work`, and another after each Restart if `mayRestart`. */
   withCall<Result>(
     parsed: ExecutableStatement,
     work: (call: StatementCall) => MayPause<Result>,
+    options?: { readonly mayRestart: boolean },
   ): Pauses<Result>
 }
 

@@ -13,6 +13,7 @@ import { actorOfCode } from '../code-actor.ts'
 import { AdvisoryCalls } from '../locks/advisory-calls.ts'
 import { advisoryName } from '../locks/advisory-names.ts'
 import { refreshed, sharesByGrants, sharesDatabase } from '../privileges/holders.ts'
+import { refuseRestart } from '../runtime/attempt-loop.ts'
 import { wait } from '../runtime/driver.ts'
 import { Restart, thrownError, thrownFailure } from '../runtime/outcome.ts'
 import { QueryRequests, type WaitingQuery } from '../runtime/query-requests.ts'
@@ -59,8 +60,7 @@ export class EffectfulQuery {
     } catch (thrown) {
       // As in PostgreSQL, a failed query keeps its session locks. One that may be repeated must not have them twice.
       if (thrown instanceof Restart || thrownError(thrown)?.kind === 'cluster') locks?.undo()
-      if (!(thrown instanceof Restart && locks?.hasUnlocked)) throw thrown
-      throw new StatementFailure(new SqlFailure('CONCURRENT_UPDATE', ['schema change']))
+      throw locks?.hasUnlocked ? refuseRestart(thrown, 'CONCURRENT_UPDATE', ['schema change']) : thrown
     } finally {
       control.onDrop = null
       this.#context.waitingSequences = undefined

@@ -31,6 +31,8 @@ import type { ReplyStream } from '../forwarding/reply-stream.ts'
 import { openStepSession, sessionChanges } from '../forwarding/step-session.ts'
 import type { QueryHost } from '../host.ts'
 import { returnsToApply } from '../routing/expensive-writes.ts'
+import type { AttemptScope } from '../runtime/attempt-loop.ts'
+import { runAttempts } from '../runtime/attempt-loop.ts'
 import { drive, rethrow, wait } from '../runtime/driver.ts'
 import type { StepOutcome } from '../runtime/outcome.ts'
 import { type FailedStep, failed, outcomeOfThrown, Restart, settle } from '../runtime/outcome.ts'
@@ -119,7 +121,19 @@ export class RequestRun {
   *#run(): Pauses<SqlRunResult> {
     const executor = this.#executor
     let failure = yield* this.#check()
-    while (failure === null && this.#at < this.#statements.length) failure = yield* this.#step()
+    while (failure === null && this.#at < this.#statements.length) {
+      failure = this.#cancellation()
+      if (failure !== null) break
+      let outcome = yield* runAttempts(this.#stepScope)
+      const record = this.#record
+      if (executor.remoteAnswer !== null) failure = this.#endRemoteStep(outcome, executor.remoteAnswer)
+      else {
+        // The answer is stored by now, so a retry after SHARD_BEHIND gets it once the shard has caught up.
+        if (this.#host.hosts.hasShards)
+          outcome = yield* executor.confirmInShards(outcome, null, record?.isReplay)
+        failure = record?.isReplay ? yield* this.#endReplay(outcome, record) : this.#endStep(outcome)
+      }
+    }
     const answer = this.#answer(failure && (yield* executor.report(failure.error)), failure?.statement)
     // The advisory locks of the request end with it.
     const { holder } = executor.session
@@ -179,12 +193,26 @@ export class RequestRun {
     return new StepRecord(this.#host, options, key, step, this.#request, new SessionChanges(session, isLast))
   }
 
-  /** Runs the next statement or transaction. Returns the failure that ends the request, or null. */
-  *#step(): Pauses<FailedStep | null> {
+  /** Returns why the next step must not begin, or null. */
+  #cancellation(): FailedStep | null {
+    const { failure } = this.#executor.control
+    this.#executor.remoteAnswer = null
+    return failure && failed(failure)
+  }
+
+  /** A step starts again if it turns out to need the request's key. */
+  readonly #stepScope: AttemptScope<StepOutcome> = {
+    attempt: () => this.#runStep(),
+    restore: () => {
+      this.#executor.endStep()
+      return true
+    },
+  }
+
+  /** Runs the next statement or transaction. */
+  #runStep(): Pauses<StepOutcome> {
     const executor = this.#executor
     const { control, session } = executor
-    executor.remoteAnswer = null
-    if (control.failure !== null) return failed(control.failure)
     const step = this.#stepAt(this.#at)
     const record = this.#recordOf(step)
     this.#record = record
@@ -199,18 +227,7 @@ export class RequestRun {
     const mustStay = session.isIncomplete && this.#host.group.state.engineLevel < INCOMPLETE_STEPS_LEVEL
     // A request of one step is forwarded as a whole, so a step that has been forwarded goes no further.
     const mayLeave = hasShards && step.length < this.#statements.length && !mustStay
-    let outcome: StepOutcome
-    try {
-      outcome = yield* mayLeave ? this.#route() : this.#runHere()
-    } catch (thrown) {
-      if (!(thrown instanceof Restart)) throw thrown
-      executor.endStep()
-      return null
-    }
-    if (executor.remoteAnswer !== null) return this.#endRemoteStep(outcome, executor.remoteAnswer)
-    // The answer is stored by now, so a retry after SHARD_BEHIND gets it once the shard has caught up.
-    if (hasShards) outcome = yield* executor.confirmInShards(outcome, null, record?.isReplay)
-    return record?.isReplay ? yield* this.#endReplay(outcome, record) : this.#endStep(outcome)
+    return mayLeave ? this.#route() : this.#runHere()
   }
 
   #route(): Pauses<StepOutcome> {

@@ -11,7 +11,8 @@ import { leastBytes, type ResultRows } from '../../sql/write-format/results-repl
 import type { WriteTemplate } from '../../sql/write-format/write-plan.ts'
 import type { StatementCall } from '../call.ts'
 import { withObjectNames } from '../catalogs/rows.ts'
-import { Restart, thrownError } from '../runtime/outcome.ts'
+import { refuseRestart } from '../runtime/attempt-loop.ts'
+import { thrownError } from '../runtime/outcome.ts'
 import type { SqlReads } from '../scans/reads.ts'
 
 export type MakeResult = () => MayPause<StatementResult>
@@ -29,22 +30,25 @@ export function* makeResults(makers: readonly MakeResult[], changed: number): Pa
     }
     return results
   } catch (thrown) {
-    const error = thrown instanceof Restart && changed > 0 ? null : thrownError(thrown)
-    if (error === undefined) throw thrown
-    throw new StatementFailure(
-      error !== null && changed === 0 ? error : appliedWithout(error, changed),
-      results.length,
+    const error = thrownError(
+      changed > 0 ? refuseRestart(thrown, 'ANSWER_FAILED', ['the schema has changed']) : thrown,
     )
+    if (error === undefined) throw thrown
+    throw new StatementFailure(changed === 0 ? error : appliedWithout(error, changed), results.length)
   }
 }
 
-/** The error of a write that has no result because of `cause`, which is null for a schema change. */
-function appliedWithout(cause: StatementError | null, changed: number): StatementError {
-  const reason = cause?.kind === 'sql' ? cause.failure.message : (cause?.code ?? 'the schema has changed')
-  const failure =
-    cause?.kind === 'sql' && cause.failure.code === 'ROWS_GONE'
-      ? new SqlFailure('ROWS_GONE', [`${changed}`])
-      : new SqlFailure('ANSWER_FAILED', [reason])
+/** The error of a write that has no result because of `cause`. */
+function appliedWithout(cause: StatementError, changed: number): StatementError {
+  if (cause.kind !== 'sql') return applied(new SqlFailure('ANSWER_FAILED', [cause.code]))
+  const { failure } = cause
+  if (failure.code === 'ROWS_GONE') return applied(new SqlFailure('ROWS_GONE', [`${changed}`]))
+  return applied(
+    failure.code === 'ANSWER_FAILED' ? failure : new SqlFailure('ANSWER_FAILED', [failure.message]),
+  )
+}
+
+function applied(failure: SqlFailure): StatementError {
   return { kind: 'sql', failure, effect: 'applied' }
 }
 

@@ -20,6 +20,7 @@ import { applyChanges, changeAccount, checkRank, createdResult } from '../accoun
 import type { RunnerOf, StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { isAdministrator } from '../privileges/holders.ts'
+import { runAttempts } from '../runtime/attempt-loop.ts'
 import { message, Restart } from '../runtime/outcome.ts'
 import { readAccount } from '../waits.ts'
 import { AccessChange } from './access-change.ts'
@@ -142,18 +143,20 @@ export const createLogin: RunnerOf<'create login'> = function* (host, call, { na
     return withLogin(added, options, call)
   })
   // The statement as a whole cannot start again, because it would find its own account.
-  for (;;) {
-    const newest = { ...withoutRecord(call), definitions: call.tables.definitions }
-    const known = newest.definitions.role(name.text)
-    const role =
-      known?.account === ownerOf(account) ? known : newRole(newest.definitions.nextOid, name.text, account)
-    try {
-      yield* addRole(host, newest, role, roles, options)
-      return createdResult(call, `Role '${name.text}' created`)
-    } catch (thrown) {
-      if (!(thrown instanceof Restart)) throw halfDone(host, thrown)
-    }
-  }
+  yield* runAttempts({
+    attempt: () => {
+      const newest = { ...withoutRecord(call), definitions: call.tables.definitions }
+      const known = newest.definitions.role(name.text)
+      const role =
+        known?.account === ownerOf(account) ? known : newRole(newest.definitions.nextOid, name.text, account)
+      return addRole(host, newest, role, roles, options)
+    },
+    restore: () => true,
+    recover: (thrown) => {
+      throw halfDone(host, thrown)
+    },
+  })
+  return createdResult(call, `Role '${name.text}' created`)
 }
 
 /** The failure of a statement's second command, after the first has taken effect. */

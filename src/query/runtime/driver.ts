@@ -32,6 +32,8 @@ export interface RunningDriver {
   readonly isInFlight: boolean
   /** How many of the drivers on the JavaScript stack were started by onOwnDriver(). */
   readonly nesting: number
+  /** Called whenever the generator pauses. */
+  onPause: (() => void) | null
 }
 
 /** The innermost driver on the JavaScript stack. */
@@ -160,6 +162,7 @@ class Driver implements RunningDriver, Task {
   slices = 0
   unanswered = 0
   nesting = 0
+  onPause: (() => void) | null = null
   readonly scheduler: Scheduler
   readonly priority: Priority
   readonly #work: Pauses<unknown>
@@ -219,6 +222,7 @@ class Driver implements RunningDriver, Task {
       this.#fail(thrown)
       return 'done'
     }
+    if (step.done !== true) this.onPause?.()
     running = outer
     if (step.done === true) {
       this.#state = 'ended'

@@ -7,15 +7,8 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
 
-/** What has changed since the statement was planned. */
-export type RestartReason =
-  | 'schema'
-  | 'snapshot'
-  | 'privileges'
-  | 'locks'
-  | 'sequence'
-  | 'route'
-  | 'transaction'
+/** What has changed since the statement was planned. A nested attempt loop may handle only some of these. */
+type RestartReason = 'schema' | 'snapshot' | 'privileges' | 'locks' | 'sequence' | 'route' | 'transaction'
 
 /** Thrown to have a statement planned and run again. The scopes that it leaves must undo all effects of the attempt. */
 export class Restart {

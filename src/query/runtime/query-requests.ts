@@ -35,22 +35,12 @@ export class QueryRequests {
    */
   perform<Answer>(request: Pauses<Answer>, ownBytes = 0): Pauses<Answer> {
     const { control, options } = this.#call
-    const work = holding(control, this.#query.heldBytes() + ownBytes, request)
+    const work = control.statement.holding(this.#query.heldBytes() + ownBytes, request)
     return this.#paused.waitFor(work, this.#query.releaseSnapshot, options.principal)
   }
 
   /** Like perform(), for a request with a callback. */
   send<Answer = void>(request: (done: (answer: Answer) => void) => void): Pauses<Answer> {
     return this.perform(wait(request))
-  }
-}
-
-/** Q11: a lock that `request` has to wait for counts the memory that its query keeps meanwhile. */
-function* holding<Answer>(control: RunControl, bytes: number, request: Pauses<Answer>): Pauses<Answer> {
-  control.statement.heldBytes += bytes
-  try {
-    return yield* request
-  } finally {
-    control.statement.heldBytes -= bytes
   }
 }

@@ -82,6 +82,16 @@ export class RunningStatement {
     }
   }
 
+  /** Q11: a lock that `work` has to wait for counts the `bytes` that the statement keeps meanwhile. */
+  *holding<Result>(bytes: number, work: Pauses<Result>): Pauses<Result> {
+    this.heldBytes += bytes
+    try {
+      return yield* work
+    } finally {
+      this.heldBytes -= bytes
+    }
+  }
+
   /** Whether `holds` is true for a statement that encloses this one. */
   isInside(holds: (outer: RunningStatement) => boolean): boolean {
     return this.outer !== null && (holds(this.outer) || this.outer.isInside(holds))

@@ -5,7 +5,7 @@ import type { Pauses } from '../../sql/expression/pauses.ts'
 import { type StatementCall, type TransactionCall, withNewestSchema } from '../call.ts'
 import { withNewestGrants } from '../newest-grants.ts'
 import { SCHEMA_CHANGE } from '../routing/home.ts'
-import { Restart } from '../runtime/outcome.ts'
+import { runAttempts } from '../runtime/attempt-loop.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { AttemptMark } from '../write-sets/attempt-mark.ts'
 import { inTransaction } from '../write-sets/in-transaction.ts'
@@ -30,15 +30,14 @@ export function* inSchemaTransaction(deps: ReadDeps, call: StatementCall, run: R
 }
 
 /** A schema change starts again after it has taken locks, which a new transaction would not have. */
-function* runKeepingLocks(own: TransactionCall, run: Run): Pauses<StatementResult> {
+function runKeepingLocks(own: TransactionCall, run: Run): Pauses<StatementResult> {
   const mark = new AttemptMark(own)
-  for (;;) {
-    const call = withNewestGrants(withNewestSchema(own))
-    call.executor.authorizeNames(call, call)
-    try {
-      return yield* run(call)
-    } catch (thrown) {
-      if (!(thrown instanceof Restart && (yield* mark.restore({ keepsLocks: true })))) throw thrown
-    }
-  }
+  return runAttempts({
+    attempt: () => {
+      const call = withNewestGrants(withNewestSchema(own))
+      call.executor.authorizeNames(call, call)
+      return run(call)
+    },
+    restore: () => mark.restore({ keepsLocks: true }),
+  })
 }

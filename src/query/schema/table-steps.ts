@@ -12,8 +12,9 @@ import { nextVersion, type TableDefinition } from '../../sql/schema/definition.t
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { type StatementCall, type TransactionCall, withNewestSchema } from '../call.ts'
 import type { QueryHost } from '../host.ts'
+import { runAttempts } from '../runtime/attempt-loop.ts'
 import { wait } from '../runtime/driver.ts'
-import { asFinal, message, Restart } from '../runtime/outcome.ts'
+import { asFinal, message } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { waitForTable } from '../write-sets/table-wait.ts'
 import { checkCanceled } from '../write-sets/work.ts'
@@ -67,27 +68,29 @@ export function* runSteps(call: TransactionCall, steps: readonly SchemaStep[]): 
   const { state } = transaction
   const { note: _note, ...options } = call.options
   let first: StatementResult | null = null
-  for (let at = 0; at < steps.length; ) {
-    try {
-      checkCanceled(call)
-      const result = yield* (steps[at] as SchemaStep)(
-        withNewestSchema(at === 0 ? call : { ...call, options }),
-      )
-      first ??= result
-      at++
-    } catch (thrown) {
-      if (!(thrown instanceof Restart)) {
+  for (const [at, step] of steps.entries()) {
+    const result = yield* runAttempts({
+      attempt: () => runStep(at === 0 ? call : { ...call, options }, step),
+      // Until a step has changed something, the statement can start again, and so be authorized again.
+      restore: () => at > 0,
+      recover: (thrown) => {
         transaction.restore(state)
         throw asFinal(thrown)
-      }
-      // Until a step has changed something, the statement can start again, and so be authorized again.
-      if (at === 0) throw thrown
-    } finally {
-      // A table can have thousands of partitions, whose steps must not keep the node busy.
-      yield* wait((done) => transaction.host.clock.defer(done))
-    }
+      },
+    })
+    first ??= result
   }
   return must(first, 'result of the first step')
+}
+
+function* runStep(call: TransactionCall, step: SchemaStep): Pauses<StatementResult> {
+  try {
+    checkCanceled(call)
+    return yield* step(withNewestSchema(call))
+  } finally {
+    // A table can have thousands of partitions, whose steps must not keep the node busy.
+    yield* wait((done) => call.transaction.host.clock.defer(done))
+  }
 }
 
 /** The step that replaces a table by what `change` makes of its next version. It does nothing if that is the same. */

@@ -34,6 +34,7 @@ import {
 import type { TableReplacement } from '../../sql/schema/schema-change.ts'
 import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
+import { runAttempts } from '../runtime/attempt-loop.ts'
 import { wait } from '../runtime/driver.ts'
 import { Restart, refusal, thrownFailure } from '../runtime/outcome.ts'
 import { poll, type WaitingCaller } from '../waits.ts'
@@ -188,7 +189,7 @@ function* addConstraintAtLevel9(
   const earlier = yield* proposeChange(host, call, { tables: [replaced(table, after)] })
   if (typeof earlier !== 'string') return earlier
   yield* poll(host.clock, call, isOver)
-  for (;;) {
+  function* conclude(): Pauses<StatementResult> {
     const found = find()
     if (found === null)
       throw refusal('UNKNOWN_OUTCOME', 'another statement changed the table during validation')
@@ -203,13 +204,14 @@ function* addConstraintAtLevel9(
       if (tidied !== current && typeof (yield* proposeChange(host, call, { tables })) === 'string') version++
     } catch (thrown) {
       // The outcome is decided, whether or not this last step succeeds: only a ready constraint is enforced.
-      if (!(thrown instanceof Restart || thrown instanceof StatementFailure)) throw thrown
-      if (thrown instanceof Restart && find()?.current.version !== current.version) continue
+      const isOvertaken = thrown instanceof Restart && find()?.current.version !== current.version
+      if (isOvertaken || !(thrown instanceof Restart || thrown instanceof StatementFailure)) throw thrown
     }
     if (isReady) return resultOfVersion(version)
     const code = 'columns' in constraint ? 'ROW_BREAKS_INDEX' : 'ROW_BREAKS_CHECK'
     throw new StatementFailure(new SqlFailure(code, [constraint.problem]))
   }
+  return yield* runAttempts({ attempt: conclude, restore: () => true })
 }
 
 interface FoundConstraint {

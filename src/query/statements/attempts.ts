@@ -1,6 +1,6 @@
 /**
- * Attempts: the one loop that starts a statement again. By the time that it catches anything, the scopes of the attempt
- * have restored the write set and released the statement's own transaction.
+ * StatementAttempts: the scope of a statement's outermost attempt loop. By the time that this loop catches anything,
+ * the attempt has restored the write set and released the statement's own transaction. A statement starts again after:
  *
  * - Restart: the schema, the privileges or the route have changed.
  * - A planning error, which is whatever else is thrown before the first wait, except for StatementFailure. It is final
@@ -13,10 +13,11 @@ import { errorOf, StatementFailure } from '../../api/command-error.ts'
 import { effectOfError } from '../../api/sql.ts'
 import { objectLock } from '../../engine/locks/lock-request.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { isPauses, type MayPause, type Pauses } from '../../sql/expression/pauses.ts'
+import type { MayPause, Pauses } from '../../sql/expression/pauses.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
 import type { SessionExecutor, WriteRecord } from '../call.ts'
 import type { QueryHost } from '../host.ts'
+import type { AttemptScope } from '../runtime/attempt-loop.ts'
 import { currentDriver } from '../runtime/driver.ts'
 import {
   absentShard,
@@ -24,7 +25,6 @@ import {
   isTooExpensive,
   NeedsTransaction,
   outcomeOfThrown,
-  Restart,
   refusal,
 } from '../runtime/outcome.ts'
 import { readBarrier } from '../waits.ts'
@@ -43,51 +43,74 @@ interface AttemptingExecutor extends SessionExecutor {
   readonly isNested: boolean
   workMs: number
   findImpersonated(statements: readonly ParsedStatement[]): Pauses
-  endAttempts(): Pauses | null
+  endAttempts(): MayPause<void>
 }
 
-/** Throws only StatementFailure and NeedsTransaction. `onEnd` gets the result or the StatementFailure. */
-export function* runAttempts<Result>(
-  executor: AttemptingExecutor,
-  run: (actor: Actor) => MayPause<Result>,
-  onEnd?: (outcome: Result | StatementFailure) => void,
-): Pauses<Result> {
-  const { host } = executor.services
-  const driver = currentDriver()
-  let isConfirmed =
-    executor.options.consistency === 'stale' || executor.control.statement.outer?.isFresh === true
-  try {
-    for (let plans = 1; ; plans++) {
-      const actor = beginAttempt(executor, plans)
-      const { waits } = driver
-      try {
-        const beganMs = host.clock.monotonicMs()
-        const work = run(actor)
-        // The planning ends at the first pause. A query reports the time of its own slices.
-        const first = isPauses(work) ? work.next() : { done: true as const, value: work }
-        executor.workMs += host.clock.monotonicMs() - beganMs
-        if (first.done !== true) yield first.value
-        const result = first.done === true ? first.value : yield* work as Pauses<Result>
-        onEnd?.(result)
-        return result
-      } catch (thrown) {
-        if (thrown instanceof Restart) continue
-        if (thrown instanceof NeedsTransaction) throw thrown
-        const failure = outcomeOfThrown(host, thrown)
-        const isOfPlanning = driver.waits === waits && !(thrown instanceof StatementFailure)
-        if (isOfPlanning && !isConfirmed && !isTooExpensive(failure.error)) {
-          isConfirmed = true
-          yield* readBarrier(host.group, executor.options)
-        } else if (!(yield* waitForCause(executor, failure)))
-          throw new StatementFailure(failure.error, failure.statement)
-      }
+/** Its loop throws only StatementFailure and NeedsTransaction, unless `mayRestart` is false. */
+export class StatementAttempts<Result> implements AttemptScope<Result> {
+  mayRestart = true
+  readonly #executor: AttemptingExecutor
+  readonly #run: (actor: Actor) => MayPause<Result>
+  readonly #onEnd: ((outcome: Result | StatementFailure) => void) | undefined
+  #isConfirmed: boolean
+  #plans = 0
+  /** The driver's number of waits when the attempt began; null if it was refused. */
+  #waits: number | null = null
+  #beganMs = 0
+
+  /** `onEnd` gets the result or the StatementFailure. */
+  constructor(
+    executor: AttemptingExecutor,
+    run: (actor: Actor) => MayPause<Result>,
+    onEnd?: (outcome: Result | StatementFailure) => void,
+  ) {
+    this.#executor = executor
+    this.#run = run
+    this.#onEnd = onEnd
+    this.#isConfirmed =
+      executor.options.consistency === 'stale' || executor.control.statement.outer?.isFresh === true
+  }
+
+  attempt(): MayPause<Result> {
+    this.#waits = null
+    const actor = beginAttempt(this.#executor, ++this.#plans)
+    const driver = currentDriver()
+    this.#waits = driver.waits
+    // If the timer is running already, it covers this attempt too.
+    if (driver.onPause === null) {
+      this.#beganMs = this.#executor.services.host.clock.monotonicMs()
+      driver.onPause = this.#endPlanning
     }
-  } catch (thrown) {
-    if (thrown instanceof StatementFailure) onEnd?.(thrown)
-    throw thrown
-  } finally {
-    const unlocking = executor.endAttempts()
-    if (unlocking !== null) yield* unlocking
+    return this.#run(actor)
+  }
+
+  /** The planning ends at the first pause. A query reports the time of its own slices. */
+  readonly #endPlanning = (): void => {
+    this.#executor.workMs += this.#executor.services.host.clock.monotonicMs() - this.#beganMs
+    currentDriver().onPause = null
+  }
+
+  restore(): boolean {
+    return this.mayRestart
+  }
+
+  *recover(thrown: unknown): Pauses {
+    if (thrown instanceof NeedsTransaction || this.#waits === null) throw thrown
+    const executor = this.#executor
+    const { host } = executor.services
+    const failure = outcomeOfThrown(host, thrown)
+    const isOfPlanning = currentDriver().waits === this.#waits && !(thrown instanceof StatementFailure)
+    if (isOfPlanning && !this.#isConfirmed && !isTooExpensive(failure.error)) {
+      this.#isConfirmed = true
+      yield* readBarrier(host.group, executor.options)
+    } else if (!(yield* waitForCause(executor, failure)))
+      throw new StatementFailure(failure.error, failure.statement)
+  }
+
+  end(outcome: Result | StatementFailure | undefined): MayPause<void> {
+    if (currentDriver().onPause === this.#endPlanning) this.#endPlanning()
+    if (outcome !== undefined) this.#onEnd?.(outcome)
+    return this.#executor.endAttempts()
   }
 }
 

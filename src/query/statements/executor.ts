@@ -48,6 +48,7 @@ import { RoutineInvoker } from '../routines/invoker.ts'
 import { routineEnvironment } from '../routines/routine-environment.ts'
 import { SessionMark } from '../routines/session-mark.ts'
 import { crossGroup, SCHEMA_CHANGE } from '../routing/home.ts'
+import { runAttempts } from '../runtime/attempt-loop.ts'
 import { wait } from '../runtime/driver.ts'
 import {
   atStatement,
@@ -69,7 +70,7 @@ import type { SavedSettings, SessionState } from '../session/session-state.ts'
 import { isInShard, type Transaction } from '../transactions/transaction.ts'
 import { succeed } from '../waits.ts'
 import { catchUp, needsCatchUp } from '../write-sets/index-catch-up.ts'
-import { runAttempts } from './attempts.ts'
+import { StatementAttempts } from './attempts.ts'
 import { isSchemaChange, mayRunCatalogStatement } from './changes.ts'
 import { startTiming } from './measure.ts'
 import { checkNestable } from './nesting.ts'
@@ -206,10 +207,15 @@ export class StatementExecutor implements SessionExecutor {
   withCall<Result>(
     parsed: ExecutableStatement,
     work: (call: StatementCall) => MayPause<Result>,
+    { mayRestart = true } = {},
   ): Pauses<Result> {
-    return this.#asStep([parsed], () =>
-      runAttempts(this, (actor) => work(this.#call(this.#authorize(parsed, actor), parsed))),
-    )
+    return this.#asStep([parsed], () => {
+      const scope = new StatementAttempts(this, (actor) =>
+        work(this.#call(this.#authorize(parsed, actor), parsed)),
+      )
+      scope.mayRestart = mayRestart
+      return runAttempts(scope)
+    })
   }
 
   *#asStep<Result>(step: readonly ExecutableStatement[], run: () => Pauses<Result>): Pauses<Result> {
@@ -220,7 +226,7 @@ export class StatementExecutor implements SessionExecutor {
       this.beginStep(step, null)
       return yield* run()
     } catch (thrown) {
-      if (thrown instanceof NeedsTransaction) throw thrown
+      if (thrown instanceof NeedsTransaction || thrown instanceof Restart) throw thrown
       failure = outcomeOfThrown(this.#host, thrown)
     } finally {
       this.endStep()
@@ -282,7 +288,7 @@ export class StatementExecutor implements SessionExecutor {
 
   /** Authorizes statements against the current schema. Each is authorized again when it runs. */
   authorizeAll(statements: readonly ParsedStatement[]): Pauses {
-    return runAttempts(this, (actor) => {
+    const authorize = (actor: Actor): void => {
       let { namespace } = this
       let isTransaction = false
       for (const [index, parsed] of statements.entries()) {
@@ -295,7 +301,8 @@ export class StatementExecutor implements SessionExecutor {
         if (statement.kind === 'use namespace') namespace = statement.name.text
         isTransaction = statement.kind === 'begin' || (isTransaction && !endsTransaction(statement))
       }
-    })
+    }
+    return runAttempts(new StatementAttempts(this, authorize))
   }
 
   /** Applies the session's timeout and consistency. `record` stores the step's answer. */
@@ -332,7 +339,7 @@ export class StatementExecutor implements SessionExecutor {
       const calls = statements.map((parsed, index) => atStatement(index, () => this.callOf(parsed, actor)))
       return this.services.dispatcher.transaction(calls, step.at(-1)?.statement.kind === 'commit')
     }
-    return runAttempts(this, run, this.#startTiming(statements))
+    return runAttempts(new StatementAttempts(this, run, this.#startTiming(statements)))
   }
 
   /** The time of a nested statement belongs to the one that contains it. */
@@ -368,7 +375,9 @@ export class StatementExecutor implements SessionExecutor {
   #attempts(parsed: ExecutableStatement, transaction: Transaction | null): Pauses<ResultList> {
     if (takesSnapshot(parsed)) this.#settings = this.session.saveSettings()
     const onEnd = parsed.isInternal ? undefined : this.#startTiming([parsed])
-    return runAttempts(this, (actor) => this.#runOnce(parsed, actor, transaction), onEnd)
+    return runAttempts(
+      new StatementAttempts(this, (actor) => this.#runOnce(parsed, actor, transaction), onEnd),
+    )
   }
 
   *#runOnce(parsed: ExecutableStatement, actor: Actor, transaction: Transaction | null): Pauses<ResultList> {
@@ -424,13 +433,13 @@ export class StatementExecutor implements SessionExecutor {
   }
 
   /** The statement will not start again. */
-  endAttempts(): Pauses | null {
+  endAttempts(): MayPause<void> {
     const mark = this.#mark
     this.#mark = null
     this.#settings = null
     this.hints.longConstants = undefined
     this.control.statement.endQuery()
-    return mark?.end() ?? null
+    return mark?.end()
   }
 
   /** Null if the account was dropped or disabled. */

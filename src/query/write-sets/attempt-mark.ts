@@ -1,6 +1,6 @@
 /**
- * Attempt marks: how a statement starts again without leaving its transaction. A Restart that reaches the executor ends
- * the statement's own transaction, so a statement that must keep that, or its locks, returns to a mark instead.
+ * Attempt marks: what a nested attempt loop restores. A Restart that reaches the statement's outermost loop ends its
+ * own transaction, so a statement that must keep that, or its locks, returns to a mark instead.
  */
 
 import type { Pauses } from '../../sql/expression/pauses.ts'

@@ -6,6 +6,7 @@ import { visibleVersion } from '../../sql/schema/temporary.ts'
 import { rowLimitOf } from '../../sql/write-format/row-limit.ts'
 import type { StatementCall, TransactionCall } from '../call.ts'
 import { isDeadlock } from '../locks/lock-failures.ts'
+import { runAttempts } from '../runtime/attempt-loop.ts'
 import { wait } from '../runtime/driver.ts'
 import { asFinal, Restart, thrownError } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
@@ -48,7 +49,9 @@ function* inOpenTransaction<Result>(call: TransactionCall, run: Run<Result>): Pa
     throw new Restart('transaction')
   }
   try {
-    return yield* runWithinLimits(call, run)
+    const result = yield* runYieldingLocks(call, run)
+    if (needsRoom(call)) yield* makeRoom(workOf(call))
+    return result
   } catch (thrown) {
     transaction.restore(state)
     throw thrown
@@ -71,7 +74,8 @@ function* inOwnTransaction<Result>(
     yield* succeed((done) => transaction.start(session.isolation, options, done))
     if (visibleVersion({ ...call, definitions: own.tables.definitions }) !== visibleVersion(call))
       throw new Restart('schema')
-    result = yield* runWithinLimits(own, run)
+    result = yield* runYieldingLocks(own, run)
+    if (needsRoom(own)) yield* makeRoom(workOf(own))
   } catch (thrown) {
     executor.ownTransaction = null
     yield* wait((done) => transaction.rollBack(done))
@@ -86,27 +90,32 @@ function* inOwnTransaction<Result>(
  * O16: a statement whose escalation has met a deadlock, or would invite one, gives up its own locks and starts again
  * with the table lock. A deadlock remains only if earlier statements are part of it.
  */
-function* runWithinLimits<Result>(call: TransactionCall, run: Run<Result>): Pauses<Result> {
+function runYieldingLocks<Result>(call: TransactionCall, run: Run<Result>): Pauses<Result> {
   const { transaction, session, control, environment } = call
   if (transaction.rowLimit !== 'sqlCommitRows') transaction.rowLimit = rowLimitOf(environment)
   const mark = new AttemptMark(call)
   const hadSessionLocks = Boolean(session.holder?.sessionLocks.size)
+  let isFirst = true
   // F6: a second run must not repeat what cannot be undone, such as counting a session lock.
   const mayRestart = (): boolean =>
-    !hadSessionLocks && session.holder?.sessionLocks.size === 0 && mark.canRestore()
+    isFirst && !hadSessionLocks && session.holder?.sessionLocks.size === 0 && mark.canRestore()
   control.statement.mayYieldLocks = () => mark.hasNewLocks() && mayRestart()
-  let result: Result
-  try {
-    result = yield* run(call)
-    control.statement.mayYieldLocks = null
-  } catch (thrown) {
-    control.statement.mayYieldLocks = null
-    const { holder } = session
-    if (!isDeadlock(thrownError(thrown) ?? null) || !holder?.escalation.contested.length) throw thrown
-    if (!mayRestart() || !(yield* mark.restore())) throw thrown
-    yield* lock(holder, call, holder.escalation.contested)
-    result = yield* run(call)
-  }
-  if (needsRoom(call)) yield* makeRoom(workOf(call))
-  return result
+  return runAttempts({
+    attempt: () => run(call),
+    recover: (thrown) => {
+      if (!isDeadlock(thrownError(thrown) ?? null) || !mayRestart()) throw thrown
+      isFirst = false
+      return escalateFromMark(call, mark, thrown)
+    },
+    end: () => {
+      control.statement.mayYieldLocks = null
+    },
+  })
+}
+
+/** Returns to the mark and takes the contested table locks, or throws `deadlock`. */
+function* escalateFromMark(call: TransactionCall, mark: AttemptMark, deadlock: unknown): Pauses {
+  const { holder } = call.session
+  if (!holder?.escalation.contested.length || !(yield* mark.restore())) throw deadlock
+  yield* lock(holder, call, holder.escalation.contested)
 }

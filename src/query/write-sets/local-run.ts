@@ -27,6 +27,7 @@ import type { SequenceDraw } from '../../sql/write-format/draw-request.ts'
 import type { TransactionCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import type { Holder } from '../locks/holder.ts'
+import { refuseRestart } from '../runtime/attempt-loop.ts'
 import { wait } from '../runtime/driver.ts'
 import { asFinal, type FailedOutcome, Restart, refusal } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
@@ -106,8 +107,9 @@ export function* runLocally<T>(
     return yield* new LocalRun({ host, reads, call, work, isFresh, keptBytes }).run()
   } catch (thrown) {
     // Planning again would use the same outdated schema.
-    const isOutdated = thrown instanceof Restart && transaction.snapshot !== null
-    throw asFinal(isOutdated ? new SqlFailure('CONCURRENT_UPDATE', ['schema change']) : thrown)
+    throw asFinal(
+      transaction.snapshot === null ? thrown : refuseRestart(thrown, 'CONCURRENT_UPDATE', ['schema change']),
+    )
   }
 }
 

@@ -6,11 +6,10 @@ import type { StatementError } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
 import type { Command } from '../../protocol/commands.ts'
 import type { IdBlock, IdCounts } from '../../sql/ddl/schema-draft.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { TransactionCall } from '../call.ts'
-import { Restart } from '../runtime/outcome.ts'
+import { refuseRestart } from '../runtime/attempt-loop.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { holderOf } from '../session/session-holder.ts'
 import { obtain, writeKeepingLocks } from '../waits.ts'
@@ -35,7 +34,7 @@ export function* withoutRestart<Result>(work: Pauses<Result>): Pauses<Result> {
   try {
     return yield* work
   } catch (thrown) {
-    throw thrown instanceof Restart ? new StatementFailure(new SqlFailure('SCHEMA_CONFLICT')) : thrown
+    throw refuseRestart(thrown, 'SCHEMA_CONFLICT')
   }
 }
 

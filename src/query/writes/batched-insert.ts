@@ -5,6 +5,7 @@
 
 import { StatementFailure } from '../../api/command-error.ts'
 import type { StatementResult } from '../../api/sql.ts'
+import { clusterError, effectOfError } from '../../api/sql.ts'
 import { assert, must } from '../../lib/assert.ts'
 import type { WriteOperation } from '../../sql/binder/write-operation.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -15,12 +16,12 @@ import type { WriteTemplate } from '../../sql/write-format/write-plan.ts'
 import type { StatementCall } from '../call.ts'
 import { type PreparedQuery, runSelect } from '../reads/select.ts'
 import type { OpenWriter } from '../reads/select-run.ts'
-import { Restart, thrownError } from '../runtime/outcome.ts'
+import { refuseRestart } from '../runtime/attempt-loop.ts'
+import { thrownError } from '../runtime/outcome.ts'
 import { QueryRequests } from '../runtime/query-requests.ts'
 import { reportOf } from '../runtime/reports.ts'
 import { CommittedBatches } from './committed-batches.ts'
 import type { WriteDeps } from './statement-part.ts'
-import type { TriggeredPlan } from './triggers/planned-write.ts'
 
 export function* runBatchedInsert(
   deps: WriteDeps,
@@ -30,23 +31,20 @@ export function* runBatchedInsert(
   const options = { ...given.options, consistency: 'linearizable' } as const
   const call = { ...given, options, rows: () => ({ add: () => 0 }) }
   const committed = new CommittedBatches()
-  let writer = null as BatchWriter | null
   const open: OpenWriter = () => {
     // A query that started again would repeat its rows.
-    if (committed.batches > 0) throw new SqlFailure('SNAPSHOT_TOO_OLD')
-    writer = new BatchWriter(deps, call, committed, frame.context.nowMicros / 1000)
-    return writer
+    if (committed.batches > 0 || committed.isInDoubt) throw new SqlFailure('SNAPSHOT_TOO_OLD')
+    return new BatchWriter(deps, call, committed, frame.context.nowMicros / 1000)
   }
   try {
-    try {
-      yield* runSelect(deps.host, deps.reads, call, prepared, frame, open)
-    } finally {
-      writer?.close()
-    }
+    yield* runSelect(deps.host, deps.reads, call, prepared, frame, open)
   } catch (thrown) {
-    const error = thrownError(thrown instanceof Restart ? new SqlFailure('SCHEMA_CHANGES') : thrown)
-    const failure = error && committed.endedBy(reportOf(error).message)
-    if (!failure) throw thrown
+    let error = thrownError(refuseRestart(thrown, 'SCHEMA_CHANGES'))
+    if (error === undefined) throw thrown
+    // P20: the query may have timed out before it saw the failure of a batch that can still be committed.
+    if (committed.isInDoubt && effectOfError(error) === 'none') error = clusterError('UNKNOWN_OUTCOME')
+    const failure = committed.endedBy(reportOf(error).message)
+    if (failure === null) throw committed.isInDoubt ? new StatementFailure(error) : thrown
     throw new StatementFailure({ kind: 'sql', failure, effect: committed.isInDoubt ? 'unknown' : 'partial' })
   }
   return { kind: 'changed', verb: 'insert', count: committed.rows, returned: null }
@@ -62,8 +60,6 @@ class BatchWriter implements RowWriter {
   readonly #committed: CommittedBatches
   readonly #nowMs: number
   readonly #requests: QueryRequests
-  /** What a batch has thrown. The query may have ended by then, for another reason. */
-  #thrown: unknown = null
 
   constructor(deps: WriteDeps, call: StatementCall, committed: CommittedBatches, nowMs: number) {
     this.#deps = deps
@@ -74,20 +70,6 @@ class BatchWriter implements RowWriter {
       releaseSnapshot: null,
       heldBytes: () => 0,
     })
-  }
-
-  /** P20: the failure of a batch replaces that of the query, because the batch may have had an effect. */
-  close(): void {
-    if (this.#thrown !== null) throw this.#thrown
-  }
-
-  *#commit(plan: TriggeredPlan): Pauses {
-    try {
-      yield* this.#committed.insert(this.#deps, this.#call, plan)
-    } catch (thrown) {
-      this.#thrown = thrown
-      throw thrown
-    }
   }
 
   *insert(write: WriteOperation, given: readonly NewRowValues[]): Pauses<readonly never[]> {
@@ -103,7 +85,7 @@ class BatchWriter implements RowWriter {
       template: templateOf(write),
       inputs: { values: [], rows, keys: [], found: null },
     }
-    yield* this.#requests.perform(this.#commit(plan))
+    yield* this.#requests.perform(this.#committed.insert(this.#deps, this.#call, plan))
     return []
   }
 

@@ -21,7 +21,8 @@ import { authorizeUses } from '../authorization.ts'
 import type { StatementCall } from '../call.ts'
 import { withNewestGrants } from '../newest-grants.ts'
 import { needsFewerKeys, obstacleOf } from '../routing/obstacles.ts'
-import { Restart, thrownError } from '../runtime/outcome.ts'
+import { refuseRestart, runAttempts } from '../runtime/attempt-loop.ts'
+import { thrownError } from '../runtime/outcome.ts'
 import { halveUntilFit } from '../write-sets/halves.ts'
 import { commitBatch } from './committed-batches.ts'
 import type { RoutedWrite, WriteStep } from './statement-part.ts'
@@ -46,17 +47,15 @@ export function* runBatchedWrite(write: RoutedWrite, failed?: WriteStep): Pauses
   let count = 0
   let isSending = false
   /** F2: a change of unrelated triggers, routines or privileges must not end the statement halfway. */
-  function* withNewestRules<Result>(work: () => Pauses<Result>): Pauses<Result> {
-    for (;;) {
-      try {
-        return yield* work()
-      } catch (thrown) {
-        const adopted = thrown instanceof Restart ? adoptRulesEpoch(call, plan) : null
-        if (adopted === null) throw thrown
-        call = adopted
-      }
-    }
-  }
+  const withNewestRules = <Result>(attempt: () => Pauses<Result>): Pauses<Result> =>
+    runAttempts({
+      attempt,
+      restore: () => {
+        const adopted = adoptRulesEpoch(call, plan)
+        call = adopted ?? call
+        return adopted !== null
+      },
+    })
   try {
     for (let from = '', isLast = false; !isLast; ) {
       isSending = false
@@ -82,7 +81,7 @@ export function* runBatchedWrite(write: RoutedWrite, failed?: WriteStep): Pauses
       isLast = found.isLast && keys === found.keys
     }
   } catch (thrown) {
-    const error = thrownError(thrown instanceof Restart ? new SqlFailure('SCHEMA_CHANGES') : thrown)
+    const error = thrownError(refuseRestart(thrown, 'SCHEMA_CHANGES'))
     if (batches === 0 || error === undefined) throw thrown
     throw new StatementFailure(endedHalfway(error, count, batches, isSending))
   }

@@ -10,6 +10,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { StatementCall } from '../call.ts'
 import { needsFewerKeys, obstacleOf } from '../routing/obstacles.ts'
+import { refuseRestart } from '../runtime/attempt-loop.ts'
 import { Restart, thrownError } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { mayDrawDefaults } from '../sequences/drawing-writes.ts'
@@ -69,12 +70,13 @@ export class CommittedBatches {
         this.rows += count
       }
     } catch (thrown) {
-      if (thrown instanceof Restart && from > 0) throw new StatementFailure(new SqlFailure('SCHEMA_CHANGES'))
-      const error = thrownError(thrown)
+      const error = thrownError(from > 0 ? refuseRestart(thrown, 'SCHEMA_CHANGES') : thrown)
       if (error === undefined) throw thrown
       this.isInDoubt = effectOfError(error) !== 'none'
       if (error.kind !== 'sql') throw new StatementFailure(error)
-      const row = Math.min(size, inputs.rows.length - from) === 1 ? 0 : error.failure.row
+      const isOfOneRow =
+        Math.min(size, inputs.rows.length - from) === 1 && error.failure.code !== 'SCHEMA_CHANGES'
+      const row = isOfOneRow ? 0 : error.failure.row
       throw new StatementFailure(row < 0 ? error : { ...error, failure: error.failure.inRow(from + row) })
     }
   }

@@ -35,7 +35,6 @@ import {
   routingStateOf,
   soleRowLimit,
 } from '../routing/route.ts'
-import { currentDriver } from '../runtime/driver.ts'
 import { atStatement, NeedsTransaction, Restart, thrownError } from '../runtime/outcome.ts'
 import type { SqlReads } from '../scans/reads.ts'
 import { mayDraw } from '../sequences/drawing-writes.ts'
@@ -284,17 +283,14 @@ function* tryLocalRun(write: RoutedWrite): Pauses<StatementResult | FailedWrite>
   const { deps, call, planned } = write
   const { session } = call
   const lastCommand = session.holder?.lastCommand ?? 0
-  const driver = currentDriver()
-  const { waits } = driver
   try {
     return yield* inTransaction(deps, call, planned.plan.table, (own) =>
       runLocalWrite({ ...write, call: own }),
     )
   } catch (thrown) {
-    const error = thrownError(thrown)
-    const isPlanningError = thrown instanceof SqlFailure && driver.waits === waits
-    // An error with a report comes from a trigger, which has tried its own routes.
-    if (error === undefined || isPlanningError || error.report !== undefined) throw thrown
+    // A planning error has no other route. An error with a report comes from a trigger, which has tried its own.
+    if (!(thrown instanceof StatementFailure) || thrown.error.report !== undefined) throw thrown
+    const { error } = thrown
     // P23: the next attempt needs room for its table locks.
     if (session.holder !== null && isSizeError(error)) yield* releaseLocks(session.holder, lastCommand)
     return { route: 'local run', error }

@@ -36,7 +36,7 @@ const VALUE_BYTES = 16
  * P15: a target's condition is evaluated on its newest version, so a row that no longer matches is skipped. `isFresh`
  * says that the statement has passed a read barrier.
  */
-export function* runWritePlanLocally(
+export function runWritePlanLocally(
   call: TransactionCall,
   { template, inputs }: WritePlan,
   isFresh: boolean,
@@ -71,14 +71,10 @@ export function* runWritePlanLocally(
     return unlessOutdated(call, attempt)
   }
   const local = inputs.found === null ? inputs : { ...inputs, found: null }
-  const inputBytes = sizeOfInputs(inputs)
-  call.control.statement.heldBytes += inputBytes
-  try {
-    if (isBatched) return yield* runPlanInBatches(call, plan, local, run)
-    return yield* run((tables, frame) => runStatement(tables, plan, local, frame))
-  } finally {
-    call.control.statement.heldBytes -= inputBytes
-  }
+  const work = isBatched
+    ? runPlanInBatches(call, plan, local, run)
+    : run((tables, frame) => runStatement(tables, plan, local, frame))
+  return call.control.statement.holding(sizeOfInputs(inputs), work)
 }
 
 /** F2: unlike a changed table, outdated rules do not fail a snapshot's transaction, because a query write can go on. */

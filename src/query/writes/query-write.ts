@@ -16,6 +16,7 @@ import { type PreparedQuery, prepare, runSelect } from '../reads/select.ts'
 import type { OpenWriter } from '../reads/select-run.ts'
 import { usesSession } from '../routing/command-fit.ts'
 import { chooseRoute, routingStateOf, writesOnce } from '../routing/route.ts'
+import { runAttempts } from '../runtime/attempt-loop.ts'
 import { Restart, thrownError, thrownFailure } from '../runtime/outcome.ts'
 import { holderOf } from '../session/session-holder.ts'
 import { AttemptMark } from '../write-sets/attempt-mark.ts'
@@ -107,7 +108,7 @@ function prefersCopy(call: TransactionCall, { plan: { write, uses } }: PreparedQ
 }
 
 /** Polls and writes with triggers or policies are frequent and small, so they avoid a command for table locks. */
-function* runInPlace(
+function runInPlace(
   deps: WriteDeps,
   call: TransactionCall,
   query: PreparedQuery,
@@ -117,18 +118,20 @@ function* runInPlace(
   const { uses, write } = prepared.plan
   const isPoll = polls.has(prepared)
   const runsCode = uses.triggers || (write !== null && operationsOf(write).some(({ checks }) => checks))
-  if (mark.canRestore() && (isPoll || (runsCode && mayLockLate(deps, prepared)))) {
-    // An insert that reads nothing does not depend on its snapshot, and its first local run locks the table.
-    if (!isPoll && write?.verb === 'insert' && uses.relations.length === 1)
-      return yield* execute(deps, call, query, 'normal')
-    try {
-      return yield* execute(deps, call, query, 'late locks')
-    } catch (thrown) {
-      if (!(thrown instanceof Restart && thrown.reason === 'locks' && (yield* mark.restore()))) throw thrown
-    }
-  }
-  yield* lockTables(call, query)
-  return yield* execute(deps, call, query, 'normal')
+  let isLate = mark.canRestore() && (isPoll || (runsCode && mayLockLate(deps, prepared)))
+  if (!isLate) return lockAndExecute(deps, call, query, 'normal')
+  // An insert that reads nothing does not depend on its snapshot, and its first local run locks the table.
+  if (!isPoll && write?.verb === 'insert' && uses.relations.length === 1)
+    return execute(deps, call, query, 'normal')
+  return runAttempts({
+    attempt: () =>
+      isLate ? execute(deps, call, query, 'late locks') : lockAndExecute(deps, call, query, 'normal'),
+    restore: ({ reason }) => {
+      if (!isLate || reason !== 'locks') return false
+      isLate = false
+      return mark.restore()
+    },
+  })
 }
 
 function* runOnCopy(
@@ -156,15 +159,20 @@ function* runOnCopy(
   const write = must(query.prepared.plan.write, 'write')
   if (write.table.oid !== table.oid || cascadesOf(call.definitions, write) === null)
     throw new Restart('schema')
-  yield* lockTables(call, query)
-  return yield* execute(deps, call, query, 'large')
+  return yield* lockAndExecute(deps, call, query, 'large')
 }
 
 /** P15: the snapshot must be taken after the table locks, so that it shows what their exclusive holder did. */
-function lockTables(call: TransactionCall, { prepared, frame }: PreparedQuery): Pauses {
-  return runOnTables(call, frame.context.nowMicros, (tables) => {
-    for (const { id, version } of prepared.plan.locked) tables.open(id, version).lockTable()
+function* lockAndExecute(
+  deps: WriteDeps,
+  call: TransactionCall,
+  query: PreparedQuery,
+  mode: AttemptMode,
+): Pauses<StatementResult> {
+  yield* runOnTables(call, query.frame.context.nowMicros, (tables) => {
+    for (const { id, version } of query.prepared.plan.locked) tables.open(id, version).lockTable()
   })
+  return yield* execute(deps, call, query, mode)
 }
 
 /** Some functions have effects that would outlast an attempt, and the snapshots of two groups are not simultaneous. */

@@ -21,7 +21,7 @@ import { ROW_KEY_COLUMN, type TableDefinition } from '../../../sql/schema/defini
 import type { Tuple, Value } from '../../../sql/types/value.ts'
 import type { WriteInputs, WritePlan, WriteTemplate } from '../../../sql/write-format/write-plan.ts'
 import type { StatementCall, TransactionCall } from '../../call.ts'
-import { Restart, thrownError } from '../../runtime/outcome.ts'
+import { thrownError } from '../../runtime/outcome.ts'
 import type { ReadDeps } from '../../scans/reads.ts'
 import { inTransaction } from '../../write-sets/in-transaction.ts'
 import { TransactionWriter } from '../transaction-writer.ts'
@@ -193,24 +193,12 @@ export function* runWithTriggers(call: TransactionCall, plan: TriggeredPlan): Pa
 }
 
 /** Like runWithTriggers(), as a nested statement in a transaction of its own. `deps` are those of the table's group. */
-export function* commitWithTriggers(
-  deps: ReadDeps,
-  call: StatementCall,
-  plan: TriggeredPlan,
-): Pauses<number> {
-  function* commit({ executor, control, definitions }: StatementCall): Pauses<number | Restart> {
-    try {
-      const inner = { ...call, executor, control, definitions }
-      return yield* inTransaction(deps, inner, plan.table, (own) => runWithTriggers(own, plan))
-    } catch (thrown) {
-      // Only the caller can make another plan, so the nested executor must not try again.
-      if (thrown instanceof Restart) return thrown
-      throw thrown
-    }
-  }
-  const count = yield* call.executor
-    .nested(call.rows)
-    .withCall({ ...call.parsed, values: call.parameters }, commit)
-  if (count instanceof Restart) throw count
-  return count
+export function commitWithTriggers(deps: ReadDeps, call: StatementCall, plan: TriggeredPlan): Pauses<number> {
+  const commit = ({ executor, control, definitions }: StatementCall): Pauses<number> =>
+    inTransaction(deps, { ...call, executor, control, definitions }, plan.table, (own) =>
+      runWithTriggers(own, plan),
+    )
+  const statement = { ...call.parsed, values: call.parameters }
+  // Only the caller can make another plan, so the nested executor must not try again.
+  return call.executor.nested(call.rows).withCall(statement, commit, { mayRestart: false })
 }
