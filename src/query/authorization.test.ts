@@ -1,10 +1,12 @@
 /** Tests of SQL authorization by role. */
+
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { ExecuteOptions } from '../api/execute.ts'
 import { type AccountRole, ROLES } from '../engine/accounts/account.ts'
 import { must } from '../lib/assert.ts'
 import { limits } from '../protocol/limits.ts'
+import { CLASSIC } from '../sql/environment.ts'
 import { parse } from '../sql/parser/parse.ts'
 import type { Definitions } from '../sql/schema/definition.ts'
 import { TestAccount } from '../testing/queries/accounts.ts'
@@ -134,7 +136,7 @@ describe('what roles may do', () => {
         table: () => null,
       } as unknown as Definitions
       const actor = { user: 'ann', owner: 'ann', role, revision: 1 }
-      authorizeStatement(actor, statement, { definitions, namespace: 'default' })
+      authorizeStatement(actor, statement, { definitions, namespace: 'default', environment: CLASSIC })
     }
     const { sqlTables, sqlSchemaBytes } = limits
     tryWith('user', sqlTables / 2 - 1, 0)

@@ -51,6 +51,7 @@ import {
 } from './privileges/object-access.ts'
 import { quotaFailure, SOME_GROWTH } from './privileges/schema-quota.ts'
 import { authorizeTemporary } from './privileges/temporary-access.ts'
+import { cached } from './runtime/cached.ts'
 
 /** The use of a relation that a statement names. */
 export interface NamedUse extends RelationAccess {
@@ -58,9 +59,6 @@ export interface NamedUse extends RelationAccess {
 }
 
 const REPEATED_KINDS: ReadonlySet<string> = new Set(['select', 'insert', 'update', 'delete', 'merge'])
-
-/** Names must resolve exactly as they will for the statement. The default environment is that of `classic`. */
-type Names = Omit<NameResolution, 'environment'> & { readonly environment?: SqlEnvironment }
 
 /**
  * F27: whether ownership and grants can give the actor statements that its account role lacks. In `classic`, a
@@ -103,12 +101,12 @@ export function newTableKind(statement: CreateTableSyntax, actor: Actor, namespa
  * statement table. `isEarly` means that earlier statements, which may create its tables, have yet to run.
  *
  * It goes by the names in the syntax, and must precede binding, whose errors and duration would reveal a hidden table
- * and its columns.
+ * and its columns. Names must resolve exactly as they will for the statement.
  */
 export function authorizeStatement(
   actor: Actor,
   statement: StatementSyntax,
-  names: Names,
+  resolution: NameResolution,
   declared: readonly NamedUse[] = [],
   isEarly = false,
 ): void {
@@ -116,8 +114,7 @@ export function authorizeStatement(
   // F12: a refresh names only its own view, which it may write whatever the grants are.
   if (isAtLeast(role, 'dba') || (statement.kind === 'insert' && statement.isRefresh)) return
   const isRepeatable = declared.length === 0 && !isEarly && REPEATED_KINDS.has(statement.kind)
-  if (isRepeatable && wasAllowed(actor, statement, names)) return
-  const resolution = { environment: CLASSIC, ...names }
+  if (isRepeatable && wasAllowed(actor, statement, resolution)) return
   // Once the history of a table is bounded, changeQuotaFailure() knows all that a change adds.
   const isGrowth =
     (statement.kind === 'create table' || statement.kind === 'alter table') &&
@@ -210,32 +207,24 @@ function authorizeIndexChange(actor: Actor, resolution: NameResolution, name: Qu
     throw new SqlFailure('TABLE_HIDDEN', [], name.at)
 }
 
-const drawingCache = new WeakMap<StatementSyntax, boolean>()
-
 /** P6: ordinary users draw values only through the defaults of tables that they may write. */
-function drawsValues(statement: StatementSyntax): boolean {
-  let draws = drawingCache.get(statement)
-  if (draws === undefined) {
-    draws = callsFunction(statement, ['nextval', 'setval'])
-    drawingCache.set(statement, draws)
-  }
-  return draws
-}
+const drawsValues = cached((statement: StatementSyntax) => callsFunction(statement, ['nextval', 'setval']))
 
 /** EXECUTE AS USER is meant to reach that user's rows. Throws SqlFailure if it names a shared table. */
-export function checkOwned(statement: StatementSyntax, names: Names): void {
-  const resolution = { environment: CLASSIC, ...names }
+export function checkOwned(statement: StatementSyntax, resolution: NameResolution): void {
   for (const { name } of queryUses(statement, resolution.environment.dialect)) {
     const found = lookUpRelation(resolution, name)
-    if (found?.kind === 'shared' || (found?.kind === 'view' && readsShared(names.definitions, found)))
+    if (found?.kind === 'shared' || (found?.kind === 'view' && readsShared(resolution.definitions, found)))
       throw new SqlFailure('SHARED_AS_USER', [`${found.namespace}:${found.name}`], name.at)
   }
 }
 
-const readsShared = foldViews(
-  ({ kind }) => kind === 'shared',
-  (inputs) => inputs.includes(true),
-)
+/** Returns a test of whether a view reads such a table, directly or through other views. */
+function readsAny(isWanted: (table: TableDefinition) => boolean): ReturnType<typeof foldViews<boolean>> {
+  return foldViews(isWanted, (inputs) => inputs.includes(true))
+}
+
+const readsShared = readsAny(({ kind }) => kind === 'shared')
 
 /** The failure that the actor gets. It must not reveal whether a table that the actor cannot see exists. */
 export function redactFailure(actor: Actor | null, failure: SqlFailure, environment = CLASSIC): SqlFailure {
@@ -347,14 +336,10 @@ const SESSION_CATALOGS: ReadonlySet<string> = new Set([
   'pg_stat_statements',
 ])
 
-const showsSessions = foldViews(
-  ({ kind, name }) => kind === 'system' && SESSION_CATALOGS.has(name),
-  (inputs) => inputs.includes(true),
-)
+const showsSessions = readsAny(({ kind, name }) => kind === 'system' && SESSION_CATALOGS.has(name))
 
-const showsAdministratorsMore = foldViews(
-  (table) => table.kind !== 'shared' || table.options.accessLevel === 'dba',
-  (inputs) => inputs.includes(true),
+const showsAdministratorsMore = readsAny(
+  ({ kind, options }) => kind !== 'shared' || options.accessLevel === 'dba',
 )
 
 /** As in PostgreSQL, a query fails under `row_security = off` if it would silently miss rows. pg_dump sets that. */

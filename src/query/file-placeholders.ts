@@ -4,7 +4,6 @@
  * FILE column: anywhere else, a copy of the reference could outlive the file.
  */
 
-import type { ParameterValue } from '../api/sql.ts'
 import { findColumn } from '../sql/ddl/columns.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import type { QualifiedName } from '../sql/names/object-name.ts'
@@ -29,13 +28,13 @@ export function withFiles(
   const [parsed, second] = statements
   if (parsed === undefined || second !== undefined)
     throw misuse('a request with files must have exactly one statement', second?.statement.at)
-  return [new Placeholders(parsed, files).bind()]
+  return [bindFiles(parsed, files)]
 }
 
 /** Binds a statement whose files have yet to arrive. Throws SqlFailure. */
 export function withAnyFiles(parsed: ExecutableStatement): ExecutableStatement {
   const empty = { id: '0', sub: FILE_SUBFOLDER, name: '', size: 0, mime: '', sha256: '' }
-  return new Placeholders(parsed, { get: () => empty, keys: () => [] }).bind()
+  return bindFiles(parsed, { get: () => empty, keys: () => [] })
 }
 
 interface FilesByPart {
@@ -43,75 +42,60 @@ interface FilesByPart {
   keys(): Iterable<string>
 }
 
-class Placeholders {
-  readonly #parsed: ExecutableStatement
-  readonly #files: FilesByPart
-  readonly #values: ParameterValue[]
+function bindFiles(parsed: ExecutableStatement, files: FilesByPart): ExecutableStatement {
+  const values = [...parsed.values]
   /** The parameter of each part. */
-  readonly #numbers = new Map<string, number>()
-  readonly #targets: FileTarget[] = []
-
-  constructor(parsed: ExecutableStatement, files: FilesByPart) {
-    this.#parsed = parsed
-    this.#files = files
-    this.#values = [...parsed.values]
-  }
-
-  bind(): ExecutableStatement {
-    const statement = this.#statement(this.#parsed.statement)
-    if (callsFunction(statement, ['file']))
-      throw misuse('FILE("part") must be the whole value of a column in VALUES or SET', statement.at)
-    const unused = [...this.#files.keys()].find((part) => !this.#numbers.has(part))
-    if (unused !== undefined) throw new SqlFailure('EXTRA_FILE', [unused])
-    const values = this.#values
-    return { ...this.#parsed, statement, values, parameters: values.length, fileTargets: this.#targets }
-  }
-
-  /** The tree may be shared with other requests, so the changed nodes are copies. */
-  #statement<S extends StatementSyntax>(statement: S): S {
-    if (statement.kind === 'execute as')
-      return { ...statement, statement: this.#statement(statement.statement) }
-    if (statement.kind === 'update')
-      return { ...statement, assignments: this.#assignments(statement.table, statement.assignments) }
-    if (statement.kind !== 'insert') return statement
-    const { table, columns, source, conflict } = statement
-    const rows =
-      source !== 'default' && source.body.kind === 'values'
-        ? source.body.rows.map((row) => row.map((value, at) => this.#value(value, table, columns[at] ?? at)))
-        : null
-    return {
-      ...statement,
-      source: source === 'default' || rows === null ? source : { ...source, body: { ...source.body, rows } },
-      conflict: conflict && {
-        ...conflict,
-        assignments: conflict.assignments && this.#assignments(table, conflict.assignments),
-      },
-    }
-  }
-
-  #assignments(table: QualifiedName, assignments: readonly Assignment[]): readonly Assignment[] {
-    return assignments.map((each) => ({ ...each, value: this.#value(each.value, table, each.column) }))
-  }
-
-  #value(value: ExpressionSyntax, table: QualifiedName, column: Name | number): ExpressionSyntax {
+  const numbers = new Map<string, number>()
+  const fileTargets: FileTarget[] = []
+  const statement = withValues(parsed.statement, (value, table, column) => {
     if (value.kind !== 'call' || value.name !== 'file') return value
     const { args, at } = value
-    const part = args.length === 1 ? this.#partNamed(args[0] as ExpressionSyntax) : null
+    const part = args.length === 1 ? partNamed(parsed, args[0] as ExpressionSyntax) : null
     if (part === null) throw misuse('FILE() takes the name of a part, as in FILE("photo")', at)
-    const file = this.#files.get(part)
+    const file = files.get(part)
     if (file === undefined) throw new SqlFailure('MISSING_FILE', [part], at)
-    const number =
-      this.#numbers.get(part) ?? this.#values.push({ type: { kind: 'file' }, value: fileRefText(file) })
-    this.#numbers.set(part, number)
-    this.#targets.push({ part, table, column, at })
+    const number = numbers.get(part) ?? values.push({ type: { kind: 'file' }, value: fileRefText(file) })
+    numbers.set(part, number)
+    fileTargets.push({ part, table, column, at })
     return { kind: 'parameter', number, at }
-  }
+  })
+  if (callsFunction(statement, ['file']))
+    throw misuse('FILE("part") must be the whole value of a column in VALUES or SET', statement.at)
+  const unused = [...files.keys()].find((part) => !numbers.has(part))
+  if (unused !== undefined) throw new SqlFailure('EXTRA_FILE', [unused])
+  return { ...parsed, statement, values, parameters: values.length, fileTargets }
+}
 
-  #partNamed(argument: ExpressionSyntax): string | null {
-    if (argument.kind === 'column') return argument.isQuoted ? argument.name : null
-    const literal = argument.kind === 'literal' ? this.#parsed.literals[argument.index] : undefined
-    return literal?.kind === 'text' ? literal.text : null
+/** Replaces each value that VALUES or SET gives to a column. The tree may be shared, so changed nodes are copies. */
+function withValues<S extends StatementSyntax>(
+  statement: S,
+  replace: (value: ExpressionSyntax, table: QualifiedName, column: Name | number) => ExpressionSyntax,
+): S {
+  if (statement.kind === 'execute as')
+    return { ...statement, statement: withValues(statement.statement, replace) }
+  if (statement.kind !== 'update' && statement.kind !== 'insert') return statement
+  const { table } = statement
+  const assign = (each: Assignment): Assignment => ({
+    ...each,
+    value: replace(each.value, table, each.column),
+  })
+  if (statement.kind === 'update') return { ...statement, assignments: statement.assignments.map(assign) }
+  const { columns, source, conflict } = statement
+  const rows =
+    source !== 'default' && source.body.kind === 'values'
+      ? source.body.rows.map((row) => row.map((value, at) => replace(value, table, columns[at] ?? at)))
+      : null
+  return {
+    ...statement,
+    source: source === 'default' || rows === null ? source : { ...source, body: { ...source.body, rows } },
+    conflict: conflict && { ...conflict, assignments: conflict.assignments?.map(assign) ?? null },
   }
+}
+
+function partNamed({ literals }: ExecutableStatement, argument: ExpressionSyntax): string | null {
+  if (argument.kind === 'column') return argument.isQuoted ? argument.name : null
+  const literal = argument.kind === 'literal' ? literals[argument.index] : undefined
+  return literal?.kind === 'text' ? literal.text : null
 }
 
 /** Throws SqlFailure unless all targets can hold files. Unknown names are left to the planner. */

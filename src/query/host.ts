@@ -218,11 +218,11 @@ export function linearizableInShard(options: ExecuteOptions): ExecuteOptions {
 
 export interface CheckProgress {
   /** The table or view that is being checked. */
-  readonly object: string
-  readonly checkedRows: number
+  object: string
+  checkedRows: () => number
   /** As of the start. */
   readonly totalRows: number
-  readonly problems: number
+  problems: number
 }
 
 interface InTransaction {

@@ -34,6 +34,7 @@ import type { StatementCall } from './call.ts'
 import { isSerializable } from './host.ts'
 import { privilegeKey } from './privileges/holders.ts'
 import { checkPolicies, newestSchemaOf, policyReaderOf } from './privileges/row-security.ts'
+import { cached } from './runtime/cached.ts'
 
 /** A short text can have a large plan, so the parser's bound on texts is not enough. */
 const CACHE_BYTES = 32 * 1024 * 1024
@@ -81,20 +82,11 @@ class PlanShelf<Plan> {
   /** The estimated memory of the plans made since it was last emptied. */
   bytes = 0
   /** By visibleVersion(). */
-  #entries = new WeakMap<object, PlanVariants<Plan>>()
-
-  entriesOf(version: object): PlanVariants<Plan> {
-    let entries = this.#entries.get(version)
-    if (entries === undefined) {
-      entries = new WeakMap()
-      this.#entries.set(version, entries)
-    }
-    return entries
-  }
+  entriesOf = cached((_version: object): PlanVariants<Plan> => new WeakMap())
 
   clear(): void {
     this.bytes = 0
-    this.#entries = new WeakMap()
+    this.entriesOf = cached(() => new WeakMap())
   }
 }
 
@@ -155,13 +147,13 @@ export class PlanCache<Plan> {
     const entries = shelf.entriesOf(visibleVersion(call))
     const variants = entries.get(parsed.statement) ?? []
     for (let at = 0; at < variants.length; at++) {
-      const cached = variants[at] as CacheEntry<Plan>
-      if (!this.#serves(cached, call, inputs)) continue
+      const variant = variants[at] as CacheEntry<Plan>
+      if (!this.#serves(variant, call, inputs)) continue
       if (at > 0) variants.unshift(...variants.splice(at, 1))
       // Each statement of a transaction encodes its plan, so repeating a large one must not be free.
-      inputs.meter.hold(cached.bytes)
-      addInputs(inputs, cached.added.types, cached.added.values)
-      return { plan: cached.plan, inputs }
+      inputs.meter.hold(variant.bytes)
+      addInputs(inputs, variant.added.types, variant.added.values)
+      return { plan: variant.plan, inputs }
     }
     const held = inputs.meter.heldBytes
     const given = inputs.values.length

@@ -75,9 +75,7 @@ export class QueryService implements SqlExecutor {
     }
     this.#interactive = new InteractiveTransactions(this.#connections)
     this.#remoteTransactions = new RemoteTransactions(services)
-    this.#forwarded = new ForwardingServer(services, sessions, (request, options, done, reply) =>
-      this.#run(request, options, done, reply),
-    )
+    this.#forwarded = new ForwardingServer(services, sessions, this.run.bind(this))
   }
 
   /** Whether other nodes are waiting for answers from this one. */
@@ -100,11 +98,7 @@ export class QueryService implements SqlExecutor {
     return this.memoryBytes + this.#host.transactionMemory.bytes + this.#connections.prepared.bytes.used
   }
 
-  run(request: SqlRequest, options: ExecuteOptions, done: AnswerCallback): void {
-    this.#run(request, options, done)
-  }
-
-  #run(request: SqlRequest, options: ExecuteOptions, done: AnswerCallback, reply?: ReplyStream): void {
+  run(request: SqlRequest, options: ExecuteOptions, done: AnswerCallback, reply?: ReplyStream): void {
     const { clock, group } = this.#host
     const level = levelOf(request)
     clock.defer(() => {

@@ -20,6 +20,7 @@ import type { RunnerOf, StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { wait } from '../runtime/driver.ts'
 import { message, Restart, refusal } from '../runtime/outcome.ts'
+import { warning } from '../runtime/reports.ts'
 import { encryptedPassword } from './encrypted-password.ts'
 
 /** Role names, including KalamDB's aliases. */
@@ -40,8 +41,7 @@ const OPEN_ROOT_WARNING =
 
 export function createdResult({ isRootOpen }: StatementCall, created: string): StatementResult {
   if (!isRootOpen) return message(created)
-  const notice = { severity: 'WARNING', code: '01000', message: OPEN_ROOT_WARNING } as const
-  return message(`${created}; warning: ${OPEN_ROOT_WARNING}`, notice)
+  return message(`${created}; warning: ${OPEN_ROOT_WARNING}`, warning('01000', OPEN_ROOT_WARNING))
 }
 
 export const createUser: RunnerOf<'create user'> = function* (host, call, { name, ifNotExists, changes }) {

@@ -12,7 +12,7 @@ import {
 } from '../../sql/schema/access.ts'
 import { canonicalDatabase, databaseOid, PUBLIC_SCHEMA } from '../../sql/schema/namespace-names.ts'
 import { ROOT_AUTHOR, SERVICE_AUTHOR } from '../../sql/schema/objects.ts'
-import { allows, isAdministrator, sharesDatabase } from '../privileges/holders.ts'
+import { hasPrivilegesOf, sharesDatabase } from '../privileges/holders.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import { type CatalogObjects, type CatalogOwner, type CatalogReader, FIRST_DEFAULT_OID } from './objects.ts'
 
@@ -54,11 +54,7 @@ export function shownGrants(
   { database, owner, grants }: Securable,
 ): readonly Grant[] {
   if (sharesDatabase(actor, database)) return grants
-  return grants.filter(
-    ({ grantee }) =>
-      grantee === owner ||
-      allows(actor, isAdministrator, (privileges) => privileges.hasPrivilegesOf(grantee, database)),
-  )
+  return grants.filter(({ grantee }) => grantee === owner || hasPrivilegesOf(actor, grantee, database))
 }
 
 /** The value of an ACL column. `lacksPublic` says that PostgreSQL's default gives PUBLIC more than ours (F25). */
@@ -106,12 +102,11 @@ export function defaultAclRows(objects: CatalogObjects): SystemRow[] {
 /** The grants on tables and views from or to the reader's roles. role_table_grants leaves out the others to PUBLIC. */
 export function* tablePrivilegeRows(objects: CatalogObjects, withPublic: boolean): Generator<SystemRow> {
   const { definitions, environment, actor } = objects.reader
-  for (const { kind, member, namespace, name } of objects.relations()) {
-    if ((kind !== 'r' && kind !== 'v') || member.kind === 'system') continue
+  for (const { member, namespace, name } of objects.relations('r', 'v')) {
+    if (member.kind === 'system') continue
     const { owner, grants, database } = securableOf(member)
     const isEnabled = (role: number): boolean =>
-      role !== PUBLIC_ROLE &&
-      allows(actor, isAdministrator, (privileges) => privileges.hasPrivilegesOf(role, database))
+      role !== PUBLIC_ROLE && hasPrivilegesOf(actor, role, database)
     for (const { grantee, grantor, privileges, options } of grants) {
       if (!isEnabled(grantee) && !isEnabled(grantor) && !(withPublic && grantee === PUBLIC_ROLE)) continue
       for (const [at, privilege] of PRIVILEGES.entries())

@@ -253,7 +253,6 @@ function* namedRoutines(): Generator<BuiltInRoutine> {
 }
 
 function* aggregates(name: string): Generator<BuiltInRoutine> {
-  const traits = { letter: 'a', isStrict: false } as const
   for (const { signatures, isOrderedSet } of aggregatesNamed(name, 'postgres')) {
     const isExtreme = name === 'min' || name === 'max'
     const overloads = isExtreme
@@ -264,13 +263,9 @@ function* aggregates(name: string): Generator<BuiltInRoutine> {
     for (const overload of overloads) {
       // The sorted argument is the first in the function table, and the last in the catalog.
       const [sorted = 0, ...direct] = overload.inputs
-      yield isOrderedSet
-        ? routineOf(
-            name,
-            { ...overload, inputs: [...direct, sorted] },
-            { ...traits, directArguments: direct.length },
-          )
-        : routineOf(name, overload, traits)
+      const inputs = isOrderedSet ? [...direct, sorted] : overload.inputs
+      const directArguments = isOrderedSet ? direct.length : undefined
+      yield routineOf(name, { ...overload, inputs }, { letter: 'a', isStrict: false, directArguments })
     }
   }
 }

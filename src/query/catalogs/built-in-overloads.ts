@@ -1,10 +1,10 @@
 /** Listed overloads: the signatures of the function table as pg_proc has them, with one type for each parameter. */
 
-import { SqlFailure } from '../../sql/errors/failure.ts'
 import { declaredType, type FunctionSignature, type ParameterType } from '../../sql/functions/function.ts'
 import { oidOfType } from '../../sql/types/postgres/builtin-types.ts'
 import { missingTypeOid } from '../../sql/types/postgres/missing-types.ts'
 import { type SqlType, TEXT } from '../../sql/types/sql-type.ts'
+import { unlessFailed } from '../runtime/outcome.ts'
 
 /** The numbers are the OIDs of types. */
 export interface ListedOverload {
@@ -98,12 +98,7 @@ function overloadWith(
 /** Null for an overload that exists only to be refused by name. */
 function resultType({ result }: FunctionSignature, words: readonly string[]): SqlType | null {
   const types = words.map((word) => declaredType(word === 'anyarray' ? 'unknown[]' : word))
-  try {
-    return result(types, () => undefined)
-  } catch (error) {
-    if (error instanceof SqlFailure) return null
-    throw error
-  }
+  return unlessFailed(() => result(types, () => undefined)) ?? null
 }
 
 /** The type of a VARIADIC parameter whose arguments are of this type. */

@@ -1,22 +1,16 @@
 /** The comments of a schema object and of its parts, as pg_description lists them. */
 
+import type { CatalogName } from '../../sql/schema/catalog-columns.ts'
 import { isTable, type NamespaceMember, triggersOf } from '../../sql/schema/definition.ts'
 import { PUBLIC_SCHEMA } from '../../sql/schema/namespace-names.ts'
 import { isUserType } from '../../sql/schema/objects.ts'
 import { policiesOf } from '../../sql/schema/policies.ts'
 import { sharesDatabase } from '../privileges/holders.ts'
-import { type CatalogObjects, cached, columnsOf, constraintsOf, relationsOf } from './objects.ts'
+import { cached } from '../runtime/cached.ts'
+import { type CatalogObjects, columnsOf, constraintsOf, relationsOf } from './objects.ts'
 
 export interface ObjectDescription {
-  readonly catalog:
-    | 'pg_class'
-    | 'pg_constraint'
-    | 'pg_extension'
-    | 'pg_policy'
-    | 'pg_trigger'
-    | 'pg_type'
-    | 'pg_namespace'
-    | `pg_ts_${'config' | 'dict' | 'parser' | 'template'}`
+  readonly catalog: CatalogName
   readonly oid: number
   /** 0 for the object as a whole. */
   readonly column: number
@@ -42,7 +36,7 @@ export function databaseComment(
 
 export const descriptionsOf = cached((object: NamespaceMember): readonly ObjectDescription[] => {
   const found: ObjectDescription[] = []
-  const add = (catalog: ObjectDescription['catalog'], oid = 0, text?: string, column = 0): void => {
+  const add = (catalog: CatalogName, oid = 0, text?: string, column = 0): void => {
     if (text !== undefined) found.push({ catalog, oid, column, text })
   }
   if (isUserType(object)) add('pg_type', object.oid, object.comment)

@@ -11,10 +11,11 @@ import { isMaterialized, queryView } from '../../sql/schema/materialized-views.t
 import { PG_CATALOG, PUBLIC_SCHEMA } from '../../sql/schema/namespace-names.ts'
 import { LAST_OID } from '../../sql/schema/oids.ts'
 import { lookUpNamespace } from '../../sql/schema/resolver.ts'
+import { cached } from '../runtime/cached.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import { shownOwner } from './access.ts'
 import type { ObjectDescription } from './descriptions.ts'
-import { type CatalogObjects, type CatalogOwner, cached, ROOT_OID } from './objects.ts'
+import { type CatalogObjects, type CatalogOwner, ROOT_OID } from './objects.ts'
 
 const PLPGSQL_OID = 13_559
 /** pg_dump skips an extension with the OID of a built-in object. This one is the last that an object could get. */

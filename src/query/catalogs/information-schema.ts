@@ -20,9 +20,10 @@ import { builtinOf, declaredOid, postgresTypeText } from '../../sql/types/postgr
 import { withoutModifiers } from '../../sql/types/postgres/cast-rules.ts'
 import { missingTypeText } from '../../sql/types/postgres/missing-types.ts'
 import { elementOf, type SqlType, type TypeKind } from '../../sql/types/sql-type.ts'
+import { timingColumns } from '../system/information-schema.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import { tablePrivilegeRows } from './access.ts'
-import { SchemaLookup } from './lookup.ts'
+import type { PlacedName, SchemaLookup } from './lookup.ts'
 import {
   type CatalogColumn,
   type CatalogConstraint,
@@ -47,7 +48,7 @@ export const informationSchemaRows: Readonly<
   check_constraints: checks,
   collations: (objects) =>
     Object.keys(COLLATIONS).map((name) => [
-      named(objects, 'collation', PG_CATALOG, name),
+      named(objects, 'collation', { namespace: PG_CATALOG, name }),
       { pad_attribute: 'NO PAD' },
     ]),
   column_domain_usage: domainColumns,
@@ -94,27 +95,14 @@ const TIME_DIGITS: Readonly<Partial<Record<TypeKind, number>>> = {
 }
 const CONSTRAINT_TYPES = { p: 'PRIMARY KEY', u: 'UNIQUE', c: 'CHECK', f: 'FOREIGN KEY' } as const
 
-const NAME_COLUMNS = new Map(
-  [
-    'table',
-    'view',
-    'collation',
-    'udt',
-    'attribute_udt',
-    'user_defined_type',
-    'domain',
-    'type_udt',
-    'specific',
-    'routine',
-    'sequence',
-    'constraint',
-    'unique_constraint',
-  ].map((prefix) => [prefix, [`${prefix}_catalog`, `${prefix}_schema`, `${prefix}_name`] as const]),
-)
+/** By prefix. Building the names of the columns again for each row would be slow. */
+const nameColumns = new Map<string, readonly [catalog: string, schema: string, name: string]>()
 
 /** The three columns that name an object, such as table_catalog, table_schema and table_name. */
-function named(objects: CatalogObjects, prefix: string, namespace: string, name: string): SystemRow {
-  const [catalog, schema, own] = must(NAME_COLUMNS.get(prefix), 'columns of a name')
+function named(objects: CatalogObjects, prefix: string, { namespace, name }: PlacedName): SystemRow {
+  if (!nameColumns.has(prefix))
+    nameColumns.set(prefix, [`${prefix}_catalog`, `${prefix}_schema`, `${prefix}_name`])
+  const [catalog, schema, own] = must(nameColumns.get(prefix), 'columns of a name')
   const row: Record<string, string> = {}
   row[catalog] = objects.reader.environment.database
   row[schema] = objects.schemaName(namespace)
@@ -127,53 +115,42 @@ function yesOrNo(isTrue: boolean): string {
 }
 
 function* schemata(objects: CatalogObjects): Generator<RowParts> {
-  const catalog_name = objects.reader.environment.database
-  const { definitions } = objects.reader
+  const { definitions, environment } = objects.reader
   for (const name of objects.namespaces()) {
-    const schema_owner = roleName(
-      definitions,
-      definitions.namespace(name, 'postgres')?.access?.owner ?? ROOT_OID,
-    )
-    yield { catalog_name, schema_name: objects.schemaName(name), schema_owner }
+    const owner = definitions.namespace(name, 'postgres')?.access?.owner ?? ROOT_OID
+    const schema_owner = roleName(definitions, owner)
+    yield { catalog_name: environment.database, schema_name: objects.schemaName(name), schema_owner }
   }
 }
 
 function* tables(objects: CatalogObjects): Generator<RowParts> {
-  for (const { kind, namespace, name } of objects.relations()) {
-    if (kind !== 'r' && kind !== 'v') continue
+  for (const { kind, namespace, name } of objects.relations('r', 'v')) {
     const facts = {
       table_type: isTemporaryNamespace(namespace) ? 'LOCAL TEMPORARY' : kind === 'r' ? 'BASE TABLE' : 'VIEW',
       is_insertable_into: yesOrNo(kind === 'r'),
     }
-    yield [named(objects, 'table', namespace, name), facts, { is_typed: 'NO' }]
+    yield [named(objects, 'table', { namespace, name }), facts, { is_typed: 'NO' }]
   }
 }
 
-function* views(objects: CatalogObjects): Generator<RowParts> {
-  const lookup = new SchemaLookup(objects)
+function* views(objects: CatalogObjects, lookup: SchemaLookup): Generator<RowParts> {
   const fixed = { check_option: 'NONE', is_updatable: 'NO', is_insertable_into: 'NO' }
-  for (const { oid, kind, namespace, name } of objects.relations())
-    if (kind === 'v')
-      yield {
-        ...named(objects, 'table', namespace, name),
-        is_trigger_updatable: 'NO',
-        is_trigger_deletable: 'NO',
-        is_trigger_insertable_into: 'NO',
-        view_definition: lookup.viewText(oid, false),
-        ...fixed,
-      }
+  for (const { oid, namespace, name } of objects.relations('v'))
+    yield {
+      ...named(objects, 'table', { namespace, name }),
+      is_trigger_updatable: 'NO',
+      is_trigger_deletable: 'NO',
+      is_trigger_insertable_into: 'NO',
+      view_definition: lookup.viewText(oid, false),
+      ...fixed,
+    }
 }
 
 function* viewInputs(objects: CatalogObjects): Generator<RowParts> {
-  for (const view of objects.members()) {
-    if (view.kind !== 'view') continue
+  for (const view of objects.membersOfKind('view'))
     for (const input of new Set(view.dependsOn.map(({ oid }) => objects.relation(oid))))
       if (input?.kind === 'r' || input?.kind === 'v')
-        yield [
-          named(objects, 'view', view.namespace, view.name),
-          named(objects, 'table', input.namespace, input.name),
-        ]
-  }
+        yield [named(objects, 'view', view), named(objects, 'table', input)]
 }
 
 function typeFacts(objects: CatalogObjects, type: SqlType, prefix = 'udt'): SystemRow[] {
@@ -184,7 +161,7 @@ function typeFacts(objects: CatalogObjects, type: SqlType, prefix = 'udt'): Syst
   const { definitions, environment } = objects.reader
   const extension = installedExtension(definitions, environment.database, extensionOfType(element))
   const owner = typeOwnerOf(definitions, declaredOid(element))
-  const namespace = (owner ?? extension)?.namespace
+  const namespace = (owner ?? extension)?.namespace ?? PG_CATALOG
   const name = owner?.name ?? builtinOf(element)?.name
   const digits = TIME_DIGITS[kind]
   const facts = {
@@ -202,7 +179,7 @@ function typeFacts(objects: CatalogObjects, type: SqlType, prefix = 'udt'): Syst
     numeric_scale: kind === 'numeric' ? second : kind.endsWith('int') ? 0 : null,
     datetime_precision: digits === undefined ? null : (first ?? digits),
   }
-  return [facts, named(objects, prefix, namespace ?? PG_CATALOG, `${kind === 'array' ? '_' : ''}${name}`)]
+  return [facts, named(objects, prefix, { namespace, name: kind === 'array' ? `_${name}` : `${name}` })]
 }
 
 function specificName(
@@ -212,7 +189,7 @@ function specificName(
 ): SystemRow {
   const characters = [...name]
   while (Buffer.byteLength(`${characters.join('')}_${oid}`) > NAME_BYTES) characters.pop()
-  return named(objects, prefix, namespace, `${characters.join('')}_${oid}`)
+  return named(objects, prefix, { namespace, name: `${characters.join('')}_${oid}` })
 }
 
 /** A signature has no lengths or precisions, and shows a domain as itself. */
@@ -228,13 +205,13 @@ function signatureTypeFacts(objects: CatalogObjects, oid: number, prefix: string
   const name = owner?.name ?? (type && builtinOf(elementOf(type))?.name) ?? text.replaceAll('"', '')
   return [
     { data_type: isArray ? 'ARRAY' : owner === null ? text : 'USER-DEFINED' },
-    named(objects, prefix, owner?.namespace ?? PG_CATALOG, `${isArray ? '_' : ''}${name}`),
+    named(objects, prefix, { namespace: owner?.namespace ?? PG_CATALOG, name: isArray ? `_${name}` : name }),
   ]
 }
 
 function* routines(objects: CatalogObjects): Generator<RowParts> {
   for (const routine of [...objects.builtInRoutines(), ...objects.routines()]) {
-    const { namespace, name, isProcedure, language } = routine
+    const { isProcedure, language } = routine
     const isPlain = !('letter' in routine) || routine.letter === 'f'
     const facts = {
       routine_type: isProcedure ? 'PROCEDURE' : isPlain ? 'FUNCTION' : null,
@@ -253,7 +230,7 @@ function* routines(objects: CatalogObjects): Generator<RowParts> {
       is_udt_dependent: 'NO',
     }
     const result = isProcedure ? [] : signatureTypeFacts(objects, routine.typeOid, 'type_udt')
-    yield [specificName(objects, routine), named(objects, 'routine', namespace, name), facts, ...result]
+    yield [specificName(objects, routine), named(objects, 'routine', routine), facts, ...result]
   }
 }
 
@@ -263,7 +240,7 @@ function* routineUsage(
   wanted: 'column' | 'routine' | 'sequence' | 'table',
 ): Generator<RowParts> {
   for (const routine of objects.routines()) {
-    const user = [specificName(objects, routine), named(objects, 'routine', routine.namespace, routine.name)]
+    const user = [specificName(objects, routine), named(objects, 'routine', routine)]
     for (const { oid, column } of routine.namedInText ?? []) {
       const called = wanted === 'routine' ? objects.routine(oid) : null
       if (called !== null) yield [...user, specificName(objects, called, 'routine')]
@@ -271,13 +248,12 @@ function* routineUsage(
       const prefix = relation?.kind === 'S' ? 'sequence' : 'table'
       if (relation === undefined || wanted !== (column === 0 ? prefix : 'column')) continue
       const column_name = columnsOf(relation).find(({ id }) => id === column)?.name ?? null
-      yield [...user, named(objects, prefix, relation.namespace, relation.name), { column_name }]
+      yield [...user, named(objects, prefix, relation), { column_name }]
     }
   }
 }
 
-function* parameters(objects: CatalogObjects): Generator<RowParts> {
-  const lookup = new SchemaLookup(objects)
+function* parameters(objects: CatalogObjects, lookup: SchemaLookup): Generator<RowParts> {
   for (const routine of [...objects.builtInRoutines(), ...objects.routines()]) {
     for (const [at, parameter] of routine.parameters.entries()) {
       const facts = {
@@ -306,11 +282,10 @@ function identityFacts(objects: CatalogObjects, column: CatalogColumn): SystemRo
   }
 }
 
-function* columns(objects: CatalogObjects): Generator<RowParts> {
-  const lookup = new SchemaLookup(objects)
-  for (const relation of objects.relations()) {
-    const { kind, namespace, name, member } = relation
-    for (const column of kind === 'r' || kind === 'v' ? columnsOf(relation) : []) {
+function* columns(objects: CatalogObjects, lookup: SchemaLookup): Generator<RowParts> {
+  for (const relation of objects.relations('r', 'v')) {
+    const { kind, member } = relation
+    for (const column of columnsOf(relation)) {
       const { generated, identity } = column
       const domain = domainChain(objects.reader.definitions, column.type.domain?.oid).at(-1)
       const stored = hasDefault(column) ? (generated ?? column.default) : null
@@ -329,11 +304,11 @@ function* columns(objects: CatalogObjects): Generator<RowParts> {
         is_updatable: yesOrNo(kind === 'r'),
       }
       yield [
-        named(objects, 'table', namespace, name),
+        named(objects, 'table', relation),
         facts,
         identityFacts(objects, column),
         ...typeFacts(objects, domain?.base ?? column.type),
-        domain ? named(objects, 'domain', domain.namespace, domain.name) : {},
+        domain ? named(objects, 'domain', domain) : {},
       ]
     }
   }
@@ -341,69 +316,58 @@ function* columns(objects: CatalogObjects): Generator<RowParts> {
 
 function* compositeTypes(objects: CatalogObjects): Generator<RowParts> {
   const fixed = { user_defined_type_category: 'STRUCTURED', is_instantiable: 'YES' }
-  for (const { kind, namespace, name } of objects.members())
-    if (kind === 'composite') yield [named(objects, 'user_defined_type', namespace, name), fixed]
+  for (const type of objects.membersOfKind('composite'))
+    yield [named(objects, 'user_defined_type', type), fixed]
 }
 
 function* attributes(objects: CatalogObjects): Generator<RowParts> {
   const fixed = { is_nullable: 'YES', is_derived_reference_attribute: 'NO' }
-  for (const relation of objects.relations())
-    for (const { id, name, type } of relation.kind === 'c' ? columnsOf(relation) : [])
+  for (const relation of objects.relations('c'))
+    for (const { id, name, type } of columnsOf(relation))
       yield [
-        named(objects, 'udt', relation.namespace, relation.name),
+        named(objects, 'udt', relation),
         { attribute_name: name, ordinal_position: id, dtd_identifier: `${id}`, ...fixed },
         ...typeFacts(objects, type, 'attribute_udt'),
       ]
 }
 
-function* domains(objects: CatalogObjects): Generator<RowParts> {
-  const lookup = new SchemaLookup(objects)
-  for (const member of objects.members())
-    if (member.kind === 'domain')
-      yield [
-        named(objects, 'domain', member.namespace, member.name),
-        { domain_default: lookup.domainDefault(member).typdefault ?? null, dtd_identifier: '1' },
-        ...typeFacts(objects, member.base),
-      ]
+function* domains(objects: CatalogObjects, lookup: SchemaLookup): Generator<RowParts> {
+  for (const member of objects.membersOfKind('domain'))
+    yield [
+      named(objects, 'domain', member),
+      { domain_default: lookup.domainDefault(member).typdefault ?? null, dtd_identifier: '1' },
+      ...typeFacts(objects, member.base),
+    ]
 }
 
 function* domainConstraints(objects: CatalogObjects): Generator<RowParts> {
   for (const { domain, name } of domainChecks(objects))
     yield [
-      named(objects, 'constraint', domain.namespace, name),
-      named(objects, 'domain', domain.namespace, domain.name),
-      { is_deferrable: 'NO', initially_deferred: 'NO' },
+      named(objects, 'constraint', { namespace: domain.namespace, name }),
+      named(objects, 'domain', domain),
+      timingColumns(),
     ]
 }
 
 function* domainColumns(objects: CatalogObjects): Generator<RowParts> {
-  for (const relation of objects.relations())
-    for (const { name, type } of relation.kind === 'r' || relation.kind === 'v' ? columnsOf(relation) : []) {
+  for (const relation of objects.relations('r', 'v'))
+    for (const { name, type } of columnsOf(relation)) {
       const domain = type.domain && objects.owner(type.domain.oid)
       if (domain)
-        yield [
-          named(objects, 'domain', domain.namespace, domain.name),
-          named(objects, 'table', relation.namespace, relation.name),
-          { column_name: name },
-        ]
+        yield [named(objects, 'domain', domain), named(objects, 'table', relation), { column_name: name }]
     }
 }
 
 function* sequences(objects: CatalogObjects): Generator<RowParts> {
-  for (const member of objects.members()) {
-    if (member.kind !== 'sequence') continue
-    const { namespace, name, type, owner, start, min, max, increment, isCyclic } = member
+  for (const member of objects.membersOfKind('sequence')) {
+    const { type, owner, start, min, max, increment, isCyclic } = member
     const table = objects.owner(owner?.oid ?? 0)
+    const columns = table !== null && isTable(table) ? table.columns : []
     // The sequence of an identity column is part of that column.
-    if (
-      table !== null &&
-      isTable(table) &&
-      table.columns.some((column) => isIdentitySequence(member.oid, column))
-    )
-      continue
+    if (columns.some((column) => isIdentitySequence(member.oid, column))) continue
     const bounds = { start_value: `${start}`, minimum_value: `${min}`, maximum_value: `${max}` }
     const steps = { increment: `${increment}`, cycle_option: yesOrNo(isCyclic) }
-    yield [named(objects, 'sequence', namespace, name), ...typeFacts(objects, type), bounds, steps]
+    yield [named(objects, 'sequence', member), ...typeFacts(objects, type), bounds, steps]
   }
 }
 
@@ -411,33 +375,19 @@ function constraintNames(
   objects: CatalogObjects,
   { name, table }: Pick<CatalogConstraint, 'name' | 'table'>,
 ): SystemRow[] {
-  return [
-    named(objects, 'constraint', table.namespace, name),
-    named(objects, 'table', table.namespace, table.name),
-  ]
+  return [named(objects, 'constraint', { namespace: table.namespace, name }), named(objects, 'table', table)]
 }
 
 function* constraints(objects: CatalogObjects): Generator<RowParts> {
-  const fixed = { is_deferrable: 'NO', initially_deferred: 'NO', enforced: 'YES' }
-  for (const constraint of objects.constraints())
-    yield [
-      ...constraintNames(objects, constraint),
-      fixed,
-      {
-        constraint_type: CONSTRAINT_TYPES[constraint.kind],
-        ...(constraint.kind === 'f' && {
-          is_deferrable: yesOrNo(constraint.key.timing !== 'immediate'),
-          initially_deferred: yesOrNo(constraint.key.timing === 'deferred'),
-        }),
-        ...(constraint.kind === 'u' && {
-          is_deferrable: yesOrNo(constraint.index.timing !== undefined),
-          initially_deferred: yesOrNo(constraint.index.timing === 'deferred'),
-        }),
-        nulls_distinct: constraint.kind === 'u' ? yesOrNo(!constraint.index.isNullUnique) : null,
-      },
-    ]
+  for (const constraint of objects.constraints()) {
+    const { kind } = constraint
+    const timing = kind === 'f' ? constraint.key.timing : kind === 'u' ? constraint.index.timing : undefined
+    const nulls_distinct = kind === 'u' ? yesOrNo(!constraint.index.isNullUnique) : null
+    const facts = { constraint_type: CONSTRAINT_TYPES[kind], enforced: 'YES', nulls_distinct }
+    yield [...constraintNames(objects, constraint), timingColumns(timing), facts]
+  }
   for (const check of notNullChecks(objects))
-    yield [...constraintNames(objects, check), fixed, { constraint_type: 'CHECK' }]
+    yield [...constraintNames(objects, check), timingColumns(), { constraint_type: 'CHECK', enforced: 'YES' }]
 }
 
 /** The standard counts NOT NULL as a check. PostgreSQL names it by numbers. */
@@ -452,8 +402,7 @@ function* notNullChecks(
   }
 }
 
-function* checks(objects: CatalogObjects): Generator<RowParts> {
-  const lookup = new SchemaLookup(objects)
+function* checks(objects: CatalogObjects, lookup: SchemaLookup): Generator<RowParts> {
   for (const constraint of objects.constraints()) {
     if (constraint.kind !== 'c') continue
     const check_clause = `(${lookup.storedText(constraint.check.condition, constraint.table, false)})`
@@ -461,7 +410,7 @@ function* checks(objects: CatalogObjects): Generator<RowParts> {
   }
   for (const { domain, oid, name } of domainChecks(objects))
     yield [
-      named(objects, 'constraint', domain.namespace, name),
+      named(objects, 'constraint', { namespace: domain.namespace, name }),
       { check_clause: `(${lookup.expressionText(nodeTree('check', oid), false)})` },
     ]
   for (const check of notNullChecks(objects))
@@ -477,7 +426,7 @@ function usage(
   const { table } = isForeign ? objects.referencedIndex(constraint.key) : constraint
   const ids = isForeign ? constraint.key.parentColumns : constrainedColumns(constraint)
   return {
-    names: [...constraintNames(objects, constraint), named(objects, 'table', table.namespace, table.name)],
+    names: [...constraintNames(objects, constraint), named(objects, 'table', table)],
     columns: ids.map((id) => columnOf(table, id).name),
   }
 }
@@ -517,14 +466,12 @@ function* foreignKeys(objects: CatalogObjects): Generator<RowParts> {
     if (constraint.kind !== 'f') continue
     const { key } = constraint
     const { isPrimary, isConstraint, table, name } = objects.referencedIndex(key)
-    yield [
-      ...constraintNames(objects, constraint),
-      {
-        ...((isPrimary || isConstraint) && named(objects, 'unique_constraint', table.namespace, name)),
-        match_option: key.isMatchFull ? 'FULL' : 'NONE',
-        update_rule: key.onUpdate.toUpperCase(),
-        delete_rule: key.onDelete.toUpperCase(),
-      },
-    ]
+    const unique = named(objects, 'unique_constraint', { namespace: table.namespace, name })
+    const rules = {
+      match_option: key.isMatchFull ? 'FULL' : 'NONE',
+      update_rule: key.onUpdate.toUpperCase(),
+      delete_rule: key.onDelete.toUpperCase(),
+    }
+    yield [...constraintNames(objects, constraint), isPrimary || isConstraint ? unique : {}, rules]
   }
 }

@@ -74,6 +74,7 @@ import type { SqlType, TypeVariant } from '../../sql/types/sql-type.ts'
 import type { TypeSyntax } from '../../sql/types/type-syntax.ts'
 import { authorizeTypeName } from '../authorization.ts'
 import { isUnderPolicies } from '../privileges/row-security.ts'
+import { unlessFailed } from '../runtime/outcome.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import type { AccountDirectory } from './account-directory.ts'
 import { catalogOfType, listedType } from './catalog-types.ts'
@@ -81,7 +82,7 @@ import { databaseComment, descriptionsOf, schemaDescriptions } from './descripti
 import { extensionDescriptions, extensionNamespace } from './extensions.ts'
 import { type CatalogIndex, CatalogObjects, indexesOf, nodeTree, relationsOf } from './objects.ts'
 import { isOperatorVisible } from './operator-rows.ts'
-import { partitionTreeOf } from './partition-lookup.ts'
+import { partitionTreeOf } from './partition-rows.ts'
 import { PrivilegeInquiry } from './privileges.ts'
 import { RoleDirectory } from './role-directory.ts'
 import { RoutineLookup } from './routine-lookup.ts'
@@ -89,7 +90,7 @@ import { databaseSize, estimatedSize } from './sizes.ts'
 import { printStored, printTriggerCondition } from './stored-text.ts'
 import { textSearchDescriptions } from './text-search-rows.ts'
 
-type Placed = Pick<NamespaceMember, 'namespace' | 'name'>
+export type PlacedName = Pick<NamespaceMember, 'namespace' | 'name'>
 
 export class SchemaLookup implements CatalogLookup {
   readonly #objects: CatalogObjects
@@ -200,7 +201,7 @@ export class SchemaLookup implements CatalogLookup {
       case 'regtype':
         return this.typeText(oid, null)
       case 'regnamespace': {
-        const found = [...objects.namespaces()].find((namespace) => objects.namespaceOid(namespace) === oid)
+        const found = objects.namespaceByOid(oid)
         return found === undefined ? null : quoteIdentifier(objects.schemaName(found))
       }
       case 'regproc':
@@ -213,13 +214,13 @@ export class SchemaLookup implements CatalogLookup {
     }
   }
 
-  #isOnPath(object: Placed): boolean {
+  #isOnPath(object: PlacedName): boolean {
     const { reader } = this.#objects
     this.#searched ??= searchedFor(reader, { namespace: '', name: object.name, at: -1 })
     return isVisible(reader, object, this.#searched)
   }
 
-  #qualified(object: Placed, isAlways = false): string {
+  #qualified(object: PlacedName, isAlways = false): string {
     const name = quoteIdentifier(object.name)
     if (!isAlways && this.#isOnPath(object)) return name
     return `${quoteIdentifier(printedSchema(this.#objects.reader.definitions, object.namespace))}.${name}`
@@ -265,20 +266,13 @@ export class SchemaLookup implements CatalogLookup {
     const objects = this.#objects
     const routine = (catalog ?? 'pg_proc') === 'pg_proc' ? objects.routine(oid) : null
     if (routine !== null) return routine.comment ?? null
-    const owner = objects.owner(oid)
-    const schema =
-      owner === null
-        ? [...objects.namespaces()].find((name) => objects.namespaceOid(name) === oid)
-        : undefined
     if (catalog === 'pg_database') return databaseComment(objects, oid)
     if (catalog === 'pg_extension')
       return extensionDescriptions(objects).find((each) => each.oid === oid)?.text ?? null
-    const described =
-      owner !== null
-        ? descriptionsOf(owner)
-        : schema === undefined
-          ? textSearchDescriptions
-          : schemaDescriptions(objects, schema)
+    const owner = objects.owner(oid)
+    const schema = owner === null ? objects.namespaceByOid(oid) : undefined
+    const others = schema === undefined ? textSearchDescriptions : schemaDescriptions(objects, schema)
+    const described = owner === null ? others : descriptionsOf(owner)
     const found = described.find(
       (each) => each.oid === oid && each.column === column && (catalog ?? each.catalog) === each.catalog,
     )
@@ -378,12 +372,8 @@ export class SchemaLookup implements CatalogLookup {
     if (type.kind !== 'oid' || type.variant === undefined) return null
     const { reader, meter } = this.#objects
     const there = new SchemaLookup(new CatalogObjects({ ...reader, environment }, meter))
-    try {
-      return this.nameOf(type.variant, there.oidNamed(type.variant, name))
-    } catch (error) {
-      if (error instanceof SqlFailure) return null
-      throw error
-    }
+    const { variant } = type
+    return unlessFailed(() => this.nameOf(variant, there.oidNamed(variant, name))) ?? null
   }
 
   /** A schema and a dot if the search path would not find the names of the extension; otherwise empty. */
@@ -439,13 +429,8 @@ export class SchemaLookup implements CatalogLookup {
     }
     if (found.kind === 'f') {
       const { definitions } = this.#objects.reader
-      return foreignKeyText(
-        found.key,
-        found.table,
-        definitions,
-        (parent) => this.#qualified(parent),
-        quoteIdentifier,
-      )
+      const nameOf = (parent: PlacedName): string => this.#qualified(parent)
+      return foreignKeyText(found.key, found.table, definitions, nameOf, quoteIdentifier)
     }
     const texts = this.#keyTexts(found.index, isPretty)
     const keys = texts.slice(0, found.index.columns.length)

@@ -40,11 +40,13 @@ import {
   POSTGRES_INFORMATION_SCHEMA,
   schemaName,
 } from '../../sql/schema/namespace-names.ts'
+
 import {
   type Dependency,
   isTypeObject,
   ROOT_AUTHOR,
   type RoutineDefinition,
+  type SchemaObject,
 } from '../../sql/schema/objects.ts'
 import {
   COMPOSITE_OIDS,
@@ -64,6 +66,7 @@ import type { StatementCall } from '../call.ts'
 import { allows, isAdministrator, isService, privilegeKey } from '../privileges/holders.ts'
 import { mayExecute, maySee, mayUseType } from '../privileges/object-access.ts'
 import { isUnderPolicies } from '../privileges/row-security.ts'
+import { cached } from '../runtime/cached.ts'
 import { type BuiltInRoutine, builtInObjects, builtInRoutine } from './built-in-objects.ts'
 
 export type CatalogReader = Pick<
@@ -127,6 +130,8 @@ export type CatalogConstraint = {
 /** What a row of a catalog can belong to. */
 export type CatalogOwner = NamespaceMember | RoutineDefinition
 
+type MemberOf<Kind> = Extract<NamespaceMember, { readonly kind: Kind }>
+
 export interface CatalogCandidates {
   readonly owners: Iterable<CatalogOwner>
   readonly builtIns: Iterable<BuiltInRoutine>
@@ -136,15 +141,13 @@ export class CatalogObjects {
   readonly reader: CatalogReader
   /** Is charged for printing definitions. */
   readonly meter: Meter | undefined
-  readonly #candidates: Iterable<CatalogOwner> | undefined
-  readonly #builtIns: Iterable<BuiltInRoutine> | undefined
+  readonly #candidates: CatalogCandidates | undefined
 
   /** With `candidates`, the lists leave out all other members and their parts. Lookups still find them. */
   constructor(reader: CatalogReader, meter?: Meter, candidates?: CatalogCandidates) {
     this.reader = reader
     this.meter = meter
-    this.#candidates = candidates?.owners
-    this.#builtIns = candidates?.builtIns
+    this.#candidates = candidates
   }
 
   /** The role `user` sees `public`, and the schemas that have something for it. */
@@ -173,6 +176,10 @@ export class CatalogObjects {
     return this.reader.definitions.namespace(namespace, 'postgres')?.oid ?? 0
   }
 
+  namespaceByOid(oid: number): string | undefined {
+    return [...this.namespaces()].find((name) => this.namespaceOid(name) === oid)
+  }
+
   maySee(member: NamespaceMember): boolean {
     const { definitions, environment, actor } = this.reader
     if (member.kind === 'system') return SYSTEM_SCHEMAS.includes(member.namespace)
@@ -188,13 +195,17 @@ export class CatalogObjects {
     const lists =
       this.#candidates === undefined
         ? Array.from(this.namespaces(), (name) => definitions.membersOf(name))
-        : [this.#candidates]
+        : [this.#candidates.owners]
     for (const members of lists)
       for (const member of members) if (isMember(member) && this.maySee(member)) yield member
   }
 
+  *membersOfKind<Kind extends SchemaObject['kind']>(kind: Kind): Generator<MemberOf<Kind>> {
+    for (const member of this.members()) if (member.kind === kind) yield member as MemberOf<Kind>
+  }
+
   *routines(): Generator<RoutineDefinition> {
-    for (const object of this.#candidates ?? this.reader.definitions.objects)
+    for (const object of this.#candidates?.owners ?? this.reader.definitions.objects)
       if (object.kind === 'routine' && this.#maySeeRoutine(object)) yield object
   }
 
@@ -210,7 +221,9 @@ export class CatalogObjects {
     return installedExtension(definitions, environment.database, extension)?.namespace ?? null
   }
 
-  *builtInRoutines(among = this.#builtIns ?? builtInObjects().routines.values()): Generator<BuiltInRoutine> {
+  *builtInRoutines(
+    among = this.#candidates?.builtIns ?? builtInObjects().routines.values(),
+  ): Generator<BuiltInRoutine> {
     for (const routine of among) {
       const placed = this.#placed(routine)
       if (placed !== null) yield placed
@@ -247,8 +260,11 @@ export class CatalogObjects {
     return found !== null && isMember(found) && this.maySee(found) ? found : null
   }
 
-  *relations(): Generator<CatalogRelation> {
-    for (const member of this.members()) yield* relationsOf(member)
+  /** Those of all kinds, unless some are given. */
+  *relations(...kinds: readonly CatalogRelation['kind'][]): Generator<CatalogRelation> {
+    for (const member of this.members())
+      for (const relation of relationsOf(member))
+        if (kinds.length === 0 || kinds.includes(relation.kind)) yield relation
   }
 
   relation(oid: number): CatalogRelation | undefined {
@@ -313,18 +329,11 @@ export function seesSession({ isConfined, holders: [current, ...authors] = [] }:
   )
 }
 
-const defaultOids = new WeakMap<Definitions, Map<number, number>>()
-
 /** By the OIDs of the tables. */
-function firstDefaultOids(definitions: Definitions): ReadonlyMap<number, number> {
-  let firsts = defaultOids.get(definitions)
-  if (firsts === undefined) {
-    const take = oidsFrom(FIRST_DEFAULT_OID)
-    firsts = new Map(definitions.tables.map(({ oid = 0, columns }) => [oid, take(columns.length)]))
-    defaultOids.set(definitions, firsts)
-  }
-  return firsts
-}
+const firstDefaultOids = cached(({ tables }: Definitions): ReadonlyMap<number, number> => {
+  const take = oidsFrom(FIRST_DEFAULT_OID)
+  return new Map(tables.map(({ oid = 0, columns }) => [oid, take(columns.length)]))
+})
 
 /** The default database has the name that the session has connected with, which current_database() returns. */
 export function databasesOf({
@@ -339,24 +348,8 @@ export function databasesOf({
   ]
 }
 
-/**
- * A definition is immutable, so what is derived from it alone is kept for as long as it is. All schemas that contain
- * the definition share the result, and it is the same for every user.
- */
-export function cached<Result, Member extends object = NamespaceMember>(
-  derive: (member: Member) => Result,
-): (member: Member) => Result {
-  const results = new WeakMap<Member, Result>()
-  return (member) => {
-    const known = results.get(member)
-    if (known !== undefined) return known
-    const result = derive(member)
-    results.set(member, result)
-    return result
-  }
-}
-
-export const indexesOf = cached((member): readonly CatalogIndex[] => {
+/** All schemas that contain the definition share this and the next two, and they are the same for every user. */
+export const indexesOf = cached((member: NamespaceMember): readonly CatalogIndex[] => {
   if (!isTable(member)) return []
   const table = member
   const declared = table.indexes
@@ -378,7 +371,7 @@ export const indexesOf = cached((member): readonly CatalogIndex[] => {
   ]
 })
 
-export const relationsOf = cached((member): readonly CatalogRelation[] => {
+export const relationsOf = cached((member: NamespaceMember): readonly CatalogRelation[] => {
   const { oid = 0, namespace, name, comment } = member
   if (member.kind === 'composite')
     return [{ oid: oid + COMPOSITE_OIDS.relation, namespace, name, kind: 'c', member }]
@@ -391,7 +384,7 @@ export const relationsOf = cached((member): readonly CatalogRelation[] => {
   return [{ oid, namespace, name, kind, comment, member }, ...indexes]
 })
 
-export const constraintsOf = cached((member): readonly CatalogConstraint[] => {
+export const constraintsOf = cached((member: NamespaceMember): readonly CatalogConstraint[] => {
   if (!isTable(member)) return []
   const table = member
   const keys = indexesOf(table).flatMap((index): CatalogConstraint[] => {

@@ -55,11 +55,7 @@ const CLASSES: ReadonlyMap<string, readonly number[]> = new Map(
 /** The classes of the other methods are numbered from here. */
 const FIRST_METHOD_CLASS = 10_200
 /** The OIDs of the types that CLASSES lacks. */
-const OTHER_INPUTS: Readonly<Record<string, number>> = {
-  varchar: 1043,
-  cidr: 650,
-  tsvector: 3614,
-}
+const OTHER_INPUTS: Readonly<Record<string, number>> = { varchar: 1043, cidr: 650, tsvector: 3614 }
 
 function defaultOperatorClass(type: SqlType): string {
   const name = builtinOf(type)?.name ?? type.kind

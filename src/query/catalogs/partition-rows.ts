@@ -1,6 +1,7 @@
-/** The rows of pg_inherits and pg_partitioned_table, and what the other catalogs say about partitions (F23). */
+/** The rows of pg_inherits and pg_partitioned_table, and what other catalogs and functions say of partitions (F23). */
 
 import { partitionMapOf } from '../../sql/binder/partition-map.ts'
+import type { PartitionTree } from '../../sql/expression/catalog-lookup.ts'
 import { columnOf } from '../../sql/rows/layout.ts'
 import { isTable, ownChecks } from '../../sql/schema/definition.ts'
 import { parentOf, partitionsOf } from '../../sql/schema/partitions.ts'
@@ -13,6 +14,7 @@ import {
   constraintsOf,
   indexesOf,
   nodeTree,
+  relationsOf,
 } from './objects.ts'
 import { operatorClassOid } from './operator-classes.ts'
 import { collationOf } from './type-rows.ts'
@@ -92,4 +94,18 @@ export function* partitionedTableRows(objects: CatalogObjects): Generator<System
       partcollation: types.map(collationOf),
     }
   }
+}
+
+export function partitionTreeOf(objects: CatalogObjects, oid: number): PartitionTree | null {
+  const relation = objects.relation(oid)
+  if (relation === undefined || !isTable(relation.member)) return null
+  const parent = parentRelationOf(objects, relation)
+  if (parent !== undefined) return { parent, children: [] }
+  if (relation.member.partitioning === undefined) return null
+  const children = partitionsOf(objects.reader.definitions, relation.member)
+    .filter((partition) => objects.maySee(partition))
+    .flatMap(relationsOf)
+    .filter((child) => parentRelationOf(objects, child) === oid)
+    .map((child) => child.oid)
+  return { parent: null, children: children.sort((a, b) => a - b) }
 }

@@ -26,7 +26,7 @@ import {
   schemaDescriptions,
 } from './descriptions.ts'
 import { availableExtensionRows, extensionDescriptions, extensionRows } from './extensions.ts'
-import { SchemaLookup } from './lookup.ts'
+import type { SchemaLookup } from './lookup.ts'
 import {
   type CatalogColumn,
   type CatalogConstraint,
@@ -74,7 +74,11 @@ import {
 
 /** A row, or several objects that each have some of its columns. Spreading them into one is several times slower. */
 export type RowParts = SystemRow | SystemRow[]
-export type CatalogRows = (objects: CatalogObjects, context: StatementContext) => Iterable<RowParts>
+export type CatalogRows = (
+  objects: CatalogObjects,
+  lookup: SchemaLookup,
+  context: StatementContext,
+) => Iterable<RowParts>
 
 const DEFAULT_TABLESPACE = 1_663
 const UTF8 = 6
@@ -163,11 +167,11 @@ export const pgCatalogRows: Readonly<
   pg_stats: columnStatisticsRows,
   pg_tables: tableView,
   pg_tablespace: () => [{ oid: DEFAULT_TABLESPACE, spcname: 'pg_default', spcowner: ROOT_OID }],
-  pg_timezone_abbrevs: zoneAbbreviationRows,
-  pg_timezone_names: zoneNameRows,
+  pg_timezone_abbrevs: (_objects, _lookup, context) => zoneAbbreviationRows(context),
+  pg_timezone_names: (_objects, _lookup, context) => zoneNameRows(context),
   pg_trigger: triggerRows,
   ...TEXT_SEARCH_ROWS,
-  pg_type: (objects) => typeRows(objects, new SchemaLookup(objects)),
+  pg_type: typeRows,
   pg_views: viewView,
 }
 
@@ -212,7 +216,7 @@ function* recoveryConflicts({ reader }: CatalogObjects): Generator<SystemRow> {
 
 function* classes(objects: CatalogObjects): Generator<SystemRow> {
   for (const relation of objects.relations()) {
-    const { oid, name, namespace, kind, member } = relation
+    const { oid, name, namespace, kind, member, index } = relation
     const hasRows = kind === 'r' || kind === 'm'
     const table = hasRows && isTable(member) && member.kind !== 'system' ? member : null
     yield {
@@ -222,12 +226,8 @@ function* classes(objects: CatalogObjects): Generator<SystemRow> {
       reltype: kind === 'i' ? 0 : (listedType(member)?.oid ?? 0),
       relowner: shownOwner(member),
       relacl: kind === 'i' || kind === 'c' ? null : aclOfObject(objects, member),
-      relam: hasRows
-        ? ACCESS_METHODS.heap
-        : kind === 'i'
-          ? ACCESS_METHODS[declaredMethodOf(relation.index ?? {})]
-          : 0,
-      reloptions: relation.index?.storageParameters ?? optionsOfView(relation),
+      relam: hasRows ? ACCESS_METHODS.heap : index ? ACCESS_METHODS[declaredMethodOf(index)] : 0,
+      reloptions: index?.storageParameters ?? optionsOfView(relation),
       reltuples: -1,
       relhasindex: table !== null && indexesOf(table).length > 0,
       relpersistence: kind !== 'c' && isTemporaryObject(member) ? 't' : 'p',
@@ -406,8 +406,7 @@ function ownColumns(objects: CatalogObjects, constraint: CatalogConstraint): Sys
 }
 
 function* sequences(objects: CatalogObjects): Generator<SystemRow> {
-  for (const member of objects.members()) {
-    if (member.kind !== 'sequence') continue
+  for (const member of objects.membersOfKind('sequence')) {
     yield {
       seqrelid: member.oid,
       seqtypid: oidOfType(member.type),
@@ -424,8 +423,7 @@ function* sequences(objects: CatalogObjects): Generator<SystemRow> {
 /** As in PostgreSQL, last_value is NULL before the first draw, and for a user who may not read the sequence. */
 function* sequenceView(objects: CatalogObjects): Generator<SystemRow> {
   const { actor, definitions, tables } = objects.reader
-  for (const member of objects.members()) {
-    if (member.kind !== 'sequence') continue
+  for (const member of objects.membersOfKind('sequence')) {
     const { value, isCalled } = tables.sequences.counterOf(member)
     yield {
       schemaname: objects.schemaName(member.namespace),
@@ -506,37 +504,30 @@ function* settings({ reader }: CatalogObjects): Generator<SystemRow> {
 }
 
 function* tableView(objects: CatalogObjects): Generator<SystemRow> {
-  for (const { kind, namespace, name, member } of objects.relations()) {
-    if (kind !== 'r') continue
-    const hasindexes = indexesOf(member).length > 0
-    const hastriggers = isTable(member) && objects.hasTriggers(member)
+  for (const { namespace, name, member } of objects.relations('r')) {
     yield {
       schemaname: objects.schemaName(namespace),
       tablename: name,
       tableowner: ownerName(objects, member),
-      hasindexes,
-      hastriggers,
+      hasindexes: indexesOf(member).length > 0,
+      hastriggers: isTable(member) && objects.hasTriggers(member),
       rowsecurity: isTable(member) && member.rowSecurity?.isEnabled === true,
     }
   }
 }
 
-function* viewView(objects: CatalogObjects): Generator<SystemRow> {
-  const lookup = new SchemaLookup(objects)
-  for (const { oid, kind, namespace, name, member } of objects.relations()) {
-    if (kind !== 'v') continue
-    const definition = lookup.viewText(oid, false)
+function* viewView(objects: CatalogObjects, lookup: SchemaLookup): Generator<SystemRow> {
+  for (const { oid, namespace, name, member } of objects.relations('v')) {
     yield {
       schemaname: objects.schemaName(namespace),
       viewname: name,
       viewowner: ownerName(objects, member),
-      definition,
+      definition: lookup.viewText(oid, false),
     }
   }
 }
 
-function* materializedViewView(objects: CatalogObjects): Generator<SystemRow> {
-  const lookup = new SchemaLookup(objects)
+function* materializedViewView(objects: CatalogObjects, lookup: SchemaLookup): Generator<SystemRow> {
   for (const view of objects.members()) {
     if (!isMaterialized(view)) continue
     yield {
@@ -550,10 +541,8 @@ function* materializedViewView(objects: CatalogObjects): Generator<SystemRow> {
   }
 }
 
-function* indexView(objects: CatalogObjects): Generator<SystemRow> {
-  const lookup = new SchemaLookup(objects)
-  for (const { oid, kind, namespace, name, member } of objects.relations()) {
-    if (kind !== 'i') continue
+function* indexView(objects: CatalogObjects, lookup: SchemaLookup): Generator<SystemRow> {
+  for (const { oid, namespace, name, member } of objects.relations('i')) {
     const indexdef = lookup.indexText(oid, 0, false)
     yield { schemaname: objects.schemaName(namespace), tablename: member.name, indexname: name, indexdef }
   }

@@ -5,9 +5,8 @@ import { PUBLIC_ROLE } from '../../sql/schema/access.ts'
 import { isTable, type TableDefinition } from '../../sql/schema/definition.ts'
 import { type PolicyDefinition, policiesOf } from '../../sql/schema/policies.ts'
 import type { SystemRow } from '../system/system-row.ts'
-import { SchemaLookup } from './lookup.ts'
-import type { CatalogObjects } from './objects.ts'
-import { nodeTree } from './objects.ts'
+import type { SchemaLookup } from './lookup.ts'
+import { type CatalogObjects, nodeTree } from './objects.ts'
 
 const COMMAND_LETTERS = { all: '*', select: 'r', insert: 'a', update: 'w', delete: 'd' }
 
@@ -36,8 +35,7 @@ export function* policyRows(objects: CatalogObjects): Generator<SystemRow> {
   }
 }
 
-export function* policyViewRows(objects: CatalogObjects): Generator<SystemRow> {
-  const lookup = new SchemaLookup(objects)
+export function* policyViewRows(objects: CatalogObjects, lookup: SchemaLookup): Generator<SystemRow> {
   const { definitions } = objects.reader
   for (const [policy, table] of visiblePolicies(objects)) {
     const [qual = null, check = null] = treesOf(policy).map(

@@ -90,26 +90,17 @@ export class RoutineLookup {
     const routine = builtIn ?? this.#objects.routine(oid)
     // CREATE FUNCTION cannot describe an aggregate.
     if (routine === null || (builtIn?.letter === 'a' && part === 'definition')) return null
-    const printer = this.#printer(routine, style)
+    const { reader, meter } = this.#objects
+    const printer = new RoutinePrinter(routine, {
+      name: this.#qualified(routine),
+      type: (type) => this.#typeText(type),
+      source: (source) =>
+        printRoutineSource(must(this.#objects.routine(oid), 'stored routine'), source, reader, meter, style),
+    })
     if (part === 'identity') return printer.arguments(false)
     if (part !== 'defaults' && typeof part === 'string') return printer[part]()
     const parameters = routine.parameters.filter((_, at) => part === 'defaults' || part === at + 1)
     return parameters.flatMap((parameter) => printer.default(parameter) ?? []).join(', ') || null
-  }
-
-  #printer(routine: ListedRoutine, style: ViewStyle): RoutinePrinter {
-    return new RoutinePrinter(routine, {
-      name: this.#qualified(routine),
-      type: (oid) => this.#typeText(oid),
-      source: (source) =>
-        printRoutineSource(
-          must(this.#objects.routine(routine.oid), 'stored routine'),
-          source,
-          this.#objects.reader,
-          this.#objects.meter,
-          style,
-        ),
-    })
   }
 
   #builtInsNamed(name: QualifiedName): readonly BuiltInRoutine[] {

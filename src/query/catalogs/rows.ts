@@ -12,11 +12,12 @@ import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
 import { withNamesForOids } from '../../sql/types/postgres/builtin-types.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
+import { cached } from '../runtime/cached.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import { informationSchemaRows } from './information-schema.ts'
 import { candidatesFor } from './key-lookup.ts'
 import { SchemaLookup } from './lookup.ts'
-import { type CatalogCandidates, CatalogObjects, type CatalogReader, cached } from './objects.ts'
+import { type CatalogCandidates, CatalogObjects, type CatalogReader } from './objects.ts'
 import { type CatalogRows, pgCatalogRows, type RowParts } from './pg-catalog.ts'
 import { CatalogCache } from './row-cache.ts'
 
@@ -76,7 +77,8 @@ function* buildRows(
 ): Generator<readonly Value[]> {
   const sources: Readonly<Record<string, CatalogRows>> =
     table.namespace === PG_CATALOG ? pgCatalogRows : informationSchemaRows
-  for (const row of sources[table.name]?.(objects, context) ?? []) yield valuesOf(table, row)
+  for (const row of sources[table.name]?.(objects, new SchemaLookup(objects), context) ?? [])
+    yield valuesOf(table, row)
 }
 
 export function catalogTuple(table: TableDefinition, row: SystemRow): Tuple {

@@ -4,7 +4,6 @@ import { storedEnvironment } from '../../sql/binder/gateway-expression.ts'
 import { triggerScope } from '../../sql/binder/trigger-condition.ts'
 import { currentSource } from '../../sql/ddl/source-text.ts'
 import { isSameEnvironment } from '../../sql/environment.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
 import { bind } from '../../sql/expression-binder/bind.ts'
 import { inputsOf } from '../../sql/expression-binder/inputs.ts'
 import { tableScope } from '../../sql/expression-binder/scope.ts'
@@ -23,6 +22,7 @@ import type { GatewayExpression } from '../../sql/schema/definition-parts.ts'
 import { isGateway } from '../../sql/schema/gateway-expressions.ts'
 import { isSameType } from '../../sql/types/compatibility.ts'
 import { BOOLEAN } from '../../sql/types/sql-type.ts'
+import { unlessFailed } from '../runtime/outcome.ts'
 import { type CatalogObjects, type CatalogReader, visibilityKey } from './objects.ts'
 import { isDump } from './portability.ts'
 
@@ -74,12 +74,12 @@ function printCached(
   const forms = known?.table === table ? known.forms : []
   const form = Number(style.isPretty)
   if (forms[form] !== undefined) return forms[form]
-  const { text, kind } = print(stored, table, objects, style)
-  if (text.length <= KEPT_LENGTH) {
-    forms[form] = { text, kind }
+  const result = print(stored, table, objects, style)
+  if (result.text.length <= KEPT_LENGTH) {
+    forms[form] = result
     printed.texts.set(stored, { table, forms })
   }
-  return { text, kind }
+  return result
 }
 
 function print(
@@ -89,31 +89,17 @@ function print(
   style: PrintStyle,
 ): PrintedExpression {
   const text = currentSource(stored, table, definitions)
-  try {
+  // An expression of the classic dialect may mean nothing in this one.
+  const result = unlessFailed((): PrintedExpression => {
     const { expression, literals } = parseExpressionText(text)
-    const source = new BoundText(
-      text,
-      inputsOf(
-        literals,
-        [],
-        meter,
-        { ...environment, dialect: 'postgres', ...(isGateway(stored) && { dependsOn: stored.dependsOn }) },
-        definitions,
-      ),
-    )
+    const own = { ...environment, ...(isGateway(stored) && { dependsOn: stored.dependsOn }) }
+    const inputs = inputsOf(literals, [], meter, { ...own, dialect: 'postgres' }, definitions)
+    const source = new BoundText(text, inputs)
     bind(expression, tableScope(table, '', source.inputs))
-    const printer = new ExpressionPrinter(source, style, {
-      column: (syntax) => {
-        const bound = source.bound(syntax)
-        const column = table.columns.find(({ id }) => bound.kind === 'column' && id === bound.column)
-        return {
-          kind: 'column',
-          type: bound.type,
-          text: table.name === '' ? 'VALUE' : quoteIdentifier((column ?? unprintable()).name),
-        }
-      },
-      star: unprintable,
-      subquery: unprintable,
+    const printer = printerOf(source, style, (syntax) => {
+      const bound = source.bound(syntax)
+      const column = table.columns.find(({ id }) => bound.kind === 'column' && id === bound.column)
+      return table.name === '' ? 'VALUE' : quoteIdentifier((column ?? unprintable()).name)
     })
     // When a column gets another type, its default keeps the old one under a cast.
     const { expression: kept } = stored
@@ -122,11 +108,8 @@ function print(
     const term = printer.typed(expression, original.type)
     const shown = isSameType(term.type, kept.type) ? term : printer.build.withHiddenCast(term)
     return { text: render(shown.text) ?? text, kind: term.kind }
-  } catch (error) {
-    // An expression of the classic dialect may mean nothing in this one.
-    if (error instanceof SqlFailure) return { text, kind: 'operator' }
-    throw error
-  }
+  })
+  return result ?? { text, kind: 'operator' }
 }
 
 export function printTriggerCondition(
@@ -136,21 +119,22 @@ export function printTriggerCondition(
   style: PrintStyle,
 ): string {
   const text = withCurrentNames(condition, table, definitions)
-  try {
+  const result = unlessFailed(() => {
     const { expression, literals } = parseExpressionText(text)
     const own = storedEnvironment(condition, table.namespace, environment)
     const source = new BoundText(text, inputsOf(literals, [], meter, own, definitions))
     bind(expression, triggerScope(table, source.inputs))
-    const printer = new ExpressionPrinter(source, style, {
-      column: (syntax) => ({ kind: 'column', type: source.bound(syntax).type, text: rowReference(syntax) }),
-      star: unprintable,
-      subquery: unprintable,
-    })
-    return render(printer.typed(expression, BOOLEAN).text) ?? text
-  } catch (error) {
-    if (error instanceof SqlFailure) return text
-    throw error
-  }
+    return render(printerOf(source, style, rowReference).typed(expression, BOOLEAN).text)
+  })
+  return result ?? text
+}
+
+function printerOf(source: BoundText, style: PrintStyle, nameOf: typeof rowReference): ExpressionPrinter {
+  return new ExpressionPrinter(source, style, {
+    column: (syntax) => ({ kind: 'column', type: source.bound(syntax).type, text: nameOf(syntax) }),
+    star: unprintable,
+    subquery: unprintable,
+  })
 }
 
 /** NEW.c, (NEW).c, NEW or NEW.* */

@@ -57,18 +57,12 @@ function comment(catalog: ObjectDescription['catalog'], oid: number, text: strin
 }
 
 export const textSearchDescriptions: readonly ObjectDescription[] = [
-  ...searchObjects.configuration.flatMap(({ oid, words: { oid: dictionary, language } }) => [
-    comment(
-      'pg_ts_config',
-      oid,
-      language ? `configuration for ${language} language` : 'simple configuration',
-    ),
-    comment(
-      'pg_ts_dict',
-      dictionary,
-      language ? `snowball stemmer for ${language} language` : SIMPLE_DICTIONARY,
-    ),
-  ]),
+  ...searchObjects.configuration.flatMap(({ oid, words: { oid: dictionary, language } }) => {
+    const [ofConfig, ofDictionary] = language
+      ? [`configuration for ${language} language`, `snowball stemmer for ${language} language`]
+      : ['simple configuration', SIMPLE_DICTIONARY]
+    return [comment('pg_ts_config', oid, ofConfig), comment('pg_ts_dict', dictionary, ofDictionary)]
+  }),
   comment('pg_ts_parser', DEFAULT_PARSER.oid, 'default word parser'),
   comment('pg_ts_template', TEMPLATES.simple, SIMPLE_DICTIONARY),
   comment('pg_ts_template', TEMPLATES.snowball, 'snowball stemmer'),

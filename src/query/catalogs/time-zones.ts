@@ -38,7 +38,7 @@ function stateOf(
   }
 }
 
-export function* zoneNameRows(_objects: unknown, context: StatementContext): Generator<SystemRow> {
+export function* zoneNameRows(context: StatementContext): Generator<SystemRow> {
   for (const group of ZONE_NAMES.split(';')) {
     const [abbreviations = [], words = []] = group.split(':').map(wordsOf)
     let prefix = ''
@@ -54,7 +54,7 @@ export function* zoneNameRows(_objects: unknown, context: StatementContext): Gen
   }
 }
 
-export function* zoneAbbreviationRows(_objects: unknown, context: StatementContext): Generator<SystemRow> {
+export function* zoneAbbreviationRows(context: StatementContext): Generator<SystemRow> {
   const daylight = wordsOf(DAYLIGHT_ABBREVIATIONS)
   for (const name of zoneAbbreviations()) {
     const { utc_offset, is_dst } = stateOf(zoneNamed(name), context)

@@ -9,9 +9,8 @@ import {
 } from '../../sql/schema/definition.ts'
 import { mayWrite } from '../privileges/object-access.ts'
 import type { SystemRow } from '../system/system-row.ts'
-import { SchemaLookup } from './lookup.ts'
-import type { CatalogObjects } from './objects.ts'
-import { nodeTree } from './objects.ts'
+import type { SchemaLookup } from './lookup.ts'
+import { type CatalogObjects, nodeTree } from './objects.ts'
 
 /** The bits of pg_trigger.tgtype. */
 const TYPE_BITS = {
@@ -49,9 +48,8 @@ export function* triggerRows(objects: CatalogObjects): Generator<SystemRow> {
 }
 
 /** It has a row for each event except TRUNCATE, and shows only the tables that the account may write. */
-export function* standardTriggerRows(objects: CatalogObjects): Generator<SystemRow> {
+export function* standardTriggerRows(objects: CatalogObjects, lookup: SchemaLookup): Generator<SystemRow> {
   const { environment, actor } = objects.reader
-  const lookup = new SchemaLookup(objects)
   for (const [trigger, table] of visibleTriggers(objects)) {
     if (!mayWrite(actor, objects.reader.definitions, table)) continue
     const schema = objects.schemaName(table.namespace)

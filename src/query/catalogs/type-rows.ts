@@ -77,10 +77,7 @@ function* withArray(type: SqlType, row: SystemRow): Generator<SystemRow[]> {
   yield [commonColumns(type), row]
   if (!row.typarray) return
   const { typarray: oid, oid: typelem = 0, typnamespace = 0, typcollation = 0, typowner = ROOT_OID } = row
-  const array = {
-    typcategory: 'A',
-    typinput: INPUT_FUNCTIONS.array_in,
-  }
+  const array = { typcategory: 'A', typinput: INPUT_FUNCTIONS.array_in }
   const typtype = row.typtype === 'p' ? 'p' : 'b'
   yield [
     commonColumns({ kind: 'array', element: type }),
@@ -165,14 +162,12 @@ export function declaredModifier(type: SqlType): number {
 export function* domainChecks(
   objects: CatalogObjects,
 ): Generator<DomainCheck & { readonly domain: DomainDefinition }> {
-  for (const domain of objects.members())
-    if (domain.kind === 'domain') for (const check of domain.checks) yield { ...check, domain }
+  for (const domain of objects.membersOfKind('domain'))
+    for (const check of domain.checks) yield { ...check, domain }
 }
 
 export function* enumRows(objects: CatalogObjects): Generator<SystemRow> {
-  for (const member of objects.members()) {
-    if (member.kind !== 'enum') continue
-    for (const [at, { label }] of member.labels.entries())
-      yield { enumtypid: member.oid, enumsortorder: at + 1, enumlabel: label }
-  }
+  for (const { oid, labels } of objects.membersOfKind('enum'))
+    for (const [at, { label }] of labels.entries())
+      yield { enumtypid: oid, enumsortorder: at + 1, enumlabel: label }
 }

@@ -38,7 +38,8 @@ export const check: RunnerOf<'check', ReadDeps> = function* (host, given, { tabl
   const tables = name === null ? definitions.tables : [storedRelationOf(call, name)]
   const objects =
     name === null ? definitions.objects.filter((one) => one.kind === 'view' || one.kind === 'domain') : []
-  const progress = new Progress(tables.reduce((sum, { id }) => sum + (shards.rowsOf(id) ?? 0), 0))
+  const totalRows = tables.reduce((sum, { id }) => sum + (shards.rowsOf(id) ?? 0), 0)
+  const progress: CheckProgress = { object: '', checkedRows: () => 0, totalRows, problems: 0 }
   const memory = reads.memory.open(options.principal)
   host.checks.add(progress)
   try {
@@ -58,42 +59,25 @@ export const check: RunnerOf<'check', ReadDeps> = function* (host, given, { tabl
   }
 }
 
-class Progress implements CheckProgress {
-  object = ''
-  problems = 0
-  earlierRows = 0
-  /** The rows checked so far in the current table and group. */
-  currentRows: (() => number) | null = null
-  readonly totalRows: number
-
-  constructor(totalRows: number) {
-    this.totalRows = totalRows
-  }
-
-  get checkedRows(): number {
-    return this.earlierRows + (this.currentRows?.() ?? 0)
-  }
-}
-
 /** Checks the table in one group after another. */
 function* checkTable(
   { host, reads }: ReadDeps,
   call: StatementCall,
   table: TableDefinition,
-  progress: Progress,
+  progress: CheckProgress,
 ): Pauses<DatabaseProblem[]> {
   const { user, owner } = call.actor
   const request = { id: table.id, oid: table.oid, actor: { user, owner }, node: host.status().name }
-  const trackProgress = (rows: () => number): void => {
-    progress.currentRows = rows
-  }
   const found = outdatedInTable(table, call.definitions)
   for (let group = META_GROUP; group <= host.group.state.sharding.count; group++) {
+    const earlierRows = progress.checkedRows()
+    const trackProgress = (rows: () => number): void => {
+      progress.checkedRows = () => earlierRows + rows()
+    }
     const answer = yield* callShard(host, group, tableCheckCall(reads), request, { ...call, trackProgress })
     if (answer === null) throw new Restart('schema')
     found.push(...answer.problems)
-    progress.earlierRows += answer.rows
-    progress.currentRows = null
+    trackProgress(() => answer.rows)
   }
   return found
 }

@@ -13,12 +13,10 @@ import { entriesOf, type IndexEntry } from '../../engine/write-plans/index-entri
 import { KeyLink } from '../../engine/write-plans/key-link.ts'
 import { type IndexShape, shapeOf, type TableShape } from '../../engine/write-plans/table-shape.ts'
 import { keyNames, valueText } from '../../engine/write-plans/violations.ts'
-import { must } from '../../lib/assert.ts'
 import { type ByteString, toByteString } from '../../lib/bytes.ts'
 import type { Slice } from '../../lib/slice.ts'
 import { type GroupIdentity, groupOfOwner, META_GROUP } from '../../protocol/shards.ts'
 import { POSTGRES } from '../../sql/environment.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/executor/operators/operator-run.ts'
 import { StoredRow, seqOf } from '../../sql/rows/row-codec.ts'
 import {
@@ -38,11 +36,13 @@ import {
   withoutPending,
 } from '../../sql/schema/definition.ts'
 import { isDeferrable } from '../../sql/schema/index-keys.ts'
-import type { BorrowedRow, SlicedRead } from '../../storage/lsm/types.ts'
+import type { BorrowedRow } from '../../storage/lsm/types.ts'
 import type { GatewayContext } from '../gateway-context.ts'
+import { unlessFailed } from '../runtime/outcome.ts'
 import type { ReadableState } from '../scans/keyspace-guard.ts'
 import type { QueryExecution } from '../scans/query-task.ts'
 import { RangeScan } from '../scans/range-scan.ts'
+import { ScanStepper } from '../scans/scan-stepper.ts'
 import { EntryChecksums } from './entry-checksums.ts'
 import { type RecomputedColumn, recomputedColumns } from './padding-check.ts'
 import * as problems from './problems.ts'
@@ -100,10 +100,10 @@ export class TableCheck implements QueryExecution {
   readonly #unclaimed = new Map<number, number>()
   /** By the text of the problem. */
   readonly #tallies = new Map<string, Tally>()
+  readonly #stepper = new ScanStepper()
   readonly #steps = this.#run()
   #lookups: Lookup[] = []
   #violations: Violation[] = []
-  #slice: Slice | null = null
   #isSecondScan = false
   #lastPrefix: ByteString | null = null
 
@@ -138,9 +138,8 @@ export class TableCheck implements QueryExecution {
   }
 
   step(slice: Slice): 'again' | 'waiting' | 'done' {
-    this.#slice = slice
     this.#context.beginSlice(slice)
-    return this.#steps.next().value ?? 'done'
+    return this.#stepper.step(this.#steps, slice)
   }
 
   *#run(): Pauses {
@@ -181,7 +180,7 @@ export class TableCheck implements QueryExecution {
       return next === null
     }
     const range = { from, to: tableRange(this.#shape.table.id).to, reverse: false }
-    yield* this.#finish(new RangeScan(this.#state, [range], visit, this.#ready))
+    yield* this.#stepper.run(new RangeScan(this.#state, [range], visit, this.#ready))
     return next
   }
 
@@ -251,7 +250,7 @@ export class TableCheck implements QueryExecution {
     const unmatched: { row: ByteString; entry: IndexEntry; holder: ByteString | null }[] = []
     const visit = (value: Buffer | null, at: number): boolean => {
       const lookup = lookups[at] as Lookup
-      this.#slice?.weigh?.(value?.length ?? 0)
+      this.#stepper.slice.weigh?.(value?.length ?? 0)
       if ('link' in lookup) {
         const { row, link } = lookup
         if (value === null)
@@ -264,13 +263,8 @@ export class TableCheck implements QueryExecution {
       }
       return true
     }
-    yield* this.#finish(
-      this.#state.get(
-        lookups.map(({ key }) => key),
-        visit,
-        this.#ready,
-      ),
-    )
+    const keys = lookups.map(({ key }) => key)
+    yield* this.#stepper.run(this.#state.get(keys, visit, this.#ready))
     // A row counts once, however many of its entries in a GIN index are missing.
     const distinct = new Map(unmatched.map((each) => [`${each.entry.index.definition.id} ${each.row}`, each]))
     for (const { row, entry, holder } of distinct.values()) {
@@ -335,12 +329,7 @@ export class TableCheck implements QueryExecution {
   /** Returns undefined if the evaluation fails. Each has its own cost limit, as it had when it was validated. */
   #attempt<T>(evaluate: () => T): T | undefined {
     this.#context.beginRow()
-    try {
-      return evaluate()
-    } catch (error) {
-      if (error instanceof SqlFailure) return undefined
-      throw error
-    }
+    return unlessFailed(evaluate)
   }
 
   #countEntries(index: number, count: number): void {
@@ -358,21 +347,12 @@ export class TableCheck implements QueryExecution {
   *#get(key: ByteString): Pauses<Buffer | null> {
     let found: Buffer | null = null
     const visit = (value: Buffer | null): boolean => {
-      this.#slice?.weigh?.(value?.length ?? 0)
+      this.#stepper.slice.weigh?.(value?.length ?? 0)
       found = value
       return true
     }
-    yield* this.#finish(this.#state.get([key], visit, this.#ready))
+    yield* this.#stepper.run(this.#state.get([key], visit, this.#ready))
     return found
-  }
-
-  *#finish(read: SlicedRead): Pauses {
-    for (;;) {
-      const outcome = read.step(must(this.#slice, 'time slice'))
-      if (outcome === 'done') return
-      if (outcome instanceof Error) throw outcome
-      yield outcome
-    }
   }
 }
 

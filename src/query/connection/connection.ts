@@ -19,7 +19,7 @@ import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import { parseMessage } from '../parse-message.ts'
 import { drive, rethrow } from '../runtime/driver.ts'
 import { SETTINGS } from '../session/setting-table.ts'
-import { textSettingsOf } from '../session/text-settings.ts'
+import { SessionTextSettings } from '../session/text-settings.ts'
 import { deferralBeforeUpgrade, deferralOf } from '../statements/grouping.ts'
 import { ConnectionRun } from './connection-run.ts'
 import { type ConnectionDeps, ConnectionState, type ConnectionStatement } from './connection-state.ts'
@@ -41,7 +41,7 @@ export class ConnectionSession implements SqlConnection {
   /** Throws SqlFailure if a setting is invalid. */
   constructor(deps: ConnectionDeps, client: SqlConnectionOptions) {
     this.#state = new ConnectionState(deps, client, 'postgres')
-    this.textSettings = textSettingsOf(this.#state)
+    this.textSettings = new SessionTextSettings(this.#state)
     this.portals = this.#state.block.portals
   }
 

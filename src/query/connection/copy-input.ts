@@ -18,7 +18,7 @@ import { GatewayContext } from '../gateway-context.ts'
 import { type Routine, type RoutineError, type RoutineRun, VALUE_BYTES } from '../routines/routine-run.ts'
 import type { PausedQuery } from '../runtime/paused-queries.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
-import { textSettingsOf } from '../session/text-settings.ts'
+import { SessionTextSettings } from '../session/text-settings.ts'
 
 /** A batch ends with the row that reaches one of these sizes, because it is decoded and written without a pause. */
 const [BATCH_ROWS, BATCH_VALUES, BATCH_BYTES] = [2_500, 40_000, 512 * 1024]
@@ -74,7 +74,7 @@ export class CopyInput implements CopyReceiver, PausedQuery {
     this.#run = run
     this.#memory = run.reads.memory.open(run.session.principal)
     this.#target = target
-    this.#decoder = new CopyDecoder(format, columns, textSettingsOf(run), this.#namesReader())
+    this.#decoder = new CopyDecoder(format, columns, new SessionTextSettings(run), this.#namesReader())
     this.#batchRows = Math.min(BATCH_ROWS, limits.sqlChangedRows, Math.ceil(BATCH_VALUES / columns.length))
     this.#idleTimer = new LazyTimer(run.host.clock)
     this.#channel = channel

@@ -12,7 +12,6 @@ import { META_GROUP } from '../../protocol/shards.ts'
 import { findTable } from '../../sql/binder/find-table.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
-import type { StatementSyntax } from '../../sql/parser/syntax.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { lookUpNamespace } from '../../sql/schema/resolver.ts'
 import { isTemporaryObject } from '../../sql/schema/temporary.ts'
@@ -23,7 +22,7 @@ import { submit } from '../schema/change-schema.ts'
 import { callEveryShard, callShard, type ShardCall } from '../shards/shard-call.ts'
 import { execute, readBarrier } from '../waits.ts'
 
-type FlushSyntax = Extract<StatementSyntax, { readonly kind: 'flush' | 'compact' }>
+type FlushSyntax = SyntaxOf<'flush' | 'compact'>
 
 export const flush: RunnerOf<'flush'> = function* (host, call, statement) {
   const { ids, scope } = yield* beginJobs(host, call, statement)
@@ -114,13 +113,11 @@ function tablesOf(
   const found = findTable(definitions, call.namespace, { ...table, at }, [], call.environment)
   if (isTemporaryObject(found))
     throw new SqlFailure('NOT_SUPPORTED', ['this statement on a temporary table', ''], at)
-  if (kind === 'compact' && (found.kind === 'system' || found.kind === 'stream'))
-    throw new SqlFailure('CANNOT_COMPACT', [`${found.namespace}.${found.name}`, found.kind.toUpperCase()], at)
-  if (found.kind === 'system') throw new SqlFailure('CANNOT_FLUSH', [`${found.namespace}.${found.name}`], at)
-  if (found.kind === 'stream') {
-    throw new SqlFailure('NO_FILES', [`${found.namespace}.${found.name}`, found.kind.toUpperCase()], at)
-  }
-  return [found]
+  const name = `${found.namespace}.${found.name}`
+  if (found.kind !== 'system' && found.kind !== 'stream') return [found]
+  if (kind === 'compact') throw new SqlFailure('CANNOT_COMPACT', [name, found.kind.toUpperCase()], at)
+  if (found.kind === 'system') throw new SqlFailure('CANNOT_FLUSH', [name], at)
+  throw new SqlFailure('NO_FILES', [name, found.kind.toUpperCase()], at)
 }
 
 /** KILL JOB 'id'. Files that the job has written but not committed are removed. */

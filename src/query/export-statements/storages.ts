@@ -41,13 +41,8 @@ export const createStorage: RunnerOf<'create storage'> = function* (host, call, 
     if (ifNotExists) return yield* confirmSchema(host, call, () => maintenance.storage(name.text), created)
     throw new SqlFailure('STORAGE_EXISTS', [name.text], name.at)
   }
-  if (!NAME.test(name.text)) {
-    throw new SqlFailure(
-      'INVALID_STORAGE',
-      [name.text, "the name may contain only letters, digits, '_' and '-'"],
-      name.at,
-    )
-  }
+  if (!NAME.test(name.text))
+    throw invalid(name.text, "the name may contain only letters, digits, '_' and '-'", name.at)
   if (maintenance.storages.length >= limits.storages)
     throw new SqlFailure('TOO_MANY_STORAGES', [`${limits.storages}`], at)
   const defaults = { title: name.text, description: '', folder: '', createdMs: 0, updatedMs: 0 }
@@ -57,13 +52,11 @@ export const createStorage: RunnerOf<'create storage'> = function* (host, call, 
   const described = options.reduce(withOption, first)
   const isS3 = options.findLast((option) => option.name === 'type')?.value.toLowerCase() === 's3'
   if (isS3 && call.environment.clusterVersion < MAINTENANCE_LEVEL) throw refusal('UPGRADING')
-  const fail = (text: string, position: number): never => {
-    throw new SqlFailure('INVALID_STORAGE', [first.name, text], position)
+  const path = options.findLast((option) => isPathOption(option.name))
+  if (path === undefined) throw invalid(first.name, `${isS3 ? 'BUCKET' : 'PATH'} '…' is required`, at)
+  const refuse = (text: string): never => {
+    throw invalid(first.name, text, path.at)
   }
-  const path =
-    options.findLast((option) => isPathOption(option.name)) ??
-    fail(`${isS3 ? 'BUCKET' : 'PATH'} '…' is required`, at)
-  const refuse = (text: string): never => fail(text, path.at)
   const folder = isS3
     ? bucketDirectory(path, files.bucket.location, refuse)
     : localDirectory(path, files.root.path, refuse)
@@ -78,14 +71,10 @@ export const alterStorage: RunnerOf<'alter storage'> = function* (host, call, { 
   const before = host.group.state.tables.maintenance.storage(name.text)
   if (before === null) throw new SqlFailure('STORAGE_NOT_FOUND', [name.text], name.at)
   const moved = options.find((option) => isPathOption(option.name))
-  if (moved !== undefined) {
-    throw new SqlFailure('INVALID_STORAGE', [name.text, 'the path cannot be changed'], moved.at)
-  }
+  if (moved !== undefined) throw invalid(name.text, 'the path cannot be changed', moved.at)
   const { type } = filesOf(host).destinationOf(before.folder)
   const retyped = options.find((option) => option.name === 'type' && option.value.toLowerCase() !== type)
-  if (retyped !== undefined) {
-    throw new SqlFailure('INVALID_STORAGE', [name.text, 'the type cannot be changed'], retyped.at)
-  }
+  if (retyped !== undefined) throw invalid(name.text, 'the type cannot be changed', retyped.at)
   const storage = options.reduce(withOption, before)
   yield* change(host, call, { storage, isRemoved: false, replacedMs: before.updatedMs })
   return message(`Storage '${name.text}' altered successfully`)
@@ -98,9 +87,8 @@ export const dropStorage: RunnerOf<'drop storage'> = function* (host, call, { na
     if (!ifExists) throw new SqlFailure('STORAGE_NOT_FOUND', [name.text], name.at)
     return yield* confirmSchema(host, call, find, message(`Storage '${name.text}' does not exist`))
   }
-  if (storage.name === LOCAL_STORAGE) {
-    throw new SqlFailure('INVALID_STORAGE', [storage.name, 'the built-in storage cannot be dropped'], name.at)
-  }
+  if (storage.name === LOCAL_STORAGE)
+    throw invalid(storage.name, 'the built-in storage cannot be dropped', name.at)
   const tables = tablesIn(host.group.state.tables.definitions, storage.name)
   if (tables > 0) throw new SqlFailure('STORAGE_IN_USE', [storage.name, `${tables}`], name.at)
   yield* change(host, call, { storage, isRemoved: true, replacedMs: storage.updatedMs })
@@ -110,6 +98,10 @@ export const dropStorage: RunnerOf<'drop storage'> = function* (host, call, { na
 function change(host: QueryHost, call: StatementCall, change: StorageChange): Pauses {
   const args = [encodeStorageChange(change)]
   return submit(host, call, { spec: internalCommands.changeStorage, database: 0, args })
+}
+
+function invalid(storage: string, text: string, at: number): SqlFailure {
+  return new SqlFailure('INVALID_STORAGE', [storage, text], at)
 }
 
 function isPathOption(option: string): boolean {
@@ -146,7 +138,12 @@ function withoutTrailingSlashes(path: string): string {
 /** Validates an option, and applies it unless it is part of the storage's location. */
 function withOption(storage: StorageDefinition, { name, value, at }: OptionSyntax): StorageDefinition {
   const fail = (text: string): never => {
-    throw new SqlFailure('INVALID_STORAGE', [storage.name, text], at)
+    throw invalid(storage.name, text, at)
+  }
+  const templateWith = (placeholder: Parameters<typeof templateProblem>[1]): string => {
+    const template = withoutTrailingSlashes(value)
+    const problem = templateProblem(template, placeholder)
+    return problem === null ? template : fail(`${name.toUpperCase()}: ${problem}`)
   }
   if (value.length > TEXT_MAX) fail(`${name.toUpperCase()} is longer than ${TEXT_MAX} characters`)
   switch (name) {
@@ -163,20 +160,10 @@ function withOption(storage: StorageDefinition, { name, value, at }: OptionSynta
       return { ...storage, title: value }
     case 'description':
       return { ...storage, description: value }
-    case 'shared_tables_template': {
-      const template = withoutTrailingSlashes(value)
-      const problem = templateProblem(template, '{tableName}')
-      return problem === null
-        ? { ...storage, sharedTemplate: template }
-        : fail(`SHARED_TABLES_TEMPLATE: ${problem}`)
-    }
-    case 'user_tables_template': {
-      const template = withoutTrailingSlashes(value)
-      const problem = templateProblem(template, '{userId}')
-      return problem === null
-        ? { ...storage, userTemplate: template }
-        : fail(`USER_TABLES_TEMPLATE: ${problem}`)
-    }
+    case 'shared_tables_template':
+      return { ...storage, sharedTemplate: templateWith('{tableName}') }
+    case 'user_tables_template':
+      return { ...storage, userTemplate: templateWith('{userId}') }
     case 'credentials':
     case 'config':
       throw new SqlFailure('NOT_SUPPORTED', [`storage option ${name.toUpperCase()}`, CONFIGURATION_HINT], at)

@@ -23,20 +23,13 @@ const EXPORT_COLUMNS = columnsOf({
 
 export const exportUserData: RunnerOf<'export user data'> = function* (host, call, { at }) {
   if (call.environment.clusterVersion < MAINTENANCE_LEVEL) throw refusal('UPGRADING')
-  const command = {
-    spec: internalCommands.beginUserExport,
-    database: 0,
-    args: [Buffer.from(call.actor.owner)],
-  }
-  const number = integerOf(yield* execute(host.hosts.ofOwner(call.actor.owner).group, command, call.options))
-  if (number === USER_LIMIT_REPLY)
-    throw new SqlFailure('TOO_MANY_EXPORTS', ['you have', `${limits.userExports}`, 'userExports'], at)
-  if (number === CLUSTER_LIMIT_REPLY)
-    throw new SqlFailure(
-      'TOO_MANY_EXPORTS',
-      ['the cluster has', `${limits.clusterExports}`, 'clusterExports'],
-      at,
-    )
+  const { owner } = call.actor
+  const command = { spec: internalCommands.beginUserExport, database: 0, args: [Buffer.from(owner)] }
+  const number = integerOf(yield* execute(host.hosts.ofOwner(owner).group, command, call.options))
+  const tooMany = (who: string, limit: 'userExports' | 'clusterExports'): SqlFailure =>
+    new SqlFailure('TOO_MANY_EXPORTS', [who, `${limits[limit]}`, limit], at)
+  if (number === USER_LIMIT_REPLY) throw tooMany('you have', 'userExports')
+  if (number === CLUSTER_LIMIT_REPLY) throw tooMany('the cluster has', 'clusterExports')
   return started(`User data export started. Job ID: ${jobId({ kind: 'user_export', number })}`)
 }
 

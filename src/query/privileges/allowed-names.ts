@@ -4,7 +4,7 @@
  */
 
 import type { Actor } from '../../api/actor.ts'
-import { CLASSIC, isSameEnvironment } from '../../sql/environment.ts'
+import { isSameEnvironment } from '../../sql/environment.ts'
 import type { StatementSyntax } from '../../sql/parser/syntax.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import type { NameResolution } from '../../sql/schema/resolver.ts'
@@ -15,11 +15,7 @@ const allowed = new WeakMap<Definitions, WeakMap<StatementSyntax, readonly [Acto
 export function wasAllowed(
   { role, holders }: Actor,
   statement: StatementSyntax,
-  {
-    definitions,
-    namespace,
-    environment = CLASSIC,
-  }: Pick<NameResolution, 'definitions'> & Partial<NameResolution>,
+  { definitions, namespace, environment }: NameResolution,
 ): boolean {
   const last = allowed.get(definitions)?.get(statement)
   if (last === undefined) return false

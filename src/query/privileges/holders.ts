@@ -10,6 +10,7 @@ import { NO_ROLE, RolePrivileges } from '../../sql/privileges/role-privileges.ts
 import { PUBLIC_ROLE } from '../../sql/schema/access.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import { ROOT_AUTHOR, SERVICE_AUTHOR, SERVICE_ROLE } from '../../sql/schema/objects.ts'
+import { unlessFailed } from '../runtime/outcome.ts'
 
 /** The OID of the account's role object, or PUBLIC_ROLE if it has none. `actor` must be that of actorOf(). */
 export function accountRoleOid({ user, owner }: Actor, definitions: Definitions): number {
@@ -51,12 +52,7 @@ export function roleToSet(account: Actor, name: string, definitions: Definitions
 /** `name` is that of SET ROLE, if any. If the account is no longer a member of that role, it has no privileges. */
 export function sessionActor(account: Actor, name: string | undefined, definitions: Definitions): Actor {
   if (name === undefined) return withGrants(account, definitions)
-  let oid = NO_ROLE
-  try {
-    oid = roleToSet(account, name, definitions)
-  } catch (error) {
-    if (!(error instanceof SqlFailure)) throw error
-  }
+  const oid = unlessFailed(() => roleToSet(account, name, definitions)) ?? NO_ROLE
   return { ...account, user: name, role: 'none', holders: [holderOfAuthor(oid, definitions, false)] }
 }
 
@@ -149,6 +145,11 @@ export function isService(role: SqlRole): boolean {
 
 export function isAdministrator(role: SqlRole): boolean {
   return isAtLeast(role, 'dba')
+}
+
+/** An administrator has the privileges of all roles. */
+export function hasPrivilegesOf(actor: Actor, role: number, database: string): boolean {
+  return allows(actor, isAdministrator, (privileges) => privileges.hasPrivilegesOf(role, database))
 }
 
 /** F27: whether it shares the database's channels and advisory locks, and is told which of its objects exist. */

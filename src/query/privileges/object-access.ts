@@ -27,6 +27,7 @@ import {
 } from '../../sql/schema/objects.ts'
 import { typeOwnerOf } from '../../sql/schema/user-types.ts'
 import { declaredOid } from '../../sql/types/postgres/builtin-types.ts'
+import { cached } from '../runtime/cached.ts'
 import { deniedRole, objectDenial } from './denials.ts'
 import { allows, isAdministrator, isService, privilegeKey } from './holders.ts'
 
@@ -224,42 +225,37 @@ function isDatabaseOfRole(definitions: Definitions, database: string): boolean {
   return securableDatabase(definitions, database).owner !== ROOT_AUTHOR
 }
 
-const databasesOfUsers = new WeakMap<Definitions, ReadonlySet<string>>()
+const databasesOfUsers = cached(({ tables }: Definitions): ReadonlySet<string> => {
+  const readable = tables.filter((table) => readerOf(table) === 'user')
+  return new Set(readable.map(({ namespace }) => databaseOf(namespace)))
+})
 
 /** F27: the account role `user` enters the database of a role only if that has a table which it may read. */
 export function roleMayEnter(role: SqlRole, definitions: Definitions, database: string): boolean {
   if (role !== 'user') return isService(role)
-  if (!isDatabaseOfRole(definitions, database)) return true
-  let databases = databasesOfUsers.get(definitions)
-  if (databases === undefined) {
-    const readable = definitions.tables.filter((table) => readerOf(table) === 'user')
-    databases = new Set(readable.map(({ namespace }) => databaseOf(namespace)))
-    databasesOfUsers.set(definitions, databases)
-  }
-  return databases.has(database)
+  return !isDatabaseOfRole(definitions, database) || databasesOfUsers(definitions).has(database)
 }
 
-function isExecutable(privileges: RolePrivileges, routine: RoutineDefinition, isStored: boolean): boolean {
-  return ((isStored ? privileges.on(routine) : privileges.onNamed(routine)) & ALL_OF.routine) !== 0
+/** The two rules of allows(), which also find the role that a denial names. */
+type AccessRules = readonly [(role: SqlRole) => boolean, (privileges: RolePrivileges) => boolean]
+
+function executionRules(actor: Actor, routine: RoutineDefinition, isStored: boolean): AccessRules {
+  return [
+    (role) => roleMayExecute(role, routine, actor),
+    (privileges) =>
+      ((isStored ? privileges.on(routine) : privileges.onNamed(routine)) & ALL_OF.routine) !== 0,
+  ]
 }
 
 /** See RelationAccess for `isStored`. */
 export function mayExecute(actor: Actor, routine: RoutineDefinition, isStored = false): boolean {
-  return allows(
-    actor,
-    (role) => roleMayExecute(role, routine, actor),
-    (privileges) => isExecutable(privileges, routine, isStored),
-  )
+  return allows(actor, ...executionRules(actor, routine, isStored))
 }
 
 /** Throws SqlFailure. */
 export function authorizeExecution(actor: Actor, routine: RoutineDefinition, isStored = false): void {
   if (mayExecute(actor, routine, isStored)) return
-  const denied = deniedRole(
-    actor,
-    (role) => roleMayExecute(role, routine, actor),
-    (privileges) => isExecutable(privileges, routine, isStored),
-  )
+  const denied = deniedRole(actor, ...executionRules(actor, routine, isStored))
   if (denied?.privileges.mayConnect(databaseOf(routine.namespace)))
     throw objectDenial(denied, routine, ALL_OF.routine)
   const noun = routine.isProcedure ? 'procedure' : 'function'
@@ -275,15 +271,13 @@ export const SEQUENCE_USES = {
 } as const
 
 /** For account roles, a sequence that a column owns is protected like its table. */
-function roleMayUseSequence(
-  role: SqlRole,
-  definitions: Definitions,
-  sequence: SequenceDefinition,
-  needed: number,
-): boolean {
-  if (needed === SEQUENCE_USES.currval) return roleMayRead(role, definitions, sequence)
-  const table = definitions.tableByOid(sequence.owner?.oid ?? 0)
-  return isService(role) && (table === null || isAtLeast(role, readerOf(table)))
+function sequenceRules(definitions: Definitions, sequence: SequenceDefinition, needed: number): AccessRules {
+  const byRole = (role: SqlRole): boolean => {
+    if (needed === SEQUENCE_USES.currval) return roleMayRead(role, definitions, sequence)
+    const table = definitions.tableByOid(sequence.owner?.oid ?? 0)
+    return isService(role) && (table === null || isAtLeast(role, readerOf(table)))
+  }
+  return [byRole, (privileges) => (privileges.on(sequence) & needed) !== 0]
 }
 
 /** `needed` is one of SEQUENCE_USES. */
@@ -293,11 +287,7 @@ export function mayUseSequence(
   sequence: SequenceDefinition,
   needed: number,
 ): boolean {
-  return allows(
-    actor,
-    (role) => roleMayUseSequence(role, definitions, sequence, needed),
-    (privileges) => (privileges.on(sequence) & needed) !== 0,
-  )
+  return allows(actor, ...sequenceRules(definitions, sequence, needed))
 }
 
 /** Throws SqlFailure. */
@@ -308,11 +298,7 @@ export function authorizeSequenceUse(
   needed: number,
 ): void {
   if (mayUseSequence(actor, definitions, sequence, needed)) return
-  const denied = deniedRole(
-    actor,
-    (role) => roleMayUseSequence(role, definitions, sequence, needed),
-    (privileges) => (privileges.on(sequence) & needed) !== 0,
-  )
+  const denied = deniedRole(actor, ...sequenceRules(definitions, sequence, needed))
   if (denied?.privileges.mayConnect(databaseOf(sequence.namespace)))
     throw objectDenial(denied, sequence, needed & USAGE || needed)
   throw new SqlFailure('NOT_PERMITTED', ['use this sequence directly'])

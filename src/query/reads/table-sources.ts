@@ -19,7 +19,7 @@ import type { ReadableState } from '../scans/keyspace-guard.ts'
 import { RangeScan } from '../scans/range-scan.ts'
 import { scanByAccess, scanDeleted } from '../scans/table-scan.ts'
 import type { ShardFacts } from '../shards/shard-facts.ts'
-import { systemTuples, tupleOf } from '../system/rows.ts'
+import { systemRows, tupleOf } from '../system/rows.ts'
 import { storedTables } from '../system/stored-tables.ts'
 import type { ReadLog } from '../transactions/read-log.ts'
 
@@ -121,10 +121,13 @@ export function systemSource(
     estimates: host.hosts.estimates,
   }
   if (!isStoredSystemTable(table) || pinned === null) {
+    // The column ids of a system table are 1, 2, 3 …
     const read: RowSource['read'] = (request, visit) =>
       isCatalog
         ? readCatalog(table, reader, request, visit)
-        : new InMemoryRows(systemTuples(table, host, actor, shards, definitions), visit)
+        : new InMemoryRows(systemRows(table, host, actor, shards, definitions), (row) =>
+            visit({ at: (column) => row[column - 1] ?? null }),
+          )
     return { rowCount: 0, read }
   }
   const stored = isCatalog

@@ -4,7 +4,6 @@ import type { StatementResult } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
 import { DEFAULT_DATABASE } from '../../sql/environment.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
-import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import {
   type Securable,
   securableDatabase,
@@ -30,10 +29,6 @@ import { waitForTable } from '../write-sets/table-wait.ts'
 
 /** An object that has an owner. A string is the canonical name of a database. */
 export type OwnedObject = string | NamespaceDefinition | TableDefinition | SchemaObject
-
-export function warning(message: string, code = '01000'): ErrorReport {
-  return { severity: 'WARNING', code, message }
-}
 
 export class AccessChange {
   readonly #call: StatementCall

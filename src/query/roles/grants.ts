@@ -21,7 +21,8 @@ import type { RunnerOf, StatementCall } from '../call.ts'
 import { isService } from '../privileges/holders.ts'
 import { roleMayRead } from '../privileges/object-access.ts'
 import { message } from '../runtime/outcome.ts'
-import { AccessChange, type OwnedObject, warning } from './access-change.ts'
+import { warning } from '../runtime/reports.ts'
+import { AccessChange, type OwnedObject } from './access-change.ts'
 import { checkConnected, checkMember, denialOn, ownRole, privilegesOn } from './own-privileges.ts'
 import { liveDefaults } from './role-dependents.ts'
 import { type FoundRole, findRoles, newRole } from './role-lookup.ts'
@@ -45,11 +46,11 @@ export const grantOrRevoke: RunnerOf<'grant' | 'revoke'> = function* (host, call
     if (privileges !== wanted && (privileges === 0 || action.privileges !== null)) {
       const outcome = action.isRevoke ? 'could be revoked' : 'were granted'
       const amount = privileges === 0 ? 'no' : 'not all'
-      notice ??= warning(`${amount} privileges ${outcome} for "${name}"`, action.isRevoke ? '01006' : '01007')
+      notice ??= warning(action.isRevoke ? '01006' : '01007', `${amount} privileges ${outcome} for "${name}"`)
     }
     const keeper = action.isRevoke ? found.find((role) => keepsAccess(call, role, object)) : undefined
     if (keeper !== undefined)
-      notice ??= warning(`the account role of ${keeper.name} still gives access to "${name}"`)
+      notice ??= warning('01000', `the account role of ${keeper.name} still gives access to "${name}"`)
     const grants = changedGrants(securable.grants, securable.owner, {
       ...action,
       grantees,
@@ -64,7 +65,7 @@ export const grantOrRevoke: RunnerOf<'grant' | 'revoke'> = function* (host, call
 
 function maintainWarning({ hasMaintain, isRevoke }: GrantAction): ErrorReport | undefined {
   if (!hasMaintain || isRevoke) return undefined
-  return warning('MAINTAIN was not granted, because only owners and administrators maintain tables', '01007')
+  return warning('01007', 'MAINTAIN was not granted, because only owners and administrators maintain tables')
 }
 
 /** As in PostgreSQL: the owner, or else the one role that can pass on most of `wanted`. Also returns what it can. */

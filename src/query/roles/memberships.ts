@@ -8,7 +8,8 @@ import type { Definitions } from '../../sql/schema/definition.ts'
 import { ROOT_AUTHOR, type RoleDefinition } from '../../sql/schema/objects.ts'
 import type { RunnerOf } from '../call.ts'
 import { message } from '../runtime/outcome.ts'
-import { AccessChange, warning } from './access-change.ts'
+import { warning } from '../runtime/reports.ts'
+import { AccessChange } from './access-change.ts'
 import { ownRole } from './own-privileges.ts'
 import { type FoundRole, findRoles, RESERVED_ROLES } from './role-lookup.ts'
 
@@ -112,8 +113,6 @@ export const grantOrRevokeRole: RunnerOf<'grant role' | 'revoke role'> = functio
         missing ||= `role "${member.name}" is not a member of role "${role.name}"`
     }
   }
-  return yield* change.propose(
-    host,
-    message(kind.toUpperCase(), missing === '' ? undefined : warning(missing)),
-  )
+  const notice = missing === '' ? undefined : warning('01000', missing)
+  return yield* change.propose(host, message(kind.toUpperCase(), notice))
 }

@@ -14,9 +14,9 @@ import type { QueryHost } from '../host.ts'
 import { isAdministrator } from '../privileges/holders.ts'
 import { resultOf } from '../runtime/driver.ts'
 import { message } from '../runtime/outcome.ts'
+import { warning } from '../runtime/reports.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { alterTable } from '../schema/alter-table.ts'
-import { warning } from './access-change.ts'
 import { checkMember, ownRole } from './own-privileges.ts'
 import { findAccounts, findRoles, RESERVED_ROLES, roleText } from './role-lookup.ts'
 
@@ -89,5 +89,7 @@ function missingRole(call: StatementCall, owner: RoleName): string {
 }
 
 function withIgnoredOwner(result: StatementResult, reason: string): StatementResult {
-  return result.kind === 'done' ? message(result.message, warning(`the owner is ignored: ${reason}`)) : result
+  return result.kind === 'done'
+    ? message(result.message, warning('01000', `the owner is ignored: ${reason}`))
+    : result
 }

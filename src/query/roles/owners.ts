@@ -30,9 +30,10 @@ import type { DeniedRole } from '../privileges/denials.ts'
 import { authorizeChangeByGrants } from '../privileges/granted-changes.ts'
 import { allows, isAdministrator, isService } from '../privileges/holders.ts'
 import { message } from '../runtime/outcome.ts'
+import { warning } from '../runtime/reports.ts'
 import { replaced } from '../schema/change-schema.ts'
 import { contentsOf, removal } from '../schema/namespaces.ts'
-import { AccessChange, type OwnedObject, warning } from './access-change.ts'
+import { AccessChange, type OwnedObject } from './access-change.ts'
 import { ownedDatabase } from './grants.ts'
 import { checkConnected, checkMember, denialOn, ownRole, privilegesOn } from './own-privileges.ts'
 import { liveDefaults } from './role-dependents.ts'
@@ -131,7 +132,7 @@ function ownerOid({ oid, accountRole }: FoundRole, target: OwnedObject): number 
 
 function ownerUnchanged(reason: string): StatementResult {
   const text = `the owner is unchanged: ${reason}`
-  return message(text, warning(text))
+  return message(text, warning('01000', text))
 }
 
 export const changeOwner: RunnerOf<'owner'> = function* (host, call, { target: name, ifExists, to }) {

@@ -19,7 +19,7 @@ import type { RunnerOf, StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { accountRoleOid, isAdministrator } from '../privileges/holders.ts'
 import { routineSettings } from '../routines/routine-ddl.ts'
-import { message, refusal } from '../runtime/outcome.ts'
+import { message, refusal, unlessFailed } from '../runtime/outcome.ts'
 import type { SessionState } from '../session/session-state.ts'
 import { lengthOfSettings } from '../session/setting-map.ts'
 import { LOG_MIN_DURATION } from '../session/setting-table.ts'
@@ -136,11 +136,5 @@ export function applyStoredSettings(
     ...settingsIn(role, 0),
     ...settingsIn(role, databaseOid(definitions, database)),
   ]
-  for (const { name, value } of settings) {
-    try {
-      session.set(name, value, false)
-    } catch (error) {
-      if (!(error instanceof SqlFailure)) throw error
-    }
-  }
+  for (const { name, value } of settings) unlessFailed(() => session.set(name, value, false))
 }

@@ -113,6 +113,16 @@ export function thrownFailure(thrown: unknown): SqlFailure | null {
   return error?.kind === 'sql' ? error.failure : null
 }
 
+/** Returns undefined if `work` throws SqlFailure. */
+export function unlessFailed<T>(work: () => T): T | undefined {
+  try {
+    return work()
+  } catch (error) {
+    if (error instanceof SqlFailure) return undefined
+    throw error
+  }
+}
+
 /** What a scope throws in place of `thrown`, so that it is not taken for a planning error. */
 export function asFinal(thrown: unknown): unknown {
   return thrown instanceof SqlFailure ? new StatementFailure(thrown) : thrown

@@ -12,6 +12,7 @@ import { lookUpNamespace, pathNamespaces } from '../../sql/schema/resolver.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
 import { maySee } from '../privileges/object-access.ts'
 import { message } from '../runtime/outcome.ts'
+import { warning } from '../runtime/reports.ts'
 import { type ConstraintModes, isDeferredIn } from '../transactions/constraint-modes.ts'
 import { checkDeferred } from '../write-sets/deferred-checks.ts'
 import { workOf } from '../write-sets/work.ts'
@@ -23,7 +24,7 @@ export const setConstraints: RunnerOf<'set constraints'> = function* (_host, cal
   const keys = names?.flatMap((name) => keysNamed(call, name, isDeferred))
   if (transaction === null) {
     const { message: text, form } = new SqlFailure('BLOCK_REQUIRED', [DONE])
-    return message(DONE, { severity: 'WARNING', code: form.state, message: text })
+    return message(DONE, warning(form.state, text))
   }
   const before = transaction.state.constraints
   const constraints: ConstraintModes =

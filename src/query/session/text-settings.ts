@@ -10,12 +10,8 @@ interface HostedSession {
   readonly host: QueryHost
 }
 
-export function textSettingsOf(owner: HostedSession): TextSettings {
-  return new SessionTextSettings(owner)
-}
-
 /** Every parameter and result reads these. V8 keeps an object literal with getters as a slow dictionary. */
-class SessionTextSettings implements TextSettings, SessionClock {
+export class SessionTextSettings implements TextSettings, SessionClock {
   readonly clock: SessionClock = this
   readonly #session: SessionState
   readonly #hosts: QueryHost['hosts']

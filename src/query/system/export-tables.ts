@@ -5,10 +5,9 @@ import { isUnfinished, jobId } from '../../engine/tables/maintenance/definitions
 import { isPerOwner } from '../../engine/tables/maintenance/directories.ts'
 import { MANIFEST } from '../../parquet/paths.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
-import type { Value } from '../../sql/types/value.ts'
 import type { QueryHost } from '../host.ts'
 import { type ShardFacts, shardFact } from '../shards/shard-facts.ts'
-import { type SystemRow, type SystemRows, timestampOf } from './system-row.ts'
+import { type SystemRow, type SystemRows, timestampOrNull } from './system-row.ts'
 
 /** The worst comes first. A sharded table has that of its worst shard. */
 const SYNC_STATES = ['error', 'syncing', 'stale', 'pending_write', 'in_sync'] as const
@@ -34,12 +33,12 @@ export const EXPORT_STATES = shardFact('export states', (host) =>
 )
 
 export const exportTables = {
-  storages: (host) => {
+  storages: ({ host }) => {
     const files = host.files()
     return host.group.state.tables.maintenance.storages.map((storage) => ({
       storage_id: storage.name,
       storage_name: storage.title,
-      description: storage.description === '' ? null : storage.description,
+      description: storage.description || null,
       storage_type: files?.destinationOf(storage.folder).type ?? 'filesystem',
       base_directory: files?.destinationOf(storage.folder).pathOf(storage.folder) ?? storage.folder,
       shared_tables_template: storage.sharedTemplate,
@@ -49,27 +48,26 @@ export const exportTables = {
     }))
   },
 
-  jobs: (host, _definitions, _actor, shards) =>
+  jobs: ({ host, shards }) =>
     jobsOf(shards).map((job) => ({
       job_id: jobId(job),
       job_type: job.kind,
       status: job.state,
       leader_status: job.state,
       parameters: job.parameters || JSON.stringify({ namespace_id: job.namespace, table_name: job.table }),
-      message: textOrNull(job.message),
-      result: job.state === 'completed' ? textOrNull(job.message) : null,
-      error_message: job.state === 'failed' ? textOrNull(job.message) : null,
+      message: job.message || null,
+      result: job.state === 'completed' ? job.message || null : null,
+      error_message: job.state === 'failed' ? job.message || null : null,
       retry_count: 0,
       max_retries: 0,
       ...timesOf(host, job),
-      updated_at: timestampOrNull(host, job.updatedMs),
       completed_at: timestampOrNull(host, job.finishedMs),
-      node_id: textOrNull(job.node),
-      leader_node_id: isUnfinished(job) ? job.leaderName : textOrNull(job.node),
+      node_id: job.node || null,
+      leader_node_id: isUnfinished(job) ? job.leaderName : job.node || null,
     })),
 
   /** For each flush, the nodes that had all its files when the job ended. */
-  job_nodes: (host, _definitions, _actor, shards) =>
+  job_nodes: ({ host, shards }) =>
     jobsOf(shards).flatMap((job) =>
       job.holders.map((node) => ({
         job_id: jobId(job),
@@ -77,11 +75,10 @@ export const exportTables = {
         status: job.state,
         error_message: null,
         ...timesOf(host, job),
-        updated_at: timestampOrNull(host, job.updatedMs),
       })),
     ),
 
-  manifest: (host, _definitions, _actor, shards) => {
+  manifest: ({ host, shards }) => {
     const groups = shards.all(EXPORT_STATES)
     const files = host.files()
     const { maintenance, definitions } = host.group.state.tables
@@ -106,7 +103,7 @@ export const exportTables = {
         in_memory: files.manifestOf(archive.folder) !== '',
         source_path: `${files.destinationOf(archive.folder).pathOf(archive.folder)}/${MANIFEST}`,
         sync_state: SYNC_STATES.find((state) => states.includes(state)) ?? null,
-        manifest_json: textOrNull(files.manifestOf(archive.folder)),
+        manifest_json: files.manifestOf(archive.folder) || null,
       })
     }
     return rows.sort((a, b) => (String(a.cache_key) < String(b.cache_key) ? -1 : 1))
@@ -135,15 +132,7 @@ function timesOf(host: QueryHost, job: TableJob): SystemRow {
   return {
     created_at: timestampOrNull(host, job.createdMs),
     started_at: timestampOrNull(host, job.startedMs),
+    updated_at: timestampOrNull(host, job.updatedMs),
     finished_at: timestampOrNull(host, job.finishedMs),
   }
-}
-
-/** 0 means never. */
-function timestampOrNull(host: QueryHost, ms: number): Value {
-  return ms === 0 ? null : timestampOf(host, ms)
-}
-
-function textOrNull(text: string): Value {
-  return text === '' ? null : text
 }

@@ -19,10 +19,9 @@ import type { KeyTiming } from '../../sql/schema/definition-parts.ts'
 import { isDeclaredUnique } from '../../sql/schema/index-keys.ts'
 import { ROOT_AUTHOR, type ViewDefinition } from '../../sql/schema/objects.ts'
 import type { TypeKind } from '../../sql/types/sql-type.ts'
-import type { QueryHost } from '../host.ts'
 import { allows, isService } from '../privileges/holders.ts'
 import { maySee } from '../privileges/object-access.ts'
-import type { SystemRow } from './system-row.ts'
+import type { SystemRow, SystemScope } from './system-row.ts'
 
 export const informationSchemaTables = {
   schemata,
@@ -69,7 +68,7 @@ function namesOf({ namespace, name }: TableDefinition | ViewDefinition): SystemR
 }
 
 /** Below `service`, a namespace needs a visible table or a privilege of its own. */
-function* schemata(_host: QueryHost, definitions: Definitions, actor: Actor): Generator<SystemRow> {
+function* schemata({ definitions, actor }: SystemScope): Generator<SystemRow> {
   for (const [schema_name, found] of readable(definitions, actor)) {
     const namespace = definitions.namespace(schema_name)
     const isGranted = (privileges: RolePrivileges): boolean =>
@@ -80,21 +79,17 @@ function* schemata(_host: QueryHost, definitions: Definitions, actor: Actor): Ge
   }
 }
 
-function* tables(_host: QueryHost, definitions: Definitions, actor: Actor): Generator<SystemRow> {
+function* tables({ definitions, actor }: SystemScope): Generator<SystemRow> {
   for (const table of allTables(definitions, actor)) {
-    const [table_type, is_insertable_into] =
-      table.kind === 'system'
-        ? ['SYSTEM VIEW', 'NO']
-        : table.materialized
-          ? ['MATERIALIZED VIEW', 'NO']
-          : ['BASE TABLE', 'YES']
-    yield { ...namesOf(table), table_type, is_insertable_into }
+    const table_type =
+      table.kind === 'system' ? 'SYSTEM VIEW' : table.materialized ? 'MATERIALIZED VIEW' : 'BASE TABLE'
+    yield { ...namesOf(table), table_type, is_insertable_into: table_type === 'BASE TABLE' ? 'YES' : 'NO' }
   }
   for (const view of allViews(definitions, actor))
     yield { ...namesOf(view), table_type: 'VIEW', is_insertable_into: 'NO' }
 }
 
-function* columns(_host: QueryHost, definitions: Definitions, actor: Actor): Generator<SystemRow> {
+function* columns({ definitions, actor }: SystemScope): Generator<SystemRow> {
   for (const table of allTables(definitions, actor)) {
     for (const [at, column] of liveColumns(table).entries())
       yield {
@@ -147,24 +142,28 @@ function constraintOf(table: TableDefinition, name: string): SystemRow {
   }
 }
 
-function* constraints(_host: QueryHost, definitions: Definitions, actor: Actor): Generator<SystemRow> {
-  const timingOf = (timing: KeyTiming = 'immediate'): SystemRow => ({
+/** The columns of table_constraints that tell when a constraint is checked. */
+export function timingColumns(timing: KeyTiming = 'immediate'): SystemRow {
+  return {
     is_deferrable: timing === 'immediate' ? 'NO' : 'YES',
     initially_deferred: timing === 'deferred' ? 'YES' : 'NO',
-  })
-  for (const table of allTables(definitions, actor)) {
-    for (const { name, columns: ids, timing } of uniqueKeysOf(table)) {
-      const constraint_type = ids === table.primaryKey ? 'PRIMARY KEY' : 'UNIQUE'
-      yield { ...constraintOf(table, name), constraint_type, ...timingOf(timing) }
-    }
-    for (const { name } of ownChecks(table).filter(({ state }) => state === 'ready' || state === 'not valid'))
-      yield { ...constraintOf(table, name), constraint_type: 'CHECK', ...timingOf() }
-    for (const { name, timing } of foreignKeysOf(table))
-      yield { ...constraintOf(table, name), constraint_type: 'FOREIGN KEY', ...timingOf(timing) }
   }
 }
 
-function* keyColumns(_host: QueryHost, definitions: Definitions, actor: Actor): Generator<SystemRow> {
+function* constraints({ definitions, actor }: SystemScope): Generator<SystemRow> {
+  for (const table of allTables(definitions, actor)) {
+    for (const { name, columns: ids, timing } of uniqueKeysOf(table)) {
+      const constraint_type = ids === table.primaryKey ? 'PRIMARY KEY' : 'UNIQUE'
+      yield { ...constraintOf(table, name), constraint_type, ...timingColumns(timing) }
+    }
+    for (const { name } of ownChecks(table).filter(({ state }) => state === 'ready' || state === 'not valid'))
+      yield { ...constraintOf(table, name), constraint_type: 'CHECK', ...timingColumns() }
+    for (const { name, timing } of foreignKeysOf(table))
+      yield { ...constraintOf(table, name), constraint_type: 'FOREIGN KEY', ...timingColumns(timing) }
+  }
+}
+
+function* keyColumns({ definitions, actor }: SystemScope): Generator<SystemRow> {
   for (const table of allTables(definitions, actor)) {
     for (const key of [...uniqueKeysOf(table), ...foreignKeysOf(table)]) {
       for (const [position, id] of key.columns.entries()) {

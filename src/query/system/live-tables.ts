@@ -1,10 +1,8 @@
 /** The system tables that list the live queries of this node. */
 
-import type { Actor } from '../../api/actor.ts'
 import type { LiveQueryStatus } from '../../api/live.ts'
-import type { Definitions } from '../../sql/schema/definition.ts'
-import type { QueryHost } from '../host.ts'
-import { type SystemRow, timestampOf } from './system-row.ts'
+import type { SystemScope } from './system-row.ts'
+import { type SystemRow, timestampOf, timestampOrNull } from './system-row.ts'
 
 export const liveTables = { live, live_queries: live } as const
 
@@ -14,7 +12,7 @@ export function liveId(node: string, { user, request }: LiveQueryStatus): string
 }
 
 /** Lists this node's live queries. Query texts contain values, so other users' texts show only the table. */
-function* live(host: QueryHost, _definitions: Definitions, { user: caller }: Actor): Generator<SystemRow> {
+function* live({ host, actor }: SystemScope): Generator<SystemRow> {
   const { name: node } = host.status()
   for (const facts of host.live()) {
     const { user, request, namespace, table, isCurrent, createdMs, updatedMs, changes } = facts
@@ -26,11 +24,11 @@ function* live(host: QueryHost, _definitions: Definitions, { user: caller }: Act
       namespace_id: namespace === '' ? null : namespace,
       table_name: table === '' ? null : table,
       user_id: user,
-      query: user === caller ? request.sql : `SELECT … FROM ${namespace}.${table}`,
+      query: user === actor.user ? request.sql : `SELECT … FROM ${namespace}.${table}`,
       options: JSON.stringify({ from, last_rows: lastRows, batch_size: batchRows }),
       status: isCurrent ? 'active' : 'loading',
       created_at: timestampOf(host, createdMs),
-      last_update: updatedMs === 0 ? null : timestampOf(host, updatedMs),
+      last_update: timestampOrNull(host, updatedMs),
       changes,
       node,
     }

@@ -1,6 +1,5 @@
 /** System tables about the cluster, this node, its settings and the data types, as this node sees them. */
 
-import type { Actor } from '../../api/actor.ts'
 import type { GroupStatus, NodeStatus, PeerStatus } from '../../api/execute.ts'
 import { groupCountFields, groupName, isGroupAvailable } from '../../api/group-summary.ts'
 import { machineFields } from '../../api/machine-metrics.ts'
@@ -13,10 +12,8 @@ import {
 } from '../../engine/cluster/settings.ts'
 import { limits } from '../../protocol/limits.ts'
 import { META_GROUP } from '../../protocol/shards.ts'
-import type { Definitions } from '../../sql/schema/definition.ts'
-import type { QueryHost } from '../host.ts'
-import { type ShardFacts, shardFact } from '../shards/shard-facts.ts'
-import type { SystemRow } from './system-row.ts'
+import { shardFact } from '../shards/shard-facts.ts'
+import type { SystemRow, SystemScope } from './system-row.ts'
 
 export const nodeTables = {
   cluster,
@@ -27,7 +24,7 @@ export const nodeTables = {
   datatypes,
 } as const
 
-function cluster(host: QueryHost): readonly SystemRow[] {
+function cluster({ host }: SystemScope): readonly SystemRow[] {
   const status = host.status()
   // The status has only the groups of this node's replicas.
   const others = host.shardMap.status()?.shards.filter(({ id }) => host.hosts.get(id) === undefined) ?? []
@@ -77,12 +74,7 @@ const UNREACHABLE = {
 }
 
 /** One replica of each Raft group: this node's, if it has one. The meta group has the SHARED tables, hence its type. */
-function groups(
-  host: QueryHost,
-  _definitions: Definitions,
-  _actor: Actor,
-  shards: ShardFacts,
-): readonly SystemRow[] {
+function groups({ host, shards }: SystemScope): readonly SystemRow[] {
   const status = host.status()
   return shards.outcomes(GROUP_ROW).map((outcome, id, all) => ({
     group_id: groupName(id, all.length),
@@ -110,33 +102,23 @@ function replicaRow(node: string, group: GroupStatus): SystemRow {
   }
 }
 
-function checkProgress({ checks }: QueryHost): readonly SystemRow[] {
-  return [...checks].map(({ object, checkedRows, totalRows, problems }) => ({
+function checkProgress({ host }: SystemScope): readonly SystemRow[] {
+  return [...host.checks].map(({ object, checkedRows, totalRows, problems }) => ({
     object,
-    checked_rows: checkedRows,
+    checked_rows: checkedRows(),
     total_rows: totalRows,
     problems,
   }))
 }
 
-function* stats(
-  host: QueryHost,
-  definitions: Definitions,
-  _actor: Actor,
-  shards: ShardFacts,
-): Generator<SystemRow> {
+function* stats({ host, definitions, shards }: SystemScope): Generator<SystemRow> {
   const { tables, revision, engineLevel } = host.group.state
-  let [count, rows] = [0, 0]
-  for (const { name } of definitions.namespaces) {
-    for (const { id } of definitions.tablesOf(name)) {
-      count++
-      rows += shards.rowsOf(id) ?? Number.NaN
-    }
-  }
+  const all = definitions.namespaces.flatMap(({ name }) => definitions.tablesOf(name))
+  const rows = all.reduce((sum, { id }) => sum + (shards.rowsOf(id) ?? Number.NaN), 0)
   const status = host.status()
   const own = {
     total_namespaces: definitions.namespaces.length,
-    total_tables: count,
+    total_tables: all.length,
     ...(!Number.isNaN(rows) && { total_rows: rows }),
     temporary_tables: tables.definitions.tableCount - tables.definitions.usage.sqlTables,
     schema_bytes: tables.definitions.bytes,
@@ -163,7 +145,7 @@ const LIMITS: Readonly<Partial<Record<keyof typeof limits, string>>> = {
   sqlKeyBytes: 'maximum size of an encoded primary key, in bytes',
 }
 
-function* settings({ group }: QueryHost): Generator<SystemRow> {
+function* settings({ host: { group } }: SystemScope): Generator<SystemRow> {
   for (const [name, description] of Object.entries(LIMITS)) {
     yield { name, value: String(limits[name as keyof typeof limits]), description, category: 'limits' }
   }

@@ -14,15 +14,14 @@ import { liveTables } from './live-tables.ts'
 import { nodeTables } from './node-tables.ts'
 import { schemaTables } from './schema-tables.ts'
 import type { SystemRow, SystemRows } from './system-row.ts'
-import { topicRows } from './topics-table.ts'
 
 type Stored = 'users' | 'audit_log' | 'topic_offsets'
 
-/** All system tables except those in accounts/stored-tables.ts. */
+/** All system tables except those in stored-tables.ts. */
 const sources: {
   readonly [N in SystemNamespaceName]: Readonly<Record<Exclude<SystemTableName<N>, Stored>, SystemRows>>
 } = {
-  system: { ...schemaTables, ...nodeTables, ...exportTables, ...liveTables, topics: topicRows },
+  system: { ...schemaTables, ...nodeTables, ...exportTables, ...liveTables },
   information_schema: informationSchemaTables,
 }
 
@@ -36,23 +35,11 @@ export function* systemRows(
 ): Generator<readonly Value[]> {
   const known: Readonly<Record<string, SystemRows>> = sources[namespace as SystemNamespaceName]
   const rows = must(known[name], 'source of a system table')
-  for (const row of rows(host, permanentSchema(definitions), actor, shards)) {
+  for (const row of rows({ host, definitions: permanentSchema(definitions), actor, shards })) {
     yield columns.map((column) => row[column.name] ?? null)
   }
 }
 
 export function tupleOf({ columns }: TableDefinition, row: SystemRow): Tuple {
   return { at: (column) => row[columns[column - 1]?.name ?? ''] ?? null }
-}
-
-/** Like systemRows(), but as tuples for expressions. Column ids are 1, 2, 3 … */
-export function* systemTuples(
-  table: TableDefinition,
-  host: QueryHost,
-  actor: Actor,
-  shards: ShardFacts,
-  definitions: Definitions,
-): Generator<Tuple> {
-  for (const row of systemRows(table, host, actor, shards, definitions))
-    yield { at: (column) => row[column - 1] ?? null }
 }

@@ -1,16 +1,28 @@
-/** KalamDB-compatible system tables that list namespaces, tables and columns, excluding the system's own. */
+/** KalamDB-compatible system tables that list namespaces, tables, columns and topics, excluding the system's own. */
 
+import { must } from '../../lib/assert.ts'
 import { viewText } from '../../sql/binder/view-inputs.ts'
+import { currentSource } from '../../sql/ddl/source-text.ts'
 import { columnTypeText, defaultText, optionsText } from '../../sql/printer/describe.ts'
+import { DdlPrinter } from '../../sql/printer/expression-ddl.ts'
 import { nextValueAt, SchemaDdl } from '../../sql/printer/object-ddl.ts'
 import { type Definitions, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
-import type { ViewDefinition } from '../../sql/schema/objects.ts'
+import type { SequenceDefinition, TopicSource, ViewDefinition } from '../../sql/schema/objects.ts'
+import { topicName, topicsOf } from '../../sql/schema/topics.ts'
 import type { QueryHost } from '../host.ts'
+import type { SystemScope } from './system-row.ts'
 import { type SystemRow, timestampOf } from './system-row.ts'
 
-export const schemaTables = { namespaces, tables, schemas, columns, definitions: definitionRows } as const
+export const schemaTables = {
+  namespaces,
+  tables,
+  schemas,
+  columns,
+  topics,
+  definitions: definitionRows,
+} as const
 
-function* namespaces(host: QueryHost, definitions: Definitions): Generator<SystemRow> {
+function* namespaces({ host, definitions }: SystemScope): Generator<SystemRow> {
   for (const { name, createdMs, options } of definitions.namespaces) {
     yield {
       namespace_id: name,
@@ -22,7 +34,7 @@ function* namespaces(host: QueryHost, definitions: Definitions): Generator<Syste
   }
 }
 
-function* tables(host: QueryHost, definitions: Definitions): Generator<SystemRow> {
+function* tables({ host, definitions }: SystemScope): Generator<SystemRow> {
   for (const table of definitions.tables) yield { ...tableRow(host, table), is_latest: true }
   for (const view of definitions.objects) if (view.kind === 'view') yield viewRow(host, definitions, view)
 }
@@ -48,7 +60,7 @@ function viewRow(host: QueryHost, definitions: Definitions, view: ViewDefinition
 }
 
 /** One row for each version. */
-function* schemas(host: QueryHost, definitions: Definitions): Generator<SystemRow> {
+function* schemas({ host, definitions }: SystemScope): Generator<SystemRow> {
   for (const { id, version } of definitions.tables) {
     for (const table of definitions.versionsOf(id)) {
       const all = columnRows(table, definitions).map(
@@ -79,7 +91,7 @@ function tableRow(host: QueryHost, table: TableDefinition): SystemRow {
   }
 }
 
-function* columns(_host: QueryHost, definitions: Definitions): Generator<SystemRow> {
+function* columns({ definitions }: SystemScope): Generator<SystemRow> {
   for (const table of definitions.tables) yield* columnRows(table, definitions)
 }
 
@@ -105,12 +117,15 @@ function columnRows(table: TableDefinition, definitions: Definitions): SystemRow
 }
 
 /** The SQL that recreates each object. `set_counter` is the statement that restores the counter of a sequence. */
-function* definitionRows({ group }: QueryHost, definitions: Definitions): Generator<SystemRow> {
+function* definitionRows({ host, definitions }: SystemScope): Generator<SystemRow> {
   const ddl = new SchemaDdl(definitions)
+  const counterColumns = (sequence: SequenceDefinition): SystemRow => {
+    const counter = host.group.state.tables.sequences.counterOf(sequence)
+    return { next_value: `${nextValueAt(sequence, counter)}`, set_counter: ddl.setCounter(sequence, counter) }
+  }
   let ordinal = 0
   for (const object of ddl.objects()) {
     const sequence = definitions.objectByOid(object.oid)
-    const counter = sequence?.kind === 'sequence' ? group.state.tables.sequences.counterOf(sequence) : null
     yield {
       ordinal: ++ordinal,
       oid: object.oid,
@@ -123,11 +138,42 @@ function* definitionRows({ group }: QueryHost, definitions: Definitions): Genera
       depends_on: JSON.stringify(object.dependsOn),
       is_classic: object.isClassic,
       warning: object.warning || null,
-      ...(sequence?.kind === 'sequence' &&
-        counter !== null && {
-          next_value: `${nextValueAt(sequence, counter)}`,
-          set_counter: ddl.setCounter(sequence, counter),
-        }),
+      ...(sequence?.kind === 'sequence' && counterColumns(sequence)),
     }
   }
+}
+
+function* topics({ host, definitions }: SystemScope): Generator<SystemRow> {
+  for (const topic of topicsOf(definitions)) {
+    yield {
+      topic_id: topicName(topic),
+      name: topicName(topic),
+      partitions: topic.partitions,
+      retention_seconds: topic.retentionSeconds ?? null,
+      retention_max_bytes: topic.retentionBytes ?? null,
+      routes: JSON.stringify(topic.sources.map((source) => routeOf(definitions, source))),
+      created_at: timestampOf(host, topic.createdMs),
+      updated_at: timestampOf(host, topic.updatedMs),
+    }
+  }
+}
+
+function routeOf(definitions: Definitions, { table: oid, op, payload, filter }: TopicSource): object {
+  const table = must(definitions.tableByOid(oid), 'source table of a topic')
+  const text =
+    filter?.source === undefined
+      ? filter && new DdlPrinter(definitions, 'classic').expression(filter, table)
+      : // Programs may compare this text, so it keeps its spaces around names.
+        currentSource(filter, table, definitions, false)
+  return {
+    table_id: `${table.namespace}.${table.name}`,
+    op: capitalized(op),
+    payload_mode: capitalized(payload),
+    filter_expr: text ?? null,
+    partition_key_expr: null,
+  }
+}
+
+function capitalized(word: string): string {
+  return word.charAt(0).toUpperCase() + word.slice(1)
 }

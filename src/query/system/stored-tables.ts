@@ -3,15 +3,22 @@
 import { ACCOUNTS_RANGE, decodeAccount, nameAt } from '../../engine/accounts/account.ts'
 import { AUDIT_RANGE, decodeRecord } from '../../engine/accounts/audit.ts'
 import type { Row } from '../../engine/state/store.ts'
+import { GroupCursor } from '../../engine/topics/group-cursor.ts'
+import { groupNameAt, groupRange, partitionAt, topicAt } from '../../engine/topics/topic-keys.ts'
+import { fromByteString } from '../../lib/bytes.ts'
 import type { SystemTableName } from '../../sql/schema/system-tables.ts'
+import { topicName, topicOf, topicsOf } from '../../sql/schema/topics.ts'
 import type { QueryHost } from '../host.ts'
-import { type StoredSystemTable, type SystemRow, timestampOf } from './system-row.ts'
-import { topicOffsets } from './topic-offsets.ts'
+import { type StoredSystemTable, type SystemRow, timestampOf, timestampOrNull } from './system-row.ts'
 
 export const storedTables: { readonly [N in SystemTableName<'system'>]?: StoredSystemTable } = {
   users: { ranges: () => [ACCOUNTS_RANGE], first: (host) => [root(host)], rowOf: user },
   audit_log: { ranges: () => [AUDIT_RANGE], first: () => [], rowOf: auditRecord },
-  topic_offsets: topicOffsets,
+  topic_offsets: {
+    ranges: ({ group }) => topicsOf(group.state.tables.definitions).map(({ oid }) => groupRange(oid)),
+    first: () => [],
+    rowOf: topicOffset,
+  },
 }
 
 /** The row of root, whose creation time is that of the default namespace. */
@@ -29,7 +36,7 @@ function root(host: QueryHost): SystemRow {
 
 function user(host: QueryHost, { key, value }: Row): SystemRow {
   const account = decodeAccount(nameAt(key), value)
-  const time = (ms: number): number | null => (ms === 0 ? null : timestampOf(host, ms))
+  const time = (ms: number): number | null => timestampOrNull(host, ms)
   return userRow(account.name, {
     role: account.role,
     email: account.email === '' ? null : account.email,
@@ -52,7 +59,6 @@ function userRow(name: string, facts: SystemRow): SystemRow {
 function auditRecord(host: QueryHost, { key, value }: Row): SystemRow {
   const record = decodeRecord(key, value)
   const { action, actor, subject, target, details, address } = record
-  const text = (said: string): string | null => (said === '' ? null : said)
   return {
     audit_id: String(record.number),
     timestamp: timestampOf(host, record.firstMs),
@@ -60,10 +66,27 @@ function auditRecord(host: QueryHost, { key, value }: Row): SystemRow {
     actor_username: actor,
     action,
     target,
-    details: text(details),
-    ip_address: text(address),
-    subject_user_id: text(subject),
+    details: details || null,
+    ip_address: address || null,
+    subject_user_id: subject || null,
     times: record.times,
     last_timestamp: timestampOf(host, record.lastMs),
+  }
+}
+
+/** One row for each consumer group in each partition that it reads. */
+function topicOffset(host: QueryHost, { key, value }: Row): SystemRow | null {
+  const definition = topicOf(host.group.state.tables.definitions, topicAt(key))
+  if (definition === null) return null
+  const { committed, updatedMs, next, pending, skipped } = GroupCursor.decode(value)
+  return {
+    topic_id: topicName(definition),
+    group_id: fromByteString(groupNameAt(key)).toString(),
+    partition_id: partitionAt(key),
+    last_acked_offset: committed,
+    updated_at: timestampOf(host, updatedMs),
+    next_offset: next,
+    pending_messages: pending,
+    skipped_messages: skipped,
   }
 }

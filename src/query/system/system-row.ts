@@ -11,17 +11,25 @@ import type { ShardFacts } from '../shards/shard-facts.ts'
 /** Keyed by column name. Omitted columns are NULL. */
 export type SystemRow = Readonly<Record<string, Value>>
 
-/** Rows are produced lazily, because there may be many. `role` is the caller's; most tables are admin-only. */
-export type SystemRows = (
-  host: QueryHost,
-  definitions: Definitions,
-  actor: Actor,
-  shards: ShardFacts,
-) => Iterable<SystemRow>
+/** What a system table shows. `actor` is the caller; most tables are admin-only. */
+export interface SystemScope {
+  readonly host: QueryHost
+  readonly definitions: Definitions
+  readonly actor: Actor
+  readonly shards: ShardFacts
+}
+
+/** Rows are produced lazily, because there may be many. */
+export type SystemRows = (scope: SystemScope) => Iterable<SystemRow>
 
 /** Converts a past log time to a TIMESTAMP, in microseconds. */
 export function timestampOf({ group }: QueryHost, logMs: number): number {
   return group.state.wallTime.pastToWall(logMs) * 1_000
+}
+
+/** 0 means never. */
+export function timestampOrNull(host: QueryHost, logMs: number): number | null {
+  return logMs === 0 ? null : timestampOf(host, logMs)
 }
 
 export interface StoredSystemTable {

@@ -53,12 +53,8 @@ export const createTopic: RunnerOf<'create topic'> = (host, call, statement) => 
     updatedMs: createdMs,
   }
   const message = `Created topic '${topicName(topic)}' with ${partitions} partition(s)`
-  return changeObjects(
-    host,
-    call,
-    { objects: [{ oid: topic.oid, after: withRetention(topic, options) }] },
-    message,
-  )
+  const objects = [{ oid: topic.oid, after: withRetention(topic, options) }]
+  return changeObjects(host, call, { objects }, message)
 }
 
 export const alterTopic: RunnerOf<'alter topic'> = (host, call, { name, change, at }) => {
@@ -94,12 +90,8 @@ export const alterTopic: RunnerOf<'alter topic'> = (host, call, { name, change, 
 
 export const clearTopic: RunnerOf<'clear topic'> = (host, call, { name }) => {
   const topic = findTopic(call, name)
-  return replaceTopic(
-    host,
-    call,
-    { ...topic, clears: topic.clears + 1 },
-    `Cleared topic '${topicName(topic)}'`,
-  )
+  const after = { ...topic, clears: topic.clears + 1 }
+  return replaceTopic(host, call, after, `Cleared topic '${topicName(topic)}'`)
 }
 
 export const dropTopic: RunnerOf<'drop topic'> = (host, call, { name, ifExists }) => {
