@@ -19,6 +19,8 @@ const FILE_TIMEOUT_MS = 1_200_000
 const SUMMARY = 'ℹ duration_ms'
 /** A file that sets a variable affects the others, and one that measures the heap is slowed down by them. */
 const CANNOT_SHARE = /^\s*process\.env\.\w+ =|\b(liveBytes|collectGarbage|exposeGc|expose.gc)\b/m
+/** A file that uses its worker's cluster (src/testing/processes/shared-cluster.ts), and the number of nodes if not one. */
+const SHARES_CLUSTER = /\b(?:(?:open|with)SharedCluster|shareNode)\((3)?/
 /** A worker runs much code a few times each, so it saves CPU time by optimizing later and collecting less often. */
 const WORKER_FLAGS = [
   '--no-flush-bytecode',
@@ -45,17 +47,21 @@ export function isInGate(file) {
  *
  * Loading and compiling the product takes longer than most files do, so the others share a few long-lived workers, and
  * simulations stay together. There are two lanes for each core, because many tests wait. A lane empties its queues in
- * order.
+ * order. The first lane that reaches the process tests starts with those that share a cluster, so that they follow each
+ * other in one worker. The other lanes take such a file only when no other is left.
  */
 export async function runInParallel(files, { installed, isLive }) {
   const alone = files.filter(needsOwnProcess)
   const shared = (...tiers) => files.filter((file) => tiers.includes(tierOf(file)) && !alone.includes(file))
-  const [simulations, others, processes] = [shared('sim'), shared('long', 'fast'), shared('process')]
+  const [simulations, others] = [shared('sim'), shared('long', 'fast')]
+  const bySize = (size) => shared('process').filter((file) => sharedClusterSize(file) === size)
+  const [processes, sharing] = [bySize(0), [...bySize(1), ...bySize(3)]]
+  let processLanes = 0
   const outcomes = []
   const runAlone = async () => {
     await installed
     while (alone.length > 0) outcomes.push(await runJob(alone.shift(), { isLive }))
-    await runShared(processes, [])
+    await (processLanes++ === 0 ? runShared(sharing, processes) : runShared(processes, sharing))
   }
   const runShared = async (first, second) => {
     const next = () => first.shift() ?? second.shift() ?? null
@@ -68,6 +74,12 @@ export async function runInParallel(files, { installed, isLive }) {
   ])
   await Promise.all(lanes.flat())
   return outcomes
+}
+
+/** Returns 0 if the file uses no shared cluster. */
+function sharedClusterSize(file) {
+  const call = SHARES_CLUSTER.exec(readFileSync(join(ROOT, file), 'utf8'))
+  return call === null ? 0 : Number(call[1] ?? 1)
 }
 
 function needsOwnProcess(file) {

@@ -1,7 +1,7 @@
 /** Tests that the command line prints and exports timestamps exactly, also past 2^53 microseconds. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { openCluster } from '../../testing/processes/cluster.ts'
+import { openSharedCluster } from '../../testing/processes/shared-cluster.ts'
 import { testDirectory } from '../../testing/test-directory.ts'
 import { runCli } from '../testing/run-cli.ts'
 
@@ -15,7 +15,7 @@ const TIMES = [
 const home = testDirectory()
 
 test('timestamps are exact in tables, CSV and exports', async (t) => {
-  const cluster = await openCluster({ size: 1 })
+  const cluster = await openSharedCluster(1)
   t.after(() => cluster.close())
   const url = `http://127.0.0.1:${cluster.node(0).options.httpPort}`
   const run = (...args: string[]) => runCli(['-u', url, ...args], { cwd: home, env: { HOME: home } })

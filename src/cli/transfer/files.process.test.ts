@@ -3,14 +3,15 @@ import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { connect } from '../../client/client.ts'
 import { askDuckDb, skipWithoutDuckDb } from '../../testing/duckdb.ts'
-import { openCluster, type TestCluster } from '../../testing/processes/cluster.ts'
+import type { TestCluster } from '../../testing/processes/cluster.ts'
+import { openSharedCluster } from '../../testing/processes/shared-cluster.ts'
 import { errorsOf, Workbench } from './testing/workbench.ts'
 
 let cluster: TestCluster
 let bench: Workbench
 
 before(async () => {
-  cluster = await openCluster({ size: 1 })
+  cluster = await openSharedCluster(1)
   bench = new Workbench(cluster.folder, cluster.node(0).options.redisPort)
 })
 after(() => cluster.close())

@@ -3,7 +3,8 @@
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { rowsOf } from '../../testing/clients/sql-request.ts'
-import { openCluster, type TestCluster } from '../../testing/processes/cluster.ts'
+import type { TestCluster } from '../../testing/processes/cluster.ts'
+import { openSharedCluster } from '../../testing/processes/shared-cluster.ts'
 import type { ImportOptions } from './options.ts'
 import type { ImportSummary } from './summary.ts'
 import { errorsOf, Workbench } from './testing/workbench.ts'
@@ -14,7 +15,7 @@ let cluster: TestCluster
 let files: Workbench
 
 before(async () => {
-  cluster = await openCluster({ size: 1 })
+  cluster = await openSharedCluster(1)
   files = new Workbench(cluster.folder, cluster.node(0).options.redisPort)
 })
 after(() => cluster.close())

@@ -11,7 +11,8 @@ import {
   fixtureContents,
   type RunFixtureSql,
 } from '../../testing/postgres/fixture-schema.ts'
-import { openCluster, type TestCluster } from '../../testing/processes/cluster.ts'
+import type { TestCluster } from '../../testing/processes/cluster.ts'
+import { openSharedCluster } from '../../testing/processes/shared-cluster.ts'
 import { testDirectory } from '../../testing/test-directory.ts'
 import { errorsOf, Workbench } from './testing/workbench.ts'
 
@@ -20,7 +21,7 @@ const folder = testDirectory()
 const clusters: TestCluster[] = []
 
 async function open(): Promise<{ readonly files: Workbench; readonly run: RunFixtureSql }> {
-  const cluster = await openCluster({ size: 1 })
+  const cluster = await openSharedCluster(1)
   clusters.push(cluster)
   const node = cluster.node(0)
   return {

@@ -4,11 +4,11 @@ import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { after, before } from 'node:test'
 import { extendedTest as test } from '../../testing/extended.ts'
-import { freePorts } from '../../testing/free-ports.ts'
 import { FIXTURE_GRANTS, FIXTURE_PRIVILEGES, FIXTURE_ROLES } from '../../testing/postgres/fixture-roles.ts'
 import { WireClient } from '../../testing/postgres/wire-client.ts'
-import { openCluster, type TestCluster } from '../../testing/processes/cluster.ts'
+import type { TestCluster } from '../../testing/processes/cluster.ts'
 import { lacksExecutables } from '../../testing/processes/executables.ts'
+import { openSharedCluster, postgresPortOf } from '../../testing/processes/shared-cluster.ts'
 import { runOnce, type TestEndpoint, withPostgres } from '../../testing/programs/postgres/servers.ts'
 import { testDirectory } from '../../testing/test-directory.ts'
 import { errorsOf, Workbench } from './testing/workbench.ts'
@@ -18,10 +18,10 @@ const folder = testDirectory()
 const clusters: TestCluster[] = []
 
 async function open(): Promise<TestEndpoint & { readonly files: Workbench }> {
-  const port = await freePorts(1)
-  const cluster = await openCluster({ size: 1, nodeFlags: [{ 'postgres-port': port }] })
+  const cluster = await openSharedCluster(1)
   clusters.push(cluster)
-  return { port, admin: 'root', files: new Workbench(folder, cluster.node(0).options.redisPort) }
+  const node = cluster.node(0)
+  return { port: postgresPortOf(node), admin: 'root', files: new Workbench(folder, node.options.redisPort) }
 }
 
 async function privilegesOf({ port, admin }: TestEndpoint): Promise<string[]> {

@@ -5,7 +5,8 @@ import assert from 'node:assert/strict'
 import { Readable } from 'node:stream'
 import { after, before, describe, test } from 'node:test'
 import { askDuckDb, skipWithoutDuckDb } from '../../testing/duckdb.ts'
-import { openCluster, type TestCluster } from '../../testing/processes/cluster.ts'
+import type { TestCluster } from '../../testing/processes/cluster.ts'
+import { openSharedCluster } from '../../testing/processes/shared-cluster.ts'
 import { BadInput } from './bad-input.ts'
 import type { ImportOptions } from './options.ts'
 import { inferSchema } from './tables/schema-inference.ts'
@@ -45,7 +46,7 @@ let cluster: TestCluster
 let bench: Workbench
 
 before(async () => {
-  cluster = await openCluster({ size: 1 })
+  cluster = await openSharedCluster(1)
   bench = new Workbench(cluster.folder, cluster.node(0).options.redisPort)
   await bench.sql(`CREATE SCHEMA t; CREATE TABLE t.every (${DEFINITION})`)
   for (const row of [1, 2, 3]) {

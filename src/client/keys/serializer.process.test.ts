@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { deserialize, serialize } from 'node:v8'
-import { openCluster, type TestCluster } from '../../testing/processes/cluster.ts'
+import type { TestCluster } from '../../testing/processes/cluster.ts'
+import { openSharedCluster } from '../../testing/processes/shared-cluster.ts'
 import { type Client, connect, type Serializer } from '../web.ts'
 
 const serializer: Serializer = {
@@ -14,7 +15,7 @@ let rich: Client
 let plain: Client
 
 before(async () => {
-  cluster = await openCluster({ size: 1 })
+  cluster = await openSharedCluster(1)
   const address = `127.0.0.1:${cluster.node(0).options.httpPort}`
   rich = await connect(address, { serializer, timeoutMs: 100_000 })
   plain = await connect(address, { timeoutMs: 100_000 })

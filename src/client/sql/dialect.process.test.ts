@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { WebSocket } from 'undici'
-import { openCluster, type TestCluster } from '../../testing/processes/cluster.ts'
+import type { TestCluster } from '../../testing/processes/cluster.ts'
+import { openSharedCluster } from '../../testing/processes/shared-cluster.ts'
 import type { Subscriptions } from '../link/subscriptions.ts'
 import { type Client, connect, sql } from '../web.ts'
 import { live } from './live.ts'
@@ -29,7 +30,7 @@ let db: Client
 
 before(async () => {
   if (!('WebSocket' in globalThis)) Object.assign(globalThis, { WebSocket })
-  cluster = await openCluster({ size: 1 })
+  cluster = await openSharedCluster(1)
   url = `http://127.0.0.1:${cluster.node(0).options.httpPort}`
   db = await connect(url, { dialect: 'postgres', sqlDatabase: 'shop', timeoutMs: 100_000 })
   await db.query('CREATE DATABASE shop', { database: 'kvorum' })

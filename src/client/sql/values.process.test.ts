@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { WebSocket } from 'undici'
-import { openCluster, type TestCluster } from '../../testing/processes/cluster.ts'
+import type { TestCluster } from '../../testing/processes/cluster.ts'
+import { openSharedCluster } from '../../testing/processes/shared-cluster.ts'
 import { type Client, type ClientOptions, connect, type LiveOptions, type Query, sql } from '../web.ts'
 
 const REFUSED = { message: /use sql\.list\(\)/ }
@@ -23,7 +24,7 @@ const another = (options: ClientOptions): Promise<Client> => connect(url, { time
 
 before(async () => {
   if (!('WebSocket' in globalThis)) Object.assign(globalThis, { WebSocket })
-  cluster = await openCluster({ size: 1 })
+  cluster = await openSharedCluster(1)
   url = `http://127.0.0.1:${cluster.node(0).options.httpPort}`
   db = await another({})
   await db.query(`CREATE TABLE t (id BIGINT PRIMARY KEY, name TEXT, doc JSON, e EMBEDDING(2));

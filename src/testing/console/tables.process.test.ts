@@ -5,8 +5,8 @@ import { after, before, describe } from 'node:test'
 import type { Browser, Page } from 'playwright-core'
 import { type Client, connect } from '../../client/web.ts'
 import { extendedTest as test } from '../extended.ts'
-import { freePorts } from '../free-ports.ts'
-import { openCluster, type TestCluster } from '../processes/cluster.ts'
+import type { TestCluster } from '../processes/cluster.ts'
+import { openSharedCluster, postgresPortOf } from '../processes/shared-cluster.ts'
 import { ConsoleDriver, openBrowser, originOf, skipWithoutBrowser } from './console-driver.ts'
 
 const TABLES = `CREATE TABLE people (id serial PRIMARY KEY, name text NOT NULL, vip boolean DEFAULT true, note text);
@@ -14,7 +14,6 @@ const TABLES = `CREATE TABLE people (id serial PRIMARY KEY, name text NOT NULL, 
   INSERT INTO people (name, note) VALUES ('<b>Ada', E'a\\r\\nb'), ('=Alan', repeat('x', 1000));
   INSERT INTO orders SELECT i, 1 + i % 2 FROM generate_series(1, 60) i`
 
-const postgresPort = await freePorts(1)
 let cluster: TestCluster
 let client: Client
 let browser: Browser
@@ -31,10 +30,7 @@ const person = async (id: number) =>
 
 describe('the page of tables', { skip: skipWithoutBrowser }, () => {
   before(async () => {
-    ;[cluster, browser] = await Promise.all([
-      openCluster({ size: 1, flags: { 'postgres-port': postgresPort } }),
-      openBrowser(),
-    ])
+    ;[cluster, browser] = await Promise.all([openSharedCluster(1), openBrowser()])
     client = await connect(originOf(cluster.node(0)), { dialect: 'postgres', timeoutMs: 100_000 })
     await client.query(TABLES)
     visit = await ConsoleDriver.begin(browser, cluster)
@@ -130,7 +126,7 @@ describe('the page of tables', { skip: skipWithoutBrowser }, () => {
     await visit.go('overview')
     await sees('postgres://')
     assert.deepEqual(await page.locator('.connect code').allTextContents(), [
-      `postgres://root@127.0.0.1:${postgresPort}/postgres`,
+      `postgres://root@127.0.0.1:${postgresPortOf(cluster.node(0))}/postgres`,
       `redis://127.0.0.1:${cluster.node(0).options.redisPort}`,
       originOf(cluster.node(0)),
     ])

@@ -62,12 +62,19 @@ export interface ClusterOptions {
   readonly entry?: string
 }
 
+/** Nodes that belong to a shared cluster. Closing releases them instead of killing them. */
+interface NodeLease {
+  readonly nodes: readonly NodeProcess[]
+  release(outcome: { readonly hasFailed: boolean }): Promise<void>
+}
+
 export class TestCluster {
   readonly nodes: NodeProcess[]
   readonly folder: string
   /** Indexed by node. Empty if the nodes are connected directly. */
   readonly links: readonly SlowLink[]
   readonly #flags: Readonly<Record<string, string | number>>
+  readonly #lease: NodeLease | null
   /** The test runner sets the exit code as soon as a test in this file fails. */
   readonly #exitCodeBefore = process.exitCode
   #isShown = false
@@ -77,11 +84,13 @@ export class TestCluster {
     folder: string,
     flags: Readonly<Record<string, string | number>>,
     links: readonly SlowLink[] = [],
+    lease: NodeLease | null = null,
   ) {
     this.nodes = nodes
     this.links = links
     this.folder = folder
     this.#flags = flags
+    this.#lease = lease
   }
 
   get running(): NodeProcess[] {
@@ -162,7 +171,9 @@ export class TestCluster {
   /** Stops the cluster. If a test has failed since it was created, first prints the nodes' states and logs. */
   async close(): Promise<void> {
     if (process.exitCode !== this.#exitCodeBefore) await this.show()
-    await Promise.all(this.nodes.map((node) => node.kill()))
+    const own = this.nodes.filter((node) => !this.#lease?.nodes.includes(node))
+    await Promise.all(own.map((node) => node.kill()))
+    await this.#lease?.release({ hasFailed: this.#isShown })
     await Promise.all(this.links.map((link) => link.close()))
     await rm(this.folder, { recursive: true, force: true })
   }
@@ -193,9 +204,15 @@ export async function withCluster<T>(
   options: ClusterOptions,
   use: (cluster: TestCluster) => Promise<T>,
 ): Promise<T> {
-  const cluster = await prepareCluster(options)
+  return useCluster(await openCluster(options), use)
+}
+
+/** Runs `use`, and always closes the cluster. */
+export async function useCluster<T>(
+  cluster: TestCluster,
+  use: (cluster: TestCluster) => Promise<T>,
+): Promise<T> {
   try {
-    await cluster.start(options.size ?? 3)
     return await use(cluster)
   } catch (error) {
     await cluster.show()

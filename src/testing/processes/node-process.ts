@@ -5,6 +5,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { get } from 'node:http'
 import { get as getSecure } from 'node:https'
+import type { Socket } from 'node:net'
 import { fileURLToPath } from 'node:url'
 import type { NodeStatus } from '../../api/execute.ts'
 import { type Argument, Connection } from '../../client/connection.ts'
@@ -113,6 +114,14 @@ export class NodeProcess {
         resolve(code)
       })
     })
+  }
+
+  /** Sets whether the running process keeps the test's process from exiting, as it does after a start. */
+  keepParentAlive(keeps: boolean): void {
+    const child = this.#child
+    if (child === null) return
+    for (const handle of [child, child.stdout as Socket, child.stderr as Socket])
+      handle[keeps ? 'ref' : 'unref']()
   }
 
   /** Sends a signal to the process, which must be running. */

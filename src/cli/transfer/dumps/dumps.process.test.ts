@@ -13,8 +13,8 @@ import {
   FIXTURE_CODE_ANSWER,
   FIXTURE_CODE_USE,
 } from '../../../testing/postgres/fixture-code.ts'
-import { openCluster, type TestCluster } from '../../../testing/processes/cluster.ts'
-import { until } from '../../../testing/processes/wait.ts'
+import type { TestCluster } from '../../../testing/processes/cluster.ts'
+import { openSharedCluster, postgresPortOf } from '../../../testing/processes/shared-cluster.ts'
 import { testDirectory } from '../../../testing/test-directory.ts'
 import { errorsOf, Workbench } from '../testing/workbench.ts'
 
@@ -99,15 +99,11 @@ const dump = (database: string, ...args: string[]): Promise<string> =>
 
 before(async () => {
   const [opened, started] = await Promise.all([
-    openCluster({ size: 1, flags: { 'postgres-port': 0 } }),
+    openSharedCluster(1),
     startPostgres(['fsync=off', 'timezone=UTC']),
   ])
   cluster = opened
-  const node = cluster.node(0)
-  port = await until(
-    'the port is logged',
-    () => Number(/postgresPort\W+(\d+)/.exec(node.output)?.[1] ?? 0) || null,
-  )
+  port = postgresPortOf(cluster.node(0))
   assert.ok(started !== null, 'PostgreSQL 15 must be installed')
   source = started
   files = new Workbench(folder, cluster.node(0).options.redisPort)

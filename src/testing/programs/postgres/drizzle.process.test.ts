@@ -1,9 +1,10 @@
 /** Test of unmodified Drizzle and drizzle-kit. `npm run test:programs` also runs the other ORMs. */
 import assert from 'node:assert/strict'
 import { extendedTest as test } from '../../extended.ts'
+import { withSharedCluster } from '../../processes/shared-cluster.ts'
 import { skipWithoutApplication } from '../applications.ts'
 import { ORMS, runOrm } from './orms.ts'
-import { type TestEndpoint, withKvorum, withPostgres } from './servers.ts'
+import { prepareKvorum, type TestEndpoint, withPostgres } from './servers.ts'
 
 const drizzle = ORMS.find(({ name }) => name === 'drizzle') ?? assert.fail()
 const skip = skipWithoutApplication(drizzle)
@@ -14,7 +15,7 @@ const passes = async (server: TestEndpoint): Promise<void> => {
 }
 
 test('Drizzle migrates, runs and introspects through a follower', { skip }, () =>
-  withKvorum(async (endpoint) => passes(await endpoint(1))),
+  withSharedCluster(3, async (cluster) => passes(await prepareKvorum(cluster))),
 )
 
 test('the same program passes on PostgreSQL', { skip }, () => withPostgres(passes))

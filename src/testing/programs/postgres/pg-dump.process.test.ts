@@ -9,9 +9,10 @@ import { OWN_FUNCTIONS } from '../../../query/catalogs/portability.ts'
 import { callableNames } from '../../../sql/functions/function-table.ts'
 import { extendedTest as test } from '../../extended.ts'
 import { FIXTURE_CODE } from '../../postgres/fixture-code.ts'
+import { withSharedCluster } from '../../processes/shared-cluster.ts'
 import { PROGRAMS, runApplication, skipWithoutApplication } from '../applications.ts'
 import { DRIVERS } from './drivers.ts'
-import { runOnce, type TestEndpoint, withKvorum, withPostgres } from './servers.ts'
+import { prepareKvorum, runOnce, type TestEndpoint, withPostgres } from './servers.ts'
 
 const skip = skipWithoutApplication(
   must(
@@ -96,6 +97,6 @@ async function compare(t: TestContext, kvorum: TestEndpoint, postgres: TestEndpo
 test('P25: pg_dump writes what it writes for PostgreSQL', { skip }, (t) =>
   withPostgres(async (postgres) => {
     await runOnce(postgres, 'postgres', 'CREATE ROLE root SUPERUSER LOGIN')
-    await withKvorum(async (endpoint) => compare(t, await endpoint(1), postgres))
+    await withSharedCluster(3, async (cluster) => compare(t, await prepareKvorum(cluster), postgres))
   }),
 )

@@ -2,9 +2,10 @@
 import assert from 'node:assert/strict'
 import { must } from '../../../lib/assert.ts'
 import { extendedTest as test } from '../../extended.ts'
+import { withSharedCluster } from '../../processes/shared-cluster.ts'
 import { PROGRAMS, runApplication, skipWithoutApplication } from '../applications.ts'
 import { DRIVERS } from './drivers.ts'
-import { runOnce, type TestEndpoint, withKvorum, withPostgres } from './servers.ts'
+import { prepareKvorum, runOnce, type TestEndpoint, withPostgres } from './servers.ts'
 
 const skip = skipWithoutApplication(
   must(
@@ -31,6 +32,8 @@ test('P25: psql describes a schema as it does on PostgreSQL', { skip }, () =>
       'CREATE ROLE root SUPERUSER LOGIN; ALTER ROLE app CREATEROLE CREATEDB',
     )
     const expected = await describeOn(postgres)
-    await withKvorum(async (endpoint) => assert.equal(await describeOn(await endpoint(1)), expected))
+    await withSharedCluster(3, async (cluster) =>
+      assert.equal(await describeOn(await prepareKvorum(cluster)), expected),
+    )
   }),
 )

@@ -3,7 +3,8 @@ import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { extendedTest as test } from '../../extended.ts'
 import { lacksExecutables } from '../../processes/executables.ts'
-import { runOnce, type TestEndpoint, withKvorum, withPostgres } from './servers.ts'
+import { withSharedCluster } from '../../processes/shared-cluster.ts'
+import { prepareKvorum, runOnce, type TestEndpoint, withPostgres } from './servers.ts'
 
 const skip = lacksExecutables('createuser', 'createdb', 'dropuser', 'psql', 'setsid') ?? false
 const [FIRST, SECOND] = ['tea-for-two', 'two-for-tea']
@@ -60,8 +61,8 @@ test('F24: createuser, \\password, \\du, \\dp and \\drds work as they do on Post
   withPostgres(async (postgres) => {
     await runOnce(postgres, 'postgres', 'CREATE ROLE root SUPERUSER LOGIN')
     const expected = outputOn(postgres)
-    await withKvorum(async (endpoint) => {
-      const server = await endpoint(1)
+    await withSharedCluster(3, async (cluster) => {
+      const server = await prepareKvorum(cluster)
       assert.equal(outputOn(server), expected)
       tool(server, `clerk:${FIRST}`, 'psql -X postgres')
       assert.throws(() => tool(server, `shop:${FIRST}`, 'psql -X shop'), /password authentication failed/)

@@ -4,6 +4,7 @@ import { startPostgres } from '../../bench/postgres.ts'
 import { freePorts } from '../../free-ports.ts'
 import { WireClient } from '../../postgres/wire-client.ts'
 import { type TestCluster, withCluster } from '../../processes/cluster.ts'
+import { postgresPortOf } from '../../processes/shared-cluster.ts'
 
 const HOST = '127.0.0.1'
 export const PASSWORD = 'a-password-for-tests'
@@ -21,13 +22,21 @@ export async function withKvorum(
   const first = await freePorts(3)
   const nodeFlags = [0, 1, 2].map((at) => ({ 'postgres-port': first + at }))
   await withCluster({ nodeFlags }, async (cluster) => {
-    const endpoint = async (afterLeader: number): Promise<TestEndpoint> => {
-      const leader = cluster.nodes.indexOf(await cluster.leader())
-      return { port: first + ((leader + afterLeader) % 3), admin: 'root' }
-    }
-    await runOnce(await endpoint(0), 'postgres', `CREATE USER app WITH PASSWORD '${PASSWORD}' ROLE dba`)
-    await use(endpoint, cluster)
+    await prepareKvorum(cluster)
+    await use((afterLeader) => endpointOf(cluster, afterLeader), cluster)
   })
+}
+
+/** Creates the account `app` in a cluster of three nodes, and returns a follower. */
+export async function prepareKvorum(cluster: TestCluster): Promise<TestEndpoint> {
+  const leader = await endpointOf(cluster, 0)
+  await runOnce(leader, 'postgres', `CREATE USER app WITH PASSWORD '${PASSWORD}' ROLE dba`)
+  return endpointOf(cluster, 1)
+}
+
+async function endpointOf(cluster: TestCluster, afterLeader: number): Promise<TestEndpoint> {
+  const leader = cluster.nodes.indexOf(await cluster.leader())
+  return { port: postgresPortOf(cluster.node((leader + afterLeader) % 3)), admin: 'root' }
 }
 
 export async function withPostgres(use: (endpoint: TestEndpoint) => Promise<void>): Promise<void> {
