@@ -14,13 +14,14 @@ import type { ByteString } from '../../lib/bytes.ts'
 import { LARGE_COMMITS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { tableAt } from '../../sql/rows/storage-keys.ts'
 import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { hasServiceLimits } from '../privileges/holders.ts'
 import { mayWrite } from '../privileges/object-access.ts'
 import type { RunControl } from '../runtime/run-control.ts'
-import { isDeadlock } from './lock-failures.ts'
+import { isDeadlock, sqlError } from './lock-failures.ts'
 
 /** The share of its limits at which a holder escalates. The margin is for the locks that are not on its own rows. */
 const THRESHOLD = 1.05
@@ -33,8 +34,8 @@ interface EscalatingHolder {
   isBlocked(request: LockRequest): boolean
 }
 
-type Done = (error: StatementError | null) => void
-type Take = (requests: readonly LockRequest[], done: Done) => void
+/** Takes locks, and returns null or the reason why it has not got all of them. */
+export type Locking = Pauses<StatementError | null>
 
 export class LockEscalation {
   /** The table locks or the overdraft that the last request lost to a deadlock. Locking this list retries it. */
@@ -66,36 +67,28 @@ export class LockEscalation {
   }
 
   /** Passes the requests to `take`, or first the table locks that replace some of them and then the rest. */
-  lock(
+  *lock(
     { actor, control }: { readonly actor: Actor; readonly control: RunControl },
     record: HolderRecord | null,
     requests: readonly LockRequest[],
     mayWait: boolean,
-    take: Take,
-    done: Done,
-  ): void {
+    take: (requests: readonly LockRequest[]) => Locking,
+  ): Locking {
     const isRetry = requests === this.contested
     if (this.contested.length > 0) this.contested = []
     if (this.#hasEscalated)
       for (const { name, mode } of requests) if (mode === 'exclusive') this.#taken.delete(name)
     const tables = isRetry ? requests : this.#choose(actor, record, requests)
-    if (tables.length === 0) return take(requests, done)
+    if (tables.length === 0) return yield* take(requests)
     if (mayWait && this.#invitesDeadlock(record, tables) && control.statement.mayYieldLocks?.()) {
       this.contested = tables
-      const failure = new SqlFailure('DEADLOCK', ['The statement needs a table that others are writing.'])
-      return done({ kind: 'sql', failure })
+      return sqlError(new SqlFailure('DEADLOCK', ['The statement needs a table that others are writing.']))
     }
     this.#hasEscalated = true
     for (const lock of tables) if (!this.#holder.holds(lock)) this.#taken.add(lock.name)
-    take(tables, (error) => {
-      if (isDeadlock(error)) this.contested = tables
-      if (error !== null) done(error)
-      else
-        take(
-          requests.filter((request) => !this.#holder.holds(request)),
-          done,
-        )
-    })
+    const error = yield* take(tables)
+    if (isDeadlock(error)) this.contested = tables
+    return error ?? (yield* take(requests.filter((request) => !this.#holder.holds(request))))
   }
 
   /** A writer that the holder waits for would lose a deadlock as soon as it needed one of the holder's rows. */

@@ -3,6 +3,7 @@
  * only while it holds or wants a lock, and each such record has a new number.
  *
  * Operations run one after another, so at most one command is unresolved and the record shows the result of the last.
+ * Each has a driver of its own, because no statement may be waiting for it, as with the release after a rollback.
  * Nothing is learned from replies or effects that the record can tell, because a snapshot install loses both.
  */
 
@@ -10,8 +11,7 @@ import { type Actor, actorOf, isUnchanged } from '../../api/actor.ts'
 import { errorOfResult } from '../../api/command-error.ts'
 import type { ExecuteOptions, ExecuteResult } from '../../api/execute.ts'
 import type { Group } from '../../api/group.ts'
-import type { StatementError } from '../../api/sql.ts'
-import { clusterError } from '../../api/sql.ts'
+import { clusterError, type StatementError } from '../../api/sql.ts'
 import { isAtLeast, type SqlRole } from '../../engine/accounts/account.ts'
 import { heldCommand, lockCommand, releaseCommand } from '../../engine/locks/command-builders.ts'
 import {
@@ -23,20 +23,23 @@ import {
 import { type LockRequest, OVERDRAFT_LOCK } from '../../engine/locks/lock-request.ts'
 import { releasedBy } from '../../engine/locks/lock-table.ts'
 import type { HolderRecord, LockScope } from '../../engine/locks/lock-view.ts'
+import { must } from '../../lib/assert.ts'
+import type { Scheduler } from '../../lib/scheduler.ts'
 import type { Command } from '../../protocol/commands.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { hasServiceLimits } from '../privileges/holders.ts'
+import { currentDriver, drive, rethrow, wait } from '../runtime/driver.ts'
 import { absentShard } from '../runtime/outcome.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import type { RunControl } from '../runtime/run-control.ts'
 import { StepLoop } from '../runtime/step-loop.ts'
-import { LockEscalation, mayOverdraw } from './escalation.ts'
+import { LockEscalation, type Locking, mayOverdraw } from './escalation.ts'
 import type { HolderRegistry, RegisteredHolder } from './holder-registry.ts'
 import { failureOfResult, isDeadlock, sqlError, tooManyHolders } from './lock-failures.ts'
-import { withParentLocks } from './partition-locks.ts'
-import { withTableLocks } from './table-locks.ts'
+import { withParentLocks, withTableLocks } from './lock-order.ts'
 
 /** After these errors a command was certainly not applied, and the next attempt may succeed. */
 const TRANSIENT: ReadonlySet<ErrorCode> = new Set(['NO_LEADER', 'NO_QUORUM', 'NOT_READY', 'OVERLOADED'])
@@ -65,6 +68,7 @@ export type LockDraws = { readonly request: Buffer; reply: Buffer | null }
 /** The client that a holder stands for. */
 export interface HolderOwner {
   readonly processId: number
+  readonly scheduler: Scheduler
   /** For what a statement keeps while it waits for a lock. */
   readonly memory: QueryMemory
   /** 0 means no limit. */
@@ -97,8 +101,8 @@ export class Holder implements RegisteredHolder {
   #role: SqlRole = 'none'
   /** Why every further operation fails. */
   #ended: StatementError | null = null
-  /** The operations that have not started. Each calls its argument when it has finished. */
-  readonly #queue: ((finish: () => void) => void)[] = []
+  /** The operations that have not started. */
+  readonly #queue: (() => void)[] = []
   readonly #operations = new StepLoop(() => this.#startOperation())
   #isBusy = false
   #pendingReleases = 0
@@ -164,28 +168,27 @@ export class Holder implements RegisteredHolder {
   lock(
     call: LockCaller,
     given: readonly LockRequest[],
-    wait: LockWait,
+    policy: LockWait,
     done: LockDone,
     scope: LockScope = 'transaction',
   ): void {
     const requests = this.#withParents(given)
+    const take = (some: readonly LockRequest[]): Locking => this.#take(call, some, policy, scope)
     this.#owner.beforeLock(() =>
-      this.#enqueue(done, (finish) => {
+      this.#enqueue(done, () => {
         this.#isOnlyForWrite = false
-        const take = (some: readonly LockRequest[], then: LockDone): void =>
-          this.#take(call, some, wait, scope, then)
         // SKIP LOCKED must leave the other rows to other sessions.
-        if (typeof wait !== 'string') take(requests, finish)
-        else this.escalation.lock(call, this.#record, requests, wait === 'wait', take, finish)
+        if (typeof policy !== 'string') return take(requests)
+        return this.escalation.lock(call, this.#record, requests, policy === 'wait', take)
       }),
     )
   }
 
   /** O15: like lock() with `nowait`, in a command that also draws. It may succeed without granting all requests. */
   lockAndDraw(call: LockCaller, requests: readonly LockRequest[], draws: LockDraws, done: LockDone): void {
-    this.#enqueue(done, (finish) => {
+    this.#enqueue(done, () => {
       this.#isOnlyForWrite = false
-      this.#take(call, requests, 'nowait', 'transaction', finish, draws)
+      return this.#take(call, requests, 'nowait', 'transaction', draws)
     })
   }
 
@@ -217,23 +220,17 @@ export class Holder implements RegisteredHolder {
    * again (P14); `conflicts` are those of an attempt without a holder. Afterward all transaction locks are released.
    */
   write(call: LockCaller, command: Command, done: HeldWriteDone, conflicts?: readonly LockRequest[]): void {
-    this.#enqueue(done, (finish) => {
-      // After a success, the write itself has released them.
-      const end: HeldWriteDone = (result) =>
-        this.#release({ kind: 'transaction', from: 0 }, () => finish(result))
-      if (conflicts === undefined) this.#write(call, command, end)
-      else this.#resolve(call, command, conflicts, end)
-    })
+    this.#enqueue(done, () => this.#writeAndRelease(call, command, conflicts))
   }
 
   /** Sends a write that a transaction makes before its commit. It also keeps the locks that it has waited for. */
   writeKeepingLocks(call: LockCaller, command: Command, done: HeldWriteDone): void {
-    this.#enqueue(done, (finish) => this.#write(call, command, finish, true))
+    this.#enqueue(done, () => this.#write(call, command, 'keep'))
   }
 
   /** Like write(), but a conflict is its result, and only a success releases the locks. */
   tryWrite(call: LockCaller, command: Command, done: HeldWriteDone): void {
-    this.#enqueue(done, (finish) => this.#write(call, command, finish, false, false))
+    this.#enqueue(done, () => this.#write(call, command, 'try'))
   }
 
   /** The client is gone. */
@@ -300,38 +297,31 @@ export class Holder implements RegisteredHolder {
     return number
   }
 
-  #enqueue<Result>(
-    done: (result: Result) => void,
-    operation: (finish: (result: Result) => void) => void,
-  ): void {
-    this.#queue.push((next) =>
-      operation((result) => {
-        next()
-        done(result)
-        this.#operations.next()
-      }),
-    )
+  #enqueue<Result>(done: (result: Result) => void, operation: () => Pauses<Result>): void {
+    const finish = (result: Result): void => {
+      this.#isBusy = false
+      done(result)
+      this.#operations.next()
+    }
+    this.#queue.push(() => drive(this.#owner.scheduler, operation(), finish, rethrow))
     this.#operations.next()
   }
 
   #enqueueRelease(release: LockRelease, done: () => void): void {
     if (this.isIdle) return done()
     this.#pendingReleases++
-    this.#enqueue<void>(done, (finish) =>
-      this.#release(release, () => {
-        this.#pendingReleases--
-        finish()
-      }),
-    )
+    const finish = (): void => {
+      this.#pendingReleases--
+      done()
+    }
+    this.#enqueue(finish, () => this.#release(release))
   }
 
   #startOperation(): void {
-    const operation = this.#isBusy ? undefined : this.#queue.shift()
-    if (operation === undefined) return
+    const start = this.#isBusy ? undefined : this.#queue.shift()
+    if (start === undefined) return
     this.#isBusy = true
-    operation(() => {
-      this.#isBusy = false
-    })
+    start()
   }
 
   /** Why a statement must not begin or continue to wait. */
@@ -345,19 +335,63 @@ export class Holder implements RegisteredHolder {
     return withParentLocks(requests, this.group.state.tables.definitions, (lock) => this.holds(lock))
   }
 
-  #take(
+  *#take(
+    call: LockCaller,
+    given: readonly LockRequest[],
+    policy: LockWait,
+    scope: LockScope,
+    draws?: LockDraws,
+  ): Locking {
+    const { group } = this
+    for (let requests = given; ; ) {
+      const interruption = this.#interruption(call)
+      if (interruption !== null || requests.length === 0) return interruption
+      const isLimited = !isAtLeast(actorOf(call.options.principal)?.role ?? 'user', 'service')
+      const result = yield* this.#sendLock(call, requests, policy, scope, draws)
+      const record = this.#record
+      const error = result.reply.equals(NO_ROOM_FOR_HOLDER)
+        ? sqlError(tooManyHolders())
+        : errorOfResult(result)
+      if (record === null && (this.#isCreated || error === null)) this.#onRecordGone()
+      if (this.#ended !== null) return this.#ended
+      if (record === null) this.#forget()
+      if (record === null || error !== null) return error
+      this.#isCreated = true
+      if (draws !== undefined) draws.reply = result.reply
+      const { status, index } = record.result
+      if (status === 'done') return null
+      const request = requests[index] as LockRequest
+      if (status === 'cluster' && scope === 'transaction' && mayOverdraw(record, request, group)) {
+        const refusal = yield* this.#take(call, [OVERDRAFT_LOCK], 'wait', scope)
+        // O15: the requests of a draw may name values that another session has by now.
+        if (refusal === null && draws === undefined) continue
+        if (isDeadlock(refusal)) this.escalation.contested = [OVERDRAFT_LOCK]
+        return refusal
+      }
+      if (status !== 'queued')
+        return sqlError(failureOfResult(record.result, request, group.state.tables.definitions, isLimited))
+      const stopped = yield* this.#awaitGrant(call, requests)
+      if (stopped !== null) {
+        // P16: this also undoes a grant that comes first.
+        const from = this.#lastCommand
+        yield* this.#release(
+          scope === 'session' ? { kind: 'listed', requests: [request] } : { kind: scope, from },
+        )
+        return stopped
+      }
+      requests = requests.slice(index + 1)
+    }
+  }
+
+  #sendLock(
     call: LockCaller,
     requests: readonly LockRequest[],
-    wait: LockWait,
+    given: LockWait,
     scope: LockScope,
-    done: LockDone,
-    draws?: LockDraws,
-  ): void {
-    const interruption = this.#interruption(call)
-    if (interruption !== null || requests.length === 0) return done(interruption)
+    draws: LockDraws | undefined,
+  ): Pauses<ExecuteResult> {
     const [policy, wanted] =
-      typeof wait === 'string' ? [wait, requests.length] : (['skip', wait.skip] as const)
-    const { group } = this.#registry
+      typeof given === 'string' ? [given, requests.length] : (['skip', given.skip] as const)
     const { user = '', role = 'user' } = actorOf(call.options.principal) ?? {}
     const isLimited = !isAtLeast(role, 'service') && !(call.actor.holders && hasServiceLimits(call.actor))
     const client = this.#isCreated ? null : { processId: this.#owner.processId, account: user, isLimited }
@@ -367,57 +401,23 @@ export class Holder implements RegisteredHolder {
     if (this.#number === 0 || isAtLeast(needed, this.#role)) this.#role = needed
     this.#number ||= this.#registry.add(this)
     this.#client = call.options
-    const command = ++this.#lastCommand
-    const order = lockCommand(
-      { holder: this.#number, command, client, scope, policy, wanted, requests },
-      draws?.request,
-    )
+    const order = {
+      holder: this.#number,
+      command: ++this.#lastCommand,
+      client,
+      scope,
+      policy,
+      wanted,
+      requests,
+    }
+    const command = lockCommand(order, draws?.request)
     // The audit note belongs to the statement's change.
     const { session, consistency, deadlineMs, principal } = call.options
     const options = { session, consistency, deadlineMs, principal, awaitsOutcome: true }
-    const send = (onResult: OnResult): void => group.execute(order, options, onResult)
-    this.#send(call, send, (result) => {
-      const record = this.#record
-      const isRefused = result.reply.equals(NO_ROOM_FOR_HOLDER)
-      const error = isRefused ? sqlError(tooManyHolders()) : errorOfResult(result)
-      if (record === null && (this.#isCreated || error === null)) this.#onRecordGone()
-      if (this.#ended !== null) return done(this.#ended)
-      if (record === null) this.#forget()
-      if (record === null || error !== null) return done(error)
-      this.#isCreated = true
-      if (draws !== undefined) draws.reply = result.reply
-      const { status, index } = record.result
-      if (status === 'done') return done(null)
-      const request = requests[index] as LockRequest
-      if (status === 'cluster' && scope === 'transaction' && mayOverdraw(record, request, group))
-        return this.#take(call, [OVERDRAFT_LOCK], 'wait', scope, (refusal) => {
-          // O15: the requests of a draw may name values that another session has by now.
-          if (refusal === null && draws === undefined) return this.#take(call, requests, wait, scope, done)
-          if (isDeadlock(refusal)) this.escalation.contested = [OVERDRAFT_LOCK]
-          done(refusal)
-        })
-      if (status !== 'queued')
-        return done(
-          sqlError(
-            failureOfResult(
-              record.result,
-              request,
-              group.state.tables.definitions,
-              !isAtLeast(role, 'service'),
-            ),
-          ),
-        )
-      this.#awaitGrant(call, requests, (stopped) => {
-        if (stopped === null) return this.#take(call, requests.slice(index + 1), wait, scope, done)
-        // P16: this also undoes a grant that comes first.
-        const release: LockRelease =
-          scope === 'session' ? { kind: 'listed', requests: [request] } : { kind: scope, from: command }
-        this.#release(release, () => done(stopped))
-      })
-    })
+    return this.#send(call, (onResult) => this.group.execute(command, options, onResult))
   }
 
-  #awaitGrant(call: LockCaller, requests: readonly LockRequest[], done: LockDone): void {
+  *#awaitGrant(call: LockCaller, requests: readonly LockRequest[]): Locking {
     const { clock } = this.#registry
     const { control, options } = call
     const { memory } = this.#owner
@@ -430,164 +430,158 @@ export class Holder implements RegisteredHolder {
       if (bytes >= COUNTED_BYTES) memory.take(bytes, 'The statement')
     } catch (error) {
       if (!(error instanceof SqlFailure)) throw error
-      return done(sqlError(error))
+      return sqlError(error)
     }
     const nowMs = clock.monotonicMs()
     const timeoutMs = this.#owner.lockTimeoutMs() || Number.POSITIVE_INFINITY
     const leftMs = Math.max(0, Math.min(timeoutMs, options.deadlineMs - nowMs))
-    const end = (error: StatementError | null): void => {
+    let isLate = false
+    const onTimeout = (): void => {
+      isLate = true
+      this.#wake?.()
+    }
+    const timer = Number.isFinite(leftMs) ? clock.setTimer(leftMs, onTimeout) : null
+    this.#wake = currentDriver().ready
+    control.onCancel = () => clock.defer(() => this.review())
+    try {
+      call.onQueued?.()
+      this.#owner.onLockWait()
+      while (!isLate) {
+        const record = this.#record
+        if (record === null || this.#registry.isLeaving) {
+          this.#onRecordGone()
+          return this.#ended
+        }
+        const interruption = this.#interruption(call)
+        if (interruption !== null || record.waiting === null) return interruption
+        yield 'waiting'
+      }
+      return sqlError(leftMs === timeoutMs ? 'LOCK_TIMEOUT' : 'QUERY_TIMEOUT')
+    } finally {
       timer?.cancel()
       memory.release()
       control.waits.lockMs += clock.monotonicMs() - nowMs
       this.#wake = null
       control.onCancel = null
-      done(error)
     }
-    const onTimeout = (): void => end(sqlError(leftMs === timeoutMs ? 'LOCK_TIMEOUT' : 'QUERY_TIMEOUT'))
-    const timer = Number.isFinite(leftMs) ? clock.setTimer(leftMs, onTimeout) : null
-    const check = (): void => {
-      const record = this.#record
-      if (record === null || this.#registry.isLeaving) {
-        this.#wake = null
-        this.#onRecordGone()
-        return end(this.#ended)
-      }
-      const interruption = this.#interruption(call)
-      if (interruption !== null || record.waiting === null) end(interruption)
-    }
-    this.#wake = check
-    control.onCancel = () => clock.defer(() => this.review())
-    call.onQueued?.()
-    this.#owner.onLockWait()
-    check()
   }
 
-  #release(release: LockRelease, done: () => void): void {
-    const { group } = this.#registry
+  *#release(release: LockRelease): Pauses {
     const record = this.#record
-    if (record === null) {
-      if (this.#isCreated) this.#onRecordGone()
-      return done()
-    }
+    if (record === null && this.#isCreated) this.#onRecordGone()
+    if (record === null) return
     const isReleased = releasedBy(release)
-    if (record.grants.every(isReleased)) return this.#registry.end(this.#forget(), done)
-    if (record.waiting === null && !record.grants.some(isReleased)) return done()
+    if (record.grants.every(isReleased))
+      return yield* wait((done) => this.#registry.end(this.#forget(), done))
+    if (record.waiting === null && !record.grants.some(isReleased)) return
     const order = releaseCommand({ ...release, holder: this.#number, command: ++this.#lastCommand })
-    this.#send(
-      null,
-      (onResult) => group.submit(order, onResult, true),
-      (result) => {
-        // A lock that could not be released must not be mistaken for one that a later statement has taken.
-        if (this.#record === null) this.#onRecordGone()
-        else if (errorOfResult(result) !== null) this.lose()
-        done()
-      },
-    )
+    const result = yield* this.#send(null, (onResult) => this.group.submit(order, onResult, true))
+    // A lock that could not be released must not be mistaken for one that a later statement has taken.
+    if (this.#record === null) this.#onRecordGone()
+    else if (errorOfResult(result) !== null) this.lose()
   }
 
-  #write(call: LockCaller, command: Command, done: HeldWriteDone, keepsLocks = false, waits = true): void {
-    if (this.#isCreated && this.#record === null) this.#onRecordGone()
-    if (this.#ended !== null) return done(this.#ended)
-    const { group } = this.#registry
-    const hasSessionLocks = this.#record?.grants.some(({ scope }) => scope === 'session') === true
-    const after = keepsLocks ? 'keep' : hasSessionLocks ? 'release' : 'end'
-    const order = { holder: this.#number, command: ++this.#lastCommand, after } as const
-    const sent = this.#number === 0 ? command : heldCommand(order, command)
-    const options = { awaitsOutcome: this.#number !== 0, ...call.options }
-    this.#isLastWrite = after === 'end'
-    this.#send(
-      call,
+  *#writeAndRelease(call: LockCaller, command: Command, conflicts?: readonly LockRequest[]): Writing {
+    const result = yield* this.#write(call, command, 'release', conflicts)
+    // After a success, the write itself has released them.
+    yield* this.#release({ kind: 'transaction', from: 0 })
+    return result
+  }
+
+  *#write(call: LockCaller, command: Command, mode: WriteMode, met?: readonly LockRequest[]): Writing {
+    for (let conflicts = met ?? null; ; ) {
+      const refusal = conflicts && (yield* this.#resolve(call, command, conflicts, mode))
+      if (refusal !== null) return refusal
+      if (this.#isCreated && this.#record === null) this.#onRecordGone()
+      if (this.#ended !== null) return this.#ended
+      const hasSessionLocks = this.#record?.grants.some(({ scope }) => scope === 'session') === true
+      const after = mode === 'keep' ? mode : hasSessionLocks ? 'release' : 'end'
+      const order = { holder: this.#number, command: ++this.#lastCommand, after } as const
+      const sent = this.#number === 0 ? command : heldCommand(order, command)
+      const options = { awaitsOutcome: this.#number !== 0, ...call.options }
+      this.#isLastWrite = after === 'end'
       // The authorization stamp has the account as it is at this attempt, and not as it was when the write was planned.
-      (onResult) =>
+      const result = yield* this.#send(call, (onResult) =>
         isUnchanged(call.actor, options.principal)
-          ? group.execute(sent, options, onResult)
+          ? this.group.execute(sent, options, onResult)
           : onResult(ACCOUNT_CHANGED),
-      (result) => {
-        this.#isLastWrite = false
-        const conflicts = readConflicts(result.reply)
-        if (conflicts !== null && waits) return this.#resolve(call, command, conflicts, done, keepsLocks)
-        if (result.reply.equals(HOLDER_ENDED)) {
-          call.control.isWriting = false
-          this.#onRecordGone()
-          return done(this.#ended as StatementError)
-        }
-        if (after === 'end' && this.#record === null) this.#forget()
-        done(result)
-      },
-    )
+      )
+      this.#isLastWrite = false
+      conflicts = readConflicts(result.reply)
+      if (conflicts !== null && mode !== 'try') continue
+      if (result.reply.equals(HOLDER_ENDED)) {
+        call.control.isWriting = false
+        this.#onRecordGone()
+        return must<StatementError>(this.#ended, 'end of the holder')
+      }
+      if (after === 'end' && this.#record === null) this.#forget()
+      return result
+    }
   }
 
-  /** P14: locks the names that a write has met, and sends it again. It can be canceled meanwhile. */
-  #resolve(
-    call: LockCaller,
-    command: Command,
-    conflicts: readonly LockRequest[],
-    done: HeldWriteDone,
-    keepsLocks = false,
-  ): void {
+  /** P14: locks the names that a write has met, so that it can be sent again. It can be canceled meanwhile. */
+  *#resolve(call: LockCaller, command: Command, conflicts: readonly LockRequest[], mode: WriteMode): Locking {
     const { control } = call
     const { isWriting } = control
     control.isWriting = false
-    if (this.#number === 0) this.#isOnlyForWrite = !keepsLocks
-    const resend = (): void => {
-      const interruption = this.#interruption(call)
-      if (interruption !== null) return done(interruption)
-      control.isWriting = isWriting
-      this.#write(call, command, done, keepsLocks)
-    }
+    if (this.#number === 0) this.#isOnlyForWrite = mode !== 'keep'
     // The statement keeps the values that the command was encoded from.
     const commandBytes = command.args.reduce((sum, arg) => sum + 2 * arg.length, 0)
     control.statement.heldBytes += commandBytes
     // P13: all other users of a table would queue behind a request for its exclusive lock.
-    const mayWait = hasServiceLimits(call.actor) || conflicts.every(({ mode }) => mode !== 'exclusive')
+    const mayWait = hasServiceLimits(call.actor) || conflicts.every((lock) => lock.mode !== 'exclusive')
     const requests = this.#withParents(withTableLocks(conflicts, this.group.state.tables.definitions))
-    this.#take(call, requests, mayWait ? 'wait' : 'nowait', 'transaction', (error) => {
-      control.statement.heldBytes -= commandBytes
-      if (error === null) return resend()
-      // P16: any other lock could close the same cycle forever.
-      if (isDeadlock(error) && this.#isOnlyForWrite) this.#release({ kind: 'end' }, resend)
-      else done(error)
-    })
+    const error = yield* this.#take(call, requests, mayWait ? 'wait' : 'nowait', 'transaction')
+    control.statement.heldBytes -= commandBytes
+    // P16: any other lock could close the same cycle forever.
+    if (isDeadlock(error) && this.#isOnlyForWrite) yield* this.#release({ kind: 'end' })
+    else if (error !== null) return error
+    const interruption = this.#interruption(call)
+    if (interruption === null) control.isWriting = isWriting
+    return interruption
   }
 
   /**
    * Sends a command until it is applied or fails for good. A holder without a record has nothing to lose, so its client
    * gets the error, as any other does (R15). The registry ends the attempts of the others if the node is cut off.
    */
-  #send(call: LockCaller | null, send: (onResult: OnResult) => void, done: OnResult): void {
+  *#send(call: LockCaller | null, send: (onResult: OnResult) => void): Pauses<ExecuteResult> {
     const { clock } = this.#registry
-    const number = this.#number
-    const sentMs = clock.monotonicMs()
-    let isAbandoned = false
-    this.#wake = () => {
-      if (this.#ended === null) return
-      isAbandoned = true
+    for (;;) {
+      const number = this.#number
+      const sentMs = clock.monotonicMs()
+      let isAbandoned = false
+      const result = yield* wait<ExecuteResult>((done) => {
+        this.#wake = () => {
+          isAbandoned = this.#ended !== null
+          if (isAbandoned) done(UNKNOWN)
+        }
+        send((answer) => {
+          this.#registry.confirm(answer, sentMs)
+          // The command may have created the record after the attempt to end it had failed.
+          if (isAbandoned) this.#registry.watch()
+          else done(answer)
+        })
+      })
       this.#wake = null
-      done(UNKNOWN)
-    }
-    send((result) => {
-      this.#registry.confirm(result, sentMs)
-      // The command may have created the record after the attempt to end it had failed.
-      if (isAbandoned) return this.#registry.watch()
-      this.#wake = null
-      if (this.#isCreated && result.error !== null && TRANSIENT.has(result.error)) {
-        const isWanted = (): boolean => (call === null ? this.#ended : this.#interruption(call)) === null
-        clock.setTimer(RESEND_MS, () => (isWanted() ? this.#send(call, send, done) : done(result)))
-        return
+      if (isAbandoned || result.error === null) return result
+      if (this.#isCreated && TRANSIENT.has(result.error)) {
+        yield* wait((done) => clock.setTimer(RESEND_MS, done))
+        if ((call === null ? this.#ended : this.#interruption(call)) === null) continue
       }
       const isUnknown = result.error === 'UNKNOWN_OUTCOME'
-      const end = (): void => {
-        if (isUnknown && number !== 0) this.lose()
-        done(result)
-      }
       // M24: a replica answers its commands just before the registry learns of its deletion.
       if ((isUnknown || result.error === 'SHUTTING_DOWN') && this.group.state.sharding.isShard)
-        clock.defer(end)
-      else end()
-    })
+        yield* wait((done) => clock.defer(done))
+      if (isUnknown && number !== 0) this.lose()
+      return result
+    }
   }
 }
 
+/** Those of write(), writeKeepingLocks() and tryWrite(). */
+type WriteMode = 'release' | 'keep' | 'try'
+type Writing = Pauses<ExecuteResult | StatementError>
 type OnResult = (result: ExecuteResult) => void
 
 const ACCOUNT_CHANGED: ExecuteResult = { reply: errorCodeReply('ACCOUNT_CHANGED'), error: 'ACCOUNT_CHANGED' }

@@ -34,6 +34,7 @@ export function holderOf(host: QueryHost, session: SessionState): Holder {
 export function newHolder(host: QueryHost, session: SessionState): Holder {
   const owner = {
     processId: session.processId,
+    scheduler: host.scheduler,
     memory: host.transactionMemory.open(session.principal, Number.POSITIVE_INFINITY),
     lockTimeoutMs: () => session.lockTimeoutMs,
     beforeLock: (then: () => void) =>

@@ -1,12 +1,25 @@
 /**
- * The lock order of partitions (F23): a parent, its partitions, and then the tables that these reference. Writers
- * follow it by themselves or through withParentLocks(), so a change of the partitions cannot deadlock with them.
+ * Lock order: a table comes before its rows and sequences. Among partitions (F23), a parent comes first, then its
+ * partitions, and then the tables that these reference. Writers follow that by themselves or through
+ * withParentLocks(), so a change of the partitions cannot deadlock with them.
  */
 
 import { LOCK_KINDS, type LockRequest, objectLock } from '../../engine/locks/lock-request.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import type { TableReplacement } from '../../sql/schema/schema-change.ts'
 import { lockedObject } from './lock-failures.ts'
+
+/**
+ * P13: whoever has a table exclusively takes no row locks there, so nobody may have one without the table's lock. That
+ * also precedes the lock of a sequence, in the order in which TRUNCATE takes the two.
+ */
+export function withTableLocks(requests: readonly LockRequest[], definitions: Definitions): LockRequest[] {
+  const used = requests
+    .filter(({ mode }) => mode !== 'exclusive')
+    .map((it) => lockedObject(it, definitions)?.oid ?? 0)
+  const tables = new Set(used.filter((oid) => definitions.tableByOid(oid) !== null))
+  return [...[...tables].map((oid) => objectLock(oid, 'shared')), ...requests]
+}
 
 /** Puts a shared lock on its parent before that of a partition. Returns `requests` itself if none is missing. */
 export function withParentLocks(
