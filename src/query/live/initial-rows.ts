@@ -70,10 +70,7 @@ export class InitialRows {
   /** `lastSeq` is set for the last batch: the client then has everything up to it. */
   #sendBatch(batch: readonly InitialRow[], lastSeq: number | null): void {
     const seq = lastSeq ?? (batch.at(-1) as InitialRow).seq
-    const position = { number: this.#batches++, isLast: lastSeq !== null, seq }
-    this.#options.sink.batch(
-      batch.map(({ row }) => row),
-      position,
-    )
+    const rows = batch.map(({ row }) => row)
+    this.#options.sink.batch(rows, { number: this.#batches++, isLast: lastSeq !== null, seq })
   }
 }

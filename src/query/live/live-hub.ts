@@ -8,13 +8,14 @@ import type { EffectsListener } from '../../api/execute.ts'
 import type { LiveChange } from '../../api/live.ts'
 import type { Effects, RowEvent } from '../../engine/effects/effects.ts'
 import type { ByteString } from '../../lib/bytes.ts'
-import type { Task } from '../../lib/scheduler.ts'
+import type { Scheduler, Task } from '../../lib/scheduler.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { QueryHost } from '../host.ts'
+import { drive, rethrow } from '../runtime/driver.ts'
 import type { SqlReads } from '../scans/reads.ts'
 import { type LivePlan, LivePlans } from './live-plan.ts'
 import type { LiveMember, LiveQuery } from './live-query.ts'
 import { LiveTable } from './live-table.ts'
-import type { SubscriptionHost } from './subscription.ts'
 
 /** Members that are notified between two clock reads. */
 const MEMBERS_PER_CHECK = 16
@@ -23,9 +24,10 @@ const EVENT_BYTES = 100
 
 /** 'schema' marks a schema change at this position in the queue. */
 type Queued = RowEvent | 'schema'
+type KeyedTable = readonly [prefix: ByteString, table: LiveTable]
 
 /** Listens to the effects of the entries that this node applies. */
-export class LiveHub implements EffectsListener, SubscriptionHost {
+export class LiveHub implements EffectsListener {
   readonly host: QueryHost
   readonly reads: SqlReads
   readonly plans: LivePlans
@@ -185,38 +187,30 @@ export class LiveHub implements EffectsListener, SubscriptionHost {
     const { definitions } = this.host.group.state.tables
     const hasNewRules = definitions.rulesEpoch !== this.#rulesEpoch
     this.#rulesEpoch = definitions.rulesEpoch
-    const isOutdated = ({ definition }: LiveTable): boolean =>
+    const isOutdated = ([, { definition }]: KeyedTable): boolean =>
       definitions.tableById(definition.id) !== definition || (hasNewRules && definition.kind === 'shared')
-    this.#detach(
-      [...this.#tables].filter(([, table]) => isOutdated(table)),
-      this.#deliveredSeq,
-    )
+    this.#detach([...this.#tables].filter(isOutdated), this.#deliveredSeq)
   }
 
   /** Detaches members, which have all changes up to `seq`, to catch up by reading, some in each time slice. */
-  #detach(tables: readonly (readonly [ByteString, LiveTable])[], seq: number): void {
+  #detach(tables: readonly KeyedTable[], seq: number): void {
     for (const [prefix, { definition }] of tables) {
       this.#tables.delete(prefix)
       this.#watch(definition.id, -1)
     }
-    const leaving = leave(tables, seq)
+    const { scheduler } = this.host
     this.#detaching++
-    this.host.scheduler.wake({
-      step: (slice) => {
-        while (leaving.next().done !== true) if (!slice.shouldContinue()) return 'again'
-        this.#detaching--
-        return 'done'
-      },
-    })
+    drive(scheduler, leave(scheduler, tables, seq), () => this.#detaching--, rethrow, 'normal')
   }
 }
 
-function* leave(tables: readonly (readonly [ByteString, LiveTable])[], seq: number): Generator<void> {
+function* leave(scheduler: Scheduler, tables: readonly KeyedTable[], seq: number): Pauses {
+  yield 'again'
   for (const [, { queries }] of tables) {
     for (const { members } of queries) {
       for (const member of members) {
         member.fallBehind(seq)
-        yield
+        if (!scheduler.currentSlice.shouldContinue()) yield 'again'
       }
     }
   }

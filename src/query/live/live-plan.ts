@@ -135,12 +135,7 @@ export class LivePlans {
     const environment = requestEnvironment(requested, namespace, engineLevel)
     const resolution = { definitions: tables.definitions, namespace, environment }
     authorizeStatement(actor, parsed.statement, resolution)
-    const { plan: form, inputs } = this.#templates.get({
-      parsed,
-      parameters,
-      actor,
-      ...resolution,
-    })
+    const { plan: form, inputs } = this.#templates.get({ parsed, parameters, actor, ...resolution })
     context.beginRow?.()
     const values = evaluateHoisted(form.taken, { values: inputs.values, context })
     if (values.reduce<number>((sum, value) => sum + extentOf(value), 0) > CONSTANT_BYTES) {

@@ -34,14 +34,8 @@ export class LiveQuery {
     const was = before === null ? null : this.project(storageKey, before)
     const is = after === null ? null : this.project(storageKey, after)
     if (was === null && is === null) return null
-    return this.change(
-      storageKey,
-      (after ?? before) as Buffer,
-      was,
-      is,
-      was === null ? 'insert' : is === null ? 'delete' : 'update',
-      seq,
-    )
+    const kind = was === null ? 'insert' : is === null ? 'delete' : 'update'
+    return this.change(storageKey, (after ?? before) as Buffer, was, is, kind, seq)
   }
 
   /** `stored` is the row or tombstone at `storageKey`. */

@@ -6,7 +6,7 @@
  */
 
 import { type Actor, actorOf } from '../../api/actor.ts'
-import { errorOf, errorOfResult, StatementFailure } from '../../api/command-error.ts'
+import { errorOf, StatementFailure } from '../../api/command-error.ts'
 import type { ExecuteOptions, Principal } from '../../api/execute.ts'
 import type {
   LiveChange,
@@ -16,7 +16,6 @@ import type {
   LiveSink,
   LiveSubscription,
 } from '../../api/live.ts'
-import { clusterError } from '../../api/sql.ts'
 import type { Account } from '../../engine/accounts/account.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import {
@@ -25,6 +24,7 @@ import {
   changedSinceArgs,
   decodeChangedSince,
 } from '../../engine/tables/changed-since.ts'
+import { must } from '../../lib/assert.ts'
 import type { Timer } from '../../lib/clock.ts'
 import { setPauseTolerantTimer } from '../../lib/pause-tolerant-timer.ts'
 import type { Task } from '../../lib/scheduler.ts'
@@ -38,16 +38,17 @@ import { isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { linearizableInShard, type QueryHost } from '../host.ts'
 import { hasOutdatedGrants, withGrants } from '../privileges/holders.ts'
-import { drive, rethrow } from '../runtime/driver.ts'
+import { drive } from '../runtime/driver.ts'
 import { absentShard, Restart } from '../runtime/outcome.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
-import type { SqlReads } from '../scans/reads.ts'
+import { execute, readBarrier } from '../waits.ts'
 import { InitialRows } from './initial-rows.ts'
-import { type InitialScan, initialScanOf } from './initial-scan.ts'
+import { type InitialScan, initialScanOf, type ScannedRows } from './initial-scan.ts'
 import type { LiveHandover } from './live-codec.ts'
 import { failureOf, isTooLarge, LiveFailure, tooMany, tooOld, userGone } from './live-failure.ts'
+import type { LiveHub } from './live-hub.ts'
 import type { LiveMemory } from './live-memory.ts'
-import { type LivePlan, type LivePlans, textBytesOf } from './live-plan.ts'
+import { textBytesOf } from './live-plan.ts'
 import { type LiveMember, LiveQuery } from './live-query.ts'
 import { type FeedReceiver, RemoteFeed } from './remote-feed.ts'
 import { canResume, isStale } from './stale-copies.ts'
@@ -58,22 +59,9 @@ const SLOW_MS = 30_000
 const FEED_RETRY_MS = 500
 const FEED_RETRIES = 10
 
-type Step = ReturnType<Task['step']>
-
-/** The part of LiveHub that a subscription uses. */
-export interface SubscriptionHost {
-  readonly host: QueryHost
-  readonly reads: SqlReads
-  readonly plans: LivePlans
-  readonly doneSeq: number
-  readonly isDetaching: boolean
-  join(plan: LivePlan, member: LiveMember): LiveQuery
-  leave(query: LiveQuery, member: LiveMember): void
-}
-
 /** The part of LiveService that a subscription uses. */
 export interface SubscriptionOwner {
-  readonly meta: SubscriptionHost
+  readonly meta: LiveHub
   readonly memory: LiveMemory
   locate(
     request: LiveRequest,
@@ -81,13 +69,13 @@ export interface SubscriptionOwner {
     principal: Principal,
   ): { readonly table: TableDefinition; readonly group: number } | null
   /** Undefined unless this node serves the group. */
-  hubOf(group: number): SubscriptionHost | undefined
+  hubOf(group: number): LiveHub | undefined
   forget(subscription: LiveSubscription): void
 }
 
 export class Subscription implements Task, LiveMember, LiveSubscription {
   readonly #owner: SubscriptionOwner
-  #hub: SubscriptionHost
+  #hub: LiveHub
   /** It is fixed once the client has a position, because each group has its own `_seq`. */
   #group: number | null = null
   /** Where the next hub or feed resumes. */
@@ -147,8 +135,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     this.#context = new GatewayContext(hub.host, this.#user)
     this.#createdMs = Math.floor(hub.host.group.logTimeMs())
     // A dropped user's subscription must end even if no row changes.
-    this.#releaseAccount =
-      principal.account?.hold(() => this.#reader !== null && this.#try(() => this.#currentQuery())) ?? null
+    this.#releaseAccount = principal.account?.hold(() => this.#checkAccount()) ?? null
   }
 
   /** The size of the client's query, parameters and subscription id. */
@@ -191,7 +178,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     if (this.#slowTimer === null) return
     this.#slowTimer.cancel()
     this.#slowTimer = null
-    this.#hub.host.scheduler.wake(this)
+    this.host.scheduler.wake(this)
   }
 
   close(): void {
@@ -216,13 +203,13 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
   fallBehind(seq: number): void {
     this.#leave()
     this.#sentSeq = Math.max(this.#sentSeq, seq)
-    this.#hub.host.scheduler.wake(this)
+    this.host.scheduler.wake(this)
   }
 
   fail(error: Error): void {
     if (error instanceof StatementFailure) return this.fail(failureOf(error.error))
     if (error instanceof LiveFailure) return this.#end(error.code, error.message)
-    if (!(error instanceof SqlFailure)) this.#hub.host.onBug(error)
+    if (!(error instanceof SqlFailure)) this.host.onBug(error)
     // An evaluation error would recur on any node. Lack of memory may pass, or not occur on another node.
     const code =
       error instanceof SqlFailure && error.code !== 'QUERY_TOO_LARGE' ? 'INVALID_SQL' : 'SUBSCRIPTION_FAILED'
@@ -231,56 +218,67 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
 
   // --- Catching up ---
 
-  step(): Step {
-    let next: Step = 'waiting'
-    let isSynchronous = true
-    this.#try(() =>
-      this.#advance((outcome) => {
-        if (isSynchronous) next = outcome
-        else if (outcome === 'again') this.#hub.host.scheduler.wake(this)
-      }),
-    )
-    isSynchronous = false
-    return next
+  step(): 'waiting' {
+    const { scheduler } = this.host
+    const proceed = (isDue: boolean): void => {
+      if (isDue) scheduler.wake(this)
+    }
+    // A subscription's scans do not queue behind those of queries.
+    if (!this.#isClosed)
+      drive(scheduler, this.#advance(), proceed, (error) => this.fail(error as Error), 'normal')
+    return 'waiting'
   }
 
-  #try(work: () => void): void {
-    if (this.#isClosed) return
+  #checkAccount(): void {
     try {
-      work()
+      if (this.#reader !== null && !this.#isClosed) this.#currentQuery()
     } catch (error) {
       this.fail(error as Error)
     }
   }
 
-  /** Does one read, or prepares for one. Calls `done`, possibly synchronously, when another step may follow. */
-  #advance(done: (next: Step) => void): void {
-    if (this.#feed !== null) return this.#sink.hasRoom ? this.#feed.resume() : this.#awaitRoom()
+  /** Does one read, or prepares for one. Returns whether another step must follow. */
+  *#advance(): Pauses<boolean> {
+    if (this.#feed !== null) {
+      if (this.#hasRoom()) this.#feed.resume()
+      return false
+    }
     if (this.#beginSeq !== null && this.#isDeparting) this.#leaveHub()
-    if (this.#beginSeq === null && !this.#chooseHub()) return
-    if (!this.#isConfirmed) return this.#readBarrier(done)
-    if (!this.#sink.hasRoom) return this.#awaitRoom()
+    if (this.#beginSeq === null && !this.#chooseHub()) return false
+    const { group } = this.host
+    if (!this.#isConfirmed) {
+      // This node's applied state must be fresh enough, which takes a ReadIndex round as for any other query.
+      yield* readBarrier(
+        group,
+        this.#mayLag ? this.#options : { ...this.#options, consistency: 'linearizable' },
+      )
+      this.#isConfirmed = true
+      return !this.#isClosed
+    }
+    if (!this.#hasRoom()) return false
     const reader = this.#currentQuery()
+    const { form, owner } = reader.plan
     if (this.#beginSeq === null && this.#from === null && !this.#isLarge) {
       const memory = this.#hub.reads.memory.open(this.#options.principal)
-      const tableRows = this.#hub.host.group.state.tables.rowsOf(reader.plan.form.table.id)
-      const scan = initialScanOf(reader, tableRows, this.#request.lastRows, memory)
-      if (scan !== null) return this.#drive(this.#runInitialScan(reader, scan, memory), done)
+      const scan = initialScanOf(
+        reader,
+        group.state.tables.rowsOf(form.table.id),
+        this.#request.lastRows,
+        memory,
+      )
+      if (scan !== null) {
+        yield* this.#runInitialScan(reader, scan, memory)
+        return !this.#isClosed
+      }
     }
-    if (this.#initial?.skipper.isDue === true)
-      return this.#drive(this.#skipTombstones(reader, this.#initial), done)
-    const command = {
-      spec: internalCommands.changedSince,
-      database: 0,
-      args: changedSinceArgs(reader.plan.form.table.id, reader.plan.owner, this.#sentSeq),
+    if (this.#initial?.skipper.isDue === true) {
+      yield* this.#skipTombstones(reader, this.#initial)
+      return !this.#isClosed
     }
-    this.#hub.host.group.execute(command, this.#localReadOptions, (result) =>
-      this.#try(() => {
-        const error = errorOfResult(result)
-        if (error !== null) throw failureOf(error)
-        done(this.#onChanges(reader, decodeChangedSince(result.reply)))
-      }),
-    )
+    const args = changedSinceArgs(form.table.id, owner, this.#sentSeq)
+    const command = { spec: internalCommands.changedSince, database: 0, args }
+    const reply = yield* execute(group, command, this.#localReadOptions)
+    return !this.#isClosed && this.#onChanges(reader, decodeChangedSince(reply))
   }
 
   get #isDeparting(): boolean {
@@ -321,8 +319,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     if (this.#handBack !== null) {
       this.close()
       this.#handBack(this.#isOpened ? this.#from : null)
-    } else if (this.#sink.hasRoom) this.#openFeed(found.group)
-    else this.#awaitRoom()
+    } else if (this.#hasRoom()) this.#openFeed(found.group)
     return false
   }
 
@@ -344,27 +341,9 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
       },
     }
     const request = { ...this.#request, from: this.#from }
+    const handover = { request, nowMs: this.#context.nowMs, isOpened: this.#isOpened }
     this.#feed = new RemoteFeed(receiver, this.#owner.memory.tunnels.open(this.#options.principal))
-    this.#feed.open(
-      tunnels,
-      shard,
-      { request, nowMs: this.#context.nowMs, isOpened: this.#isOpened },
-      this.#options,
-    )
-  }
-
-  /** This node's applied state must be fresh enough, which takes a ReadIndex round as for any other query. */
-  #readBarrier(done: (next: Step) => void): void {
-    const options: ExecuteOptions = this.#mayLag
-      ? this.#options
-      : { ...this.#options, consistency: 'linearizable' }
-    this.#hub.host.group.readBarrier(options, (code) =>
-      this.#try(() => {
-        if (code !== null) throw failureOf(clusterError(code))
-        this.#isConfirmed = true
-        done('again')
-      }),
-    )
+    this.#feed.open(tunnels, shard, handover, this.#options)
   }
 
   /** After the read barrier, reads are local and have no deadline. */
@@ -375,14 +354,14 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
   /** Whether the account still has the privileges that the query was planned with. */
   get #isAuthorized(): boolean {
     const { account } = this.#options.principal
-    if (hasOutdatedGrants(this.#actor ?? {}, this.#hub.host.group.state.tables.definitions)) return false
+    if (hasOutdatedGrants(this.#actor ?? {}, this.host.group.state.tables.definitions)) return false
     // A login does not change the revision, so it does not disturb subscriptions.
     return account === null || account.now?.revision === this.#account?.revision
   }
 
   /** Q5: plans the query again if the schema or the privileges have changed. */
   #currentQuery(): LiveQuery {
-    const { definitions } = this.#hub.host.group.state.tables
+    const { definitions } = this.host.group.state.tables
     const before = this.#reader
     const known = before?.plan.form.table
     if (before !== null && definitions.tableById(known?.id ?? 0) === known && this.#isAuthorized)
@@ -396,7 +375,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     this.#actor = withGrants(actor, definitions)
     const plan = this.#hub.plans.get(this.#request, this.#context, this.#actor)
     // A table of the other group has taken the name.
-    if (this.#hub.host.hosts.idOfTable(plan.form.table, plan.owner) !== this.host.group.id) throw tooOld()
+    if (this.host.hosts.idOfTable(plan.form.table, plan.owner) !== this.host.group.id) throw tooOld()
     if (!this.#owner.memory.holdPlan(this, plan)) throw tooMany()
     this.#reader = new LiveQuery(plan)
     if (before !== null && this.#beginSeq !== null) {
@@ -408,18 +387,18 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     return this.#reader
   }
 
-  #onChanges(reader: LiveQuery, changed: ChangedSince | null): Step {
-    const { host } = this.#hub
-    const { tables } = host.group.state
+  /** Returns whether it must read again. */
+  #onChanges(reader: LiveQuery, changed: ChangedSince | null): boolean {
+    const { tables } = this.host.group.state
     const { table } = reader.plan.form
     const isSame = changed !== null && tables.definitions.tableById(table.id) === table
-    if (!isSame || !this.#isAuthorized) return 'again'
+    if (!isSame || !this.#isAuthorized) return true
     const from = this.#from
     if (this.#beginSeq === null && this.#mayLag && from !== null && from > changed.lastSeq) {
       // This node may lag the one that the client was connected to before.
       this.#mayLag = false
       this.#isConfirmed = false
-      return 'again'
+      return true
     }
     const sinceSeq = this.#beginSeq ?? from ?? Number.POSITIVE_INFINITY
     if (Math.max(sinceSeq, this.#sentSeq) < changed.floorSeq) throw tooOld()
@@ -427,18 +406,18 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     const knownSeq = this.#sentSeq
     for (const row of changed.rows) {
       this.#onRow(reader, row, knownSeq)
-      if (this.#isClosed) return 'done'
+      if (this.#isClosed) return false
     }
-    if (!changed.isAll) return 'again'
+    if (!changed.isAll) return true
     this.#initial?.finish(changed.lastSeq)
     this.#initial = null
     this.#sentSeq = changed.lastSeq
-    if (this.#isClosed) return 'done'
+    if (this.#isClosed) return false
     // More changes may have been applied since the read.
-    if (tables.lastSeq !== changed.lastSeq || this.#isDeparting) return 'again'
+    if (tables.lastSeq !== changed.lastSeq || this.#isDeparting) return true
     this.#query = this.#hub.join(reader.plan, this)
     this.#sink.settled(changed.lastSeq)
-    return 'done'
+    return false
   }
 
   /** `lastSeq` is that of the first state read. `found` is the number of rows already found. */
@@ -446,7 +425,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     const from = this.#from
     const { lastRows, batchRows } = this.#request
     const { table, shape, matches } = reader.plan.form
-    const { tables } = this.#hub.host.group.state
+    const { tables } = this.host.group.state
     if (from !== null) {
       if (from > lastSeq || !canResume(reader.plan.form, tables, from)) throw tooOld()
       this.#beginSeq = from
@@ -476,22 +455,18 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     this.#sentSeq = seq
   }
 
-  /** A subscription's scans do not queue behind those of queries. */
-  #drive(scan: Pauses, done: (next: Step) => void): void {
-    const fail = (thrown: unknown): void => this.#try(() => rethrow(thrown))
-    drive(this.#hub.host.scheduler, scan, () => this.#try(() => done('again')), fail, 'normal')
-  }
-
   *#runInitialScan(reader: LiveQuery, scan: InitialScan, memory: QueryMemory): Pauses {
     const { reads, host } = this.#hub
     const { table, shape } = reader.plan.form
     const caller = { options: this.#localReadOptions, worked: () => {}, actor: reader.plan }
     let lastSeq = 0
+    let scanned: ScannedRows | undefined
     try {
       yield* reads.pinned(caller, table, (state, ready) => {
         memory.release()
         lastSeq = host.group.state.tables.lastSeq
-        return scan.begin(state, ready)
+        scanned = scan(state, ready)
+        return scanned
       })
     } catch (thrown) {
       if (thrown instanceof Restart) return
@@ -505,8 +480,9 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     }
     // A user who has lost the privilege meanwhile gets none of the rows.
     if (this.#isClosed || !this.#isAuthorized) return
-    this.#begin(reader, lastSeq, scan.rows.length)
-    for (const row of scan.rows) this.#initial?.add(row, Number(row[shape.seqAt]), sizeOfValues(row))
+    const rows = must(scanned, 'initial scan').rows()
+    this.#begin(reader, lastSeq, rows.length)
+    for (const row of rows) this.#initial?.add(row, Number(row[shape.seqAt]), sizeOfValues(row))
     this.#sentSeq = lastSeq
   }
 
@@ -518,14 +494,17 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     this.#sentSeq = window.upToSeq
   }
 
+  /** If the client's buffer is full, the next step follows when it has drained. */
+  #hasRoom(): boolean {
+    const { hasRoom } = this.#sink
+    if (!hasRoom) this.#awaitRoom()
+    return hasRoom
+  }
+
   /** Waits until the client's buffer has room, or drops the client after SLOW_MS. */
   #awaitRoom(): void {
-    this.#slowTimer = setPauseTolerantTimer(this.#hub.host.clock, SLOW_MS, () =>
-      this.#end(
-        'SLOW_CLIENT',
-        `the client read nothing for ${SLOW_MS / 1000} s; subscribe again from the last _seq that you received`,
-      ),
-    )
+    const text = `the client read nothing for ${SLOW_MS / 1000} s; subscribe again from the last _seq that you received`
+    this.#slowTimer = setPauseTolerantTimer(this.host.clock, SLOW_MS, () => this.#end('SLOW_CLIENT', text))
   }
 
   #send(change: LiveChange): void {
