@@ -199,8 +199,7 @@ export class ConnectionRun implements StatementRun {
     } catch (error) {
       this.#running = 0
       this.#control.endStatement()
-      this.#fail(this.#state.reportOf(error, parsed.source))
-      this.#steps.next()
+      this.#answer(this.#state.reportOf(error, parsed.source))
     }
   }
 

@@ -172,7 +172,7 @@ export class CopyLoad {
         throw new StatementFailure(excess)
       return beginLargeWrite(run, table)
     })
-    const { call } = this.#workOf(this.#run.callOf(this.#statement))
+    const { call } = this.#workOf(this.#run.executor.callOf(this.#statement))
     const table = this.#tableOf(call)
     if (insertRunsCode(table)) return yield* this.#writeWithTriggers(call, table)
     yield* this.#eachBatch(({ rows, lines }) => this.#perform(this.#stage(rows), lines))

@@ -39,20 +39,28 @@ export function* prepare(
     const mayLag =
       host.group.leaderTimeMs() === null && (session.consistency ?? 'linearizable') === 'linearizable'
     if (mayLag && dependsOnSchema(parsed)) yield* readBarrier(host.group, state.options)
-  } catch (thrown) {
-    return state.reportOf(thrown, text)
-  }
-  const keep = (description: Description): void =>
-    statements.add(name, new Prepared(text, parsed, description, borrowedColumns(state, parsed)))
-  const inputs = name === '' ? cacheableInputs(state, oids) : null
-  if (known !== undefined && areSameInputs(known.inputs, inputs))
-    return complete(state, known.description, keep)
-  return yield* describe(state, text, parsed, oids, (description) => {
+    const inputs = name === '' ? cacheableInputs(state, oids) : null
+    const isKnown = known !== undefined && areSameInputs(known.inputs, inputs)
+    const description = isKnown ? known.description : yield* describe(state, parsed, oids)
+    if (state.isClosed) return null
     // Describing may have waited for a read barrier.
-    if (parsed !== undefined && inputs !== null && areSameInputs(inputs, cacheableInputs(state, oids)))
+    if (
+      !isKnown &&
+      parsed !== undefined &&
+      inputs !== null &&
+      areSameInputs(inputs, cacheableInputs(state, oids))
+    )
       unnamed.add(text, { parsed, inputs, description })
-    keep(description)
-  })
+    statements.add(name, new Prepared(text, parsed, description, borrowedColumns(state, parsed)))
+    return null
+  } catch (thrown) {
+    return state.reportOf(thrown, sourceOf(parsed, text))
+  }
+}
+
+/** The text that the position of an error refers to. The query of a cursor is described on its own. */
+function sourceOf(parsed: ParsedStatement | undefined, text: string): string {
+  return parsed?.statement.kind === 'declare' ? '' : text
 }
 
 /** Undefined if the text is empty. Throws SqlFailure. */
@@ -78,16 +86,23 @@ export function validate(state: ConnectionState, statement: Prepared): MayPause<
   } catch (error) {
     return state.reportOf(error)
   }
-  const { definitions, environment, parameters } = statement.description
-  if (
-    visibleVersion({ definitions, environment }) === visibleVersion(state) &&
-    isSameEnvironment(environment, state.environment)
-  )
-    return null
-  return describe(state, statement.text, statement.parsed, parameters.map(oidOfType), (description) => {
-    statement.resultType?.check(description.columns ?? [])
+  const { description } = statement
+  const isCurrent =
+    visibleVersion(description) === visibleVersion(state) &&
+    isSameEnvironment(description.environment, state.environment)
+  return isCurrent ? null : describeAgain(state, statement)
+}
+
+function* describeAgain(state: ConnectionState, statement: Prepared): Pauses<ErrorReport | null> {
+  const { parsed, parameters, resultType, text } = statement
+  try {
+    const description = yield* describe(state, parsed, parameters.map(oidOfType))
+    resultType?.check(description.columns ?? [])
     statement.description = description
-  })
+    return null
+  } catch (thrown) {
+    return state.reportOf(thrown, sourceOf(parsed, text))
+  }
 }
 
 function dependsOnSchema(parsed: ParsedStatement | undefined): boolean {
@@ -107,38 +122,17 @@ function borrowedColumns(
   return null
 }
 
-/** `use` may throw SqlFailure. */
 function* describe(
   state: ConnectionState,
-  text: string,
   given: ParsedStatement | undefined,
   oids: readonly number[],
-  use: (description: Description) => void,
-): Pauses<ErrorReport | null> {
+): Pauses<Description> {
   const { definitions, environment, describer } = state
   const cursor = given?.statement.kind === 'declare' ? given.statement : null
-  let found: Description = { parameters: [], columns: null, definitions, environment }
-  try {
-    const parsed = cursor === null ? given : parseMessage(cursor.query)[0]
-    if (parsed !== undefined && dependsOnSchema(parsed)) {
-      const executor = state.executor(new RunControl())
-      found = yield* executor.withCall({ values: [], ...parsed }, (call) => describer.describe(call, oids))
-    }
-  } catch (thrown) {
-    return state.reportOf(thrown, cursor === null ? text : '')
-  }
-  return complete(state, cursor === null ? found : { ...found, columns: null }, use)
-}
-
-function complete(
-  state: ConnectionState,
-  description: Description,
-  use: (description: Description) => void,
-): ErrorReport | null {
-  try {
-    if (!state.isClosed) use(description)
-    return null
-  } catch (thrown) {
-    return state.reportOf(thrown)
-  }
+  const parsed = cursor === null ? given : parseMessage(cursor.query)[0]
+  if (parsed === undefined || !dependsOnSchema(parsed))
+    return { parameters: [], columns: null, definitions, environment }
+  const executor = state.executor(new RunControl())
+  const found = yield* executor.withCall({ values: [], ...parsed }, (call) => describer.describe(call, oids))
+  return cursor === null ? found : { ...found, columns: null }
 }

@@ -14,6 +14,7 @@ import { type Definitions, isOwned } from '../../sql/schema/definition.ts'
 import { effectiveSyntax, hasUncountedWrites } from '../effect.ts'
 import { impersonatedName } from '../execute-as.ts'
 import type { QueryHost } from '../host.ts'
+import { cached } from '../runtime/cached.ts'
 
 /**
  * M26: where a statement runs if its node lacks the owner's shard.
@@ -42,12 +43,7 @@ interface SyntaxNames {
   hasSystemTable: boolean
 }
 
-const syntaxNames = new WeakMap<StatementSyntax, SyntaxNames>()
-const shardNames = new WeakMap<Definitions, ReadonlySet<string>>()
-
-function namesIn(statement: StatementSyntax): SyntaxNames {
-  const known = syntaxNames.get(statement)
-  if (known !== undefined) return known
+const namesIn = cached((statement: StatementSyntax): SyntaxNames => {
   const names: SyntaxNames = { relations: new Set(), functions: new Set(), hasSystemTable: false }
   walkSyntax(statement, null, (node) => {
     const { table, name } = node as { readonly table?: QualifiedName; readonly name?: unknown }
@@ -57,21 +53,15 @@ function namesIn(statement: StatementSyntax): SyntaxNames {
     else names.relations.add(foldName(table.name))
     return null
   })
-  syntaxNames.set(statement, names)
   return names
-}
+})
 
 /** The sharded tables, and the stored code that may use them. */
-function shardNamesOf(definitions: Definitions): ReadonlySet<string> {
-  let names = shardNames.get(definitions)
-  if (names === undefined) {
-    const tables = definitions.tables.filter((table) => isOwned(table) || table.triggers !== undefined)
-    const code = definitions.objects.filter(({ kind }) => kind === 'view' || kind === 'routine')
-    names = new Set([...tables, ...code].map(({ name }) => foldName(name)))
-    shardNames.set(definitions, names)
-  }
-  return names
-}
+const shardNamesOf = cached((definitions: Definitions): ReadonlySet<string> => {
+  const tables = definitions.tables.filter((table) => isOwned(table) || table.triggers !== undefined)
+  const code = definitions.objects.filter(({ kind }) => kind === 'view' || kind === 'routine')
+  return new Set([...tables, ...code].map(({ name }) => foldName(name)))
+})
 
 function canUseShard({ specOf }: DestinationDeps, { statement }: ParsedStatement): boolean {
   const { placement, changes } = specOf(statement)

@@ -74,6 +74,11 @@ export interface ForwardedRequest extends Omit<SqlRequest, 'rows' | 'transaction
   readonly step?: StepContext | undefined
 }
 
+/** A sink of the target. */
+export interface NumberedSink extends RowSink {
+  readonly number: number
+}
+
 export interface OpenedSink {
   readonly columns: readonly ResultColumn[]
   readonly sink: RowSink
@@ -191,18 +196,13 @@ export function readSessionValues(reader: ByteReader): SessionValues {
   }
 }
 
-export function writeAnswer(
-  writer: ByteWriter,
-  answer: SqlRunResult,
-  revision: number,
-  numberOf: (sink: RowSink) => number,
-): void {
+export function writeAnswer(writer: ByteWriter, answer: SqlRunResult, revision: number): void {
   writer.list(answer.results, (result) => {
     writer.text(result.kind === 'changed' ? result.verb : result.kind)
     if (result.kind === 'done') return writeJsonField(writer, result)
     writer.u64(result.count)
     writeIfSet(writer, result.kind === 'rows' ? result : result.returned, ({ sink, count }) => {
-      writer.u32(numberOf(sink))
+      writer.u32((sink as NumberedSink).number)
       writer.u64(count)
     })
   })

@@ -3,7 +3,7 @@
  * full. Other statements cannot, so whatever waits in the tunnel counts as query memory (Q11).
  */
 
-import { clusterError, type ResultColumn, type RowSink, type SqlRunResult } from '../../api/sql.ts'
+import { clusterError, type ResultColumn, type SqlRunResult } from '../../api/sql.ts'
 import type { DescribedColumn } from '../../api/sql-connection.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -15,6 +15,7 @@ import { writeColumn } from '../results/memo.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import { RunControl } from '../runtime/run-control.ts'
 import {
+  type NumberedSink,
   ReplyRecord,
   type SessionValues,
   type StepContext,
@@ -24,10 +25,6 @@ import {
 } from './messages.ts'
 
 const MESSAGE_BYTES = 32 * 1024
-
-interface NumberedSink extends RowSink {
-  readonly number: number
-}
 
 export class ReplyStream {
   readonly control = new RunControl()
@@ -88,12 +85,7 @@ export class ReplyStream {
   answer(answer: SqlRunResult, revision: number): void {
     const writer = this.#writer
     writer.u8(ReplyRecord.answer)
-    writeAnswer(
-      writer,
-      this.#overflow === null ? answer : withoutResults(answer, this.#overflow),
-      revision,
-      numberOf,
-    )
+    writeAnswer(writer, this.#overflow === null ? answer : withoutResults(answer, this.#overflow), revision)
     this.#tunnel.send([writer.finish()])
   }
 
@@ -118,10 +110,6 @@ export class ReplyStream {
     }
     return writer.size - size
   }
-}
-
-function numberOf(sink: RowSink): number {
-  return (sink as NumberedSink).number
 }
 
 function withoutResults(answer: SqlRunResult, failure: SqlFailure): SqlRunResult {

@@ -88,12 +88,6 @@ interface GroupHolder {
   readonly holder: HolderRecord
 }
 
-function visibleHolders(hosts: readonly QueryHost[], reader: Reader): GroupHolder[] {
-  return hosts
-    .flatMap(({ group }) => group.state.locks.holders().map((holder) => ({ group, holder })))
-    .filter(({ holder }) => isVisible(reader, holder))
-}
-
 function micros(wallMs: number | null): number | null {
   return wallMs === null ? null : Math.round(wallMs * 1000)
 }
@@ -157,7 +151,7 @@ export class ClusterActivity implements BackendAccess {
   readonly #reader: Reader
   readonly #signaled = new Set<number>()
   readonly #backends: ReadonlyMap<number, ListedBackend>
-  readonly #holders: ReadonlyMap<number, GroupHolder>
+  readonly #holders = new Map<number, GroupHolder>()
   /** Those in the shards of other nodes, by process id. */
   readonly #remoteWaits = new Map<number, ReturnType<typeof LOCK_WAITS.of>[number]>()
   /** Set if one of those shards has not answered. */
@@ -203,11 +197,13 @@ export class ClusterActivity implements BackendAccess {
     this.#host = host
     this.#reader = reader
     this.#backends = new Map(backends.map((backend) => [backend.processId, backend]))
-    const connected = visibleHolders(
-      host.hosts.all.filter(({ group }) => host.hosts.serving(group.id)),
-      reader,
-    ).filter(({ holder }) => holder.client.processId !== 0)
-    this.#holders = new Map(connected.map((each) => [each.holder.client.processId, each]))
+    for (const { group } of host.hosts.all) {
+      if (!host.hosts.serving(group.id)) continue
+      for (const holder of group.state.locks.holders()) {
+        const { processId } = holder.client
+        if (processId !== 0 && isVisible(reader, holder)) this.#holders.set(processId, { group, holder })
+      }
+    }
     for (const outcome of shards.remote(LOCK_WAITS)) {
       if (outcome.kind === 'error') this.#unanswered = outcome
       else

@@ -20,6 +20,7 @@ import { extentOf, type Tuple } from '../../sql/types/value.ts'
 import type { StatementCall } from '../call.ts'
 import { withDumpChecks } from '../catalogs/portability.ts'
 import { withObjectNames } from '../catalogs/rows.ts'
+import { cached } from '../runtime/cached.ts'
 import { bytesOfConstants, bytesOfParameters, SMALL_VALUES_BYTES } from '../runtime/kept-values.ts'
 import { asFinal, Restart, thrownFailure } from '../runtime/outcome.ts'
 import type { QueryMemory, SqlMemoryPool } from '../runtime/query-memory.ts'
@@ -29,7 +30,7 @@ import type { QueryExecution } from '../scans/query-task.ts'
 import { withoutProvisionalSeq } from '../transactions/provisional-seq.ts'
 
 /** Compiled when a cached plan first needs one. */
-const pipelines = new WeakMap<TableQuery, QueryPipeline>()
+const pipelineOf = cached((query: TableQuery) => new QueryPipeline(query))
 
 /** Thousands of point reads may share one small plan, so it is counted only for a query that pauses. */
 const SMALL_PLAN_BYTES = 256 * 1024
@@ -164,12 +165,7 @@ export class SelectRun {
   /** Runs a query on one table as a write plan would, on rows that a transaction or a point read has found. */
   overFound(rows: Iterable<Tuple>): QueryExecution {
     const { frame } = this
-    const query = must(this.plan.tableQuery, 'query on one table')
-    let pipeline = pipelines.get(query)
-    if (pipeline === undefined) {
-      pipeline = new QueryPipeline(query)
-      pipelines.set(query, pipeline)
-    }
+    const pipeline = pipelineOf(must(this.plan.tableQuery, 'query on one table'))
     const input = pipeline.open({ frame, memory: this.#memory }, this.#begin())
     const left = rows[Symbol.iterator]()
     let isRead = false

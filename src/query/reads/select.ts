@@ -149,15 +149,11 @@ function* fetchAndRead(host: QueryHost, reads: SqlReads, run: SelectRun): Pauses
   if (hasShards) yield* gatherShards(host, run)
   let activity: ClusterActivity | undefined
   if (uses.backends && context.backends === undefined) {
-    activity = yield* ClusterActivity.gather(
-      meta,
-      call,
-      shardsOf(host, run),
-      uses.statementStatistics === true,
-    )
+    const withStatements = uses.statementStatistics === true
+    activity = yield* ClusterActivity.gather(meta, call, shardsOf(host, run), withStatements)
     context.backends = activity
     run.storedBytes += activity.statementBytes
-    run.holdPlan(uses.statementStatistics)
+    run.holdPlan(withStatements)
   }
   try {
     if (uses.otherAccounts && context.accounts === undefined && isAdministrator(actor.role)) {
@@ -188,12 +184,9 @@ function* gatherShards(host: QueryHost, run: SelectRun): Pauses {
   const facts = factsOfQuery(plan.uses, call.actor)
   if (facts.length === 0 || !host.hosts.lacksShard) return
   // M16: an ordinary user must not make every node work.
-  const shards = new ShardFacts(
-    host,
-    hasUserRole(call.options.principal) && !isAdministrator(call.actor.role)
-      ? actorOf(call.options.principal)
-      : null,
-  )
+  const { principal } = call.options
+  const isOrdinary = hasUserRole(principal) && !isAdministrator(call.actor.role)
+  const shards = new ShardFacts(host, isOrdinary ? actorOf(principal) : null)
   context.shards = shards
   yield* shards.gather(facts, call)
   // The constants have been computed without the shards' row counts.

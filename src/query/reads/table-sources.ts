@@ -8,7 +8,6 @@ import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
-import type { Tuple } from '../../sql/types/value.ts'
 import type { VisitBorrowedRow } from '../../storage/lsm/types.ts'
 import type { StatementCall } from '../call.ts'
 import { SYSTEM_SCHEMAS } from '../catalogs/objects.ts'
@@ -136,7 +135,7 @@ export function systemSource(
   const toTuple = isCatalog ? catalogTuple : tupleOf
   const ranges = stored.ranges(host).map((range) => ({ ...range, reverse: false }))
   const first = stored.first(host).map((row) => toTuple(table, row))
-  const read = (visit: (row: Tuple) => void): RowReader => {
+  const read: RowSource['read'] = (_request, visit) => {
     const visitStored: VisitBorrowedRow = (row) => {
       const found = stored.rowOf(host, row)
       if (found !== null) visit(toTuple(table, found))
@@ -158,5 +157,5 @@ export function systemSource(
       },
     }
   }
-  return { rowCount: 0, read: (_request, visit) => read(visit) }
+  return { rowCount: 0, read }
 }

@@ -6,10 +6,10 @@
 import { actorOf } from '../../api/actor.ts'
 import type { BackendActivity, BackendKey } from '../../api/backends.ts'
 import type { ExecuteOptions, Session } from '../../api/execute.ts'
-import type { RequestEffect } from '../../api/sql.ts'
 import {
   effectOfError,
   type InteractiveClient,
+  type RequestEffect,
   type SqlRequest,
   type SqlRunResult,
   type StatementError,

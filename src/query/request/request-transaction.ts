@@ -8,8 +8,7 @@
 
 import { type Actor, actorOf, isUnchanged, missingActorCode } from '../../api/actor.ts'
 import { StatementFailure } from '../../api/command-error.ts'
-import type { StatementError } from '../../api/sql.ts'
-import { effectOfError, type RowSink, type StatementResult } from '../../api/sql.ts'
+import { effectOfError, type RowSink, type StatementError, type StatementResult } from '../../api/sql.ts'
 import { objectLock } from '../../engine/locks/lock-request.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
@@ -132,17 +131,11 @@ export class RequestTransaction {
   /** P13: an account may not block writers that it could not block with row locks. The order prevents deadlocks. */
   #lockableOids(actor: Actor): number[] {
     const { definitions } = this.#host.group.state.tables
-    const oids: number[] = []
-    for (const id of this.#readTables) {
-      const table = definitions.tableById(id)
-      if (
-        table?.oid !== undefined &&
-        !isOwned(table) &&
-        mayWrite(withGrants(actor, definitions), definitions, table)
-      )
-        oids.push(table.oid)
-    }
-    return oids.sort((a, b) => a - b)
+    return [...this.#readTables]
+      .flatMap((id) => definitions.tableById(id) ?? [])
+      .filter((table) => !isOwned(table) && mayWrite(withGrants(actor, definitions), definitions, table))
+      .flatMap(({ oid }) => oid ?? [])
+      .sort((a, b) => a - b)
   }
 
   *#runStatements(results: StatementResult[]): Pauses {

@@ -6,8 +6,7 @@
  */
 
 import type { ExecuteOptions, ExecuteResult } from '../../api/execute.ts'
-import type { StatementError } from '../../api/sql.ts'
-import { clusterError } from '../../api/sql.ts'
+import { clusterError, type StatementError } from '../../api/sql.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import { encodeKv, type KvIdempotency } from '../../protocol/kv.ts'

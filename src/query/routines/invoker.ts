@@ -8,6 +8,7 @@ import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ResolvedRoutine, RoutineAccess, TriggerData } from '../../sql/expression/routine-access.ts'
 import { canonicalDatabase, databaseOf, PUBLIC_SCHEMA } from '../../sql/schema/namespace-names.ts'
+import type { RoutineDefinition } from '../../sql/schema/objects.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { RoutineFrame, StatementCall } from '../call.ts'
 import { currentDriver } from '../runtime/driver.ts'
@@ -15,9 +16,23 @@ import type { ReadDeps } from '../scans/reads.ts'
 import { SharedSnapshot } from '../scans/shared-snapshot.ts'
 import { DEFAULT_PATH } from '../session/setting-table.ts'
 import type { Transaction } from '../transactions/transaction.ts'
-import { LANGUAGES, type RoutineLanguage } from './languages.ts'
+import { runPlpgsql } from './plpgsql/language.ts'
 import { actorInRoutine, exceedsCaller, isTemporary, redactedError } from './routine-actor.ts'
 import { type Routine, type RoutineError, type RoutineRun, runRoutine } from './routine-run.ts'
+import { runSqlFunction } from './sql-function.ts'
+
+/** Runs the body for one call. RoutineAccess describes the arguments and the result. */
+export type RoutineLanguage = (
+  run: RoutineRun,
+  routine: ResolvedRoutine,
+  args: readonly Value[],
+  trigger?: TriggerData,
+) => Routine<Value>
+
+const LANGUAGES: { readonly [Name in RoutineDefinition['language']]: RoutineLanguage } = {
+  plpgsql: runPlpgsql,
+  sql: runSqlFunction,
+}
 
 /** A call starts on an empty stack if this many others are on the current one. */
 const MAX_ON_STACK = 3

@@ -1,7 +1,6 @@
 /** The privileges of a routine's statements (F25, F26), and what a less privileged caller learns of its errors. */
 
-import type { Actor } from '../../api/actor.ts'
-import { actorOf } from '../../api/actor.ts'
+import { type Actor, actorOf } from '../../api/actor.ts'
 import type { StatementError } from '../../api/sql.ts'
 import { isAtLeast, type SqlRole } from '../../engine/accounts/account.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'

@@ -19,7 +19,7 @@ import type { QueryHost } from '../host.ts'
 import { currentDriver, wait } from '../runtime/driver.ts'
 import { isConflict, NeedsTransaction, Restart } from '../runtime/outcome.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
-import { reportOf } from '../runtime/reports.ts'
+import { failureOfReport, reportOf } from '../runtime/reports.ts'
 import type { RunControl } from '../runtime/run-control.ts'
 import type { RoutineMemory } from '../runtime/running-statement.ts'
 import { FINISHED } from '../scans/query-task.ts'
@@ -120,10 +120,10 @@ export class RoutineRun {
   readonly session: SessionState
   /** Q11: what the routine takes is released when it ends. */
   readonly memory: QueryMemory
+  readonly shared: RoutineMemory
   /** Every statement of a loop reads these two. */
   readonly #control: RunControl
   readonly #scheduler: QueryHost['scheduler']
-  readonly #shared: RoutineMemory
   readonly #driver = currentDriver()
   /** The driver's count of slices when the deadline was last checked. */
   #slices = this.#driver.slices
@@ -139,24 +139,12 @@ export class RoutineRun {
     this.memory = shared.memory
     this.#control = executor.control
     this.#scheduler = host.scheduler
-    this.#shared = shared
+    this.shared = shared
   }
 
   /** Continues the routine after 'waiting'. */
   get ready(): () => void {
     return this.#driver.ready
-  }
-
-  get callStack(): RoutineMemory['callStack'] {
-    return this.#shared.callStack
-  }
-
-  get records(): RoutineMemory['records'] {
-    return this.#shared.records
-  }
-
-  set records(records: RoutineMemory['records']) {
-    this.#shared.records = records
   }
 
   get slice(): Slice {
@@ -172,16 +160,11 @@ export class RoutineRun {
       this.#contextSettings !== version ||
       call?.definitions !== call?.tables.definitions
     ) {
-      this.#context = new GatewayContext(this.host, this.callOf(BODY), this.reads.ids)
+      this.#context = new GatewayContext(this.host, this.executor.callOf(BODY), this.reads.ids)
       this.#contextSettings = version
     }
     this.#context.meter.slice = this.slice
     return this.#context
-  }
-
-  /** An authorized call of a statement, for binding it. Throws SqlFailure. */
-  callOf(statement: ExecutableStatement): StatementCall {
-    return this.executor.callOf(statement)
   }
 
   /** Whether pause() has anything to do. Every loop of a routine must ask, or call that. */
@@ -277,12 +260,7 @@ export class RoutineRun {
     yield* this.pause()
     const report = yield* endTransaction(this.executor.control.nested(), kind === 'commit', isChained)
     this.#context = null
-    if (report !== null)
-      throw new RoutineError(
-        { kind: 'sql', failure: new SqlFailure('RAISED', [report.message, '']) },
-        false,
-        report,
-      )
+    if (report !== null) throw new RoutineError(failureOfReport(report).error, false)
   }
 
   /** Runs a nested statement and keeps its first `limit` rows. Throws RoutineError. */
@@ -351,7 +329,7 @@ export class RoutineRun {
     if (!this.session.wants(report.severity)) return
     const bytes = bytesOfReport(report)
     this.memory.take(bytes, 'The list of notices')
-    this.#shared.noticeBytes += bytes
+    this.shared.noticeBytes += bytes
     this.session.connection.notice(report)
   }
 

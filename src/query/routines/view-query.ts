@@ -15,8 +15,7 @@ import type { ExecutableStatement, TransactionCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { insertOf } from '../schema/table-as.ts'
-import { RoutineInvoker } from './invoker.ts'
-import type { RoutineLanguage } from './languages.ts'
+import { RoutineInvoker, type RoutineLanguage } from './invoker.ts'
 import { runForStatement } from './statement-routine.ts'
 
 const ROW_COUNT = { kind: 'bigint' } as const
@@ -33,9 +32,7 @@ export function insertQueryRows(
   }
   const { nowMs } = new GatewayContext(deps.host, call)
   const invoker = new RoutineInvoker(deps, call, nowMs, insert)
-  return runForStatement(deps, call, function* () {
-    return (yield* invoker.invoke(routineOf(view), [])) as number
-  })
+  return runForStatement(deps, call, () => invoker.invoke(routineOf(view), [])) as Pauses<number>
 }
 
 /** INSERT INTO view SELECT * FROM view, with the marks by which the binder reads the query and allows the write. */

@@ -40,14 +40,10 @@ export class CandidateMerge {
 
   visitSpan(span: RowSpan): number {
     if (this.hasGivenUp || span.count === 0) return 0
-    const { bytes, count, keyStarts, keyEnds } = span
+    const { count } = span
     const keys = this.#keys
-    const last = keyBetween(
-      bytes,
-      (keyStarts[count - 1] as number) + this.#skipped,
-      keyEnds[count - 1] as number,
-    )
-    const first = keyBetween(bytes, (keyStarts[0] as number) + this.#skipped, keyEnds[0] as number)
+    const first = keyInSpan(span, 0, this.#skipped)
+    const last = keyInSpan(span, count - 1, this.#skipped)
     while (this.at < keys.length && (keys[this.at] as ByteString) < first) this.at++
     let end = this.at
     while (end + STRIDE <= keys.length && (keys[end + STRIDE - 1] as ByteString) <= last) end += STRIDE
@@ -116,7 +112,11 @@ export function keyAfter(entry: BorrowedRow, skipped: number): ByteString {
   return keyStart < 0 ? entry.key.slice(skipped) : keyBetween(bytes, keyStart + skipped, keyEnd)
 }
 
-export function keyBetween(bytes: Buffer, start: number, end: number): ByteString {
+export function keyInSpan({ bytes, keyStarts, keyEnds }: RowSpan, row: number, skipped: number): ByteString {
+  return keyBetween(bytes, (keyStarts[row] as number) + skipped, keyEnds[row] as number)
+}
+
+function keyBetween(bytes: Buffer, start: number, end: number): ByteString {
   if (end - start !== 8) return bytes.toString('latin1', start, end)
   // Most keys are integers, and this is several times faster than a call into native code.
   const byte = (offset: number): number => bytes[start + offset] as number

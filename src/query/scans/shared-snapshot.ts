@@ -7,17 +7,11 @@ import type { Group } from '../../api/group.ts'
 import type { WriteSet } from '../../engine/write-plans/write-set.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import type { CatalogView } from '../host.ts'
+import { cached } from '../runtime/cached.ts'
 import type { QuerySnapshots } from './group-snapshots.ts'
 
-const knownPositions = new WeakMap<Definitions, ReadonlyMap<number, number>>()
-
 /** By table id. Statements share this map, because building one costs much more than filling an array. */
-function positionsOf(definitions: Definitions): ReadonlyMap<number, number> {
-  const positions =
-    knownPositions.get(definitions) ?? new Map(definitions.tables.map(({ id }, at) => [id, at]))
-  knownPositions.set(definitions, positions)
-  return positions
-}
+const positionsOf = cached(({ tables }: Definitions) => new Map(tables.map(({ id }, at) => [id, at])))
 
 export class SharedSnapshot {
   /** Null until the first read. */

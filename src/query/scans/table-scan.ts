@@ -14,12 +14,8 @@ export function scanDeleted(
   state: ReadableState,
   ready: () => void,
 ): QueryExecution {
-  return new RangeScan(
-    state,
-    storageRanges(keyspace.range(kinds.deleted), ranges, access.isReverse),
-    visit,
-    ready,
-  )
+  const deleted = storageRanges(keyspace.range(kinds.deleted), ranges, access.isReverse)
+  return new RangeScan(state, deleted, visit, ready)
 }
 
 export function scanByAccess(read: AccessRead, pinned: ReadableState, ready: () => void): QueryExecution {

@@ -26,7 +26,7 @@ import {
   SortedList,
   StoredList,
 } from './posting-lists.ts'
-import { CandidateMerge, keyAfter, keyBetween } from './posting-visitors.ts'
+import { CandidateMerge, keyAfter, keyInSpan } from './posting-visitors.ts'
 import { RangeScan } from './range-scan.ts'
 import { ScanStepper } from './scan-stepper.ts'
 import { type AccessRead, ascending, type TableReader } from './table-reader.ts'
@@ -83,13 +83,9 @@ export class TokenScan implements SlicedRead, PostingSource {
       count++
       return visit(keyAfter(entry, prefix.length))
     }
-    const visitSpan: VisitBorrowedRow['span'] = ({ bytes, count: rows, keyStarts, keyEnds }) => {
+    const visitSpan: VisitBorrowedRow['span'] = (span) => {
       let row = 0
-      while (
-        row < rows &&
-        visit(keyBetween(bytes, (keyStarts[row] as number) + prefix.length, keyEnds[row] as number))
-      )
-        row++
+      while (row < span.count && visit(keyInSpan(span, row, prefix.length))) row++
       this.#stepper.slice.weigh?.(KEY_WEIGHT * row)
       count += row
       return row
@@ -179,11 +175,8 @@ export class TokenScan implements SlicedRead, PostingSource {
     const { needed, parts } = tree
     if (parts.length > maxLists) return this.#sortedList(coveringLeaves(tree))
     const share = leafCount(tree) <= maxLists ? maxLists : maxLists / parts.length
-    return new MergedList(
-      this,
-      needed,
-      parts.map((part) => this.#listOf(part, share)),
-    )
+    const lists = parts.map((part) => this.#listOf(part, share))
+    return new MergedList(this, needed, lists)
   }
 
   #prefixOf({ key, token, isPrefix }: TokenLeaf): ByteString {
@@ -223,11 +216,10 @@ export class TokenScan implements SlicedRead, PostingSource {
     if (!isRead && !isTooLarge()) return
     this.#pending.delete(pending)
     if (!isRead) return this.hold(-pending.bytes)
-    for (
-      list.keys = sort.finish(this.#stepper.slice);
-      list.keys === null;
+    for (;;) {
       list.keys = sort.finish(this.#stepper.slice)
-    )
+      if (list.keys !== null) return
       yield 'again'
+    }
   }
 }

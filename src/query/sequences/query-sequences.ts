@@ -15,7 +15,6 @@ import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { SequenceCounter, WaitingSequences } from '../../sql/expression/sequence-access.ts'
 import type { PlanNode, QueryPlan } from '../../sql/planner/plan.ts'
 import { canonicalDatabase, databaseOf } from '../../sql/schema/namespace-names.ts'
-import { encodeObject } from '../../sql/schema/object-codec.ts'
 import type { SequenceDefinition } from '../../sql/schema/objects.ts'
 import {
   advanced,
@@ -28,7 +27,7 @@ import {
 import { isOtherTemporary, isTemporaryObject } from '../../sql/schema/temporary.ts'
 import { integerOf } from '../../sql/types/integer.ts'
 import type { Integer } from '../../sql/types/value.ts'
-import { changesCounter, type SequenceDraw } from '../../sql/write-format/draw-request.ts'
+import { changesCounter } from '../../sql/write-format/draw-request.ts'
 import type { StatementCall } from '../call.ts'
 import { CatalogObjects } from '../catalogs/objects.ts'
 import type { QueryHost } from '../host.ts'
@@ -39,7 +38,7 @@ import { Restart, thrownError } from '../runtime/outcome.ts'
 import type { QueryRequests } from '../runtime/query-requests.ts'
 import { readBarrier } from '../waits.ts'
 import { drawValues, lockSequences, setCounter } from './draw-values.ts'
-import { SEQUENCES_MAX } from './tentative-sequences.ts'
+import { type DrawChange, drawOf, SEQUENCES_MAX } from './tentative-sequences.ts'
 
 const BLOCK_MAX = 1_024
 /** Without generations, a query draws this many values one by one, so that only a long one leaves a gap. */
@@ -61,8 +60,6 @@ interface Block {
   counter: SequenceCounter
   left: number
 }
-
-type Change = Partial<Pick<SequenceDraw, 'expected' | 'replacement' | 'count'>>
 
 export class QuerySequences implements WaitingSequences {
   readonly #host: QueryHost
@@ -168,7 +165,7 @@ export class QuerySequences implements WaitingSequences {
     return sequence
   }
 
-  *#draw(sequence: SequenceDefinition, change: Change, mayLeaveGap = false): Pauses<Block> {
+  *#draw(sequence: SequenceDefinition, change: DrawChange, mayLeaveGap = false): Pauses<Block> {
     const [host, call, requests] = [this.#host, this.#call, this.#requests]
     const { session } = call
     const draw = drawOf(sequence, change)
@@ -217,17 +214,6 @@ function leftAt(
   return !isCyclic && distance % increment === 0n && left > 0 && left <= size ? left : null
 }
 
-function returnOf({ end, generation, counter }: Block): Change {
+function returnOf({ end, generation, counter }: Block): DrawChange {
   return { expected: { ...end, generation }, replacement: counter }
-}
-
-function drawOf(sequence: SequenceDefinition, change: Change): SequenceDraw {
-  return {
-    oid: sequence.oid,
-    definition: encodeObject(sequence),
-    expected: null,
-    replacement: null,
-    count: 0,
-    ...change,
-  }
 }

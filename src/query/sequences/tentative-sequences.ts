@@ -35,6 +35,13 @@ export interface Reservation {
   readonly count: number
 }
 
+export type DrawChange = Partial<Pick<SequenceDraw, 'expected' | 'replacement' | 'count'>>
+
+export function drawOf(sequence: SequenceDefinition, change: DrawChange): SequenceDraw {
+  const definition = encodeObject(sequence)
+  return { oid: sequence.oid, definition, expected: null, replacement: null, count: 0, ...change }
+}
+
 export class TentativeSequences implements SequenceAccess {
   readonly #definitions: Definitions
   readonly #startOf: (sequence: SequenceDefinition) => SequenceCounter
@@ -59,12 +66,14 @@ export class TentativeSequences implements SequenceAccess {
   }
 
   get draws(): readonly SequenceDraw[] {
-    return this.#draws(false)
+    return [...this.#uses.values()].map(({ sequence, count }) => drawOf(sequence, { count }))
   }
 
   /** The same, with the counters that the attempt has assumed. */
   get predictedDraws(): readonly SequenceDraw[] {
-    return this.#draws(true)
+    return [...this.#uses.values()].map(({ sequence, start, count }) =>
+      drawOf(sequence, { expected: start, count }),
+    )
   }
 
   /** F11: whether a read-only transaction may draw from them. */
@@ -80,21 +89,6 @@ export class TentativeSequences implements SequenceAccess {
         return false
     }
     return true
-  }
-
-  #draws(isPredicted: boolean): readonly SequenceDraw[] {
-    const draws: SequenceDraw[] = []
-    for (const { sequence, start, count } of this.#uses.values()) {
-      const expected = isPredicted ? start : null
-      draws.push({
-        oid: sequence.oid,
-        definition: encodeObject(sequence),
-        expected,
-        replacement: null,
-        count,
-      })
-    }
-    return draws
   }
 
   #use(oid: number): SequenceUse {

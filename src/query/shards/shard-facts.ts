@@ -26,17 +26,11 @@ export function shardFact<Fact>(name: string, of: ShardFact<Fact>['of']): ShardF
 }
 
 /** By table id, without the empty tables. */
-export const ROW_COUNTS = shardFact(
-  'row counts',
-  ({
-    group: {
-      state: { tables },
-    },
-  }): Record<number, number> =>
-    Object.fromEntries(
-      tables.definitions.tables.map(({ id }) => [id, tables.rowsOf(id)]).filter(([, rows]) => rows !== 0),
-    ),
-)
+export const ROW_COUNTS = shardFact('row counts', ({ group }): Record<number, number> => {
+  const { tables } = group.state
+  const counts = tables.definitions.tables.map(({ id }) => [id, tables.rowsOf(id)])
+  return Object.fromEntries(counts.filter(([, rows]) => rows !== 0))
+})
 
 export class ShardFacts {
   /** The size of the answers. */
@@ -108,12 +102,8 @@ export class ShardFacts {
   }
 
   #remote<Fact>(fact: ShardFact<Fact>, shard: number): ShardOutcome<Fact> {
-    return (
-      (this.#fetched.get(fact)?.[shard] as ShardOutcome<Fact> | undefined) ?? {
-        kind: 'error',
-        error: absentShard(shard),
-      }
-    )
+    const fetched = this.#fetched.get(fact)?.[shard] as ShardOutcome<Fact> | undefined
+    return fetched ?? { kind: 'error', error: absentShard(shard) }
   }
 
   #counted(outcome: ShardOutcome<unknown>): ShardOutcome<unknown> {

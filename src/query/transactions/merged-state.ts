@@ -16,13 +16,8 @@ export function withWriteSet(state: ReadableState, writeSet: WriteSet): Readable
       const written = writtenIn(writeSet, range)
       const first = written.next().value
       if (first === undefined) return state.walk(range, visit, ready)
-      return new MergedWalk(
-        (stored) => state.walk(range, stored, ready),
-        first,
-        written,
-        range.reverse,
-        visit,
-      )
+      const walkStored = (onStored: VisitBorrowedRow): SlicedRead => state.walk(range, onStored, ready)
+      return new MergedWalk(walkStored, first, written, range.reverse, visit)
     },
     get: (keys, visit, ready) =>
       state.get(

@@ -20,9 +20,9 @@ import { looksSame } from '../../sql/schema/final-definition.ts'
 import { isGateway } from '../../sql/schema/gateway-expressions.ts'
 import { parentOf } from '../../sql/schema/partitions.ts'
 import type { PinnedState } from '../../storage/lsm/types.ts'
-import type { CatalogView } from '../host.ts'
 import type { PausedQueries, PausedQuery } from '../runtime/paused-queries.ts'
-import type { ReadLog } from './read-log.ts'
+import type { ReadDeps } from '../scans/reads.ts'
+import { ReadLog } from './read-log.ts'
 
 export class TransactionSnapshot implements PausedQuery {
   readonly hasSnapshot = true
@@ -41,23 +41,16 @@ export class TransactionSnapshot implements PausedQuery {
   #idleSinceMs = 0
   #timer: Timer | null = null
 
-  /** `tables` and `lastSeq` must be those of `state`. */
-  constructor(
-    state: PinnedState,
-    tables: CatalogView,
-    lastSeq: number,
-    reads: ReadLog | null,
-    paused: PausedQueries,
-    clock: Clock,
-    principal: Principal,
-  ) {
+  /** `state` must be the one that the group of `host` has applied. */
+  constructor({ host, reads }: ReadDeps, state: PinnedState, principal: Principal, isSerializable: boolean) {
+    const { tables } = host.hosts
     this.definitions = tables.definitions
-    this.lastSeq = lastSeq
+    this.lastSeq = host.group.state.tables.lastSeq
     this.rowCounts = new Map(tables.definitions.tables.map(({ id }) => [id, tables.rowsOf(id)]))
-    this.reads = reads
+    this.reads = isSerializable ? new ReadLog() : null
     this.#state = state
-    this.#paused = paused
-    this.#clock = clock
+    this.#paused = reads.paused
+    this.#clock = host.clock
     this.#principal = principal
     this.#pause()
   }

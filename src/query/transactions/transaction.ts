@@ -28,7 +28,6 @@ import { excessOf } from './commit-limits.ts'
 import { type ConstraintModes, DECLARED_MODES, isDeferredIn } from './constraint-modes.ts'
 import { withWriteSet } from './merged-state.ts'
 import { PendingNotifications } from './notifications.ts'
-import { ReadLog } from './read-log.ts'
 import { type SavedState, Savepoints } from './savepoints.ts'
 import { TransactionSnapshot } from './snapshot.ts'
 import { Stagings } from './stagings.ts'
@@ -157,8 +156,9 @@ export class Transaction implements ReadingTransaction {
 
   /** Must precede the planning of its first query or write. */
   start(isolation: Isolation, options: ExecuteOptions, done: (error: StatementError | null) => void): void {
-    const { group, clock, hosts } = this.host
-    const { paused } = this.reads
+    const home = this.#home
+    const { group, hosts } = home.host
+    const { paused } = home.reads
     this.#isStarted = isolation === 'read committed'
     if (this.#isStarted) return done(null)
     const { definitions } = hosts.tables
@@ -167,25 +167,14 @@ export class Transaction implements ReadingTransaction {
     group.snapshot({ ...options, consistency, isProtected: true, makeRoom: paused.freeSnapshot }, (state) => {
       if (typeof state === 'string') return done(clusterError(state))
       // M10: a shard is certain to have only the schema from before its barrier.
-      if (
-        isShard &&
-        hosts.tables.definitions.permanentVersion !== definitions.permanentVersion &&
-        !this.#isEnded
-      ) {
+      const mayLackSchema =
+        isShard && hosts.tables.definitions.permanentVersion !== definitions.permanentVersion
+      if (mayLackSchema && !this.#isEnded) {
         state.release()
         return this.start(isolation, options, done)
       }
-      const log = isolation === 'serializable' ? new ReadLog() : null
       this.#isStarted = true
-      this.#snapshot = new TransactionSnapshot(
-        state,
-        hosts.tables,
-        group.state.tables.lastSeq,
-        log,
-        paused,
-        clock,
-        options.principal,
-      )
+      this.#snapshot = new TransactionSnapshot(home, state, options.principal, isolation === 'serializable')
       if (this.#isEnded) this.#snapshot.evict()
       done(null)
     })

@@ -45,7 +45,7 @@ function outputArguments(
   }
   const values = references.map((reference) => variables.get(reference))
   try {
-    const { definitions, environment, namespace } = run.callOf({ ...parsed, values })
+    const { definitions, environment, namespace } = run.executor.callOf({ ...parsed, values })
     const inputs = { ...inputsOf(parsed.literals, values, undefined, environment, definitions), onRoutine }
     bindStatement(parsed.statement.query, { definitions, namespace, inputs, rowsOf: () => 0 })
   } catch (error) {

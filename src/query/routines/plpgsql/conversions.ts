@@ -78,7 +78,7 @@ export class Conversions {
       return this.#convertRow(value as readonly Value[], from, to)
     if (to === RECORD_TEXT && from.kind === 'record') {
       const text = this.print(value, from)
-      this.#around.run.records?.add(text, value, from)
+      this.#around.run.shared.records?.add(text, value, from)
       return text
     }
     const cast = this.#castOf(from, to)

@@ -7,11 +7,11 @@ import { RowCalls } from '../../../sql/expression/suspension.ts'
 import type { TypedValue } from '../../../sql/expression-binder/inputs.ts'
 import type { ExpressionSyntax } from '../../../sql/parser/query-syntax.ts'
 import type { ParsedStatement } from '../../../sql/parser/syntax.ts'
-import type { EmbeddedSql, PlProgram, PlQuery } from '../../../sql/plpgsql/syntax.ts'
-import { SYNTAX_BYTES } from '../../../sql/plpgsql/syntax.ts'
+import { type EmbeddedSql, type PlProgram, type PlQuery, SYNTAX_BYTES } from '../../../sql/plpgsql/syntax.ts'
 import { BOOLEAN, type RowType, type SqlType, TEXT, UNKNOWN } from '../../../sql/types/sql-type.ts'
 import { contentBytesOf, shortened, type Value } from '../../../sql/types/value.ts'
 import { parseMessage } from '../../parse-message.ts'
+import { cached } from '../../runtime/cached.ts'
 import { type InnerResult, type Routine, type RoutineRun, VALUE_BYTES } from '../routine-run.ts'
 import { type ExpressionSite, Surroundings } from './bindings.ts'
 import { type Closure, type CompiledExpression, compileExpression, findClosure } from './closures.ts'
@@ -120,7 +120,7 @@ export class Evaluator<Program extends Pick<PlProgram, 'slots' | 'found'> = PlPr
       (reference): Expression => ({ kind: 'column', ...variables.columnOf(reference) }),
     )
     const code = compileExpression(syntax, parsed, columns, sql.target, () =>
-      this.run.callOf({ ...parsed, values: [] }),
+      this.run.executor.callOf({ ...parsed, values: [] }),
     )
     const slots = [...new Set(references.map(({ variable }) => variable.slot))]
     const closure = { slots, types: slots.map((slot) => variables.types[slot] as SqlType), code }
@@ -196,12 +196,8 @@ export class Evaluator<Program extends Pick<PlProgram, 'slots' | 'found'> = PlPr
 
   #static({ parsed, references }: EmbeddedSql, limit: number, isShown: boolean): Routine<PlResult> {
     if (parsed instanceof SqlFailure) throw parsed
-    return this.#execute(
-      parsed,
-      references.map((reference) => this.variables.get(reference)),
-      limit,
-      isShown,
-    )
+    const values = references.map((reference) => this.variables.get(reference))
+    return this.#execute(parsed, values, limit, isShown)
   }
 
   *#execute(
@@ -215,31 +211,31 @@ export class Evaluator<Program extends Pick<PlProgram, 'slots' | 'found'> = PlPr
     this.around.forget()
     if (isShown) this.statementText = shortened(text)
     const { run } = this
-    const outer = run.records
+    const outer = run.shared.records
     const records = limit > 0 ? new ReturnedRecords(run) : null
-    run.records = records
+    run.shared.records = records
     try {
       const result = yield* run.execute({ statement, text, literals, parameters, values }, limit)
       const { columns, rows, count, bytes } = records === null ? result : yield* records.restore(result)
       this.statementText = ''
       return { columns, rows, count, bytes, parameters: values }
     } finally {
-      run.records = outer
+      run.shared.records = outer
       records?.release()
     }
   }
 }
 
-const rowTypes = new WeakMap<object, RowType>()
+const rowOfColumns = cached(
+  (columns: RowType['fields']): RowType => ({
+    kind: 'record',
+    fields: columns.map(({ name, type }) => ({ name, type })),
+  }),
+)
 
 /** `what` needs the rows. A cached plan always gives the same object, so closures recognize it. Throws SqlFailure. */
 export function rowTypeOf({ columns }: InnerResult, what: string): RowType {
   if (columns === null)
     throw new SqlFailure('ROUTINE_SYNTAX', [`${what} used with a command that cannot return data`])
-  let row = rowTypes.get(columns)
-  if (row === undefined) {
-    row = { kind: 'record', fields: columns.map(({ name, type }) => ({ name, type })) }
-    rowTypes.set(columns, row)
-  }
-  return row
+  return rowOfColumns(columns)
 }

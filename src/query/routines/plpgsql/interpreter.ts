@@ -44,8 +44,8 @@ class OpenList {
     outer: OpenList | null,
     body: readonly PlStatement[],
     position: string,
-    label: PlLabel | null = null,
-    iterations: Iterations | null = null,
+    label: PlLabel | null,
+    iterations: Iterations | null,
   ) {
     this.outer = outer
     this.body = body
@@ -104,7 +104,7 @@ export class Interpreter implements RunningCall {
   *call(): Routine<Value> {
     const evaluator = this.#evaluator
     const { run, program } = evaluator
-    run.callStack.push(this)
+    run.shared.callStack.push(this)
     try {
       yield* this.#execute(program.body)
       // The last expression may have called pg_sleep().
@@ -115,7 +115,7 @@ export class Interpreter implements RunningCall {
     } catch (thrown) {
       throw this.#errorOf(thrown)
     } finally {
-      run.callStack.pop()
+      run.shared.callStack.pop()
     }
   }
 
@@ -332,22 +332,22 @@ export class Interpreter implements RunningCall {
   }
 
   #getDiagnostics({ items }: ActionOf<'diagnostics'>): void {
-    const { run, variables, rowCount } = this.#evaluator
+    const { variables, rowCount } = this.#evaluator
     for (const [target, item] of items) {
       const field = STACKED_ITEMS.get(item)
       if (item === 'row_count') variables.set(target, BIGINT, rowCount)
-      else if (field === undefined)
-        variables.set(
-          target,
-          TEXT,
-          run.callStack
-            .filter(({ role }) => isAtLeast(this.role, 'dba') || isAtLeast(this.role, role))
-            .map(({ context }) => context)
-            .reverse()
-            .join('\n'),
-        )
+      else if (field === undefined) variables.set(target, TEXT, this.#visibleContext())
       else variables.set(target, TEXT, `${this.#handledError('GET STACKED DIAGNOSTICS').report[field] ?? ''}`)
     }
+  }
+
+  #visibleContext(): string {
+    const { callStack } = this.#evaluator.run.shared
+    const calls = callStack.filter(({ role }) => isAtLeast(this.role, 'dba') || isAtLeast(this.role, role))
+    return calls
+      .map(({ context }) => context)
+      .reverse()
+      .join('\n')
   }
 
   #handledError(what: string): RoutineError {

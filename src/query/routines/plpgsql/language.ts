@@ -27,7 +27,8 @@ export function* runPlpgsql(
   const program = known ?? (yield* compiled(run, body, headerOf(definition)))
   if (known === undefined) parsedBodyOf(definition, () => program)
   // The cache may drop the program while it runs. The calls of a recursion share it.
-  else if (!run.callStack.some(({ code }) => code === program)) run.memory.take(program.bytes, MEMORY_OWNER)
+  else if (!run.shared.callStack.some(({ code }) => code === program))
+    run.memory.take(program.bytes, MEMORY_OWNER)
   const evaluator = new Evaluator(run, program)
   const { variables } = evaluator
   const types = outputTypes(resultType, parameters.filter(isOutput).length, isProcedure)
@@ -45,22 +46,18 @@ export function* runPlpgsql(
     if (trigger === undefined)
       throw new SqlFailure('NOT_SUPPORTED', ['calling a trigger function outside a trigger', ''])
     for (const variable of program.triggerVariables)
-      variables.declare(variable, ...triggerValue(variable, trigger, run))
+      variables.declare(variable, ...TRIGGER_VALUES[variable.name as TriggerVariable](trigger, run))
   }
   const result = new RoutineResult(evaluator, resultType, outputs)
-  return yield* new Interpreter(evaluator, result, () =>
-    routineLabel(run.executor.resolution.definitions, definition),
-  ).call()
+  const label = (): string => routineLabel(run.executor.resolution.definitions, definition)
+  return yield* new Interpreter(evaluator, result, label).call()
 }
 
 /** Runs the body of DO. */
 export function* runInlineBlock(run: RoutineRun, body: string): Routine {
   const evaluator = new Evaluator(run, yield* compiled(run, body, INLINE_HEADER))
-  yield* new Interpreter(
-    evaluator,
-    new RoutineResult(evaluator, UNKNOWN, []),
-    () => INLINE_HEADER.name,
-  ).call()
+  const result = new RoutineResult(evaluator, UNKNOWN, [])
+  yield* new Interpreter(evaluator, result, () => INLINE_HEADER.name).call()
 }
 
 function* compiled(run: RoutineRun, body: string, header: PlHeader): Routine<PlProgram> {
@@ -85,35 +82,23 @@ const OID: SqlType = { kind: 'oid' }
 const INT: SqlType = { kind: 'int' }
 const ARGUMENTS: SqlType = { kind: 'array', element: TEXT, variant: 'zero-based' }
 
-function triggerValue(
-  { name }: PlVariable,
-  trigger: TriggerData,
-  run: RoutineRun,
-): [type: SqlType, value: Value] {
-  const { table, rowType, args } = trigger
-  switch (name as (typeof TRIGGER_VARIABLES)[number]) {
-    case 'new':
-      return [rowType, trigger.newRow]
-    case 'old':
-      return [rowType, trigger.oldRow]
-    case 'tg_name':
-      return [NAME, trigger.name]
-    case 'tg_when':
-      return [TEXT, trigger.timing]
-    case 'tg_level':
-      return [TEXT, trigger.level]
-    case 'tg_op':
-      return [TEXT, trigger.operation]
-    case 'tg_relid':
-      return [OID, table.oid ?? null]
-    case 'tg_relname':
-    case 'tg_table_name':
-      return [NAME, table.name]
-    case 'tg_table_schema':
-      return [NAME, schemaName(run.executor.resolution.definitions, table.namespace)]
-    case 'tg_nargs':
-      return [INT, args.length]
-    case 'tg_argv':
-      return [ARGUMENTS, args.length === 0 ? null : args]
-  }
+type TriggerVariable = (typeof TRIGGER_VARIABLES)[number]
+type TriggerValue = (trigger: TriggerData, run: RoutineRun) => [type: SqlType, value: Value]
+
+const TRIGGER_VALUES: Readonly<Record<TriggerVariable, TriggerValue>> = {
+  new: ({ rowType, newRow }) => [rowType, newRow],
+  old: ({ rowType, oldRow }) => [rowType, oldRow],
+  tg_name: ({ name }) => [NAME, name],
+  tg_when: ({ timing }) => [TEXT, timing],
+  tg_level: ({ level }) => [TEXT, level],
+  tg_op: ({ operation }) => [TEXT, operation],
+  tg_relid: ({ table }) => [OID, table.oid ?? null],
+  tg_relname: ({ table }) => [NAME, table.name],
+  tg_table_name: ({ table }) => [NAME, table.name],
+  tg_table_schema: ({ table }, run) => [
+    NAME,
+    schemaName(run.executor.resolution.definitions, table.namespace),
+  ],
+  tg_nargs: ({ args }) => [INT, args.length],
+  tg_argv: ({ args }) => [ARGUMENTS, args.length === 0 ? null : args],
 }
