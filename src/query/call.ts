@@ -208,6 +208,12 @@ export function withNewestSchema<Call extends StatementCall>(call: Call): Call {
   return tables === undefined ? call : { ...call, tables, definitions: tables.definitions }
 }
 
+/** For a command that must not record the statement's audit note, because another does. */
+export function withoutNote<Call extends Pick<StatementCall, 'options'>>(call: Call): Call {
+  const { note: _note, ...options } = call.options
+  return { ...call, options }
+}
+
 /** P17: a query that has waited for its client continues in a fork of its session. */
 export function withOwnSettings(call: StatementCall): StatementCall {
   const { session } = call.executor

@@ -27,7 +27,6 @@ import { isCurrent, type SqlReads } from '../scans/reads.ts'
 import { SharedSnapshot } from '../scans/shared-snapshot.ts'
 import { ShardFacts } from '../shards/shard-facts.ts'
 import { factsOfQuery } from '../system/needed-facts.ts'
-import { succeed } from '../waits.ts'
 import { activitySource, ClusterActivity } from './activity.ts'
 import { pointRead, pointReadTarget } from './point-read.ts'
 import { EffectfulQuery } from './query-effects.ts'
@@ -145,7 +144,7 @@ function* fetchAndRead(host: QueryHost, reads: SqlReads, run: SelectRun): Pauses
   const { uses } = plan
   const { context } = frame
   const { meta, hasShards } = host.hosts
-  if (plan.isVolatile) yield* succeed((done) => reads.ids.prepare(options, done))
+  if (plan.isVolatile) yield* reads.ids.prepare(options)
   if (hasShards) yield* gatherShards(host, run)
   let activity: ClusterActivity | undefined
   if (uses.backends && context.backends === undefined) {

@@ -24,9 +24,9 @@ import { detachedText } from '../../sql/functions/characters.ts'
 import type { SettingChange } from '../../sql/parser/session-syntax.ts'
 import type { ExecutableStatement } from '../call.ts'
 import { type ConnectionDeps, ConnectionState } from '../connection/connection-state.ts'
-import { doneResult, transactionMessages } from '../results/transaction-results.ts'
+import { transactionMessages } from '../results/transaction-results.ts'
 import { drive, rethrow, wait } from '../runtime/driver.ts'
-import { outcomeOfThrown, resultsOf, settle } from '../runtime/outcome.ts'
+import { message, outcomeOfThrown, resultsOf, settle } from '../runtime/outcome.ts'
 import { RunControl } from '../runtime/run-control.ts'
 import { StatementExecutor } from '../statements/executor.ts'
 import { checkUndoable, commandOf, endsTransaction, isRefusedIn, specOf } from '../statements/table.ts'
@@ -252,7 +252,7 @@ export class InteractiveTransaction {
     if (endsTransaction(statement)) {
       block.end(false)
       if (statement.kind === 'commit') throw new SqlFailure('FAILED_AT_COMMIT', [], statement.at)
-      return doneResult('Transaction rolled back')
+      return message('Transaction rolled back')
     }
     if (isRefusedIn('interactive transaction', parsed))
       throw new SqlFailure('BLOCK_FORBIDDEN', [commandOf(parsed)], statement.at)
@@ -264,7 +264,7 @@ export class InteractiveTransaction {
       if (specOf(statement).fixesModes) session.hasQueried = true
       return null
     }
-    return doneResult(commandOf(parsed))
+    return message(commandOf(parsed))
   }
 
   /** Rolls back. `done` is called when all locks are free. */

@@ -2,6 +2,7 @@
 
 import type { StatementResult } from '../../api/sql.ts'
 import type { QueryHost } from '../host.ts'
+import { message } from '../runtime/outcome.ts'
 
 /** Each node numbers its transactions, so that they can be told apart in logs. Building its status is expensive. */
 const numbering = new WeakMap<QueryHost, { readonly bootId: string; last: number }>()
@@ -14,8 +15,8 @@ export function transactionMessages(
   numbering.set(host, numbers)
   const id = `${numbers.bootId}-${++numbers.last}`
   return [
-    doneResult(`Transaction started (${id})`),
-    doneResult(`Transaction ${isKept ? 'committed' : 'rolled back'} (${id})`),
+    message(`Transaction started (${id})`),
+    message(`Transaction ${isKept ? 'committed' : 'rolled back'} (${id})`),
   ]
 }
 
@@ -24,9 +25,5 @@ export function rolledBack(result: StatementResult): StatementResult {
   if (result.kind !== 'changed') return result
   const { verb, count, returned } = result
   if (returned !== null) return { kind: 'rows', ...returned }
-  return doneResult(`${verb.toUpperCase()} of ${count} row(s), rolled back`)
-}
-
-export function doneResult(message: string): StatementResult {
-  return { kind: 'done', message, count: 0 }
+  return message(`${verb.toUpperCase()} of ${count} row(s), rolled back`)
 }

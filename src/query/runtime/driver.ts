@@ -39,9 +39,7 @@ export interface RunningDriver {
 /** The innermost driver on the JavaScript stack. */
 let running: Driver | null = null
 
-export function currentDriver(): RunningDriver {
-  return runningDriver()
-}
+export const currentDriver: () => RunningDriver = runningDriver
 
 function runningDriver(): Driver {
   return must(running, 'driver of a waiting generator')

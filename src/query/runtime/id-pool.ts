@@ -3,12 +3,14 @@
  * and returns what it has not committed, so rollbacks use up nothing.
  */
 
-import { errorOfReservation } from '../../api/command-error.ts'
-import type { ExecuteOptions } from '../../api/execute.ts'
+import { errorOfReservation, StatementFailure } from '../../api/command-error.ts'
+import type { ExecuteOptions, ExecuteResult } from '../../api/execute.ts'
 import type { Group } from '../../api/group.ts'
-import type { StatementError } from '../../api/sql.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
+import type { Command } from '../../protocol/commands.ts'
 import { hasRoom, type IdBlock, type IdCounts } from '../../sql/ddl/schema-draft.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
+import { wait } from './driver.ts'
 
 /** A new block has this many more than were asked for. */
 const SPARE: IdCounts = { oids: 256, tableIds: 32 }
@@ -23,34 +25,33 @@ export class SchemaIdPool {
     this.#group = group
   }
 
-  borrow(needed: IdCounts, options: ExecuteOptions, done: (block: IdBlock | StatementError) => void): void {
+  *borrow(needed: IdCounts, options: ExecuteOptions): Pauses<IdBlock> {
     const at = this.#free.findLastIndex((block) => hasRoom(block, needed))
-    if (at >= 0) return done(this.#free.splice(at, 1)[0] as IdBlock)
+    if (at >= 0) return this.#free.splice(at, 1)[0] as IdBlock
     // The true need may be larger, if the last block was too small to show it.
     const [oids, tableIds] = [2 * needed.oids + SPARE.oids, needed.tableIds + SPARE.tableIds]
     const args = [oids, tableIds].map((count) => Buffer.from(`${count}`))
-    this.#group.execute({ spec: internalCommands.reserveSchemaIds, database: 0, args }, options, (result) => {
-      const error = errorOfReservation(result)
-      if (error !== null) return done(error)
-      const [firstOid = 0, firstTableId = 0] = result.reply
-        .toString('latin1')
-        .split('\r\n:')
-        .slice(1)
-        .map(Number)
-      done({ firstOid, oids, firstTableId, tableIds })
-    })
+    const command = { spec: internalCommands.reserveSchemaIds, database: 0, args }
+    const [firstOid = 0, firstTableId = 0] = yield* reserve(this.#group, command, options)
+    return { firstOid, oids, firstTableId, tableIds }
   }
 
   /** P23: an id that is never lent again, because its records are dropped some time after its transaction ends. */
-  takeTableId(options: ExecuteOptions, done: (id: number | StatementError) => void): void {
-    this.borrow({ oids: 0, tableIds: 1 }, options, (block) => {
-      if ('kind' in block) return done(block)
-      this.giveBack([{ ...block, firstTableId: block.firstTableId + 1, tableIds: block.tableIds - 1 }])
-      done(block.firstTableId)
-    })
+  *takeTableId(options: ExecuteOptions): Pauses<number> {
+    const block = yield* this.borrow({ oids: 0, tableIds: 1 }, options)
+    this.giveBack([{ ...block, firstTableId: block.firstTableId + 1, tableIds: block.tableIds - 1 }])
+    return block.firstTableId
   }
 
   giveBack(blocks: readonly IdBlock[]): void {
     this.#free.push(...blocks.filter((block) => hasRoom(block, SMALLEST)))
   }
+}
+
+/** Sends a command that reserves ids, and returns the numbers in its reply. */
+export function* reserve(group: Group, command: Command, options: ExecuteOptions): Pauses<number[]> {
+  const result = yield* wait<ExecuteResult>((done) => group.execute(command, options, done))
+  const error = errorOfReservation(result)
+  if (error !== null) throw new StatementFailure(error)
+  return result.reply.toString('latin1').split('\r\n:').slice(1).map(Number)
 }

@@ -3,15 +3,15 @@
  * reserves through the log, so they collide neither with other nodes' ids nor with those of inserted rows.
  */
 
-import { errorOfReservation } from '../../api/command-error.ts'
 import type { ExecuteOptions } from '../../api/execute.ts'
 import type { Group } from '../../api/group.ts'
-import type { StatementError } from '../../api/sql.ts'
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
 import { RESERVED_IDS } from '../../engine/write-plans/reserve-ids.ts'
 import { SeededRandom } from '../../lib/random.ts'
 import { uniqueBytes } from '../../lib/unique-bytes.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
+import { reserve } from './id-pool.ts'
 
 export class NodeIds {
   readonly #group: Group
@@ -28,22 +28,13 @@ export class NodeIds {
   }
 
   /** Reserves a new block unless enough ids remain for a query. */
-  prepare(options: ExecuteOptions, done: (error: StatementError | null) => void): void {
-    if (this.isPrepared) return done(null)
+  *prepare(options: ExecuteOptions): Pauses {
+    if (this.isPrepared) return
     const command = { spec: writePlanCommands.reserveIds, database: 0, args: [] }
-    this.#group.execute(command, options, (result) => {
-      const error = errorOfReservation(result)
-      if (error !== null) return done(error)
-      const { reply } = result
-      const [first, entropy] = reply.toString('latin1').split('\r\n:').slice(1).map(Number.parseFloat) as [
-        number,
-        number,
-      ]
-      this.#next = first
-      this.#left = RESERVED_IDS
-      this.#random = new SeededRandom(first + entropy)
-      done(null)
-    })
+    const [first = 0, entropy = 0] = yield* reserve(this.#group, command, options)
+    this.#next = first
+    this.#left = RESERVED_IDS
+    this.#random = new SeededRandom(first + entropy)
   }
 
   take(): number {

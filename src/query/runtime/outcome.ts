@@ -6,6 +6,7 @@ import type { ErrorCode } from '../../protocol/errors.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
+import { notice } from './reports.ts'
 
 /** What has changed since the statement was planned. A nested attempt loop may handle only some of these. */
 type RestartReason = 'schema' | 'snapshot' | 'privileges' | 'locks' | 'sequence' | 'route' | 'transaction'
@@ -32,13 +33,13 @@ export function refusal(code: ErrorCode, detail = ''): StatementFailure {
 }
 
 /** The result of a statement that returns a message and no rows. */
-export function message(text: string, notice?: ErrorReport): StatementResult {
-  return { kind: 'done', message: text, count: 0, ...(notice && { notice }) }
+export function message(text: string, report?: ErrorReport): StatementResult {
+  return { kind: 'done', message: text, count: 0, ...(report && { notice: report }) }
 }
 
 /** The result of a statement that starts jobs. PostgreSQL clients get no message, so a notice carries the ids. */
 export function started(text: string): StatementResult {
-  return message(text, { severity: 'NOTICE', code: '00000', message: text })
+  return message(text, notice(text))
 }
 
 export interface FailedOutcome {

@@ -13,6 +13,9 @@ export interface WaitingQuery {
   readonly heldBytes: () => number
 }
 
+/** For work whose snapshot and memory, if it has any, cannot be given up or are counted elsewhere. */
+export const NO_QUERY: WaitingQuery = { releaseSnapshot: null, heldBytes: () => 0 }
+
 interface Requester {
   readonly options: ExecuteOptions
   readonly control: RunControl

@@ -77,3 +77,7 @@ export function failureOfReport(report: ErrorReport): StatementFailure {
 export function warning(code: string, message: string): ErrorReport {
   return { severity: 'WARNING', code, message }
 }
+
+export function notice(message: string, code = '00000'): ErrorReport {
+  return { severity: 'NOTICE', code, message }
+}

@@ -16,6 +16,7 @@ import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import type { ViewChange } from '../../sql/parser/name-syntax.ts'
 import type { TableChange } from '../../sql/parser/syntax.ts'
+import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import {
   type Definitions,
   type IndexDefinition,
@@ -31,6 +32,7 @@ import { type RunnerOf, type StatementCall, type SyntaxOf, storedRelationOf } fr
 import type { QueryHost } from '../host.ts'
 import { authorizeAccess } from '../privileges/object-access.ts'
 import { message, refusal } from '../runtime/outcome.ts'
+import { notice, warning } from '../runtime/reports.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { waitForTable } from '../write-sets/table-wait.ts'
 import {
@@ -44,7 +46,7 @@ import {
 import { confirmUnchanged, skipRelation } from './objects.ts'
 import { inSchemaTransaction } from './own-transaction.ts'
 import { alterSequence } from './sequences.ts'
-import { checkUnlockedInShards, explainingAssumedRows, mayHaveShardedRows } from './sharded-rows.ts'
+import { checkUnlockedInShards, mayHaveShardedRows } from './sharded-rows.ts'
 import { replaceTable } from './validation.ts'
 import { alterView, viewsLosingKey } from './views.ts'
 
@@ -78,11 +80,9 @@ export function* alterTable(
   const table = storedRelationOf(call, name)
   if (isBeingChanged(table)) return yield* waitForTable(host, call, table)
   const ddl = ddlContext(host, call, table)
-  const plan = (context = ddl): AlteredTable => alteredTable(table, nextVersion(table), changes, context)
-  const altered = mayHaveShardedRows(host, table)
-    ? explainingAssumedRows(table, plan, () => plan(ddlContext(host, call, table, 0)))
-    : plan()
-  const { table: after, said, isChanged } = altered
+  const plan = (context: TableDdlContext): AlteredTable =>
+    alteredTable(table, nextVersion(table), changes, context)
+  const { table: after, said, isChanged } = planned(host, call, table, ddl, plan)
   const label = `Table ${table.namespace}.${table.name}`
   if (!isChanged) {
     const unchanged = message(`${label} unchanged: ${said} (version ${table.version} - no changes needed)`)
@@ -109,9 +109,26 @@ export function* alterTable(
         vectorIndexMessage(table, changes) ?? `${label} altered successfully: ${said} (version ${version})`
       const loss =
         ddl.hasRows && call.environment.clusterVersion >= FILES_LEVEL ? fileLoss(table, after) : null
-      return resultWithWarning(text, loss)
+      return loss === null ? message(text) : message(`${text}; warning: ${loss}`, warning('01000', loss))
     },
   )
+}
+
+/** M11: a sharded table counts as nonempty. If only that makes `plan` fail, the error says so. */
+function planned<T>(
+  host: QueryHost,
+  call: StatementCall,
+  table: TableDefinition,
+  ddl: TableDdlContext,
+  plan: (context: TableDdlContext) => T,
+): T {
+  try {
+    return plan(ddl)
+  } catch (error) {
+    if (!(error instanceof SqlFailure) || !mayHaveShardedRows(host, table)) throw error
+    plan(ddlContext(host, call, table, 0))
+    throw new SqlFailure('SHARDED_TABLE_ROWS', [`${table.namespace}.${table.name}`, error.message], error.at)
+  }
 }
 
 function checkUserChange(
@@ -122,11 +139,6 @@ function checkUserChange(
 ): void {
   if (addsDomainColumn(after)) authorizeAccess(call.actor, call.definitions, table, { use: 'alter' }, name.at)
   checkUserQuota(table, after, at)
-}
-
-function resultWithWarning(text: string, loss: string | null): StatementResult {
-  if (loss === null) return message(text)
-  return message(`${text}; warning: ${loss}`, { severity: 'WARNING', code: '01000', message: loss })
 }
 
 /** F10: that is no mere extension, because the constraints of a domain could block the writes of other users. */
@@ -225,21 +237,16 @@ export function createIndex(
   if (ifNotExists && environment.dialect === 'postgres' && isRelationName(definitions, table.namespace, name))
     return skipRelation(host, call, table.namespace, name)
   const ddl = ddlContext(host, call, table)
-  const plan = (context = ddl): TableDefinition => withIndex(nextVersion(table), statement, context, 'idx')
-  const after = mayHaveShardedRows(host, table)
-    ? explainingAssumedRows(table, plan, () => plan(ddlContext(host, call, table, 0)))
-    : plan()
+  const after = planned(host, call, table, ddl, (context) =>
+    withIndex(nextVersion(table), statement, context, 'idx'),
+  )
   const made = after.indexes.at(-1) as IndexDefinition
   const substitution = substitutionNotice(made)
-  const notice =
-    substitution === null
-      ? undefined
-      : ({ severity: 'NOTICE', code: '00000', message: substitution } as const)
   const inTransaction = (): Pauses<StatementResult> =>
     inSchemaTransaction(deps, call, (own) => createIndex(host, own, statement, deps))
   const text = `Index ${made.name} on ${table.namespace}.${table.name} created successfully`
   return replaceTable(host, call, { ...ddl, table, after, inTransaction }, () =>
-    message(text, rewriteWarning(call, ddl) ?? notice),
+    message(text, rewriteWarning(call, ddl) ?? (substitution === null ? undefined : notice(substitution))),
   )
 }
 
@@ -283,12 +290,8 @@ export function alterIndex(
           ),
         }
       : renameIndex(next, index, to, ddlContext(host, call, table))
-  return changeSchema(
-    host,
-    call,
-    { tables: [replaced(table, after)] },
-    message(`Index ${name.name} ${'parameters' in to ? 'altered' : 'renamed'}`),
-  )
+  const answer = message(`Index ${name.name} ${'parameters' in to ? 'altered' : 'renamed'}`)
+  return changeSchema(host, call, { tables: [replaced(table, after)] }, answer)
 }
 
 /** F16: only hidden columns can be outdated, so no other index needs any work. */
@@ -312,23 +315,12 @@ export const reindex: RunnerOf<'reindex', ReadDeps> = (host, given, { target, na
   return inSchemaTransaction(deps, given, run)
 }
 
-function rewriteWarning(
-  { parsed }: StatementCall,
-  { effects }: TableDdlContext,
-): Parameters<typeof message>[1] {
+function rewriteWarning({ parsed }: StatementCall, { effects }: TableDdlContext): ErrorReport | undefined {
   if (!effects.isRewritten || !('isConcurrent' in parsed.statement)) return undefined
-  return {
-    severity: 'WARNING',
-    code: '01000',
-    message: 'the table was rewritten to store the index expression, so its writers had to wait',
-  }
+  return warning('01000', 'the table was rewritten to store the index expression, so its writers had to wait')
 }
 
-export function* dropIndex(
-  host: QueryHost,
-  call: StatementCall,
-  { indexes, ifExists, isCascade }: SyntaxOf<'drop index'>,
-): Pauses<StatementResult> {
+export const dropIndex: RunnerOf<'drop index'> = function* (host, call, { indexes, ifExists, isCascade }) {
   const changed = new Map<TableDefinition, TableDefinition>()
   const messages: string[] = []
   for (const name of indexes) {

@@ -24,9 +24,11 @@ import { SCHEMA_LIMITS } from '../../sql/schema/schema-usage.ts'
 import { isTemporaryChange } from '../../sql/schema/temporary-changes.ts'
 import { authorizedChange, authorOf } from '../authorize-change.ts'
 import type { StatementCall } from '../call.ts'
+import { withoutNote } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import type { QueryHost } from '../host.ts'
 import { message, Restart, refusal } from '../runtime/outcome.ts'
+import { notice } from '../runtime/reports.ts'
 import { sendWrite } from '../session/session-holder.ts'
 import { readBarrier, replyOf } from '../waits.ts'
 import { waitForTable } from '../write-sets/table-wait.ts'
@@ -59,8 +61,7 @@ export function* proposeChange(
 ): Pauses<string | StatementResult> {
   const { transaction, definitions } = given
   // F11: temporary objects leave nothing behind, not even in the audit log.
-  const { note: _note, ...options } = given.options
-  const call = isTemporaryChange(planned, definitions) ? { ...given, options } : given
+  const call = isTemporaryChange(planned, definitions) ? withoutNote(given) : given
   let change: Partial<PlannedChange>
   try {
     change = authorizedChange(call, planned, transaction && host.group.state.tables.definitions)
@@ -147,7 +148,7 @@ function withSkipNotice(
   const isCreation = 'ifNotExists' in statement && statement.ifNotExists
   if (!isCreation && !('ifExists' in statement && statement.ifExists)) return result
   const code = !isCreation ? '00000' : statement.kind === 'create namespace' ? '42P06' : '42P07'
-  return message(result.message, { severity: 'NOTICE', code, message: result.message })
+  return message(result.message, notice(result.message, code))
 }
 
 /** A version must fit into the header of a row. Some are kept in reserve for validating existing rows. */

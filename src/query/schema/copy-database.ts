@@ -35,7 +35,7 @@ import { databaseDenial } from '../privileges/denials.ts'
 import { allows, isAdministrator, refreshed } from '../privileges/holders.ts'
 import { RangeScan } from '../scans/range-scan.ts'
 import { holderOf } from '../session/session-holder.ts'
-import { lock, obtain, succeed } from '../waits.ts'
+import { lock, succeed } from '../waits.ts'
 import { sendStages } from '../write-sets/staging.ts'
 import { type TransactionWork, workOf } from '../write-sets/work.ts'
 
@@ -52,7 +52,7 @@ export function* copyDatabase(call: TransactionCall, template: Name, database: D
   yield* lock(holder, run.call, [nameLock('', foldName(database.name))])
   // A draft keeps room for one more table. The block is not returned after a failure, as its ids may have records.
   const needed = { oids: state.source.oidCount + TABLE_OIDS.count, tableIds: state.source.tables.length }
-  const block = yield* obtain<IdBlock>((done) => reads.schemaIds.borrow(needed, options, done))
+  const block = yield* reads.schemaIds.borrow(needed, options)
   let copies: Copies = new Map()
   const step = (): 'done' => {
     copies = draftCopy(call, database, state, block)

@@ -22,6 +22,7 @@ import type { RunnerOf, StatementCall, SyntaxOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { isAdministrator } from '../privileges/holders.ts'
 import { message, refusal } from '../runtime/outcome.ts'
+import { warning } from '../runtime/reports.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { changeSchema, confirmSchema } from './change-schema.ts'
 import { copyDatabase } from './copy-database.ts'
@@ -35,14 +36,11 @@ const COMPATIBLE = namespaceOptions({ compatibility: 'postgresql' }, [])
 export function createDatabase(
   host: QueryHost,
   call: StatementCall,
-  {
-    name: { text: name, at },
-    locale,
-    template,
-    access,
-  }: SyntaxOf<'create database'> & Pick<DatabaseDefinition, 'access'>,
+  statement: SyntaxOf<'create database'> & Pick<DatabaseDefinition, 'access'>,
   deps: ReadDeps,
 ): Pauses<StatementResult> {
+  const { locale, template, access } = statement
+  const { text: name, at } = statement.name
   const { definitions } = call
   // An export may have a database named template1, which takes the place of the built-in one.
   if (hasDatabase(definitions, name) && !isBuiltInTemplate(definitions, name))
@@ -72,10 +70,7 @@ export function createDatabase(
   }
   const caveat = locale && `the locale "${locale}" is not supported, so text is sorted by its bytes`
   const text = `Database '${name}' created successfully${caveat && `; ${caveat}`}`
-  const answer = message(
-    text,
-    caveat === '' ? undefined : { severity: 'WARNING', code: '01000', message: caveat },
-  )
+  const answer = message(text, caveat === '' ? undefined : warning('01000', caveat))
   if (
     template === null ||
     (EMPTY_TEMPLATES.includes(template.text) && definitions.database(template.text) === null)

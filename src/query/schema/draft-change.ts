@@ -35,7 +35,7 @@ import { lock } from '../waits.ts'
 import { checkDeferred } from '../write-sets/deferred-checks.ts'
 import { validateKey } from '../write-sets/existing-rows.ts'
 import { makeRoom, mayBeLarge, orInCopy } from '../write-sets/private-tables.ts'
-import { addIdBlock, type TransactionWork, workOf } from '../write-sets/work.ts'
+import { addIdBlock, oidOfTable, type TransactionWork, workOf } from '../write-sets/work.ts'
 import { checkNarrowings, checkRewritable, rewriteRows, type TableRewrite } from './rewrite.ts'
 import { validateUniqueKeys, validationSteps } from './row-validation.ts'
 import { mayHaveShardedRows } from './sharded-rows.ts'
@@ -236,15 +236,14 @@ function adopt(run: TransactionWork, planned: PlannedChange, draft: SchemaDraft)
     const own = rewrite?.table === before ? rewrite : undefined
     // Q20: under a new id, the commit would take all rows for inserts, and would not know of the deleted ones.
     if (table.id !== id && (isWritten || own?.effects.isRewritten)) {
-      const what = own?.effects.isRewritten
-        ? 'a table rewrite'
-        : 'this statement after writes in the same transaction'
-      const refusal = topicRefusal(
-        schema,
-        table,
-        what,
-        own?.effects.isRewritten ? REWRITE_HINT : 'commit the writes first',
-      )
+      const refusal = own?.effects.isRewritten
+        ? topicRefusal(schema, table, 'a table rewrite', REWRITE_HINT)
+        : topicRefusal(
+            schema,
+            table,
+            'this statement after writes in the same transaction',
+            'commit the writes first',
+          )
       if (refusal !== null) throw refusal
     }
     if (own?.effects.narrowings.size) steps.push(checkNarrowings(run, own))
@@ -257,7 +256,7 @@ function adopt(run: TransactionWork, planned: PlannedChange, draft: SchemaDraft)
       columns.some((column) => own.effects.newValues.has(column) || columnOf(table, column).generated)
     for (const key of foreignKeysOf(after))
       if (isUnvalidated(key) || (key.state === 'ready' && isConverted(key.columns))) keyed.push([table, key])
-    for (const child of table.id === id ? [] : schema.tablesReferencing(must(table.oid, 'OID of a table'))) {
+    for (const child of table.id === id ? [] : schema.tablesReferencing(oidOfTable(table))) {
       for (const key of foreignKeysOf(child))
         if (key.parent === table.oid && key.state === 'ready' && isConverted(key.parentColumns))
           keyed.push([child, key])

@@ -152,11 +152,7 @@ export const renameNamespace: RunnerOf<'alter schema'> = (host, call, { name, to
 }
 
 /** CASCADE also drops what is in them, and what depends on that. */
-export function* dropNamespace(
-  host: QueryHost,
-  call: StatementCall,
-  statement: SyntaxOf<'drop namespace'>,
-): Pauses<StatementResult> {
+export const dropNamespace: RunnerOf<'drop namespace'> = function* (host, call, statement) {
   const { name, others = [], ifExists, isCascade } = statement
   if (isAlias(call, name)) return yield* dropAlias(host, call, statement)
   const existing = (definitions: Definitions): readonly Name[] =>

@@ -7,6 +7,7 @@ import { domainNamed, userTypeNamed } from '../../sql/ddl/type-names.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { lookUpType } from '../../sql/expression-binder/named-type.ts'
+import type { QualifiedName } from '../../sql/names/object-name.ts'
 import type { ObjectStatementSyntax } from '../../sql/parser/object-syntax.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import { typeOfExtension } from '../../sql/schema/extensions.ts'
@@ -40,6 +41,12 @@ export function confirmUnchanged(
   return confirmSchema(host, call, versionOf, message(text))
 }
 
+export function sequenceNamed(call: StatementCall, name: QualifiedName): SequenceDefinition {
+  const found = findRelation(call, name)
+  if (found.kind === 'sequence') return found
+  throw new SqlFailure('WRONG_OBJECT_KIND', [found.name, 'a sequence', ''], name.at)
+}
+
 /** The sequence of an identity column is part of that column. */
 export function checkNotIdentity(
   definitions: Definitions,
@@ -65,22 +72,15 @@ export function dropObjects(
       if (!ifExists || lookUpType(name, call) !== null)
         oids.add((kind === 'drop type' ? userTypeNamed(call, name, true) : domainNamed(call, name)).oid)
     } else if (!ifExists || lookUpRelation(call, name) !== null) {
-      const found = findRelation(call, name)
-      if (found.kind !== 'sequence')
-        throw new SqlFailure('WRONG_OBJECT_KIND', [found.name, 'a sequence', ''], name.at)
+      const found = sequenceNamed(call, name)
       checkNotIdentity(call.definitions, found, 'OBJECT_REQUIRED')
       oids.add(found.oid)
     }
   }
   const text = `Dropped ${oids.size} ${kind.slice('drop '.length)}(s)`
   if (oids.size === 0) return confirmUnchanged(host, call, text)
-  return changeObjects(
-    host,
-    call,
-    { objects: [...oids].map((oid) => ({ oid, after: null })) },
-    text,
-    isCascade,
-  )
+  const objects = [...oids].map((oid) => ({ oid, after: null }))
+  return changeObjects(host, call, { objects }, text, isCascade)
 }
 
 /**

@@ -39,6 +39,7 @@ import { type RunnerOf, type StatementCall, type SyntaxOf, tableOf } from '../ca
 import type { QueryHost } from '../host.ts'
 import { authorizeAccess } from '../privileges/object-access.ts'
 import type { ReadDeps } from '../scans/reads.ts'
+import { oidOfTable } from '../write-sets/work.ts'
 import { findIndex } from './alter-table.ts'
 import { ddlContext } from './change-schema.ts'
 import { confirmUnchanged } from './objects.ts'
@@ -63,7 +64,7 @@ function attachment(
   const siblings = partitionsOf(call.definitions, parent)
   const bound = evaluateBound(syntax, parent, ddlContext(host, call, null))
   checkBoundIsFree(name, bound, siblings)
-  const partitionOf = { parent: must(parent.oid, 'OID of a table'), bound }
+  const partitionOf = { parent: oidOfTable(parent), bound }
   const { defaultPartition } = partitionMapOf(call.definitions, parent)
   const others = defaultPartition === null ? [] : [defaultPartition]
   const steps = [

@@ -5,7 +5,6 @@ import { checkRow } from '../../engine/write-plans/constraints.ts'
 import { NewRow } from '../../engine/write-plans/new-row.ts'
 import { TableRows } from '../../engine/write-plans/table-rows.ts'
 import { shapeForOldRows, shapeOf } from '../../engine/write-plans/table-shape.ts'
-import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import { dueExpressions } from '../../sql/binder/due-expressions.ts'
 import type { TableDdlContext } from '../../sql/ddl/constraints.ts'
@@ -30,7 +29,6 @@ import { sizeOfValue } from '../../sql/types/value-codec.ts'
 import type { BorrowedRow } from '../../storage/lsm/types.ts'
 import type { TransactionCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
-import { succeed } from '../waits.ts'
 import { blamingRows } from '../write-sets/existing-rows.ts'
 import { inHalves } from '../write-sets/halves.ts'
 import { makePrivate, makeRoom, mayBeLarge, mayBePrivate } from '../write-sets/private-tables.ts'
@@ -54,16 +52,17 @@ const COMPLETED_BYTES = 2 * 1024 * 1024
 
 /** For a transaction that cannot be large. Throws SqlFailure if one commit cannot hold that many rows. */
 export function checkRewritable({ table, effects }: TableRewrite, rows: number): void {
-  if (effects.isRewritten && rows > limits.sqlChangedRows) throw tooManyRows(effects.rewriteCause, table)
+  if (effects.isRewritten && rows > limits.sqlChangedRows)
+    throw tooLarge(effects.rewriteCause, table, 'sqlChangedRows')
 }
 
-function tooManyRows(cause: string, { name }: TableDefinition): SqlFailure {
-  return new SqlFailure('TOO_LARGE_TO_REWRITE', [
-    cause,
-    name,
-    `${limits.sqlChangedRows} rows`,
-    'sqlChangedRows',
-  ])
+function tooLarge(
+  cause: string,
+  { name }: TableDefinition,
+  limit: 'sqlChangedRows' | 'sqlChangedBytes',
+): SqlFailure {
+  const most = `${limits[limit]} ${limit === 'sqlChangedRows' ? 'rows' : 'bytes'}`
+  return new SqlFailure('TOO_LARGE_TO_REWRITE', [cause, name, most, limit])
 }
 
 /** Spares a large table its rewrite, by checking that every value already fits its column's lower limit. */
@@ -75,7 +74,7 @@ export function checkNarrowings(run: TransactionWork, { table, effects, inputs }
     for (const { column, evaluate } of casts) {
       const value = row.at(column)
       if (value !== null && compareValues(value, evaluate(row, frame) as NonNullable<Value>) !== 0)
-        throw tooManyRows('shortening or rounding values', table)
+        throw tooLarge('shortening or rounding values', table, 'sqlChangedRows')
     }
   })
 }
@@ -123,17 +122,16 @@ export function rewriteRows(
       () => makeRoom(run),
     ),
   )
-  const prepareIds = (): Pauses => succeed((done) => reads.ids.prepare(call.options, done))
   const batches = convertRows(run, rewrite, after, function* (batch) {
     yield* store(batch)
-    yield* prepareIds()
+    yield* reads.ids.prepare(call.options)
   })
   // A table that is private from its first row on can be appended to without lookups.
   const isLarge = call.transaction.newestTables.rowsOf(table.id) > limits.sqlChangedRows
   const beginsPrivate = isLarge && mayBePrivate(run, after)
   function* rewriteAll(): Pauses {
-    if (beginsPrivate) yield* makePrivate(run, must(after.oid, 'OID of a table'))
-    yield* prepareIds()
+    if (beginsPrivate) yield* makePrivate(run, after)
+    yield* reads.ids.prepare(call.options)
     yield* batches
   }
   return blamingRows(after, rewriteAll())
@@ -172,8 +170,7 @@ function convertRows(
     const size = values.reduce<number>((sum, value) => sum + sizeOfValue(value), 0)
     bytes += size
     if (bytes <= limits.sqlChangedBytes || mayBeLarge(call)) return size
-    const most = `${limits.sqlChangedBytes} bytes`
-    throw new SqlFailure('TOO_LARGE_TO_REWRITE', [effects.rewriteCause, table.name, most, 'sqlChangedBytes'])
+    throw tooLarge(effects.rewriteCause, table, 'sqlChangedBytes')
   }
   const waitingConverter: RowMaker<WalkedRow> = (_call, waiter) =>
     function* ({ storageKey, bytes }) {

@@ -1,7 +1,6 @@
 /** CREATE and ALTER SEQUENCE. */
 
 import type { StatementResult } from '../../api/sql.ts'
-import { findRelation } from '../../sql/binder/find-table.ts'
 import { columnOfRelation } from '../../sql/ddl/columns.ts'
 import { isRelationName } from '../../sql/ddl/default-names.ts'
 import { alteredSequence, newSequence, withResolvedType } from '../../sql/ddl/sequences.ts'
@@ -13,7 +12,7 @@ import type { SequenceDefinition } from '../../sql/schema/objects.ts'
 import { creationNamespace, lookUpRelation } from '../../sql/schema/resolver.ts'
 import { type RunnerOf, type StatementCall, type SyntaxOf, tableOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
-import { changeObjects, checkNotIdentity, confirmUnchanged, skipRelation } from './objects.ts'
+import { changeObjects, checkNotIdentity, confirmUnchanged, sequenceNamed, skipRelation } from './objects.ts'
 
 export const createSequence: RunnerOf<'create sequence'> = (
   host,
@@ -41,9 +40,7 @@ export function alterSequence(
 ): Pauses<StatementResult> {
   if (ifExists && lookUpRelation(call, name) === null)
     return confirmUnchanged(host, call, `Sequence ${name.name} does not exist (skipped)`)
-  const sequence = findRelation(call, name)
-  if (sequence.kind !== 'sequence')
-    throw new SqlFailure('WRONG_OBJECT_KIND', [sequence.name, 'a sequence', ''], name.at)
+  const sequence = sequenceNamed(call, name)
   let after: SequenceDefinition
   if (change.kind === 'rename') {
     const { text, at } = change.to
@@ -52,11 +49,8 @@ export function alterSequence(
     after = { ...sequence, name: text }
   } else if (change.kind === 'options') {
     const counter = call.tables.sequences.counterOf(sequence)
-    after = withOwner(
-      call,
-      alteredSequence(sequence, withResolvedType(change.options, call), counter),
-      change.options,
-    )
+    const altered = alteredSequence(sequence, withResolvedType(change.options, call), counter)
+    after = withOwner(call, altered, change.options)
   } else if (sequence.owner === undefined) after = movedRelation(call, sequence, change.to)
   else
     throw new SqlFailure(

@@ -33,14 +33,3 @@ export function* checkUnlockedInShards(host: QueryHost, call: StatementCall, tab
     throw new StatementFailure(new SqlFailure('LOCK_BUSY', [`relation "${table.name}"`]))
   if (call.tables.definitions.permanentVersion !== definitions.permanentVersion) throw new Restart('schema')
 }
-
-/** Plans a change of a table that counts as nonempty. If only that makes it fail, the error says so. */
-export function explainingAssumedRows<T>(table: TableDefinition, plan: () => T, planIfEmpty: () => T): T {
-  try {
-    return plan()
-  } catch (error) {
-    if (!(error instanceof SqlFailure)) throw error
-    planIfEmpty()
-    throw new SqlFailure('SHARDED_TABLE_ROWS', [`${table.namespace}.${table.name}`, error.message], error.at)
-  }
-}

@@ -4,7 +4,6 @@ import type { StatementResult } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
 import { findRelation, findTable } from '../../sql/binder/find-table.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import { columnTypeText, defaultText, indexKeysText } from '../../sql/printer/describe.ts'
 import { type Definitions, isOwned, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
@@ -15,7 +14,7 @@ import { isUnvalidated } from '../../sql/schema/pending-change.ts'
 import { lookUpNamespace } from '../../sql/schema/resolver.ts'
 import { typeText } from '../../sql/types/print.ts'
 import type { Value } from '../../sql/types/value.ts'
-import type { StatementCall, SyntaxOf } from '../call.ts'
+import type { RunnerOf, StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { ROW_COUNTS, ShardFacts } from '../shards/shard-facts.ts'
 import { EXPORT_STATES } from '../system/export-tables.ts'
@@ -65,29 +64,18 @@ const LISTS: ReadonlyMap<string, string> = new Map([
   ['cluster groups', 'cluster_groups'],
 ])
 
-export function* describe(
-  host: QueryHost,
-  call: StatementCall,
-  { table: name, isHistory }: SyntaxOf<'describe'>,
-): Pauses<StatementResult> {
+export const describe: RunnerOf<'describe'> = function* (host, call, { table: name, isHistory }) {
   yield* readBarrier(host.group, call.options)
   const { definitions } = call.tables
   const found = findRelation({ ...call, definitions }, name)
   if (found.kind === 'view') return answerOf(call, DESCRIBED, viewColumns(found))
   const table = currentTable(call, name)
   const versions = isHistory && table.kind !== 'system' ? definitions.versionsOf(table.id) : [table]
-  return answerOf(
-    call,
-    DESCRIBED,
-    versions.flatMap((table) => describedColumns(table, call.tables.definitions)),
-  )
+  const rows = versions.flatMap((version) => describedColumns(version, definitions))
+  return answerOf(call, DESCRIBED, rows)
 }
 
-export function* show(
-  host: QueryHost,
-  call: StatementCall,
-  { what, table: name, namespace, at }: SyntaxOf<'show'>,
-): Pauses<StatementResult> {
+export const show: RunnerOf<'show'> = function* (host, call, { what, table: name, namespace, at }) {
   const list = LISTS.get(what)
   const shards = new ShardFacts(host)
   const fact = FACT_OF_TABLE.get(list ?? '')

@@ -1,17 +1,14 @@
 /** SUBSCRIBE TO: returns the WebSocket URL and the message that open the live query. It opens nothing itself. */
 
-import type { StatementResult } from '../../api/sql.ts'
 import { crc32 } from '../../lib/crc32.ts'
 import type { Dialect } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import { SqlTokens } from '../../sql/parser/lexer.ts'
 import { parse } from '../../sql/parser/parse.ts'
 import { lookUpNamespace, lookUpRelation, type NameResolution } from '../../sql/schema/resolver.ts'
-import type { StatementCall, SyntaxOf } from '../call.ts'
+import type { RunnerOf } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
-import type { QueryHost } from '../host.ts'
 import { LiveFailure } from '../live/live-failure.ts'
 import { LivePlans } from '../live/live-plan.ts'
 import { answerOf, type ColumnSpec } from '../system/small-answer.ts'
@@ -21,11 +18,7 @@ const COLUMNS: ColumnSpec = { status: 'text', ws_url: 'text', subscription: 'jso
 const OPTIONS = ['last_rows', 'batch_size', 'from']
 const INSTRUCTIONS = 'Connect to ws_url, authenticate, and send {"type":"subscribe","subscription":…}'
 
-export function* subscribe(
-  host: QueryHost,
-  call: StatementCall,
-  { sql: text, options: given, at }: SyntaxOf<'subscribe'>,
-): Pauses<StatementResult> {
+export const subscribe: RunnerOf<'subscribe'> = function* (host, call, { sql: text, options: given, at }) {
   const options: Record<string, number> = {}
   for (const { name, value, at: optionAt } of given) {
     const count = Number(value)

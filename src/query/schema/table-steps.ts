@@ -10,7 +10,7 @@ import type { TableDdlContext } from '../../sql/ddl/constraints.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { nextVersion, type TableDefinition } from '../../sql/schema/definition.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
-import { type StatementCall, type TransactionCall, withNewestSchema } from '../call.ts'
+import { type StatementCall, type TransactionCall, withNewestSchema, withoutNote } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { runAttempts } from '../runtime/attempt-loop.ts'
 import { wait } from '../runtime/driver.ts'
@@ -66,11 +66,10 @@ export function requireExclusiveLocks(call: TransactionCall, tables: readonly Ta
 export function* runSteps(call: TransactionCall, steps: readonly SchemaStep[]): Pauses<StatementResult> {
   const { transaction } = call
   const { state } = transaction
-  const { note: _note, ...options } = call.options
   let first: StatementResult | null = null
   for (const [at, step] of steps.entries()) {
     const result = yield* runAttempts({
-      attempt: () => runStep(at === 0 ? call : { ...call, options }, step),
+      attempt: () => runStep(at === 0 ? call : withoutNote(call), step),
       // Until a step has changed something, the statement can start again, and so be authorized again.
       restore: () => at > 0,
       recover: (thrown) => {

@@ -25,6 +25,7 @@ import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { creationNamespace, lookUpRelation, searchedName } from '../../sql/schema/resolver.ts'
 import type { TableReplacement } from '../../sql/schema/schema-change.ts'
 import { newTableKind } from '../authorization.ts'
+import type { RunnerOf } from '../call.ts'
 import { type StatementCall, type SyntaxOf, tableOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { message, refusal } from '../runtime/outcome.ts'
@@ -88,24 +89,13 @@ export function* createTable(
   return yield* changeSchema(host, call, { tables, objects: ddl.effects.objects }, created)
 }
 
-export function* dropTable(
-  host: QueryHost,
-  call: StatementCall,
-  statement: SyntaxOf<'drop table'>,
-): Pauses<StatementResult> {
+export const dropTable: RunnerOf<'drop table'> = function* (host, call, statement) {
   const { tableKind, tables, ifExists } = statement
-  const found = new Set<TableDefinition>()
-  const missing: QualifiedName[] = []
-  for (const name of tables) {
-    const isMissing = ifExists && lookUpRelation(call, name) === null
-    if (isMissing) missing.push(name)
-    else
-      found.add(
-        statement.isMaterialized
-          ? asMaterializedView(findRelation(call, name), name.at)
-          : tableOf(call, name),
-      )
-  }
+  const isMissing = (name: QualifiedName): boolean => ifExists && lookUpRelation(call, name) === null
+  const missing = tables.filter(isMissing)
+  const tableNamed = (name: QualifiedName): TableDefinition =>
+    statement.isMaterialized ? asMaterializedView(findRelation(call, name), name.at) : tableOf(call, name)
+  const found = new Set(tables.filter((name) => !isMissing(name)).map(tableNamed))
   for (const { kind, namespace, name } of found) {
     if (tableKind === '' || tableKind === kind) continue
     const kinds = [kind, tableKind].map((one) => one.toUpperCase())

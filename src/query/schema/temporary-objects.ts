@@ -26,7 +26,7 @@ import { message, NeedsTransaction, Restart, refusal } from '../runtime/outcome.
 import { newHolder } from '../session/session-holder.ts'
 import { TemporarySchema } from '../session/temporary-schema.ts'
 import type { Transaction } from '../transactions/transaction.ts'
-import { lock, obtain } from '../waits.ts'
+import { lock } from '../waits.ts'
 import { workOf } from '../write-sets/work.ts'
 import { proposeChange } from './change-schema.ts'
 
@@ -77,7 +77,7 @@ export function* prepareForTemporary(host: QueryHost, call: StatementCall): Paus
 function* reserveSchema(transaction: Transaction, given: StatementCall): Pauses {
   const { host, reads, call } = workOf({ ...given, transaction })
   const { session } = call
-  const id = yield* obtain<number>((done) => reads.schemaIds.takeTableId(call.options, done))
+  const id = yield* reads.schemaIds.takeTableId(call.options)
   const schema = new TemporarySchema(`${PG_TEMP}_${id}`, call.isRequest ? null : newHolder(host, session))
   const { name, holder } = schema
   try {

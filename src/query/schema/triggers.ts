@@ -72,10 +72,6 @@ function changeTriggers(
       wanted.at,
     )
   if (isBeingChanged(table)) return waitForTable(host, call, table)
-  return changeSchema(
-    host,
-    call,
-    { tables: [replaced(table, change(nextVersion(table)))] },
-    message(`Trigger ${name.text} on ${table.namespace}.${table.name} ${verb}`),
-  )
+  const answer = message(`Trigger ${name.text} on ${table.namespace}.${table.name} ${verb}`)
+  return changeSchema(host, call, { tables: [replaced(table, change(nextVersion(table)))] }, answer)
 }

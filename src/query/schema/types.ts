@@ -51,13 +51,8 @@ export const alterType: RunnerOf<'alter type'> = (host, call, { name, change }) 
   if (after.kind === 'domain') return replaceDomain(host, call, after)
   if (after.kind === 'enum') return replaceEnum(host, call, old, after)
   const isCascade = change.kind === 'attributes' && change.isCascade
-  return changeObjects(
-    host,
-    call,
-    { objects: [{ oid: after.oid, after }] },
-    `Type ${old.name} altered`,
-    isCascade,
-  )
+  const objects = [{ oid: after.oid, after }]
+  return changeObjects(host, call, { objects }, `Type ${old.name} altered`, isCascade)
 }
 
 function alteredType(

@@ -32,6 +32,7 @@ import type { RunnerOf, StatementCall, SyntaxOf } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import type { QueryHost } from '../host.ts'
 import { message, refusal } from '../runtime/outcome.ts'
+import { notice } from '../runtime/reports.ts'
 import { changeSchema, confirmSchema, replaced } from './change-schema.ts'
 import { prepareForTemporary } from './temporary-objects.ts'
 
@@ -89,7 +90,7 @@ function* createAsTemporary(
   yield* prepareForTemporary(host, call)
   yield* createView(host, call, { ...statement, view })
   const text = `view "${view.name}" will be a temporary view`
-  return message(text, { severity: 'NOTICE', code: '00000', message: text })
+  return message(text, notice(text))
 }
 
 export function alterView(

@@ -3,16 +3,17 @@
  * passwords.
  */
 
+import { actorOf } from '../../api/actor.ts'
 import { encodeNote } from '../../engine/accounts/audit.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import { printName } from '../../sql/names/print-name.ts'
 import type { Name } from '../../sql/parser/query-syntax.ts'
-import type { StatementSyntax } from '../../sql/parser/syntax.ts'
 import { schemaName } from '../../sql/schema/namespace-names.ts'
 import { lookUp, lookUpIndex, type NameResolution, searchedName } from '../../sql/schema/resolver.ts'
 import { lookUpRoutines } from '../../sql/schema/routines.ts'
 import { lookUpTopic } from '../../sql/schema/topics.ts'
-import type { StatementKind, SyntaxOf } from '../call.ts'
+import type { SessionExecutor, StatementKind, SyntaxOf } from '../call.ts'
+import type { EffectiveStatement } from '../execute-as.ts'
 
 const DETAILS_LENGTH = 1_000
 const HIDDEN = '[REDACTED]'
@@ -27,13 +28,20 @@ export interface AuditSpec<K extends StatementKind> {
 
 export const BY_NAME = { targets: ({ name }: { readonly name: Name | QualifiedName }) => [name] }
 
-export function auditNoteOf(
-  { targets, of, details }: AuditSpec<StatementKind>,
-  statement: StatementSyntax,
-  about: NameResolution & { readonly actor: string; readonly address: string },
-): Buffer {
-  const { actor, address } = about
-  const names = targets(statement).map((target) => targetName(of, target, about))
+/** The note that a statement's command carries; null if it is not audited. */
+export function statementNote(
+  { parsed: { statement }, actor: effective, note }: EffectiveStatement,
+  audit: AuditSpec<StatementKind> | null,
+  executor: SessionExecutor,
+  address: string,
+): Buffer | null {
+  if (note !== null) return encodeNote(note)
+  if (audit === null) return null
+  const { targets, of, details } = audit
+  const { resolution } = executor
+  // F26: the audited account is that of the session, also after SET ROLE and in a SECURITY DEFINER routine.
+  const { user: actor } = actorOf(executor.options.principal) ?? effective
+  const names = targets(statement).map((target) => targetName(of, target, resolution))
   return encodeNote({
     action: statement.kind.toUpperCase().replaceAll(' ', '_'),
     actor,

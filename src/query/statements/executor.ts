@@ -71,13 +71,12 @@ import { isInShard, type Transaction } from '../transactions/transaction.ts'
 import { succeed } from '../waits.ts'
 import { catchUp, needsCatchUp } from '../write-sets/index-catch-up.ts'
 import { StatementAttempts } from './attempts.ts'
+import { statementNote } from './audit-notes.ts'
 import { isSchemaChange, mayRunCatalogStatement } from './changes.ts'
 import { startTiming } from './measure.ts'
-import { checkNestable } from './nesting.ts'
 import type { ExecutionScope, StatementServices } from './services.ts'
-import { checkSession } from './session-check.ts'
+import { checkNestable, checkSession } from './session-check.ts'
 import { propertyOf } from './spec.ts'
-import { statementNote } from './statement-note.ts'
 import { checkDatabase, checkRole, endsTransaction, specOf } from './table.ts'
 
 const NOBODY: ImpersonatedUsers = new Map()
@@ -493,7 +492,8 @@ export class StatementExecutor implements SessionExecutor {
     const { isRootOpen = false, isSecure = false } = this.#scope.client
     const tables = this.#tables()
     if (fileTargets !== undefined) checkFileTargets(fileTargets, this.resolution)
-    const note = statementNote(effective, this, this.#scope.client.address ?? '')
+    const { audit } = specOf(effective.parsed.statement)
+    const note = statementNote(effective, audit, this, this.#scope.client.address ?? '')
     return {
       parsed: effective.parsed,
       parameters: values,

@@ -1,4 +1,4 @@
-/** The check that the state of a session lets it run a statement. */
+/** The checks that the state of a session, and the routine that it is in, let it run a statement. */
 
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
@@ -8,8 +8,9 @@ import { lookUpRelation } from '../../sql/schema/resolver.ts'
 import { isTemporaryObject } from '../../sql/schema/temporary.ts'
 import { writesIn } from '../authorization.ts'
 import type { SessionExecutor } from '../call.ts'
+import { hasUncountedWrites } from '../effect.ts'
 import { isChange, isSchemaChange } from './changes.ts'
-import { commandOf } from './table.ts'
+import { checkUndoable, commandOf, isRefusedIn, specOf } from './table.ts'
 
 /** Throws SqlFailure. */
 export function checkSession(executor: SessionExecutor, parsed: ParsedStatement): void {
@@ -22,6 +23,20 @@ export function checkSession(executor: SessionExecutor, parsed: ParsedStatement)
     !writesOnlyTemporary(executor, parsed)
   )
     throw new SqlFailure('READ_ONLY', [commandOf(parsed)])
+}
+
+/** F5: throws SqlFailure if a routine may not run the statement. */
+export function checkNestable(parsed: ParsedStatement, { routine, session }: SessionExecutor): void {
+  if (isRefusedIn('routine', parsed))
+    throw new SqlFailure('NOT_SUPPORTED', [`${commandOf(parsed)} in a function or DO block`, ''])
+  checkUndoable(parsed)
+  const isQuery = parsed.statement.kind === 'select'
+  const onlyLocks = isQuery && isChange(parsed) && !hasUncountedWrites(parsed)
+  const isSetting = specOf(parsed.statement).transaction === 'ignored'
+  const isAllowed = isQuery ? !isChange(parsed) : isSetting && routine?.definition.volatility === 'volatile'
+  if (routine?.snapshot && !isAllowed)
+    throw new SqlFailure('NOT_VOLATILE', [onlyLocks ? 'SELECT FOR UPDATE' : commandOf(parsed)])
+  if (session.isRepeatable && isChange(parsed) && !onlyLocks) throw new SqlFailure('WRITE_NEEDS_KEY')
 }
 
 /** As in PostgreSQL, a MERGE with only DO NOTHING counts as a read. */

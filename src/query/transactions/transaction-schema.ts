@@ -3,11 +3,12 @@
  * that savepoints restore. The ids that it has borrowed and the counters of its own sequences are not.
  */
 
+import { StatementFailure } from '../../api/command-error.ts'
 import type { ExecuteOptions } from '../../api/execute.ts'
-import type { StatementError } from '../../api/sql.ts'
 import type { KvIdempotency } from '../../protocol/kv.ts'
 import { hasRoom, type IdBlock, type IdCounts, type SchemaDraft } from '../../sql/ddl/schema-draft.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { SequenceCounter } from '../../sql/expression/sequence-access.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import type { SequenceDefinition } from '../../sql/schema/objects.ts'
@@ -42,20 +43,17 @@ export class TransactionSchema {
   }
 
   /** Finds the draft's next block of ids. */
-  nextBlock(
-    needed: IdCounts,
-    options: ExecuteOptions,
-    done: (block: IdBlock | StatementError) => void,
-  ): void {
+  *nextBlock(needed: IdCounts, options: ExecuteOptions): Pauses<IdBlock> {
     const at = this.#draft().blocks
     const spare = this.#borrowed[at]
-    if (spare !== undefined && hasRoom(spare, needed)) return done(spare)
-    this.#pool.borrow(needed, options, (block) => {
-      if ('kind' in block) return done(block)
-      if (!this.#isEnded) this.#borrowed.splice(at, 0, block)
-      else this.#pool.giveBack([block])
-      done(this.#isEnded ? { kind: 'sql', failure: new SqlFailure('CANCELED') } : block)
-    })
+    if (spare !== undefined && hasRoom(spare, needed)) return spare
+    const block = yield* this.#pool.borrow(needed, options)
+    if (this.#isEnded) {
+      this.#pool.giveBack([block])
+      throw new StatementFailure(new SqlFailure('CANCELED'))
+    }
+    this.#borrowed.splice(at, 0, block)
+    return block
   }
 
   /** P6: whether the transaction has created or restarted the sequence, so that it counts here until the commit. */

@@ -85,15 +85,11 @@ export function* buildIndex(
   index: IndexDefinition,
   writeSet: WriteSet,
 ): Pauses {
-  if (writeSet.isPrivate(table.id))
-    return yield* new TableWalk(run, table, { writeSet }).eachBatch((rows) =>
-      inHalves(
-        rows,
-        hasTooManyTokens,
-        (part) => indexRows(run, table, index, part),
-        () => stageIfDue(run),
-      ),
-    )
+  if (writeSet.isPrivate(table.id)) {
+    const add = (rows: readonly WalkedRow[]): Pauses => indexRows(run, table, index, rows)
+    const walk = new TableWalk(run, table, { writeSet })
+    return yield* walk.eachBatch((rows) => inHalves(rows, hasTooManyTokens, add, () => stageIfDue(run)))
+  }
   const { from, to } = rowRangeOf(table)
   const changed = [...writeSet.range(from, to)].filter(({ key }) => kindAt(key) === kinds.row)
   const written = changed.flatMap(({ key, value: { bytes } }) => (bytes ? { storageKey: key, bytes } : []))

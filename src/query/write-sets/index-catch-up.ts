@@ -1,9 +1,7 @@
 /** Index catch-up (Q18): derives a transaction's entries again once the backfill of an unbuilt index has ended. */
 
-import { WriteBudget } from '../../engine/write-plans/budget.ts'
 import { entriesOf } from '../../engine/write-plans/index-entries.ts'
 import type { PrivateContext } from '../../engine/write-plans/private-context.ts'
-import { WritePlanTables } from '../../engine/write-plans/targets.ts'
 import type { WriteSet } from '../../engine/write-plans/write-set.ts'
 import { must } from '../../lib/assert.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
@@ -14,6 +12,7 @@ import { Restart } from '../runtime/outcome.ts'
 import type { Transaction } from '../transactions/transaction.ts'
 import type { UnbuiltIndex } from '../transactions/unbuilt-indexes.ts'
 import { runLocally } from './local-run.ts'
+import { planTables } from './work.ts'
 
 /** Whether catchUp() must run before the statement is planned. */
 export function needsCatchUp({ transaction }: StatementCall): boolean {
@@ -47,15 +46,14 @@ export function* catchUp(call: StatementCall): Pauses<never> {
 /** The writes have already locked every value that their rows gave up or took. Throws SqlFailure. */
 function deriveEntries(
   context: PrivateContext,
-  { actor: { owner }, environment }: StatementCall,
+  call: StatementCall,
   writeSet: WriteSet,
   unbuilt: UnbuiltIndex,
 ): void {
   const { committed, meter } = context
   const table = context.tables.definitions.tableById(unbuilt.table)
   if (!table?.indexes.some(({ id, state }) => id === unbuilt.index && state === 'ready')) return
-  const header = { owner, isPostgres: environment.dialect === 'postgres' }
-  const rows = new WritePlanTables(context, header, new WriteBudget()).open(table.id, table.version)
+  const rows = planTables(context, call).open(table.id, table.version)
   const index = must(
     rows.shape.indexes.find(({ definition }) => definition.id === unbuilt.index),
     'new index',

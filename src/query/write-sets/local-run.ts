@@ -42,7 +42,7 @@ import { pendingDrawsOf } from '../sequences/pending-draws.ts'
 import { type Reservation, TentativeSequences } from '../sequences/tentative-sequences.ts'
 import { holderOf } from '../session/session-holder.ts'
 import type { TransactionState } from '../transactions/transaction.ts'
-import { execute, lock, succeed, unlessBusy } from '../waits.ts'
+import { execute, lock, unlessBusy } from '../waits.ts'
 import { NeededLocks } from './needed-locks.ts'
 
 /** O15: the memory of an attempt that is kept, which is too little to be counted. */
@@ -141,7 +141,7 @@ export class LocalRun<T> {
 
   *run(): Pauses<T> {
     const { reads, call } = this.options
-    if (!reads.ids.isPrepared) yield* succeed((done) => reads.ids.prepare(call.options, done))
+    if (!reads.ids.isPrepared) yield* reads.ids.prepare(call.options)
     for (let needsBarrier = false; ; ) {
       if (call.control.failure !== null) throw call.control.failure
       const next: NextStep<T> = yield* this.#tryOnce(needsBarrier)

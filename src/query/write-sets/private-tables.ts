@@ -32,7 +32,7 @@ import { hasServiceLimits } from '../privileges/holders.ts'
 import { mayWrite } from '../privileges/object-access.ts'
 import { asFinal, thrownError } from '../runtime/outcome.ts'
 import { holderOf } from '../session/session-holder.ts'
-import { lock, obtain } from '../waits.ts'
+import { lock } from '../waits.ts'
 import { validateKey } from './existing-rows.ts'
 import { inHalves } from './halves.ts'
 import { hasTooManyTokens } from './size-errors.ts'
@@ -40,7 +40,7 @@ import { isStagingDue, stageAll, stageIfDue } from './staging.ts'
 import { waitForChangeOf } from './table-wait.ts'
 import { TableWalk, type WalkedRow } from './table-walk.ts'
 import { validateUnique } from './unique-validation.ts'
-import { locally, type TransactionWork, workOf } from './work.ts'
+import { currentTable, locally, oidOfTable, type TransactionWork, workOf } from './work.ts'
 
 /** Without lock escalation, a holder with fewer free locks than this makes its tables private while it still can. */
 const SPARE_LOCKS = 256
@@ -148,10 +148,10 @@ export function copyRefusal(
   return new SqlFailure('TOO_LARGE_TO_COPY', [table.name, `${limits.sqlCopiedRows}`, names])
 }
 
-function needsConsent({ host, call }: TransactionWork, { id, oid }: TableDefinition): boolean {
-  if (host.group.state.tables.rowsOf(id) <= limits.sqlCopiedRows) return false
+function needsConsent({ host, call }: TransactionWork, table: TableDefinition): boolean {
+  if (host.group.state.tables.rowsOf(table.id) <= limits.sqlCopiedRows) return false
   const holder = holderOf(host, call.session)
-  const request = objectLock(must(oid, 'OID of a table'), 'exclusive')
+  const request = tableLock(table, 'exclusive')
   return !holder.holds(request) || holder.escalation.hasTaken(request)
 }
 
@@ -173,7 +173,7 @@ function sourceRefusal({ call }: TransactionWork, table: TableDefinition): SqlFa
  */
 export function* makeRoom(run: TransactionWork): Pauses {
   for (let table = nextTableToCopy(run); table !== undefined; table = nextTableToCopy(run))
-    yield* makePrivate(run, must(table.oid, 'OID of a table'))
+    yield* makePrivate(run, table)
   yield* stageIfDue(run)
 }
 
@@ -207,7 +207,7 @@ export function* orInCopy(run: TransactionWork, table: TableDefinition, build: P
     if (!hasTooManyTokens(thrownError(thrown)) || !mayBePrivate(run, table)) throw thrown
     const refusal = copyRefusal(run, table)
     if (refusal !== null) throw new StatementFailure(refusal)
-    yield* makePrivate(run, must(table.oid, 'OID of a table'))
+    yield* makePrivate(run, table)
   }
 }
 
@@ -227,7 +227,7 @@ function needsLocks({ session: { holder }, environment }: StatementCall): boolea
 }
 
 /** The locks on the linked tables let the gateway node alone check the foreign keys, without row locks. */
-export function* makePrivate(run: TransactionWork, oid: number): Pauses {
+export function* makePrivate(run: TransactionWork, planned: TableDefinition): Pauses {
   const { host, reads, call } = run
   const { transaction } = call
   const holder = holderOf(host, call.session)
@@ -235,7 +235,7 @@ export function* makePrivate(run: TransactionWork, oid: number): Pauses {
   // The schema can change during each wait, until all the locks are held.
   for (;;) {
     const definitions = transaction.schema.newest
-    const table = definitions.tableByOid(oid)
+    const table = definitions.tableByOid(oidOfTable(planned))
     if (table === null) throw conflict()
     if (transaction.state.writeSet.isPrivate(table.id)) return
     // With the exclusive locks, a write could no longer wait for a key that is not ready.
@@ -256,10 +256,10 @@ export function* makePrivate(run: TransactionWork, oid: number): Pauses {
     if (missing.length === 0) break
     yield* lock(holder, call, missing)
   }
-  const id = yield* obtain<number>((done) => reads.schemaIds.takeTableId(call.options, done))
+  const id = yield* reads.schemaIds.takeTableId(call.options)
   yield* lock(holder, call, [privateTableLock(id)])
   try {
-    yield* copyTable(run, must(transaction.schema.newest.tableByOid(oid), 'locked table'), id)
+    yield* copyTable(run, currentTable(run, planned), id)
   } catch (thrown) {
     throw asFinal(thrown)
   }
@@ -303,9 +303,8 @@ function* copyTable(run: TransactionWork, table: TableDefinition, id: number): P
         snapshot?.checkUnchanged(bytes)
         return { before: null, after: new StoredRow(context.meter).set(table, storageKey, bytes) }
       })
-      new TableRows(context, shapeOf(copy), TableKeyspace.of(copy, ''), new WriteBudget(), true).change(
-        changes,
-      )
+      const rows = new TableRows(context, shapeOf(copy), TableKeyspace.of(copy, ''), new WriteBudget(), true)
+      rows.change(changes)
     })
   yield* walk.eachBatch((batch) => inHalves(batch, hasTooManyTokens, insert, () => stageIfDue(run)))
 }
@@ -319,16 +318,15 @@ export function* checkPrivateKeys(
   isDue: (key: DeferrableConstraint) => boolean,
 ): Pauses {
   const { schema, state } = run.call.transaction
-  const links = state.writeSet.privateIds.flatMap((id) => {
-    const { outgoing, incoming } = linksOf(schema.newest, must(schema.newest.tableById(id), 'private table'))
-    return state.writeSet.writesOf(id).hasReplaced ? [...outgoing, ...incoming] : outgoing
+  const tables = state.writeSet.privateIds.map((id) => must(schema.newest.tableById(id), 'private table'))
+  const links = tables.flatMap((table) => {
+    const { outgoing, incoming } = linksOf(schema.newest, table)
+    return state.writeSet.writesOf(table.id).hasReplaced ? [...outgoing, ...incoming] : outgoing
   })
   const due = new Map(links.filter(({ key }) => isDue(key)).map((link) => [link.key.oid, link]))
-  for (const id of state.writeSet.privateIds) {
-    const table = must(schema.newest.tableById(id), 'private table')
+  for (const table of tables)
     for (const index of table.indexes.filter(isDeferrable))
       if (isDue(index)) yield* validateUnique(run, table, index)
-  }
   for (const { table, key } of due.values()) yield* validateKey(run, table, key)
 }
 

@@ -24,6 +24,7 @@ import {
   encodeTableReads,
 } from '../../sql/write-format/commit-request.ts'
 import { encodeNotifications } from '../../sql/write-format/committed-notifications.ts'
+import { withoutNote } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { changeQuotaFailure } from '../privileges/schema-quota.ts'
 import { errorOfReply } from '../runtime/write-errors.ts'
@@ -51,10 +52,18 @@ function* sendNow(
   stored: CommittedAnswer | null,
 ): Pauses<boolean> {
   const { actor, control } = caller
-  const command =
-    content.state.writeSet.total('changedRows', false) <= limits.sqlChangedRows
-      ? commitCommand(caller, content, stored)
-      : yield* largeCommitCommand(host, caller, content, stored)
+  let command = null as Command | null
+  if (content.state.writeSet.total('changedRows', false) <= limits.sqlChangedRows)
+    command = commitCommand(caller, content, stored)
+  else {
+    // O16: in a read, the encoding lets heartbeats leave. The read also extends the lease (P18), which no renewal can
+    // while the commit is on its way, or while the leader applies it before this node has it.
+    const encoding = localRead(LOCAL_RUN, ({ meter }) => {
+      meter.requireFullLimit()
+      command = commitCommand(caller, content, stored, meter)
+    })
+    yield* execute(host.group, encoding, { ...withoutNote(caller).options, consistency: 'stale' })
+  }
   if (command === null) return false
   // The statements did not see what other transactions have added to the schema since.
   const { definitions } = host.group.state.tables
@@ -67,25 +76,6 @@ function* sendNow(
   const outcome = outcomeOfCommit(host, yield* sendWrite(host, sender, command))
   if (outcome !== 'committed') throw new StatementFailure(outcome)
   return true
-}
-
-/**
- * O16: in a read, the encoding lets heartbeats leave. The read also extends the lease (P18), which no renewal can
- * while the commit is on its way, or while the leader applies it before this node has it.
- */
-function* largeCommitCommand(
-  host: QueryHost,
-  caller: HolderCaller,
-  content: CommitContent,
-  stored: CommittedAnswer | null,
-): Pauses<Command | null> {
-  let command: Command | null = null
-  const encoding = localRead(LOCAL_RUN, ({ meter }) => {
-    meter.requireFullLimit()
-    command = commitCommand(caller, content, stored, meter)
-  })
-  yield* execute(host.group, encoding, { ...withoutNote(caller).options, consistency: 'stale' })
-  return command
 }
 
 /** Null if there is nothing to commit. */
@@ -112,14 +102,8 @@ export function commitCommand(
   const answer = stored === null ? [] : [encodeAnswer(stored)]
   if (changes.length + answer.length === 0) return null
   const isPostgres = environment.dialect === 'postgres'
-  const header = encodeHeader({
-    rowsFor: 0,
-    nowMs: 0,
-    isKept: true,
-    isPostgres,
-    user: actor.user,
-    owner: actor.owner,
-  })
+  const { user, owner } = actor
+  const header = encodeHeader({ rowsFor: 0, nowMs: 0, isKept: true, isPostgres, user, owner })
   const args = [header, ...answer, ...reads, ...changes]
   return { spec: writePlanCommands.commit, database: 0, args }
 }
@@ -163,9 +147,4 @@ export function committedTables(
     if (rows.length + lost.length > 0) committed.push({ table: id, rows, lost })
   }
   return committed
-}
-
-function withoutNote(caller: HolderCaller): HolderCaller {
-  const { note: _note, ...options } = caller.options
-  return { ...caller, options }
 }

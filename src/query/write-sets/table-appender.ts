@@ -38,8 +38,16 @@ export class TableAppender {
     make: MakeRow<Item>,
   ): Pauses {
     const shape = this.#areRowsNew ? shapeOf(table) : shapeForOldRows(shapeOf(table))
-    const encode = (part: readonly Item[], from: number): Pauses<AppendedRows> =>
-      this.#encode(run, shape, part, from, make)
+    const { call } = run
+    const encode = (part: readonly Item[], from: number): Pauses<AppendedRows> => {
+      if (call.transaction.newestTables.rowsOf(table.id) === 0) this.#highest = new Map()
+      const options = { highest: this.#highest, checksReferences: this.#areRowsNew }
+      const work: LocalWork<AppendedRows> = (context, statement) => {
+        const rows = mapRows(part, (item) => make(shape, item, statement))
+        return encodeAppended(context, statement, shape, rows, options)
+      }
+      return locatingRows(runLocally(call, work, true), from, part.length)
+    }
     const stage = ({ highest, commands }: AppendedRows, part: readonly Item[]): Pauses => {
       this.#highest = highest
       return stageNewRows(run, table.id, part.length, commands)
@@ -47,28 +55,16 @@ export class TableAppender {
     yield* stageAll(run)
     yield* withoutRestart(inHalves(items, isSizeError, encode, stage))
   }
+}
 
-  /** `from` is the position of the first item of `part`. */
-  *#encode<Item>(
-    { call }: TransactionWork,
-    shape: TableShape,
-    part: readonly Item[],
-    from: number,
-    make: MakeRow<Item>,
-  ): Pauses<AppendedRows> {
-    if (call.transaction.newestTables.rowsOf(shape.table.id) === 0) this.#highest = new Map()
-    const options = { highest: this.#highest, checksReferences: this.#areRowsNew }
-    const encode: LocalWork<AppendedRows> = (context, statement) => {
-      const rows = mapRows(part, (item) => make(shape, item, statement))
-      return encodeAppended(context, statement, shape, rows, options)
-    }
-    try {
-      return yield* runLocally(call, encode, true)
-    } catch (thrown) {
-      const failure = thrownFailure(thrown)
-      if (failure === null) throw thrown
-      const row = part.length > 1 ? failure.row : 0
-      throw row < 0 ? thrown : new StatementFailure(failure.inRow(from + row))
-    }
+/** `work` handles `count` items, of which the first has the position `from`. */
+function* locatingRows<Result>(work: Pauses<Result>, from: number, count: number): Pauses<Result> {
+  try {
+    return yield* work
+  } catch (thrown) {
+    const failure = thrownFailure(thrown)
+    if (failure === null) throw thrown
+    const row = count > 1 ? failure.row : 0
+    throw row < 0 ? thrown : new StatementFailure(failure.inRow(from + row))
   }
 }

@@ -3,16 +3,20 @@
 import { StatementFailure } from '../../api/command-error.ts'
 import type { ExecuteResult } from '../../api/execute.ts'
 import type { StatementError } from '../../api/sql.ts'
+import { WriteBudget } from '../../engine/write-plans/budget.ts'
+import type { PrivateContext } from '../../engine/write-plans/private-context.ts'
+import { WritePlanTables } from '../../engine/write-plans/targets.ts'
 import { must } from '../../lib/assert.ts'
 import type { Command } from '../../protocol/commands.ts'
-import type { IdBlock, IdCounts } from '../../sql/ddl/schema-draft.ts'
+import type { IdCounts } from '../../sql/ddl/schema-draft.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
-import type { TransactionCall } from '../call.ts'
+import type { StatementCall, TransactionCall } from '../call.ts'
+import { withoutNote } from '../call.ts'
 import { refuseRestart } from '../runtime/attempt-loop.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { holderOf } from '../session/session-holder.ts'
-import { obtain, writeKeepingLocks } from '../waits.ts'
+import { writeKeepingLocks } from '../waits.ts'
 import { type LocalWork, runLocally } from './local-run.ts'
 
 export interface TransactionWork extends ReadDeps {
@@ -21,11 +25,11 @@ export interface TransactionWork extends ReadDeps {
 
 /** The audit note is recorded by the commit, and by no command before it. */
 export function workOf(call: TransactionCall): TransactionWork {
-  const { note: _note, ...options } = call.options
+  const { host, reads } = call.transaction
   return {
-    host: call.transaction.host,
-    reads: call.transaction.reads,
-    call: { ...call, options: { ...options, consistency: 'linearizable' } },
+    host,
+    reads,
+    call: withoutNote({ ...call, options: { ...call.options, consistency: 'linearizable' } }),
   }
 }
 
@@ -68,11 +72,28 @@ export function checkCanceled({ control }: TransactionCall): void {
 export function* addIdBlock({ host, call }: TransactionWork, needed: IdCounts): Pauses {
   const { transaction, options } = call
   const { state } = transaction
-  const block = yield* obtain<IdBlock>((done) => transaction.schema.nextBlock(needed, options, done))
+  const block = yield* transaction.schema.nextBlock(needed, options)
   transaction.restore({ ...state, draft: state.draft.withBlock(host.hosts.tables.definitions, block) })
 }
 
 /** A locked table as it is now. It gets a new id when it becomes private (P23). */
-export function currentTable({ call }: TransactionWork, { oid }: TableDefinition): TableDefinition {
-  return must(call.transaction.schema.newest.tableByOid(must(oid, 'OID of a table')), 'locked table')
+export function currentTable({ call }: TransactionWork, table: TableDefinition): TableDefinition {
+  return must(call.transaction.schema.newest.tableByOid(oidOfTable(table)), 'locked table')
+}
+
+export function oidOfTable({ oid }: TableDefinition): number {
+  return must(oid, 'OID of a table')
+}
+
+/** The tables on which the gateway runs write plans for the call's account. */
+export function planTables(
+  context: PrivateContext,
+  { actor, environment }: StatementCall,
+  budget = new WriteBudget(),
+): WritePlanTables {
+  return new WritePlanTables(
+    context,
+    { owner: actor.owner, isPostgres: environment.dialect === 'postgres' },
+    budget,
+  )
 }

@@ -18,10 +18,11 @@ import { type PreparedQuery, runSelect } from '../reads/select.ts'
 import type { OpenWriter } from '../reads/select-run.ts'
 import { refuseRestart } from '../runtime/attempt-loop.ts'
 import { thrownError } from '../runtime/outcome.ts'
-import { QueryRequests } from '../runtime/query-requests.ts'
+import { NO_QUERY, QueryRequests } from '../runtime/query-requests.ts'
 import { reportOf } from '../runtime/reports.ts'
 import { CommittedBatches } from './committed-batches.ts'
 import type { WriteDeps } from './statement-part.ts'
+import type { TriggeredPlan } from './triggers/planned-write.ts'
 
 export function* runBatchedInsert(
   deps: WriteDeps,
@@ -31,10 +32,14 @@ export function* runBatchedInsert(
   const options = { ...given.options, consistency: 'linearizable' } as const
   const call = { ...given, options, rows: () => ({ add: () => 0 }) }
   const committed = new CommittedBatches()
+  const requests = new QueryRequests(deps.reads.paused, call, NO_QUERY)
   const open: OpenWriter = () => {
     // A query that started again would repeat its rows.
     if (committed.batches > 0 || committed.isInDoubt) throw new SqlFailure('SNAPSHOT_TOO_OLD')
-    return new BatchWriter(deps, call, committed, frame.context.nowMicros / 1000)
+    const nowMs = frame.context.nowMicros / 1000
+    return new BatchWriter((write, rows) =>
+      requests.perform(committed.insert(deps, call, planOf(write, rows, nowMs))),
+    )
   }
   try {
     yield* runSelect(deps.host, deps.reads, call, prepared, frame, open)
@@ -50,42 +55,22 @@ export function* runBatchedInsert(
   return { kind: 'changed', verb: 'insert', count: committed.rows, returned: null }
 }
 
+type CommitRows = (write: WriteOperation, rows: readonly NewRowValues[]) => Pauses
+
 class BatchWriter implements RowWriter {
   readonly hasRivals = false
   readonly isLarge = true
   readonly rowLimit = 'sqlChangedRows'
   readonly isRowByRow = false
-  readonly #deps: WriteDeps
-  readonly #call: StatementCall
-  readonly #committed: CommittedBatches
-  readonly #nowMs: number
-  readonly #requests: QueryRequests
+  readonly #commit: CommitRows
 
-  constructor(deps: WriteDeps, call: StatementCall, committed: CommittedBatches, nowMs: number) {
-    this.#deps = deps
-    this.#call = call
-    this.#committed = committed
-    this.#nowMs = nowMs
-    this.#requests = new QueryRequests(deps.reads.paused, call, {
-      releaseSnapshot: null,
-      heldBytes: () => 0,
-    })
+  constructor(commit: CommitRows) {
+    this.#commit = commit
   }
 
-  *insert(write: WriteOperation, given: readonly NewRowValues[]): Pauses<readonly never[]> {
+  *insert(write: WriteOperation, rows: readonly NewRowValues[]): Pauses<readonly never[]> {
     assert(write.checks === undefined, 'A batched insert cannot check policies')
-    const numbers = new Map(write.forms.map((cells, form) => [cells, form]))
-    const rows = given.map(({ cells, values }) => ({
-      form: must(numbers.get(cells), 'form of a row'),
-      values,
-    }))
-    const plan = {
-      table: write.table,
-      nowMs: this.#nowMs,
-      template: templateOf(write),
-      inputs: { values: [], rows, keys: [], found: null },
-    }
-    yield* this.#requests.perform(this.#committed.insert(this.#deps, this.#call, plan))
+    yield* this.#commit(write, rows)
     return []
   }
 
@@ -117,8 +102,14 @@ class BatchWriter implements RowWriter {
   }
 }
 
-function templateOf({ table, forms, conflict }: WriteOperation): WriteTemplate {
-  return {
+function planOf(
+  { table, forms, conflict }: WriteOperation,
+  given: readonly NewRowValues[],
+  nowMs: number,
+): TriggeredPlan {
+  const numbers = new Map(forms.map((cells, form) => [cells, form]))
+  const rows = given.map(({ cells, values }) => ({ form: must(numbers.get(cells), 'form of a row'), values }))
+  const template: WriteTemplate = {
     kind: 'insert',
     table: table.id,
     version: table.version,
@@ -132,4 +123,5 @@ function templateOf({ table, forms, conflict }: WriteOperation): WriteTemplate {
     source: null,
     basis: null,
   }
+  return { table, nowMs, template, inputs: { values: [], rows, keys: [], found: null } }
 }

@@ -66,13 +66,9 @@ export function* runBatchedWrite(write: RoutedWrite, failed?: WriteStep): Pauses
       isSending = true
       count += yield* halveUntilFit(keys.length, isTooLarge, (size) => {
         if (size < keys.length) [keys, maxRows] = [keys.slice(0, size), size]
-        const batch = {
-          table,
-          nowMs: context.nowMs,
-          template,
-          inputs: { values, rows: [], keys, found: null },
-        }
-        const commit = (): Pauses<number> => commitBatch(deps, call, batch, hasTriggers)
+        const inputs = { values, rows: [], keys, found: null }
+        const commit = (): Pauses<number> =>
+          commitBatch(deps, call, { table, nowMs: context.nowMs, template, inputs }, hasTriggers)
         return hasTriggers ? commit() : withNewestRules(commit)
       })
       batches++

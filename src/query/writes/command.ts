@@ -5,18 +5,21 @@ import type { StatementResult } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
 import { RESULTS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
-import type { Pauses } from '../../sql/expression/pauses.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { MayPause, Pauses } from '../../sql/expression/pauses.ts'
+import { isPauses } from '../../sql/expression/pauses.ts'
 import { LONG_KINDS } from '../../sql/types/descriptors.ts'
 import { checkEncodedSize } from '../../sql/types/type-codec.ts'
+import type { Value } from '../../sql/types/value.ts'
 import type { ResultsSection } from '../../sql/write-format/codec.ts'
-import { NO_MEMO } from '../../sql/write-format/results-reply.ts'
+import { leastBytes, NO_MEMO } from '../../sql/write-format/results-reply.ts'
 import { encodeResultQuery } from '../../sql/write-plan/encode-result-query.ts'
 import type { StatementCall } from '../call.ts'
-import type { GatewayContext } from '../gateway-context.ts'
+import { deliverRows } from '../results/deliver-rows.ts'
 import { encodeMemo, type MemoEntry } from '../results/memo.ts'
-import { deliverResult, type MakeResult, makeResults } from '../results/results.ts'
 import { memoEntryOf } from '../results/stored-answer.ts'
 import { rolledBack } from '../results/transaction-results.ts'
+import { refuseRestart } from '../runtime/attempt-loop.ts'
 import { resultOf } from '../runtime/driver.ts'
 import { resultsOf, thrownError } from '../runtime/outcome.ts'
 import type { AppliedWritePlans, ReplayedWrite } from './send.ts'
@@ -27,15 +30,12 @@ import {
   type WriteDeps,
   type WriteStep,
 } from './statement-part.ts'
+import type { WritePlanRequestOptions } from './write-plan-request.ts'
 import { requestWritePlans } from './write-plan-request.ts'
 
 type PartOrResult = StatementPart | StatementResult
 
-interface Execution {
-  readonly call: StatementCall
-  readonly context: GatewayContext
-  /** False if it ends with ROLLBACK. */
-  readonly isKept: boolean
+interface Execution extends Omit<WritePlanRequestOptions, 'deps' | 'results'> {
   /** The results of BEGIN and of the transaction's end; null for a single statement. */
   readonly messages: readonly [StatementResult, StatementResult] | null
 }
@@ -83,7 +83,16 @@ export function* sendCommand(
   }
   if (applied.kind === 'replayed') return resultsOf(applied.outcome)
   const changed = isKept ? applied.counts.reduce((sum, count) => sum + count, 0) : 0
-  const results = yield* makeResults(makersOf(deps, parts, call, applied), changed)
+  const results: StatementResult[] = []
+  const resultOfPart = resultMaker(deps, call, applied)
+  try {
+    for (const part of parts) {
+      const made = 'step' in part ? resultOfPart(part) : part
+      results.push(isPauses(made) ? yield* made : made)
+    }
+  } catch (thrown) {
+    throw ofStatement(changed === 0 ? thrown : afterCommit(thrown, changed), results.length)
+  }
   if (messages === null) return results
   const isPlain = isKept || call.environment.dialect === 'postgres'
   return [messages[0], ...(isPlain ? results : results.map(rolledBack)), messages[1]]
@@ -120,24 +129,35 @@ function resultsSection(
   return { queries, memo: memos.get(columns) as Buffer }
 }
 
-function makersOf(
-  deps: WriteDeps,
-  parts: readonly PartOrResult[],
+/** The function that it returns must be called for each part that was sent, in their order. */
+function resultMaker(
+  { reads }: WriteDeps,
   call: StatementCall,
   { counts, returned }: AppliedWritePlans,
-): MakeResult[] {
+): (part: StatementPart) => MayPause<StatementResult> {
   const computed = returned?.kind === 'computed' ? returned.results.values() : null
   let at = 0
-  return parts.map((part): MakeResult => {
-    if (!('step' in part)) return () => part
-    const { template, output } = must(part.step, 'plan step of a statement')
+  return ({ step, answer }) => {
+    const { template, output } = must(step, 'plan step of a statement')
     const stored = returned?.kind === 'stored' ? returned.rows[at] : null
     const count = counts[at++] as number
-    if (output === null || computed === null) return () => part.answer({ count, rows: stored ?? null })
+    if (output === null || computed === null) return answer({ count, rows: stored ?? null })
     const rows = must(computed.next().value ?? null, 'result of a statement')
-    const result = { kind: template.kind, columns: output.columns, count, rows }
-    return () => deliverResult(deps.reads, call, result)
-  })
+    const rowAt = (row: number): readonly Value[] => rows[row] as readonly Value[]
+    const isSmall = leastBytes(rows) <= limits.keptReplyBytes
+    const write = template.kind === 'select' ? null : { verb: template.kind, count }
+    return deliverRows(reads, call, { columns: output.columns, count: rows.length, rowAt, isSmall }, write)
+  }
+}
+
+/** The failure of a write that has committed `changed` rows, and has no result because of `thrown`. */
+function afterCommit(thrown: unknown, changed: number): unknown {
+  const cause = thrownError(refuseRestart(thrown, 'ANSWER_FAILED', ['the schema has changed']))
+  if (cause === undefined) return thrown
+  let failure = cause.kind === 'sql' ? cause.failure : new SqlFailure('ANSWER_FAILED', [cause.code])
+  if (failure.code === 'ROWS_GONE') failure = new SqlFailure('ROWS_GONE', [`${changed}`])
+  else if (failure.code !== 'ANSWER_FAILED') failure = new SqlFailure('ANSWER_FAILED', [failure.message])
+  return new StatementFailure({ kind: 'sql', failure, effect: 'applied' })
 }
 
 /** A result of one row of fixed-size columns, such as RETURNING id, gives the replicas nothing to check. */

@@ -8,13 +8,12 @@ import { localRead } from '../../engine/commands/local-read.ts'
 import type { CommandContext } from '../../engine/context.ts'
 import type { LockCheck } from '../../engine/locks/lock-request.ts'
 import { CommandAborted } from '../../engine/state/abort.ts'
-import { WriteBudget } from '../../engine/write-plans/budget.ts'
 import { compileTemplate } from '../../engine/write-plans/compiled.ts'
 import { compileGuarded } from '../../engine/write-plans/guarded.ts'
 import { LOCAL_RUN, PROVISIONAL_SEQ, PrivateContext } from '../../engine/write-plans/private-context.ts'
 import { Results } from '../../engine/write-plans/results.ts'
 import { runStatement } from '../../engine/write-plans/run.ts'
-import { WritePlanTables } from '../../engine/write-plans/targets.ts'
+import type { WritePlanTables } from '../../engine/write-plans/targets.ts'
 import { WriteSet } from '../../engine/write-plans/write-set.ts'
 import { uniqueBytes } from '../../lib/unique-bytes.ts'
 import { TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
@@ -29,6 +28,7 @@ import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { wait } from '../runtime/driver.ts'
 import { TentativeSequences } from '../sequences/tentative-sequences.ts'
+import { planTables } from '../write-sets/work.ts'
 import { localPlan } from './local-plan.ts'
 
 const SAMPLE_ROWS = 8
@@ -164,9 +164,8 @@ function trialState(
     hasChangedSchema: false,
   }
   const own = new PrivateContext(base, { ...state, snapshot: null, takeNumber }, NO_LOCKS)
-  const header = { owner: call.actor.owner, isPostgres: call.environment.dialect === 'postgres' }
   return {
-    tables: new WritePlanTables(own, header, new WriteBudget()),
+    tables: planTables(own, call),
     context: {
       nowMicros: 1000 * base.wallTime.toWall(base.stampMs),
       user: call.actor.user,

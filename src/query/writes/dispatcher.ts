@@ -35,7 +35,7 @@ import {
   routingStateOf,
   soleRowLimit,
 } from '../routing/route.ts'
-import { atStatement, NeedsTransaction, Restart, thrownError } from '../runtime/outcome.ts'
+import { atStatement, failed, NeedsTransaction, Restart, thrownError } from '../runtime/outcome.ts'
 import type { SqlReads } from '../scans/reads.ts'
 import { mayDraw } from '../sequences/drawing-writes.ts'
 import { checkReturnsNoSeq } from '../transactions/provisional-seq.ts'
@@ -179,7 +179,7 @@ export class SqlDispatcher {
       : this.#deps
     const fit = new CommandFit(first.definitions, first.environment.clusterVersion)
     const parts = calls.map((call, index) =>
-      atPart(index, call, () => this.#routePart(deps, inHome(deps, call), context, fit)),
+      atStatement(index, () => this.#routePart(deps, inHome(deps, call), context, fit)),
     )
     if (!first.isRequest && fit.prefersWriteSet) throw new NeedsTransaction()
     holdValues({ deps, call: first, context })
@@ -196,29 +196,30 @@ export class SqlDispatcher {
 
   /** A transaction that needs two groups cannot be one command. Its statements then run, or are refused, one by one. */
   #usesOfCommand(calls: readonly StatementCall[]): StatementUses {
-    const relations = this.#relationsOf(calls)
-    const asReads = relations?.map((use) => ({ ...use, use: 'read' as const })) ?? []
-    if (relations === null || homeOf({ relations: asReads }).foreign !== null) throw new NeedsTransaction()
-    return { relations }
-  }
-
-  /** Null if a statement cannot be bound ahead of its turn. */
-  #relationsOf(calls: readonly StatementCall[]): StatementUses['relations'] | null {
     const meter = new QueryMeter()
     const bound = calls.filter(({ parsed }) => parsed.statement.kind === 'select' || writeOf(parsed) !== null)
+    let relations: StatementUses['relations']
     try {
-      return bound.flatMap((call) => this.usesOf(call, meter).relations)
+      relations = bound.flatMap((call) => this.usesOf(call, meter).relations)
     } catch {
-      return null
+      // A statement cannot be bound ahead of its turn.
+      throw new NeedsTransaction()
     }
+    const asReads = relations.map((use) => ({ ...use, use: 'read' as const }))
+    if (homeOf({ relations: asReads }).foreign !== null) throw new NeedsTransaction()
+    return { relations }
   }
 
   /** A misfit that has no other route is thrown like a binding error, so that a lagging node catches up first. */
   #routePart(deps: HomeDeps, call: StatementCall, context: GatewayContext, fit: CommandFit): StatementPart {
-    const part = this.#partOf(deps, call, context, fit)
-    if (!(part instanceof SqlFailure)) return part
-    const route = chooseRoute({ kind: 'command', misfit: part }, routingStateOf(call))
-    throw route === 'transaction' ? new NeedsTransaction() : part
+    try {
+      const part = this.#partOf(deps, call, context, fit)
+      if (!(part instanceof SqlFailure)) return part
+      const route = chooseRoute({ kind: 'command', misfit: part }, routingStateOf(call))
+      throw route === 'transaction' ? new NeedsTransaction() : part
+    } catch (error) {
+      throw error instanceof SqlFailure ? error.withPosition(call.parsed.statement.at) : error
+    }
   }
 
   /** Returns the statement's part of a command, or why it has none. */
@@ -262,7 +263,7 @@ function* tryWritePlan(write: RoutedWrite): Pauses<StatementResult | FailedWrite
     // O17: replicas know only the higher limit.
     const attempt = {
       route: 'write plan',
-      error: { kind: 'sql', failure: tooManyRows(rowLimit, plan.rows.length) },
+      error: failed(tooManyRows(rowLimit, plan.rows.length)).error,
     } as const
     if (typeof chooseRoute({ kind: 'write plan', plan }, routingStateOf(call), attempt) === 'string')
       return attempt
@@ -331,15 +332,4 @@ function foreignUseOf({ call, readsBothGroups }: HomeDeps, plan: PreparedWrite):
 /** All statements of a command read with the options that its home has given to the first. */
 function inHome({ call: first }: HomeDeps, call: StatementCall): StatementCall {
   return first !== undefined && call.options.minRevision ? { ...call, options: first.options } : call
-}
-
-/** Attributes a SqlFailure to a statement of a command. */
-function atPart<T>(index: number, { parsed }: StatementCall, work: () => T): T {
-  return atStatement(index, () => {
-    try {
-      return work()
-    } catch (error) {
-      throw error instanceof SqlFailure ? error.withPosition(parsed.statement.at) : error
-    }
-  })
 }

@@ -7,7 +7,6 @@ import { StatementFailure } from '../../api/command-error.ts'
 import type { StatementError } from '../../api/sql.ts'
 import { linksOfTable, parseLinkKey } from '../../engine/files/file-records.ts'
 import { type KeyLink, linksOf } from '../../engine/write-plans/key-link.ts'
-import { must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { limits } from '../../protocol/limits.ts'
 import { type BlockWrite, operationsOf, type WriteOperation } from '../../sql/binder/write-operation.ts'
@@ -90,15 +89,14 @@ export function* beginLargeWrite(
       transaction.tables.rowsOf(other.id) > 0 && mayBePrivate(run, other) && copyRefusal(run, other) === null,
   )
   for (const each of required) yield* refuseFiles(run, each)
-  yield* makePrivate(run, oidOf(table))
+  yield* makePrivate(run, table)
   // F23: partitions can come and go until their parent is locked.
   const locked = currentTable(run, table)
   if (locked.partitioning?.revision !== table.partitioning?.revision)
     return yield* beginLargeWrite(run, locked, cascades, cause)
-  for (const each of partitions) yield* makePrivate(run, oidOf(each))
+  for (const each of partitions) yield* makePrivate(run, each)
   // The copy of a table with uploaded files would fail, whereas a small cascade into it succeeds.
-  for (const other of others)
-    if ((yield* findLink(run, other)) === null) yield* makePrivate(run, oidOf(other))
+  for (const other of others) if ((yield* findLink(run, other)) === null) yield* makePrivate(run, other)
   yield* stageAll(run)
   const changed = new Set([table, ...partitions, ...cascades].map(({ oid }) => oid))
   // A later batch may add the parent of a row, remove a row that has lost its parent, or free a unique value.
@@ -114,10 +112,6 @@ export function* beginLargeWrite(
   const { constraints } = transaction.state
   const postponed = new Set(keys.filter((key) => !isDeferredIn(constraints, key)).map(({ oid }) => oid))
   transaction.restore({ ...transaction.state, constraints: { ...constraints, postponed } })
-}
-
-function oidOf({ oid }: TableDefinition): number {
-  return must(oid, 'OID of a table')
 }
 
 function notPrivate({ name }: TableDefinition): SqlFailure {

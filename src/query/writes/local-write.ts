@@ -6,7 +6,6 @@ import { WriteBudget } from '../../engine/write-plans/budget.ts'
 import { compiledTemplate } from '../../engine/write-plans/compiled.ts'
 import { runStatement } from '../../engine/write-plans/run.ts'
 import type { StatementEffect } from '../../engine/write-plans/table-rows.ts'
-import { WritePlanTables } from '../../engine/write-plans/targets.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { isPauses } from '../../sql/expression/pauses.ts'
 import { hasOutdatedRules } from '../../sql/schema/rules-epoch.ts'
@@ -21,6 +20,7 @@ import { soleRowLimit } from '../routing/route.ts'
 import { resultOf } from '../runtime/driver.ts'
 import { Restart, thrownError } from '../runtime/outcome.ts'
 import { KEPT_BYTES, runLocally } from '../write-sets/local-run.ts'
+import { planTables } from '../write-sets/work.ts'
 import { estimateCost, noteCost, rowCountOf } from './cost-estimate.ts'
 import { localPlan } from './local-plan.ts'
 import { keptBatchBytes, type RunPlanWork, runPlanInBatches } from './plan-batches.ts'
@@ -42,7 +42,6 @@ export function runWritePlanLocally(
   isFresh: boolean,
   nowMs?: number,
 ): Pauses<StatementEffect> {
-  const header = { owner: call.actor.owner, isPostgres: call.environment.dialect === 'postgres' }
   const plan = localPlan(compiledTemplate(template), inputs.found)
   const rowLimit = rowLimitOf(call.environment)
   // Source rows are not locked, so they must all be read from one state.
@@ -58,7 +57,7 @@ export function runWritePlanLocally(
           hasOutdatedGrants(call.actor, call.transaction.host.hosts.tables.definitions)
         )
           return null
-        const value = work(new WritePlanTables(context, header, new WriteBudget(rowLimit)), {
+        const value = work(planTables(context, call, new WriteBudget(rowLimit)), {
           values: inputs.values,
           context: fixedMs === undefined ? statement : { ...statement, nowMicros: fixedMs * 1000 },
         })
@@ -107,7 +106,7 @@ export function* runLocalWrite(
   const { nowMs } = context
   const lastCommand = session.holder?.lastCommand ?? 0
   const { template, values, inputs } = step
-  const { rows, keys, found } = isFinder(inputs) ? yield* inputs.begin() : inputs
+  const { rows, keys, found } = isFinder(inputs) ? yield* inputs() : inputs
   const plan = { template, inputs: { values, rows, keys, found } }
   if (!isFinder(inputs) && afterEvent === undefined && step.output === null) {
     const last = triggerEndedBy(call, plan, () => sizeOfInputs(plan.inputs))

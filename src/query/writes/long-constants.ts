@@ -9,7 +9,7 @@ import type { StatementUses } from '../../sql/binder/uses.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { sizeOfValues } from '../../sql/executor/pipeline/retained-values.ts'
 import { compile, evaluateOnce } from '../../sql/expression/compile.ts'
-import type { CallExpression, EvalFrame, Expression, KnownCalls } from '../../sql/expression/expression.ts'
+import type { CallExpression, EvalFrame, Expression } from '../../sql/expression/expression.ts'
 import { type Pauses, RowCalls, type Waiter } from '../../sql/expression/suspension.ts'
 import { hasLongCall } from '../../sql/expression-binder/hoist.ts'
 import { LONG_KINDS } from '../../sql/types/descriptors.ts'
@@ -20,6 +20,9 @@ import { GatewayContext } from '../gateway-context.ts'
 import { Restart } from '../runtime/outcome.ts'
 import type { WriteDeps } from './statement-part.ts'
 import { statementWaiter } from './triggers/trigger-waiter.ts'
+
+/** By keyOf(). */
+type CallResults = Map<string, Value | SqlFailure>
 
 /** Documents of this total length take a few milliseconds. */
 const SHORT_LENGTH = 16_384
@@ -66,43 +69,44 @@ export function* computeLongConstants(
   values: readonly Value[],
 ): Pauses<never> {
   const context = new GatewayContext(deps.host, call)
-  const known = new LongConstants()
-  call.hints.longConstants = known
-  const work = known.compute(longConstants, { values, context }, statementWaiter(deps, call, context))
+  const results: CallResults = new Map()
+  call.hints.longConstants = {
+    resultOf: (constant, args) => {
+      const result = results.get(keyOf(constant, args))
+      if (result instanceof SqlFailure) throw result
+      return result
+    },
+  }
+  const work = compute(longConstants, { values, context }, statementWaiter(deps, call, context), results)
   yield* deps.reads.inSlices(call, work, context)
   throw new Restart('route')
 }
 
-class LongConstants implements KnownCalls {
-  readonly #results = new Map<string, Value | SqlFailure>()
-
-  resultOf(call: CallExpression, args: readonly Value[]): Value | undefined {
-    const result = this.#results.get(keyOf(call, args))
-    if (result instanceof SqlFailure) throw result
-    return result
-  }
-
-  *compute(constants: readonly CallExpression[], frame: EvalFrame, waiter: Waiter): Pauses {
-    const row = { at: () => null, calls: new RowCalls(waiter) }
-    for (const call of constants) {
-      if (!waiter.slice.shouldContinue()) yield 'again'
-      let key = ''
-      let result: Value | SqlFailure
-      try {
-        const values = call.args.map((arg) => evaluateOnce(arg, frame))
-        key = keyOf(call, values)
-        if (this.#results.has(key)) continue
-        const evaluate = compile({
-          ...call,
-          args: call.args.map(({ type }, index) => ({ kind: 'value', type, index })),
-        })
-        result = yield* row.calls.finish(() => evaluate(row, { values, context: frame.context }))
-      } catch (error) {
-        result = failureOf(error)
-      }
-      waiter.batchMemory.take(sizeOfValues([key, result instanceof SqlFailure ? null : result]), 'A constant')
-      this.#results.set(key, result)
+function* compute(
+  constants: readonly CallExpression[],
+  frame: EvalFrame,
+  waiter: Waiter,
+  results: CallResults,
+): Pauses {
+  const row = { at: () => null, calls: new RowCalls(waiter) }
+  for (const call of constants) {
+    if (!waiter.slice.shouldContinue()) yield 'again'
+    let key = ''
+    let result: Value | SqlFailure
+    try {
+      const values = call.args.map((arg) => evaluateOnce(arg, frame))
+      key = keyOf(call, values)
+      if (results.has(key)) continue
+      const evaluate = compile({
+        ...call,
+        args: call.args.map(({ type }, index) => ({ kind: 'value', type, index })),
+      })
+      result = yield* row.calls.finish(() => evaluate(row, { values, context: frame.context }))
+    } catch (error) {
+      result = failureOf(error)
     }
+    waiter.batchMemory.take(sizeOfValues([key, result instanceof SqlFailure ? null : result]), 'A constant')
+    results.set(key, result)
   }
 }
 

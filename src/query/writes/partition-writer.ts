@@ -97,7 +97,7 @@ export class PartitionWriter {
     const isSkipping = mark.wait === 'skip locked'
     const found: (Tuple | null)[] = []
     let left = most
-    for (const positions of isSkipping ? runsOf(keys.map(tableAt)) : groupsOf(keys.map(tableAt))) {
+    for (const positions of isSkipping ? runsOf(keys.map(tableAt)) : groupsOf(keys.map(tableAt)).values()) {
       const own = positions.map((at) => keys[at] as ByteString)
       const table = this.#partitionAt(own[0] as ByteString)
       const idOf = columnMapping(mark.table, table)
@@ -120,8 +120,8 @@ export class PartitionWriter {
   ): Pauses<readonly (Tuple | RowConflict)[]> {
     const { rows, tables } = yield* this.#routed(write, given)
     const outcomes: (Tuple | RowConflict)[] = []
-    for (const positions of groupsOf(tables)) {
-      const part = yield* this.#partOf(write, tables[positions[0] as number] as TableDefinition)
+    for (const [table, positions] of groupsOf(tables)) {
+      const part = yield* this.#partOf(write, table)
       const { inParent } = part
       const [cells = []] = part.write.forms
       for (const batch of batchesOf(positions, part)) {
@@ -149,11 +149,8 @@ export class PartitionWriter {
     check?: RowCheck,
   ): Pauses<readonly (Tuple | null)[]> {
     const outcomes: (Tuple | null)[] = rows.map(() => null)
-    for (const positions of groupsOf(rows.map(({ key }) => tableAt(key)))) {
-      const part = yield* this.#partOf(
-        write,
-        this.#partitionAt((rows[positions[0] as number] as TargetRow).key),
-      )
+    for (const [table, positions] of groupsOf(rows.map(({ key }) => this.#partitionAt(key)))) {
+      const part = yield* this.#partOf(write, table)
       for (const batch of batchesOf(positions, part)) {
         const own = batch.map((at) => rows[at] as TargetRow)
         const written = yield* this.#refusingMoves(
@@ -184,10 +181,8 @@ export class PartitionWriter {
     const rows: NewRowValues[] = []
     const tables: TableDefinition[] = []
     this.#writer.current = given
-    for (const [i, proposed] of (given.length === 0
-      ? []
-      : yield* store.propose(write, given, true)
-    ).entries()) {
+    const proposals = given.length === 0 ? [] : yield* store.propose(write, given, true)
+    for (const [i, proposed] of proposals.entries()) {
       if (!waiter.slice.shouldContinue()) yield 'again'
       const row = given[i] as NewRowValues
       this.#writer.current = [row]
@@ -231,12 +226,8 @@ export class PartitionWriter {
       checks: write.checks,
     }
     const isOneByOne = yield* this.#writer.beginWrite(own, waiter)
-    const part = {
-      write: own,
-      isOneByOne,
-      inPartition,
-      inParent: (row: Tuple) => new PartitionRow(partition, idOf, row),
-    }
+    const inParent = (row: Tuple): Tuple => new PartitionRow(partition, idOf, row)
+    const part = { write: own, isOneByOne, inPartition, inParent }
     parts.set(partition.id, part)
     return part
   }
@@ -256,17 +247,17 @@ export class PartitionWriter {
 }
 
 /** The positions of the items that are equal, for each distinct one. */
-function groupsOf<Item>(items: readonly Item[]): Iterable<readonly number[]> {
+function groupsOf<Item>(items: readonly Item[]): ReadonlyMap<Item, readonly number[]> {
   const groups = new Map<Item, number[]>()
   for (const [at, item] of items.entries())
     if (groups.get(item)?.push(at) === undefined) groups.set(item, [at])
-  return groups.values()
+  return groups
 }
 
 /** The same for neighbors only, which keeps the order. */
 function runsOf(ids: readonly number[]): Iterable<readonly number[]> {
   let run = 0
-  return groupsOf(ids.map((id, at) => (id === ids[at - 1] ? run : ++run)))
+  return groupsOf(ids.map((id, at) => (id === ids[at - 1] ? run : ++run))).values()
 }
 
 function batchesOf(

@@ -17,7 +17,7 @@ import type { WriteInputs } from '../../sql/write-format/write-plan.ts'
 import type { TransactionCall } from '../call.ts'
 import { failureOfBatch, keyBatches, postponeKeys, writeInBatches } from './in-place-batches.ts'
 
-type PlanWork<T> = (tables: WritePlanTables, frame: EvalFrame) => T
+export type PlanWork<T> = (tables: WritePlanTables, frame: EvalFrame) => T
 /** One local run of the statement. */
 export type RunPlanWork = <T>(work: PlanWork<T>) => Pauses<T>
 

@@ -196,7 +196,7 @@ function* execute(
     writer?.close()
     if (writer !== null && !withoutPauses(mark.restore({ keepsLocks: true })))
       throw new SqlFailure('SNAPSHOT_TOO_OLD')
-    const store = new TransactionWriter(deps, call, frame.context, query, largeTable)
+    const store = new TransactionWriter(call, frame.context, query, largeTable)
     writer = new TriggerWriter(call, store, uses)
     writer.prefersCopy = () => prefersCopy(call, prepared)
     if (mode === 'late locks')

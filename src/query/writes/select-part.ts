@@ -19,7 +19,7 @@ import { GatewayContext } from '../gateway-context.ts'
 import { runSelect } from '../reads/select.ts'
 import { SelectRun } from '../reads/select-run.ts'
 import { fitsEitherRoute } from '../routing/expensive-writes.ts'
-import { TargetKeySearch } from './key-search.ts'
+import { keyFinder } from './key-search.ts'
 import type { StatementPart, WriteDeps } from './statement-part.ts'
 
 /** The query must fit a command (routing/command-fit.ts). */
@@ -33,7 +33,11 @@ export function selectPart(
   const { tableQuery: query, taken } = prepared.plan
   call.resultType?.check(prepared.plan.columns)
   const values = evaluateHoisted(taken, given)
-  const frame = { values, context: query !== null ? given.context : contextWithIds(deps, call) }
+  // NOW() is already among the values, so it remains the transaction's time.
+  const frame = {
+    values,
+    context: query !== null ? given.context : new GatewayContext(host, call, reads.ids),
+  }
   if (query === null) {
     // Q21: it runs before the cost of the writes is known.
     if (!fitsEitherRoute(prepared.plan.uses)) call.hints.expensiveWrite = 'apply'
@@ -48,7 +52,7 @@ export function selectPart(
       values: frame.values,
       inputs:
         access.keys === null
-          ? new TargetKeySearch(deps, call, access, frame, 'read')
+          ? keyFinder(deps, call, access, frame, 'read')
           : { rows: [], keys: keysOf(access, frame), found: null },
       output: { columns: prepared.plan.columns, plan: query, frame },
       rows: [],
@@ -60,11 +64,6 @@ export function selectPart(
       return run.complete(() => reads.run(call, () => run.overFound(tuples)))
     },
   }
-}
-
-/** NOW() is already among the values, so it remains the transaction's time. */
-function contextWithIds({ host, reads }: WriteDeps, call: StatementCall): GatewayContext {
-  return new GatewayContext(host, call, reads.ids)
 }
 
 function* storedRows(

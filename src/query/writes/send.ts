@@ -25,6 +25,7 @@ import { mayLeaveApply } from '../routing/expensive-writes.ts'
 import { Restart, refusal, type StepOutcome } from '../runtime/outcome.ts'
 import { refusalOf } from '../runtime/write-errors.ts'
 import { type HolderCaller, sendWrite } from '../session/session-holder.ts'
+import type { SessionState } from '../session/session-state.ts'
 import { inTurn } from '../write-sets/write-turns.ts'
 import { estimateCost, isKnownToBeCheap, noteCost } from './cost-estimate.ts'
 
@@ -108,11 +109,8 @@ function* send(
   const header = headerOf(host, call, results === batch.results ? batch : { ...batch, results }, rowsFor)
   const command = commandOf(header, plans)
   control.isWriting = true
-  const result = yield* sendWrite(
-    host,
-    caller,
-    once === null ? command : onceCommand(once.idempotency, command),
-  )
+  const sent = once === null ? command : onceCommand(once.idempotency, command)
+  const result = yield* sendWrite(host, caller, sent)
   let { reply } = result
   if (isErrorReply(reply) && reply.equals(NOT_KEPT)) throw new StatementFailure(REPLY_LOST)
   if (result.error !== null) throw refusal(result.error)
@@ -124,15 +122,19 @@ function* send(
     reply = inner.reply
   }
   const outcome = outcomeOf(reply, returned)
-  // If the drawn values are lost, currval() must fail rather than return an older one.
-  if (outcome.kind === 'done' && isPostgres && returned === null) session.sequenceValues.clear()
-  for (const [oid, value] of returned?.drawn ?? []) noteDrawn(session.sequenceValues, oid, value)
+  if (returned !== null || (outcome.kind === 'done' && isPostgres)) noteDrawnValues(session, returned)
   if (outcome.kind === 'done' || outcome.kind === 'error') noteCost(plans, group.state.lastWriteCost)
   control.isWriting = outcome.kind === 'done' && wantsRows
   if (outcome.kind === 'error') throw new StatementFailure(outcome.error, outcome.statement)
   if (outcome.kind !== 'plan') return outcome
   if (group.state.tables.definitions.rulesEpoch !== definitions.rulesEpoch) call.hints.outdatedPlans++
   throw new Restart('schema')
+}
+
+/** If the drawn values are lost, currval() must fail rather than return an older one. */
+export function noteDrawnValues({ sequenceValues }: SessionState, returned: Returned | null): void {
+  if (returned === null) sequenceValues.clear()
+  for (const [oid, value] of returned?.drawn ?? []) noteDrawn(sequenceValues, oid, value)
 }
 
 function commandOf(header: Buffer, plans: readonly WritePlan[]): Command {
@@ -161,20 +163,11 @@ function headerOf(
   const isPostgres = environment.dialect === 'postgres'
   const owner = plans.some(({ template }) => reachesOwned(template, definitions)) ? actor.owner : ''
   const { rulesEpoch } = definitions
+  const { user } = actor
   // Only shared tables have grants, and those are in the meta group.
   const usesGrants = actor.holders !== undefined && host === host.hosts.meta
   // In the field order of decodeHeader(), V8 would share its hidden class and migrate every decoded header.
-  return encodeHeader({
-    rowsFor,
-    nowMs,
-    isKept,
-    isPostgres,
-    user: actor.user,
-    owner,
-    results,
-    rulesEpoch,
-    usesGrants,
-  })
+  return encodeHeader({ rowsFor, nowMs, isKept, isPostgres, user, owner, results, rulesEpoch, usesGrants })
 }
 
 type ReplicaOutcome =

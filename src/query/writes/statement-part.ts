@@ -30,12 +30,11 @@ export interface RoutedWrite {
 
 export type FoundInputs = Omit<WriteInputs, 'values'>
 
-/** Finds the inputs that a statement does not contain itself: its target keys, or the rows to insert. */
-export interface InputFinder {
-  begin(): Pauses<FoundInputs>
-  /** Updates the inputs after apply has found that too much had changed. */
-  follow(): Pauses<FoundInputs>
-}
+/**
+ * Finds the inputs that a statement does not contain itself: its target keys, or the rows to insert. It is called again
+ * if apply has found that too much had changed.
+ */
+export type InputFinder = () => Pauses<FoundInputs>
 
 /** RETURNING, or a SELECT. */
 export interface StatementOutput {
@@ -73,5 +72,5 @@ export interface StatementPart {
 }
 
 export function isFinder(inputs: WriteStep['inputs']): inputs is InputFinder {
-  return 'begin' in inputs
+  return typeof inputs === 'function'
 }

@@ -12,7 +12,6 @@ import { hasProvisionalKey } from '../../engine/write-plans/private-context.ts'
 import type { ReturnedRow } from '../../engine/write-plans/returned-rows.ts'
 import { changeRows } from '../../engine/write-plans/run.ts'
 import type { KeyedChange } from '../../engine/write-plans/table-rows.ts'
-import { WritePlanTables } from '../../engine/write-plans/targets.ts'
 import type { WriteSet } from '../../engine/write-plans/write-set.ts'
 import { type ByteString, copyToKeep } from '../../lib/bytes.ts'
 import type { RowMark } from '../../sql/binder/bound-query.ts'
@@ -23,7 +22,7 @@ import type { NewRowValues, RowConflict, TargetRow } from '../../sql/executor/op
 import { WRITE_OPERATOR } from '../../sql/executor/operators/write-rows.ts'
 import { sizeOfValues } from '../../sql/executor/pipeline/retained-values.ts'
 import { detached, NO_ROW } from '../../sql/expression/compile.ts'
-import type { EvalFrame, StatementContext } from '../../sql/expression/expression.ts'
+import type { StatementContext } from '../../sql/expression/expression.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { StoredRow, seqOf } from '../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
@@ -41,18 +40,19 @@ import { mayReadAllRows } from '../privileges/row-security.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import { QueryRequests, type WaitingQuery } from '../runtime/query-requests.ts'
 import type { RunningStatement } from '../runtime/running-statement.ts'
-import type { ReadDeps } from '../scans/reads.ts'
 import { holderOf } from '../session/session-holder.ts'
 import { lock } from '../waits.ts'
 import { inHalves } from '../write-sets/halves.ts'
+import type { LocalWork } from '../write-sets/local-run.ts'
 import { runLocally } from '../write-sets/local-run.ts'
 import { isResourceError, isSizeError } from '../write-sets/size-errors.ts'
 import { stageIfDue } from '../write-sets/staging.ts'
-import { workOf } from '../write-sets/work.ts'
+import { planTables, workOf } from '../write-sets/work.ts'
 import { assignmentsOf } from './cell-assignments.ts'
 import { postponeKeys, writeInBatches } from './in-place-batches.ts'
 import { endLargeWrite } from './large-write.ts'
 import type { LateTableLocks } from './late-table-locks.ts'
+import type { PlanWork } from './plan-batches.ts'
 import { proposalShape } from './row-completer.ts'
 
 const OPERATOR = 'The locked and written rows'
@@ -61,7 +61,6 @@ const ROW_BYTES = 200
 const NO_INPUTS = { values: [], rows: [], keys: [], found: null }
 
 type LockTarget = Pick<RowMark, 'table' | 'strength' | 'wait'>
-type Work<T> = (tables: WritePlanTables, frame: EvalFrame) => T
 
 export interface UncheckedChanges {
   readonly write: RowOperation
@@ -79,17 +78,12 @@ export function cascadesToTriggers(definitions: Definitions, write: RowOperation
 }
 
 /** Runs `work` locally, with the clock of the statement, which has passed a read barrier or is about to. */
-export function runOnTables<T>(call: TransactionCall, nowMicros: number, work: Work<T>): Pauses<T> {
-  const header = { owner: call.actor.owner, isPostgres: call.environment.dialect === 'postgres' }
-  return runLocally(
-    call,
-    (context, statement) =>
-      work(new WritePlanTables(context, header, new WriteBudget(rowLimitOf(call.environment))), {
-        values: [],
-        context: { ...statement, nowMicros },
-      }),
-    true,
-  )
+export function runOnTables<T>(call: TransactionCall, nowMicros: number, work: PlanWork<T>): Pauses<T> {
+  const run: LocalWork<T> = (context, statement) => {
+    const tables = planTables(context, call, new WriteBudget(rowLimitOf(call.environment)))
+    return work(tables, { values: [], context: { ...statement, nowMicros } })
+  }
+  return runLocally(call, run, true)
 }
 
 export class TransactionWriter {
@@ -101,7 +95,6 @@ export class TransactionWriter {
   readonly #largeTable: number | null
   /** P23: a large statement begins with all rows of its table staged, so a higher `_seq` marks one that it wrote. */
   readonly #lastSeq: number
-  readonly #deps: ReadDeps
   readonly #call: TransactionCall
   readonly #context: StatementContext
   readonly #requests: QueryRequests
@@ -122,21 +115,20 @@ export class TransactionWriter {
   #offeredRows = 0
 
   constructor(
-    deps: ReadDeps,
     call: TransactionCall,
     context: StatementContext,
     query: WaitingQuery,
     largeTable: number | null,
   ) {
+    const { host, reads } = call.transaction
     this.#largeTable = largeTable
-    this.#lastSeq = this.isLarge ? deps.host.group.state.tables.lastSeq : Number.POSITIVE_INFINITY
+    this.#lastSeq = this.isLarge ? host.group.state.tables.lastSeq : Number.POSITIVE_INFINITY
     this.#foundWrites = call.transaction.state.writeSet
-    this.#deps = deps
     this.#call = call
     this.#relations = call.control.statement.relations
     this.#context = context
-    this.#requests = new QueryRequests(deps.reads.paused, call, query)
-    this.#memory = deps.reads.memory.open(call.options.principal)
+    this.#requests = new QueryRequests(reads.paused, call, query)
+    this.#memory = reads.memory.open(call.options.principal)
   }
 
   get isLarge(): boolean {
@@ -150,7 +142,7 @@ export class TransactionWriter {
 
   get hasRivals(): boolean {
     const own = (this.#call.session.holder?.lockCount ?? 0) > 0 ? 1 : 0
-    return this.#deps.host.group.state.locks.stats.holders > own
+    return this.#call.transaction.host.group.state.locks.stats.holders > own
   }
 
   countOf(write: RowOperation): number {
@@ -264,7 +256,7 @@ export class TransactionWriter {
     most: number,
   ): Pauses<readonly (ByteString | null)[]> {
     const call = this.#call
-    const holder = holderOf(this.#deps.host, call.session)
+    const holder = holderOf(call.transaction.host, call.session)
     const isSkipping = wait === 'skip locked'
     // A row that is locked now may be finished by the time the request is applied, and locking it would be in vain.
     const isWorthTrying = (request: LockRequest): boolean => !isSkipping || !holder.isBlocked(request)
@@ -499,7 +491,7 @@ export class TransactionWriter {
   }
 
   /** Leaves the foreign keys for later. A large statement enforces them at once, unless that could fire a trigger. */
-  *#write<T>(write: RowOperation, work: Work<T>): Pauses<T> {
+  *#write<T>(write: RowOperation, work: PlanWork<T>): Pauses<T> {
     const { table } = write
     const { value, changes } = yield* this.run((tables, frame) => {
       const rows = tables.open(table.id, table.version)
@@ -526,7 +518,7 @@ export class TransactionWriter {
     this.tableLocks = null
   }
 
-  *run<T>(work: Work<T>): Pauses<T> {
+  *run<T>(work: PlanWork<T>): Pauses<T> {
     yield* this.#lockTables([])
     const { transaction } = this.#call
     const { batchedTable } = transaction

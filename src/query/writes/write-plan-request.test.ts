@@ -13,7 +13,7 @@ test('thousands of searches that answer at once do not grow the stack', () => {
     if (--left === 0) throw new Restart('schema')
     return { rows: [], keys: [], found: null }
   }
-  const steps = Array(left).fill({ values: [], inputs: { begin: find, follow: find } })
+  const steps = Array(left).fill({ values: [], inputs: find })
   assert.throws(() => withoutPauses(requestWritePlans({} as WritePlanRequestOptions, steps)), Restart)
   assert.equal(left, 0)
 })

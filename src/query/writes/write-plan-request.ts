@@ -52,10 +52,10 @@ export function* requestWritePlans(
       setInputs(at, isFinder(inputs) ? NOT_FOUND : inputs)
       at++
     }
-    for (let isFirst = true; ; isFirst = false) {
+    for (;;) {
       for (at = 0; at < steps.length; at++) {
         const { inputs } = steps[at] as WriteStep
-        if (isFinder(inputs)) setInputs(at, yield* isFirst ? inputs.begin() : inputs.follow())
+        if (isFinder(inputs)) setInputs(at, yield* inputs())
       }
       const outcome = yield* sendWritePlans(options.deps.host, options.call, batchOf(options, steps, plans))
       if (outcome.kind !== 'search') return outcome

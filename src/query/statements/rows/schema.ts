@@ -1,7 +1,11 @@
 /** The rows of the statement table for the statements that change or show the schema. */
 
 import { OBJECT_KEYS_LEVEL } from '../../../protocol/cluster-versions.ts'
+import type { QualifiedName } from '../../../sql/names/object-name.ts'
+import type { Name } from '../../../sql/parser/query-syntax.ts'
 import { maskOf } from '../../../sql/privileges/securable.ts'
+import type { NamedUse } from '../../authorization.ts'
+import type { SyntaxOf } from '../../call.ts'
 import { alterPolicy, createPolicy, dropPolicy } from '../../policies/policy-ddl.ts'
 import { alterTableKeepingOwner, withNamedOwner } from '../../roles/named-owner.ts'
 import { createMaterializedView, refreshMaterializedView } from '../../routines/materialized-views.ts'
@@ -35,22 +39,27 @@ import {
   signatureUses,
 } from './schema-uses.ts'
 
+type TablePart = { readonly table: QualifiedName; readonly name: Name }
+
 const GRANTABLE = { changes: 'schema', byGrants: 'in database' } as const
 const OBJECT = { ...GRANTABLE, keyLevel: OBJECT_KEYS_LEVEL } as const
 
-const TRIGGER: Omit<StatementSpec<'create trigger' | 'alter trigger' | 'drop trigger'>, 'run'> = {
-  role: ['service', 'change triggers'],
+/** Triggers and policies are parts of their table. */
+const TABLE_PART = {
   ...GRANTABLE,
-  audit: { targets: ({ table }) => [table], details: ({ name }) => name.text },
-  uses: ({ table }) => [{ name: table, use: 'alter' }],
+  audit: { targets: ({ table }: TablePart) => [table], details: ({ name }: TablePart) => name.text },
+  uses: ({ table }: TablePart): NamedUse[] => [{ name: table, use: 'alter' }],
 }
+const TRIGGER = { ...TABLE_PART, role: ['service', 'change triggers'] } as const
+const POLICY = { ...TABLE_PART, role: ['service', 'change policies'] } as const
 
-const POLICY: Omit<StatementSpec<'create policy' | 'alter policy' | 'drop policy'>, 'run'> = {
-  role: ['service', 'change policies'],
-  ...GRANTABLE,
-  audit: { targets: ({ table }) => [table], details: ({ name }) => name.text },
-  uses: ({ table }) => [{ name: table, use: 'alter' }],
+const NEW_OBJECT = { ...OBJECT, audit: { ...BY_NAME, of: 'new object' } } as const
+const DROP_OBJECTS = {
+  ...OBJECT,
+  audit: { targets: ({ names }: SyntaxOf<'drop type' | 'drop domain' | 'drop sequence'>) => names },
+  run: dropObjects,
 }
+const TOPIC = { changes: 'schema', audit: { ...BY_NAME, of: 'topic' } } as const
 
 const PARTITION: Omit<StatementSpec<'attach partition' | 'detach partition'>, 'run'> = {
   role: ['service', 'change partitions'],
@@ -229,9 +238,8 @@ export const SCHEMA_ROWS = {
   },
 
   'create sequence': {
-    ...OBJECT,
+    ...NEW_OBJECT,
     role: ['service', 'create sequences'],
-    audit: { ...BY_NAME, of: 'new object' },
     uses: ({ settings }) => ownerUses(settings),
     run: mayBeTemporary(({ name }) => name, createSequence),
   },
@@ -242,53 +250,30 @@ export const SCHEMA_ROWS = {
     uses: alterSequenceUses,
     run: alterSequence,
   },
-  'drop sequence': {
-    ...OBJECT,
-    role: ['dba', 'DROP SEQUENCE'],
-    audit: { targets: ({ names }) => names },
-    run: dropObjects,
-  },
+  'drop sequence': { ...DROP_OBJECTS, role: ['dba', 'DROP SEQUENCE'] },
   'create type': {
-    ...OBJECT,
+    ...NEW_OBJECT,
     role: ['service', 'create types'],
-    audit: { ...BY_NAME, of: 'new object' },
     run: mayBeTemporary(({ name }) => name, createType),
   },
   // It changes every table that uses the type, whatever its access level.
   'alter type': { ...OBJECT, role: ['dba', 'ALTER TYPE'], audit: BY_NAME, run: alterType },
-  'drop type': {
-    ...OBJECT,
-    role: ['dba', 'DROP TYPE'],
-    audit: { targets: ({ names }) => names },
-    run: dropObjects,
-  },
+  'drop type': { ...DROP_OBJECTS, role: ['dba', 'DROP TYPE'] },
   'create domain': {
-    ...OBJECT,
+    ...NEW_OBJECT,
     role: ['service', 'create domains'],
-    audit: { ...BY_NAME, of: 'new object' },
     run: mayBeTemporary(({ name }) => name, createDomain),
   },
   'alter domain': { ...OBJECT, role: ['dba', 'ALTER DOMAIN'], audit: BY_NAME, run: alterDomain },
-  'drop domain': {
-    ...OBJECT,
-    role: ['dba', 'DROP DOMAIN'],
-    audit: { targets: ({ names }) => names },
-    run: dropObjects,
-  },
-  'create extension': {
-    ...OBJECT,
-    role: 'none',
-    audit: { ...BY_NAME, of: 'new object' },
-    run: createExtension,
-  },
+  'drop domain': { ...DROP_OBJECTS, role: ['dba', 'DROP DOMAIN'] },
+  'create extension': { ...NEW_OBJECT, role: 'none', run: createExtension },
   'alter extension': { ...OBJECT, role: ['dba', 'ALTER EXTENSION'], audit: BY_NAME, run: alterExtension },
   'drop extension': { ...OBJECT, role: 'none', audit: { targets: ({ names }) => names }, run: dropExtension },
 
   'create routine': {
-    ...OBJECT,
+    ...NEW_OBJECT,
     role: ['service', 'create functions'],
     tag: ({ word }) => `CREATE ${word.toUpperCase()}`,
-    audit: { ...BY_NAME, of: 'new object' },
     uses: signatureUses,
     run: createRoutine,
   },
@@ -327,18 +312,8 @@ export const SCHEMA_ROWS = {
     },
     run: alterTopic,
   },
-  'clear topic': {
-    role: ['dba', 'CLEAR TOPIC'],
-    changes: 'schema',
-    audit: { ...BY_NAME, of: 'topic' },
-    run: clearTopic,
-  },
-  'drop topic': {
-    role: ['dba', 'DROP TOPIC'],
-    changes: 'schema',
-    audit: { ...BY_NAME, of: 'topic' },
-    run: dropTopic,
-  },
+  'clear topic': { ...TOPIC, role: ['dba', 'CLEAR TOPIC'], run: clearTopic },
+  'drop topic': { ...TOPIC, role: ['dba', 'DROP TOPIC'], run: dropTopic },
 
   comment: {
     role: ['service', 'set comments'],

@@ -11,7 +11,6 @@ import { SqlFailure } from '../../../sql/errors/failure.ts'
 import type { Pauses } from '../../../sql/expression/pauses.ts'
 import { isFinalStatement } from '../../../sql/plpgsql/final-statements.ts'
 import type { RoutineDefinition } from '../../../sql/schema/objects.ts'
-import { noteDrawn } from '../../../sql/schema/sequence-counter.ts'
 import { encodeHeader, encodeWritePlan } from '../../../sql/write-format/codec.ts'
 import { encodeFinalInsert } from '../../../sql/write-format/commit-request.ts'
 import { readOutcome } from '../../../sql/write-format/outcome.ts'
@@ -21,6 +20,7 @@ import { wait } from '../../runtime/driver.ts'
 import type { RunningStatement } from '../../runtime/running-statement.ts'
 import { holderOf } from '../../session/session-holder.ts'
 import { commitCommand, outcomeOfCommit } from '../../write-sets/send-commit.ts'
+import { noteDrawnValues } from '../send.ts'
 import type { EventTriggers } from './event-triggers.ts'
 
 /** A larger commit would gain little, and is expensive to send twice. */
@@ -110,11 +110,7 @@ export function* commitWithInsert(
     return false
   }
   last.outcome = outcomeOfCommit(host, result)
-  if (last.outcome !== 'committed') return true
-  const returned = returnedRows.take(rowsFor)
-  // If the drawn values are lost, currval() must fail rather than return an older one.
-  if (returned === null) session.sequenceValues.clear()
-  for (const [oid, value] of returned?.drawn ?? []) noteDrawn(session.sequenceValues, oid, value)
+  if (last.outcome === 'committed') noteDrawnValues(session, returnedRows.take(rowsFor))
   return true
 }
 

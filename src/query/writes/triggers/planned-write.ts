@@ -22,6 +22,7 @@ import type { Tuple, Value } from '../../../sql/types/value.ts'
 import type { WriteInputs, WritePlan, WriteTemplate } from '../../../sql/write-format/write-plan.ts'
 import type { StatementCall, TransactionCall } from '../../call.ts'
 import { thrownError } from '../../runtime/outcome.ts'
+import { NO_QUERY } from '../../runtime/query-requests.ts'
 import type { ReadDeps } from '../../scans/reads.ts'
 import { inTransaction } from '../../write-sets/in-transaction.ts'
 import { TransactionWriter } from '../transaction-writer.ts'
@@ -59,14 +60,7 @@ export class PlannedWrite {
     template: WriteTemplate,
     isLarge = false,
   ) {
-    const query = { releaseSnapshot: null, heldBytes: () => 0 }
-    const store = new TransactionWriter(
-      call.transaction,
-      call,
-      waiter.frame.context,
-      query,
-      isLarge ? table.id : null,
-    )
+    const store = new TransactionWriter(call, waiter.frame.context, NO_QUERY, isLarge ? table.id : null)
     const plan = compiledTemplate(template)
     const conflict =
       plan.kind === 'insert' && plan.conflict ? { arbiter: plan.conflict.arbiter, update: null } : null
@@ -129,11 +123,8 @@ export class PlannedWrite {
     const keyspace = TableKeyspace.visibleTo(this.#call.actor.owner, table)
     const mark = { table, strength: verb === 'update' ? 'no key update' : 'update', wait: 'wait' } as const
     const rows: TargetRow[] = []
-    for (const row of yield* this.#writer.store.lock(
-      mark,
-      keys.map((key) => keyspace.row(key)),
-      keys.length,
-    )) {
+    const storageKeys = keys.map((key) => keyspace.row(key))
+    for (const row of yield* this.#writer.store.lock(mark, storageKeys, keys.length)) {
       if (!this.#waiter.slice.shouldContinue()) yield 'again'
       context.beginRow?.()
       if (row !== null && (condition === null || condition(row, { values, context }) === true))

@@ -5,14 +5,14 @@ import type { StatementCall, TransactionCall } from '../../call.ts'
 import { actorOfCode } from '../../code-actor.ts'
 import { GatewayContext } from '../../gateway-context.ts'
 import { currentDriver } from '../../runtime/driver.ts'
-import { readBarrier, succeed } from '../../waits.ts'
+import { readBarrier } from '../../waits.ts'
 import type { WriteDeps } from '../statement-part.ts'
 
 /** F2: it passes a read barrier, so that the triggers call the newest functions. */
 export function* triggerWaiter(call: TransactionCall, nowMs?: number): Pauses<Waiter> {
   const { host, reads } = call.transaction
   if (!call.control.statement.isFresh) yield* readBarrier(host.hosts.meta.group, call.options)
-  yield* succeed((done) => reads.ids.prepare(call.options, done))
+  yield* reads.ids.prepare(call.options)
   const context = new GatewayContext(host, call, reads.ids)
   context.nowMs = nowMs ?? context.nowMs
   return statementWaiter(call.transaction, call, context)
