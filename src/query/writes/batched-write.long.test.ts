@@ -146,3 +146,19 @@ test('F2: only a trigger that it could fire ends a wide statement between two ba
   assert.equal(await withNewTrigger('other', 'UPDATE plain.t SET n = n + 1'), ROWS)
   assert.match(`${await withNewTrigger('child', 'DELETE FROM plain.t')}`, /in 1 batch.*schema/)
 })
+
+test('P20: a batched insert whose query ends while its first batch is in doubt has an unknown outcome', async () => {
+  const node = new SqlNode()
+  await node.rows('CREATE TABLE t (id INT PRIMARY KEY)')
+  const { executor } = node
+  const execute = executor.execute.bind(executor)
+  executor.execute = (command, options, done) =>
+    execute(command, options, (result) => {
+      if (command.spec !== writePlanCommands.changeRows) return done(result)
+      Object.assign(options, { deadlineMs: 0 })
+      setImmediate(() => done({ ...result, error: 'UNKNOWN_OUTCOME' }))
+    })
+  const insert = `INSERT INTO t SELECT n FROM generate_series(1, ${ROWS}) AS numbers (n)`
+  const { error, effect } = await node.answer(WIDE + insert, [], {}, { dialect: 'postgres' })
+  assert.deepEqual([error?.kind === 'cluster' && error.code, effect], ['UNKNOWN_OUTCOME', 'unknown'])
+})
