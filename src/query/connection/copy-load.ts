@@ -31,6 +31,7 @@ import { checkPolicies, refuseUnderPolicies } from '../privileges/row-security.t
 import { type Routine, RoutineError, type RoutineRun } from '../routines/routine-run.ts'
 import { enterHome } from '../routing/enter-home.ts'
 import { chooseRoute, type RoutingState, routingStateOf } from '../routing/route.ts'
+import { refuseRestart } from '../runtime/attempt-loop.ts'
 import { failed, Restart, thrownError } from '../runtime/outcome.ts'
 import { reportOfWrite } from '../runtime/reports.ts'
 import type { ReadDeps } from '../scans/reads.ts'
@@ -202,7 +203,9 @@ export class CopyLoad {
       })
       this.#count = yield* write.end()
     } catch (thrown) {
-      if (thrown instanceof Restart) throw new SqlFailure('CONCURRENT_UPDATE', ['schema change'])
+      // No line of the input is to blame for a schema change.
+      const refusal = refuseRestart(thrown, 'CONCURRENT_UPDATE', ['schema change'])
+      if (refusal !== thrown) throw refusal
       throw this.#atLine(new RoutineError(write.locate(this.#run.errorOf(thrown).error), false), lines)
     } finally {
       write.close()
