@@ -12,6 +12,7 @@ import {
   acknowledge,
   answerPreVote,
   answerVote,
+  commitIfAnnounced,
   deposeStaleLeader,
   hearLeader,
   receiveAppend,
@@ -23,6 +24,7 @@ import { changeConf } from './membership.ts'
 import type { Message } from './messages.ts'
 import { ReadyBuilder } from './ready.ts'
 import {
+  announceSync,
   broadcastCommitIndex,
   broadcastHeartbeats,
   commitIsBehind,
@@ -89,6 +91,11 @@ export class RaftCore {
   /** Everything up to here is on this node's disk and part of its log. */
   get stableIndex(): Index {
     return this.#state.log.stableIndex
+  }
+
+  /** R22: the highest index that the leader has announced as synced. A follower may have applied it already. */
+  get announcedIndex(): Index {
+    return this.#state.announcedIndex
   }
 
   /** The active configuration, which is the last one applied. */
@@ -238,6 +245,7 @@ export class RaftCore {
     state.log.commitDurable(state.persistence.durableCommit)
     for (const message of state.outbox.release(number, state.peerId)) this.step(message)
     if (state.isLeader) leader.countOwnCopy(state)
+    else commitIfAnnounced(state)
   }
 
   /** Reports that entries up to `index` are applied. A configuration entry needs applyConfChange() first. */
@@ -289,6 +297,19 @@ export class RaftCore {
    */
   readIndex(): number | null {
     return this.#state.isLeader ? this.#state.reads.queue() : null
+  }
+
+  /**
+   * R22: returns the index for the reads of a follower, if its request needs no ReadIndex round, and otherwise null.
+   * `term` is the one that `peer` had after those reads were queued.
+   */
+  readIndexOf(peer: PeerId, term: Term): Index | null {
+    return this.#state.isConfirmedBy(peer, term) ? this.#state.readIndex : null
+  }
+
+  /** R22, on the leader of three voters: lets each follower commit what both have synced. Reads then wait for that. */
+  announceSync(): void {
+    if (this.#state.isLeader) announceSync(this.#state)
   }
 
   /** Transfers leadership to `target`, giving up after one election timeout. Proposals are refused meanwhile. */

@@ -69,8 +69,18 @@ function commitFromLeader(state: CoreState, index: Index): void {
   state.trace?.({ kind: 'commit', index, byCounting: false })
 }
 
+/** R22: the announcement may arrive before or after this node's own sync, and even before the entries. */
+export function commitIfAnnounced(state: CoreState): void {
+  if (state.installing === null && state.commitAnnounced())
+    state.trace?.({ kind: 'commit', index: state.log.commitIndex, byCounting: true })
+}
+
 export function receiveHeartbeat(state: CoreState, message: Heartbeat): void {
   if (state.installing === null) commitFromLeader(state, message.commitIndex)
+  if (message.syncedIndex !== undefined) {
+    state.announcedIndex = Math.max(state.announcedIndex, message.syncedIndex)
+    commitIfAnnounced(state)
+  }
   if (message.isNews) return
   state.outbox.send({
     kind: 'heartbeatResponse',

@@ -212,7 +212,7 @@ export function readRoundIsDue(state: CoreState): boolean {
 }
 
 export function startReadRound(state: CoreState): void {
-  state.reads.start(state.log.commitIndex)
+  state.reads.start(state.readIndex)
   confirmRounds(state)
   if (state.reads.inFlight) broadcastHeartbeats(state, false)
 }

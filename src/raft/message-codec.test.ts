@@ -64,6 +64,14 @@ const plain: fc.Arbitrary<Message> = fc.oneof(
     position: u64,
     isNews: fc.boolean(),
   }),
+  fc.record({
+    kind: fc.constant('heartbeat'),
+    ...envelope,
+    commitIndex: u64,
+    position: u64,
+    isNews: fc.boolean(),
+    syncedIndex: u64,
+  }),
   fc.record({ kind: fc.constant('heartbeatResponse'), ...envelope, position: u64, space: byte }),
   fc.record({
     kind: fc.constant('installSnapshot'),

@@ -4,7 +4,7 @@
  *   offset size
  *        0    1  version (1)
  *        1    1  kind
- *        2    1  flags (1 = reject, 2 = transfer, 4 = commit index only, needs no response)
+ *        2    1  flags (1 = reject, 2 = transfer, 4 = commit index only, needs no response, 8 = has syncedIndex)
  *        3    1  space
  *        4    4  body size; newer versions may add fields at the end of a body, older readers skip them
  *        8   24  from, to, term
@@ -17,7 +17,7 @@
  *    4  voteResponse         -
  *    5  appendEntries        prevIndex, prevTerm, commitIndex, number of entries
  *    6  appendResponse       index, hintIndex, hintTerm
- *    7  heartbeat            commitIndex, position
+ *    7  heartbeat            commitIndex, position, syncedIndex (with flag 8)
  *    8  heartbeatResponse    position
  *    9  installSnapshot      index, term, ConfState
  *   10  timeoutNow           -
@@ -36,6 +36,7 @@ const HEADER_SIZE = 32
 const REJECT = 1
 const TRANSFER = 2
 const COMMIT_ONLY = 4
+const SYNCED = 8
 
 const KINDS = [
   'requestPreVote',
@@ -80,7 +81,8 @@ export function encodeMessage(message: Message): Buffer[] {
 
 function flagsOf(message: Message): number {
   if ('reject' in message) return message.reject ? REJECT : 0
-  if (message.kind === 'heartbeat') return message.isNews ? COMMIT_ONLY : 0
+  if (message.kind === 'heartbeat')
+    return (message.isNews ? COMMIT_ONLY : 0) | (message.syncedIndex === undefined ? 0 : SYNCED)
   return message.kind === 'requestVote' && message.transfer ? TRANSFER : 0
 }
 
@@ -93,8 +95,10 @@ function bodyOf(message: Message): number[] {
       return [message.prevIndex, message.prevTerm, message.commitIndex, message.entries.length]
     case 'appendResponse':
       return [message.index, message.hintIndex, message.hintTerm]
-    case 'heartbeat':
-      return [message.commitIndex, message.position]
+    case 'heartbeat': {
+      const { commitIndex, position, syncedIndex } = message
+      return syncedIndex === undefined ? [commitIndex, position] : [commitIndex, position, syncedIndex]
+    }
     case 'heartbeatResponse':
       return [message.position]
     case 'installSnapshot':
@@ -108,7 +112,7 @@ function bodyOf(message: Message): number[] {
   }
 }
 
-/** u64 fields in a body, by kind number - 1. */
+/** The required u64 fields of a body, by kind number - 1. */
 const BODY_FIELDS = [2, 0, 2, 0, 4, 3, 2, 1, 2, 0] as const
 
 /** Reads a message of `group`; its entries are views of `bytes`. Null when it is not valid. */
@@ -137,7 +141,7 @@ function envelope(bytes: Buffer): { from: number; to: number; term: number } {
 
 type PlainKind = Exclude<Message['kind'], 'appendEntries' | 'installSnapshot'>
 
-function decodePlain(bytes: Buffer, kind: PlainKind): Message {
+function decodePlain(bytes: Buffer, kind: PlainKind): Message | null {
   const { from, to, term } = envelope(bytes)
   const reject = ((bytes[2] as number) & REJECT) !== 0
   const space = bytes[3] as number
@@ -158,7 +162,10 @@ function decodePlain(bytes: Buffer, kind: PlainKind): Message {
     }
     case 'heartbeat': {
       const isNews = ((bytes[2] as number) & COMMIT_ONLY) !== 0
-      return { kind, from, to, term, commitIndex: field(0), position: field(1), isNews }
+      const heartbeat = { kind, from, to, term, commitIndex: field(0), position: field(1), isNews }
+      if (((bytes[2] as number) & SYNCED) === 0) return heartbeat
+      const isValid = bytes.length >= HEADER_SIZE + 24 && isSafeU64(bytes, HEADER_SIZE + 16)
+      return isValid ? { ...heartbeat, syncedIndex: field(2) } : null
     }
     case 'heartbeatResponse':
       return { kind, from, to, term, position: field(0), space }

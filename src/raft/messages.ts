@@ -71,6 +71,8 @@ export interface Heartbeat extends Envelope {
   readonly position: number
   /** The heartbeat only announces the commit index and needs no response. Older versions respond anyway. */
   readonly isNews: boolean
+  /** R22: the leader's log is durable up to here, so whatever the receiver has synced of it is committed. */
+  readonly syncedIndex?: Index
 }
 
 export interface HeartbeatResponse extends Envelope {

@@ -200,7 +200,7 @@ export class RaftLog {
     this.#commitIndex = index
   }
 
-  /** Raft 5.4.2: a leader commits by counting replicas only for entries of its own term. Returns true on progress. */
+  /** Raft 5.4.2: counting replicas commits only entries of the current term. Returns true on progress. */
   commitInTerm(index: Index, term: Term): boolean {
     if (index <= this.#commitIndex || !this.matchTerm(index, term)) return false
     this.commitTo(index)

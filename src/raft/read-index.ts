@@ -1,6 +1,6 @@
 /**
  * ReadIndex: linearizable reads without a log entry (Raft thesis 6.4; R3). Every read gets a position that is never
- * reused. A round covers all reads queued before its heartbeats are sent, and its index is the commit index at that
+ * reused. A round covers all reads queued before its heartbeats are sent, and has the leader's read index of that
  * time. It is confirmed when a quorum has answered a heartbeat of this term with a position at or beyond the round's.
  * Later reads are batched into the next round. If responses are slow, that round starts after one tick, so a read waits
  * only for its own round. Invariant: answered <= started <= issued.
@@ -66,10 +66,10 @@ export class ReadIndexRounds {
   }
 
   /** Begins a round for all queued reads. The caller sends its heartbeats. */
-  start(commitIndex: Index): void {
+  start(index: Index): void {
     this.#started = this.#issued
     this.#isSpaced = false
-    this.#rounds.push({ last: this.#started, index: commitIndex })
+    this.#rounds.push({ last: this.#started, index })
   }
 
   /** Records a heartbeat response of this term. Returns false if it covers no round in flight. */

@@ -193,6 +193,20 @@ export function broadcastCommitIndex(state: CoreState, only: readonly PeerId[] |
   }
 }
 
+/**
+ * R22: tells the voters how far this leader's log is durable. They are still sent the commit index later, because an
+ * announcement may be lost, and older versions ignore it.
+ */
+export function announceSync(state: CoreState): void {
+  const syncedIndex = state.announceableIndex
+  if (syncedIndex <= state.readIndex) return
+  for (const progress of state.tracker.others) {
+    if (!state.tracker.isQuorumWith(progress.peer) || !maySendTo(state, progress)) continue
+    state.announcedIndex = syncedIndex
+    state.outbox.send({ ...heartbeatFor(state, progress, true), syncedIndex })
+  }
+}
+
 /** Raft thesis 3.10: tells the transfer target, which is up to date, to campaign. */
 export function sendTimeoutNow(state: CoreState): void {
   if (state.transferTarget === NO_PEER) return

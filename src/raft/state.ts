@@ -95,6 +95,9 @@ export class CoreState {
   /** Leader: entries wait to be durable here before they are sent. */
   heldBack = false
 
+  /** R22: the highest index that the leader of this term has announced as synced. Cleared on every change of role. */
+  announcedIndex: Index = 0
+
   /** Follower: a leadership transfer arrived while a committed configuration was unapplied; campaign after it. */
   campaignWhenApplied = false
 
@@ -151,6 +154,26 @@ export class CoreState {
   /** R3: a new leader serves no reads before its first commit, and none can be confirmed without heartbeats. */
   get canStartReads(): boolean {
     return this.role === 'leader' && this.termCommitted && !this.heartbeatsWithheld
+  }
+
+  /** R22, on the leader: every entry that some node may know to be committed is at or below this index. */
+  get readIndex(): Index {
+    return Math.max(this.log.commitIndex, this.announcedIndex)
+  }
+
+  /** R22: whether a read request that `peer` made in `term` proves by itself that this node was still the leader. */
+  isConfirmedBy(peer: PeerId, term: Term): boolean {
+    return term === this.term && this.canStartReads && this.tracker.isQuorumWith(peer)
+  }
+
+  /** R22: the index that this leader may announce as synced; 0 while a configuration is pending. */
+  get announceableIndex(): Index {
+    return this.log.hasPendingConfig ? 0 : this.log.stableIndex
+  }
+
+  /** R22, on a follower: commits what both it and the leader have synced. Returns true on progress. */
+  commitAnnounced(): boolean {
+    return this.log.commitInTerm(Math.min(this.announcedIndex, this.log.stableIndex), this.term)
   }
 
   /** Between `from` and 2 * `from` ticks. */

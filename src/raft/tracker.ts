@@ -3,7 +3,7 @@
  * evaluates all quorums.
  */
 import type { PeerId } from '../protocol/members.ts'
-import { allPeers, assertConf, isVoter } from './membership.ts'
+import { allPeers, assertConf, isJoint, isVoter } from './membership.ts'
 import { Progress, type WindowLimits } from './progress.ts'
 import { jointIndex, jointVote, type VoteResult } from './quorum.ts'
 import type { ConfState, Index } from './types.ts'
@@ -40,6 +40,12 @@ export class ProgressTracker {
 
   get selfIsVoter(): boolean {
     return isVoter(this.#conf, this.#self)
+  }
+
+  /** R22: whether `peer` is another of exactly three voters, so that it and this voter are a quorum by themselves. */
+  isQuorumWith(peer: PeerId): boolean {
+    const { voters } = this.#conf
+    return voters.length === 3 && !isJoint(this.#conf) && peer !== this.#self && voters.includes(peer)
   }
 
   /** Activates `conf`. New members are probed with the last entry, and count as active to give them time to respond. */

@@ -31,6 +31,7 @@ export function enterRole(state: CoreState, role: Role, term: Term): void {
   state.termCommitted = false
   state.sendDue = false
   state.heldBack = false
+  state.announcedIndex = 0
   state.campaignWhenApplied = false
 }
 

@@ -154,6 +154,10 @@ export class Dispatcher {
     if (consistency === 'stale') return this.#readStale(read, options.minRevision ?? 0)
     if (consistency === 'leader' && this.#replica.leading) return this.#readOnLeader(read)
     this.#replica.prefetcher.onRead(command)
+    this.#readLinearizable(read)
+  }
+
+  #readLinearizable(read: PendingRead): void {
     this.#replica.clients.gate.submit(read)
     this.#supervisor.wake()
   }
@@ -171,10 +175,22 @@ export class Dispatcher {
     })
   }
 
-  /** Reads the leader's applied state without ReadIndex, after the earlier writes of the same connection. */
+  /**
+   * Reads the leader's applied state without ReadIndex, after the earlier writes of the same connection, and after
+   * those that a follower may have acknowledged already (R22).
+   */
   #readOnLeader(read: PendingRead): void {
-    read.nowMs = this.#replica.time.nowMs()
-    if (!waitsForWrite(read)) this.#replica.clients.runner.serve(read)
+    const replica = this.#replica
+    const { applier, clients, time } = replica
+    const { announcedIndex } = replica.core
+    const isReady = (): boolean => applier.index >= announcedIndex || !replica.leading
+    clients.waiters.wait(isReady, read.deadlineMs, (inTime) => {
+      if (read.done === null) return
+      if (!inTime) return refuseRead(read, 'BEHIND')
+      if (!replica.leading) return this.#readLinearizable(read)
+      read.nowMs = time.nowMs()
+      if (!waitsForWrite(read)) clients.runner.serve(read)
+    })
   }
 
   #submitWrite(write: PendingWrite): void {

@@ -4,7 +4,7 @@
  *
  *   forward       u64 stream, u32 frame number, runs (protocol/runs.ts)
  *   refuse        u64 stream, u32 frame number, u8 reason
- *   readRequest   u32 request, u8 flags (1 = a tick up to `stamp` is wanted), u64 stamp
+ *   readRequest   u32 request, u8 flags (1 = a tick up to `stamp` is wanted), u64 stamp, u64 term (optional)
  *   readResponse  u32 request, u64 index, u64 stamp (the leader's log clock, ms)
  *   openSession   boot id, UTF-8
  */
@@ -46,18 +46,25 @@ export interface ReadIndexRequest {
   readonly request: number
   /** When above 0: a tick entry with at least this stamp is wanted too (R12). */
   readonly tickMs: number
+  /** R22: the gateway's term, taken after the reads were queued; 0 if it is not known. */
+  readonly term: number
 }
 
 export function encodeReadIndexRequest(request: ReadIndexRequest): Buffer {
-  const out = Buffer.allocUnsafe(13)
+  const out = Buffer.allocUnsafe(21)
   writeU32(out, 0, request.request)
   out[4] = request.tickMs > 0 ? 1 : 0
   writeU64(out, 5, Math.ceil(request.tickMs))
+  writeU64(out, 13, request.term)
   return out
 }
 
 export function decodeReadIndexRequest(payload: Buffer): ReadIndexRequest {
-  return { request: readU32(payload, 0), tickMs: payload[4] === 1 ? readU64(payload, 5) : 0 }
+  return {
+    request: readU32(payload, 0),
+    tickMs: payload[4] === 1 ? readU64(payload, 5) : 0,
+    term: payload.length >= 21 ? readU64(payload, 13) : 0,
+  }
 }
 
 export interface ReadIndexResponse {

@@ -248,6 +248,7 @@ export class Replica {
       const [first] = ready.entries
       if (first !== undefined) this.stages.onAppended(first.index, ready.entries.at(-1)?.index ?? 0, nowMs)
       this.stages.onCommitted(this.core.commitIndex, nowMs)
+      this.leaderSide.announcer.committed(nowMs)
       for (const read of ready.reads) this.leaderSide.readIndex.confirmed(read)
       const offer = ready.installSnapshot
       if (offer !== null) this.installer.offered(offer.from, offer.meta.index, nowMs)
@@ -288,8 +289,10 @@ export class Replica {
 
   #durable(number: number, lastIndex: number): void {
     if (this.#stopped) return
-    this.stages.onSynced(lastIndex, this.#options.clock.monotonicMs())
+    const nowMs = this.#options.clock.monotonicMs()
+    this.stages.onSynced(lastIndex, nowMs)
     this.core.persisted(number)
+    this.leaderSide.announcer.synced(nowMs)
     if (this.#isDue()) this.schedule()
   }
 
@@ -545,6 +548,7 @@ export class Replica {
     // M4: the groups that this node leads can keep the connection's queue full, which must not starve this one.
     const mayWait = (): boolean => engine.sharding.count === 0 || this.clients.forwarder.hasFramesInFlight
     return {
+      term: () => this.core.term,
       forward: (leader, chunks) => {
         if (leader !== self.peerId) return this.#wire.forward(leader, chunks)
         return this.leaderSide.proposer.receive(leader, Buffer.concat(chunks), clock.monotonicMs())

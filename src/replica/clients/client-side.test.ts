@@ -31,6 +31,7 @@ function fixture(options: { engine?: object; store?: object } = {}) {
     engine,
     store: { whenExpected: () => false, ...options.store },
     link: {
+      term: () => 1,
       forward: () => true,
       isCongested: () => false,
       requestReadIndex: (_: number, request: ReadIndexRequest) => asked.push(request) > 0,

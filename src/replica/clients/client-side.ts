@@ -31,6 +31,8 @@ const SESSION_BACKOFF: Backoff = { initialMs: 200, maxMs: 3_200 }
 
 /** The client side's link to the leader. Each send returns false if the message certainly did not arrive. */
 export interface LeaderLink {
+  /** The Raft core's term right now. setLeader() reports a change only later in the event-loop iteration. */
+  term(): number
   forward(leader: PeerId, chunks: readonly Buffer[]): boolean
   /** Much forwarded data is still queued in this node's connection to the leader. */
   isCongested(leader: PeerId): boolean
@@ -97,7 +99,8 @@ export class ClientSide {
       },
     })
     this.gate = new ReadIndexGate({
-      ask: (request) => this.#leader !== 0 && link.requestReadIndex(this.#leader, request),
+      ask: ({ request, tickMs }) =>
+        this.#leader !== 0 && link.requestReadIndex(this.#leader, { request, tickMs, term: link.term() }),
       serve: (read) => this.runner.serve(read),
       whenExpected: (done) => store.whenExpected(done),
       hasQuorum,
@@ -122,6 +125,7 @@ export class ClientSide {
     this.#leader = leader
     this.forwarder.setLeader(leader)
     this.gate.restart(this.runner.takeWaiting())
+    this.waiters.applied()
     this.#resetSessionBackoff()
   }
 

@@ -8,7 +8,7 @@ import type { OrderedSession, PendingRead, PendingWrite } from './pending.ts'
 import { ReadIndexGate } from './read-index-gate.ts'
 
 function fixture(firstRequest = 1) {
-  const asked: ReadIndexRequest[] = []
+  const asked: Omit<ReadIndexRequest, 'term'>[] = []
   const served: PendingRead[] = []
   const errors: (string | null)[] = []
   const expecting: (() => void)[] = []

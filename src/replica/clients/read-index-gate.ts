@@ -1,6 +1,6 @@
 /**
  * ReadIndex on the gateway node (R3): the gate for linearizable reads of this node's clients. All reads that are queued
- * before a ReadIndex round is sent share it. The leader confirms the round with its commit index
+ * before a ReadIndex round is sent share it. The leader confirms the round with an index
  * (leader/read-index.ts). A read is served once that index is applied here and the preceding write of its connection is
  * resolved. Reads have no effects, so a round that times out is repeated, and the first answer counts.
  */
@@ -34,7 +34,7 @@ const NONE: readonly ReadIndexRound[] = []
 
 export interface ReadIndexGateOptions {
   /** Sends the request to the leader. Returns false if there is none or the request was certainly not sent. */
-  readonly ask: (request: ReadIndexRequest) => boolean
+  readonly ask: (request: Omit<ReadIndexRequest, 'term'>) => boolean
   /** Runs the read now: every condition of R3 holds. */
   readonly serve: (read: PendingRead) => void
   /** G6: calls back when the records of all reads so far are in memory; false: there is nothing to wait for. */

@@ -18,6 +18,7 @@ import { LeaderState } from './leader-state.ts'
 import { Proposer } from './proposer.ts'
 import { ReadIndexRequests } from './read-index.ts'
 import { SnapshotSender } from './snapshot-sender.ts'
+import { SyncAnnouncer } from './sync-announcer.ts'
 
 /** An entry is old to linearizable reads after this share of the hold limit. docs/guides/retries.md relies on it. */
 const OLD_SHARE = 0.75
@@ -30,7 +31,7 @@ export interface GatewayLink {
 }
 
 export interface LeaderSideOptions
-  extends Pick<ReplicaOptions, 'group' | 'clock' | 'random' | 'store' | 'engine' | 'loop'> {
+  extends Pick<ReplicaOptions, 'group' | 'clock' | 'random' | 'store' | 'engine' | 'loop' | 'transport'> {
   readonly self: PeerId
   readonly core: RaftCore
   readonly time: LogTime
@@ -52,6 +53,7 @@ export class LeaderSide {
   readonly readIndex: ReadIndexRequests
   readonly sender: SnapshotSender
   readonly commitNotifier: CommitNotifier
+  readonly announcer: SyncAnnouncer
   readonly upgrader: ClusterVersionUpgrader
   readonly #core: RaftCore
   readonly #backlog: Backlog
@@ -93,11 +95,13 @@ export class LeaderSide {
       refuse: (gateway, header, reason) => link.refuse(gateway, header, reason),
     })
     this.readIndex = new ReadIndexRequests({
-      readIndex: () => (this.leaderState.leading ? core.readIndex() : null),
-      isElected: () => core.role === 'leader',
+      core,
+      isLeading: () => this.leaderState.leading,
       stampMs: () => time.nowMs(),
       tick: (stampMs) => this.leaderState.wantTick(stampMs),
       respond: (to, response) => {
+        // This may be the first thing that the process does after a stall.
+        this.#backlog.note(core.lastIndex, clock.monotonicMs())
         const index = Math.max(response.index, this.#backlog.oldIndex)
         link.respond(to, { ...response, index })
         if (to !== self) this.commitNotifier.notifySoon(to)
@@ -118,6 +122,7 @@ export class LeaderSide {
       pump: options.pump,
       schedule,
     })
+    this.announcer = new SyncAnnouncer({ core, proposer: this.proposer, transport: options.transport })
   }
 
   /** Leadership began, ended, or passed through another term: nothing queued or waiting survives. */
@@ -125,6 +130,7 @@ export class LeaderSide {
     this.proposer.clear()
     this.#backlog.clear()
     this.readIndex.clear()
+    this.announcer.clear()
     this.sender.drop(null)
     this.leaderState.restart(firstIndex, appliedIndex)
   }

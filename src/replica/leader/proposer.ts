@@ -143,6 +143,11 @@ export class Proposer {
     return this.#remote.splice(0, next < 0 ? this.#remote.length : next).map(({ gateway }) => gateway)
   }
 
+  /** The last entry up to `index` that has commands of another node, unless takeRemote() has reported it. */
+  lastRemote(index: number): RemoteCommands | undefined {
+    return this.#remote.findLast((remote) => remote.index <= index)
+  }
+
   /** Leadership is lost. Nothing in the queue was proposed, and the gateways resend it. */
   clear(): void {
     this.#streams.clear()

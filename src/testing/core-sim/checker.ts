@@ -3,7 +3,7 @@
  * what no node can check alone. A broken invariant throws RaftViolation.
  */
 import { EntryKind } from '../../protocol/entry.ts'
-import { allPeers } from '../../raft/membership.ts'
+import { allPeers, EMPTY_CONF } from '../../raft/membership.ts'
 import type { Message } from '../../raft/messages.ts'
 import type { ConfState, Ready } from '../../raft/types.ts'
 import type { RaftSimNode } from './node.ts'
@@ -43,10 +43,14 @@ export class RaftChecker {
   readonly #committedIn: number[] = [0]
   /** The configuration in force after applying an index, as text. */
   readonly #confs = new Map<number, string>()
+  /** The last one that any node has applied. A lagging follower may commit an entry of it without knowing it. */
+  #newestConf = { index: 0, conf: EMPTY_CONF }
   /** Reads in flight: (node, position) -> the commit index known anywhere when it was asked for. */
   readonly #reads = new Map<string, number>()
   leaders = 0
   reads = 0
+  directReads = 0
+  earlyCommits = 0
 
   /** The highest index committed on any node. */
   get maxCommitted(): number {
@@ -93,7 +97,12 @@ export class RaftChecker {
     if (core.role === 'leader') this.#leader(node, seen)
     else seen.leading = false
     check(core.commitIndex >= seen.commitIndex, 'commit index never falls', () => `node ${node.id}`)
-    if (core.role === 'leader' && core.commitIndex > seen.commitIndex) this.#checkLeaderCommit(node, seen)
+    if (core.role === 'leader') {
+      if (core.commitIndex > seen.commitIndex) this.#checkCountedCommit(node, seen, core.confState)
+    } else if (core.commitIndex > this.maxCommitted) {
+      this.earlyCommits++
+      this.#checkCountedCommit(node, seen, this.#newestConf.conf)
+    }
   }
 
   #leader(node: RaftSimNode, seen: NodeHistory): void {
@@ -121,9 +130,9 @@ export class RaftChecker {
     this.#votes.set(key, candidate)
   }
 
-  /** Checks a leader that advanced its commit index by counting replicas. */
-  #checkLeaderCommit(node: RaftSimNode, seen: NodeHistory): void {
-    const { commitIndex, term, confState } = node.running
+  /** Checks a commit index that a leader found by counting replicas, or a follower by an announcement (R22). */
+  #checkCountedCommit(node: RaftSimNode, seen: NodeHistory, confState: ConfState): void {
+    const { commitIndex, term } = node.running
     seen.commitIndex = commitIndex
     const { visible } = node.disk
     check(visible.term(commitIndex) === term, 'commits by counting its own term', () => `${commitIndex}`)
@@ -244,6 +253,16 @@ export class RaftChecker {
       const before = this.#appenderOfTerm.get(term) ?? node.id
       check(before === node.id, 'one appender per term', () => `${before} and ${node.id} in term ${term}`)
       this.#appenderOfTerm.set(term, node.id)
+    } else if (kind === 'heartbeat' && message.syncedIndex !== undefined) {
+      this.#announcement(node, message.syncedIndex)
+    }
+  }
+
+  /** R22: an announcement covers only entries for which the applied configuration is in force. */
+  #announcement(node: RaftSimNode, syncedIndex: number): void {
+    for (let index = this.#of(node).appliedIndex + 1; index <= syncedIndex; index++) {
+      const isConfig = node.disk.visible.entry(index)?.kind === EntryKind.config
+      check(!isConfig, 'no pending configuration is announced', () => `node ${node.id}: ${index}`)
     }
   }
 
@@ -306,6 +325,7 @@ export class RaftChecker {
       () => `node ${node.id} at ${index}: ${text}, not ${before}`,
     )
     this.#confs.set(index, text)
+    if (index > this.#newestConf.index) this.#newestConf = { index, conf }
     for (const peer of allPeers(conf)) {
       const member = this.#nodes.get(peer)
       if (member !== undefined) member.joined = true
@@ -330,16 +350,26 @@ export class RaftChecker {
     if (last >= 0) this.configured(node, last, conf)
   }
 
-  readAsked(node: RaftSimNode, position: number): void {
-    this.#reads.set(`${node.id}/${node.generation}/${position}`, this.maxCommitted)
+  readAsked(node: RaftSimNode, position: number, required: number): void {
+    this.#reads.set(`${node.id}/${node.generation}/${position}`, required)
   }
 
-  /** R3: the answer covers everything that was committed anywhere when the read was asked for. */
   readAnswered(node: RaftSimNode, position: number, index: number): void {
     const key = `${node.id}/${node.generation}/${position}`
     const required = this.#reads.get(key)
     check(required !== undefined, 'a read is answered once', () => `node ${node.id}, position ${position}`)
     this.#reads.delete(key)
+    this.#checkRead(node, index, required)
+  }
+
+  /** R22: a follower's request was answered without a round. */
+  readConfirmedItself(node: RaftSimNode, index: number, required: number): void {
+    this.directReads++
+    this.#checkRead(node, index, required)
+  }
+
+  /** R3: the answer covers everything that any node knew to be committed when the read was asked for. */
+  #checkRead(node: RaftSimNode, index: number, required: number): void {
     this.reads++
     check(
       index >= required,

@@ -1,6 +1,6 @@
 /**
- * Fault injector of the Raft simulation: crashes, pauses, partitions, disk stalls, false leader-failure hints,
- * membership changes, leadership transfers and compactions. Each kind has its own rate and random generator.
+ * Fault injector of the Raft simulation: crashes, pauses, partitions, disk stalls, stopped clocks, false leader-failure
+ * hints, membership changes, leadership transfers and compactions. Each kind has its own rate and random generator.
  */
 import type { Random } from '../../lib/random.ts'
 import { allPeers, isVoter } from '../../raft/membership.ts'
@@ -44,6 +44,7 @@ export class RaftFaultInjector {
     this.#every('compact', params.compactMs, (random) => this.#compact(random))
     this.#every('hint', params.hintMs, (random) => this.#hint(random))
     this.#every('stall', params.stallMs, (random) => this.#stall(random))
+    this.#every('strand', params.strandMs, (random) => this.#strand(random))
   }
 
   /** Heals all faults: every node ever started runs again, unpaused and with a healthy disk. */
@@ -53,6 +54,7 @@ export class RaftFaultInjector {
     for (const node of this.#cluster.nodes) {
       node.pausedUntil = 0
       node.stalledUntil = 0
+      node.clockStoppedUntil = 0
       node.healthyDisk = true
       if (node.core === null) node.start()
       else node.call((core) => core.setHeartbeatsWithheld(false))
@@ -137,6 +139,33 @@ export class RaftFaultInjector {
     }
     this.#cluster.note(() => `partition, shape ${shape}, alone ${alone}, side ${[...side]}`)
     scheduler.after(random.below(500), () => {
+      if (!this.#ended) network.healLinks()
+    })
+    return true
+  }
+
+  /**
+   * Cuts the leader and one other node off from the rest, and stops their clocks, so that both go on in a term that may
+   * have ended. The other node may still hear the rest, and so follow a new leader while it can reach the old one.
+   */
+  #strand(random: Random): boolean {
+    const { network, nodes, scheduler } = this.#cluster
+    const leader = this.#leader(random)
+    const other = this.#pick(random, (node) => node !== leader)
+    if (leader === null || other === null) return false
+    const ms = 200 + random.below(400)
+    const isBridge = random.float() < 0.3
+    this.#cluster.note(() => `strand ${leader.id} with ${other.id} for ${ms} ms`)
+    for (const node of isBridge ? [leader] : [leader, other]) {
+      node.clockStoppedUntil = scheduler.now + ms
+      for (const { id } of nodes) {
+        if (id === leader.id || id === other.id) continue
+        network.block(node.id, id)
+        network.block(id, node.id)
+      }
+    }
+    if (isBridge) network.block(leader.id, other.id)
+    scheduler.after(ms, () => {
       if (!this.#ended) network.healLinks()
     })
     return true

@@ -12,8 +12,34 @@ import { RaftLog } from '../../raft/raft-log.ts'
 import { ReadIndexRounds } from '../../raft/read-index.ts'
 import { CoreState } from '../../raft/state.ts'
 import { ProgressTracker } from '../../raft/tracker.ts'
+import type { ConfState } from '../../raft/types.ts'
 import { intercept, patch, patchGetter, undoAll } from '../patch.ts'
 import { RaftSimDisk } from './disk.ts'
+import type { RaftSimParams } from './params.ts'
+
+type PairRule = (conf: ConfState, peer: PeerId) => boolean
+
+const isLearnerOfThree: PairRule = (conf, peer) => conf.voters.length === 3 && conf.learners.includes(peer)
+const isOneOfFive: PairRule = ({ voters }, peer) => voters.length === 5 && voters.includes(peer)
+const isOneOfThree: PairRule = ({ voters }, peer) => voters.length === 3 && voters.includes(peer)
+
+/** Lets the peers that `isQuorum` accepts use one of the two shortcuts of R22. */
+function wrongPair(shortcut: 'commit' | 'read', isQuorum: PairRule): () => void {
+  let isReading = false
+  return undoAll(
+    intercept(CoreState.prototype, 'isConfirmedBy', ({ original }, peer, term) => {
+      isReading = true
+      const isConfirmed = original(peer, term)
+      isReading = false
+      return isConfirmed
+    }),
+    intercept(ProgressTracker.prototype, 'isQuorumWith', ({ self, original }, peer) => {
+      const isOther = self.others.some((other) => other.peer === peer)
+      const hasBug = isReading === (shortcut === 'read')
+      return original(peer) || (hasBug && isOther && isQuorum(self.conf, peer))
+    }),
+  )
+}
 
 const BUGS = {
   /** The vote is not written (Raft 5.2). */
@@ -132,6 +158,41 @@ const BUGS = {
   outdatedConfCampaigns: () => patchGetter(RaftLog.prototype, 'hasUnappliedConfig', () => false),
   /** Proposals follow a configuration entry that is not applied yet. */
   proposalsBehindConf: () => patchGetter(RaftLog.prototype, 'hasPendingConfig', () => false),
+  /** R22: a learner and the leader count as a quorum. */
+  learnerCommitsEarly: () => wrongPair('commit', isLearnerOfThree),
+  learnerConfirmsRead: () => wrongPair('read', isLearnerOfThree),
+  /** R22: two of five voters count as a quorum. */
+  twoOfFiveCommit: () => wrongPair('commit', isOneOfFive),
+  twoOfFiveConfirmRead: () => wrongPair('read', isOneOfFive),
+  /** R22: two of the three new voters count as a quorum of a joint configuration. */
+  jointCommitsEarly: () => wrongPair('commit', isOneOfThree),
+  jointConfirmsRead: () => wrongPair('read', isOneOfThree),
+  /** R22: a leader announces entries while a configuration is pending. */
+  pendingConfAnnounced: () =>
+    patchGetter(CoreState.prototype, 'announceableIndex', (self) => self.log.stableIndex),
+  /** R22: a leader announces entries before its own sync. */
+  announcedBeforeSync: () =>
+    patchGetter(CoreState.prototype, 'announceableIndex', ({ log }) =>
+      log.hasPendingConfig ? 0 : log.lastIndex,
+    ),
+  /** R22: an announcement commits a follower's entries of an older term. */
+  oldTermCommitsEarly: () =>
+    intercept(CoreState.prototype, 'commitAnnounced', ({ self }) => {
+      self.log.commitTo(Math.min(self.announcedIndex, self.log.stableIndex))
+      return false
+    }),
+  /** R22: a read gets the leader's commit index, although a follower may know a higher one. */
+  readUsesCommitIndex: () => patchGetter(CoreState.prototype, 'readIndex', (self) => self.log.commitIndex),
+  /** R22: a request confirms its reads whatever its term. */
+  requestTermIgnored: () =>
+    intercept(CoreState.prototype, 'isConfirmedBy', ({ self, original }, peer) => original(peer, self.term)),
+  /** R22: a follower's request also confirms the reads of other nodes that wait for a round. */
+  requestConfirmsOthers: () =>
+    intercept(CoreState.prototype, 'isConfirmedBy', ({ self, original }, peer, term) => {
+      const isConfirmed = original(peer, term)
+      while (isConfirmed && self.reads.inFlight) self.reads.confirm()
+      return isConfirmed
+    }),
 } satisfies Record<string, () => () => void>
 
 export type RaftBug = keyof typeof BUGS
@@ -149,6 +210,23 @@ const RARE: readonly RaftBug[] = [
 
 /** Bugs that a few hundred seeds find. */
 export const raftBugs = (Object.keys(BUGS) as RaftBug[]).filter((name) => !RARE.includes(name))
+
+const CHANGING_MEMBERS = {
+  voters: 3,
+  spares: 4,
+  membershipMs: 30,
+  announcements: 1,
+  strandMs: 200,
+  crashMs: 0,
+  loss: 0,
+}
+
+/** Learners and joint configurations are short-lived in most seeds, so the search for their bugs is directed. */
+export const paramsOfBugs: Partial<Record<RaftBug, Partial<RaftSimParams>>> = {
+  learnerConfirmsRead: CHANGING_MEMBERS,
+  jointCommitsEarly: CHANGING_MEMBERS,
+  jointConfirmsRead: CHANGING_MEMBERS,
+}
 
 export function isRaftBug(name: string): name is RaftBug {
   return name in BUGS

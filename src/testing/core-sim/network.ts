@@ -13,6 +13,8 @@ import type { RaftSimParams } from './params.ts'
 
 const PEERS = 64
 
+type Receive = (node: RaftSimNode) => void
+
 export class RaftSimNetwork {
   readonly #scheduler: RaftSimEventQueue
   readonly #params: RaftSimParams
@@ -59,17 +61,24 @@ export class RaftSimNetwork {
   }
 
   send(message: Message): void {
+    const arriving = this.#random.float() < this.#params.encoded ? throughCodec(message) : message
+    this.carry(message.from, message.to, (node) => {
+      this.onDeliver(arriving)
+      node.receive(arriving)
+    })
+  }
+
+  /** Carries a frame of any kind. `receive` is called each time that it arrives at a running node. */
+  carry(from: number, to: number, receive: Receive): void {
     this.sent++
-    const { loss, duplication, encoded } = this.#params
-    if (!this.isOpen(message.from, message.to) || this.#chance(loss)) {
+    if (!this.isOpen(from, to) || this.#chance(this.#params.loss)) {
       this.dropped++
       return
     }
-    const arriving = this.#random.float() < encoded ? throughCodec(message) : message
-    this.#deliver(arriving)
-    if (this.#chance(duplication)) {
+    this.#deliver(from, to, receive)
+    if (this.#chance(this.#params.duplication)) {
       this.duplicated++
-      this.#deliver(arriving)
+      this.#deliver(from, to, receive)
     }
   }
 
@@ -77,15 +86,15 @@ export class RaftSimNetwork {
     return !this.#healed && probability > 0 && this.#random.float() < probability
   }
 
-  #deliver(message: Message): void {
+  #deliver(from: number, to: number, receive: Receive): void {
     const { now } = this.#scheduler
     let arrival = now + this.#delay()
     if (this.#params.ordered) {
-      const link = message.from * PEERS + message.to
+      const link = from * PEERS + to
       arrival = Math.max(arrival, this.#lastArrival.get(link) ?? 0)
       this.#lastArrival.set(link, arrival)
     }
-    this.#scheduler.after(arrival - now, () => this.#arrive(message))
+    this.#scheduler.after(arrival - now, () => this.#arrive(to, receive))
   }
 
   #delay(): number {
@@ -95,15 +104,11 @@ export class RaftSimNetwork {
     return this.#chance(stragglers) ? delay * (1 + this.#random.below(100)) : delay
   }
 
-  #arrive(message: Message): void {
-    const node = this.#nodes.get(message.to)
+  #arrive(to: number, receive: Receive): void {
+    const node = this.#nodes.get(to)
     if (node === undefined || node.core === null) return
-    if (!node.isUp) {
-      node.later(0, () => this.#arrive(message))
-      return
-    }
-    this.onDeliver(message)
-    node.receive(message)
+    if (node.isUp) receive(node)
+    else node.later(0, () => this.#arrive(to, receive))
   }
 }
 

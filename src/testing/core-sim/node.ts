@@ -43,6 +43,8 @@ export class RaftSimNode {
   pausedUntil = 0
   /** Until then this node's disk completes nothing. */
   stalledUntil = 0
+  /** Until then its clock stands still, so it keeps its role, but it handles messages. */
+  clockStoppedUntil = 0
   /** After the faults end every disk is fast. */
   healthyDisk = false
   /** The node has been a member, so its id cannot be added again. */
@@ -136,17 +138,28 @@ export class RaftSimNode {
       const entry = encodeEntry(SIM_GROUP, core.term, core.lastIndex + 1, EntryKind.commands, [payload])
       return core.propose(entry)
     })
+    this.#mayAnnounce()
   }
 
   proposeConfChange(change: ConfChange): void {
     this.call((core) => core.proposeConfChange(change))
   }
 
-  read(): void {
+  /** Handles the read request that `from`, which may be this node, made in `term`. It must see `required`. */
+  read(from: number, term: number, required: number): void {
+    const { checker } = this.#world
     this.call((core) => {
+      const index = core.readIndexOf(from, term)
+      if (index !== null) return checker.readConfirmedItself(this, index, required)
       const position = core.readIndex()
-      if (position !== null) this.#world.checker.readAsked(this, position)
+      if (position !== null) checker.readAsked(this, position, required)
     })
+  }
+
+  /** R22: an announcement is safe at any time, also when the newest entries are not durable yet. */
+  #mayAnnounce(): void {
+    if (this.running.role === 'leader' && this.#random.float() < this.params.announcements)
+      this.call((core) => core.announceSync())
   }
 
   /** Makes the applied state durable and truncates the log prefix that it covers. */
@@ -160,7 +173,7 @@ export class RaftSimNode {
 
   #tickLater(): void {
     this.later(TICK_MS, () => {
-      this.call((core) => core.tick())
+      if (this.clockStoppedUntil <= this.#world.scheduler.now) this.call((core) => core.tick())
       this.#tickLater()
     })
   }
@@ -233,6 +246,7 @@ export class RaftSimNode {
     }
     this.#diskBusy = !this.disk.isIdle
     if (this.#diskBusy) this.#writeLater()
+    this.#mayAnnounce()
   }
 
   #applyLater(): void {

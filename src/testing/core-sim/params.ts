@@ -53,8 +53,11 @@ export interface RaftSimParams {
   readonly compactMs: number
   readonly hintMs: number
   readonly stallMs: number
+  readonly strandMs: number
   /** The number of applied entries that a compaction keeps. */
   readonly trailing: number
+  /** Probability that a leader announces its synced index after it has proposed or synced entries. */
+  readonly announcements: number
 }
 
 export function drawParams(random: Random): RaftSimParams {
@@ -103,5 +106,7 @@ export function drawParams(random: Random): RaftSimParams {
     hintMs: sometimes(0.4, () => between(50, 400)),
     stallMs: sometimes(0.3, () => between(150, 600)),
     trailing: random.below(10),
+    announcements: [0, 0.3, 1, 1][random.below(4)] ?? 0,
+    strandMs: sometimes(0.4, () => between(200, 600)),
   }
 }

@@ -36,6 +36,9 @@ export interface RaftSimReport {
   readonly committed: number
   readonly leaders: number
   readonly reads: number
+  /** R22: the reads that needed no round, and the commits that a follower knew of first. */
+  readonly directReads: number
+  readonly earlyCommits: number
   readonly messages: { readonly sent: number; readonly dropped: number; readonly duplicated: number }
   readonly faults: FaultCounts
   /** The broken invariant, or null. */
@@ -171,10 +174,19 @@ class Simulation implements RaftSimWorld, RaftSimCluster {
     return leaders[random.below(Math.max(leaders.length, 1))] ?? null
   }
 
-  /** Reads from every node that believes it leads, deposed ones included. A paused node reads on resuming. */
+  /** Every node asks each node that believes it leads, deposed ones included. A paused node reads on resuming. */
   #readEverywhere(): void {
-    for (const node of this.nodes) {
-      if (node.core?.role === 'leader') node.later(0, () => node.read())
+    for (const node of this.nodes) if (node.core !== null) node.later(0, () => this.#read(node))
+  }
+
+  #read(node: RaftSimNode): void {
+    const { term } = node.running
+    const required = this.checker.maxCommitted
+    const ask = (leader: RaftSimNode): void => leader.read(node.id, term, required)
+    for (const other of this.nodes) {
+      if (other.core?.role !== 'leader') continue
+      if (other === node) ask(node)
+      else this.network.carry(node.id, other.id, ask)
     }
   }
 
@@ -244,6 +256,8 @@ export function runCoreSeed(seed: number, options: RaftSimOptions = {}): RaftSim
     committed: checker.maxCommitted,
     leaders: checker.leaders,
     reads: checker.reads,
+    directReads: checker.directReads,
+    earlyCommits: checker.earlyCommits,
     messages: { sent: network.sent, dropped: network.dropped, duplicated: network.duplicated },
     faults: faults.counts,
     violation,
@@ -257,6 +271,8 @@ export interface RaftSimSummary {
   readonly committed: number
   readonly leaders: number
   readonly reads: number
+  readonly directReads: number
+  readonly earlyCommits: number
   readonly faults: FaultCounts
   /** Reports of seeds that broke an invariant, the first 20. */
   readonly failures: readonly RaftSimReport[]
@@ -276,7 +292,16 @@ export interface RaftSeedRange extends RaftSimOptions {
 /** Runs seeds from, from + 1, ...; a run that is not deterministic throws. */
 export function runCoreSeeds(range: RaftSeedRange): RaftSimSummary {
   const { from, count, stopAtFirst = false, checkEvery = 50 } = range
-  const total = { seeds: 0, events: 0, committed: 0, leaders: 0, reads: 0, failed: 0 }
+  const total = {
+    seeds: 0,
+    events: 0,
+    committed: 0,
+    leaders: 0,
+    reads: 0,
+    directReads: 0,
+    earlyCommits: 0,
+    failed: 0,
+  }
   const faults: FaultCounts = {}
   const failures: RaftSimReport[] = []
   for (let seed = from; seed < from + count; seed++) {
@@ -288,6 +313,8 @@ export function runCoreSeeds(range: RaftSeedRange): RaftSimSummary {
     total.committed += report.committed
     total.leaders += report.leaders
     total.reads += report.reads
+    total.directReads += report.directReads
+    total.earlyCommits += report.earlyCommits
     for (const [kind, times] of Object.entries(report.faults)) faults[kind] = (faults[kind] ?? 0) + times
     if (report.violation === null) continue
     total.failed++

@@ -1,6 +1,6 @@
 /**
  * Tests of simulated nodes on high-latency links. With default settings the cluster bootstraps, keeps its leader,
- * serves reads and writes on any node in a few round trips, and fails over quickly.
+ * serves reads and writes on any node in one round trip, and fails over quickly.
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -29,7 +29,7 @@ function meanMs(cluster: SmallCluster, machine: Machine, words: string[], expect
 }
 
 for (const rttMs of ROUND_TRIPS) {
-  test(`${rttMs} ms apart: reads and writes take a few round trips, at the leader and elsewhere`, () => {
+  test(`${rttMs} ms apart: reads and writes take one round trip, at the leader and elsewhere`, () => {
     const cluster = farApart(rttMs)
     const { leader, follower } = cluster
     const few = (trips: number): number => trips * rttMs * 1.15 + 10
@@ -42,9 +42,9 @@ for (const rttMs of ROUND_TRIPS) {
     const text = `${rttMs}: ${JSON.stringify(latencies)}`
     if (process.env.KVORUM_SHOW !== undefined) console.log(text)
     assert.ok(latencies.write < few(1), text)
-    assert.ok(latencies.writeElsewhere < few(2), text)
+    assert.ok(latencies.writeElsewhere < few(1), text)
     assert.ok(latencies.read < few(1), text)
-    assert.ok(latencies.readElsewhere < few(2), text)
+    assert.ok(latencies.readElsewhere < few(1), text)
   })
 
   test(`${rttMs} ms apart: a leader that nothing happens to stays, idle and at work`, () => {

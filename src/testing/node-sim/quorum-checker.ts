@@ -82,6 +82,7 @@ export class QuorumChecker {
       copy.stableTerm = log.term(stableIndex) ?? 0
     }
     if (core.role === 'leader') this.#checkCommit(copy)
+    else if (core.commitIndex !== copy.commitIndex) this.#checkEarlyCommit(copy)
     copy.commitIndex = core.commitIndex
     copy.conf = core.confState
     if (applier.index <= (this.#newest?.index ?? -1)) return
@@ -106,6 +107,16 @@ export class QuorumChecker {
     // The configuration may have changed in the same event, after the commit.
     const isEnough = [core.confState, copy.conf].some((conf) => this.#isOnQuorum(conf, index, core.term))
     check(isEnough, () => `${copy.name} committed entry ${index}: ${this.#describe(core.confState, index)}`)
+  }
+
+  /** R22: a follower may know of a commit before its leader, under the leader's configuration. */
+  #checkEarlyCommit({ name, core: { commitIndex: index, term } }: ReplicaView): void {
+    const leader = this.#leaders.get(term)?.core
+    if (leader === undefined || index <= leader.commitIndex || leader.term !== term) return
+    check(
+      this.#isOnQuorum(leader.confState, index, term),
+      () => `${name} committed entry ${index} before its leader: ${this.#describe(leader.confState, index)}`,
+    )
   }
 
   #isOnQuorum({ voters, votersOutgoing }: ConfState, index: Index, term: Term): boolean {
