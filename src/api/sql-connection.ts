@@ -47,7 +47,12 @@ export interface PreparedStatement {
   readonly parameters: readonly SqlType[]
   /** Null if it returns no rows. */
   readonly columns: readonly DescribedColumn[] | null
+  /** P28: it was described from this node's schema, which may lag. This says what it takes to confirm that. */
+  readonly confirmedBy: 'nothing' | 'execution' | 'barrier'
 }
+
+/** P28: ends a run whose next step has a provisional statement with an outdated description. Nothing has failed. */
+export const OUTDATED_DESCRIPTION: ErrorReport = { severity: 'ERROR', code: '', message: '' }
 
 /**
  * What the frontend does with an Execute. A write that may be its whole transaction, or part of one that fits one
@@ -86,6 +91,8 @@ export interface BoundPrepared {
   readonly statement: PreparedStatement
   /** One for each parameter, of its type. */
   readonly values: readonly TypedValue[]
+  /** P28: while this is set, the frontend can repeat its Parse and Bind, and the run may be asked to confirm them. */
+  isProvisional?: boolean
 }
 
 export interface CopyReceiver {
@@ -166,6 +173,10 @@ export interface SqlConnection {
     oids: readonly number[],
     done: (error: ErrorReport | null) => void,
   ): void
+  /** P28: a read barrier, after which this node has every schema change that was acknowledged before the call. */
+  confirmSchema(done: (error: ErrorReport | null) => void): void
+  /** Whether the session still sees the schema by which the statement was described. */
+  isCurrent(statement: PreparedStatement): boolean
   statement(name: string): PreparedStatement | null
   deallocate(name: string): void
   /** Gives a name back what statement() returned for it earlier. */

@@ -69,6 +69,8 @@ export interface StatementCall {
 export interface PlanHints {
   /** The statement was planned again after a read barrier, so its schema is recent enough. */
   hasRecentSchema: boolean
+  /** P28: no command has confirmed the statement's description yet, so any schema change makes its write outdated. */
+  isProvisional: boolean
   /** F2: how often the rules epoch has moved on from the statement's write plan. */
   outdatedPlans: number
   /** Q21: the route of an expensive write. It becomes 'apply' once a query write is ruled out. */
@@ -82,6 +84,7 @@ export interface PlanHints {
 export function noHints(): PlanHints {
   return {
     hasRecentSchema: false,
+    isProvisional: false,
     outdatedPlans: 0,
     expensiveWrite: null,
     mustRewrite: false,
@@ -253,6 +256,8 @@ export interface ExecutableStatement extends ParsedStatement {
   readonly fileTargets?: readonly FileTarget[]
   /** No client has sent it, so pg_stat_statements omits it. */
   readonly isInternal?: true
+  /** P28: set if it is provisional. Tells whether its values and result type were made for another schema. */
+  readonly isOutdated?: ((scope: NameResolution) => boolean) | undefined
 }
 
 export type TransactionCall = StatementCall & { readonly transaction: Transaction }

@@ -30,7 +30,8 @@ import { WritePlanTables } from './targets.ts'
 
 export function runWritePlans(context: CommandContext, args: readonly Buffer[]): Buffer {
   const head = decodeHeader(args[0] as Buffer)
-  if (head.usesGrants && head.rulesEpoch !== context.tables.definitions.rulesEpoch)
+  const { epoch, rulesEpoch } = context.tables.definitions
+  if ((head.usesGrants && head.rulesEpoch !== rulesEpoch) || epoch > (head.schemaEpoch ?? epoch))
     throw new CommandAborted(PLAN_AGAIN)
   const dialect = head.isPostgres ? 'postgres' : 'classic'
   const budget = new WriteBudget(rowLimitOf({ dialect, clusterVersion: context.engineLevel }))

@@ -98,6 +98,7 @@ export class BindReader {
     return {
       statement,
       values: this.#values,
+      isProvisional: false,
       format: columns === null ? null : RowFormat.cached(columns, codes),
     }
   }

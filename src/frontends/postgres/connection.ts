@@ -184,7 +184,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
       if (this.#stage !== 'open') return sql?.close()
       if (sql === null) return this.report({ ...must(error, 'reason'), severity: 'FATAL' })
       this.#sql = sql
-      this.#protocol = new QueryProtocol(this, sql)
+      this.#protocol = new QueryProtocol(this, sql, this.#input)
       this.#greet(this.#protocol)
     })
   }
@@ -429,7 +429,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
       }
       if (type === ClientMessage.terminate) return this.#closeAfterOutput()
       this.#idleTimer.stop()
-      protocol.handle(input)
+      protocol.handle()
       this.#output.sendIfLarge()
       if (protocol.wantsInput && input.pendingBytes > SYNC_BYTES) this.#yieldIfDue()
     }

@@ -27,8 +27,9 @@ export const ClientMessage = {
 
 const NOTHING: Buffer = Buffer.alloc(0)
 const LENGTH_SIZE = 4
-/** A buffer of this size is kept for reuse. */
-const KEPT_SIZE = 256
+const LEAST_SIZE = 256
+/** A buffer up to this size is kept for reuse. */
+const KEPT_SIZE = 2_048
 /** PostgreSQL ignores the rest of a statement's or portal's name. */
 const NAME_BYTES = 63
 /** Up to this length, building a string in a loop is faster than the native call. */
@@ -43,6 +44,8 @@ export class MessageReader {
   type = 0
   /** The length of the current message. */
   size = 0
+  /** Where the current message starts, counted in all the bytes of the connection. */
+  position = 0
   /** Either the chunk that was pushed last, or `#own`. */
   #bytes = NOTHING
   #own = NOTHING
@@ -51,6 +54,19 @@ export class MessageReader {
   /** The end of the current message, where the next one starts. */
   #stop = 0
   #end = 0
+  /** The position of the first byte of `#bytes`. */
+  #base = 0
+  /** The position from which messages are kept although they have been read. */
+  #retainedFrom: number | null = null
+
+  /** The position after the last byte that has arrived. */
+  get received(): number {
+    return this.#base + this.#end
+  }
+
+  get retainedBytes(): number {
+    return this.#retainedFrom === null ? 0 : this.#base + this.#stop - this.#retainedFrom
+  }
 
   /** The bytes received after the current message. */
   get pendingBytes(): number {
@@ -77,11 +93,12 @@ export class MessageReader {
 
   /** Borrows the first `length` bytes of `chunk` until keep(). The current message must have been read. */
   push(chunk: Buffer, length: number): void {
-    if (this.pendingBytes > 0) {
+    if (this.pendingBytes + this.retainedBytes > 0) {
       if (this.#bytes !== this.#own || this.#end + length > this.#own.length) this.#moveToOwn(length)
       this.#end += chunk.copy(this.#own, this.#end, 0, length)
       return
     }
+    this.#base += this.#end
     this.#bytes = chunk
     this.#stop = 0
     this.#end = length
@@ -89,7 +106,8 @@ export class MessageReader {
 
   /** Copies what is unread of a borrowed chunk, and releases memory that is no longer needed. */
   keep(): void {
-    const isWasteful = this.#own.length > KEPT_SIZE && this.#own.length > 4 * this.pendingBytes
+    const { length } = this.#own
+    const isWasteful = length > KEPT_SIZE && length > 4 * (this.pendingBytes + this.retainedBytes)
     if (isWasteful) this.#own = NOTHING
     if (this.#bytes !== this.#own) this.#moveToOwn(0)
   }
@@ -97,6 +115,7 @@ export class MessageReader {
   /** Drops all input. */
   discard(): void {
     this.#stop = this.#end
+    this.#retainedFrom = null
     this.keep()
   }
 
@@ -111,6 +130,16 @@ export class MessageReader {
   /** Makes next() return the current message again. No push() or keep() may have come between. */
   unread(): void {
     this.#stop -= 1 + this.size
+  }
+
+  /** Keeps the input from the current message's `position` on, for rewind(). Null ends that. */
+  retainFrom(position: number | null): void {
+    this.#retainedFrom = position
+  }
+
+  /** Makes next() return the retained message at `position`. */
+  rewind(position: number): void {
+    this.#stop = position - this.#base
   }
 
   /** Like next(), for the first packets of a connection, which have no type. */
@@ -182,6 +211,7 @@ export class MessageReader {
     if (size > maxBytes) throw new SqlFailure('MESSAGE_TOO_LARGE', [String(size), String(maxBytes)])
     if (at + size > this.#end) return false
     this.size = size
+    this.position = this.#base + this.#stop
     this.#at = at + LENGTH_SIZE
     this.#stop = at + size
     return true
@@ -215,15 +245,17 @@ export class MessageReader {
     return end - this.#at
   }
 
-  /** Moves the unread bytes to the start of `#own`, which grows with the input and never by an announced length. */
+  /** Moves the needed bytes to the start of `#own`, which grows with the input and never by an announced length. */
   #moveToOwn(room: number): void {
     const from = this.#bytes
-    const pending = this.pendingBytes
-    const needed = pending + room
-    if (needed > this.#own.length) this.#own = Buffer.allocUnsafeSlow(Math.max(KEPT_SIZE, needed + pending))
-    copyRange(this.#own, 0, from, this.#stop, this.#end)
+    const start = this.#stop - this.retainedBytes
+    const kept = this.#end - start
+    const needed = kept + room
+    if (needed > this.#own.length) this.#own = Buffer.allocUnsafeSlow(Math.max(LEAST_SIZE, needed + kept))
+    copyRange(this.#own, 0, from, start, this.#end)
     this.#bytes = this.#own
-    this.#stop = 0
-    this.#end = pending
+    this.#base += start
+    this.#stop -= start
+    this.#end = kept
   }
 }

@@ -1,6 +1,6 @@
 /** MessageWriter: builds the server's PostgreSQL messages in one growing buffer. */
 import type { Socket } from 'node:net'
-import { copyInto, writeUtf8 } from '../../lib/bytes.ts'
+import { copyInto, copyRange, writeUtf8 } from '../../lib/bytes.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import { writeDirectly } from '../connection/direct-write.ts'
 
@@ -150,6 +150,14 @@ export class MessageWriter {
   /** A view that is valid until the next write. */
   view(from = 0, to: number = this.length): Buffer {
     return this.#bytes.subarray(from, to)
+  }
+
+  /** Appends everything to `out`. */
+  moveTo(out: MessageWriter): void {
+    const at = out.#grow(this.length)
+    copyRange(out.#bytes, at, this.#bytes, 0, this.length)
+    this.length = 0
+    if (this.#bytes.length > KEPT_SIZE) this.#bytes = NOTHING
   }
 
   /** Hands everything to the socket. */

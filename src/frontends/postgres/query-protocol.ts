@@ -1,19 +1,27 @@
 /**
  * The simple and extended query protocols (P24), from the first ReadyForQuery on. One message is handled at a time, and
  * the connection passes the next one only when `wantsInput` is true. Statements run as they arrive, except
- * for the first writes of a transaction, which wait to see whether they are all of it (results.ts).
+ * for the first writes of a transaction, which wait to see whether they are all of it (results.ts). The replies to
+ * a Parse wait until its description is confirmed (provisional-parses.ts).
  */
-import type { OpenPortal, PreparedStatement, SqlConnection, StatementRun } from '../../api/sql-connection.ts'
+import {
+  type OpenPortal,
+  OUTDATED_DESCRIPTION,
+  type PreparedStatement,
+  type SqlConnection,
+  type StatementRun,
+} from '../../api/sql-connection.ts'
 import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { type ErrorReport, reportOfFailure } from '../../sql/printer/error-report.ts'
-import { oidOfType } from '../../sql/types/postgres/builtin-types.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { BindReader } from './bind.ts'
 import { CopyProtocol } from './copy-protocol.ts'
+import { describePortal, describeStatement } from './describe.ts'
 import { ClientMessage, type MessageReader, protocolViolation } from './message-reader.ts'
 import { type MessageWriter, ServerMessage } from './message-writer.ts'
+import { isInterruption, type ProvisionalParse, ProvisionalParses } from './provisional-parses.ts'
 import {
   DeferredBatch,
   Portal,
@@ -22,7 +30,7 @@ import {
   type ResultWriter,
   withRowCount,
 } from './results.ts'
-import { ALL_TEXT, type RowEncoder, RowFormat } from './row-format.ts'
+import type { RowEncoder } from './row-format.ts'
 
 /** The targets of Describe and Close. */
 const STATEMENT = 0x53
@@ -65,6 +73,8 @@ export class QueryProtocol implements ResultHost {
   isFlushDue = false
   readonly #host: ProtocolHost
   readonly #sql: SqlConnection
+  readonly #input: MessageReader
+  readonly #provisional: ProvisionalParses
   #portalBytes = 0
   /** The memory of the portal that is being bound. */
   #bindBytes = 0
@@ -79,9 +89,11 @@ export class QueryProtocol implements ResultHost {
   /** An error was sent, so messages are discarded up to the next Sync. */
   #hasFailed = false
 
-  constructor(host: ProtocolHost, sql: SqlConnection) {
+  constructor(host: ProtocolHost, sql: SqlConnection, input: MessageReader) {
     this.#host = host
     this.#sql = sql
+    this.#input = input
+    this.#provisional = new ProvisionalParses(input, sql)
     this.out = host.out
     this.copy = new CopyProtocol(host.out, () => {
       this.isFlushDue = true
@@ -102,10 +114,10 @@ export class QueryProtocol implements ResultHost {
     return this.#host.isFull
   }
 
-  /** The memory of the portals and of the deferred batch. */
+  /** The memory of the portals, the deferred batch and the provisional messages. */
   get heldBytes(): number {
-    const batch = this.#batch
-    return this.#portalBytes + this.#bindBytes + (batch === null ? 0 : batch.bytes + batch.replies.length)
+    const batchBytes = this.#batch === null ? 0 : this.#batch.bytes + this.#batch.replies.length
+    return this.#portalBytes + this.#bindBytes + batchBytes + this.#provisional.bytes
   }
 
   get pendingStatements(): number {
@@ -113,7 +125,8 @@ export class QueryProtocol implements ResultHost {
   }
 
   /** Handles the current message. Throws only errors that are bugs. */
-  handle(input: MessageReader): void {
+  handle(): void {
+    const input = this.#input
     const { type } = input
     if (this.copy.isReceiving) return this.copy.handle(input)
     this.#isReady = false
@@ -121,6 +134,7 @@ export class QueryProtocol implements ResultHost {
     const batch = this.#batch
     if (batch !== null && type !== ClientMessage.sync && type !== ClientMessage.flush)
       if (batch.isComplete || type === ClientMessage.query) return this.#runBatchBefore(batch, input)
+    if (this.#provisional.needsBarrier) return this.#confirm('before the message')
     this.#endsWithReady =
       type === ClientMessage.sync || type === ClientMessage.query || type === ClientMessage.functionCall
     try {
@@ -171,17 +185,20 @@ export class QueryProtocol implements ResultHost {
   }
 
   writeRow(format: RowEncoder | null, row: readonly Value[]): number {
+    this.#release()
     const bytes = must(format, 'row format').writeRow(this.out, row, this.#sql.textSettings)
     this.#host.wrote()
     return bytes
   }
 
   writeTag(tag: string): void {
+    this.#release()
     this.out.message(ServerMessage.commandComplete, this.copy.complete(tag))
     this.#host.wrote()
   }
 
   writeNotice(report: ErrorReport): void {
+    this.#release()
     this.out.report(report)
     this.isFlushDue = true
     this.#host.scheduleFlush()
@@ -197,14 +214,16 @@ export class QueryProtocol implements ResultHost {
 
   answered(given: ErrorReport | null): void {
     const batch = this.#batch
+    const { held } = this.#provisional
     let error = given
     this.copy.reset()
-    if (batch !== null && this.#results === batch) {
-      this.#batch = null
-      if (error !== null) for (const [name, before] of batch.skippedChanges) this.#sql.restore(name, before)
-      // Before an upgrade, writes cannot run in a transaction that stays open, but this one has failed anyway.
-      if (error === null || error.code === CANNOT_RUN_NOW) error = batch.lateError ?? error
-    } else if (batch !== null && error?.severity === 'ERROR') {
+    if (error === OUTDATED_DESCRIPTION) return this.#confirm('and repeat')
+    if (batch !== null && this.#results === batch) error = this.#endBatch(batch, error)
+    else if (held?.portal) {
+      if (error !== null && isInterruption(error)) this.#rewind(held)
+      else this.#release()
+    } else if (held !== null && error?.severity === 'ERROR') return this.#confirm('and repeat')
+    else if (batch !== null && error?.severity === 'ERROR') {
       batch.lateError = error
       return this.#runBatch(batch, false)
     }
@@ -214,6 +233,51 @@ export class QueryProtocol implements ResultHost {
     if (this.#endsWithReady && !this.#sync()) return
     this.isBusy = false
     this.#host.idle()
+  }
+
+  /** Returns the error for the client. */
+  #endBatch(batch: DeferredBatch, error: ErrorReport | null): ErrorReport | null {
+    const { first, held } = this.#provisional
+    const isUnconfirmed = error !== null && isInterruption(error) && first?.portal === batch.nextPortal
+    this.#batch = null
+    batch.close(isUnconfirmed ? (first?.batchReplyAt ?? undefined) : undefined)
+    if (error !== null) {
+      for (const [name, before] of batch.skippedChanges) this.#sql.restore(name, before)
+      const skipped = isUnconfirmed ? first : held
+      if (skipped !== null) this.#rewind(skipped)
+    }
+    this.#provisional.forgetDeferred()
+    // Before an upgrade, writes cannot run in a transaction that stays open, but this one has failed anyway.
+    return error === null || error.code === CANNOT_RUN_NOW ? (batch.lateError ?? error) : error
+  }
+
+  /** P28: a statement has an answer only after it has confirmed its description. */
+  #release(): void {
+    if (this.#provisional.held?.portal) this.#provisional.release(this.out)
+  }
+
+  /** P28: takes a read barrier. If the provisional messages may have gone wrong, they are then handled again. */
+  #confirm(how: 'before the message' | 'and repeat'): void {
+    const provisional = this.#provisional
+    if (how === 'before the message') this.#input.unread()
+    this.isBusy = true
+    this.#results = null
+    this.#endsWithReady = false
+    provisional.confirm((error) => {
+      if (how === 'and repeat' || error !== null || provisional.isOutdated)
+        this.#rewind(must(provisional.first, 'provisional Parse'))
+      provisional.forgetDeferred()
+      provisional.release(this.#batch?.replies ?? this.out)
+      this.answered(error)
+    })
+  }
+
+  #rewind(parse: ProvisionalParse): void {
+    const { portal, batchReplyAt } = parse
+    if (batchReplyAt !== null && this.#batch?.rewind(portal, batchReplyAt) === false) this.#batch = null
+    this.#provisional.rewind(parse)
+    this.#bindBytes = 0
+    this.#endsWithReady = false
   }
 
   #refuse(error: unknown): void {
@@ -264,7 +328,7 @@ export class QueryProtocol implements ResultHost {
     this.#reserve(0)
     this.isBusy = true
     this.#recordUndo(name)
-    this.#sql.prepare(name, text, oids, (error) => {
+    this.#provisional.prepare(name, text, oids, (error) => {
       if (error === null) this.#replies.message(ServerMessage.parseComplete)
       this.answered(error)
     })
@@ -330,6 +394,7 @@ export class QueryProtocol implements ResultHost {
     this.#portalBytes += portal.bytes
     this.#bindBytes = 0
     this.#sql.portals.add(name, portal)
+    this.#provisional.bound(name)
     this.#sql.validate(portal.binding.statement, this.#bound)
   }
 
@@ -343,35 +408,14 @@ export class QueryProtocol implements ResultHost {
     const name = input.name()
     input.finish()
     this.#reserve(0)
-    if (target === PORTAL) return this.#describePortal(this.#portal(name))
+    if (target === PORTAL) return describePortal(this.#replies, this.#portal(name), this.#sql.status)
     if (target !== STATEMENT) throw protocolViolation(`invalid DESCRIBE message subtype ${target}`)
     const statement = this.#statement(name)
     this.isBusy = true
     this.#sql.validate(statement, (error) => {
-      if (error === null) this.#describeStatement(statement)
+      if (error === null) describeStatement(this.#replies, statement)
       this.answered(error)
     })
-  }
-
-  #describeStatement({ parameters, columns }: PreparedStatement): void {
-    const out = this.#replies
-    const at = out.begin(ServerMessage.parameterDescription)
-    out.int16(parameters.length)
-    for (const type of parameters) out.int32(oidOfType(type))
-    out.end(at)
-    this.#describeRows(columns === null ? null : RowFormat.cached(columns, ALL_TEXT))
-  }
-
-  #describePortal(portal: OpenPortal): void {
-    const { columns } = portal
-    if (columns !== null && this.#sql.status === 'failed') throw new SqlFailure('TRANSACTION_FAILED')
-    if (portal instanceof Portal) this.#describeRows(portal.binding.format)
-    else this.#describeRows(columns && RowFormat.cached(columns, ALL_TEXT))
-  }
-
-  #describeRows(format: RowFormat | null): void {
-    if (format === null) this.#replies.message(ServerMessage.noData)
-    else this.#replies.raw(format.description)
   }
 
   #execute(input: MessageReader): void {
@@ -383,6 +427,8 @@ export class QueryProtocol implements ResultHost {
       throw new SqlFailure('NOT_SUPPORTED', ['an Execute message for a cursor', 'use FETCH'])
     const { binding } = portal
     const { statement } = binding
+    const { held } = this.#provisional
+    if (held !== null && held.statement !== statement) return this.#confirm('before the message')
     const batch = this.#batch
     const isNew = portal.state === 'bound' && !statement.isEmpty
     // Only a portal that runs by itself can be suspended.
@@ -393,6 +439,7 @@ export class QueryProtocol implements ResultHost {
     if (!isNew) return this.#executeAgain(portal, name, limit)
     const isLast = input.nextType === ClientMessage.sync
     portal.fetch(limit)
+    this.#provisional.executes(portal)
     this.#start(portal, statement.text, statement.isWrite, portal.bytes, () =>
       this.#sql.execute([binding], isLast, portal),
     )
@@ -414,6 +461,8 @@ export class QueryProtocol implements ResultHost {
   #defer(portal: Portal, isLast: boolean): void {
     this.#batch ??= new DeferredBatch(this)
     const batch = this.#batch
+    this.#provisional.executes(portal)
+    this.#provisional.defer(batch.replies)
     batch.add(portal)
     batch.isComplete = isLast || batch.size >= limits.sqlStatements || batch.bytes > limits.requestBytes
   }
@@ -480,7 +529,7 @@ export class QueryProtocol implements ResultHost {
 
   /** Where the reply to a message other than a running Execute goes. */
   get #replies(): MessageWriter {
-    return this.#batch?.replies ?? this.out
+    return this.#provisional.held === null ? (this.#batch?.replies ?? this.out) : this.#provisional.replies
   }
 
   #statement(name: string): PreparedStatement {

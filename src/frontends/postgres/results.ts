@@ -233,6 +233,11 @@ export class DeferredBatch implements ResultWriter {
     return this.#executes.length
   }
 
+  /** That of the first statement that has not completed. */
+  get nextPortal(): Portal | undefined {
+    return this.#executes[this.#next]?.portal
+  }
+
   get statements(): PortalBinding[] {
     return this.#executes.map(({ portal }) => portal.binding)
   }
@@ -282,15 +287,34 @@ export class DeferredBatch implements ResultWriter {
   }
 
   end(error: ErrorReport | null, workMs: number): void {
-    this.#sendRepliesBefore(this.#next)
-    const failed = this.#executes[this.#next]
-    if (failed !== undefined) failed.portal.state = 'failed'
     this.#host.worked(this.#executes[0]?.portal.binding.statement.text ?? '', workMs)
     this.#host.answered(error)
   }
 
-  #sendRepliesBefore(index: number): void {
-    const end = this.#executes[index]?.repliesBefore ?? this.replies.length
+  /** After its run: sends the replies before the statement that has failed, or all, but none from `limit` on. */
+  close(limit = Number.POSITIVE_INFINITY): void {
+    this.#sendRepliesBefore(this.#next, limit)
+    const failed = this.nextPortal
+    if (failed !== undefined) failed.state = 'failed'
+  }
+
+  /**
+   * P28: forgets the Execute of `portal` and the later ones, and the replies from `replyAt` on. The earlier statements
+   * that have not completed go on waiting. Returns false if there is none.
+   */
+  rewind(portal: Portal | null, replyAt: number): boolean {
+    this.#executes.length = this.#executes.findIndex((execute) => execute.portal === portal)
+    this.#executes.splice(0, this.#next)
+    this.#next = 0
+    this.replies.length = replyAt
+    this.isComplete = false
+    this.lateError = null
+    if (this.size === 0) this.close()
+    return this.size > 0
+  }
+
+  #sendRepliesBefore(index: number, limit = Number.POSITIVE_INFINITY): void {
+    const end = Math.min(this.#executes[index]?.repliesBefore ?? this.replies.length, limit)
     if (end > this.#repliesSent) this.#host.out.raw(this.replies.view(this.#repliesSent, end))
     this.#repliesSent = end
   }

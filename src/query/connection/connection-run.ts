@@ -12,7 +12,7 @@ import {
   type StatementError,
   type StatementResult,
 } from '../../api/sql.ts'
-import type { RunOutput, StatementRun } from '../../api/sql-connection.ts'
+import { OUTDATED_DESCRIPTION, type RunOutput, type StatementRun } from '../../api/sql-connection.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { SettingChange } from '../../sql/parser/session-syntax.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
@@ -506,6 +506,8 @@ export class ConnectionRun implements StatementRun {
     if (outcome.kind === 'error' && outcome.needsTransaction) {
       this.#at = first
       this.#opensTransaction = true
+    } else if (outcome.kind === 'error' && isOutdatedDescription(outcome.error)) {
+      return this.#finish(OUTDATED_DESCRIPTION)
     } else if (outcome.kind === 'error' && this.#commitsEarly(outcome.error)) {
       this.#at = first
       this.#kind = 'sync'
@@ -574,7 +576,7 @@ export class ConnectionRun implements StatementRun {
     this.#results.drop()
   }
 
-  #finish(): void {
+  #finish(report = this.#error): void {
     const state = this.#state
     this.#isEnded = true
     state.removeRun(this)
@@ -584,7 +586,11 @@ export class ConnectionRun implements StatementRun {
     state.block.afterReleases(() => {
       // An idle connection must not keep its last message in memory.
       if (state.output === this.#output) state.output = null
-      if (!state.isClosed) this.#output.end(this.#error, this.#workMs + this.#control.waits.lockMs)
+      if (!state.isClosed) this.#output.end(report, this.#workMs + this.#control.waits.lockMs)
     })
   }
+}
+
+function isOutdatedDescription(error: StatementError): boolean {
+  return error.kind === 'sql' && error.failure.code === 'OUTDATED_DESCRIPTION'
 }

@@ -23,7 +23,7 @@ import { SessionTextSettings } from '../session/text-settings.ts'
 import { deferralBeforeUpgrade, deferralOf } from '../statements/grouping.ts'
 import { ConnectionRun } from './connection-run.ts'
 import { type ConnectionDeps, ConnectionState, type ConnectionStatement } from './connection-state.ts'
-import { prepare, validate } from './preparation.ts'
+import { confirmSchema, prepare, validate } from './preparation.ts'
 import type { Prepared } from './prepared-statements.ts'
 
 const REPORTED = [...SETTINGS.values()].filter(({ isReported }) => isReported).map(({ name }) => name)
@@ -98,7 +98,16 @@ export class ConnectionSession implements SqlConnection {
         if (parameters > 0) throw new SqlFailure('NO_PARAMETER', [`$${parameters}`])
         if (statement.kind === 'unsupported')
           throw new SqlFailure('NOT_SUPPORTED', [statement.what, statement.hint], statement.at)
-        return { statement, text: own, literals, parameters, values: [], resultType: undefined, source: text }
+        return {
+          statement,
+          text: own,
+          literals,
+          parameters,
+          values: [],
+          resultType: undefined,
+          source: text,
+          isOutdated: undefined,
+        }
       })
       if (statements.length > limits.sqlStatements)
         throw new SqlFailure('TOO_MANY_STATEMENTS', [`${limits.sqlStatements}`])
@@ -117,6 +126,14 @@ export class ConnectionSession implements SqlConnection {
     done: (error: ErrorReport | null) => void,
   ): void {
     this.#answer(prepare(this.#state, name, text, oids), done)
+  }
+
+  confirmSchema(done: (error: ErrorReport | null) => void): void {
+    this.#answer(confirmSchema(this.#state), done)
+  }
+
+  isCurrent(statement: PreparedStatement): boolean {
+    return (statement as Prepared).isCurrent(this.#state)
   }
 
   statement(name: string): PreparedStatement | null {
@@ -163,10 +180,15 @@ export class ConnectionSession implements SqlConnection {
     output: RunOutput,
     isContinued = false,
   ): StatementRun {
-    const statements = bound.map(({ statement: prepared, values }): ConnectionStatement => {
-      const { parsed, resultType, text: source } = prepared as Prepared
+    const statements = bound.map((binding): ConnectionStatement => {
+      const { values } = binding
+      const prepared = binding.statement as Prepared
+      const { parsed, resultType, text: source } = prepared
+      const isOutdated: ConnectionStatement['isOutdated'] = binding.isProvisional
+        ? (scope) => binding.isProvisional === true && !prepared.isCurrent(scope)
+        : undefined
       const { statement, text, literals, parameters } = must(parsed, 'statement to execute')
-      return { statement, text, literals, parameters, values, resultType, source }
+      return { statement, text, literals, parameters, values, resultType, source, isOutdated }
     })
     const kind = isLast ? 'sync' : isContinued ? 'pipeline' : 'open'
     return new ConnectionRun(this.#state, statements, kind, output).start()

@@ -2,17 +2,18 @@
 
 import { actorOf } from '../../api/actor.ts'
 import type { DescribedColumn } from '../../api/sql-connection.ts'
+import { SCHEMA_EPOCH_LEVEL } from '../../protocol/cluster-versions.ts'
 import { isSameEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { MayPause, Pauses } from '../../sql/expression/pauses.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
-import { visibleVersion } from '../../sql/schema/temporary.ts'
 import { oidOfType } from '../../sql/types/postgres/builtin-types.ts'
 import { parseMessage } from '../parse-message.ts'
 import { RunControl } from '../runtime/run-control.ts'
 import type { Description } from '../statements/describe.ts'
-import { endsTransaction } from '../statements/table.ts'
+import { propertyOf } from '../statements/spec.ts'
+import { endsTransaction, specOf } from '../statements/table.ts'
 import { readBarrier } from '../waits.ts'
 import type { ConnectionState } from './connection-state.ts'
 import { Prepared } from './prepared-statements.ts'
@@ -27,7 +28,7 @@ export function* prepare(
   text: string,
   oids: readonly number[],
 ): Pauses<ErrorReport | null> {
-  const { statements, unnamed, host, session } = state
+  const { statements, unnamed } = state
   const known = unnamed.get(text)
   let parsed: ParsedStatement | undefined
   if (name === '') statements.remove(name)
@@ -35,10 +36,6 @@ export function* prepare(
     parsed = known?.parsed ?? parseOne(text)
     state.checkUsable(parsed)
     if (statements.get(name) !== null) throw new SqlFailure('PREPARED_EXISTS', [name])
-    // The description of a follower that lags behind a schema change would make the first execution fail.
-    const mayLag =
-      host.group.leaderTimeMs() === null && (session.consistency ?? 'linearizable') === 'linearizable'
-    if (mayLag && dependsOnSchema(parsed)) yield* readBarrier(host.group, state.options)
     const inputs = name === '' ? cacheableInputs(state, oids) : null
     const isKnown = known !== undefined && areSameInputs(known.inputs, inputs)
     const description = isKnown ? known.description : yield* describe(state, parsed, oids)
@@ -51,7 +48,8 @@ export function* prepare(
       areSameInputs(inputs, cacheableInputs(state, oids))
     )
       unnamed.add(text, { parsed, inputs, description })
-    statements.add(name, new Prepared(text, parsed, description, borrowedColumns(state, parsed)))
+    const confirmedBy = confirmationOf(state, parsed)
+    statements.add(name, new Prepared(text, parsed, description, confirmedBy, borrowedColumns(state, parsed)))
     return null
   } catch (thrown) {
     return state.reportOf(thrown, sourceOf(parsed, text))
@@ -61,6 +59,28 @@ export function* prepare(
 /** The text that the position of an error refers to. The query of a cursor is described on its own. */
 function sourceOf(parsed: ParsedStatement | undefined, text: string): string {
   return parsed?.statement.kind === 'declare' ? '' : text
+}
+
+/** P28: only the description of a query or write depends on more than names that its execution looks up anyway. */
+function confirmationOf(
+  { host, session }: ConnectionState,
+  parsed: ParsedStatement | undefined,
+): Prepared['confirmedBy'] {
+  if (parsed === undefined || (session.consistency ?? 'linearizable') !== 'linearizable') return 'nothing'
+  const { statement, parameters } = parsed
+  const { columns, isRead } = specOf(statement)
+  if (propertyOf(columns, statement) !== 'bind') return parameters > 0 ? 'barrier' : 'nothing'
+  return isRead || host.group.state.engineLevel >= SCHEMA_EPOCH_LEVEL ? 'execution' : 'barrier'
+}
+
+/** Returns the error, or null. */
+export function* confirmSchema(state: ConnectionState): Pauses<ErrorReport | null> {
+  try {
+    yield* readBarrier(state.host.group, state.options)
+    return null
+  } catch (thrown) {
+    return state.reportOf(thrown)
+  }
 }
 
 /** Undefined if the text is empty. Throws SqlFailure. */
@@ -86,10 +106,8 @@ export function validate(state: ConnectionState, statement: Prepared): MayPause<
   } catch (error) {
     return state.reportOf(error)
   }
-  const { description } = statement
-  const isCurrent =
-    visibleVersion(description) === visibleVersion(state) &&
-    isSameEnvironment(description.environment, state.environment)
+  const { environment } = statement.description
+  const isCurrent = statement.isCurrent(state) && isSameEnvironment(environment, state.environment)
   return isCurrent ? null : describeAgain(state, statement)
 }
 

@@ -7,6 +7,7 @@ import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { parse } from '../../sql/parser/parse.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
+import { visibleVersion } from '../../sql/schema/temporary.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { StatementKind } from '../call.ts'
 import { scaledLimit } from '../runtime/query-memory.ts'
@@ -38,6 +39,7 @@ export class Prepared implements PreparedStatement {
   readonly kind: StatementKind
   readonly isChange: boolean
   readonly isWrite: boolean
+  readonly confirmedBy: PreparedStatement['confirmedBy']
   readonly resultType: ResultType | undefined
   /** It is replaced by an equivalent one when the schema or the settings have changed. */
   description: Description
@@ -50,10 +52,12 @@ export class Prepared implements PreparedStatement {
     text: string,
     parsed: ParsedStatement | undefined,
     description: Description,
+    confirmedBy: PreparedStatement['confirmedBy'],
     borrowedColumns: (() => readonly DescribedColumn[] | null) | null,
   ) {
     this.#borrowedColumns = borrowedColumns
     this.text = text
+    this.confirmedBy = confirmedBy
     this.isEmpty = parsed === undefined
     this.kind = parsed?.statement.kind ?? 'no effect'
     this.isChange = parsed !== undefined && isChange(parsed)
@@ -69,6 +73,11 @@ export class Prepared implements PreparedStatement {
 
   get columns(): readonly DescribedColumn[] | null {
     return this.#borrowedColumns?.() ?? this.description.columns
+  }
+
+  /** Whether `scope` has the schema of its description. */
+  isCurrent(scope: Pick<Description, 'definitions' | 'environment'>): boolean {
+    return visibleVersion(this.description) === visibleVersion(scope)
   }
 
   /** Undefined if it is empty. */

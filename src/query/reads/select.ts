@@ -265,7 +265,7 @@ function* readSnapshot(host: QueryHost, reads: SqlReads, run: SelectRun): Pauses
   }
   if (isStarted) own?.fix(call.tables, transaction?.state.writeSet)
   // The functions that only the gateway has may read the schema.
-  const readsSchema = run.schema !== null && !run.plan.taken.every(isFrozen)
+  const readsSchema = run.schema !== null && (run.plan.uses.userTypes || !run.plan.taken.every(isFrozen))
   if (tables.length > 0 || readsSchema || run.plan.uses.routines !== undefined) {
     yield* reads.confirm(reads.optionsOf(call, []))
     control.statement.isFresh ||= call.options.consistency === 'linearizable'

@@ -15,7 +15,7 @@ import { objectLock } from '../../engine/locks/lock-request.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { MayPause, Pauses } from '../../sql/expression/pauses.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
-import type { SessionExecutor, WriteRecord } from '../call.ts'
+import type { ExecutableStatement, SessionExecutor, WriteRecord } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import type { AttemptScope } from '../runtime/attempt-loop.ts'
 import { currentDriver } from '../runtime/driver.ts'
@@ -38,7 +38,7 @@ const SCHEMA_PLANS_MAX = 1_000
 
 interface AttemptingExecutor extends SessionExecutor {
   readonly services: { readonly host: QueryHost }
-  readonly step: readonly ParsedStatement[]
+  readonly step: readonly ExecutableStatement[]
   readonly record: WriteRecord | null
   readonly isNested: boolean
   workMs: number
@@ -119,6 +119,8 @@ function beginAttempt(executor: AttemptingExecutor, plans: number): Actor {
   const { transaction, session, options, record } = executor
   const obstacle = executor.restartRoutines()
   if (obstacle !== null) throw new StatementFailure(obstacle)
+  if (executor.step.some(({ isOutdated }) => isOutdated?.(executor.resolution)))
+    throw new StatementFailure(new SqlFailure('OUTDATED_DESCRIPTION'))
   if (record !== null) {
     record.isChecked = false
     record.home = null

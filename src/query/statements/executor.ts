@@ -309,6 +309,7 @@ export class StatementExecutor implements SessionExecutor {
     const { consistency, statementTimeoutMs, transaction } = this.session
     const { options } = this.#scope
     this.step = step
+    this.hints.isProvisional = step.some(({ isOutdated }) => isOutdated !== undefined)
     this.#hasCatalogStatement = false
     this.hasRunRoutines = false
     this.remoteAnswer = null

@@ -53,6 +53,7 @@ export function runWritePlanLocally(
       call,
       (context, statement) => {
         if (
+          (call.hints.isProvisional && call.tables.definitions !== call.definitions) ||
           hasOutdatedRules(plan, call.definitions.rulesEpoch, context.tables.definitions) ||
           hasOutdatedGrants(call.actor, call.transaction.host.hosts.tables.definitions)
         )
@@ -82,6 +83,7 @@ function* unlessOutdated<T>(
   attempt: Pauses<{ readonly value: T } | null>,
 ): Pauses<T> {
   const done = yield* attempt
+  hints.isProvisional = false
   if (done !== null) return done.value
   hints.outdatedPlans++
   throw new Restart('schema')

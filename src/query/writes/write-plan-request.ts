@@ -93,6 +93,7 @@ function batchOf(
         : 0,
     isKept,
     mayBecomeQuery: steps.every(({ mayBecomeQuery }) => mayBecomeQuery),
+    isProvisional: call.hints.isProvisional,
   }
 }
 

@@ -102,6 +102,8 @@ export interface ExpressionUses {
   /** It also reads or resets pg_stat_statements. */
   statementStatistics?: true
   changesSettings?: true
+  /** It names a type that the schema defines. */
+  userTypes?: true
   /** F26: the view of a service calls a function that shows more to an administrator. */
   catalogCallsOfService?: true
   /** F26: the view of a service calls a function that changes its reader's settings, sessions or statistics. */

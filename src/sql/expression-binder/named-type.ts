@@ -19,6 +19,7 @@ import type { TypeSyntax } from '../types/type-syntax.ts'
 export interface TypeScope {
   readonly environment: SqlEnvironment
   readonly definitions: Definitions | null
+  readonly uses?: { userTypes?: true }
 }
 
 /** Without a scope, the dialect is classic. Throws SqlFailure when there is no such type. */
@@ -79,6 +80,7 @@ function userType(syntax: TypeSyntax, scope: TypeScope): SqlType | null {
   const found = lookUpType(syntax, scope)
   if (found === null || scope.definitions === null) return null
   const { member, isArray } = found
+  if (scope.uses !== undefined) scope.uses.userTypes = true
   if (syntax.parameters.length > 0 && member.kind !== 'extension' && member.kind !== 'enum')
     throw new SqlFailure('MODIFIER_NOT_ALLOWED', [syntax.name], syntax.at)
   const element =

@@ -38,6 +38,7 @@ const KEPT = 1
 const POSTGRES = 2
 const RULES_EPOCH = 4
 const USES_GRANTS = 8
+const SCHEMA_EPOCH = 16
 const KINDS = ['insert', 'update', 'delete', 'select'] as const
 
 export interface WritePlanHeader {
@@ -58,6 +59,8 @@ export interface WritePlanHeader {
   readonly rulesEpoch?: number
   /** F2: grants may have authorized it, so no other epoch will do. From cluster version 17 on. */
   readonly usesGrants?: boolean
+  /** P28: if present, the plans are refused once the schema has a higher epoch. From cluster version 18 on. */
+  readonly schemaEpoch?: number | undefined
 }
 
 export interface ResultsSection {
@@ -72,14 +75,15 @@ const SCRATCH = Buffer.allocUnsafeSlow(4096)
 
 export function encodeHeader(header: WritePlanHeader): Buffer {
   const writer = new ByteWriter(SCRATCH)
-  const { owner, results, rulesEpoch = 0 } = header
+  const { owner, results, rulesEpoch = 0, schemaEpoch } = header
   const format = results !== undefined ? RESULTS_FORMAT : owner === '' ? FORMAT : OWNED_FORMAT
   writer.u8(format)
   writer.u8(
     (header.isKept ? KEPT : 0) |
       (header.isPostgres === true ? POSTGRES : 0) |
       (rulesEpoch > 0 ? RULES_EPOCH : 0) |
-      (header.usesGrants === true ? USES_GRANTS : 0),
+      (header.usesGrants === true ? USES_GRANTS : 0) |
+      (schemaEpoch === undefined ? 0 : SCHEMA_EPOCH),
   )
   writer.u32(header.rowsFor)
   writer.u64(header.nowMs)
@@ -90,6 +94,7 @@ export function encodeHeader(header: WritePlanHeader): Buffer {
     writer.list(results.queries, (query) => writeOptional(writer, query, (bytes) => writer.bytes(bytes)))
   }
   if (rulesEpoch > 0) writer.u64(rulesEpoch)
+  if (schemaEpoch !== undefined) writer.u64(schemaEpoch)
   return writer.copy()
 }
 
@@ -113,6 +118,7 @@ export function decodeHeader(bytes: Buffer): WritePlanHeader {
     results: format === RESULTS_FORMAT ? readResults(reader) : undefined,
     rulesEpoch: (flags & RULES_EPOCH) === 0 ? 0 : reader.u64(),
     usesGrants: (flags & USES_GRANTS) !== 0,
+    schemaEpoch: (flags & SCHEMA_EPOCH) === 0 ? undefined : reader.u64(),
   }
 }
 

@@ -37,6 +37,11 @@ export const parameterErrors = {
     hint: 'give each statement its own parameters with batch() in the client (statements over HTTP)',
   },
   RESULT_TYPE_CHANGED: { number: 1058, state: '0A000', text: 'cached plan must not change result type' },
+  OUTDATED_DESCRIPTION: {
+    number: 4506,
+    state: '40001',
+    text: 'the schema has changed since the Parse message',
+  },
   PREPARED_EXISTS: { number: 1059, state: '42P05', text: 'prepared statement "{0}" already exists' },
   PREPARED_NOT_FOUND: { number: 1060, state: '26000', text: 'prepared statement "{0}" does not exist' },
   PREPARED_SEVERAL: {
