@@ -12,7 +12,6 @@ import { oidOfType } from '../../sql/types/postgres/builtin-types.ts'
 import { parseMessage } from '../parse-message.ts'
 import { RunControl } from '../runtime/run-control.ts'
 import type { Description } from '../statements/describe.ts'
-import { propertyOf } from '../statements/spec.ts'
 import { endsTransaction, specOf } from '../statements/table.ts'
 import { readBarrier } from '../waits.ts'
 import type { ConnectionState } from './connection-state.ts'
@@ -48,7 +47,7 @@ export function* prepare(
       areSameInputs(inputs, cacheableInputs(state, oids))
     )
       unnamed.add(text, { parsed, inputs, description })
-    const confirmedBy = confirmationOf(state, parsed)
+    const confirmedBy = confirmationOf(state, parsed, description)
     statements.add(name, new Prepared(text, parsed, description, confirmedBy, borrowedColumns(state, parsed)))
     return null
   } catch (thrown) {
@@ -61,15 +60,15 @@ function sourceOf(parsed: ParsedStatement | undefined, text: string): string {
   return parsed?.statement.kind === 'declare' ? '' : text
 }
 
-/** P28: only the description of a query or write depends on more than names that its execution looks up anyway. */
+/** P28: a utility statement without parameters is described by its syntax, and its execution finds its objects. */
 function confirmationOf(
   { host, session }: ConnectionState,
   parsed: ParsedStatement | undefined,
+  { parameters }: Description,
 ): Prepared['confirmedBy'] {
   if (parsed === undefined || (session.consistency ?? 'linearizable') !== 'linearizable') return 'nothing'
-  const { statement, parameters } = parsed
-  const { columns, isRead } = specOf(statement)
-  if (propertyOf(columns, statement) !== 'bind') return parameters > 0 ? 'barrier' : 'nothing'
+  const { columns, isRead } = specOf(parsed.statement)
+  if (columns !== 'bind') return parameters.length > 0 ? 'barrier' : 'nothing'
   return isRead || host.group.state.engineLevel >= SCHEMA_EPOCH_LEVEL ? 'execution' : 'barrier'
 }
 

@@ -64,7 +64,9 @@ test('a lagging node answers with the schema that another node has just changed'
   assert.equal(atFollower.run('SELECT id FROM t WHERE id = 7'), '7')
   behind('ALTER TABLE shop.t ADD COLUMN n int')
   cluster.ask(follower, (_node, answer) =>
-    atFollower.connection.prepare('', 'SELECT * FROM t', [], (error) => answer([error])),
+    atFollower.connection.confirmSchema(() =>
+      atFollower.connection.prepare('', 'SELECT * FROM t', [], (error) => answer([error])),
+    ),
   )
   assert.equal(atFollower.connection.statement('')?.columns?.length, 2)
   const define = (body: string): string => `CREATE OR REPLACE FUNCTION f() RETURNS int RETURN (${body})`

@@ -171,7 +171,18 @@ function headerOf(
   const usesGrants = actor.holders !== undefined && host === host.hosts.meta
   const schemaEpoch = isProvisional ? definitions.epoch : undefined
   // In the field order of decodeHeader(), V8 would share its hidden class and migrate every decoded header.
-  return encodeHeader({ rowsFor, nowMs, isKept, isPostgres, user, owner, results, rulesEpoch, usesGrants, schemaEpoch })
+  return encodeHeader({
+    rowsFor,
+    nowMs,
+    isKept,
+    isPostgres,
+    user,
+    owner,
+    results,
+    rulesEpoch,
+    usesGrants,
+    schemaEpoch,
+  })
 }
 
 type ReplicaOutcome =
