@@ -20,7 +20,7 @@ import { openRedisReplicas, WAIT_REQUEST } from './redis-replicas.ts'
 const KEYS = 100_000
 const OURS = 'this build'
 
-type Work = 'SET' | 'GET' | 'SET at a follower'
+type Work = `${'SET' | 'GET' | 'Mix'}${'' | ' at a follower'}`
 
 interface Shape {
   readonly work: Work
@@ -32,7 +32,12 @@ const SHAPES: readonly Shape[] = [
   { work: 'SET', connections: 256 },
   { work: 'SET', connections: 64 },
   { work: 'SET at a follower', connections: 64 },
+  { work: 'SET at a follower', connections: 1 },
   { work: 'GET', connections: 64 },
+  { work: 'GET at a follower', connections: 64 },
+  { work: 'Mix', connections: 64 },
+  { work: 'Mix at a follower', connections: 64 },
+  { work: 'Mix at a follower', connections: 4 },
 ]
 /** Warm-up rounds. Code that runs once per entry is compiled only after about 5 000 entries. */
 const WARM_UPS = 6
@@ -123,7 +128,7 @@ async function kvorum(name: string, entry: string): Promise<Competitor> {
     target: async (work) => {
       const leader = await cluster.leader()
       const nodes = [leader, ...cluster.others(leader)]
-      const asked = work === 'SET at a follower' ? nodes[1] : leader
+      const asked = work.endsWith('follower') ? nodes[1] : leader
       return { ...processesOf(nodes), port: asked?.options.redisPort ?? 0 }
     },
     close: () => cluster.close(),
@@ -149,7 +154,7 @@ async function measure(
 ): Promise<MeasuredStats | null> {
   const target = await one.target(work)
   if (target === null) return null
-  const operation = work === 'GET' ? 'get' : 'set'
+  const operation = work.startsWith('GET') ? 'get' : work.startsWith('SET') ? 'set' : 'mix'
   const { port } = target
   return measuredLoad(target, { operation, port, connections, ms, keys: KEYS, suffix: one.suffix })
 }

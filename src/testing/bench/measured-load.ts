@@ -6,7 +6,8 @@ import { getRequest, RandomValues, scatteredKeyOf, setRequest } from './requests
 import { RespLoad, type RespWork, within } from './resp-load.ts'
 
 export interface MeasuredLoad {
-  readonly operation: 'set' | 'get'
+  /** A mix has as many writes as reads, and no suffix. */
+  readonly operation: 'set' | 'get' | 'mix'
   readonly port: number
   readonly connections: number
   readonly ms: number
@@ -26,7 +27,8 @@ export function measuredLoad(members: ServerProcesses, load: MeasuredLoad): Prom
   const isSet = operation === 'set'
   const request = (): Buffer => {
     const n = random.below(keys)
-    return isSet ? setRequest(scatteredKeyOf(n), values.of(n), suffix) : getRequest(scatteredKeyOf(n))
+    const writes = isSet || (operation === 'mix' && random.below(2) === 0)
+    return writes ? setRequest(scatteredKeyOf(n), values.of(n), suffix) : getRequest(scatteredKeyOf(n))
   }
   const replies = isSet && suffix !== '' ? 2 : 1
   return measuredWork(members, port, connections, { next: within(ms, request), replies })

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { freePorts } from '../free-ports.ts'
 import { answerText, WireClient } from '../postgres/wire-client.ts'
-import { type TestCluster, withCluster } from '../processes/cluster.ts'
+import { type ClusterOptions, type TestCluster, withCluster } from '../processes/cluster.ts'
 import { cpuUs, memoryBytes } from '../processes/statistics.ts'
 import { type PostgresServer, startPostgres } from './postgres.ts'
 
@@ -16,6 +16,7 @@ export interface PortTarget {
   readonly user: string
   /** The port of the current leader. An overloaded machine can cause an election. */
   readonly leaderPort?: () => Promise<number>
+  readonly followerPort?: () => Promise<number>
   cpuUs(): number
   /** The most memory that one of its nodes has had. Null for PostgreSQL, whose processes share theirs. */
   readonly peakBytes: (() => number) | null
@@ -73,20 +74,25 @@ export async function withKvorum<T>(
   use: (target: PortTarget, cluster: TestCluster) => Promise<T>,
   flags: Readonly<Record<string, string>> = {},
   entry?: string,
+  link?: ClusterOptions['link'],
 ): Promise<T> {
   const first = await freePorts(size)
   const nodeFlags = Array.from({ length: size }, (_, at) => ({ 'postgres-port': first + at }))
-  return withCluster({ size, flags, nodeFlags, ...(entry && { entry }) }, async (cluster) => {
-    const leaderPort = async (): Promise<number> => first + cluster.nodes.indexOf(await cluster.leader())
-    const pids = cluster.nodes.map(({ pid }) => pid)
-    const target: PortTarget = {
-      name: size === 1 ? 'One node' : 'Three nodes',
-      port: await leaderPort(),
-      leaderPort,
-      user: 'root',
-      cpuUs: () => cpuUs(pids),
-      peakBytes: () => Math.max(...pids.map((pid) => memoryBytes(pid, 'VmHWM'))),
-    }
-    return use(target, cluster)
-  })
+  return withCluster(
+    { size, flags, nodeFlags, ...(entry && { entry }), ...(link && { link }) },
+    async (cluster) => {
+      const leaderPort = async (): Promise<number> => first + cluster.nodes.indexOf(await cluster.leader())
+      const pids = cluster.nodes.map(({ pid }) => pid)
+      const target: PortTarget = {
+        name: size === 1 ? 'One node' : 'Three nodes',
+        port: await leaderPort(),
+        leaderPort,
+        followerPort: async () => first + (((await leaderPort()) - first + 1) % size),
+        user: 'root',
+        cpuUs: () => cpuUs(pids),
+        peakBytes: () => Math.max(...pids.map((pid) => memoryBytes(pid, 'VmHWM'))),
+      }
+      return use(target, cluster)
+    },
+  )
 }

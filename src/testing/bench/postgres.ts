@@ -11,6 +11,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { must } from '../../lib/assert.ts'
 import { freePorts } from '../free-ports.ts'
+import { SlowLink } from '../processes/slow-link.ts'
 import { cpuUs, exitedChildrenUs } from '../processes/statistics.ts'
 import { until } from '../processes/wait.ts'
 
@@ -84,16 +85,24 @@ export async function startPostgres(
   }
 }
 
-/** Calls `use` with a primary whose commits wait for a standby's disk too, and with the CPU time of both servers. */
+/**
+ * Calls `use` with a primary whose commits wait for a standby's disk too, and with the CPU time of both servers. This
+ * process carries the delayed link between them, so `use` must not block while a commit waits.
+ */
 export async function withSynchronousStandby<T>(
   use: (primary: PostgresServer, cpuUs: () => number) => Promise<T>,
+  delayMs = 0,
 ): Promise<T> {
   const primary = must(
     await startPostgres(['synchronous_standby_names=walreceiver']),
     'PostgreSQL installation',
   )
+  const link = new SlowLink({ port: await freePorts(1), targetPort: primary.port, delayMs, isPrecise: true })
   try {
-    const standby = must(await startPostgres([], '', primary), 'standby')
+    await link.open()
+    const port = delayMs === 0 ? primary.port : link.port
+    const address = `primary_conninfo=postgresql://postgres@127.0.0.1:${port}`
+    const standby = must(await startPostgres([address], '', primary), 'standby')
     try {
       const state = (): string => primary.sql('SELECT sync_state FROM pg_stat_replication').trim()
       await until('the standby is synchronous', () => state() === 'sync')
@@ -102,6 +111,7 @@ export async function withSynchronousStandby<T>(
       standby.stop()
     }
   } finally {
+    await link.close()
     primary.stop()
   }
 }

@@ -55,7 +55,7 @@ export interface ClusterOptions {
   /** Indexed by node from 0. The default is this machine's loopback. */
   readonly hosts?: readonly NodeHost[]
   /** Simulated distance between nodes: peers reach each node through its own slow link. */
-  readonly link?: Pick<SlowLinkOptions, 'delayMs' | 'bytesPerMs'>
+  readonly link?: Pick<SlowLinkOptions, 'delayMs' | 'bytesPerMs' | 'isPrecise'>
   /** The data directory of each node. The default is inside the test's directory. */
   readonly dataFolders?: readonly string[]
   /** The entry point that the nodes run initially (NodeProcess.entry). The default is this build's. */

@@ -4,6 +4,7 @@
  * block when the queue is full.
  */
 import { connect, createServer, type Server, type Socket } from 'node:net'
+import { setPreciseTimeout } from './precise-timeout.ts'
 
 export interface SlowLinkOptions {
   readonly port: number
@@ -12,6 +13,8 @@ export interface SlowLinkOptions {
   readonly delayMs: number
   /** Bytes per millisecond, in each direction. */
   readonly bytesPerMs?: number
+  /** Keeps the delay to about 0.1 ms instead of 1 ms, at the cost of some CPU time. */
+  readonly isPrecise?: boolean
 }
 
 /** How much the link buffers before senders must wait. */
@@ -68,11 +71,12 @@ export class SlowLink {
       this.#freeMs[direction] = Math.max(this.#freeMs[direction], nowMs) + bytes / bytesPerMs
       return this.#freeMs[direction] - nowMs + delayMs
     }
+    const schedule = this.#options.isPrecise ? setPreciseTimeout : setTimeout
     const waiting: (() => void)[] = []
     /** Timers of a process that lags may fire out of order, so each runs the oldest action. */
     const later = (bytes: number, action: () => void): void => {
       waiting.push(action)
-      setTimeout(() => {
+      schedule(() => {
         const oldest = waiting.shift()
         if (!to.destroyed) oldest?.()
       }, arrivesInMs(bytes))

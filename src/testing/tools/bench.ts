@@ -3,6 +3,7 @@
  *
  *   npm run bench                       Redis commands, compared with redis-server (bench/commands-bench.ts)
  *   npm run bench -- --turns OTHER      interleaved with another build, or `redis` with replicas (interleaved-bench.ts)
+ *   npm run bench -- --distance         round trips between nodes, and a transaction at 1 and 10 ms (distance-bench.ts)
  *   npm run bench -- --growth           1, 10 and 30 million keys (growth-bench.ts)
  *   npm run bench -- --caches           data ten times the cache size, against data that fits (caches-bench.ts)
  *   npm run bench -- --collections      lists, sets, hashes, sorted sets, against redis-server (collections-bench.ts)
@@ -41,6 +42,7 @@
  * --app takes --rounds N, --seconds N, --folder DIR, --queries PREFIX,PREFIX…, --schema FILE and --statements FILE.
  * With --queries transaction, it runs only an ORM's transaction on three nodes (app/transaction-bench.ts). That part
  * and --bullmq take --turns OTHER to add another build.
+ * --distance takes --rounds N and --turns OTHER.
  * --search takes --rounds N and --folder DIR.
  * --shards and --routines take --rounds N, and --turns OTHER to add another build without shards or triggers.
  * --routines splits each round into three of one second.
@@ -61,6 +63,7 @@ import { clientBench } from '../bench/client-bench.ts'
 import { collectionsBench } from '../bench/collections-bench.ts'
 import { commandsBench } from '../bench/commands-bench.ts'
 import { copyBench } from '../bench/copy-bench.ts'
+import { distanceBench } from '../bench/distance-bench.ts'
 import { embeddedBench } from '../bench/embedded-bench.ts'
 import { filesBench } from '../bench/files-bench.ts'
 import { grantsBench } from '../bench/grants-bench.ts'
@@ -89,6 +92,7 @@ const { values } = parseArgs({
     json: { type: 'string', default: '' },
     turns: { type: 'string', multiple: true, default: [] },
     rounds: { type: 'string', default: '5' },
+    distance: { type: 'boolean', default: false },
     growth: { type: 'boolean', default: false },
     folder: { type: 'string', default: '' },
     minutes: { type: 'string', default: '600' },
@@ -160,6 +164,7 @@ function bench(): Promise<readonly object[]> {
   if (values.shards) return shardsBench({ others: turns, rounds, ms: quick ? 300 : 2_000 }, share, print)
   if (values['redis-cluster']) return redisClusterBench(rounds, quick ? 300 : 2_000, print)
   if (values['scale-out']) return scaleOutBench(rounds, share, print)
+  if (values.distance) return distanceBench({ rounds, seconds: quick ? 1 : 2, other: turns[0] }, print)
   if (values.changes) return changesBench(rounds, print)
   if (values.grants) return grantsBench(rounds, print)
   if (values.routines) return routinesBench({ other: turns[0], rounds: rounds * seconds, seconds: 1 }, print)

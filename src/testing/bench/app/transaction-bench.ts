@@ -1,6 +1,7 @@
 /**
  * Transaction benchmark (`npm run bench -- --app --queries transaction`): an ORM's ordinary transaction, unprepared and
  * one statement at a time, on PostgreSQL with a synchronous standby and on the leader of three nodes, interleaved.
+ * With a distance between the servers, it goes through a follower instead.
  */
 
 import assert from 'node:assert/strict'
@@ -16,11 +17,14 @@ export interface TransactionBenchOptions {
   readonly seconds: number
   /** Another built checkout to compare with. */
   readonly other: string | undefined
+  /** The round trip between the nodes, and to the standby. The default is that of loopback. */
+  readonly rttMs?: number
 }
 
 const CLIENTS = [1, 16]
 /** The transactions before the measurement, for each second of a run. V8 optimizes their code meanwhile. */
 const WARM_UP = 4_000
+const DISTANT_WARM_UP_CLIENTS = 96
 const [USERS, ISSUES] = [1_000, 10_000]
 
 const TRANSACTION_SCHEMA: readonly string[] = [
@@ -47,26 +51,32 @@ UPDATE issues SET comment_count = comment_count + 1 WHERE id = :issue;
 COMMIT;`
 
 export function transactionBench(options: TransactionBenchOptions, print: Print): Promise<object[]> {
-  const { other } = options
-  return withSynchronousStandby(({ port }, cpuUs) =>
-    withKvorum(3, (three) => {
-      const peer = { name: 'PostgreSQL with standby', port, user: 'postgres', cpuUs, peakBytes: null }
-      const run = (...others: PortTarget[]): Promise<object[]> =>
-        compare([peer, three, ...others], options, print)
-      if (other === undefined) return run()
-      return withKvorum(3, (target) => run({ ...target, name: other }), {}, entryOf(other))
-    }),
+  const { other, rttMs = 0 } = options
+  const link = rttMs === 0 ? undefined : { delayMs: rttMs / 2, isPrecise: true }
+  const withNodes = (entry: string | undefined, use: (target: PortTarget) => Promise<object[]>) =>
+    withKvorum(3, use, {}, entry, link)
+  const withPeer = (peer: PortTarget): Promise<object[]> =>
+    withNodes(undefined, (three) => {
+      if (other === undefined) return compare([peer, three], options, print)
+      return withNodes(entryOf(other), (target) =>
+        compare([peer, three, { ...target, name: other }], options, print),
+      )
+    })
+  return withSynchronousStandby(
+    ({ port }, cpuUs) =>
+      withPeer({ name: 'PostgreSQL with standby', port, user: 'postgres', cpuUs, peakBytes: null }),
+    link?.delayMs,
   )
 }
 
 async function compare(
   targets: readonly PortTarget[],
-  { rounds, seconds }: TransactionBenchOptions,
+  { rounds, seconds, rttMs = 0 }: TransactionBenchOptions,
   print: Print,
 ): Promise<object[]> {
   const committed = new Map<PortTarget, number>()
   const run = async (target: PortTarget, clients: number, ...length: string[]): Promise<PgbenchReport> => {
-    const port = (await target.leaderPort?.()) ?? target.port
+    const port = (await (rttMs === 0 ? target.leaderPort : target.followerPort)?.()) ?? target.port
     const report = await runPgbench(
       { ...target, port },
       ['-M', 'extended', '-c', `${clients}`, ...length],
@@ -76,7 +86,7 @@ async function compare(
     committed.set(target, (committed.get(target) ?? 0) + report.committed)
     return report
   }
-  const most = Math.max(...CLIENTS)
+  const most = rttMs === 0 ? Math.max(...CLIENTS) : DISTANT_WARM_UP_CLIENTS
   for (const target of targets) {
     await ask(target, ...TRANSACTION_SCHEMA)
     await run(target, most, '-t', `${Math.ceil((WARM_UP * seconds) / most)}`)
@@ -86,7 +96,7 @@ async function compare(
     const measured = await interleave(rounds, targets, (target) => run(target, clients, '-T', `${seconds}`))
     const peerRate = measured[0]?.[1].perSecond ?? 1
     for (const [{ name }, { perSecond, serverCpuUs }] of measured)
-      results.push({ name, clients, perSecond, ratio: perSecond / peerRate, serverCpuUs })
+      results.push({ name, rttMs, clients, perSecond, ratio: perSecond / peerRate, serverCpuUs })
   }
   for (const target of targets)
     for (const query of ['SELECT count(*) FROM comments', 'SELECT sum(comment_count) FROM issues'])
