@@ -18,6 +18,7 @@
  *   npm run bench -- --tpcb             pgbench's TPC-B, compared with PostgreSQL and its standby (tpcb-bench.ts)
  *   npm run bench -- --routines         triggers and a PL/pgSQL loop, compared with PostgreSQL (routines-bench.ts)
  *   npm run bench -- --grants           point statements through a grant and a policy, against root's (grants-bench.ts)
+ *   npm run bench -- --ddl              schema changes among 250 tables, compared with PostgreSQL (ddl-bench.ts)
  *   npm run bench -- --changes          commits of 4,000 to 20,000 rows on three nodes (changes-bench.ts)
  *   npm run bench -- --copy             COPY of five million rows, compared with PostgreSQL (copy-bench.ts)
  *   npm run bench -- --scans            only the three queries of --sql over a million rows
@@ -46,6 +47,7 @@
  * --search takes --rounds N and --folder DIR.
  * --shards and --routines take --rounds N, and --turns OTHER to add another build without shards or triggers.
  * --routines splits each round into three of one second.
+ * --ddl takes --rounds N, --turns OTHER and --queries WORD,WORD…, which selects cases by name.
  * --redis-cluster, --scale-out, --changes and --grants take --rounds N.
  */
 
@@ -63,6 +65,7 @@ import { clientBench } from '../bench/client-bench.ts'
 import { collectionsBench } from '../bench/collections-bench.ts'
 import { commandsBench } from '../bench/commands-bench.ts'
 import { copyBench } from '../bench/copy-bench.ts'
+import { ddlBench } from '../bench/ddl-bench.ts'
 import { distanceBench } from '../bench/distance-bench.ts'
 import { embeddedBench } from '../bench/embedded-bench.ts'
 import { filesBench } from '../bench/files-bench.ts'
@@ -111,6 +114,7 @@ const { values } = parseArgs({
     pgbench: { type: 'boolean', default: false },
     grants: { type: 'boolean', default: false },
     routines: { type: 'boolean', default: false },
+    ddl: { type: 'boolean', default: false },
     changes: { type: 'boolean', default: false },
     copy: { type: 'boolean', default: false },
     vectors: { type: 'boolean', default: false },
@@ -168,6 +172,10 @@ function bench(): Promise<readonly object[]> {
   if (values.changes) return changesBench(rounds, print)
   if (values.grants) return grantsBench(rounds, print)
   if (values.routines) return routinesBench({ other: turns[0], rounds: rounds * seconds, seconds: 1 }, print)
+  if (values.ddl) {
+    const queries = values.queries?.split(',')
+    return ddlBench({ rounds, partitions: 1_000 * share, queries, other: turns[0] }, print)
+  }
   if (values.app) return appBenches(rounds, share)
   if (values.bullmq) return bullmqBench({ rounds, jobs: 5_000 * share, other: turns[0] }, print)
   if (turns.length > 0) return interleavedBench({ others: turns, rounds, ms: quick ? 300 : 1_000 }, print)
