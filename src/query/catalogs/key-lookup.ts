@@ -10,6 +10,7 @@ import {
   type NamespaceMember,
 } from '../../sql/schema/definition.ts'
 import { extensionOfOid } from '../../sql/schema/extensions.ts'
+import { precedesByName, reverseIndex } from '../../sql/schema/reverse-index.ts'
 import { typeOwnerOf } from '../../sql/schema/user-types.ts'
 import { type BuiltInRoutine, builtInRoutine, builtInRoutinesNamed } from './built-in-objects.ts'
 import { catalogOfType } from './catalog-types.ts'
@@ -21,8 +22,6 @@ import {
   FIRST_DEFAULT_OID,
   relationsOf,
 } from './objects.ts'
-
-type NameIndex = ReadonlyMap<string, readonly NamespaceMember[]>
 
 /** A foreign key belongs to the referencing table, but appears under these keys of the referenced one. */
 const OF_PARENT = /^(pg_constraint\.(confrelid|conindid)|constraint_(column|table)_usage\.table_name)$/
@@ -54,7 +53,7 @@ export function candidatesFor(
   for (const key of keys) {
     addOwner(Number(type.kind === 'oid' ? key : NOT_NULL.exec(key)?.[1]))
     if (type.kind === 'oid' && extensionOfOid(Number(key)) !== undefined)
-      for (const extension of nameIndexOf(definitions).get(extensionOfOid(Number(key)) ?? '') ?? [])
+      for (const extension of membersNamed(definitions, extensionOfOid(Number(key)) ?? ''))
         found.add(extension)
     const builtIn = catalog === 'pg_proc' || catalog === 'pg_depend' ? builtInRoutine(Number(key)) : undefined
     if (builtIn !== undefined) builtIns.add(builtIn)
@@ -66,39 +65,24 @@ export function candidatesFor(
     }
     // The name of an array type is that of its elements with an underscore.
     for (const each of name === 'typname' ? [key, key.slice(1)] : [key])
-      for (const member of nameIndexOf(definitions).get(each) ?? []) found.add(member)
+      for (const member of [CATALOGS_BY_NAME.get(each) ?? [], membersNamed(definitions, each)].flat())
+        found.add(member)
   }
   if (OF_PARENT.test(`${catalog}.${name}`))
     for (const { oid = 0 } of [...found])
       for (const child of definitions.tablesReferencing(oid)) found.add(child)
-  return { owners: found, builtIns }
+  return { owners: found, builtIns, keys: new Set(keys) }
 }
 
-/** Each transaction with DDL has a schema of its own, so only the indexes of a few are kept. The newest is last. */
-const nameIndexes = new Map<Definitions, NameIndex>()
-const INDEXES_KEPT = 4
-
 /** The members by their own names, and by those of their indexes and constraints. */
-function nameIndexOf(definitions: Definitions): NameIndex {
-  const known = nameIndexes.get(definitions)
-  if (known !== undefined) return known
-  const index = new Map<string, NamespaceMember[]>()
-  for (const member of [
-    ...CATALOGS.values(),
-    ...definitions.namespaces.flatMap(({ name }) => definitions.membersOf(name)),
-  ]) {
-    for (const { name } of [
-      member,
-      ...relationsOf(member),
-      ...constraintsOf(member),
-      ...(member.kind === 'domain' ? member.checks : []),
-    ]) {
-      const members = index.get(name)
-      if (members === undefined) index.set(name, [member])
-      else if (members.at(-1) !== member) members.push(member)
-    }
-  }
-  for (const oldest of nameIndexes.keys()) if (nameIndexes.size >= INDEXES_KEPT) nameIndexes.delete(oldest)
-  nameIndexes.set(definitions, index)
-  return index
+const membersNamed = reverseIndex(isMember, namesOf, precedesByName)
+
+const CATALOGS_BY_NAME = new Map<string, NamespaceMember[]>()
+for (const catalog of CATALOGS.values())
+  for (const name of new Set(namesOf(catalog)))
+    CATALOGS_BY_NAME.set(name, [...(CATALOGS_BY_NAME.get(name) ?? []), catalog])
+
+function namesOf(member: NamespaceMember): string[] {
+  const checks = member.kind === 'domain' ? member.checks : []
+  return [member, ...relationsOf(member), ...constraintsOf(member), ...checks].map(({ name }) => name)
 }

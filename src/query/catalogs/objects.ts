@@ -16,7 +16,6 @@ import {
   type CheckDefinition,
   type ColumnDefinition,
   columnType,
-  type Definitions,
   type ForeignKeyDefinition,
   foreignKeysOf,
   type IndexDefinition,
@@ -52,11 +51,11 @@ import {
   COMPOSITE_OIDS,
   DEFAULT_DATABASE_OID,
   INDEX_OIDS,
-  oidsFrom,
   TABLE_OIDS,
   TEMPLATE_DATABASE_OID,
 } from '../../sql/schema/oids.ts'
 import { schemasOf } from '../../sql/schema/resolver.ts'
+import { reverseIndex } from '../../sql/schema/reverse-index.ts'
 import { routineOf, routinesIn } from '../../sql/schema/routines.ts'
 import { systemNamespaces } from '../../sql/schema/system-tables.ts'
 import { isOtherTemporary } from '../../sql/schema/temporary.ts'
@@ -135,6 +134,8 @@ type MemberOf<Kind> = Extract<NamespaceMember, { readonly kind: Kind }>
 export interface CatalogCandidates {
   readonly owners: Iterable<CatalogOwner>
   readonly builtIns: Iterable<BuiltInRoutine>
+  /** The OIDs or names that are looked up. */
+  readonly keys: ReadonlySet<string>
 }
 
 export class CatalogObjects {
@@ -155,14 +156,14 @@ export class CatalogObjects {
     const { definitions, actor } = this.reader
     yield* SYSTEM_SCHEMAS
     for (const namespace of schemasOf(this.reader)) {
-      const { name, oid = 0 } = namespace
+      const { name } = namespace
       const isShown =
         allows(actor, isService, (privileges) => privileges.onSchema(namespace) !== 0) ||
         this.schemaName(name) === 'public'
       if (
         isShown ||
         definitions.membersOf(name).some((member) => this.maySee(member)) ||
-        routinesIn(definitions, oid).some((routine) => this.#maySeeRoutine(routine))
+        routinesIn(definitions, name).some((routine) => this.#maySeeRoutine(routine))
       )
         yield name
     }
@@ -198,6 +199,11 @@ export class CatalogObjects {
         : [this.#candidates.owners]
     for (const members of lists)
       for (const member of members) if (isMember(member) && this.maySee(member)) yield member
+  }
+
+  /** Whether a list needs a row that belongs to no member, and that a lookup can find by one of these keys. */
+  isWanted(...keys: readonly (number | string)[]): boolean {
+    return keys.some((key) => this.#candidates?.keys.has(`${key}`) ?? true)
   }
 
   *membersOfKind<Kind extends SchemaObject['kind']>(kind: Kind): Generator<MemberOf<Kind>> {
@@ -293,7 +299,12 @@ export class CatalogObjects {
 
   /** It is unique in pg_attrdef, but another schema may number the same default differently. */
   defaultOid({ oid = 0 }: TableDefinition, column: number): number {
-    return (firstDefaultOids(this.reader.definitions).get(oid) ?? 0) + column
+    const group = oid % DEFAULT_GROUPS
+    const position = tablesInGroup(this.reader.definitions, group).reduce(
+      (sum, other) => sum + ((other.oid ?? 0) < oid ? other.columns.length : 0),
+      column,
+    )
+    return FIRST_DEFAULT_OID + position * DEFAULT_GROUPS + group
   }
 
   /** The unique index that a foreign key refers to. */
@@ -329,11 +340,12 @@ export function seesSession({ isConfined, holders: [current, ...authors] = [] }:
   )
 }
 
-/** By the OIDs of the tables. */
-const firstDefaultOids = cached(({ tables }: Definitions): ReadonlyMap<number, number> => {
-  const take = oidsFrom(FIRST_DEFAULT_OID)
-  return new Map(tables.map(({ oid = 0, columns }) => [oid, take(columns.length)]))
-})
+/**
+ * Columns are numbered within groups of tables, so that the OID of a default costs no pass over the schema. Even if all
+ * columns that sqlSchemaBytes allows are in one group, the OIDs fit into 32 bits.
+ */
+const DEFAULT_GROUPS = 509
+const tablesInGroup = reverseIndex(isTable, ({ oid = 0 }) => [oid % DEFAULT_GROUPS])
 
 /** The default database has the name that the session has connected with, which current_database() returns. */
 export function databasesOf({

@@ -91,12 +91,14 @@ export function* typeRows(
   texts: { domainDefault(domain: DomainDefinition): SystemRow },
 ): Generator<SystemRow[]> {
   for (const { oid, name, isPseudo } of missingTypes) {
+    if (!objects.isWanted(oid, name)) continue
     const named = { oid, typname: name, typnamespace: objects.namespaceOid(PG_CATALOG) }
     if (isPseudo) yield [commonColumns({ kind: 'void' }), named, { typtype: 'p', typcategory: 'P' }]
     else if (!isHiddenFromProbes(oid))
       yield [commonColumns({ kind: 'bytes' }), named, { typtype: 'b', typcategory: 'V' }]
   }
   for (const { oid, arrayOid, name, category, type } of builtinTypes) {
+    if (!objects.isWanted(oid, name, arrayOid, `_${name}`)) continue
     yield* withArray(type, {
       oid,
       typname: name,

@@ -120,10 +120,10 @@ function objectsOf(call: StatementCall, target: GrantTarget): readonly OwnedObje
       })
     case 'all':
       return [...new Set(target.names.map((name) => schemaNamed(call, name)))].flatMap(
-        ({ name, oid = 0 }): readonly OwnedObject[] => {
+        ({ name }): readonly OwnedObject[] => {
           const { of } = target
           if (of !== 'table' && of !== 'sequence')
-            return routinesIn(definitions, oid).filter(
+            return routinesIn(definitions, name).filter(
               (routine) => of === 'routine' || of === routineWord(routine),
             )
           return definitions

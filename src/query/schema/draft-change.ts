@@ -71,12 +71,15 @@ export function* draftChange(host: QueryHost, given: TransactionCall, planned: P
   try {
     checkUnused(call, planned)
     checkRowsReachable(host, call, planned)
+    // The statement starts again if it lacks a lock, and only the locks of new definitions depend on the draft.
+    const isNumbered = objects.length === 0 && tables.every(({ id }) => id !== 0)
+    if (isNumbered) yield* requireLocks(call, locksOf(call, change, call.definitions))
     const draft = state.draft.with(applied.definitions, change, note, Math.floor(host.group.logTimeMs()))
     if (!(draft instanceof SchemaDraft)) {
       yield* addIdBlock(run, draft)
       throw new Restart('transaction')
     }
-    yield* requireLocks(call, locksOf(call, change, draft.over(applied.definitions)))
+    if (!isNumbered) yield* requireLocks(call, locksOf(call, change, draft.over(applied.definitions)))
     yield* settleKeys(run, change)
     for (const step of adopt(run, planned, draft)) yield* step
     yield* makeRoom(run)

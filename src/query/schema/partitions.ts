@@ -2,7 +2,6 @@
 
 import type { StatementResult } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
-import { partitionMapOf } from '../../sql/binder/partition-map.ts'
 import { alteredTable } from '../../sql/ddl/alter-table.ts'
 import { columnConstraints, withoutRepeatedKeys } from '../../sql/ddl/create-table.ts'
 import { isRelationName } from '../../sql/ddl/default-names.ts'
@@ -65,8 +64,7 @@ function attachment(
   const bound = evaluateBound(syntax, parent, ddlContext(host, call, null))
   checkBoundIsFree(name, bound, siblings)
   const partitionOf = { parent: oidOfTable(parent), bound }
-  const { defaultPartition } = partitionMapOf(call.definitions, parent)
-  const others = defaultPartition === null ? [] : [defaultPartition]
+  const others = siblings.filter((sibling) => sibling.partitionOf?.bound.kind === 'default')
   const steps = [
     tableStep(host, newestOf(parent), withNextRevision, { text: `Partition ${name} attached` }),
     tableStep(host, find, (table, ddl) =>

@@ -19,7 +19,7 @@ import { encodeStep } from '../../engine/tables/maintenance/job-steps.ts'
 import { batchFailureOf, encodeBackfill, type TableWork, workOf } from '../../engine/write-plans/backfill.ts'
 import { must } from '../../lib/assert.ts'
 import { JOB_CAUSE_LEVEL, TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
-import { type Definitions, nextVersion, type TableDefinition } from '../../sql/schema/definition.ts'
+import { type Definitions, isTable, nextVersion, type TableDefinition } from '../../sql/schema/definition.ts'
 import { encodeSchemaChange } from '../../sql/schema/schema-change.ts'
 
 /** The pause after a command that had no effect. */
@@ -101,9 +101,10 @@ export class IndexBackfill implements LeaderJob {
   }
 
   #update(definitions: Definitions): void {
+    const { added } = definitions.replacedSince(this.#definitions)
     this.#definitions = definitions
     for (const [id, { table }] of this.#backfills) if (!this.#isCurrent(table)) this.#backfills.delete(id)
-    for (const table of definitions.tables) {
+    for (const table of added.filter(isTable)) {
       if (this.#backfills.has(table.id)) continue
       const scans = workOf(table).map((work) => {
         const dropped = work.kind === 'drop' ? must(table.indexes[work.position], 'dropped index') : null

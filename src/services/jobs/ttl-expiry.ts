@@ -20,7 +20,8 @@ import { dueRange } from '../../engine/owners/retention-queue.ts'
 import { wasFull } from '../../engine/owners/sweep.ts'
 import type { Row } from '../../engine/state/store.ts'
 import { type ByteString, fromByteString } from '../../lib/bytes.ts'
-import { isOwned } from '../../sql/schema/definition.ts'
+import { isOwned, isTable } from '../../sql/schema/definition.ts'
+import { reverseIndex } from '../../sql/schema/reverse-index.ts'
 
 const INTERVAL_MS = 100
 /** One command per tick deletes 40 000 keys a second. Each takes a few milliseconds on every replica. */
@@ -39,9 +40,11 @@ interface ExpiryIndex {
   hasMore?(reply: Buffer): boolean
 }
 
+const tablesOfKind = reverseIndex(isTable, (table) => (isOwned(table) ? ['owned'] : []))
+
 function ownerRowExpiry({ tables }: Pick<AppliedState, 'tables'>): LeaderJob {
   return expiryJob('owner_row_expiry', {
-    range: (nowMs) => (tables.definitions.tables.some(isOwned) ? dueRange(nowMs) : null),
+    range: (nowMs) => (tablesOfKind(tables.definitions, 'owned').length > 0 ? dueRange(nowMs) : null),
     command: (rows) => ({
       code: internalCommands.sweep.code,
       args: rows.map(({ key }) => fromByteString(key)),

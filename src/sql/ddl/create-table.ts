@@ -148,6 +148,8 @@ function keyText(constraint: ConstraintSyntax | undefined): string {
 
 /** Whether the same statement would create both tables. */
 export function isSameTable(a: TableDefinition, b: TableDefinition): boolean {
+  // The most frequent changes show without encoding.
+  if (a.columns.length !== b.columns.length || a.defersKeys !== b.defersKeys) return false
   const shape = (table: TableDefinition): Buffer =>
     encodeTableShape({
       ...table,

@@ -29,7 +29,7 @@ import {
   typeDependency,
 } from '../schema/needed-objects.ts'
 import { dependenciesOf, objectKindOf, sourceDependencies } from '../schema/object-kinds.ts'
-import { reverseIndex, usersOf } from '../schema/object-users.ts'
+import { usersOf } from '../schema/object-users.ts'
 import type {
   CompositeDefinition,
   Dependency,
@@ -40,6 +40,7 @@ import type {
 } from '../schema/objects.ts'
 import { busyFailure } from '../schema/pending-change.ts'
 import { policiesOf, policyDependencies, withRowSecurity } from '../schema/policies.ts'
+import { reverseIndex } from '../schema/reverse-index.ts'
 import type { ObjectReplacement, SchemaChange, TableReplacement } from '../schema/schema-change.ts'
 import { topicName } from '../schema/topics.ts'
 import { withoutColumn, withoutIndex } from './alter-table.ts'
@@ -352,11 +353,7 @@ export function isRetyped(before: ColumnDefinition, after: ColumnDefinition): bo
 }
 
 /** Sorted by OID. */
-export const tablesUsing = reverseIndex(
-  ({ unsortedTables }) =>
-    unsortedTables.filter((table) => neededBy(table).size > 0).sort((a, b) => (a.oid ?? 0) - (b.oid ?? 0)),
-  neededBy,
-)
+export const tablesUsing = reverseIndex(isTable, neededBy)
 
 /** As PostgreSQL names an object in its messages. */
 function describe(definitions: Definitions, { oid, column }: Dependency): string {

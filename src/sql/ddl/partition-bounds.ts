@@ -160,9 +160,9 @@ export function withBound(
     return columnAt(must(own, 'key column of a partition').type, own?.id ?? 0)
   })
   const bound = boundOfPartition(partition)
+  if (bound.kind !== 'default') return withBoundCheck(partition, inBounds(keys, [bound]), hasRows)
   const others = siblings.map(boundOfPartition).filter(({ kind }) => kind !== 'default')
-  const expression = bound.kind === 'default' ? not(inBounds(keys, others)) : inBounds(keys, [bound])
-  return withBoundCheck(partition, expression, hasRows)
+  return withBoundCheck(partition, not(inBounds(keys, others)), hasRows)
 }
 
 export function withoutBound(table: TableDefinition): TableDefinition {

@@ -56,7 +56,8 @@ export function withPartitionDependents(
   for (const { id, after } of tables) {
     const table = definitions.tableById(id)
     if (table === null) continue
-    for (const partition of partitionsOf(definitions, table))
+    const mayLeaveOrphans = after?.indexes !== table.indexes || after.foreignKeys !== table.foreignKeys
+    for (const partition of mayLeaveOrphans ? partitionsOf(definitions, table) : [])
       replace(partition, (current) => after && withoutOrphans(current, after))
     if (after?.partitionOf === undefined) shrunk.add(parentOf(definitions, table))
   }

@@ -44,8 +44,7 @@ export function checkTypeUsers(
     .map((table) => ({ ...table, after: table.after?.pending ?? table.after }))
   const reached = new Set<number>()
   const note = (before: Definition | null, after: Definition | null): void => {
-    if (before?.oid !== undefined && after !== null && shapeText(before) !== shapeText(after))
-      reached.add(before.oid)
+    if (before?.oid !== undefined && after !== null && !hasSameShape(before, after)) reached.add(before.oid)
   }
   for (const { id, after } of tables) note(definitions.tableById(id), after)
   for (const { oid, after } of change.objects ?? []) note(definitions.objectByOid(oid), after)
@@ -156,13 +155,15 @@ function mayHaveComposites(definitions: Definitions, { hasComposites, dependsOn 
   return hasComposites ?? dependsOn.some(({ oid }) => definitions.objectByOid(oid)?.kind === 'routine')
 }
 
-/** A text that changes with the name or the fields of the definition's type. */
-function shapeText(definition: Definition): string {
-  if (!('columns' in definition)) return ''
-  const columns = isTable(definition)
-    ? liveColumns(definition).map((column) => ({ name: column.name, type: columnType(column) }))
-    : definition.columns
-  return `${definition.namespace}\0${definition.name}\0${columnsText(columns)}`
+/** Whether the types of both definitions have the same name and fields. */
+function hasSameShape(before: Definition, after: Definition): boolean {
+  if (!('columns' in before && 'columns' in after)) return 'columns' in before === 'columns' in after
+  if (before.namespace !== after.namespace || before.name !== after.name) return false
+  const fieldsOf = (definition: typeof before): readonly ViewColumn[] =>
+    isTable(definition)
+      ? liveColumns(definition).map((column) => ({ name: column.name, type: columnType(column) }))
+      : definition.columns
+  return before.columns === after.columns || columnsText(fieldsOf(before)) === columnsText(fieldsOf(after))
 }
 
 function columnsText(columns: readonly ViewColumn[]): string {

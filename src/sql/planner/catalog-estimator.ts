@@ -48,8 +48,8 @@ export function systemRowCount({ name, indexes, oid }: TableDefinition, definiti
   )
 }
 
-function relationCount({ tables }: Definitions): number {
-  return SYSTEM_ROWS + tables.length
+function relationCount({ tableCount }: Definitions): number {
+  return SYSTEM_ROWS + tableCount
 }
 
 export class CatalogEstimator implements Estimator {

@@ -162,8 +162,10 @@ function lookupJoin(request: JoinInputs, rows: number, planning: Planning): Join
   // To keep the order, the join holds the matches of a chunk instead of the chunk, so it must not read all rows.
   const probing = keepsOrder ? Number.POSITIVE_INFINITY : probingCost(right, keys, rows, planning)
   const scanning = isNarrow(read, right.access) ? planning.costOfWide(probing) : probing
+  // A catalog builds the rows that it returns, which costs a scan as much for each row as a lookup.
+  const evenKeys = right.table.kind === 'system' ? tableRows / rowsPerKey : scanning / keyCost
   // An index scan holds the primary keys of all rows that it finds.
-  const maxKeys = Math.min(scanning / keyCost, MAX_BUILD_ROWS / (access.index === null ? 1 : rowsPerKey))
+  const maxKeys = Math.min(evenKeys, MAX_BUILD_ROWS / (access.index === null ? 1 : rowsPerKey))
   const scans = Math.ceil(left.rows / CHUNK_ROWS) * scanning
   return {
     kind: 'join',

@@ -16,28 +16,28 @@ import { walkSyntax } from '../parser/walk.ts'
 import type { Definitions } from '../schema/definition.ts'
 import { installedExtension } from '../schema/extensions.ts'
 import { DEFAULT_NAMESPACE, databaseOf, PG_CATALOG, schemaName } from '../schema/namespace-names.ts'
+import { reverseIndex } from '../schema/reverse-index.ts'
 import { lookUpRoutines } from '../schema/routines.ts'
 
 const SELECT = 'SELECT '
 const WORDS = /\w+/g
 
-const routineNames = new WeakMap<Definitions, ReadonlySet<string>>()
+const routinesNamed = reverseIndex(
+  (definition) => definition.kind === 'routine',
+  ({ name }) => [name],
+)
 
 /**
  * Adds pg_catalog to the calls in `text`, which is in `postgres`, if any routine has their name. The function of an
  * extension gets the schema that the extension has now, in the database of `namespace`.
  */
 export function qualifyCallsInStatements(text: string, definitions: Definitions, namespace: string): string {
-  const names =
-    routineNames.get(definitions) ??
-    new Set(definitions.objects.flatMap(({ kind, name }) => (kind === 'routine' ? name : [])))
-  routineNames.set(definitions, names)
   const environment = { ...POSTGRES, database: databaseOf(namespace) }
   const schemaOf = (name: string): string | undefined => {
     const [added] = functionsNamed(name, 'postgres').length === 0 ? extensionFunctionsNamed(name) : []
     const extension = installedExtension(definitions, environment.database, added?.extension)
     if (extension !== null) return schemaName(definitions, extension.namespace)
-    return names.has(name) ? PG_CATALOG : undefined
+    return routinesNamed(definitions, name).length > 0 ? PG_CATALOG : undefined
   }
   if (!text.match(WORDS)?.some((word) => schemaOf(foldName(word)) !== undefined)) return text
   const calls = new Map<number, string>()

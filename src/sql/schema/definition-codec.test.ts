@@ -8,9 +8,9 @@ import { encodeObject } from './object-codec.ts'
 test('an encoded or decoded definition retains only the bytes that the schema limit counts', async () => {
   const session = new LocalSession()
   await session.query('CREATE TABLE t (id serial PRIMARY KEY)')
-  const { unsortedTables, objects } = session.node.executor.engine.tables.definitions
-  const decoded = unsortedTables.map((table) => decodeTable(encodeTable(table)))
-  const encodings = [...[...unsortedTables, ...decoded].map(encodeTable), ...objects.map(encodeObject)]
+  const { tables, objects } = session.node.executor.engine.tables.definitions
+  const decoded = tables.map((table) => decodeTable(encodeTable(table)))
+  const encodings = [...[...tables, ...decoded].map(encodeTable), ...objects.map(encodeObject)]
   assert.deepEqual(
     encodings.map(({ buffer, length }) => buffer.byteLength - length),
     [0, 0, 0],

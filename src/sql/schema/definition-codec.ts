@@ -49,6 +49,7 @@ import {
   listOf,
   oneOf,
   readFields,
+  readFieldsInto,
   recordOf,
   STRING,
   type TaggedFields,
@@ -95,7 +96,7 @@ export const STORED: FieldCodec<StoredExpression> = {
     writeStored(writer, stored)
     writeFields(writer, stored, STORED_FIELDS)
   },
-  read: (reader) => ({ ...must(readStored(reader), 'expression'), ...readFields(reader, STORED_FIELDS) }),
+  read: (reader) => readFieldsInto(reader, STORED_FIELDS, must(readStored(reader), 'expression')),
 }
 const INDEX_KEY = recordOf<IndexKeyDefinition>({
   isDescending: [1, BOOLEAN],
@@ -302,20 +303,17 @@ function encodeCurrent(table: TableDefinition, hasNotes: boolean): Buffer {
 }
 
 function readExtended(reader: ByteReader): TableDefinition {
-  const table = readTable(reader, reader.u8())
-  const extended = <T>(part: T, fields: TaggedFields<T>): T => ({ ...part, ...readFields(reader, fields) })
-  return {
-    ...extended(table, TABLE_FIELDS),
-    columns: table.columns.map((column) => ({
-      ...extended(column, COLUMN_FIELDS),
-      default: column.default === null ? null : extended(column.default, STORED_FIELDS),
-    })),
-    indexes: table.indexes.map((index) => extended(index, INDEX_FIELDS)),
-    checks: table.checks.map((check) => ({
-      ...extended(check, CHECK_FIELDS),
-      condition: extended(check.condition, STORED_FIELDS),
-    })),
+  const table = readFieldsInto(reader, TABLE_FIELDS, readTable(reader, reader.u8()))
+  for (const column of table.columns) {
+    readFieldsInto(reader, COLUMN_FIELDS, column)
+    if (column.default !== null) readFieldsInto(reader, STORED_FIELDS, column.default)
   }
+  for (const index of table.indexes) readFieldsInto(reader, INDEX_FIELDS, index)
+  for (const check of table.checks) {
+    readFieldsInto(reader, CHECK_FIELDS, check)
+    readFieldsInto(reader, STORED_FIELDS, check.condition)
+  }
+  return table
 }
 
 function writeTable(writer: ByteWriter, table: TableDefinition): void {

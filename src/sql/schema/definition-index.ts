@@ -53,8 +53,8 @@ export class DefinitionIndex {
   /** Keyed by table id. */
   readonly versions: SharedMap<number, TableVersions>
   readonly objectsByOid: SharedMap<number, SchemaObject>
-  /** Has an entry for every OID that a table or object occupies. */
-  readonly byOid: SharedMap<number, TableDefinition | SchemaObject>
+  /** Has every OID that a table or object occupies. A table is given by its id, which few changes affect. */
+  readonly byOid: SharedMap<number, number | SchemaObject>
   /** Keyed by indexKey(). */
   readonly byIndexName: SharedMap<string, readonly TableDefinition[]>
   /** Keyed by the OID of the referenced table. */
@@ -137,7 +137,16 @@ export class DefinitionIndex {
       const at = children.findLastIndex(({ oid = 0 }) => oid < (table.oid ?? 0)) + 1
       this.byParent.set(parent, children.toSpliced(at, 0, table))
     }
-    return this.#register(table, oidsOfTable(table))
+    for (const oid of oidsOfTable(table)) if (this.byOid.get(oid) !== table.id) this.byOid.set(oid, table.id)
+    return this.#register(table)
+  }
+
+  /** Call it when a change replaces `old` with `table`, or drops it. */
+  releaseOids(old: TableDefinition | null, table: TableDefinition | null): void {
+    if (old === null) return
+    const kept = new Set(table === null ? [] : oidsOfTable(table))
+    for (const oid of oidsOfTable(old))
+      if (!kept.has(oid) && this.byOid.get(oid) === old.id) this.byOid.delete(oid)
   }
 
   removeVersions(id: number): void {
@@ -158,23 +167,24 @@ export class DefinitionIndex {
       if (others.length > 0) this.byParent.set(parent, others)
       else this.byParent.delete(parent)
     }
-    this.#forget(table, oidsOfTable(table))
+    this.#forget(table)
   }
 
   addObject(object: SchemaObject): boolean {
     this.objectsByOid.set(object.oid, object)
     addUsage(this.#usage, 'sqlObjects', object.namespace, 1, encodeObject(object).length)
-    return this.#register(object, oidsOfObject(object))
+    for (const oid of oidsOfObject(object)) this.byOid.set(oid, object)
+    return this.#register(object)
   }
 
   removeObject(object: SchemaObject): void {
     this.objectsByOid.delete(object.oid)
     addUsage(this.#usage, 'sqlObjects', object.namespace, -1, -encodeObject(object).length)
-    this.#forget(object, oidsOfObject(object))
+    for (const oid of oidsOfObject(object)) this.byOid.delete(oid)
+    this.#forget(object)
   }
 
-  #register(definition: TableDefinition | SchemaObject, oids: readonly number[]): boolean {
-    for (const oid of oids) this.byOid.set(oid, definition)
+  #register(definition: TableDefinition | SchemaObject): boolean {
     this.accessCount += Number(hasAccess(definition) && !isTemporaryNamespace(definition.namespace))
     if (definition.kind === 'role') {
       const isFree = this.roles.get(definition.name) === undefined
@@ -205,8 +215,7 @@ export class DefinitionIndex {
     return true
   }
 
-  #forget(definition: TableDefinition | SchemaObject, oids: readonly number[]): void {
-    for (const oid of oids) this.byOid.delete(oid)
+  #forget(definition: TableDefinition | SchemaObject): void {
     this.accessCount -= Number(hasAccess(definition) && !isTemporaryNamespace(definition.namespace))
     if (definition.kind === 'role') this.roles.delete(definition.name)
     else if (definition.kind === 'database') this.databases.delete(definition.name)

@@ -343,8 +343,8 @@ export interface Definitions {
   namespace(name: string, dialect?: Dialect): NamespaceDefinition | null
   /** All tables except system tables, sorted by namespace and name. */
   readonly tables: readonly TableDefinition[]
-  /** The same in an order that can differ between nodes. It is much cheaper for a schema that has just changed. */
-  readonly unsortedTables: readonly TableDefinition[]
+  /** The tables and objects that only one of two schemas has. It costs about as much as they differ. */
+  replacedSince(earlier: Definitions | null): Record<'removed' | 'added', (TableDefinition | SchemaObject)[]>
   /** Sorted by name. */
   tablesOf(namespace: string): readonly TableDefinition[]
   table(namespace: string, name: string, dialect?: Dialect): TableDefinition | null
@@ -442,8 +442,9 @@ export function nextVersion(table: TableDefinition): TableDefinition {
 }
 
 export function withoutPending(table: TableDefinition): TableDefinition {
-  const { pending, ...current } = table
-  return pending === undefined ? table : current
+  if (table.pending === undefined) return table
+  const { pending: _, ...current } = table
+  return current
 }
 
 /** The columns that are neither dropped nor hidden, in the order of SELECT *. */

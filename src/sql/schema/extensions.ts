@@ -6,6 +6,7 @@ import { elementOf, type SqlType } from '../types/sql-type.ts'
 import type { Definitions } from './definition.ts'
 import { canonicalDatabase, databaseOf } from './namespace-names.ts'
 import type { ExtensionDefinition } from './objects.ts'
+import { reverseIndex } from './reverse-index.ts'
 
 interface AvailableExtension {
   /** The version whose behavior it follows. */
@@ -73,7 +74,10 @@ export function typeOfExtension({ name }: ExtensionDefinition): SqlType | null {
   return isStoredExtension(name) ? typeOfOid(EXTENSIONS[name].oid) : null
 }
 
-const installed = new WeakMap<Definitions, ReadonlyMap<string, ExtensionDefinition>>()
+const installed = reverseIndex(
+  (definition) => definition.kind === 'extension',
+  ({ name, namespace }) => [`${name} ${databaseOf(namespace)}`],
+)
 
 export function installedExtension(
   definitions: Definitions,
@@ -81,13 +85,7 @@ export function installedExtension(
   name: ExtensionName | undefined,
 ): ExtensionDefinition | null {
   if (name === undefined) return null
-  let byName = installed.get(definitions)
-  if (byName === undefined) {
-    const all = definitions.objects.filter((object) => object.kind === 'extension')
-    byName = new Map(all.map((each) => [`${each.name} ${databaseOf(each.namespace)}`, each]))
-    installed.set(definitions, byName)
-  }
-  return byName.get(`${name} ${canonicalDatabase(database)}`) ?? null
+  return installed(definitions, `${name} ${canonicalDatabase(database)}`).at(-1) ?? null
 }
 
 /** The OID of the object that a dependency on `oid` requires, which differs for the contents of an extension. */

@@ -69,8 +69,9 @@ export function writeFields<T>(
 ): number {
   let count = 0
   for (const name in fields) {
+    if (from[name] === undefined) continue
     const [tag, codec, role] = fields[name] as AnyField
-    if (from[name] === undefined || (role === 'note' && !hasNotes)) continue
+    if (role === 'note' && !hasNotes) continue
     writer.u8(tag)
     codec.write(writer, from[name])
     count++
@@ -80,11 +81,23 @@ export function writeFields<T>(
 }
 
 export function readFields<T>(reader: ByteReader, fields: TaggedFields<T>): Partial<T> {
-  const values: Record<string, unknown> = {}
+  return readFieldsInto(reader, fields, {})
+}
+
+/** Adds the fields to an object that is still being decoded. */
+export function readFieldsInto<T, Into extends Partial<T>>(
+  reader: ByteReader,
+  fields: TaggedFields<T>,
+  values: Into,
+): Into {
   for (let tag = reader.u8(); tag !== 0; tag = reader.u8()) {
-    const known = Object.entries(fields as Record<string, AnyField>).find(([, field]) => field[0] === tag)
-    const [name, [, codec]] = must(known, 'field of a definition')
-    values[name] = codec.read(reader)
+    const name = must(nameOfTag(fields, tag), 'field of a definition')
+    ;(values as Record<keyof T, unknown>)[name] = (fields[name] as AnyField)[1].read(reader)
   }
-  return values as Partial<T>
+  return values
+}
+
+function nameOfTag<T>(fields: TaggedFields<T>, tag: number): keyof T | undefined {
+  for (const name in fields) if ((fields[name] as AnyField)[0] === tag) return name
+  return undefined
 }

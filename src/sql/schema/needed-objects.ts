@@ -44,23 +44,22 @@ const neededByTable = new WeakMap<TableDefinition, ReadonlySet<number>>()
 export function neededBy(table: TableDefinition): ReadonlySet<number> {
   const known = neededByTable.get(table)
   if (known !== undefined) return known
-  const needed = new Set([
-    ...storedColumns(table).flatMap((column) => [
-      typeDependency(column.type),
-      column.domain?.oid ?? 0,
-      ...oidsIn(column.default),
-      ...oidsIn(column.generated),
-    ]),
-    ...table.checks.flatMap(({ condition }) => oidsIn(condition)),
-    ...table.indexes.flatMap(expressionsOf).flatMap(oidsIn),
-    ...table.indexes.flatMap(oidsIn),
-    ...triggersOf(table).flatMap((trigger) => triggerDependencies(trigger, table).map(({ oid }) => oid)),
-    ...policiesOf(table)
-      .flatMap(policyDependencies)
-      .map(({ oid }) => oid),
-    ...oidsIn(table.materialized?.query),
-    ...(table.pending === undefined ? [] : neededBy(table.pending)),
-  ])
+  const needed = new Set<number>()
+  const add = (dependencies: readonly Dependency[] = []): void => {
+    for (const { oid } of dependencies) needed.add(oid)
+  }
+  for (const column of storedColumns(table)) {
+    needed.add(typeDependency(column.type)).add(column.domain?.oid ?? 0)
+    add(column.default?.dependsOn)
+    add(column.generated?.dependsOn)
+  }
+  for (const { condition } of table.checks) add(condition.dependsOn)
+  for (const index of table.indexes) for (const stored of expressionsOf(index)) add(stored?.dependsOn)
+  for (const index of table.indexes) add(index.dependsOn)
+  for (const trigger of triggersOf(table)) add(triggerDependencies(trigger, table))
+  for (const policy of policiesOf(table)) add(policyDependencies(policy))
+  add(table.materialized?.query.dependsOn)
+  if (table.pending !== undefined) for (const oid of neededBy(table.pending)) needed.add(oid)
   needed.delete(0)
   neededByTable.set(table, needed)
   return needed

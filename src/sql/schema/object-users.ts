@@ -1,8 +1,9 @@
 /** Reverse lookups: the objects that depend on a table or object. */
 
-import type { ColumnDefinition, Definitions, TableDefinition } from './definition.ts'
+import { type ColumnDefinition, type Definitions, isTable, type TableDefinition } from './definition.ts'
 import { dependenciesOf } from './object-kinds.ts'
 import type { SchemaObject, SequenceDefinition } from './objects.ts'
+import { reverseIndex } from './reverse-index.ts'
 
 /** An identity column can own other sequences too, such as the one that it had as a serial column. */
 export function isIdentitySequence(
@@ -12,26 +13,10 @@ export function isIdentitySequence(
   return column.identity !== undefined && column.default?.dependsOn?.[0]?.oid === oid
 }
 
-/** Returns a lookup of the items that need an OID. Its index is built once for each schema. */
-export function reverseIndex<T>(
-  items: (definitions: Definitions) => readonly T[],
-  oidsOf: (item: T, definitions: Definitions) => Iterable<number>,
-): (definitions: Definitions, oid: number) => readonly T[] {
-  const indexes = new WeakMap<Definitions, Map<number, T[]>>()
-  const build = (definitions: Definitions): Map<number, T[]> => {
-    const index = new Map<number, T[]>()
-    for (const item of items(definitions))
-      for (const oid of oidsOf(item, definitions))
-        if (index.get(oid)?.push(item) === undefined) index.set(oid, [item])
-    indexes.set(definitions, index)
-    return index
-  }
-  return (definitions, oid) => (indexes.get(definitions) ?? build(definitions)).get(oid) ?? []
-}
-
+/** Sorted by OID. */
 export const usersOf = reverseIndex(
-  ({ objects }) => objects,
-  (object) => new Set(dependenciesOf(object).map(({ oid }) => oid)),
+  (definition): definition is SchemaObject => !isTable(definition),
+  (object) => dependenciesOf(object).map(({ oid }) => oid),
 )
 
 /** The objects with these OIDs, and all that depend on them or on the tables with these OIDs, directly or not. */

@@ -87,5 +87,7 @@ export function oidsOfTable({
 }
 
 export function consecutive(first: number | undefined, count: number): number[] {
-  return first === undefined ? [] : Array.from({ length: count }, (_, offset) => first + offset)
+  const oids: number[] = []
+  for (let offset = 0; first !== undefined && offset < count; offset++) oids.push(first + offset)
+  return oids
 }

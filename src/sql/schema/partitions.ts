@@ -3,12 +3,13 @@
  * parent. Replicas know only its hidden check, and that of the parent, which no row passes.
  */
 
-import type { Definitions, TableDefinition } from './definition.ts'
-import { reverseIndex } from './object-users.ts'
+import { type Definitions, isTable, type TableDefinition } from './definition.ts'
+import { precedesByName, reverseIndex } from './reverse-index.ts'
 
 const byParent = reverseIndex(
-  ({ tables }) => tables,
+  isTable,
   ({ partitionOf }) => (partitionOf === undefined ? [] : [partitionOf.parent]),
+  precedesByName,
 )
 
 /** Sorted by namespace and name. */

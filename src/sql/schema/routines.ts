@@ -3,10 +3,10 @@
 import type { SqlEnvironment } from '../environment.ts'
 import type { QualifiedName } from '../names/object-name.ts'
 import type { Definitions } from './definition.ts'
-import { reverseIndex } from './object-users.ts'
 import type { RoutineDefinition, RoutineParameter } from './objects.ts'
 import { FIRST_OID } from './oids.ts'
 import { type NameResolution, searchedFor } from './resolver.ts'
+import { reverseIndex } from './reverse-index.ts'
 
 export function isInput({ mode }: Pick<RoutineParameter, 'mode'>): boolean {
   return mode !== 'out' && mode !== 'table'
@@ -89,8 +89,8 @@ export function visibleRoutines(
   return [...new Map(all.map((routine) => [inputKey(routine), routine])).values()]
 }
 
-/** The routines of the namespace with this OID. */
+/** The routines of the namespace with exactly this name, sorted by OID. */
 export const routinesIn = reverseIndex(
-  ({ objects }) => objects.filter((object) => object.kind === 'routine'),
-  ({ namespace }, definitions) => [definitions.namespace(namespace, 'postgres')?.oid ?? 0],
+  (definition) => definition.kind === 'routine',
+  ({ namespace }) => [namespace],
 )

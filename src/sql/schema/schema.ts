@@ -157,10 +157,6 @@ export class Schema implements Definitions, SavedObjects {
     return this.#tables
   }
 
-  get unsortedTables(): readonly TableDefinition[] {
-    return Array.from(this.#index.versions.values(), (versions) => versions.at(-1) as TableDefinition)
-  }
-
   get objects(): readonly SchemaObject[] {
     this.#objects ??= [...this.#index.objectsByOid.values()].sort((a, b) => a.oid - b.oid)
     return this.#objects
@@ -245,12 +241,12 @@ export class Schema implements Definitions, SavedObjects {
 
   tableByOid(oid: number): TableDefinition | null {
     const found = this.#index.byOid.get(oid)
-    return found !== undefined && isTable(found) ? found : null
+    return typeof found === 'number' ? this.tableById(found) : null
   }
 
   objectByOid(oid: number): SchemaObject | null {
     const found = this.#index.byOid.get(oid)
-    return found === undefined || isTable(found) ? null : found
+    return typeof found === 'object' ? found : null
   }
 
   versionsOf(id: number): TableVersions {
@@ -275,6 +271,18 @@ export class Schema implements Definitions, SavedObjects {
       .keysChangedSince(earlier.#index.objectsByOid)
       .map((oid) => ({ oid, after: this.objectByOid(oid) }))
     return { namespaces, tables, objects }
+  }
+
+  replacedSince(earlier: Definitions | null): ReturnType<Definitions['replacedSince']> {
+    const other = earlier instanceof Schema ? earlier : Schema.of(0, [], [])
+    const ids = this.#index.versions.keysChangedSince(other.#index.versions)
+    const oids = this.#index.objectsByOid.keysChangedSince(other.#index.objectsByOid)
+    const changedIn = (schema: Schema): (TableDefinition | SchemaObject)[] =>
+      [
+        ...ids.map((id) => schema.tableById(id)),
+        ...oids.map((oid) => schema.#index.objectsByOid.get(oid)),
+      ].filter((definition) => definition !== null && definition !== undefined)
+    return { removed: changedIn(other), added: changedIn(this) }
   }
 
   /** Returns the schema after `change`, or the reason why the change is refused (Q5). */
@@ -363,6 +371,7 @@ export class Schema implements Definitions, SavedObjects {
     for (const old of tables.flatMap(({ id }) => this.tableById(id) ?? [])) {
       next.#index.forgetTable(old)
       next.#index.removeVersions(old.id)
+      next.#index.releaseOids(old, null)
     }
     for (const old of objects.flatMap(({ oid }) => this.objectByOid(oid) ?? [])) next.#index.removeObject(old)
     for (const { name, after } of namespaces) if (after === null) next.#index.removeNamespace(name)
@@ -406,6 +415,7 @@ export class Schema implements Definitions, SavedObjects {
       const table = complete.table(replacement, old.at(-1) ?? null)
       if (complete.nextOid() > LAST_OID) return 'sqlObjects'
       next.#index.removeVersions(replacement.id)
+      next.#index.releaseOids(old.at(-1) ?? null, table)
       if (replacement.id !== 0 && table?.id !== replacement.id) left.push(replacement.id)
       if (table === null) continue
       if (table.id !== replacement.id) made.push(table.id)

@@ -16,7 +16,8 @@ export function createdTables(count: number): string[] {
 export const COLUMN_LISTINGS = {
   Rails: (table: string) => `SELECT a.attname, format_type(a.atttypid, a.atttypmod),
       pg_get_expr(d.adbin, d.adrelid), a.attnotnull, a.atttypid, a.atttypmod,
-      c.collname, col_description(a.attrelid, a.attnum) AS comment, attidentity AS identity, attgenerated AS attgenerated
+      c.collname, col_description(a.attrelid, a.attnum) AS comment,
+      attidentity AS identity, attgenerated AS attgenerated
     FROM pg_attribute a
     LEFT JOIN pg_attrdef d ON a.attrelid = d.adrelid AND a.attnum = d.adnum
     LEFT JOIN pg_type t ON a.atttypid = t.oid
