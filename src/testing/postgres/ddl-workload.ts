@@ -52,7 +52,8 @@ export function partitionStatements(count: number): string[] {
   const partition = (at: number): string =>
     `CREATE TABLE events_${at} PARTITION OF events FOR VALUES FROM (${at * 10}) TO (${at * 10 + 10})`
   return [
-    'CREATE TABLE events (id bigint, day int, kind text NOT NULL, body jsonb, PRIMARY KEY (id, day)) PARTITION BY RANGE (day)',
+    `CREATE TABLE events (id bigint, day int, kind text NOT NULL, body jsonb, PRIMARY KEY (id, day))
+      PARTITION BY RANGE (day)`,
     'CREATE INDEX ON events (kind)',
     ...Array.from({ length: count }, (_, at) => partition(at)),
   ]
