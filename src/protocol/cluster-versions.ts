@@ -165,7 +165,7 @@ export const INCOMPLETE_STEPS_LEVEL = 18
 export const UUID_FUNCTIONS_LEVEL = 18
 /** The settings of ALTER ROLE ALL (F27). */
 export const CLUSTER_SETTINGS_LEVEL = 18
-/** A write plan can require that the schema has not changed at all since its planning (P28). */
+/** A write plan can require that the schema has not changed at all since its planning (F2). */
 export const SCHEMA_EPOCH_LEVEL = 18
 /**
  * - clock_timestamp() in a write plan or a default is the time of the write, instead of that of its transaction.

@@ -69,8 +69,8 @@ export interface StatementCall {
 export interface PlanHints {
   /** The statement was planned again after a read barrier, so its schema is recent enough. */
   hasRecentSchema: boolean
-  /** P28: no command has confirmed the statement's description yet, so any schema change makes its write outdated. */
-  isProvisional: boolean
+  /** F2: a write has yet to find out whether its schema was recent, so any schema change has it planned again. */
+  checksSchema: boolean
   /** F2: how often the rules epoch has moved on from the statement's write plan. */
   outdatedPlans: number
   /** Q21: the route of an expensive write. It becomes 'apply' once a query write is ruled out. */
@@ -84,7 +84,7 @@ export interface PlanHints {
 export function noHints(): PlanHints {
   return {
     hasRecentSchema: false,
-    isProvisional: false,
+    checksSchema: false,
     outdatedPlans: 0,
     expensiveWrite: null,
     mustRewrite: false,

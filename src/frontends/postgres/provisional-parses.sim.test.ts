@@ -98,10 +98,11 @@ const SHAPES: Readonly<Record<string, (text: string, values: readonly string[]) 
     ...[bind('s', values), execute(), SYNC, describe('S', 's'), close('S', 's'), SYNC],
   ],
   'with a Flush': (text, values) => [...unnamed(text, values), FLUSH, note('after'), SYNC],
+  'in a Query message': (text, [value]) => [query(text.replace('$1', `'${value}'`))],
   'without an Execute': (text) => [note('before'), parse('', text), describe('S'), SYNC],
 }
 
-const GATE_SHAPES = ['alone', 'in a pipelined transaction', 'without an Execute']
+const GATE_SHAPES = ['alone', 'in a Query message', 'in a pipelined transaction', 'without an Execute']
 
 /** Runs `change` through another node, and returns while `lagging` lacks it. */
 type Lag = (cluster: SmallCluster, lagging: Machine, change: () => void) => void

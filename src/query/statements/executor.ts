@@ -11,6 +11,7 @@ import { awaitShards } from '../../api/catalog-wait.ts'
 import { StatementFailure } from '../../api/command-error.ts'
 import type { ExecuteOptions } from '../../api/execute.ts'
 import type { SqlRequest, SqlRunResult, StatementError } from '../../api/sql.ts'
+import { SCHEMA_EPOCH_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import type { SqlEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -309,7 +310,10 @@ export class StatementExecutor implements SessionExecutor {
     const { consistency, statementTimeoutMs, transaction } = this.session
     const { options } = this.#scope
     this.step = step
-    this.hints.isProvisional = step.some(({ isOutdated }) => isOutdated !== undefined)
+    this.hints.checksSchema =
+      this.#outer === null &&
+      this.#scope.client.dialect === 'postgres' &&
+      this.#host.group.state.engineLevel >= SCHEMA_EPOCH_LEVEL
     this.#hasCatalogStatement = false
     this.hasRunRoutines = false
     this.remoteAnswer = null

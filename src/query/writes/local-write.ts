@@ -53,7 +53,7 @@ export function runWritePlanLocally(
       call,
       (context, statement) => {
         if (
-          (call.hints.isProvisional && call.tables.definitions !== call.definitions) ||
+          (call.hints.checksSchema && call.tables.definitions !== call.definitions) ||
           hasOutdatedRules(plan, call.definitions.rulesEpoch, context.tables.definitions) ||
           hasOutdatedGrants(call.actor, call.transaction.host.hosts.tables.definitions)
         )
@@ -83,7 +83,7 @@ function* unlessOutdated<T>(
   attempt: Pauses<{ readonly value: T } | null>,
 ): Pauses<T> {
   const done = yield* attempt
-  hints.isProvisional = false
+  hints.checksSchema = false
   if (done !== null) return done.value
   hints.outdatedPlans++
   throw new Restart('schema')

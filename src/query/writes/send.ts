@@ -42,8 +42,8 @@ export interface WritePlanBatch {
   readonly isKept: boolean
   /** Q21: if the statements are expensive, they may be planned again as query writes. */
   readonly mayBecomeQuery?: boolean
-  /** P28: the command must confirm that the whole schema is still the planned one. */
-  readonly isProvisional?: boolean
+  /** F2: the command must confirm that the whole schema is still the planned one. */
+  readonly checksSchema?: boolean
 }
 
 export interface AppliedWritePlans {
@@ -113,7 +113,7 @@ function* send(
   control.isWriting = true
   const sent = once === null ? command : onceCommand(once.idempotency, command)
   const result = yield* sendWrite(host, caller, sent)
-  call.hints.isProvisional = false
+  call.hints.checksSchema = false
   let { reply } = result
   if (isErrorReply(reply) && reply.equals(NOT_KEPT)) throw new StatementFailure(REPLY_LOST)
   if (result.error !== null) throw refusal(result.error)
@@ -160,7 +160,7 @@ function commandOf(header: Buffer, plans: readonly WritePlan[]): Command {
 function headerOf(
   host: QueryHost,
   { actor, definitions, environment }: StatementCall,
-  { plans, results, nowMs, isKept, isProvisional }: WritePlanBatch,
+  { plans, results, nowMs, isKept, checksSchema }: WritePlanBatch,
   rowsFor: number,
 ): Buffer {
   const isPostgres = environment.dialect === 'postgres'
@@ -169,7 +169,7 @@ function headerOf(
   const { user } = actor
   // Only shared tables have grants, and those are in the meta group.
   const usesGrants = actor.holders !== undefined && host === host.hosts.meta
-  const schemaEpoch = isProvisional ? definitions.epoch : undefined
+  const schemaEpoch = checksSchema ? definitions.epoch : undefined
   // In the field order of decodeHeader(), V8 would share its hidden class and migrate every decoded header.
   return encodeHeader({
     rowsFor,

@@ -93,7 +93,7 @@ function batchOf(
         : 0,
     isKept,
     mayBecomeQuery: steps.every(({ mayBecomeQuery }) => mayBecomeQuery),
-    isProvisional: call.hints.isProvisional,
+    checksSchema: call.hints.checksSchema,
   }
 }
 

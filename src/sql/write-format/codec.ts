@@ -59,7 +59,7 @@ export interface WritePlanHeader {
   readonly rulesEpoch?: number
   /** F2: grants may have authorized it, so no other epoch will do. From cluster version 17 on. */
   readonly usesGrants?: boolean
-  /** P28: if present, the plans are refused once the schema has a higher epoch. From cluster version 18 on. */
+  /** F2: if present, the plans are refused once the schema has a higher epoch. From cluster version 18 on. */
   readonly schemaEpoch?: number | undefined
 }
 
