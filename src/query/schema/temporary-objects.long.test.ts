@@ -218,6 +218,7 @@ test('F11: a session whose node is cut off is closed before they are dropped', (
   const { follower } = cluster
   const owner = new SimSqlConnection(cluster, follower)
   owner.run(OBJECTS)
+  cluster.until('the leader has them', () => temporaryCount(cluster.leader) > 0)
   cluster.network.isolate(follower.name)
   cluster.until('it is dropped', () => temporaryCount(cluster.leader) === 0)
   assert.match(`${owner.closedBecause}`, /lost contact/)
@@ -355,6 +356,7 @@ test('F11: a session that has lost them does not go on with the permanent tables
   owner.run('CREATE TEMP TABLE t (n int)')
   // A real connection takes a moment to close, and may have received further statements by then.
   owner.connection.close = () => {}
+  cluster.until('the leader has it', () => temporaryCount(leader) > 0)
   cluster.network.isolate(follower.name)
   cluster.until('it is dropped', () => temporaryCount(leader) === 0)
   cluster.network.heal()
