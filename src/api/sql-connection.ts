@@ -175,7 +175,7 @@ export interface SqlConnection {
   ): void
   /** P28: a read barrier, after which this node has every schema change that was acknowledged before the call. */
   confirmSchema(done: (error: ErrorReport | null) => void): void
-  /** Whether the session still sees the schema by which the statement was described. */
+  /** Whether the session still sees the schema that it saw when the statement was parsed. */
   isCurrent(statement: PreparedStatement): boolean
   statement(name: string): PreparedStatement | null
   deallocate(name: string): void

@@ -4,6 +4,9 @@
  */
 import assert from 'node:assert/strict'
 import { describe as suite, test } from 'node:test'
+import { writePlanCommands } from '../../engine/write-plans/commands.ts'
+import { POSTGRES_LEVEL } from '../../protocol/cluster-versions.ts'
+import { decodeHeader } from '../../sql/write-format/codec.ts'
 import { sized } from '../../testing/extended.ts'
 import type { Machine } from '../../testing/node-sim/machine.ts'
 import { SmallCluster } from '../../testing/node-sim/small-cluster.ts'
@@ -75,6 +78,8 @@ const CASES: readonly Case[] = [
     '07',
   ],
   [TO_TEXT, 'CREATE TABLE @.made AS SELECT * FROM t WHERE v = $1', '01'],
+  ['CREATE FUNCTION abs(text) RETURNS text RETURN $1', 'SELECT abs($1)', '-7'],
+  ['REVOKE ALL ON t FROM worker', 'EXPLAIN (COSTS OFF) UPDATE t SET v = $1', '2'],
   ['REVOKE ALL ON t FROM worker', 'SELECT * FROM t WHERE id = $1', '1'],
   ['REVOKE ALL ON t FROM worker', 'INSERT INTO t VALUES (2, $1) RETURNING v', '2'],
 ]
@@ -203,4 +208,65 @@ test('P28: messages that arrive byte by byte are repeated as well', () => {
   cluster.pass(5)
   assert.equal(client.received, '')
   assert.equal(client.exchange(SYNC), '1 2 T(v:25) D(007) C(INSERT 0 1) Z')
+})
+
+/** A client of a follower that lacks `change` for the next 30 ms. */
+function behind(tables: string, change: string): { cluster: SmallCluster; client: SimWireClient } {
+  const cluster = new SmallCluster()
+  const admin = new SimWireClient(cluster, cluster.leader)
+  const client = new SimWireClient(cluster, cluster.follower)
+  client.run(tables)
+  cutOff(cluster, cluster.follower, () => admin.run(change))
+  return { cluster, client }
+}
+
+test('P28: a change that arrives between Parse and Bind does not confirm the types of the parameters', () => {
+  const { cluster, client } = behind('CREATE TABLE t (v int)', 'ALTER TABLE t ALTER v TYPE text')
+  client.send(parse('', 'INSERT INTO t VALUES ($1)'))
+  cluster.pass(500)
+  assert.equal(client.exchange(bind('', ['007']), execute(), SYNC), '1 2 C(INSERT 0 1) Z')
+  assert.equal(client.run('TABLE t'), 'T(v:25) D(007) C(SELECT 1) Z')
+})
+
+for (const [message, use, answer] of [
+  ['Execute', [bind('s', [], { portal: 'a' }), execute('a'), execute()], '2 C(INSERT 0 1) C(INSERT 0 1)'],
+  ['Describe', [describe('P'), bind('s'), execute()], 'n 2 C(INSERT 0 1)'],
+] as const)
+  test(`P28: the ${message} of an older portal survives the repetition of a Parse`, () => {
+    const insert = 'INSERT INTO t VALUES (1)'
+    const { client } = behind(`CREATE TABLE t (v int); PREPARE older AS ${insert}`, 'ALTER TABLE t ADD n int')
+    assert.equal(client.exchange(bind('older'), parse('s', insert), ...use, SYNC), `2 1 ${answer} Z`)
+  })
+
+test('P28: a procedure that is called again may still commit', () => {
+  const procedure = "CREATE PROCEDURE p() LANGUAGE plpgsql AS 'BEGIN COMMIT; END'"
+  const { client } = behind(procedure, 'CREATE TABLE t (v int)')
+  assert.equal(client.exchange(run('CALL p()'), FLUSH, SYNC), '1 2 C(CALL) Z')
+})
+
+test('P28: a parameter of a declared type is confirmed without any table', () => {
+  const { client } = behind(
+    "CREATE TYPE mood AS ENUM ('sad')",
+    "ALTER TYPE mood RENAME VALUE 'sad' TO 'blue'",
+  )
+  const oid = Number(
+    /D\((\d+)/.exec(client.run("SET read_consistency = 'stale'; SELECT 'mood'::regtype::oid"))?.[1],
+  )
+  client.run('RESET read_consistency')
+  assert.equal(
+    client.exchange(parse('', 'SELECT $1', [oid]), bind('', ['sad']), execute(), SYNC),
+    '1 E(22P02) Z',
+  )
+})
+
+test('R7: before cluster version 18, no command requires an epoch of the schema', (t) => {
+  const cluster = new SmallCluster({ versions: { n1: POSTGRES_LEVEL } })
+  const client = new SimWireClient(cluster, cluster.follower)
+  client.run('CREATE TABLE t (id int PRIMARY KEY)')
+  const { mock } = t.mock.method(writePlanCommands.changeRows, 'execute')
+  client.send(run('INSERT INTO t VALUES (1)'))
+  cluster.pass(50)
+  assert.match(client.exchange(run('SELECT * FROM t'), SYNC), /C\(SELECT 1\) Z$/)
+  const epochs = mock.calls.map(({ arguments: [, [header]] }) => decodeHeader(header as Buffer).schemaEpoch)
+  assert.deepEqual([...new Set(epochs)], [undefined])
 })

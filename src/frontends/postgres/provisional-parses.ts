@@ -44,6 +44,8 @@ export class ProvisionalParses {
   /** Those whose Execute is in the deferred batch, oldest first. */
   #deferred: ProvisionalParse[] = []
   #undoRecords: UndoRecord[] = []
+  /** The names of the portals that were opened since the newest Parse. */
+  readonly #newPortals = new Set<string>()
   /** A read barrier has begun after the input up to here had arrived, and has succeeded. */
   #confirmedTo = 0
   readonly #input: MessageReader
@@ -84,6 +86,11 @@ export class ProvisionalParses {
     return [...this.#deferred, this.held].some((parse) => parse && !this.#sql.isCurrent(parse.statement))
   }
 
+  /** Whether a barrier must come before this portal is used, because a rewind might not bind it again. */
+  isOlderPortal(name: string): boolean {
+    return !this.isEmpty && !this.#newPortals.has(name)
+  }
+
   /** Handles the current message, which is a Parse. */
   prepare(
     name: string,
@@ -100,15 +107,19 @@ export class ProvisionalParses {
     sql.prepare(name, text, oids, (error) => {
       const statement = error === null ? sql.statement(name) : null
       if (statement === null || statement.confirmedBy === 'nothing') this.#tidy()
-      else this.held = { statement, position, portal: null, batchReplyAt: null }
+      else {
+        this.held = { statement, position, portal: null, batchReplyAt: null }
+        this.#newPortals.clear()
+      }
       done(error)
     })
   }
 
   /** The current message has opened this portal. */
   bound(name: string): void {
-    const { position } = this.#input
-    if (!this.isEmpty) this.#undoRecords.push({ position, undo: () => this.#sql.portals.close(name) })
+    if (this.isEmpty) return
+    this.#newPortals.add(name)
+    this.#undoRecords.push({ position: this.#input.position, undo: () => this.#sql.portals.close(name) })
   }
 
   /** The current message executes this portal of the held Parse. */

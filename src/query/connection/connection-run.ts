@@ -507,6 +507,8 @@ export class ConnectionRun implements StatementRun {
       this.#at = first
       this.#opensTransaction = true
     } else if (outcome.kind === 'error' && isOutdatedDescription(outcome.error)) {
+      // A CALL may commit only if it has opened the transaction itself, so its repetition must do that again.
+      if (this.#commits !== null) this.#state.block.closeTransaction(false)
       return this.#finish(OUTDATED_DESCRIPTION)
     } else if (outcome.kind === 'error' && this.#commitsEarly(outcome.error)) {
       this.#at = first

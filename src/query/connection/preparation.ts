@@ -2,16 +2,18 @@
 
 import { actorOf } from '../../api/actor.ts'
 import type { DescribedColumn } from '../../api/sql-connection.ts'
-import { SCHEMA_EPOCH_LEVEL } from '../../protocol/cluster-versions.ts'
+import { SCHEMA_EPOCH_LEVEL, TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { isSameEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { MayPause, Pauses } from '../../sql/expression/pauses.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
+import { visibleVersion } from '../../sql/schema/temporary.ts'
 import { oidOfType } from '../../sql/types/postgres/builtin-types.ts'
 import { parseMessage } from '../parse-message.ts'
 import { RunControl } from '../runtime/run-control.ts'
 import type { Description } from '../statements/describe.ts'
+import { isPlainQuery } from '../statements/grouping.ts'
 import { endsTransaction, specOf } from '../statements/table.ts'
 import { readBarrier } from '../waits.ts'
 import type { ConnectionState } from './connection-state.ts'
@@ -67,9 +69,13 @@ function confirmationOf(
   { parameters }: Description,
 ): Prepared['confirmedBy'] {
   if (parsed === undefined || (session.consistency ?? 'linearizable') !== 'linearizable') return 'nothing'
-  const { columns, isRead } = specOf(parsed.statement)
-  if (columns !== 'bind') return parameters.length > 0 ? 'barrier' : 'nothing'
-  return isRead || host.group.state.engineLevel >= SCHEMA_EPOCH_LEVEL ? 'execution' : 'barrier'
+  const { statement } = parsed
+  if (specOf(statement).columns !== 'bind') return parameters.length > 0 ? 'barrier' : 'nothing'
+  // The plan of a write is shown without asking the cluster.
+  if (statement.kind === 'explain') return 'barrier'
+  // Before transactions, a query can be part of the command of a write.
+  const level = isPlainQuery(parsed) ? TRANSACTIONS_LEVEL : SCHEMA_EPOCH_LEVEL
+  return host.group.state.engineLevel >= level ? 'execution' : 'barrier'
 }
 
 /** Returns the error, or null. */
@@ -105,8 +111,10 @@ export function validate(state: ConnectionState, statement: Prepared): MayPause<
   } catch (error) {
     return state.reportOf(error)
   }
-  const { environment } = statement.description
-  const isCurrent = statement.isCurrent(state) && isSameEnvironment(environment, state.environment)
+  const { description } = statement
+  const isCurrent =
+    visibleVersion(description) === visibleVersion(state) &&
+    isSameEnvironment(description.environment, state.environment)
   return isCurrent ? null : describeAgain(state, statement)
 }
 

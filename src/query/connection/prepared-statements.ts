@@ -46,6 +46,7 @@ export class Prepared implements PreparedStatement {
   /** Null if the node has no room for it. The text then goes through the parse cache each time. */
   tree: ParsedStatement | null
   readonly #borrowedColumns: (() => readonly DescribedColumn[] | null) | null
+  readonly #parsedVersion: object
 
   /** `borrowedColumns` is for a statement that returns the rows of another. */
   constructor(
@@ -64,6 +65,7 @@ export class Prepared implements PreparedStatement {
     this.isWrite = this.isChange || specOf(this).countsAsWrite
     this.resultType = description.columns === null ? undefined : new ResultType(description.columns)
     this.description = description
+    this.#parsedVersion = visibleVersion(description)
     this.tree = parsed ?? null
   }
 
@@ -75,9 +77,9 @@ export class Prepared implements PreparedStatement {
     return this.#borrowedColumns?.() ?? this.description.columns
   }
 
-  /** Whether `scope` has the schema of its description. */
+  /** P28: whether `scope` has the schema of its first description, from which later ones take the parameters' types. */
   isCurrent(scope: Pick<Description, 'definitions' | 'environment'>): boolean {
-    return visibleVersion(this.description) === visibleVersion(scope)
+    return this.#parsedVersion === visibleVersion(scope)
   }
 
   /** Undefined if it is empty. */

@@ -266,7 +266,11 @@ function* readSnapshot(host: QueryHost, reads: SqlReads, run: SelectRun): Pauses
   if (isStarted) own?.fix(call.tables, transaction?.state.writeSet)
   // The functions that only the gateway has may read the schema.
   const readsSchema = run.schema !== null && (run.plan.uses.userTypes || !run.plan.taken.every(isFrozen))
-  if (tables.length > 0 || readsSchema || run.plan.uses.routines !== undefined) {
+  // P28: a new routine may overload a function, and a parameter may have a type of the schema.
+  const isUnconfirmed =
+    call.hints.isProvisional &&
+    (call.parameters.length > 0 || run.plan.taken.some(({ kind }) => kind === 'call'))
+  if (tables.length > 0 || readsSchema || isUnconfirmed || run.plan.uses.routines !== undefined) {
     yield* reads.confirm(reads.optionsOf(call, []))
     control.statement.isFresh ||= call.options.consistency === 'linearizable'
   }

@@ -72,7 +72,12 @@ export class SimWireClient {
       this.#received.filter(({ type }) => type.charCodeAt(0) === ServerMessage.ready).length
     this.send(...messages)
     this.#cluster.until('ReadyForQuery', () => this.#isClosed || readyCount() >= Math.max(ends.length, 1))
-    this.#take()
+    return this.take()
+  }
+
+  /** Returns the transcript so far, and begins a new one. */
+  take(): string {
+    this.#read()
     const { received } = this
     this.#received = []
     return received
@@ -89,11 +94,11 @@ export class SimWireClient {
     const protocol = this.#protocol
     while (!this.#isClosed && protocol.wantsInput && this.#input.next()) protocol.handle()
     this.#input.keep()
-    this.#take()
+    this.#read()
   }
 
   /** Takes even what a connection would not have flushed yet, since it may do so at any time. */
-  #take(): void {
+  #read(): void {
     const { out } = this.#protocol
     const reader = new MessageReader()
     reader.push(out.view(), out.length)
