@@ -16,11 +16,10 @@ import type { WriteTemplate } from '../../sql/write-format/write-plan.ts'
 import type { StatementCall } from '../call.ts'
 import { type PreparedQuery, runSelect } from '../reads/select.ts'
 import type { OpenWriter } from '../reads/select-run.ts'
-import { refuseRestart } from '../runtime/attempt-loop.ts'
 import { thrownError } from '../runtime/outcome.ts'
 import { NO_QUERY, QueryRequests } from '../runtime/query-requests.ts'
 import { reportOf } from '../runtime/reports.ts'
-import { CommittedBatches } from './committed-batches.ts'
+import { afterBatch, CommittedBatches } from './committed-batches.ts'
 import type { WriteDeps } from './statement-part.ts'
 import type { TriggeredPlan } from './triggers/planned-write.ts'
 
@@ -44,7 +43,7 @@ export function* runBatchedInsert(
   try {
     yield* runSelect(deps.host, deps.reads, call, prepared, frame, open)
   } catch (thrown) {
-    let error = thrownError(refuseRestart(thrown, 'SCHEMA_CHANGES'))
+    let error = thrownError(afterBatch(thrown))
     if (error === undefined) throw thrown
     // P20: the query may have timed out before it saw the failure of a batch that can still be committed.
     if (committed.isInDoubt && effectOfError(error) === 'none') error = clusterError('UNKNOWN_OUTCOME')

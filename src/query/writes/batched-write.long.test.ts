@@ -162,3 +162,30 @@ test('P20: a batched insert whose query ends while its first batch is in doubt h
   const { error, effect } = await node.answer(WIDE + insert, [], {}, { dialect: 'postgres' })
   assert.deepEqual([error?.kind === 'cluster' && error.code, effect], ['UNKNOWN_OUTCOME', 'unknown'])
 })
+
+test('a schema change between two batches does not invite a retry, which would repeat the committed ones', async () => {
+  const cases = [
+    ['UPDATE plain.t SET n = n + 1', 'SELECT COUNT(*) FROM plain.t WHERE n = 2'],
+    [
+      `INSERT INTO plain.t SELECT -n, 2 FROM generate_series(1, ${3 * ROWS}) AS numbers (n)`,
+      'SELECT COUNT(*) FROM plain.t WHERE id < 0',
+    ],
+  ] as const
+  for (const [write, count] of cases) {
+    const node = await numbers('id INT PRIMARY KEY, n INT')
+    const { executor } = node
+    const execute = executor.execute.bind(executor)
+    let batches = 0
+    executor.execute = (command, ...rest) => {
+      if (command.spec !== writePlanCommands.changeRows || ++batches !== 2) return execute(command, ...rest)
+      void node.rows('ALTER TABLE plain.t ADD COLUMN added INT').then(() => execute(command, ...rest))
+    }
+    const { error, effect } = await node.answer(WIDE + write, [], {}, { dialect: 'postgres' })
+    const committed = await node.rows(count)
+    assert.equal(effect, 'partial')
+    assert.match(
+      error?.kind === 'sql' ? error.failure.message : '',
+      new RegExp(`^${committed} row.* in 1 batch.*concurrent schema or privilege change$`),
+    )
+  }
+})

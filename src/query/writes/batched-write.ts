@@ -21,10 +21,10 @@ import { authorizeUses } from '../authorization.ts'
 import type { StatementCall } from '../call.ts'
 import { withNewestGrants } from '../newest-grants.ts'
 import { needsFewerKeys, obstacleOf } from '../routing/obstacles.ts'
-import { refuseRestart, runAttempts } from '../runtime/attempt-loop.ts'
+import { runAttempts } from '../runtime/attempt-loop.ts'
 import { thrownError } from '../runtime/outcome.ts'
 import { halveUntilFit } from '../write-sets/halves.ts'
-import { commitBatch } from './committed-batches.ts'
+import { afterBatch, commitBatch } from './committed-batches.ts'
 import type { RoutedWrite, WriteStep } from './statement-part.ts'
 import { triggerBatchRows } from './triggers/planned-write.ts'
 import { holdValues, writePart } from './write-part.ts'
@@ -77,7 +77,7 @@ export function* runBatchedWrite(write: RoutedWrite, failed?: WriteStep): Pauses
       isLast = found.isLast && keys === found.keys
     }
   } catch (thrown) {
-    const error = thrownError(refuseRestart(thrown, 'SCHEMA_CHANGES'))
+    const error = thrownError(afterBatch(thrown))
     if (batches === 0 || error === undefined) throw thrown
     throw new StatementFailure(endedHalfway(error, count, batches, isSending))
   }

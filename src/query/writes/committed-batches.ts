@@ -36,6 +36,11 @@ export function* commitBatch(
   return outcome.counts[0] ?? 0
 }
 
+/** Replaces a Restart after a committed batch. The error must not advise a retry, which would repeat that batch. */
+export function afterBatch(thrown: unknown): unknown {
+  return refuseRestart(thrown, 'CONCURRENT_UPDATE', ['schema or privilege change'])
+}
+
 export class CommittedBatches {
   rows = 0
   batches = 0
@@ -70,12 +75,11 @@ export class CommittedBatches {
         this.rows += count
       }
     } catch (thrown) {
-      const error = thrownError(from > 0 ? refuseRestart(thrown, 'SCHEMA_CHANGES') : thrown)
+      const error = thrownError(from > 0 ? afterBatch(thrown) : thrown)
       if (error === undefined) throw thrown
       this.isInDoubt = effectOfError(error) !== 'none'
       if (error.kind !== 'sql') throw new StatementFailure(error)
-      const isOfOneRow =
-        Math.min(size, inputs.rows.length - from) === 1 && error.failure.code !== 'SCHEMA_CHANGES'
+      const isOfOneRow = Math.min(size, inputs.rows.length - from) === 1 && !(thrown instanceof Restart)
       const row = isOfOneRow ? 0 : error.failure.row
       throw new StatementFailure(row < 0 ? error : { ...error, failure: error.failure.inRow(from + row) })
     }
