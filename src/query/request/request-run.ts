@@ -31,8 +31,7 @@ import type { ReplyStream } from '../forwarding/reply-stream.ts'
 import { openStepSession, sessionChanges } from '../forwarding/step-session.ts'
 import type { QueryHost } from '../host.ts'
 import { returnsToApply } from '../routing/expensive-writes.ts'
-import type { AttemptScope } from '../runtime/attempt-loop.ts'
-import { runAttempts } from '../runtime/attempt-loop.ts'
+import { type AttemptScope, runAttempts } from '../runtime/attempt-loop.ts'
 import { drive, rethrow, wait } from '../runtime/driver.ts'
 import type { StepOutcome } from '../runtime/outcome.ts'
 import { type FailedStep, failed, outcomeOfThrown, Restart, settle } from '../runtime/outcome.ts'
@@ -122,7 +121,8 @@ export class RequestRun {
     const executor = this.#executor
     let failure = yield* this.#check()
     while (failure === null && this.#at < this.#statements.length) {
-      failure = this.#cancellation()
+      executor.remoteAnswer = null
+      failure = executor.control.failure && failed(executor.control.failure)
       if (failure !== null) break
       let outcome = yield* runAttempts(this.#stepScope)
       const record = this.#record
@@ -191,13 +191,6 @@ export class RequestRun {
     // The rest of a forwarded step's request is not known here.
     const isLast = this.#at + step.length === this.#statements.length && this.#reply?.step === undefined
     return new StepRecord(this.#host, options, key, step, this.#request, new SessionChanges(session, isLast))
-  }
-
-  /** Returns why the next step must not begin, or null. */
-  #cancellation(): FailedStep | null {
-    const { failure } = this.#executor.control
-    this.#executor.remoteAnswer = null
-    return failure && failed(failure)
   }
 
   /** A step starts again if it turns out to need the request's key. */
