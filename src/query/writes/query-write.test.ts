@@ -1,6 +1,7 @@
 /** Query writes: privileges, limits, concurrent sessions and `classic`. The dialect scripts check their results. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { LOCAL_RUN } from '../../engine/write-plans/private-context.ts'
 import { limits } from '../../protocol/limits.ts'
 import { realClock } from '../../testing/frontends/real-clock.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
@@ -205,6 +206,19 @@ test('P15: a repeated poll locks its table and its rows in one command', async (
     'tuple',
     'tuple',
   ])
+})
+
+test('P15: a write does not read the rows again that its subquery has locked, unless they can change', async () => {
+  const session = await withJobs(4)
+  const { executor } = session.node
+  const localRuns = async (strength: string): Promise<number> => {
+    const claim = `${TAKE} WHERE id IN (${FREE_JOBS.replace('UPDATE', strength)} 1) RETURNING runs`
+    assert.deepEqual(await cells(session, claim), ['1'])
+    assert.deepEqual((await withCommands(session, claim))[0], ['1'])
+    return executor.seen.filter(({ command }) => command.spec.name === LOCAL_RUN.name).length
+  }
+  assert.equal(await localRuns('UPDATE'), 2)
+  assert.equal(await localRuns('KEY SHARE'), 4)
 })
 
 for (const change of [

@@ -4,7 +4,7 @@
  */
 
 import type { StatementError } from '../../api/sql.ts'
-import { type LockRequest, rowLock } from '../../engine/locks/lock-request.ts'
+import { type LockRequest, modeCovers, rowLock } from '../../engine/locks/lock-request.ts'
 import { WriteBudget } from '../../engine/write-plans/budget.ts'
 import type { CompiledInsert, DeferredConflict } from '../../engine/write-plans/compiled.ts'
 import { NewRow } from '../../engine/write-plans/new-row.ts'
@@ -62,6 +62,13 @@ const NO_INPUTS = { values: [], rows: [], keys: [], found: null }
 
 type LockTarget = Pick<RowMark, 'table' | 'strength' | 'wait'>
 
+/** The newest versions of locked rows, by storage key, as they are with `writeSet`. */
+interface LockedRows {
+  readonly strength: RowMark['strength']
+  readonly writeSet: WriteSet
+  readonly newest: ReadonlyMap<ByteString, Tuple>
+}
+
 export interface UncheckedChanges {
   readonly write: RowOperation
   readonly changes: KeyedChange[]
@@ -109,7 +116,8 @@ export class TransactionWriter {
   #foundWrites: WriteSet
   /** The updates and deletes that have begun, by table id. */
   readonly #changing = new Map<number, RowOperation>()
-  /** The memory of the rows that lock() has last returned. */
+  /** The rows that lock() has last read, and their memory. */
+  #locked: LockedRows | null = null
   #lockedBytes = 0
   /** The most rows that one step was to write. */
   #offeredRows = 0
@@ -210,6 +218,24 @@ export class TransactionWriter {
     const tried = wait === 'wait' ? keys : yield* this.#tryLocks(mark, keys, most)
     const wanted = tried.filter((key): key is ByteString => key !== null && this.#isUnwritten(table, key))
     if (wanted.length === 0) return tried.map(() => null)
+    const known = wanted.length === tried.length ? this.#stillLocked(wanted, strength) : null
+    const newest = known ?? (yield* this.#lockAndRead(mark, wanted))
+    return tried.map((key) => newest.get(key ?? '') ?? null)
+  }
+
+  /** The update of a job queue locks the rows that its subquery has just locked. Only KEY SHARE lets them change. */
+  #stillLocked(keys: readonly ByteString[], strength: RowMark['strength']): LockedRows['newest'] | null {
+    const last = this.#locked
+    if (last?.writeSet !== this.#call.transaction.state.writeSet || last.strength === 'key share') return null
+    return modeCovers(last.strength, strength) && keys.every((key) => last.newest.has(key))
+      ? last.newest
+      : null
+  }
+
+  *#lockAndRead(
+    { table, strength }: LockTarget,
+    wanted: readonly ByteString[],
+  ): Pauses<LockedRows['newest']> {
     if (this.tableLocks !== null)
       yield* this.#lockTables(
         wanted.filter((key) => !hasProvisionalKey(table, key)).map((key) => rowLock(key, strength)),
@@ -221,17 +247,20 @@ export class TransactionWriter {
       const rows = tables.open(table.id, table.version)
       for (const key of own) rows.lock(key, strength)
       rows.needSome(own)
-      return own.flatMap((key) => {
+      const found: ReturnedRow[] = []
+      for (const key of own) {
         rows.observe(key)
         const bytes = rows.get(key)
-        return bytes === null ? [] : [{ key, bytes }]
-      })
+        if (bytes !== null) found.push({ key, bytes })
+      }
+      return found
     })
     this.#memory.take(-this.#lockedBytes, OPERATOR)
     const before = this.#memory.bytes
     const newest = new Map(found.map((row) => [keyspace.row(row.key), this.#kept(table, row)]))
     this.#lockedBytes = this.#memory.bytes - before
-    return tried.map((key) => newest.get(key ?? '') ?? null)
+    this.#locked = { strength, writeSet: this.#call.transaction.state.writeSet, newest }
+    return newest
   }
 
   /** F7: as in PostgreSQL, a locking clause skips a row that a nested statement has changed, and a write fails. */

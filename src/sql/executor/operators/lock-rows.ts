@@ -123,10 +123,12 @@ class RowLocking {
         decided = locked.findIndex((one) => !versions.has(keyOf(one)))
         locked = locked.slice(0, decided)
       }
-      locked = locked.flatMap((one) => {
-        const version = versions.get(keyOf(one)) ?? null
-        return version === null ? [] : [{ row: one.row, newest: [...one.newest, version] }]
-      })
+      const kept: LockedRow[] = []
+      for (const one of locked) {
+        const version = versions.get(keyOf(one))
+        if (version) kept.push({ row: one.row, newest: [...one.newest, version] })
+      }
+      locked = kept
     }
     return { locked, decided }
   }
@@ -134,6 +136,7 @@ class RowLocking {
   *#rechecked(locked: readonly LockedRow[]): Pauses<readonly Row[]> {
     const isChanged = ({ row, newest }: LockedRow): boolean =>
       this.#marks.some(({ seqAt }, i) => row[seqAt] !== newest[i]?.at(SEQ_COLUMN))
+    if (!locked.some(isChanged)) return locked.map(({ row }) => row)
     const changed = locked.filter((one) => isChanged(one) && !this.#replaced.has(this.#identityOf(one.row)))
     const replacements = new Map(changed.map(({ row }) => [this.#identityOf(row), [] as Row[]]))
     const bytes = changed.length === 0 ? 0 : yield* this.#evaluate(changed, replacements)
@@ -204,5 +207,7 @@ function recheckOf(execution: Execution, versions: ReadonlyMap<number, Iterable<
 }
 
 function rowsOf({ columns }: Batch, from: number, to: number): readonly Row[] {
-  return Array.from({ length: to - from }, (_none, i) => columns.map((column) => column[from + i] as Value))
+  const rows: Row[] = []
+  for (let at = from; at < to; at++) rows.push(columns.map((column) => column[at] as Value))
+  return rows
 }

@@ -131,7 +131,9 @@ function compileInput(
       const key = keyAt === null ? '' : (row.at(keyAt) as ByteString)
       // A row that a join gives several times is written once.
       if (keyAt !== null && keys.has(key)) return
-      const found = { ...newValues(row, operator.frame), key, kept: kept.map((at) => row.at(at)) }
+      // V8 is slow to add a property to the result of a spread.
+      const { cells, values } = newValues(row, operator.frame)
+      const found = { cells, values, key, kept: kept.map((at) => row.at(at)) }
       const size = 2 * key.length + sizeOfValues(found.values) + sizeOfValues(found.kept)
       if (count === limits.sqlChangedRows) rowLimit = writer.rowLimit
       if (!isLarge && count++ === limits[rowLimit]) throw tooManyRows(rowLimit)
