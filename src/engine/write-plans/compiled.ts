@@ -11,6 +11,7 @@ import type { Tuple } from '../../sql/types/value.ts'
 import { decodeTemplate } from '../../sql/write-format/codec.ts'
 import type {
   ColumnAssignment,
+  PolicyCheck,
   ReadBasis,
   WriteTarget,
   WriteTemplate,
@@ -32,6 +33,11 @@ export interface CompiledTarget {
   readonly table: number
   readonly version: number
   readonly condition: Evaluate | null
+}
+
+export interface CompiledCheck {
+  readonly name: string
+  readonly holds: Evaluate
 }
 
 export interface CompiledConflict {
@@ -59,6 +65,7 @@ export type CompiledInsert = {
   readonly conflict: CompiledConflict | null
   readonly source: CompiledTarget | null
   readonly basis: ReadBasis | null
+  readonly checks?: readonly CompiledCheck[] | undefined
 }
 
 export type CompiledWritePlan =
@@ -69,6 +76,7 @@ export type CompiledWritePlan =
       readonly assignments: readonly CompiledAssignment[]
       /** What the assignments are charged for each row, whatever its values. */
       readonly rowCost: number
+      readonly checks?: readonly CompiledCheck[] | undefined
     }
   | { readonly kind: 'delete' | 'select'; readonly target: CompiledTarget }
 
@@ -109,6 +117,8 @@ export function compileTemplate(template: WriteTemplate, compile = compileGuarde
     version,
     condition: compileOptional(condition),
   })
+  const compileChecks = (checks?: readonly PolicyCheck[]): readonly CompiledCheck[] | undefined =>
+    checks?.map(({ name, condition }) => ({ name, holds: compile(condition) }))
   switch (template.kind) {
     case 'insert':
       return {
@@ -126,6 +136,7 @@ export function compileTemplate(template: WriteTemplate, compile = compileGuarde
                 condition: compileOptional(template.conflict.condition),
               },
         source: template.source === null ? null : compileTarget(template.source),
+        checks: compileChecks(template.checks),
       }
     case 'update':
       return {
@@ -137,6 +148,7 @@ export function compileTemplate(template: WriteTemplate, compile = compileGuarde
             sum + (value === null ? 0 : STEP_COST * callSteps(value) + callSurcharge(value)),
           0,
         ),
+        checks: compileChecks(template.checks),
       }
     default:
       return { kind: template.kind, target: compileTarget(template.target) }

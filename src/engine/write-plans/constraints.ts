@@ -1,15 +1,28 @@
 /**
- * Row constraints: NOT NULL, text lengths and CHECK. Primary keys and unique indexes involve several rows, and are
- * enforced where rows are stored.
+ * Row constraints: policies, NOT NULL, text lengths and CHECK. Primary keys and unique indexes involve several rows,
+ * and are enforced where rows are stored.
  */
 
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { StatementContext } from '../../sql/expression/expression.ts'
+import type { EvalFrame, StatementContext } from '../../sql/expression/expression.ts'
 import { checkTextLength } from '../../sql/rows/text-length.ts'
 import { extentOf, type Tuple } from '../../sql/types/value.ts'
 import { COST } from './budget.ts'
+import type { CompiledCheck } from './compiled.ts'
 import type { CheckShape, TableShape } from './table-shape.ts'
 import { rowViolation } from './violations.ts'
+
+/** F28: it must precede checkRow() and the keys. Unlike in a CHECK, NULL fails. Throws SqlFailure. */
+export function checkPolicies(
+  row: Tuple,
+  checks: readonly CompiledCheck[],
+  { table }: TableShape,
+  frame: EvalFrame,
+): void {
+  for (const { name, holds } of checks)
+    if (holds(row, frame) !== true)
+      throw new SqlFailure('POLICY_VIOLATION', [table.name, name && ` "${name}"`])
+}
 
 /** Throws SqlFailure when the row must not be stored. */
 export function checkRow(

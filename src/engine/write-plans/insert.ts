@@ -14,7 +14,7 @@ import {
   type WriteInputs,
 } from '../../sql/write-format/write-plan.ts'
 import type { CompiledAssignment, CompiledConflict, CompiledInsert } from './compiled.ts'
-import { checkRow } from './constraints.ts'
+import { checkPolicies, checkRow } from './constraints.ts'
 import { isSame, NewRow } from './new-row.ts'
 import type { ReturnedRow } from './returned-rows.ts'
 import type { ChangedRow, StatementEffect, TableRows } from './table-rows.ts'
@@ -35,7 +35,10 @@ export function insertRows(
   const held = meter.heldBytes
   const made = makeRows(tables, rows, plan, inputs, found, frame)
   const madeBytes = meter.heldBytes - held
-  mapRows(made, (row) => checkRow(row, rows, frame.context))
+  mapRows(made, (row) => {
+    if (plan.checks !== undefined) checkPolicies(row, plan.checks, rows.shape, frame)
+    checkRow(row, rows, frame.context)
+  })
   const effect =
     plan.conflict === null ? insertAll(rows, made) : new Upsert(rows, plan.conflict, frame).run(made)
   // Only the encoded rows outlive the statement.

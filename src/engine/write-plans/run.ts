@@ -18,9 +18,8 @@ import type { CommandContext } from '../context.ts'
 import { CommandAborted } from '../state/abort.ts'
 import { ApplyStatementContext } from './apply-statement-context.ts'
 import { chargeStatement, WriteBudget } from './budget.ts'
-import type { CompiledAssignment } from './compiled.ts'
 import { type CompiledWritePlan, compiledWritePlan } from './compiled.ts'
-import { checkRow } from './constraints.ts'
+import { checkPolicies, checkRow } from './constraints.ts'
 import { insertRows } from './insert.ts'
 import { isSame, NewRow } from './new-row.ts'
 import { Results } from './results.ts'
@@ -121,13 +120,13 @@ export function changeRows(
     return { changed: rows.change(found.map((before) => ({ before, after: null }))), returned: found }
   }
   tables.expectCost(found.length * plan.rowCost)
-  return updateRows(rows, found, plan.assignments, frame)
+  return updateRows(rows, found, plan, frame)
 }
 
 function updateRows(
   rows: TableRows,
   found: readonly ReturnedRow[],
-  assignments: readonly CompiledAssignment[],
+  { assignments, checks }: Extract<CompiledWritePlan, { readonly kind: 'update' }>,
   frame: EvalFrame,
 ): StatementEffect {
   const { meter } = rows
@@ -140,6 +139,7 @@ function updateRows(
     const held = meter.heldBytes
     row.set(table, rows.keyspace.row(before.key), before.bytes)
     const after = NewRow.updated(rows.shape, row, assignments, row, frame)
+    if (checks !== undefined) checkPolicies(after, checks, rows.shape, frame)
     if (!rows.isPostgres && isSame(row, after, assignments, meter)) {
       meter.release(meter.heldBytes - held)
       continue

@@ -84,6 +84,7 @@ const UNDER_POLICIES = [
   'SELECT n FROM t',
   'EXECUTE q',
   'UPDATE t SET n = 7 WHERE id = 1 RETURNING n',
+  'UPDATE t SET n = 7 WHERE n = 7 RETURNING n',
   'INSERT INTO t VALUES (1, 7) ON CONFLICT (id) DO UPDATE SET n = 7 RETURNING n',
 ]
 
@@ -116,3 +117,27 @@ for (const shards of [0, 2])
     for (const app of apps.filter(({ machine }) => machine !== leader))
       for (const text of UNDER_POLICIES) check(app, text, false)
   })
+
+test('F28: the write plan of a lagging node does not use the policies of a role that it has lost', () => {
+  const cluster = new SmallCluster()
+  const root = clientOf(cluster, 'root', cluster.machines.indexOf(cluster.leader))
+  const run = (text: string): void => assert.doesNotMatch(root.query(text), /^ERROR/, text)
+  run('CREATE ROLE app LOGIN')
+  run(`CREATE ROLE staff; CREATE TABLE t (id int PRIMARY KEY, n int); INSERT INTO t VALUES (1, 7);
+    CREATE POLICY p ON t TO staff USING (n = 7); ALTER TABLE t ENABLE ROW LEVEL SECURITY;
+    GRANT CONNECT ON DATABASE kvorum TO app; GRANT ALL ON t TO app`)
+  const app = clientOf(cluster, 'app', cluster.machines.indexOf(cluster.follower))
+  const writes = ['UPDATE t SET n = 7 WHERE id = 1', 'INSERT INTO t VALUES (1, 7) ON CONFLICT DO NOTHING']
+  for (const isInBlock of [false, true]) {
+    const outcomes = writes.flatMap((text) =>
+      ['GRANT staff TO app', 'REVOKE staff FROM app'].map((change) => {
+        if (isInBlock) app.query('BEGIN')
+        whileLagging(cluster, () => run(change))
+        const answer = app.query(text).slice(0, 11)
+        if (isInBlock) app.query('ROLLBACK')
+        return answer
+      }),
+    )
+    assert.deepEqual(outcomes, ['UPDATE 1', 'UPDATE 0', 'INSERT 0 0', 'ERROR 42501'])
+  }
+})

@@ -171,6 +171,8 @@ function nextRoute(
     return isSize && insertsInBatches(statement, state) ? 'batched insert' : null
   }
   if (!hasFallbacks(state) || state.key === 'sent') return null
+  // F28: hidden rows may have caused it.
+  if (obstacle !== null && statement.plan.uses.securedTables) return queryWrite(state)
   if (isSize) return state.mayBeLarge ? queryWrite(state) : null
   const needsQuery = obstacle === 'overtaken' || obstacle === 'unconvertible value'
   return needsQuery && state.key === 'none' ? queryWrite(state) : null
@@ -209,7 +211,7 @@ function insertsInBatches(
   if (statement.plan.uses.volatileRoutines) return false
   if (statement.kind === 'query') {
     const { write, columns } = statement.plan
-    // F28: each batch is a write plan, which checks no policy.
+    // F28: the write plans of batches check no policy.
     return write?.verb === 'insert' && !write.conflict?.update && !write.checks && columns.length === 0
   }
   const { template, returning } = statement.plan

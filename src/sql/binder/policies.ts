@@ -16,13 +16,14 @@ import {
   type PolicyDefinition,
 } from '../schema/policies.ts'
 import { BOOLEAN } from '../types/sql-type.ts'
+import type { PolicyCheck } from '../write-format/write-plan.ts'
 import { blockScope } from './block-scope.ts'
 import type { BoundWrite } from './bound-write.ts'
 import { rowTypeOf, tableFields } from './row-types.ts'
 import { tableNames } from './source-names.ts'
 import type { PlanContext, StatementBinding, TablePolicies } from './statement.ts'
 import { openView, ownEnvironment } from './views.ts'
-import type { PolicyCheck, WriteChecks, WriteOperation } from './write-operation.ts'
+import type { WriteChecks, WriteOperation } from './write-operation.ts'
 
 /** Beyond it, the planning limit applies, because a short statement could otherwise stall the node for seconds. */
 const SIMPLE_POLICY_LENGTH = 10_000

@@ -2,6 +2,7 @@
 
 import type { Expression } from '../expression/expression.ts'
 import type { TableDefinition } from '../schema/definition.ts'
+import type { PolicyCheck } from '../write-format/write-plan.ts'
 
 /** A column that gets one of a row's values. */
 export interface WrittenCell {
@@ -36,12 +37,6 @@ export interface WriteChecks {
   readonly updated: readonly PolicyCheck[]
   /** For the existing row of ON CONFLICT DO UPDATE, and for the target of an action of MERGE. */
   readonly conflicting: readonly PolicyCheck[]
-}
-
-export interface PolicyCheck {
-  /** That of a restrictive policy, or '' for all permissive ones together. */
-  readonly name: string
-  readonly condition: Expression
 }
 
 /** What storing its rows needs of a write. COPY and foreign key actions have no more than this. */

@@ -7,7 +7,7 @@
  *               Format 3, from cluster version 10 on: the owner or '', then the results section: the memo, and for
  *               each statement an optional result query
  *               Last, if its flag is set: u64 rules epoch
- *   1, 3, 5 …   the template of a statement
+ *   1, 3, 5 …   the template of a statement; from cluster version 18 on, it may end with the checks of policies
  *   2, 4, 6 …   its inputs
  *
  * Equal templates have equal bytes, so replicas can cache their compiled form.
@@ -158,14 +158,22 @@ function writeTemplate(template: WriteTemplate): Buffer {
     writeTarget(writer, template.target)
     if (template.kind === 'update') writeAssignments(writer, template.assignments)
   }
+  if ('checks' in template)
+    writer.list(template.checks, ({ name, condition }) => {
+      writer.text(name)
+      writeExpression(writer, condition)
+    })
   return writer.finish()
 }
 
 export function decodeTemplate(bytes: Buffer): WriteTemplate {
   const reader = new ByteReader(bytes)
   const template = readTemplate(reader)
+  if (reader.isAtEnd) return template
+  assert(template.kind === 'insert' || template.kind === 'update', 'Only new rows have checks')
+  const checks = reader.list(() => ({ name: reader.text(), condition: readExpression(reader) }))
   reader.end()
-  return template
+  return { ...template, checks }
 }
 
 function readTemplate(reader: ByteReader): WriteTemplate {

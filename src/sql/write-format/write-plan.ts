@@ -39,6 +39,13 @@ export interface WriteTarget {
 /** A table that a write plan was computed from. It must not have changed since. */
 export type ReadBasis = Omit<WriteTarget, 'condition'>
 
+/** F28: a new row that does not satisfy it is an error. */
+export interface PolicyCheck {
+  /** That of a restrictive policy, or '' for all permissive ones together. */
+  readonly name: string
+  readonly condition: Expression
+}
+
 export type WriteTemplate =
   /**
    * Rows that differ only in their values share one of the `forms`, and columns that a form omits take their defaults.
@@ -52,11 +59,13 @@ export type WriteTemplate =
       readonly conflict: OnConflictRule | null
       readonly source: WriteTarget | null
       readonly basis: ReadBasis | null
+      readonly checks?: readonly PolicyCheck[]
     }
   | {
       readonly kind: 'update'
       readonly target: WriteTarget
       readonly assignments: readonly ColumnAssignment[]
+      readonly checks?: readonly PolicyCheck[]
     }
   /** A select occurs in transactions, and returns its rows to the gateway node. */
   | { readonly kind: 'delete' | 'select'; readonly target: WriteTarget }

@@ -46,6 +46,7 @@ export function explainWrite(input: ExplainWriteInput): readonly string[] {
     ...lines.map((line, at) => (at === 0 ? `  -> ${line}` : `  ${line}`)),
     ...conflictLines(explained),
     ...defaultLines(plan),
+    ...listLine('Policy checks', checksOf(explained)),
     ...listLine('Constraints', constraintsOf(plan)),
     ...listLine(
       'Indexes',
@@ -95,14 +96,14 @@ function conflictNames(table: TableDefinition): (column: number) => string {
 }
 
 function pathOf(
-  { values, estimates }: ExplainWriteInput,
+  { plan, values, estimates }: ExplainWriteInput,
   { table, condition, keys }: TargetAccess,
 ): AccessPath {
   const { rowsOf } = estimates
   if (keys !== null) {
     // Rows that are specified by primary key are never found through an index.
     const request = {
-      tableRows: rowsOf(table.id),
+      tableRows: plan.uses.securedTables ? 1 : rowsOf(table.id),
       where: condition,
       order: [],
       take: Number.POSITIVE_INFINITY,
@@ -126,7 +127,9 @@ function rowLines(
   const where = keys === null ? condition : (target?.condition ?? null)
   const print = (expression: Expression): string =>
     printOver(expression, values, (column) => nameOf(table, column))
-  const scan = `${scanText({ table, isDeleted: false, access }, print)}, about ${rowsText(Math.round(access.rows))}`
+  // F29: an estimate would count hidden rows.
+  const estimate = plan.uses.securedTables ? '' : `, about ${rowsText(Math.round(access.rows))}`
+  const scan = scanText({ table, isDeleted: false, access }, print) + estimate
   const lines = where === null ? [scan] : [`Filter ${print(where)}`, `  -> ${scan}`]
   if (template.kind !== 'insert') return lines
   const columns = (template.forms[0] ?? []).flatMap(({ value }) => (value === null ? [] : [value]))
@@ -173,6 +176,11 @@ function defaultLines(plan: PreparedWrite): readonly string[] {
 /** The columns that are assigned; null means all. */
 function touchedColumns({ template }: PreparedWrite): ReadonlySet<number> | null {
   return template.kind === 'update' ? new Set(template.assignments.map(({ column }) => column)) : null
+}
+
+function checksOf({ plan: { table, template }, values }: ExplainWriteInput): readonly string[] {
+  const checks = 'checks' in template ? template.checks : []
+  return checks.map(({ condition }) => printOver(condition, values, (column) => nameOf(table, column)))
 }
 
 /** The constraints that a written row must satisfy. A DELETE has none. */

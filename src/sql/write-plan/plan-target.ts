@@ -14,15 +14,16 @@ export interface PlannedTarget {
   readonly target: WriteTarget
 }
 
-/** Hoisted parts of the condition are appended to `hoisted`. */
+/** Hoisted parts of the condition are appended to `hoisted`. With `withStable`, these always include stable calls. */
 export function planTarget(
   table: TableDefinition,
   bound: Expression | null,
   hoisted: Expression[],
+  withStable = false,
 ): PlannedTarget {
   if (bound === null) return targetOf(table, null)
   const named: Expression[] = [...hoisted]
-  const planned = targetOf(table, hoist(bound, named, !isFrozen(bound)))
+  const planned = targetOf(table, hoistForReplicas(bound, named, withStable))
   if (planned.access.keys === null) {
     // Q7: a search condition uses the time of the search, wherever it is evaluated.
     return targetOf(table, hoist(bound, hoisted, true))

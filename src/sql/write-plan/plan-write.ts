@@ -11,6 +11,7 @@ import { bindWrite } from '../binder/writes.ts'
 import { hasLargeTransactions } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
+import { conjunction } from '../expression-binder/conditions.ts'
 import { isFrozen } from '../expression-binder/hoist.ts'
 import type { MergeSyntax, WriteSyntax } from '../parser/query-syntax.ts'
 import { valuesOf } from '../parser/walk.ts'
@@ -22,6 +23,7 @@ import {
 } from '../write-format/write-plan.ts'
 import { fitsResultQuery } from './encode-result-query.ts'
 import { planListedRows, planSelectedRows } from './plan-insert.ts'
+import { planChecks, policiesFitReplicas, securedConjuncts } from './plan-policies.ts'
 import { fitsTarget, hoistForReplicas, planTarget } from './plan-target.ts'
 import { compileAll, type PreparedWrite } from './prepared-write.ts'
 import { type WriteWithoutTriggers, withoutTriggers } from './timestamp-triggers.ts'
@@ -51,13 +53,14 @@ export function planWrite(
   if (listed > limits.sqlChangedRows && hasLargeTransactions(environment)) return 'more rows'
   const around = statementEnvironment(context)
   const write = bindWrite(syntax, around, 0, 'write plan')
-  if (context.inputs.uses.securedTables !== undefined) return 'policies'
+  const isSecured = context.inputs.uses.securedTables !== undefined
+  if (isSecured && !policiesFitReplicas(write, around.statement)) return 'policies'
   if (around.statement.used.some(({ relation }) => 'partitioning' in relation)) return 'partitions'
   if (listed > limits.sqlChangedRows)
     throw new SqlFailure('TOO_MANY_ROWS', [`${listed}`, `${limits.sqlChangedRows}`], syntax.at)
   const plain = withoutTriggers(write, context)
   if (plain !== null && plain.afterEvent === undefined) return writePlanOf(plain, around.statement)
-  if (!firesTriggers) return 'triggers'
+  if (!firesTriggers || isSecured) return 'triggers'
   const { uses } = context.inputs
   noteTriggers(context.definitions, eventsOfWrite(write), uses)
   return writePlanOf(
@@ -78,8 +81,11 @@ function writePlanOf(
   const { inputs } = statement.context
   if (inputs.uses.routines !== undefined) return 'gateway functions'
   const taken: Expression[] = []
-  const parts = write.verb === 'insert' ? planInsert(write, statement, taken) : planChange(write, taken)
+  const parts =
+    write.verb === 'insert' ? planInsert(write, statement, taken) : planChange(write, statement, taken)
   if (parts === null) return 'other tables'
+  // F28: a search would choose its index by samples, which include hidden rows.
+  if (write.checks !== undefined && parts.access?.keys === null) return 'policies'
   taken.push(...replaced)
   const returning = write.returning.map((item) => ({
     ...item,
@@ -105,13 +111,18 @@ function writePlanOf(
 }
 
 /** The target is the first relation, so its column numbers are the ids that write plans use. */
-function planChange({ verb, table, where, assignments }: BoundChange, taken: Expression[]): PlannedParts {
-  const { access, target } = planTarget(table, where, taken)
+function planChange(write: BoundChange, statement: StatementBinding, taken: Expression[]): PlannedParts {
+  const { verb, table, where, assignments, checks } = write
+  const condition = checks === undefined ? where : conjunction(securedConjuncts(write, statement))
+  const { access, target } = planTarget(table, condition, taken, checks !== undefined)
   // Q7: a statement that searches for its rows evaluates NOW() on the gateway node.
   const planned = planAssignments(assignments, (value) =>
     hoistForReplicas(value, taken, access.keys === null),
   )
-  const template = verb === 'update' ? { kind: verb, target, assignments: planned } : { kind: verb, target }
+  const template =
+    verb === 'update'
+      ? { kind: verb, target, assignments: planned, ...planChecks(checks?.updated, taken) }
+      : { kind: verb, target }
   return { template, rows: [], access, computed: null }
 }
 
@@ -124,7 +135,7 @@ function planAssignments(
 
 /** Returns null if its query locks rows or reads several tables. */
 function planInsert(
-  { table, source, defaults, conflict }: BoundInsert,
+  { table, source, defaults, conflict, checks }: BoundInsert,
   statement: StatementBinding,
   taken: Expression[],
 ): PlannedParts | null {
@@ -142,6 +153,7 @@ function planInsert(
     conflict: conflict && planConflict(conflict, taken),
     source: target,
     basis,
+    ...planChecks(checks?.inserted, taken),
   }
   return { template, rows, access, computed }
 }

@@ -33,7 +33,7 @@ const WORKLOADS = {
   INSERT: ['INSERT INTO events (n) VALUES (:id)', 1_000],
   UPDATE: ['UPDATE granted SET n = n + 1 WHERE id = :id', 1_000],
   'SELECT under a policy': ['SELECT n FROM secured WHERE id = :id', 1_500],
-  'UPDATE under a policy': ['UPDATE secured SET n = n + 1 WHERE id = :id', 100],
+  'UPDATE under a policy': ['UPDATE secured SET n = n + 1 WHERE id = :id', 1_000],
 } as const
 
 export function grantsBench(rounds: number, print: Print): Promise<object[]> {
