@@ -1,6 +1,6 @@
 /**
- * Distance benchmark (`npm run bench -- --distance`): real nodes with a delay between them, and a client next to one. It
- * counts the round trips that each kind of request waits for, and then compares an ORM's transaction with PostgreSQL's.
+ * Distance benchmark (`npm run bench -- --distance`): real nodes with a delay between them, and a client next to one.
+ * It counts the round trips that each kind of request waits for, and compares an ORM's transaction with PostgreSQL's.
  */
 
 import assert from 'node:assert/strict'
