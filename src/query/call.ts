@@ -160,6 +160,7 @@ export type EndTransaction = (
 /** What the layers below StatementExecutor see of it. */
 export interface SessionExecutor
   extends Pick<StatementCall, 'session' | 'control' | 'options' | 'isRequest'> {
+  readonly step: readonly ExecutableStatement[]
   /** The current statement is neither nested nor one of several in its step. */
   readonly isWholeStep: boolean
   /** The innermost stored routine that contains the current statement, if there is one. */

@@ -78,8 +78,6 @@ const CASES: readonly Case[] = [
     '07',
   ],
   [TO_TEXT, 'CREATE TABLE @.made AS SELECT * FROM t WHERE v = $1', '01'],
-  ['CREATE FUNCTION abs(text) RETURNS text RETURN $1', 'SELECT abs($1)', '-7'],
-  ['REVOKE ALL ON t FROM worker', 'EXPLAIN (COSTS OFF) UPDATE t SET v = $1', '2'],
   ['REVOKE ALL ON t FROM worker', 'SELECT * FROM t WHERE id = $1', '1'],
   ['REVOKE ALL ON t FROM worker', 'INSERT INTO t VALUES (2, $1) RETURNING v', '2'],
 ]
@@ -237,6 +235,16 @@ for (const [message, use, answer] of [
     const { client } = behind(`CREATE TABLE t (v int); PREPARE older AS ${insert}`, 'ALTER TABLE t ADD n int')
     assert.equal(client.exchange(bind('older'), parse('s', insert), ...use, SYNC), `2 1 ${answer} Z`)
   })
+
+test('P28: a function is confirmed without any table', () => {
+  const { client } = behind('SELECT', 'CREATE FUNCTION abs(text) RETURNS text RETURN $1')
+  assert.equal(client.exchange(run("SELECT abs('-7')"), SYNC), '1 2 D(-7) C(SELECT 1) Z')
+})
+
+test('P28: the plan of a write is confirmed', () => {
+  const { client } = behind('CREATE TABLE t (v int)', 'DROP TABLE t')
+  assert.equal(client.exchange(run('EXPLAIN UPDATE t SET v = 1'), SYNC), 'E(42P01) Z')
+})
 
 test('P28: a procedure that is called again may still commit', () => {
   const procedure = "CREATE PROCEDURE p() LANGUAGE plpgsql AS 'BEGIN COMMIT; END'"

@@ -268,7 +268,7 @@ function* readSnapshot(host: QueryHost, reads: SqlReads, run: SelectRun): Pauses
   const readsSchema = run.schema !== null && (run.plan.uses.userTypes || !run.plan.taken.every(isFrozen))
   // P28: a new routine may overload a function, and a parameter may have a type of the schema.
   const isUnconfirmed =
-    call.hints.isProvisional &&
+    executor.step.some(({ isOutdated }) => isOutdated !== undefined) &&
     (call.parameters.length > 0 || run.plan.taken.some(({ kind }) => kind === 'call'))
   if (tables.length > 0 || readsSchema || isUnconfirmed || run.plan.uses.routines !== undefined) {
     yield* reads.confirm(reads.optionsOf(call, []))

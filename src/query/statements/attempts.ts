@@ -15,7 +15,7 @@ import { objectLock } from '../../engine/locks/lock-request.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { MayPause, Pauses } from '../../sql/expression/pauses.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
-import type { ExecutableStatement, SessionExecutor, WriteRecord } from '../call.ts'
+import type { SessionExecutor, WriteRecord } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import type { AttemptScope } from '../runtime/attempt-loop.ts'
 import { currentDriver } from '../runtime/driver.ts'
@@ -38,7 +38,6 @@ const SCHEMA_PLANS_MAX = 1_000
 
 interface AttemptingExecutor extends SessionExecutor {
   readonly services: { readonly host: QueryHost }
-  readonly step: readonly ExecutableStatement[]
   readonly record: WriteRecord | null
   readonly isNested: boolean
   workMs: number
