@@ -94,6 +94,7 @@ export class ConnectionRun implements StatementRun {
   constructor(state: ConnectionState, statements: ConnectionStatement[], kind: RunKind, output: RunOutput) {
     this.#state = state
     this.#statements = statements
+    this.#control.statements = statements
     this.#kind = kind
     this.#output = output
     this.#joinsImplicit = state.block.needsCommit
@@ -458,6 +459,7 @@ export class ConnectionRun implements StatementRun {
   #run(statements: readonly ExecutableStatement[], count: number): void {
     const { session, options, block, host } = this.#state
     this.#running = count
+    this.#control.nextIndex = this.#at + count
     this.#isChange =
       session.transaction === null && statements.at(-1) !== ROLLBACK && statements.some(isChange)
     // P17: the snapshot of a transaction ends with it.

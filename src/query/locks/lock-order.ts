@@ -45,7 +45,10 @@ export function withParentLocks(
  * The locks that a schema change in a transaction must take first: those of the parents that it changes, and of those
  * whose partitions reference a table that it changes. pg-boss adds a foreign key before it attaches a table.
  */
-export function leadingLocks(definitions: Definitions, tables: readonly TableReplacement[]): LockRequest[] {
+export function leadingLocks(
+  definitions: Definitions,
+  tables: readonly Pick<TableReplacement, 'id'>[],
+): LockRequest[] {
   const changed = tables.flatMap(({ id }) => definitions.tableById(id) ?? [])
   const own = changed.flatMap(({ oid = 0, partitioning }) => (partitioning === undefined ? [] : oid))
   const referencing = changed

@@ -7,6 +7,7 @@ import type { RunOutput } from '../../api/sql-connection.ts'
 import type { Clock, Timer } from '../../lib/clock.ts'
 import type { Slice } from '../../lib/slice.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { ParsedStatement } from '../../sql/parser/syntax.ts'
 import { RunningStatement } from './running-statement.ts'
 
 export class RunControl {
@@ -25,6 +26,9 @@ export class RunControl {
 
   /** The receiver of the rows that the current statement streams, if it does. */
   output: Pick<RunOutput, 'isFull' | 'isSuspended' | 'isHoldable'> | null = null
+  /** The statements of a connection's message, and the index of the first after the running step. */
+  statements: readonly ParsedStatement[] | null = null
+  nextIndex = 0
   /** How long pg_sleep() has asked the query to pause. The query's task resets it. */
   sleepMs = 0
   /** How long its statements, nested ones included, have waited for locks, and for the client to take rows. */

@@ -25,17 +25,18 @@ import { committed, isUnvalidated, unvalidatedOf } from '../../sql/schema/pendin
 import type { TableReplacement } from '../../sql/schema/schema-change.ts'
 import { topicRefusal } from '../../sql/schema/topics.ts'
 import type { ProposedChange } from '../authorize-change.ts'
-import type { TransactionCall } from '../call.ts'
+import { type TransactionCall, withNewestSchema } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { leadingLocks } from '../locks/lock-order.ts'
 import { asFinal, Restart, thrownFailure } from '../runtime/outcome.ts'
 import { holderOf } from '../session/session-holder.ts'
 import { isDeferredIn } from '../transactions/constraint-modes.ts'
-import { lock } from '../waits.ts'
+import { lock, unlessBusy } from '../waits.ts'
 import { checkDeferred } from '../write-sets/deferred-checks.ts'
 import { validateKey } from '../write-sets/existing-rows.ts'
 import { makeRoom, mayBeLarge, orInCopy } from '../write-sets/private-tables.ts'
 import { addIdBlock, oidOfTable, type TransactionWork, workOf } from '../write-sets/work.ts'
+import { locksAhead } from './locks-ahead.ts'
 import { checkNarrowings, checkRewritable, rewriteRows, type TableRewrite } from './rewrite.ts'
 import { validateUniqueKeys, validationSteps } from './row-validation.ts'
 import { mayHaveShardedRows } from './sharded-rows.ts'
@@ -98,6 +99,8 @@ export function* requireLocks(call: TransactionCall, requests: readonly LockRequ
   const missing = requests.filter((request) => !holder.holds(request))
   if (missing.length === 0) return
   yield* lock(holder, call, missing)
+  const ahead = locksAhead(withNewestSchema(call)).filter((request) => !holder.holds(request))
+  if (ahead.length > 0) yield* unlessBusy(lock(holder, call, ahead, 'nowait'))
   throw new Restart('locks')
 }
 
