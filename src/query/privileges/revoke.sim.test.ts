@@ -56,6 +56,25 @@ function revokeIn(cluster: SmallCluster): void {
   assert.deepEqual(outcomes.flat(), [])
 }
 
+for (const [begin, text] of [
+  ['BEGIN; UPDATE t SET n = 1 WHERE id = 1', 'UPDATE t SET n = 2 WHERE id = 1'],
+  ['BEGIN; UPDATE t SET n = 1 WHERE id = 1', 'SELECT n FROM t WHERE id = 1 FOR UPDATE'],
+  ['BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1', 'SELECT * FROM t'],
+  ['BEGIN ISOLATION LEVEL REPEATABLE READ; TABLE t', 'SELECT n FROM t WHERE id = 1'],
+  ['BEGIN ISOLATION LEVEL SERIALIZABLE; DELETE FROM t WHERE n < 0', 'DELETE FROM t WHERE n < 0'],
+] as const)
+  test(`F24: a REVOKE holds on a lagging node after ${begin}, for ${text}`, () => {
+    const cluster = new SmallCluster()
+    const root = clientOf(cluster, 'root', cluster.machines.indexOf(cluster.leader))
+    root.query('CREATE ROLE app LOGIN')
+    root.query(`CREATE ROLE staff; CREATE TABLE t (id int PRIMARY KEY, n int); INSERT INTO t VALUES (1, 0);
+      GRANT CONNECT ON DATABASE kvorum TO app; GRANT ALL ON t TO staff; GRANT staff TO app`)
+    const app = clientOf(cluster, 'app', cluster.machines.indexOf(cluster.follower))
+    assert.doesNotMatch(app.query(begin), /^ERROR/)
+    whileLagging(cluster, () => root.query('REVOKE staff FROM app'))
+    assert.match(app.query(text), /^ERROR 42501/)
+  })
+
 for (const shards of [0, 2])
   test(`F27: channels and advisory locks follow CONNECT on a lagging node, with ${shards} shards`, () => {
     const cluster = new SmallCluster({ params: { shards } })

@@ -289,7 +289,11 @@ export class SqlReads {
   }
 
   *#read(read: PinnedRead): Pauses {
-    const { control } = read.caller
+    const { control, transaction, options } = read.caller
+    if (transaction?.snapshot && control && !read.isStep && needsRecentGrants(read.caller)) {
+      yield* readBarrier(this.#host.hosts.meta.group, options)
+      control.statement.isFresh = options.consistency === 'linearizable'
+    }
     for (let wasEvicted = false; ; wasEvicted = true) {
       const snapshots = yield* this.#pin(read, wasEvicted)
       const releaseOuter = control?.statement.releaseSnapshot ?? null
@@ -446,6 +450,15 @@ export interface ReadCaller extends QueryCaller {
   readonly transaction?: ReadingTransaction | null
   /** Determines whose rows are read. */
   readonly actor: Pick<Actor, 'owner' | 'holders'>
+  readonly isRequest?: boolean
+}
+
+/**
+ * F24: whether a statement must hear from the cluster although its transaction's snapshot or locks could answer it. A
+ * request is one operation, so its first barrier is enough.
+ */
+export function needsRecentGrants({ actor, control, isRequest }: ReadCaller): boolean {
+  return actor.holders !== undefined && isRequest === false && control?.statement.isFresh === false
 }
 
 interface PinnedRead {

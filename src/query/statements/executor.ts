@@ -372,6 +372,8 @@ export class StatementExecutor implements SessionExecutor {
       if (this.#outer?.endTransaction) session.hasQueried = true
       const isolation = this.isRequest ? 'serializable' : session.isolation
       yield* succeed((done) => transaction.start(isolation, this.options, done))
+      if (transaction.snapshot !== null && !hasShards)
+        this.control.statement.isFresh ||= this.options.consistency === 'linearizable'
     }
     return yield* this.#attempts(parsed, transaction)
   }

@@ -31,6 +31,7 @@ import { refuseRestart } from '../runtime/attempt-loop.ts'
 import { wait } from '../runtime/driver.ts'
 import { asFinal, type FailedOutcome, Restart, refusal } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
+import { needsRecentGrants } from '../scans/reads.ts'
 import {
   drawValues,
   drawWithLocks,
@@ -116,6 +117,7 @@ export function* runLocally<T>(
 export class LocalRun<T> {
   readonly options: LocalRunOptions<T>
   readonly #holder: Holder
+  readonly #commandBefore: number
   readonly #nowMicros: number
   readonly #clockMicros: number
   #isFresh: boolean
@@ -132,6 +134,7 @@ export class LocalRun<T> {
     const { host, call } = options
     this.options = options
     this.#holder = holderOf(host, call.session)
+    this.#commandBefore = this.#holder.lastCommand
     const context = new GatewayContext(host, call)
     this.#nowMicros = context.nowMicros
     this.#clockMicros = context.clockMicros
@@ -170,7 +173,9 @@ export class LocalRun<T> {
     if (records !== null) this.#kept = attempt
     const missing = this.#acquisitionFor(attempt)
     if (missing !== null) return { kind: 'acquire', missing }
-    if (!this.#isFresh && !locks.protect(context.storedReads)) return { kind: 'read barrier' }
+    const mayMissRevoke = this.#holder.lastCommand === this.#commandBefore && needsRecentGrants(call)
+    if (!this.#isFresh && (mayMissRevoke || !locks.protect(context.storedReads)))
+      return { kind: 'read barrier' }
 
     this.#kept = null
     for (const [oid, value] of sequences.drawn) noteDrawn(call.session.sequenceValues, oid, value)
