@@ -73,7 +73,8 @@ export function* draftChange(host: QueryHost, given: TransactionCall, planned: P
     checkUnused(call, planned)
     checkRowsReachable(host, call, planned)
     // The statement starts again if it lacks a lock, and only the locks of new definitions depend on the draft.
-    const isNumbered = objects.length === 0 && tables.every(({ id }) => id !== 0)
+    // The first change reserves its ids before it takes any lock, which it then holds for less time.
+    const isNumbered = state.draft.blocks > 0 && objects.length === 0 && tables.every(({ id }) => id !== 0)
     if (isNumbered) yield* requireLocks(call, locksOf(call, change, call.definitions))
     const draft = state.draft.with(applied.definitions, change, note, Math.floor(host.group.logTimeMs()))
     if (!(draft instanceof SchemaDraft)) {
