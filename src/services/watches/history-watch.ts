@@ -28,6 +28,8 @@ type State = 'positioned' | 'sweeping' | 'idle' | 'compacted' | 'closed'
 export interface WatchHost {
   readonly history: WatchHistory
   readonly wallTime: WallTime
+  /** The applied revision. It can be ahead of the history's, because a write to a table need not have any effects. */
+  readonly revision: number
   /** Calls onCalled() asynchronously. */
   call(watch: HistoryWatch): void
   /** Calls onEvent() or onSwept() asynchronously. */
@@ -71,7 +73,7 @@ export class HistoryWatch implements WatchCursor, IndexedWatch {
   }
 
   get revision(): number {
-    const seen = this.isIdle ? this.#host.history.revision : this.#revisionBefore()
+    const seen = this.isIdle ? this.#host.revision : this.#revisionBefore()
     return Math.max(this.#completeRevision, seen)
   }
 

@@ -3,10 +3,12 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import type { HistoryEvent, WatchCursor, WatchRequest } from '../../api/watch.ts'
+import { must } from '../../lib/assert.ts'
 import { Scheduler } from '../../lib/scheduler.ts'
 import { EffectsHub } from '../../replica/effects-hub.ts'
 import { EngineClient } from '../../testing/engine/engine-client.ts'
 import { kvPut, runKv } from '../../testing/engine/kv-requests.ts'
+import { SqlEngine } from '../../testing/engine/sql-engine.ts'
 import { WatchHistory } from './watch-history.ts'
 import { WatchHub } from './watch-hub.ts'
 
@@ -140,6 +142,28 @@ test('a watch resumes behind a revision, or inside one', () => {
   world.settle()
   assert.deepEqual(ahead.seen, ['4.0 put a 6'], 'a revision that was not applied here yet is waited for')
   assert.equal(ahead.watch.revision, 4)
+})
+
+test('an idle watch advances past writes to tables, so it can resume after a restart', () => {
+  const sql = new SqlEngine()
+  const { engine } = sql
+  const scheduler = new Scheduler({ defer() {}, monotonicMs: () => 0 })
+  const hub = new WatchHub({ scheduler, history: new WatchHistory(MANY), engine })
+  new EffectsHub(engine).listen(hub)
+  hub.reset()
+  const openAfter = (after: number): WatchCursor =>
+    must(
+      hub.open({ database: 0, from: FROM, to: null, after }, () => {}),
+      'watch',
+    )
+  const watch = openAfter(engine.revision)
+  sql.create('CREATE TABLE t (id INT PRIMARY KEY)')
+  const created = engine.revision
+  sql.run('INSERT INTO t (id) VALUES (1)')
+  const { revision } = watch
+  assert.deepEqual([revision, engine.revision], [created + 1, created + 1])
+  hub.reset()
+  assert.deepEqual(openAfter(revision).take(1, MANY), [])
 })
 
 test('at a node that lags, the rest of a revision that was seen in part is still to come', () => {

@@ -44,6 +44,10 @@ export class WatchHub implements EffectsListener, WatchHost {
     this.#sweep = new WatchSweep(options.scheduler, this.#index)
   }
 
+  get revision(): number {
+    return this.#options.engine.revision
+  }
+
   /** The number of open watches. */
   get size(): number {
     return this.#index.size
@@ -73,7 +77,7 @@ export class WatchHub implements EffectsListener, WatchHost {
   /** The changes between the old state and the new one were never recorded, so watches before the new one end. */
   reset(): void {
     const before = this.history.revision
-    this.history.reset(this.#options.engine.revision)
+    this.history.reset(this.revision)
     for (const watch of this.#index) {
       this.#sweep.leave(watch)
       watch.onReset(before)
