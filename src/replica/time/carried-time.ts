@@ -18,7 +18,7 @@ const JITTER_MS = 50
  * too, CONFIRM_MS later, because the reports that waited arrive together.
  */
 const DOUBTFUL_MS = 100
-const CONFIRM_MS = 250
+export const CONFIRM_MS = 250
 
 export class CarriedTime {
   readonly #elapsed: Pick<ElapsedTime, 'nowMs'>
@@ -30,6 +30,11 @@ export class CarriedTime {
 
   constructor(elapsed: Pick<ElapsedTime, 'nowMs'>) {
     this.#elapsed = elapsed
+  }
+
+  /** The term of the last report that counted; 0 if there was none, or if this node has led since. */
+  get term(): number {
+    return this.#term
   }
 
   /** Null if this process has never received the log time. */

@@ -110,7 +110,7 @@ test('R12: lifetimes survive a thousand failovers', () => {
   const cluster = new Cluster(3)
   for (let i = 0; i < 1_000; i++) {
     assert.ok(cluster.elect((i % 3) + 1))
-    cluster.pass(2_000, 500)
+    cluster.pass(2_000)
   }
   assert.ok(Math.abs(cluster.aheadMs) <= 1_000, `${cluster.aheadMs} ms ahead`)
 })
@@ -124,6 +124,22 @@ test('R12: a new process that leads learns the time from whoever carries it, how
   assert.ok(cluster.elect(2))
   assert.ok(Math.abs(cluster.aheadMs) <= 100, `${cluster.aheadMs} ms ahead`)
   assert.equal(cluster.engine.wallTime.offsetMs, 0)
+})
+
+test('R12: a new process takes no time from a report that waited during its pause, but from a later one', () => {
+  for (const ticksFirst of [false, true]) {
+    const cluster = new Cluster(3)
+    cluster.away.add(3)
+    cluster.elect(1)
+    const waiting = { kind: 'leader', term: 1, logMs: cluster.at(1).nowMs(), sentMs: 0 } as const
+    cluster.pass(10_000)
+    cluster.away.clear()
+    if (ticksFirst) cluster.at(3).tick()
+    cluster.at(3).receive(1, waiting)
+    assert.equal(cluster.at(3).skewMs(), null)
+    cluster.pass(1_000)
+    assert.ok(Math.abs(cluster.at(3).skewMs() ?? DAY) <= 10)
+  }
 })
 
 test('R12: it waits for a majority, and for no more than half a second for who is there and says nothing', () => {

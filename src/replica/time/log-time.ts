@@ -9,10 +9,11 @@ import { assert } from '../../lib/assert.ts'
 import type { Clock } from '../../lib/clock.ts'
 import { ElapsedTime } from '../../lib/elapsed-time.ts'
 import type { Logger } from '../../lib/logger.ts'
+import { PAUSE_THRESHOLD_MS } from '../../lib/running-time.ts'
 import { WALL_TIME_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { Member, PeerId } from '../../protocol/members.ts'
 import type { Configuration } from '../members/configuration.ts'
-import { CarriedTime } from './carried-time.ts'
+import { CarriedTime, CONFIRM_MS } from './carried-time.ts'
 import type { ClockFrame, LeaderClockFrame } from './clock-frames.ts'
 import { LogClock } from './log-clock.ts'
 import { MemberClocks } from './member-clocks.ts'
@@ -68,6 +69,9 @@ export class LogTime {
   #askedMs = 0
   #isLeading = false
   #broadcastMs = Number.NEGATIVE_INFINITY
+  /** The last tick or report, and the end of the last pause or sleep of this process. */
+  #ranMs: number
+  #resumedMs = Number.NEGATIVE_INFINITY
   #staleMs = 0
   /** The last applied stamp, and when it was new. */
   #stampMs = 0
@@ -81,6 +85,7 @@ export class LogTime {
     this.#elapsed = options.elapsed ?? new ElapsedTime(options.clock)
     this.#clock = new LogClock(this.#elapsed)
     this.#carried = new CarriedTime(this.#elapsed)
+    this.#ranMs = this.#elapsed.nowMs()
   }
 
   /** The leader's time, in whole ms. */
@@ -135,6 +140,7 @@ export class LogTime {
 
   tick(): void {
     const elapsedMs = this.#elapsed.nowMs()
+    this.#detectPause(elapsedMs)
     if (elapsedMs - this.#broadcastMs < (this.#began === null ? BROADCAST_MS : ASK_MS)) return
     this.#broadcastMs = elapsedMs
     this.#checkOwnSkew()
@@ -153,8 +159,23 @@ export class LogTime {
     if (from !== core.leader) return
     const { term, sentMs, logMs } = frame
     const carriedMs = this.#carried.nowMs() ?? 0
-    if (logMs !== 0) this.#carried.update(logMs, term)
+    if (logMs !== 0 && !this.#isOfUnknownAge(term)) this.#carried.update(logMs, term)
     send(from, { kind: 'member', term, sentMs, logMs: carriedMs, wallMs: clock.wallMs() })
+  }
+
+  /**
+   * A report that is read just after a pause may have waited in a socket for all of it. Only an earlier report of the
+   * same term can reveal that, because another leader may really be behind. Without one, the report is treated as lost.
+   */
+  #isOfUnknownAge(term: number): boolean {
+    const elapsedMs = this.#elapsed.nowMs()
+    this.#detectPause(elapsedMs)
+    return term !== this.#carried.term && elapsedMs - this.#resumedMs < CONFIRM_MS
+  }
+
+  #detectPause(elapsedMs: number): void {
+    if (elapsedMs - this.#ranMs >= PAUSE_THRESHOLD_MS) this.#resumedMs = elapsedMs
+    this.#ranMs = elapsedMs
   }
 
   #broadcast(): void {

@@ -147,6 +147,33 @@ describe('R12: machines that sleep', () => {
   })
 })
 
+describe('R12: a follower that misses a change of leader', () => {
+  for (const fault of ['pauseFor', 'sleepFor'] as const) {
+    test(`R12: the reports that wait for it during ${fault}() do not extend a TTL`, () => {
+      const cluster = new SmallCluster()
+      const { leader, follower } = cluster
+      const successor = must(
+        cluster.machines.find((machine) => machine !== leader && machine !== follower),
+        'third node',
+      )
+      cluster.run(leader, ['set', 'k', 'v', 'EX', '100'])
+      const setMs = cluster.world.nowMs
+      cluster.pass(SECOND)
+      follower.sim[fault](30 * SECOND)
+      leader.ask({ kind: 'transferLeader', to: successor.name }, () => {})
+      cluster.pass(SECOND)
+      assert.equal(cluster.leader, successor)
+      for (const machine of [leader, successor]) machine.kill()
+      cluster.pass(30 * SECOND)
+      for (const machine of [leader, successor]) machine.start()
+      cluster.until('all are ready', () => cluster.machines.every(({ node }) => node?.status().ready))
+      const leftMs = integer(cluster.run(follower, ['pttl', 'k']))
+      const lateMs = leftMs - (setMs + 100 * SECOND - cluster.world.nowMs)
+      assert.ok(lateMs >= -70 && lateMs <= 400, `${lateMs} ms late`)
+    })
+  }
+})
+
 describe('R12: stale reads', () => {
   test('R12: they go on with time, on an idle cluster and on a node that is left alone', () => {
     const cluster = new SmallCluster()
