@@ -110,7 +110,10 @@ export class QuorumChecker {
   }
 
   /** R22: a follower may know of a commit before its leader, under the leader's configuration. */
-  #checkEarlyCommit({ name, core: { commitIndex: index, term } }: ReplicaView): void {
+  #checkEarlyCommit({ name, core, log }: ReplicaView): void {
+    const index = core.commitIndex
+    // A snapshot from another follower may be of a term that this node has not heard of yet.
+    const term = Math.max(core.term, log.term(index) ?? 0)
     const leader = this.#leaders.get(term)?.core
     if (leader === undefined || index <= leader.commitIndex || leader.term !== term) return
     check(
