@@ -160,3 +160,18 @@ test('F28: the write plan of a lagging node does not use the policies of a role 
     assert.deepEqual(outcomes, ['UPDATE 1', 'UPDATE 0', 'INSERT 0 0', 'ERROR 42501'])
   }
 })
+
+test('Q7: the checks of policies see the same now() as the defaults and assignments', () => {
+  const cluster = new SmallCluster()
+  const client = clientOf(cluster, 'root', cluster.machines.indexOf(cluster.follower))
+  client.query(`CREATE ROLE app; CREATE TABLE t (id int PRIMARY KEY, at timestamptz DEFAULT now());
+    CREATE POLICY p ON t USING (true) WITH CHECK (at = now()); ALTER TABLE t ENABLE ROW LEVEL SECURITY;
+    GRANT CONNECT ON DATABASE kvorum TO app; GRANT ALL ON t TO app`)
+  assert.equal(client.query('SET ROLE app'), 'SET')
+  const writes = ['INSERT INTO t (id) VALUES (1)', 'UPDATE t SET at = now() WHERE id = 1']
+  const answers = writes.map((text) => {
+    whileLagging(cluster, () => cluster.network.block(cluster.follower.name, cluster.leader.name))
+    return client.query(text)
+  })
+  assert.deepEqual(answers, ['INSERT 0 1', 'UPDATE 1'])
+})

@@ -82,13 +82,14 @@ function batchOf(
     wantsRows: steps.some(({ output }) => output !== null),
     results,
     // Q7: a statement that searched for its rows keeps the time of that search, or of the start of its transaction.
-    // statement_timestamp(), and defaults that depend on a setting, are computed here. All must show the same time.
+    // statement_timestamp(), defaults that depend on a setting, and now() in the checks of policies are computed here.
+    // All must show the same time.
     nowMs:
       call.session.transactionMs !== null ||
       context.hasShownTime ||
       call.environment.timeZone !== 'UTC' ||
       call.environment.intervalStyle !== 'postgres' ||
-      steps.some(({ inputs }) => isFinder(inputs))
+      steps.some(({ inputs, template }) => isFinder(inputs) || 'checks' in template)
         ? context.nowMs
         : 0,
     isKept,
