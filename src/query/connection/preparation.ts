@@ -69,10 +69,7 @@ function confirmationOf(
   { parameters }: Description,
 ): Prepared['confirmedBy'] {
   if (parsed === undefined || (session.consistency ?? 'linearizable') !== 'linearizable') return 'nothing'
-  const { statement } = parsed
-  if (specOf(statement).columns !== 'bind') return parameters.length > 0 ? 'barrier' : 'nothing'
-  // The plan of a write is shown without asking the cluster.
-  if (statement.kind === 'explain') return 'barrier'
+  if (specOf(parsed.statement).columns !== 'bind') return parameters.length > 0 ? 'barrier' : 'nothing'
   // Before transactions, a query can be part of the command of a write.
   const level = isPlainQuery(parsed) ? TRANSACTIONS_LEVEL : SCHEMA_EPOCH_LEVEL
   return host.group.state.engineLevel >= level ? 'execution' : 'barrier'

@@ -15,6 +15,8 @@ const STATEMENTS = [
   'BEGIN; UPDATE t SET n = n + 1 WHERE id = 1; COMMIT',
   "SELECT nextval('s')",
   'SELECT f()',
+  'EXPLAIN SELECT * FROM t',
+  'EXPLAIN UPDATE t SET n = 1 WHERE id = 1',
   'TRUNCATE u',
   'CREATE TABLE IF NOT EXISTS w (id int); DROP TABLE w',
 ]

@@ -10,7 +10,7 @@ import type { Meter } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { StatementUses } from '../../sql/binder/uses.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { MayPause, Pauses } from '../../sql/expression/pauses.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { QueryMeter } from '../../sql/expression-binder/query-meter.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
 import { tooManyRows } from '../../sql/write-format/row-limit.ts'
@@ -154,7 +154,7 @@ export class SqlDispatcher {
     return { host, reads, selects: this.#deps.selects, call: home.call, readsBothGroups }
   }
 
-  explain(call: StatementCall): MayPause<StatementResult> {
+  explain(call: StatementCall): Pauses<StatementResult> {
     return runExplain(this.#deps, this.#plans, (inner) => this.query(inner), call)
   }
 

@@ -5,7 +5,7 @@
 
 import type { StatementResult } from '../../api/sql.ts'
 import { underPolicies } from '../../sql/binder/under-policies.ts'
-import type { MayPause, Pauses } from '../../sql/expression/pauses.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { StatementSyntax } from '../../sql/parser/syntax.ts'
 import { explainSelect } from '../../sql/planner/explain.ts'
 import { explainWrite } from '../../sql/write-plan/explain.ts'
@@ -15,28 +15,36 @@ import { GatewayContext } from '../gateway-context.ts'
 import { estimatesFor } from '../host.ts'
 import { analyze, linesResult, planResult } from '../reads/explain.ts'
 import { prepare } from '../reads/select.ts'
+import { Restart } from '../runtime/outcome.ts'
 import { explainGeneric } from './explain-generic.ts'
 import type { WriteDeps } from './statement-part.ts'
 import type { WritePlans } from './write-plans.ts'
 
-export function runExplain(
+export function* runExplain(
   { host, reads, selects }: WriteDeps,
   plans: WritePlans,
   runQuery: (call: StatementCall) => Pauses<StatementResult>,
   given: StatementCall,
-): MayPause<StatementResult> {
+): Pauses<StatementResult> {
   const options = given.parsed.statement as SyntaxOf<'explain'>
   const callOf = (statement: StatementSyntax): StatementCall => ({
     ...given,
     parsed: { ...given.parsed, statement },
   })
   const call = callOf(options.statement)
+  // F24: a statement that does not run has nothing else to confirm its schema and privileges.
+  if (!options.isAnalyze && !call.hints.hasRecentSchema) {
+    const { definitions } = host.hosts.tables
+    yield* reads.confirm(reads.optionsOf(call, []))
+    call.hints.hasRecentSchema = true
+    if (host.hosts.tables.definitions !== definitions) throw new Restart('schema')
+  }
   if (call.parsed.parameters > call.parameters.length) return explainGeneric(host, call, options)
   if (options.isAnalyze) {
     const [secured] = selects.get(call).plan.plan.uses.securedTables ?? []
     if (secured !== undefined)
       throw underPolicies('EXPLAIN ANALYZE is', secured, 'use EXPLAIN without ANALYZE')
-    return analyze(host.clock, runQuery, call, options)
+    return yield* analyze(host.clock, runQuery, call, options)
   }
   const planned = options.statement.kind === 'select' || options.format === 'json' ? null : plans.get(call)
   if (planned === null) {
