@@ -57,9 +57,9 @@ export function withoutHiddenValues(
     case 'INDEX_HAS_DUPLICATES':
     case 'NOT_NULL_VIOLATION':
     case 'ROW_FAILS_CHECK':
+    case 'ROW_OUTSIDE_PARTITION':
       return unlessReadable(named(), values.slice(0, 3))
     case 'NO_PARTITION_FOR_ROW':
-    case 'ROW_OUTSIDE_PARTITION':
       return unlessReadable(named(), values.slice(0, 2))
     case 'ORPHAN_ROW':
       if (!values[3]?.startsWith('Key (')) return failure

@@ -132,6 +132,16 @@ test('F29: an error shows no row of a table that the role cannot read, also in a
   assert.equal(await answer(ann, 'DELETE FROM doc'), '23502 Failing row contains (null, secret).')
 })
 
+test('F29: the error of a partition constraint has no detail for a role that cannot read the table', async () => {
+  const { root, ann } = await tenants('')
+  await run(
+    root,
+    `CREATE TABLE log (n int) PARTITION BY LIST (n); CREATE TABLE one PARTITION OF log FOR VALUES IN (1);
+    GRANT INSERT ON one TO ann`,
+  )
+  assert.equal(await answer(ann, 'INSERT INTO one VALUES (2)'), '23514')
+})
+
 test('F29: COPY FROM is refused, and a live query ends when policies begin to apply', async () => {
   const { node, root, ann, principal } = await tenants('')
   const mirror = new LiveQueryMirror()
