@@ -7,9 +7,17 @@ import { TransactionWriter } from '../../query/writes/transaction-writer.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import { Schema } from '../../sql/schema/schema.ts'
 import { SECTIONS } from '../../sql/write-format/commit-request.ts'
-import { intercept, patch, patchGetter } from '../patch.ts'
+import { intercept, patch, patchGetter, undoAll } from '../patch.ts'
 
-const withoutRulesEpoch = (): (() => void) => patchGetter(Schema.prototype, 'rulesEpoch', () => 0)
+/** Nor does a statement's first write plan carry the schema's own epoch, which would mask the bug in most seeds. */
+const withoutRulesEpoch = (): (() => void) =>
+  undoAll(
+    patchGetter(Schema.prototype, 'rulesEpoch', () => 0),
+    intercept(StatementExecutor.prototype, 'beginStep', ({ self, original }, ...args) => {
+      original(...args)
+      self.hints.checksSchema = false
+    }),
+  )
 
 export const triggerBugs = {
   /** F2: only table versions are compared. The three cases differ in what they must find, and where. */
