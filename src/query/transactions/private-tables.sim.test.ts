@@ -98,6 +98,7 @@ function newCluster(more: Partial<NodeSimParams> = {}): SmallCluster {
 function begin(cluster: SmallCluster, load: Load, isSetUp = false) {
   const { leader, follower: gateway } = cluster
   if (!isSetUp) run(cluster, gateway, `DROP TABLE IF EXISTS t, u; ${load.setUp}`)
+  cluster.until('the leader has the tables', () => appliedOn(leader) >= appliedOn(gateway))
   const client = new SimSqlConnection(cluster, gateway)
   client.send(load.text, load.input)
   return { leader, gateway, client }
