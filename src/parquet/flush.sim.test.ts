@@ -206,7 +206,8 @@ test('what is written while a table is flushed is in its files or in the next on
 
 test('rows that come under a flush are in files when the job of the next FLUSH is completed', async () => {
   const flushing = new Flushing(41)
-  const flush = (): string => /FL-\w+/.exec(flushing.run('FLUSH TABLE items') as string)?.[0] ?? ''
+  const flush = (): string =>
+    /FL-\w+/.exec(flushing.run('FLUSH TABLE items', flushing.cluster.leader) as string)?.[0] ?? ''
   flushing.insert(1, 2)
   const first = flush()
   flushing.cluster.until('the flush to be under way', () => flushing.lastJob.state === 'running')

@@ -167,6 +167,8 @@ export const UUID_FUNCTIONS_LEVEL = 18
 export const CLUSTER_SETTINGS_LEVEL = 18
 /** A write plan can require that the schema has not changed at all since its planning (F2). */
 export const SCHEMA_EPOCH_LEVEL = 18
+/** Every follower commits what the leader announces as synced, and needs no commit index for it (R22). */
+export const ANNOUNCED_SYNCS_LEVEL = 18
 /** A write under policies can be a write plan, whose template then has their checks (F28). */
 export const POLICY_PLANS_LEVEL = 18
 /**

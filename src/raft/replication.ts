@@ -193,17 +193,15 @@ export function broadcastCommitIndex(state: CoreState, only: readonly PeerId[] |
   }
 }
 
-/**
- * R22: tells the voters how far this leader's log is durable. They are still sent the commit index later, because an
- * announcement may be lost, and older versions ignore it.
- */
-export function announceSync(state: CoreState): void {
+/** See RaftCore.announceSync(). If an announcement is lost, the next heartbeat has the commit index. */
+export function announceSync(state: CoreState, isUnderstood: boolean): void {
   const syncedIndex = state.announceableIndex
   if (syncedIndex <= state.readIndex) return
   for (const progress of state.tracker.others) {
     if (!state.tracker.isQuorumWith(progress.peer) || !maySendTo(state, progress)) continue
     state.announcedIndex = syncedIndex
     state.outbox.send({ ...heartbeatFor(state, progress, true), syncedIndex })
+    if (isUnderstood) noteCommitSent(progress, Math.min(syncedIndex, progress.next - 1))
   }
 }
 

@@ -338,7 +338,7 @@ describe('files of a USER table', () => {
     files.run("CREATE TABLE root (id INT PRIMARY KEY) WITH (STORAGE_ID = 'own')")
     for (const table of ['a', 'b', 'root']) {
       files.run(`INSERT INTO ${table} (id) VALUES (1)`)
-      files.run(`STORAGE FLUSH TABLE ${table}`)
+      files.run(`STORAGE FLUSH TABLE ${table}`, leader)
       files.cluster.until('the flush', () => files.jobs.at(-1)?.state === 'completed')
     }
     const paths = pathsOf(leader, 'own/of').filter((path) => path.endsWith('manifest.json'))

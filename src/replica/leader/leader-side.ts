@@ -122,7 +122,12 @@ export class LeaderSide {
       pump: options.pump,
       schedule,
     })
-    this.announcer = new SyncAnnouncer({ core, proposer: this.proposer, transport: options.transport })
+    this.announcer = new SyncAnnouncer({
+      core,
+      engine,
+      proposer: this.proposer,
+      transport: options.transport,
+    })
   }
 
   /** Leadership began, ended, or passed through another term: nothing queued or waiting survives. */

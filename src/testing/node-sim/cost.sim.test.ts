@@ -94,9 +94,9 @@ const GUARDS: readonly Guard[] = [
     ],
   },
   {
-    title: 'one client at a follower: its command and the news of its commit besides',
+    title: 'one client at a follower: its command and the announcements of the sync besides',
     load: { at: 'follower', clients: 1, commands: 1_000 },
-    most: { entries: 1, messages: 6.5, syncs: 3 },
+    most: { entries: 1, messages: 7, syncs: 3 },
     finds: [['entries are acknowledged twice', 'messages']],
   },
   {

@@ -155,6 +155,8 @@ for (const [level, options] of [
     const [n1, n2] = cluster.machines as [Machine, Machine]
     for (const names of ['a b', 'same same']) {
       const [first, second] = names.split(' ')
+      // The first statement must not have to wait for the one before it.
+      cluster.pass(100)
       const [good, bad] = runSqlAtOnce(cluster, [
         [n1, `CREATE UNIQUE INDEX ${first} ON t (n)`],
         [n2, `CREATE UNIQUE INDEX ${second} ON t (note)`],
@@ -204,6 +206,7 @@ test('DROP NAMESPACE CASCADE drops any number of tables in one step', () => {
   const { tables } = must(cluster.leader.node, 'node').engine
   const { epoch } = tables.definitions
   assert.equal(send(cluster.follower, 'DROP NAMESPACE app CASCADE')(), 'ok')
+  cluster.until('the leader has applied it', () => tables.definitions.epoch > epoch)
   assert.deepEqual([tables.definitions.epoch, tables.definitions.tableCount], [epoch + 1, 0])
 })
 
