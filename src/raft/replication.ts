@@ -193,7 +193,7 @@ export function broadcastCommitIndex(state: CoreState, only: readonly PeerId[] |
   }
 }
 
-/** See RaftCore.announceSync(). If an announcement is lost, the next heartbeat has the commit index. */
+/** R22: see RaftCore.announceSync(). If an announcement is lost, the next heartbeat has the commit index. */
 export function announceSync(state: CoreState, isUnderstood: boolean): void {
   const syncedIndex = state.announceableIndex
   if (syncedIndex <= state.readIndex) return
