@@ -78,6 +78,8 @@ export function compileAll(expressions: readonly Expression[], inputs: PlanInput
 /** Adds the source position of the offending row. Only rows that are written in the statement have numbers. */
 export function failureOfRow(failure: SqlFailure, rows: readonly PlannedRow[]): SqlFailure {
   const { code, values, at, row } = failure
+  // F28: a query write and PostgreSQL give this error no position either.
+  if (code === 'POLICY_VIOLATION') return new SqlFailure(code, values)
   const position = rows[rows.length === 1 ? 0 : row]?.at ?? -1
   return new SqlFailure(code, values, at === -1 ? position : at, rows.length > 1 ? row : -1)
 }
