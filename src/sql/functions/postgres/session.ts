@@ -65,7 +65,8 @@ const setConfig: Evaluation = ({ session }, [name, value, isLocal]) => {
 
 const sleep: Evaluation = ({ control }, [seconds]) => {
   if (seconds === null) return null
-  if ((seconds as number) > 0) control.sleepMs += 1000 * (seconds as number)
+  // R12: a follower's clock runs 0.1% slow and shows whole milliseconds, but must show at least the requested time.
+  if ((seconds as number) > 0) control.sleepMs += 1001 * (seconds as number) + 1
   return ''
 }
 
