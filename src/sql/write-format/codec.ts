@@ -6,7 +6,7 @@
  *               Format 2, for tables whose rows have owners: then the owner of the rows that it accesses
  *               Format 3, from cluster version 10 on: the owner or '', then the results section: the memo, and for
  *               each statement an optional result query
- *               Last, if its flag is set: u64 rules epoch
+ *               Last, each if its flag is set: u64 rules epoch, u64 schema epoch
  *   1, 3, 5 …   the template of a statement; from cluster version 18 on, it may end with the checks of policies
  *   2, 4, 6 …   its inputs
  *
