@@ -25,12 +25,16 @@ import type { CatalogView, QueryHost } from './host.ts'
 import type { ResultList, StepOutcome } from './runtime/outcome.ts'
 import type { ResultType } from './runtime/result-type.ts'
 import type { RunControl } from './runtime/run-control.ts'
+import type { SqlReads } from './scans/reads.ts'
 import type { SharedSnapshot } from './scans/shared-snapshot.ts'
 import type { SessionState } from './session/session-state.ts'
 import type { Transaction } from './transactions/transaction.ts'
 
 /** A statement being executed, with the schema that it was planned against. */
 export interface StatementCall {
+  /** Those of the meta group, which has the schema. The statement's rows may have another home (M14). */
+  readonly host: QueryHost
+  readonly reads: SqlReads
   readonly parsed: ParsedStatement
   readonly parameters: readonly ParameterValue[]
   readonly definitions: Definitions
@@ -128,7 +132,6 @@ export type SyntaxOf<K extends StatementKind> = StatementSyntax & { readonly kin
  * `services` has the parts of the node's StatementServices that the runner asks for.
  */
 export type RunnerOf<K extends StatementKind, Services = never> = (
-  host: QueryHost,
   call: StatementCall,
   statement: SyntaxOf<K>,
   ...services: [Services] extends [never] ? [] : [Services]

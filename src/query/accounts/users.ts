@@ -17,7 +17,6 @@ import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { Name } from '../../sql/parser/query-syntax.ts'
 import type { UserChange } from '../../sql/parser/syntax.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
-import type { QueryHost } from '../host.ts'
 import { wait } from '../runtime/driver.ts'
 import { message, Restart, refusal } from '../runtime/outcome.ts'
 import { warning } from '../runtime/reports.ts'
@@ -44,14 +43,14 @@ export function createdResult({ isRootOpen }: StatementCall, created: string): S
   return message(`${created}; warning: ${OPEN_ROOT_WARNING}`, warning('01000', OPEN_ROOT_WARNING))
 }
 
-export const createUser: RunnerOf<'create user'> = function* (host, call, { name, ifNotExists, changes }) {
+export const createUser: RunnerOf<'create user'> = function* (call, { name, ifNotExists, changes }) {
   const exists = new SqlFailure('USER_EXISTS', [name.text], name.at)
   const password = changes.find(({ kind }) => kind === 'password')
   if (password === undefined) {
     throw new SqlFailure('INVALID_USER', [name.text, "WITH PASSWORD '…' is required"], name.at)
   }
   try {
-    yield* changeAccount(host, call, name, (before) => {
+    yield* changeAccount(call, name, (before) => {
       if (before !== null && before.droppedMs === 0) throw exists
       return applyChanges(newAccount(name.text, before), changes, call)
     })
@@ -62,7 +61,7 @@ export const createUser: RunnerOf<'create user'> = function* (host, call, { name
   return createdResult(call, `User '${name.text}' created`)
 }
 
-export const alterUser: RunnerOf<'alter user'> = function* (host, call, { name, changes }) {
+export const alterUser: RunnerOf<'alter user'> = function* (call, { name, changes }) {
   const { role, user } = call.actor
   const isAdmin = isAtLeast(role, 'dba')
   // Neither SET ROLE nor SECURITY DEFINER gives away the password of an account.
@@ -72,7 +71,7 @@ export const alterUser: RunnerOf<'alter user'> = function* (host, call, { name, 
     changes.every(({ kind }) => kind === 'password' || kind === 'email')
   if (!isAdmin && !isOwn) throw new SqlFailure('ADMIN_ONLY', ['user operations'], name.at)
   const isRestored = changes.some(({ kind }) => kind === 'restore')
-  yield* changeAccount(host, call, name, (before) => {
+  yield* changeAccount(call, name, (before) => {
     if (before === null || (before.droppedMs > 0 && !isRestored)) {
       throw new SqlFailure('USER_NOT_FOUND', [name.text], name.at)
     }
@@ -85,10 +84,10 @@ export const alterUser: RunnerOf<'alter user'> = function* (host, call, { name, 
   return message(`User '${name.text}' updated`)
 }
 
-export const dropUser: RunnerOf<'drop user'> = function* (host, call, { name, ifExists, isPurged }) {
+export const dropUser: RunnerOf<'drop user'> = function* (call, { name, ifExists, isPurged }) {
   const missing = new SqlFailure('USER_NOT_FOUND', [name.text], name.at)
   try {
-    yield* changeAccount(host, call, name, (before) => {
+    yield* changeAccount(call, name, (before) => {
       const isGone = before !== null && (isPurged ? before.isErased : before.droppedMs > 0)
       if (before === null || isGone) throw missing
       checkRank(before, call.actor.role, name.at)
@@ -103,8 +102,7 @@ export const dropUser: RunnerOf<'drop user'> = function* (host, call, { name, if
 
 /** Returns the account as `edit` has left it. `edit` runs again after a concurrent change, and may throw SqlFailure. */
 export function* changeAccount(
-  { accounts }: QueryHost,
-  { options }: StatementCall,
+  { host, options }: StatementCall,
   { text, at }: Name,
   edit: (before: Account | null) => AccountDraft,
 ): Pauses<Account> {
@@ -121,7 +119,7 @@ export function* changeAccount(
     }
   }
   const failure = yield* wait<Parameters<AccountChangeDone>[0]>((done) =>
-    accounts.change(text, tryEdit, options, done),
+    host.accounts.change(text, tryEdit, options, done),
   )
   if (edited instanceof SqlFailure) throw edited
   if (failure === null) return must(edited, 'draft of a changed account').account

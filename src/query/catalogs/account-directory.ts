@@ -1,11 +1,10 @@
 /** AccountDirectory: all accounts, read before a query starts because an expression cannot wait for the store. */
 
 import type { Actor } from '../../api/actor.ts'
-import { ownerOf, sqlRoleOf } from '../../engine/accounts/account.ts'
+import { type Account, ownerOf, sqlRoleOf } from '../../engine/accounts/account.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { StatementCall } from '../call.ts'
-import type { QueryHost } from '../host.ts'
 import { wait } from '../runtime/driver.ts'
 import { refusal } from '../runtime/outcome.ts'
 import { accountOid } from './role-directory.ts'
@@ -21,9 +20,9 @@ export class AccountDirectory {
   readonly #accounts = new Map<string | number, ListedAccount>()
   bytes = 0
 
-  static *read(host: QueryHost, call: StatementCall): Pauses<AccountDirectory> {
+  static *read(call: StatementCall): Pauses<AccountDirectory> {
     const directory = new AccountDirectory()
-    const add: Parameters<typeof host.accounts.list>[0] = (account) => {
+    const add = (account: Account): boolean => {
       const [user, owner] = [account.name, ownerOf(account)]
       const oid = accountOid(call.definitions, user, owner)
       const listed = { oid, user, owner, role: sqlRoleOf(account), revision: 0 }
@@ -31,7 +30,7 @@ export class AccountDirectory {
       directory.bytes += ACCOUNT_BYTES
       return true
     }
-    const code = yield* wait<ErrorCode | null>((done) => host.accounts.list(add, call.options, done))
+    const code = yield* wait<ErrorCode | null>((done) => call.host.accounts.list(add, call.options, done))
     if (code !== null) throw refusal(code)
     return directory
   }

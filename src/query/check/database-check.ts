@@ -14,7 +14,7 @@ import { GatewayContext } from '../gateway-context.ts'
 import type { CheckProgress, QueryHost } from '../host.ts'
 import { Restart } from '../runtime/outcome.ts'
 import { FINISHED } from '../scans/query-task.ts'
-import type { ReadDeps, SqlReads } from '../scans/reads.ts'
+import type { SqlReads } from '../scans/reads.ts'
 import { callShard, type ShardCall } from '../shards/shard-call.ts'
 import { ROW_COUNTS, ShardFacts } from '../shards/shard-facts.ts'
 import { columnsOf } from '../system/small-answer.ts'
@@ -26,7 +26,8 @@ import { checkView } from './view-check.ts'
 
 export const CHECK_COLUMNS = columnsOf({ kind: 'text', object: 'text', problem: 'text', remedy: 'text' })
 
-export const check: RunnerOf<'check', ReadDeps> = function* (host, given, { table: name }, { reads }) {
+export const check: RunnerOf<'check'> = function* (given, { table: name }) {
+  const { host, reads } = given
   const shards = new ShardFacts(host)
   yield* shards.gather([ROW_COUNTS], given)
   yield* readBarrier(host.group, given.options)
@@ -45,9 +46,7 @@ export const check: RunnerOf<'check', ReadDeps> = function* (host, given, { tabl
   try {
     for (const next of [...tables, ...objects]) {
       progress.object = objectName(next)
-      const found = yield* isTable(next)
-        ? checkTable({ host, reads }, call, next, progress)
-        : checkObject({ host, reads }, call, next.oid)
+      const found = yield* isTable(next) ? checkTable(call, next, progress) : checkObject(call, next.oid)
       progress.problems += found.length
       for (const { kind, problem, remedy } of found)
         memory.take(sink.add([kind, progress.object, problem, remedy]), 'The list of problems')
@@ -61,11 +60,11 @@ export const check: RunnerOf<'check', ReadDeps> = function* (host, given, { tabl
 
 /** Checks the table in one group after another. */
 function* checkTable(
-  { host, reads }: ReadDeps,
   call: StatementCall,
   table: TableDefinition,
   progress: CheckProgress,
 ): Pauses<DatabaseProblem[]> {
+  const { host, reads } = call
   const { user, owner } = call.actor
   const request = { id: table.id, oid: table.oid, actor: { user, owner }, node: host.status().name }
   const found = outdatedInTable(table, call.definitions)
@@ -83,20 +82,16 @@ function* checkTable(
 }
 
 /** Checks a view or a domain, in a time slice of its own. */
-function* checkObject(
-  { host, reads }: ReadDeps,
-  call: StatementCall,
-  oid: number,
-): Pauses<DatabaseProblem[]> {
+function* checkObject(call: StatementCall, oid: number): Pauses<DatabaseProblem[]> {
   let found: readonly (DatabaseProblem | null)[] = []
   const step = (): 'done' => {
-    const { definitions } = host.group.state.tables
+    const { definitions } = call.host.group.state.tables
     const object = definitions.objectByOid(oid)
     if (object?.kind === 'view') found = [checkView(object, definitions, call.environment)]
     if (object?.kind === 'domain') found = outdatedInDomain(object)
     return 'done'
   }
-  yield* reads.run(call, () => ({ step }))
+  yield* call.reads.run(call, () => ({ step }))
   return found.filter((problem) => problem !== null)
 }
 

@@ -22,7 +22,8 @@ const COLUMNS = columnsOf({
   tested_at: 'timestamp?',
 })
 
-export const checkStorage: RunnerOf<'check storage'> = function* (host, call, { storage: name, at }) {
+export const checkStorage: RunnerOf<'check storage'> = function* (call, { storage: name, at }) {
+  const { host } = call
   const storage = host.group.state.tables.maintenance.storage(name)
   if (storage === null) throw new SqlFailure('STORAGE_NOT_FOUND', [name], at)
   const { clock } = host

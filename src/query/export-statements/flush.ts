@@ -24,14 +24,14 @@ import { execute, readBarrier } from '../waits.ts'
 
 type FlushSyntax = SyntaxOf<'flush' | 'compact'>
 
-export const flush: RunnerOf<'flush'> = function* (host, call, statement) {
-  const { ids, scope } = yield* beginJobs(host, call, statement)
+export const flush: RunnerOf<'flush'> = function* (call, statement) {
+  const { ids, scope } = yield* beginJobs(call, statement)
   if (ids.length === 0) return message(`Storage flush skipped: no pending writes${scope}`)
   return jobsStarted(statement.isOld ? 'Flush' : 'Storage flush', statement, scope, ids)
 }
 
-export const compact: RunnerOf<'compact'> = function* (host, call, statement) {
-  const { ids, skipped, scope } = yield* beginJobs(host, call, statement)
+export const compact: RunnerOf<'compact'> = function* (call, statement) {
+  const { ids, skipped, scope } = yield* beginJobs(call, statement)
   if (ids.length === 0 && skipped.length > 0) throw new SqlFailure('FLUSHES_WAITING', skipped, statement.at)
   const note = skipped.length === 0 ? '' : ` (skipped while flushes are queued: ${skipped.join(', ')})`
   return jobsStarted('Storage compaction', statement, scope + note, ids)
@@ -45,7 +45,8 @@ interface BegunJobs {
   readonly scope: string
 }
 
-function* beginJobs(host: QueryHost, call: StatementCall, statement: FlushSyntax): Pauses<BegunJobs> {
+function* beginJobs(call: StatementCall, statement: FlushSyntax): Pauses<BegunJobs> {
+  const { host } = call
   const { kind, table, namespace } = statement
   const tables = tablesOf(call, statement)
   const { group } = host
@@ -121,11 +122,12 @@ function tablesOf(
 }
 
 /** KILL JOB 'id'. Files that the job has written but not committed are removed. */
-export const killJob: RunnerOf<'kill job'> = function* (meta, call, statement) {
+export const killJob: RunnerOf<'kill job'> = function* (call, statement) {
+  const { host: meta } = call
   const number = jobNumber(statement.job)
   const group = number < 0 ? META_GROUP : groupOfJob(number, meta.group.state.sharding.count)
   const request = { ...statement, user: call.actor.user, note: call.options.note?.toString('base64') }
-  if (group === META_GROUP) yield* submit(meta, call, killCommand(meta, request))
+  if (group === META_GROUP) yield* submit(call, killCommand(meta, request))
   else if (!(yield* callShard(meta, group, KILL_SHARD_JOB, request, call))) throw new Restart('schema')
   return message(`Job ${statement.job} killed: cancelled`)
 }

@@ -33,12 +33,12 @@ const TYPES_HINT =
 const CONFIGURATION_HINT =
   "omit it: the endpoint and credentials come from each node's AWS_* environment variables"
 
-export const createStorage: RunnerOf<'create storage'> = function* (host, call, statement) {
+export const createStorage: RunnerOf<'create storage'> = function* (call, statement) {
   const { name, ifNotExists, options, at } = statement
-  const { maintenance } = host.group.state.tables
+  const { maintenance } = call.host.group.state.tables
   const created = message(`Storage '${name.text}' created successfully`)
   if (maintenance.storage(name.text) !== null) {
-    if (ifNotExists) return yield* confirmSchema(host, call, () => maintenance.storage(name.text), created)
+    if (ifNotExists) return yield* confirmSchema(call, () => maintenance.storage(name.text), created)
     throw new SqlFailure('STORAGE_EXISTS', [name.text], name.at)
   }
   if (!NAME.test(name.text))
@@ -48,7 +48,7 @@ export const createStorage: RunnerOf<'create storage'> = function* (host, call, 
   const defaults = { title: name.text, description: '', folder: '', createdMs: 0, updatedMs: 0 }
   const templates = { sharedTemplate: SHARED_TEMPLATE, userTemplate: USER_TEMPLATE }
   const first = { ...defaults, ...templates, name: name.text.toLowerCase() }
-  const files = filesOf(host)
+  const files = filesOf(call.host)
   const described = options.reduce(withOption, first)
   const isS3 = options.findLast((option) => option.name === 'type')?.value.toLowerCase() === 's3'
   if (isS3 && call.environment.clusterVersion < MAINTENANCE_LEVEL) throw refusal('UPGRADING')
@@ -63,41 +63,41 @@ export const createStorage: RunnerOf<'create storage'> = function* (host, call, 
   const storage = { ...described, folder }
   const error = yield* wait<Error | null>((done) => files.destinationOf(folder).prepare(folder, done))
   if (error !== null) throw new SqlFailure('STORAGE_UNUSABLE', [name.text, error.message], at)
-  yield* change(host, call, { storage, isRemoved: false, replacedMs: 0 })
+  yield* change(call, { storage, isRemoved: false, replacedMs: 0 })
   return created
 }
 
-export const alterStorage: RunnerOf<'alter storage'> = function* (host, call, { name, options }) {
-  const before = host.group.state.tables.maintenance.storage(name.text)
+export const alterStorage: RunnerOf<'alter storage'> = function* (call, { name, options }) {
+  const before = call.host.group.state.tables.maintenance.storage(name.text)
   if (before === null) throw new SqlFailure('STORAGE_NOT_FOUND', [name.text], name.at)
   const moved = options.find((option) => isPathOption(option.name))
   if (moved !== undefined) throw invalid(name.text, 'the path cannot be changed', moved.at)
-  const { type } = filesOf(host).destinationOf(before.folder)
+  const { type } = filesOf(call.host).destinationOf(before.folder)
   const retyped = options.find((option) => option.name === 'type' && option.value.toLowerCase() !== type)
   if (retyped !== undefined) throw invalid(name.text, 'the type cannot be changed', retyped.at)
   const storage = options.reduce(withOption, before)
-  yield* change(host, call, { storage, isRemoved: false, replacedMs: before.updatedMs })
+  yield* change(call, { storage, isRemoved: false, replacedMs: before.updatedMs })
   return message(`Storage '${name.text}' altered successfully`)
 }
 
-export const dropStorage: RunnerOf<'drop storage'> = function* (host, call, { name, ifExists }) {
-  const find = (): StorageDefinition | null => host.group.state.tables.maintenance.storage(name.text)
+export const dropStorage: RunnerOf<'drop storage'> = function* (call, { name, ifExists }) {
+  const find = (): StorageDefinition | null => call.host.group.state.tables.maintenance.storage(name.text)
   const storage = find()
   if (storage === null) {
     if (!ifExists) throw new SqlFailure('STORAGE_NOT_FOUND', [name.text], name.at)
-    return yield* confirmSchema(host, call, find, message(`Storage '${name.text}' does not exist`))
+    return yield* confirmSchema(call, find, message(`Storage '${name.text}' does not exist`))
   }
   if (storage.name === LOCAL_STORAGE)
     throw invalid(storage.name, 'the built-in storage cannot be dropped', name.at)
-  const tables = tablesIn(host.group.state.tables.definitions, storage.name)
+  const tables = tablesIn(call.host.group.state.tables.definitions, storage.name)
   if (tables > 0) throw new SqlFailure('STORAGE_IN_USE', [storage.name, `${tables}`], name.at)
-  yield* change(host, call, { storage, isRemoved: true, replacedMs: storage.updatedMs })
+  yield* change(call, { storage, isRemoved: true, replacedMs: storage.updatedMs })
   return message(`Storage '${name.text}' dropped successfully`)
 }
 
-function change(host: QueryHost, call: StatementCall, change: StorageChange): Pauses {
+function change(call: StatementCall, change: StorageChange): Pauses {
   const args = [encodeStorageChange(change)]
-  return submit(host, call, { spec: internalCommands.changeStorage, database: 0, args })
+  return submit(call, { spec: internalCommands.changeStorage, database: 0, args })
 }
 
 function invalid(storage: string, text: string, at: number): SqlFailure {

@@ -21,11 +21,11 @@ const EXPORT_COLUMNS = columnsOf({
   download_url: 'text',
 })
 
-export const exportUserData: RunnerOf<'export user data'> = function* (host, call, { at }) {
+export const exportUserData: RunnerOf<'export user data'> = function* (call, { at }) {
   if (call.environment.clusterVersion < MAINTENANCE_LEVEL) throw refusal('UPGRADING')
   const { owner } = call.actor
   const command = { spec: internalCommands.beginUserExport, database: 0, args: [Buffer.from(owner)] }
-  const number = integerOf(yield* execute(host.hosts.ofOwner(owner).group, command, call.options))
+  const number = integerOf(yield* execute(call.host.hosts.ofOwner(owner).group, command, call.options))
   const tooMany = (who: string, limit: 'userExports' | 'clusterExports'): SqlFailure =>
     new SqlFailure('TOO_MANY_EXPORTS', [who, `${limits[limit]}`, limit], at)
   if (number === USER_LIMIT_REPLY) throw tooMany('you have', 'userExports')
@@ -34,14 +34,14 @@ export const exportUserData: RunnerOf<'export user data'> = function* (host, cal
 }
 
 /** Newest first. As in KalamDB, an absent message or URL is an empty text. */
-export const showExport: RunnerOf<'show export'> = function* (host, call) {
+export const showExport: RunnerOf<'show export'> = function* (call) {
   const { user, owner } = call.actor
-  const { group } = host.hosts.ofOwner(owner)
+  const { group } = call.host.hosts.ofOwner(owner)
   yield* readBarrier(group, call.options)
   const own = group.state.tables.maintenance.userExports.filter((job) => job.owner === owner).reverse()
   const rows = own.map((job) => {
     const url = job.archive === null ? '' : `/v1/exports/${encodeURIComponent(user)}/${jobId(job)}`
-    return [jobId(job), job.state, timestampOf(host, job.createdMs), job.message, url]
+    return [jobId(job), job.state, timestampOf(call.host, job.createdMs), job.message, url]
   })
   return answerRows(call, EXPORT_COLUMNS, rows)
 }

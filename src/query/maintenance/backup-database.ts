@@ -10,15 +10,15 @@ import type { RunnerOf } from '../call.ts'
 import { started } from '../runtime/outcome.ts'
 import { execute } from '../waits.ts'
 
-export const backupDatabase: RunnerOf<'backup database'> = function* (host, call, { path, at }) {
-  const root = host.backupRoot()
+export const backupDatabase: RunnerOf<'backup database'> = function* (call, { path, at }) {
+  const root = call.host.backupRoot()
   if (root === null) throw new SqlFailure('NO_BACKUP_ROOT', [], at)
   const names = namesBelow(root, path)
   if (typeof names === 'string') throw new SqlFailure('INVALID_BACKUP_PATH', [names], at)
   const parameters: BackupParameters = { backup_path: path }
   const args = [Buffer.from('backup'), Buffer.from(JSON.stringify(parameters))]
   const command = { spec: internalCommands.beginTask, database: 0, args }
-  const number = integerOf(yield* execute(host.group, command, call.options))
+  const number = integerOf(yield* execute(call.host.group, command, call.options))
   if (number === 0) throw new SqlFailure('TOO_MANY_BACKUPS', [`${limits.sqlTasks}`], at)
   return started(`Database backup started to '${path}'. Job ID: ${jobId({ kind: 'backup', number })}`)
 }

@@ -52,7 +52,8 @@ export function clusterColumns({ name }: ClusterAction): readonly ResultColumn[]
   return name === 'clear' ? CLEAR_COLUMNS : COLUMNS
 }
 
-export const cluster: RunnerOf<'cluster'> = function* (host, call, { action }) {
+export const cluster: RunnerOf<'cluster'> = function* (call, { action }) {
+  const { host } = call
   const { name: self, groups, reasons } = host.status()
   if (groups.length === 0) throw refusal('NOT_READY', reasons[0])
   const count = 1 + host.group.state.sharding.count
@@ -60,7 +61,7 @@ export const cluster: RunnerOf<'cluster'> = function* (host, call, { action }) {
   const upto = 'upto' in action ? action.upto : null
   function* rowOf(id: number): Pauses<Value[]> {
     const leader = groups.find((group) => group.id === id)?.leader ?? ''
-    const [error, index = null] = yield* askGroup(host, call, id, { action, self, leader })
+    const [error, index = null] = yield* askGroup(call, id, { action, self, leader })
     const row = [action.name, groupName(id, count), error === null, error, index, target, upto, null]
     return action.name === 'clear' ? [...row, ...NOTHING_TO_CLEAR] : row
   }
@@ -69,17 +70,12 @@ export const cluster: RunnerOf<'cluster'> = function* (host, call, { action }) {
 }
 
 /** A group that cannot be reached fails only its own row. */
-function* askGroup(
-  host: QueryHost,
-  call: StatementCall,
-  id: number,
-  request: GroupAction,
-): Pauses<ActionAnswer> {
+function* askGroup(call: StatementCall, id: number, request: GroupAction): Pauses<ActionAnswer> {
   const { action, self } = request
   const isAboutSelf = action.name === 'stepdown' || action.name === 'trigger-election'
-  if (isAboutSelf && host.shardMap.localState(id) !== 'serving')
+  if (isAboutSelf && call.host.shardMap.localState(id) !== 'serving')
     return [`${self} is not a voter of this shard`]
-  const outcome = yield* tryShard(host, id, CLUSTER_ACTION, request, call)
+  const outcome = yield* tryShard(call.host, id, CLUSTER_ACTION, request, call)
   return outcome.kind === 'answer' ? outcome.answer : [reportOf(outcome.error).message]
 }
 

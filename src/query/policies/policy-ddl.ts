@@ -14,48 +14,40 @@ import { isTable, nextVersion, type TableDefinition } from '../../sql/schema/def
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { lookUpRelation } from '../../sql/schema/resolver.ts'
 import { type RunnerOf, type StatementCall, tableOf } from '../call.ts'
-import type { QueryHost } from '../host.ts'
 import { findRoles } from '../roles/role-lookup.ts'
 import { message, refusal } from '../runtime/outcome.ts'
 import { changeSchema, ddlContext, replaced } from '../schema/change-schema.ts'
 import { confirmUnchanged } from '../schema/objects.ts'
 import { waitForTable } from '../write-sets/table-wait.ts'
 
-export const createPolicy: RunnerOf<'create policy'> = (host, call, statement) => {
+export const createPolicy: RunnerOf<'create policy'> = (call, statement) => {
   if (call.environment.clusterVersion < ROLES_LEVEL) throw refusal('UPGRADING')
   const { name, command, isRestrictive } = statement
-  return changePolicies(host, call, statement, 'created', (table, roles = [PUBLIC_ROLE]) => {
+  return changePolicies(call, statement, 'created', (table, roles = [PUBLIC_ROLE]) => {
     const policy = { name: name.text, command, isRestrictive, roles }
-    return withPolicy(
-      table,
-      undefined,
-      withConditions(policy, statement, table, ddlContext(host, call, table)),
-    )
+    return withPolicy(table, undefined, withConditions(policy, statement, table, ddlContext(call, table)))
   })
 }
 
-export const alterPolicy: RunnerOf<'alter policy'> = (host, call, statement) =>
-  changePolicies(host, call, statement, 'altered', (table, roles) => {
+export const alterPolicy: RunnerOf<'alter policy'> = (call, statement) =>
+  changePolicies(call, statement, 'altered', (table, roles) => {
     const old = policyNamed(table, statement.name)
     const policy = { ...old, name: statement.to?.text ?? old.name, roles: roles ?? old.roles }
-    return withPolicy(table, old, withConditions(policy, statement, table, ddlContext(host, call, table)))
+    return withPolicy(table, old, withConditions(policy, statement, table, ddlContext(call, table)))
   })
 
-export const dropPolicy: RunnerOf<'drop policy'> = (host, call, statement) => {
+export const dropPolicy: RunnerOf<'drop policy'> = (call, statement) => {
   const { name, table: wanted, ifExists } = statement
   const found = lookUpRelation(call, wanted)
   if (ifExists && (found === null || !isTable(found) || findPolicy(found, name) === undefined)) {
     const missing = `${found === null ? '' : `policy "${name.text}" for `}relation "${wanted.name}"`
-    return confirmUnchanged(host, call, `${missing} does not exist, skipping`)
+    return confirmUnchanged(call, `${missing} does not exist, skipping`)
   }
-  return changePolicies(host, call, statement, 'dropped', (table) =>
-    withPolicy(table, policyNamed(table, name)),
-  )
+  return changePolicies(call, statement, 'dropped', (table) => withPolicy(table, policyNamed(table, name)))
 }
 
 /** `change` gets the roles after TO, if the statement has that clause. */
 function* changePolicies(
-  host: QueryHost,
   call: StatementCall,
   statement: PolicyStatementSyntax,
   verb: string,
@@ -65,16 +57,16 @@ function* changePolicies(
   const found = findRelation(call, wanted)
   if (!isTable(found)) throw new SqlFailure('WRONG_OBJECT_KIND', [found.name, 'a table', ''], wanted.at)
   const table = tableOf(call, wanted)
-  if (isBeingChanged(table)) return yield* waitForTable(host, call, table)
+  if (isBeingChanged(table)) return yield* waitForTable(call, table)
   const names = statement.kind === 'drop policy' ? null : statement.roles
-  const roles = names === null ? undefined : yield* policyRoles(host, call, names)
+  const roles = names === null ? undefined : yield* policyRoles(call, names)
   const tables = [replaced(table, change(nextVersion(table), roles))]
   const result = message(`Policy ${name.text} on ${table.namespace}.${table.name} ${verb}`)
-  return yield* changeSchema(host, call, { tables }, result)
+  return yield* changeSchema(call, { tables }, result)
 }
 
-function* policyRoles(host: QueryHost, call: StatementCall, names: readonly RoleName[]): Pauses<number[]> {
-  const roles = yield* findRoles(host, call, names)
+function* policyRoles(call: StatementCall, names: readonly RoleName[]): Pauses<number[]> {
+  const roles = yield* findRoles(call, names)
   const oids = new Set(names.map((name) => roles.get(name, true).oid))
   return oids.has(PUBLIC_ROLE) ? [PUBLIC_ROLE] : [...oids]
 }

@@ -156,7 +156,7 @@ function* fetchAndRead(host: QueryHost, reads: SqlReads, run: SelectRun): Pauses
   }
   try {
     if (uses.otherAccounts && context.accounts === undefined && isAdministrator(actor.role)) {
-      const accounts = yield* AccountDirectory.read(meta, call)
+      const accounts = yield* AccountDirectory.read(call)
       context.accounts = accounts
       run.storedBytes += accounts.bytes
       run.holdPlan(true)

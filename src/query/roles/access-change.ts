@@ -22,7 +22,6 @@ import type { RoutineSetting, SchemaObject } from '../../sql/schema/objects.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import type { SchemaChange } from '../../sql/schema/schema-change.ts'
 import type { StatementCall } from '../call.ts'
-import type { QueryHost } from '../host.ts'
 import { changeQuotaFailure } from '../privileges/schema-quota.ts'
 import { changeSchema, confirmSchema, replaced } from '../schema/change-schema.ts'
 import { waitForTable } from '../write-sets/table-wait.ts'
@@ -82,16 +81,12 @@ export class AccessChange {
   }
 
   /** The caller must have authorized it. `first` takes precedence over the changes of the same objects. */
-  propose(
-    host: QueryHost,
-    result: StatementResult,
-    first: Partial<SchemaChange> = {},
-  ): Pauses<StatementResult> {
+  propose(result: StatementResult, first: Partial<SchemaChange> = {}): Pauses<StatementResult> {
     const call = this.#call
     const { namespaces = [], tables = [], objects = [] } = first
     const members = [...this.#members.values()]
     const busy = members.filter(isTable).find(isBeingChanged)
-    if (busy !== undefined) return waitForTable(host, call, busy)
+    if (busy !== undefined) return waitForTable(call, busy)
     const taken = new Set([...namespaces.map(({ name }) => name), ...objects.map(({ oid }) => oid)])
     const takenIds = new Set(tables.map(({ id }) => id))
     const change = {
@@ -117,7 +112,7 @@ export class AccessChange {
       ],
     }
     if (Object.values(change).every(({ length }) => length === 0))
-      return confirmSchema(host, call, (definitions) => definitions, result)
+      return confirmSchema(call, (definitions) => definitions, result)
     const { statement } = call.parsed
     const grows =
       statement.kind === 'set default'
@@ -125,7 +120,7 @@ export class AccessChange {
         : ['grant', 'grant role', 'default privileges'].includes(statement.kind)
     const overQuota = grows ? changeQuotaFailure(call.actor, call.definitions, change) : null
     if (overQuota !== null) throw overQuota
-    return changeSchema(host, call, { ...change, isAuthorized: true }, result)
+    return changeSchema(call, { ...change, isAuthorized: true }, result)
   }
 
   #defaultNamespace(): NamespaceDefinition {

@@ -27,13 +27,13 @@ import { checkConnected, checkMember, denialOn, ownRole, privilegesOn } from './
 import { liveDefaults } from './role-dependents.ts'
 import { type FoundRole, findRoles, newRole } from './role-lookup.ts'
 
-export const grantOrRevoke: RunnerOf<'grant' | 'revoke'> = function* (host, call, { kind, action, target }) {
+export const grantOrRevoke: RunnerOf<'grant' | 'revoke'> = function* (call, { kind, action, target }) {
   if (target.kind !== 'database') checkConnected(call)
   const objects = [...new Set(objectsOf(call, target))]
   const own = ownRole(call)
   const unreachable = own && objects.find((object) => privilegesOn(own.privileges, object) === 0)
   if (own && unreachable) throw denialOn(own, unreachable)
-  const roles = yield* findRoles(host, call, action.grantees)
+  const roles = yield* findRoles(call, action.grantees)
   const found = action.grantees.map((name) => roles.get(name, true))
   const grantees = found.map(({ oid }) => oid)
   const change = new AccessChange(call)
@@ -60,7 +60,7 @@ export const grantOrRevoke: RunnerOf<'grant' | 'revoke'> = function* (host, call
     if (securable.isDefault ? privileges !== 0 : !isSameGrants(grants, securable.grants))
       change.set(object, { grants })
   }
-  return yield* change.propose(host, message(kind.toUpperCase(), notice))
+  return yield* change.propose(message(kind.toUpperCase(), notice))
 }
 
 function maintainWarning({ hasMaintain, isRevoke }: GrantAction): ErrorReport | undefined {
@@ -143,7 +143,7 @@ function objectsOf(call: StatementCall, target: GrantTarget): readonly OwnedObje
   }
 }
 
-export const alterDefaultPrivileges: RunnerOf<'default privileges'> = function* (host, call, statement) {
+export const alterDefaultPrivileges: RunnerOf<'default privileges'> = function* (call, statement) {
   const { definitions, environment } = call
   const { of: kind, action, at } = statement
   if (kind === 'schema' && statement.schemas.length > 0)
@@ -160,7 +160,7 @@ export const alterDefaultPrivileges: RunnerOf<'default privileges'> = function* 
   const privileges = namedPrivileges(action, kind)
   const own = ownRole(call)
   const names = statement.roles.length > 0 ? statement.roles : [{ text: '', keyword: 'current', at } as const]
-  const roles = yield* findRoles(host, call, [...names, ...action.grantees])
+  const roles = yield* findRoles(call, [...names, ...action.grantees])
   const grantees = action.grantees.map((name) => roles.get(name, true).oid)
   const change = new AccessChange(call)
   for (const creator of names.map((name) => roles.get(name))) {
@@ -185,5 +185,5 @@ export const alterDefaultPrivileges: RunnerOf<'default privileges'> = function* 
     }
     change.put({ ...known, defaults })
   }
-  return yield* change.propose(host, message('ALTER DEFAULT PRIVILEGES', maintainWarning(action)))
+  return yield* change.propose(message('ALTER DEFAULT PRIVILEGES', maintainWarning(action)))
 }

@@ -87,7 +87,7 @@ function checkInheritance(definitions: Definitions, member: NamedRole, inherits:
   ])
 }
 
-export const grantOrRevokeRole: RunnerOf<'grant role' | 'revoke role'> = function* (host, call, statement) {
+export const grantOrRevokeRole: RunnerOf<'grant role' | 'revoke role'> = function* (call, statement) {
   const { kind, isOption } = statement
   const own = ownRole(call)
   const change = new AccessChange(call)
@@ -100,7 +100,7 @@ export const grantOrRevokeRole: RunnerOf<'grant role' | 'revoke role'> = functio
       !memberships.hasAdminOption(grantor, call.definitions.role(text)?.oid ?? RESERVED_ROLES.get(text) ?? 0)
     )
       throw new SqlFailure('ADMIN_OPTION_ONLY', [text, own.name])
-  const roles = yield* findRoles(host, call, [...statement.roles, ...statement.members])
+  const roles = yield* findRoles(call, [...statement.roles, ...statement.members])
   let missing = ''
   for (const role of statement.roles.map((name) => roles.get(name))) {
     if (own !== null && !memberships.hasAdminOption(grantor, role.oid))
@@ -114,5 +114,5 @@ export const grantOrRevokeRole: RunnerOf<'grant role' | 'revoke role'> = functio
     }
   }
   const notice = missing === '' ? undefined : warning('01000', missing)
-  return yield* change.propose(host, message(kind.toUpperCase(), notice))
+  return yield* change.propose(message(kind.toUpperCase(), notice))
 }

@@ -10,25 +10,22 @@ import { isOwned, isTable, type NamespaceMember } from '../../sql/schema/definit
 import { ROOT_AUTHOR } from '../../sql/schema/objects.ts'
 import { lookUpRelation } from '../../sql/schema/resolver.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
-import type { QueryHost } from '../host.ts'
 import { isAdministrator } from '../privileges/holders.ts'
 import { resultOf } from '../runtime/driver.ts'
 import { message } from '../runtime/outcome.ts'
 import { warning } from '../runtime/reports.ts'
-import type { ReadDeps } from '../scans/reads.ts'
 import { alterTable } from '../schema/alter-table.ts'
 import { checkMember, ownRole } from './own-privileges.ts'
 import { findAccounts, findRoles, RESERVED_ROLES, roleText } from './role-lookup.ts'
 
 /** `create` gets what the new definition must have. As in released versions, an unknown role is no error. */
 export function* withNamedOwner(
-  host: QueryHost,
   call: StatementCall,
   owner: RoleName | undefined,
   create: (own: { readonly access?: Access }) => MayPause<StatementResult>,
 ): Pauses<StatementResult> {
   if (owner === undefined) return yield* resultOf(create({}))
-  const oid = yield* newOwner(host, call, owner)
+  const oid = yield* newOwner(call, owner)
   const result = yield* resultOf(
     create(oid === null || oid === ROOT_AUTHOR ? {} : { access: { owner: oid } }),
   )
@@ -36,45 +33,35 @@ export function* withNamedOwner(
 }
 
 /** Null if no such role can own a database or a schema. */
-function* newOwner(host: QueryHost, call: StatementCall, owner: RoleName): Pauses<number | null> {
+function* newOwner(call: StatementCall, owner: RoleName): Pauses<number | null> {
   if (call.environment.clusterVersion < ROLES_LEVEL) return null
   const own = ownRole(call)
-  const role = (yield* findRoles(host, call, [owner], true)).find(owner)
+  const role = (yield* findRoles(call, [owner], true)).find(owner)
   if (role === null || (role.oid !== ROOT_AUTHOR && RESERVED_ROLES.get(role.name) === role.oid)) return null
   checkMember(own, role)
   return role.oid
 }
 
 /** ALTER TABLE cannot change the owner together with other actions, so it warns of an OWNER TO that would have to. */
-export const alterTableKeepingOwner: RunnerOf<'alter table', ReadDeps> = function* (
-  host,
-  call,
-  statement,
-  deps,
-) {
+export const alterTableKeepingOwner: RunnerOf<'alter table'> = function* (call, statement) {
   const owner = statement.changes
     .flatMap((change) => (change.kind === 'no effect' && change.owner) || [])
     .at(-1)
   const found = owner && lookUpRelation(call, statement.table)
-  const reason = owner && found ? yield* whyIgnored(host, call, found, owner) : null
-  const result = yield* resultOf(alterTable(host, call, statement, deps))
+  const reason = owner && found ? yield* whyIgnored(call, found, owner) : null
+  const result = yield* resultOf(alterTable(call, statement))
   return reason === null ? result : withIgnoredOwner(result, reason)
 }
 
 /** Null if the OWNER TO would change nothing anyway. */
-function* whyIgnored(
-  host: QueryHost,
-  call: StatementCall,
-  member: NamespaceMember,
-  owner: RoleName,
-): Pauses<string | null> {
+function* whyIgnored(call: StatementCall, member: NamespaceMember, owner: RoleName): Pauses<string | null> {
   const current = securableOf(member).owner
   // The OWNER TO of a service has no effect on what belongs to root, and USER and STREAM tables have no owner.
   const isFixed =
     (call.actor.role === 'service' && current === ROOT_AUTHOR) || (isTable(member) && isOwned(member))
   if (isFixed || call.environment.clusterVersion < ROLES_LEVEL) return null
   const name = roleText(call, owner)
-  const account = (yield* findAccounts(host, call, [owner])).get(name)
+  const account = (yield* findAccounts(call, [owner])).get(name)
   const oid =
     name === 'root' || isAdministrator(account?.role ?? 'none')
       ? ROOT_AUTHOR

@@ -25,7 +25,6 @@ import { ROOT_AUTHOR, SERVICE_AUTHOR } from '../../sql/schema/objects.ts'
 import { policiesOf, withoutPolicyRoles } from '../../sql/schema/policies.ts'
 import { lookUpIndex, lookUpPrimaryKey, lookUpRelation, schemasOf } from '../../sql/schema/resolver.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
-import type { QueryHost } from '../host.ts'
 import type { DeniedRole } from '../privileges/denials.ts'
 import { authorizeChangeByGrants } from '../privileges/granted-changes.ts'
 import { allows, isAdministrator, isService } from '../privileges/holders.ts'
@@ -135,7 +134,7 @@ function ownerUnchanged(reason: string): StatementResult {
   return message(text, warning('01000', text))
 }
 
-export const changeOwner: RunnerOf<'owner'> = function* (host, call, { target: name, ifExists, to }) {
+export const changeOwner: RunnerOf<'owner'> = function* (call, { target: name, ifExists, to }) {
   const { actor, environment } = call
   if (!isService(actor.role) && name.kind !== 'database') checkConnected(call)
   const target = ownedObject(call, name, ifExists)
@@ -147,7 +146,7 @@ export const changeOwner: RunnerOf<'owner'> = function* (host, call, { target: n
     throw denialOn(ownRole(call) as DeniedRole, target)
   }
   const own = ownRole(call)
-  const role = (yield* findRoles(host, call, [to], true)).find(to)
+  const role = (yield* findRoles(call, [to], true)).find(to)
   if (role === null) return ownerUnchanged(`role "${roleText(call, to)}" does not exist`)
   const change = new AccessChange(call)
   const member = typeof target !== 'string' && 'kind' in target ? target : null
@@ -162,7 +161,7 @@ export const changeOwner: RunnerOf<'owner'> = function* (host, call, { target: n
     if (change.securable(member).owner !== owner)
       return ownerUnchanged('the sequence of a column belongs to the owner of its table')
   } else transfer(call.definitions, change, target, owner)
-  return yield* change.propose(host, message('Owner changed'))
+  return yield* change.propose(message('Owner changed'))
 }
 
 /** The objects of the session's database that have an owner, and all databases. */
@@ -183,15 +182,10 @@ interface OldOwners {
   readonly own: DeniedRole | null
 }
 
-function* findOldOwners(
-  host: QueryHost,
-  call: StatementCall,
-  names: readonly RoleName[],
-  to?: RoleName,
-): Pauses<OldOwners> {
+function* findOldOwners(call: StatementCall, names: readonly RoleName[], to?: RoleName): Pauses<OldOwners> {
   const own = ownRole(call)
   const database = canonicalDatabase(call.environment.database)
-  const roles = yield* findRoles(host, call, to ? [...names, to] : names)
+  const roles = yield* findRoles(call, to ? [...names, to] : names)
   const old = names.map((name) => roles.get(name))
   const heir = to && roles.get(to)
   for (const { name, oid } of heir ? [...old, heir] : old)
@@ -203,8 +197,8 @@ function* findOldOwners(
   return { oids: new Set(old.map(({ oid }) => oid)), heir, own }
 }
 
-export const reassignOwned: RunnerOf<'reassign owned'> = function* (host, call, { roles, to }) {
-  const { oids, heir, own } = yield* findOldOwners(host, call, roles, to)
+export const reassignOwned: RunnerOf<'reassign owned'> = function* (call, { roles, to }) {
+  const { oids, heir, own } = yield* findOldOwners(call, roles, to)
   const change = new AccessChange(call)
   for (const object of allObjects(call)) {
     const isOwner = oids.has(change.securable(object).owner)
@@ -219,11 +213,11 @@ export const reassignOwned: RunnerOf<'reassign owned'> = function* (host, call, 
     if (member !== null)
       for (const author of authors) change.put(withAuthor(change.current(member), author, owner, true))
   }
-  return yield* change.propose(host, message('REASSIGN OWNED'))
+  return yield* change.propose(message('REASSIGN OWNED'))
 }
 
-export const dropOwned: RunnerOf<'drop owned'> = function* (host, call, { roles, isCascade, at }) {
-  const { oids, own } = yield* findOldOwners(host, call, roles)
+export const dropOwned: RunnerOf<'drop owned'> = function* (call, { roles, isCascade, at }) {
+  const { oids, own } = yield* findOldOwners(call, roles)
   const { definitions, environment, actor } = call
   const change = new AccessChange(call)
   const all = allObjects(call)
@@ -279,5 +273,5 @@ export const dropOwned: RunnerOf<'drop owned'> = function* (host, call, { roles,
     change.put({ ...role, defaults })
   }
   const revoked = dropped.tables.map((one) => ({ ...one, after: one.after && change.current(one.after) }))
-  return yield* change.propose(host, message('DROP OWNED'), { ...dropped, tables: revoked })
+  return yield* change.propose(message('DROP OWNED'), { ...dropped, tables: revoked })
 }

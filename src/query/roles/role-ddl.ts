@@ -86,7 +86,6 @@ function relatedRoles({ memberOf = [], members = [], admins = [] }: RoleOptions)
 
 /** Proposes the role object. Throws SqlFailure. */
 function addRole(
-  host: QueryHost,
   call: StatementCall,
   role: RoleDefinition,
   roles: NamedRoles,
@@ -95,7 +94,7 @@ function addRole(
   const change = roleChange(call, role, roles, options)
   const objects =
     call.definitions.role(role.name)?.oid === role.oid ? [] : vacatedName(call.definitions, role.name)
-  return change.propose(host, message(`Role '${role.name}' created`), { objects })
+  return change.propose(message(`Role '${role.name}' created`), { objects })
 }
 
 function roleChange(
@@ -115,13 +114,13 @@ function roleChange(
   return change
 }
 
-export const createRole: RunnerOf<'create role'> = function* (host, call, { name, options }) {
+export const createRole: RunnerOf<'create role'> = function* (call, { name, options }) {
   checkName(name)
-  const accounts = yield* findAccounts(host, call, [name])
+  const accounts = yield* findAccounts(call, [name])
   if (accounts.size > 0 || isWithoutAccount(call, name.text))
     throw new SqlFailure('ROLE_EXISTS', [name.text], name.at)
-  const roles = yield* findRoles(host, call, relatedRoles(options))
-  return yield* addRole(host, call, newRole(call.definitions.nextOid, name.text, null), roles, options)
+  const roles = yield* findRoles(call, relatedRoles(options))
+  return yield* addRole(call, newRole(call.definitions.nextOid, name.text, null), roles, options)
 }
 
 function isWithoutAccount({ definitions }: StatementCall, name: string): boolean {
@@ -130,14 +129,14 @@ function isWithoutAccount({ definitions }: StatementCall, name: string): boolean
 }
 
 /** The account comes first. Without its role object, it has no privileges. */
-export const createLogin: RunnerOf<'create login'> = function* (host, call, { name, options, isUser }) {
+export const createLogin: RunnerOf<'create login'> = function* (call, { name, options, isUser }) {
   checkName(name)
   const exists = new SqlFailure('ROLE_EXISTS', [name.text], name.at)
-  const roles = yield* findRoles(host, call, relatedRoles(options))
+  const roles = yield* findRoles(call, relatedRoles(options))
   if (isWithoutAccount(call, name.text)) throw exists
   // This only finds the errors, while nothing has changed yet.
   roleChange(call, newRole(call.definitions.nextOid, name.text, null), roles, options)
-  const account = yield* changeAccount(host, call, name, (before) => {
+  const account = yield* changeAccount(call, name, (before) => {
     if (before?.droppedMs === 0) throw exists
     const added = { ...newAccount(name.text, before), ...(!isUser && { hasOnlyGrants: true as const }) }
     return withLogin(added, options, call)
@@ -149,11 +148,11 @@ export const createLogin: RunnerOf<'create login'> = function* (host, call, { na
       const known = newest.definitions.role(name.text)
       const role =
         known?.account === ownerOf(account) ? known : newRole(newest.definitions.nextOid, name.text, account)
-      return addRole(host, newest, role, roles, options)
+      return addRole(newest, role, roles, options)
     },
     restore: () => true,
     recover: (thrown) => {
-      throw halfDone(host, thrown)
+      throw halfDone(call.host, thrown)
     },
   })
   return createdResult(call, `Role '${name.text}' created`)
@@ -165,11 +164,12 @@ function halfDone(host: QueryHost, thrown: unknown): StatementFailure {
 }
 
 /** The role object comes first, so that a new account is tied to it from the start. Repeating either is harmless. */
-export const alterRole: RunnerOf<'alter role'> = function* (host, call, { name: written, options }) {
+export const alterRole: RunnerOf<'alter role'> = function* (call, { name: written, options }) {
+  const { host } = call
   const name = { text: roleText(call, written), at: written.at }
   const { canLogIn, password, isNoSuperuser } = options
   if (RESERVED_ROLES.has(name.text)) throw new SqlFailure('RESERVED_ROLE', [name.text], name.at)
-  const roles = yield* findRoles(host, call, [name])
+  const roles = yield* findRoles(call, [name])
   const { accountRole } = roles.get(name)
   const role = call.definitions.role(name.text) as RoleDefinition
   if (isNoSuperuser && isAdministrator(accountRole))
@@ -183,7 +183,7 @@ export const alterRole: RunnerOf<'alter role'> = function* (host, call, { name: 
   if (!needsAccount && (role.account === undefined || (canLogIn === undefined && password === undefined))) {
     const change = new AccessChange(call)
     change.put(withAttributes(role, options))
-    return yield* change.propose(host, result)
+    return yield* change.propose(result)
   }
   checkAlone(call, 'changing the login of a role')
   const problem = nameProblem(name.text)
@@ -199,9 +199,9 @@ export const alterRole: RunnerOf<'alter role'> = function* (host, call, { name: 
   edit(stored)
   const change = new AccessChange(withoutRecord(call))
   change.put({ ...withAttributes(role, options), account: ownerOf(accountOf(stored)) })
-  yield* change.propose(host, result)
+  yield* change.propose(result)
   try {
-    yield* changeAccount(host, call, name, edit)
+    yield* changeAccount(call, name, edit)
   } catch (thrown) {
     throw thrown instanceof Restart ? thrown : halfDone(host, thrown)
   }
@@ -209,9 +209,9 @@ export const alterRole: RunnerOf<'alter role'> = function* (host, call, { name: 
 }
 
 /** Each account goes first, and the statement starts again after it. A role without its account is still a role. */
-export const dropRole: RunnerOf<'drop role'> = function* (host, call, { names, ifExists }) {
+export const dropRole: RunnerOf<'drop role'> = function* (call, { names, ifExists }) {
   const { definitions, actor, options } = call
-  const accounts = yield* findAccounts(host, call, names)
+  const accounts = yield* findAccounts(call, names)
   const dropped = new Set<RoleDefinition>()
   for (const { text, keyword, at } of names) {
     if (keyword !== undefined || text === actor.user || text === actorOf(options.principal)?.user)
@@ -222,7 +222,7 @@ export const dropRole: RunnerOf<'drop role'> = function* (host, call, { names, i
     if (role !== null) dropped.add(checkUnused(call, role))
   }
   if (accounts.size > 0) {
-    yield* dropFirstAccount(host, call, [...accounts.values()])
+    yield* dropFirstAccount(call, [...accounts.values()])
     throw new Restart('schema')
   }
   const change = new AccessChange(call)
@@ -230,16 +230,16 @@ export const dropRole: RunnerOf<'drop role'> = function* (host, call, { names, i
   for (const member of definitions.objects)
     for (const { oid } of member.kind === 'role' ? dropped : []) memberships.revoke(oid, member.oid, false)
   const objects = [...dropped].map(({ oid }) => ({ oid, after: null }))
-  return yield* change.propose(host, message(`Dropped ${objects.length} role(s)`), { objects })
+  return yield* change.propose(message(`Dropped ${objects.length} role(s)`), { objects })
 }
 
 /** An account without a role object gets one first, so that the statement finds something when it starts again. */
-function* dropFirstAccount(host: QueryHost, call: StatementCall, accounts: readonly Account[]): Pauses {
+function* dropFirstAccount(call: StatementCall, accounts: readonly Account[]): Pauses {
   checkAlone(call, 'dropping a role that can log in')
   for (const account of accounts) checkRank(account, call.actor.role, -1)
   const names = accounts.map(({ name }) => ({ text: name, at: -1 }))
-  yield* findRoles(host, call, names)
-  yield* changeAccount(host, withoutRecord(call), names[0] as RoleName, (before) => {
+  yield* findRoles(call, names)
+  yield* changeAccount(withoutRecord(call), names[0] as RoleName, (before) => {
     const account = before ?? (accounts[0] as Account)
     checkRank(account, call.actor.role, -1)
     return { account: { ...account, droppedMs: 1 } }

@@ -13,7 +13,6 @@ import type { Definitions } from '../../sql/schema/definition.ts'
 import { ROOT_AUTHOR, type RoleDefinition } from '../../sql/schema/objects.ts'
 import type { ObjectReplacement } from '../../sql/schema/schema-change.ts'
 import type { StatementCall } from '../call.ts'
-import type { QueryHost } from '../host.ts'
 import { isAdministrator } from '../privileges/holders.ts'
 import { quotaFailure } from '../privileges/schema-quota.ts'
 import { message, Restart, refusal } from '../runtime/outcome.ts'
@@ -76,20 +75,16 @@ export function vacatedName(definitions: Definitions, name: string): readonly Ob
 }
 
 /** Afterward `call` has the newest schema, and any error of the statement is final. */
-export function* findAccounts(
-  host: QueryHost,
-  call: StatementCall,
-  names: readonly RoleName[],
-): Pauses<NamedAccounts> {
+export function* findAccounts(call: StatementCall, names: readonly RoleName[]): Pauses<NamedAccounts> {
   if (call.environment.clusterVersion < ROLES_LEVEL) throw refusal('UPGRADING')
   const texts = [...new Set(names.map((name) => roleText(call, name)))].filter(
     (text) => nameProblem(text) === null,
   )
   // Reading an account includes a read barrier.
-  if (texts.length === 0) yield* readBarrier(host.group, call.options)
+  if (texts.length === 0) yield* readBarrier(call.host.group, call.options)
   const accounts = new Map<string, Account>()
   for (const name of texts.reverse()) {
-    const account = yield* readAccount(host.accounts, name, call.options)
+    const account = yield* readAccount(call.host.accounts, name, call.options)
     if (account?.droppedMs === 0) accounts.set(name, account)
   }
   if (call.tables.definitions.permanentVersion !== call.definitions.permanentVersion)
@@ -102,13 +97,12 @@ export function* findAccounts(
  * spares the accounts of administrators, whose objects belong to root.
  */
 export function* findRoles(
-  host: QueryHost,
   call: StatementCall,
   names: readonly RoleName[],
   areOwners = false,
 ): Pauses<NamedRoles> {
   const { definitions, actor } = call
-  const accounts = yield* findAccounts(host, call, names)
+  const accounts = yield* findAccounts(call, names)
   const isRoot = (account: Account | undefined): boolean =>
     areOwners && isAdministrator(account?.role ?? 'none')
   const unknown = [...accounts.values()].filter(
@@ -121,7 +115,7 @@ export function* findRoles(
       const after = newRole(definitions.nextOid + at, account.name, account)
       return [...vacatedName(definitions, account.name), { oid: after.oid, after }]
     })
-    yield* changeSchema(host, withoutRecord(call), { objects, isAuthorized: true }, message(''))
+    yield* changeSchema(withoutRecord(call), { objects, isAuthorized: true }, message(''))
     throw new Restart('schema')
   }
   const find = (written: RoleName): FoundRole | null => {

@@ -16,7 +16,6 @@ import { databaseOid } from '../../sql/schema/namespace-names.ts'
 import type { DatabaseDefinition, RoleDefinition, RoutineSetting } from '../../sql/schema/objects.ts'
 import { checkRank } from '../accounts/users.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
-import type { QueryHost } from '../host.ts'
 import { accountRoleOid, isAdministrator } from '../privileges/holders.ts'
 import { routineSettings } from '../routines/routine-ddl.ts'
 import { message, refusal, unlessFailed } from '../runtime/outcome.ts'
@@ -31,12 +30,12 @@ import { findRoles, RESERVED_ROLES, roleText } from './role-lookup.ts'
 /** Whether a session may set these depends on its account, or they last for only one transaction. */
 const NOT_STORED = new RegExp(`^(?:role|session_authorization|transaction_\\w+|${LOG_MIN_DURATION})$`, 'i')
 
-export const setDefault: RunnerOf<'set default'> = function* (host, call, { role, database, setting }) {
+export const setDefault: RunnerOf<'set default'> = function* (call, { role, database, setting }) {
   const { actor, definitions, options } = call
   if (role === null) {
-    if (database === null) return yield* setClusterDefault(host, call, setting)
-    yield* findRoles(host, call, [])
-    return yield* proposeSettings(host, call, changedDatabase(call, database, setting))
+    if (database === null) return yield* setClusterDefault(call, setting)
+    yield* findRoles(call, [])
+    return yield* proposeSettings(call, changedDatabase(call, database, setting))
   }
   const name = roleText(call, role)
   const denial = new SqlFailure('ADMIN_ONLY', ['the settings of another role'], role.at)
@@ -47,7 +46,7 @@ export const setDefault: RunnerOf<'set default'> = function* (host, call, { role
       [`a stored setting of the role ${name}`, 'use SET in the session'],
       role.at,
     )
-  const roles = yield* findRoles(host, call, [role])
+  const roles = yield* findRoles(call, [role])
   const { oid, accountRole } = roles.get(role)
   // F26: the code of another role must not change the settings of the account that runs it.
   if ((ownRole(call)?.privileges.oid ?? oid) !== oid) throw denial
@@ -59,11 +58,10 @@ export const setDefault: RunnerOf<'set default'> = function* (host, call, { role
     database: scope,
   }))
   const others = liveSettings(definitions, old).filter((one) => one.database !== scope)
-  return yield* proposeSettings(host, call, { ...old, settings: [...others, ...own] })
+  return yield* proposeSettings(call, { ...old, settings: [...others, ...own] })
 }
 
 function proposeSettings(
-  host: QueryHost,
   call: StatementCall,
   changed: RoleDefinition | DatabaseDefinition,
 ): Pauses<StatementResult> {
@@ -71,22 +69,18 @@ function proposeSettings(
   checkLength(holder, changed.settings ?? [])
   const change = new AccessChange(call)
   change.put(changed)
-  return change.propose(host, message(`The settings of ${holder} have changed`))
+  return change.propose(message(`The settings of ${holder} have changed`))
 }
 
-function* setClusterDefault(
-  host: QueryHost,
-  call: StatementCall,
-  setting: SettingClause,
-): Pauses<StatementResult> {
+function* setClusterDefault(call: StatementCall, setting: SettingClause): Pauses<StatementResult> {
   if (!isAdministrator(call.actor.role)) throw new SqlFailure('ADMIN_ONLY', ['the settings of all roles'])
   if (call.environment.clusterVersion < CLUSTER_SETTINGS_LEVEL) throw refusal('UPGRADING')
-  yield* findRoles(host, call, [])
+  yield* findRoles(call, [])
   const settings = changedSettings(call, clusterSettingsOf(call.definitions), setting)
   checkLength('all roles', settings)
   const change = new AccessChange(call)
   change.setClusterSettings(settings)
-  return yield* change.propose(host, message('The settings of all roles have changed'))
+  return yield* change.propose(message('The settings of all roles have changed'))
 }
 
 /** Stored settings must leave room for the client's own, or nobody could connect. */

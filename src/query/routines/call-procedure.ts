@@ -5,7 +5,6 @@ import { message, refusal } from '../runtime/outcome.ts'
 import type { SqlDispatcher } from '../writes/dispatcher.ts'
 
 export const callProcedure: RunnerOf<'call', { readonly dispatcher: SqlDispatcher }> = function* (
-  _host,
   call,
   _statement,
   { dispatcher },

@@ -2,19 +2,18 @@
 
 import type { RunnerOf } from '../call.ts'
 import { refusal } from '../runtime/outcome.ts'
-import type { ReadDeps } from '../scans/reads.ts'
 import { runInlineBlock } from './plpgsql/language.ts'
 import { runForStatement } from './statement-routine.ts'
 
 /** The count of an outermost block is 1 if it has left something to commit, from which a request learns its effect. */
-export const doBlock: RunnerOf<'do', ReadDeps> = function* (_host, call, { body, at }, deps) {
-  const { transaction, control } = call
+export const doBlock: RunnerOf<'do'> = function* (call, { body, at }) {
+  const { reads, transaction, control } = call
   if (transaction === null) throw refusal('UPGRADING')
   const before = transaction.state
   // F2: the block must call the newest routines.
-  yield* deps.reads.confirm(deps.reads.optionsOf(call, []))
+  yield* reads.confirm(reads.optionsOf(call, []))
   control.statement.isFresh ||= call.options.consistency === 'linearizable'
-  yield* runForStatement(deps, call, (run) => runInlineBlock(run, body), at)
+  yield* runForStatement(call, (run) => runInlineBlock(run, body), at)
   return {
     kind: 'done',
     message: 'DO',

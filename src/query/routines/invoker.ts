@@ -12,7 +12,6 @@ import type { RoutineDefinition } from '../../sql/schema/objects.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { RoutineFrame, StatementCall } from '../call.ts'
 import { currentDriver } from '../runtime/driver.ts'
-import type { ReadDeps } from '../scans/reads.ts'
 import { SharedSnapshot } from '../scans/shared-snapshot.ts'
 import { DEFAULT_PATH } from '../session/setting-table.ts'
 import type { Transaction } from '../transactions/transaction.ts'
@@ -38,21 +37,19 @@ const LANGUAGES: { readonly [Name in RoutineDefinition['language']]: RoutineLang
 const MAX_ON_STACK = 3
 
 export class RoutineInvoker implements RoutineAccess {
-  readonly #deps: ReadDeps
   readonly #call: StatementCall
   readonly #nowMs: number
   readonly #language: RoutineLanguage | undefined
 
   /** `language` runs in place of a routine's own. */
-  constructor(deps: ReadDeps, call: StatementCall, nowMs: number, language?: RoutineLanguage) {
-    this.#deps = deps
+  constructor(call: StatementCall, nowMs: number, language?: RoutineLanguage) {
     this.#call = call
     this.#nowMs = nowMs
     this.#language = language
   }
 
   invoke(given: ResolvedRoutine, args: readonly Value[], trigger?: TriggerData): Routine<Value> {
-    const { executor, control, options } = this.#call
+    const { reads, executor, control, options } = this.#call
     const routine = this.#newest(given)
     const { volatility, isProcedure } = routine.definition
     const isVolatile = volatility === 'volatile' || isProcedure
@@ -68,15 +65,11 @@ export class RoutineInvoker implements RoutineAccess {
       ...(exceedsCaller(frame, this.#call.actor) ? redactedError(failure) : failure.error),
       effect: 'none',
     })
-    const work = runRoutine(this.#deps, inner, (run) => this.#body(run, routine, args, trigger, end), shown)
+    const work = runRoutine(this.#call, inner, (run) => this.#body(run, routine, args, trigger, end), shown)
     // A cascade or TRUNCATE reaches tables that no query names.
     const { statement } = control
     const scoped = trigger === undefined ? work : statement.writing([trigger.table], work)
-    return this.#deps.reads.paused.waitFor(
-      scoped,
-      own?.release ?? statement.releaseSnapshot,
-      options.principal,
-    )
+    return reads.paused.waitFor(scoped, own?.release ?? statement.releaseSnapshot, options.principal)
   }
 
   /** A write opens its own transaction only after it has been planned. */

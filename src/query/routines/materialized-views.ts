@@ -26,9 +26,7 @@ import type { TableReplacement } from '../../sql/schema/schema-change.ts'
 import { authorOf } from '../authorize-change.ts'
 import type { RunnerOf, SyntaxOf, TransactionCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
-import type { QueryHost } from '../host.ts'
 import { message, refusal } from '../runtime/outcome.ts'
-import type { ReadDeps } from '../scans/reads.ts'
 import { changeSchema, checkStorage, ddlContext, replaced } from '../schema/change-schema.ts'
 import { skipRelation } from '../schema/objects.ts'
 import { inSchemaTransaction } from '../schema/own-transaction.ts'
@@ -37,54 +35,43 @@ import { runSteps } from '../schema/table-steps.ts'
 import { waitForTable } from '../write-sets/table-wait.ts'
 import { insertQueryRows } from './view-query.ts'
 
-export const createMaterializedView: RunnerOf<'create materialized view', ReadDeps> = (
-  host,
-  given,
-  statement,
-  deps,
-) => {
+export const createMaterializedView: RunnerOf<'create materialized view'> = (given, statement) => {
   if (given.environment.clusterVersion < EXTENDED_DDL_LEVEL) throw refusal('UPGRADING')
-  return inSchemaTransaction(deps, given, (call) => {
+  return inSchemaTransaction(given, (call) => {
     const { view, ifNotExists, hasData } = statement
     const { name: namespace } = creationNamespace(call, view)
     if (isRelationName(call.definitions, namespace, view.name)) {
-      if (ifNotExists) return skipRelation(host, call, namespace, view.name)
+      if (ifNotExists) return skipRelation(call, namespace, view.name)
       throw new SqlFailure('NAME_TAKEN', [view.name], view.at)
     }
-    const after = newView(host, call, statement)
+    const after = newView(call, statement)
     const change = { id: 0, before: 0, after, isEmptied: false, isEmpty: false }
-    return replaceRows(deps, call, change, { hasData, verb: 'created' })
+    return replaceRows(call, change, { hasData, verb: 'created' })
   })
 }
 
-export const refreshMaterializedView: RunnerOf<'refresh materialized view', ReadDeps> = (
-  host,
+export const refreshMaterializedView: RunnerOf<'refresh materialized view'> = (
   given,
   { view: name, isConcurrently, hasData },
-  deps,
 ) =>
-  inSchemaTransaction(deps, given, (call) => {
+  inSchemaTransaction(given, (call) => {
     const view = findRelation(call, name)
     if (!isMaterialized(view)) throw new SqlFailure('NOT_REFRESHABLE', [view.name], name.at)
-    if (isBeingChanged(view)) return waitForTable(host, call, view)
+    if (isBeingChanged(view)) return waitForTable(call, view)
     if (isConcurrently) checkConcurrentRefresh(view)
     // A source may have been replaced or restricted since the view was created.
     const after = withSourceAccess(call.definitions, unpopulated(view))
     const change = { ...replaced(view, after), after, isEmptied: true }
-    return replaceRows(deps, call, change, { hasData, verb: 'refreshed' })
+    return replaceRows(call, change, { hasData, verb: 'refreshed' })
   })
 
-function newView(
-  host: QueryHost,
-  call: TransactionCall,
-  statement: SyntaxOf<'create materialized view'>,
-): MaterializedView {
+function newView(call: TransactionCall, statement: SyntaxOf<'create materialized view'>): MaterializedView {
   const { view, options, text, at } = statement
   const { columns, queryDialect, expandsStars, hasComposites, hasSideEffects, ...stored } = defineView(
     statement,
     call,
     null,
-    new GatewayContext(host, call),
+    new GatewayContext(call.host, call),
   )
   const syntax = {
     kind: 'create table',
@@ -96,30 +83,28 @@ function newView(
     options,
     at,
   } as const
-  const table = newTable(syntax, 'shared', creationNamespace(call, view), ddlContext(host, call, null), 0)
-  checkStorage(host, table, at)
+  const table = newTable(syntax, 'shared', creationNamespace(call, view), ddlContext(call, null), 0)
+  checkStorage(call.host, table, at)
   const query = { ...stored, author: markedAuthor(text, authorOf(call), call.definitions) }
   return withSourceAccess(call.definitions, { ...table, materialized: { query, isPopulated: false } })
 }
 
 /** `change` leaves the view without rows. A routine in the query therefore cannot read some of the new ones. */
 function* replaceRows(
-  deps: ReadDeps,
   call: TransactionCall,
   change: TableReplacement & { readonly after: TableDefinition },
   { hasData, verb }: { readonly hasData: boolean; readonly verb: string },
 ): Pauses<StatementResult> {
-  const { host } = deps
   const { namespace, name } = change.after
   const current = ({ definitions }: TransactionCall): MaterializedView =>
     definitions.table(namespace, name, 'postgres') as MaterializedView
   const text = `Materialized view ${namespace}.${name} ${verb} successfully`
   let count = 0
   const replace = (own: TransactionCall, table: TableReplacement): Pauses<StatementResult> =>
-    changeSchema(host, own, { tables: [table] }, message(text))
+    changeSchema(own, { tables: [table] }, message(text))
   const empty = (): Pauses<StatementResult> => replace(call, change)
   function* fill(own: TransactionCall): Pauses<StatementResult> {
-    count = yield* insertQueryRows(deps, call, current(own))
+    count = yield* insertQueryRows(call, current(own))
     return message(text)
   }
   const populate = (own: TransactionCall): Pauses<StatementResult> =>

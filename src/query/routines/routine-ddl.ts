@@ -18,7 +18,6 @@ import { authorOf } from '../authorize-change.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { message, Restart } from '../runtime/outcome.ts'
-import type { ReadDeps } from '../scans/reads.ts'
 import { confirmSchema } from '../schema/change-schema.ts'
 import { changeObjects, confirmUnchanged } from '../schema/objects.ts'
 import { settingText } from '../session/change-settings.ts'
@@ -32,13 +31,8 @@ const LONG_BODY = 2_000
 /** The statements during whose check the schema has changed. Their next check does not pause, so they cannot starve. */
 const overtaken = new WeakSet<object>()
 
-export const createRoutine: RunnerOf<'create routine', ReadDeps> = function* (
-  host,
-  call,
-  statement,
-  { reads },
-) {
-  const { definitions, environment, session } = call
+export const createRoutine: RunnerOf<'create routine'> = function* (call, statement) {
+  const { host, reads, definitions, environment, session } = call
   if (environment.clusterVersion < ROUTINES_LEVEL)
     throw new SqlFailure('NOT_SUPPORTED', [
       `CREATE ${statement.word.toUpperCase()}`,
@@ -71,7 +65,7 @@ export const createRoutine: RunnerOf<'create routine', ReadDeps> = function* (
       throw new Restart('schema')
     }
   }
-  return yield* changeObjects(host, call, { objects: [{ oid: after.oid, after }] }, text)
+  return yield* changeObjects(call, { objects: [{ oid: after.oid, after }] }, text)
 }
 
 /** `check` pauses before every statement of a body. Each such pause would wait for all other queries. */
@@ -84,21 +78,21 @@ function* fillingSlices<Result>(scheduler: Scheduler, check: Pauses<Result>): Pa
   }
 }
 
-export const alterRoutine: RunnerOf<'alter routine'> = (host, call, { word, target, change }) => {
+export const alterRoutine: RunnerOf<'alter routine'> = (call, { word, target, change }) => {
   const old = findRoutine(call, target)
   const after = altered(call, old, change)
   checkNotOfExtension(call.definitions, after)
   const text = `Altered ${word} ${routineLabel(call.definitions, old)}`
-  if (after !== old) return changeObjects(host, call, { objects: [{ oid: old.oid, after }] }, text)
-  return confirmSchema(host, call, (definitions) => definitions.objectByOid(old.oid), message(text))
+  if (after !== old) return changeObjects(call, { objects: [{ oid: old.oid, after }] }, text)
+  return confirmSchema(call, (definitions) => definitions.objectByOid(old.oid), message(text))
 }
 
-export const dropRoutine: RunnerOf<'drop routine'> = (host, call, { word, targets, ifExists, isCascade }) => {
+export const dropRoutine: RunnerOf<'drop routine'> = (call, { word, targets, ifExists, isCascade }) => {
   const found = targets.map((target) => (ifExists ? routineIfExists : findRoutine)(call, target))
   const oids = new Set(found.flatMap((each) => (each instanceof SqlFailure ? [] : each.oid)))
-  if (oids.size === 0) return confirmUnchanged(host, call, `${(found[0] as SqlFailure).message}, skipping`)
+  if (oids.size === 0) return confirmUnchanged(call, `${(found[0] as SqlFailure).message}, skipping`)
   const objects = [...oids].map((oid) => ({ oid, after: null }))
-  return changeObjects(host, call, { objects }, `Dropped ${oids.size} ${word}(s)`, isCascade)
+  return changeObjects(call, { objects }, `Dropped ${oids.size} ${word}(s)`, isCascade)
 }
 
 function altered(call: StatementCall, old: RoutineDefinition, change: RoutineChange): RoutineDefinition {

@@ -3,13 +3,11 @@
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { StatementCall } from '../call.ts'
 import { onOwnDriver } from '../runtime/driver.ts'
-import type { ReadDeps } from '../scans/reads.ts'
 import { positioned, type RoutineRun, runRoutine } from './routine-run.ts'
 
 /** `body` starts on an empty stack, however deeply the statement is nested. Its failure gets the position `at`. */
 export function runForStatement<T>(
-  deps: ReadDeps,
-  { executor }: StatementCall,
+  call: StatementCall,
   body: (run: RoutineRun) => Pauses<T>,
   at = -1,
 ): Pauses<T> {
@@ -19,6 +17,9 @@ export function runForStatement<T>(
   }
   // Nothing has been committed, whatever became of the last command.
   return onOwnDriver(
-    runRoutine(deps, executor, later, ({ error }) => ({ ...positioned(error, at), effect: 'none' })),
+    runRoutine(call, call.executor, later, ({ error }) => ({
+      ...positioned(error, at),
+      effect: 'none',
+    })),
   )
 }

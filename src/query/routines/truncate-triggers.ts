@@ -13,7 +13,6 @@ import {
   withNewestSchema,
 } from '../call.ts'
 import { NeedsTransaction } from '../runtime/outcome.ts'
-import type { ReadDeps } from '../scans/reads.ts'
 import { checkUnused } from '../schema/draft-change.ts'
 import { requireExclusiveLocks } from '../schema/table-steps.ts'
 import { truncate } from '../schema/tables.ts'
@@ -23,12 +22,11 @@ import { triggerWaiter } from '../writes/triggers/trigger-waiter.ts'
 import type { Routine, RoutineRun } from './routine-run.ts'
 import { runForStatement } from './statement-routine.ts'
 
-export const truncateWithTriggers: RunnerOf<'truncate', ReadDeps> = function* (host, call, statement, deps) {
+export const truncateWithTriggers: RunnerOf<'truncate'> = function* (call, statement) {
   const named = statement.tables.map((name) => tableOf(call, name))
   const tables = [...truncatedWith(call.definitions, named, statement.isCascade)]
   const changes = tables.map((table): TableEvent => ({ table, event: 'truncate', assigned: [] }))
-  const empty = (own: StatementCall): Pauses<StatementResult> =>
-    truncate(host, withNewestSchema(own), statement)
+  const empty = (own: StatementCall): Pauses<StatementResult> => truncate(withNewestSchema(own), statement)
   // For a table that is being changed, it only waits, and then the statement is planned again.
   if (changes.every((change) => firedTriggers(change).length === 0) || tables.some(isBeingChanged))
     return yield* empty(call)
@@ -37,7 +35,7 @@ export const truncateWithTriggers: RunnerOf<'truncate', ReadDeps> = function* (h
   const own = { ...call, transaction }
   checkUnused(own, { tables })
   yield* requireExclusiveLocks(own, tables)
-  return yield* runForStatement(deps, own, (run) => betweenTriggers(run, own, changes, empty))
+  return yield* runForStatement(own, (run) => betweenTriggers(run, own, changes, empty))
 }
 
 function* betweenTriggers(

@@ -13,7 +13,6 @@ import { schemaName } from '../../sql/schema/namespace-names.ts'
 import { declaredOid } from '../../sql/types/postgres/builtin-types.ts'
 import type { ExecutableStatement, TransactionCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
-import type { ReadDeps } from '../scans/reads.ts'
 import { insertOf } from '../schema/table-as.ts'
 import { RoutineInvoker, type RoutineLanguage } from './invoker.ts'
 import { runForStatement } from './statement-routine.ts'
@@ -21,18 +20,14 @@ import { runForStatement } from './statement-routine.ts'
 const ROW_COUNT = { kind: 'bigint' } as const
 
 /** Inserts the rows of the view's query, and returns their number. */
-export function insertQueryRows(
-  deps: ReadDeps,
-  call: TransactionCall,
-  view: MaterializedView,
-): Pauses<number> {
+export function insertQueryRows(call: TransactionCall, view: MaterializedView): Pauses<number> {
   const statement = refreshStatement(call.definitions, view)
   const insert: RoutineLanguage = function* (run) {
     return (yield* run.execute(statement, 0)).count
   }
-  const { nowMs } = new GatewayContext(deps.host, call)
-  const invoker = new RoutineInvoker(deps, call, nowMs, insert)
-  return runForStatement(deps, call, () => invoker.invoke(routineOf(view), [])) as Pauses<number>
+  const { nowMs } = new GatewayContext(call.host, call)
+  const invoker = new RoutineInvoker(call, nowMs, insert)
+  return runForStatement(call, () => invoker.invoke(routineOf(view), [])) as Pauses<number>
 }
 
 /** INSERT INTO view SELECT * FROM view, with the marks by which the binder reads the query and allows the write. */

@@ -29,11 +29,9 @@ import { hiddenColumnsOf } from '../../sql/schema/gateway-expressions.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { lookUpIndex, lookUpPrimaryKey, lookUpRelation, searchedName } from '../../sql/schema/resolver.ts'
 import { type RunnerOf, type StatementCall, type SyntaxOf, storedRelationOf } from '../call.ts'
-import type { QueryHost } from '../host.ts'
 import { authorizeAccess } from '../privileges/object-access.ts'
 import { message, refusal } from '../runtime/outcome.ts'
 import { notice, warning } from '../runtime/reports.ts'
-import type { ReadDeps } from '../scans/reads.ts'
 import { waitForTable } from '../write-sets/table-wait.ts'
 import {
   changeSchema,
@@ -51,10 +49,8 @@ import { replaceTable } from './validation.ts'
 import { alterView, viewsLosingKey } from './views.ts'
 
 export function* alterTable(
-  host: QueryHost,
   call: StatementCall,
   statement: SyntaxOf<'alter table'>,
-  deps: ReadDeps,
 ): Pauses<StatementResult> {
   const { table: name, changes, ifExists, at } = statement
   const found = alteredRelation(call, statement)
@@ -62,61 +58,54 @@ export function* alterTable(
   const index = isPostgres && found === null ? findIndex(call, name) : null
   if (index !== null) {
     authorizeAccess(call.actor, call.definitions, index.table, { use: 'alter' }, name.at)
-    return yield* alterOtherRelation(host, call, statement, 'index')
+    return yield* alterOtherRelation(call, statement, 'index')
   }
   if (ifExists && found === null) {
     const missing = message(`Table ${searchedName(call, name)}.${name.name} does not exist (skipped)`)
     const find = (definitions: Definitions): unknown =>
       lookUpRelation({ ...call, definitions }, name) ??
       (isPostgres && findIndex({ ...call, definitions }, name))
-    return yield* confirmSchema(host, call, find, missing)
+    return yield* confirmSchema(call, find, missing)
   }
   if (found !== null && changes.every(({ kind }) => kind === 'no effect'))
-    return yield* confirmUnchanged(host, call, `${found.name} unchanged`)
+    return yield* confirmUnchanged(call, `${found.name} unchanged`)
   if (isPostgres && (found?.kind === 'sequence' || found?.kind === 'view'))
-    return yield* alterOtherRelation(host, call, statement, found.kind)
+    return yield* alterOtherRelation(call, statement, found.kind)
   if (call.environment.clusterVersion < VECTORS_LEVEL && changes.some(({ kind }) => kind === 'vector index'))
     throw refusal('UPGRADING')
   const table = storedRelationOf(call, name)
-  if (isBeingChanged(table)) return yield* waitForTable(host, call, table)
-  const ddl = ddlContext(host, call, table)
+  if (isBeingChanged(table)) return yield* waitForTable(call, table)
+  const ddl = ddlContext(call, table)
   const plan = (context: TableDdlContext): AlteredTable =>
     alteredTable(table, nextVersion(table), changes, context)
-  const { table: after, said, isChanged } = planned(host, call, table, ddl, plan)
+  const { table: after, said, isChanged } = planned(call, table, ddl, plan)
   const label = `Table ${table.namespace}.${table.name}`
   if (!isChanged) {
     const unchanged = message(`${label} unchanged: ${said} (version ${table.version} - no changes needed)`)
-    return yield* confirmSchema(host, call, (newest) => newest.tableById(table.id), unchanged)
+    return yield* confirmSchema(call, (newest) => newest.tableById(table.id), unchanged)
   }
   if (after.rowSecurity && call.environment.clusterVersion < ROLES_LEVEL) throw refusal('UPGRADING')
-  checkStorage(host, after, at)
+  checkStorage(call.host, after, at)
   const isByUser = !isAtLeast(call.actor.role, 'service') && table.kind !== 'shared'
   if (isByUser) checkUserChange(call, statement, table, after)
   const isCascade = changes.some((change) => 'isCascade' in change && change.isCascade)
-  if (isCascade) checkRestrictedDrops(host, call, [table], () => changes)
+  if (isCascade) checkRestrictedDrops(call, [table], () => changes)
   const inTransaction = (): Pauses<StatementResult> =>
-    inSchemaTransaction(deps, call, (own) => alterTable(host, own, statement, deps))
+    inSchemaTransaction(call, (own) => alterTable(own, statement))
   // Row-level security and the modes of triggers do not depend on the table being empty.
   const hasRows =
     ddl.hasRows || changes.every(({ kind }) => kind === 'trigger mode' || kind === 'row security')
-  if (isByUser && mayHaveShardedRows(host, table)) yield* checkUnlockedInShards(host, call, table)
-  return yield* replaceTable(
-    host,
-    call,
-    { ...ddl, hasRows, table, after, isCascade, inTransaction },
-    (version) => {
-      const text =
-        vectorIndexMessage(table, changes) ?? `${label} altered successfully: ${said} (version ${version})`
-      const loss =
-        ddl.hasRows && call.environment.clusterVersion >= FILES_LEVEL ? fileLoss(table, after) : null
-      return loss === null ? message(text) : message(`${text}; warning: ${loss}`, warning('01000', loss))
-    },
-  )
+  if (isByUser && mayHaveShardedRows(call.host, table)) yield* checkUnlockedInShards(call, table)
+  return yield* replaceTable(call, { ...ddl, hasRows, table, after, isCascade, inTransaction }, (version) => {
+    const text =
+      vectorIndexMessage(table, changes) ?? `${label} altered successfully: ${said} (version ${version})`
+    const loss = ddl.hasRows && call.environment.clusterVersion >= FILES_LEVEL ? fileLoss(table, after) : null
+    return loss === null ? message(text) : message(`${text}; warning: ${loss}`, warning('01000', loss))
+  })
 }
 
 /** M11: a sharded table counts as nonempty. If only that makes `plan` fail, the error says so. */
 function planned<T>(
-  host: QueryHost,
   call: StatementCall,
   table: TableDefinition,
   ddl: TableDdlContext,
@@ -125,8 +114,8 @@ function planned<T>(
   try {
     return plan(ddl)
   } catch (error) {
-    if (!(error instanceof SqlFailure) || !mayHaveShardedRows(host, table)) throw error
-    plan(ddlContext(host, call, table, 0))
+    if (!(error instanceof SqlFailure) || !mayHaveShardedRows(call.host, table)) throw error
+    plan(ddlContext(call, table, 0))
     throw new SqlFailure('SHARDED_TABLE_ROWS', [`${table.namespace}.${table.name}`, error.message], error.at)
   }
 }
@@ -148,20 +137,19 @@ function addsDomainColumn({ columns, version }: TableDefinition): boolean {
 
 /** As in PostgreSQL, ALTER TABLE can stand for ALTER INDEX, ALTER SEQUENCE and ALTER VIEW. */
 function alterOtherRelation(
-  host: QueryHost,
   call: StatementCall,
   { table: name, changes, ifExists, at }: SyntaxOf<'alter table'>,
   kind: 'index' | 'sequence' | 'view',
 ): Pauses<StatementResult> {
   const change = changes.length === 1 ? changes[0] : undefined
   const changeView = (change: ViewChange): Pauses<StatementResult> =>
-    alterView(host, call, { kind: 'alter view', view: name, ifExists, change, at })
+    alterView(call, { kind: 'alter view', view: name, ifExists, change, at })
   if (change?.kind === 'rename table' && kind === 'index')
-    return alterIndex(host, call, { kind: 'alter index', name, ifExists, to: change.to, at })
+    return alterIndex(call, { kind: 'alter index', name, ifExists, to: change.to, at })
   if ((change?.kind === 'rename table' || change?.kind === 'set schema') && kind !== 'index') {
     const own = { kind: change.kind === 'set schema' ? 'set schema' : 'rename', to: change.to } as const
     if (kind === 'view') return changeView(own)
-    return alterSequence(host, call, { kind: 'alter sequence', name, ifExists, change: own, at })
+    return alterSequence(call, { kind: 'alter sequence', name, ifExists, change: own, at })
   }
   if (kind === 'view' && change?.kind === 'rename column') return changeView(change)
   const validInPostgres = {
@@ -201,7 +189,6 @@ function vectorIndexMessage(
 
 /** The CASCADE of one action does not extend to the others. Throws SqlFailure. */
 export function checkRestrictedDrops(
-  host: QueryHost,
   call: StatementCall,
   tables: readonly TableDefinition[],
   changesOf: (table: TableDefinition) => readonly TableChange[],
@@ -209,7 +196,7 @@ export function checkRestrictedDrops(
   const replacements = tables.flatMap((table) => {
     const drops = changesOf(table).filter((change) => 'isCascade' in change && !change.isCascade)
     if (drops.length === 0) return []
-    const { table: after } = alteredTable(table, nextVersion(table), drops, ddlContext(host, call, table))
+    const { table: after } = alteredTable(table, nextVersion(table), drops, ddlContext(call, table))
     viewsLosingKey(call, table, after, false)
     return replaced(table, after)
   })
@@ -217,10 +204,8 @@ export function checkRestrictedDrops(
 }
 
 export function createIndex(
-  host: QueryHost,
   call: StatementCall,
   statement: SyntaxOf<'create index'>,
-  deps: ReadDeps,
 ): Pauses<StatementResult> {
   const { name, table: wanted, ifNotExists } = statement
   const { definitions, environment } = call
@@ -229,23 +214,23 @@ export function createIndex(
   // The name is taken only if the statement that is building that index succeeds.
   const busy = known?.index.state === 'filling' ? known.table : table
   const isSkipped = ifNotExists && known?.index.state === 'ready'
-  if (!isSkipped && isBeingChanged(busy)) return waitForTable(host, call, busy)
+  if (!isSkipped && isBeingChanged(busy)) return waitForTable(call, busy)
   if (isSkipped) {
     const exists = message(`Index ${name} already exists (IF NOT EXISTS)`)
-    return confirmSchema(host, call, (newest) => newest.tableById(known.table.id), exists)
+    return confirmSchema(call, (newest) => newest.tableById(known.table.id), exists)
   }
   if (ifNotExists && environment.dialect === 'postgres' && isRelationName(definitions, table.namespace, name))
-    return skipRelation(host, call, table.namespace, name)
-  const ddl = ddlContext(host, call, table)
-  const after = planned(host, call, table, ddl, (context) =>
+    return skipRelation(call, table.namespace, name)
+  const ddl = ddlContext(call, table)
+  const after = planned(call, table, ddl, (context) =>
     withIndex(nextVersion(table), statement, context, 'idx'),
   )
   const made = after.indexes.at(-1) as IndexDefinition
   const substitution = substitutionNotice(made)
   const inTransaction = (): Pauses<StatementResult> =>
-    inSchemaTransaction(deps, call, (own) => createIndex(host, own, statement, deps))
+    inSchemaTransaction(call, (own) => createIndex(own, statement))
   const text = `Index ${made.name} on ${table.namespace}.${table.name} created successfully`
-  return replaceTable(host, call, { ...ddl, table, after, inTransaction }, () =>
+  return replaceTable(call, { ...ddl, table, after, inTransaction }, () =>
     message(text, rewriteWarning(call, ddl) ?? (substitution === null ? undefined : notice(substitution))),
   )
 }
@@ -264,7 +249,6 @@ export function findIndex(
 }
 
 export function alterIndex(
-  host: QueryHost,
   call: StatementCall,
   { name, ifExists, to }: SyntaxOf<'alter index'>,
 ): Pauses<StatementResult> {
@@ -275,11 +259,10 @@ export function alterIndex(
       name.at,
     )
   const found = findIndex(call, name)
-  if (found === null && ifExists)
-    return confirmUnchanged(host, call, `Index ${name.name} does not exist (skipped)`)
+  if (found === null && ifExists) return confirmUnchanged(call, `Index ${name.name} does not exist (skipped)`)
   if (found === null) throw new SqlFailure('NO_SUCH_RELATION', [name.name], name.at)
   const { table, index } = found
-  if (isBeingChanged(table)) return waitForTable(host, call, table)
+  if (isBeingChanged(table)) return waitForTable(call, table)
   const next = nextVersion(table)
   const after =
     'parameters' in to
@@ -289,30 +272,30 @@ export function alterIndex(
             each === index ? withStorageParameters(each, to.parameters, to.isReset) : each,
           ),
         }
-      : renameIndex(next, index, to, ddlContext(host, call, table))
+      : renameIndex(next, index, to, ddlContext(call, table))
   const answer = message(`Index ${name.name} ${'parameters' in to ? 'altered' : 'renamed'}`)
-  return changeSchema(host, call, { tables: [replaced(table, after)] }, answer)
+  return changeSchema(call, { tables: [replaced(table, after)] }, answer)
 }
 
 /** F16: only hidden columns can be outdated, so no other index needs any work. */
-export const reindex: RunnerOf<'reindex', ReadDeps> = (host, given, { target, name, at }, deps) => {
+export const reindex: RunnerOf<'reindex'> = (given, { target, name, at }) => {
   const run = (call: StatementCall): Pauses<StatementResult> => {
     const found =
       target === 'table' ? { table: storedRelationOf(call, name), index: null } : findIndex(call, name)
     if (found === null) throw new SqlFailure('NO_SUCH_RELATION', [name.name], name.at)
     const { table } = found
     authorizeAccess(call.actor, call.definitions, table, { use: 'alter' }, name.at)
-    if (isBeingChanged(table)) return waitForTable(host, call, table)
+    if (isBeingChanged(table)) return waitForTable(call, table)
     const indexes = table.indexes.filter((index) => target === 'table' || index === found.index)
     if (indexes.every((index) => hiddenColumnsOf(table, index).length === 0))
-      return confirmUnchanged(host, call, `${name.name} is up to date`)
-    const ddl = ddlContext(host, call, table)
+      return confirmUnchanged(call, `${name.name} is up to date`)
+    const ddl = ddlContext(call, table)
     ddl.effects.rewrite('REINDEX', at)
-    return replaceTable(host, call, { ...ddl, table, after: nextVersion(table) }, () =>
+    return replaceTable(call, { ...ddl, table, after: nextVersion(table) }, () =>
       message(`${name.name} reindexed`, rewriteWarning(call, ddl)),
     )
   }
-  return inSchemaTransaction(deps, given, run)
+  return inSchemaTransaction(given, run)
 }
 
 function rewriteWarning({ parsed }: StatementCall, { effects }: TableDdlContext): ErrorReport | undefined {
@@ -320,7 +303,7 @@ function rewriteWarning({ parsed }: StatementCall, { effects }: TableDdlContext)
   return warning('01000', 'the table was rewritten to store the index expression, so its writers had to wait')
 }
 
-export const dropIndex: RunnerOf<'drop index'> = function* (host, call, { indexes, ifExists, isCascade }) {
+export const dropIndex: RunnerOf<'drop index'> = function* (call, { indexes, ifExists, isCascade }) {
   const changed = new Map<TableDefinition, TableDefinition>()
   const messages: string[] = []
   for (const name of indexes) {
@@ -338,7 +321,7 @@ export const dropIndex: RunnerOf<'drop index'> = function* (host, call, { indexe
         [`index ${name.name}`, `constraint ${name.name} on table ${table.name}`],
         name.at,
       )
-    if (table.pending !== undefined) return yield* waitForTable(host, call, table)
+    if (table.pending !== undefined) return yield* waitForTable(call, table)
     changed.set(table, withoutIndex(changed.get(table) ?? nextVersion(table), index))
     messages.push(`Index ${namespace}.${index.name} dropped successfully`)
   }
@@ -348,8 +331,8 @@ export const dropIndex: RunnerOf<'drop index'> = function* (host, call, { indexe
   const existing = (definitions: Definitions): number =>
     indexes.filter((name) => lookUpIndex({ ...call, definitions }, name)).length
   if (existing(call.definitions) < indexes.length) {
-    if (tables.length === 0) return yield* confirmSchema(host, call, existing, answer)
-    yield* confirmNewest(host, call, existing)
+    if (tables.length === 0) return yield* confirmSchema(call, existing, answer)
+    yield* confirmNewest(call, existing)
   }
-  return yield* changeSchema(host, call, { tables }, answer)
+  return yield* changeSchema(call, { tables }, answer)
 }

@@ -41,12 +41,11 @@ const ARRAY = 0x2a
 
 /** Returns `result` once the change is in force, or the result of an earlier request with the same key. */
 export function* changeSchema(
-  host: QueryHost,
   call: StatementCall,
   change: Partial<PlannedChange>,
   result: StatementResult,
 ): Pauses<StatementResult> {
-  const answer = yield* proposeChange(host, call, change)
+  const answer = yield* proposeChange(call, change)
   return typeof answer === 'string' ? result : answer
 }
 
@@ -55,11 +54,10 @@ export function* changeSchema(
  * or the id of its job if it is pending. Returns a result if an earlier request with the same key has made it.
  */
 export function* proposeChange(
-  host: QueryHost,
   given: StatementCall,
   planned: Partial<PlannedChange>,
 ): Pauses<string | StatementResult> {
-  const { transaction, definitions } = given
+  const { host, transaction, definitions } = given
   // F11: temporary objects leave nothing behind, not even in the audit log.
   const call = isTemporaryChange(planned, definitions) ? withoutNote(given) : given
   let change: Partial<PlannedChange>
@@ -72,14 +70,14 @@ export function* proposeChange(
   } catch (thrown) {
     const failure = new StatementFailure(errorOf(host, thrown))
     // F24: this node may not have applied a GRANT yet.
-    if (call.actor.holders !== undefined) yield* confirmNewest(host, call, ({ rulesEpoch }) => rulesEpoch)
+    if (call.actor.holders !== undefined) yield* confirmNewest(call, ({ rulesEpoch }) => rulesEpoch)
     throw failure
   }
   const busy = busyDependency(definitions, change)
-  if (busy !== undefined) return yield* waitForTable(host, call, busy)
+  if (busy !== undefined) return yield* waitForTable(call, busy)
   if (transaction !== null) {
     if (host.group.state.engineLevel < TRANSACTIONS_LEVEL) throw refusal('UPGRADING')
-    yield* draftChange(host, { ...call, transaction }, { namespaces: [], tables: [], ...change })
+    yield* draftChange({ ...call, transaction }, { namespaces: [], tables: [], ...change })
     return ''
   }
   const { epoch, nextOid } = call.definitions
@@ -112,30 +110,25 @@ export function jobOf(reply: Buffer): string | null {
 }
 
 /** Submits a command that replies 1 on success, or 0 if it lost a race. On 0 the statement is planned again. */
-export function* submit(host: QueryHost, call: StatementCall, command: Command): Pauses {
-  const reply = replyOf(yield* sendWrite(host, call, command))
+export function* submit(call: StatementCall, command: Command): Pauses {
+  const reply = replyOf(yield* sendWrite(call.host, call, command))
   if (reply[1] !== ZERO + 1) throw new Restart('schema')
 }
 
 /** Throws Restart unless `select` finds the same in the cluster's newest schema as in the planned one. */
-export function* confirmNewest(
-  host: QueryHost,
-  call: StatementCall,
-  select: (definitions: Definitions) => unknown,
-): Pauses {
+export function* confirmNewest(call: StatementCall, select: (definitions: Definitions) => unknown): Pauses {
   const planned = select(call.definitions)
-  yield* readBarrier(host.group, call.options)
+  yield* readBarrier(call.host.group, call.options)
   if (select(call.tables.definitions) !== planned) throw new Restart('schema')
 }
 
 /** For a result that depends only on what `select` finds in the schema. Returns it after confirmNewest(). */
 export function* confirmSchema(
-  host: QueryHost,
   call: StatementCall,
   select: (definitions: Definitions) => unknown,
   result: StatementResult,
 ): Pauses<StatementResult> {
-  yield* confirmNewest(host, call, select)
+  yield* confirmNewest(call, select)
   return withSkipNotice(call, result)
 }
 
@@ -182,13 +175,12 @@ export function checkStorage({ group }: QueryHost, { options }: TableDefinition,
 
 /** `table` is null if it is being created. `assumedRows` replaces its row count (M11). */
 export function ddlContext(
-  host: QueryHost,
   call: StatementCall,
   table: TableDefinition | null,
-  assumedRows = table !== null && mayHaveShardedRows(host, table) ? 1 : null,
+  assumedRows = table !== null && mayHaveShardedRows(call.host, table) ? 1 : null,
 ): TableDdlContext {
   const { parsed, parameters, definitions, environment } = call
-  const context = new GatewayContext(host, call)
+  const context = new GatewayContext(call.host, call)
   const inputs = inputsOf(parsed.literals, parameters, undefined, environment, definitions)
   const { sequences } = call.tables
   const rows = assumedRows ?? (table === null ? 0 : call.tables.rowsOf(table.id))

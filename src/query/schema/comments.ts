@@ -12,7 +12,7 @@ import { message } from '../runtime/outcome.ts'
 import { waitForTable } from '../write-sets/table-wait.ts'
 import { changeSchema, replaced } from './change-schema.ts'
 
-export const comment: RunnerOf<'comment'> = (host, call, { target, text, at }) => {
+export const comment: RunnerOf<'comment'> = (call, { target, text, at }) => {
   const { sqlCommentBytes } = limits
   if (Buffer.byteLength(text) > sqlCommentBytes)
     throw new SqlFailure('SCHEMA_LIMIT', ['bytes in a comment', `${sqlCommentBytes}`, 'sqlCommentBytes'], at)
@@ -20,8 +20,8 @@ export const comment: RunnerOf<'comment'> = (host, call, { target, text, at }) =
   // A dump repeats the comment that the extension comes with.
   if (target.kind === 'extension' && AVAILABLE_EXTENSIONS.has(target.name.text)) return answer
   const after = withComment(call, target, text)
-  if ('kind' in after && isTable(after) && isBeingChanged(after)) return waitForTable(host, call, after)
-  return changeSchema(host, call, replacing(after), answer)
+  if ('kind' in after && isTable(after) && isBeingChanged(after)) return waitForTable(call, after)
+  return changeSchema(call, replacing(after), answer)
 }
 
 function replacing(after: Commented): Partial<SchemaChange> {

@@ -19,11 +19,9 @@ import {
 } from '../../sql/schema/namespace-names.ts'
 import type { DatabaseDefinition } from '../../sql/schema/objects.ts'
 import type { RunnerOf, StatementCall, SyntaxOf } from '../call.ts'
-import type { QueryHost } from '../host.ts'
 import { isAdministrator } from '../privileges/holders.ts'
 import { message, refusal } from '../runtime/outcome.ts'
 import { warning } from '../runtime/reports.ts'
-import type { ReadDeps } from '../scans/reads.ts'
 import { changeSchema, confirmSchema } from './change-schema.ts'
 import { copyDatabase } from './copy-database.ts'
 import { namespaceDrops } from './namespaces.ts'
@@ -34,10 +32,8 @@ const COMPATIBLE = namespaceOptions({ compatibility: 'postgresql' }, [])
 
 /** `access` has the owner that the statement names. */
 export function createDatabase(
-  host: QueryHost,
   call: StatementCall,
   statement: SyntaxOf<'create database'> & Pick<DatabaseDefinition, 'access'>,
-  deps: ReadDeps,
 ): Pauses<StatementResult> {
   const { locale, template, access } = statement
   const { text: name, at } = statement.name
@@ -75,9 +71,9 @@ export function createDatabase(
     template === null ||
     (EMPTY_TEMPLATES.includes(template.text) && definitions.database(template.text) === null)
   )
-    return changeSchema(host, call, change, answer)
+    return changeSchema(call, change, answer)
   if (call.environment.clusterVersion < EXTENDED_DDL_LEVEL) throw refusal('UPGRADING')
-  return inSchemaTransaction(deps, call, function* (own) {
+  return inSchemaTransaction(call, function* (own) {
     yield* copyDatabase(own, template, database)
     return answer
   })
@@ -95,11 +91,7 @@ function checkHarmlessName(definitions: Definitions, name: string, at: number): 
 }
 
 /** Connections of other sessions stay open, and find no schemas from then on. */
-export const dropDatabase: RunnerOf<'drop database'> = (
-  host,
-  call,
-  { name: { text: name, at }, ifExists },
-) => {
+export const dropDatabase: RunnerOf<'drop database'> = (call, { name: { text: name, at }, ifExists }) => {
   const { definitions, environment } = call
   if (canonicalDatabase(name) === canonicalDatabase(environment.database))
     throw new SqlFailure('DATABASE_IN_USE', ['the currently open database'], at)
@@ -114,9 +106,9 @@ export const dropDatabase: RunnerOf<'drop database'> = (
         at,
       )
     const missing = message(`Database '${name}' does not exist (skipped)`)
-    return confirmSchema(host, call, (newest) => newest.database(name), missing)
+    return confirmSchema(call, (newest) => newest.database(name), missing)
   }
   const namespaces = definitions.namespaces.filter((namespace) => databaseOf(namespace.name) === name)
   const dropped = message(`Database '${name}' dropped successfully`)
-  return changeSchema(host, call, namespaceDrops(host, call, namespaces, [database]), dropped)
+  return changeSchema(call, namespaceDrops(call, namespaces, [database]), dropped)
 }

@@ -14,36 +14,30 @@ import { allUsersOf } from '../../sql/schema/object-users.ts'
 import type { DomainDefinition } from '../../sql/schema/objects.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
-import type { QueryHost } from '../host.ts'
 import { refusal } from '../runtime/outcome.ts'
-import type { ReadDeps } from '../scans/reads.ts'
 import { waitForTable } from '../write-sets/table-wait.ts'
 import { ddlContext, replaced } from './change-schema.ts'
 import { changeObjects, confirmUnchanged } from './objects.ts'
 import { inSchemaTransaction } from './own-transaction.ts'
 
-export const createDomain: RunnerOf<'create domain'> = (host, call, statement) => {
+export const createDomain: RunnerOf<'create domain'> = (call, statement) => {
   if (call.environment.clusterVersion < EXTENDED_TYPES_LEVEL) throw refusal('UPGRADING')
-  const after = newDomain(statement, call, ddlContext(host, call, null))
-  return changeObjects(host, call, { objects: [{ oid: after.oid, after }] }, `Domain ${after.name} created`)
+  const after = newDomain(statement, call, ddlContext(call, null))
+  return changeObjects(call, { objects: [{ oid: after.oid, after }] }, `Domain ${after.name} created`)
 }
 
 /** The domain and the copies in all tables change in one transaction, which validates their rows under locks. */
-export const alterDomain: RunnerOf<'alter domain', ReadDeps> = (host, given, { name, change }, deps) => {
+export const alterDomain: RunnerOf<'alter domain'> = (given, { name, change }) => {
   const run = (call: StatementCall): Pauses<StatementResult> => {
     const old = domainNamed(call, name)
-    const after = alteredDomain(old, change, call, ddlContext(host, call, null))
-    if (after === old) return confirmUnchanged(host, call, `Domain ${old.name} unchanged`)
-    return replaceDomain(host, call, after)
+    const after = alteredDomain(old, change, call, ddlContext(call, null))
+    if (after === old) return confirmUnchanged(call, `Domain ${old.name} unchanged`)
+    return replaceDomain(call, after)
   }
-  return inSchemaTransaction(deps, given, run)
+  return inSchemaTransaction(given, run)
 }
 
-export function replaceDomain(
-  host: QueryHost,
-  call: StatementCall,
-  after: DomainDefinition,
-): Pauses<StatementResult> {
+export function replaceDomain(call: StatementCall, after: DomainDefinition): Pauses<StatementResult> {
   const { definitions } = call
   // The domains that are based on it are replaced by themselves, which locks them against new columns.
   const domains = [
@@ -53,11 +47,11 @@ export function replaceDomain(
   const objects = domains.map((domain) => ({ oid: domain.oid, after: domain }))
   const users = [...new Set(domains.flatMap(({ oid }) => tablesUsing(definitions, oid)))]
   const busy = users.find(isBeingChanged)
-  if (busy !== undefined) return waitForTable(host, call, busy)
+  if (busy !== undefined) return waitForTable(call, busy)
   const changed = must(withChange(definitions, { objects }), 'schema with the domain')
   checkCopiedBytes(users, changed, 'sqlSchemaBytes')
   const tables = users.map((table) =>
     replaced(table, withDomainCopies(nextVersion(table), changed, 'of old columns')),
   )
-  return changeObjects(host, call, { tables, objects }, `Domain ${after.name} altered`)
+  return changeObjects(call, { tables, objects }, `Domain ${after.name} altered`)
 }

@@ -26,7 +26,6 @@ import type { TableReplacement } from '../../sql/schema/schema-change.ts'
 import { topicRefusal } from '../../sql/schema/topics.ts'
 import type { ProposedChange } from '../authorize-change.ts'
 import { type TransactionCall, withNewestSchema } from '../call.ts'
-import type { QueryHost } from '../host.ts'
 import { leadingLocks } from '../locks/lock-order.ts'
 import { asFinal, Restart, thrownFailure } from '../runtime/outcome.ts'
 import { holderOf } from '../session/session-holder.ts'
@@ -50,14 +49,15 @@ const REWRITE_HINT =
   'add a new column and fill it in batches, or drop the source until the table is rewritten'
 
 /** After a failure, the transaction's state is as before. */
-export function* draftChange(host: QueryHost, given: TransactionCall, planned: PlannedChange): Pauses {
+export function* draftChange(given: TransactionCall, planned: PlannedChange): Pauses {
+  const { group } = given.host
   const { note } = given.options
   const run = workOf(given)
   const { call } = run
   const { transaction } = call
   const { state } = transaction
   if (call.definitions !== transaction.schema.newest) throw new Restart('schema')
-  const applied = host.group.state.tables
+  const applied = group.state.tables
   const tables = planned.tables.map((table) =>
     finished(table, applied.rowsOf(table.id) > 0 || state.writeSet.isPrivate(table.id)),
   )
@@ -71,12 +71,12 @@ export function* draftChange(host: QueryHost, given: TransactionCall, planned: P
   }
   try {
     checkUnused(call, planned)
-    checkRowsReachable(host, call, planned)
+    checkRowsReachable(call, planned)
     // The statement starts again if it lacks a lock, and only the locks of new definitions depend on the draft.
     // The first change reserves its ids before it takes any lock, which it then holds for less time.
     const isNumbered = state.draft.blocks > 0 && objects.length === 0 && tables.every(({ id }) => id !== 0)
     if (isNumbered) yield* requireLocks(call, locksOf(call, change, call.definitions))
-    const draft = state.draft.with(applied.definitions, change, note, Math.floor(host.group.logTimeMs()))
+    const draft = state.draft.with(applied.definitions, change, note, Math.floor(group.logTimeMs()))
     if (!(draft instanceof SchemaDraft)) {
       yield* addIdBlock(run, draft)
       throw new Restart('transaction')
@@ -106,14 +106,15 @@ export function* requireLocks(call: TransactionCall, requests: readonly LockRequ
 }
 
 /** Throws SqlFailure if the transaction cannot validate or rewrite all the rows that the change concerns. */
-function checkRowsReachable(
-  host: QueryHost,
-  call: TransactionCall,
-  { tables, rewrite }: PlannedChange,
-): void {
+function checkRowsReachable(call: TransactionCall, { tables, rewrite }: PlannedChange): void {
   // M11: only the shards' leaders can validate their rows.
   for (const { after, isEmptied } of tables) {
-    if (after !== null && !isEmptied && unvalidatedOf(after).length > 0 && mayHaveShardedRows(host, after))
+    if (
+      after !== null &&
+      !isEmptied &&
+      unvalidatedOf(after).length > 0 &&
+      mayHaveShardedRows(call.host, after)
+    )
       throw new SqlFailure('SHARDED_VALIDATION', [`${after.namespace}.${after.name}`])
   }
   if (rewrite !== undefined && !mayBeLarge(call))

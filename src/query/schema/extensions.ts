@@ -18,13 +18,13 @@ import type { RunnerOf } from '../call.ts'
 import { message, refusal } from '../runtime/outcome.ts'
 import { changeObjects, confirmUnchanged } from './objects.ts'
 
-export const createExtension: RunnerOf<'create extension'> = (host, call, statement) => {
+export const createExtension: RunnerOf<'create extension'> = (call, statement) => {
   const { name, ifNotExists } = statement
   const { definitions, environment } = call
   if (!isStoredExtension(name.name)) return message('The extension is built in')
   if (extensionNamed(call, name.name) !== null) {
     if (!ifNotExists) throw new SqlFailure('OBJECT_EXISTS', ['extension', name.name], name.at)
-    return confirmUnchanged(host, call, `Extension ${name.name} already exists (skipped)`)
+    return confirmUnchanged(call, `Extension ${name.name} already exists (skipped)`)
   }
   if (!isAtLeast(call.actor.role, 'service') && !usesGrantsIn(call.actor, environment))
     throw new SqlFailure('NOT_PERMITTED', ['create extensions'], name.at)
@@ -33,34 +33,34 @@ export const createExtension: RunnerOf<'create extension'> = (host, call, statem
   checkNamesFree(call, namespace, { text: name.name, at: name.at })
   const oid = definitions.nextOid
   const after = { kind: 'extension', oid, namespace, name: name.name, dialect: 'postgres' } as const
-  return changeObjects(host, call, { objects: [{ oid, after }] }, `Extension ${name.name} created`)
+  return changeObjects(call, { objects: [{ oid, after }] }, `Extension ${name.name} created`)
 }
 
-export const alterExtension: RunnerOf<'alter extension'> = (host, call, { name, schema }) => {
+export const alterExtension: RunnerOf<'alter extension'> = (call, { name, schema }) => {
   const found = extensionNamed(call, name.text) ?? refuseMissing(name)
   const namespace =
     schema && creationNamespace(call, { namespace: schema.text, name: name.text, at: schema.at }).name
   if (namespace === null || namespace === found.namespace)
-    return confirmUnchanged(host, call, `Extension ${name.text} is unchanged`)
+    return confirmUnchanged(call, `Extension ${name.text} is unchanged`)
   // Views and routines name such a type in their texts.
   if (typeOfExtension(found) !== null)
     throw new SqlFailure('NOT_SUPPORTED', ['moving an extension that has a type', ''], name.at)
   checkNamesFree(call, namespace, name)
   const objects = [{ oid: found.oid, after: { ...found, namespace } }]
-  return changeObjects(host, call, { objects }, `Extension ${name.text} moved`)
+  return changeObjects(call, { objects }, `Extension ${name.text} moved`)
 }
 
-export const dropExtension: RunnerOf<'drop extension'> = (host, call, statement) => {
+export const dropExtension: RunnerOf<'drop extension'> = (call, statement) => {
   const { names, ifExists, isCascade } = statement
   const found = new Set(
     names.flatMap((name) => extensionNamed(call, name.text) ?? (ifExists ? [] : refuseMissing(name))),
   )
   const shown = names.map(({ text }) => text).join(', ')
-  if (found.size === 0) return confirmUnchanged(host, call, `Extension ${shown} does not exist (skipped)`)
+  if (found.size === 0) return confirmUnchanged(call, `Extension ${shown} does not exist (skipped)`)
   if (!isAtLeast(call.actor.role, 'dba') && !usesGrantsIn(call.actor, call.environment))
     throw new SqlFailure('NOT_PERMITTED', ['drop extensions'], statement.at)
   const objects = Array.from(found, ({ oid }) => ({ oid, after: null }))
-  return changeObjects(host, call, { objects }, `Extension ${shown} dropped`, isCascade)
+  return changeObjects(call, { objects }, `Extension ${shown} dropped`, isCascade)
 }
 
 function extensionNamed(

@@ -37,7 +37,6 @@ import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { lookUpNamespace } from '../../sql/schema/resolver.ts'
 import type { NamespaceReplacement, SchemaChange } from '../../sql/schema/schema-change.ts'
 import type { RunnerOf, StatementCall, SyntaxOf } from '../call.ts'
-import type { QueryHost } from '../host.ts'
 import { message } from '../runtime/outcome.ts'
 import { waitForTable } from '../write-sets/table-wait.ts'
 import { changeSchema, confirmNewest, confirmSchema, replaced } from './change-schema.ts'
@@ -47,7 +46,6 @@ type Properties = Omit<NamespaceDefinition, 'name' | 'revision' | 'createdMs'>
 
 /** `access` has the owner that the statement names. */
 export function* createNamespace(
-  host: QueryHost,
   call: StatementCall,
   statement: SyntaxOf<'create namespace'> & Pick<Properties, 'access'>,
 ): Pauses<StatementResult> {
@@ -58,7 +56,7 @@ export function* createNamespace(
   const created = message(
     `Namespace '${known === null || isAlias(call, name) ? name.text : known.name}' created successfully`,
   )
-  if (known !== null && ifNotExists) return yield* confirmSchema(host, call, find, created)
+  if (known !== null && ifNotExists) return yield* confirmSchema(call, find, created)
   checkNewName(call, name)
   const properties = { ...namespaceOptions({}, statement.options), ...(access && { access }) }
   const isPublic = call.environment.dialect === 'classic' && foldName(name.text) === PUBLIC_SCHEMA
@@ -66,8 +64,8 @@ export function* createNamespace(
     isPublic && needsAlias(call.definitions)
       ? aliasChange(call, modeOf(properties))
       : creation(call, name.text, properties)
-  if (isPublic) yield* confirmNewest(host, call, needsAlias)
-  return yield* changeSchema(host, call, { namespaces: [change] }, created)
+  if (isPublic) yield* confirmNewest(call, needsAlias)
+  return yield* changeSchema(call, { namespaces: [change] }, created)
 }
 
 /** P3: whether a namespace named `public` would hide objects that PostgreSQL clients find under that name now. */
@@ -98,7 +96,6 @@ function isAlias({ definitions, environment }: StatementCall, { text }: Name): b
 
 /** Nothing records which tables were created through the alias, so it is dropped without any. */
 function dropAlias(
-  host: QueryHost,
   call: StatementCall,
   { name, isCascade }: SyntaxOf<'drop namespace'>,
 ): Pauses<StatementResult> {
@@ -108,10 +105,10 @@ function dropAlias(
     throw new SqlFailure('INVALID_NAME', [text], name.at)
   }
   const dropped = message(`Namespace '${PUBLIC_SCHEMA}' dropped successfully`)
-  return changeSchema(host, call, { namespaces: [aliasChange(call, '')] }, dropped)
+  return changeSchema(call, { namespaces: [aliasChange(call, '')] }, dropped)
 }
 
-export const alterNamespace: RunnerOf<'alter namespace'> = (host, call, { name, options }) => {
+export const alterNamespace: RunnerOf<'alter namespace'> = (call, { name, options }) => {
   const known = schemaNamed(call, name)
   // The compatibility mode of the alias must not change what `default` shows under its own name.
   const stored = options.map((option) =>
@@ -121,17 +118,17 @@ export const alterNamespace: RunnerOf<'alter namespace'> = (host, call, { name, 
   )
   const change = replacement(known, { ...known, ...namespaceOptions(known.options, stored) })
   const altered = message(`Namespace '${known.name}' altered successfully`)
-  return changeSchema(host, call, { namespaces: [change] }, altered)
+  return changeSchema(call, { namespaces: [change] }, altered)
 }
 
 /** Every member records its namespace, so all of them are replaced. */
-export const renameNamespace: RunnerOf<'alter schema'> = (host, call, { name, to }) => {
+export const renameNamespace: RunnerOf<'alter schema'> = (call, { name, to }) => {
   const { definitions } = call
   const known = schemaNamed(call, name)
   checkNewName(call, to)
   const members = contentsOf(definitions, known)
   const busy = members.filter(isTable).find(isBeingChanged)
-  if (busy !== undefined) return waitForTable(host, call, busy)
+  if (busy !== undefined) return waitForTable(call, busy)
   // `default` stays, and keeps its OID.
   const { oid, isDropped: _, databaseAccess: _access, clusterSettings: _settings, ...properties } = known
   const made = creation(
@@ -148,33 +145,32 @@ export const renameNamespace: RunnerOf<'alter schema'> = (host, call, { name, to
     namespaces: [removal(known), made],
     ...withDependents(definitions, { tables, objects }, false),
   }
-  return changeSchema(host, call, change, message(`Namespace '${known.name}' renamed to '${namespace}'`))
+  return changeSchema(call, change, message(`Namespace '${known.name}' renamed to '${namespace}'`))
 }
 
 /** CASCADE also drops what is in them, and what depends on that. */
-export const dropNamespace: RunnerOf<'drop namespace'> = function* (host, call, statement) {
+export const dropNamespace: RunnerOf<'drop namespace'> = function* (call, statement) {
   const { name, others = [], ifExists, isCascade } = statement
-  if (isAlias(call, name)) return yield* dropAlias(host, call, statement)
+  if (isAlias(call, name)) return yield* dropAlias(call, statement)
   const existing = (definitions: Definitions): readonly Name[] =>
     [name, ...others].filter(({ text }) => lookUpNamespace({ ...call, definitions }, text) !== null)
   const count = (definitions: Definitions): number => existing(definitions).length
   const names = ifExists ? existing(call.definitions) : [name, ...others]
   if (names.length === 0) {
     const missing = message(`Namespace '${name.text}' does not exist`)
-    return yield* confirmSchema(host, call, count, missing)
+    return yield* confirmSchema(call, count, missing)
   }
   const namespaces = [...new Set(names.map((each) => droppable(call, each, isCascade)))]
   const dropped = message(
     `Namespace '${namespaces.map((each) => each.name).join("', '")}' dropped successfully`,
   )
-  if (names.length <= others.length) yield* confirmNewest(host, call, count)
-  return yield* changeSchema(host, call, namespaceDrops(host, call, namespaces, []), dropped)
+  if (names.length <= others.length) yield* confirmNewest(call, count)
+  return yield* changeSchema(call, namespaceDrops(call, namespaces, []), dropped)
 }
 
 /** The change that drops namespaces with all that is in them, and `others` too. */
 export function namespaceDrops(
-  host: QueryHost,
-  { definitions }: StatementCall,
+  { host, definitions }: StatementCall,
   dropped: readonly NamespaceDefinition[],
   others: readonly SchemaObject[],
 ): Partial<SchemaChange> {

@@ -17,28 +17,22 @@ import { lookUpRelation } from '../../sql/schema/resolver.ts'
 import type { SchemaChange } from '../../sql/schema/schema-change.ts'
 import { visibleVersion } from '../../sql/schema/temporary.ts'
 import type { StatementCall } from '../call.ts'
-import type { QueryHost } from '../host.ts'
 import { message } from '../runtime/outcome.ts'
 import { changeSchema, confirmSchema } from './change-schema.ts'
 
 export function changeObjects(
-  host: QueryHost,
   call: StatementCall,
   change: Partial<Pick<SchemaChange, 'tables' | 'objects'>>,
   text: string,
   isCascade = false,
 ): Pauses<StatementResult> {
-  return changeSchema(host, call, withDependents(call.definitions, change, isCascade), message(text))
+  return changeSchema(call, withDependents(call.definitions, change, isCascade), message(text))
 }
 
 /** Reports that there is nothing to do, once the schema is known to be the newest. */
-export function confirmUnchanged(
-  host: QueryHost,
-  call: StatementCall,
-  text: string,
-): Pauses<StatementResult> {
+export function confirmUnchanged(call: StatementCall, text: string): Pauses<StatementResult> {
   const versionOf = (definitions: Definitions): object => visibleVersion({ ...call, definitions })
-  return confirmSchema(host, call, versionOf, message(text))
+  return confirmSchema(call, versionOf, message(text))
 }
 
 export function sequenceNamed(call: StatementCall, name: QualifiedName): SequenceDefinition {
@@ -61,7 +55,6 @@ export function checkNotIdentity(
 }
 
 export function dropObjects(
-  host: QueryHost,
   call: StatementCall,
   statement: Extract<ObjectStatementSyntax, { readonly isCascade: boolean }>,
 ): Pauses<StatementResult> {
@@ -78,21 +71,16 @@ export function dropObjects(
     }
   }
   const text = `Dropped ${oids.size} ${kind.slice('drop '.length)}(s)`
-  if (oids.size === 0) return confirmUnchanged(host, call, text)
+  if (oids.size === 0) return confirmUnchanged(call, text)
   const objects = [...oids].map((oid) => ({ oid, after: null }))
-  return changeObjects(host, call, { objects }, text, isCascade)
+  return changeObjects(call, { objects }, text, isCascade)
 }
 
 /**
  * Answers IF NOT EXISTS for a relation whose name is taken. Types and extensions share the names of relations, but do
  * not make the statement unnecessary. Throws SqlFailure.
  */
-export function skipRelation(
-  host: QueryHost,
-  call: StatementCall,
-  namespace: string,
-  name: string,
-): Pauses<StatementResult> {
+export function skipRelation(call: StatementCall, namespace: string, name: string): Pauses<StatementResult> {
   const member = call.definitions.member(namespace, name, call.environment.dialect)
   if (member?.kind === 'extension' && typeOfExtension(member) === null)
     throw new SqlFailure('NOT_SUPPORTED', [
@@ -101,5 +89,5 @@ export function skipRelation(
     ])
   if (member?.kind === 'extension' || member?.kind === 'enum' || member?.kind === 'domain')
     throw new SqlFailure('OBJECT_EXISTS', ['type', name])
-  return confirmUnchanged(host, call, `Relation ${name} already exists (skipped)`)
+  return confirmUnchanged(call, `Relation ${name} already exists (skipped)`)
 }

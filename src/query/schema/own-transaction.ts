@@ -6,19 +6,18 @@ import { type StatementCall, type TransactionCall, withNewestSchema } from '../c
 import { withNewestGrants } from '../newest-grants.ts'
 import { SCHEMA_CHANGE } from '../routing/home.ts'
 import { runAttempts } from '../runtime/attempt-loop.ts'
-import type { ReadDeps } from '../scans/reads.ts'
 import { AttemptMark } from '../write-sets/attempt-mark.ts'
 import { inTransaction } from '../write-sets/in-transaction.ts'
 
 type Run = (call: TransactionCall) => Pauses<StatementResult>
 
 /** Like inTransaction(), with the newest schema. */
-export function* inSchemaTransaction(deps: ReadDeps, call: StatementCall, run: Run): Pauses<StatementResult> {
-  const { transaction } = call
+export function* inSchemaTransaction(call: StatementCall, run: Run): Pauses<StatementResult> {
+  const { host, reads, transaction } = call
   if (transaction !== null) return yield* run(withNewestSchema({ ...call, transaction }))
   const record = call.record?.isStoredBySchemaChange ? call.record : null
   let hasChange = false
-  const result = yield* inTransaction(deps, call, SCHEMA_CHANGE, function* (own) {
+  const result = yield* inTransaction({ host, reads }, call, SCHEMA_CHANGE, function* (own) {
     own.transaction.schema.idempotency = record?.idempotency ?? null
     const result = yield* runKeepingLocks(own, run)
     hasChange = record !== null && own.transaction.schema.toCommit() !== null

@@ -23,7 +23,6 @@ import { partitionsOf } from '../../sql/schema/partitions.ts'
 import { lookUpRelation } from '../../sql/schema/resolver.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
 import { resultOf } from '../runtime/driver.ts'
-import type { ReadDeps } from '../scans/reads.ts'
 import { checkRestrictedDrops } from './alter-table.ts'
 import { validityStep } from './partitions.ts'
 import { inTableSteps, newestOf, type TableSteps, tableStep } from './table-steps.ts'
@@ -47,14 +46,14 @@ const COLUMN_ACTIONS: readonly TableChange['kind'][] = [
 ]
 
 export function repeatedOnPartitions<Kind extends 'alter table' | 'create index'>(
-  run: RunnerOf<Kind, ReadDeps>,
-): RunnerOf<Kind, ReadDeps> {
-  return (host, given, statement, deps) => {
+  run: RunnerOf<Kind>,
+): RunnerOf<Kind> {
+  return (given, statement) => {
     const parentIn = (call: StatementCall): TableDefinition | null => {
       const found = lookUpRelation(call, statement.table)
       return found !== null && isTable(found) && found.partitioning !== undefined ? found : null
     }
-    const own = (call: StatementCall): Pauses<StatementResult> => resultOf(run(host, call, statement, deps))
+    const own = (call: StatementCall): Pauses<StatementResult> => resultOf(run(call, statement))
     const changes: readonly TableChange[] = 'changes' in statement ? statement.changes : []
     const isOwn = changes.length > 0 && changes.every(({ kind }) => OWN_ACTIONS.includes(kind))
     for (const change of changes)
@@ -78,18 +77,17 @@ export function repeatedOnPartitions<Kind extends 'alter table' | 'create index'
       if (isOnly && partitions.length > 0) for (const change of changes) checkOnly(change, parent, partitions)
       // The keys of the partitions depend on the parent's, so ONLY does not keep them.
       const shared = isOnly ? changes.filter(({ kind }) => kind === 'drop constraint') : changes
-      if (isOnly && shared.length === 0) return { tables: [parent], steps: [own, validityStep(host, parent)] }
+      if (isOnly && shared.length === 0) return { tables: [parent], steps: [own, validityStep(parent)] }
       const isCascade = changes.some((change) => 'isCascade' in change && change.isCascade)
       const repeatedOn = (partition: TableDefinition): TableChange[] =>
         shared.flatMap((change) => repeatedChange(change, parent, partition) ?? [])
       if (isCascade)
-        checkRestrictedDrops(host, call, [parent, ...partitions], (table) =>
+        checkRestrictedDrops(call, [parent, ...partitions], (table) =>
           table === parent ? changes : repeatedOn(table),
         )
       const steps = partitions.map((partition) => {
         const repeated = repeatedOn(partition)
         return tableStep(
-          host,
           newestOf(partition),
           (next, ddl) => {
             const altered = repeated.length === 0 ? next : alteredTable(next, next, repeated, ddl).table
@@ -104,11 +102,11 @@ export function repeatedOnPartitions<Kind extends 'alter table' | 'create index'
       })
       return {
         tables: [parent, ...partitions],
-        steps: [own, ...steps, validityStep(host, parent)],
+        steps: [own, ...steps, validityStep(parent)],
         changesColumns: changes.some(({ kind }) => COLUMN_ACTIONS.includes(kind)),
       }
     }
-    return inTableSteps(deps, given, plan)
+    return inTableSteps(given, plan)
   }
 }
 

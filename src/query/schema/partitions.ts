@@ -35,9 +35,7 @@ import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { partitionsOf } from '../../sql/schema/partitions.ts'
 import { creationNamespace, lookUpRelation } from '../../sql/schema/resolver.ts'
 import { type RunnerOf, type StatementCall, type SyntaxOf, tableOf } from '../call.ts'
-import type { QueryHost } from '../host.ts'
 import { authorizeAccess } from '../privileges/object-access.ts'
-import type { ReadDeps } from '../scans/reads.ts'
 import { oidOfTable } from '../write-sets/work.ts'
 import { findIndex } from './alter-table.ts'
 import { ddlContext } from './change-schema.ts'
@@ -53,7 +51,6 @@ function partitionedTable(call: StatementCall, name: QualifiedName): TableDefini
 
 /** The steps that make the table which `find` returns a partition. Throws SqlFailure if its bound is not free. */
 function attachment(
-  host: QueryHost,
   call: StatementCall,
   parent: TableDefinition,
   name: string,
@@ -61,17 +58,17 @@ function attachment(
   find: (call: StatementCall) => TableDefinition,
 ): TableSteps {
   const siblings = partitionsOf(call.definitions, parent)
-  const bound = evaluateBound(syntax, parent, ddlContext(host, call, null))
+  const bound = evaluateBound(syntax, parent, ddlContext(call, null))
   checkBoundIsFree(name, bound, siblings)
   const partitionOf = { parent: oidOfTable(parent), bound }
   const others = siblings.filter((sibling) => sibling.partitionOf?.bound.kind === 'default')
   const steps = [
-    tableStep(host, newestOf(parent), withNextRevision, { text: `Partition ${name} attached` }),
-    tableStep(host, find, (table, ddl) =>
+    tableStep(newestOf(parent), withNextRevision, { text: `Partition ${name} attached` }),
+    tableStep(find, (table, ddl) =>
       withBound(withInherited({ ...table, partitionOf }, parent, ddl, true), parent, siblings, ddl.hasRows),
     ),
     ...others.map((other) =>
-      tableStep(host, newestOf(other), (table, { definitions, hasRows }) =>
+      tableStep(newestOf(other), (table, { definitions, hasRows }) =>
         withBound(table, parent, partitionsOf(definitions, parent), hasRows),
       ),
     ),
@@ -80,28 +77,26 @@ function attachment(
 }
 
 export function createPartition(
-  deps: ReadDeps,
   given: StatementCall,
   statement: CreateTableSyntax,
   syntax: PartitionOfSyntax,
 ): Pauses<StatementResult> {
-  const { host } = deps
   const { name } = statement.table
   const plan = (call: StatementCall): TableSteps => {
     const namespace = creationNamespace(call, statement.table, statement.at).name
     // This reports the name, or skips the statement.
     if (isRelationName(call.definitions, namespace, name))
-      return { tables: [], steps: [(own) => createTable(host, own, statement)] }
+      return { tables: [], steps: [(own) => createTable(own, statement)] }
     const parent = partitionedTable(call, syntax.parent)
     const find = ({ definitions }: StatementCall): TableDefinition =>
       must(definitions.table(namespace, name, 'postgres'), 'new partition')
-    const { tables, steps } = attachment(host, call, parent, name, syntax.bound, find)
+    const { tables, steps } = attachment(call, parent, name, syntax.bound, find)
     const changes = changesOf(syntax)
-    const create: SchemaStep = (own) => createTable(host, own, statement, parent)
-    const alter = tableStep(host, find, (table, ddl) => alteredTable(table, table, changes, ddl).table)
+    const create: SchemaStep = (own) => createTable(own, statement, parent)
+    const alter = tableStep(find, (table, ddl) => alteredTable(table, table, changes, ddl).table)
     return { tables, steps: [create, ...(changes.length > 0 ? [alter] : []), ...steps] }
   }
-  return inTableSteps(deps, given, plan)
+  return inTableSteps(given, plan)
 }
 
 /** What PARTITION OF adds to the columns and constraints of the parent. */
@@ -122,24 +117,23 @@ function changesOf({ columns, constraints }: PartitionOfSyntax): readonly TableC
 /** The runner of a statement that names a partitioned table and another table. */
 function partitionChange<Kind extends 'attach partition' | 'detach partition'>(
   stepsOf: (
-    host: QueryHost,
     call: StatementCall,
     statement: SyntaxOf<Kind>,
     parent: TableDefinition,
     table: TableDefinition,
   ) => TableSteps,
-): RunnerOf<Kind, ReadDeps> {
-  return (host, given, statement, deps) => {
+): RunnerOf<Kind> {
+  return (given, statement) => {
     const { parent, partition, ifExists } = statement
     if (ifExists && lookUpRelation(given, parent) === null)
-      return confirmUnchanged(host, given, `Table ${parent.name} does not exist (skipped)`)
+      return confirmUnchanged(given, `Table ${parent.name} does not exist (skipped)`)
     const plan = (call: StatementCall): TableSteps =>
-      stepsOf(host, call, statement, partitionedTable(call, parent), tableOf(call, partition))
-    return inTableSteps(deps, given, plan)
+      stepsOf(call, statement, partitionedTable(call, parent), tableOf(call, partition))
+    return inTableSteps(given, plan)
   }
 }
 
-export const attachPartition = partitionChange<'attach partition'>((host, call, statement, parent, table) => {
+export const attachPartition = partitionChange<'attach partition'>((call, statement, parent, table) => {
   const { at } = statement.partition
   if (table.partitionOf !== undefined)
     throw new SqlFailure('WRONG_PARTITION_OBJECT', [`"${table.name}" is already a partition`], at)
@@ -147,31 +141,29 @@ export const attachPartition = partitionChange<'attach partition'>((host, call, 
     throw new SqlFailure('NOT_SUPPORTED', ['a partition that is partitioned itself', ''], at)
   if (table.kind !== 'shared')
     throw new SqlFailure('NOT_SUPPORTED', [`a ${table.kind.toUpperCase()} table as a partition`, ''], at)
-  const { tables, steps } = attachment(host, call, parent, table.name, statement.bound, newestOf(table))
+  const { tables, steps } = attachment(call, parent, table.name, statement.bound, newestOf(table))
   checkAttachable(table, parent)
   return { tables: [...tables, table], steps }
 })
 
 /** withPartitionDependents() adds the changes of the parent and of its default partition. */
-export const detachPartition = partitionChange<'detach partition'>(
-  (host, _call, statement, parent, table) => {
-    if (table.partitionOf?.parent !== parent.oid)
-      throw new SqlFailure('NOT_A_PARTITION', [table.name, parent.name], statement.partition.at)
-    const step = tableStep(host, newestOf(table), detached, { text: `Partition ${table.name} detached` })
-    return { tables: [parent, table], steps: [step] }
-  },
-)
+export const detachPartition = partitionChange<'detach partition'>((_call, statement, parent, table) => {
+  if (table.partitionOf?.parent !== parent.oid)
+    throw new SqlFailure('NOT_A_PARTITION', [table.name, parent.name], statement.partition.at)
+  const step = tableStep(newestOf(table), detached, { text: `Partition ${table.name} detached` })
+  return { tables: [parent, table], steps: [step] }
+})
 
 /** The step that marks the indexes of a parent as valid or invalid. */
-export function validityStep(host: QueryHost, parent: TableDefinition): SchemaStep {
-  return tableStep(host, newestOf(parent), (table, { definitions }) =>
+export function validityStep(parent: TableDefinition): SchemaStep {
+  return tableStep(newestOf(parent), (table, { definitions }) =>
     withValidity(table, partitionsOf(definitions, table)),
   )
 }
 
-export const attachIndex: RunnerOf<'attach index', ReadDeps> = (host, given, statement, deps) => {
+export const attachIndex: RunnerOf<'attach index'> = (given, statement) => {
   if (statement.ifExists && findIndex(given, statement.parent) === null)
-    return confirmUnchanged(host, given, `Index ${statement.parent.name} does not exist (skipped)`)
+    return confirmUnchanged(given, `Index ${statement.parent.name} does not exist (skipped)`)
   const plan = (call: StatementCall): TableSteps => {
     const named = (name: QualifiedName): NonNullable<ReturnType<typeof findIndex>> => {
       const found = findIndex(call, name)
@@ -202,8 +194,8 @@ export const attachIndex: RunnerOf<'attach index', ReadDeps> = (host, given, sta
     const text = `Index ${statement.partition.name} attached`
     return {
       tables: [parent, table],
-      steps: [tableStep(host, newestOf(table), attach, { text }), validityStep(host, parent)],
+      steps: [tableStep(newestOf(table), attach, { text }), validityStep(parent)],
     }
   }
-  return inTableSteps(deps, given, plan)
+  return inTableSteps(given, plan)
 }

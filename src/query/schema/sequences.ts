@@ -11,11 +11,9 @@ import type { SequenceOptions } from '../../sql/parser/object-syntax.ts'
 import type { SequenceDefinition } from '../../sql/schema/objects.ts'
 import { creationNamespace, lookUpRelation } from '../../sql/schema/resolver.ts'
 import { type RunnerOf, type StatementCall, type SyntaxOf, tableOf } from '../call.ts'
-import type { QueryHost } from '../host.ts'
 import { changeObjects, checkNotIdentity, confirmUnchanged, sequenceNamed, skipRelation } from './objects.ts'
 
 export const createSequence: RunnerOf<'create sequence'> = (
-  host,
   call,
   { name, ifNotExists, settings: options },
 ) => {
@@ -23,23 +21,22 @@ export const createSequence: RunnerOf<'create sequence'> = (
   const namespace = creationNamespace(call, name).name
   if (isRelationName(definitions, namespace, name.name)) {
     if (!ifNotExists) throw new SqlFailure('NAME_TAKEN', [name.name], name.at)
-    return skipRelation(host, call, namespace, name.name)
+    return skipRelation(call, namespace, name.name)
   }
   const made = newSequence(
     { oid: definitions.nextOid, namespace, name: name.name },
     withResolvedType(options, call),
   )
   const objects = [{ oid: made.oid, after: withOwner(call, made, options) }]
-  return changeObjects(host, call, { objects }, `Sequence ${name.name} created`)
+  return changeObjects(call, { objects }, `Sequence ${name.name} created`)
 }
 
 export function alterSequence(
-  host: QueryHost,
   call: StatementCall,
   { name, ifExists, change }: SyntaxOf<'alter sequence'>,
 ): Pauses<StatementResult> {
   if (ifExists && lookUpRelation(call, name) === null)
-    return confirmUnchanged(host, call, `Sequence ${name.name} does not exist (skipped)`)
+    return confirmUnchanged(call, `Sequence ${name.name} does not exist (skipped)`)
   const sequence = sequenceNamed(call, name)
   let after: SequenceDefinition
   if (change.kind === 'rename') {
@@ -58,7 +55,7 @@ export function alterSequence(
       ['moving an owned sequence into another schema', 'move its table'],
       name.at,
     )
-  return changeObjects(host, call, { objects: [{ oid: after.oid, after }] }, `Sequence ${name.name} altered`)
+  return changeObjects(call, { objects: [{ oid: after.oid, after }] }, `Sequence ${name.name} altered`)
 }
 
 function withOwner(

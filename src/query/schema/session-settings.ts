@@ -2,7 +2,6 @@
 
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
-import type { QueryHost } from '../host.ts'
 import { message } from '../runtime/outcome.ts'
 import { WIDE_STATEMENTS } from '../session/setting-table.ts'
 
@@ -17,8 +16,7 @@ const FIXED: Readonly<Record<string, readonly string[]>> = {
 }
 
 export function settingValue(
-  host: QueryHost,
-  { namespace, session, isRequest }: StatementCall,
+  { host, namespace, session, isRequest }: StatementCall,
   name: string,
   at: number,
 ): string {
@@ -30,7 +28,7 @@ export function settingValue(
 }
 
 /** Accepts only the fixed value of a setting. The exception is wide_statements, which a request may choose. */
-export const set: RunnerOf<'set'> = (_host, { session }, { name, value, at }) => {
+export const set: RunnerOf<'set'> = ({ session }, { name, value, at }) => {
   if (name === WIDE_STATEMENTS) {
     const mode = value.toLowerCase() === 'default' ? 'refuse' : value.toLowerCase()
     if (mode !== 'refuse' && mode !== 'batches') {

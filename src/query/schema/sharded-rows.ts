@@ -26,9 +26,9 @@ export const IS_TABLE_LOCKED: ShardCall<number, boolean> = {
  * P13: an ordinary user's change gives way to the transactions of others, which its record would end (M8). This goes by
  * applied state, so it misses a lock that is taken at the same time.
  */
-export function* checkUnlockedInShards(host: QueryHost, call: StatementCall, table: TableDefinition): Pauses {
+export function* checkUnlockedInShards(call: StatementCall, table: TableDefinition): Pauses {
   const { definitions } = call.tables
-  const answers = yield* callEveryShard(host, IS_TABLE_LOCKED, table.oid ?? 0, call)
+  const answers = yield* callEveryShard(call.host, IS_TABLE_LOCKED, table.oid ?? 0, call)
   if (answers.includes(true))
     throw new StatementFailure(new SqlFailure('LOCK_BUSY', [`relation "${table.name}"`]))
   if (call.tables.definitions.permanentVersion !== definitions.permanentVersion) throw new Restart('schema')

@@ -15,7 +15,6 @@ import { lookUpNamespace } from '../../sql/schema/resolver.ts'
 import { typeText } from '../../sql/types/print.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
-import type { QueryHost } from '../host.ts'
 import { ROW_COUNTS, ShardFacts } from '../shards/shard-facts.ts'
 import { EXPORT_STATES } from '../system/export-tables.ts'
 import { FACT_OF_TABLE } from '../system/needed-facts.ts'
@@ -64,8 +63,8 @@ const LISTS: ReadonlyMap<string, string> = new Map([
   ['cluster groups', 'cluster_groups'],
 ])
 
-export const describe: RunnerOf<'describe'> = function* (host, call, { table: name, isHistory }) {
-  yield* readBarrier(host.group, call.options)
+export const describe: RunnerOf<'describe'> = function* (call, { table: name, isHistory }) {
+  yield* readBarrier(call.host.group, call.options)
   const { definitions } = call.tables
   const found = findRelation({ ...call, definitions }, name)
   if (found.kind === 'view') return answerOf(call, DESCRIBED, viewColumns(found))
@@ -75,15 +74,16 @@ export const describe: RunnerOf<'describe'> = function* (host, call, { table: na
   return answerOf(call, DESCRIBED, rows)
 }
 
-export const show: RunnerOf<'show'> = function* (host, call, { what, table: name, namespace, at }) {
+export const show: RunnerOf<'show'> = function* (call, { what, table: name, namespace, at }) {
+  const { host } = call
   const list = LISTS.get(what)
   const shards = new ShardFacts(host)
   const fact = FACT_OF_TABLE.get(list ?? '')
   const facts = fact === undefined ? [] : name === null ? [fact] : [ROW_COUNTS, EXPORT_STATES]
   yield* shards.gather(facts, call)
   yield* readBarrier(host.group, call.options)
-  if (name !== null) return showTable(host, call, what, currentTable(call, name), shards)
-  if (list === undefined) return answerOf(call, { [what]: 'text' }, [[settingValue(host, call, what, at)]])
+  if (name !== null) return showTable(call, what, currentTable(call, name), shards)
+  if (list === undefined) return answerOf(call, { [what]: 'text' }, [[settingValue(call, what, at)]])
   const { definitions } = call.tables
   const table = must(definitions.table('system', list), 'system table')
   const position = table.columns.findIndex((column) => column.name === 'namespace_id')
@@ -105,7 +105,6 @@ export const show: RunnerOf<'show'> = function* (host, call, { what, table: name
 }
 
 function showTable(
-  host: QueryHost,
   call: StatementCall,
   what: string,
   table: TableDefinition,
@@ -113,8 +112,8 @@ function showTable(
 ): StatementResult {
   if (what === 'columns') return answerOf(call, DESCRIBED, describedColumns(table, call.tables.definitions))
   if (what === 'indexes') return answerOf(call, INDEXES, describedIndexes(table))
-  const { tables } = host.group.state
-  const isSharded = host.hosts.hasShards && isOwned(table)
+  const { tables } = call.host.group.state
+  const isSharded = call.host.hosts.hasShards && isOwned(table)
   const rows = isSharded
     ? shards.all(ROW_COUNTS).reduce((sum, counts) => sum + (counts[table.id] ?? 0), 0)
     : tables.rowsOf(table.id)

@@ -18,7 +18,8 @@ const COLUMNS: ColumnSpec = { status: 'text', ws_url: 'text', subscription: 'jso
 const OPTIONS = ['last_rows', 'batch_size', 'from']
 const INSTRUCTIONS = 'Connect to ws_url, authenticate, and send {"type":"subscribe","subscription":…}'
 
-export const subscribe: RunnerOf<'subscribe'> = function* (host, call, { sql: text, options: given, at }) {
+export const subscribe: RunnerOf<'subscribe'> = function* (call, { sql: text, options: given, at }) {
+  const { host, environment } = call
   const options: Record<string, number> = {}
   for (const { name, value, at: optionAt } of given) {
     const count = Number(value)
@@ -32,7 +33,6 @@ export const subscribe: RunnerOf<'subscribe'> = function* (host, call, { sql: te
     options[name] = count
   }
   yield* readBarrier(host.group, call.options)
-  const { environment } = call
   const { dialect, database } = environment
   const choice = dialect === 'postgres' ? { dialect, database } : {}
   let namespace: string | undefined

@@ -24,13 +24,13 @@ import { createTableLike } from './table-like.ts'
 import { createTable } from './tables.ts'
 
 /** The runner of every CREATE TABLE. */
-export const createAnyTable: RunnerOf<'create table', WriteDeps> = (host, call, statement, deps) => {
+export const createAnyTable: RunnerOf<'create table', WriteDeps> = (call, statement, deps) => {
   const { contents, likes, partitionOf } = statement
-  if (partitionOf !== undefined) return createPartition(deps, call, statement, partitionOf)
-  if (likes !== undefined) return createTableLike(host, call, likes)
-  if (contents === undefined) return createTable(host, call, statement)
+  if (partitionOf !== undefined) return createPartition(call, statement, partitionOf)
+  if (likes !== undefined) return createTableLike(call, likes)
+  if (contents === undefined) return createTable(call, statement)
   if (call.environment.clusterVersion < TRANSACTIONS_LEVEL) throw refusal('UPGRADING')
-  return inSchemaTransaction(deps, call, (own) => createAndFill(deps, own, statement, contents))
+  return inSchemaTransaction(call, (own) => createAndFill(deps, own, statement, contents))
 }
 
 function* createAndFill(
@@ -54,7 +54,7 @@ function* createAndFill(
     ...statement.table,
     namespace: isPostgres ? schemaName(call.definitions, namespace) : namespace,
   }
-  const created = yield* createTable(deps.host, call, { ...statement, columns: columnsOf(call, contents) })
+  const created = yield* createTable(call, { ...statement, columns: columnsOf(call, contents) })
   if (!contents.hasData || transaction.state.draft === state.draft) return created
   try {
     const { count } = yield* fill(deps, call, insertOf(table, contents.query))

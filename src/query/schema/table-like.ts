@@ -16,14 +16,9 @@ import { isTable } from '../../sql/schema/definition.ts'
 import { ownedSequences } from '../../sql/schema/object-users.ts'
 import { usesGrantsIn } from '../authorization.ts'
 import type { StatementCall } from '../call.ts'
-import type { QueryHost } from '../host.ts'
 import { createTable } from './tables.ts'
 
-export function* createTableLike(
-  host: QueryHost,
-  call: StatementCall,
-  likes: readonly LikeSyntax[],
-): Pauses<StatementResult> {
+export function* createTableLike(call: StatementCall, likes: readonly LikeSyntax[]): Pauses<StatementResult> {
   let { text } = call.parsed
   const keyTexts: string[] = []
   const indexTexts: string[] = []
@@ -49,7 +44,7 @@ export function* createTableLike(
     const [keys] = parse(`CREATE TABLE copied (${keyTexts.join(', ')})`, 'postgres') as [ParsedStatement]
     const copiedKeys = (keys.statement as CreateTableSyntax).constraints
     const statement = { ...parsed.statement, copiedKeys, indexes } as CreateTableSyntax
-    return yield* createTable(host, { ...call, parsed: { ...parsed, literals } }, statement)
+    return yield* createTable({ ...call, parsed: { ...parsed, literals } }, statement)
   } catch (error) {
     // A position in the expanded text means nothing to the client.
     throw error instanceof SqlFailure ? Object.assign(error, { at: -1 }) : error

@@ -11,11 +11,9 @@ import type { Pauses } from '../../sql/expression/pauses.ts'
 import { nextVersion, type TableDefinition } from '../../sql/schema/definition.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { type StatementCall, type TransactionCall, withNewestSchema, withoutNote } from '../call.ts'
-import type { QueryHost } from '../host.ts'
 import { runAttempts } from '../runtime/attempt-loop.ts'
 import { wait } from '../runtime/driver.ts'
 import { asFinal, message } from '../runtime/outcome.ts'
-import type { ReadDeps } from '../scans/reads.ts'
 import { waitForTable } from '../write-sets/table-wait.ts'
 import { checkCanceled } from '../write-sets/work.ts'
 import { ddlContext } from './change-schema.ts'
@@ -36,14 +34,13 @@ export interface TableSteps {
 
 /** `plan` throws SqlFailure. It is called again whenever the statement has had to wait. */
 export function inTableSteps(
-  deps: ReadDeps,
   given: StatementCall,
   plan: (call: StatementCall) => TableSteps,
 ): Pauses<StatementResult> {
-  return inSchemaTransaction(deps, given, function* (call) {
+  return inSchemaTransaction(given, function* (call) {
     const { tables, steps, changesColumns } = plan(call)
     const busy = tables.find(isBeingChanged)
-    if (busy !== undefined) return yield* waitForTable(deps.host, call, busy)
+    if (busy !== undefined) return yield* waitForTable(call, busy)
     yield* requireExclusiveLocks(call, tables)
     const { rewrittenTables } = call.transaction
     const outerCount = rewrittenTables.length
@@ -94,18 +91,17 @@ function* runStep(call: TransactionCall, step: SchemaStep): Pauses<StatementResu
 
 /** The step that replaces a table by what `change` makes of its next version. It does nothing if that is the same. */
 export function tableStep(
-  host: QueryHost,
   find: (call: StatementCall) => TableDefinition,
   change: (next: TableDefinition, ddl: TableDdlContext) => TableDefinition,
   { text = '', isCascade = false } = {},
 ): SchemaStep {
   return function* (call) {
     const table = find(call)
-    const ddl = ddlContext(host, call, table)
+    const ddl = ddlContext(call, table)
     const next = nextVersion(table)
     const after = change(next, ddl)
     if (after === next) return message(text)
-    return yield* replaceTable(host, call, { ...ddl, table, after, isCascade }, () => message(text))
+    return yield* replaceTable(call, { ...ddl, table, after, isCascade }, () => message(text))
   }
 }
 

@@ -44,13 +44,12 @@ import { referencedTables } from './validation.ts'
 
 /** `parent` is given for PARTITION OF. */
 export function* createTable(
-  host: QueryHost,
   call: StatementCall,
   statement: SyntaxOf<'create table'>,
   parent?: TableDefinition,
 ): Pauses<StatementResult> {
   const { table, at } = statement
-  const { definitions } = call
+  const { host, definitions } = call
   const namespace = creationNamespace(call, table, at)
   const namespaceName = namespace.name
   const isPostgres = call.environment.dialect === 'postgres'
@@ -61,7 +60,7 @@ export function* createTable(
       : known === null && definitions.isTaken(namespaceName, table)
   ) {
     if (!statement.ifNotExists) throw new SqlFailure('NAME_TAKEN', [table.name], table.at)
-    return yield* skipRelation(host, call, namespaceName, table.name)
+    return yield* skipRelation(call, namespaceName, table.name)
   }
   const kind = newTableKind(statement, call.actor, namespaceName)
   // R7: members of the previous cluster version do not support these kinds of tables.
@@ -70,7 +69,7 @@ export function* createTable(
     throw refusal('UPGRADING')
   if (parent !== undefined && kind !== 'shared')
     throw new SqlFailure('NOT_SUPPORTED', [`a ${kind.toUpperCase()} table as a partition`, ''], at)
-  const ddl = ddlContext(host, call, null)
+  const ddl = ddlContext(call, null)
   const after = newTable(statement, kind, namespace, ddl, known?.id ?? 0, parent)
   checkStorage(host, after, at)
   if (known !== null) {
@@ -79,17 +78,17 @@ export function* createTable(
       throw new SqlFailure('TABLE_EXISTS', [known.namespace, known.name], table.at)
     }
     const exists = message(`Table ${known.namespace}.${known.name} already exists (IF NOT EXISTS)`)
-    return yield* confirmSchema(host, call, (newest) => newest.table(namespaceName, table.name), exists)
+    return yield* confirmSchema(call, (newest) => newest.table(namespaceName, table.name), exists)
   }
   const created = message(
     `${kind[0]?.toUpperCase()}${kind.slice(1)} table ${after.namespace}.${after.name} created successfully`,
   )
   const change = { id: 0, before: 0, after, isEmptied: false, isEmpty: false }
-  const tables = [change, ...(yield* referencedTables(host, call, after))]
-  return yield* changeSchema(host, call, { tables, objects: ddl.effects.objects }, created)
+  const tables = [change, ...(yield* referencedTables(call, after))]
+  return yield* changeSchema(call, { tables, objects: ddl.effects.objects }, created)
 }
 
-export const dropTable: RunnerOf<'drop table'> = function* (host, call, statement) {
+export const dropTable: RunnerOf<'drop table'> = function* (call, statement) {
   const { tableKind, tables, ifExists } = statement
   const isMissing = (name: QualifiedName): boolean => ifExists && lookUpRelation(call, name) === null
   const missing = tables.filter(isMissing)
@@ -112,15 +111,15 @@ export const dropTable: RunnerOf<'drop table'> = function* (host, call, statemen
   if (missing.length > 0) {
     const anyExists = (definitions: Definitions): boolean =>
       missing.some((name) => lookUpRelation({ ...call, definitions }, name) !== null)
-    if (found.size === 0) return yield* confirmSchema(host, call, anyExists, message(skipped.join('; ')))
-    yield* confirmNewest(host, call, anyExists)
+    if (found.size === 0) return yield* confirmSchema(call, anyExists, message(skipped.join('; ')))
+    yield* confirmNewest(call, anyExists)
   }
   const hasDependents = change.objects.length > 0 || change.tables.length > found.size
-  const proposed = hasDependents ? change : { tables: tableDrops(host, [...found]) }
-  const earlier = yield* proposeChange(host, call, proposed)
+  const proposed = hasDependents ? change : { tables: tableDrops(call.host, [...found]) }
+  const earlier = yield* proposeChange(call, proposed)
   if (typeof earlier !== 'string') return earlier
   const dropped = [...found].map(({ id, namespace, name }) => {
-    const job = host.group.state.tables.maintenance.cleanupOf(id)
+    const job = call.host.group.state.tables.maintenance.cleanupOf(id)
     return `Table ${namespace}.${name} dropped successfully${job === '' ? '' : `. Cleanup job: ${job}`}`
   })
   return message([...dropped, ...skipped].join('; '))
@@ -139,17 +138,13 @@ export function tableDrops(host: QueryHost, tables: readonly TableDefinition[]):
 }
 
 /** Each table gets a new id, so the time does not depend on the number of rows. */
-export function truncate(
-  host: QueryHost,
-  call: StatementCall,
-  statement: SyntaxOf<'truncate'>,
-): Pauses<StatementResult> {
+export function truncate(call: StatementCall, statement: SyntaxOf<'truncate'>): Pauses<StatementResult> {
   const named = statement.tables.map((name) => tableOf(call, name))
   if (named.some(({ partitioning }, at) => partitioning && statement.tables[at]?.isOnly))
     throw new SqlFailure('WRONG_PARTITION_OBJECT', ['cannot truncate only a partitioned table'], statement.at)
   const tables = truncatedWith(call.definitions, named, statement.isCascade)
   const busy = [...tables].find(isBeingChanged)
-  if (busy !== undefined) return waitForTable(host, call, busy)
+  if (busy !== undefined) return waitForTable(call, busy)
   const changes = [...tables].map((table) => {
     const after = emptied(nextVersion(withRestartedVersions(table)))
     return { ...replaced(table, after), isEmptied: true }
@@ -160,5 +155,5 @@ export function truncate(
     ? [...tables].flatMap((table) => ownedSequences(call.definitions, table))
     : []
   const objects = sequences.map((sequence) => ({ oid: sequence.oid, after: restarted(sequence) }))
-  return changeSchema(host, call, { tables: changes, objects }, answer)
+  return changeSchema(call, { tables: changes, objects }, answer)
 }

@@ -17,7 +17,6 @@ import {
   type SyntaxOf,
   withNewestSchema,
 } from '../call.ts'
-import type { QueryHost } from '../host.ts'
 import { authorizeTemporary } from '../privileges/temporary-access.ts'
 import { fixHome } from '../routing/enter-home.ts'
 import { SCHEMA_CHANGE } from '../routing/home.ts'
@@ -35,9 +34,9 @@ export function mayBeTemporary<K extends StatementKind, Services>(
   nameOf: (statement: SyntaxOf<K>) => QualifiedName,
   run: RunnerOf<K, Services>,
 ): RunnerOf<K, Services> {
-  return function* (host, call, statement, ...services) {
-    if (isTemporaryTarget(call, nameOf(statement))) yield* prepareForTemporary(host, call)
-    return yield* resultOf(run(host, call, statement, ...services))
+  return function* (call, statement, ...services) {
+    if (isTemporaryTarget(call, nameOf(statement))) yield* prepareForTemporary(call)
+    return yield* resultOf(run(call, statement, ...services))
   }
 }
 
@@ -48,7 +47,7 @@ export function mayBeTemporary<K extends StatementKind, Services>(
  * Such a statement always runs in a transaction. Its ids are then reserved, so concurrent sessions do not make each
  * other plan again (Q5), and there is a commit for ON COMMIT to act on.
  */
-export function* prepareForTemporary(host: QueryHost, call: StatementCall): Pauses {
+export function* prepareForTemporary(call: StatementCall): Pauses {
   const { definitions, environment, transaction, executor, actor } = call
   if (isBuiltInTemplate(definitions, environment.database)) throw new SqlFailure('BUILT_IN_TEMPLATE')
   authorizeTemporary(actor, environment.database)
@@ -68,7 +67,7 @@ export function* prepareForTemporary(host: QueryHost, call: StatementCall): Paus
       isPlain: true,
     } as const
     const change = { namespaces: [{ name, before: 0, after }], isAuthorized: true } as const
-    yield* proposeChange(host, call, change)
+    yield* proposeChange(call, change)
   }
   throw new Restart('schema')
 }
@@ -90,14 +89,15 @@ function* reserveSchema(transaction: Transaction, given: StatementCall): Pauses 
 }
 
 /** Unlike DISCARD ALL, it is part of the transaction, and a rollback brings the objects back. */
-export function* discardTemporary(host: QueryHost, given: StatementCall): Pauses<StatementResult> {
+export function* discardTemporary(given: StatementCall): Pauses<StatementResult> {
   const call = withNewestSchema(given)
+  const { host, transaction } = call
   const own = ownTemporary(call)
   const { tables, objects } = temporaryRemoval(call.definitions, own === null ? [] : [own])
   if (tables.length + objects.length > 0) {
-    if (call.transaction === null) throw new NeedsTransaction()
-    if (host.hosts.hasShards) fixHome({ host, reads: call.transaction.reads }, call, SCHEMA_CHANGE)
-    yield* proposeChange(host, call, { tables, objects, isAuthorized: true })
+    if (transaction === null) throw new NeedsTransaction()
+    if (host.hosts.hasShards) fixHome({ host, reads: transaction.reads }, call, SCHEMA_CHANGE)
+    yield* proposeChange(call, { tables, objects, isAuthorized: true })
   }
   call.session.temporaryRoutines = undefined
   return message('DISCARD TEMP')

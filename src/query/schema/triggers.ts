@@ -13,22 +13,21 @@ import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { lookUpRelation } from '../../sql/schema/resolver.ts'
 import { authorOf } from '../authorize-change.ts'
 import { type RunnerOf, type StatementCall, type SyntaxOf, tableOf } from '../call.ts'
-import type { QueryHost } from '../host.ts'
 import { message, refusal } from '../runtime/outcome.ts'
 import { waitForTable } from '../write-sets/table-wait.ts'
 import { changeSchema, ddlContext, replaced } from './change-schema.ts'
 import { confirmUnchanged } from './objects.ts'
 
-export const createTrigger: RunnerOf<'create trigger'> = (host, call, statement) => {
+export const createTrigger: RunnerOf<'create trigger'> = (call, statement) => {
   if (call.environment.clusterVersion < ROUTINES_LEVEL) throw refusal('UPGRADING')
   const author = markedAuthor(statement.marks, authorOf(call), call.definitions)
-  return changeTriggers(host, call, statement, 'created', (table) =>
-    withCreatedTrigger(table, statement, author, ddlContext(host, call, table)),
+  return changeTriggers(call, statement, 'created', (table) =>
+    withCreatedTrigger(table, statement, author, ddlContext(call, table)),
   )
 }
 
-export const alterTrigger: RunnerOf<'alter trigger'> = (host, call, statement) =>
-  changeTriggers(host, call, statement, 'altered', (table) => {
+export const alterTrigger: RunnerOf<'alter trigger'> = (call, statement) =>
+  changeTriggers(call, statement, 'altered', (table) => {
     const trigger = triggerNamed(table, statement.name)
     return withTrigger(table, trigger, {
       ...trigger,
@@ -36,20 +35,17 @@ export const alterTrigger: RunnerOf<'alter trigger'> = (host, call, statement) =
     })
   })
 
-export const dropTrigger: RunnerOf<'drop trigger'> = (host, call, statement) => {
+export const dropTrigger: RunnerOf<'drop trigger'> = (call, statement) => {
   const { name, table: wanted, ifExists } = statement
   const found = lookUpRelation(call, wanted)
   if (ifExists && (found === null || !isTable(found) || findTrigger(found, name) === undefined)) {
     const missing = `${found === null ? '' : `trigger "${name.text}" for `}relation "${wanted.name}"`
-    return confirmUnchanged(host, call, `${missing} does not exist, skipping`)
+    return confirmUnchanged(call, `${missing} does not exist, skipping`)
   }
-  return changeTriggers(host, call, statement, 'dropped', (table) =>
-    withTrigger(table, triggerNamed(table, name)),
-  )
+  return changeTriggers(call, statement, 'dropped', (table) => withTrigger(table, triggerNamed(table, name)))
 }
 
 function changeTriggers(
-  host: QueryHost,
   call: StatementCall,
   statement: SyntaxOf<'create trigger' | 'alter trigger' | 'drop trigger'>,
   verb: string,
@@ -71,7 +67,7 @@ function changeTriggers(
       ['a trigger on a partitioned table', 'create it on each partition'],
       wanted.at,
     )
-  if (isBeingChanged(table)) return waitForTable(host, call, table)
+  if (isBeingChanged(table)) return waitForTable(call, table)
   const answer = message(`Trigger ${name.text} on ${table.namespace}.${table.name} ${verb}`)
-  return changeSchema(host, call, { tables: [replaced(table, change(nextVersion(table)))] }, answer)
+  return changeSchema(call, { tables: [replaced(table, change(nextVersion(table)))] }, answer)
 }

@@ -22,14 +22,13 @@ import { allUsersOf, usersOf } from '../../sql/schema/object-users.ts'
 import type { EnumDefinition, UserTypeDefinition } from '../../sql/schema/objects.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
-import type { QueryHost } from '../host.ts'
 import { refusal } from '../runtime/outcome.ts'
 import { waitForTable } from '../write-sets/table-wait.ts'
 import { replaced } from './change-schema.ts'
 import { replaceDomain } from './domains.ts'
 import { changeObjects, confirmUnchanged } from './objects.ts'
 
-export const createType: RunnerOf<'create type'> = (host, call, statement) => {
+export const createType: RunnerOf<'create type'> = (call, statement) => {
   if ('attributes' in statement && call.environment.clusterVersion < EXTENDED_TYPES_LEVEL)
     throw refusal('UPGRADING')
   const named = newTypeName(call, statement.name)
@@ -41,18 +40,18 @@ export const createType: RunnerOf<'create type'> = (host, call, statement) => {
           statement.attributes.map((attribute) => ({ kind: 'add', ...attribute })),
           call,
         )
-  return changeObjects(host, call, { objects: [{ oid: after.oid, after }] }, `Type ${after.name} created`)
+  return changeObjects(call, { objects: [{ oid: after.oid, after }] }, `Type ${after.name} created`)
 }
 
-export const alterType: RunnerOf<'alter type'> = (host, call, { name, change }) => {
+export const alterType: RunnerOf<'alter type'> = (call, { name, change }) => {
   const old = userTypeNamed(call, name)
   const after = alteredType(call, old, change)
-  if (after === old) return confirmUnchanged(host, call, `Type ${old.name} unchanged`)
-  if (after.kind === 'domain') return replaceDomain(host, call, after)
-  if (after.kind === 'enum') return replaceEnum(host, call, old, after)
+  if (after === old) return confirmUnchanged(call, `Type ${old.name} unchanged`)
+  if (after.kind === 'domain') return replaceDomain(call, after)
+  if (after.kind === 'enum') return replaceEnum(call, old, after)
   const isCascade = change.kind === 'attributes' && change.isCascade
   const objects = [{ oid: after.oid, after }]
-  return changeObjects(host, call, { objects }, `Type ${old.name} altered`, isCascade)
+  return changeObjects(call, { objects }, `Type ${old.name} altered`, isCascade)
 }
 
 function alteredType(
@@ -72,7 +71,6 @@ function alteredType(
 
 /** P4: the types of columns and expressions carry the labels, so their definitions change in the same step. */
 function replaceEnum(
-  host: QueryHost,
   call: StatementCall,
   old: UserTypeDefinition,
   after: EnumDefinition,
@@ -80,7 +78,7 @@ function replaceEnum(
   const { definitions } = call
   const users = tablesUsing(definitions, old.oid)
   const busy = users.find(isBeingChanged)
-  if (busy !== undefined) return waitForTable(host, call, busy)
+  if (busy !== undefined) return waitForTable(call, busy)
   const type = enumTypeOf(after)
   const tables = users.map((table) => replaced(table, tableWithEnum(nextVersion(table), type)))
   const views = viewsUsing(definitions, old.oid).map((view) => ({
@@ -97,5 +95,5 @@ function replaceEnum(
     oid: object.oid,
     after: object,
   }))
-  return changeObjects(host, call, { tables, objects }, `Type ${old.name} altered`)
+  return changeObjects(call, { tables, objects }, `Type ${old.name} altered`)
 }

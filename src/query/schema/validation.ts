@@ -53,11 +53,11 @@ interface TableChange extends Pick<TableDdlContext, 'hasRows' | 'effects' | 'inp
 
 /** Replaces the definition. `resultOfVersion` gets the new version once the whole change is in force. */
 export function* replaceTable(
-  host: QueryHost,
   call: StatementCall,
   { table, after: planned, hasRows, effects, inputs, isCascade = false, inTransaction }: TableChange,
   resultOfVersion: (version: number) => StatementResult,
 ): Pauses<StatementResult> {
+  const { host } = call
   if (planned.defersKeys && call.environment.clusterVersion < ROUTINES_LEVEL) throw refusal('UPGRADING')
   const { isRewritten } = effects
   const objects = [...effects.objects, ...viewsLosingKey(call, table, planned, isCascade)]
@@ -73,12 +73,12 @@ export function* replaceTable(
     isCascade,
   )
   const after = change.tables.find(({ id }) => id === table.id)?.after ?? planned
-  const parents = yield* referencedTables(host, call, after)
+  const parents = yield* referencedTables(call, after)
   const convertsRows = hasRows && (isRewritten || effects.narrowings.size > 0)
   if (call.transaction !== null || (!convertsRows && unvalidatedOf(after).length === 0)) {
     const rewrite = convertsRows && { rewrite: { table, effects, inputs } }
     const tables = [...change.tables, ...parents]
-    return yield* changeSchema(host, call, { ...change, tables, ...rewrite }, resultOfVersion(after.version))
+    return yield* changeSchema(call, { ...change, tables, ...rewrite }, resultOfVersion(after.version))
   }
   const needsNewIndex = foreignKeysOf(after).some(
     (key) =>
@@ -98,8 +98,8 @@ export function* replaceTable(
     throw refusal('UPGRADING')
   }
   if (host.group.state.engineLevel < ATOMIC_SCHEMA_LEVEL)
-    return yield* addConstraintAtLevel9(host, call, table, after, resultOfVersion)
-  const job = yield* proposeChange(host, call, {
+    return yield* addConstraintAtLevel9(call, table, after, resultOfVersion)
+  const job = yield* proposeChange(call, {
     tables: [replaced(table, { ...table, pending: after }), ...parents],
   })
   if (typeof job !== 'string') return job
@@ -132,15 +132,14 @@ function mustWaitForWriters(table: TableDefinition, after: TableDefinition): boo
 
 /** P12: new versions of the tables that the new foreign keys of `table` reference. */
 export function* referencedTables(
-  host: QueryHost,
   call: StatementCall,
   table: TableDefinition,
 ): Pauses<readonly TableReplacement[]> {
   const parents = newParentsOf(call.definitions, table)
-  if (foreignKeysOf(table).length > 0 && host.group.state.engineLevel < TRANSACTIONS_LEVEL)
+  if (foreignKeysOf(table).length > 0 && call.host.group.state.engineLevel < TRANSACTIONS_LEVEL)
     throw refusal('UPGRADING')
   const busy = parents.find(isBeingChanged)
-  if (busy !== undefined) return yield* waitForTable(host, call, busy)
+  if (busy !== undefined) return yield* waitForTable(call, busy)
   return parents.map((parent) => replaced(parent, nextVersion(parent)))
 }
 
@@ -164,7 +163,6 @@ export function* awaitJob(host: QueryHost, caller: WaitingCaller, id: string): P
  * one of them and changes nothing else, so all others are refused.
  */
 function* addConstraintAtLevel9(
-  host: QueryHost,
   call: StatementCall,
   table: TableDefinition,
   after: TableDefinition,
@@ -181,14 +179,14 @@ function* addConstraintAtLevel9(
     throw new StatementFailure(new SqlFailure('NEEDS_ATOMIC_CHANGES', [what]))
   }
   const find = (): FoundConstraint | null =>
-    findSame(host.group.state.tables.definitions.tableById(table.id), added)
+    findSame(call.host.group.state.tables.definitions.tableById(table.id), added)
   const isOver = (): boolean => {
     const found = find()
     return found === null || !isUnvalidated(found.constraint)
   }
-  const earlier = yield* proposeChange(host, call, { tables: [replaced(table, after)] })
+  const earlier = yield* proposeChange(call, { tables: [replaced(table, after)] })
   if (typeof earlier !== 'string') return earlier
-  yield* poll(host.clock, call, isOver)
+  yield* poll(call.host.clock, call, isOver)
   function* conclude(): Pauses<StatementResult> {
     const found = find()
     if (found === null)
@@ -201,7 +199,7 @@ function* addConstraintAtLevel9(
     let { version } = current
     try {
       const tables = [replaced(current, { ...tidied, version: version + 1 })]
-      if (tidied !== current && typeof (yield* proposeChange(host, call, { tables })) === 'string') version++
+      if (tidied !== current && typeof (yield* proposeChange(call, { tables })) === 'string') version++
     } catch (thrown) {
       // The outcome is decided, whether or not this last step succeeds: only a ready constraint is enforced.
       const isOvertaken = thrown instanceof Restart && find()?.current.version !== current.version

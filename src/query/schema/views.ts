@@ -30,7 +30,6 @@ import { isTemporaryNamespace } from '../../sql/schema/temporary.ts'
 import { authorOf } from '../authorize-change.ts'
 import type { RunnerOf, StatementCall, SyntaxOf } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
-import type { QueryHost } from '../host.ts'
 import { message, refusal } from '../runtime/outcome.ts'
 import { notice } from '../runtime/reports.ts'
 import { changeSchema, confirmSchema, replaced } from './change-schema.ts'
@@ -39,12 +38,8 @@ import { prepareForTemporary } from './temporary-objects.ts'
 /** The most views that a message names. */
 const LISTED = 20
 
-export function createView(
-  host: QueryHost,
-  call: StatementCall,
-  statement: SyntaxOf<'create view'>,
-): Pauses<StatementResult> {
-  const { definitions, environment } = call
+export function createView(call: StatementCall, statement: SyntaxOf<'create view'>): Pauses<StatementResult> {
+  const { host, definitions, environment } = call
   const { dialect } = environment
   if (environment.clusterVersion < POSTGRES_LEVEL) throw refusal('UPGRADING')
   const { name, at } = statement.view
@@ -55,7 +50,7 @@ export function createView(
   const { hasSideEffects, ...query } = defineView(statement, call, known, new GatewayContext(host, call))
   const oids = query.dependsOn.map(({ oid }) => oid)
   if (!isTemporaryNamespace(namespace) && temporaryAmong(definitions, oids) !== undefined)
-    return createAsTemporary(host, call, statement)
+    return createAsTemporary(call, statement)
   if (known === null) checkNewName(call, namespace, { text: name, at })
   // Routines have an author, and so do the views that use them or have side effects.
   const hasAuthor =
@@ -77,41 +72,35 @@ export function createView(
   const answer = message(
     `View ${namespace}.${after.name} ${known === null ? 'created' : 'replaced'} successfully`,
   )
-  return changeSchema(host, call, { objects: [{ oid: after.oid, after }] }, answer)
+  return changeSchema(call, { objects: [{ oid: after.oid, after }] }, answer)
 }
 
 /** F11: a view that uses a temporary object is temporary itself. */
 function* createAsTemporary(
-  host: QueryHost,
   call: StatementCall,
   statement: SyntaxOf<'create view'>,
 ): Pauses<StatementResult> {
   const view = temporaryName(statement.view)
-  yield* prepareForTemporary(host, call)
-  yield* createView(host, call, { ...statement, view })
+  yield* prepareForTemporary(call)
+  yield* createView(call, { ...statement, view })
   const text = `view "${view.name}" will be a temporary view`
   return message(text, notice(text))
 }
 
 export function alterView(
-  host: QueryHost,
   call: StatementCall,
   { view: name, ifExists, change }: SyntaxOf<'alter view'>,
 ): Pauses<StatementResult> {
   const find = (definitions: Definitions): unknown => lookUpRelation({ ...call, definitions }, name)
   if (ifExists && find(call.definitions) === null)
-    return confirmSchema(host, call, find, message(`View ${name.name} does not exist (skipped)`))
+    return confirmSchema(call, find, message(`View ${name.name} does not exist (skipped)`))
   const view = viewNamed(call, name)
   const answer = message(`View ${view.namespace}.${view.name} altered successfully`)
   const objects = [{ oid: view.oid, after: altered(call, view, change) }]
-  return changeSchema(host, call, { objects }, answer)
+  return changeSchema(call, { objects }, answer)
 }
 
-export const dropView: RunnerOf<'drop view'> = (
-  host,
-  call,
-  { views: names, ifExists, isCascade, isRestrict },
-) => {
+export const dropView: RunnerOf<'drop view'> = (call, { views: names, ifExists, isCascade, isRestrict }) => {
   const existing = (definitions: Definitions): readonly QualifiedName[] =>
     names.filter((name) => lookUpRelation({ ...call, definitions }, name) !== null)
   const views = [
@@ -119,7 +108,7 @@ export const dropView: RunnerOf<'drop view'> = (
   ]
   if (views.length === 0) {
     const skipped = message(`View ${names.map(({ name }) => name).join(', ')} does not exist (skipped)`)
-    return confirmSchema(host, call, (definitions) => existing(definitions).length, skipped)
+    return confirmSchema(call, (definitions) => existing(definitions).length, skipped)
   }
   const objects = views.map(({ oid }) => ({ oid, after: null }))
   const dropped = new Set(views)
@@ -135,7 +124,7 @@ export const dropView: RunnerOf<'drop view'> = (
     views.every(({ oid }) => queriesUsing(call.definitions, oid).length === 0)
   const change = isLenient ? { objects } : withDependents(call.definitions, { objects }, isCascade)
   const warning = isLenient && users.length > 0 ? `. These views no longer work: ${listed(users)}` : ''
-  return changeSchema(host, call, change, message(`View ${listed(views)} dropped successfully${warning}`))
+  return changeSchema(call, change, message(`View ${listed(views)} dropped successfully${warning}`))
 }
 
 /**

@@ -16,7 +16,8 @@ import { wait } from '../runtime/driver.ts'
 import { message } from '../runtime/outcome.ts'
 import { readBarrier } from '../waits.ts'
 
-export const analyze: RunnerOf<'vacuum' | 'analyze'> = function* ({ hosts, clock }, call, statement) {
+export const analyze: RunnerOf<'vacuum' | 'analyze'> = function* (call, statement) {
+  const { hosts, clock } = call.host
   const { definitions, environment, actor, options, control } = call
   // For this role, a hidden table must fail like a missing one.
   if (!sharesDatabase(actor, canonicalDatabase(environment.database)))

@@ -5,7 +5,7 @@ import type { RunnerOf, StatementCall, SyntaxOf } from '../call.ts'
 import { wait } from '../runtime/driver.ts'
 import { message } from '../runtime/outcome.ts'
 
-export const discardAll: RunnerOf<'discard all'> = function* (_host, { session }) {
+export const discardAll: RunnerOf<'discard all'> = function* ({ session }) {
   session.set('role', null, false)
   session.resetAll()
   session.sequenceValues.clear()

@@ -25,7 +25,7 @@ const oidsOfView = foldViews<readonly number[]>(
   (inputs, { oid }) => [...new Set([oid, ...inputs.flat()])],
 )
 
-export const lockTable: RunnerOf<'lock table'> = function* (host, call, statement) {
+export const lockTable: RunnerOf<'lock table'> = function* (call, statement) {
   const { tables, mode, isNowait } = statement
   if (call.transaction === null) throw new SqlFailure('BLOCK_REQUIRED', ['LOCK TABLE'])
   const oids = tables.flatMap((name) => oidsOf(call, name))
@@ -44,7 +44,7 @@ export const lockTable: RunnerOf<'lock table'> = function* (host, call, statemen
     if (mode === 'single') return [shared, { name: `${shared.name}+`, mode: 'exclusive' }]
     return [mode === 'exclusive' ? objectLock(oid, mode) : shared]
   })
-  if (host.hosts.hasShards) {
+  if (call.host.hosts.hasShards) {
     const relations = oids
       .flatMap((oid) => call.definitions.tableByOid(oid) ?? [])
       .map((relation) => ({ relation, use: 'lock', at: -1 }) as const)
@@ -62,7 +62,7 @@ export const lockTable: RunnerOf<'lock table'> = function* (host, call, statemen
   const now = { ...call, definitions: call.tables.definitions }
   if (tables.some((name) => lookUpRelation(now, name) !== lookUpRelation(call, name)))
     throw new Restart('schema')
-  if (hasOutdatedGrants(call.actor, host.hosts.tables.definitions)) throw new Restart('privileges')
+  if (hasOutdatedGrants(call.actor, call.host.hosts.tables.definitions)) throw new Restart('privileges')
   return message('LOCK TABLE')
 }
 

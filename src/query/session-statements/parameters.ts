@@ -22,12 +22,12 @@ export function setOffset(
   session.set('timezone', zoneOfInterval(interval, unit), isLocal)
 }
 
-export const showParameter: RunnerOf<'show parameter'> = (_host, call, { name }) => {
+export const showParameter: RunnerOf<'show parameter'> = (call, { name }) => {
   const value = call.session.show(name)
   return answerOf(call, { [SETTINGS.get(name.toLowerCase())?.name ?? name]: 'text' }, [[value]])
 }
 
-export const showAll: RunnerOf<'show all'> = (_host, call) => {
+export const showAll: RunnerOf<'show all'> = (call) => {
   const rows = call.session.listSettings().map(({ name, shown, description }) => [name, shown, description])
   return answerOf(call, { name: 'text', setting: 'text', description: 'text' }, rows)
 }

@@ -19,7 +19,7 @@ import { workOf } from '../write-sets/work.ts'
 
 const DONE = 'SET CONSTRAINTS'
 
-export const setConstraints: RunnerOf<'set constraints'> = function* (_host, call, { names, isDeferred }) {
+export const setConstraints: RunnerOf<'set constraints'> = function* (call, { names, isDeferred }) {
   const { transaction } = call
   const keys = names?.flatMap((name) => keysNamed(call, name, isDeferred))
   if (transaction === null) {

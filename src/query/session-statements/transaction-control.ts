@@ -22,11 +22,11 @@ export const unpairedBegin: RunnerOf<'begin'> = () => {
   throw new StatementFailure(new SqlFailure('OPEN_TRANSACTION'))
 }
 
-export const unpairedRollback: RunnerOf<'rollback'> = (_host, _call, { at }) => {
+export const unpairedRollback: RunnerOf<'rollback'> = (_call, { at }) => {
   throw new StatementFailure(new SqlFailure('NO_TRANSACTION', ['ROLLBACK'], at))
 }
 
-export const commit: RunnerOf<'commit'> = function* (_host, call, { at }) {
+export const commit: RunnerOf<'commit'> = function* (call, { at }) {
   const { transaction, session, options } = call
   if (transaction === null) throw new StatementFailure(new SqlFailure('NO_TRANSACTION', ['COMMIT'], at))
   if (session.blockActor === null || !isUnchanged(session.blockActor, options.principal))

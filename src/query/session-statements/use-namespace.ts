@@ -8,7 +8,7 @@ import { mayEnterDatabase } from '../authorization.ts'
 import type { RunnerOf } from '../call.ts'
 import { message } from '../runtime/outcome.ts'
 
-export const useNamespace: RunnerOf<'use namespace'> = (_host, call, { name: { text } }) => {
+export const useNamespace: RunnerOf<'use namespace'> = (call, { name: { text } }) => {
   const namespace = namespaceNamed(call, text)
   const isClassic = call.environment.dialect === 'classic'
   if (

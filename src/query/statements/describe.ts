@@ -67,9 +67,7 @@ export class Describer {
 
   *#byRunning(call: StatementCall, known: Omit<Description, 'columns'>): Pauses<Description> {
     const { statement } = call.parsed
-    const result = yield* resultOf(
-      specOf(statement).run(this.#services.host, call, statement, this.#services),
-    )
+    const result = yield* resultOf(specOf(statement).run(call, statement, this.#services))
     return { ...known, columns: result.kind === 'rows' ? result.columns : null }
   }
 

@@ -159,7 +159,7 @@ export class StatementExecutor implements SessionExecutor {
   }
 
   routinesOf(call: StatementCall, nowMs: number): RoutineInvoker {
-    return new RoutineInvoker(this.services, call, nowMs)
+    return new RoutineInvoker(call, nowMs)
   }
 
   /** P17: if its query waits for the client to ask for rows, it keeps its settings while other statements run. */
@@ -399,7 +399,7 @@ export class StatementExecutor implements SessionExecutor {
     const own = effective.parsed.statement
     const { run, changes, changesCatalog, isRead } = specOf(own)
     if (changes === 'schema' || changesCatalog) this.#noteCatalogStatement()
-    const work = run(this.#host, changes === 'schema' ? withNewestSchema(call) : call, own, this.services)
+    const work = run(changes === 'schema' ? withNewestSchema(call) : call, own, this.services)
     const results = [isPauses(work) ? yield* work : work]
     const { note, subject } = effective
     // A commit that changes nothing leaves no audit note, so a read as another user needs its own.
@@ -502,6 +502,8 @@ export class StatementExecutor implements SessionExecutor {
     const { audit } = specOf(effective.parsed.statement)
     const note = statementNote(effective, audit, this, this.#scope.client.address ?? '')
     return {
+      host: this.#host,
+      reads: this.services.reads,
       parsed: effective.parsed,
       parameters: values,
       definitions: tables.definitions,

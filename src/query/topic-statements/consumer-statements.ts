@@ -7,7 +7,6 @@ import type { QualifiedName } from '../../sql/names/object-name.ts'
 import { findTopic } from '../../sql/schema/topics.ts'
 import { Consumption, NO_ROOM, type PolledBatch, rangeOf } from '../../topics/consumption.ts'
 import type { RunnerOf, StatementCall, StatementKind, SyntaxOf } from '../call.ts'
-import type { QueryHost } from '../host.ts'
 import { wait } from '../runtime/driver.ts'
 import { message } from '../runtime/outcome.ts'
 import { answerOf, type ColumnSpec, columnsOf } from '../system/small-answer.ts'
@@ -35,12 +34,12 @@ export function consumerColumns({ kind }: SyntaxOf<keyof typeof COLUMNS>): Resul
   return columnsOf(COLUMNS[kind])
 }
 
-function open(host: QueryHost, call: StatementCall, name: QualifiedName): Consumption {
-  return new Consumption(host, findTopic(call, name), call)
+function open(call: StatementCall, name: QualifiedName): Consumption {
+  return new Consumption(call.host, findTopic(call, name), call)
 }
 
-export const consume: RunnerOf<'consume'> = function* (host, call, statement) {
-  const consumption = open(host, call, statement.topic)
+export const consume: RunnerOf<'consume'> = function* (call, statement) {
+  const consumption = open(call, statement.topic)
   const request = { ...statement, consumer: 0 }
   const batch = yield* topicRequest<PolledBatch>((done) => consumption.consume(request, done))
   const { topic, partition, messages } = batch
@@ -54,25 +53,25 @@ export const consume: RunnerOf<'consume'> = function* (host, call, statement) {
   throw new StatementFailure(NO_ROOM)
 }
 
-export const acknowledge: RunnerOf<'ack'> = function* (host, call, statement) {
+export const acknowledge: RunnerOf<'ack'> = function* (call, statement) {
   const { topic, group, partition } = statement
-  const consumption = open(host, call, topic)
+  const consumption = open(call, topic)
   const committed = yield* topicRequest<number>((done) =>
     consumption.move('ack', { ...statement, consumer: 0 }, done),
   )
   return answerOf(call, COLUMNS.ack, [[consumption.name, group, partition, committed]])
 }
 
-export const resetConsumerGroup: RunnerOf<'reset consumer group'> = function* (host, call, statement) {
+export const resetConsumerGroup: RunnerOf<'reset consumer group'> = function* (call, statement) {
   const { kind, topic, group, partition, offset } = statement
-  const consumption = open(host, call, topic)
+  const consumption = open(call, topic)
   yield* topicRequest<number>((done) => consumption.move('reset', { ...statement, consumer: 0 }, done))
   return answerOf(call, COLUMNS[kind], [[consumption.name, group, partition, offset]])
 }
 
-export const dropConsumerGroup: RunnerOf<'drop consumer group'> = function* (host, call, statement) {
+export const dropConsumerGroup: RunnerOf<'drop consumer group'> = function* (call, statement) {
   const { topic, group, ifExists } = statement
-  const consumption = open(host, call, topic)
+  const consumption = open(call, topic)
   const partitions = yield* topicRequest<number>((done) =>
     consumption.inAllPartitions('drop', group, 0, done),
   )

@@ -28,17 +28,17 @@ import {
 } from './topic-options.ts'
 
 /** Only this statement needs the cluster version checked: the others need a topic. */
-export const createTopic: RunnerOf<'create topic'> = (host, call, statement) => {
-  if (host.group.state.engineLevel < TOPICS_LEVEL) throw refusal('UPGRADING')
+export const createTopic: RunnerOf<'create topic'> = (call, statement) => {
+  if (call.host.group.state.engineLevel < TOPICS_LEVEL) throw refusal('UPGRADING')
   const { name, ifNotExists, partitions, options, at } = statement
   const namespace = creationNamespace(call, name).name
   const known = call.definitions.topic(namespace, name.name)
   if (known !== null) {
     if (!ifNotExists) throw new SqlFailure('TOPIC_EXISTS', [topicName(known)], name.at)
-    return confirmUnchanged(host, call, `Topic ${topicName(known)} already exists (IF NOT EXISTS)`)
+    return confirmUnchanged(call, `Topic ${topicName(known)} already exists (IF NOT EXISTS)`)
   }
   checkPartitions(partitions, at)
-  const createdMs = nowMs(host)
+  const createdMs = nowMs(call.host)
   const topic: TopicDefinition = {
     kind: 'topic',
     oid: call.definitions.nextOid,
@@ -54,14 +54,14 @@ export const createTopic: RunnerOf<'create topic'> = (host, call, statement) => 
   }
   const message = `Created topic '${topicName(topic)}' with ${partitions} partition(s)`
   const objects = [{ oid: topic.oid, after: withRetention(topic, options) }]
-  return changeObjects(host, call, { objects }, message)
+  return changeObjects(call, { objects }, message)
 }
 
-export const alterTopic: RunnerOf<'alter topic'> = (host, call, { name, change, at }) => {
+export const alterTopic: RunnerOf<'alter topic'> = (call, { name, change, at }) => {
   const topic = findTopic(call, name)
   switch (change.kind) {
     case 'add source':
-      return addSource(host, call, topic, change)
+      return addSource(call, topic, change)
     case 'drop source': {
       const table = sourceTable(call, topic, change)
       const sources = topic.sources.filter((each) => each.table !== table.oid || each.op !== change.op)
@@ -69,7 +69,7 @@ export const alterTopic: RunnerOf<'alter topic'> = (host, call, { name, change, 
       if (sources.length === topic.sources.length)
         throw new SqlFailure('UNKNOWN_TOPIC_SOURCE', [topicName(topic), source], change.table.at)
       const message = `Dropped source ${source} from topic '${topicName(topic)}'`
-      return replaceTopic(host, call, { ...topic, sources }, message)
+      return replaceTopic(call, { ...topic, sources }, message)
     }
     case 'set retention': {
       if (change.options.length === 0)
@@ -79,33 +79,32 @@ export const alterTopic: RunnerOf<'alter topic'> = (host, call, { name, change, 
         limit === undefined ? 'None' : `Some(${limit})`,
       )
       const summary = `retention_seconds=${seconds}, retention_max_bytes=${bytes}`
-      return replaceTopic(host, call, after, `Updated retention for topic '${topicName(topic)}': ${summary}`)
+      return replaceTopic(call, after, `Updated retention for topic '${topicName(topic)}': ${summary}`)
     }
     case 'clear retention': {
       const { retentionSeconds: _seconds, retentionBytes: _bytes, ...after } = topic
-      return replaceTopic(host, call, after, `Cleared retention for topic '${topicName(topic)}'`)
+      return replaceTopic(call, after, `Cleared retention for topic '${topicName(topic)}'`)
     }
   }
 }
 
-export const clearTopic: RunnerOf<'clear topic'> = (host, call, { name }) => {
+export const clearTopic: RunnerOf<'clear topic'> = (call, { name }) => {
   const topic = findTopic(call, name)
   const after = { ...topic, clears: topic.clears + 1 }
-  return replaceTopic(host, call, after, `Cleared topic '${topicName(topic)}'`)
+  return replaceTopic(call, after, `Cleared topic '${topicName(topic)}'`)
 }
 
-export const dropTopic: RunnerOf<'drop topic'> = (host, call, { name, ifExists }) => {
+export const dropTopic: RunnerOf<'drop topic'> = (call, { name, ifExists }) => {
   if (ifExists && lookUpTopic(call, name) === null) {
     const message = `Topic '${searchedName(call, name)}.${name.name}' does not exist (skipped)`
-    return confirmUnchanged(host, call, message)
+    return confirmUnchanged(call, message)
   }
   const topic = findTopic(call, name)
   const objects = [{ oid: topic.oid, after: null }]
-  return changeObjects(host, call, { objects }, `Dropped topic '${topicName(topic)}'`)
+  return changeObjects(call, { objects }, `Dropped topic '${topicName(topic)}'`)
 }
 
 function addSource(
-  host: QueryHost,
   call: StatementCall,
   topic: TopicDefinition,
   change: Extract<TopicChange, { readonly kind: 'add source' }>,
@@ -118,8 +117,8 @@ function addSource(
       'add each partition',
     ])
   // A pending change may drop or retype a column of the filter.
-  if (isBeingChanged(table)) return waitForTable(host, call, table)
-  const ddl = ddlContext(host, call, table)
+  if (isBeingChanged(table)) return waitForTable(call, table)
+  const ddl = ddlContext(call, table)
   const source: TopicSource = {
     table: table.oid ?? 0,
     op,
@@ -130,7 +129,7 @@ function addSource(
   const known = topic.sources.find((each) => each.table === table.oid && each.op === op)
   if (known !== undefined) {
     if (!isSameSource(topic, known, source)) throw new SqlFailure('TOPIC_SOURCE_DIFFERS', [name, text])
-    return confirmUnchanged(host, call, `Route for ${text} already exists in topic '${name}'`)
+    return confirmUnchanged(call, `Route for ${text} already exists in topic '${name}'`)
   }
   // The commit would publish the earlier changes too, and cannot publish staged rows at all (P23).
   if (call.transaction?.state.writeSet.has(table.id)) {
@@ -146,7 +145,7 @@ function addSource(
       'tableTopics',
     ])
   const after = { ...topic, sources: [...topic.sources, source] }
-  return replaceTopic(host, call, after, `Added source ${text} to topic '${name}'`)
+  return replaceTopic(call, after, `Added source ${text} to topic '${name}'`)
 }
 
 /** As in KalamDB, `classic` looks for an unqualified table in the namespace of the topic. */
@@ -171,14 +170,9 @@ function isSameSource(topic: TopicDefinition, a: TopicSource, b: TopicSource): b
   return encode(a).equals(encode(b))
 }
 
-function replaceTopic(
-  host: QueryHost,
-  call: StatementCall,
-  topic: TopicDefinition,
-  message: string,
-): Pauses<StatementResult> {
-  const after = { ...topic, updatedMs: nowMs(host) }
-  return changeObjects(host, call, { objects: [{ oid: topic.oid, after }] }, message)
+function replaceTopic(call: StatementCall, topic: TopicDefinition, message: string): Pauses<StatementResult> {
+  const after = { ...topic, updatedMs: nowMs(call.host) }
+  return changeObjects(call, { objects: [{ oid: topic.oid, after }] }, message)
 }
 
 function nowMs({ group }: QueryHost): number {

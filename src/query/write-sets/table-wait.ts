@@ -13,8 +13,8 @@ import { Restart } from '../runtime/outcome.ts'
 import { poll } from '../waits.ts'
 
 /** Q18: waits for another statement's change of `table` to end, then has the statement planned again. */
-export function* waitForTable(host: QueryHost, call: StatementCall, table: TableDefinition): Pauses<never> {
-  yield* waitForChangeOf(host, call, table)
+export function* waitForTable(call: StatementCall, table: TableDefinition): Pauses<never> {
+  yield* waitForChangeOf(call.host, call, table)
   throw new Restart('schema')
 }
 

@@ -23,7 +23,7 @@ function write(tag: string): StatementSpec {
     ...QUERY,
     changes: 'rows',
     countedTag: ({ count }) => `${tag} ${count}`,
-    run: (_host, call, _statement, { dispatcher }) => dispatcher.write(call),
+    run: (call, _statement, { dispatcher }) => dispatcher.write(call),
   }
 }
 
@@ -34,7 +34,7 @@ export const DATA_ROWS = {
     countedTag: ({ count }) => `SELECT ${count}`,
     isRead: true,
     mayPause: true,
-    run: (_host, call, _statement, { dispatcher }) => dispatcher.query(call),
+    run: (call, _statement, { dispatcher }) => dispatcher.query(call),
   },
   insert: write('INSERT 0'),
   update: write('UPDATE'),
@@ -48,7 +48,7 @@ export const DATA_ROWS = {
     takesSnapshot: true,
     isRead: true,
     placement: 'by names',
-    run: (_host, call, _statement, { dispatcher }) => dispatcher.explain(call),
+    run: (call, _statement, { dispatcher }) => dispatcher.explain(call),
   },
   // It has the tag and the changes of its inner statement, which is authorized and run as the target user's.
   'execute as': {
@@ -98,7 +98,7 @@ export const DATA_ROWS = {
     refusedIn: ['request'],
     // Its own error says more than that of a batch.
     fitsBatch: true,
-    run: (_host, _call, { what, hint, at }) => {
+    run: (_call, { what, hint, at }) => {
       throw new SqlFailure('NOT_SUPPORTED', [what, hint], at)
     },
   },

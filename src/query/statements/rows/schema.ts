@@ -76,10 +76,8 @@ export const SCHEMA_ROWS = {
     byGrants: 'anywhere',
     transaction: 'forbidden',
     audit: BY_NAME,
-    run: (host, call, statement, services) =>
-      withNamedOwner(host, call, statement.owner, (own) =>
-        createDatabase(host, call, { ...statement, ...own }, services),
-      ),
+    run: (call, statement) =>
+      withNamedOwner(call, statement.owner, (own) => createDatabase(call, { ...statement, ...own })),
   },
   'drop database': {
     role: ['dba', 'DROP DATABASE'],
@@ -94,10 +92,8 @@ export const SCHEMA_ROWS = {
     ...GRANTABLE,
     tag: 'CREATE SCHEMA',
     audit: { ...BY_NAME, of: 'schema' },
-    run: (host, call, statement) =>
-      withNamedOwner(host, call, statement.owner, (own) =>
-        createNamespace(host, call, { ...statement, ...own }),
-      ),
+    run: (call, statement) =>
+      withNamedOwner(call, statement.owner, (own) => createNamespace(call, { ...statement, ...own })),
   },
   'alter namespace': {
     role: ['dba', 'namespace operations'],

@@ -4,7 +4,6 @@ import type { StatementResult } from '../../../api/sql.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { notify } from '../../../sql/expression/gateway-state.ts'
 import type { StatementCall, SyntaxOf } from '../../call.ts'
-import type { QueryHost } from '../../host.ts'
 import { LOCKING_PRIVILEGES } from '../../privileges/object-access.ts'
 import { message } from '../../runtime/outcome.ts'
 import { set } from '../../schema/session-settings.ts'
@@ -36,7 +35,7 @@ function immediate<S>(
   tag: string | ((statement: S) => string),
   act?: (call: StatementCall, statement: S) => void,
 ) {
-  const run = (_host: QueryHost, call: StatementCall, statement: S): StatementResult => {
+  const run = (call: StatementCall, statement: S): StatementResult => {
     act?.(call, statement)
     return message(typeof tag === 'string' ? tag : tag(statement))
   }
@@ -136,7 +135,7 @@ export const SESSION_ROWS = {
   fetch: {
     ...connectionAction('FETCH'),
     tag: fetchTag,
-    run: (_host, _call, statement) => refuseInRequest(fetchTag(statement)),
+    run: (_call, statement) => refuseInRequest(fetchTag(statement)),
   },
   close: {
     ...UTILITY,
