@@ -528,6 +528,8 @@ export const limits = {
   fileOwners: 250,
   /** Estimated CPU cost above which a SQL write runs in time slices on its gateway node, or else waits for its turn. */
   sqlCheapWriteCost: 10_000_000, // Q21
+  /** Estimated CPU cost above which a SQL write or commit in the `postgres` dialect is applied in steps. */
+  sqlLayerCost: 200_000_000, // L4
   /** Estimated CPU cost of the expensive SQL writes that a node sends at once. A larger one is sent alone. */
   sqlWritesInFlightCost: 100_000_000, // Q21
   /**

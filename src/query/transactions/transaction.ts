@@ -87,6 +87,8 @@ export class Transaction implements ReadingTransaction {
   isExactCopy = false
   /** The highest of its statements. */
   rowLimit: RowLimitName = 'sqlChangedRows'
+  /** L4: its commit may use a layer, because the dialect, role and cluster version of a statement have allowed that. */
+  mayUseLayer = false
   /** F7: a large statement is writing this table, and could not tell the rows of a nested write from its own. */
   batchedTable: TableDefinition | null = null
   /** F16, F23: these tables have only some of their rows, or other columns than their parent or partitions. */
