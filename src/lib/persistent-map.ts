@@ -20,10 +20,17 @@ export class PersistentMap<V> {
     this.#root = root
   }
 
+  /** The keys must be distinct and sorted. */
+  static ofSorted<V>(entries: readonly MapEntry<V>[]): PersistentMap<V> {
+    const build = (from: number, to: number): Tree<V> => {
+      const at = (from + to) >> 1
+      return from === to ? null : joined(build(from, at), entries[at] as MapEntry<V>, build(at + 1, to))
+    }
+    return new PersistentMap(build(0, entries.length))
+  }
+
   get(key: string): V | undefined {
-    let node = this.#root
-    while (node !== null && node.key !== key) node = key < node.key ? node.left : node.right
-    return node?.value
+    return find(this.#root, key)?.value
   }
 
   with(key: string, value: V): PersistentMap<V> {
@@ -54,6 +61,22 @@ export class PersistentMap<V> {
     return new PersistentMap(merge(this.#root, 0, keys.length))
   }
 
+  /**
+   * The entries that differ from those of `older`, in key order, or null if that has a key which this map lacks. The
+   * work is in proportion to the nodes that the two do not share.
+   */
+  changesSince(older: PersistentMap<V>): MapEntry<V>[] | null {
+    const changes: MapEntry<V>[] = []
+    let isSuperset = true
+    eachUnshared(older.#root, this.#root, (_, same) => {
+      isSuperset &&= same !== null
+    })
+    eachUnshared(this.#root, older.#root, (node, same) => {
+      if (same === null || same.value !== node.value) changes.push(node)
+    })
+    return isSuperset ? changes : null
+  }
+
   /** The entries with from <= key < to. A null `to` means no bound. */
   *range(from = '', to: string | null = null, isReverse = false): Generator<MapEntry<V>, undefined> {
     const path: TreeNode<V>[] = []
@@ -71,6 +94,26 @@ export class PersistentMap<V> {
       }
     }
   }
+}
+
+function find<V>(root: Tree<V>, key: string): Tree<V> {
+  let node = root
+  while (node !== null && node.key !== key) node = key < node.key ? node.left : node.right
+  return node
+}
+
+/** Visits the nodes that are not part of `other` in key order, each with the node that has its key there. */
+function eachUnshared<V>(
+  node: Tree<V>,
+  other: Tree<V>,
+  visit: (node: TreeNode<V>, same: Tree<V>) => void,
+): void {
+  if (node === null) return
+  const same = find(other, node.key)
+  if (same === node) return
+  eachUnshared(node.left, other, visit)
+  visit(node, same)
+  eachUnshared(node.right, other, visit)
 }
 
 function inserted<V>(node: Tree<V>, key: string, value: V): TreeNode<V> {

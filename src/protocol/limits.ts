@@ -35,6 +35,8 @@ export const limits = {
   sqlChangedBytes: 16 * MiB,
   /** Rows of a table that a large transaction copies without `LOCK TABLE`. */
   sqlCopiedRows: 100_000, // P23
+  /** Memory of a transaction's changes above which they move to a temporary file, in the `postgres` dialect. */
+  sqlWriteSetBytes: 8 * MiB, // L1
   /** Memory of one query. Sorts, groupings and joins spill to disk to stay within it. */
   queryBytes: 64 * MiB,
   /** Permanent tables in a cluster. The role `user` can use half of this limit. */

@@ -40,6 +40,8 @@ export interface DiskFile {
    * `mayBlock` the caller limits the waiting, and the disk does not decline to protect the event loop.
    */
   readNow(offset: number, into: Buffer, mayBlock?: boolean): ReadNow
+  /** Like readNow() with `mayBlock`, for a caller that cannot turn to read(). Returns false if the read has failed. */
+  readBlocking(offset: number, into: Buffer): boolean
   /** Asks the OS to read ahead for a later readNow(). It is only a hint, and has no completion callback. */
   readAhead(offset: number, length: number): void
   write(offset: number, chunks: readonly Buffer[], done: Callback): void

@@ -77,7 +77,10 @@ export class CommitForecast {
         this.#charge(VALUE_CHECK, entered.filter(({ index }) => isDeferrable(index.definition)).length)
     const { cost, heldBytes } = this.#meter
     this.#share = shareOf({ cost: cost + this.#added.cost, bytes: heldBytes + this.#added.bytes })
-    if (this.#writeSet.has(table.id)) this.#addNewEntries(table, changes)
+    // L1: beyond one command the forecast decides nothing, and looking up spilled entries is slow.
+    const { changedRows } = this.#writeSet.writesOf(table.id)
+    if (this.#writeSet.has(table.id) && changedRows <= limits.sqlCommitRows)
+      this.#addNewEntries(table, changes)
   }
 
   #addNewEntries(table: TableDefinition, changes: readonly IndexedChange[]): void {

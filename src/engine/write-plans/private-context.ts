@@ -5,6 +5,7 @@
 
 import { type ByteString, copyToKeep } from '../../lib/bytes.ts'
 import { FILES_LEVEL, LARGE_COMMITS_LEVEL, TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
+import { type CostMeter, RECORD_TOKENS } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
 import { OK_REPLY } from '../../protocol/reply.ts'
 import { encodeKey } from '../../sql/rows/key-codec.ts'
@@ -97,7 +98,7 @@ export class PrivateContext implements WriteContext {
     }: PrivateState,
     locks: LockCheck,
   ) {
-    this.#store = new LayeredStore(base.rows, writeSet)
+    this.#store = new LayeredStore(base.rows, writeSet, base.meter)
     this.rows = new Rows(this.#store, base.work, base.meter)
     this.rows.begin(true)
     this.#writeSet = writeSet
@@ -236,8 +237,10 @@ class LayeredStore implements EngineStore {
   forecast: CommitForecast | null = null
   readonly #base: Rows
   readonly #writeSet: WriteSet
+  readonly #meter: CostMeter
 
-  constructor(base: Rows, writeSet: WriteSet) {
+  constructor(base: Rows, writeSet: WriteSet, meter: CostMeter) {
+    this.#meter = meter
     this.#base = base
     this.#writeSet = writeSet
   }
@@ -258,8 +261,11 @@ class LayeredStore implements EngineStore {
     const written = this.#writeSet.range(from, to)
     let next = written.next().value
     const addWritten = (until: ByteString): void => {
-      for (; next !== undefined && next.key < until && found.length < limit; next = written.next().value)
+      for (; next !== undefined && next.key < until && found.length < limit; next = written.next().value) {
+        // Nothing limits the deleted records that a range passes over.
+        this.#meter.progress(RECORD_TOKENS)
         if (next.value.bytes !== null) found.push({ key: next.key, value: next.value.bytes })
+      }
     }
     for (let cursor = from, size = limit; found.length < limit; size *= 2) {
       const rows = this.#base.range(cursor, to, size, valueBytes)

@@ -1,6 +1,7 @@
 /**
  * Write set (P11): the rows and index entries that a transaction has changed, by storage key. It is immutable, so a
- * savepoint or a cursor keeps a version by keeping a reference.
+ * savepoint or a cursor keeps a version by keeping a reference. Its older records may be in a temporary file (L1), so
+ * any read of it can throw SqlFailure.
  */
 
 import type { ByteString } from '../../lib/bytes.ts'
@@ -40,15 +41,34 @@ export interface WrittenEntries {
   readonly areAdded: boolean
 }
 
+type WrittenEntry = MapEntry<WrittenRecord>
+
+/** L1: the records of a table that have left memory. It is immutable, but each read returns new objects. */
+export interface SpilledRecords {
+  get(key: ByteString): WrittenRecord | undefined
+  /** Merges its records with `newer`, which has the same range and direction. */
+  range(
+    from: ByteString,
+    to: ByteString | null,
+    isReverse: boolean,
+    newer: Iterator<WrittenEntry, undefined>,
+  ): Generator<WrittenEntry, undefined>
+  withoutIndex(index: number): SpilledRecords
+}
+
 export interface TableWrites {
+  /** Those in memory, which take precedence. A private table has no others. */
   readonly records: PersistentMap<WrittenRecord>
+  readonly spilled: SpilledRecords | null
   /** The change of the table's row count. */
   readonly addedRows: number
   /** What the commit will count toward the limits of Q8. */
   readonly changedRows: number
+  /** Spilled index entries are not looked up, so one that is written again counts twice. */
   readonly changedBytes: number
   readonly changedTokens: number
   readonly commitShare: number
+  /** The memory of `records`. */
   readonly heldBytes: number
   /** Whether a row that other rows may reference was ever updated or deleted. */
   readonly hasReplaced: boolean
@@ -58,6 +78,7 @@ export interface TableWrites {
 
 export const NO_WRITES: TableWrites = {
   records: new PersistentMap(),
+  spilled: null,
   addedRows: 0,
   changedRows: 0,
   changedBytes: 0,
@@ -77,13 +98,16 @@ const RECORD_BYTES = 250
 const [PATH_BYTES, TABLE_BYTES] = [800, 64]
 
 export class WriteSet {
-  static readonly EMPTY = new WriteSet(new Map(), 0)
+  static readonly EMPTY = new WriteSet(new Map(), 0, 0)
 
   /** The memory of all that was ever replaced. Earlier versions of the write set may still hold it. */
   readonly supersededBytes: number
+  /** What `supersededBytes` was at the last spill. */
+  readonly #spilledAt: number
   readonly #tables: ReadonlyMap<number, TableWrites>
 
-  private constructor(tables: ReadonlyMap<number, TableWrites>, supersededBytes: number) {
+  private constructor(tables: ReadonlyMap<number, TableWrites>, supersededBytes: number, spilledAt: number) {
+    this.#spilledAt = spilledAt
     this.#tables = tables
     this.supersededBytes = supersededBytes
   }
@@ -92,6 +116,7 @@ export class WriteSet {
   static ofPrivateTables(rowCounts: readonly (readonly [number, number])[]): WriteSet {
     return new WriteSet(
       new Map(rowCounts.map(([id, addedRows]) => [id, { ...NO_WRITES, addedRows, stagings: 0 }])),
+      0,
       0,
     )
   }
@@ -102,6 +127,11 @@ export class WriteSet {
 
   get heldBytes(): number {
     return this.total('heldBytes')
+  }
+
+  /** The most memory that only the versions since the last spill can hold. */
+  get unspilledSupersededBytes(): number {
+    return this.supersededBytes - this.#spilledAt
   }
 
   has(table: number): boolean {
@@ -144,16 +174,15 @@ export class WriteSet {
   }
 
   get(key: ByteString): WrittenRecord | undefined {
-    return this.#tables.get(tableAt(key))?.records.get(key)
+    const writes = this.#tables.get(tableAt(key))
+    return writes && (writes.records.get(key) ?? writes.spilled?.get(key))
   }
 
   /** The range must lie within one table. */
-  range(
-    from: ByteString,
-    to: ByteString | null,
-    isReverse = false,
-  ): Generator<MapEntry<WrittenRecord>, undefined> {
-    return (this.#tables.get(tableAt(from)) ?? NO_WRITES).records.range(from, to, isReverse)
+  range(from: ByteString, to: ByteString | null, isReverse = false): Generator<WrittenEntry, undefined> {
+    const { records, spilled } = this.writesOf(tableAt(from))
+    const held = records.range(from, to, isReverse)
+    return spilled === null ? held : spilled.range(from, to, isReverse, held)
   }
 
   /** The keys must be distinct. One that is already in the write set keeps its `replacedSeq`. */
@@ -162,21 +191,27 @@ export class WriteSet {
     const tables = new Map(this.#tables)
     let supersededBytes = this.supersededBytes + PATH_BYTES * records.length + TABLE_BYTES * tables.size
     for (const [table, added] of byTable(records, meter)) {
-      let writes = this.writesOf(table)
-      const all = writes.records.withAll([...added.keys()].sort(), (key, old) => {
+      const writes = { ...this.writesOf(table) }
+      const { spilled } = writes
+      writes.records = writes.records.withAll([...added.keys()].sort(), (key, held) => {
+        const kind = kindAt(key)
+        const old = held ?? (kind === kinds.row ? spilled?.get(key) : undefined)
         const given = added.get(key) as WrittenRecord
-        const record = old === undefined || kindAt(key) !== kinds.row ? given : merged(old, given)
-        if (old !== undefined) {
-          supersededBytes += heldBytesOf(key, old)
-          writes = counted(writes, key, old, -1)
-        }
-        writes = counted(writes, key, record, 1)
+        const record = old === undefined || kind !== kinds.row ? given : merged(old, given)
+        const freed = held === undefined ? 0 : heldBytesOf(key, held)
+        supersededBytes += freed
+        writes.heldBytes += heldBytesOf(key, record) - freed
+        if (kind === kinds.row) {
+          if (old !== undefined) countRow(writes, key, old, -1)
+          countRow(writes, key, record, 1)
+        } else if (old === undefined) writes.changedBytes += key.length
+        if (kind === kinds.change) writes.hasReplaced = true
         meter.progress(RECORD_TOKENS)
         return record
       })
-      tables.set(table, { ...writes, records: all })
+      tables.set(table, writes)
     }
-    return new WriteSet(tables, supersededBytes)
+    return new WriteSet(tables, supersededBytes, this.#spilledAt)
   }
 
   /** F19: like with(), for the many entries of GIN indexes. */
@@ -194,20 +229,25 @@ export class WriteSet {
     })
     const tables = new Map(this.#tables).set(table, { ...writes, records, changedBytes, heldBytes })
     const copied = Math.min(PATH_BYTES * keys.length, writes.heldBytes) + TABLE_BYTES * tables.size
-    return new WriteSet(tables, this.supersededBytes + copied)
+    return new WriteSet(tables, this.supersededBytes + copied, this.#spilledAt)
   }
 
   /** Forgets the entries and tombstones of one index. */
   withoutIndex(table: number, index: number): WriteSet {
-    let writes = this.writesOf(table)
-    const all = [...writes.records.range()]
-    if (all.every(({ key }) => indexAt(key) !== index)) return this
-    let { records } = NO_WRITES
-    for (const { key, value } of all) {
-      if (indexAt(key) === index) writes = counted(writes, key, value, -1)
-      else records = records.with(key, value)
+    const writes = { ...this.writesOf(table) }
+    const spilled = writes.spilled?.withoutIndex(index) ?? null
+    const kept: WrittenEntry[] = []
+    const { heldBytes } = writes
+    for (const entry of writes.records.range()) {
+      if (indexAt(entry.key) !== index) kept.push(entry)
+      else {
+        writes.changedBytes -= entry.key.length
+        writes.heldBytes -= heldBytesOf(entry.key, entry.value)
+      }
     }
-    return this.withWrites(table, { ...writes, records })
+    if (writes.heldBytes < heldBytes) writes.records = PersistentMap.ofSorted(kept)
+    else if (spilled === writes.spilled) return this
+    return this.withWrites(table, { ...writes, spilled })
   }
 
   /** Replaces all changes of a table. `writes` is null if the transaction drops, truncates or rewrites it. */
@@ -217,7 +257,15 @@ export class WriteSet {
     const dropped = old.records === writes?.records ? 0 : old.heldBytes
     if (writes === null) tables.delete(table)
     else tables.set(table, writes)
-    return new WriteSet(tables, this.supersededBytes + dropped)
+    return new WriteSet(tables, this.supersededBytes + dropped, this.#spilledAt)
+  }
+
+  /** L1: the same changes, given what replaces all records of some tables. */
+  withSpilled(replacements: ReadonlyMap<number, SpilledRecords>): WriteSet {
+    const tables = new Map(this.#tables)
+    for (const [table, spilled] of replacements)
+      tables.set(table, { ...this.writesOf(table), records: NO_WRITES.records, spilled, heldBytes: 0 })
+    return new WriteSet(tables, this.supersededBytes, this.supersededBytes)
   }
 }
 
@@ -232,6 +280,11 @@ function byTable(
     meter.progress(1)
   }
   return tables
+}
+
+/** Compares two versions of a row in a write set. Each write gives a row another `_seq`. */
+export function isSameVersion(a: WrittenRecord, b: WrittenRecord | undefined): boolean {
+  return a.bytes === b?.bytes || (a.bytes !== null && b?.bytes != null && a.bytes.equals(b.bytes))
 }
 
 /** The record of anything but a row. */
@@ -253,24 +306,22 @@ function merged(
   return { ...record, tokens: { removed, added: tokens.added, kept } }
 }
 
-/** Adds a record to the totals, or with a `sign` of -1 subtracts it. */
-function counted(writes: TableWrites, key: ByteString, record: WrittenRecord, sign: 1 | -1): TableWrites {
-  const kind = kindAt(key)
-  const isRow = kind === kinds.row
-  const [exists, existed] = [isRow && record.bytes !== null, record.replacedSeq > 0]
-  return {
-    records: writes.records,
-    addedRows: writes.addedRows + sign * (Number(exists) - Number(existed)),
-    changedRows: writes.changedRows + sign * Number(exists || existed),
-    changedBytes: writes.changedBytes + sign * (isRow ? rowBytesOf(key, record) : key.length),
-    commitShare: writes.commitShare + (exists || existed ? sign * (record.commitShare ?? 0) : 0),
-    changedTokens:
-      writes.changedTokens +
-      sign * (record.tokens ? record.tokens.removed + record.tokens.added - (record.tokens.kept ?? 0) : 0),
-    heldBytes: writes.heldBytes + sign * heldBytesOf(key, record),
-    hasReplaced: writes.hasReplaced || existed || kind === kinds.change,
-    stagings: writes.stagings,
-  }
+/** Adds a row to the totals, or with a `sign` of -1 subtracts it. */
+function countRow(
+  totals: { -readonly [Name in keyof TableWrites]: TableWrites[Name] },
+  key: ByteString,
+  record: WrittenRecord,
+  sign: 1 | -1,
+): void {
+  const { bytes, replacedSeq, commitShare = 0, tokens } = record
+  totals.addedRows += sign * (Number(bytes !== null) - Number(replacedSeq > 0))
+  totals.changedBytes += sign * rowBytesOf(key, record)
+  if (tokens !== undefined)
+    totals.changedTokens += sign * (tokens.removed + tokens.added - (tokens.kept ?? 0))
+  if (bytes === null && replacedSeq === 0) return
+  totals.changedRows += sign
+  totals.commitShare += sign * commitShare
+  totals.hasReplaced ||= replacedSeq > 0
 }
 
 /** A deleted row counts with the size that it had. */

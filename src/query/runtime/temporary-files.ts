@@ -1,5 +1,5 @@
 /**
- * Temporary files (O12). A query that spills has one file, in which it allocates and frees blocks.
+ * Temporary files (O12). A query or a transaction that spills has one file, in which it allocates and frees blocks.
  *
  * A file is unlinked before its first write, so the system reclaims it however the process ends, and no backup
  * or copy of the data directory can include it. Files are created one at a time under the same name. A crash between
@@ -32,7 +32,7 @@ const FILE_NAME = 'spill.tmp'
 const GROWTH_BYTES = 4 * 1024 * 1024
 const MIN_EXTENT_STEP = 512
 
-export type SpillFile = Pick<DiskFile, 'read' | 'write' | 'close'>
+export type SpillFile = Pick<DiskFile, 'read' | 'readBlocking' | 'write' | 'close'>
 
 export interface TemporaryFilesOptions {
   readonly disk: Pick<Disk, 'remove' | 'space'> & {
@@ -50,6 +50,8 @@ export class TemporaryFiles {
     users: limits.sqlTemporaryBytes / 2,
     user: limits.sqlUserTemporaryBytes,
   })
+  /** L1: only the disk limits the files of transactions, unless they belong to the role `user`. */
+  readonly transactionQuota = new AccountPool({ ...this.quota.limits, node: Number.MAX_SAFE_INTEGER })
   /** On a slow disk, parallel transfers would fill the thread pool, which the rest of the node needs too. */
   readonly writes = new SerialQueue((run) => run())
   readonly reads = new SerialQueue((run) => run())
@@ -66,7 +68,8 @@ export class TemporaryFiles {
   }
 
   get metrics(): SpillMetrics {
-    return { files: this.#created, heldBytes: this.quota.used, writtenBytes: this.writtenBytes }
+    const heldBytes = this.quota.used + this.transactionQuota.used
+    return { files: this.#created, heldBytes, writtenBytes: this.writtenBytes }
   }
 
   create(done: Callback<SpillFile>): void {
@@ -105,11 +108,12 @@ export class TemporaryFiles {
   }
 }
 
-/** The file of one execution. It is created by the first write. */
+/** The file of one execution or transaction. It is created by the first write. */
 export class QuerySpillSpace implements SpillSpace {
   readonly ready: () => void
   readonly #files: TemporaryFiles
   readonly #memory: QueryMemory
+  readonly #quota: AccountPool
   /** Its amount is the size of the file. */
   readonly #claim: PoolClaim
   /** The offsets of the free extents, by size. */
@@ -130,12 +134,14 @@ export class QuerySpillSpace implements SpillSpace {
     memory: QueryMemory,
     fallbackMemory: MemoryAccount,
     ready: () => void,
+    quota: AccountPool = files.quota,
   ) {
     this.ready = ready
     this.#files = files
     this.#memory = memory
     this.#fallbackMemory = fallbackMemory
-    this.#claim = files.quota.open(principal)
+    this.#quota = quota
+    this.#claim = quota.open(principal)
   }
 
   availableTo(heldBytes: number, ignoresOthers?: boolean): number {
@@ -177,6 +183,15 @@ export class QuerySpillSpace implements SpillSpace {
     return bytes
   }
 
+  /** Reads a part of a block on the event loop. The caller must verify a checksum of its own. */
+  readBlocking(block: SpilledBlock, start: number, end: number): Buffer {
+    if (Buffer.isBuffer(block)) return block.subarray(start, end)
+    if (this.#file === null) throw new SqlFailure('CANCELED')
+    const bytes = Buffer.allocUnsafe(end - start)
+    if (this.#file.readBlocking(block.offset + start, bytes)) return bytes
+    throw new SqlFailure('TEMPORARY_FILE_FAILED', ['EIO'])
+  }
+
   free(block: SpilledBlock): void {
     if (this.#isClosed) return
     if (Buffer.isBuffer(block)) return this.#keep(-block.length)
@@ -213,7 +228,7 @@ export class QuerySpillSpace implements SpillSpace {
       this.#checkedSize = offset + GROWTH_BYTES
     }
     if (this.#claim.tryAdd(size)) return offset
-    const { quota } = this.#files
+    const quota = this.#quota
     const scope = quota.exceededBy(principal, size)
     const [whose, limit] =
       scope === 'user' ? ['the account', 'sqlUserTemporaryBytes'] : ['this node', 'sqlTemporaryBytes']

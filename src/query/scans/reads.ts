@@ -297,6 +297,7 @@ export class SqlReads {
     for (let wasEvicted = false; ; wasEvicted = true) {
       const snapshots = yield* this.#pin(read, wasEvicted)
       const releaseOuter = control?.statement.releaseSnapshot ?? null
+      const file = transaction?.retainFile()
       try {
         const task = new QueryTask(this.#host, this.paused, read.caller, true)
         return yield* task.run((ready) => this.#begin(read, snapshots, ready))
@@ -305,6 +306,7 @@ export class SqlReads {
           throw this.#failureOf(thrown)
       } finally {
         snapshots.release()
+        file?.release()
         // A step can run inside the statement's query.
         if (control?.statement.releaseSnapshot) control.statement.releaseSnapshot = releaseOuter
       }
@@ -444,6 +446,8 @@ export interface ReadingTransaction {
   readonly state: { readonly writeSet: WriteSet }
   readonly snapshot: { readonly isSerializable: boolean; open(): ReadableState | null; close(): void } | null
   viewOf(table: number, state: ReadableState, writeSet?: WriteSet): ReadableState
+  /** L1: keeps the spilled records readable until release(), also after the commit. Null if there are none. */
+  retainFile(): { release(): void } | null
 }
 
 export interface ReadCaller extends QueryCaller {

@@ -25,6 +25,11 @@ export class Savepoints<State extends VersionedState> {
     return this.#all.at(-1)?.state
   }
 
+  /** Oldest first. */
+  get writeSets(): WriteSet[] {
+    return this.#all.map(({ state }) => state.writeSet)
+  }
+
   add(state: State, command: number): SavedState<State> {
     const { writeSet } = state
     const earlierBytes = keptUpTo(this.#all.at(-1), writeSet)

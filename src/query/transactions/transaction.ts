@@ -13,6 +13,7 @@ import { limits } from '../../protocol/limits.ts'
 import { type RelationUse, reachesTable } from '../../sql/binder/uses.ts'
 import { SchemaDraft } from '../../sql/ddl/schema-draft.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { tableAt } from '../../sql/rows/storage-keys.ts'
 import { type Definitions, isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
 import { withPartitions } from '../../sql/schema/partitions.ts'
@@ -30,7 +31,9 @@ import { withWriteSet } from './merged-state.ts'
 import { PendingNotifications } from './notifications.ts'
 import { type SavedState, Savepoints } from './savepoints.ts'
 import { TransactionSnapshot } from './snapshot.ts'
+import { spilledOf, spillVersions } from './spill-versions.ts'
 import { Stagings } from './stagings.ts'
+import { TransactionFile } from './transaction-file.ts'
 import { TransactionSchema } from './transaction-schema.ts'
 import { TransactionTables } from './transaction-tables.ts'
 import { type UnbuiltIndex, withUnbuilt } from './unbuilt-indexes.ts'
@@ -98,6 +101,7 @@ export class Transaction implements ReadingTransaction {
   readonly #savepoints = new Savepoints<TransactionState>()
   #state = INITIAL
   #snapshot: TransactionSnapshot | null = null
+  #file: TransactionFile | null = null
   #isStarted = false
   #isEnded = false
   #lastNumber = PROVISIONAL_SEQ
@@ -215,6 +219,42 @@ export class Transaction implements ReadingTransaction {
   forgetStaged(): void {
     this.#savepoints.shrink((writeSet) => this.stagings.withoutStaged(writeSet))
     this.restore(this.#state)
+  }
+
+  /** L1: its temporary file, which exists from the first write to it. Throws SqlFailure. */
+  get file(): TransactionFile {
+    if (this.#file === null && this.#isEnded) throw new SqlFailure('CANCELED')
+    this.#file ??= new TransactionFile(this.host, this.#session.principal)
+    return this.#file
+  }
+
+  retainFile(): TransactionFile | null {
+    if (this.#isEnded) return null
+    this.#file?.retain()
+    return this.#file
+  }
+
+  /** L1: whether the records that can spill, with their versions in savepoints, take too much memory. */
+  get isSpillDue(): boolean {
+    if (!this.mayUseLayer) return false
+    const { writeSet } = this.#state
+    const held = writeSet.total('heldBytes', false)
+    const saved = Math.min(this.#savepoints.bytesBesides(this.#state), writeSet.unspilledSupersededBytes)
+    return held > 0 && held + saved > limits.sqlWriteSetBytes
+  }
+
+  /** L1: moves those records to the file. Throws SqlFailure or what `check` throws, and then changes nothing. */
+  *spill(check: () => void): Pauses {
+    const { file } = this
+    const spilled = yield* spillVersions([...this.#savepoints.writeSets, this.#state.writeSet], file, check)
+    if (this.#isEnded) throw new SqlFailure('CANCELED')
+    const replaced = (writeSet: WriteSet): WriteSet => spilled.get(writeSet) ?? writeSet
+    const writeSet = replaced(this.#state.writeSet)
+    let indexBytes = 0
+    for (const table of writeSet.tableIds) indexBytes += spilledOf(writeSet.writesOf(table)).heldBytes
+    file.indexMemory.resize(indexBytes, 'The transaction')
+    this.#savepoints.shrink(replaced)
+    this.restore({ ...this.#state, writeSet })
   }
 
   /** The memory that it can still take. */
@@ -346,6 +386,7 @@ export class Transaction implements ReadingTransaction {
 
   /** Releases no locks: either its commit has, or they are left to the next transaction of the session. */
   end(): void {
+    if (!this.#isEnded) this.#file?.release()
     this.#isEnded = true
     this.schema.end(null)
     this.#state = INITIAL

@@ -16,6 +16,7 @@ import { lock, succeed } from '../waits.ts'
 import { AttemptMark } from './attempt-mark.ts'
 import { commitTransaction } from './commit.ts'
 import { makeRoom, mayBeLarge, needsRoom } from './private-tables.ts'
+import { spillIfDue } from './spill.ts'
 import { isStagingDue, stageAll } from './staging.ts'
 import { workOf } from './work.ts'
 
@@ -52,6 +53,7 @@ function* inOpenTransaction<Result>(call: TransactionCall, run: Run<Result>): Pa
   try {
     const result = yield* runYieldingLocks(call, run)
     if (needsRoom(call)) yield* makeRoom(workOf(call))
+    if (transaction.isSpillDue) yield* spillIfDue({ call })
     return result
   } catch (thrown) {
     transaction.restore(state)

@@ -7,6 +7,7 @@ import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { Transaction } from '../transactions/transaction.ts'
+import { spillIfDue } from './spill.ts'
 import { checkCanceled, type TransactionWork, withoutEffect, writeUncommitted } from './work.ts'
 
 /** Stages all private tables. */
@@ -39,8 +40,10 @@ export function isStagingDue(transaction: Transaction): boolean {
   return share > 1 || (isUseful && !transaction.hasWrittenSinceSavepoint)
 }
 
+/** Also spills the tables that are not private. */
 export function* stageIfDue(run: TransactionWork): Pauses {
   if (isStagingDue(run.call.transaction)) yield* stageAll(run)
+  yield* spillIfDue(run)
 }
 
 /** Stages rows that were never in the write set, so no earlier version of that is of use afterward. */

@@ -12,7 +12,7 @@ import { hasProvisionalKey } from '../../engine/write-plans/private-context.ts'
 import type { ReturnedRow } from '../../engine/write-plans/returned-rows.ts'
 import { changeRows } from '../../engine/write-plans/run.ts'
 import type { KeyedChange } from '../../engine/write-plans/table-rows.ts'
-import type { WriteSet } from '../../engine/write-plans/write-set.ts'
+import { isSameVersion, type WriteSet } from '../../engine/write-plans/write-set.ts'
 import { type ByteString, copyToKeep } from '../../lib/bytes.ts'
 import type { RowMark } from '../../sql/binder/bound-query.ts'
 import { actionsRunCode, eventsOfOperation, withTriggerAssignments } from '../../sql/binder/fired-triggers.ts'
@@ -275,7 +275,7 @@ export class TransactionWriter {
     const { writeSet } = this.#call.transaction.state
     if (writeSet === this.#foundWrites || this.#isBatched(table)) return false
     const record = writeSet.get(key)
-    return record !== undefined && record !== this.#foundWrites.get(key)
+    return record !== undefined && !isSameVersion(record, this.#foundWrites.get(key))
   }
 
   /** NOWAIT and SKIP LOCKED. Returns the keys up to the last one that was tried, with null for each that is skipped. */

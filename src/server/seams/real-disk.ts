@@ -158,6 +158,12 @@ class RealFile implements DiskFile {
     return this.#closing ? 'none' : this.#warmReads.read(this.#fd, offset, into, mayBlock)
   }
 
+  /** R4: it also fails without the watchdog, which alone can end a process whose disk hangs. */
+  readBlocking(offset: number, into: Buffer): boolean {
+    const outcome = this.readNow(offset, into, true)
+    return outcome === 'warm' || outcome === 'cold'
+  }
+
   readAhead(offset: number, length: number): void {
     if (!this.#closing) this.#warmReads.ahead.read(this.#fd, offset, length)
   }

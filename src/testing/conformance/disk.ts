@@ -93,6 +93,16 @@ function fileTests(withDisk: WithDisk): void {
     },
   )
 
+  withDisk('readBlocking() fails only if the bytes are missing or the file is closed', async (f) => {
+    const file = await f.open('a')
+    await f.write(file, 0, 'hello world')
+    const into = Buffer.alloc(5)
+    for (let i = 0; i < 100; i++) assert.ok(file.readBlocking(6, into.fill(0)) && String(into) === 'world')
+    assert.ok(!file.readBlocking(7, into))
+    await f.close(file)
+    assert.ok(!file.readBlocking(0, into))
+  })
+
   withDisk('writeNow() has written when it returns, and does nothing once the file is closed', async (f) => {
     const file = await f.open('a')
     const bytes = Buffer.from('hello')

@@ -29,6 +29,13 @@ export class SpillDisk {
         write: (at, chunks, written) =>
           this.#perform('write', written, () => void blocks.set(at, Buffer.concat(chunks))),
         read: (at, _length, read) => this.#perform('read', read, () => blocks.get(at) as Buffer),
+        readBlocking: (at, into) => {
+          if (this.intercept('read') !== null || !this.files.has(blocks)) return false
+          for (const [start, block] of blocks)
+            if (start <= at && at < start + block.length)
+              return block.copy(into, 0, at - start) === into.length
+          return false
+        },
         close: (closed) => {
           this.files.delete(blocks)
           this.#defer(() => closed(null))

@@ -55,12 +55,17 @@ export class SimDiskFile implements DiskFile {
     if (outcome === 'none') return 'none'
     // A read that was not served from the page cache went to the disk.
     const failure = outcome === 'warm' ? 'none' : 'stuck'
+    return this.readBlocking(offset, into) ? outcome : failure
+  }
+
+  readBlocking(offset: number, into: Buffer): boolean {
+    if (this.#closing) return false
     try {
       const bytes = readFrom(this.#disk, this.#handle.file, this.path, offset, into.length)
-      return bytes.copy(into) === into.length ? outcome : failure
+      return bytes.copy(into) === into.length
     } catch (error) {
       if (isBug(error)) throw error
-      return failure
+      return false
     }
   }
 
