@@ -5,6 +5,7 @@
  * A group exists from the start of the process. Until the cluster is bootstrapped its state is empty and commands wait.
  */
 
+import type { LayersView } from '../engine/layers/layers.ts'
 import type { LocksView } from '../engine/locks/lock-view.ts'
 import type { Row } from '../engine/state/store.ts'
 import type { TablesView } from '../engine/tables/tables.ts'
@@ -55,7 +56,10 @@ export interface Group {
    * the snapshot, which the caller must release. Snapshots retain memtables, and are evicted when they retain too much.
    */
   snapshot(options: SnapshotOptions, done: (snapshot: PinnedState | ErrorCode) => void): void
-  /** Reads up to `limit` rows of the applied state, with no barrier. Values may be cut to `valueBytes`. */
+  /**
+   * Reads up to `limit` rows of the applied state, with no barrier. Values may be cut to `valueBytes`. It fails with
+   * MERGING if a layer has yet to merge records of the range (L7).
+   */
   readRange(range: RowBounds, limit: number, done: Callback<Row[]>, valueBytes?: number): void
   /** Writes everything applied so far to SSTables and retains them; null if the disk does not take them in time. */
   checkpoint(done: (checkpoint: Checkpoint | null) => void): void
@@ -102,10 +106,12 @@ export interface AppliedState
     | 'physicalDatabase'
     | 'keyspace'
     | 'sharding'
+    | 'growthRefused'
     | 'lastWriteCost'
   > {
   readonly tables: TablesView
   readonly locks: LocksView
+  readonly layers: LayersView
 }
 
 /** The group's members and progress as this node knows them now. */

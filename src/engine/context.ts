@@ -4,6 +4,7 @@
  * misses a record can simply run again (R2). One object serves all commands of an engine in sequence.
  */
 
+import { readBigEndian32 } from '../lib/big-endian.ts'
 import type { ByteString } from '../lib/bytes.ts'
 import { COST_METER_LEVEL, FIRST_LEVEL } from '../protocol/cluster-versions.ts'
 import type { CommandSpec, DecodedCommand } from '../protocol/commands.ts'
@@ -31,7 +32,10 @@ import {
 } from './keyspace/records.ts'
 import { WallTime } from './keyspace/wall-time.ts'
 import { IdempotencyTable } from './kv/idempotency.ts'
+import { blocksOf } from './layers/layer-format.ts'
+import { Layers } from './layers/layers.ts'
 import { ConflictCheck } from './locks/conflict-check.ts'
+import { LOCK_KINDS } from './locks/lock-request.ts'
 import { LockTable } from './locks/lock-table.ts'
 import { ScriptWork } from './scripts/script-work.ts'
 import type { NodeSession } from './sessions/session.ts'
@@ -92,14 +96,12 @@ export class CommandContext {
   readonly rows: Rows
   readonly meter = new CostMeter()
   readonly work = new Work(this.meter)
-  /** P23: the records of a private table go with its lock, unless a commit has made the table public. */
+  readonly layers = new Layers()
   readonly lockTable = new LockTable(
     this.meter,
     this.effects,
     () => this.engineLevel,
-    (id) => {
-      if (this.tables.definitions.tableById(id) === null) this.rows.drop(id)
-    },
+    (name) => this.#dropStaged(name),
   )
   /** P14: is told the locks that a write needs. */
   readonly locks = new ConflictCheck(this.lockTable)
@@ -171,7 +173,7 @@ export class CommandContext {
   ) {
     this.raiseLevel = raiseLevel
     this.findCommand = findCommand
-    this.rows = new Rows(store, this.work, this.meter)
+    this.rows = new Rows(store, this.work, this.meter, this.layers)
     this.#lookup = new RecordLookup(this.rows, this.databases)
     this.collections = collections
     this.#runInner = runInner
@@ -382,6 +384,7 @@ export class CommandContext {
     this.sharding.commit()
     this.libraries.commit()
     this.lockTable.commit()
+    this.layers.commit()
     if (!this.needsTick) this.keyspaceStats.commit()
     return this.#changed
   }
@@ -399,6 +402,7 @@ export class CommandContext {
     this.sharding.rollBack()
     this.libraries.rollBack()
     this.lockTable.rollBack()
+    this.layers.rollBack()
     this.effects.clear()
   }
 
@@ -408,6 +412,17 @@ export class CommandContext {
   }
 
   // --- Private ---
+
+  /** P23, L5: the records of a private table or a layer go with its lock, unless they have been committed. */
+  #dropStaged(lockName: ByteString): void {
+    if (lockName[0] === LOCK_KINDS.privateTable) {
+      const table = readBigEndian32(lockName, 1)
+      if (this.tables.definitions.tableById(table) === null) this.rows.drop(table)
+    } else if (this.layers.stagedBlocks(lockName.slice(1)) > 0) {
+      this.layers.setStagedBlocks(lockName.slice(1), 0)
+      this.rows.dropRange(blocksOf(lockName.slice(1)))
+    }
+  }
 
   /** The header of the record that follows `alive`. It is valid until the next call. */
   #nextHeader(alive: KeyHeader | null, type: RecordType, expiresAt: number): RecordHeader {

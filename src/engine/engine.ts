@@ -11,6 +11,7 @@ import {
   BUSY_PERIOD_LEVEL,
   COLLECTIONS_LEVEL,
   CREATIONS_LEVEL,
+  LAYERS_LEVEL,
   POSTGRES_LEVEL,
   SQL_LEVEL,
 } from '../protocol/cluster-versions.ts'
@@ -33,6 +34,7 @@ import { CollectionIds } from './keyspace/collections/collection-ids.ts'
 import { LongRangeRead } from './keyspace/collections/long-range-read.ts'
 import { LongRead } from './keyspace/collections/long-read.ts'
 import type { WallTime } from './keyspace/wall-time.ts'
+import type { LayersView } from './layers/layers.ts'
 import { errorAtLevel } from './legacy-errors.ts'
 import { draftOf, ENGINE_LEVEL } from './level.ts'
 import type { LocksView } from './locks/lock-view.ts'
@@ -133,6 +135,10 @@ export class KvEngine implements Engine {
     return this.#context.lockTable
   }
 
+  get layers(): LayersView {
+    return this.#context.layers
+  }
+
   get engineLevel(): number {
     return this.#context.engineLevel
   }
@@ -201,6 +207,7 @@ export class KvEngine implements Engine {
       this.#context.presence.creations.begin(this.#revision)
     if (before < SQL_LEVEL && level >= SQL_LEVEL) this.#context.tables.begin(this.#stampMs)
     if (before < POSTGRES_LEVEL && level >= POSTGRES_LEVEL) this.#context.tables.assignOids()
+    if (before < LAYERS_LEVEL && level >= LAYERS_LEVEL) this.#context.lockTable.addOwnerLocks()
   }
 
   /**
@@ -392,10 +399,12 @@ export class KvEngine implements Engine {
 
   /** P18: no lock outlives the process that held it. No command runs, so the meter must not refuse the work. */
   #endHoldersOfClosedSessions(): void {
-    const { lockTable, meter, rows } = this.#context
+    const { lockTable, layers, meter, rows } = this.#context
     meter.begin(false)
     rows.begin(true)
-    lockTable.end(lockTable.holders().filter(({ session }) => this.#sessions.get(session) === null))
+    const closed = lockTable.leases().filter(({ session }) => this.#sessions.get(session) === null)
+    lockTable.end(closed.flatMap(({ session }) => lockTable.holders(session)))
+    layers.commit()
     rows.commit()
     lockTable.commit()
     this.#emitEffects()

@@ -6,7 +6,7 @@
  *   u64 stamp, wall time (from 5), u64 revision, u8 growth refused,
  *   databases, deletions, creations (from 4), idempotency keys and settings (from 2), collections (from 6),
  *   tables (from 7), locks (from 10), totals of function libraries (from 11), u64 end of the busy period (from 12),
- *   sharding (only with shards), sessions
+ *   layers (from 13), sharding (only with shards), sessions
  *
  * A newer version is refused as too new. Missing or extra bytes mean corruption.
  */
@@ -21,6 +21,7 @@ import {
   CREATIONS_LEVEL,
   DRAFTS_LEVEL,
   FUNCTIONS_LEVEL,
+  LAYERS_LEVEL,
   POSTGRES_LEVEL,
   SQL_LEVEL,
   TRANSACTIONS_LEVEL,
@@ -35,9 +36,9 @@ import { tooNew } from './too-new.ts'
 /**
  * Version 1 had no idempotency keys or settings, 2 tracked flushes only for all databases together, 3 had no creations,
  * 4 no wall time, 5 no collections, 6 no tables, 7 no origin of `_seq` after a restore, 8 no schema objects,
- * 9 no lock table, 10 no function libraries, and 11 no busy period or rules epoch.
+ * 9 no lock table, 10 no function libraries, 11 no busy period or rules epoch, and 12 no layers.
  */
-const STATE_VERSION = 12
+const STATE_VERSION = 13
 const WITHOUT_CREATIONS = 3
 const WITHOUT_WALL_TIME = 4
 const WITHOUT_COLLECTIONS = 5
@@ -47,6 +48,7 @@ const WITHOUT_OBJECTS = 8
 const WITHOUT_LOCKS = 9
 const WITHOUT_LIBRARIES = 10
 const WITHOUT_BUSY_PERIOD = 11
+const WITHOUT_LAYERS = 12
 /** Added to the version in a sharded cluster, whose state a binary without shards therefore refuses as too new. */
 const SHARDED = 0x1_0000
 
@@ -81,6 +83,7 @@ export function saveState(
   if (version > WITHOUT_LOCKS) context.lockTable.store.save(writer)
   if (version > WITHOUT_LIBRARIES) context.libraries.save(writer)
   if (version > WITHOUT_BUSY_PERIOD) writer.u64(context.lockTable.busy.untilMs)
+  if (version > WITHOUT_LAYERS) context.layers.save(writer)
   if (isSharded) context.sharding.save(writer)
   sessions.save(writer)
   // Copy it to its exact length, because the store keeps it and the writer's buffer is larger.
@@ -118,6 +121,7 @@ export function loadState(
   context.lockTable.store.load(version > WITHOUT_LOCKS ? reader : null)
   context.libraries.load(version > WITHOUT_LIBRARIES ? reader : null)
   context.lockTable.busy.untilMs = version > WITHOUT_BUSY_PERIOD ? reader.u64() : 0
+  context.layers.load(version > WITHOUT_LAYERS ? reader : null)
   if (isSharded) context.sharding.load(reader)
   sessions.load(reader)
   reader.end()
@@ -134,7 +138,8 @@ function tablesFormat(version: number): TablesFormat {
 
 /** The newest format that every binary of a cluster at `level` can read. */
 function stateVersionOf(level: number): number {
-  if (level >= BUSY_PERIOD_LEVEL) return STATE_VERSION
+  if (level >= LAYERS_LEVEL) return STATE_VERSION
+  if (level >= BUSY_PERIOD_LEVEL) return WITHOUT_LAYERS
   if (level >= FUNCTIONS_LEVEL) return WITHOUT_BUSY_PERIOD
   if (level >= TRANSACTIONS_LEVEL) return WITHOUT_LIBRARIES
   if (level >= POSTGRES_LEVEL) return WITHOUT_LOCKS

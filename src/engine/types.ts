@@ -13,6 +13,7 @@ import type { LibraryUsage } from './functions/libraries.ts'
 import type { LongRangeRead } from './keyspace/collections/long-range-read.ts'
 import type { LongRead } from './keyspace/collections/long-read.ts'
 import type { WallTime } from './keyspace/wall-time.ts'
+import type { LayersView } from './layers/layers.ts'
 import type { LocksView } from './locks/lock-view.ts'
 import type { ScriptCallListener } from './scripts/script-work.ts'
 import type { ShardingView } from './shards/sharding.ts'
@@ -125,6 +126,7 @@ export interface Engine {
   readonly libraryTotals: LibraryUsage
   /** The SQL locks of transactions and sessions (P13). */
   readonly locks: LocksView
+  readonly layers: LayersView
   /** The rows that write plans returned for clients of this node. */
   readonly returned: ReturnedRows
 

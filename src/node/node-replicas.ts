@@ -267,6 +267,7 @@ export class NodeReplicas {
       lowSpaceBytes: lowSpaceBytes(settings),
       slicedReplyBytes: settings.clientBytes ?? limits.clientBytes,
       confirmOutageUntil: settings.confirmOutageUntil ?? 0,
+      scheduler: this.#resources.scheduler,
       engineLevelMax: settings.engineLevel ?? ENGINE_LEVEL,
       onFatal,
       onDead,

@@ -531,7 +531,9 @@ export const limits = {
   /** Estimated CPU cost above which a SQL write runs in time slices on its gateway node, or else waits for its turn. */
   sqlCheapWriteCost: 10_000_000, // Q21
   /** Estimated CPU cost above which a SQL write or commit in the `postgres` dialect is applied in steps. */
-  sqlLayerCost: 200_000_000, // L4
+  sqlLayerCost: 250_000_000, // L4
+  /** Size at which a block of a layer ends. The store reads such a value without a worker thread. */
+  sqlLayerBlockBytes: 8 * 1024, // L5
   /** Estimated CPU cost of the expensive SQL writes that a node sends at once. A larger one is sent alone. */
   sqlWritesInFlightCost: 100_000_000, // Q21
   /**

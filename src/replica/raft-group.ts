@@ -53,6 +53,7 @@ import { Dispatcher } from './dispatcher.ts'
 import { decodeMeta } from './durable/meta.ts'
 import { EffectsHub } from './effects-hub.ts'
 import { groupStatus } from './group-status.ts'
+import { withLayers } from './layered-state.ts'
 import { olderBinaryError } from './leader/cluster-version.ts'
 import { LeaderJobRunner } from './leader/job-runner.ts'
 import { AdminService } from './members/admin-service.ts'
@@ -251,7 +252,7 @@ export class RaftGroup implements Group {
 
   snapshot(options: SnapshotOptions, done: (snapshot: PinnedState | ErrorCode) => void): void {
     const { isProtected = false, barrier = stateCommand(0) } = options
-    const { clock, store } = this.#options
+    const { clock, store, scheduler } = this.#options
     const pinWhenRoom = (): void => {
       const { applier, clients } = this.#started.replica
       const deadlineMs = clients.deadline(clock.monotonicMs(), options.deadlineMs)
@@ -260,7 +261,8 @@ export class RaftGroup implements Group {
         deadlineMs,
         (inTime) => {
           if (!inTime) done('BEHIND')
-          else if (!isProtected || options.hasRoom || store.hasPinRoom) done(store.pin(isProtected))
+          else if (!isProtected || options.hasRoom || store.hasPinRoom)
+            done(withLayers(store.pin(isProtected), this.state.layers.merging, scheduler))
           else if (options.makeRoom?.() === true)
             clock.defer(() => (this.#isStopped ? done('SHUTTING_DOWN') : pinWhenRoom()))
           else if (options.session.closed || clock.monotonicMs() >= options.deadlineMs) done('OVERLOADED')
@@ -273,8 +275,12 @@ export class RaftGroup implements Group {
 
   readRange({ from, to }: RowBounds, limit: number, done: Callback<Row[]>, valueBytes?: number): void {
     const { clock, store } = this.#options
-    if (this.#isStopped) clock.defer(() => done(codedError('CLOSED', 'the replica has stopped'), []))
-    else store.fetchRange(from, to, limit, done, valueBytes)
+    if (this.#isStopped) return clock.defer(() => done(codedError('CLOSED', 'the replica has stopped'), []))
+    const checked: Callback<Row[]> = (...completion) => {
+      if (this.state.layers.overlapping(from, to) === undefined) done(...completion)
+      else done(codedError('MERGING', 'a layer is being merged into the range'), [])
+    }
+    store.fetchRange(from, to, limit, checked, valueBytes)
   }
 
   checkpoint(done: (checkpoint: Checkpoint | null) => void): void {

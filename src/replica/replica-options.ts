@@ -5,6 +5,7 @@ import type { Engine } from '../engine/types.ts'
 import type { Clock } from '../lib/clock.ts'
 import type { Logger } from '../lib/logger.ts'
 import type { Random } from '../lib/random.ts'
+import type { Scheduler } from '../lib/scheduler.ts'
 import type { Member, PeerId } from '../protocol/members.ts'
 import type { CoreLimits } from '../raft/state.ts'
 import type { DamageRegistry } from '../storage/damage.ts'
@@ -29,6 +30,7 @@ export interface GroupOptions {
   readonly self: Member
   readonly bootId: string
   readonly clock: Clock
+  readonly scheduler: Scheduler
   readonly logger: Logger
   readonly transport: GroupTransport
   readonly nodeReports: NodeReports

@@ -17,6 +17,8 @@
  *
  *     80-84  stores, renews, discards and removes files, and sweeps their links
  *
+ *     86  stages a layer        87  merges one
+ *
  *     53  puts keys under leases    54-58  grants, renews, revokes, reads and ends leases
  *
  *     62-64  takes and releases SQL locks, ends a node's holders   65  runs a write as a holder   66  ends a backfill
@@ -43,6 +45,7 @@ import { killLive } from '../effects/kill-live.ts'
 import { fileCommands } from '../files/commands.ts'
 import { functionCommands } from '../functions/commands.ts'
 import { kvCommands } from '../kv/commands.ts'
+import { layerCommands } from '../layers/commands.ts'
 import { leaseCommands } from '../leases/commands.ts'
 import { joinLock } from '../leases/lock.ts'
 import { lockCommands } from '../locks/commands.ts'
@@ -80,6 +83,7 @@ export const internalCommands = {
   ...transactionCommands,
   ...schemaCommands,
   ...writePlanCommands,
+  ...layerCommands,
   ...accountCommands,
   ...blockingCommands,
   ...leaseCommands,

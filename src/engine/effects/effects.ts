@@ -61,7 +61,10 @@ export interface PubSubMessage {
   readonly isScripted: boolean
 }
 
-/** A change of one table row. Every change has its own event, even within one command. The buffers stay valid. */
+/**
+ * A change of one table row. Every change has its own event, even within one command. The buffers stay valid. L10: an
+ * event with neither of them stands for the commit of a layer, whose rows follow `seq` and have no events.
+ */
 export interface RowEvent {
   readonly table: number
   /** The key prefix of all rows of this owner in the table (sql/rows/storage-keys.ts). */

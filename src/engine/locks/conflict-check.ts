@@ -8,7 +8,7 @@
 
 import type { ByteString } from '../../lib/bytes.ts'
 import { conflictsReply, ENCODED_REQUEST_BYTES, KEPT_CONFLICTS_BYTES } from './lock-codec.ts'
-import { type LockCheck, type LockRequest, modeCovers } from './lock-request.ts'
+import { type LockCheck, type LockRequest, modeCovers, ownerLockOf } from './lock-request.ts'
 import type { LockTable } from './lock-table.ts'
 import type { HolderId } from './lock-view.ts'
 
@@ -52,6 +52,8 @@ export class ConflictCheck implements LockCheck {
   require(request: LockRequest): void {
     if (!this.isChecking) return
     const { name, mode } = request
+    const owner = this.#table.hasOwnerLocks ? ownerLockOf(request) : null
+    if (owner !== null) this.require(owner)
     const known = this.hasConflicts ? this.#conflicts.get(name) : undefined
     if (known !== undefined && modeCovers(known.mode, mode)) return
     if (!this.#table.check(request, this.holder)) return

@@ -6,6 +6,8 @@
 import { must } from '../../lib/assert.ts'
 import { bigEndian32 } from '../../lib/big-endian.ts'
 import { type ByteString, utf8Of } from '../../lib/bytes.ts'
+import { OWNER_END, suffixStart, TABLE_SIZE, TableKeyspace } from '../../sql/rows/storage-keys.ts'
+import { isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
 
 /** Indexes into this list are stored, so its order must never change. */
 export const LOCK_MODES = ['key share', 'share', 'no key update', 'update', 'shared', 'exclusive'] as const
@@ -37,6 +39,8 @@ export const LOCK_KINDS = {
   advisory: 'a',
   privateTable: 'p',
   overdraft: 'v',
+  layer: 'l',
+  owner: 'u',
 } as const
 
 /** `storageKey` is that of a row or of a unique index entry. */
@@ -70,6 +74,28 @@ export function nameLock(namespace: string, name: string): LockRequest {
 /** P23: on the id of a private table. Its records exist only as long as this lock does, unless they are committed. */
 export function privateTableLock(id: number): LockRequest {
   return { name: LOCK_KINDS.privateTable + bigEndian32(id), mode: 'exclusive' }
+}
+
+/** L6: a transaction has it while it stages the layer, and then the layer itself until it is merged. */
+export function layerLock(id: ByteString, mode: ObjectLockMode): LockRequest {
+  return { name: LOCK_KINDS.layer + id, mode }
+}
+
+/** L3: on one owner's rows in a USER table. `prefix` is that of their storage keys. */
+export function ownerLock(prefix: ByteString, mode: ObjectLockMode): LockRequest {
+  return { name: LOCK_KINDS.owner + prefix, mode }
+}
+
+/** L3: the shared lock that goes with a row lock in a table with owners. Null for any other request. */
+export function ownerLockOf({ name }: LockRequest): LockRequest | null {
+  if (name[0] !== LOCK_KINDS.row || name.startsWith(OWNER_END, 1 + TABLE_SIZE)) return null
+  return ownerLock(name.slice(1, suffixStart(name.slice(1))), 'shared')
+}
+
+/** O16: the lock that makes all row locks in a keyspace unnecessary. */
+export function keyspaceLock(table: TableDefinition, owner: string): LockRequest {
+  if (!isOwned(table)) return tableLock(table, 'exclusive')
+  return ownerLock(TableKeyspace.of(table, owner).prefix, 'exclusive')
 }
 
 /** O16: its holder may take more locks although the lock table is full. */

@@ -10,8 +10,9 @@
  * therefore needs no limit of its own.
  */
 
-import { readBigEndian32 } from '../../lib/big-endian.ts'
-import { LARGE_COMMITS_LEVEL } from '../../protocol/cluster-versions.ts'
+import { must } from '../../lib/assert.ts'
+import type { ByteString } from '../../lib/bytes.ts'
+import { LARGE_COMMITS_LEVEL, LAYERS_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { EffectsStage } from '../effects/effects.ts'
@@ -19,7 +20,14 @@ import { BusyPeriod } from './busy-period.ts'
 import { DeadlockSearch } from './deadlock-search.ts'
 import type { LockOrder, LockRelease } from './lock-codec.ts'
 import { LockLimits } from './lock-limits.ts'
-import { LOCK_KINDS, type LockMode, type LockRequest, modeCovers, modesConflict } from './lock-request.ts'
+import {
+  LOCK_KINDS,
+  type LockMode,
+  type LockRequest,
+  modeCovers,
+  modesConflict,
+  ownerLockOf,
+} from './lock-request.ts'
 import {
   compareHolders,
   hasGrant,
@@ -28,15 +36,16 @@ import {
   type StoredHolder,
   type StoredLock,
 } from './lock-store.ts'
-import type {
-  HolderClient,
-  HolderId,
-  HolderLease,
-  LockClaim,
-  LockResult,
-  LockScope,
-  LockStats,
-  LocksView,
+import {
+  type HolderClient,
+  type HolderId,
+  type HolderLease,
+  LAYERS_SESSION,
+  type LockClaim,
+  type LockResult,
+  type LockScope,
+  type LockStats,
+  type LocksView,
 } from './lock-view.ts'
 
 /** Meter charges: for a request or a change, and for looking at one grant or waiting request. */
@@ -56,9 +65,10 @@ export class LockTable implements LocksView {
   readonly store = new LockStore()
   readonly busy = new BusyPeriod()
   readonly #meter: Meter
+  readonly #clusterVersion: () => number
   readonly #limits: LockLimits
   readonly #effects: Pick<EffectsStage, 'holder'>
-  readonly #onPrivateTableReleased: ((id: number) => void) | undefined
+  readonly #onStagingReleased: ((name: ByteString) => void) | undefined
   #deadlocks = 0
   #committedDeadlocks = 0
 
@@ -66,11 +76,12 @@ export class LockTable implements LocksView {
     meter: Meter,
     effects: Pick<EffectsStage, 'holder'>,
     clusterVersion: () => number,
-    onPrivateTableReleased?: (id: number) => void,
+    onStagingReleased?: (name: ByteString) => void,
   ) {
     this.#limits = new LockLimits(this.store, () => clusterVersion() >= LARGE_COMMITS_LEVEL)
-    this.#onPrivateTableReleased = onPrivateTableReleased
+    this.#onStagingReleased = onStagingReleased
     this.#meter = meter
+    this.#clusterVersion = clusterVersion
     this.#effects = effects
   }
 
@@ -79,6 +90,10 @@ export class LockTable implements LocksView {
   get stats(): LockStats {
     const { holders, claims, waiters, bytes } = this.store.totals
     return { holders, grants: claims - waiters, waiters, bytes, deadlocks: this.#deadlocks }
+  }
+
+  get hasOwnerLocks(): boolean {
+    return this.#clusterVersion() >= LAYERS_LEVEL
   }
 
   get exclusiveObjectGrants(): number {
@@ -91,11 +106,11 @@ export class LockTable implements LocksView {
 
   holders(session?: number): readonly StoredHolder[] {
     if (session !== undefined) return this.store.holders(session)
-    return this.leases().flatMap((lease) => this.store.holders(lease.session))
+    return this.store.leases().flatMap((lease) => this.store.holders(lease.session))
   }
 
   leases(): readonly HolderLease[] {
-    return this.store.leases()
+    return this.store.leases().filter(({ session }) => session !== LAYERS_SESSION)
   }
 
   lease(session: number): HolderLease | null {
@@ -152,6 +167,32 @@ export class LockTable implements LocksView {
     if (release.kind === 'end') return this.end([holder])
     this.#free([holder], releasedBy(release))
     this.complete(holder, command)
+  }
+
+  /**
+   * L6: gives locks of `from` to a new holder, without regard to the queues or the limits. Their grants conflict until
+   * the same command has released those of `from`.
+   */
+  handOver(from: HolderId, to: HolderId, requests: readonly LockRequest[]): void {
+    const { peerId, client } = must(this.holder(from.session, from.number), 'holder that hands over')
+    const holder = this.store.addHolder(to, peerId, client)
+    this.#meter.charge(CLAIM_COST * requests.length)
+    for (const request of requests) this.#grant(holder, request, 0)
+  }
+
+  /** L15: when the cluster version gets the locks of owners, open transactions get those that go with their rows. */
+  addOwnerLocks(): void {
+    for (const holder of this.holders()) {
+      for (const grant of [...holder.grants]) {
+        const request = ownerLockOf(grant)
+        if (request !== null && !this.holds(holder, request)) this.#grant(holder, request, grant.command)
+      }
+    }
+    this.commit()
+  }
+
+  #grant(holder: StoredHolder, { name, mode }: LockRequest, command: number): void {
+    this.store.grantAtOnce(holder, { name, mode, scope: 'transaction', command }, this.store.lock(name))
   }
 
   /** Records that a command has succeeded. */
@@ -279,8 +320,8 @@ export class LockTable implements LocksView {
     for (const lock of this.store.remove(holders, isReleased, this.#meter)) {
       this.#meter.charge(CLAIM_COST + sizeOf(lock) * STEP_COST)
       if (lock.queue.length > 0) this.grantWaiters(lock)
-      if (lock.name[0] === LOCK_KINDS.privateTable)
-        this.#onPrivateTableReleased?.(readBigEndian32(lock.name, 1))
+      if (lock.name[0] === LOCK_KINDS.privateTable || lock.name[0] === LOCK_KINDS.layer)
+        this.#onStagingReleased?.(lock.name)
     }
   }
 }

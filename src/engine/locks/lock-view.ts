@@ -14,6 +14,9 @@ export type LockLimit = (typeof LOCK_LIMITS)[number]
 export const LOCK_STATUSES = ['done', 'queued', 'busy', 'deadlock', ...LOCK_LIMITS] as const
 export type LockStatus = (typeof LOCK_STATUSES)[number]
 
+/** L6: the session of the holders that stand for committed layers. It has no lease, and only a merge ends them. */
+export const LAYERS_SESSION = 2 ** 52
+
 export interface HolderId {
   /** The node session (R13) of the gateway node. */
   readonly session: number
@@ -81,6 +84,8 @@ export interface LockStats {
 
 export interface LocksView {
   readonly stats: LockStats
+  /** L3: whether the cluster version has the locks of owners. */
+  readonly hasOwnerLocks: boolean
   /** How often this replica has granted the exclusive lock of a schema object. It is not replicated. */
   readonly exclusiveObjectGrants: number
   readonly busy: Pick<BusyPeriod, 'extensionMs'>

@@ -12,6 +12,7 @@ import { TOKEN_KEYS } from '../accounts/token-keys.ts'
 import type { CommandContext } from '../context.ts'
 import { draftOf } from '../level.ts'
 import { objectLock } from '../locks/lock-request.ts'
+import { LAYERS_SESSION } from '../locks/lock-view.ts'
 import { DEFINITION_BYTE_COST, replaceDefinitions } from '../tables/change-schema.ts'
 import { readStorage, writeStorage } from '../tables/maintenance/codec.ts'
 import { readPlacement, withRecoveredShard, writePlacement } from './placement.ts'
@@ -112,7 +113,8 @@ function endHolders({ tables, lockTable }: CommandContext, change: SchemaChange)
     const lock = oid === undefined ? null : lockTable.store.lock(objectLock(oid, 'shared').name)
     return lock === null ? [] : [...lock.grants, ...lock.queue].map(({ holder }) => holder)
   })
-  lockTable.end([...new Set(holders)])
+  // L11: a committed layer continues.
+  lockTable.end([...new Set(holders)].filter(({ session }) => session !== LAYERS_SESSION))
 }
 
 /** No account precedes record 1, because a new cluster goes straight to a version with shards. */

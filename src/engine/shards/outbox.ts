@@ -15,11 +15,20 @@ export type OutboxKind = (typeof OutboxKind)[keyof typeof OutboxKind]
 
 /** Aborts the command if the outbox was full before it. Task results are always accepted. */
 export function addToOutbox(context: CommandContext, kind: OutboxKind, ...content: readonly Buffer[]): void {
+  appendToOutbox(context, kind, ...content)
+  if (kind !== OutboxKind.task) checkRoom(context)
+}
+
+/** Like addToOutbox(), whether or not there is room. */
+export function appendToOutbox(
+  context: CommandContext,
+  kind: OutboxKind,
+  ...content: readonly Buffer[]
+): void {
   const { sharding } = context
   const { trimmed, trimmedBytes, last, bytes } = sharding.outbox
   const size = OUTBOX.append(context, last + 1, trimmedBytes + bytes, [Buffer.from([kind]), ...content])
   sharding.update({ outbox: { trimmed, trimmedBytes, last: last + 1, bytes: bytes + size } })
-  if (kind !== OutboxKind.task) checkRoom(context)
 }
 
 /** One account's bulk write can fill the outbox at once, which must not stop the small writes of all others. */

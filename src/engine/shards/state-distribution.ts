@@ -44,7 +44,8 @@ const STATE_RULES: Readonly<Record<string, StateRule>> = {
   settings: copied,
   collections: copied,
   libraries: copied,
-  // It is empty, because the restore has closed all sessions.
+  // Both are empty, because the restore has closed all sessions and merged all layers.
+  layers: copied,
   'lockTable.store': copied,
   databases({ databases, sharding }, { group, counts }) {
     if (group === META_GROUP) return

@@ -44,11 +44,17 @@ export const LEGACY_ENTRY_BYTES = 256 * 1024 * 1024
 /** Passes records to `put`, which copies each one. It must not fail. */
 export type BulkWrite = (put: (record: RecordBytes) => void) => void
 
+/** L7: throws if a key or range lies in a keyspace that is being merged. */
+interface MergeCheck {
+  checkMerged(from: ByteString, to?: ByteString): void
+}
+
 /** One object serves all commands of an engine, one after the other. */
 export class Rows {
   readonly #store: EngineStore
   readonly #work: Work
   readonly #meter: CostMeter
+  readonly #layers: MergeCheck | null
   readonly #overlay = new Overlay()
   readonly #stored: StoredRows
   /** The ranges whose rows are all dropped at commit. */
@@ -63,7 +69,8 @@ export class Rows {
   #bulk: BulkWrite | null = null
   #blind: { readonly keys: readonly ByteString[]; readonly value: Buffer | null }[] | null = null
 
-  constructor(store: EngineStore, work: Work, meter = new CostMeter()) {
+  constructor(store: EngineStore, work: Work, meter = new CostMeter(), layers: MergeCheck | null = null) {
+    this.#layers = layers
     this.#store = store
     this.#work = work
     this.#meter = meter
@@ -194,6 +201,7 @@ export class Rows {
    * command itself deleted are skipped but count as visited (C13).
    */
   range(from: ByteString, to: ByteString, limit: number, valueBytes: number): readonly Row[] {
+    this.#layers?.checkMerged(from, to)
     this.#meter.charge(this.#overlay.sortCost)
     const staged = this.#overlay.size === 0 ? NO_KEYS : this.#overlay.keysInOrder()
     const end = lowerBound(staged, to)
@@ -249,7 +257,7 @@ export class Rows {
 
   /**
    * Runs `write` at the commit, after the other changes. Its records bypass the overlay, so the command cannot read
-   * them. It must call chargeNew() for each of them.
+   * them. It must count them, as chargeNew() does.
    */
   putAtCommit(write: BulkWrite): void {
     assert(this.#isWritable && this.#bulk === null, 'Only a write can have a bulk write, and only one')
@@ -336,6 +344,7 @@ export class Rows {
   }
 
   #staged(key: ByteString): Buffer | null | undefined {
+    this.#layers?.checkMerged(key)
     this.#meter.charge(COST.lookup + COST.keyByte * key.length)
     return this.#overlay.size === 0 ? undefined : this.#overlay.get(key)
   }
@@ -366,7 +375,7 @@ export class Rows {
 
   readonly #putBytes = (record: RecordBytes): void => {
     const store = this.#store
-    if (store.putBytes === undefined) putDecoded(store, record)
+    if (store.putBytes === undefined || record.start < 0) putDecoded(store, record)
     else store.putBytes(record)
   }
 }

@@ -28,7 +28,10 @@ export interface FetchPlan {
   readonly reader?: object
 }
 
-/** A record whose key is the first `keyLength` bytes of `key`, and whose value is [start, end) of `value`. */
+/**
+ * A record whose key is the first `keyLength` bytes of `key`, and whose value is [start, end) of `value`. A `start` of
+ * -1 deletes the key, which only putDecoded() supports.
+ */
 export interface RecordBytes {
   readonly key: Buffer
   readonly keyLength: number
@@ -67,5 +70,5 @@ export function putDecoded(
   store: Pick<EngineStore, 'put'>,
   { key, keyLength, value, start, end }: RecordBytes,
 ): void {
-  store.put(key.toString('latin1', 0, keyLength), value.subarray(start, end))
+  store.put(key.toString('latin1', 0, keyLength), start < 0 ? null : value.subarray(start, end))
 }

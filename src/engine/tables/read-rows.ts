@@ -22,16 +22,24 @@ export type PointReadTarget = readonly ByteString[] | StorageKeyRange
 
 export class RowRead {
   readonly command: Command
-  /** The existing rows, once the command has succeeded. Null if they are too many or too large to read at once. */
+  /** The existing rows, once the command has succeeded. Null if only a snapshot can read them. */
   rows: readonly Row[] | null = null
 
   /** `limit` is the most rows that a range may have. */
   constructor(target: PointReadTarget, limit: number) {
     this.command = localRead(readRows, (context) => {
+      // L7: only a snapshot can read through a layer.
+      if (isMerging(context, target)) return
       const stored = 'from' in target ? rowsIn(context, target, limit) : rowsAt(context, target)
       this.rows = stored === null || stored.length === 0 ? stored : copied(withoutExpired(context, stored))
     })
   }
+}
+
+function isMerging({ layers }: CommandContext, target: PointReadTarget): boolean {
+  if (layers.merging.length === 0) return false
+  const ranges = 'from' in target ? [target] : target.map((from) => ({ from, to: `${from}\0` }))
+  return ranges.some(({ from, to }) => layers.overlapping(from, to) !== undefined)
 }
 
 /** The store's values are valid only during the command. */

@@ -185,10 +185,11 @@ export class Tables {
     assert(counter.rows >= 0, () => `Table ${id} has ${counter.rows} rows`)
   }
 
-  /** `_seq` of a change: unique, in the order of the log, and never lower after a restore. */
-  takeSeq(stampMs: number): number {
-    this.#lastSeq = Math.max(this.#lastSeq + 1, this.#firstSeqAt(stampMs))
-    return this.#lastSeq
+  /** `_seq` of a change, or the first of several: unique, in the order of the log, and never lower after a restore. */
+  takeSeq(stampMs: number, count = 1): number {
+    const first = Math.max(this.#lastSeq + 1, this.#firstSeqAt(stampMs))
+    this.#lastSeq = first + count - 1
+    return first
   }
 
   /** The highest `_seq` that a change before `ms` can have. */

@@ -12,6 +12,7 @@ import type { TableShape } from '../write-plans/table-shape.ts'
 const [CELL_COST, ELEMENT_COST, BYTE_COST] = [1_500, 3_000, 10]
 /** The memory of a cell's JSON for each byte of its value: an escape has six characters, of up to two bytes. */
 const CELL_BYTES = 12
+const SEQ_MEMBER = '"_seq":"'
 
 export interface PayloadRow {
   /** For a deletion, the last version. */
@@ -38,12 +39,20 @@ export function payloadOf(
     if (!isLeftOut) members.push(`${JSON.stringify(column.name)}:${cell}`)
   }
   const name = JSON.stringify(`${table.namespace}:${table.name}`)
-  members.push(`"_seq":"${seq}","_deleted":${isDeleted},"_table":${name}`)
+  members.push(`${SEQ_MEMBER}${seq}","_deleted":${isDeleted},"_table":${name}`)
   const payload = Buffer.from(`{${members.join(',')}}`)
   meter.release(meter.heldBytes - held)
   meter.hold(payload.length)
   meter.charge(BYTE_COST * payload.length)
   return payload
+}
+
+/** Replaces the `_seq` of a payload. Only the table's name follows it, in which quotes are escaped. */
+export function withSeq(payload: Buffer, replace: (seq: number) => number): Buffer {
+  const start = payload.lastIndexOf(SEQ_MEMBER) + SEQ_MEMBER.length
+  const end = payload.indexOf('"', start)
+  const seq = replace(Number(payload.toString('latin1', start, end)))
+  return Buffer.concat([payload.subarray(0, start), Buffer.from(`${seq}`), payload.subarray(end)])
 }
 
 /** The value of a primary key of one column, or a JSON object with the columns of a longer one, sorted by name. */

@@ -53,6 +53,12 @@ export class TableFeed {
     }
   }
 
+  /** L10: returns the messages of one change instead of storing them. Throws SqlFailure. */
+  messagesOf(event: RowEvent): readonly AddressedMessage[] {
+    this.#build(event)
+    return this.#messages.splice(0)
+  }
+
   #build({ storageKey, before, after, seq }: RowEvent): void {
     const { meter } = this.#context
     const shape = this.#shape

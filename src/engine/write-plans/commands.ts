@@ -54,7 +54,7 @@ const stage = internalCommand(70, 'internal|stage', {
 })
 
 const reserve = internalCommand(33, 'internal|reserveids', {
-  syntax: '',
+  syntax: '[count:string]',
   does: 'write',
   level: SQL_LEVEL,
   summary: 'Reserves IDs for a node.',

@@ -44,6 +44,7 @@ export class CommitForecast {
   readonly #writeSet: WriteSet
   readonly #added: Charges = { cost: 0, bytes: 0 }
   #rows = 0
+  #cost = 0
   #share = 0
   #newShare = 0
 
@@ -56,6 +57,11 @@ export class CommitForecast {
   /** The fraction of a command's CPU time or memory, whichever is greater, that the average row takes. */
   get sharePerRow(): number {
     return this.#rows === 0 ? 0 : this.#share / this.#rows
+  }
+
+  /** L4: the CPU time of the average row. */
+  get costPerRow(): number {
+    return this.#rows === 0 ? 0 : this.#cost / this.#rows
   }
 
   /** What the run adds to a row that was already written, by changing indexes that earlier runs have left alone. */
@@ -76,7 +82,8 @@ export class CommitForecast {
       for (const { entered } of changes)
         this.#charge(VALUE_CHECK, entered.filter(({ index }) => isDeferrable(index.definition)).length)
     const { cost, heldBytes } = this.#meter
-    this.#share = shareOf({ cost: cost + this.#added.cost, bytes: heldBytes + this.#added.bytes })
+    this.#cost = cost + this.#added.cost
+    this.#share = shareOf({ cost: this.#cost, bytes: heldBytes + this.#added.bytes })
     // L1: beyond one command the forecast decides nothing, and looking up spilled entries is slow.
     const { changedRows } = this.#writeSet.writesOf(table.id)
     if (this.#writeSet.has(table.id) && changedRows <= limits.sqlCommitRows)

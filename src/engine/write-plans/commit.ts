@@ -16,6 +16,7 @@ import {
   readAnswer,
   readCommittedTable,
   readFinalInsert,
+  readLayer,
   readPrivateTable,
   readTableReads,
   SECTIONS,
@@ -26,6 +27,7 @@ import { failedReply } from '../../sql/write-format/outcome.ts'
 import { rowLimitOf } from '../../sql/write-format/row-limit.ts'
 import type { CommandContext } from '../context.ts'
 import { replyToRepeat } from '../kv/once.ts'
+import { commitLayer } from '../layers/commit-layer.ts'
 import { privateTableLock } from '../locks/lock-request.ts'
 import { addToOutbox, OutboxKind } from '../shards/outbox.ts'
 import { CommandAborted } from '../state/abort.ts'
@@ -51,6 +53,7 @@ export function commitTransaction(context: CommandContext, [header, ...sections]
   const statement = new ApplyStatementContext(context, head, budget)
   const earlier = context.tables.definitions
   let finalInsert: readonly Buffer[] | null = null
+  let hasLayer = false
   try {
     for (const section of sections) {
       context.meter.charge(COST.statement + COST.inputByte * section.length)
@@ -71,6 +74,10 @@ export function commitTransaction(context: CommandContext, [header, ...sections]
         }
         case SECTIONS.rows:
           storeRows(context, tables, readCommittedTable(reader), statement, earlier)
+          break
+        case SECTIONS.layer:
+          commitLayer(context, tables, readLayer(reader))
+          hasLayer = true
           break
         case SECTIONS.notifications: {
           const notified = readNotifications(reader)
@@ -94,7 +101,8 @@ export function commitTransaction(context: CommandContext, [header, ...sections]
           throw new AssertionError(`Unknown section ${section[0]} in a commit`)
       }
     }
-    tables.keys?.verify(() => true)
+    // L6: a key may lead into the layer, so the gateway node has checked them all.
+    if (!hasLayer) tables.keys?.verify(() => true)
   } catch (thrown) {
     const error = asSqlFailure(thrown)
     throw error instanceof SqlFailure ? new CommandAborted(failedReply(error, 0)) : error

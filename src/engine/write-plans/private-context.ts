@@ -17,6 +17,7 @@ import type { Tuple } from '../../sql/types/value.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
 import { checkWithoutStoredFiles } from '../files/file-links.ts'
+import { PROVISIONAL_SEQ } from '../layers/layer-format.ts'
 import type { LockCheck } from '../locks/lock-request.ts'
 import { Rows } from '../state/rows.ts'
 import type { EngineStore, Row } from '../state/store.ts'
@@ -33,8 +34,7 @@ import {
   type WrittenRecords,
 } from './write-set.ts'
 
-/** Until the commit, `_seq` and hidden keys count up from here, above all that the cluster will ever assign. */
-export const PROVISIONAL_SEQ = 2 ** 53 - 2 ** 32
+export { PROVISIONAL_SEQ }
 
 /** Such a row needs no lock, and must take none: other transactions give the same keys to their own rows. */
 export function hasProvisionalKey(table: TableDefinition, storageKey: ByteString): boolean {
@@ -140,10 +140,11 @@ export class PrivateContext implements WriteContext {
   }
 
   /** O15: whether the run would read the same from the applied state again. It can miss. */
-  hasCurrentReads({ rows, tables, engineLevel }: CommandContext): boolean {
+  hasCurrentReads({ rows, tables, layers, engineLevel }: CommandContext): boolean {
     if (this.#isVolatile || this.#store.hasReadRange) return false
     if (tables.definitions !== this.#committedDefinitions || engineLevel !== this.#engineLevel) return false
     for (const [key, before] of this.#store.stored) {
+      if (layers.merging.length > 0 && layers.overlapping(key, `${key}\0`) !== undefined) return false
       const now = rows.get(key)
       if (now !== before && (now === null || before === null || !now.equals(before))) return false
     }
@@ -296,7 +297,7 @@ class LayeredStore implements EngineStore {
     const earlier = this.#writeSet.get(key)?.commitShare
     const grown = earlier === undefined ? 0 : earlier + newSharePerRow
     const commitShare = Math.max(sharePerRow, grown, replacedBytes / limits.sqlFoundBytes)
-    return { bytes, replacedSeq, replacedBytes, commitShare }
+    return { bytes, replacedSeq, replacedBytes, commitShare, commitCost: this.forecast.costPerRow }
   }
 
   dropRange(): never {

@@ -97,6 +97,8 @@ export class WritePlanTables {
       this.budget,
       this.#isPostgres,
     )
+    // L7: even a write that reads nothing must follow the layer's rows in the change log and in topics.
+    replicated?.layers.checkMerged(rows.keyspace.prefix, rows.keyspace.all.to)
     if (hasLinks(tables.definitions, table) || table.indexes.some(isDeferrable)) {
       this.#keys ??= new KeyConstraints(this.#context, this.#owner, this.budget, (other) =>
         this.open(other.id, other.version),

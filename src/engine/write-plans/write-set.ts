@@ -7,6 +7,7 @@
 import type { ByteString } from '../../lib/bytes.ts'
 import { type MapEntry, PersistentMap } from '../../lib/persistent-map.ts'
 import { type CostMeter, RECORD_TOKENS } from '../../protocol/cost-meter.ts'
+import { limits } from '../../protocol/limits.ts'
 import { indexAt, keySuffix, kindAt, kinds, tableAt } from '../../sql/rows/storage-keys.ts'
 import { NO_VALUE } from './gin-entries.ts'
 
@@ -19,6 +20,8 @@ export interface WrittenRecord {
   readonly replacedBytes?: number
   /** O16: the fraction of a command's limits that committing the row is expected to take. */
   readonly commitShare?: number
+  /** L4: the CPU time alone. It counts only when the record is added. */
+  readonly commitCost?: number
   /** F19: set for a row whose GIN entries have changed. */
   readonly tokens?: ChangedTokens
 }
@@ -68,6 +71,8 @@ export interface TableWrites {
   readonly changedBytes: number
   readonly changedTokens: number
   readonly commitShare: number
+  /** It never falls, not even if a new row is deleted again. */
+  readonly commitCost: number
   /** The memory of `records`. */
   readonly heldBytes: number
   /** Whether a row that other rows may reference was ever updated or deleted. */
@@ -75,6 +80,8 @@ export interface TableWrites {
   /** P23: how often the records of a private table were moved to the store; null if the table is not private. */
   readonly stagings: number | null
 }
+
+export type WriteMeasure = 'changedRows' | 'changedBytes' | 'changedTokens' | 'commitShare' | 'heldBytes'
 
 export const NO_WRITES: TableWrites = {
   records: new PersistentMap(),
@@ -84,6 +91,7 @@ export const NO_WRITES: TableWrites = {
   changedBytes: 0,
   changedTokens: 0,
   commitShare: 0,
+  commitCost: 0,
   heldBytes: 0,
   hasReplaced: false,
   stagings: null,
@@ -150,15 +158,17 @@ export class WriteSet {
     return this.writesOf(table).stagings !== null
   }
 
+  /** Those of the tables that are not private. */
+  get publicWrites(): TableWrites[] {
+    return [...this.#tables.values()].filter(({ stagings }) => stagings === null)
+  }
+
   get privateIds(): number[] {
     return [...this.#tables.keys()].filter((table) => this.isPrivate(table))
   }
 
   /** With `isPrivate`, it counts only the private tables, or only the others. */
-  total(
-    measure: 'changedRows' | 'changedBytes' | 'changedTokens' | 'commitShare' | 'heldBytes',
-    isPrivate?: boolean,
-  ): number {
+  total(measure: WriteMeasure, isPrivate?: boolean): number {
     let sum = 0
     for (const writes of this.#tables.values())
       if (isPrivate !== (writes.stagings === null)) sum += writes[measure]
@@ -204,6 +214,7 @@ export class WriteSet {
         if (kind === kinds.row) {
           if (old !== undefined) countRow(writes, key, old, -1)
           countRow(writes, key, record, 1)
+          writes.commitCost += addedCost(old, record)
         } else if (old === undefined) writes.changedBytes += key.length
         if (kind === kinds.change) writes.hasReplaced = true
         meter.progress(RECORD_TOKENS)
@@ -291,6 +302,14 @@ export function isSameVersion(a: WrittenRecord, b: WrittenRecord | undefined): b
 export function entryRecord(bytes: Buffer | null): WrittenRecord {
   if (bytes === null) return REMOVED_ENTRY
   return bytes.length === 0 ? ADDED_ENTRY : { bytes, replacedSeq: 0 }
+}
+
+/** A row that is written again costs more only as far as its forecast has grown. */
+function addedCost(
+  old: WrittenRecord | undefined,
+  { commitCost = 0, commitShare = 0 }: WrittenRecord,
+): number {
+  return old === undefined ? commitCost : limits.commandCost * (commitShare - (old.commitShare ?? 0))
 }
 
 /** The older record describes the committed row, but a new index can add to that row's tokens. */

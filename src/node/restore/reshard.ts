@@ -29,6 +29,7 @@ import type { Row } from '../../storage/lsm/types.ts'
 import { eachInSeries, steps } from '../../storage/steps.ts'
 import { type AbortableSteps, attempted } from './abortable-steps.ts'
 import { deliverOutboxes } from './deliver-outboxes.ts'
+import { mergeLayers } from './merge-layers.ts'
 import { eachBatch, OfflineWriter } from './offline-batches.ts'
 import type { OfflineState } from './offline-state.ts'
 
@@ -67,6 +68,7 @@ class Resharding {
     const { manifestIndex, manifestTerm } = must(from[META_GROUP], 'meta group').store
     steps(
       [
+        (next) => eachInSeries(from, (old, then) => mergeLayers(old, this.#writer, then), next),
         (next) => deliverOutboxes(from, this.#writer, next),
         (next) => eachInSeries(from, (old, then) => this.#distribute(old, then), next),
         (next) => next(attempted(() => this.#beginGroups())),

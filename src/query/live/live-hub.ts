@@ -150,6 +150,7 @@ export class LiveHub implements EffectsListener {
           this.#adoptSchema()
           continue
         }
+        if (next.before === null && next.after === null) this.#detachFromLayer(next)
         this.#delivering ??= this.#deliver(next)
         while (this.#delivering.next().done !== true) if (!slice.hasTime()) return 'again'
         this.#delivering = null
@@ -180,6 +181,12 @@ export class LiveHub implements EffectsListener {
         if (++notified % MEMBERS_PER_CHECK === 0) yield
       }
     }
+  }
+
+  /** L10: the rows of a layer have no events, so members read them from the change log. */
+  #detachFromLayer({ prefix, seq }: RowEvent): void {
+    const live = this.#tables.get(prefix)
+    if (live !== undefined) this.#detach([[prefix, live]], seq)
   }
 
   /** Q5, F29: queries are planned and authorized again if their table or any privilege has changed. */

@@ -7,7 +7,7 @@
 
 import { type Actor, actorOf } from '../../api/actor.ts'
 import { errorOf, StatementFailure } from '../../api/command-error.ts'
-import type { ExecuteOptions, Principal } from '../../api/execute.ts'
+import type { ExecuteOptions, ExecuteResult, Principal } from '../../api/execute.ts'
 import type {
   LiveChange,
   LiveError,
@@ -18,6 +18,7 @@ import type {
 } from '../../api/live.ts'
 import type { Account } from '../../engine/accounts/account.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
+import { readConflicts } from '../../engine/locks/lock-codec.ts'
 import {
   type ChangedSince,
   type ChangeLogRow,
@@ -38,10 +39,10 @@ import { isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { linearizableInShard, type QueryHost } from '../host.ts'
 import { hasOutdatedGrants, withGrants } from '../privileges/holders.ts'
-import { drive } from '../runtime/driver.ts'
+import { drive, wait } from '../runtime/driver.ts'
 import { absentShard, Restart } from '../runtime/outcome.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
-import { execute, readBarrier } from '../waits.ts'
+import { poll, readBarrier, replyOf } from '../waits.ts'
 import { InitialRows } from './initial-rows.ts'
 import { type InitialScan, initialScanOf, type ScannedRows } from './initial-scan.ts'
 import type { LiveHandover } from './live-codec.ts'
@@ -58,6 +59,8 @@ const SLOW_MS = 30_000
 /** After the loss of its feed, a subscription looks for another this often, and this many times. */
 const FEED_RETRY_MS = 500
 const FEED_RETRIES = 10
+/** The shortest wait for a merge. It also paces a departing replica that has initial rows to complete. */
+const MERGE_WAIT_MS = 5
 
 /** The part of LiveService that a subscription uses. */
 export interface SubscriptionOwner {
@@ -277,8 +280,19 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     }
     const args = changedSinceArgs(form.table.id, owner, this.#sentSeq)
     const command = { spec: internalCommands.changedSince, database: 0, args }
-    const reply = yield* execute(group, command, this.#localReadOptions)
-    return !this.#isClosed && this.#onChanges(reader, decodeChangedSince(reply))
+    const result = yield* wait<ExecuteResult>((done) => group.execute(command, this.#localReadOptions, done))
+    if (readConflicts(result.reply) !== null) return yield* this.#awaitMerge(reader)
+    return !this.#isClosed && this.#onChanges(reader, decodeChangedSince(replyOf(result)))
+  }
+
+  /** L10: the change log has the rows of a layer only once that is merged. Returns whether to read again. */
+  *#awaitMerge({ plan }: LiveQuery): Pauses<boolean> {
+    const { clock, group } = this.host
+    const { from, to } = plan.keyspace.all
+    const isOver = (): boolean =>
+      this.#isClosed || this.#isDeparting || group.state.layers.overlapping(from, to) === undefined
+    yield* wait((done) => clock.setTimer(MERGE_WAIT_MS, done))
+    return (yield* poll(clock, { options: this.#localReadOptions }, isOver)) && !this.#isClosed
   }
 
   get #isDeparting(): boolean {

@@ -1,13 +1,14 @@
 /**
- * Lock escalation (O16): a holder that would have too many row locks takes the exclusive locks of their tables instead.
- * It keeps the row locks that it has, because a rollback to a savepoint may release the table lock but not those.
+ * Lock escalation (O16): a holder that would have too many row locks takes the exclusive locks of their tables instead,
+ * or in a USER table that of the owner's rows (L3). It keeps the row locks that it has, because a rollback to a
+ * savepoint may release the table lock but not those.
  */
 
 import type { Actor } from '../../api/actor.ts'
 import type { Group } from '../../api/group.ts'
 import type { StatementError } from '../../api/sql.ts'
 import { HOLDER_HEADROOM } from '../../engine/locks/lock-limits.ts'
-import { LOCK_KINDS, type LockRequest, tableLock } from '../../engine/locks/lock-request.ts'
+import { keyspaceLock, LOCK_KINDS, type LockRequest } from '../../engine/locks/lock-request.ts'
 import { CLAIM_BYTES } from '../../engine/locks/lock-store.ts'
 import type { HolderRecord } from '../../engine/locks/lock-view.ts'
 import type { ByteString } from '../../lib/bytes.ts'
@@ -15,8 +16,8 @@ import { LARGE_COMMITS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
-import { tableAt } from '../../sql/rows/storage-keys.ts'
-import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
+import { ownerAt, tableAt } from '../../sql/rows/storage-keys.ts'
+import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { hasServiceLimits } from '../privileges/holders.ts'
 import { mayWrite } from '../privileges/object-access.ts'
@@ -57,7 +58,7 @@ export class LockEscalation {
   /** Whether it is a row lock that an escalation has made unnecessary. */
   covers(request: LockRequest): boolean {
     const table = this.#hasEscalated ? this.#tableOf(request) : null
-    return table !== null && this.#holder.holds(tableLock(table, 'exclusive'))
+    return table !== null && this.#holder.holds(keyspaceLock(table, ownerAt(request.name.slice(1))))
   }
 
   /** The holder has no locks left. */
@@ -106,7 +107,7 @@ export class LockEscalation {
     record: HolderRecord | null,
     requests: readonly LockRequest[],
   ): readonly LockRequest[] {
-    const { engineLevel, tables } = this.#holder.group.state
+    const { engineLevel } = this.#holder.group.state
     const { grants = [], bytes = 0 } = record ?? {}
     const shareWith = (more: readonly LockRequest[]): number => shareOf(more, grants.length, bytes)
     if (shareWith(requests) <= THRESHOLD || engineLevel < LARGE_COMMITS_LEVEL || !hasServiceLimits(actor))
@@ -114,7 +115,7 @@ export class LockEscalation {
     const all = [...grants, ...requests]
     const candidates = [...new Set(requests.map((request) => this.#tableOf(request)))]
       .filter(
-        (table): table is TableDefinition => table !== null && mayEscalate(actor, tables.definitions, table),
+        (table): table is TableDefinition => table !== null && mayEscalate(actor, this.#holder.group, table),
       )
       .map((table) => {
         const locks = all.filter((lock) => tableIdOf(lock) === table.id)
@@ -126,7 +127,7 @@ export class LockEscalation {
     let rest = requests
     for (const { table, share } of candidates) {
       if (shareWith(rest) <= (share < MINOR_SHARE ? HOLDER_HEADROOM - MINOR_SHARE : THRESHOLD)) break
-      chosen.push(tableLock(table, 'exclusive'))
+      chosen.push(keyspaceLock(table, actor.owner))
       rest = rest.filter((lock) => tableIdOf(lock) !== table.id)
     }
     return chosen.sort((a, b) => (a.name < b.name ? -1 : 1))
@@ -139,9 +140,10 @@ export class LockEscalation {
 }
 
 /** The lock of a per-user table would block all of its owners (P13), and any stops a backfill that has no job (P21). */
-function mayEscalate(actor: Actor, definitions: Definitions, table: TableDefinition): boolean {
+function mayEscalate(actor: Actor, { state }: Group, table: TableDefinition): boolean {
   const stopsBackfill = isBeingChanged(table) && table.pending === undefined
-  return table.kind === 'shared' && !stopsBackfill && mayWrite(actor, definitions, table)
+  const hasLock = table.kind === 'shared' || (table.kind === 'user' && state.locks.hasOwnerLocks)
+  return hasLock && !stopsBackfill && mayWrite(actor, state.tables.definitions, table)
 }
 
 /** The share of a holder's limits that these locks take, together with `count` others of `bytes` bytes. */

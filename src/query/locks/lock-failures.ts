@@ -46,12 +46,13 @@ export function failureOfResult(
   return new SqlFailure('DEADLOCK', [detail.join('\n')])
 }
 
-/** The table of a row lock, or the object of an object lock. Null if it is neither, or not committed yet. */
+/** The table of a row or owner lock, or the object of an object lock. Null if it is neither, or not committed yet. */
 export function lockedObject(
   { name }: LockRequest,
   definitions: Definitions,
 ): Pick<NamespaceMember, 'namespace' | 'name' | 'oid'> | null {
-  if (name[0] === LOCK_KINDS.row) return definitions.tableById(tableAt(name.slice(1)))
+  if (name[0] === LOCK_KINDS.row || name[0] === LOCK_KINDS.owner)
+    return definitions.tableById(tableAt(name.slice(1)))
   if (name[0] !== LOCK_KINDS.object) return null
   const oid = readBigEndian32(name, 1)
   const object = definitions.tableByOid(oid) ?? definitions.objectByOid(oid)
@@ -61,6 +62,7 @@ export function lockedObject(
 function targetText(request: LockRequest, definitions: Definitions): string {
   if (request.name[0] === LOCK_KINDS.advisory) return 'an advisory key'
   if (request.name[0] === LOCK_KINDS.overdraft) return 'the overdraft of the full lock table'
+  if (request.name[0] === LOCK_KINDS.layer) return 'the merge of a large transaction'
   const object = lockedObject(request, definitions)
   if (object === null) return 'a schema object'
   return `${request.name[0] === LOCK_KINDS.row ? 'row in ' : ''}relation "${object.name}"`

@@ -52,6 +52,8 @@ const LOCK_TYPES: Readonly<Record<string, string>> = {
   [LOCK_KINDS.advisory]: 'advisory',
   [LOCK_KINDS.privateTable]: 'extend',
   [LOCK_KINDS.overdraft]: 'overdraft',
+  [LOCK_KINDS.layer]: 'layer',
+  [LOCK_KINDS.owner]: 'relation',
 }
 
 /** The counters of PostgreSQL's buffers, temporary files and compiler, and those that it tracks only on request. */

@@ -1,6 +1,6 @@
 /** Commit limits (Q8, O16): whether one command can carry a write set. It is asked after each statement. */
 
-import type { WriteSet } from '../../engine/write-plans/write-set.ts'
+import type { TableWrites, WriteMeasure } from '../../engine/write-plans/write-set.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { isLargeCommit, type RowLimitName, tooExpensive } from '../../sql/write-format/row-limit.ts'
@@ -8,22 +8,32 @@ import { isLargeCommit, type RowLimitName, tooExpensive } from '../../sql/write-
 /** A large commit leaves the rest of its transaction's memory for the batches of a copy. */
 const MEMORY_SHARE = 0.85
 
-/** Why the tables that are not private do not fit into one commit; null if they do. */
-export function excessOf(writeSet: WriteSet, rowLimit: RowLimitName): SqlFailure | null {
-  const rows = writeSet.total('changedRows', false)
+/** L4: the CPU time that replicas would need to commit these changes in one command. */
+export function commitCostOf(writes: readonly TableWrites[]): number {
+  return writes.reduce(
+    (sum, each) => sum + Math.min(each.commitCost, limits.commandCost * each.commitShare),
+    0,
+  )
+}
+
+/** Why these changes do not fit into one commit; null if they do. */
+export function excessOf(writes: readonly TableWrites[], rowLimit: RowLimitName): SqlFailure | null {
+  const rows = total(writes, 'changedRows')
   if (rows > limits[rowLimit]) return exceeded(rowLimit, 'rows')
-  if (writeSet.total('changedBytes', false) > limits.sqlChangedBytes)
-    return exceeded('sqlChangedBytes', 'bytes')
-  if (writeSet.total('changedTokens', false) > limits.sqlChangedTokens)
+  if (total(writes, 'changedBytes') > limits.sqlChangedBytes) return exceeded('sqlChangedBytes', 'bytes')
+  if (total(writes, 'changedTokens') > limits.sqlChangedTokens)
     return exceeded('sqlChangedTokens', 'GIN tokens')
   // The forecast errs on the high side, so it must not refuse a commit that Q8 alone allows.
   if (!isLargeCommit(rowLimit, rows)) return null
   const fits =
-    writeSet.total('commitShare', false) <= 1 &&
-    writeSet.total('heldBytes', false) <= MEMORY_SHARE * limits.queryBytes
+    total(writes, 'commitShare') <= 1 && total(writes, 'heldBytes') <= MEMORY_SHARE * limits.queryBytes
   return fits ? null : tooExpensive(rows)
 }
 
 function exceeded(limit: keyof typeof limits, unit: string): SqlFailure {
   return new SqlFailure('TRANSACTION_TOO_LARGE', [`${limits[limit]}`, unit, limit])
+}
+
+function total(all: readonly TableWrites[], measure: WriteMeasure): number {
+  return all.reduce((sum, writes) => sum + writes[measure], 0)
 }

@@ -18,7 +18,7 @@ import { tableAt } from '../../sql/rows/storage-keys.ts'
 import { type Definitions, isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
 import { withPartitions } from '../../sql/schema/partitions.ts'
 import type { SchemaCommit } from '../../sql/schema/schema-commit.ts'
-import type { TableReads } from '../../sql/write-format/commit-request.ts'
+import type { StagedLayer, TableReads } from '../../sql/write-format/commit-request.ts'
 import { isLargeCommit, type RowLimitName, tooExpensive } from '../../sql/write-format/row-limit.ts'
 import type { CatalogView, QueryHost } from '../host.ts'
 import type { Holder } from '../locks/holder.ts'
@@ -357,9 +357,16 @@ export class Transaction implements ReadingTransaction {
     return writeSet !== before.writeSet || draft !== before.draft || notifications !== before.notifications
   }
 
-  /** See excessOf(). */
+  /** Why it has too many changes for its commit; null if it has not. L4: a layer can take all but those of streams. */
   get excess(): SqlFailure | null {
-    return excessOf(this.#state.writeSet, this.rowLimit)
+    const { writeSet } = this.#state
+    const excess = excessOf(writeSet.publicWrites, this.rowLimit)
+    if (excess === null || !this.mayUseLayer) return excess
+    const streams = [...writeSet.tableIds].filter((id) => this.schema.newest.tableById(id)?.kind === 'stream')
+    return excessOf(
+      streams.map((id) => writeSet.writesOf(id)),
+      this.rowLimit,
+    )
   }
 
   /** Null if it may commit. */
@@ -368,7 +375,7 @@ export class Transaction implements ReadingTransaction {
   }
 
   /** Gives up the snapshot, and returns what the commit must send. Only end() or rollBack() may follow. */
-  seal(): CommitContent {
+  seal(layer: StagedLayer | null): CommitContent {
     const snapshot = this.#snapshot
     const logged = snapshot?.reads?.toValidate(snapshot.lastSeq) ?? []
     // Tables that the transaction has created are not in its snapshot.
@@ -376,7 +383,7 @@ export class Transaction implements ReadingTransaction {
     snapshot?.evict()
     const schema = this.schema.toCommit()
     this.schema.end(this.#state.draft)
-    return { state: this.#state, reads, schema, tables: this.tables }
+    return { state: this.#state, reads, schema, tables: this.tables, layer }
   }
 
   rollBack(done: () => void): void {
@@ -417,4 +424,5 @@ export interface CommitContent {
   readonly reads: readonly TableReads[]
   readonly tables: CatalogView
   readonly schema: SchemaCommit | null
+  readonly layer?: StagedLayer | null
 }

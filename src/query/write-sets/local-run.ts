@@ -8,6 +8,7 @@
 import { errorOf, StatementFailure } from '../../api/command-error.ts'
 import { localRead } from '../../engine/commands/local-read.ts'
 import type { CommandContext } from '../../engine/context.ts'
+import { readConflicts } from '../../engine/locks/lock-codec.ts'
 import type { LockRequest } from '../../engine/locks/lock-request.ts'
 import { CommandAborted } from '../../engine/state/abort.ts'
 import { LOCAL_RUN, PrivateContext } from '../../engine/write-plans/private-context.ts'
@@ -26,10 +27,11 @@ import { afterDraw, noteDrawn } from '../../sql/schema/sequence-counter.ts'
 import type { SequenceDraw } from '../../sql/write-format/draw-request.ts'
 import type { TransactionCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
+import type { QueryHost } from '../host.ts'
 import type { Holder } from '../locks/holder.ts'
 import { refuseRestart } from '../runtime/attempt-loop.ts'
 import { wait } from '../runtime/driver.ts'
-import { asFinal, type FailedOutcome, Restart, refusal } from '../runtime/outcome.ts'
+import { asFinal, type FailedOutcome, failed, Restart, refusal } from '../runtime/outcome.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { needsRecentGrants } from '../scans/reads.ts'
 import {
@@ -220,10 +222,7 @@ export class LocalRun<T> {
       outcome = { kind: 'done', value: work(context, this.#statementContext(context, sequences)) }
     } catch (thrown) {
       if (base.rows.miss !== null) throw thrown
-      outcome =
-        thrown instanceof CommandAborted
-          ? { kind: 'again' }
-          : { kind: 'error', error: errorOf(host, asSqlFailure(thrown)) }
+      outcome = failureOfAttempt(host, thrown, locks)
     }
     const isKept =
       keptBytes !== null &&
@@ -323,6 +322,16 @@ export class LocalRun<T> {
     const lead = (value - afterDraw(sequence, start, draw).value) * sequence.increment
     return sequence.isCyclic || lead > 0n || (lead === 0n && isCalled)
   }
+}
+
+function failureOfAttempt(host: QueryHost, thrown: unknown, locks: NeededLocks): LocalOutcome<never> {
+  if (!(thrown instanceof CommandAborted))
+    return { kind: 'error', error: errorOf(host, asSqlFailure(thrown)) }
+  const [merge] = readConflicts(thrown.reply) ?? []
+  if (merge === undefined) return { kind: 'again' }
+  // L7: the attempt has read a keyspace that is being merged. It lacks that lock, so its error does not count.
+  locks.require(merge)
+  return failed(new SqlFailure('LOCKS_LOST'))
 }
 
 function isOnObject({ mode }: LockRequest): boolean {

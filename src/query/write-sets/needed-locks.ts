@@ -6,6 +6,7 @@ import {
   type LockRequest,
   modeCovers,
   objectLock,
+  ownerLockOf,
   rowLock,
 } from '../../engine/locks/lock-request.ts'
 import { hasProvisionalKey } from '../../engine/write-plans/private-context.ts'
@@ -47,6 +48,8 @@ export class NeededLocks implements LockCheck {
 
   require(request: LockRequest, isMomentary = false): void {
     const { name, mode } = request
+    const owner = this.#holder.group.state.locks.hasOwnerLocks ? ownerLockOf(request) : null
+    if (owner !== null) this.require(owner)
     if (isMomentary) this.#momentary = (this.#momentary ?? new Set<ByteString>()).add(name)
     else this.#required.add(name)
     const known = this.missing.get(name)

@@ -20,6 +20,7 @@ import {
   type CommittedTable,
   encodeAnswer,
   encodeCommittedTable,
+  encodeLayer,
   encodePrivateTable,
   encodeTableReads,
 } from '../../sql/write-format/commit-request.ts'
@@ -96,6 +97,7 @@ export function commitCommand(
     const scope = scopeOf(environment.database, actor)
     changes.push(encodeNotifications({ scope, processId: caller.session.processId, messages }))
   }
+  if (content.layer) changes.push(encodeLayer(content.layer))
   if (content.schema !== null) changes.unshift(encodeSchemaCommit(content.schema))
   // A transaction that only reads is serializable at its snapshot.
   const reads = changes.length === 0 ? [] : content.reads.map(encodeTableReads)

@@ -5,6 +5,7 @@ import { collectionGc } from './collection-gc.ts'
 import { fileGc } from './file-gc.ts'
 import { holderExpiry } from './holder-expiry.ts'
 import { IndexBackfill } from './index-backfill.ts'
+import { layerMerge } from './layer-merge.ts'
 import { temporaryGc } from './temporary-gc.ts'
 import { TombstoneGc } from './tombstone-gc.ts'
 import { topicRetention } from './topic-retention.ts'
@@ -23,6 +24,7 @@ export function leaderJobs(state: AppliedState): LeaderJob[] {
     fileGc,
     ...inMetaGroup(topicRetention(state)),
     holderExpiry(state),
+    layerMerge(state),
     ...inMetaGroup(temporaryGc(state)),
   ]
 }

@@ -10,6 +10,7 @@ import type { AppliedState, JobPass, JobSteps, LeaderJob } from '../../api/group
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import type { Row } from '../../engine/state/store.ts'
 import { encodeTombstoneGc, floorOf } from '../../engine/write-plans/tombstone-gc.ts'
+import { isErrorReply } from '../../protocol/reply.ts'
 import { readChange } from '../../sql/rows/changes.ts'
 import { kinds, seqOfChange, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
@@ -55,11 +56,9 @@ export class TombstoneGc implements LeaderJob {
     while (cursor < lastSeq) {
       const rows: Row[] = yield* pass.read(keys.changes(cursor, lastSeq), BATCH_ROWS)
       const seqs = rows.filter(({ value }) => readChange(value).isDeletion).map(({ key }) => seqOfChange(key))
-      if (seqs.length > 0)
-        yield* pass.submit({
-          code: internalCommands.tombstoneGc.code,
-          args: encodeTombstoneGc(table.id, seqs),
-        })
+      const command = { code: internalCommands.tombstoneGc.code, args: encodeTombstoneGc(table.id, seqs) }
+      // L7: a layer may have been committed since the read.
+      if (seqs.length > 0 && isErrorReply(yield* pass.submit(command))) return
       cursor = rows.length < BATCH_ROWS ? lastSeq : seqOfChange((rows.at(-1) as Row).key)
       this.#cursors.set(table.id, cursor)
       yield* pass.sleep(0)

@@ -19,6 +19,7 @@ import { keySuffix, kindAt, kinds } from './storage-keys.ts'
 
 const DELETION = 1
 const TOMBSTONE_SIZE = 14
+export const TOMBSTONE_SEQ_OFFSETS: readonly number[] = [0, 7]
 
 export interface ChangeRecord {
   readonly isDeletion: boolean

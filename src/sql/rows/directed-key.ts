@@ -7,7 +7,7 @@ import type { ByteString } from '../../lib/bytes.ts'
 import type { IndexKeyDefinition } from '../schema/definition.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
-import { encodeNullableColumns } from './key-codec.ts'
+import { decodeIndexColumns, encodeNullableColumns } from './key-codec.ts'
 
 const NULL_FIRST = '\0'
 
@@ -24,6 +24,21 @@ export function encodeDirected(
     bytes += isFirst ? NULL_FIRST : directed(encodeNullableColumns([types[at] as SqlType], [value]), keys[at])
   }
   return bytes
+}
+
+/** Whether any of the columns at the start of `bytes` is NULL. */
+export function hasNullColumn(
+  types: readonly SqlType[],
+  keys: readonly IndexKeyDefinition[] | undefined,
+  bytes: ByteString,
+): boolean {
+  let rest = bytes
+  return types.some((type, at) => {
+    if (rest.startsWith(NULL_FIRST)) return true
+    const { values, end } = decodeIndexColumns([type], directed(rest, keys?.[at]), 0)
+    rest = rest.slice(end)
+    return values[0] === null
+  })
 }
 
 /** `bytes` are one column, or its beginning, with the marker. */

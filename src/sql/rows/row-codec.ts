@@ -190,11 +190,12 @@ export function readU56(bytes: Buffer, at: number): number {
 
 const SEQ_AT = 4
 const BORN_AT = 11
+export const ROW_SEQ_OFFSETS: readonly number[] = [SEQ_AT, BORN_AT]
 
-/** Makes the encoded row at offset `start` one that was inserted with this `_seq`. */
-export function setSeq(bytes: Buffer, start: number, seq: number): void {
+/** Changes the encoded row at offset `start`. By default, it becomes one that was inserted with this `_seq`. */
+export function setSeq(bytes: Buffer, start: number, seq: number, born = seq): void {
   writeU56(bytes, start + SEQ_AT, seq)
-  writeU56(bytes, start + BORN_AT, seq)
+  writeU56(bytes, start + BORN_AT, born)
 }
 
 /** `start` is the offset of the row in the buffer. */

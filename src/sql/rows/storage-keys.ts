@@ -36,8 +36,8 @@ export const kinds = {
 } as const
 export type TableRecordKind = (typeof kinds)[keyof typeof kinds]
 
-const TABLE_SIZE = 4
-const OWNER_END = '\0\x01'
+export const TABLE_SIZE = 4
+export const OWNER_END = '\0\x01'
 const OWNER = [{ kind: 'text' }] as const
 const OWNER_AND_REST = [...OWNER, { kind: 'bytes' }] as const
 
@@ -197,13 +197,15 @@ export function ownerIn(part: ByteString): string {
   return decodeKey(OWNER_AND_REST, part)[0] as string
 }
 
-/** Encodes a seq as 7 order-preserving bytes. */
-function seqBytes(seq: number): ByteString {
+export const SEQ_SIZE = 7
+
+/** Encodes a seq as SEQ_SIZE order-preserving bytes. */
+export function seqBytes(seq: number): ByteString {
   return bigEndian64(seq).slice(1)
 }
 
 /** The size of the key of a change in a shared table. */
-export const CHANGE_KEY_SIZE = SHARED_START + 7
+export const CHANGE_KEY_SIZE = SHARED_START + SEQ_SIZE
 
 /** Like TableKeyspace.change(), for a buffer that starts with the prefix of a shared table. */
 export function writeChangeKey(key: Buffer, seq: number): void {

@@ -20,6 +20,7 @@ export const SECTIONS = {
   answer: 5,
   privateTable: 6,
   finalInsert: 7,
+  layer: 8,
 } as const
 
 export interface CommittedRow {
@@ -42,6 +43,27 @@ export interface CommittedTable {
 export interface CommittedPrivateTable {
   readonly table: number
   readonly rows: number
+}
+
+/** L6: what a layer changes in one table. */
+export interface LayeredTable {
+  readonly table: number
+  readonly insertedRows: number
+  readonly deletedRows: number
+  /** These include the other two. */
+  readonly changedRows: number
+  /** The primary key and `_seq` of one of the rows that it replaces, if there are any. */
+  readonly replaced: { readonly key: ByteString; readonly seq: number } | null
+  /** Of the sources of topics that its messages were built for. */
+  readonly routesChecksum: number
+}
+
+export interface StagedLayer {
+  readonly id: ByteString
+  readonly blocks: number
+  /** How many provisional `_seq` values its records use. */
+  readonly seqCount: number
+  readonly tables: readonly LayeredTable[]
 }
 
 /** P17: what a serializable transaction has read of one table. */
@@ -121,6 +143,40 @@ export function encodePrivateTable({ table, rows }: CommittedPrivateTable): Buff
 
 export function readPrivateTable(reader: ByteReader): CommittedPrivateTable {
   return { table: reader.u32(), rows: reader.u64() }
+}
+
+/** This section must follow all that read or change tables. */
+export function encodeLayer({ id, blocks, seqCount, tables }: StagedLayer): Buffer {
+  return encodeSection('layer', (writer) => {
+    writer.byteString(id)
+    writer.u64(blocks)
+    writer.u64(seqCount)
+    writer.list(tables, ({ table, insertedRows, deletedRows, changedRows, replaced, routesChecksum }) => {
+      writer.u32(table)
+      writer.u32(routesChecksum)
+      for (const count of [insertedRows, deletedRows, changedRows]) writer.u64(count)
+      writer.u8(Number(replaced !== null))
+      if (replaced === null) return
+      writer.byteString(replaced.key)
+      writer.u64(replaced.seq)
+    })
+  })
+}
+
+export function readLayer(reader: ByteReader): StagedLayer {
+  return {
+    id: reader.byteString(),
+    blocks: reader.u64(),
+    seqCount: reader.u64(),
+    tables: reader.list(() => ({
+      table: reader.u32(),
+      routesChecksum: reader.u32(),
+      insertedRows: reader.u64(),
+      deletedRows: reader.u64(),
+      changedRows: reader.u64(),
+      replaced: reader.u8() === 0 ? null : { key: reader.byteString(), seq: reader.u64() },
+    })),
+  }
 }
 
 export function encodeTableReads({ table, seq, ranges }: TableReads): Buffer {

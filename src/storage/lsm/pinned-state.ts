@@ -7,9 +7,8 @@
 
 import { must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
-import type { Priority, Scheduler, Task } from '../../lib/scheduler.ts'
+import type { Scheduler } from '../../lib/scheduler.ts'
 import type { Slice } from '../../lib/slice.ts'
-import type { Callback } from '../disk.ts'
 import { SnapshotGoneError } from './errors.ts'
 import type { Memtable } from './memtable.ts'
 import type { MemtableBudget } from './memtable-budget.ts'
@@ -17,6 +16,7 @@ import { PinnedLookup } from './pinned-lookup.ts'
 import { type FindGaps, PinnedScan } from './pinned-scan.ts'
 import type { RangeTombstoneSet } from './range-tombstones.ts'
 import { sampleRanges } from './sample-ranges.ts'
+import { lookUpWith, scanWith } from './scheduled-reads.ts'
 import type { LsmState } from './state.ts'
 import type { TombstoneGaps } from './tombstone-gaps.ts'
 import type {
@@ -25,7 +25,6 @@ import type {
   ScanRange,
   SlicedRead,
   VisitBorrowedRow,
-  VisitRow,
   VisitValue,
 } from './types.ts'
 import { type BlockHolder, type LsmVersion, loadMissing, type MissingBlock } from './version.ts'
@@ -75,27 +74,12 @@ export class StatePin implements PinnedState {
     return must(this.#version, 'version of a pinned state that has ended')
   }
 
-  scan(range: ScanRange, visit: VisitRow, done: Callback, priority?: Priority): void {
-    const visitRow: VisitBorrowedRow = ({ key, value }) => visit({ key, value })
-    this.#schedule((ready) => this.walk(range, visitRow, ready), done, priority)
+  scan(...request: Parameters<PinnedState['scan']>): void {
+    scanWith(this.#scheduler, this, ...request)
   }
 
-  lookUp(keys: readonly ByteString[], visit: VisitValue, done: Callback, priority?: Priority): void {
-    this.#schedule((ready) => this.get(keys, visit, ready), done, priority)
-  }
-
-  #schedule(begin: (ready: () => void) => SlicedRead, done: Callback, priority?: Priority): void {
-    const task: Task = {
-      step: (slice) => {
-        const outcome = walk.step(slice)
-        if (outcome === 'again' || outcome === 'waiting') return outcome
-        done(outcome === 'done' ? null : outcome)
-        return 'done'
-      },
-    }
-    const wake = (): void => this.#scheduler.wake(task, priority)
-    const walk = begin(wake)
-    wake()
+  lookUp(...request: Parameters<PinnedState['lookUp']>): void {
+    lookUpWith(this.#scheduler, this, ...request)
   }
 
   walk(range: ScanRange, visit: VisitBorrowedRow, ready: () => void): SlicedRead {

@@ -30,6 +30,7 @@ import { commandTable } from '../../engine/commands/command-table.ts'
 import { KvEngine } from '../../engine/engine.ts'
 import { expiryRangeUntil } from '../../engine/keyspace/expiry-index.ts'
 import { stateCommand } from '../../engine/kv/kv-command.ts'
+import { mergeCommand } from '../../engine/layers/commands.ts'
 import { ENGINE_LEVEL } from '../../engine/level.ts'
 import type { Clock } from '../../lib/clock.ts'
 import { codedError } from '../../lib/coded-error.ts'
@@ -43,6 +44,7 @@ import type { LiveService } from '../../query/live/live-service.ts'
 import type { QueryService } from '../../query/query-service.ts'
 import { encodeWrite, reportingAccountChange } from '../../replica/authorization-stamps.ts'
 import { EffectsHub } from '../../replica/effects-hub.ts'
+import { withLayers } from '../../replica/layered-state.ts'
 import { randomKeyPosition } from '../../replica/random-key.ts'
 import type { AccountService } from '../../services/accounts/account-service.ts'
 import type { PasswordRules } from '../../services/accounts/password-rules.ts'
@@ -101,6 +103,8 @@ export class FakeExecutor implements Executor {
   readonly seen: { command: Command; options: ExecuteOptions }[] = []
   isRecording = false
   isHolding: boolean
+  /** Committed layers wait for mergeStep(), instead of being merged at once. */
+  holdsMerges = false
   /** Overrides of status(). */
   readonly spillDisk = new SpillDisk(setImmediate)
   overrides: Partial<NodeStatus> = {}
@@ -192,7 +196,9 @@ export class FakeExecutor implements Executor {
       hasPendingWrite: () => false,
       readBarrier: (options, done) => this.execute(stateCommand(0), options, ({ error }) => done(error)),
       snapshot: (options, done) =>
-        this.execute(options.barrier ?? stateCommand(0), options, ({ error }) => done(error ?? store.pin())),
+        this.execute(options.barrier ?? stateCommand(0), options, ({ error }) =>
+          done(error ?? withLayers(store.pin(), engine.layers.merging, this.scheduler)),
+        ),
       readRange: ({ from, to }, limit, done) => done(null, store.range(from, to, limit)),
       checkpoint: (done) => done(null),
       retainLog: () => {
@@ -255,6 +261,13 @@ export class FakeExecutor implements Executor {
     const due = this.store.range(from, to, 1_000)
     this.effects.setAuthor(null)
     this.engine.executeWrite({ database: 0, ...expireCommand(due) }, 1, ++this.#sequence)
+  }
+
+  /** Runs one step of a merge, as the leader would. Returns false if there is none. */
+  mergeStep(): boolean {
+    const [layer] = this.engine.layers.merging
+    if (layer !== undefined) this.group.submit(mergeCommand(layer), () => {})
+    return layer !== undefined
   }
 
   readonly shardCount = 0
@@ -385,6 +398,7 @@ export class FakeExecutor implements Executor {
     const write = decodeCommand(encodeWrite(command, options, ENGINE_LEVEL), 0)
     const reply = this.engine.executeWrite(write, 1, sequence, true)
     this.engine.advanceFloor(1, sequence + 1)
+    while (!this.holdsMerges && this.mergeStep());
     return { reply, error: null }
   }
 }

@@ -1,0 +1,96 @@
+/** The commands that stage and merge a layer. The commit between them is in commit-layer.ts. */
+
+import { must } from '../../lib/assert.ts'
+import { type ByteString, copyRange, fromByteString, toByteString } from '../../lib/bytes.ts'
+import { RecordBlockCursor } from '../../lib/record-block.ts'
+import { LAYERS_LEVEL } from '../../protocol/cluster-versions.ts'
+import { OK_REPLY } from '../../protocol/reply.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { tableAt } from '../../sql/rows/storage-keys.ts'
+import { failedReply } from '../../sql/write-format/outcome.ts'
+import { internalCommand } from '../commands/command.ts'
+import type { CommandContext } from '../context.ts'
+import { layerLock } from '../locks/lock-request.ts'
+import { LAYERS_SESSION } from '../locks/lock-view.ts'
+import type { BulkWrite } from '../state/rows.ts'
+import { blockKey, blocksOf, finalBlock, MESSAGE_KEYS } from './layer-format.ts'
+import { mergeMessages } from './layer-messages.ts'
+import type { CommittedLayer } from './layers.ts'
+
+/** A step of the merge takes about 5 ms. It ends after this many blocks, or after one that is much larger. */
+const [STEP_BLOCKS, LARGE_BLOCK_BYTES] = [16, 64 * 1024]
+
+/** L5: the arguments after the layer's id are the last key of a block, the block, and so on. */
+const stageLayer = internalCommand(86, 'internal|stagelayer', {
+  syntax: 'layer:string [block:string]...',
+  does: 'grow',
+  level: LAYERS_LEVEL,
+  summary: 'Stores records that a large transaction has yet to commit.',
+  execute: ({ layers, locks, rows }, [first, ...blocks]) => {
+    const id = toByteString(first as Buffer)
+    if (!locks.holds(layerLock(id, 'exclusive'))) return failedReply(new SqlFailure('LOCKS_LOST'), 0)
+    for (let at = 0; at < blocks.length; at += 2)
+      rows.put(blockKey(id, toByteString(blocks[at] as Buffer)), blocks[at + 1] as Buffer)
+    layers.setStagedBlocks(id, layers.stagedBlocks(id) + blocks.length / 2)
+    return OK_REPLY
+  },
+})
+
+/** L9: it continues at the replicated cursor, so it does no harm if two leaders propose it. It cannot fail. */
+const mergeLayer = internalCommand(87, 'internal|mergelayer', {
+  syntax: 'layer:string',
+  does: 'write',
+  isNeverRefused: true,
+  level: LAYERS_LEVEL,
+  summary: 'Moves some records of a committed layer into their tables.',
+  execute: (context, [id]) => {
+    const layer = context.layers.merging.find((each) => each.id === toByteString(id as Buffer))
+    if (layer !== undefined) mergeStep(context, layer)
+    return OK_REPLY
+  },
+})
+
+export const layerCommands = { stageLayer, mergeLayer }
+
+export function mergeCommand({ id }: CommittedLayer): { readonly code: number; readonly args: Buffer[] } {
+  return { code: mergeLayer.code, args: [fromByteString(id)] }
+}
+
+function mergeStep(context: CommandContext, layer: CommittedLayer): void {
+  const { rows, tables, layers, lockTable } = context
+  const { from, to } = blocksOf(layer.id)
+  const found = rows.range(layer.cursor, to, STEP_BLOCKS, LARGE_BLOCK_BYTES)
+  const merged: Buffer[] = []
+  let { cursor, mergedBlocks } = layer
+  for (const { key, value } of found) {
+    const isLarge = value.length >= LARGE_BLOCK_BYTES
+    const block = isLarge ? must(rows.get(key), 'block of a layer') : value
+    const lastKey: ByteString = key.slice(from.length)
+    if (lastKey >= MESSAGE_KEYS) mergeMessages(context, layer, block)
+    // M8: in a shard, the table may have been dropped despite the layer's lock.
+    else if (tables.definitions.tableById(tableAt(lastKey)) !== null) merged.push(finalBlock(layer, block))
+    rows.put(key, null)
+    cursor = `${key}\0`
+    mergedBlocks++
+    if (isLarge) break
+  }
+  rows.putAtCommit(storing(merged))
+  for (const { length } of merged) rows.wrote(length)
+  const rest = found.length > 0 && mergedBlocks < layer.blocks ? [{ ...layer, cursor, mergedBlocks }] : []
+  layers.setMerging(layers.merging.flatMap((each) => (each === layer ? rest : each)))
+  if (rest.length === 0)
+    lockTable.end([must(lockTable.holder(LAYERS_SESSION, layer.firstSeq), 'holder of a layer')])
+}
+
+function storing(blocks: readonly Buffer[]): BulkWrite {
+  return (put) => {
+    const key = Buffer.allocUnsafe(blocks.reduce((most, { length }) => Math.max(most, length), 0))
+    for (const value of blocks) {
+      for (const record = new RecordBlockCursor(value); record.next(); ) {
+        const { keyStart, keyEnd, start, end } = record
+        copyRange(key, 0, value, keyStart, keyEnd)
+        put({ key, keyLength: keyEnd - keyStart, value, start, end })
+      }
+    }
+  }
+}
