@@ -29,6 +29,9 @@ export interface RowSink {
   readonly isStreaming?: boolean
   /** Its rows go to another statement, not to a client, so the values of reg types stay OIDs. */
   readonly isInternal?: boolean
+  /** L2: it has rows that its temporary file has yet to take, so a write should pause until `whenCaughtUp` calls. */
+  readonly isBehind?: boolean
+  whenCaughtUp?(ready: () => void): void
   /** `row` is reused for the next row. Returns the bytes that the row now takes, which are charged to the query. */
   add(row: readonly Value[]): number
   /** Its rows will not be sent, because their transaction starts again. */

@@ -30,6 +30,7 @@ import {
   entryRecord,
   type WriteSet,
   type WrittenEntries,
+  type WrittenEntry,
   type WrittenRecord,
   type WrittenRecords,
 } from './write-set.ts'
@@ -226,8 +227,14 @@ export class PrivateContext implements WriteContext {
 /** The rows that noteLost() has kept. */
 export function lostRows(writeSet: WriteSet, keyspace: TableKeyspace): ReturnedRow[] {
   const { from, to } = keyspace.changes(0)
-  return [...writeSet.range(from, to)].flatMap(({ key, value: { bytes } }) =>
-    bytes === null ? [] : { key: key.slice(from.length), bytes },
+  return lostRowsIn([...writeSet.range(from, to)], keyspace)
+}
+
+/** The same for some of those records. */
+export function lostRowsIn(entries: readonly WrittenEntry[], keyspace: TableKeyspace): ReturnedRow[] {
+  const { length } = keyspace.change(0)
+  return entries.flatMap(({ key, value: { bytes } }) =>
+    bytes === null ? [] : { key: key.slice(length), bytes },
   )
 }
 

@@ -44,7 +44,7 @@ export interface WrittenEntries {
   readonly areAdded: boolean
 }
 
-type WrittenEntry = MapEntry<WrittenRecord>
+export type WrittenEntry = MapEntry<WrittenRecord>
 
 /** L1: the records of a table that have left memory. It is immutable, but each read returns new objects. */
 export interface SpilledRecords {

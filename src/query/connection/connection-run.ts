@@ -165,7 +165,7 @@ export class ConnectionRun implements StatementRun {
   drop(): void {
     this.#isEnded = true
     this.#state.removeRun(this)
-    this.#results.drop()
+    this.#results.close()
     this.#heldInputs?.release()
     this.#control.isDropped = true
     if (this.#running > 0) this.#control.cancel(new SqlFailure('CANCELED'))
@@ -365,15 +365,14 @@ export class ConnectionRun implements StatementRun {
 
   /** `chained` has the modes of the transaction that is to follow. */
   #endTransaction(isCommit: boolean, chained: readonly SettingChange[] | null): void {
-    const state = this.#state
-    const { block } = state
+    const { block, session } = this.#state
     const isKept = isCommit && block.status !== 'failed'
-    if (block.status === 'idle') state.notice(warning('25P01', 'there is no transaction in progress'))
+    if (block.status === 'idle') this.#state.notice(warning('25P01', 'there is no transaction in progress'))
     const complete = (): void => {
       if (chained !== null) block.begin(chained)
       this.#complete(isKept ? 'COMMIT' : 'ROLLBACK')
     }
-    if (isKept && state.session.transaction !== null) return this.#commit(complete)
+    if (isKept && session.transaction !== null) return this.#commit(complete)
     block.end(isKept)
     complete()
   }
@@ -481,7 +480,7 @@ export class ConnectionRun implements StatementRun {
   }
 
   readonly #openSink = (columns: readonly ResultColumn[]): RowSink => {
-    if (this.#control.output === null) return new ResultBuffer(this.#output, columns, -1, false)
+    if (this.#control.output === null) return this.#results.open(this.#output, columns, this.#executor)
     const sink = new ResultBuffer(this.#output, columns, this.#at, true)
     // The query has started again, on a new snapshot or with a new plan, and must not repeat its rows.
     const earlier = this.#results.last
@@ -584,6 +583,7 @@ export class ConnectionRun implements StatementRun {
     const state = this.#state
     this.#isEnded = true
     state.removeRun(this)
+    this.#results.close()
     this.#heldInputs?.release()
     if (this.#error !== null && this.#kind !== 'cursor') state.block.fail()
     else if (this.#kind === 'query' && state.block.status === 'idle') state.block.end(true)

@@ -10,6 +10,7 @@ import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import { postgresTypeText } from '../../sql/types/postgres/builtin-types.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { realClock } from '../../testing/frontends/real-clock.ts'
+import { lowerLimits } from '../../testing/node-sim/transactions/row-limit.ts'
 import { LocalSession, RecordedOutput } from '../../testing/postgres/local-session.ts'
 import { TestAccount } from '../../testing/queries/accounts.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
@@ -340,7 +341,9 @@ test('a query whose snapshot is evicted never sends a row twice', async (t) => {
   assert.deepEqual(output.rows.at(-1), [`${output.rows.length}`])
 })
 
-test('P17: finished results that wait for their clients count toward the memory of the node', async () => {
+test('P17: finished results that wait for their clients count toward the memory of the node', async (t) => {
+  // L2: they would otherwise spill.
+  t.after(lowerLimits({ sqlWriteSetBytes: 2 ** 30 }))
   let nowMs = 0
   const { connection } = await open(new SqlNode({ clock: { ...realClock, monotonicMs: () => nowMs } }))
   const text = "WITH d AS (DELETE FROM t) SELECT repeat('x', 1000000) FROM generate_series(1, 15)"

@@ -2,7 +2,9 @@
 
 import type { RowSink } from '../../api/sql.ts'
 import type { DescribedColumn, RunOutput } from '../../api/sql-connection.ts'
+import { limits } from '../../protocol/limits.ts'
 import { contentBytesOf, extentOf, type Value } from '../../sql/types/value.ts'
+import type { SpilledRows } from './spilled-rows.ts'
 
 /** The memory of a buffered value, apart from its contents. */
 const VALUE_BYTES = 16
@@ -24,13 +26,21 @@ export class ResultBuffer implements RowSink {
   readonly #columns: readonly DescribedColumn[] | null
   #rows: (readonly Value[])[] | null = null
   #taken = 0
+  readonly #openSpill: (() => SpilledRows | null) | null
+  /** The rows after those of `#rows`. */
+  #spilled: SpilledRows | null = null
+  /** The most memory that they have taken so far. */
+  #spillBytes = 0
 
+  /** L2: `openSpill` returns null if the result may not spill. */
   constructor(
     output: RunOutput,
     columns: readonly DescribedColumn[] | null,
     index: number,
     isStreaming: boolean,
+    openSpill: (() => SpilledRows | null) | null = null,
   ) {
+    this.#openSpill = openSpill
     this.#output = output
     this.#columns = columns
     this.index = index
@@ -39,11 +49,29 @@ export class ResultBuffer implements RowSink {
 
   add(row: readonly Value[]): number {
     if (this.isStreaming && this.#rows === null && this.#begin()) return this.#output.row(row)
+    if (this.bytes > limits.sqlWriteSetBytes / 2) this.#spilled ??= this.#openSpill?.() ?? null
+    if (this.#spilled !== null) return this.#spill(this.#spilled, row)
     this.#rows ??= []
     this.#rows.push([...row])
     for (const value of row) this.bytes += VALUE_BYTES + contentBytesOf(value)
     // The limit on the size of a result does not depend on its alphabet.
     return row.reduce<number>((sum, value) => sum + VALUE_BYTES + extentOf(value), 0)
+  }
+
+  get isBehind(): boolean {
+    return this.#spilled?.isBehind === true
+  }
+
+  whenCaughtUp(ready: () => void): void {
+    if (this.#spilled !== null) this.#spilled.onWritten = ready
+  }
+
+  #spill(spilled: SpilledRows, row: readonly Value[]): number {
+    spilled.add(row)
+    const grown = Math.max(0, spilled.heldBytes - this.#spillBytes)
+    this.#spillBytes += grown
+    this.bytes += grown
+    return grown
   }
 
   /** Passes on as much as the output takes. Returns whether that was all, including the tag. May throw SqlFailure. */
@@ -57,6 +85,10 @@ export class ResultBuffer implements RowSink {
         this.#taken = 0
       }
       output.row(row)
+    }
+    while (this.#spilled?.isEmpty === false) {
+      if (!this.#begin()) return false
+      output.row(this.#spilled.take())
     }
     if (this.tag === null || !this.#begin()) return false
     output.complete(this.tag, this.index)

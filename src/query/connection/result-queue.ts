@@ -1,8 +1,12 @@
 /** ResultQueue: the results of a run's last step that the client has yet to take. */
 
+import type { DescribedColumn, RunOutput } from '../../api/sql-connection.ts'
+import type { StatementExecutor } from '../statements/executor.ts'
+import { TransactionFile } from '../transactions/transaction-file.ts'
 import type { ConnectionState } from './connection-state.ts'
 import { HeldResults } from './held-results.ts'
-import type { ResultBuffer } from './result-buffer.ts'
+import { ResultBuffer } from './result-buffer.ts'
+import { SpilledRows } from './spilled-rows.ts'
 
 /** The objects of a run whose rows wait. */
 const RUN_BYTES = 2_048
@@ -12,6 +16,8 @@ export class ResultQueue {
   /** The first one is last. */
   #results: ResultBuffer[] = []
   #held: HeldResults | null = null
+  #isClosed = false
+  #file: TransactionFile | null = null
 
   constructor(state: ConnectionState) {
     this.#state = state
@@ -23,6 +29,28 @@ export class ResultQueue {
 
   get last(): ResultBuffer | undefined {
     return this.#results[0]
+  }
+
+  /** A result that waits for the end of its statement. L2: it may spill if its transaction may. */
+  open(
+    output: RunOutput,
+    columns: readonly DescribedColumn[],
+    executor: StatementExecutor | null,
+  ): ResultBuffer {
+    return new ResultBuffer(output, columns, -1, false, () => {
+      const { host, options, session } = this.#state
+      if (this.#isClosed || !(session.transaction ?? executor?.ownTransaction)?.mayUseLayer) return null
+      this.#file ??= new TransactionFile(host, options.principal)
+      return new SpilledRows(this.#file, host.scheduler)
+    })
+  }
+
+  /** Must be called when the run ends. */
+  close(): void {
+    this.drop()
+    this.#isClosed = true
+    this.#file?.release()
+    this.#file = null
   }
 
   replace(results: ResultBuffer[]): void {

@@ -151,7 +151,11 @@ export class SelectRun {
     return {
       step: (slice) => {
         this.#slice = slice
-        return work.step(slice)
+        const sink = this.#sink
+        if (writer === undefined || sink?.whenCaughtUp === undefined) return work.step(slice)
+        if (!sink.isBehind) return work.step(untilBehind(slice, sink))
+        sink.whenCaughtUp(ready)
+        return 'waiting'
       },
       close: work.close,
       memory: this,
@@ -236,5 +240,12 @@ export class SelectRun {
     }
     const sink = must(this.#sink, 'result sink')
     return { kind: 'rows', columns: this.plan.columns, sink, count: this.resultRows }
+  }
+}
+
+function untilBehind(slice: Slice, sink: RowSink): Slice {
+  return {
+    shouldContinue: () => !sink.isBehind && slice.shouldContinue(),
+    weigh: (bytes) => slice.weigh?.(bytes),
   }
 }

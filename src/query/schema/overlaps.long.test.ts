@@ -5,11 +5,12 @@ import { afterEach, describe, test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
 import { commandRow, internalCommands } from '../../engine/commands/command-table.ts'
 import { ENGINE_LEVEL } from '../../engine/level.ts'
+import { LAYERS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { IndexBackfill } from '../../services/jobs/index-backfill.ts'
 import { realClock } from '../../testing/frontends/real-clock.ts'
 import { runLeaderJobs } from '../../testing/leader-jobs.ts'
 import { until } from '../../testing/live/live-node.ts'
-import { lowerRowLimit } from '../../testing/node-sim/transactions/row-limit.ts'
+import { lowerLimits, lowerRowLimit } from '../../testing/node-sim/transactions/row-limit.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 
@@ -104,6 +105,20 @@ for (const engineLevel of [16, ENGINE_LEVEL]) {
       assert.equal(await run(BY_INDEX), '1,1;2,2;3,3')
       assert.equal(await run('ROLLBACK TO duplicate', BY_INDEX), '23505')
       assert.equal(await run('ROLLBACK TO clean', BY_INDEX), '1,1;2,2')
+    })
+
+    test('L2: spilled rows that take the values of later batches catch up with an index', async (context) => {
+      const { node, run } = await setUp('INSERT INTO t SELECT n, n FROM generate_series(3, 40) n')
+      // Below version 18, a transaction could not have more rows than one batch.
+      context.after(
+        lowerLimits(engineLevel < LAYERS_LEVEL ? {} : { sqlChangedRows: 5, sqlWriteSetBytes: 2_000 }),
+      )
+      const finish = await node.begin(BUILD)
+      assert.equal(await run('BEGIN', 'UPDATE t SET u = u + 7', 'SAVEPOINT s'), '')
+      assert.equal(await finish(), '')
+      assert.equal(await run(BY_INDEX, 'ROLLBACK TO s', 'INSERT INTO t VALUES (41, 47)'), '23505')
+      assert.equal(await run('ROLLBACK TO s', 'INSERT INTO t VALUES (41, 7)', BY_INDEX), '41,7;1,8;2,9')
+      assert.equal(await run('COMMIT', 'CHECK DATABASE'), '')
     })
 
     test('an index does not inherit uncommitted entries of one that failed', async () => {

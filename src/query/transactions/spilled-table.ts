@@ -6,9 +6,8 @@
  * A merge frees no space in the file, because any cursor or attempt mark may still refer to the runs that it replaces.
  */
 
-import type { SpilledRecords, WrittenRecord } from '../../engine/write-plans/write-set.ts'
+import type { SpilledRecords, WrittenEntry, WrittenRecord } from '../../engine/write-plans/write-set.ts'
 import type { ByteString } from '../../lib/bytes.ts'
-import type { MapEntry } from '../../lib/persistent-map.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { endOfPrefix, INDEX_SIZE, indexAt, suffixStart } from '../../sql/rows/storage-keys.ts'
 import { hashKey } from '../../storage/lsm/hash.ts'
@@ -16,8 +15,6 @@ import { type RunBlock, type RunSegment, type SegmentFile, SegmentWriter } from 
 
 /** This many runs of one level are merged into one of the next. */
 const FAN_IN = 8
-
-type Entry = MapEntry<WrittenRecord>
 
 interface KeyBounds {
   readonly first: ByteString
@@ -72,8 +69,8 @@ export class SpilledTable implements SpilledRecords {
     from: ByteString,
     to: ByteString | null,
     isReverse: boolean,
-    newer: Iterator<Entry, undefined>,
-  ): Generator<Entry, undefined> {
+    newer: Iterator<WrittenEntry, undefined>,
+  ): Generator<WrittenEntry, undefined> {
     const isReached = ({ first, last }: KeyBounds): boolean => last >= from && (to === null || first < to)
     const sections = this.#sections.filter(isReached)
     let next = newer.next().value
@@ -95,11 +92,11 @@ export class SpilledTable implements SpilledRecords {
   }
 
   /** Adds newer records, which must be in key order. `check` may throw between two writes, as they may. */
-  *with(entries: Iterable<Entry>, file: SegmentFile, check: () => void): Pauses<SpilledTable> {
+  *with(entries: Iterable<WrittenEntry>, file: SegmentFile, check: () => void): Pauses<SpilledTable> {
     const writer = new SegmentWriter(file)
     const sections = new Map(this.#sections.map((section) => [section.prefix, section]))
     const source = entries[Symbol.iterator]()
-    for (let next: Entry | undefined = source.next().value; next !== undefined; ) {
+    for (let next: WrittenEntry | undefined = source.next().value; next !== undefined; ) {
       const prefix = prefixOf(next.key)
       const segments: RunSegment[] = []
       while (next?.key.startsWith(prefix)) {
@@ -125,12 +122,12 @@ export class SpilledTable implements SpilledRecords {
 /** Adds `first` and the records after it to one segment, and returns the first that is left. */
 function fill(
   writer: SegmentWriter,
-  first: Entry,
-  rest: Iterator<Entry>,
+  first: WrittenEntry,
+  rest: Iterator<WrittenEntry>,
   prefix: ByteString,
-): Entry | undefined {
+): WrittenEntry | undefined {
   const end = endOfPrefix(prefix) as ByteString
-  let next: Entry | undefined = first
+  let next: WrittenEntry | undefined = first
   for (; next !== undefined && next.key < end && !writer.isFull; next = rest.next().value)
     writer.add(next.key, next.value)
   return next

@@ -1,7 +1,7 @@
 /**
  * TransactionFile (L1): the temporary file of a transaction, for its write set and for the lists of its statements. It
  * stays open until the transaction has ended and nothing uses it, because a cursor WITH HOLD may read it after the
- * commit.
+ * commit. The rows of RETURNING wait for their client in another such file.
  */
 
 import type { Principal } from '../../api/execute.ts'
@@ -23,7 +23,7 @@ export class TransactionFile implements SegmentFile {
   readonly #space: QuerySpillSpace
   /** The drivers that wait for the disk. */
   readonly #waiting = new Set<() => void>()
-  /** The transaction is the first. */
+  /** Its creator is the first. */
   #users = 1
 
   constructor(

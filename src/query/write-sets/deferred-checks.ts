@@ -2,37 +2,64 @@
 
 import { WriteBudget } from '../../engine/write-plans/budget.ts'
 import { linksOf } from '../../engine/write-plans/key-link.ts'
-import type { PrivateContext } from '../../engine/write-plans/private-context.ts'
+import { lostRowsIn, type PrivateContext } from '../../engine/write-plans/private-context.ts'
 import { WritePlanTables } from '../../engine/write-plans/targets.ts'
+import type { WriteSet, WrittenEntry } from '../../engine/write-plans/write-set.ts'
 import { must } from '../../lib/assert.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
-import { foreignKeysOf, isTable } from '../../sql/schema/definition.ts'
+import { keySuffix, kindAt, kinds, TableKeyspace, tableAt } from '../../sql/rows/storage-keys.ts'
+import { foreignKeysOf, isTable, type TableDefinition } from '../../sql/schema/definition.ts'
 import type { DeferrableConstraint } from '../../sql/schema/definition-parts.ts'
 import { isDeferrable } from '../../sql/schema/index-keys.ts'
 import { lookUpRelation, type NameResolution } from '../../sql/schema/resolver.ts'
-import type { CommittedTable } from '../../sql/write-format/commit-request.ts'
 import { checkPrivateKeys } from './private-tables.ts'
-import { committedTables } from './send-commit.ts'
 import { locally, type TransactionWork } from './work.ts'
+import { eachWrittenBatch, writtenRows } from './written-batches.ts'
 
+/** Each check sees the whole write set, so the changes can be checked in any parts. */
 export function* checkDeferred(run: TransactionWork, isDue: (key: DeferrableConstraint) => boolean): Pauses {
   const { transaction, actor } = run.call
+  const { writeSet, draft } = transaction.state
   const definitions = transaction.schema.newest
-  const changed = committedTables(transaction, actor.owner).filter(({ table: id }) => {
-    const table = definitions.tableById(id)
-    const { outgoing = [], incoming = [] } = table === null ? {} : linksOf(definitions, table)
-    const unique = table?.indexes.filter(isDeferrable) ?? []
-    return unique.some(isDue) || [...outgoing, ...incoming].some(({ key }) => isDue(key))
-  })
-  const verify = (context: PrivateContext): void => {
-    const tables = new WritePlanTables(context, { owner: actor.owner }, new WriteBudget())
-    for (const table of changed) noteChanges(context, tables, table)
-    tables.keys?.verify(isDue)
-  }
-  if (changed.length > 0) yield* locally(run, verify, false)
+  const changed = [...writeSet.tableIds]
+    .flatMap((id) => (writeSet.isPrivate(id) ? [] : (definitions.tableById(id) ?? [])))
+    .filter((table) => {
+      const { outgoing, incoming } = linksOf(definitions, table)
+      const links = writeSet.writesOf(table.id).hasReplaced ? [...outgoing, ...incoming] : outgoing
+      return table.indexes.filter(isDeferrable).some(isDue) || links.some(({ key }) => isDue(key))
+    })
+  const verify = (batch: readonly WrittenEntry[]): Pauses =>
+    locally(
+      run,
+      (context) => {
+        const tables = new WritePlanTables(context, { owner: actor.owner }, new WriteBudget())
+        context.committed.need(batch.filter(({ value }) => value.replacedSeq > 0).map(({ key }) => key))
+        for (const { id } of changed) {
+          const own = batch.filter(({ key }) => tableAt(key) === id)
+          if (own.length > 0) noteChanges(context, tables, id, own)
+        }
+        tables.keys?.verify(isDue)
+      },
+      false,
+    )
+  if (changed.length > 0)
+    yield* eachWrittenBatch(run, changed, changesOf(writeSet, changed, actor.owner, !draft.isEmpty), verify)
   yield* checkPrivateKeys(run, isDue)
+}
+
+function* changesOf(
+  writeSet: WriteSet,
+  tables: readonly TableDefinition[],
+  owner: string,
+  mayHaveLostRows: boolean,
+): Generator<WrittenEntry> {
+  for (const table of tables) {
+    const { from, to } = TableKeyspace.visibleTo(owner, table).changes(0)
+    if (mayHaveLostRows) yield* writeSet.range(from, to)
+    yield* writtenRows(writeSet, table, owner)
+  }
 }
 
 /** Whether the error is the violation of a constraint that is INITIALLY DEFERRED. */
@@ -49,17 +76,19 @@ export function violatesDeferred(resolution: NameResolution, report: ErrorReport
 function noteChanges(
   context: PrivateContext,
   tables: WritePlanTables,
-  { table: id, rows, lost }: CommittedTable,
+  id: number,
+  entries: readonly WrittenEntry[],
 ): void {
   const { committed, meter } = context
   const table = must(context.tables.definitions.tableById(id), 'table of a write set')
   const { keyspace, onChange } = tables.open(id, table.version)
-  committed.need(rows.filter(({ replacedSeq }) => replacedSeq > 0).map(({ key }) => keyspace.row(key)))
-  onChange?.(lost.map((before) => ({ key: '', before, after: null })))
+  const lost = entries.filter(({ key }) => kindAt(key) === kinds.change)
+  onChange?.(lostRowsIn(lost, keyspace).map((before) => ({ key: '', before, after: null })))
   onChange?.(
-    rows.map(({ key, replacedSeq, bytes }) => {
-      const old = replacedSeq === 0 ? null : committed.get(keyspace.row(key))
-      const after = bytes && new StoredRow(meter).set(table, keyspace.row(key), bytes)
+    entries.slice(lost.length).map(({ key: storageKey, value: { replacedSeq, bytes } }) => {
+      const key = keySuffix(storageKey)
+      const old = replacedSeq === 0 ? null : committed.get(storageKey)
+      const after = bytes && new StoredRow(meter).set(table, storageKey, bytes)
       return { key, before: old && { key, bytes: old }, after }
     }),
   )

@@ -17,13 +17,13 @@ import { KeyLookups, type ReferencingRow } from '../../engine/write-plans/key-lo
 import { TableRows } from '../../engine/write-plans/table-rows.ts'
 import { shapeOf } from '../../engine/write-plans/table-shape.ts'
 import { schemaOf } from '../../engine/write-plans/violations.ts'
-import type { WriteSet } from '../../engine/write-plans/write-set.ts'
+import type { WriteSet, WrittenEntry } from '../../engine/write-plans/write-set.ts'
 import { must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { PauseReason, Pauses } from '../../sql/expression/pauses.ts'
+import { NO_PAUSE, type PauseReason, type Pauses } from '../../sql/expression/pauses.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
-import { keySuffix, kindAt, kinds, ownerAt, TableKeyspace } from '../../sql/rows/storage-keys.ts'
+import { keySuffix, ownerAt, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import {
   type ForeignKeyDefinition,
   type IndexDefinition,
@@ -37,7 +37,7 @@ import { thrownError } from '../runtime/outcome.ts'
 import { inHalves } from './halves.ts'
 import { hasTooManyTokens } from './size-errors.ts'
 import { stageIfDue } from './staging.ts'
-import { rowRangeOf, TableWalk, type WalkedRow } from './table-walk.ts'
+import { TableWalk, type WalkedRow } from './table-walk.ts'
 import {
   checkCanceled,
   currentTable,
@@ -46,6 +46,7 @@ import {
   withoutEffect,
   writeUncommitted,
 } from './work.ts'
+import { eachWrittenBatch, writtenRows } from './written-batches.ts'
 
 /** Reports violations as those of an existing row, and reveals nothing about the rows of other owners (Q12). */
 export function* blamingRows(table: TableDefinition, work: Pauses, index = ''): Pauses {
@@ -85,24 +86,31 @@ export function* buildIndex(
   index: IndexDefinition,
   writeSet: WriteSet,
 ): Pauses {
-  if (writeSet.isPrivate(table.id)) {
-    const add = (rows: readonly WalkedRow[]): Pauses => indexRows(run, table, index, rows)
-    const walk = new TableWalk(run, table, { writeSet })
-    return yield* walk.eachBatch((rows) => inHalves(rows, hasTooManyTokens, add, () => stageIfDue(run)))
-  }
-  const { from, to } = rowRangeOf(table)
-  const changed = [...writeSet.range(from, to)].filter(({ key }) => kindAt(key) === kinds.row)
-  const written = changed.flatMap(({ key, value: { bytes } }) => (bytes ? { storageKey: key, bytes } : []))
+  const add = (rows: readonly WalkedRow[]): Pauses => indexRows(run, table, index, rows)
+  const addInHalves = (rows: readonly WalkedRow[]): Pauses<unknown> =>
+    inHalves(rows, hasTooManyTokens, add, () => stageIfDue(run))
+  if (writeSet.isPrivate(table.id))
+    return yield* new TableWalk(run, table, { writeSet }).eachBatch(addInHalves)
+  const { transaction, actor } = run.call
+  const eachBatch = (handle: (batch: readonly WrittenEntry[]) => Pauses<unknown>): Pauses =>
+    writeSet.has(table.id)
+      ? eachWrittenBatch(run, [table], writtenRows(writeSet, table, actor.owner), handle)
+      : NO_PAUSE
   if (run.host.group.state.tables.rowsOf(table.id) > 0) {
     // Rows expire whatever the locks are, and would leave their entries behind.
     if (table.kind === 'stream') throw new SqlFailure('STREAM_INDEX_IN_TRANSACTION')
-    const replaced = changed.flatMap(({ key, value }) =>
-      isGinIndex(index) && value.replacedSeq > 0 ? key : [],
-    )
-    if (replaced.length > 0) yield* countTokens(run, table, replaced)
+    if (isGinIndex(index))
+      yield* eachBatch((batch) => {
+        const replaced = batch.flatMap(({ key, value }) => (value.replacedSeq > 0 ? key : []))
+        return replaced.length > 0 ? countTokens(run, table, replaced) : NO_PAUSE
+      })
     yield* storeEntries(run, table, index)
   }
-  if (written.length > 0) yield* indexRows(run, table, index, written)
+  yield* eachBatch((batch) => {
+    const rows = batch.flatMap(({ key, value: { bytes } }) => (bytes ? { storageKey: key, bytes } : []))
+    if (rows.length === 0) return NO_PAUSE
+    return transaction.mayUseLayer ? addInHalves(rows) : add(rows)
+  })
 }
 
 /** F19: the commit extracts the tokens of the committed rows that it replaces, even those that a build has left out. */

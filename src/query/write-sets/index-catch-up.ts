@@ -2,17 +2,20 @@
 
 import { entriesOf } from '../../engine/write-plans/index-entries.ts'
 import type { PrivateContext } from '../../engine/write-plans/private-context.ts'
-import type { WriteSet } from '../../engine/write-plans/write-set.ts'
+import type { WriteSet, WrittenEntry } from '../../engine/write-plans/write-set.ts'
 import { must } from '../../lib/assert.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
-import { keySuffix, kinds } from '../../sql/rows/storage-keys.ts'
-import type { StatementCall } from '../call.ts'
+import { keySuffix } from '../../sql/rows/storage-keys.ts'
+import type { StatementCall, TransactionCall } from '../call.ts'
 import { Restart } from '../runtime/outcome.ts'
 import type { Transaction } from '../transactions/transaction.ts'
 import type { UnbuiltIndex } from '../transactions/unbuilt-indexes.ts'
 import { runLocally } from './local-run.ts'
 import { planTables } from './work.ts'
+import { eachWrittenBatch, writtenRows } from './written-batches.ts'
+
+const PASSES = ['remove', 'add'] as const
 
 /** Whether catchUp() must run before the statement is planned. */
 export function needsCatchUp({ transaction }: StatementCall): boolean {
@@ -30,12 +33,9 @@ export function* catchUp(call: StatementCall): Pauses<never> {
   const { state } = transaction
   const ended = endedBuilds(transaction)
   const writeSet = ended.reduce((set, { table, index }) => set.withoutIndex(table, index), state.writeSet)
-  const derive = (context: PrivateContext): void => {
-    for (const each of ended) deriveEntries(context, call, writeSet, each)
-  }
   transaction.update({ writeSet, unbuilt: state.unbuilt.filter((each) => !ended.includes(each)) })
   try {
-    yield* runLocally({ ...call, transaction }, derive, true)
+    for (const each of ended) yield* deriveEntries({ ...call, transaction }, writeSet, each)
   } catch (thrown) {
     transaction.restore(state)
     throw thrown
@@ -43,12 +43,26 @@ export function* catchUp(call: StatementCall): Pauses<never> {
   throw new Restart('transaction')
 }
 
-/** The writes have already locked every value that their rows gave up or took. Throws SqlFailure. */
-function deriveEntries(
+/**
+ * The writes have already locked every value that their rows gave up or took. A row may take the value of a later one,
+ * so all old entries are removed before any new one is added.
+ */
+function* deriveEntries(call: TransactionCall, writeSet: WriteSet, unbuilt: UnbuiltIndex): Pauses {
+  const table = call.transaction.schema.newest.tableById(unbuilt.table)
+  if (table === null) return
+  for (const pass of writeSet.writesOf(table.id).hasReplaced ? PASSES : PASSES.slice(1))
+    yield* eachWrittenBatch({ call }, [table], writtenRows(writeSet, table, call.actor.owner), (batch) =>
+      runLocally(call, (context) => deriveBatch(context, call, unbuilt, batch, pass), true),
+    )
+}
+
+/** Throws SqlFailure. */
+function deriveBatch(
   context: PrivateContext,
   call: StatementCall,
-  writeSet: WriteSet,
   unbuilt: UnbuiltIndex,
+  written: readonly WrittenEntry[],
+  pass: (typeof PASSES)[number],
 ): void {
   const { committed, meter } = context
   const table = context.tables.definitions.tableById(unbuilt.table)
@@ -58,8 +72,6 @@ function deriveEntries(
     rows.shape.indexes.find(({ definition }) => definition.id === unbuilt.index),
     'new index',
   )
-  const { from, to } = rows.keyspace.range(kinds.row)
-  const written = [...writeSet.range(from, to)]
   committed.need(written.flatMap(({ key, value }) => (value.replacedSeq > 0 ? key : [])))
   const changed = written.flatMap(({ key: storageKey, value: { replacedSeq, bytes } }) => {
     const key = keySuffix(storageKey)
@@ -70,8 +82,8 @@ function deriveEntries(
       (it) => it && entriesOf(rows.keyspace, index, it, key, meter)[0],
     )
     if (left?.key === entered?.key) return []
-    if (left) context.rows.putIndex(left.key, null)
+    if (left && pass === 'remove') context.rows.putIndex(left.key, null)
     return row ? { key, row } : []
   })
-  rows.backfillIndex(index, changed)
+  if (pass === 'add') rows.backfillIndex(index, changed)
 }

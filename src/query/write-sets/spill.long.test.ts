@@ -1,12 +1,20 @@
 /** Transactions whose write sets and lists spill (L1, L2), with a threshold of a few rows. */
 
 import assert from 'node:assert/strict'
-import { after, afterEach, before, test } from 'node:test'
+import { after, afterEach, before, type TestContext, test } from 'node:test'
+import { ROOT } from '../../api/execute.ts'
+import { KeyConstraints } from '../../engine/write-plans/key-constraints.ts'
+import { TableRows } from '../../engine/write-plans/table-rows.ts'
 import { codedError } from '../../lib/coded-error.ts'
 import { limits } from '../../protocol/limits.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import { eventually } from '../../testing/frontends/frontend-fixture.ts'
 import { lowerLimits } from '../../testing/node-sim/transactions/row-limit.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
+import { SpilledRows } from '../connection/spilled-rows.ts'
+import { drive } from '../runtime/driver.ts'
+import { SpilledList } from '../transactions/spilled-list.ts'
+import { TransactionFile } from '../transactions/transaction-file.ts'
 
 const session = new LocalSession()
 const { spillDisk: disk, hosts } = session.node.executor
@@ -165,4 +173,132 @@ test('L1: a connection that closes during a spill leaves no file', async () => {
   void other.query(insert(101, 100))
   await eventually(() => isClosed && disk.files.size === 0)
   assert.equal(await run(insert(101, 1), 'SELECT count(k) FROM t'), '101')
+})
+
+/** Runs `work` with batches of ten rows, and returns the most rows whose keys one local run has checked. */
+async function largestCheck(t: TestContext, work: () => Promise<void>): Promise<number> {
+  const { mock } = t.mock.method(KeyConstraints.prototype, 'note')
+  const restore = lowerLimits({ sqlChangedRows: 10 })
+  await work().finally(restore)
+  mock.restore()
+  return Math.max(0, ...mock.calls.map(({ arguments: [, changes] }) => changes.length))
+}
+
+test('L2: deferred constraints are checked in batches, and only if a due one is involved', async (t) => {
+  await begin(
+    'CREATE TABLE c (id int PRIMARY KEY, t int CONSTRAINT parent REFERENCES t INITIALLY DEFERRED, ' +
+      'v int CONSTRAINT once UNIQUE INITIALLY DEFERRED)',
+  )
+  const check = (expected: string) => async () =>
+    assert.equal(await run('SAVEPOINT s', 'SET CONSTRAINTS ALL IMMEDIATE'), expected)
+  assert.equal(await run(insert(101, 100)), '')
+  assert.equal(await largestCheck(t, check('')), 0)
+  assert.equal(await run('ROLLBACK TO s', 'INSERT INTO c SELECT id, id, id FROM t'), '')
+  assert.equal(await largestCheck(t, check('')), 10)
+  for (const [sql, state] of [
+    ['UPDATE c SET t = 999 WHERE id = 200', '23503'],
+    ['UPDATE c SET v = 1 WHERE id = 200', '23505'],
+    ['DELETE FROM t WHERE id = 99', '23503'],
+  ] as const) {
+    assert.equal(await run('ROLLBACK TO s', sql), '')
+    await largestCheck(t, check(state))
+    assert.equal(await run('ROLLBACK TO s', 'DELETE FROM c WHERE id IN (99, 200)'), '')
+    assert.equal(await run('INSERT INTO t VALUES (99, -1) ON CONFLICT DO NOTHING'), '')
+    await largestCheck(t, check(''))
+    assert.equal(
+      await run('ROLLBACK TO s', 'INSERT INTO c VALUES (99, 99, 99), (200, 200, 200)', 'SAVEPOINT s'),
+      '',
+    )
+  }
+})
+
+test('L2: CREATE INDEX indexes spilled rows in batches', async (t) => {
+  await begin('ALTER TABLE t ADD tags int[]', 'UPDATE t SET tags = ARRAY[id]')
+  assert.equal(await run(insert(101, 100), 'UPDATE t SET k = -id, tags = ARRAY[-id] WHERE id > 50'), '')
+  const { mock } = t.mock.method(TableRows.prototype, 'backfillIndex')
+  const restore = lowerLimits({ sqlChangedRows: 10 })
+  try {
+    assert.equal(
+      await run('SAVEPOINT s', 'CREATE UNIQUE INDEX ON t (abs(nullif(k, 1) - 1)) WHERE id > 90'),
+      '',
+    )
+    assert.equal(await run('ROLLBACK TO s', 'CREATE UNIQUE INDEX ON t ((id % 140)) WHERE id > 50'), '23505')
+    assert.equal(
+      await run('ROLLBACK TO s', 'CREATE INDEX ON t USING gin (tags)', 'CREATE INDEX ON t ((-k))'),
+      '',
+    )
+  } finally {
+    restore()
+  }
+  assert.ok(mock.calls.filter(({ arguments: [, rows] }) => rows.length === 10).length > 45)
+  for (const step of ['SELECT 1', 'COMMIT']) {
+    assert.equal(await run(step, 'SELECT id FROM t WHERE -k = 177'), '177')
+    assert.equal(
+      await run('SELECT id FROM t WHERE tags && ARRAY[50, 51, -52, -200] ORDER BY id'),
+      '50,52,200',
+    )
+  }
+})
+
+test('L2: AFTER triggers fire in order from a queue that has spilled', async (t) => {
+  const firedWith = async (sqlWriteSetBytes: number): Promise<string> => {
+    await begin(
+      'CREATE TABLE log (n serial, line text)',
+      `CREATE OR REPLACE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+        INSERT INTO log (line) VALUES (concat_ws(' ', TG_NAME, TG_OP, OLD, NEW)); RETURN NULL; END $$`,
+      'CREATE TRIGGER a AFTER INSERT OR UPDATE ON t FOR EACH ROW WHEN (NEW.k > 2) EXECUTE FUNCTION note()',
+      'CREATE TRIGGER b AFTER INSERT OR UPDATE OR DELETE ON t FOR EACH ROW EXECUTE FUNCTION note()',
+      'CREATE TRIGGER s AFTER INSERT OR UPDATE OR DELETE ON t EXECUTE FUNCTION note()',
+    )
+    const restore = lowerLimits({ sqlWriteSetBytes })
+    return run(
+      `INSERT INTO t SELECT n + n % 2 * 1000, -n, n % 5 FROM generate_series(1, 40) n
+        ON CONFLICT (id) DO UPDATE SET k = excluded.k WHERE t.id % 3 > 0`,
+      'WITH gone AS (DELETE FROM t WHERE id < 10 RETURNING id) UPDATE t SET k = 4 FROM gone WHERE t.id = gone.id + 10',
+      'SELECT line FROM log ORDER BY n',
+    ).finally(restore)
+  }
+  const expected = await firedWith(2 ** 30)
+  assert.match(expected, /^b INSERT .*a UPDATE .*s DELETE/)
+  const { mock } = t.mock.method(SpilledList.prototype, 'shift')
+  assert.equal(await run('ROLLBACK'), '')
+  assert.equal(await firedWith(4_000), expected)
+  assert.ok(mock.callCount() > 1)
+})
+
+test('L2: a list returns its rows in order, and reuses the space of those that it has returned', async () => {
+  const file = new TransactionFile(hosts.meta, ROOT)
+  const list = new SpilledList({ file })
+  const rows = Array.from({ length: 300 }, (_, at) => [at, '\xff'.repeat(1_000), Buffer.from([at])])
+  const sizes: number[] = []
+  function* fillAndEmpty(): Pauses<unknown[]> {
+    for (const row of rows) yield* list.push(row)
+    sizes.push(files.metrics.heldBytes)
+    const taken: unknown[] = []
+    while (list.length > 0) taken.push(...(yield* list.shift()))
+    return taken
+  }
+  for (let round = 0; round < 2; round++)
+    assert.deepEqual(
+      await new Promise((...ends) => drive(hosts.meta.scheduler, fillAndEmpty(), ...ends)),
+      rows,
+    )
+  file.release()
+  assert.ok(Number(sizes[0]) > 200_000 && sizes[0] === sizes[1], `${sizes}`)
+})
+
+test('L2: the rows of RETURNING may exceed the memory of a query, and are not sent if the disk fails', async (t) => {
+  await begin()
+  t.after(lowerLimits({ queryBytes: 4 * 1024 * 1024 }))
+  const UPDATE = "UPDATE t SET k = 8 RETURNING id, repeat('x', 60000)"
+  const { mock } = t.mock.method(SpilledRows.prototype, 'add')
+  const answer = await session.query(UPDATE)
+  assert.deepEqual(
+    'rows' in answer ? answer.rows.map(([id, text]) => `${id} ${text?.length}`) : answer,
+    Array.from({ length: 100 }, (_, at) => `${at + 1} 60000`),
+  )
+  assert.equal(mock.callCount(), 99)
+  disk.capacity = files.fallbackBytes = 0
+  assert.equal(await run('ROLLBACK', `WITH one AS (SELECT 1) ${UPDATE}`), '53100')
+  assert.equal(await run('SELECT max(k) FROM t'), '6')
 })

@@ -43,8 +43,16 @@ const BATCH_BYTES = 2 * 1024 * 1024
 /** A GIN index may have an entry for each byte. */
 const GIN_BATCH_BYTES = 64 * 1024
 
+export function batchLimitsOf({ columns, indexes }: TableDefinition): { rows: number; bytes: number } {
+  const fitting = Math.ceil(BATCH_VALUES / (columns.length + 10 * indexes.length))
+  return {
+    rows: Math.min(BATCH_ROWS, limits.sqlChangedRows, fitting),
+    bytes: indexes.some(isGinIndex) ? GIN_BATCH_BYTES : BATCH_BYTES,
+  }
+}
+
 /** In a table with owners, the range has other records too. */
-export function rowRangeOf(table: TableDefinition): StorageKeyRange {
+function rowRangeOf(table: TableDefinition): StorageKeyRange {
   return isOwned(table) ? tableRange(table.id) : TableKeyspace.of(table, '').range(kinds.row)
 }
 
@@ -108,10 +116,7 @@ export class TableWalk {
     sizeOf: (item: Item) => number,
     handle: (items: readonly Item[]) => Pauses<unknown>,
   ): Pauses {
-    const { columns, indexes } = this.#table
-    const fitting = Math.ceil(BATCH_VALUES / (columns.length + 10 * indexes.length))
-    const most = Math.min(BATCH_ROWS, limits.sqlChangedRows, fitting)
-    const mostBytes = indexes.some(isGinIndex) ? GIN_BATCH_BYTES : BATCH_BYTES
+    const most = batchLimitsOf(this.#table)
     for (let isFull = true; isFull; ) {
       const items: Item[] = []
       let size = 0
@@ -121,7 +126,7 @@ export class TableWalk {
         const item = convert(record)
         items.push(item)
         size += sizeOf(item)
-        isFull = items.length >= most || size >= mostBytes
+        isFull = items.length >= most.rows || size >= most.bytes
         return !isFull
       })
       if (items.length > 0) yield* handle(items)

@@ -1,44 +1,28 @@
 /** TriggerRun (F7): fires the BEFORE triggers of one statement, and queues its AFTER events until it ends. */
 
 import type { TableEvent } from '../../../sql/binder/fired-triggers.ts'
-import { sizeOfValues } from '../../../sql/executor/pipeline/retained-values.ts'
 import { inSlices } from '../../../sql/expression/long-calls.ts'
 import { routinesOf } from '../../../sql/expression/routine-access.ts'
 import { type Pauses, RowCalls, type Waiter } from '../../../sql/expression/suspension.ts'
 import type { Tuple, Value } from '../../../sql/types/value.ts'
 import type { TransactionCall } from '../../call.ts'
-import type { QueryMemory } from '../../runtime/query-memory.ts'
 import { fireBuiltIn } from './built-in-functions.ts'
 import { type BoundTrigger, type EventTriggers, eventTriggers, type RowFields } from './event-triggers.ts'
+import { type QueuedEvent, TriggerQueue } from './trigger-queue.ts'
 import { waiterOfAuthor } from './trigger-waiter.ts'
-
-/** An entry of the queue. It is reserved first, and has no triggers if it was never filled or has been replaced. */
-export interface QueuedEvent {
-  readonly event: EventTriggers
-  triggers: readonly BoundTrigger[]
-  oldRow: RowFields | null
-  newRow: RowFields | null
-}
-
-const QUEUE = 'The queue of AFTER triggers'
-/** The memory of an event, apart from its rows. */
-const EVENT_BYTES = 100
 
 export class TriggerRun {
   readonly #call: TransactionCall
   readonly #waiter: Waiter
-  readonly #memory: QueryMemory
-  readonly #queue: QueuedEvent[] = []
+  readonly #queue: TriggerQueue
+  #hasReservations = false
   /** Statement triggers fire once for each table and operation, however many writes and actions have both. */
   readonly #statements = new Map<string, QueuedEvent | null>()
 
   constructor(call: TransactionCall, waiter: Waiter) {
     this.#call = call
     this.#waiter = waiter
-    this.#memory = call.transaction.host.transactionMemory.open(
-      call.options.principal,
-      Number.POSITIVE_INFINITY,
-    )
+    this.#queue = new TriggerQueue(call)
   }
 
   /** Fires the BEFORE statement triggers. The table must be locked. */
@@ -66,12 +50,15 @@ export class TriggerRun {
     return newRow ?? oldRow
   }
 
-  /** Takes the next position in the queue. Throws SqlFailure. */
+  /** Takes the next position in the queue, which afterRow() can fill until endReservations(). Throws SqlFailure. */
   reserve(event: EventTriggers): QueuedEvent {
-    const queued = { event, triggers: [], oldRow: null, newRow: null }
-    this.#memory.take(EVENT_BYTES, QUEUE)
-    this.#queue.push(queued)
-    return queued
+    this.#hasReservations = true
+    return this.#queue.add(event)
+  }
+
+  endReservations(): Pauses {
+    this.#hasReservations = false
+    return this.#queue.spillIfDue()
   }
 
   /** WHEN is evaluated now, so a row that fires nothing takes no memory. */
@@ -81,8 +68,8 @@ export class TriggerRun {
     const newRow = after && event.columns.map(({ id }) => after.at(id))
     const triggers = yield* this.#matching(event.afterRow, oldRow, newRow)
     if (triggers.length === 0) return
-    this.#memory.take(sizeOfValues(oldRow ?? []) + sizeOfValues(newRow ?? []), QUEUE)
-    Object.assign(reserved ?? this.reserve(event), { triggers, oldRow, newRow })
+    this.#queue.fill(reserved ?? this.#queue.add(event), triggers, oldRow, newRow)
+    if (!this.#hasReservations) yield* this.#queue.spillIfDue()
   }
 
   /** Queues the AFTER statement triggers, or moves them to the end of the queue. */
@@ -90,20 +77,20 @@ export class TriggerRun {
     const earlier = this.#statements.get(event.key)
     if (earlier) earlier.triggers = []
     if (event.afterStatement.length === 0) return
-    const queued = this.reserve(event)
+    const queued = this.#queue.add(event)
     queued.triggers = yield* this.#matching(event.afterStatement, null, null)
     this.#statements.set(event.key, queued)
   }
 
   *fireQueued(): Pauses {
-    for (const { event, triggers, oldRow, newRow } of this.#queue)
-      for (const trigger of triggers) yield* this.#fire(event, trigger, oldRow, newRow)
+    while (!this.#queue.isEmpty)
+      for (const { event, triggers, oldRow, newRow } of yield* this.#queue.take())
+        for (const trigger of triggers) yield* this.#fire(event, trigger, oldRow, newRow)
     this.close()
   }
 
   close(): void {
-    this.#queue.length = 0
-    this.#memory.release()
+    this.#queue.close()
   }
 
   *#matching(

@@ -35,7 +35,8 @@ import { RowCompleter, rowTuple } from '../row-completer.ts'
 import type { TransactionWriter } from '../transaction-writer.ts'
 import type { EventTriggers } from './event-triggers.ts'
 import { enforceKeys } from './key-actions.ts'
-import { type QueuedEvent, TriggerRun } from './trigger-run.ts'
+import type { QueuedEvent } from './trigger-queue.ts'
+import { TriggerRun } from './trigger-run.ts'
 
 interface EventCode extends EventTriggers {
   /** Null if no gateway expression or policy is due, and no domain must be tested before a trigger. */
@@ -215,6 +216,7 @@ export class TriggerWriter implements RowWriter {
       yield* this.#run.afterRow(event, before, after, this.#reserved.get(key))
     }
     this.#reserved.clear()
+    yield* this.#run.endReservations()
     return given.map(({ key }) => written.get(key) ?? null)
   }
 
