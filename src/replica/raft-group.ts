@@ -252,7 +252,7 @@ export class RaftGroup implements Group {
 
   snapshot(options: SnapshotOptions, done: (snapshot: PinnedState | ErrorCode) => void): void {
     const { isProtected = false, barrier = stateCommand(0) } = options
-    const { clock, store, scheduler } = this.#options
+    const { clock, store } = this.#options
     const pinWhenRoom = (): void => {
       const { applier, clients } = this.#started.replica
       const deadlineMs = clients.deadline(clock.monotonicMs(), options.deadlineMs)
@@ -261,8 +261,7 @@ export class RaftGroup implements Group {
         deadlineMs,
         (inTime) => {
           if (!inTime) done('BEHIND')
-          else if (!isProtected || options.hasRoom || store.hasPinRoom)
-            done(withLayers(store.pin(isProtected), this.state.layers.merging, scheduler))
+          else if (!isProtected || options.hasRoom || store.hasPinRoom) done(this.pin(isProtected))
           else if (options.makeRoom?.() === true)
             clock.defer(() => (this.#isStopped ? done('SHUTTING_DOWN') : pinWhenRoom()))
           else if (options.session.closed || clock.monotonicMs() >= options.deadlineMs) done('OVERLOADED')
@@ -271,6 +270,12 @@ export class RaftGroup implements Group {
       )
     }
     this.execute(barrier, options, ({ error }) => (error === null ? pinWhenRoom() : done(error)))
+  }
+
+  /** Like snapshot(), without a barrier. It must not be called inside an entry. */
+  pin(isProtected = false): PinnedState {
+    const { store, scheduler } = this.#options
+    return withLayers(store.pin(isProtected), this.state.layers.merging, scheduler)
   }
 
   readRange({ from, to }: RowBounds, limit: number, done: Callback<Row[]>, valueBytes?: number): void {

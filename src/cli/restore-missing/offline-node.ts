@@ -20,7 +20,6 @@ import { openNode } from '../../node/open-node.ts'
 import { errorMeaning } from '../../protocol/errors.ts'
 import { limits } from '../../protocol/limits.ts'
 import { groupOfOwner, META_GROUP } from '../../protocol/shards.ts'
-import { withLayers } from '../../replica/layered-state.ts'
 import { DEFAULT_TIMING } from '../../replica/timing.ts'
 import { jobCatalogModule } from '../../server/job-catalog.ts'
 import { packageVersion } from '../../server/package-file.ts'
@@ -295,17 +294,11 @@ export class OfflineNode implements OfflineKeys {
   }
 
   #scan(group: number, range: StorageKeyRange, visit: VisitRow): Promise<void> {
-    const pin = this.#pins.get(group) ?? this.#pin(group)
+    const pin = this.#pins.get(group) ?? must(this.#node.groups.get(group), 'group').pin()
     this.#pins.set(group, pin)
     return this.#request((resolve, reject) =>
       pin.scan({ ...range, reverse: false }, visit, (error) => (error === null ? resolve() : reject(error))),
     )
-  }
-
-  #pin(group: number): PinnedState {
-    const { stores, groups, scheduler } = this.#node
-    const { layers } = must(groups.get(group), 'group').state
-    return withLayers(must(stores[group], 'store').pin(), layers.merging, scheduler)
   }
 
   async close(): Promise<void> {

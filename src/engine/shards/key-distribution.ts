@@ -90,6 +90,10 @@ const SYSTEM_RULES: Readonly<Record<string, KeyRule>> = {
   '\x42': dropped,
   '\x50': dropped,
   '\x51': dropped,
+  // L11: the restore has merged or dropped all layers, so a block that remains would hold lost rows.
+  '\x60': (_it, { key }) => {
+    throw codedError('CORRUPT', `a block of a layer is left: ${fromByteString(key).toString('hex')}`)
+  },
 }
 const SYSTEM_KINDS = Object.entries(SYSTEM_RULES).map(([kind, rule]) => ({ prefix: SYSTEM + kind, rule }))
 

@@ -2,17 +2,17 @@
 
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
-import { blocksOf } from '../../engine/layers/layer-format.ts'
-import { SeededRandom } from '../../lib/random.ts'
-import type { Slice } from '../../lib/slice.ts'
-import { limits } from '../../protocol/limits.ts'
-import { tableRange } from '../../sql/rows/storage-keys.ts'
-import type { PinnedState, Row, ScanRange } from '../../storage/lsm/types.ts'
-import { eventually } from '../../testing/frontends/frontend-fixture.ts'
-import { realClock } from '../../testing/frontends/real-clock.ts'
-import { lowerLimits } from '../../testing/node-sim/transactions/row-limit.ts'
-import { LocalSession } from '../../testing/postgres/local-session.ts'
-import { SqlNode } from '../../testing/queries/sql-node.ts'
+import { blocksOf } from '../../../engine/layers/layer-format.ts'
+import { SeededRandom } from '../../../lib/random.ts'
+import type { Slice } from '../../../lib/slice.ts'
+import { limits } from '../../../protocol/limits.ts'
+import { tableRange } from '../../../sql/rows/storage-keys.ts'
+import type { PinnedState, Row, ScanRange } from '../../../storage/lsm/types.ts'
+import { eventually } from '../../../testing/frontends/frontend-fixture.ts'
+import { realClock } from '../../../testing/frontends/real-clock.ts'
+import { lowerLimits } from '../../../testing/node-sim/transactions/row-limit.ts'
+import { LocalSession } from '../../../testing/postgres/local-session.ts'
+import { SqlNode } from '../../../testing/queries/sql-node.ts'
 
 const LAYERED = { sqlLayerCost: 0, sqlLayerBlockBytes: 60 }
 const PLAIN = { sqlLayerCost: limits.sqlLayerCost }

@@ -1,13 +1,13 @@
 /** LayerStager (L5): packs records into blocks, and sends them to a layer in `stagelayer` commands. */
 
-import { errorOfAnyResult } from '../../api/command-error.ts'
-import { layerCommands } from '../../engine/layers/commands.ts'
-import { PROVISIONAL_SEQ } from '../../engine/layers/layer-format.ts'
-import { type ByteString, fromByteString } from '../../lib/bytes.ts'
-import { RecordBlockWriter } from '../../lib/record-block.ts'
-import { limits } from '../../protocol/limits.ts'
-import type { Pauses } from '../../sql/expression/pauses.ts'
-import { checkCanceled, type TransactionWork, withoutEffect, writeUncommitted } from '../write-sets/work.ts'
+import { errorOfAnyResult } from '../../../api/command-error.ts'
+import { layerCommands } from '../../../engine/layers/commands.ts'
+import { PROVISIONAL_SEQ } from '../../../engine/layers/layer-format.ts'
+import { type ByteString, fromByteString } from '../../../lib/bytes.ts'
+import { RecordBlockWriter } from '../../../lib/record-block.ts'
+import { limits } from '../../../protocol/limits.ts'
+import type { Pauses } from '../../../sql/expression/pauses.ts'
+import { checkCanceled, type TransactionWork, withoutEffect, writeUncommitted } from '../work.ts'
 
 /** A command is sent once it has the bytes of this many blocks. Replicas only copy them. */
 const COMMAND_BLOCKS = 64

@@ -3,16 +3,16 @@
  * final keys are reserved before the staging. These too lie above all stored keys, so the records keep their order.
  */
 
-import { PROVISIONAL_SEQ } from '../../engine/layers/layer-format.ts'
-import { writePlanCommands } from '../../engine/write-plans/commands.ts'
-import type { IndexShape } from '../../engine/write-plans/table-shape.ts'
-import { type ByteString, fromByteString, toByteString } from '../../lib/bytes.ts'
-import type { Pauses } from '../../sql/expression/pauses.ts'
-import { hasNullColumn } from '../../sql/rows/directed-key.ts'
-import { decodeInteger, encodeKey } from '../../sql/rows/key-codec.ts'
-import { INDEX_SIZE, keySuffix } from '../../sql/rows/storage-keys.ts'
-import { reserve } from '../runtime/id-pool.ts'
-import type { TransactionWork } from '../write-sets/work.ts'
+import { PROVISIONAL_SEQ } from '../../../engine/layers/layer-format.ts'
+import { writePlanCommands } from '../../../engine/write-plans/commands.ts'
+import type { IndexShape } from '../../../engine/write-plans/table-shape.ts'
+import { type ByteString, fromByteString, toByteString } from '../../../lib/bytes.ts'
+import type { Pauses } from '../../../sql/expression/pauses.ts'
+import { hasNullColumn } from '../../../sql/rows/directed-key.ts'
+import { decodeInteger, encodeKey } from '../../../sql/rows/key-codec.ts'
+import { INDEX_SIZE, keySuffix } from '../../../sql/rows/storage-keys.ts'
+import { reserve } from '../../runtime/id-pool.ts'
+import type { TransactionWork } from '../work.ts'
 
 const KEY_TYPES = [{ kind: 'bigint' }] as const
 const FIRST_PROVISIONAL = encodeKey(KEY_TYPES, [PROVISIONAL_SEQ])
