@@ -65,6 +65,8 @@ export interface TableWrites {
   readonly spilled: SpilledRecords | null
   /** The change of the table's row count. */
   readonly addedRows: number
+  /** Those that were inserted and deleted again. The commit only passes over them. */
+  readonly discardedRows: number
   /** What the commit will count toward the limits of Q8. */
   readonly changedRows: number
   /** Spilled index entries are not looked up, so one that is written again counts twice. */
@@ -87,6 +89,7 @@ export const NO_WRITES: TableWrites = {
   records: new PersistentMap(),
   spilled: null,
   addedRows: 0,
+  discardedRows: 0,
   changedRows: 0,
   changedBytes: 0,
   changedTokens: 0,
@@ -337,9 +340,12 @@ function countRow(
   totals.changedBytes += sign * rowBytesOf(key, record)
   if (tokens !== undefined)
     totals.changedTokens += sign * (tokens.removed + tokens.added - (tokens.kept ?? 0))
-  if (bytes === null && replacedSeq === 0) return
-  totals.changedRows += sign
-  totals.commitShare += sign * commitShare
+  const isDiscarded = bytes === null && replacedSeq === 0
+  if (isDiscarded) totals.discardedRows += sign
+  else {
+    totals.changedRows += sign
+    totals.commitShare += sign * commitShare
+  }
   totals.hasReplaced ||= replacedSeq > 0
 }
 

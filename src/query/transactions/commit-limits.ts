@@ -7,11 +7,16 @@ import { isLargeCommit, type RowLimitName, tooExpensive } from '../../sql/write-
 
 /** A large commit leaves the rest of its transaction's memory for the batches of a copy. */
 const MEMORY_SHARE = 0.85
+/** The gateway passes over such rows in one step, unless it stages them. They may also be kept as lost rows (P12). */
+const DISCARDED_ROW_COST = 10_000
 
 /** L4: the CPU time that replicas would need to commit these changes in one command. */
 export function commitCostOf(writes: readonly TableWrites[]): number {
   return writes.reduce(
-    (sum, each) => sum + Math.min(each.commitCost, limits.commandCost * each.commitShare),
+    (sum, each) =>
+      sum +
+      Math.min(each.commitCost, limits.commandCost * each.commitShare) +
+      DISCARDED_ROW_COST * each.discardedRows,
     0,
   )
 }

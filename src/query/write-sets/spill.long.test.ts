@@ -12,6 +12,7 @@ import { eventually } from '../../testing/frontends/frontend-fixture.ts'
 import { lowerLimits } from '../../testing/node-sim/transactions/row-limit.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { SpilledRows } from '../connection/spilled-rows.ts'
+import { TableStaging } from '../layers/stage-table.ts'
 import { drive } from '../runtime/driver.ts'
 import { SpilledList } from '../transactions/spilled-list.ts'
 import { TransactionFile } from '../transactions/transaction-file.ts'
@@ -301,4 +302,12 @@ test('L2: the rows of RETURNING may exceed the memory of a query, and are not se
   disk.capacity = files.fallbackBytes = 0
   assert.equal(await run('ROLLBACK', `WITH one AS (SELECT 1) ${UPDATE}`), '53100')
   assert.equal(await run('SELECT max(k) FROM t'), '6')
+})
+
+test('L1: a commit passes over many rows that were inserted and deleted again in steps', async (t) => {
+  await begin()
+  t.after(lowerLimits({ sqlLayerCost: 500_000 }))
+  const { mock } = t.mock.method(TableStaging.prototype, 'run')
+  assert.equal(await run(insert(101, 100), 'DELETE FROM t WHERE id > 100', 'COMMIT', 'CHECK DATABASE'), '')
+  assert.deepEqual([mock.callCount(), await run('SELECT count(*), count(k) FROM t')], [1, '100,100'])
 })

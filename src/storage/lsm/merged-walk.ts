@@ -67,10 +67,15 @@ export class MergedWalk implements SlicedRead {
   }
 
   #onStored(row: BorrowedRow): boolean {
-    const isNext =
-      this.#waiting.length === 0 && (this.#next === undefined || this.#precedes(row.key, this.#next.key))
-    if (isNext) this.#isStopped = !this.#visit(row)
-    else this.#waiting.push({ key: row.key, value: row.value })
+    const next = this.#next
+    const isFirst = this.#waiting.length === 0
+    if (isFirst && (next === undefined || this.#precedes(row.key, next.key)))
+      this.#isStopped = !this.#visit(row)
+    else if (isFirst && next?.key === row.key) {
+      // After a large update this is every row, which is too often to pause the store.
+      this.#next = this.#written.next().value
+      this.#emit(next.key, next.value.bytes)
+    } else this.#waiting.push({ key: row.key, value: row.value })
     return !this.#isStopped
   }
 

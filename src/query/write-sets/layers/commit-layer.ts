@@ -40,6 +40,7 @@ export function layeredTables(transaction: Transaction): readonly TableDefinitio
   const isCheap = (rest: readonly TableWrites[]): boolean => commitCostOf(rest) <= limits.sqlLayerCost
   let rest = writeSet.publicWrites
   if (!mayUseLayer || (isCheap(rest) && fits(rest))) return []
+  const hasRows = ({ changedRows, discardedRows }: TableWrites): boolean => changedRows + discardedRows > 0
   // A stall is better than a wait for a schema job, or than a failure.
   const isLastResort = (table: TableDefinition): boolean =>
     isBeingChanged(table) || fileColumnsOf(table).length > 0 || host.group.state.growthRefused
@@ -47,7 +48,7 @@ export function layeredTables(transaction: Transaction): readonly TableDefinitio
   const { definitions } = transaction.privateState()
   const candidates = [...writeSet.tableIds]
     .flatMap((id) => (writeSet.isPrivate(id) ? [] : (definitions.tableById(id) ?? [])))
-    .filter(({ id, kind }) => kind !== 'stream' && writeSet.writesOf(id).changedRows > 0)
+    .filter(({ id, kind }) => kind !== 'stream' && hasRows(writeSet.writesOf(id)))
     .sort((a, b) => Number(isLastResort(a)) - Number(isLastResort(b)) || costOf(b) - costOf(a))
   const chosen: TableDefinition[] = []
   for (const table of candidates) {
