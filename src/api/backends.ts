@@ -14,6 +14,15 @@ export interface CopyProgress {
   readonly rows: number
 }
 
+/** For pg_stat_progress_write: a transaction that has changed rows, until its layer is merged. */
+export interface WriteProgress {
+  phase: 'changing rows' | 'staging' | 'merging'
+  changedRows: number
+  stagedRows: number
+  stagedBlocks: number
+  mergedBlocks: number
+}
+
 /** What a connection is doing, for pg_stat_activity. Times are those of its node's wall clock, in ms. */
 export interface BackendActivity {
   readonly database: string
@@ -29,6 +38,7 @@ export interface BackendActivity {
   readonly stateMs: number
   /** Present during a COPY. */
   readonly copy?: CopyProgress | undefined
+  readonly write?: WriteProgress | undefined
 }
 
 export interface ListedBackend extends BackendActivity {

@@ -44,7 +44,10 @@ export class ActivityTracker {
     this.#stateMs = nowMs
   }
 
-  describe({ status, applicationName }: SqlConnection, copy: CopyProgress | undefined): BackendActivity {
+  describe(
+    { status, applicationName, writeProgress }: SqlConnection,
+    copy: CopyProgress | undefined,
+  ): BackendActivity {
     const wall = (monotonicMs: number): number => monotonicMs + this.#wallOffsetMs
     const state = this.#isActive ? 'active' : idleState(status)
     return {
@@ -58,6 +61,7 @@ export class ActivityTracker {
       queryMs: this.#queryMs === null ? null : wall(this.#queryMs),
       stateMs: wall(this.#stateMs),
       copy,
+      write: writeProgress && { ...writeProgress },
     }
   }
 }

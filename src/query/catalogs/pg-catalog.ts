@@ -92,6 +92,7 @@ export const pgCatalogRows: Readonly<
       | 'pg_stat_bgwriter'
       | 'pg_stat_database'
       | 'pg_stat_progress_copy'
+      | 'pg_stat_progress_write'
       | 'pg_stat_statements'
       | 'pg_roles'
       | 'pg_authid'

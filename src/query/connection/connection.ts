@@ -53,6 +53,10 @@ export class ConnectionSession implements SqlConnection {
     return this.#state.session.setting('application_name') ?? ''
   }
 
+  get writeProgress(): SqlConnection['writeProgress'] {
+    return this.#state.session.writeProgress
+  }
+
   get usesOwnShard(): boolean {
     return this.#state.session.usesOwnShard
   }

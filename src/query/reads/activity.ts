@@ -11,7 +11,7 @@ import type { Group } from '../../api/group.ts'
 import { bytesOfStatements, type StatementEntry } from '../../api/statement-statistics.ts'
 import { accountOf, isAtLeast } from '../../engine/accounts/account.ts'
 import { LOCK_KINDS, type LockMode, type LockRequest } from '../../engine/locks/lock-request.ts'
-import type { HolderRecord } from '../../engine/locks/lock-view.ts'
+import { type HolderRecord, LAYERS_SESSION } from '../../engine/locks/lock-view.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { InMemoryRows, type RowSource } from '../../sql/executor/operators/row-source.ts'
 import type { BackendAccess } from '../../sql/expression/lock-access.ts'
@@ -108,6 +108,7 @@ export function activitySource(
     pg_stat_bgwriter: () => [{ ...NO_BUFFER_WRITES, stats_reset: micros(host.hosts.startedMs) }],
     pg_stat_database: () => activity().databaseRows(databasesOf(call)),
     pg_stat_progress_copy: () => activity().copyRows(),
+    pg_stat_progress_write: () => activity().writeRows(),
     pg_stat_statements: () => activity().statementRows(),
   }
   const rows = views[table.name]
@@ -203,6 +204,8 @@ export class ClusterActivity implements BackendAccess {
       if (!host.hosts.serving(group.id)) continue
       for (const holder of group.state.locks.holders()) {
         const { processId } = holder.client
+        // A committed layer has the process id of its client, which may be waiting for another lock by now.
+        if (holder.session === LAYERS_SESSION) continue
         if (processId !== 0 && isVisible(reader, holder)) this.#holders.set(processId, { group, holder })
       }
     }
@@ -327,6 +330,22 @@ export class ClusterActivity implements BackendAccess {
         bytes_total: 0,
         tuples_processed: copy.rows,
         tuples_excluded: 0,
+      }
+    }
+  }
+
+  *writeRows(): Generator<SystemRow> {
+    for (const { processId, database, write } of this.#visible()) {
+      if (write === undefined) continue
+      yield {
+        pid: processId,
+        datid: databaseOid(this.#reader.definitions, database),
+        datname: database,
+        phase: write.phase,
+        tuples_changed: write.changedRows,
+        tuples_staged: write.stagedRows,
+        blocks_staged: write.stagedBlocks,
+        blocks_merged: write.mergedBlocks,
       }
     }
   }

@@ -4,6 +4,7 @@
  * This is its state. write-sets/ has the operations that fill and commit it.
  */
 
+import type { WriteProgress } from '../../api/backends.ts'
 import type { ExecuteOptions, Principal } from '../../api/execute.ts'
 import { clusterError, type StatementError } from '../../api/sql.ts'
 import { PROVISIONAL_SEQ, type PrivateState } from '../../engine/write-plans/private-context.ts'
@@ -62,6 +63,7 @@ export type TransactionSavepoint = Readonly<SavedState<TransactionState>>
 interface TransactionOwner {
   readonly principal: Principal
   readonly holder: Holder | null
+  writeProgress: WriteProgress | undefined
   forgetAbortedHolder(): void
 }
 
@@ -82,6 +84,13 @@ export class Transaction implements ReadingTransaction {
   readonly newestTables: CatalogView
   readonly schema: TransactionSchema
   readonly stagings = new Stagings()
+  readonly progress: WriteProgress = {
+    phase: 'changing rows',
+    changedRows: 0,
+    stagedRows: 0,
+    stagedBlocks: 0,
+    mergedBlocks: 0,
+  }
   #home: ReadDeps
   #anchor: HomeAnchor | null = null
   /** M9: it has run a catalog statement, if only a no-op, so its commit waits for the shards. */
@@ -320,6 +329,7 @@ export class Transaction implements ReadingTransaction {
     }
     try {
       this.update({ writeSet, unbuilt: withUnbuilt(this.#state.unbuilt, writeSet, definitions) })
+      this.#showProgress()
     } catch (error) {
       if (this.#isEnded) throw error
       // F19: when memory is short, half of the limit applies. As a large write, this one needs far less memory.
@@ -394,12 +404,18 @@ export class Transaction implements ReadingTransaction {
   /** Releases no locks: either its commit has, or they are left to the next transaction of the session. */
   end(): void {
     if (!this.#isEnded) this.#file?.release()
+    if (this.#session.writeProgress === this.progress) this.#session.writeProgress = undefined
     this.#isEnded = true
     this.schema.end(null)
     this.#state = INITIAL
     this.#savepoints.clear()
     this.#memory.release()
     this.#snapshot?.evict()
+  }
+
+  #showProgress(): void {
+    this.progress.changedRows = this.#state.writeSet.total('changedRows')
+    if (this.progress.changedRows > 0) this.#session.writeProgress = this.progress
   }
 
   #releaseLocks(command: number, done: () => void): void {

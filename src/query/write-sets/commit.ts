@@ -44,5 +44,5 @@ export function* commitTransaction(
     if (isCommitted) transaction.end()
     else yield* wait((done) => transaction.rollBack(done))
   }
-  if (layer !== null) yield* awaitMerge(host, call, layer)
+  if (layer !== null) yield* awaitMerge(transaction, call, layer)
 }

@@ -117,7 +117,13 @@ const QUERY_DEPTH = 3
 /** A window takes up to four operators: two projections, a sort and its own. */
 const WINDOW_DEPTH = 4
 /** Their rows come from all nodes. */
-const BACKEND_VIEWS = ['pg_stat_activity', 'pg_stat_database', 'pg_stat_progress_copy', 'pg_stat_statements']
+const BACKEND_VIEWS = [
+  'pg_stat_activity',
+  'pg_stat_database',
+  'pg_stat_progress_copy',
+  'pg_stat_progress_write',
+  'pg_stat_statements',
+]
 
 export class StatementBinding {
   #context: PlanContext

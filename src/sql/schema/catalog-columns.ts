@@ -135,6 +135,9 @@ export const PG_CATALOG_COLUMNS = {
     confl_bufferpin int8, confl_deadlock int8`,
   pg_stat_progress_copy: `pid int4, datid, datname name, relid, command text, type text, bytes_processed int8,
     bytes_total int8, tuples_processed int8, tuples_excluded int8`,
+  // PostgreSQL has no such view.
+  pg_stat_progress_write: `pid int4, datid, datname name, phase text, tuples_changed int8, tuples_staged int8,
+    blocks_staged int8, blocks_merged int8`,
   pg_stat_statements: `userid, dbid, toplevel bool, queryid int8, query text, plans int8, total_plan_time float8,
     min_plan_time float8, max_plan_time float8, mean_plan_time float8, stddev_plan_time float8, calls int8,
     total_exec_time float8, min_exec_time float8, max_exec_time float8, mean_exec_time float8,
@@ -389,6 +392,7 @@ export const CATALOG_OIDS: Readonly<Record<CatalogName, number>> = {
   pg_stat_database: 12266,
   pg_stat_database_conflicts: 12271,
   pg_stat_progress_copy: 12322,
+  pg_stat_progress_write: 12410,
   pg_stat_statements: 12400,
   pg_stat_user_indexes: 12192,
   pg_stat_user_tables: 12161,

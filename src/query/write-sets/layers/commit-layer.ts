@@ -3,6 +3,7 @@
  * waits for the merge. engine/layers/layers.ts describes the phases.
  */
 
+import type { WriteProgress } from '../../../api/backends.ts'
 import { layerId } from '../../../engine/layers/layer-format.ts'
 import { layerLock } from '../../../engine/locks/lock-request.ts'
 import type { TableWrites } from '../../../engine/write-plans/write-set.ts'
@@ -89,19 +90,21 @@ export function* stageLayer(run: TransactionWork, tables: readonly TableDefiniti
 
 /** L6: paces a client that commits one layer after another. It cannot fail, because the transaction is committed. */
 export function* awaitMerge(
-  host: QueryHost,
-  { control, options }: StatementCall,
-  { id }: StagedLayer,
+  { host, progress }: Transaction,
+  { control, options, session }: StatementCall,
+  { id, blocks }: StagedLayer,
 ): Pauses {
   const { clock, group } = host
-  let { merging } = group.state.layers
+  const shown: WriteProgress = { ...progress, phase: 'merging', stagedBlocks: blocks }
   let untilMs = clock.monotonicMs() + PAUSED_MS
-  while (merging.some((layer) => layer.id === id)) {
-    const nowMs = clock.monotonicMs()
-    if (nowMs >= Math.min(untilMs, options.deadlineMs) || control.cancellation || options.session.closed)
-      return
+  session.writeProgress = shown
+  for (let merging = group.state.layers.merging; ; merging = group.state.layers.merging) {
+    const layer = merging.find((each) => each.id === id)
+    const isLate = clock.monotonicMs() >= Math.min(untilMs, options.deadlineMs)
+    if (layer === undefined || isLate || control.cancellation !== null || options.session.closed) break
+    shown.mergedBlocks = layer.mergedBlocks
     yield* wait((done) => clock.setTimer(POLL_MS, done))
-    if (merging !== group.state.layers.merging) untilMs = nowMs + PAUSED_MS
-    merging = group.state.layers.merging
+    if (merging !== group.state.layers.merging) untilMs = clock.monotonicMs() + PAUSED_MS
   }
+  session.writeProgress = undefined
 }

@@ -64,6 +64,10 @@ export class LayerStager {
 
   /** Must follow each batch of records. It gives other clients their turn, and throws if the statement is canceled. */
   *endBatch(): Pauses {
+    const { progress } = this.run.call.transaction
+    progress.phase = 'staging'
+    progress.stagedRows = this.seqCount
+    progress.stagedBlocks = this.blocks
     if (this.#unsentBytes >= COMMAND_BLOCKS * limits.sqlLayerBlockBytes) yield* this.flush()
     if (!this.run.host.scheduler.currentSlice.shouldContinue()) yield 'again'
     checkCanceled(this.run.call)
