@@ -12,10 +12,10 @@ import { eventually } from '../../testing/frontends/frontend-fixture.ts'
 import { lowerLimits } from '../../testing/node-sim/transactions/row-limit.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { SpilledRows } from '../connection/spilled-rows.ts'
-import { TableStaging } from '../layers/stage-table.ts'
 import { drive } from '../runtime/driver.ts'
 import { SpilledList } from '../transactions/spilled-list.ts'
 import { TransactionFile } from '../transactions/transaction-file.ts'
+import { TableStaging } from './layers/stage-table.ts'
 
 const session = new LocalSession()
 const { spillDisk: disk, hosts } = session.node.executor
