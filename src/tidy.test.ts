@@ -457,7 +457,7 @@ describe('documents', () => {
 
 describe('docs/internals/spec.md', () => {
   const spec = readFileSync(join(root, 'docs/internals/spec.md'), 'utf8')
-  const sections = [...spec.matchAll(/^##+ ([CFGMPQR]\d+) \S.*\n([\s\S]*?)(?=^##+ |(?![\s\S]))/gm)]
+  const sections = [...spec.matchAll(/^##+ ([CFGLMPQR]\d+) \S.*\n([\s\S]*?)(?=^##+ |(?![\s\S]))/gm)]
   const rules = sections.map(([, rule = '', text = '']) => ({ rule, files: namedSources(text) }))
   const cites = (text: string, rule: string): boolean => new RegExp(`\\b${rule}\\b`).test(text)
 
@@ -472,7 +472,7 @@ describe('docs/internals/spec.md', () => {
     const texts = documents.map((path) => ({ path, text: readFileSync(join(root, path), 'utf8') }))
     none(
       [...sources, ...texts].flatMap(({ path, text }) =>
-        [...text.matchAll(/\b(?!P0|P50|P99)[CFGMPQR]\d{1,2}\b/g)]
+        [...text.matchAll(/\b(?!P0|P50|P99)[CFGLMPQR]\d{1,2}\b/g)]
           .filter(([rule]) => !numbers.includes(rule))
           .map(([rule]) => `${path} cites ${rule}`),
       ),
