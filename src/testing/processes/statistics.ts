@@ -1,5 +1,5 @@
 /** Statistics for scenarios: median, maximum, the load on the machine, and the resources that a process uses. */
-import { readdirSync, readFileSync } from 'node:fs'
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { cpus, loadavg } from 'node:os'
 
 /** The clock tick in which Linux counts CPU time. */
@@ -73,4 +73,9 @@ export function preciseCpuClock(pid: number): () => number {
 export function memoryBytes(pid: number, field: 'VmRSS' | 'VmHWM'): number {
   const status = readFileSync(`/proc/${pid}/status`, 'latin1')
   return Number(new RegExp(`^${field}:\\s+(\\d+)`, 'm').exec(status)?.[1]) * 1024
+}
+
+/** Lowers VmHWM to the current resident memory. */
+export function resetPeakMemory(pid: number): void {
+  writeFileSync(`/proc/${pid}/clear_refs`, '5')
 }

@@ -20,6 +20,7 @@
  *   npm run bench -- --grants           point statements through a grant and a policy, against root's (grants-bench.ts)
  *   npm run bench -- --ddl              schema changes among 250 tables, compared with PostgreSQL (ddl-bench.ts)
  *   npm run bench -- --changes          commits of 4,000 to 20,000 rows on three nodes (changes-bench.ts)
+ *   npm run bench -- --large            large transactions on a million rows, against PostgreSQL (large-bench.ts)
  *   npm run bench -- --copy             COPY of five million rows, compared with PostgreSQL (copy-bench.ts)
  *   npm run bench -- --scans            only the three queries of --sql over a million rows
  *   npm run bench -- --spill            a sort, a grouping and a join of 1 GB, or --megabytes N (spill-bench.ts)
@@ -48,6 +49,8 @@
  * --shards and --routines take --rounds N, and --turns OTHER to add another build without shards or triggers.
  * --routines splits each round into three of one second.
  * --ddl takes --rounds N, --turns OTHER and --queries WORD,WORD…, which selects cases by name.
+ * --large takes --rounds N, --rows N, --nodes 1|3, --memory SIZE and --queries with some of
+ * update,insert,delete,all,3000,5000,15000,wide.
  * --redis-cluster, --scale-out, --changes and --grants take --rounds N.
  */
 
@@ -73,6 +76,7 @@ import { grantsBench } from '../bench/grants-bench.ts'
 import { growthBench } from '../bench/growth-bench.ts'
 import { httpBench } from '../bench/http-bench.ts'
 import { interleavedBench } from '../bench/interleaved-bench.ts'
+import { largeBench } from '../bench/large-bench.ts'
 import { liveBench } from '../bench/live-bench.ts'
 import { pgbenchBench } from '../bench/pgbench-bench.ts'
 import { redisClusterBench } from '../bench/redis-cluster-bench.ts'
@@ -116,6 +120,10 @@ const { values } = parseArgs({
     routines: { type: 'boolean', default: false },
     ddl: { type: 'boolean', default: false },
     changes: { type: 'boolean', default: false },
+    large: { type: 'boolean', default: false },
+    rows: { type: 'string' },
+    nodes: { type: 'string' },
+    memory: { type: 'string', default: '512mb' },
     copy: { type: 'boolean', default: false },
     vectors: { type: 'boolean', default: false },
     search: { type: 'boolean', default: false },
@@ -139,7 +147,10 @@ const { values } = parseArgs({
   },
 })
 
-function positive(name: 'rounds' | 'minutes' | 'seconds' | 'megabytes', fallback = 1): number {
+function positive(
+  name: 'rounds' | 'minutes' | 'seconds' | 'megabytes' | 'rows' | 'nodes',
+  fallback = 1,
+): number {
   const number = Number(values[name] ?? fallback)
   assert.ok(number > 0, `--${name} requires a number above 0`)
   return number
@@ -170,6 +181,13 @@ function bench(): Promise<readonly object[]> {
   if (values['scale-out']) return scaleOutBench(rounds, share, print)
   if (values.distance) return distanceBench({ rounds, seconds: quick ? 1 : 2, other: turns[0] }, print)
   if (values.changes) return changesBench(rounds, print)
+  if (values.large) {
+    const [rows, nodes] = [positive('rows', MILLION * share), positive('nodes')]
+    return largeBench(
+      { rounds, rows, nodes, memory: values.memory, queries: values.queries?.split(',') },
+      print,
+    )
+  }
   if (values.grants) return grantsBench(rounds, print)
   if (values.routines) return routinesBench({ other: turns[0], rounds: rounds * seconds, seconds: 1 }, print)
   if (values.ddl) {
