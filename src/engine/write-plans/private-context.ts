@@ -239,6 +239,7 @@ export function lostRowsIn(entries: readonly WrittenEntry[], keyspace: TableKeys
 }
 
 class LayeredStore implements EngineStore {
+  /** None of these keys is in the write set. */
   readonly stored = new Map<ByteString, Buffer | null>()
   readonly written: [ByteString, WrittenRecord][] = []
   hasReadRange = false
@@ -254,10 +255,10 @@ class LayeredStore implements EngineStore {
   }
 
   get(key: ByteString): Buffer | null {
-    const written = this.#writeSet.get(key)
-    if (written !== undefined) return written.bytes
     const known = this.stored.get(key)
     if (known !== undefined) return known
+    const written = this.#writeSet.get(key)
+    if (written !== undefined) return written.bytes
     const value = this.#base.get(key)
     this.stored.set(key, value)
     return value
@@ -301,7 +302,7 @@ class LayeredStore implements EngineStore {
     if (this.forecast === null) return { bytes, replacedSeq }
     const replacedBytes = replaced?.length ?? 0
     const { sharePerRow, newSharePerRow } = this.forecast
-    const earlier = this.#writeSet.get(key)?.commitShare
+    const earlier = replaced === undefined ? this.#writeSet.get(key)?.commitShare : undefined
     const grown = earlier === undefined ? 0 : earlier + newSharePerRow
     const commitShare = Math.max(sharePerRow, grown, replacedBytes / limits.sqlFoundBytes)
     return { bytes, replacedSeq, replacedBytes, commitShare, commitCost: this.forecast.costPerRow }

@@ -43,6 +43,8 @@ const [SEGMENT_BYTES, INDEX_ENTRY_BYTES] = [400, 48]
 
 export interface SegmentFile {
   readonly cache: RunBlockCache
+  /** False while memory is short. A lookup in a segment without a filter is only slower. */
+  readonly allowsFilters: boolean
   write(bytes: Buffer): Pauses<SpilledBlock>
   /** Throws SqlFailure. */
   readBlocking(block: SpilledBlock, start: number, end: number): Buffer
@@ -205,7 +207,8 @@ export class RunSegment {
     const block = this.block(this.blockFor(key))
     const at = block.lowerBound(key)
     if (at < block.count && block.compareAt(at, key) === 0) return block.recordAt(at)
-    if (this.#filter === null && ++this.#misses >= MISSES_BEFORE_FILTER) this.#buildFilter()
+    if (this.#filter === null && ++this.#misses >= MISSES_BEFORE_FILTER && this.#file.allowsFilters)
+      this.#buildFilter()
     return undefined
   }
 

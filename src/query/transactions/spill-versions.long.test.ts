@@ -18,6 +18,7 @@ const METER = { progress: () => {} }
 class MemoryFile implements SegmentFile {
   /** It keeps nothing, so that every read is counted. */
   readonly cache = Object.assign(new RunBlockCache(), { add: () => {} })
+  allowsFilters = true
   writtenBytes = 0
   reads = 0
   isCorrupt = false;
@@ -154,6 +155,10 @@ test('L1: merges and filters keep the lookup of a missing key cheap, and a damag
   const lookUpMissing = (): void => {
     for (let at = 0; at < 2_000; at++) assert.equal(writeSet.get(KEYSPACE.row(`${1e6 + at}x`)), undefined)
   }
+  file.allowsFilters = false
+  lookUpMissing()
+  assert.ok(readsOf(lookUpMissing) > 2_000)
+  file.allowsFilters = true
   lookUpMissing()
   assert.ok(readsOf(lookUpMissing) < 200)
   file.isCorrupt = true

@@ -14,6 +14,9 @@ import type { QueryMemory } from '../runtime/query-memory.ts'
 import { QuerySpillSpace } from '../runtime/temporary-files.ts'
 import { RunBlockCache, type SegmentFile } from './run-segment.ts'
 
+/** The share of the node's memory for transactions beyond which one file builds no more filters. */
+const FILTER_SHARE = 0.5
+
 export class TransactionFile implements SegmentFile {
   readonly cache = new RunBlockCache()
   /** The indexes and filters of the runs. They grow with the file, so the limit of one transaction does not apply. */
@@ -25,11 +28,13 @@ export class TransactionFile implements SegmentFile {
   readonly #waiting = new Set<() => void>()
   /** Its creator is the first. */
   #users = 1
+  readonly #filterLimit: number
 
   constructor(
     { temporaryFiles, transactionMemory }: Pick<QueryHost, 'temporaryFiles' | 'transactionMemory'>,
     principal: Principal,
   ) {
+    this.#filterLimit = FILTER_SHARE * transactionMemory.maxBytes
     this.indexMemory = transactionMemory.open(principal, Number.POSITIVE_INFINITY)
     const memory = transactionMemory.open(principal, Number.POSITIVE_INFINITY)
     this.#fallbackMemory = memory
@@ -38,6 +43,10 @@ export class TransactionFile implements SegmentFile {
     }
     const quota = temporaryFiles.transactionQuota
     this.#space = new QuerySpillSpace(temporaryFiles, principal, memory, memory, ready, quota)
+  }
+
+  get allowsFilters(): boolean {
+    return this.indexMemory.bytes < this.#filterLimit
   }
 
   /** Keeps the file open until a matching release(). Throws SqlFailure if it is closed. */

@@ -1,9 +1,11 @@
 /** Write sets: what a transaction reads of its own changes, what it commits, and its limits. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { LAYERS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { lowerLimits } from '../../testing/node-sim/transactions/row-limit.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
+import { SqlNode } from '../../testing/queries/sql-node.ts'
 import { SeededChoices } from '../../testing/random-choice.ts'
 
 async function rows(session: LocalSession, sql: string) {
@@ -75,7 +77,7 @@ test('P11: generated keys stay the same across attempts, and the commit assigns 
 
 test('Q8: the statement that makes a write set too large fails, and a savepoint keeps the rest', async (t) => {
   t.after(lowerLimits({ sqlChangedRows: 50, sqlCommitRows: 200 }))
-  const [a] = await twoSessions()
+  const a = new LocalSession(new SqlNode({ engineLevel: LAYERS_LEVEL - 1 }))
   await a.node.rows('CREATE USER TABLE t (id INT PRIMARY KEY, v TEXT)')
   await rows(a, 'BEGIN')
   await rows(a, `INSERT INTO t SELECT generate_series(1, ${limits.sqlCommitRows})`)
@@ -92,19 +94,24 @@ test('Q8: the statement that makes a write set too large fails, and a savepoint 
   assert.deepEqual(await rows(a, 'SELECT count(*), count(v) FROM t'), [[`${limits.sqlCommitRows}`, '0']])
 })
 
-test('Q11: the versions that savepoints keep count as memory', async () => {
-  const [a] = await twoSessions('CREATE TABLE t (id int PRIMARY KEY, v text)', "INSERT INTO t VALUES (1, '')")
-  const rewrite = "UPDATE t SET v = repeat('x', 8000000)"
-  await rows(a, 'BEGIN')
-  for (let round = 0; round < 10; round++) await rows(a, `SAVEPOINT s; ${rewrite}; RELEASE s`)
-  const codes = []
-  for (let round = 0; round < 10; round++) codes.push(await errorCode(a, `SAVEPOINT s; ${rewrite}`))
-  assert.deepEqual(
-    [...new Set(codes)].map((code) => code?.slice(0, 2)),
-    [undefined, '53', '25'],
-  )
-  await rows(a, 'ROLLBACK')
-})
+for (const [engineLevel, expected] of [
+  [LAYERS_LEVEL - 1, [undefined, '53', '25']],
+  [LAYERS_LEVEL, [undefined]],
+] as const)
+  test(`Q11, L1: the versions that savepoints keep count as memory, or spill (version ${engineLevel})`, async () => {
+    const a = new LocalSession(new SqlNode({ engineLevel }))
+    await rows(a, "CREATE TABLE t (id int PRIMARY KEY, v text); INSERT INTO t VALUES (1, '')")
+    const rewrite = "UPDATE t SET v = repeat('x', 8000000)"
+    await rows(a, 'BEGIN')
+    for (let round = 0; round < 10; round++) await rows(a, `SAVEPOINT s; ${rewrite}; RELEASE s`)
+    const codes = []
+    for (let round = 0; round < 10; round++) codes.push(await errorCode(a, `SAVEPOINT s; ${rewrite}`))
+    assert.deepEqual(
+      [...new Set(codes)].map((code) => code?.slice(0, 2)),
+      expected,
+    )
+    await rows(a, 'ROLLBACK')
+  })
 
 test('P17: a serializable commit fails only for changes in what it has read', async () => {
   const [a, b] = await twoSessions(

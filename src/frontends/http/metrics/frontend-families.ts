@@ -104,17 +104,17 @@ export const frontendFamilies: readonly MetricFamily[] = [
   gauge('kvorum_subscribers', 'Redis clients with subscriptions.', ({ frontend }) => subscribers(frontend)),
   counter(
     'kvorum_sql_temporary_files_total',
-    'Temporary files created, one for each query that spilled to disk.',
+    'Temporary files created, one for each query or transaction that spilled to disk.',
     ({ measured }) => measured.spills.files,
   ),
   counter(
     'kvorum_sql_spilled_bytes_total',
-    'Bytes that queries have written to temporary files.',
+    'Bytes that queries and transactions have written to temporary files.',
     ({ measured }) => measured.spills.writtenBytes,
   ),
   gauge(
     'kvorum_sql_temporary_bytes',
-    'Size of the temporary files of running queries.',
+    'Size of the temporary files of running queries and open transactions.',
     ({ measured }) => measured.spills.heldBytes,
   ),
   gauge('kvorum_watchers', 'Open watches over HTTP.', ({ measured }) => measured.watches.open),
