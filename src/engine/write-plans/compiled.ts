@@ -33,6 +33,8 @@ export interface CompiledTarget {
   readonly table: number
   readonly version: number
   readonly condition: Evaluate | null
+  /** Only in a local run: a test of the stored row, in place of `condition`. */
+  readonly accepts?: (row: Buffer) => boolean
 }
 
 export interface CompiledCheck {
@@ -76,6 +78,8 @@ export type CompiledWritePlan =
       readonly assignments: readonly CompiledAssignment[]
       /** What the assignments are charged for each row, whatever its values. */
       readonly rowCost: number
+      /** L2: only in a local run. The new rows are returned, but not stored. */
+      readonly takesOut?: boolean
       readonly checks?: readonly CompiledCheck[] | undefined
     }
   | { readonly kind: 'delete' | 'select'; readonly target: CompiledTarget }

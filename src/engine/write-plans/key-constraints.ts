@@ -24,7 +24,8 @@ import { type CascadeOrigin, isOverflow, mostFrequent, rowCascadeTooLarge } from
 import { checkRow } from './constraints.ts'
 import { DeferrableKeys } from './deferrable-keys.ts'
 import { type KeyLink, linksOf } from './key-link.ts'
-import { KeyLookups, type ReferencingRow } from './key-lookups.ts'
+import { type ChildPage, KeyLookups, type ReferencingRow } from './key-lookups.ts'
+import { type KeyCursor, mayLeaveChildren, stepOf } from './key-steps.ts'
 import { isSame, NewRow } from './new-row.ts'
 import type { ReturnedRow, RowChange } from './returned-rows.ts'
 import type { KeyedChange, TableRows } from './table-rows.ts'
@@ -54,13 +55,17 @@ interface ActionAssignment {
 
 /** F8: an action that the gateway runs itself. */
 export interface DueAction {
-  /** Its position among the actions and checks of one change. */
-  readonly step: number
   readonly table: TableDefinition
   /** Null if the children are deleted. */
   readonly assignments: readonly ActionAssignment[] | null
   /** Their storage keys, and a value for each assignment. They are locked. */
   readonly children: readonly { readonly key: ByteString; readonly values: readonly Value[] }[]
+}
+
+export interface KeyProgress {
+  /** Null if a check has yet to read more. */
+  readonly action: DueAction | null
+  readonly next: KeyCursor
 }
 
 type KeyFilter = (key: DeferrableConstraint) => boolean
@@ -87,6 +92,8 @@ export class KeyConstraints {
   /** That of the running action. */
   #origin: CascadeOrigin | null = null
   #notedRows = 0
+  /** L2: set while a step reads its children in pages. */
+  #page: ChildPage | null = null
   /** A statement has changed a table that only administrators may use. */
   #isAdministrator = false
 
@@ -201,32 +208,70 @@ export class KeyConstraints {
     this.#isAdministrator = isAdministrator
   }
 
-  /** Runs the checks of one noted change from step `first` on, up to the next action. Throws SqlFailure. */
-  nextAction(first: number): DueAction | null {
-    let due: DueAction | null = null
-    this.#drain((link, lost) => {
-      const referenced = lost.filter(({ before }) => !valuesOf(link, before).includes(null))
-      for (const [i, [action, part]] of byAction(link, referenced).entries()) {
-        const step = 2 * (link.key.oid ?? 0) + i
-        if (due === null && step >= first && this.#act(link, action, part))
-          this.#concealing(link.table, () => {
-            due = this.#dueAction(link, action, part, step)
-          })
-      }
+  /**
+   * Runs the checks of one noted change from `from` on, up to the next action or the end of step `last`. Returns null if
+   * nothing is left to do. Throws SqlFailure.
+   */
+  nextAction(from: KeyCursor, last: number): KeyProgress | null {
+    return this.#takeSteps(from, last, (link, action, lost) => {
+      let due: DueAction | null = null
+      if (this.#act(link, action, lost))
+        this.#concealing(link.table, () => {
+          due = this.#dueAction(link, action, lost)
+        })
+      return due
     })
-    return due
   }
 
   /** After the last action: fails if a trigger has skipped or undone one, or a row lacks its parent. */
-  endActions(): void {
+  endActions(from: KeyCursor): KeyProgress | null {
     this.#checkUnique((key) => !this.#isDeferred(key))
-    this.#drain((link, lost) => {
-      if (!this.#isDeferred(link.key)) this.#restrict(link, lost, true)
+    const progress = this.#takeSteps(from, Number.POSITIVE_INFINITY, (link, action, lost) => {
+      const isDue = from.pageSize === null || mayLeaveChildren(link, action)
+      if (isDue && !this.#isDeferred(link.key)) this.#restrict(link, lost, true)
+      return null
     })
-    this.#checkReferences(({ key }) => !this.#isDeferred(key))
+    if (progress === null) this.#checkReferences(({ key }) => !this.#isDeferred(key))
+    return progress
   }
 
-  #dueAction(link: KeyLink, action: KeyAction, lost: readonly LostKey[], step: number): DueAction {
+  /** Stops after a step that has an action, or more children than one page. */
+  #takeSteps(
+    from: KeyCursor,
+    last: number,
+    take: (link: KeyLink, action: KeyAction, lost: readonly LostKey[]) => DueAction | null,
+  ): KeyProgress | null {
+    const { pageSize } = from
+    let progress: KeyProgress | null = null
+    this.#drain((link, lost) => {
+      if (progress !== null || stepOf(link, false) < from.step || stepOf(link, true) > last) return
+      const referenced = lost.filter(({ before }) => !valuesOf(link, before).includes(null))
+      for (const [i, [action, part]] of byAction(link, referenced).entries()) {
+        const step = stepOf(link, i === 0)
+        if (progress !== null || step < from.step || step > last || part.length === 0) continue
+        const given = step === from.step ? from.ranges : null
+        const page = pageSize === null ? null : { size: pageSize, ranges: given }
+        this.#page = page
+        const due = take(link, action, part)
+        const ranges = page !== null && page.ranges !== given && page.ranges?.length ? page.ranges : null
+        if (due !== null || ranges !== null)
+          progress = { action: due, next: { step: ranges === null ? step + 1 : step, ranges, pageSize } }
+      }
+    })
+    return progress
+  }
+
+  /**
+   * L2: whether the noted changes need nothing at the end of their statement, because they have lost no key and pass
+   * their checks already. Whatever the statement does to their parents later is enforced from that side.
+   */
+  areSettled(): boolean {
+    const isDue = (key: DeferrableConstraint): boolean => !this.#isDeferred(key)
+    if (this.#queue.some(({ byIndex }) => [...byIndex.values()].some((lost) => lost.length > 0))) return false
+    return this.#unique.check(isDue) === null && this.#firstOrphan(({ key }) => isDue(key)) === null
+  }
+
+  #dueAction(link: KeyLink, action: KeyAction, lost: readonly LostKey[]): DueAction {
     const { after } = lost[0] as LostKey
     const isDelete = action === 'cascade' && after === null
     const rows = this.#open(link.table)
@@ -238,7 +283,6 @@ export class KeyConstraints {
       return { key: rows.keyspace.row(key), values: assignments.map(({ value }) => value?.() ?? null) }
     })
     return {
-      step,
       table: link.table,
       assignments: isDelete ? null : assignmentsOf(link, action, after),
       children,
@@ -338,7 +382,8 @@ export class KeyConstraints {
     const most = limits[this.#budget.rowLimit]
     const found = this.#children(link, keys, most)
     if (found.size === 0) return found
-    if (found.size > most) throw this.#tooManyChildren(link, lost[mostFrequent(found.values())] as LostKey)
+    if (found.size > most && this.#page === null)
+      throw this.#tooManyChildren(link, lost[mostFrequent(found.values())] as LostKey)
     if (this.#context.snapshot?.suits(link.table) === false)
       throw new SqlFailure('CONCURRENT_UPDATE', ['schema change'])
     return found
@@ -399,12 +444,22 @@ export class KeyConstraints {
   ): ReadonlyMap<ByteString, number> {
     if (keys.length === 0) return new Map()
     this.#lockTable(link)
-    if (link.children !== null) return this.#lookups.children(link, keys, most)
-    return this.#lookups.scan(link, keys, this.#open(link.table))
+    if (link.children === null) return this.#lookups.scan(link, keys, this.#open(link.table))
+    return this.#page === null
+      ? this.#lookups.children(link, keys, most)
+      : this.#lookups.pageOfChildren(link, keys, this.#page)
+  }
+
+  #checkReferences(isDue: (link: KeyLink) => boolean): void {
+    const orphan = this.#firstOrphan(isDue)
+    if (orphan === null) return
+    this.#concealing(orphan.link.table, () => {
+      throw orphan.link.orphanFailure(orphan.row)
+    })
   }
 
   /** A row is checked as it is now, because an action or a later statement may have changed it again. */
-  #checkReferences(isDue: (link: KeyLink) => boolean): void {
+  #firstOrphan(isDue: (link: KeyLink) => boolean): ReferencingRow | null {
     const { meter } = this.#context
     const referencing: ReferencingRow[] = []
     meter.charge(LINK_COST * this.#unchecked.size)
@@ -426,11 +481,7 @@ export class KeyConstraints {
         referencing.push({ link, row })
       }
     }
-    const orphan = this.#lookups.firstOrphan(referencing, true)
-    if (orphan === null) return
-    this.#concealing(orphan.link.table, () => {
-      throw orphan.link.orphanFailure(orphan.row)
-    })
+    return this.#lookups.firstOrphan(referencing, true)
   }
 
   /** Q12: an action may reach a table that the writer may not read. Errors must not show its rows. */

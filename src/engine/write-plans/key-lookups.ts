@@ -8,7 +8,7 @@ import type { ByteString } from '../../lib/bytes.ts'
 import { FIXES_17_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
-import { keySuffix, kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
+import { keySuffix, kinds, type StorageKeyRange, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
 import { objectLock, rowLock } from '../locks/lock-request.ts'
 import { COST, OBJECT_BYTES } from './budget.ts'
@@ -22,6 +22,21 @@ export interface ReferencingRow {
   readonly row: Tuple
 }
 
+/** The index entries or rows that may reference the key at `position` in a list. */
+export interface ChildRange extends StorageKeyRange {
+  readonly position: number
+}
+
+/** L2: a part of a search for children. */
+export interface ChildPage {
+  /** About how many records it may read. */
+  readonly size: number
+  /** What an earlier page has left to be read, or null. The search replaces it with what it leaves. */
+  ranges: readonly ChildRange[] | null
+}
+
+/** Keys with many children are read this many at a time, because each read begins with a seek. */
+const LONG_RANGES = 8
 /** A range read for children asks for at least this many. */
 const FIRST_CHILDREN = 4
 /** With more rows than this, a write waits for the index instead of scanning. */
@@ -85,17 +100,14 @@ export class KeyLookups {
     const path = must(link.children, 'index of a foreign key')
     const { rows, meter } = this.#context
     const found = new Map<ByteString, number>()
-    let ranges = keys.flatMap((values, position) => {
-      const prefix = this.#built(link, () => path.prefixOf(values, link.parentColumns, this.#owner))
-      return prefix === null ? [] : [{ ...path.rangeOf(prefix), position }]
-    })
+    let ranges = this.#rangesOf(link, keys)
     // All ranges of a round are fetched together, so they share the room that is left.
     while (ranges.length > 0 && found.size <= most) {
       const limit = Math.max(
         Math.min(FIRST_CHILDREN, most + 1),
         Math.ceil((most + 1 - found.size) / ranges.length),
       )
-      const unfinished: typeof ranges = []
+      const unfinished: ChildRange[] = []
       rows.needEach(ranges, ({ from, to, position }) => {
         const records = rows.range(from, to, limit, path.isIndex ? limits.sqlKeyBytes : 1)
         meter.charge(COST.foundRow * records.length)
@@ -105,6 +117,45 @@ export class KeyLookups {
       ranges = unfinished
     }
     return found
+  }
+
+  /** Like children(), for one page. Records that the transaction has deleted count toward its size too. */
+  pageOfChildren(
+    link: KeyLink,
+    keys: readonly (readonly Value[])[],
+    page: ChildPage,
+  ): ReadonlyMap<ByteString, number> {
+    const path = must(link.children, 'index of a foreign key')
+    const context = this.#context
+    const { rows, meter } = context
+    const found = new Map<ByteString, number>()
+    let ranges = page.ranges ?? this.#rangesOf(link, keys)
+    let count = page.ranges === null ? ranges.length : LONG_RANGES
+    for (let passed = 0; ranges.length > 0 && passed < page.size; count = LONG_RANGES) {
+      const round = ranges.slice(0, count)
+      const limit = Math.max(FIRST_CHILDREN, Math.ceil((page.size - passed) / round.length))
+      const unfinished: ChildRange[] = []
+      rows.needEach(round, ({ from, to, position }) => {
+        const end = context.boundRange?.(from, to, limit) ?? to
+        const records = rows.range(from, end, limit, path.isIndex ? limits.sqlKeyBytes : 1)
+        meter.charge(COST.foundRow * records.length)
+        for (const record of records) found.set(path.rowKeyOf(record), position)
+        const next = records.length === limit ? `${records.at(-1)?.key}\0` : end
+        passed += next < to ? limit : records.length
+        if (next < to) unfinished.push({ from: next, to, position })
+      })
+      ranges = [...unfinished, ...ranges.slice(count)]
+    }
+    page.ranges = ranges
+    return found
+  }
+
+  #rangesOf(link: KeyLink, keys: readonly (readonly Value[])[]): readonly ChildRange[] {
+    const path = must(link.children, 'index of a foreign key')
+    return keys.flatMap((values, position) => {
+      const prefix = this.#built(link, () => path.prefixOf(values, link.parentColumns, this.#owner))
+      return prefix === null ? [] : [{ ...path.rangeOf(prefix), position }]
+    })
   }
 
   /** Like children(), for a link whose index is not ready. Throws SqlFailure if there are too many rows to scan. */

@@ -194,6 +194,12 @@ export class PrivateContext implements WriteContext {
     return mayBeNew && this.#isOuterTarget?.(table) === true
   }
 
+  boundRange(from: ByteString, to: ByteString, most: number): ByteString {
+    let count = 0
+    for (const { key } of this.#writeSet.range(from, to)) if (count++ === most) return key
+    return to
+  }
+
   /** Staged keys are final. A private table has no others, and those that the cluster assigns later are all higher. */
   hiddenKeyIn(table: number): number {
     return this.tables.takeIds(this.stampMs, 1) - (this.#writeSet.isPrivate(table) ? PROVISIONAL_SEQ : 0)

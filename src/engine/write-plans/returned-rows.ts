@@ -17,6 +17,8 @@ export interface ReturnedRow {
 export interface RowChange {
   readonly before: ReturnedRow | null
   readonly after: Tuple | null
+  /** L2: the hidden key of an inserted row that an update has taken out, in a table without a primary key. */
+  readonly hiddenKey?: ByteString
 }
 
 export type Returned = {

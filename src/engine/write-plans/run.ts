@@ -33,7 +33,9 @@ export function runWritePlans(context: CommandContext, args: readonly Buffer[]):
   if ((head.usesGrants && head.rulesEpoch !== rulesEpoch) || epoch > (head.schemaEpoch ?? epoch))
     throw new CommandAborted(PLAN_AGAIN)
   const dialect = head.isPostgres ? 'postgres' : 'classic'
-  const budget = new WriteBudget(rowLimitOf({ dialect, clusterVersion: context.engineLevel }))
+  const budget = new WriteBudget(
+    head.isBounded ? 'sqlChangedRows' : rowLimitOf({ dialect, clusterVersion: context.engineLevel }),
+  )
   const tables = new WritePlanTables(context, head, budget)
   const statementContext = new ApplyStatementContext(context, head, budget)
   const done: StatementChanges[] = []
@@ -126,7 +128,7 @@ export function changeRows(
 function updateRows(
   rows: TableRows,
   found: readonly ReturnedRow[],
-  { assignments, checks }: Extract<CompiledWritePlan, { readonly kind: 'update' }>,
+  { assignments, checks, takesOut }: Extract<CompiledWritePlan, { readonly kind: 'update' }>,
   frame: EvalFrame,
 ): StatementEffect {
   const { meter } = rows
@@ -148,7 +150,7 @@ function updateRows(
     changes.push({ before, after })
     positions.push(position)
   }
-  const changed = rows.change(changes)
+  const changed = takesOut ? rows.takeOut(changes) : rows.change(changes)
   const returned = [...found]
   changed.forEach((one, i) => {
     returned[positions[i] as number] = one

@@ -270,6 +270,23 @@ export class TableRows {
     return changed
   }
 
+  /**
+   * L2: the first pass of an update whose new keys may be taken by rows that it has yet to reach. It removes the old rows,
+   * and returns the new ones, which the second pass inserts. Foreign keys are left to the caller. Throws SqlFailure.
+   */
+  takeOut(changes: readonly RowChange[]): readonly ChangedRow[] {
+    const { onChange } = this
+    this.onChange = null
+    const removed = this.change(changes.map(({ before }) => ({ before, after: null })))
+    this.onChange = onChange
+    return mapRows(changes, ({ before, after }, at) => {
+      const { seq } = removed[at] as ChangedRow
+      const row = must(after, 'updated row')
+      const bytes = encodeRow(this.shape.table, chargedColumns(row, this.#context, this.#budget), seq, seq)
+      return { key: this.#newKeyOf(before, row, 0), bytes, seq }
+    })
+  }
+
   #changeFiles(changes: readonly RowChange[]): void {
     const { replicated } = this.#context
     const { table } = this.shape
@@ -335,11 +352,11 @@ export class TableRows {
     return new GinWriter(this.#context, this.shape, this.keyspace, this.#budget)
   }
 
-  #stepOf({ before, after }: RowChange): Step {
+  #stepOf({ before, after, hiddenKey }: RowChange): Step {
     const { btrees, hasKey, table } = this.shape
     const isBySeq = !hasKey && table.kind === 'stream' && before === null
     const seq = isBySeq ? this.#context.tables.takeSeq(this.#context.stampMs) : 0
-    const key = after === null ? '' : this.#newKeyOf(before, after, seq)
+    const key = after === null ? '' : (hiddenKey ?? this.#newKeyOf(before, after, seq))
     if (btrees.length === 0) return { before, after, key, seq, left: NO_ENTRIES, entered: NO_ENTRIES }
     const row =
       before === null ? null : this.#before.set(this.shape.table, this.keyspace.row(before.key), before.bytes)

@@ -69,6 +69,10 @@ export class WritePlanTables {
     if (replicated === null || replicated.engineLevel >= FIXES_17_LEVEL) meter.expect(units)
   }
 
+  get meter(): WriteContext['meter'] {
+    return this.#context.meter
+  }
+
   get definitions(): Definitions {
     return this.#context.tables.definitions
   }
@@ -141,7 +145,7 @@ export class WritePlanTables {
     if (this.#context.snapshot) for (const key of keys) rows.observe(key)
     const row = new StoredRow(meter)
     const matches = (key: ByteString, bytes: Buffer): boolean => {
-      if (target.condition === null) return true
+      if (target.condition === null) return target.accepts?.(bytes) ?? true
       const held = meter.heldBytes
       const result = target.condition(row.set(rows.shape.table, rows.keyspace.row(key), bytes), frame)
       meter.release(meter.heldBytes - held)

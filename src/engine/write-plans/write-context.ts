@@ -32,6 +32,8 @@ export interface WriteContext
   readonly entries?: WrittenEntries[]
   /** F7: whether an enclosing statement may have written the row, and has yet to check its foreign keys. */
   mayAwaitCheck?(table: TableDefinition, row: ReturnedRow): boolean
+  /** L2: the key at which a range read must end so as to pass at most `most` records of the write set, or `to`. */
+  boundRange?(from: ByteString, to: ByteString, most: number): ByteString
   /** P23: the key of a new row in a table without a primary key, if it is not to come from takeIds(). */
   hiddenKeyIn?(table: number): number
   /** P23: throws SqlFailure if the table is private and the new row refers to an uploaded file. */

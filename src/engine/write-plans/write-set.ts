@@ -296,11 +296,6 @@ function byTable(
   return tables
 }
 
-/** Compares two versions of a row in a write set. Each write gives a row another `_seq`. */
-export function isSameVersion(a: WrittenRecord, b: WrittenRecord | undefined): boolean {
-  return a.bytes === b?.bytes || (a.bytes !== null && b?.bytes != null && a.bytes.equals(b.bytes))
-}
-
 /** The record of anything but a row. */
 export function entryRecord(bytes: Buffer | null): WrittenRecord {
   if (bytes === null) return REMOVED_ENTRY

@@ -1,10 +1,9 @@
 /**
  * CopyLoad: writes the rows of a COPY FROM. Input that fits into one write (Q8) is one INSERT. Larger input is appended
- * to a private table (P23), or committed in batches if the session asks for that. No lock is taken before it is known
- * which applies, because two loads that both held a shared lock on the table would deadlock.
+ * to a private table (P23), written in batches (L2), or committed in batches if the session asks for that. No lock is
+ * taken before it is known which applies, because two loads that both held a shared lock on the table would deadlock.
  */
 
-import { StatementFailure } from '../../api/command-error.ts'
 import { type CompiledInsert, compiledTemplate } from '../../engine/write-plans/compiled.ts'
 import { NewRow } from '../../engine/write-plans/new-row.ts'
 import { must } from '../../lib/assert.ts'
@@ -30,20 +29,21 @@ import { GatewayContext } from '../gateway-context.ts'
 import { checkPolicies, refuseUnderPolicies } from '../privileges/row-security.ts'
 import { type Routine, RoutineError, type RoutineRun } from '../routines/routine-run.ts'
 import { enterHome } from '../routing/enter-home.ts'
-import { chooseRoute, type RoutingState, routingStateOf } from '../routing/route.ts'
+import { chooseRoute, type RoutingState } from '../routing/route.ts'
 import { refuseRestart } from '../runtime/attempt-loop.ts'
-import { failed, Restart, thrownError } from '../runtime/outcome.ts'
+import { Restart, thrownError } from '../runtime/outcome.ts'
 import { reportOfWrite } from '../runtime/reports.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { holderOf } from '../session/session-holder.ts'
 import { releaseLocks, succeed } from '../waits.ts'
 import { inTransaction } from '../write-sets/in-transaction.ts'
-import { isCopyCheap, mayBePrivate } from '../write-sets/private-tables.ts'
+import { allowsLayers, isCopyCheap } from '../write-sets/private-tables.ts'
 import { isSizeError } from '../write-sets/size-errors.ts'
 import { TableAppender } from '../write-sets/table-appender.ts'
 import { type TransactionWork, workOf } from '../write-sets/work.ts'
 import { CommittedBatches } from '../writes/committed-batches.ts'
-import { beginLargeWrite, endLargeWrite } from '../writes/large-write.ts'
+import { beginLargeCopy } from '../writes/large-copy.ts'
+import { endLargeWrite } from '../writes/large-write.ts'
 import { runWritePlanLocally } from '../writes/local-write.ts'
 import { PlannedWrite, runWithTriggers, type TriggeredPlan } from '../writes/triggers/planned-write.ts'
 import { triggerWaiter } from '../writes/triggers/trigger-waiter.ts'
@@ -144,13 +144,14 @@ export class CopyLoad {
     const plan = this.#planOf(call, table, rows)
     const hasTriggers = insertRunsCode(table)
     if (!hasTriggers && rows.length === 0) return null
+    const isBounded = allowsLayers(call) && table.kind !== 'stream'
     const deps = this.#workOf(call)
     const holder = holderOf(deps.host, call.session)
     const { lastCommand } = holder
     try {
       if (hasTriggers)
         this.#count = yield* inTransaction(deps, call, table, (own) => runWithTriggers(own, plan))
-      else yield* inTransaction(deps, call, table, (own) => runWritePlanLocally(own, plan, false))
+      else yield* inTransaction(deps, call, table, (own) => runWritePlanLocally(own, plan, false, isBounded))
       return null
     } catch (thrown) {
       const error = thrownError(thrown)
@@ -162,20 +163,12 @@ export class CopyLoad {
   }
 
   *#append(excess: SqlFailure): Routine {
-    yield* this.#perform((call, table) => {
-      const run = this.#workOf(call)
-      const attempt = {
-        route: 'local run',
-        error: failed(excess).error,
-        mayBePrivate: mayBePrivate(run, table),
-      } as const
-      if (chooseRoute({ kind: 'copy' }, routingStateOf(call), attempt) !== 'copy append')
-        throw new StatementFailure(excess)
-      return beginLargeWrite(run, table)
-    })
+    const isLong = excess.code === 'COPY_TOO_LARGE'
+    const isAppended = yield* this.#perform((call, table) =>
+      beginLargeCopy(this.#workOf(call), table, excess),
+    )
     const { call } = this.#workOf(this.#run.executor.callOf(this.#statement))
-    const table = this.#tableOf(call)
-    if (insertRunsCode(table)) return yield* this.#writeWithTriggers(call, table)
+    if (!isAppended) return yield* this.#writeInBatches(call, this.#tableOf(call), isLong)
     yield* this.#eachBatch(({ rows, lines }) => this.#perform(this.#stage(rows), lines))
     yield* this.#perform((call) => endLargeWrite(this.#workOf(call)))
   }
@@ -191,9 +184,10 @@ export class CopyLoad {
   }
 
   /** F7: all batches are one statement to the triggers. */
-  *#writeWithTriggers(call: TransactionCall, table: TableDefinition): Routine {
+  *#writeInBatches(call: TransactionCall, table: TableDefinition, isLong: boolean): Routine {
     const waiter = yield* triggerWaiter(call)
     const write = new PlannedWrite(call, waiter, table, this.#planOf(call, table, []).template, true)
+    if (isLong && allowsLayers(call)) write.escalateLater()
     let lines: readonly number[] = []
     try {
       yield* write.begin()

@@ -8,7 +8,7 @@ import type { Actor } from '../../api/actor.ts'
 import type { Group } from '../../api/group.ts'
 import type { StatementError } from '../../api/sql.ts'
 import { HOLDER_HEADROOM } from '../../engine/locks/lock-limits.ts'
-import { keyspaceLock, LOCK_KINDS, type LockRequest } from '../../engine/locks/lock-request.ts'
+import { keyspaceLock, LOCK_KINDS, type LockRequest, tableLock } from '../../engine/locks/lock-request.ts'
 import { CLAIM_BYTES } from '../../engine/locks/lock-store.ts'
 import type { HolderRecord } from '../../engine/locks/lock-view.ts'
 import type { ByteString } from '../../lib/bytes.ts'
@@ -45,6 +45,7 @@ export class LockEscalation {
   /** The names of the table locks that no statement has asked for. Some may have been released. */
   readonly #taken = new Set<ByteString>()
   #hasEscalated = false
+  #wanted: readonly LockRequest[] = []
 
   constructor(holder: EscalatingHolder) {
     this.#holder = holder
@@ -59,6 +60,18 @@ export class LockEscalation {
   covers(request: LockRequest): boolean {
     const table = this.#hasEscalated ? this.#tableOf(request) : null
     return table !== null && this.#holder.holds(keyspaceLock(table, ownerAt(request.name.slice(1))))
+  }
+
+  /** L2: the requests that replace all row locks in the table, if any can. lock() takes them as an escalation. */
+  requestsFor(actor: Actor, planned: TableDefinition): readonly LockRequest[] {
+    const { group } = this.#holder
+    const table = group.state.tables.definitions.tableById(planned.id)
+    if (table === null || !mayEscalate(actor, group, table)) return []
+    const first = table.kind === 'shared' ? [] : [tableLock(table, 'shared')]
+    this.#wanted = [...first, keyspaceLock(table, actor.owner)].filter(
+      (request) => !this.#holder.holds(request),
+    )
+    return this.#wanted
   }
 
   /** The holder has no locks left. */
@@ -79,7 +92,7 @@ export class LockEscalation {
     if (this.contested.length > 0) this.contested = []
     if (this.#hasEscalated)
       for (const { name, mode } of requests) if (mode === 'exclusive') this.#taken.delete(name)
-    const tables = isRetry ? requests : this.#choose(actor, record, requests)
+    const tables = isRetry || requests === this.#wanted ? requests : this.#choose(actor, record, requests)
     if (tables.length === 0) return yield* take(requests)
     if (mayWait && this.#invitesDeadlock(record, tables) && control.statement.mayYieldLocks?.()) {
       this.contested = tables

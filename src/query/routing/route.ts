@@ -4,7 +4,7 @@
  */
 
 import { clusterError, type StatementError } from '../../api/sql.ts'
-import { TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
+import { LAYERS_LEVEL, TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { StatementUses } from '../../sql/binder/uses.ts'
 import type { Dialect } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -12,7 +12,7 @@ import type { QueryPlan } from '../../sql/planner/plan.ts'
 import { type RowLimitName, rowLimitOf } from '../../sql/write-format/row-limit.ts'
 import type { PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
 import type { StatementCall } from '../call.ts'
-import { hasLittleToCopy, mayBeLarge } from '../write-sets/private-tables.ts'
+import { allowsLayers, hasLittleToCopy, mayBeLarge } from '../write-sets/private-tables.ts'
 import { drawsAtGateway, usesSession, writesUntilCommit } from './command-fit.ts'
 import { needsFewerKeys, obstacleOf } from './obstacles.ts'
 
@@ -21,6 +21,7 @@ export type SqlWriteRoute =
   | 'command'
   | 'local run'
   | 'query write'
+  | 'large statement'
   | 'private table'
   | 'batched write'
   | 'batched insert'
@@ -95,23 +96,39 @@ export function chooseRoute(
 }
 
 /**
+ * L4: whether the write goes on in a transaction if it is too large or too expensive for a short command. A layer cannot
+ * take the rows of a stream, and a write set has no final `_seq` to show.
+ */
+export function isBounded(call: StatementCall, { table, uses }: PreparedWrite): boolean {
+  const commitsBatches = call.transaction === null && call.session.allowsBatches
+  return (
+    allowsLayers(call) &&
+    table.kind !== 'stream' &&
+    !uses.rowVersions &&
+    !commitsBatches &&
+    !call.record?.isChecked
+  )
+}
+
+/**
  * O16: the gateway's limit on the rows of a write plan. Batches stay small. A plan with an idempotency key
  * has no other route once it is sent, so a large one runs in a transaction, which can still turn to a copy.
  */
-export function planRowLimit(call: StatementCall): RowLimitName {
+export function planRowLimit(call: StatementCall, plan: PreparedWrite): RowLimitName {
   const prefersOtherRoute =
     call.transaction === null && (call.session.allowsBatches || (call.record !== null && mayBeLarge(call)))
-  return prefersOtherRoute ? 'sqlChangedRows' : rowLimitOf(call.environment)
+  return prefersOtherRoute || isBounded(call, plan) ? 'sqlChangedRows' : rowLimitOf(call.environment)
 }
 
 /**
  * O17: the same for a plan that is not part of a command. A large load goes on as a query, which can use a copy, and
  * whose batches read one snapshot. A statement that calls sequence functions does not, because it would skip values.
  */
-export function soleRowLimit(call: StatementCall, { table, template, uses }: PreparedWrite): RowLimitName {
+export function soleRowLimit(call: StatementCall, plan: PreparedWrite): RowLimitName {
+  const { table, template, uses } = plan
   const readsLocally = call.transaction !== null && template.kind === 'insert' && template.source !== null
   const prefersQuery = mayBeLarge(call) && !uses.sequences && (readsLocally || hasLittleToCopy(call, table))
-  return prefersQuery ? 'sqlChangedRows' : planRowLimit(call)
+  return prefersQuery ? 'sqlChangedRows' : planRowLimit(call, plan)
 }
 
 function firstRoute(statement: RoutedStatement, state: RoutingState): ChosenRoute | StatementError {
@@ -128,6 +145,8 @@ function firstRoute(statement: RoutedStatement, state: RoutingState): ChosenRout
       return batchesTriggers(statement.plan, state) ? 'batched write' : 'query'
     if (statement.plan.afterEvent === undefined) return 'query'
   }
+  // L2: if its rows turned out to be too many, a second attempt would skip the values that the first has drawn.
+  if (statement.kind === 'write plan' && hasLayers(state) && drawsForAnyRows(statement.plan)) return 'query'
   // P19: notifications travel in a commit.
   if (uses.notifications && mayOpenTransaction(state)) return 'transaction'
   if (writesUntilCommit(uses) && mayOpenTransaction(state)) return 'transaction'
@@ -157,10 +176,14 @@ function nextRoute(
   const isSize = obstacle === 'too many rows' || obstacle === 'too large'
   switch (statement.kind) {
     case 'command':
-      return obstacle === 'unconvertible value' && mayOpenTransaction(state) ? 'transaction' : null
+      return (obstacle === 'unconvertible value' || (isSize && hasLayers(state))) && mayOpenTransaction(state)
+        ? 'transaction'
+        : null
     case 'copy':
+      if (hasLayers(state) && !mayBePrivate) return isSize ? 'large statement' : null
       return route === 'local run' && isSize && mayBePrivate ? 'copy append' : null
     case 'query':
+      if (hasLayers(state)) return route === 'query write' && isSize ? 'large statement' : null
       return route === 'query write' && isSize && mayBePrivate && writesOnce(statement.plan.uses)
         ? 'private table'
         : null
@@ -180,6 +203,16 @@ function nextRoute(
 
 function mayOpenTransaction({ transaction, clusterVersion, key }: RoutingState): boolean {
   return transaction !== 'open' && clusterVersion >= TRANSACTIONS_LEVEL && key !== 'sent'
+}
+
+function drawsForAnyRows(plan: PreparedWrite): boolean {
+  if (!drawsAtGateway(plan) || plan.uses.rowVersions) return false
+  const body = plan.computed?.select.query.body
+  return body?.kind === 'select' && body.from !== null
+}
+
+function hasLayers({ mayBeLarge, clusterVersion }: RoutingState): boolean {
+  return mayBeLarge && clusterVersion >= LAYERS_LEVEL
 }
 
 /** In `classic`, the limits of a write plan are those of the statement. */

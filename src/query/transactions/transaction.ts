@@ -208,6 +208,11 @@ export class Transaction implements ReadingTransaction {
     this.update({ notifications: this.#state.notifications.with(channel, payload) })
   }
 
+  /** The last provisional `_seq` or hidden key. Every change of a row takes one. */
+  get lastNumber(): number {
+    return this.#lastNumber
+  }
+
   get isEnded(): boolean {
     return this.#isEnded
   }

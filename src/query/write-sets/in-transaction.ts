@@ -1,7 +1,6 @@
 /** The scope of a statement that needs a write set: the open transaction, or else one of its own. */
 
 import { must } from '../../lib/assert.ts'
-import { LAYERS_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { visibleVersion } from '../../sql/schema/temporary.ts'
 import { rowLimitOf } from '../../sql/write-format/row-limit.ts'
@@ -15,7 +14,7 @@ import { type HomeAnchor, Transaction } from '../transactions/transaction.ts'
 import { lock, succeed } from '../waits.ts'
 import { AttemptMark } from './attempt-mark.ts'
 import { commitTransaction } from './commit.ts'
-import { makeRoom, mayBeLarge, needsRoom } from './private-tables.ts'
+import { allowsLayers, makeRoom, needsRoom } from './private-tables.ts'
 import { spillIfDue } from './spill.ts'
 import { isStagingDue, stageAll } from './staging.ts'
 import { workOf } from './work.ts'
@@ -96,7 +95,7 @@ function* inOwnTransaction<Result>(
 function runYieldingLocks<Result>(call: TransactionCall, run: Run<Result>): Pauses<Result> {
   const { transaction, session, control, environment } = call
   if (transaction.rowLimit !== 'sqlCommitRows') transaction.rowLimit = rowLimitOf(environment)
-  transaction.mayUseLayer ||= environment.clusterVersion >= LAYERS_LEVEL && mayBeLarge(call)
+  transaction.mayUseLayer ||= allowsLayers(call)
   const mark = new AttemptMark(call)
   const hadSessionLocks = Boolean(session.holder?.sessionLocks.size)
   let isFirst = true

@@ -12,8 +12,9 @@ import { shapeOf } from '../../engine/write-plans/table-shape.ts'
 import { qualifiedName } from '../../engine/write-plans/violations.ts'
 import { NO_WRITES } from '../../engine/write-plans/write-set.ts'
 import { must } from '../../lib/assert.ts'
-import { LARGE_COMMITS_LEVEL } from '../../protocol/cluster-versions.ts'
+import { LARGE_COMMITS_LEVEL, LAYERS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
+import { type RelationUse, reachesTable } from '../../sql/binder/uses.ts'
 import { hasLargeTransactions } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
@@ -54,6 +55,11 @@ export function mayBeLarge({ environment, actor }: Pick<StatementCall, 'environm
   return hasLargeTransactions(environment) && hasServiceLimits(actor)
 }
 
+/** L2: whether its statements may have any size, because their commit can use a layer. */
+export function allowsLayers(call: Pick<StatementCall, 'environment' | 'actor'>): boolean {
+  return call.environment.clusterVersion >= LAYERS_LEVEL && mayBeLarge(call)
+}
+
 /** Whether the caller may make the table private, whatever its size. */
 export function mayBePrivate(run: TransactionWork, table: TableDefinition): boolean {
   return !isOuterTarget(run, table) && isEligible(run, table)
@@ -85,6 +91,18 @@ export function hasLittleToCopy({ transaction, tables }: StatementCall, table: T
     withPartitions(tables.definitions, table).reduce((rows, each) => rows + stored(each), 0) <=
       NEARLY_EMPTY * limits.sqlChangedRows
   )
+}
+
+/** Whether a statement that has these uses writes a private table, or a table with such a partition. */
+export function writesPrivateTable(
+  { transaction }: TransactionWork['call'],
+  uses: readonly RelationUse[],
+): boolean {
+  const { newest } = transaction.schema
+  return transaction.state.writeSet.privateIds.some((id) => {
+    const table = newest.tableById(id)
+    return table !== null && uses.some((use) => use.use === 'write to' && reachesTable(use, table))
+  })
 }
 
 /** F23: each partition takes commands of its own to copy, even if it is empty. */

@@ -38,6 +38,11 @@ export function exceedsCommit(error: StatementError): boolean {
   return code === 'TOO_MANY_COMMIT_ROWS' || code === 'CASCADE_EXCEEDS_COMMIT'
 }
 
+/** L2: whether the statement itself has too many rows to lock. */
+export function hasTooManyRows(error: StatementError): boolean {
+  return error.kind === 'sql' && error.failure.code === 'TOO_MANY_COMMIT_ROWS'
+}
+
 /** Whether a statement has run out of CPU time or memory. */
 export function isResourceError(error: StatementError): boolean {
   return error.kind === 'sql' && RESOURCE_ERRORS.has(error.failure.code)

@@ -7,6 +7,7 @@ import { StatementFailure } from '../../api/command-error.ts'
 import type { StatementResult } from '../../api/sql.ts'
 import { clusterError, effectOfError } from '../../api/sql.ts'
 import { assert, must } from '../../lib/assert.ts'
+import { limits } from '../../protocol/limits.ts'
 import type { WriteOperation } from '../../sql/binder/write-operation.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { NewRowValues, RowWriter } from '../../sql/executor/operators/row-writer.ts'
@@ -19,6 +20,7 @@ import type { OpenWriter } from '../reads/select-run.ts'
 import { thrownError } from '../runtime/outcome.ts'
 import { NO_QUERY, QueryRequests } from '../runtime/query-requests.ts'
 import { reportOf } from '../runtime/reports.ts'
+import { BATCH_ROWS } from './batch-size.ts'
 import { afterBatch, CommittedBatches } from './committed-batches.ts'
 import type { WriteDeps } from './statement-part.ts'
 import type { TriggeredPlan } from './triggers/planned-write.ts'
@@ -59,7 +61,7 @@ type CommitRows = (write: WriteOperation, rows: readonly NewRowValues[]) => Paus
 class BatchWriter implements RowWriter {
   readonly hasRivals = false
   readonly isLarge = true
-  readonly rowLimit = 'sqlChangedRows'
+  readonly batchRows = Math.min(BATCH_ROWS, limits.sqlChangedRows)
   readonly isRowByRow = false
   readonly #commit: CommitRows
 
@@ -83,6 +85,8 @@ class BatchWriter implements RowWriter {
   *endWrite(): Pauses {}
 
   *finish(): Pauses {}
+
+  admit(): void {}
 
   needsLocks(): boolean {
     return true

@@ -34,11 +34,15 @@ import { localPlan } from './local-plan.ts'
 const SAMPLE_ROWS = 8
 /** With fewer rows, a trial would be a noticeable part of the work, so the cost of the last execution is trusted. */
 const ALWAYS_TRIED_ROWS = 64
+/** A command of this many statements may be expensive although each of them is cheap. */
+export const ALWAYS_TRIED_PLANS = 1_000
 const NO_LOCKS: LockCheck = { isChecking: false, require: () => {} }
 
 export interface CostEstimate {
   /** In units of the cost meter. */
   readonly cost: number
+  /** The part that is known from a trial of these very rows. */
+  readonly triedCost: number
   /** Most of it is in expressions that a query write would evaluate row by row, in time slices. */
   readonly prefersQuery: boolean
 }
@@ -49,7 +53,7 @@ export interface EstimatedWrite {
   readonly results?: { readonly queries: readonly (Buffer | null)[] } | undefined
 }
 
-const CHEAP: CostEstimate = { cost: 0, prefersQuery: false }
+const CHEAP: CostEstimate = { cost: 0, triedCost: 0, prefersQuery: false }
 /** The cost of the last command or local run that had this template, or 0 if it was cheap. */
 const lastCosts = new WeakMap<WriteTemplate, number>()
 
@@ -74,21 +78,20 @@ export function* estimateCost(
 ): Pauses<CostEstimate> {
   const { group } = host
   let lastCost = 0
-  let needsTrial = false
+  let needsTrial = write.plans.length >= ALWAYS_TRIED_PLANS
   for (const plan of write.plans) {
     const cost = lastCosts.get(plan.template)
     needsTrial ||= !isKnownToBeCheap(plan) && (cost === undefined || rowCountOf(plan) > 1)
     lastCost = Math.max(lastCost, cost ?? 0)
   }
-  if (!needsTrial || group.state.engineLevel < TRANSACTIONS_LEVEL)
-    return { cost: lastCost, prefersQuery: false }
+  if (!needsTrial || group.state.engineLevel < TRANSACTIONS_LEVEL) return { ...CHEAP, cost: lastCost }
   let tried = CHEAP
   const trial = localRead(LOCAL_RUN, (base) => {
     tried = tryOut(host, base, call, write)
   })
   // If the node cannot read now, the write itself will meet the reason and report it.
   yield* wait<unknown>((done) => group.execute(trial, group.ownReadOptions('stale'), done))
-  return { cost: Math.max(tried.cost, lastCost), prefersQuery: tried.prefersQuery }
+  return { ...tried, cost: Math.max(tried.cost, lastCost) }
 }
 
 function tryOut(
@@ -101,6 +104,7 @@ function tryOut(
   const { tables, context } = trialState(base, call)
   let cost = 0
   let sliceableCost = 0
+  let triedRows = 0
   /** The number of rows for which each one in the current sample stands. */
   let scale = 1
   let isSliceable = false
@@ -131,6 +135,7 @@ function tryOut(
     for (const [at, plan] of plans.entries()) {
       scale = Math.max(1, rowCountOf(plan) / SAMPLE_ROWS)
       isSliceable = rowCountOf(plan) > 1
+      triedRows += rowCountOf(plan)
       measured(
         () => run(plan, results?.queries[at] ?? null),
         (more) => (cost += more),
@@ -146,6 +151,7 @@ function tryOut(
   meter.begin(true)
   return {
     cost: isUnfinished ? Math.max(cost, limits.sqlWritesInFlightCost) : cost,
+    triedCost: (cost * plans.reduce((sum, plan) => sum + rowCountOf(plan), 0)) / Math.max(1, triedRows),
     prefersQuery: sliceableCost > limits.sqlCheapWriteCost && sliceableCost > cost / 2,
   }
 }

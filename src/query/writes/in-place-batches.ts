@@ -5,23 +5,17 @@
 
 import { StatementFailure } from '../../api/command-error.ts'
 import type { StatementError } from '../../api/sql.ts'
-import type { KeyedChange, TableRows } from '../../engine/write-plans/table-rows.ts'
-import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
-import { StoredRow } from '../../sql/rows/row-codec.ts'
 import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
 import { tooExpensive, tooManyRows } from '../../sql/write-format/row-limit.ts'
 import type { Transaction } from '../transactions/transaction.ts'
 import { isResourceError } from '../write-sets/size-errors.ts'
+import { rowsPerRun } from './batch-size.ts'
+import type { StoredChange } from './pending-changes.ts'
 
 const UNIQUE_VIOLATION = '23505'
-
-/** Smaller batches would pause the node for less time, but each needs a command for its locks. */
-function rowsPerRun(): number {
-  return Math.ceil(limits.sqlChangedRows / 5)
-}
 
 /**
  * Calls `write` for consecutive ranges of `count` rows, and returns its results. A later row of an update may vacate
@@ -58,14 +52,20 @@ function excessError({ state: { writeSet } }: Transaction, count: number): SqlFa
   return new SqlFailure('TOO_MANY_BYTES', [`${bytes}`, `${limits.sqlChangedBytes}`])
 }
 
-function isDuplicate(error: StatementError): boolean {
+export function isDuplicate(error: StatementError): boolean {
   return error.kind === 'sql' && error.failure.form.state === UNIQUE_VIOLATION
 }
 
 /** The batch has begun at row `from` of the statement's `count` rows. */
 export function failureOfBatch(thrown: StatementFailure, from: number, count: number): StatementFailure {
+  return isResourceError(thrown.error)
+    ? new StatementFailure(tooExpensive(count))
+    : renumbered(thrown, from, count)
+}
+
+/** Makes the row number of a batch's error that of the statement. */
+export function renumbered(thrown: StatementFailure, from: number, count: number): StatementFailure {
   const { error } = thrown
-  if (isResourceError(error)) return new StatementFailure(tooExpensive(count))
   if (error.kind !== 'sql' || from === 0) return thrown
   const { code, values, at, row } = error.failure
   // The error of a single row has no row number.
@@ -73,32 +73,12 @@ export function failureOfBatch(thrown: StatementFailure, from: number, count: nu
   return row < 0 ? thrown : new StatementFailure(new SqlFailure(code, values, at, from + row))
 }
 
-/**
- * Returns the list that from now on gets the changes whose foreign keys must be enforced. It keeps the new rows
- * encoded, because their values can take many times as much memory.
- */
-export function postponeKeys(rows: TableRows): KeyedChange[] {
-  const changes: KeyedChange[] = []
-  if (rows.onChange === null) return changes
-  rows.onChange = (more) => {
-    for (const { before, after, key } of more) {
-      const bytes = after && must(rows.get(key), 'written row')
-      changes.push({
-        before,
-        key,
-        after: bytes && new StoredRow().set(rows.shape.table, rows.keyspace.row(key), bytes),
-      })
-    }
-  }
-  return changes
-}
-
 /** Splits changes for the enforcement of their foreign keys. Those that may cause actions must remain one set. */
 export function keyBatches(
   definitions: Definitions,
   table: TableDefinition,
-  changes: readonly KeyedChange[],
-): readonly (readonly KeyedChange[])[] {
+  changes: readonly StoredChange[],
+): readonly (readonly StoredChange[])[] {
   if (changes.length <= limits.sqlChangedRows) return [changes]
   // The planned definition may be older, and have keys that `definitions` cannot resolve.
   const isReferenced = definitions.tablesReferencing(table.oid ?? 0).length > 0

@@ -22,6 +22,7 @@ import type { StatementCall } from '../call.ts'
 import { guardKeyspace } from '../scans/keyspace-guard.ts'
 import { metered, type QueryExecution } from '../scans/query-task.ts'
 import { RangeScan } from '../scans/range-scan.ts'
+import { allowsLayers } from '../write-sets/private-tables.ts'
 import type { FoundInputs, InputFinder, WriteDeps } from './statement-part.ts'
 
 /** The most catch-up rounds. A table that needs more changes faster than it can be read. */
@@ -80,6 +81,9 @@ function* scan({
   // Matches beyond the limit of one statement are counted but not kept.
   let count = 0
   let bytes = 0
+  // L2: a query write takes over, and needs to know only whether it can lock the rows.
+  const counted =
+    limit === 'sqlChangedRows' && allowsLayers(call) ? limits.sqlCommitRows : Number.POSITIVE_INFINITY
   const found = yield* deps.reads.searchRows({
     call,
     table,
@@ -94,9 +98,10 @@ function* scan({
     visit: (storageKey, { size }) => {
       bytes += size
       if (++count <= mostRows(limit)) keys.add(keySuffix(storageKey))
-      return true
+      return count <= counted
     },
   })
+  if (count > counted) throw new StatementFailure(tooManyRows('sqlCommitRows'))
   checkCount(limit, count)
   // Every node holds all these rows in memory at once when it applies the write plan.
   if (bytes > limits.sqlFoundBytes)

@@ -67,7 +67,7 @@ function cascadesOfOperation(
  * `cascades` become private too if they can. The caller must have checked mayBePrivate() for `table`. `cause` is
  * the size error of the statement. O17: what is certain to fail is refused before the first copy.
  */
-export function* beginLargeWrite(
+export function* makeWrittenPrivate(
   run: TransactionWork,
   table: TableDefinition,
   cascades: readonly TableDefinition[] = [],
@@ -93,15 +93,28 @@ export function* beginLargeWrite(
   // F23: partitions can come and go until their parent is locked.
   const locked = currentTable(run, table)
   if (locked.partitioning?.revision !== table.partitioning?.revision)
-    return yield* beginLargeWrite(run, locked, cascades, cause)
+    return yield* makeWrittenPrivate(run, locked, cascades, cause)
   for (const each of partitions) yield* makePrivate(run, each)
   // The copy of a table with uploaded files would fail, whereas a small cascade into it succeeds.
   for (const other of others) if ((yield* findLink(run, other)) === null) yield* makePrivate(run, other)
   yield* stageAll(run)
+}
+
+/** Like makeWrittenPrivate(), for a statement that enforces its keys with each batch. endLargeWrite() must follow. */
+export function* beginLargeWrite(
+  run: TransactionWork,
+  planned: TableDefinition,
+  cascades: readonly TableDefinition[] = [],
+  cause?: StatementError,
+): Pauses {
+  const { transaction } = run.call
+  yield* makeWrittenPrivate(run, planned, cascades, cause)
+  const table = currentTable(run, planned)
+  const partitions = partitionsOf(transaction.schema.newest, table)
   const changed = new Set([table, ...partitions, ...cascades].map(({ oid }) => oid))
   // A later batch may add the parent of a row, remove a row that has lost its parent, or free a unique value.
-  const keys = [table, ...partitions, ...others]
-    .map((each) => currentTable(run, each))
+  const keys = [table, ...partitions, ...cascades]
+    .flatMap(({ oid = 0 }) => transaction.schema.newest.tableByOid(oid) ?? [])
     .filter(({ id }) => transaction.state.writeSet.isPrivate(id))
     .flatMap((own) => [
       ...own.indexes.filter(isDeferrable),

@@ -10,7 +10,7 @@ import type { Pauses } from '../../sql/expression/pauses.ts'
 import { isPauses } from '../../sql/expression/pauses.ts'
 import { hasOutdatedRules } from '../../sql/schema/rules-epoch.ts'
 import { extentOf } from '../../sql/types/value.ts'
-import { isLargeCommit, rowLimitOf } from '../../sql/write-format/row-limit.ts'
+import { rowLimitOf } from '../../sql/write-format/row-limit.ts'
 import type { WritePlan } from '../../sql/write-format/write-plan.ts'
 import { failureOfRow } from '../../sql/write-plan/prepared-write.ts'
 import type { TransactionCall } from '../call.ts'
@@ -21,9 +21,10 @@ import { resultOf } from '../runtime/driver.ts'
 import { Restart, thrownError } from '../runtime/outcome.ts'
 import { KEPT_BYTES, runLocally } from '../write-sets/local-run.ts'
 import { planTables } from '../write-sets/work.ts'
+import { withinRunCost } from './batch-size.ts'
 import { estimateCost, noteCost, rowCountOf } from './cost-estimate.ts'
 import { localPlan } from './local-plan.ts'
-import { keptBatchBytes, type RunPlanWork, runPlanInBatches } from './plan-batches.ts'
+import { keptBatchBytes, needsBatches, type RunPlanWork, runPlanInBatches } from './plan-batches.ts'
 import { isFinder, type RoutedWrite } from './statement-part.ts'
 import { fireAfterLocalRun } from './triggers/after-local-run.ts'
 import { commitWithInsert, triggerEndedBy } from './triggers/final-insert.ts'
@@ -34,19 +35,21 @@ const VALUE_BYTES = 16
 
 /**
  * P15: a target's condition is evaluated on its newest version, so a row that no longer matches is skipped. `isFresh`
- * says that the statement has passed a read barrier.
+ * says that the statement has passed a read barrier. With `isBounded`, a long run ends with a size error (L2).
  */
 export function runWritePlanLocally(
   call: TransactionCall,
   { template, inputs }: WritePlan,
   isFresh: boolean,
+  isBounded: boolean,
   nowMs?: number,
 ): Pauses<StatementEffect> {
   const plan = localPlan(compiledTemplate(template), inputs.found)
-  const rowLimit = rowLimitOf(call.environment)
+  const rowLimit = isBounded ? 'sqlChangedRows' : rowLimitOf(call.environment)
+  const count = rowCountOf({ template, inputs })
   // Source rows are not locked, so they must all be read from one state.
   const hasSource = plan.kind === 'insert' && plan.source !== null
-  const isBatched = isLargeCommit(rowLimit, inputs.rows.length + inputs.keys.length) && !hasSource
+  const isBatched = needsBatches(call, count) && !hasSource
   const fixedMs = nowMs ?? (isBatched ? new GatewayContext(call.transaction.host, call).nowMs : undefined)
   const run: RunPlanWork = (work) => {
     const attempt = runLocally(
@@ -58,10 +61,13 @@ export function runWritePlanLocally(
           hasOutdatedGrants(call.actor, call.transaction.host.hosts.tables.definitions)
         )
           return null
-        const value = work(planTables(context, call, new WriteBudget(rowLimit)), {
-          values: inputs.values,
-          context: fixedMs === undefined ? statement : { ...statement, nowMicros: fixedMs * 1000 },
-        })
+        const evaluate = (): ReturnType<typeof work> =>
+          work(planTables(context, call, new WriteBudget(rowLimit)), {
+            values: inputs.values,
+            context: fixedMs === undefined ? statement : { ...statement, nowMicros: fixedMs * 1000 },
+          })
+        const isSplittable = isBounded && (count > 1 || plan.kind !== 'insert')
+        const value = isSplittable ? withinRunCost(context.meter, count, evaluate) : evaluate()
         noteCost([{ template, inputs }], context.meter.cost)
         return { value }
       },
@@ -123,7 +129,13 @@ export function* runLocalWrite(
   }
   let effect: StatementEffect
   try {
-    effect = yield* runWritePlanLocally(call, plan, isFinder(inputs), afterEvent && nowMs)
+    effect = yield* runWritePlanLocally(
+      call,
+      plan,
+      isFinder(inputs),
+      step.isBounded === true,
+      afterEvent && nowMs,
+    )
   } catch (thrown) {
     const error = thrownError(thrown)
     throw error?.kind === 'sql' ? new StatementFailure(failureOfRow(error.failure, step.rows)) : thrown

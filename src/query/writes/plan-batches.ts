@@ -4,7 +4,7 @@ import { StatementFailure } from '../../api/command-error.ts'
 import type { CompiledWritePlan } from '../../engine/write-plans/compiled.ts'
 import type { ReturnedRow } from '../../engine/write-plans/returned-rows.ts'
 import { changeRows } from '../../engine/write-plans/run.ts'
-import type { KeyedChange, StatementEffect } from '../../engine/write-plans/table-rows.ts'
+import type { StatementEffect } from '../../engine/write-plans/table-rows.ts'
 import type { WritePlanTables } from '../../engine/write-plans/targets.ts'
 import { must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
@@ -12,21 +12,26 @@ import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
-import { tooExpensive, tooManyRows } from '../../sql/write-format/row-limit.ts'
+import { isLargeCommit, rowLimitOf, tooExpensive, tooManyRows } from '../../sql/write-format/row-limit.ts'
 import type { WriteInputs } from '../../sql/write-format/write-plan.ts'
-import type { TransactionCall } from '../call.ts'
-import { failureOfBatch, keyBatches, postponeKeys, writeInBatches } from './in-place-batches.ts'
+import type { StatementCall, TransactionCall } from '../call.ts'
+import { allowsLayers } from '../write-sets/private-tables.ts'
+import { rowsPerRun } from './batch-size.ts'
+import { failureOfBatch, keyBatches, writeInBatches } from './in-place-batches.ts'
+import { noteChanges, postponeKeys, ROW_BYTES, type StoredChange } from './pending-changes.ts'
 
 export type PlanWork<T> = (tables: WritePlanTables, frame: EvalFrame) => T
 /** One local run of the statement. */
 export type RunPlanWork = <T>(work: PlanWork<T>) => Pauses<T>
 
-/** The memory of a row that is kept until the last batch, apart from its bytes. */
-const ROW_BYTES = 200
-
 /** O15: the memory that is set aside so that a batch need not be computed again once it has its locks. */
 export function keptBatchBytes(): number {
   return limits.queryBytes / 16
+}
+
+/** Whether a plan of a transaction has too many rows for one local run. */
+export function needsBatches(call: StatementCall, rows: number): boolean {
+  return allowsLayers(call) ? rows > rowsPerRun() : isLargeCommit(rowLimitOf(call.environment), rows)
 }
 
 /** After a failure, the caller must restore the write set. */
@@ -46,7 +51,7 @@ export function* runPlanInBatches(
     given.kind === 'insert' && given.conflict !== null
       ? { ...given, conflict: { ...given.conflict, written } }
       : given
-  const unchecked: KeyedChange[] = []
+  const unchecked: StoredChange[] = []
   const memory = transaction.reads.memory.open(options.principal)
   const hold = (bytes: number): void => {
     try {
@@ -73,7 +78,7 @@ export function* runPlanInBatches(
     try {
       for (const changes of keyBatches(transaction.schema.newest, table, unchecked))
         yield* run((tables, { context }) => {
-          tables.open(id, version).onChange?.(changes)
+          noteChanges(tables.open(id, version), changes)
           tables.keys?.endStatement(context)
         })
     } catch (thrown) {

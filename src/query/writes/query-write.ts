@@ -21,19 +21,24 @@ import { Restart, thrownError, thrownFailure } from '../runtime/outcome.ts'
 import { holderOf } from '../session/session-holder.ts'
 import { AttemptMark } from '../write-sets/attempt-mark.ts'
 import { inTransaction } from '../write-sets/in-transaction.ts'
-import { isCopyCheap, mayBePrivate } from '../write-sets/private-tables.ts'
-import { exceedsCommit } from '../write-sets/size-errors.ts'
+import { allowsLayers, isCopyCheap, mayBePrivate, writesPrivateTable } from '../write-sets/private-tables.ts'
+import { exceedsCommit, hasTooManyRows } from '../write-sets/size-errors.ts'
+import { stageAll } from '../write-sets/staging.ts'
 import { workOf } from '../write-sets/work.ts'
-import { beginLargeWrite, cascadesOf } from './large-write.ts'
+import { beginLargeWrite, cascadesOf, makeWrittenPrivate } from './large-write.ts'
 import { LateTableLocks } from './late-table-locks.ts'
 import type { WriteDeps } from './statement-part.ts'
-import { runOnTables, TransactionWriter } from './transaction-writer.ts'
+import { runOnTables } from './statement-runs.ts'
+import { escalate, TransactionWriter } from './transaction-writer.ts'
 import { TriggerWriter } from './triggers/trigger-writer.ts'
 
 type QueryResult = Extract<StatementResult, { readonly kind: 'rows' }>
 
-/** With 'late locks', the snapshot precedes the table locks (P15). With 'large', the table is private (P23). */
-type AttemptMode = 'normal' | 'late locks' | 'large'
+/**
+ * With 'late locks', the snapshot precedes the table locks (P15). With 'batches', the statement is large from its first
+ * row on, and with 'escalated' it also locks its table instead of the rows (L2). With 'copy', that is private (P23).
+ */
+type AttemptMode = 'normal' | 'late locks' | 'batches' | 'escalated' | 'copy'
 
 /** The plans that have polled a queue, and can take their table locks late. */
 const polls = new WeakSet<PreparedQuery['prepared']>()
@@ -72,7 +77,7 @@ function checkResult({ resultType }: StatementCall, { prepared }: PreparedQuery)
   return returnsRows
 }
 
-/** P23: a write that turns out to be too large for one step runs again, in batches on a private table. */
+/** A write that turns out to be too large, and cannot go on in batches from where it is, runs again. */
 function* runAtAnySize(
   deps: WriteDeps,
   call: TransactionCall,
@@ -81,14 +86,25 @@ function* runAtAnySize(
 ): Pauses<StatementResult> {
   const { plan } = query.prepared
   const mark = new AttemptMark(call)
+  const hasLayers = allowsLayers(call)
   try {
     // O17: another attempt would only lock and compute the same rows.
-    if (obstacle !== undefined && exceedsCommit(obstacle)) throw new StatementFailure(obstacle)
+    if (obstacle !== undefined && (hasLayers ? hasTooManyRows : exceedsCommit)(obstacle))
+      throw new StatementFailure(obstacle)
     return yield* runInPlace(deps, call, query, mark)
   } catch (thrown) {
     const { write } = plan
     const error = thrownError(thrown)
-    if (error === undefined || write === null) throw thrown
+    if (error === undefined) throw thrown
+    if (hasLayers) {
+      const route = chooseRoute({ kind: 'query', plan }, routingStateOf(call), {
+        route: 'query write',
+        error,
+      })
+      if (route !== 'large statement' || !(yield* mark.restore())) throw thrown
+      return yield* runInBatches(deps, call, query, error)
+    }
+    if (write === null) throw thrown
     const cascades = cascadesOf(call.definitions, write)
     const mayCopy =
       cascades !== null && call.transaction.batchedTable === null && mayBePrivate(workOf(call), write.table)
@@ -100,10 +116,28 @@ function* runAtAnySize(
   }
 }
 
+/** L2: `cause` has ended the last attempt. */
+function* runInBatches(
+  deps: WriteDeps,
+  call: TransactionCall,
+  query: PreparedQuery,
+  cause: StatementError,
+): Pauses<StatementResult> {
+  const { write, uses } = query.prepared.plan
+  if (write !== null && prefersCopy(call, query.prepared) && !writesPrivateTable(call, uses.relations))
+    return yield* runOnCopy(deps, call, write.table, [], cause)
+  if (writesPrivateTable(call, uses.relations)) yield* stageAll(workOf(call))
+  if (write === null || !hasTooManyRows(cause)) return yield* lockAndExecute(deps, call, query, 'batches')
+  yield* escalate(call, write.table, write.verb)
+  return yield* lockAndExecute(deps, call, query, 'escalated')
+}
+
 /** O17: whether the copy is cheap, and runAtAnySize() can turn to it. */
 function prefersCopy(call: TransactionCall, { plan: { write, uses } }: PreparedQuery['prepared']): boolean {
   if (write === null || !writesOnce(uses) || uses.volatileRoutines || call.transaction.batchedTable !== null)
     return false
+  // L13: with layers, only a load gains from a private table.
+  if (allowsLayers(call)) return write.verb === 'insert' && isCopyCheap(workOf(call), write.table)
   return cascadesOf(call.definitions, write) !== null && isCopyCheap(workOf(call), write.table)
 }
 
@@ -142,8 +176,9 @@ function* runOnCopy(
   cause: StatementError,
 ): Pauses<StatementResult> {
   const { transaction } = planned
+  const hasLayers = allowsLayers(planned)
   try {
-    yield* beginLargeWrite(workOf(planned), table, cascades, cause)
+    yield* (hasLayers ? makeWrittenPrivate : beginLargeWrite)(workOf(planned), table, cascades, cause)
   } catch (thrown) {
     const isConflict = thrownFailure(thrown)?.code === 'SCHEMA_CONFLICT'
     const isDropped = [table, ...cascades].some(
@@ -157,9 +192,9 @@ function* runOnCopy(
   const query = planAsQuery(deps, call)
   // While it waited for the lock, another table may have taken the name, or a new key may have closed a cycle.
   const write = must(query.prepared.plan.write, 'write')
-  if (write.table.oid !== table.oid || cascadesOf(call.definitions, write) === null)
+  if (write.table.oid !== table.oid || (!hasLayers && cascadesOf(call.definitions, write) === null))
     throw new Restart('schema')
-  return yield* lockAndExecute(deps, call, query, 'large')
+  return yield* lockAndExecute(deps, call, query, hasLayers ? 'batches' : 'copy')
 }
 
 /** P15: the snapshot must be taken after the table locks, so that it shows what their exclusive holder did. */
@@ -188,7 +223,7 @@ function* execute(
   mode: AttemptMode,
 ): Pauses<StatementResult> {
   const { write, uses, locked } = prepared.plan
-  const largeTable = mode === 'large' ? must(write, 'write').table.id : null
+  const copy = mode === 'copy' ? must(write, 'write').table.id : null
   const mark = new AttemptMark(call)
   let writer = null as TriggerWriter | null
   const openWriter: OpenWriter = (query) => {
@@ -196,11 +231,15 @@ function* execute(
     writer?.close()
     if (writer !== null && !withoutPauses(mark.restore({ keepsLocks: true })))
       throw new SqlFailure('SNAPSHOT_TOO_OLD')
-    const store = new TransactionWriter(call, frame.context, query, largeTable)
+    const store = new TransactionWriter(call, frame.context, query, copy)
+    store.returnsRows = write === null || prepared.plan.columns.length > 0 || locked.length > 1
+    if (store.mayBatch) store.noteSnapshot(locked)
+    if (mode === 'batches') store.beginLarge([])
+    if (mode === 'escalated') store.beginLarge(operationsOf(must(write, 'write')))
     writer = new TriggerWriter(call, store, uses)
     writer.prefersCopy = () => prefersCopy(call, prepared)
     if (mode === 'late locks')
-      store.tableLocks = new LateTableLocks(holderOf(deps.host, call.session), locked)
+      store.runs.tableLocks = new LateTableLocks(holderOf(deps.host, call.session), locked)
     return writer
   }
   try {

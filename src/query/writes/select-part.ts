@@ -19,6 +19,7 @@ import { GatewayContext } from '../gateway-context.ts'
 import { runSelect } from '../reads/select.ts'
 import { SelectRun } from '../reads/select-run.ts'
 import { fitsEitherRoute } from '../routing/expensive-writes.ts'
+import { allowsLayers } from '../write-sets/private-tables.ts'
 import { keyFinder } from './key-search.ts'
 import type { StatementPart, WriteDeps } from './statement-part.ts'
 
@@ -57,6 +58,7 @@ export function selectPart(
       output: { columns: prepared.plan.columns, plan: query, frame },
       rows: [],
       mayBecomeQuery: fitsEitherRoute(prepared.plan.uses),
+      isBounded: allowsLayers(call) && !prepared.plan.uses.rowVersions,
     },
     answer: (applied) => {
       if (applied === null || applied.rows === null) throw new SqlFailure('ROWS_GONE', ['0'])

@@ -18,6 +18,7 @@ import { checkEncodedSize } from '../../sql/types/type-codec.ts'
 import { encodeHeader, encodeWritePlan, type ResultsSection } from '../../sql/write-format/codec.ts'
 import { readOutcome } from '../../sql/write-format/outcome.ts'
 import { decodeResultsReply } from '../../sql/write-format/results-reply.ts'
+import { tooExpensive } from '../../sql/write-format/row-limit.ts'
 import type { WritePlan, WriteTemplate } from '../../sql/write-format/write-plan.ts'
 import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
@@ -26,8 +27,9 @@ import { Restart, refusal, type StepOutcome } from '../runtime/outcome.ts'
 import { refusalOf } from '../runtime/write-errors.ts'
 import { type HolderCaller, sendWrite } from '../session/session-holder.ts'
 import type { SessionState } from '../session/session-state.ts'
+import { isSizeError } from '../write-sets/size-errors.ts'
 import { inTurn } from '../write-sets/write-turns.ts'
-import { estimateCost, isKnownToBeCheap, noteCost } from './cost-estimate.ts'
+import { ALWAYS_TRIED_PLANS, estimateCost, isKnownToBeCheap, noteCost, rowCountOf } from './cost-estimate.ts'
 
 const NOT_KEPT = errorCodeReply('REPLY_NOT_KEPT')
 /** The dedupe table may also have dropped an error. Only a stored answer proves that the write succeeded. */
@@ -42,6 +44,8 @@ export interface WritePlanBatch {
   readonly isKept: boolean
   /** Q21: if the statements are expensive, they may be planned again as query writes. */
   readonly mayBecomeQuery?: boolean
+  /** L4: if they are too large or too expensive for a short command, they fail with a size error and no effect. */
+  readonly isBounded?: boolean
   /** F2: the command must confirm that the whole schema is still the planned one. */
   readonly checksSchema?: boolean
 }
@@ -79,14 +83,20 @@ export function sendWritePlans(
   call: StatementCall,
   batch: WritePlanBatch,
 ): Pauses<WritePlansOutcome> {
-  return batch.plans.every(isKnownToBeCheap) ? send(host, call, batch, call) : sendInTurn(host, call, batch)
+  const isCheap = batch.plans.length < ALWAYS_TRIED_PLANS && batch.plans.every(isKnownToBeCheap)
+  return isCheap ? send(host, call, batch, call) : sendInTurn(host, call, batch)
 }
 
 function* sendInTurn(host: QueryHost, call: StatementCall, batch: WritePlanBatch): Pauses<WritePlansOutcome> {
-  const { cost, prefersQuery } = yield* estimateCost(host, call, batch)
+  const { cost, triedCost, prefersQuery } = yield* estimateCost(host, call, batch)
   if (prefersQuery && batch.mayBecomeQuery && mayLeaveApply(call, batch.plans.length)) {
     call.hints.expensiveWrite = 'query'
     throw new Restart('route')
+  }
+  if (batch.isBounded && call.hints.expensiveWrite !== 'apply') {
+    const rows = batch.plans.reduce((sum, plan) => sum + rowCountOf(plan), 0)
+    if (rows > limits.sqlChangedRows || triedCost > limits.sqlLayerCost)
+      throw new StatementFailure(tooExpensive(rows))
   }
   return yield* inTurn(host, call, cost, (caller) => send(host, call, batch, caller))
 }
@@ -128,6 +138,9 @@ function* send(
   if (returned !== null || (outcome.kind === 'done' && isPostgres)) noteDrawnValues(session, returned)
   if (outcome.kind === 'done' || outcome.kind === 'error') noteCost(plans, group.state.lastWriteCost)
   control.isWriting = outcome.kind === 'done' && wantsRows
+  // An error that has changed nothing is not stored, so the key can still go with a commit.
+  if (once !== null && batch.isBounded && outcome.kind === 'error' && isSizeError(outcome.error))
+    once.isChecked = false
   if (outcome.kind === 'error') throw new StatementFailure(outcome.error, outcome.statement)
   if (outcome.kind !== 'plan') return outcome
   if (group.state.tables.definitions.rulesEpoch !== definitions.rulesEpoch) call.hints.outdatedPlans++
@@ -160,7 +173,7 @@ function commandOf(header: Buffer, plans: readonly WritePlan[]): Command {
 function headerOf(
   host: QueryHost,
   { actor, definitions, environment }: StatementCall,
-  { plans, results, nowMs, isKept, checksSchema }: WritePlanBatch,
+  { plans, results, nowMs, isKept, checksSchema, isBounded = false }: WritePlanBatch,
   rowsFor: number,
 ): Buffer {
   const isPostgres = environment.dialect === 'postgres'
@@ -182,6 +195,7 @@ function headerOf(
     rulesEpoch,
     usesGrants,
     schemaEpoch,
+    isBounded,
   })
 }
 

@@ -55,6 +55,8 @@ export interface WriteStep {
   readonly rows: readonly PlannedRow[]
   /** Q21: a query write would give the same result. */
   readonly mayBecomeQuery?: boolean
+  /** L4: see isBounded(). */
+  readonly isBounded?: boolean
 }
 
 export interface AppliedStatement {

@@ -1,19 +1,19 @@
 /**
- * TransactionWriter: locks and writes the rows of one attempt of a query, through local runs of its transaction. The
- * query's task waits meanwhile. Operators reach it through a TriggerWriter, and RowWriter describes the shared methods.
+ * TransactionWriter: locks and writes the rows of one attempt of a query, through local runs of its transaction.
+ * Operators reach it through a TriggerWriter, and RowWriter describes the shared methods.
  */
 
+import { StatementFailure } from '../../api/command-error.ts'
 import type { StatementError } from '../../api/sql.ts'
-import { type LockRequest, modeCovers, rowLock } from '../../engine/locks/lock-request.ts'
-import { WriteBudget } from '../../engine/write-plans/budget.ts'
+import { keyspaceLock } from '../../engine/locks/lock-request.ts'
 import type { CompiledInsert, DeferredConflict } from '../../engine/write-plans/compiled.ts'
 import { NewRow } from '../../engine/write-plans/new-row.ts'
-import { hasProvisionalKey } from '../../engine/write-plans/private-context.ts'
 import type { ReturnedRow } from '../../engine/write-plans/returned-rows.ts'
 import { changeRows } from '../../engine/write-plans/run.ts'
 import type { KeyedChange } from '../../engine/write-plans/table-rows.ts'
-import { isSameVersion, type WriteSet } from '../../engine/write-plans/write-set.ts'
-import { type ByteString, copyToKeep } from '../../lib/bytes.ts'
+import { must } from '../../lib/assert.ts'
+import type { ByteString } from '../../lib/bytes.ts'
+import { limits } from '../../protocol/limits.ts'
 import type { RowMark } from '../../sql/binder/bound-query.ts'
 import { actionsRunCode, eventsOfOperation, withTriggerAssignments } from '../../sql/binder/fired-triggers.ts'
 import type { RowOperation } from '../../sql/binder/write-operation.ts'
@@ -24,55 +24,40 @@ import { sizeOfValues } from '../../sql/executor/pipeline/retained-values.ts'
 import { detached, NO_ROW } from '../../sql/expression/compile.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
-import { StoredRow, seqOf } from '../../sql/rows/row-codec.ts'
-import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
-import {
-  type Definitions,
-  ROW_KEY_COLUMN,
-  SEQ_COLUMN,
-  type TableDefinition,
-} from '../../sql/schema/definition.ts'
+import { type Definitions, ROW_KEY_COLUMN, type TableDefinition } from '../../sql/schema/definition.ts'
 import { parentOf } from '../../sql/schema/partitions.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
 import { isLargeCommit, rowLimitOf, tooExpensive } from '../../sql/write-format/row-limit.ts'
 import type { TransactionCall } from '../call.ts'
 import { mayReadAllRows } from '../privileges/row-security.ts'
-import type { QueryMemory } from '../runtime/query-memory.ts'
-import { QueryRequests, type WaitingQuery } from '../runtime/query-requests.ts'
+import type { WaitingQuery } from '../runtime/query-requests.ts'
 import type { RunningStatement } from '../runtime/running-statement.ts'
 import { holderOf } from '../session/session-holder.ts'
 import { lock } from '../waits.ts'
 import { inHalves } from '../write-sets/halves.ts'
-import type { LocalWork } from '../write-sets/local-run.ts'
-import { runLocally } from '../write-sets/local-run.ts'
+import { allowsLayers } from '../write-sets/private-tables.ts'
 import { isResourceError, isSizeError } from '../write-sets/size-errors.ts'
 import { stageIfDue } from '../write-sets/staging.ts'
-import { planTables, workOf } from '../write-sets/work.ts'
+import { workOf } from '../write-sets/work.ts'
+import { BATCH_ROWS, BatchSize } from './batch-size.ts'
 import { assignmentsOf } from './cell-assignments.ts'
-import { postponeKeys, writeInBatches } from './in-place-batches.ts'
+import { isDuplicate, renumbered, writeInBatches } from './in-place-batches.ts'
 import { endLargeWrite } from './large-write.ts'
-import type { LateTableLocks } from './late-table-locks.ts'
-import type { PlanWork } from './plan-batches.ts'
+import {
+  type PendingChanges,
+  postponeKeys,
+  ROW_BYTES,
+  type StoredChange,
+  storedChanges,
+  tupleOf,
+  WRITTEN_ROWS,
+} from './pending-changes.ts'
+import { keptBatchBytes, type PlanWork } from './plan-batches.ts'
 import { proposalShape } from './row-completer.ts'
+import { type LockTarget, RowLocker } from './row-locker.ts'
+import { StatementRuns } from './statement-runs.ts'
 
-const OPERATOR = 'The locked and written rows'
-/** The memory of a row that is kept, apart from its key and bytes. */
-const ROW_BYTES = 200
 const NO_INPUTS = { values: [], rows: [], keys: [], found: null }
-
-type LockTarget = Pick<RowMark, 'table' | 'strength' | 'wait'>
-
-/** The newest versions of locked rows, by storage key, as they are with `writeSet`. */
-interface LockedRows {
-  readonly strength: RowMark['strength']
-  readonly writeSet: WriteSet
-  readonly newest: ReadonlyMap<ByteString, Tuple>
-}
-
-export interface UncheckedChanges {
-  readonly write: RowOperation
-  readonly changes: KeyedChange[]
-}
 
 /** A row as it is, and as a write would leave it. */
 interface RowVersions {
@@ -84,63 +69,67 @@ export function cascadesToTriggers(definitions: Definitions, write: RowOperation
   return actionsRunCode(definitions, eventsOfOperation(write).map(withTriggerAssignments))
 }
 
-/** Runs `work` locally, with the clock of the statement, which has passed a read barrier or is about to. */
-export function runOnTables<T>(call: TransactionCall, nowMicros: number, work: PlanWork<T>): Pauses<T> {
-  const run: LocalWork<T> = (context, statement) => {
-    const tables = planTables(context, call, new WriteBudget(rowLimitOf(call.environment)))
-    return work(tables, { values: [], context: { ...statement, nowMicros } })
-  }
-  return runLocally(call, run, true)
+/** L2: takes the lock that replaces all row locks in the table. A row without a unique value is inserted without any. */
+export function* escalate(call: TransactionCall, table: TableDefinition, verb: string): Pauses {
+  if (verb === 'insert' && table.primaryKey.length === 0 && !table.indexes.some(({ isUnique }) => isUnique))
+    return
+  const holder = holderOf(call.transaction.host, call.session)
+  const requests = holder.escalation.requestsFor(call.actor, table)
+  if (requests.length > 0) yield* lock(holder, call, requests)
 }
 
 export class TransactionWriter {
-  /** The table locks that the statement has yet to take. They go with its first request. */
-  tableLocks: LateTableLocks | null = null
+  readonly runs: StatementRuns
+  /** L2: its statement may have any size. */
+  readonly mayBatch: boolean
+  isLarge = false
   /** The query has looked for rows with SKIP LOCKED. */
   isPoll = false
-  /** The id of the table that a large statement writes; otherwise null. */
-  readonly #largeTable: number | null
-  /** P23: a large statement begins with all rows of its table staged, so a higher `_seq` marks one that it wrote. */
-  readonly #lastSeq: number
+  /** If false, change() reports that it has written a row, but not with which values. */
+  returnsRows = true
+  /** F7: the statement's code may read its tables between two rows, so none may be missing. */
+  isObserved = false
+  /** P12: foreign keys must hold only after all writes of the statement. */
+  readonly unchecked: PendingChanges[] = []
+  /** P23: the id of the copy that a large statement writes where no layer is allowed; otherwise null. */
+  readonly #copy: number | null
   readonly #call: TransactionCall
-  readonly #context: StatementContext
-  readonly #requests: QueryRequests
-  readonly #memory: QueryMemory
+  readonly #locker: RowLocker
+  readonly #size = new BatchSize()
   readonly #relations: RunningStatement['relations']
   readonly #counts = new Map<RowOperation, number>()
-  /** By storage key. As in PostgreSQL, one statement writes a row only once. */
-  readonly #written = new Set<ByteString>()
-  /** P12: foreign keys must hold only after all writes of the statement. */
-  readonly unchecked: UncheckedChanges[] = []
-  /** As the statement or action found it. A row that differs from it and is not in #written has a nested change. */
-  #foundWrites: WriteSet
   /** The updates and deletes that have begun, by table id. */
   readonly #changing = new Map<number, RowOperation>()
-  /** The rows that lock() has last read, and their memory. */
-  #locked: LockedRows | null = null
-  #lockedBytes = 0
+  /** L2: for each update that has found a key taken, the rows that await its second pass. */
+  readonly #takenOut = new Map<RowOperation, PendingChanges>()
+  /** L2: by the id of each table that has too many rows to lock, the verb of its write. Null once it is locked. */
+  readonly #escalated = new Map<number, string | null>()
+  /** The tables that the statement writes, with their numbers of changes in its snapshot. */
+  readonly #snapshotChanges = new Map<number, number>()
   /** The most rows that one step was to write. */
   #offeredRows = 0
 
-  constructor(
-    call: TransactionCall,
-    context: StatementContext,
-    query: WaitingQuery,
-    largeTable: number | null,
-  ) {
-    const { host, reads } = call.transaction
-    this.#largeTable = largeTable
-    this.#lastSeq = this.isLarge ? host.group.state.tables.lastSeq : Number.POSITIVE_INFINITY
-    this.#foundWrites = call.transaction.state.writeSet
+  constructor(call: TransactionCall, context: StatementContext, query: WaitingQuery, copy: number | null) {
+    this.runs = new StatementRuns(
+      call,
+      context,
+      query,
+      copy === null ? null : (table) => this.#isCopied(table),
+    )
+    this.mayBatch = copy === null && allowsLayers(call)
+    this.#copy = copy
     this.#call = call
+    this.#locker = new RowLocker(this.runs)
     this.#relations = call.control.statement.relations
-    this.#context = context
-    this.#requests = new QueryRequests(reads.paused, call, query)
-    this.#memory = reads.memory.open(call.options.principal)
+    if (copy !== null) this.beginLarge([])
   }
 
-  get isLarge(): boolean {
-    return this.#largeTable !== null
+  get isOnCopy(): boolean {
+    return this.#copy !== null
+  }
+
+  get batchRows(): number {
+    return this.mayBatch ? this.#size.rows : Math.min(BATCH_ROWS, limits.sqlChangedRows)
   }
 
   /** The newest schema, which local runs use. */
@@ -153,8 +142,41 @@ export class TransactionWriter {
     return this.#call.transaction.host.group.state.locks.stats.holders > own
   }
 
+  /** The applied state must be that of the snapshot. */
+  noteSnapshot(tables: readonly TableDefinition[]): void {
+    const { host, snapshot } = this.#call.transaction
+    if (snapshot === null)
+      for (const { id } of tables) this.#snapshotChanges.set(id, host.group.state.tables.changesOf(id))
+  }
+
+  /** Makes it large before its first row. Its private tables must be staged. `writes` have too many rows to lock. */
+  beginLarge(writes: readonly RowOperation[]): void {
+    this.isLarge = true
+    this.runs.written.beginStaged()
+    this.#size.beginSmall()
+    for (const write of writes) this.escalateLater(write)
+  }
+
+  /** The table, or each of its partitions, is locked when its next row is. */
+  escalateLater({ table, verb }: RowOperation): void {
+    if (!this.#escalated.has(table.id)) this.#escalated.set(table.id, verb)
+  }
+
+  *#escalateIfDue(table: TableDefinition): Pauses {
+    const own = this.#escalated.get(table.id)
+    const verb = own === undefined ? this.#escalated.get(parentOf(this.definitions, table)?.id ?? -1) : own
+    if (!verb || table.partitioning !== undefined) return
+    yield* this.lockTable(table)
+    yield* this.runs.request(escalate(this.#call, table, verb))
+    this.#escalated.set(table.id, null)
+  }
+
   countOf(write: RowOperation): number {
     return this.#counts.get(write) ?? 0
+  }
+
+  count(write: RowOperation, rows: number): void {
+    this.#counts.set(write, this.countOf(write) + rows)
   }
 
   beginWrite(write: RowOperation): void {
@@ -164,7 +186,8 @@ export class TransactionWriter {
     if (!relations.some(({ relation, use }) => relation.oid === write.table.oid && use === 'write to'))
       statement.relations = [...relations, { relation: write.table, use: 'write to', at: -1 }]
     if (write.verb !== 'insert') this.#changing.set(write.table.id, write)
-    if (write.table.id === this.#largeTable) this.#call.transaction.batchedTable = write.table
+    if (write.table.id === this.#copy) this.#call.transaction.batchedTable = write.table
+    this.runs.written.watch(write.table.id)
   }
 
   mayReadAllRows(table: TableDefinition): boolean {
@@ -173,145 +196,98 @@ export class TransactionWriter {
 
   /** F8: an action is a statement of its own, and may write the same rows again. */
   beginAction(): void {
-    this.#written.clear()
-    this.#foundWrites = this.#call.transaction.state.writeSet
+    this.runs.written.beginAction()
+    if (this.mayBatch) this.#releaseRows()
+  }
+
+  /** A deep cascade has any number of actions. */
+  endAction(write: RowOperation): void {
+    if (this.mayBatch) this.#counts.delete(write)
   }
 
   /** Must follow the last write. */
   *finish(): Pauses {
-    if (!this.isLarge) return
+    if (!this.isOnCopy) return
     this.#call.transaction.batchedTable = null
-    yield* this.#request(endLargeWrite(workOf(this.#call)))
+    yield* this.runs.request(endLargeWrite(workOf(this.#call)))
   }
 
   *endBatch(): Pauses {
-    this.#written.clear()
-    this.#memory.take(this.#lockedBytes - this.#memory.bytes, OPERATOR)
-    // Cascades may have filled tables that are not private.
+    this.runs.written.endBatch()
+    this.#releaseRows()
+    this.#checkExcess()
+    yield* this.runs.request(stageIfDue(workOf(this.#call)))
+    if (this.mayBatch) yield* this.runs.pause()
+  }
+
+  #releaseRows(): void {
+    const { memory, written } = this.runs
+    memory.resize(this.#locker.heldBytes + written.heldBytes, WRITTEN_ROWS)
+  }
+
+  /** Cascades may have filled tables that are not private, and a layer cannot take every kind of row. */
+  #checkExcess(): void {
     const { excess } = this.#call.transaction
     if (excess !== null) throw excess
-    yield* this.#request(stageIfDue(workOf(this.#call)))
   }
 
   close(): void {
-    this.#memory.release()
+    this.runs.close()
     this.#call.control.statement.relations = this.#relations
-    if (this.isLarge) this.#call.transaction.batchedTable = null
+    if (this.isOnCopy) this.#call.transaction.batchedTable = null
   }
 
   /** The statement is planned again if the table has changed. */
   lockTable({ id, version }: TableDefinition): Pauses {
-    return this.run((tables) => tables.open(id, version).lockTable())
+    return this.runs.run((tables) => tables.open(id, version).lockTable())
   }
 
-  needsLocks({ table, wait }: RowMark): boolean {
+  needsLocks({ table, wait, isWritten }: RowMark): boolean {
     this.isPoll ||= wait === 'skip locked'
-    return !this.#isBatched(table)
+    if (!this.isLarge) return true
+    return this.isOnCopy ? !this.#isCopied(table) : !(isWritten && this.#isUnchanged(table))
+  }
+
+  /** L2: whether only the statement itself has changed the table since its snapshot, and only it can. */
+  #isUnchanged(table: TableDefinition): boolean {
+    const { transaction, session, actor } = this.#call
+    if (table.partitioning !== undefined || this.runs.written.hasNested) return false
+    if (transaction.state.writeSet.isPrivate(table.id)) return true
+    return (
+      this.#snapshotChanges.get(table.id) === transaction.host.group.state.tables.changesOf(table.id) &&
+      session.holder?.holds(keyspaceLock(table, actor.owner)) === true
+    )
   }
 
   hasWritten(key: ByteString): boolean {
-    return this.#written.has(key)
+    return this.runs.written.keys.has(key)
   }
 
-  *lock(mark: LockTarget, keys: readonly ByteString[], most: number): Pauses<readonly (Tuple | null)[]> {
-    const { table, strength, wait } = mark
-    const tried = wait === 'wait' ? keys : yield* this.#tryLocks(mark, keys, most)
-    const wanted = tried.filter((key): key is ByteString => key !== null && this.#isUnwritten(table, key))
-    if (wanted.length === 0) return tried.map(() => null)
-    const known = wanted.length === tried.length ? this.#stillLocked(wanted, strength) : null
-    const newest = known ?? (yield* this.#lockAndRead(mark, wanted))
-    return tried.map((key) => newest.get(key ?? '') ?? null)
+  lock(mark: LockTarget, keys: readonly ByteString[], most: number): Pauses<readonly (Tuple | null)[]> {
+    const locking = this.#locker.lock(mark, keys, most, this.#isUnwritten)
+    return this.#escalated.size === 0 ? locking : this.#afterEscalation(mark.table, locking)
   }
 
-  /** The update of a job queue locks the rows that its subquery has just locked. Only KEY SHARE lets them change. */
-  #stillLocked(keys: readonly ByteString[], strength: RowMark['strength']): LockedRows['newest'] | null {
-    const last = this.#locked
-    if (last?.writeSet !== this.#call.transaction.state.writeSet || last.strength === 'key share') return null
-    return modeCovers(last.strength, strength) && keys.every((key) => last.newest.has(key))
-      ? last.newest
-      : null
-  }
-
-  *#lockAndRead(
-    { table, strength }: LockTarget,
-    wanted: readonly ByteString[],
-  ): Pauses<LockedRows['newest']> {
-    if (this.tableLocks !== null)
-      yield* this.#lockTables(
-        wanted.filter((key) => !hasProvisionalKey(table, key)).map((key) => rowLock(key, strength)),
-      )
-    const keyspace = this.#keyspaceOf(table)
-    const prefix = keyspace.row('')
-    const own = wanted.map((key) => key.slice(prefix.length))
-    const found = yield* this.run((tables) => {
-      const rows = tables.open(table.id, table.version)
-      for (const key of own) rows.lock(key, strength)
-      rows.needSome(own)
-      const found: ReturnedRow[] = []
-      for (const key of own) {
-        rows.observe(key)
-        const bytes = rows.get(key)
-        if (bytes !== null) found.push({ key, bytes })
-      }
-      return found
-    })
-    this.#memory.take(-this.#lockedBytes, OPERATOR)
-    const before = this.#memory.bytes
-    const newest = new Map(found.map((row) => [keyspace.row(row.key), this.#kept(table, row)]))
-    this.#lockedBytes = this.#memory.bytes - before
-    this.#locked = { strength, writeSet: this.#call.transaction.state.writeSet, newest }
-    return newest
+  *#afterEscalation<T>(table: TableDefinition, work: Pauses<T>): Pauses<T> {
+    yield* this.#escalateIfDue(table)
+    return yield* work
   }
 
   /** F7: as in PostgreSQL, a locking clause skips a row that a nested statement has changed, and a write fails. */
-  #isUnwritten(table: TableDefinition, key: ByteString, write = this.#changing.get(table.id)): boolean {
-    if (this.#written.has(key)) return false
+  readonly #isUnwritten = (table: TableDefinition, key: ByteString, given?: RowOperation): boolean => {
+    if (this.runs.written.keys.has(key)) return false
     if (!this.#hasNestedChange(table, key)) return true
+    const write = given ?? this.#changing.get(table.id)
     if (write === undefined) return false
     throw new SqlFailure('TRIGGERED_CHANGE', [write.verb === 'delete' ? 'deleted' : 'updated'])
   }
 
   #hasNestedChange(table: TableDefinition, key: ByteString): boolean {
-    const { writeSet } = this.#call.transaction.state
-    if (writeSet === this.#foundWrites || this.#isBatched(table)) return false
-    const record = writeSet.get(key)
-    return record !== undefined && !isSameVersion(record, this.#foundWrites.get(key))
-  }
-
-  /** NOWAIT and SKIP LOCKED. Returns the keys up to the last one that was tried, with null for each that is skipped. */
-  *#tryLocks(
-    { table, strength, wait }: LockTarget,
-    keys: readonly ByteString[],
-    most: number,
-  ): Pauses<readonly (ByteString | null)[]> {
-    const call = this.#call
-    const holder = holderOf(call.transaction.host, call.session)
-    const isSkipping = wait === 'skip locked'
-    // A row that is locked now may be finished by the time the request is applied, and locking it would be in vain.
-    const isWorthTrying = (request: LockRequest): boolean => !isSkipping || !holder.isBlocked(request)
-    let requests = keys
-      .filter((key) => !hasProvisionalKey(table, key))
-      .map((key) => rowLock(key, strength))
-      .filter(isWorthTrying)
-    if (this.tableLocks !== null && requests.length > 0) {
-      yield* this.#lockTables(requests.slice(0, most))
-      requests = requests.filter(isWorthTrying)
-    }
-    const wanted = isSkipping ? Math.min(most, requests.length) : requests.length
-    if (!requests.slice(0, wanted).every((request) => holder.holds(request)))
-      yield* this.#request(lock(holder, call, requests, isSkipping ? { skip: wanted } : 'nowait'))
-    const tried: (ByteString | null)[] = []
-    let left = isSkipping ? most : keys.length
-    for (const key of keys) {
-      const isHeld = hasProvisionalKey(table, key) || holder.holds(rowLock(key, strength))
-      tried.push(isHeld ? key : null)
-      if (isHeld && --left === 0) break
-    }
-    return tried
+    return !this.#isCopied(table) && this.runs.written.hasNestedChange(key)
   }
 
   insert(write: RowOperation, rows: readonly NewRowValues[]): Pauses<readonly (Tuple | RowConflict)[]> {
-    return this.#inParts(rows, (part) => this.#insert(write, part))
+    return this.#inParts(write, rows, (part) => this.#insert(write, part, part.length < rows.length))
   }
 
   /** `oldRows` receives the previous version of each written row. */
@@ -320,7 +296,9 @@ export class TransactionWriter {
     rows: readonly TargetRow[],
     oldRows?: Map<ByteString, Tuple>,
   ): Pauses<readonly (Tuple | null)[]> {
-    return this.#inParts(rows, (part) => this.#change(write, part, oldRows), write.verb !== 'delete')
+    const change = (part: readonly TargetRow[]): Pauses<readonly (Tuple | null)[]> =>
+      this.#change(write, part, part.length < rows.length, oldRows)
+    return this.#inParts(write, rows, change, write.verb !== 'delete')
   }
 
   /**
@@ -332,7 +310,7 @@ export class TransactionWriter {
     rows: readonly NewRowValues[],
     areNew: boolean,
   ): Pauses<readonly (RowVersions | null)[]> {
-    return this.#inParts(rows, (part) => this.#propose(write, part, areNew))
+    return this.#inParts(write, rows, (part) => this.#propose(write, part, areNew))
   }
 
   *#propose(
@@ -341,13 +319,14 @@ export class TransactionWriter {
     areNew: boolean,
   ): Pauses<readonly (RowVersions | null)[]> {
     const { table, verb } = write
-    const { length } = this.#keyspaceOf(table).row('')
+    const { runs } = this
+    const { length } = runs.keyspaceOf(table).row('')
     const keys = areNew
       ? []
       : (given as readonly TargetRow[]).map(({ key }) =>
           this.#isUnwritten(table, key, write) ? key.slice(length) : null,
         )
-    const { proposed, bytes } = yield* this.run((tables, frame) => {
+    const propose: PlanWork<{ proposed: (RowVersions | null)[]; bytes: number }> = (tables, frame) => {
       const rows = tables.open(table.id, table.version)
       const shape = proposalShape(rows.shape)
       rows.lockTable()
@@ -358,64 +337,118 @@ export class TransactionWriter {
         if (areNew) return { before: null, after: NewRow.inserted(shape, assignments, NO_ROW, frame) }
         const key = keys[i] ?? null
         const bytes = key === null ? null : rows.get(key)
-        if (key === null || bytes === null || this.#isFromEarlierBatch(table, seqOf(bytes))) return null
+        if (key === null || bytes === null || runs.written.isEarlier(table, bytes)) return null
         rows.meter.hold(ROW_BYTES + 2 * bytes.length)
-        const before = this.#copied(table, { key, bytes })
+        const before = runs.copied(table, { key, bytes })
         return {
           before,
           after: verb === 'delete' ? null : NewRow.updated(shape, before, assignments, before, frame),
         }
       })
       return { proposed, bytes: rows.meter.heldBytes - held }
-    })
-    this.#memory.take(bytes, WRITE_OPERATOR)
+    }
+    const { proposed, bytes } = yield* runs.run(propose)
+    runs.memory.take(bytes, WRITE_OPERATOR)
     return proposed
   }
 
   /** Counts values that no operator holds, until the batch ends. Throws SqlFailure. */
   held(values: readonly Value[]): readonly Value[] {
-    this.#memory.take(sizeOfValues(values), WRITE_OPERATOR)
+    this.runs.memory.take(sizeOfValues(values), WRITE_OPERATOR)
     return values.map(detached)
   }
 
-  /** Whether it is the table of a large statement, or one of its partitions. */
-  #isBatched(table: TableDefinition): boolean {
-    if (this.#largeTable === null) return false
-    return table.id === this.#largeTable || parentOf(this.definitions, table)?.id === this.#largeTable
-  }
-
-  #isFromEarlierBatch(table: TableDefinition, seq: number): boolean {
-    return this.#isBatched(table) && seq > this.#lastSeq
+  /** Whether it is the copy of a large statement, or one of its partitions. */
+  #isCopied(table: TableDefinition): boolean {
+    if (this.#copy === null) return false
+    return table.id === this.#copy || parentOf(this.definitions, table)?.id === this.#copy
   }
 
   /** O16: reports a lack of CPU time or memory as a size error, if there are so many rows that batches may help. */
   blameSize(error: StatementError): StatementError {
+    if (this.isLarge || !isResourceError(error)) return error
     const rows = [...this.#counts.values()].reduce((most, count) => Math.max(most, count), this.#offeredRows)
     const isToBlame =
-      !this.isLarge && isResourceError(error) && isLargeCommit(rowLimitOf(this.#call.environment), rows)
+      isLargeCommit(rowLimitOf(this.#call.environment), rows) ||
+      (this.mayBatch && error.kind === 'sql' && error.failure.values[0] === WRITTEN_ROWS)
     return isToBlame ? { kind: 'sql', failure: tooExpensive(rows) } : error
   }
 
-  /** Whether a large statement can try again with half as many rows. */
-  readonly isTooLarge = (error: StatementError): boolean => this.isLarge && isSizeError(error);
+  /** Whether a statement on a copy can try again with half as many rows. */
+  readonly isTooLarge = (error: StatementError): boolean => this.isOnCopy && isSizeError(error);
 
-  /** A batch of a large statement is halved if its rows, or those of its cascades, are too much for one local run. */
+  /** Splits the rows so that each part, with the cascades that it runs, fits into one local run. */
   *#inParts<Row, Outcome>(
+    write: RowOperation,
     rows: readonly Row[],
-    write: (part: readonly Row[]) => Pauses<readonly Outcome[]>,
+    run: (part: readonly Row[]) => Pauses<readonly Outcome[]>,
     isUpdate = false,
   ): Pauses<readonly Outcome[]> {
     this.#offeredRows = Math.max(this.#offeredRows, rows.length)
     const { transaction, environment } = this.#call
-    if (this.isLarge) return (yield* inHalves(rows, this.isTooLarge, write)).flat()
-    if (!isLargeCommit(rowLimitOf(environment), rows.length)) return yield* write(rows)
-    const batch = (from: number, to: number): Pauses<readonly Outcome[]> => write(rows.slice(from, to))
-    return (yield* writeInBatches(transaction, rows.length, isUpdate, batch)).flat()
+    if (this.isOnCopy) return (yield* inHalves(rows, this.isTooLarge, run)).flat()
+    if (!this.mayBatch) {
+      if (!isLargeCommit(rowLimitOf(environment), rows.length)) return yield* run(rows)
+      const batch = (from: number, to: number): Pauses<readonly Outcome[]> => run(rows.slice(from, to))
+      return (yield* writeInBatches(transaction, rows.length, isUpdate, batch)).flat()
+    }
+    if (this.#escalated.size > 0 && rows.length > 0) yield* this.#escalateIfDue(write.table)
+    // The rows of an upsert must be back before its next insert looks for a conflict.
+    const hasLaterRows = this.isLarge && write.verb === 'update' && !this.isObserved
+    const outcomes: Outcome[] = []
+    for (let from = 0; from < rows.length; ) {
+      const part = rows.slice(from, from + this.#size.rows)
+      try {
+        for (const outcome of yield* run(part)) outcomes.push(outcome)
+        from += part.length
+      } catch (thrown) {
+        if (!(thrown instanceof StatementFailure)) throw thrown
+        const mayBeVacated = isUpdate && (hasLaterRows || from + part.length < rows.length)
+        if (mayBeVacated && isDuplicate(thrown.error) && !this.#takenOut.has(write))
+          this.#takenOut.set(write, { write, chunks: [] })
+        else if (!this.#size.shrinksAfter(thrown, part.length)) throw renumbered(thrown, from, rows.length)
+      }
+      if (from < rows.length) yield* this.runs.pause()
+    }
+    if (isUpdate && !hasLaterRows && this.#takenOut.size > 0) yield* this.endWrite(write)
+    return outcomes
   }
 
-  *#insert(write: RowOperation, given: readonly NewRowValues[]): Pauses<readonly (Tuple | RowConflict)[]> {
+  /** L2: the second pass of an update that has found a key taken. */
+  *endWrite(write: RowOperation): Pauses {
+    const takenOut = this.#takenOut.get(write)
+    if (takenOut === undefined) return
+    this.#takenOut.delete(write)
+    const { runs } = this
+    const { id, version } = write.table
+    for (const chunk of takenOut.chunks) {
+      const changes = yield* runs.changes.read(chunk)
+      const putBack: PlanWork<boolean> = (tables) => {
+        const rows = tables.open(id, version)
+        const hasKeys = rows.onChange !== null
+        rows.onChange = null
+        rows.change(
+          changes.map(({ after }) => {
+            const row = must(after, 'updated row')
+            return { before: null, after: tupleOf(rows, row), hiddenKey: row.key }
+          }),
+        )
+        return hasKeys
+      }
+      if (yield* runs.run(putBack)) this.#postpone(write, changes)
+      yield* this.isLarge ? this.endBatch() : runs.pause()
+    }
+    runs.changes.free(takenOut)
+  }
+
+  *#insert(
+    write: RowOperation,
+    given: readonly NewRowValues[],
+    isPart: boolean,
+  ): Pauses<readonly (Tuple | RowConflict)[]> {
     if (given.length === 0) return []
     const { table, conflict } = write
+    const { runs } = this
     const forms = [...new Set(given.map(({ cells }) => cells))]
     const numbers = new Map(forms.map((cells, form) => [cells, form]))
     const rows = given.map(({ cells, values }) => ({ form: numbers.get(cells) as number, values }))
@@ -432,23 +465,23 @@ export class TransactionWriter {
       source: null,
       basis: null,
     }
-    const { returned, conflicts } = yield* this.#write(write, (tables, frame) => {
+    const { returned, conflicts } = yield* this.#write(write, rows.length, isPart, (tables, frame) => {
       const conflicts: DeferredConflict[] = []
       const defer = (found: DeferredConflict): void => void conflicts.push(found)
       const deferring = { ...plan, conflict: plan.conflict && { ...plan.conflict, defer } }
       return { ...changeRows(tables, deferring, { ...NO_INPUTS, rows }, frame), conflicts }
     })
     this.count(write, returned.length)
-    const outcomes: (Tuple | RowConflict)[] = returned.map((row) => this.#noteWritten(table, row))
+    const outcomes: (Tuple | RowConflict)[] = returned.map((row) => this.#noteWritten(table, row, true))
     for (const { existing, excluded, position } of conflicts.toReversed()) {
-      const key = this.#keyspaceOf(table).row(existing.key)
+      const key = runs.keyspaceOf(table).row(existing.key)
       if (
-        this.#written.has(key) ||
+        this.hasWritten(key) ||
         this.#hasNestedChange(table, key) ||
-        this.#isFromEarlierBatch(table, seqOf(existing.bytes))
+        runs.written.isEarlier(table, existing.bytes)
       )
         throw new SqlFailure('SECOND_CHANGE')
-      outcomes.splice(position, 0, { existing: this.#kept(table, existing), excluded })
+      outcomes.splice(position, 0, { existing: runs.kept(table, existing), excluded })
     }
     return outcomes
   }
@@ -456,110 +489,102 @@ export class TransactionWriter {
   *#change(
     write: RowOperation,
     given: readonly TargetRow[],
+    isPart: boolean,
     oldRows?: Map<ByteString, Tuple>,
   ): Pauses<readonly (Tuple | null)[]> {
     const { table } = write
-    const targets = new Map(
-      given.filter(({ key }) => this.#isUnwritten(table, key, write)).map((row) => [row.key, row]),
-    )
+    const { runs } = this
+    const targets = new Map<ByteString, TargetRow>()
+    for (const row of given) if (this.#isUnwritten(table, row.key, write)) targets.set(row.key, row)
     if (targets.size === 0) return given.map(() => null)
     const keyOf = (row: Tuple): ByteString => row.at(ROW_KEY_COLUMN) as ByteString
     const { cells } = given[0] as TargetRow
     const assignments = assignmentsOf(cells, (row) => (targets.get(keyOf(row)) as TargetRow).values)
-    const prefix = this.#keyspaceOf(table).row('')
+    const prefix = runs.keyspaceOf(table).row('')
     const keys = [...targets.keys()].map((key) => key.slice(prefix.length))
-    const { changed, returned, found, replaced } = yield* this.#write(write, (tables, frame) => {
+    const takenOut = this.#takenOut.get(write)
+    const effect = yield* this.#write(write, keys.length, isPart, (tables, frame) => {
       // A locked row can still be gone, because it may have expired.
-      const found: ByteString[] = []
-      const replaced: ReturnedRow[] = []
-      const condition = (row: Tuple): boolean => {
-        if (this.#isFromEarlierBatch(table, Number(row.at(SEQ_COLUMN)))) return false
-        found.push(keyOf(row))
-        if (oldRows === undefined) return true
-        const key = keyOf(row).slice(prefix.length)
-        replaced.push({ key, bytes: tables.open(table.id, table.version).get(key) as Buffer })
-        return true
-      }
-      const target = { table: table.id, version: table.version, condition }
+      const accepts = (bytes: Buffer): boolean => !runs.written.isEarlier(table, bytes)
+      const target = { table: table.id, version: table.version, condition: null, accepts }
       const plan =
         write.verb === 'delete'
           ? ({ kind: 'delete', target } as const)
-          : ({ kind: 'update', target, assignments, rowCost: 0 } as const)
-      return { ...changeRows(tables, plan, { ...NO_INPUTS, keys }, frame), found, replaced }
+          : ({ kind: 'update', target, assignments, rowCost: 0, takesOut: takenOut !== undefined } as const)
+      return changeRows(tables, plan, { ...NO_INPUTS, keys }, frame)
     })
+    const { changed, returned, replaced = returned } = effect
     this.count(write, changed.length)
-    for (const row of replaced) oldRows?.set(prefix + row.key, this.#kept(table, row))
-    const written = new Map(
-      found.map((key, i) => [key, this.#noteWritten(table, returned[i] as ReturnedRow)]),
-    )
-    for (const key of found) this.#written.add(key)
+    if (takenOut !== undefined)
+      runs.changes.add(
+        takenOut,
+        replaced.map((before, i) => ({ before, after: returned[i] as ReturnedRow })),
+      )
+    const written = new Map<ByteString, Tuple>()
+    const isNeeded = this.returnsRows || oldRows !== undefined
+    for (const [i, row] of replaced.entries()) {
+      const key = prefix + row.key
+      oldRows?.set(key, runs.kept(table, row))
+      written.set(key, this.#noteWritten(table, returned[i] as ReturnedRow, isNeeded))
+      runs.written.keys.add(key)
+    }
     return given.map(({ key }) => written.get(key) ?? null)
   }
 
-  count(write: RowOperation, rows: number): void {
-    this.#counts.set(write, this.countOf(write) + rows)
+  #noteWritten(table: TableDefinition, row: ReturnedRow, isNeeded: boolean): Tuple {
+    const { runs } = this
+    runs.written.keys.add(runs.keyspaceOf(table).row(row.key))
+    if (isNeeded) return runs.kept(table, row)
+    runs.memory.take(ROW_BYTES + row.key.length, WRITTEN_ROWS)
+    return NO_ROW
   }
 
-  #keyspaceOf(table: TableDefinition): TableKeyspace {
-    return TableKeyspace.visibleTo(this.#call.actor.owner, table)
-  }
-
-  #noteWritten(table: TableDefinition, row: ReturnedRow): Tuple {
-    const kept = this.#kept(table, row)
-    this.#written.add(kept.at(ROW_KEY_COLUMN) as ByteString)
-    return kept
-  }
-
-  #kept(table: TableDefinition, row: ReturnedRow): Tuple {
-    this.#memory.take(ROW_BYTES + row.key.length + row.bytes.length, OPERATOR)
-    return this.#copied(table, row)
-  }
-
-  #copied(table: TableDefinition, { key, bytes }: ReturnedRow): Tuple {
-    return new StoredRow().set(table, this.#keyspaceOf(table).row(key), copyToKeep(bytes, 0, bytes.length))
-  }
-
-  /** Leaves the foreign keys for later. A large statement enforces them at once, unless that could fire a trigger. */
-  *#write<T>(write: RowOperation, work: PlanWork<T>): Pauses<T> {
+  /**
+   * Leaves the foreign keys for later. A statement of several runs first checks what it can at once, which is usually
+   * all. One on a copy also runs the actions, unless that could fire a trigger.
+   */
+  *#write<T>(write: RowOperation, count: number, isPart: boolean, work: PlanWork<T>): Pauses<T> {
     const { table } = write
-    const { value, changes } = yield* this.run((tables, frame) => {
+    const isBatch = this.mayBatch && (isPart || this.isLarge)
+    const attempt: PlanWork<{ value: T; changes: readonly StoredChange[] }> = (tables, frame) => {
       const rows = tables.open(table.id, table.version)
-      const isImmediate = this.#isBatched(table) && !cascadesToTriggers(tables.definitions, write)
+      const { onChange } = rows
+      if (isBatch && onChange !== null) {
+        const all: (readonly KeyedChange[])[] = []
+        rows.onChange = (changes) => void all.push(changes)
+        const value = work(tables, frame)
+        const changes = all.flat()
+        const isReferenced = tables.definitions.tablesReferencing(table.oid ?? 0).length > 0
+        if (write.verb === 'delete')
+          return { value, changes: isReferenced ? storedChanges(rows, changes) : [] }
+        onChange(changes)
+        return { value, changes: tables.keys?.areSettled() ? [] : storedChanges(rows, changes) }
+      }
+      const isImmediate = this.#isCopied(table) && !cascadesToTriggers(tables.definitions, write)
       const changes = isImmediate ? [] : postponeKeys(rows)
       const value = work(tables, frame)
       if (isImmediate) tables.keys?.endStatement(frame.context)
       return { value, changes }
-    })
-    if (changes.length === 0) return value
-    this.#memory.take(
-      changes.reduce((sum, { before }) => sum + ROW_BYTES + (before?.bytes.length ?? 0), 0),
-      OPERATOR,
+    }
+    const measured: typeof attempt = (tables, frame) =>
+      this.#size.measure(tables.meter, count, () => attempt(tables, frame))
+    const { value, changes } = yield* this.runs.run(
+      this.mayBatch ? measured : attempt,
+      isBatch ? keptBatchBytes() : null,
     )
-    const last = this.unchecked.at(-1)
-    if (last?.write === write) last.changes.push(...changes)
-    else this.unchecked.push({ write, changes })
+    if (changes.length > 0) this.#postpone(write, changes)
     return value
   }
 
-  *#lockTables(rows: readonly LockRequest[]): Pauses {
-    if (this.tableLocks === null) return
-    yield* this.#request(this.tableLocks.take(this.#call, rows))
-    this.tableLocks = null
-  }
-
-  *run<T>(work: PlanWork<T>): Pauses<T> {
-    yield* this.#lockTables([])
-    const { transaction } = this.#call
-    const { batchedTable } = transaction
-    if (this.isLarge) transaction.batchedTable = null
-    try {
-      return yield* this.#request(runOnTables(this.#call, this.#context.nowMicros, work))
-    } finally {
-      transaction.batchedTable = batchedTable
+  /** A large statement may alternate between its writes any number of times. */
+  #postpone(write: RowOperation, changes: readonly StoredChange[]): void {
+    const { unchecked } = this
+    let pending =
+      this.isLarge && this.mayBatch ? unchecked.findLast((each) => each.write === write) : unchecked.at(-1)
+    if (pending?.write !== write) {
+      pending = { write, chunks: [] }
+      unchecked.push(pending)
     }
-  }
-
-  #request<T>(request: Pauses<T>): Pauses<T> {
-    return this.#requests.perform(request, this.#memory.bytes)
+    this.runs.changes.add(pending, changes)
   }
 }

@@ -11,20 +11,24 @@ import type { Pauses } from '../../sql/expression/pauses.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { Value } from '../../sql/types/value.ts'
-import { isLargeCommit, type RowLimitName, rowLimitOf } from '../../sql/write-format/row-limit.ts'
+import type { RowLimitName } from '../../sql/write-format/row-limit.ts'
 import { projection } from '../../sql/write-plan/encode-result-query.ts'
 import { evaluateAll, keysOf, type PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
 import { deliverRows } from '../results/deliver-rows.ts'
 import { fitsEitherRoute } from '../routing/expensive-writes.ts'
-import { planRowLimit } from '../routing/route.ts'
+import { isBounded, planRowLimit } from '../routing/route.ts'
 import { bytesOfParameters } from '../runtime/kept-values.ts'
 import { insertSelectFinder } from './insert-select.ts'
 import { keyFinder } from './key-search.ts'
+import { needsBatches } from './plan-batches.ts'
 import type { RoutedWrite, StatementOutput, StatementPart, WriteStep } from './statement-part.ts'
 
 export type WritePart = StatementPart & { readonly step: WriteStep }
 
-export function writePart(write: RoutedWrite, rowLimit: RowLimitName = planRowLimit(write.call)): WritePart {
+export function writePart(
+  write: RoutedWrite,
+  rowLimit: RowLimitName = planRowLimit(write.call, write.planned.plan),
+): WritePart {
   const { call, context } = write
   const { plan, inputs } = write.planned
   const given = { values: inputs.values, context }
@@ -40,6 +44,7 @@ export function writePart(write: RoutedWrite, rowLimit: RowLimitName = planRowLi
       output,
       rows: plan.rows,
       mayBecomeQuery: fitsEitherRoute(plan.uses),
+      isBounded: isBounded(call, plan),
     },
     answer: (applied) => {
       const { count, rows } = must(applied, 'result of a write statement')
@@ -121,8 +126,7 @@ function inputsOf(
   if (access.keys !== null && call.transaction?.snapshot == null) {
     const keys = keysOf(access, frame)
     // O16: batches run on different states, so one search must decide which of the listed rows match.
-    if (call.transaction === null || !isLargeCommit(rowLimitOf(call.environment), keys.length))
-      return { rows, keys, found: null }
+    if (call.transaction === null || !needsBatches(call, keys.length)) return { rows, keys, found: null }
   }
   return keyFinder(deps, call, access, frame, rowLimit)
 }

@@ -94,6 +94,7 @@ function batchOf(
         : 0,
     isKept,
     mayBecomeQuery: steps.every(({ mayBecomeQuery }) => mayBecomeQuery),
+    isBounded: steps.every(({ isBounded }) => isBounded),
     checksSchema: call.hints.checksSchema,
   }
 }

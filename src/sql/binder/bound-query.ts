@@ -68,6 +68,8 @@ export interface RowMark extends Pick<LockingSyntax, 'strength' | 'wait'> {
   /** The columns of the block's rows that have the storage key and the `_seq` of the table's row. */
   readonly key: ColumnExpression
   readonly seq: ColumnExpression
+  /** Its rows are those that an UPDATE or DELETE writes. */
+  readonly isWritten?: boolean
 }
 
 /** The definition of a column. */

@@ -50,11 +50,12 @@ function changeBlock({
 }: BoundChange): WritingBlock {
   const from: Source =
     joined === null ? target : { kind: 'join', type: 'inner', left: target, right: joined, on: [] }
+  // The engine takes the stronger lock if the update turns out to change a key.
+  const mark = rowMarkOf(target, { strength: verb === 'update' ? 'no key update' : 'update', wait: 'wait' })
   return {
     ...blockOver(from, []),
     where: where === null ? [] : conjunctsOf(where),
-    // The engine takes the stronger lock if the update turns out to change a key.
-    marks: [rowMarkOf(target, { strength: verb === 'update' ? 'no key update' : 'update', wait: 'wait' })],
+    marks: [{ ...mark, isWritten: true }],
     write: { verb, table, relation, ...assigned(assignments), conflict: null },
   }
 }

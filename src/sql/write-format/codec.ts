@@ -39,6 +39,7 @@ const POSTGRES = 2
 const RULES_EPOCH = 4
 const USES_GRANTS = 8
 const SCHEMA_EPOCH = 16
+const BOUNDED = 32
 const KINDS = ['insert', 'update', 'delete', 'select'] as const
 
 export interface WritePlanHeader {
@@ -61,6 +62,8 @@ export interface WritePlanHeader {
   readonly usesGrants?: boolean
   /** F2: if present, the plans are refused once the schema has a higher epoch. From cluster version 18 on. */
   readonly schemaEpoch?: number | undefined
+  /** L4: the lower row limit applies, because the gateway has another route. From cluster version 18 on. */
+  readonly isBounded?: boolean
 }
 
 export interface ResultsSection {
@@ -83,7 +86,8 @@ export function encodeHeader(header: WritePlanHeader): Buffer {
       (header.isPostgres === true ? POSTGRES : 0) |
       (rulesEpoch > 0 ? RULES_EPOCH : 0) |
       (header.usesGrants === true ? USES_GRANTS : 0) |
-      (schemaEpoch === undefined ? 0 : SCHEMA_EPOCH),
+      (schemaEpoch === undefined ? 0 : SCHEMA_EPOCH) |
+      (header.isBounded === true ? BOUNDED : 0),
   )
   writer.u32(header.rowsFor)
   writer.u64(header.nowMs)
@@ -119,6 +123,7 @@ export function decodeHeader(bytes: Buffer): WritePlanHeader {
     rulesEpoch: (flags & RULES_EPOCH) === 0 ? 0 : reader.u64(),
     usesGrants: (flags & USES_GRANTS) !== 0,
     schemaEpoch: (flags & SCHEMA_EPOCH) === 0 ? undefined : reader.u64(),
+    isBounded: (flags & BOUNDED) !== 0,
   }
 }
 

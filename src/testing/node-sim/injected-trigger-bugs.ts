@@ -3,7 +3,7 @@
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
 import { StatementExecutor } from '../../query/statements/executor.ts'
 import { Transaction } from '../../query/transactions/transaction.ts'
-import { TransactionWriter } from '../../query/writes/transaction-writer.ts'
+import { StatementRuns } from '../../query/writes/statement-runs.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import { Schema } from '../../sql/schema/schema.ts'
 import { SECTIONS } from '../../sql/write-format/commit-request.ts'
@@ -48,7 +48,7 @@ export const triggerBugs = {
     ),
   /** F8: a query write looks for the triggers of a child table before it has locked that table. */
   triggersSeenBeforeLock: () =>
-    intercept(TransactionWriter.prototype, 'run', ({ original }, work) => {
+    intercept(StatementRuns.prototype, 'run', ({ original }, work) => {
       let first: Definitions | undefined
       return original((tables, frame) => {
         first ??= tables.definitions

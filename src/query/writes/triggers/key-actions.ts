@@ -1,6 +1,7 @@
 /**
  * Foreign key enforcement at the end of a query write (P12, F8). One local run does all of it, unless an action can
- * fire a trigger. Then the gateway takes the actions one by one, and runs each through the statement's writer.
+ * fire a trigger, or there is too much to do (L2). Then the gateway takes the actions one by one, and runs each through
+ * the statement's writer, a page of children at a time.
  */
 
 import { StatementFailure } from '../../../api/command-error.ts'
@@ -8,8 +9,10 @@ import {
   type DueAction,
   isRestricted,
   type KeyConstraints,
+  type KeyProgress,
 } from '../../../engine/write-plans/key-constraints.ts'
-import type { WritePlanTables } from '../../../engine/write-plans/targets.ts'
+import { linksOf } from '../../../engine/write-plans/key-link.ts'
+import { type KeyCursor, mayLeaveChildren, stepOf } from '../../../engine/write-plans/key-steps.ts'
 import type { RowOperation } from '../../../sql/binder/write-operation.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import type { RowWriter } from '../../../sql/executor/operators/row-writer.ts'
@@ -18,8 +21,13 @@ import type { TableDefinition } from '../../../sql/schema/definition.ts'
 import { withoutValues } from '../../privileges/hidden-values.ts'
 import { thrownError } from '../../runtime/outcome.ts'
 import type { RunControl } from '../../runtime/run-control.ts'
+import { isTooMuchForRun, rowsPerRun, withinRunCost } from '../batch-size.ts'
 import { keyBatches } from '../in-place-batches.ts'
-import { cascadesToTriggers, type TransactionWriter, type UncheckedChanges } from '../transaction-writer.ts'
+import { noteChanges, type PendingChanges, type StoredChange } from '../pending-changes.ts'
+import type { PlanWork } from '../plan-batches.ts'
+import { cascadesToTriggers, type TransactionWriter } from '../transaction-writer.ts'
+
+const ALL_STEPS = Number.POSITIVE_INFINITY
 
 export function* enforceKeys(
   store: TransactionWriter,
@@ -27,37 +35,62 @@ export function* enforceKeys(
   waiter: Waiter,
   { statement: { triggers } }: RunControl,
 ): Pauses {
-  const { unchecked } = store
-  const [first] = unchecked
-  if (first === undefined) return
-  if (unchecked.length === 1) {
+  const { unchecked, runs } = store
+  if (unchecked.length === 0) return
+  if (!(yield* enforceAtOnce(store))) {
+    // In PostgreSQL an action is itself a trigger, which pg_trigger_depth() counts. AFTER triggers fire outside it.
+    const depth = triggers.depth++
+    try {
+      yield* new KeyActions(store, writer, waiter).run()
+    } finally {
+      triggers.depth = depth
+    }
+  }
+  for (const pending of unchecked.splice(0)) runs.changes.free(pending)
+}
+
+/** Returns false if it has left the work to KeyActions. */
+function* enforceAtOnce(store: TransactionWriter): Pauses<boolean> {
+  const { unchecked, runs, mayBatch } = store
+  if (unchecked.some(({ chunks }) => chunks.length > 1 || chunks[0]?.changes === null)) return false
+  const lists = unchecked.map(({ chunks }) => chunks[0]?.changes ?? [])
+  const count = lists.reduce((sum, { length }) => sum + length, 0)
+  if (mayBatch && count > rowsPerRun()) return false
+  const [first] = lists
+  if (first !== undefined && lists.length === 1) {
     // O16: these batches can only need checks. The last one takes the general path.
-    const { table } = first.write
-    const batches = keyBatches(store.definitions, table, first.changes).slice(0, -1)
-    for (const changes of batches) {
-      yield* store.run((tables, { context }) => {
-        tables.open(table.id, table.version).onChange?.(changes)
+    const { table } = (unchecked[0] as PendingChanges).write
+    for (const changes of keyBatches(store.definitions, table, first).slice(0, -1)) {
+      yield* runs.run((tables, { context }) => {
+        noteChanges(tables.open(table.id, table.version), changes)
         tables.keys?.endStatement(context)
       })
-      first.changes.splice(0, changes.length)
+      first.splice(0, changes.length)
     }
   }
   // The last attempt has locked every table that it acts on, so it sees a trigger that was created meanwhile.
-  const isEnforced = yield* store.run((tables, { context }) => {
+  const enforce: PlanWork<boolean> = (tables, { context }) => {
     if (unchecked.some(({ write }) => cascadesToTriggers(tables.definitions, write))) return false
-    for (const { write, changes } of unchecked)
-      tables.open(write.table.id, write.table.version).onChange?.(changes)
+    for (const [at, { write }] of unchecked.entries())
+      noteChanges(tables.open(write.table.id, write.table.version), lists[at] ?? [])
     tables.keys?.endStatement(context)
     return true
-  })
-  // In PostgreSQL an action is itself a trigger, which pg_trigger_depth() counts. AFTER triggers fire outside it.
-  const depth = triggers.depth++
-  try {
-    if (!isEnforced) yield* new KeyActions(store, writer, waiter).run()
-  } finally {
-    triggers.depth = depth
   }
-  unchecked.length = 0
+  if (!mayBatch) return yield* runs.run(enforce)
+  try {
+    return yield* runs.run((tables, frame) =>
+      withinRunCost(tables.meter, count, () => enforce(tables, frame)),
+    )
+  } catch (thrown) {
+    if (isTooMuchForRun(thrown)) return false
+    throw thrown
+  }
+}
+
+/** The write of an action. It stays open while the same step finds more children. */
+interface OpenAction {
+  readonly write: RowOperation
+  readonly isOneByOne: boolean
 }
 
 class KeyActions {
@@ -65,72 +98,147 @@ class KeyActions {
   readonly #writer: RowWriter
   readonly #waiter: Waiter
   readonly #isAdministrator: boolean
+  readonly #pageSize: number | null
+  #open: OpenAction | null = null
 
   constructor(store: TransactionWriter, writer: RowWriter, waiter: Waiter) {
     this.#store = store
     this.#writer = writer
     this.#waiter = waiter
     this.#isAdministrator = store.unchecked.some(({ write }) => isRestricted(write.table))
+    this.#pageSize = store.mayBatch ? rowsPerRun() : null
   }
 
   *run(): Pauses {
-    const store = this.#store
+    const { unchecked, runs } = this.#store
+    const unverified: PendingChanges[] = []
     // Each action adds its own changes to the list.
-    for (const changed of store.unchecked) yield* this.#actOn(changed, 0)
-    for (const changed of store.unchecked) {
-      if (!this.#waiter.slice.shouldContinue()) yield 'again'
-      yield* store.run((tables) => this.#keysOf(tables, changed)?.endActions())
+    for (let pending = unchecked.shift(); pending !== undefined; pending = unchecked.shift()) {
+      for (const [first, last] of this.#stepsOf(pending)) {
+        for (const chunk of pending.chunks)
+          yield* this.#actOn(pending.write, yield* runs.changes.read(chunk), first, last)
+        yield* this.#endAction()
+      }
+      if (this.#needsChecks(pending.write)) unverified.push(pending)
+      else runs.changes.free(pending)
+    }
+    for (const pending of unverified) {
+      for (const chunk of pending.chunks) {
+        const changes = yield* runs.changes.read(chunk)
+        for (let cursor: KeyCursor | undefined = this.#cursorAt(0); cursor !== undefined; ) {
+          const from: KeyCursor = cursor
+          cursor = (yield* this.#step(pending.write, changes, (keys) => keys.endActions(from)))?.next
+        }
+      }
+      runs.changes.free(pending)
     }
   }
 
-  /** Takes the actions from step `first` on. There can be thousands, so only the halves of `changes` may recurse. */
-  *#actOn(changed: UncheckedChanges, first: number): Pauses {
-    const store = this.#store
-    const { write, changes } = changed
-    for (let step = first; ; ) {
-      if (!this.#waiter.slice.shouldContinue()) yield 'again'
-      let action: DueAction | null
+  #cursorAt(step: number): KeyCursor {
+    return { step, ranges: null, pageSize: this.#pageSize }
+  }
+
+  /** The changes of a write are one set, so each step must take all its chunks before the next begins. */
+  #stepsOf({ write, chunks }: PendingChanges): readonly (readonly [first: number, last: number])[] {
+    if (chunks.length === 1) return [[0, ALL_STEPS]]
+    if (write.verb === 'insert' && !write.conflict?.update) return []
+    return this.#linksTo(write)
+      .map((link) => stepOf(link, write.verb === 'delete'))
+      .map((step) => [step, step])
+  }
+
+  #linksTo({ table }: RowOperation): ReturnType<typeof linksOf>['incoming'] {
+    const { definitions } = this.#store
+    return linksOf(definitions, definitions.tableById(table.id) ?? table, true).incoming
+  }
+
+  #needsChecks(write: RowOperation): boolean {
+    if (this.#pageSize === null || write.verb !== 'delete') return true
+    return this.#linksTo(write).some((link) => mayLeaveChildren(link, link.key.onDelete))
+  }
+
+  /** Takes the steps from `first` to `last`. There can be thousands, so only the halves of `changes` may recurse. */
+  *#actOn(write: RowOperation, changes: readonly StoredChange[], first: number, last: number): Pauses {
+    for (let cursor = this.#cursorAt(first); cursor.step <= last; ) {
+      let progress: KeyProgress | null
       try {
-        action = yield* store.run((tables) => this.#keysOf(tables, changed)?.nextAction(step) ?? null)
+        progress = yield* this.#step(write, changes, (keys) => keys.nextAction(cursor, last))
       } catch (thrown) {
         const half = changes.length >> 1
-        if (half === 0 || !(thrown instanceof StatementFailure && store.isTooLarge(thrown.error)))
+        if (half === 0 || !(thrown instanceof StatementFailure && this.#store.isTooLarge(thrown.error)))
           throw thrown
-        yield* this.#actOn({ write, changes: changes.slice(0, half) }, step)
-        return yield* this.#actOn({ write, changes: changes.slice(half) }, step)
+        yield* this.#actOn(write, changes.slice(0, half), cursor.step, last)
+        return yield* this.#actOn(write, changes.slice(half), cursor.step, last)
       }
-      if (action === null) return
-      step = action.step + 1
-      yield* this.#write(action)
+      if (progress === null) return
+      const { action, next } = progress
+      const mayContinue = next.ranges !== null || last !== ALL_STEPS
+      if (action !== null) yield* this.#write(action, mayContinue)
+      if (!mayContinue) yield* this.#endAction()
+      cursor = next
     }
   }
 
-  #keysOf(tables: WritePlanTables, { write: { table }, changes }: UncheckedChanges): KeyConstraints | null {
-    const rows = tables.open(table.id, table.version)
-    tables.keys?.beginActions(this.#isAdministrator)
-    rows.onChange?.(changes)
-    return tables.keys
+  *#step(
+    { table }: RowOperation,
+    changes: readonly StoredChange[],
+    take: (keys: KeyConstraints) => KeyProgress | null,
+  ): Pauses<KeyProgress | null> {
+    const { runs } = this.#store
+    if (!this.#waiter.slice.shouldContinue()) yield 'again'
+    return yield* runs.run((tables) => {
+      const rows = tables.open(table.id, table.version)
+      tables.keys?.beginActions(this.#isAdministrator)
+      noteChanges(rows, changes)
+      return tables.keys && take(tables.keys)
+    })
   }
 
-  *#write({ table, assignments, children }: DueAction): Pauses {
+  *#write({ table, assignments, children }: DueAction, mayContinue: boolean): Pauses {
     const store = this.#store
     const writer = this.#writer
-    const cells = (assignments ?? []).map(({ column, value }, index) => ({ column, index: value && index }))
-    const write: RowOperation = {
-      verb: assignments ? 'update' : 'delete',
-      table,
-      forms: [cells],
-      conflict: null,
-    }
-    const rows = children.map((child) => ({ ...child, cells }))
-    store.beginAction()
+    store.isLarge ||= mayContinue
     try {
-      const isOneByOne = yield* writer.beginWrite(write, this.#waiter)
-      for (const part of isOneByOne ? rows.map((row) => [row]) : [rows]) yield* writer.change(write, part)
-      yield* writer.endWrite(write)
+      if (this.#open === null) {
+        const cells = (assignments ?? []).map(({ column, value }, index) => ({
+          column,
+          index: value && index,
+        }))
+        const write: RowOperation = {
+          verb: assignments ? 'update' : 'delete',
+          table,
+          forms: [cells],
+          conflict: null,
+        }
+        store.beginAction()
+        this.#open = { write, isOneByOne: yield* writer.beginWrite(write, this.#waiter) }
+      }
+      const { write, isOneByOne } = this.#open
+      const [cells = []] = write.forms
+      for (let at = 0; at < children.length; ) {
+        const count = isOneByOne ? 1 : store.mayBatch && store.isLarge ? store.batchRows : children.length
+        const rows = children.slice(at, at + count).map(({ key, values }) => ({ key, values, cells }))
+        yield* writer.change(write, rows)
+        at += count
+        if (store.mayBatch && store.isLarge && (!isOneByOne || at === children.length))
+          yield* store.endBatch()
+      }
     } catch (thrown) {
       throw this.#withoutHiddenValues(table, thrown)
     }
+  }
+
+  *#endAction(): Pauses {
+    if (this.#open === null) return
+    const { write } = this.#open
+    this.#open = null
+    try {
+      yield* this.#writer.endWrite(write)
+    } catch (thrown) {
+      throw this.#withoutHiddenValues(write.table, thrown)
+    }
+    this.#store.endAction(write)
+    if (this.#store.mayBatch) yield* this.#store.runs.makeRoom()
   }
 
   #withoutHiddenValues(table: TableDefinition, thrown: unknown): unknown {

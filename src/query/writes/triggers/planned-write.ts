@@ -25,6 +25,7 @@ import { thrownError } from '../../runtime/outcome.ts'
 import { NO_QUERY } from '../../runtime/query-requests.ts'
 import type { ReadDeps } from '../../scans/reads.ts'
 import { inTransaction } from '../../write-sets/in-transaction.ts'
+import { allowsLayers } from '../../write-sets/private-tables.ts'
 import { TransactionWriter } from '../transaction-writer.ts'
 import { triggerWaiter } from './trigger-waiter.ts'
 import { TriggerWriter } from './trigger-writer.ts'
@@ -52,7 +53,7 @@ export class PlannedWrite {
   readonly #operation: RowOperation
   #isOneByOne = false
 
-  /** With `isLarge`, the table must be private (P23). */
+  /** With `isLarge`, private tables must be staged. Where no layer is allowed, the table must be one of them (P23). */
   constructor(
     call: TransactionCall,
     waiter: Waiter,
@@ -60,7 +61,13 @@ export class PlannedWrite {
     template: WriteTemplate,
     isLarge = false,
   ) {
-    const store = new TransactionWriter(call, waiter.frame.context, NO_QUERY, isLarge ? table.id : null)
+    const store = new TransactionWriter(
+      call,
+      waiter.frame.context,
+      NO_QUERY,
+      isLarge && !allowsLayers(call) ? table.id : null,
+    )
+    if (isLarge && store.mayBatch) store.beginLarge([])
     const plan = compiledTemplate(template)
     const conflict =
       plan.kind === 'insert' && plan.conflict ? { arbiter: plan.conflict.arbiter, update: null } : null
@@ -79,6 +86,11 @@ export class PlannedWrite {
   *begin(): Pauses {
     yield* this.#writer.store.lockTable(this.#operation.table)
     this.#isOneByOne = yield* this.#writer.beginWrite(this.#operation, this.#waiter)
+  }
+
+  /** L2: it has too many rows to lock. */
+  escalateLater(): void {
+    this.#writer.store.escalateLater(this.#operation)
   }
 
   *write(inputs: WriteInputs): Pauses {

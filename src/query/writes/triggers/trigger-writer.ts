@@ -5,6 +5,7 @@
 
 import { must } from '../../../lib/assert.ts'
 import type { ByteString } from '../../../lib/bytes.ts'
+import { limits } from '../../../protocol/limits.ts'
 import type { RowMark } from '../../../sql/binder/bound-query.ts'
 import { dueExpressions } from '../../../sql/binder/due-expressions.ts'
 import {
@@ -28,8 +29,9 @@ import { mayUseTables } from '../../../sql/plpgsql/table-use.ts'
 import { ROW_KEY_COLUMN } from '../../../sql/schema/definition.ts'
 import { gatewayExpressionsOf } from '../../../sql/schema/gateway-expressions.ts'
 import type { Tuple, Value } from '../../../sql/types/value.ts'
-import { type RowLimitName, rowLimitOf } from '../../../sql/write-format/row-limit.ts'
+import { rowLimitOf, tooManyRows } from '../../../sql/write-format/row-limit.ts'
 import type { TransactionCall } from '../../call.ts'
+import { writesPrivateTable } from '../../write-sets/private-tables.ts'
 import { PartitionWriter } from '../partition-writer.ts'
 import { RowCompleter, rowTuple } from '../row-completer.ts'
 import type { TransactionWriter } from '../transaction-writer.ts'
@@ -70,6 +72,7 @@ export class TriggerWriter implements RowWriter {
     this.store = store
     this.#partitions = new PartitionWriter(call, this)
     this.isRowByRow = routines !== undefined && mayUseTables(call.transaction.schema.newest, routines)
+    store.isObserved = this.isRowByRow
     this.#drawsValues = sequences === true
   }
 
@@ -77,8 +80,29 @@ export class TriggerWriter implements RowWriter {
     return this.store.isLarge
   }
 
-  get rowLimit(): RowLimitName {
-    return this.prefersCopy?.() ? 'sqlChangedRows' : rowLimitOf(this.#call.environment)
+  get batchRows(): number {
+    return this.store.batchRows
+  }
+
+  admit(write: RowOperation, count: number, bytes: number): void {
+    const isWide = bytes > limits.sqlChangedBytes
+    if (count <= limits.sqlChangedRows && !isWide) return
+    const { store } = this
+    const mayBatch = store.mayBatch && write.table.kind !== 'stream'
+    const rowLimit = rowLimitOf(this.#call.environment)
+    const isOver = count > limits[rowLimit]
+    if (mayBatch && isOver) store.escalateLater(write)
+    if (store.isLarge) return
+    const outgrows = isOver || (mayBatch && isWide)
+    if ((count === limits.sqlChangedRows + 1 || (mayBatch && isWide)) && this.prefersCopy?.())
+      throw tooManyRows('sqlChangedRows')
+    if (outgrows && (!mayBatch || this.#writesPrivateTable())) throw tooManyRows(rowLimit)
+    store.isLarge = outgrows
+  }
+
+  /** P23: such a statement must start again in order to be large, with that table staged. */
+  #writesPrivateTable(): boolean {
+    return writesPrivateTable(this.#call, this.#call.control.statement.relations)
   }
 
   get hasRivals(): boolean {
@@ -132,13 +156,15 @@ export class TriggerWriter implements RowWriter {
     )
     // Such a trigger may ask for the last value of a sequence.
     this.isRowByRow ||= usesTables && this.#drawsValues
+    this.store.isObserved ||= usesTables
     return alternates || usesTables
   }
 
   *endWrite(write: RowOperation): Pauses {
     // Only a poll that finds no rows may end without its table lock.
-    if (this.store.tableLocks !== null && !this.store.isPoll) yield* this.store.lockTable(write.table)
+    if (this.store.runs.tableLocks !== null && !this.store.isPoll) yield* this.store.lockTable(write.table)
     if (write.table.partitioning) yield* this.#partitions.endWrite(write)
+    else if (this.store.isLarge) yield* this.store.endWrite(write)
     for (const event of this.#events.get(write)?.toReversed() ?? []) yield* this.#run.end(event)
     this.#events.delete(write)
   }
@@ -166,7 +192,7 @@ export class TriggerWriter implements RowWriter {
   }
 
   *endBatch(waiter: Waiter): Pauses {
-    yield* enforceKeys(this.store, this, waiter, this.#call.control)
+    if (this.store.isOnCopy) yield* enforceKeys(this.store, this, waiter, this.#call.control)
     yield* this.store.endBatch()
   }
 

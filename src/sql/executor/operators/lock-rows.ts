@@ -12,7 +12,7 @@ import type { LockNode } from '../../planner/plan.ts'
 import { SEQ_COLUMN } from '../../schema/definition.ts'
 import type { Tuple, Value } from '../../types/value.ts'
 import { sizeOfValues } from '../pipeline/retained-values.ts'
-import { type Batch, BatchBuilder } from './batch.ts'
+import { type Batch, BatchBuilder, type Column } from './batch.ts'
 import { type CompileNode, Layout, type Needed, withColumnsOf } from './layout.ts'
 import { type CompiledNode, type Execution, OperatorRun, type Pauses, type Steps } from './operator-run.ts'
 import { InMemoryRows } from './row-source.ts'
@@ -51,9 +51,7 @@ export function compileLock(node: LockNode, needed: Needed, compile: CompileNode
   const counts = compileCounts(node)
   function* run(operator: OperatorRun): Steps {
     const { limit, offset } = yield* counts(operator)
-    const writer = must(operator.execution.writer, 'writer of a locking query')
-    const locked = marks.filter((mark) => writer.needsLocks(mark))
-    yield* new RowLocking(operator, input, locked).run(Math.min(offset + limit, operator.wanted), positions)
+    yield* new RowLocking(operator, input, marks).run(Math.min(offset + limit, operator.wanted), positions)
   }
   return { node, columns, run }
 }
@@ -61,14 +59,22 @@ export function compileLock(node: LockNode, needed: Needed, compile: CompileNode
 class RowLocking {
   readonly #operator: OperatorRun
   readonly #input: CompiledNode
-  readonly #marks: readonly Mark[]
+  readonly #all: readonly Mark[]
+  /** Those that need locks at present. */
+  #marks: readonly Mark[]
   /** The identities of the changed rows. A join can repeat one, but its replacements must appear only once. */
   readonly #replaced = new Set<string>()
 
   constructor(operator: OperatorRun, input: CompiledNode, marks: readonly Mark[]) {
     this.#operator = operator
     this.#input = input
-    this.#marks = marks
+    this.#all = marks
+    this.#marks = this.#neededMarks()
+  }
+
+  #neededMarks(): readonly Mark[] {
+    const writer = must(this.#operator.execution.writer, 'writer of a locking query')
+    return this.#all.filter((mark) => writer.needsLocks(mark))
   }
 
   get #spare(): number {
@@ -81,14 +87,21 @@ class RowLocking {
   *run(wanted: number, positions: readonly number[]): Steps {
     const operator = this.#operator
     const out = new BatchBuilder(positions.length, STEP_ROWS)
+    const writer = must(operator.execution.writer, 'writer of a locking query')
     let left = wanted
     for (const batch of operator.open(this.#input, wanted + this.#spare)) {
       if (typeof batch === 'string') {
         yield batch
         continue
       }
+      if (writer.isLarge) this.#marks = this.#neededMarks()
+      if (this.#marks.length === 0) {
+        left -= batch.count
+        yield { count: batch.count, columns: positions.map((at) => batch.columns[at] as Column), bytes: 0 }
+        continue
+      }
       for (let at = 0; at < batch.count; ) {
-        const most = Math.max(1, Math.min(left, STEP_ROWS))
+        const most = Math.max(1, Math.min(left, STEP_ROWS, writer.isLarge ? writer.batchRows : STEP_ROWS))
         const candidates = rowsOf(batch, at, Math.min(batch.count, at + most + this.#spare))
         const { locked, decided } = yield* this.#lock(candidates, most)
         const rows = yield* this.#rechecked(locked)

@@ -6,7 +6,6 @@
 
 import { must } from '../../../lib/assert.ts'
 import type { ByteString } from '../../../lib/bytes.ts'
-import { limits } from '../../../protocol/limits.ts'
 import { indexOf, relationOf } from '../../binder/column-numbers.ts'
 import { rowMarkOf } from '../../binder/row-marks.ts'
 import {
@@ -20,14 +19,13 @@ import type { Evaluate } from '../../expression/expression.ts'
 import type { WriteNode } from '../../planner/plan.ts'
 import { SEQ_COLUMN, triggersOf } from '../../schema/definition.ts'
 import type { Tuple, Value } from '../../types/value.ts'
-import { type RowLimitName, tooManyRows } from '../../write-format/row-limit.ts'
 import { sizeOfValues } from '../pipeline/retained-values.ts'
 import { type Batch, ROW_BY_ROW } from './batch.ts'
 import { type CompileNode, Layout, withColumnsOf } from './layout.ts'
 import { BatchRow, type CompiledNode, evaluateAll, type OperatorRun, type Pauses } from './operator-run.ts'
 import { compileChecks } from './policy-checks.ts'
 import type { RowWriter, TargetRow } from './row-writer.ts'
-import { BATCH_BYTES, BATCH_ROWS, WRITE_OPERATOR } from './write-rows.ts'
+import { BATCH_BYTES, WRITE_OPERATOR } from './write-rows.ts'
 
 /** The most rows that are locked in one step. Their newest versions are in memory together. */
 const STEP_ROWS = 512
@@ -108,7 +106,6 @@ class MergeRun {
   readonly #affected = new Set<ByteString>()
   #isOneByOne = false
   #count = 0
-  #rowLimit: RowLimitName = 'sqlChangedRows'
 
   constructor(operator: OperatorRun, plan: CompiledMerge) {
     this.#operator = operator
@@ -134,6 +131,7 @@ class MergeRun {
   *#step(batch: Batch, from: number): Pauses<number> {
     const [operator, writer, row] = [this.#operator, this.#writer, this.#row]
     const candidates: Candidate[] = []
+    const most = writer.isRowByRow ? 1 : writer.isLarge ? Math.min(STEP_ROWS, writer.batchRows) : STEP_ROWS
     let index = from
     yield* operator.drive(null, () => {
       row.begin(batch)
@@ -141,9 +139,9 @@ class MergeRun {
       const key = this.#plan.key(row, operator.frame) as ByteString | null
       const action = this.#choose(key !== null)
       if (action !== null) candidates.push({ index, key: key ?? '', action })
-      return ++index < batch.count && candidates.length < (writer.isRowByRow ? 1 : STEP_ROWS)
+      return ++index < batch.count && candidates.length < most
     })
-    // P23: a large statement cannot remember its rows, but nobody else can have changed them.
+    // L2: a large statement cannot remember its rows, but the writer recognizes them when they are locked.
     if (writer.isLarge) this.#affected.clear()
     const targets = yield* this.#lock(candidates)
     for (const candidate of candidates) {
@@ -157,9 +155,8 @@ class MergeRun {
   }
 
   get #isFull(): boolean {
-    const { isRowByRow, isLarge } = this.#writer
-    const mostRows = Math.min(BATCH_ROWS, limits.sqlChangedRows)
-    return isRowByRow || (isLarge && (this.#pending.length >= mostRows || this.#pendingBytes >= BATCH_BYTES))
+    const { isRowByRow, isLarge, batchRows } = this.#writer
+    return isRowByRow || (isLarge && (this.#pending.length >= batchRows || this.#pendingBytes >= BATCH_BYTES))
   }
 
   /** Null if no clause applies to the current row, or DO NOTHING does. */
@@ -186,7 +183,10 @@ class MergeRun {
         wait: 'wait',
       })
       const found = yield* this.#writer.lock(mark, keys, keys.length)
-      for (const [i, key] of keys.entries()) newest.set(key, found[i] ?? null)
+      for (const [i, key] of keys.entries()) {
+        newest.set(key, found[i] ?? null)
+        if (!found[i] && this.#writer.hasWritten(key)) this.#affected.add(key)
+      }
     }
     return newest
   }
@@ -197,8 +197,7 @@ class MergeRun {
     if (this.#pendingKeys.has(key)) yield* this.#write()
     const isChanged = newest?.at(SEQ_COLUMN) !== seq(row, operator.frame)
     // A query of WITH may have written the row too.
-    const isAffected = this.#affected.has(key) || this.#writer.hasWritten(key)
-    if (isAffected || (isChanged && this.#writer.isLarge)) throw new SqlFailure('SECOND_MERGE_ACTION')
+    if (this.#affected.has(key) || this.#writer.hasWritten(key)) throw new SqlFailure('SECOND_MERGE_ACTION')
     let action: CompiledAction | null = chosen
     if (isChanged) {
       row.columns = input.columns.map((column, at): Value[] => [
@@ -220,9 +219,7 @@ class MergeRun {
 
   /** Computes the values of the action for the current row. */
   *#add(action: CompiledAction, key: ByteString): Pauses {
-    const writer = this.#writer
-    if (this.#count === limits.sqlChangedRows) this.#rowLimit = writer.rowLimit
-    if (!writer.isLarge && this.#count++ === limits[this.#rowLimit]) throw tooManyRows(this.#rowLimit)
+    this.#writer.admit(action.write, ++this.#count, this.#pendingBytes)
     const values = yield* evaluateAll(this.#operator, action.values, this.#row)
     const size = 2 * key.length + sizeOfValues(values)
     this.#operator.take(size, WRITE_OPERATOR)

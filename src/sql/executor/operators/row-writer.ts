@@ -5,7 +5,6 @@ import type { RowMark } from '../../binder/bound-query.ts'
 import type { RowOperation, WrittenCell } from '../../binder/write-operation.ts'
 import type { Pauses, Waiter } from '../../expression/suspension.ts'
 import type { Tuple, Value } from '../../types/value.ts'
-import type { RowLimitName } from '../../write-format/row-limit.ts'
 
 export interface NewRowValues {
   readonly cells: readonly WrittenCell[]
@@ -32,17 +31,22 @@ export type RowCheck = (row: Tuple) => Pauses
 
 /** The tuples that it returns stay valid, and have columns by id. */
 export interface RowWriter {
-  /** P23: the statement is too large for one step. It writes its rows in batches, and calls endBatch() after each. */
+  /** L2: the statement is too large for one step. It writes its rows in batches, and calls endBatch() after each. */
   readonly isLarge: boolean
-  /** For a statement that is not large. It is asked only once the rows reach the lower limit. */
-  readonly rowLimit: RowLimitName
+  /** The most rows that the next batch should have. */
+  readonly batchRows: number
   /** F7: a routine in the statement may use tables, so each row is stored before the next is computed. */
   readonly isRowByRow: boolean
   /** Whether other transactions have locks at present. */
   readonly hasRivals: boolean
-  /** False for the table of a large statement, which no other transaction can see. */
+  /**
+   * Precedes each row of a write, which then has had `count` rows and holds `bytes`. It may make the statement large.
+   * Throws SqlFailure if there are too many.
+   */
+  admit(write: RowOperation, count: number, bytes: number): void
+  /** False while no other transaction can have changed the table's rows since the snapshot, or can lock them. */
   needsLocks(mark: RowMark): boolean
-  /** Whether any write of the statement has changed the row with this storage key since the last endBatch(). */
+  /** Whether any write of the statement has changed the row. That of an earlier batch counts only after lock(). */
   hasWritten(key: ByteString): boolean
   /** The tuples of the batch are no longer needed. */
   endBatch(waiter: Waiter): Pauses

@@ -1,12 +1,11 @@
 /**
  * The operator of INSERT, UPDATE and DELETE (P11). It collects all of its input and writes it in one step, so that
- * constraints hold for the statement and not for each row. A large statement (P23) writes batch by batch, and one whose
+ * constraints hold for the statement and not for each row. A large statement (L2) writes batch by batch, and one whose
  * triggers or routines may use tables (F7) row by row. The output is the written rows, for RETURNING.
  */
 
 import { must } from '../../../lib/assert.ts'
 import type { ByteString } from '../../../lib/bytes.ts'
-import { limits } from '../../../protocol/limits.ts'
 import { indexOf, relationOf } from '../../binder/column-numbers.ts'
 import type { ConflictUpdate, NewValues, WriteOperation, WrittenCell } from '../../binder/write-operation.ts'
 import { SqlFailure } from '../../errors/failure.ts'
@@ -14,7 +13,6 @@ import type { EvalFrame } from '../../expression/expression.ts'
 import type { WriteNode } from '../../planner/plan.ts'
 import { ROW_KEY_COLUMN } from '../../schema/definition.ts'
 import type { Tuple, Value } from '../../types/value.ts'
-import { type RowLimitName, tooManyRows } from '../../write-format/row-limit.ts'
 import { sizeOfValues } from '../pipeline/retained-values.ts'
 import { BatchBuilder, ROW_BY_ROW } from './batch.ts'
 import { type CompileNode, Layout, type Needed, withColumnsOf } from './layout.ts'
@@ -38,7 +36,7 @@ import {
 
 export const WRITE_OPERATOR = 'The rows to write'
 /** The size of a large statement's batches. */
-export const [BATCH_ROWS, BATCH_BYTES] = [1_000, 2 * 1024 * 1024]
+export const BATCH_BYTES = 2 * 1024 * 1024
 
 /** `kept` has the columns of other tables that RETURNING uses. An inserted row has neither those nor a key. */
 type InputRow = TargetRow & { readonly kept: readonly Value[] }
@@ -117,16 +115,14 @@ function compileInput(
   const keyAt = key === null ? null : layout.positionOf(key.column)
   const newValues = compileNewValues(write, layout)
   return function* (operator, writer) {
-    const { isLarge, isRowByRow } = writer
-    let rowLimit: RowLimitName = 'sqlChangedRows'
+    const { isRowByRow } = writer
     let rows: InputRow[] = []
     let bytes = 0
     let count = 0
     const keys = new Set<ByteString>()
     const row = new BatchRow(operator)
-    const batchRows = Math.min(BATCH_ROWS, limits.sqlChangedRows)
     const isFull = (): boolean =>
-      isRowByRow || (isLarge && (rows.length === batchRows || bytes >= BATCH_BYTES))
+      isRowByRow || (writer.isLarge && (rows.length >= writer.batchRows || bytes >= BATCH_BYTES))
     const add = (): void => {
       const key = keyAt === null ? '' : (row.at(keyAt) as ByteString)
       // A row that a join gives several times is written once.
@@ -135,8 +131,7 @@ function compileInput(
       const { cells, values } = newValues(row, operator.frame)
       const found = { cells, values, key, kept: kept.map((at) => row.at(at)) }
       const size = 2 * key.length + sizeOfValues(found.values) + sizeOfValues(found.kept)
-      if (count === limits.sqlChangedRows) rowLimit = writer.rowLimit
-      if (!isLarge && count++ === limits[rowLimit]) throw tooManyRows(rowLimit)
+      writer.admit(write, ++count, bytes + size)
       operator.take(size, WRITE_OPERATOR)
       bytes += size
       keys.add(key)
