@@ -209,8 +209,8 @@ export class KeyConstraints {
   }
 
   /**
-   * Runs the checks of one noted change from `from` on, up to the next action or the end of step `last`. Returns null if
-   * nothing is left to do. Throws SqlFailure.
+   * Runs the checks of one noted change from `from` on, up to the next action or the end of step `last`. Returns null
+   * if nothing is left to do. Throws SqlFailure.
    */
   nextAction(from: KeyCursor, last: number): KeyProgress | null {
     return this.#takeSteps(from, last, (link, action, lost) => {

@@ -21,7 +21,7 @@ export function stepOf({ key }: KeyLink, isDeleted: boolean): number {
   return 2 * (key.oid ?? 0) + (isDeleted ? 0 : 1)
 }
 
-/** Whether rows may still reference a lost key after the action: a trigger can undo it, and a default can be that key. */
+/** Whether a lost key may keep children after the action: a trigger can undo it, and a default can be that key. */
 export function mayLeaveChildren({ table }: KeyLink, action: KeyAction): boolean {
   return action === 'set default' || triggersOf(table).length > 0
 }

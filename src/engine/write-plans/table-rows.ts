@@ -271,8 +271,8 @@ export class TableRows {
   }
 
   /**
-   * L2: the first pass of an update whose new keys may be taken by rows that it has yet to reach. It removes the old rows,
-   * and returns the new ones, which the second pass inserts. Foreign keys are left to the caller. Throws SqlFailure.
+   * L2: the first pass of an update whose new keys may be taken by rows that it has yet to reach. It removes the old
+   * rows, and returns the new ones for the second pass. Foreign keys are left to the caller. Throws SqlFailure.
    */
   takeOut(changes: readonly RowChange[]): readonly ChangedRow[] {
     const { onChange } = this

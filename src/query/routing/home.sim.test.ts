@@ -162,7 +162,7 @@ test('O16: a shard takes a large commit, in a transaction and outside of one', (
       'UPDATE notes SET id = id + 1',
       'INSERT INTO notes VALUES (1)',
     )
-    assert.match(client.query('DELETE FROM notes'), /54000|sqlCommitRows/)
+    succeed(client, 'DELETE FROM notes', 'INSERT INTO notes SELECT generate_series(1, 41)')
   }
 })
 

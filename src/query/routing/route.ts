@@ -96,8 +96,8 @@ export function chooseRoute(
 }
 
 /**
- * L4: whether the write goes on in a transaction if it is too large or too expensive for a short command. A layer cannot
- * take the rows of a stream, and a write set has no final `_seq` to show.
+ * L4: whether the write goes on in a transaction if it is too large or too expensive for a short command. A layer
+ * cannot take the rows of a stream, and a write set has no final `_seq` to show.
  */
 export function isBounded(call: StatementCall, { table, uses }: PreparedWrite): boolean {
   const commitsBatches = call.transaction === null && call.session.allowsBatches
@@ -231,8 +231,13 @@ function queryWrite(state: RoutingState): ChosenRoute | StatementError {
 }
 
 /** Batches cannot be taken back, but sequence and advisory lock functions make a query run several times. */
-export function writesOnce({ relations, sequences, advisoryLocks }: StatementUses): boolean {
-  return !sequences && !advisoryLocks && relations.filter(({ use }) => use === 'write to').length === 1
+export function writesOnce(uses: StatementUses): boolean {
+  return !uses.sequences && !uses.advisoryLocks && writtenRelations(uses) === 1
+}
+
+/** A table counts once for each write in the statement. */
+export function writtenRelations({ relations }: StatementUses): number {
+  return relations.filter(({ use }) => use === 'write to').length
 }
 
 function insertsInBatches(

@@ -1,10 +1,10 @@
 /** Large commits (O16, O17), with the limits on rows and locks at a hundredth of their size. */
 
 import assert from 'node:assert/strict'
-import { after, before, test } from 'node:test'
+import { after, before, type TestContext, test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
 import { TableRows } from '../../engine/write-plans/table-rows.ts'
-import { LARGE_COMMITS_LEVEL } from '../../protocol/cluster-versions.ts'
+import { LARGE_COMMITS_LEVEL, LAYERS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { lowerLimits } from '../../testing/node-sim/transactions/row-limit.ts'
 import { LocalSession, RecordedOutput } from '../../testing/postgres/local-session.ts'
@@ -43,8 +43,22 @@ async function run(session: LocalSession, ...statements: string[]): Promise<stri
   return cells
 }
 
+let engineLevel: number = LAYERS_LEVEL - 1
+
+/** For what also holds with layers. The other tests are about copies, and the limits that they lift (L15). */
+function testBothVersions(title: string, body: (t: TestContext) => Promise<void>): void {
+  test(title, body)
+  test(`${title}, with layers`, (t) => {
+    engineLevel++
+    t.after(() => engineLevel--)
+    return body(t)
+  })
+}
+
+const connect = (): LocalSession => new LocalSession(new SqlNode({ engineLevel }).withBackfill())
+
 async function open(...setup: string[]): Promise<LocalSession> {
-  const session = new LocalSession()
+  const session = connect()
   assert.equal(await run(session, TABLE, insert(1, 200), insert(201, 200), ...setup), '')
   return session
 }
@@ -67,34 +81,37 @@ async function remedyOf(session: LocalSession, sql: string): Promise<string[]> {
   return `${error?.hint?.split(': ').at(-1)}`.split('; ')
 }
 
-test('O16: every route changes the most rows in place, and checks their keys as a set', async () => {
-  const a = await open()
-  for (const statements of [
-    ['UPDATE t SET id = id + 1, a = 601 - a WHERE id > 200'],
-    ['BEGIN', 'UPDATE t SET id = id + 1 WHERE id > 202', 'ROLLBACK'],
-    ['BEGIN', 'UPDATE t SET a = 601 - a WHERE id > 200', 'COMMIT'],
-    ['UPDATE t SET b = 601 - t.b FROM t other WHERE other.id = t.id AND t.id > 200'],
-    ['WITH gone AS (DELETE FROM t WHERE id <= 100 RETURNING id) INSERT INTO t SELECT -id FROM gone'],
-    [`INSERT INTO t VALUES ${Array.from({ length: 200 }, (_, at) => `(${1_000 + at})`)}`],
-  ])
-    assert.equal(await run(a, ...statements), '', `${statements}`)
-  const idempotency = { key: Buffer.from('k'), fingerprint: Buffer.from('f') }
-  for (let round = 0; round < 2; round++)
-    assert.equal(
-      (await a.node.answer(insert(2_000, 200), [], {}, { dialect: 'postgres', idempotency })).error,
-      null,
-    )
-  assert.equal(await run(a, 'SELECT a, b, (SELECT count(*) FROM t) FROM t WHERE id = 401'), '400,201,800')
-})
+testBothVersions(
+  'O16: every route changes the most rows in place, and checks their keys as a set',
+  async () => {
+    const a = await open()
+    for (const statements of [
+      ['UPDATE t SET id = id + 1, a = 601 - a WHERE id > 200'],
+      ['BEGIN', 'UPDATE t SET id = id + 1 WHERE id > 202', 'ROLLBACK'],
+      ['BEGIN', 'UPDATE t SET a = 601 - a WHERE id > 200', 'COMMIT'],
+      ['UPDATE t SET b = 601 - t.b FROM t other WHERE other.id = t.id AND t.id > 200'],
+      ['WITH gone AS (DELETE FROM t WHERE id <= 100 RETURNING id) INSERT INTO t SELECT -id FROM gone'],
+      [`INSERT INTO t VALUES ${Array.from({ length: 200 }, (_, at) => `(${1_000 + at})`)}`],
+    ])
+      assert.equal(await run(a, ...statements), '', `${statements}`)
+    const idempotency = { key: Buffer.from('k'), fingerprint: Buffer.from('f') }
+    for (let round = 0; round < 2; round++)
+      assert.equal(
+        (await a.node.answer(insert(2_000, 200), [], {}, { dialect: 'postgres', idempotency })).error,
+        null,
+      )
+    assert.equal(await run(a, 'SELECT a, b, (SELECT count(*) FROM t) FROM t WHERE id = 401'), '400,201,800')
+  },
+)
 
-test('O16: `classic` and older clusters keep the lower limit', async () => {
+testBothVersions('O16: `classic` and older clusters keep the lower limit', async () => {
   assert.match(await (await open()).node.message("UPDATE t SET v = '' WHERE id <= 51"), /sqlChangedRows/)
   const old = new LocalSession(new SqlNode({ engineLevel: LARGE_COMMITS_LEVEL - 1 }))
   assert.equal(await run(old, TABLE, insert(1, 50)), '')
   assert.equal(await run(old, insert(51, 51)), '54000')
 })
 
-test('O16: cascades fire triggers and publish to topics', async () => {
+testBothVersions('O16: cascades fire triggers and publish to topics', async () => {
   const a = await open(
     ...FAMILY,
     'INSERT INTO c SELECT n, 1 FROM generate_series(1, 66) n',
@@ -143,7 +160,7 @@ test('O16: a holder escalates its largest table, and a savepoint brings back its
   assert.equal(await run(a, 'LOCK TABLE t', insert(2_000, 200), 'COMMIT'), '')
 })
 
-test('O16: statements that escalate on one table do not deadlock', async () => {
+testBothVersions('O16: statements that escalate on one table do not deadlock', async () => {
   const a = await open('BEGIN', insert(0, 1))
   const updates = [0, 1, 2].map((part) =>
     run(another(a, 2 + part), `UPDATE t SET a = -a, b = -b FROM (VALUES (3)) m (n) WHERE id % n = ${part}`),
@@ -154,7 +171,7 @@ test('O16: statements that escalate on one table do not deadlock', async () => {
   assert.equal(await run(a, 'SELECT count(*) FROM t WHERE a < 0'), '400')
 })
 
-test('O16: a statement that waits to escalate leaves its rows to the other writers', async () => {
+testBothVersions('O16: a statement that waits to escalate leaves its rows to the other writers', async () => {
   const a = await open('BEGIN', insert(0, 1))
   const large = run(
     another(a),
@@ -183,7 +200,7 @@ test('O16: a per-user table takes the most rows, and never escalates', async () 
   assert.equal(await run(a, 'BEGIN', 'UPDATE own SET a = -id'), '53200')
 })
 
-test('O16: transactions that fill the lock table take turns, and all commit', async (t) => {
+testBothVersions('O16: transactions that fill the lock table take turns, and all commit', async (t) => {
   t.after(lowerLimits({ sqlLockTableBytes: 60_000 }))
   const a = await open()
   const sessions = Array.from({ length: 12 }, (_, at) => another(a, 2 + at))
@@ -243,7 +260,7 @@ test('O16: the forecast adds up changes to different indexes of a row, but not r
   assert.equal(await run(a, 'ROLLBACK TO s', 'COMMIT'), '')
 })
 
-test('O16: the forecast includes foreign keys that are added after the rows', async (t) => {
+testBothVersions('O16: the forecast includes foreign keys that are added after the rows', async (t) => {
   const a = await open('BEGIN', `CREATE TABLE c (${times(10, (at) => [`k${at} int`])})`)
   t.after(lowerLimits({ commandMemoryBytes: 900_000 }))
   const load = `INSERT INTO c SELECT ${times(10, () => ['n'])} FROM generate_series(1, 100) n`
@@ -269,7 +286,7 @@ test('O17: so does one whose deferred keys are too expensive', async (t) => {
   assert.equal(await run(a, 'DELETE FROM t WHERE id > 200', 'SELECT count(*) FROM t'), '200')
 })
 
-test('O16: the batches of a statement behave as one statement', async () => {
+testBothVersions('O16: the batches of a statement behave as one statement', async () => {
   const a = await open(
     'CREATE TABLE tree (id int PRIMARY KEY, up int REFERENCES tree, at timestamptz DEFAULT now())',
     'INSERT INTO tree SELECT -generate_series(1, 20)',
@@ -302,7 +319,7 @@ test('O16: the batches of a statement behave as one statement', async () => {
   }
 })
 
-test('O16: no local run of a large statement does more than a batch', async (t) => {
+testBothVersions('O16: no local run of a large statement does more than a batch', async (t) => {
   const a = await open()
   const runs = t.mock.method(TableRows.prototype, 'change')
   for (const sql of [
@@ -314,21 +331,24 @@ test('O16: no local run of a large statement does more than a batch', async (t) 
   assert.equal(Math.max(...runs.mock.calls.map(({ arguments: [changes] }) => changes.length)), 10)
 })
 
-test('O17: a load into an empty table uses a copy, unless the table has another writer', async () => {
-  for (const statements of [
-    [insert(1, 60)],
-    [`INSERT INTO t VALUES ${times(60, (at) => [`(${at + 1})`])}`],
-    ['BEGIN', insert(1, 50), insert(51, 10), 'COMMIT'],
-  ])
-    for (const hasRival of [false, true]) {
-      const a = new LocalSession()
-      await run(a, TABLE)
-      if (hasRival) await run(another(a), 'BEGIN', insert(0, 1))
-      const { id } = a.node.table('t')
-      assert.equal(await run(a, ...statements, 'SELECT count(*) FROM t'), '60')
-      assert.equal(a.node.table('t').id === id, hasRival)
-    }
-})
+testBothVersions(
+  'O17: a load into an empty table uses a copy, unless the table has another writer',
+  async () => {
+    for (const statements of [
+      [insert(1, 60)],
+      [`INSERT INTO t VALUES ${times(60, (at) => [`(${at + 1})`])}`],
+      ['BEGIN', insert(1, 50), insert(51, 10), 'COMMIT'],
+    ])
+      for (const hasRival of [false, true]) {
+        const a = connect()
+        await run(a, TABLE)
+        if (hasRival) await run(another(a), 'BEGIN', insert(0, 1))
+        const { id } = a.node.table('t')
+        assert.equal(await run(a, ...statements, 'SELECT count(*) FROM t'), '60')
+        assert.equal(a.node.table('t').id === id, hasRival)
+      }
+  },
+)
 
 test('O17: repeated large updates under savepoints turn to a copy before memory runs out', async (t) => {
   const a = await open("UPDATE t SET v = repeat('x', 600) WHERE id <= 200")

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
+import { LAYERS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { lowerLimits } from '../../testing/node-sim/transactions/row-limit.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
@@ -23,8 +24,10 @@ async function run(session: LocalSession, ...statements: string[]): Promise<stri
   return 'error' in answer ? `${answer.error.C}` : answer.rows.flat().join()
 }
 
-async function open(...setup: string[]): Promise<[LocalSession, LocalSession]> {
-  const a = new LocalSession()
+const open = (...setup: string[]): Promise<[LocalSession, LocalSession]> =>
+  openOn(new LocalSession(), ...setup)
+
+async function openOn(a: LocalSession, ...setup: string[]): Promise<[LocalSession, LocalSession]> {
   const tables = ['t', 'd'].map((name) => `CREATE TABLE ${name} (id int PRIMARY KEY, v int)`)
   assert.equal(await run(a, ...tables, 'INSERT INTO t SELECT generate_series(1, 60), 0', ...setup), '')
   return [a, new LocalSession(a.node, { processId: 2 })]
@@ -81,7 +84,8 @@ test('O17: a load that needs a copy copes with foreign keys that have changed si
     ['DROP TABLE t, d', '40001'],
     ['ALTER TABLE d ADD u int UNIQUE; CREATE TABLE c (u int REFERENCES d (u))', '222'],
   ] as const) {
-    const [a, b] = await open('ALTER TABLE d ADD FOREIGN KEY (v) REFERENCES t', load(300, 320))
+    const old = new LocalSession(new SqlNode({ engineLevel: LAYERS_LEVEL - 1 }).withBackfill())
+    const [a, b] = await openOn(old, 'ALTER TABLE d ADD FOREIGN KEY (v) REFERENCES t', load(300, 320))
     await run(a, SNAPSHOT)
     assert.equal(await run(b, change), '')
     assert.equal(await run(a, load(1, 201), 'COMMIT', 'SELECT count(*) FROM d'), expected, change)

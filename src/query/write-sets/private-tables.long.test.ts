@@ -1,10 +1,12 @@
 /** Large transactions: what others see, what is left afterward, and the limits. A dialect script checks the results. */
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { type TestContext, test } from 'node:test'
+import { LAYERS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { kindAt, kinds, tableAt } from '../../sql/rows/storage-keys.ts'
 import { withoutLargeCommits } from '../../testing/node-sim/transactions/row-limit.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
+import { SqlNode } from '../../testing/queries/sql-node.ts'
 
 const LARGE = limits.sqlChangedRows + 1
 /** Eighteen such rows exceed the limit on bytes, which is quicker to reach than that on rows. */
@@ -22,8 +24,21 @@ async function run(session: LocalSession, ...statements: string[]) {
   return cells
 }
 
+/** L15: a table with rows is copied only below the cluster version of layers. */
+let engineLevel = LAYERS_LEVEL - 1
+
+/** For what also holds with layers, where only a load makes a table private (L13). */
+function testBothVersions(title: string, body: (t: TestContext) => Promise<void>): void {
+  test(title, body)
+  test(`${title}, with layers`, (t) => {
+    engineLevel++
+    t.after(() => engineLevel--)
+    return body(t)
+  })
+}
+
 async function twoSessions(...setup: string[]) {
-  const a = new LocalSession()
+  const a = new LocalSession(new SqlNode({ engineLevel }).withBackfill())
   const table = ['CREATE TABLE t (id int PRIMARY KEY, v text)', "INSERT INTO t VALUES (0, 'old')"]
   assert.equal(await run(a, ...table, ...setup), '')
   return [a, new LocalSession(a.node, { processId: 2 })] as const
@@ -38,22 +53,25 @@ function stored({ node }: LocalSession, kind: number) {
   return counts
 }
 
-test('P23: others read the old table and wait to write, until the commit switches it', async () => {
-  const [a, b] = await twoSessions()
-  assert.equal(
-    await run(a, 'BEGIN', load(), "UPDATE t SET v = 'new' WHERE id < 3", 'DELETE FROM t WHERE id = 3'),
-    '',
-  )
-  assert.equal(stored(a, kinds.row).size, 2)
-  assert.equal(await run(b, 'SELECT count(*), max(v) FROM t'), '1,old')
-  const write = run(b, "UPDATE t SET v = v || '!' WHERE id = 1 RETURNING v")
-  assert.equal(await run(a, 'COMMIT'), '')
-  assert.equal(await write, 'new!')
-  assert.equal(await run(b, 'SELECT count(*) FROM t'), '18')
-  // Live queries and exports find rows through the change log.
-  for (const kind of [kinds.row, kinds.change])
-    assert.deepEqual([...stored(a, kind)], [[a.node.table('t').id, 18]])
-})
+testBothVersions(
+  'P23: others read the old table and wait to write, until the commit switches it',
+  async () => {
+    const [a, b] = await twoSessions()
+    assert.equal(
+      await run(a, 'BEGIN', load(), "UPDATE t SET v = 'new' WHERE id < 3", 'DELETE FROM t WHERE id = 3'),
+      '',
+    )
+    assert.equal(stored(a, kinds.row).size, 2)
+    assert.equal(await run(b, 'SELECT count(*), max(v) FROM t'), '1,old')
+    const write = run(b, "UPDATE t SET v = v || '!' WHERE id = 1 RETURNING v")
+    assert.equal(await run(a, 'COMMIT'), '')
+    assert.equal(await write, 'new!')
+    assert.equal(await run(b, 'SELECT count(*) FROM t'), '18')
+    // Live queries and exports find rows through the change log.
+    for (const kind of [kinds.row, kinds.change])
+      assert.deepEqual([...stored(a, kind)], [[a.node.table('t').id, 18]])
+  },
+)
 
 const endings = {
   'a rollback': (a: LocalSession) => run(a, 'ROLLBACK'),
@@ -66,7 +84,7 @@ const endings = {
 }
 
 for (const [name, end] of Object.entries(endings)) {
-  test(`P23: ${name} leaves no staged record`, async () => {
+  testBothVersions(`P23: ${name} leaves no staged record`, async () => {
     const [a, b] = await twoSessions()
     assert.equal(await run(a, 'BEGIN', 'SAVEPOINT s', load()), '')
     assert.equal(stored(a, kinds.row).size, 2)
@@ -76,15 +94,18 @@ for (const [name, end] of Object.entries(endings)) {
   })
 }
 
-test('P23: a savepoint from before staged rows is refused, and never restores them in part', async () => {
-  const [a] = await twoSessions()
-  assert.equal(await run(a, 'BEGIN', 'SAVEPOINT first', load(), 'SAVEPOINT second', load(100)), '')
-  assert.equal(await run(a, 'ROLLBACK TO second'), '0A000')
-  assert.equal(await run(a, 'SELECT count(*) FROM t'), '25P02')
-  assert.equal(await run(a, 'ROLLBACK TO first', 'COMMIT', 'SELECT count(*) FROM t'), '1')
-})
+testBothVersions(
+  'P23: a savepoint from before staged rows is refused, and never restores them in part',
+  async () => {
+    const [a] = await twoSessions()
+    assert.equal(await run(a, 'BEGIN', 'SAVEPOINT first', load(), 'SAVEPOINT second', load(100)), '')
+    assert.equal(await run(a, 'ROLLBACK TO second'), '0A000')
+    assert.equal(await run(a, 'SELECT count(*) FROM t'), '25P02')
+    assert.equal(await run(a, 'ROLLBACK TO first', 'COMMIT', 'SELECT count(*) FROM t'), '1')
+  },
+)
 
-test('P23: the last savepoint survives the staging of small writes', async () => {
+testBothVersions('P23: the last savepoint survives the staging of small writes', async () => {
   const [a] = await twoSessions()
   await run(a, 'BEGIN', load())
   for (let id = 100; id < 130; id++) {
@@ -114,7 +135,7 @@ test('P23: a table with many rows is copied only after LOCK TABLE', async () => 
   assert.equal(await run(a, 'BEGIN', 'LOCK TABLE t', load(), 'COMMIT', 'SELECT count(*) FROM t'), '19')
 })
 
-test('P23: a transaction that runs out of locks continues without them', async () => {
+testBothVersions('P23: a transaction that runs out of locks continues without them', async () => {
   const columns = Array.from({ length: 20 }, (_, at) => `c${at}`)
   const [a] = await twoSessions(`CREATE TABLE u (${columns.map((name) => `${name} int UNIQUE`)})`)
   const insert = (first: number) =>
@@ -122,14 +143,14 @@ test('P23: a transaction that runs out of locks continues without them', async (
   assert.equal(await run(a, 'BEGIN', insert(0), insert(600), 'COMMIT', 'SELECT count(c7) FROM u'), '1200')
 })
 
-test('P23: a list of VALUES may be longer than one command', async (t) => {
+testBothVersions('P23: a list of VALUES may be longer than one command', async (t) => {
   t.after(withoutLargeCommits())
   const [a] = await twoSessions()
   const values = Array.from({ length: LARGE }, (_, at) => `(${at + 1})`)
   assert.equal(await run(a, `INSERT INTO t VALUES ${values}`, 'SELECT count(*) FROM t'), `${LARGE + 1}`)
 })
 
-test('P23: an HTTP request is large in postgres, once, but not in classic', async (t) => {
+testBothVersions('P23: an HTTP request is large in postgres, once, but not in classic', async (t) => {
   t.after(withoutLargeCommits())
   const [a] = await twoSessions()
   const { node } = a
@@ -140,13 +161,16 @@ test('P23: an HTTP request is large in postgres, once, but not in classic', asyn
   assert.equal(await run(a, 'SELECT count(*) FROM t'), '19')
 })
 
-test('P23: a large statement locks and reads the rows that its transaction has written to another table', async () => {
-  const [a] = await twoSessions('CREATE TABLE u (id int PRIMARY KEY)')
-  const insert = `INSERT INTO t SELECT id + n, ${WIDE} FROM u, generate_series(1, 18) n FOR UPDATE OF u`
-  assert.equal(await run(a, 'BEGIN', 'INSERT INTO u VALUES (1)', insert, 'SELECT count(*) FROM t'), '19')
-})
+testBothVersions(
+  'P23: a large statement locks and reads the rows that its transaction has written to another table',
+  async () => {
+    const [a] = await twoSessions('CREATE TABLE u (id int PRIMARY KEY)')
+    const insert = `INSERT INTO t SELECT id + n, ${WIDE} FROM u, generate_series(1, 18) n FOR UPDATE OF u`
+    assert.equal(await run(a, 'BEGIN', 'INSERT INTO u VALUES (1)', insert, 'SELECT count(*) FROM t'), '19')
+  },
+)
 
-test('P23: wide rows are updated and deleted in parts', async () => {
+testBothVersions('P23: wide rows are updated and deleted in parts', async () => {
   const [a] = await twoSessions('ALTER TABLE t ADD n int', load(), load(100))
   assert.equal(await run(a, 'UPDATE t SET n = 1', 'SELECT sum(n) FROM t'), '37')
   assert.equal(await run(a, 'DELETE FROM t', 'SELECT count(*) FROM t'), '0')
@@ -163,7 +187,7 @@ test('P12, P23: a large statement whose cascades lead back to its table is refus
   assert.equal(await run(a, 'UPDATE t SET n = id'), '54000')
 })
 
-test('P12, P23: a row may lose its parent if a later batch deletes it', async () => {
+testBothVersions('P12, P23: a row may lose its parent if a later batch deletes it', async () => {
   const [a] = await twoSessions(
     load(),
     'CREATE TABLE c (owner int REFERENCES t ON DELETE CASCADE, other int REFERENCES t)',

@@ -25,7 +25,7 @@ export function rowsPerRun(): number {
 
 /** Runs `work` on `rows` rows. Throws a size error once it has cost too much, even for a single row. */
 export function withinRunCost<T>(meter: CostMeter, rows: number, work: () => T): T {
-  meter.begin(true, RUN_COST_MAX)
+  meter.begin(true, Math.min(RUN_COST_MAX, limits.commandCost))
   meter.reportCharges()
   try {
     return work()

@@ -1,4 +1,4 @@
-/** The start of a COPY FROM whose input is too large for one INSERT. It cannot start again, so it takes its locks first. */
+/** The start of a COPY FROM that is too large for one INSERT. It cannot start again, so it takes its locks first. */
 
 import { StatementFailure } from '../../api/command-error.ts'
 import { insertRunsCode } from '../../sql/binder/fired-triggers.ts'

@@ -56,7 +56,7 @@ const CASES: Record<string, readonly [readonly string[], string, string?]> = {
   'update of a third': [T, 'UPDATE t SET v = v + 1 WHERE id <= 35'],
   'update by a join with repetitions': [T, `UPDATE t SET v = v + 1 FROM ${TWICE} WHERE id = n`],
   'update that shifts keys': [T, 'UPDATE t SET id = id + 1, a = 151 - a RETURNING *'],
-  'update that shifts a few keys': [T, 'UPDATE t SET id = id + 1 WHERE id > 135'],
+  'update that shifts a few keys': [T, 'UPDATE t SET id = id + 1 WHERE id > 115'],
   'update to a duplicate': [T, 'UPDATE t SET a = least(a + 1, 150)', '23505'],
   'update without a primary key': [
     ['CREATE TABLE t (a int UNIQUE)', 'INSERT INTO t SELECT generate_series(1, 150)'],
@@ -99,6 +99,10 @@ const CASES: Record<string, readonly [readonly string[], string, string?]> = {
   move: [
     [...T, 'CREATE TABLE c (LIKE t INCLUDING ALL)'],
     'WITH moved AS (DELETE FROM t WHERE v > 0 RETURNING *) INSERT INTO c SELECT * FROM moved',
+  ],
+  'move within a table': [
+    T,
+    'WITH moved AS (DELETE FROM t RETURNING *) INSERT INTO t SELECT -id, -a FROM moved',
   ],
   'two writes of the same rows': [T, 'WITH u AS (UPDATE t SET v = -1) UPDATE t SET v = -1'],
   partitions: [PARTITIONS, 'UPDATE t SET v = -v'],

@@ -1,6 +1,6 @@
 /**
- * Pending changes (P12, L2): the changes of a statement that it must return to after its last row, to enforce their keys
- * or to finish an update. Rows stay encoded, because their values can take many times as much memory.
+ * Pending changes (P12, L2): the changes of a statement that it must return to after its last row, to enforce their
+ * keys or to finish an update. Rows stay encoded, because their values can take many times as much memory.
  */
 
 import type { ReturnedRow } from '../../engine/write-plans/returned-rows.ts'

@@ -15,7 +15,7 @@ import { withNewestGrants } from '../newest-grants.ts'
 import { type PreparedQuery, prepare, runSelect } from '../reads/select.ts'
 import type { OpenWriter } from '../reads/select-run.ts'
 import { usesSession } from '../routing/command-fit.ts'
-import { chooseRoute, routingStateOf, writesOnce } from '../routing/route.ts'
+import { chooseRoute, routingStateOf, writesOnce, writtenRelations } from '../routing/route.ts'
 import { runAttempts } from '../runtime/attempt-loop.ts'
 import { Restart, thrownError, thrownFailure } from '../runtime/outcome.ts'
 import { holderOf } from '../session/session-holder.ts'
@@ -232,7 +232,7 @@ function* execute(
     if (writer !== null && !withoutPauses(mark.restore({ keepsLocks: true })))
       throw new SqlFailure('SNAPSHOT_TOO_OLD')
     const store = new TransactionWriter(call, frame.context, query, copy)
-    store.returnsRows = write === null || prepared.plan.columns.length > 0 || locked.length > 1
+    store.returnsRows = write === null || prepared.plan.columns.length > 0 || writtenRelations(uses) > 1
     if (store.mayBatch) store.noteSnapshot(locked)
     if (mode === 'batches') store.beginLarge([])
     if (mode === 'escalated') store.beginLarge(operationsOf(must(write, 'write')))

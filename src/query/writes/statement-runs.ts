@@ -1,4 +1,4 @@
-/** StatementRuns: the local runs and other requests of one attempt of a query write. The query's task waits meanwhile. */
+/** StatementRuns: the local runs and other requests of one attempt of a query write. Its task waits meanwhile. */
 
 import type { LockRequest } from '../../engine/locks/lock-request.ts'
 import { WriteBudget } from '../../engine/write-plans/budget.ts'

@@ -69,7 +69,7 @@ export function cascadesToTriggers(definitions: Definitions, write: RowOperation
   return actionsRunCode(definitions, eventsOfOperation(write).map(withTriggerAssignments))
 }
 
-/** L2: takes the lock that replaces all row locks in the table. A row without a unique value is inserted without any. */
+/** L2: takes the lock that replaces all row locks in the table. An insert takes none without a unique key. */
 export function* escalate(call: TransactionCall, table: TableDefinition, verb: string): Pauses {
   if (verb === 'insert' && table.primaryKey.length === 0 && !table.indexes.some(({ isUnique }) => isUnique))
     return
@@ -436,6 +436,8 @@ export class TransactionWriter {
         return hasKeys
       }
       if (yield* runs.run(putBack)) this.#postpone(write, changes)
+      for (const { after } of changes)
+        runs.written.keys.add(runs.keyspaceOf(write.table).row(after?.key ?? ''))
       yield* this.isLarge ? this.endBatch() : runs.pause()
     }
     runs.changes.free(takenOut)
@@ -472,9 +474,11 @@ export class TransactionWriter {
       return { ...changeRows(tables, deferring, { ...NO_INPUTS, rows }, frame), conflicts }
     })
     this.count(write, returned.length)
-    const outcomes: (Tuple | RowConflict)[] = returned.map((row) => this.#noteWritten(table, row, true))
+    const prefix = runs.keyspaceOf(table).row('')
+    const outcomes: (Tuple | RowConflict)[] = returned.map((row) => runs.kept(table, row))
+    for (const row of returned) runs.written.keys.add(prefix + row.key)
     for (const { existing, excluded, position } of conflicts.toReversed()) {
-      const key = runs.keyspaceOf(table).row(existing.key)
+      const key = prefix + existing.key
       if (
         this.hasWritten(key) ||
         this.#hasNestedChange(table, key) ||
@@ -525,18 +529,14 @@ export class TransactionWriter {
     for (const [i, row] of replaced.entries()) {
       const key = prefix + row.key
       oldRows?.set(key, runs.kept(table, row))
-      written.set(key, this.#noteWritten(table, returned[i] as ReturnedRow, isNeeded))
+      const after = returned[i] as ReturnedRow
+      if (!isNeeded) runs.memory.take(ROW_BYTES + key.length, WRITTEN_ROWS)
+      written.set(key, isNeeded ? runs.kept(table, after) : NO_ROW)
       runs.written.keys.add(key)
+      // The new key of a row that is taken out may still be that of a later one.
+      if (after.key !== row.key && takenOut === undefined) runs.written.keys.add(prefix + after.key)
     }
     return given.map(({ key }) => written.get(key) ?? null)
-  }
-
-  #noteWritten(table: TableDefinition, row: ReturnedRow, isNeeded: boolean): Tuple {
-    const { runs } = this
-    runs.written.keys.add(runs.keyspaceOf(table).row(row.key))
-    if (isNeeded) return runs.kept(table, row)
-    runs.memory.take(ROW_BYTES + row.key.length, WRITTEN_ROWS)
-    return NO_ROW
   }
 
   /**

@@ -1,7 +1,7 @@
 /**
- * WrittenRows (F7, L2): tells the rows that a statement has written from those that its nested statements have. It lists
- * the keys of its current batch. For earlier batches, a row's provisional `_seq` says when it was written. A deleted
- * row has none, so it counts as the statement's own once its batch has ended.
+ * WrittenRows (F7, L2): tells the rows that a statement has written from those that its nested statements have. It
+ * lists the keys of its current batch. For earlier batches, a row's provisional `_seq` says when it was written. A
+ * deleted row has none, so it counts as the statement's own once its batch has ended.
  */
 
 import { PROVISIONAL_SEQ } from '../../engine/write-plans/private-context.ts'

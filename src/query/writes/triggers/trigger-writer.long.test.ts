@@ -1,6 +1,7 @@
 /** Triggers on the routes and at the limits that PostgreSQL lacks. trigger-firing.sql has the other cases. */
 import assert from 'node:assert/strict'
 import { after, type TestContext, test } from 'node:test'
+import { LAYERS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { extendedTest } from '../../../testing/extended.ts'
 import { lowerRowLimit } from '../../../testing/node-sim/transactions/row-limit.ts'
@@ -10,6 +11,7 @@ import { COPY_DONE, copyData, exchange, query } from '../../../testing/postgres/
 import { postgresFixtureFor } from '../../../testing/postgres/port-fixture.ts'
 import { fieldsOf, type WireClient } from '../../../testing/postgres/wire-client.ts'
 import { TestAccount } from '../../../testing/queries/accounts.ts'
+import { SqlNode } from '../../../testing/queries/sql-node.ts'
 
 after(lowerRowLimit())
 
@@ -76,10 +78,12 @@ test('F7: a large statement fires each trigger once, and its AFTER triggers see 
   assert.deepEqual([output.tags, output.notices.length], [[`INSERT 0 ${MANY}`], 1])
   assert.equal(await run(session, LOGGED), loggedInsert(MANY))
   const sibling = 'INSERT INTO t VALUES (-NEW.id)'
-  assert.equal(
-    await run(session, trigger('f', 'BEFORE UPDATE ON t FOR EACH ROW', sibling), 'UPDATE t SET n = 1'),
-    '54000',
-  )
+  const nested = [trigger('f', 'BEFORE UPDATE ON t FOR EACH ROW', sibling), 'UPDATE t SET n = 1']
+  assert.equal(await run(session, 'BEGIN', ...nested, 'SELECT count(*) FROM t'), `${2 * MANY}`)
+  await run(session, 'ROLLBACK')
+  // L15: a statement on a copy could not tell such rows from its own.
+  const old = new LocalSession(new SqlNode({ engineLevel: LAYERS_LEVEL - 1 }))
+  assert.equal(await run(old, TABLES, `INSERT INTO t SELECT generate_series(1, ${MANY})`, ...nested), '54000')
   assert.equal(
     await run(session, trigger('f', 'AFTER UPDATE ON t FOR EACH ROW', sibling), 'UPDATE t SET n = 1'),
     '',
@@ -265,7 +269,7 @@ test('F9: only a trigger that cannot change a result leaves an update one comman
 
 test('F7: rows share their lock command unless a BEFORE trigger may use tables', async () => {
   const session = await sessionWith(trigger('a', 'BEFORE INSERT ON t FOR EACH ROW', 'NEW.n := abs(NEW.id)'))
-  assert.equal(await commandsOf(session, 'INSERT INTO t VALUES (1), (2), (3), (4)'), 'lock lock commit')
+  assert.equal(await commandsOf(session, 'INSERT INTO t VALUES (1), (2), (3)'), 'lock lock commit')
 })
 
 async function copyClient(t: TestContext): Promise<WireClient> {
