@@ -286,7 +286,7 @@ export class SegmentWriter {
     this.#endBlock()
     const stored = yield* this.#file.write(viewOf(this.#bytes, 0, this.#size))
     // Without a wait for the disk, nothing else would end the time slice.
-    if (Buffer.isBuffer(stored) && this.isFull) yield 'again'
+    if (Buffer.isBuffer(stored)) yield 'again'
     const segment = new RunSegment(this.#file, stored, this.#index, this.#count, this.#last)
     this.#index = { bounds: [], ends: [], checksums: [] }
     this.#size = this.#blockStart = this.#count = 0
