@@ -98,7 +98,7 @@ export class ConnectionRun implements StatementRun {
     this.#kind = kind
     this.#output = output
     this.#joinsImplicit = state.block.needsCommit
-    this.#results = new ResultQueue(state)
+    this.#results = new ResultQueue(state, () => this.resume())
   }
 
   get hasUnresolvedWrite(): boolean {

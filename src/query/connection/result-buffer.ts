@@ -8,6 +8,8 @@ import type { SpilledRows } from './spilled-rows.ts'
 
 /** The memory of a buffered value, apart from its contents. */
 const VALUE_BYTES = 16
+/** The spilled rows of one time slice. The output of a fast client is never full. */
+const SLICE_BYTES = 256 * 1024
 
 export class ResultBuffer implements RowSink {
   /** Rows go straight to the output while it has room. Otherwise they wait for the statement to succeed. */
@@ -22,6 +24,8 @@ export class ResultBuffer implements RowSink {
   bytes = 0
   /** The client no longer wants the result. The output may say so while it is being given a row. */
   isDropped = false
+  /** flush() has stopped although the output has room, so nothing else will ask for the rest. */
+  needsSlice = false
   readonly #output: RunOutput
   readonly #columns: readonly DescribedColumn[] | null
   #rows: (readonly Value[])[] | null = null
@@ -77,6 +81,7 @@ export class ResultBuffer implements RowSink {
   /** Passes on as much as the output takes. Returns whether that was all, including the tag. May throw SqlFailure. */
   flush(): boolean {
     const output = this.#output
+    this.needsSlice = false
     while (this.#rows !== null) {
       if (!this.#begin()) return false
       const row = this.#rows[this.#taken++] as readonly Value[]
@@ -86,9 +91,11 @@ export class ResultBuffer implements RowSink {
       }
       output.row(row)
     }
-    while (this.#spilled?.isEmpty === false) {
+    for (let bytes = 0; this.#spilled?.isEmpty === false; ) {
       if (!this.#begin()) return false
-      output.row(this.#spilled.take())
+      this.needsSlice = bytes > SLICE_BYTES
+      if (this.needsSlice) return false
+      bytes += VALUE_BYTES + output.row(this.#spilled.take())
     }
     if (this.tag === null || !this.#begin()) return false
     output.complete(this.tag, this.index)

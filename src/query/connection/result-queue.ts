@@ -1,6 +1,7 @@
 /** ResultQueue: the results of a run's last step that the client has yet to take. */
 
 import type { DescribedColumn, RunOutput } from '../../api/sql-connection.ts'
+import type { Task } from '../../lib/scheduler.ts'
 import type { StatementExecutor } from '../statements/executor.ts'
 import { TransactionFile } from '../transactions/transaction-file.ts'
 import type { ConnectionState } from './connection-state.ts'
@@ -11,15 +12,18 @@ import { SpilledRows } from './spilled-rows.ts'
 /** The objects of a run whose rows wait. */
 const RUN_BYTES = 2_048
 
-export class ResultQueue {
+export class ResultQueue implements Task {
   readonly #state: ConnectionState
+  readonly #resume: () => void
   /** The first one is last. */
   #results: ResultBuffer[] = []
   #held: HeldResults | null = null
   #isClosed = false
   #file: TransactionFile | null = null
 
-  constructor(state: ConnectionState) {
+  /** `resume` must lead to another flush(). */
+  constructor(state: ConnectionState, resume: () => void) {
+    this.#resume = resume
     this.#state = state
   }
 
@@ -61,6 +65,12 @@ export class ResultQueue {
   flush(): void {
     while (this.#results.at(-1)?.flush() === true) this.#results.pop()
     if (this.isEmpty) this.#release()
+    else if (this.#results.at(-1)?.needsSlice) this.#state.host.scheduler.wake(this, 'low')
+  }
+
+  step(): 'done' {
+    this.#resume()
+    return 'done'
   }
 
   /** Q11: rows that outlast their statement count as the memory of a paused query. Throws SqlFailure. */

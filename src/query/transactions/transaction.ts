@@ -69,6 +69,10 @@ interface TransactionOwner {
 
 /** The memory of notifications, for each byte that they count. */
 const NOTIFICATION_FACTOR = 4
+/**
+ * L1: the share of sqlWriteSetBytes once there is a file. A small tree is faster, and causes less garbage collection.
+ */
+const LATER_SPILLS = 1 / 4
 const INITIAL: TransactionState = {
   writeSet: WriteSet.EMPTY,
   unbuilt: [],
@@ -254,7 +258,7 @@ export class Transaction implements ReadingTransaction {
     const { writeSet } = this.#state
     const held = writeSet.total('heldBytes', false)
     const saved = Math.min(this.#savepoints.bytesBesides(this.#state), writeSet.unspilledSupersededBytes)
-    return held > 0 && held + saved > limits.sqlWriteSetBytes
+    return held > 0 && held + saved > limits.sqlWriteSetBytes * (this.#file === null ? 1 : LATER_SPILLS)
   }
 
   /** L1: moves those records to the file. Throws SqlFailure or what `check` throws, and then changes nothing. */

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { after, afterEach, before, type TestContext, test } from 'node:test'
+import { setImmediate } from 'node:timers/promises'
 import { ROOT } from '../../api/execute.ts'
 import { KeyConstraints } from '../../engine/write-plans/key-constraints.ts'
 import { TableRows } from '../../engine/write-plans/table-rows.ts'
@@ -10,7 +11,7 @@ import { limits } from '../../protocol/limits.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { eventually } from '../../testing/frontends/frontend-fixture.ts'
 import { lowerLimits } from '../../testing/node-sim/transactions/row-limit.ts'
-import { LocalSession } from '../../testing/postgres/local-session.ts'
+import { LocalSession, RecordedOutput } from '../../testing/postgres/local-session.ts'
 import { SpilledRows } from '../connection/spilled-rows.ts'
 import { drive } from '../runtime/driver.ts'
 import { SpilledList } from '../transactions/spilled-list.ts'
@@ -310,4 +311,14 @@ test('L1: a commit passes over many rows that were inserted and deleted again in
   const { mock } = t.mock.method(TableStaging.prototype, 'run')
   assert.equal(await run(insert(101, 100), 'DELETE FROM t WHERE id > 100', 'COMMIT', 'CHECK DATABASE'), '')
   assert.deepEqual([mock.callCount(), await run('SELECT count(*), count(k) FROM t')], [1, '100,100'])
+})
+
+test('L2: a client that is never full gets spilled rows in time slices', async () => {
+  await begin()
+  const connection = await session.connection()
+  const output = new RecordedOutput(connection)
+  connection.query('WITH d AS (DELETE FROM t) SELECT generate_series(1, 100000)', output)
+  while (output.rows.length === 0) await setImmediate()
+  assert.ok(output.rows.length < 100_000)
+  assert.deepEqual([await output.ended, output.rows.length, output.rows.at(-1)], [null, 100_000, ['100000']])
 })
