@@ -379,8 +379,8 @@ export class Transaction implements ReadingTransaction {
   /** Why it has too many changes for its commit; null if it has not. L4: a layer can take all but those of streams. */
   get excess(): SqlFailure | null {
     const { writeSet } = this.#state
-    const excess = excessOf(writeSet.publicWrites, this.rowLimit)
-    if (excess === null || !this.mayUseLayer) return excess
+    if (!this.mayUseLayer) return excessOf(writeSet.publicWrites, this.rowLimit)
+    // A large transaction asks after every statement, so it must not create an error only to discard it.
     const streams = [...writeSet.tableIds].filter((id) => this.schema.newest.tableById(id)?.kind === 'stream')
     return excessOf(
       streams.map((id) => writeSet.writesOf(id)),
