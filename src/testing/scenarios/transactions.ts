@@ -24,7 +24,7 @@ export interface PostgresCluster {
 /** The connection was closed, without an answer or with a fatal error. */
 class Disconnected extends Error {}
 
-class Client {
+export class Client {
   readonly #wire: WireClient
 
   constructor(wire: WireClient) {
@@ -58,7 +58,7 @@ export async function withPostgresCluster<T>(
   const clients: Client[] = []
   return withCluster({ ...options, nodeFlags }, async (nodes) => {
     const connect = async (node: NodeProcess, user?: string): Promise<Client> => {
-      const to = { host: '127.0.0.1', port: firstPort + nodes.nodes.indexOf(node), noDelay: true }
+      const to = { host: '127.0.0.1', port: Number(node.options.flags['postgres-port']), noDelay: true }
       const wire =
         user === undefined
           ? await WireClient.open(to, { user: 'root', database: 'kvorum' })
@@ -76,7 +76,7 @@ export async function withPostgresCluster<T>(
 }
 
 /** Clients on all nodes that repeat a transaction. Any error fails them, unless their own node was stopped. */
-class Load {
+export class Load {
   /** The number of transactions that have ended at each node. */
   readonly #finished = new Map<NodeProcess, number>()
   readonly #kills = new Map<NodeProcess, number>()
@@ -94,12 +94,16 @@ class Load {
     )
   }
 
+  get failure(): unknown {
+    return this.#failure
+  }
+
   /** Kills the leader, lets the others make progress without it, and starts it again. */
   async killLeader(): Promise<void> {
     const { nodes } = this.#cluster
     await this.#progress(nodes.running)
     const leader = await nodes.leader()
-    this.#noteStop(leader)
+    this.noteStop(leader)
     await leader.kill()
     await nodes.leader(nodes.running, leader)
     // The restart closes the node's session, which frees its clients' locks before their lease expires.
@@ -110,12 +114,13 @@ class Load {
   /** Runs `restart`, which stops the node and starts it again, and waits until every node makes progress. */
   async through(node: NodeProcess, restart: () => Promise<void>): Promise<void> {
     await this.#progress(this.#cluster.nodes.running)
-    this.#noteStop(node)
+    this.noteStop(node)
     await restart()
     await this.#progress(this.#cluster.nodes.running)
   }
 
-  #noteStop(node: NodeProcess): void {
+  /** The node's clients may lose their connections now. */
+  noteStop(node: NodeProcess): void {
     this.#kills.set(node, (this.#kills.get(node) ?? 0) + 1)
   }
 
