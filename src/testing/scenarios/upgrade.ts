@@ -23,6 +23,7 @@ import { until } from '../processes/wait.ts'
 import { type KeyWriter, writeAll } from '../processes/writer.ts'
 import { type Release, releasedEntry } from '../released/released-build.ts'
 import { inSchema, readFeature, TABLE_FEATURES, useFeature } from '../released/schema-features.ts'
+import { LargeUpgrade, type LargeUpgradeOptions } from './large-upgrade.ts'
 import { type AroundRestart, withOpenTransactions } from './open-transactions.ts'
 import { withPostgresCluster } from './transactions.ts'
 
@@ -34,6 +35,8 @@ export interface UpgradeOptions {
   readonly commands: number
   /** Two nodes are first upgraded and rolled back. */
   readonly rollsBack: boolean
+  /** Requires a release with cluster version 17. */
+  readonly large?: LargeUpgradeOptions
 }
 
 export interface UpgradeReport extends UpgradeOptions {
@@ -46,6 +49,8 @@ export interface UpgradeReport extends UpgradeOptions {
   readonly refused: number
   /** How an upgraded node answered the newest SQL features during that time. */
   readonly mixedFeatures: Readonly<Record<string, string>>
+  /** When large transactions committed. */
+  readonly largeMoments?: readonly string[]
 }
 
 const VALUE_BYTES = 100
@@ -69,13 +74,15 @@ export async function upgrade(release: Release, options: UpgradeOptions): Promis
     return withCluster(settings, (cluster) =>
       upgradeNodes(cluster, release, options, (_node, restart) => restart()),
     )
-  return withPostgresCluster(
-    (cluster) =>
-      withOpenTransactions(cluster, options.clients, (around) =>
-        upgradeNodes(cluster.nodes, release, options, around),
+  return withPostgresCluster(async (cluster) => {
+    const large = options.large && (await LargeUpgrade.start(cluster, options.large))
+    const report = await withOpenTransactions(cluster, options.clients, (around) =>
+      upgradeNodes(cluster.nodes, release, options, (node, restart) =>
+        large === undefined ? around(node, restart) : large.around(node, () => around(node, restart)),
       ),
-    settings,
-  )
+    )
+    return { ...report, ...(large && { largeMoments: large.moments }) }
+  }, settings)
 }
 
 async function upgradeNodes(

@@ -25,6 +25,7 @@ import { greedyClients } from '../scenarios/greedy-clients.ts'
 import { hangingDisk } from '../scenarios/hanging-disk.ts'
 import { histories } from '../scenarios/histories.ts'
 import { ALL_LOAD_KILLS, largeLoad } from '../scenarios/large-load.ts'
+import { ALL_PHASE_FAULTS, largeTransactions } from '../scenarios/large-transaction.ts'
 import { leaderLoss, sqlLeaderLoss } from '../scenarios/leader-loss.ts'
 import { lateWrites, overload } from '../scenarios/links.ts'
 import { majority } from '../scenarios/majority.ts'
@@ -72,6 +73,7 @@ const scenarios: Readonly<Record<string, (size: Size) => Promise<Outcome>>> = {
   'catch-up-log': ({ clients }) => catchUp({ by: 'log', writes: WRITES_MISSED, clients }),
   'catch-up-snapshot': ({ clients }) => catchUp({ by: 'snapshot', writes: WRITES_MISSED, clients }),
   'large-load': () => largeLoad(100_000, ALL_LOAD_KILLS),
+  'large-transaction': () => largeTransactions(300_000, ALL_PHASE_FAULTS),
   majority: ({ rounds }) => majority({ rounds: Math.ceil(rounds / 4), writes: 1_000 }),
   'sql-majority': ({ rounds }) => sqlMajority(Math.ceil(rounds / 4)),
   partition: (size) => withNamespaces(() => partition({ cuts: BOTH_WAYS, ...size })),
@@ -113,10 +115,17 @@ const scenarios: Readonly<Record<string, (size: Size) => Promise<Outcome>>> = {
   connections: () => connections({ idle: 10_000, deaf: 10, slow: 10 }),
   upgrade: async ({ clients }) => {
     const reports = []
+    // At cluster version 17, a table of this size is copied only after LOCK TABLE.
+    const large = { rows: 102_000, triesEveryMix: true }
     for (const release of [LATEST_RELEASE, PREVIOUS_RELEASE, EARLY_RELEASE])
       reports.push(
-        (await upgrade(release, { clients, writes: 10_000, commands: 500, rollsBack: true })) ??
-          `the released program is built from the history, which does not have ${release.commit} here`,
+        (await upgrade(release, {
+          clients,
+          writes: 10_000,
+          commands: 500,
+          rollsBack: true,
+          ...(release === LATEST_RELEASE && { large }),
+        })) ?? `the released program is built from the history, which does not have ${release.commit} here`,
       )
     return reports
   },
