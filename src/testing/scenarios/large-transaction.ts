@@ -13,7 +13,7 @@ import { LiveCopy } from '../processes/live-copy.ts'
 import { NodeProcess } from '../processes/node-process.ts'
 import { withTemporaryFolder } from '../processes/temporary-folder.ts'
 import { pause, until } from '../processes/wait.ts'
-import { Ledger } from './ledger.ts'
+import { LargeLedger } from './large-ledger.ts'
 import { type Client, Load, type PostgresCluster, withPostgresCluster } from './transactions.ts'
 
 export interface PhaseFault {
@@ -56,7 +56,7 @@ export function largeTransactions(
 
 class Scenario {
   readonly #cluster: PostgresCluster
-  readonly #ledger: Ledger
+  readonly #ledger: LargeLedger
   readonly #backupRoot: string
   /** The moves that the backup of each move may have, joined by commas. */
   readonly #backups = new Map<number, readonly string[]>()
@@ -67,7 +67,7 @@ class Scenario {
 
   constructor(cluster: PostgresCluster, rows: number, backupRoot: string) {
     this.#cluster = cluster
-    this.#ledger = new Ledger('ledger', rows)
+    this.#ledger = new LargeLedger('ledger', rows)
     this.#backupRoot = backupRoot
   }
 

@@ -7,7 +7,7 @@ import { runSql } from '../clients/sql-request.ts'
 import { ENTRY, type NodeProcess } from '../processes/node-process.ts'
 import { throttled } from '../processes/throttle.ts'
 import { until } from '../processes/wait.ts'
-import { Ledger } from './ledger.ts'
+import { LargeLedger } from './large-ledger.ts'
 import type { AroundRestart } from './open-transactions.ts'
 import type { PostgresCluster } from './transactions.ts'
 
@@ -29,7 +29,10 @@ export class LargeUpgrade {
   private constructor(cluster: PostgresCluster, options: LargeUpgradeOptions) {
     this.#cluster = cluster
     this.#options = options
-    const stateOf = (table: string): LedgerState => ({ ledger: new Ledger(table, options.rows), moves: [] })
+    const stateOf = (table: string): LedgerState => ({
+      ledger: new LargeLedger(table, options.rows),
+      moves: [],
+    })
     this.#ledgers = [stateOf('early'), stateOf('late')]
   }
 
@@ -42,7 +45,7 @@ export class LargeUpgrade {
   }
 
   /**
-   * Two transactions stay open during the restart. One has outgrown a commit before it, and the other does so afterward.
+   * Two transactions stay open during the restart. One outgrows a commit before it, and the other afterward.
    */
   readonly around: AroundRestart = async (node, restart) => {
     const others = this.#cluster.nodes.others(node) as [NodeProcess, NodeProcess]
@@ -109,6 +112,6 @@ export class LargeUpgrade {
 }
 
 interface LedgerState {
-  readonly ledger: Ledger
+  readonly ledger: LargeLedger
   readonly moves: number[]
 }

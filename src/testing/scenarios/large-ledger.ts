@@ -9,7 +9,7 @@ const BALANCE = 1_000
 /** The first and the last statement change this many rows. */
 const EDGE = 1_000
 
-export class Ledger {
+export class LargeLedger {
   readonly table: string
   /** An even number. */
   readonly rows: number
