@@ -55,8 +55,14 @@ test('P11, P13: a node refuses what exceeds its bounds, stays within --memory, a
       `INSERT INTO t SELECT repeat('k', 3900) || '${at} ' || n FROM generate_series(1, 900) n`
     // O16: one transaction overdraws the full lock table, and the next waits for it.
     assert.match(await fill((at) => `SET lock_timeout = 100; ${longKeys(at)}`), /^55P03/)
-    const largeRows = (at: number): string => `INSERT INTO t VALUES ('${at}', repeat('x', 15000000))`
-    assert.match(await fill(largeRows), /^53200 .*limit sqlTransactionsBytes/)
+    const rowOf = (bytes: number) => (at: number) =>
+      `INSERT INTO t VALUES ('${bytes} ${at}', repeat('x', ${bytes}))`
+    // L1: the larger rows spill, and only the smaller ones stay in memory.
+    assert.equal(await fill(rowOf(15_000_000)), 'nothing was refused')
+    assert.match(
+      await fill(rowOf(limits.sqlWriteSetBytes - 1_000_000)),
+      /^53200 .*limit sqlTransactionsBytes/,
+    )
 
     const sorted = "SELECT repeat('x', 100000) || n AS v FROM generate_series(1, 200) n ORDER BY v OFFSET 1"
     assert.equal(await ask(other, `SELECT count(*) FROM (${sorted}) s`), '199')
