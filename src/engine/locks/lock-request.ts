@@ -28,6 +28,8 @@ export interface LockCheck {
   readonly isChecking: boolean
   /** With `isMomentary`, the change only has to wait for the lock's holders, and need not keep the lock. */
   require(request: LockRequest, isMomentary?: boolean): void
+  /** L2: whether an escalation has made all row locks of the keyspace unnecessary. */
+  coversRows?(keyspace: TableKeyspace): boolean
   /** F14: a local run takes this lock unless it would have to wait for it. */
   requireIfFree?(request: LockRequest): void
 }

@@ -89,6 +89,7 @@ export class TableRows {
   readonly #expiredSeq: number
   readonly #readsTombstones: boolean
   #isLocked = false
+  #isCovered: boolean | null = null
   /** The indexes in which the rows that change() replaces have no entries (build-index.ts). */
   clearedIndexes: readonly IndexShape[] = NO_INDEXES
   /** P12: set if the table has foreign keys or deferrable unique constraints (F14), or is referenced. */
@@ -131,15 +132,21 @@ export class TableRows {
   }
 
   lock(key: ByteString, mode: RowLockMode): void {
-    if (this.#context.locks.isChecking) this.lockRecord(this.keyspace.row(key), mode)
+    if (this.#locksRows) this.lockRecord(this.keyspace.row(key), mode)
   }
 
   /** Locks a row or a unique value by its storage key. */
   lockRecord(storageKey: ByteString, mode: RowLockMode): void {
-    const { locks } = this.#context
-    if (!locks.isChecking) return
+    if (!this.#locksRows) return
     this.lockTable()
-    locks.require(rowLock(storageKey, mode))
+    this.#context.locks.require(rowLock(storageKey, mode))
+  }
+
+  get #locksRows(): boolean {
+    const { locks } = this.#context
+    if (!locks.isChecking) return false
+    this.#isCovered ??= locks.coversRows?.(this.keyspace) === true
+    return !this.#isCovered
   }
 
   /**
@@ -437,8 +444,8 @@ export class TableRows {
   /** Removes the row's obsolete entries. Returns the row if it is deleted or moves to another key. */
   #removeOld({ before, after, key, left }: Step): ChangedRow | null {
     if (before === null) return null
-    const { rows, tables, stampMs, replicated, locks } = this.#context
-    if (locks.isChecking) {
+    const { rows, tables, stampMs, replicated } = this.#context
+    if (this.#locksRows) {
       const keepsKeys = after !== null && key === before.key && left.every(({ holder }) => holder === null)
       this.lock(before.key, keepsKeys ? 'no key update' : 'update')
     }

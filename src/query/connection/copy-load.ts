@@ -45,6 +45,7 @@ import { CommittedBatches } from '../writes/committed-batches.ts'
 import { beginLargeCopy } from '../writes/large-copy.ts'
 import { endLargeWrite } from '../writes/large-write.ts'
 import { runWritePlanLocally } from '../writes/local-write.ts'
+import type { LargeMode } from '../writes/transaction-writer.ts'
 import { PlannedWrite, runWithTriggers, type TriggeredPlan } from '../writes/triggers/planned-write.ts'
 import { triggerWaiter } from '../writes/triggers/trigger-waiter.ts'
 import type { ConnectionStatement } from './connection-state.ts'
@@ -163,12 +164,9 @@ export class CopyLoad {
   }
 
   *#append(excess: SqlFailure): Routine {
-    const isLong = excess.code === 'COPY_TOO_LARGE'
-    const isAppended = yield* this.#perform((call, table) =>
-      beginLargeCopy(this.#workOf(call), table, excess),
-    )
+    const mode = yield* this.#perform((call, table) => beginLargeCopy(this.#workOf(call), table, excess))
     const { call } = this.#workOf(this.#run.executor.callOf(this.#statement))
-    if (!isAppended) return yield* this.#writeInBatches(call, this.#tableOf(call), isLong)
+    if (mode !== 'append') return yield* this.#writeInBatches(call, this.#tableOf(call), mode)
     yield* this.#eachBatch(({ rows, lines }) => this.#perform(this.#stage(rows), lines))
     yield* this.#perform((call) => endLargeWrite(this.#workOf(call)))
   }
@@ -184,10 +182,9 @@ export class CopyLoad {
   }
 
   /** F7: all batches are one statement to the triggers. */
-  *#writeInBatches(call: TransactionCall, table: TableDefinition, isLong: boolean): Routine {
+  *#writeInBatches(call: TransactionCall, table: TableDefinition, mode: LargeMode): Routine {
     const waiter = yield* triggerWaiter(call)
-    const write = new PlannedWrite(call, waiter, table, this.#planOf(call, table, []).template, true)
-    if (isLong && allowsLayers(call)) write.escalateLater()
+    const write = new PlannedWrite(call, waiter, table, this.#planOf(call, table, []).template, mode)
     let lines: readonly number[] = []
     try {
       yield* write.begin()

@@ -33,7 +33,7 @@ import { isDeferredIn } from '../transactions/constraint-modes.ts'
 import { lock, unlessBusy } from '../waits.ts'
 import { checkDeferred } from '../write-sets/deferred-checks.ts'
 import { validateKey } from '../write-sets/existing-rows.ts'
-import { makeRoom, mayBeLarge, orInCopy } from '../write-sets/private-tables.ts'
+import { allowsLayers, makeRoom, mayBeLarge, orInCopy } from '../write-sets/private-tables.ts'
 import { addIdBlock, oidOfTable, type TransactionWork, workOf } from '../write-sets/work.ts'
 import { locksAhead } from './locks-ahead.ts'
 import { checkNarrowings, checkRewritable, rewriteRows, type TableRewrite } from './rewrite.ts'
@@ -82,6 +82,7 @@ export function* draftChange(given: TransactionCall, planned: PlannedChange): Pa
       throw new Restart('transaction')
     }
     if (!isNumbered) yield* requireLocks(call, locksOf(call, change, draft.over(applied.definitions)))
+    transaction.mayUseLayer ||= allowsLayers(call)
     yield* settleKeys(run, change)
     for (const step of adopt(run, planned, draft)) yield* step
     yield* makeRoom(run)

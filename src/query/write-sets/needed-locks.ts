@@ -11,7 +11,7 @@ import {
 } from '../../engine/locks/lock-request.ts'
 import { hasProvisionalKey } from '../../engine/write-plans/private-context.ts'
 import type { ByteString } from '../../lib/bytes.ts'
-import { tableAt } from '../../sql/rows/storage-keys.ts'
+import { type TableKeyspace, tableAt } from '../../sql/rows/storage-keys.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import type { Holder } from '../locks/holder.ts'
 
@@ -57,6 +57,10 @@ export class NeededLocks implements LockCheck {
     if (name.startsWith(LOCK_KINDS.row) && this.#isPrivate(name.slice(1))) return
     if (this.#holder.holds(request) || (isMomentary && !this.#holder.isBlocked(request))) return
     this.missing.set(name, request)
+  }
+
+  coversRows(keyspace: TableKeyspace): boolean {
+    return this.#holder.escalation.covers(rowLock(keyspace.row(''), 'update'))
   }
 
   requireIfFree(request: LockRequest): void {

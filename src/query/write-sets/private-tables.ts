@@ -1,6 +1,7 @@
 /**
- * Private tables (P23). A transaction that outgrows one command locks a table exclusively and continues in a copy under
- * a new id, which only it can see. Its changes to the copy are staged, and the commit only switches the id.
+ * Private tables (P23). A transaction that loads or rewrites a table locks it exclusively and continues in a copy under
+ * a new id, which only it can see. Its changes to the copy are staged, and the commit only switches the id. Where no
+ * layer is allowed, that is also how any transaction outgrows one command (L15).
  */
 
 import { StatementFailure } from '../../api/command-error.ts'
@@ -9,10 +10,9 @@ import { WriteBudget } from '../../engine/write-plans/budget.ts'
 import { linksOf } from '../../engine/write-plans/key-link.ts'
 import { TableRows } from '../../engine/write-plans/table-rows.ts'
 import { shapeOf } from '../../engine/write-plans/table-shape.ts'
-import { qualifiedName } from '../../engine/write-plans/violations.ts'
 import { NO_WRITES } from '../../engine/write-plans/write-set.ts'
 import { must } from '../../lib/assert.ts'
-import { LARGE_COMMITS_LEVEL, LAYERS_LEVEL } from '../../protocol/cluster-versions.ts'
+import { LAYERS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { type RelationUse, reachesTable } from '../../sql/binder/uses.ts'
 import { hasLargeTransactions } from '../../sql/environment.ts'
@@ -33,6 +33,7 @@ import { hasServiceLimits } from '../privileges/holders.ts'
 import { mayWrite } from '../privileges/object-access.ts'
 import { asFinal, thrownError } from '../runtime/outcome.ts'
 import { holderOf } from '../session/session-holder.ts'
+import { TableCopies } from '../table-copies/table-copies.ts'
 import { lock } from '../waits.ts'
 import { validateKey } from './existing-rows.ts'
 import { inHalves } from './halves.ts'
@@ -43,12 +44,8 @@ import { TableWalk, type WalkedRow } from './table-walk.ts'
 import { validateUnique } from './unique-validation.ts'
 import { currentTable, locally, oidOfTable, type TransactionWork, workOf } from './work.ts'
 
-/** Without lock escalation, a holder with fewer free locks than this makes its tables private while it still can. */
-const SPARE_LOCKS = 256
 /** O17: a table is nearly empty with this share of sqlChangedRows, which is one batch of a copy. */
 const NEARLY_EMPTY = 0.2
-/** O17: the share of a transaction's memory that a copy needs for the records that it has yet to stage. */
-const COPY_MEMORY_SHARE = 0.375
 
 /** An account with the role `user` must not block the other writers of a table (P13). */
 export function mayBeLarge({ environment, actor }: Pick<StatementCall, 'environment' | 'actor'>): boolean {
@@ -58,6 +55,16 @@ export function mayBeLarge({ environment, actor }: Pick<StatementCall, 'environm
 /** L2: whether its statements may have any size, because their commit can use a layer. */
 export function allowsLayers(call: Pick<StatementCall, 'environment' | 'actor'>): boolean {
   return call.environment.clusterVersion >= LAYERS_LEVEL && mayBeLarge(call)
+}
+
+/** L15: null if the transaction copies no table that has more than a few rows. */
+export function copiesOf(run: TransactionWork): TableCopies | null {
+  if (allowsLayers(run.call)) return null
+  return new TableCopies(run.call, {
+    isEligible: (table) => isEligible(run, table),
+    isOuterTarget: (table) => isOuterTarget(run, table),
+    sourceRefusal: (table) => sourceRefusal(run, table),
+  })
 }
 
 /** Whether the caller may make the table private, whatever its size. */
@@ -125,23 +132,25 @@ export function isCopyCheap(run: TransactionWork, table: TableDefinition): boole
 }
 
 function isCopyPossible(run: TransactionWork, table: TableDefinition): boolean {
-  return mayBePrivate(run, table) && copyRefusal(run, table) === null && fileColumnsOf(table).length === 0
+  if (!mayBePrivate(run, table) || fileColumnsOf(table).length > 0) return false
+  return (sourceRefusal(run, table) ?? copiesOf(run)?.refusal(table) ?? null) === null
 }
 
-/**
- * O17: a table to copy although the write set fits into a large commit. Either its copy is cheap, or memory is so short
- * that a savepoint, which keeps the write set, would leave no room for a later copy.
- */
+/** O17: a table to copy although the write set fits into a commit. Either its copy is cheap, or memory is short. */
 function tableToCopyEarly(call: TransactionWork['call']): TableDefinition | undefined {
   const { transaction } = call
   const { writeSet } = transaction.state
   if (!isLargeCommit(transaction.rowLimit, writeSet.total('changedRows', false))) return undefined
   const run = workOf(call)
-  const isShort = transaction.freeBytes < COPY_MEMORY_SHARE * limits.queryBytes
+  const copies = copiesOf(run)
+  // L13: after a large statement, a layer costs less than writing all its rows again.
+  const most = copies === null ? 2 * limits.sqlCommitRows : Number.POSITIVE_INFINITY
+  const isLoaded = ({ id }: TableDefinition): boolean =>
+    writeSet.addedRows(id) > limits.sqlChangedRows && writeSet.addedRows(id) <= most
   return largestTables(call).find((table, rank) =>
-    isShort && rank === 0
+    copies?.isShortOfMemory && rank === 0
       ? isCopyPossible(run, table)
-      : writeSet.addedRows(table.id) > limits.sqlChangedRows && isCopyCheap(run, table),
+      : isLoaded(table) && isCopyCheap(run, table),
   )
 }
 
@@ -151,26 +160,6 @@ function largestTables({ transaction }: TransactionWork['call']): TableDefinitio
   return [...writeSet.tableIds]
     .flatMap((id) => (writeSet.isPrivate(id) ? [] : (transaction.schema.newest.tableById(id) ?? [])))
     .sort((a, b) => writeSet.writesOf(b.id).heldBytes - writeSet.writesOf(a.id).heldBytes)
-}
-
-/** Why the table is not copied unasked; null if it is. The hint also allows the copies of `others`. */
-export function copyRefusal(
-  run: TransactionWork,
-  table: TableDefinition,
-  others: readonly TableDefinition[] = [],
-): SqlFailure | null {
-  const refusal = sourceRefusal(run, table)
-  if (refusal !== null || !needsConsent(run, table)) return refusal
-  const tables = new Set([table, ...others.filter((other) => needsConsent(run, other))])
-  const names = [...tables].map(qualifiedName).join(', ')
-  return new SqlFailure('TOO_LARGE_TO_COPY', [table.name, `${limits.sqlCopiedRows}`, names])
-}
-
-function needsConsent({ host, call }: TransactionWork, table: TableDefinition): boolean {
-  if (host.group.state.tables.rowsOf(table.id) <= limits.sqlCopiedRows) return false
-  const holder = holderOf(host, call.session)
-  const request = tableLock(table, 'exclusive')
-  return !holder.holds(request) || holder.escalation.hasTaken(request)
 }
 
 /** Q20: replicas do not evaluate staged rows, so they could not publish them. */
@@ -186,8 +175,8 @@ function sourceRefusal({ call }: TransactionWork, table: TableDefinition): SqlFa
 }
 
 /**
- * Runs between statements or batches, because tables may get new ids. It keeps the write set within what one commit
- * can carry (Q8), by making its largest tables private, and fails if that is not possible.
+ * Runs between statements or batches, because tables may get new ids. It makes tables private where that pays or is
+ * needed, and fails if the write set is too large for its commit (Q8).
  */
 export function* makeRoom(run: TransactionWork): Pauses {
   for (let table = nextTableToCopy(run); table !== undefined; table = nextTableToCopy(run))
@@ -198,20 +187,11 @@ export function* makeRoom(run: TransactionWork): Pauses {
 /** Throws StatementFailure if the write set is too large, and no table can be copied. */
 function nextTableToCopy(run: TransactionWork): TableDefinition | undefined {
   const { call } = run
-  const early = tableToCopyEarly(call)
-  if (early !== undefined) return early
-  const { excess } = call.transaction
-  if (excess === null && !needsLocks(call)) return undefined
-  const candidates = largestTables(call).filter((table) =>
-    needsLocks(call) ? mayBePrivate(run, table) : isEligible(run, table),
-  )
-  const copyable = candidates.filter((table) => copyRefusal(run, table) === null)
-  // The copy of a table fails if it has uploaded files.
-  const chosen = copyable.find((table) => fileColumnsOf(table).length === 0) ?? copyable[0]
-  // The enclosing statement makes room when it ends. Until then, the limits on locks and memory bound the excess.
-  if (chosen !== undefined) return isOuterTarget(run, chosen) ? undefined : chosen
-  if (excess === null) return undefined
-  throw new StatementFailure((candidates[0] && copyRefusal(run, candidates[0])) ?? excess)
+  const copies = copiesOf(run)
+  const table = tableToCopyEarly(call) ?? copies?.nextTable(largestTables(call))
+  const excess = copies === null ? call.transaction.excess : null
+  if (excess !== null) throw new StatementFailure(excess)
+  return table
 }
 
 /**
@@ -222,8 +202,9 @@ export function* orInCopy(run: TransactionWork, table: TableDefinition, build: P
   try {
     yield* build
   } catch (thrown) {
-    if (!hasTooManyTokens(thrownError(thrown)) || !mayBePrivate(run, table)) throw thrown
-    const refusal = copyRefusal(run, table)
+    const copies = hasTooManyTokens(thrownError(thrown)) ? copiesOf(run) : null
+    if (copies === null || !mayBePrivate(run, table)) throw thrown
+    const refusal = copies.refusal(table)
     if (refusal !== null) throw new StatementFailure(refusal)
     yield* makePrivate(run, table)
   }
@@ -233,15 +214,10 @@ export function* orInCopy(run: TransactionWork, table: TableDefinition, build: P
 export function needsRoom(call: TransactionWork['call']): boolean {
   return (
     call.transaction.excess !== null ||
-    needsLocks(call) ||
+    TableCopies.needsLocks(call) ||
     isStagingDue(call.transaction) ||
     tableToCopyEarly(call) !== undefined
   )
-}
-
-function needsLocks({ session: { holder }, environment }: StatementCall): boolean {
-  if (environment.clusterVersion >= LARGE_COMMITS_LEVEL) return false
-  return (holder?.lockCount ?? 0) > limits.sqlHolderLocks - SPARE_LOCKS
 }
 
 /** The locks on the linked tables let the gateway node alone check the foreign keys, without row locks. */

@@ -23,6 +23,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { STEP_COST } from '../../sql/functions/costs.ts'
+import { extentOf } from '../../sql/types/value.ts'
 import type { WritePlan, WriteTemplate } from '../../sql/write-format/write-plan.ts'
 import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
@@ -34,6 +35,7 @@ import { localPlan } from './local-plan.ts'
 const SAMPLE_ROWS = 8
 /** With fewer rows, a trial would be a noticeable part of the work, so the cost of the last execution is trusted. */
 const ALWAYS_TRIED_ROWS = 64
+const ALWAYS_TRIED_BYTES = 256 * 1024
 /** A command of this many statements may be expensive although each of them is cheap. */
 export const ALWAYS_TRIED_PLANS = 1_000
 const NO_LOCKS: LockCheck = { isChecking: false, require: () => {} }
@@ -64,7 +66,12 @@ export function noteCost(plans: readonly WritePlan[], cost: number): void {
 
 /** Whether the plan needs neither a trial nor a turn. */
 export function isKnownToBeCheap(plan: WritePlan): boolean {
-  return lastCosts.get(plan.template) === 0 && rowCountOf(plan) < ALWAYS_TRIED_ROWS
+  const rows = rowCountOf(plan)
+  if (lastCosts.get(plan.template) !== 0 || rows >= ALWAYS_TRIED_ROWS) return false
+  let bytes = 0
+  if (rows > 1)
+    for (const { values } of plan.inputs.rows) for (const value of values) bytes += extentOf(value)
+  return bytes < ALWAYS_TRIED_BYTES
 }
 
 export function rowCountOf({ inputs }: WritePlan): number {

@@ -11,14 +11,14 @@ import { allowsLayers, isCopyCheap, mayBePrivate, writesPrivateTable } from '../
 import { stageAll } from '../write-sets/staging.ts'
 import type { TransactionWork } from '../write-sets/work.ts'
 import { beginLargeWrite, makeWrittenPrivate } from './large-write.ts'
-import { escalate } from './transaction-writer.ts'
+import { escalate, type LargeMode } from './transaction-writer.ts'
 
-/** Returns true if the rows can be appended to a private table (P23), and false if they need a PlannedWrite. */
+/** 'append' means that the rows need no PlannedWrite (P23). The choice lasts even if the cluster version rises. */
 export function* beginLargeCopy(
   run: TransactionWork,
   table: TableDefinition,
   excess: SqlFailure,
-): Pauses<boolean> {
+): Pauses<LargeMode | 'append'> {
   const { call } = run
   const hasLayers = allowsLayers(call) && table.kind !== 'stream'
   call.transaction.mayUseLayer ||= hasLayers
@@ -28,10 +28,11 @@ export function* beginLargeCopy(
   if (route === 'copy append') {
     const runsCode = insertRunsCode(table)
     yield* (hasLayers && runsCode ? makeWrittenPrivate : beginLargeWrite)(run, table)
-    return !runsCode
+    if (!runsCode) return 'append'
+    return hasLayers ? 'batches' : 'copy'
   }
   if (route !== 'large statement' || !hasLayers) throw new StatementFailure(excess)
   if (excess.code === 'COPY_TOO_LARGE') yield* escalate(call, table, 'insert')
   if (writesPrivateTable(call, [{ relation: table, use: 'write to', at: -1 }])) yield* stageAll(run)
-  return false
+  return excess.code === 'COPY_TOO_LARGE' ? 'escalated' : 'batches'
 }

@@ -13,9 +13,8 @@ import type { SpilledBlock } from '../../sql/executor/spill/spill-space.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import type { TransactionCall } from '../call.ts'
-import { currentDriver, onOwnDriver } from '../runtime/driver.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
-import { QuerySpillSpace } from '../runtime/temporary-files.ts'
+import type { Transaction } from '../transactions/transaction.ts'
 import { rowsPerRun } from './batch-size.ts'
 
 export const WRITTEN_ROWS = 'The locked and written rows'
@@ -74,18 +73,17 @@ export interface PendingChanges {
   readonly chunks: ChangeChunk[]
 }
 
-/** Keeps the chunks of one statement, in memory and in a temporary file. */
+/** Keeps the chunks of one statement, in memory and in the transaction's temporary file. */
 export class ChangeSpace {
-  readonly #call: TransactionCall
+  readonly #transaction: Transaction
   readonly #memory: QueryMemory
   /** If false, the changes of a write remain one chunk. */
   readonly #maySpill: boolean
   readonly #inMemory = new Set<ChangeChunk>()
-  #file: QuerySpillSpace | null = null
-  #ready = (): void => {}
+  readonly #spilled = new Set<SpilledBlock>()
 
   constructor(call: TransactionCall, maySpill: boolean) {
-    this.#call = call
+    this.#transaction = call.transaction
     this.#memory = call.transaction.reads.memory.open(call.options.principal)
     this.#maySpill = maySpill
   }
@@ -120,27 +118,26 @@ export class ChangeSpace {
   *spill(): Pauses {
     for (const chunk of this.#inMemory) {
       const block = encode(must(chunk.changes, 'changes in memory'))
-      chunk.block = yield* onOwnDriver(this.#withFile((file) => file.write(block)))
+      chunk.block = yield* this.#transaction.file.write(block)
+      this.#spilled.add(chunk.block)
       this.#forget(chunk)
     }
   }
 
   *read({ changes, block }: ChangeChunk): Pauses<readonly StoredChange[]> {
-    return (
-      changes ??
-      decode(yield* onOwnDriver(this.#withFile((file) => file.read(must(block, 'spilled changes')))))
-    )
+    return changes ?? decode(yield* this.#transaction.file.read(must(block, 'spilled changes')))
   }
 
   free({ chunks }: PendingChanges): void {
     for (const chunk of chunks.splice(0)) {
       if (chunk.block === null) this.#forget(chunk)
-      else this.#file?.free(chunk.block)
+      else if (this.#spilled.delete(chunk.block)) this.#transaction.file.free(chunk.block)
     }
   }
 
   close(): void {
-    this.#file?.close()
+    for (const block of this.#spilled) this.#transaction.file.free(block)
+    this.#spilled.clear()
     this.#memory.release()
   }
 
@@ -148,20 +145,6 @@ export class ChangeSpace {
     this.#memory.take(-chunk.bytes, WRITTEN_ROWS)
     this.#inMemory.delete(chunk)
     chunk.changes = null
-  }
-
-  *#withFile<T>(transfer: (file: QuerySpillSpace) => Pauses<T>): Pauses<T> {
-    const { transaction, options } = this.#call
-    const memory = this.#memory
-    this.#ready = currentDriver().ready
-    this.#file ??= new QuerySpillSpace(
-      transaction.host.temporaryFiles,
-      options.principal,
-      memory,
-      memory,
-      () => this.#ready(),
-    )
-    return yield* transfer(this.#file)
   }
 }
 

@@ -21,24 +21,27 @@ import { Restart, thrownError, thrownFailure } from '../runtime/outcome.ts'
 import { holderOf } from '../session/session-holder.ts'
 import { AttemptMark } from '../write-sets/attempt-mark.ts'
 import { inTransaction } from '../write-sets/in-transaction.ts'
-import { allowsLayers, isCopyCheap, mayBePrivate, writesPrivateTable } from '../write-sets/private-tables.ts'
+import {
+  allowsLayers,
+  copiesOf,
+  isCopyCheap,
+  mayBePrivate,
+  writesPrivateTable,
+} from '../write-sets/private-tables.ts'
 import { exceedsCommit, hasTooManyRows } from '../write-sets/size-errors.ts'
 import { stageAll } from '../write-sets/staging.ts'
 import { workOf } from '../write-sets/work.ts'
-import { beginLargeWrite, cascadesOf, makeWrittenPrivate } from './large-write.ts'
+import { beginLargeWrite, makeWrittenPrivate } from './large-write.ts'
 import { LateTableLocks } from './late-table-locks.ts'
 import type { WriteDeps } from './statement-part.ts'
 import { runOnTables } from './statement-runs.ts'
-import { escalate, TransactionWriter } from './transaction-writer.ts'
+import { escalate, type LargeMode, TransactionWriter } from './transaction-writer.ts'
 import { TriggerWriter } from './triggers/trigger-writer.ts'
 
 type QueryResult = Extract<StatementResult, { readonly kind: 'rows' }>
 
-/**
- * With 'late locks', the snapshot precedes the table locks (P15). With 'batches', the statement is large from its first
- * row on, and with 'escalated' it also locks its table instead of the rows (L2). With 'copy', that is private (P23).
- */
-type AttemptMode = 'normal' | 'late locks' | 'batches' | 'escalated' | 'copy'
+/** With 'late locks', the snapshot precedes the table locks (P15). */
+type AttemptMode = 'normal' | 'late locks' | LargeMode
 
 /** The plans that have polled a queue, and can take their table locks late. */
 const polls = new WeakSet<PreparedQuery['prepared']>()
@@ -86,33 +89,27 @@ function* runAtAnySize(
 ): Pauses<StatementResult> {
   const { plan } = query.prepared
   const mark = new AttemptMark(call)
-  const hasLayers = allowsLayers(call)
   try {
     // O17: another attempt would only lock and compute the same rows.
-    if (obstacle !== undefined && (hasLayers ? hasTooManyRows : exceedsCommit)(obstacle))
+    if (obstacle !== undefined && (allowsLayers(call) ? hasTooManyRows : exceedsCommit)(obstacle))
       throw new StatementFailure(obstacle)
     return yield* runInPlace(deps, call, query, mark)
   } catch (thrown) {
     const { write } = plan
     const error = thrownError(thrown)
     if (error === undefined) throw thrown
-    if (hasLayers) {
-      const route = chooseRoute({ kind: 'query', plan }, routingStateOf(call), {
-        route: 'query write',
-        error,
-      })
-      if (route !== 'large statement' || !(yield* mark.restore())) throw thrown
-      return yield* runInBatches(deps, call, query, error)
-    }
-    if (write === null) throw thrown
-    const cascades = cascadesOf(call.definitions, write)
+    const copies = copiesOf(workOf(call))
+    const cascades = write && (copies?.cascadesOf(write) ?? null)
     const mayCopy =
-      cascades !== null && call.transaction.batchedTable === null && mayBePrivate(workOf(call), write.table)
+      cascades !== null &&
+      call.transaction.batchedTable === null &&
+      mayBePrivate(workOf(call), must(write, 'write').table)
     const attempt = { route: 'query write', error, mayBePrivate: mayCopy } as const
     const route = chooseRoute({ kind: 'query', plan }, routingStateOf(call), attempt)
     // Two such statements would deadlock if both kept their shared locks on the table.
-    if (route !== 'private table' || cascades === null || !(yield* mark.restore())) throw thrown
-    return yield* runOnCopy(deps, call, write.table, cascades, error)
+    if (typeof route !== 'string' || !(yield* mark.restore())) throw thrown
+    if (route === 'large statement') return yield* runInBatches(deps, call, query, error)
+    return yield* runOnCopy(deps, call, must(write, 'write').table, cascades ?? [], error)
   }
 }
 
@@ -137,8 +134,11 @@ function prefersCopy(call: TransactionCall, { plan: { write, uses } }: PreparedQ
   if (write === null || !writesOnce(uses) || uses.volatileRoutines || call.transaction.batchedTable !== null)
     return false
   // L13: with layers, only a load gains from a private table.
-  if (allowsLayers(call)) return write.verb === 'insert' && isCopyCheap(workOf(call), write.table)
-  return cascadesOf(call.definitions, write) !== null && isCopyCheap(workOf(call), write.table)
+  const copies = copiesOf(workOf(call))
+  return (
+    (copies === null ? write.verb === 'insert' : copies.cascadesOf(write) !== null) &&
+    isCopyCheap(workOf(call), write.table)
+  )
 }
 
 /** Polls and writes with triggers or policies are frequent and small, so they avoid a command for table locks. */
@@ -192,7 +192,7 @@ function* runOnCopy(
   const query = planAsQuery(deps, call)
   // While it waited for the lock, another table may have taken the name, or a new key may have closed a cycle.
   const write = must(query.prepared.plan.write, 'write')
-  if (write.table.oid !== table.oid || (!hasLayers && cascadesOf(call.definitions, write) === null))
+  if (write.table.oid !== table.oid || copiesOf(workOf(call))?.cascadesOf(write) === null)
     throw new Restart('schema')
   return yield* lockAndExecute(deps, call, query, hasLayers ? 'batches' : 'copy')
 }
@@ -234,8 +234,8 @@ function* execute(
     const store = new TransactionWriter(call, frame.context, query, copy)
     store.returnsRows = write === null || prepared.plan.columns.length > 0 || writtenRelations(uses) > 1
     if (store.mayBatch) store.noteSnapshot(locked)
-    if (mode === 'batches') store.beginLarge([])
-    if (mode === 'escalated') store.beginLarge(operationsOf(must(write, 'write')))
+    if (mode !== 'normal' && mode !== 'late locks')
+      store.beginLarge(mode === 'escalated' ? operationsOf(must(write, 'write')) : [])
     writer = new TriggerWriter(call, store, uses)
     writer.prefersCopy = () => prefersCopy(call, prepared)
     if (mode === 'late locks')

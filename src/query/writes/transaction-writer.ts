@@ -59,6 +59,12 @@ import { StatementRuns } from './statement-runs.ts'
 
 const NO_INPUTS = { values: [], rows: [], keys: [], found: null }
 
+/**
+ * How a statement runs that is large from its first row on. It writes in batches, and with 'escalated' it locks its
+ * table instead of the rows (L2). With 'copy', that table is private, and no layer is allowed (L15).
+ */
+export type LargeMode = 'batches' | 'escalated' | 'copy'
+
 /** A row as it is, and as a write would leave it. */
 interface RowVersions {
   readonly before: Tuple | null
@@ -121,7 +127,6 @@ export class TransactionWriter {
     this.#call = call
     this.#locker = new RowLocker(this.runs)
     this.#relations = call.control.statement.relations
-    if (copy !== null) this.beginLarge([])
   }
 
   get isOnCopy(): boolean {

@@ -25,8 +25,7 @@ import { thrownError } from '../../runtime/outcome.ts'
 import { NO_QUERY } from '../../runtime/query-requests.ts'
 import type { ReadDeps } from '../../scans/reads.ts'
 import { inTransaction } from '../../write-sets/in-transaction.ts'
-import { allowsLayers } from '../../write-sets/private-tables.ts'
-import { TransactionWriter } from '../transaction-writer.ts'
+import { type LargeMode, TransactionWriter } from '../transaction-writer.ts'
 import { triggerWaiter } from './trigger-waiter.ts'
 import { TriggerWriter } from './trigger-writer.ts'
 
@@ -53,21 +52,20 @@ export class PlannedWrite {
   readonly #operation: RowOperation
   #isOneByOne = false
 
-  /** With `isLarge`, private tables must be staged. Where no layer is allowed, the table must be one of them (P23). */
+  /** With a `mode`, private tables must be staged. */
   constructor(
     call: TransactionCall,
     waiter: Waiter,
     table: TableDefinition,
     template: WriteTemplate,
-    isLarge = false,
+    mode?: LargeMode,
   ) {
     const store = new TransactionWriter(
       call,
       waiter.frame.context,
       NO_QUERY,
-      isLarge && !allowsLayers(call) ? table.id : null,
+      mode === 'copy' ? table.id : null,
     )
-    if (isLarge && store.mayBatch) store.beginLarge([])
     const plan = compiledTemplate(template)
     const conflict =
       plan.kind === 'insert' && plan.conflict ? { arbiter: plan.conflict.arbiter, update: null } : null
@@ -81,16 +79,12 @@ export class PlannedWrite {
       forms: formsOf(plan).map(cellsOf),
       conflict,
     }
+    if (mode !== undefined) store.beginLarge(mode === 'escalated' ? [this.#operation] : [])
   }
 
   *begin(): Pauses {
     yield* this.#writer.store.lockTable(this.#operation.table)
     this.#isOneByOne = yield* this.#writer.beginWrite(this.#operation, this.#waiter)
-  }
-
-  /** L2: it has too many rows to lock. */
-  escalateLater(): void {
-    this.#writer.store.escalateLater(this.#operation)
   }
 
   *write(inputs: WriteInputs): Pauses {
@@ -125,7 +119,11 @@ export class PlannedWrite {
       if (!this.#waiter.slice.shouldContinue()) yield 'again'
       rows.push({ ...this.#evaluate(form, NO_ROW, values), position })
     }
-    for (const part of this.#partsOf(rows)) yield* this.#writer.insert(this.#operation, part)
+    for (const part of this.#partsOf(rows)) {
+      this.#writer.current = part
+      yield* this.#writer.insert(this.#operation, part)
+    }
+    this.#writer.current = []
   }
 
   *#change({ keys, values }: WriteInputs): Pauses {
