@@ -534,6 +534,10 @@ export const limits = {
   sqlLayerCost: 250_000_000, // L4
   /** Size at which a block of a layer ends. The store reads such a value without a worker thread. */
   sqlLayerBlockBytes: 8 * 1024, // L5
+  /** Blocks of a layer that one command merges, which takes about 5 ms. */
+  sqlMergeBlocks: 16, // L9
+  /** Merged blocks of a layer after which their disk space is freed, without waiting for a compaction. */
+  sqlFreedBlocks: 4_096, // L12
   /** Estimated CPU cost of the expensive SQL writes that a node sends at once. A larger one is sent alone. */
   sqlWritesInFlightCost: 100_000_000, // Q21
   /**

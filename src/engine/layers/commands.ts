@@ -4,6 +4,7 @@ import { must } from '../../lib/assert.ts'
 import { type ByteString, copyRange, fromByteString, toByteString } from '../../lib/bytes.ts'
 import { RecordBlockCursor } from '../../lib/record-block.ts'
 import { LAYERS_LEVEL } from '../../protocol/cluster-versions.ts'
+import { limits } from '../../protocol/limits.ts'
 import { OK_REPLY } from '../../protocol/reply.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { tableAt } from '../../sql/rows/storage-keys.ts'
@@ -17,8 +18,8 @@ import { blockKey, blocksOf, finalBlock, MESSAGE_KEYS } from './layer-format.ts'
 import { mergeMessages } from './layer-messages.ts'
 import type { CommittedLayer } from './layers.ts'
 
-/** A step of the merge takes about 5 ms. It ends after this many blocks, or after one that is much larger. */
-const [STEP_BLOCKS, LARGE_BLOCK_BYTES] = [16, 64 * 1024]
+/** A step of the merge ends early after a block of this size. */
+const LARGE_BLOCK_BYTES = 64 * 1024
 
 /** L5: the arguments after the layer's id are the last key of a block, the block, and so on. */
 const stageLayer = internalCommand(86, 'internal|stagelayer', {
@@ -59,7 +60,7 @@ export function mergeCommand({ id }: CommittedLayer): { readonly code: number; r
 function mergeStep(context: CommandContext, layer: CommittedLayer): void {
   const { rows, tables, layers, lockTable } = context
   const { from, to } = blocksOf(layer.id)
-  const found = rows.range(layer.cursor, to, STEP_BLOCKS, LARGE_BLOCK_BYTES)
+  const found = rows.range(layer.cursor, to, limits.sqlMergeBlocks, LARGE_BLOCK_BYTES)
   const merged: Buffer[] = []
   let { cursor, mergedBlocks } = layer
   for (const { key, value } of found) {
@@ -77,6 +78,10 @@ function mergeStep(context: CommandContext, layer: CommittedLayer): void {
   rows.putAtCommit(storing(merged))
   for (const { length } of merged) rows.wrote(length)
   const rest = found.length > 0 && mergedBlocks < layer.blocks ? [{ ...layer, cursor, mergedBlocks }] : []
+  // L12: the next flush deletes the SSTables that a range tombstone covers. Otherwise the layer would need room twice.
+  const parts = (blocks: number): number => Math.floor(blocks / limits.sqlFreedBlocks)
+  if (parts(mergedBlocks) > (rest.length > 0 ? parts(layer.mergedBlocks) : 0))
+    rows.dropRange({ from, to: cursor })
   layers.setMerging(layers.merging.flatMap((each) => (each === layer ? rest : each)))
   if (rest.length === 0)
     lockTable.end([must(lockTable.holder(LAYERS_SESSION, layer.firstSeq), 'holder of a layer')])
