@@ -18,6 +18,7 @@ import type { InsertedRow } from '../../sql/write-format/write-plan.ts'
 import { type ComputedRows, evaluateAll } from '../../sql/write-plan/prepared-write.ts'
 import type { StatementCall } from '../call.ts'
 import { runSelect } from '../reads/select.ts'
+import { allowsLayers } from '../write-sets/private-tables.ts'
 import type { FoundInputs, InputFinder, WriteDeps } from './statement-part.ts'
 
 /** The statement fails if the source table changes during each of this many attempts. */
@@ -64,7 +65,9 @@ function* selectRows({ deps, call: given, computed, context, limit }: InsertSele
     new SqlFailure('TOO_MANY_BYTES', [`${bytes}`, `${limits.sqlChangedBytes}`])
   const add: RowSink['add'] = (row) => {
     if (count === counted) throw tooManyRows(limit, `more than ${counted}`)
-    if (isLargeCommit(limit, count + 1) && bytes > limits.sqlChangedBytes) throw tooManyBytes()
+    // L2: a few thousand wide rows would otherwise exhaust the query's memory before the batches take over.
+    if (bytes > limits.sqlChangedBytes && (isLargeCommit(limit, count + 1) || allowsLayers(given)))
+      throw tooManyBytes()
     if (++count > limits[limit]) return 0
     const values = evaluateAll(computed.columns, { values: row, context })
     rows.push({ form: 0, values })

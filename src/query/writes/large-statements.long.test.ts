@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { extendedTest } from '../../testing/extended.ts'
 import { lowerLimits } from '../../testing/node-sim/transactions/row-limit.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 
@@ -208,3 +209,13 @@ for (const [name, [setup, sql, state]] of Object.entries(CASES)) {
     assert.deepEqual(again.toSpliced(1, 1), expected)
   })
 }
+
+extendedTest('L2: a few thousand inserted rows may be larger than the memory of a query', async () => {
+  const session = new LocalSession()
+  const insert = "INSERT INTO t SELECT n, repeat('x', 16384) FROM generate_series(1, 4500) n"
+  assert.equal(typeof (await run(session, 'CREATE TABLE t (id int PRIMARY KEY, v text)', insert)), 'object')
+  assert.deepEqual(
+    await run(session, 'SELECT count(id) FROM t'),
+    await run(session, 'SELECT count(*) FROM generate_series(1, 4500)'),
+  )
+})
