@@ -8,6 +8,7 @@ import { workOf } from '../../engine/write-plans/backfill.ts'
 import { must } from '../../lib/assert.ts'
 import { EstimateBasis } from '../../sql/planner/estimate-basis.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
+import { lowerLayerLimits, seedUsesLayers } from '../node-sim/layers/low-limits.ts'
 import type { Machine } from '../node-sim/machine.ts'
 import { SmallCluster } from '../node-sim/small-cluster.ts'
 import { lowerRowLimit } from '../node-sim/transactions/row-limit.ts'
@@ -69,6 +70,7 @@ export function runMigrationSeed(
     gate.install(choices.pick([2, 5, 20])),
     // USER tables have no large transactions.
     choices.chance(75) && !features.includes('userTables') ? lowerRowLimit() : () => {},
+    theme === undefined && seedUsesLayers(seed) ? lowerLayerLimits(seed) : () => {},
     features.includes('gin') ? overstateRowEstimates() : () => {},
     features.includes('spilling') ? forceSpilling(choices.pick([400, 2_000])) : () => {},
   )

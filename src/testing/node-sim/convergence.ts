@@ -14,12 +14,14 @@ import { readAccounts } from './bank-client.ts'
 import { asValue, command, type ParsedReply } from './commands.ts'
 import type { SimRequest } from './connection.ts'
 import { replicaName } from './invariants.ts'
+import { checkNoBlocks, hasLayer } from './layers/observer.ts'
 import type { Machine } from './machine.ts'
 import { hasNoPendingChange } from './migrator.ts'
 import { holdersOf } from './placement-checker.ts'
 import { RETRY_TIMEOUT_MS, retryUntilAnswered } from './retry-until-answered.ts'
 import { misplacedOn, storeOf } from './shard-helpers.ts'
 import type { NodeSimulation } from './simulation.ts'
+import { finalRows } from './transactions/workload.ts'
 import { readRowsOf } from './user-admin-client.ts'
 import { check } from './violation.ts'
 
@@ -88,6 +90,7 @@ export class Convergence {
     this.#checkBankTotals()
     this.#checkUserRows()
     this.#checkMigrations()
+    this.#checkLayers()
     for (let group = 0; group <= params.shards; group++) this.#awaitEqualState(group)
     this.#await(EQUAL_MS, 'old log segments are retired', () => this.#simulation.logBound.holds)
     this.#await(RECEIVED_MS, 'what was received of snapshots and not installed is gone', () =>
@@ -228,6 +231,15 @@ export class Convergence {
     for (const machine of this.#members()) migrations.checkOutcomes(machine)
   }
 
+  /** L6, L9: every layer is merged or dropped, and has left its tables consistent. */
+  #checkLayers(): void {
+    const haveEnded = (): boolean => this.#members().every(({ node }) => node !== null && !hasLayer(node))
+    this.#poll(EQUAL_MS, () => 'all layers end', haveEnded)
+    if (this.#simulation.layers.counts.layers === 0) return
+    const problems = finalRows(this.#simulation, must(this.#members()[0], 'member'), 'CHECK DATABASE')
+    check(problems.length === 0, () => `CHECK DATABASE finds ${problems.join('; ')}`)
+  }
+
   /** Every job must have been taken by a worker or be in a list, on every node. */
   #checkQueueJobs(): void {
     const { workers, workshop } = this.#simulation
@@ -291,6 +303,7 @@ export class Convergence {
           )
           check(rows === contents[0]?.rows, () => `${name} and ${contents[0]?.name} hold different records`)
         }
+        checkNoBlocks(contents[0]?.records ?? [])
         this.#simulation.transactions?.checkRecords(this.#members(), contents[0]?.records ?? [])
         this.#simulation.owners?.checkRecords(this.#members(), group, contents[0]?.records ?? [])
         const { faults, waiting } = checkCollections(contents[0]?.records ?? [])

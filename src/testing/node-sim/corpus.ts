@@ -35,7 +35,14 @@ export const CORPUS_SEEDS_FILE = new URL('../../../src/testing/node-sim/corpus-s
 
 const KiB = 1024
 const SLOW_READ_MS = 10
-const CLUSTER: Partial<NodeSimParams> = { ...NO_FAULTS, nodes: 3, faultyMs: 2_000, clients: 4, thinkMs: 20 }
+const CLUSTER: Partial<NodeSimParams> = {
+  ...NO_FAULTS,
+  usesLayers: false,
+  nodes: 3,
+  faultyMs: 2_000,
+  clients: 4,
+  thinkMs: 20,
+}
 /** Most reads need the disk. */
 const UNCACHED: Partial<NodeSimParams> = { memtableBytes: 8 * KiB, cacheBytes: 0, valueBytes: 2_000 }
 

@@ -16,6 +16,7 @@ import { command, type ParsedReply } from './commands.ts'
 import type { ExpectedState } from './expected-state.ts'
 import { exportRecordRanges } from './export-files.ts'
 import { Invariants, replicaName, shardInvariants } from './invariants.ts'
+import { ALL_BLOCKS } from './layers/committed-puts.ts'
 import { Machine } from './machine.ts'
 import type { NodeSimParams } from './params.ts'
 import { QuorumChecker } from './quorum-checker.ts'
@@ -157,6 +158,8 @@ export class DerivedCluster {
         const expected = initial && this.#written[group]?.at(index)
         // A restore forgets which rows have been exported.
         for (const dropped of exportRecordRanges(tables)) expected?.change({ dropped })
+        // L11: it also drops the layers that were being staged.
+        expected?.change({ dropped: ALL_BLOCKS })
         const difference = expected?.difference(rows.filter(({ key }) => key !== beginning)) ?? null
         check(difference === null, () => `${name}, which began behind entry ${initial?.index}, ${difference}`)
         const { faults } = checkCollections(rows)

@@ -4,6 +4,7 @@
  */
 
 import { ENGINE_LEVEL } from '../../engine/level.ts'
+import { LAYERS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { runClockHistory } from '../clock-sim/simulation.ts'
 import { injectBug, isRaftBug, type RaftBug } from '../core-sim/injected-bugs.ts'
 import { runMigrationSeed } from '../migration-sim/simulation.ts'
@@ -12,7 +13,16 @@ import type { InjectedBugCase } from './injected-bug-seeds.ts'
 import { injectNodeBug, type NodeBug } from './injected-bugs.ts'
 import { SHARD_SCHEDULES } from './injected-shard-cases.ts'
 import {
+  addIndexInPhase,
+  INSERTS,
+  mergeOnFullDisk,
+  purgeInPhase,
+  readThroughMerge,
+  restoreInPhase,
+} from './layers/scenarios.ts'
+import {
   BUSY_TELLERS,
+  LAYERED_WORKLOADS,
   MANY_SNAPSHOTS,
   NO_FAULTS,
   type NodeSimParams,
@@ -126,6 +136,10 @@ const EXPIRING: Partial<NodeSimParams> = {
   outageMs: 12_000,
   transactorThinkMs: 100,
 }
+
+const LAYERS: Partial<NodeSimParams> = { ...TRANSACTIONS, usesLayers: true, nodes: 1, faultyMs: 800 }
+const LIVE_LAYERS: Partial<NodeSimParams> = { ...QUIET, ...LAYERED_WORKLOADS.live, nodes: 1, faultyMs: 800 }
+const LOST_ROWS = /Lost update|lists have|Part of a load/
 
 const TRIGGERS: Partial<NodeSimParams> = {
   ...TRIGGER_WRITERS,
@@ -267,7 +281,7 @@ export const INJECTED_BUG_CASES: readonly InjectedBugCase[] = [
     { twoHolders: /an undetected deadlock/, planAlwaysRetried: /Livelock/ },
   ),
   ...inNodes(
-    { ...TRANSACTIONS, transactionMix: 'loads', nodes: 1, faultyMs: 300 },
+    { ...TRANSACTIONS, transactionMix: 'loads', nodes: 1, faultyMs: 300, engineLevel: LAYERS_LEVEL - 1 },
     {
       stagedRecordsKept: /belongs to no table/,
       lastStagingSkipped: /Lost update|Part of a load|lists have|wrong row count/,
@@ -288,6 +302,36 @@ export const INJECTED_BUG_CASES: readonly InjectedBugCase[] = [
     },
     { grantsByEffects: /clients finish/ },
   ),
+  ...inNodes(
+    { ...LAYERS, transactionMix: 'lists' },
+    {
+      writePassesMerge: LOST_ROWS,
+      pointReadIgnoresLayer: LOST_ROWS,
+      snapshotUsesNewestLayers: LOST_ROWS,
+      layerEndsWithHolder: LOST_ROWS,
+      blocksFreedEarly: /Lost update|lists have|CHECK DATABASE|disagree/,
+      savepointLosesSpilledRun: /lacks the reader's own|Lost update/,
+    },
+  ),
+  ...inNodes(
+    { ...LAYERS, transactionMix: 'families', transactors: 12 },
+    { unmergedChildrenMissed: /an orphan/ },
+  ),
+  ...inNodes(LIVE_LAYERS, {
+    liveStaysAttached: /A copy from|Row \d+ was/,
+    liveCatchesUpEarly: /A copy from|Row \d+ was/,
+  }),
+  ...inScenario(readThroughMerge, {
+    provisionalSeqShown: /The merge has changed the rows|precedes an earlier commit/,
+    seqReservedAtStaging: /precedes an earlier commit/,
+  }),
+  ...inScenario(() => addIndexInPhase('merging', 1), { jobReadsHalfMerged: /CHECK DATABASE/ }),
+  ...inScenario(() => purgeInPhase('staging', 0, INSERTS), { purgeDuringStagingMissed: /A purged user/ }),
+  ...inScenario(() => restoreInPhase('merging', 2, 4), { reshardingOmitsLayer: /part of the transaction/ }),
+  ...inScenario(() => mergeOnFullDisk(['n1'], 24), {
+    mergeRefusedOnFullDisk: /the layers to end/,
+    mergeExhaustsDisk: /the layers to end/,
+  }),
   ...SHARD_SCHEDULES.flatMap(([params, findings]) => inNodes(params, findings)),
   ...inNodes(TRIGGERS, {
     cascadeWithoutEpoch: UNAUDITED,
@@ -339,8 +383,20 @@ export const INJECTED_BUG_CASES: readonly InjectedBugCase[] = [
 ]
 
 function inNodes(params: Partial<NodeSimParams>, findings: Partial<Record<Bug, RegExp>>): InjectedBugCase[] {
-  const options = { params: { ...params, migrators: 0, leaseHolders: 0, callers: 0 } }
+  const options = { params: { usesLayers: false, ...params, migrators: 0, leaseHolders: 0, callers: 0 } }
   return casesOf((seed) => runNodeSeed(seed, options).violation, findings)
+}
+
+/** The scenario has no random faults, so every seed is the same. */
+function inScenario(scenario: () => void, findings: Partial<Record<Bug, RegExp>>): InjectedBugCase[] {
+  return casesOf(() => {
+    try {
+      scenario()
+      return null
+    } catch (error) {
+      return (error as Error).message
+    }
+  }, findings)
 }
 
 function inMigrations(

@@ -42,6 +42,7 @@ import { SimMount } from '../sim/mount.ts'
 import { backupBugs } from './injected-backup-bugs.ts'
 import { blockingBugs } from './injected-blocking-bugs.ts'
 import { collectionBugs } from './injected-collection-bugs.ts'
+import { layerBugs } from './injected-layer-bugs.ts'
 import { liveBugs } from './injected-live-bugs.ts'
 import { lockBugs } from './injected-lock-bugs.ts'
 import { shardBugs } from './injected-shard-bugs.ts'
@@ -207,6 +208,7 @@ const BUGS = {
   ...backupBugs,
   ...blockingBugs,
   ...lockBugs,
+  ...layerBugs,
   ...shardBugs,
   ...triggerBugs,
   ...migrationBugs,

@@ -7,12 +7,13 @@
 import { readBigEndian32 } from '../../lib/big-endian.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Node } from '../../node/node.ts'
+import { META_GROUP } from '../../protocol/shards.ts'
 import { readTombstone } from '../../sql/rows/changes.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { keySuffix, kindAt, kinds } from '../../sql/rows/storage-keys.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { Value } from '../../sql/types/value.ts'
-import { observePuts } from '../storage/observe-puts.ts'
+import { CommittedPuts } from './layers/committed-puts.ts'
 
 const NAME = 'live'
 /** The number of compared columns: those that the table always has. */
@@ -35,16 +36,17 @@ export class LiveOracle {
   readonly #tables = new Map<number, TableHistory>()
   /** The last `_seq` at the end of each entry. */
   readonly #ends = new Set<number>()
+  readonly #puts = new CommittedPuts()
   readonly counts = { liveWritten: 0, liveCompared: 0, liveChanges: 0, liveResumes: 0, liveTooOld: 0 }
 
   /** Records the writes of a process. Call it before the process applies anything. */
-  follow({ storage, engine }: Node): void {
+  follow(node: Node): void {
+    const { storage, engine } = node
     const { store } = storage
     const { tables } = engine
     const endEntry = store.endEntry.bind(store)
-    const executeWrite = engine.executeWrite.bind(engine)
     const stored = new StoredRow()
-    observePuts(store, (storageKey, value) => {
+    this.#puts.follow(node, META_GROUP, (storageKey, value) => {
       const table = tables.definitions.table('default', NAME)
       if (table === null || value === null || readBigEndian32(storageKey, 0) !== table.id) return
       const kind = kindAt(storageKey)
@@ -57,6 +59,7 @@ export class LiveOracle {
         this.#record(table, key, { seq: row.seq, row: [...columns, row.seq] })
       }
     })
+    const executeWrite = engine.executeWrite.bind(engine)
     // Reads run between the commands of an entry, so they can see a truncation before the entry ends.
     engine.executeWrite = (...write) => {
       const reply = executeWrite(...write)

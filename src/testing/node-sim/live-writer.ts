@@ -4,7 +4,7 @@ import type { Random } from '../../lib/random.ts'
 import { SQL_LEVEL } from '../../protocol/cluster-versions.ts'
 import { pick } from '../random-choice.ts'
 import type { LiveOracle } from './live-oracle.ts'
-import { askSql } from './sql-client.ts'
+import { askSql, writerFor } from './sql-client.ts'
 import { check } from './violation.ts'
 import { type ClientWorld, pickMachine, repeat } from './workload.ts'
 
@@ -19,6 +19,7 @@ const MANY = `${MANY_NEW} UPDATE SET n = live.n + 1`
 /** Errors that a valid statement may get. */
 const EXPECTED_ERRORS = [
   'DUPLICATE_KEY',
+  'UNIQUE_VIOLATION',
   'SEARCH_OVERTAKEN',
   'SCHEMA_CHANGES',
   'TABLE_NOT_FOUND',
@@ -47,7 +48,8 @@ export class LiveWriter {
     const ttlSeconds = this.#shared.params.liveTtlSeconds
     const text = ttlSeconds === 0 ? this.#statement() : this.#streamStatement(ttlSeconds)
     this.#pending++
-    askSql(machine, text, ({ error }) => {
+    const ask = ttlSeconds === 0 ? writerFor(this.#shared, this.#random, machine) : askSql
+    ask(machine, text, ({ error }) => {
       this.#pending--
       if (error === null) this.#truth.counts.liveWritten++
       const isKnown = error?.kind !== 'sql' || EXPECTED_ERRORS.includes(error.failure.code)

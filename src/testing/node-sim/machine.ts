@@ -348,7 +348,7 @@ export class Machine {
       blockCacheBytes: this.#blockCacheBytes,
       trailingLogBytes: params.trailingLogBytes,
       watchHistoryBytes: params.watchHistoryBytes,
-      lowSpaceBytes: LOW_SPACE_BYTES,
+      lowSpaceBytes: params.lowSpaceBytes ?? LOW_SPACE_BYTES,
       timing: { ...(this.#options.timing ?? DEFAULT_TIMING), departureMs: params.departureMs },
       confirmOutageUntil: this.confirmOutageUntil,
       coreLimits: { appendBytes: params.appendBytes },

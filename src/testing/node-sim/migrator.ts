@@ -9,7 +9,7 @@ import type { Random } from '../../lib/random.ts'
 import { ATOMIC_SCHEMA_LEVEL, SQL_LEVEL } from '../../protocol/cluster-versions.ts'
 import { liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
 import type { Machine } from './machine.ts'
-import { askSql } from './sql-client.ts'
+import { askSql, writerFor } from './sql-client.ts'
 import { check } from './violation.ts'
 import { type ClientWorld, pickMachine, repeat } from './workload.ts'
 
@@ -87,7 +87,8 @@ export class Migrator {
     if (kind === 0) return this.#migrate(machine, current)
     if (kind === 1) return this.#read(machine, current)
     const row = `(${random.below(IDS)}, ${random.below(VALUES)})`
-    askSql(
+    const ask = writerFor(this.#shared, random, machine)
+    ask(
       machine,
       `INSERT INTO migrated (id, n) VALUES ${row} ON CONFLICT (id) DO UPDATE SET n = excluded.n`,
       () => {},

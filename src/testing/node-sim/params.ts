@@ -57,6 +57,8 @@ export interface NodeSimParams {
   readonly memtableLogBytes: number
   readonly trailingLogBytes: number
   readonly cacheBytes: number
+  /** Default: LOW_SPACE_BYTES. */
+  readonly lowSpaceBytes?: number
 
   readonly latencyMs: number
   readonly syncMs: number
@@ -117,6 +119,8 @@ export interface NodeSimParams {
   /** The longest pause between the statements of such a client, ms. */
   readonly transactorThinkMs: number
   readonly transactionMix: keyof typeof TRANSACTION_MIXES
+  /** Small transactions commit through layers (layers/low-limits.ts). It depends on the seed's number. */
+  readonly usesLayers: boolean
   /** How long one machine is cut off or paused, once in the run; 0 = never. Lock leases expire after 10 s (P18). */
   readonly outageMs: number
 
@@ -208,8 +212,10 @@ export function drawNodeParams(random: Random, given: Partial<NodeSimParams> = {
   if (params.movesReplicas) return { ...params, ...drawForPlacement(random, params), ...given }
   if (params.owners > 0) return { ...params, ...drawForOwners(random, params), ...given }
   if (params.triggerWriters > 0) return { ...params, ...drawForTriggers(random, params), ...given }
+  const hasLayers = params.usesLayers && params.tellers + params.mirrors + params.migrators > 0
+  const paced = hasLayers ? { ...params, ...withGentlerFaults(params, 4), ...given } : params
   // The backup checks assume that all table rows are bank accounts.
-  return params.backupMs > 0 ? { ...params, mirrors: 0, people: 0, migrators: 0, ...given } : params
+  return params.backupMs > 0 ? { ...paced, mirrors: 0, people: 0, migrators: 0, ...given } : paced
 }
 
 function drawAll(random: Random): NodeSimParams {
@@ -261,6 +267,7 @@ function drawAll(random: Random): NodeSimParams {
     triggerMix: 'all',
     transactorThinkMs: 0,
     transactionMix: 'all',
+    usesLayers: false,
     outageMs: 0,
     ...{ shards: 0, replicas: DEFAULT_REPLICAS, groupStallMs: 0, laggingGroup: null, relayFaultRate: 0 },
     ...{ domains: 0, movesReplicas: false, placementMs: 0, departureMs: DEPARTURE_MS },
@@ -305,17 +312,22 @@ function drawFurther(random: Random): Pick<NodeSimParams, keyof typeof WITHOUT_F
   }
 }
 
+/** A transaction needs many round trips, and the process of its connection must outlive it. */
+function withGentlerFaults(drawn: NodeSimParams, rarity: number): Partial<NodeSimParams> {
+  return {
+    ...Object.fromEntries(DISRUPTIONS.map((kind) => [kind, drawn[kind] * rarity])),
+    linkDelayMs: drawn.linkDelayMs / 10,
+    linkBytesPerMs: drawn.linkBytesPerMs * 10,
+  }
+}
+
 /** One key-value client remains, whose writes make lagging nodes need snapshots. */
 function drawForTransactions(random: Random, drawn: NodeSimParams): Partial<NodeSimParams> {
   const { between, pick } = drawing(random)
   const outageMs = pick(0, 0, between(1_000, 4_500), between(5_000, 9_000), between(11_000, 13_000))
   const mixes = Object.keys(TRANSACTION_MIXES) as NodeSimParams['transactionMix'][]
-  // A transaction needs many round trips, and the process of its connection must outlive it.
-  const rarer = DISRUPTIONS.map((kind) => [kind, drawn[kind] * (outageMs > 5_000 ? 8 : 4)])
   return {
-    ...Object.fromEntries(rarer),
-    linkDelayMs: drawn.linkDelayMs / 10,
-    linkBytesPerMs: drawn.linkBytesPerMs * 10,
+    ...withGentlerFaults(drawn, outageMs > 5_000 ? 8 : 4),
     ...WITHOUT_OTHER_CLIENTS,
     backupMs: 0,
     ...(random.below(3) === 0 && outageMs <= 5_000 ? MANY_SNAPSHOTS : {}),
@@ -450,3 +462,20 @@ export const TRANSACTORS: Partial<NodeSimParams> = { transactors: 6 }
 
 /** Selects the trigger workload, on zero to two shards. */
 export const TRIGGER_WRITERS: Partial<NodeSimParams> = { triggerWriters: 5 }
+
+const LAYERED_CLIENTS = { ...WITHOUT_OTHER_CLIENTS, clients: 1, usesLayers: true }
+
+/** The workloads whose transactions can commit through layers, each with such limits. */
+export const LAYERED_WORKLOADS = {
+  bank: { ...LAYERED_CLIENTS, tellers: 3, thinkMs: 30 },
+  live: { ...LAYERED_CLIENTS, mirrors: 4, liveTtlSeconds: 0, migrators: 1, backupMs: 0 },
+  transactions: { ...TRANSACTORS, usesLayers: true },
+  owners: { ...OWNERS, usesLayers: true, warmsUp: true, transactorThinkMs: 60 },
+  triggers: { ...TRIGGER_WRITERS, usesLayers: true },
+} as const satisfies Record<string, Partial<NodeSimParams>>
+
+/** Consecutive seeds take turns through those workloads. */
+export function layeredWorkloadOf(seed: number): Partial<NodeSimParams> {
+  const workloads = Object.values(LAYERED_WORKLOADS)
+  return workloads[seed % workloads.length] ?? {}
+}

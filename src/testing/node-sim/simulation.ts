@@ -6,7 +6,7 @@
 import { AssertionError, must } from '../../lib/assert.ts'
 import { isBug } from '../../lib/coded-error.ts'
 import { type Random, SeededRandom } from '../../lib/random.ts'
-import { FIRST_LEVEL } from '../../protocol/cluster-versions.ts'
+import { FIRST_LEVEL, LAYERS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { SimNetwork } from '../sim/network.ts'
 import { SimWorld } from '../sim/world.ts'
 import { BackupWorkload } from './backup-workload.ts'
@@ -20,6 +20,8 @@ import { FunctionClient } from './function-client.ts'
 import { IdempotentWriter } from './idempotent-writer.ts'
 import { Invariants, shardInvariants } from './invariants.ts'
 import { KeyValueClient } from './key-value-client.ts'
+import { lowerLayerLimits, seedUsesLayers } from './layers/low-limits.ts'
+import { LayerObserver } from './layers/observer.ts'
 import { LeaseHolder, LeaseOracle } from './lease-holder.ts'
 import { LiveClient } from './live-client.ts'
 import { LiveOracle } from './live-oracle.ts'
@@ -52,7 +54,7 @@ import { WriteOracle } from './write-oracle.ts'
 
 export interface NodeSimOptions {
   /** Overrides of what the seed draws. */
-  readonly params?: Partial<NodeSimParams>
+  readonly params?: Partial<NodeSimParams> | ((seed: number) => Partial<NodeSimParams>)
   /** Report the last events even if there is no violation. */
   readonly trace?: boolean
 }
@@ -95,6 +97,7 @@ class NodeSimulation {
   readonly invariants: Invariants
   readonly shardInvariants: readonly Invariants[]
   readonly placement = new PlacementChecker()
+  readonly layers = new LayerObserver()
   readonly logBound = new LogBound()
   readonly membership: MembershipChanges
   readonly clients: KeyValueClient[] = []
@@ -144,7 +147,7 @@ class NodeSimulation {
   constructor(seed: number, options: NodeSimOptions) {
     this.world = new SimWorld(seed, { traceEvents: REPORT_LINES })
     const { world } = this
-    this.params = drawNodeParams(world.random.fork('params'), options.params)
+    this.params = drawNodeParams(world.random.fork('params'), givenParams(seed, options))
     const { latencyMs, resetRate, nodes, shards } = this.params
     this.network = new SimNetwork(world, { link: { latencyMs, jitterMs: latencyMs } })
     this.network.resetRate = resetRate
@@ -296,6 +299,7 @@ class NodeSimulation {
       onNode: (node) => {
         eachGroup(node, (group) => {
           this.writtenRows[group.id]?.follow(node, name, group.id)
+          this.layers.follow(node, group.id)
           this.owners?.follow(node, name, group.id)
           this.triggers?.oracle.follow(node, group.id)
           this.faults.disturbRelay(machine, group)
@@ -335,6 +339,7 @@ export function runNodeSeed(seed: number, options: NodeSimOptions = {}): NodeSim
   const { transactionMix, nodes } = simulation.params
   const lower = transactionMix === 'loads' && nodes > 1 && seed % 2 === 1 ? lowerLockLimits : lowerRowLimit
   const restoreLimit = TRANSACTION_MIXES[transactionMix].loads > 0 ? lower() : null
+  const restoreLayerLimits = simulation.params.usesLayers ? lowerLayerLimits(seed) : null
   let violation: string | null = null
   try {
     simulation.run()
@@ -342,6 +347,7 @@ export function runNodeSeed(seed: number, options: NodeSimOptions = {}): NodeSim
     if (!(error instanceof Violation) && !(error instanceof AssertionError) && !isBug(error)) throw error
     violation = (error as Error).stack ?? String(error)
   } finally {
+    restoreLayerLimits?.()
     restoreLimit?.()
   }
   return {
@@ -369,6 +375,7 @@ export function runNodeSeed(seed: number, options: NodeSimOptions = {}): NodeSim
       ...simulation.scriptShelf.counts,
       librariesLoaded: sumOf(simulation.callers, ({ counts }) => counts.librariesLoaded),
       functionsCalled: sumOf(simulation.callers, ({ counts }) => counts.functionsCalled),
+      ...simulation.layers.counts,
       ...simulation.bank.counts,
       ...simulation.migrations.counts,
       ...(simulation.params.mirrors === 0 ? {} : simulation.liveTruth.counts),
@@ -390,6 +397,17 @@ export function runNodeSeed(seed: number, options: NodeSimOptions = {}): NodeSim
     },
     violation,
     lines: violation === null && options.trace !== true ? [] : trace(simulation),
+  }
+}
+
+/** L15: some seeds with transactions stay below the cluster version of layers, where large ones copy their tables. */
+function givenParams(seed: number, { params: given = {} }: NodeSimOptions): Partial<NodeSimParams> {
+  const params = typeof given === 'function' ? given(seed) : given
+  const copiesTables = Boolean(params.transactors) && params.usesLayers === undefined && seed % 4 === 2
+  return {
+    usesLayers: seedUsesLayers(seed),
+    ...(copiesTables && { engineLevel: LAYERS_LEVEL - 1 }),
+    ...params,
   }
 }
 

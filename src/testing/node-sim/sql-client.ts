@@ -2,12 +2,15 @@
 import type { ExecuteOptions } from '../../api/execute.ts'
 import type { SqlRunResult, StatementResult } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
+import type { Random } from '../../lib/random.ts'
 import type { Node } from '../../node/node.ts'
+import { LAYERS_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { KvIdempotency } from '../../protocol/kv.ts'
 import type { Dialect } from '../../sql/environment.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { Machine } from './machine.ts'
 import { optionsOf, type SmallCluster } from './small-cluster.ts'
+import type { ClientWorld } from './workload.ts'
 
 const TIMEOUT_MS = 10_000
 
@@ -49,11 +52,32 @@ export function runSqlAtOnce(
 export type SqlCallback = (answer: SqlRunResult, rows: Value[][]) => void
 
 /** Runs the statements as root in an event of the machine, if it still has a node by then. */
-export function askSql(machine: Machine, text: string, done: SqlCallback): void {
+export function askSql(
+  machine: Machine,
+  text: string,
+  done: SqlCallback,
+  dialect: Dialect = 'classic',
+): void {
   machine.sim.process.schedule(0, 'statement', () => {
     const { node } = machine
-    if (node !== null) startSql(node, 'default', text, optionsOf(machine, node, TIMEOUT_MS), done)
+    if (node !== null) startSql(node, 'default', text, optionsOf(machine, node, TIMEOUT_MS), done, dialect)
   })
+}
+
+/** Like askSql(), but in a transaction that may commit through a layer. SET keeps it from being one command. */
+export function askInTransaction(machine: Machine, text: string, done: SqlCallback): void {
+  const block = text.startsWith('BEGIN;') ? text : `BEGIN; ${text}; COMMIT`
+  askSql(machine, block.replace(/COMMIT$/, 'SET CONSTRAINTS ALL IMMEDIATE; COMMIT'), done, 'postgres')
+}
+
+/** How a workload sends a write. In a seed with layers, most are transactions. */
+export function writerFor(
+  { params }: ClientWorld,
+  random: Random,
+  { node }: Machine,
+): typeof askInTransaction {
+  const hasLayers = params.usesLayers && (node?.engine.engineLevel ?? 0) >= LAYERS_LEVEL
+  return hasLayers && random.below(4) > 0 ? askInTransaction : askSql
 }
 
 /** Must be called within an event of the node. */

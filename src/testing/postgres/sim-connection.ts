@@ -20,7 +20,7 @@ export class SimSqlConnection {
   readonly #cluster: SmallCluster
   readonly #machine: Machine
 
-  constructor(cluster: SmallCluster, machine: Machine, database = DEFAULT_DATABASE) {
+  constructor(cluster: SmallCluster, machine: Machine, database = DEFAULT_DATABASE, principal = ROOT) {
     this.#cluster = cluster
     this.#machine = machine
     const terminate = (reason: string): void => {
@@ -29,8 +29,9 @@ export class SimSqlConnection {
       this.connection.close()
     }
     this.connection = cluster.ask(machine, (node, answer) =>
-      node.sql.connect({ ...connectionOptions(node.openSession(), ROOT), database, terminate }, (opened) =>
-        answer(must(opened, 'connection')),
+      node.sql.connect(
+        { ...connectionOptions(node.openSession(), principal), database, terminate },
+        (opened) => answer(must(opened, 'connection')),
       ),
     )
   }

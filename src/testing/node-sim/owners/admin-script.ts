@@ -47,7 +47,7 @@ export class OwnerAdmins {
     // A repeated DROP USER usually finds nothing to do, and must wait all the same (M9).
     for (const name of this.#dropping) yield* this.#dropUser(connection, name)
     for (const name of this.#dropped) {
-      yield* this.#change(connection, classic(creationOf(name)))
+      yield* this.#change(connection, classic(creationOf(name, this.#deps.shared)))
       this.#dropped.delete(name)
     }
     const action = pick<AdminAction>(random, OWNER_MIXES[shared.params.ownerMix].admins)

@@ -11,8 +11,7 @@ import { groupOfOwner, META_GROUP } from '../../../protocol/shards.ts'
 import { StoredRow } from '../../../sql/rows/row-codec.ts'
 import { kindAt, kinds, ownerAt, tableAt } from '../../../sql/rows/storage-keys.ts'
 import type { TableDefinition } from '../../../sql/schema/definition.ts'
-import { observePuts } from '../../storage/observe-puts.ts'
-import { storeOf } from '../shard-helpers.ts'
+import { CommittedPuts } from '../layers/committed-puts.ts'
 import type { TransactionAttempt } from '../transactions/oracle.ts'
 import { check } from '../violation.ts'
 
@@ -66,6 +65,7 @@ export class OwnerOracle {
   readonly #histories = new Map<string, OwnerHistory>()
   /** The row that got each generated id. */
   readonly #generated = new Map<string, ByteString>()
+  readonly #puts = new CommittedPuts()
   /** By group. */
   readonly #revisions: number[] = []
   /** The entry of the meta group that delivered each notification, in the order of delivery. */
@@ -82,9 +82,9 @@ export class OwnerOracle {
   /** Call it before the process applies anything. */
   follow(node: Node, name: string, group: number): void {
     const engine = must(node.engines[group], 'engine')
-    const executeWrite = engine.executeWrite.bind(engine)
     let puts: [ByteString, Buffer | null][] = []
-    observePuts(storeOf(node, group), (key, value) => puts.push([key, value]))
+    this.#puts.follow(node, group, (key, value) => puts.push([key, value]))
+    const executeWrite = engine.executeWrite.bind(engine)
     engine.executeWrite = (...write) => {
       puts = []
       const before = notesIn(engine)
@@ -129,7 +129,7 @@ export class OwnerOracle {
   }
 
   /** At the end: every answer was true, and `topic` and the notifications are those of the applied writes. */
-  verify(topic: readonly number[]): void {
+  verify(topic: readonly number[], hasLayers: boolean): void {
     const times = new Map<TransactionAttempt, number | undefined>()
     for (const [token, { attempt, isOptional }] of this.writes.entries()) {
       const time = this.#applied.get(token)?.time
@@ -144,19 +144,25 @@ export class OwnerOracle {
     }
     const owned = [...this.#applied].flatMap(([token, { owner }]) => (owner === '' ? [] : token))
     const notifying = owned.filter((token) => this.writes[token]?.attempt.notifications.includes(`${token}`))
-    this.#checkDelivery('Topic message', topic, owned)
-    this.#checkDelivery('Notification', [...this.#notified.keys()], notifying)
+    this.#checkDelivery('Topic message', topic, owned, hasLayers)
+    this.#checkDelivery('Notification', [...this.#notified.keys()], notifying, false)
   }
 
-  /** M13: each item arrives once, and in the order of its group. */
-  #checkDelivery(what: string, found: readonly number[], expected: readonly number[]): void {
+  /** M13: each item arrives once, and in the order of its group. L10: layers keep only the order of each owner. */
+  #checkDelivery(
+    what: string,
+    found: readonly number[],
+    expected: readonly number[],
+    isByOwner: boolean,
+  ): void {
     const missing = new Set(expected)
-    const times: number[] = []
+    const times = new Map<string | number, number>()
     for (const token of found) {
       check(missing.delete(token), () => `${what} ${token} is repeated, or was never committed`)
-      const { group, time } = must(this.#applied.get(token), 'write')
-      check(time >= (times[group] ?? 0), () => `${what} ${token} is out of order`)
-      times[group] = time
+      const { group, owner, time } = must(this.#applied.get(token), 'write')
+      const sender = isByOwner ? owner : group
+      check(time >= (times.get(sender) ?? 0), () => `${what} ${token} is out of order`)
+      times.set(sender, time)
     }
     check(missing.size === 0, () => `${what} ${[...missing]} is lost`)
   }

@@ -1,7 +1,7 @@
 /** Setup of the owner workload: its tables, topic and accounts. Concurrent requests take fewer entries. */
 import { askSql } from '../sql-client.ts'
 import { PASSWORD } from '../user-oracle.ts'
-import { pickMachine, repeat } from '../workload.ts'
+import { type ClientWorld, pickMachine, repeat } from '../workload.ts'
 import type { OwnerScriptDeps } from './owner-script.ts'
 
 const POLL_MS = 20
@@ -18,13 +18,17 @@ const SCHEMA = [
   ),
 ]
 
-export function creationOf(name: string): string {
-  return `CREATE USER IF NOT EXISTS ${name} PASSWORD '${PASSWORD}' ROLE user`
+/** The transactions of the role `user` cannot use layers. */
+export function creationOf(name: string, { params }: ClientWorld): string {
+  return `CREATE USER IF NOT EXISTS ${name} PASSWORD '${PASSWORD}' ROLE ${params.usesLayers ? 'service' : 'user'}`
 }
 
 /** Repeats each request until it has succeeded. */
 export function setUp({ shared, random, names, attempts }: OwnerScriptDeps): void {
-  const left = new Set([`BEGIN; ${SCHEMA.join('; ')}; COMMIT`, ...names.map(creationOf)])
+  const left = new Set([
+    `BEGIN; ${SCHEMA.join('; ')}; COMMIT`,
+    ...names.map((name) => creationOf(name, shared)),
+  ])
   let dueMs = 0
   const send = (): void => {
     const machine = pickMachine(shared, random)

@@ -97,7 +97,8 @@ export class OwnerWorkload {
       const problems = rowsOf('CHECK DATABASE')
       check(problems.length === 0, () => `CHECK DATABASE finds ${problems.join('; ')}`)
       const messages = rowsOf('CONSUME FROM feed FROM EARLIEST LIMIT 10000')
-      this.#oracle.verify(messages.map(([, , , , payload]) => JSON.parse(String(payload)).token))
+      const tokens = messages.map(([, , , , payload]) => JSON.parse(String(payload)).token)
+      this.#oracle.verify(tokens, this.#simulation.params.usesLayers)
     }
     this.#catalog.verify()
   }

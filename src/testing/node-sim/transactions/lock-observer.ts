@@ -5,7 +5,9 @@ import { LOCK_KINDS, OVERDRAFT_LOCK } from '../../../engine/locks/lock-request.t
 import type { LocksView } from '../../../engine/locks/lock-view.ts'
 import type { Node } from '../../../node/node.ts'
 import { limits } from '../../../protocol/limits.ts'
+import { META_GROUP } from '../../../protocol/shards.ts'
 import { checkLockTable } from '../../engine/lock-table-driver.ts'
+import { CommittedPuts } from '../layers/committed-puts.ts'
 import { check, Violation } from '../violation.ts'
 import type { TransactionOracle } from './oracle.ts'
 
@@ -22,6 +24,9 @@ const LOCK_CODES: ReadonlySet<number> = new Set(Object.values(lockCommands).map(
 export class LockObserver {
   /** By token, for the writes that no node has applied. */
   readonly beliefs = new Map<string, LockBelief>()
+  /** The tokens that were in a command. L5: the command that commits them need not have them. */
+  readonly #sent = new Set<string>()
+  readonly #puts = new CommittedPuts()
   readonly #oracle: TransactionOracle
 
   constructor(oracle: TransactionOracle) {
@@ -29,7 +34,10 @@ export class LockObserver {
   }
 
   /** Call it before the process applies anything. The counts include every replica. */
-  follow({ engine }: Node, name: string): void {
+  follow(node: Node, name: string): void {
+    const { engine } = node
+    let written: Buffer[] = []
+    this.#puts.follow(node, META_GROUP, (_key, value) => value !== null && written.push(value))
     const executeWrite = engine.executeWrite.bind(engine)
     const load = engine.load.bind(engine)
     engine.executeWrite = (command, ...rest) => {
@@ -39,12 +47,15 @@ export class LockObserver {
       const { holders } = locks.stats
       const changes = changesOf(tables)
       const unfounded = [...this.beliefs]
-        .filter(([token]) => command.args.some((arg) => arg.includes(token)))
+        .filter(([token]) => this.#sent.has(token) || hasToken(command.args, token))
         .map(([token, belief]) => ({ token, isLost: !holds(locks, belief) }))
+      written = []
       const reply = executeWrite(command, ...rest)
       for (const { token, isLost } of unfounded) {
-        if (isLost) this.#oracle.count('writes without their locks')
-        if (tables.lastSeq === lastSeq) continue
+        if (isLost && hasToken(command.args, token)) this.#oracle.count('writes without their locks')
+        this.#sent.add(token)
+        if (tables.lastSeq === lastSeq || !(hasToken(command.args, token) || hasToken(written, token)))
+          continue
         check(!isLost, () => `${name} accepted the write of ${token}, although its client had lost a lock`)
         // From now on, the token is also part of other clients' writes.
         this.beliefs.delete(token)
@@ -72,6 +83,10 @@ export class LockObserver {
       checkLocks(engine.locks, name)
     }
   }
+}
+
+function hasToken(buffers: readonly Buffer[], token: string): boolean {
+  return buffers.some((buffer) => buffer.includes(token))
 }
 
 function holds(locks: LocksView, { processId, kind }: LockBelief): boolean {

@@ -10,8 +10,7 @@ import type { Node } from '../../../node/node.ts'
 import { StoredRow } from '../../../sql/rows/row-codec.ts'
 import { kindAt, kinds, tableAt } from '../../../sql/rows/storage-keys.ts'
 import { type Definitions, isTriggerEnabled } from '../../../sql/schema/definition.ts'
-import { observePuts } from '../../storage/observe-puts.ts'
-import { storeOf } from '../shard-helpers.ts'
+import { CommittedPuts } from '../layers/committed-puts.ts'
 import { type TransactionAttempt, TransactionOracle } from '../transactions/oracle.ts'
 import { check } from '../violation.ts'
 
@@ -35,6 +34,7 @@ export class TriggerOracle {
   /** By generation: when it was acknowledged, and when a later one was. */
   readonly #acknowledged = new Map([[0, 0]])
   readonly #replaced = new Map<number, number>()
+  readonly #puts = new CommittedPuts()
   /** By group. */
   readonly #revisions: number[] = []
 
@@ -60,9 +60,9 @@ export class TriggerOracle {
   /** Call it before the process applies anything. */
   follow(node: Node, group: number): void {
     const engine = must(node.engines[group], 'engine')
-    const executeWrite = engine.executeWrite.bind(engine)
     let puts = new Map<ByteString, Buffer | null>()
-    observePuts(storeOf(node, group), (key, value) => puts.set(key, value))
+    this.#puts.follow(node, group, (key, value) => puts.set(key, value))
+    const executeWrite = engine.executeWrite.bind(engine)
     engine.executeWrite = (...write) => {
       puts = new Map()
       const reply = executeWrite(...write)
