@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import type { Upload } from '../api/files.ts'
 import { STAGED_FILE_TTL_MS } from '../engine/files/commands.ts'
 import { must } from '../lib/assert.ts'
-import { FILES_LEVEL } from '../protocol/cluster-versions.ts'
+import { FILES_LEVEL, LAYERS_LEVEL } from '../protocol/cluster-versions.ts'
 import { limits } from '../protocol/limits.ts'
 import { fileRefText } from '../sql/types/file-ref.ts'
 import { LOW_ROW_LIMIT, lowerLockLimits, lowerRowLimit } from '../testing/node-sim/transactions/row-limit.ts'
@@ -286,18 +286,19 @@ const series = (count: number): string => `generate_series(2, ${count + 1})`
 
 test('a table that has an uploaded file is not copied for a large transaction', (t) => {
   t.after(lowerRowLimit())
-  const cluster = fixture(
-    `CREATE TABLE parents (id INT PRIMARY KEY); INSERT INTO parents SELECT ${series(LOW_ROW_LIMIT + 1)};
-    CREATE TABLE docs (id INT PRIMARY KEY, a FILE, parent INT REFERENCES parents ON DELETE CASCADE)`,
-    'postgres',
-  )
-  assert.equal(cluster.send(INSERT, { a: 'x' }), 'ok')
-  assert.equal(
-    cluster.send(`INSERT INTO docs (id) SELECT ${series(LOW_ROW_LIMIT + 1)}`),
-    'FILE_IN_LARGE_TRANSACTION',
-  )
-  assert.equal(cluster.send('DELETE FROM parents WHERE id > 0'), 'ok')
-  assert.equal(cluster.download('docs', cluster.ref('SELECT a FROM docs')), 'x')
+  for (const version of [LAYERS_LEVEL - 1, LAYERS_LEVEL]) {
+    const cluster = new FileCluster({ names: ['n1'], versions: { n1: version } })
+    cluster.dialect = 'postgres'
+    cluster.rows(`CREATE TABLE parents (id INT PRIMARY KEY); INSERT INTO parents SELECT ${series(LOW_ROW_LIMIT + 1)};
+      CREATE TABLE docs (id INT PRIMARY KEY, a FILE, parent INT REFERENCES parents ON DELETE CASCADE)`)
+    assert.equal(cluster.send(INSERT, { a: 'x' }), 'ok')
+    assert.equal(
+      cluster.send(`INSERT INTO docs (id) SELECT ${series(LOW_ROW_LIMIT + 1)}`),
+      version < LAYERS_LEVEL ? 'FILE_IN_LARGE_TRANSACTION' : 'ok',
+    )
+    assert.equal(cluster.send('DELETE FROM parents WHERE id > 0'), 'ok')
+    assert.equal(cluster.download('docs', cluster.ref('SELECT a FROM docs WHERE id = 1')), 'x')
+  }
 })
 
 test('O16: a large commit links and releases uploaded files', (t) => {

@@ -6,7 +6,7 @@ import { commandRow } from '../engine/commands/command-table.ts'
 import { decodeMessage, type TopicMessage } from '../engine/topics/messages.ts'
 import { messageRange, topicRange } from '../engine/topics/topic-keys.ts'
 import { must } from '../lib/assert.ts'
-import { TOPICS_LEVEL } from '../protocol/cluster-versions.ts'
+import { LAYERS_LEVEL, TOPICS_LEVEL } from '../protocol/cluster-versions.ts'
 import { limits } from '../protocol/limits.ts'
 import { topicRetention } from '../services/jobs/topic-retention.ts'
 import { runLeaderJobs } from '../testing/leader-jobs.ts'
@@ -252,7 +252,10 @@ test('Q20: what would change rows without messages is refused', async (t) => {
   t.after(lowerRowLimit())
   const session = await postgres(sources('t'), 'INSERT INTO t VALUES (0, 0)')
   const load = `INSERT INTO t SELECT n, n FROM generate_series(1, ${LOW_ROW_LIMIT + 1}) n`
-  assert.match(await run(session, load), /^0A000 a large transaction/)
+  // L15: a copy has no messages.
+  const old = new LocalSession(new SqlNode({ engineLevel: LAYERS_LEVEL - 1 }))
+  const setup = ['CREATE TOPIC feed', 'CREATE TABLE t (id int PRIMARY KEY, v int)', sources('t')]
+  assert.match(await run(old, ...setup, load), /^0A000 a large transaction/)
   assert.match(await run(session, 'ALTER TABLE t ALTER v TYPE text'), /^0A000 a table rewrite/)
   assert.match(
     await run(session, 'BEGIN', 'DELETE FROM t', 'TRUNCATE t'),

@@ -5,6 +5,7 @@ import { setImmediate as tick } from 'node:timers/promises'
 import type { SqlRequest } from '../../api/sql.ts'
 import type { AccountRole } from '../../engine/accounts/account.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
+import { LAYERS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { realClock } from '../../testing/frontends/real-clock.ts'
 import { lowerLimits } from '../../testing/node-sim/transactions/row-limit.ts'
 import { LocalSession, RecordedOutput } from '../../testing/postgres/local-session.ts'
@@ -33,8 +34,7 @@ async function until(session: LocalSession, condition: string): Promise<void> {
 
 const IS_WAITING = 'EXISTS (SELECT FROM pg_locks WHERE NOT granted)'
 
-async function start(t: TestContext, schema = '') {
-  const node = new SqlNode({ clock: realClock })
+async function start(t: TestContext, schema = '', node = new SqlNode({ clock: realClock })) {
   const connect = (role?: AccountRole): LocalSession => {
     const session = new LocalSession(
       node,
@@ -418,7 +418,9 @@ test('F6: a statement that starts again leaves the effects of one run', async (t
   const body = `IF $1 = 1 THEN RAISE NOTICE 'once'; PERFORM bump(), pg_advisory_lock(1), pg_advisory_lock(nextval('s'));
     PERFORM set_config('app.runs', current_setting('app.runs') || 'x', false); END IF; RETURN $1;`
   const schema = `CREATE TABLE large (a int); CREATE SEQUENCE s START 10; SET app.runs = ''`
-  const { root } = await start(t, plpgsql('FUNCTION f(int) RETURNS int', body) + schema)
+  // L15: with layers, a statement that turns out to be large does not start again.
+  const old = new SqlNode({ clock: realClock, engineLevel: LAYERS_LEVEL - 1 })
+  const { root } = await start(t, plpgsql('FUNCTION f(int) RETURNS int', body) + schema, old)
   t.after(lowerLimits({ sqlChangedRows: 50, sqlCommitRows: 50 }))
   const connection = await root.connection()
   const output = new RecordedOutput(connection)

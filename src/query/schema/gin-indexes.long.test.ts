@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { GinWriter } from '../../engine/write-plans/gin-writer.ts'
 import { must } from '../../lib/assert.ts'
+import { LAYERS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { decodeMessage } from '../../raft/message-codec.ts'
 import { indexAt, tableRange } from '../../sql/rows/storage-keys.ts'
@@ -12,6 +13,7 @@ import { orThrow } from '../../testing/or-throw.ts'
 import { intercept, patch } from '../../testing/patch.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { SimSqlConnection } from '../../testing/postgres/sim-connection.ts'
+import { SqlNode } from '../../testing/queries/sql-node.ts'
 import { ANN, BOB, TaskCluster } from '../../testing/queries/task-cluster.ts'
 import { PeerLink } from '../../transport/link.ts'
 
@@ -22,6 +24,7 @@ after(() => Object.assign(limits, { sqlRowTokens, sqlChangedTokens }))
 /** Each element counts as two tokens, because of its size. */
 const tags = (count: number, from = 0): string =>
   `'{${Array.from({ length: count }, (_none, at) => from + at)}}'`
+const TABLE = 'CREATE TABLE t (id int PRIMARY KEY, a int[], b int[], n int)'
 const INDEX = 'CREATE INDEX i ON t USING gin (a)'
 const load = (from: number, to: number): string =>
   `INSERT INTO t SELECT n, ${tags(20)} FROM generate_series(${from}, ${to}) n`
@@ -30,7 +33,15 @@ class Database extends LocalSession {
   readonly store = this.node.executor.store
 
   static with(...statements: readonly string[]): Promise<Database> {
-    return new Database().run('CREATE TABLE t (id int PRIMARY KEY, a int[], b int[], n int)', ...statements)
+    return new Database().run(TABLE, ...statements)
+  }
+
+  /** L15: it copies a table whose tokens are too many for a commit. */
+  static belowLayers(...statements: readonly string[]): Promise<Database> {
+    return new Database(new SqlNode({ engineLevel: LAYERS_LEVEL - 1 }).withBackfill()).run(
+      TABLE,
+      ...statements,
+    )
   }
 
   async run(...statements: readonly string[]): Promise<this> {
@@ -136,7 +147,8 @@ const LARGE_WRITES = {
 
 for (const [name, statements] of Object.entries(LARGE_WRITES)) {
   test(`F19, P23: too many tokens in ${name} make a transaction large`, async () => {
-    const db = await Database.with()
+    assert.equal((await Database.with(...statements)).entries.length, 400)
+    const db = await Database.belowLayers()
     const { id } = db.node.table('t')
     assert.equal((await db.run(...statements)).entries.length, 400)
     assert.notEqual(db.node.table('t').id, id)
@@ -144,7 +156,7 @@ for (const [name, statements] of Object.entries(LARGE_WRITES)) {
 }
 
 test('F19: a row counts once in a transaction, and not at all if its indexed values stay', async () => {
-  const db = await Database.with(load(1, 20))
+  const db = await Database.belowLayers(load(1, 20))
   const { id } = db.node.table('t')
   await db.run('BEGIN', INDEX, 'COMMIT', 'BEGIN', 'UPDATE t SET n = 1')
   for (let from = 1; from < 10; from++) await db.run(`UPDATE t SET a = ${tags(20, from)} WHERE id = 1`)
@@ -154,7 +166,7 @@ test('F19: a row counts once in a transaction, and not at all if its indexed val
 })
 
 test('F19: a token that an update keeps counts once, but only if the committed row has it', async () => {
-  const db = await Database.with(INDEX, load(1, 4))
+  const db = await Database.belowLayers(INDEX, load(1, 4))
   const { id } = db.node.table('t')
   const shift = (from: number): string => `UPDATE t SET a = ${tags(20, from)}`
   await db.run(shift(1), 'BEGIN', shift(2), 'COMMIT')

@@ -102,7 +102,9 @@ export function* buildIndex(
     if (isGinIndex(index))
       yield* eachBatch((batch) => {
         const replaced = batch.flatMap(({ key, value }) => (value.replacedSeq > 0 ? key : []))
-        return replaced.length > 0 ? countTokens(run, table, replaced) : NO_PAUSE
+        const count = (keys: readonly ByteString[]): Pauses => countTokens(run, table, keys)
+        if (replaced.length === 0) return NO_PAUSE
+        return transaction.mayUseLayer ? inHalves(replaced, hasTooManyTokens, count) : count(replaced)
       })
     yield* storeEntries(run, table, index)
   }

@@ -425,27 +425,30 @@ export class TransactionWriter {
     if (takenOut === undefined) return
     this.#takenOut.delete(write)
     const { runs } = this
-    const { id, version } = write.table
     for (const chunk of takenOut.chunks) {
-      const changes = yield* runs.changes.read(chunk)
-      const putBack: PlanWork<boolean> = (tables) => {
-        const rows = tables.open(id, version)
-        const hasKeys = rows.onChange !== null
-        rows.onChange = null
-        rows.change(
-          changes.map(({ after }) => {
-            const row = must(after, 'updated row')
-            return { before: null, after: tupleOf(rows, row), hiddenKey: row.key }
-          }),
-        )
-        return hasKeys
-      }
-      if (yield* runs.run(putBack)) this.#postpone(write, changes)
-      for (const { after } of changes)
-        runs.written.keys.add(runs.keyspaceOf(write.table).row(after?.key ?? ''))
+      yield* this.#inParts(write, yield* runs.changes.read(chunk), (part) => this.#putBack(write, part))
       yield* this.isLarge ? this.endBatch() : runs.pause()
     }
     runs.changes.free(takenOut)
+  }
+
+  *#putBack(write: RowOperation, changes: readonly StoredChange[]): Pauses<readonly never[]> {
+    const { table } = write
+    const { runs } = this
+    const updated = changes.map(({ after }) => must(after, 'updated row'))
+    const hasKeys = yield* runs.run((tables) =>
+      this.#size.measure(tables.meter, changes.length, () => {
+        const rows = tables.open(table.id, table.version)
+        const hasKeys = rows.onChange !== null
+        rows.onChange = null
+        rows.change(updated.map((row) => ({ before: null, after: tupleOf(rows, row), hiddenKey: row.key })))
+        return hasKeys
+      }),
+    )
+    if (hasKeys) this.#postpone(write, changes)
+    const keyspace = runs.keyspaceOf(table)
+    for (const { key } of updated) runs.written.keys.add(keyspace.row(key))
+    return []
   }
 
   *#insert(
