@@ -27,13 +27,13 @@ export const limits = {
   sqlBytes: 1 * MiB,
   /** Parameters in one SQL request. */
   sqlParameters: 65_535,
-  /** Rows that one statement or transaction may change in the `postgres` dialect without copying a table. */
+  /** Rows that one statement or transaction of the `postgres` dialect can change in one command. */
   sqlCommitRows: 20_000, // O16
   /** Rows that one statement or transaction may change in the `classic` dialect, and rows of one batch. */
   sqlChangedRows: 5_000,
   /** Total size of the rows that one SQL statement or transaction may change, including keys. */
   sqlChangedBytes: 16 * MiB,
-  /** Rows of a table that a large transaction copies without `LOCK TABLE`. */
+  /** Rows of a table that a large transaction copies without `LOCK TABLE`, before cluster version 18. */
   sqlCopiedRows: 100_000, // P23
   /** Memory of a transaction's changes above which they move to a temporary file, in the `postgres` dialect. */
   sqlWriteSetBytes: 8 * MiB, // L1

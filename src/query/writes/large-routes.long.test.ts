@@ -146,7 +146,7 @@ test('L2: USER tables, sources of topics and tables with policies take large sta
   assert.equal('rows' in messages && messages.rows.length, 250)
 })
 
-test('L2: a table that the transaction has created, loaded or rewritten takes large statements', async () => {
+test('L2, L13: a table that the transaction has created, loaded or rewritten takes large statements', async () => {
   const update = 'UPDATE t SET v = v + 1 FROM (VALUES (1), (2)) twice'
   const numbered = ['CREATE SEQUENCE s', "INSERT INTO t SELECT nextval('s') FROM generate_series(1, 300)"]
   for (const load of [

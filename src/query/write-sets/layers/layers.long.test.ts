@@ -130,7 +130,7 @@ async function messagesOf({ session }: LayeredNode): Promise<{ payload: string; 
   })
 }
 
-test('L5, L8, L10: a layer stores what a commit would, as snapshots show at every step', async (t) => {
+test('L5, L8, L9, L10: a layer stores what a commit would, as snapshots show at every step', async (t) => {
   t.after(lowerLimits(LAYERED))
   let layers = 0
   for (let seed = 1; seed <= 6; seed++) {
