@@ -6,17 +6,11 @@
 import { actorOf, roleOf } from '../api/actor.ts'
 import { errorOf } from '../api/command-error.ts'
 import type { ExecuteOptions } from '../api/execute.ts'
-import {
-  clusterError,
-  failedRequest,
-  type SqlExecutor,
-  type SqlRequest,
-  type SqlRunResult,
-  type StatementError,
-} from '../api/sql.ts'
+import { failedRequest, type SqlExecutor, type SqlRequest, type SqlRunResult } from '../api/sql.ts'
 import type { ConnectDone, SqlConnectionOptions } from '../api/sql-connection.ts'
 import { POSTGRES_LEVEL, SQL_LEVEL, TRANSACTIONS_LEVEL } from '../protocol/cluster-versions.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
+import type { Pauses } from '../sql/expression/pauses.ts'
 import { canonicalDatabase, hasDatabase } from '../sql/schema/namespace-names.ts'
 import { authorizeDatabase } from './authorization.ts'
 import type { ExecutableStatement } from './call.ts'
@@ -26,7 +20,7 @@ import { PreparedPools } from './connection/prepared-statements.ts'
 import { UnnamedCache } from './connection/unnamed-cache.ts'
 import { destinationOf, fallbackOf, isUnavailable, onlyReads } from './forwarding/destination.ts'
 import { ForwardingServer, type SessionSource } from './forwarding/forwarding-server.ts'
-import { RemoteRun } from './forwarding/remote-run.ts'
+import { runRemotely } from './forwarding/remote-run.ts'
 import { RemoteTransactions } from './forwarding/remote-transactions.ts'
 import type { ReplyStream } from './forwarding/reply-stream.ts'
 import type { QueryHost } from './host.ts'
@@ -34,9 +28,11 @@ import { withGrants } from './privileges/holders.ts'
 import { roleMayEnter } from './privileges/object-access.ts'
 import { InteractiveTransactions } from './request/interactive-transactions.ts'
 import { parseRequest } from './request/parse-request.ts'
-import { type AnswerCallback, isRepeatable, RequestRun } from './request/request-run.ts'
+import { isRepeatable, RequestRun } from './request/request-run.ts'
+import { drive, rethrow, wait } from './runtime/driver.ts'
 import { COUNTED_BYTES, SYNTAX_BYTES } from './runtime/kept-values.ts'
-import { outcomeOfThrown } from './runtime/outcome.ts'
+import { type FailedStep, outcomeOfThrown, refusal } from './runtime/outcome.ts'
+import type { QueryMemory } from './runtime/query-memory.ts'
 import { reportOf } from './runtime/reports.ts'
 import { ResultType } from './runtime/result-type.ts'
 import type { SqlReads } from './scans/reads.ts'
@@ -46,6 +42,7 @@ import { Describer } from './statements/describe.ts'
 import { mayCallVolatileRoutine } from './statements/grouping.ts'
 import { type StatementServices, statementServices } from './statements/services.ts'
 import { specOf } from './statements/table.ts'
+import { readBarrier } from './waits.ts'
 
 /** How long a request waits for a newly bootstrapped or upgraded cluster to support SQL. */
 const VERSION_WAIT_MS = 1_000
@@ -98,15 +95,14 @@ export class QueryService implements SqlExecutor {
     return this.memoryBytes + this.#host.transactionMemory.bytes + this.#connections.prepared.bytes.used
   }
 
-  run(request: SqlRequest, options: ExecuteOptions, done: AnswerCallback, reply?: ReplyStream): void {
-    const { clock, group } = this.#host
-    const level = levelOf(request)
-    clock.defer(() => {
-      if (group.state.engineLevel >= level) return this.#begin(request, options, done, reply)
-      this.#catchUp(level, options, (error) =>
-        error === null ? this.#begin(request, options, done, reply) : done(refused(request, error)),
-      )
-    })
+  run(
+    request: SqlRequest,
+    options: ExecuteOptions,
+    done: (answer: SqlRunResult) => void,
+    reply?: ReplyStream,
+  ): void {
+    const { clock, scheduler } = this.#host
+    clock.defer(() => drive(scheduler, this.#answer(request, options, reply), done, rethrow))
   }
 
   mayCallVolatileRoutine(text: string): boolean {
@@ -114,131 +110,125 @@ export class QueryService implements SqlExecutor {
   }
 
   connect(client: SqlConnectionOptions, done: ConnectDone): void {
+    const host = this.#host
+    const refuse = (thrown: unknown): void =>
+      done(null, { ...reportOf(errorOf(host, thrown)), severity: 'FATAL' })
+    drive(host.scheduler, this.#connect(client), (connection) => done(connection, null), refuse)
+  }
+
+  *#connect(client: SqlConnectionOptions): Pauses<ConnectionSession> {
     const { state } = this.#host.group
-    const hasItsDatabase = (): boolean => hasDatabase(state.tables.definitions, client.database)
-    const refuse = (error: StatementError): void => done(null, { ...reportOf(error), severity: 'FATAL' })
-    const open = (error: StatementError | null): void => {
-      if (error !== null) return refuse(error)
-      let connection: ConnectionSession
-      try {
-        if (!hasItsDatabase()) throw new SqlFailure('UNKNOWN_DATABASE', [client.database])
-        const { definitions } = state.tables
-        const account = actorOf(client.principal)
-        if (account !== null)
-          authorizeDatabase(withGrants(account, definitions), definitions, client.database)
-        connection = new ConnectionSession(this.#connections, client)
-      } catch (thrown) {
-        return refuse(errorOf(this.#host, thrown))
-      }
-      done(connection, null)
-    }
+    const { database, principal, settings } = client
+    const hasItsDatabase = (): boolean => hasDatabase(state.tables.definitions, database)
     // A denial is final only after a read barrier, and so is an unknown role in the startup packet.
     const needsGrants =
-      !roleMayEnter(roleOf(client.principal), state.tables.definitions, canonicalDatabase(client.database)) ||
-      client.settings.has('role')
-    if (state.engineLevel >= POSTGRES_LEVEL && hasItsDatabase() && !needsGrants) open(null)
-    else this.#catchUp(POSTGRES_LEVEL, executeOptionsOf(client), open)
+      !roleMayEnter(roleOf(principal), state.tables.definitions, canonicalDatabase(database)) ||
+      settings.has('role')
+    if (state.engineLevel < POSTGRES_LEVEL || !hasItsDatabase() || needsGrants)
+      yield* this.#catchUp(POSTGRES_LEVEL, executeOptionsOf(client))
+    if (!hasItsDatabase()) throw new SqlFailure('UNKNOWN_DATABASE', [database])
+    const { definitions } = state.tables
+    const account = actorOf(principal)
+    if (account !== null) authorizeDatabase(withGrants(account, definitions), definitions, database)
+    return new ConnectionSession(this.#connections, client)
   }
 
   /** R7: this node may lag. After the barrier, the cluster version that all members support follows shortly. */
-  #catchUp(level: number, options: ExecuteOptions, done: (error: StatementError | null) => void): void {
+  *#catchUp(level: number, options: ExecuteOptions): Pauses {
     const { clock, group } = this.#host
-    group.readBarrier(options, (error) => {
-      if (error !== null) return done(clusterError(error))
-      this.#whenSupported(level, clock.monotonicMs() + VERSION_WAIT_MS, () =>
-        done(group.state.engineLevel < level ? clusterError('UPGRADING') : null),
-      )
-    })
-  }
-
-  #whenSupported(level: number, untilMs: number, then: () => void): void {
-    const { clock, group } = this.#host
-    if (group.state.engineLevel >= level || clock.monotonicMs() >= untilMs) then()
-    else clock.setTimer(POLL_MS, () => this.#whenSupported(level, untilMs, then))
+    yield* readBarrier(group, options)
+    const untilMs = clock.monotonicMs() + VERSION_WAIT_MS
+    while (group.state.engineLevel < level) {
+      if (clock.monotonicMs() >= untilMs) throw refusal('UPGRADING')
+      yield* wait((done) => clock.setTimer(POLL_MS, done))
+    }
   }
 
   /** A request that has come through a tunnel has a `reply`, and is not forwarded again. */
-  #begin(request: SqlRequest, options: ExecuteOptions, done: AnswerCallback, reply?: ReplyStream): void {
-    const mayForward = reply === undefined && this.#host.hosts.hasShards
+  *#answer(request: SqlRequest, options: ExecuteOptions, reply?: ReplyStream): Pauses<SqlRunResult> {
+    const host = this.#host
     const { transaction } = request
-    if (transaction !== undefined) {
-      const runHere = (): void => this.#interactive.run(request, transaction, options, done)
-      return mayForward
-        ? this.#remoteTransactions.run(request, transaction, options, runHere, done)
-        : runHere()
+    try {
+      if (host.group.state.engineLevel < levelOf(request)) yield* this.#catchUp(levelOf(request), options)
+    } catch (thrown) {
+      return refused(request, outcomeOfThrown(host, thrown))
     }
-    const beganMs = this.#host.clock.monotonicMs()
+    const mayForward = reply === undefined && host.hosts.hasShards
+    if (transaction !== undefined) {
+      const remote = mayForward ? yield* this.#remoteTransactions.run(request, transaction, options) : null
+      return (
+        remote ??
+        (yield* wait<SqlRunResult>((done) => this.#interactive.run(request, transaction, options, done)))
+      )
+    }
+    const beganMs = host.clock.monotonicMs()
     let statements: readonly ExecutableStatement[]
-    let answer: AnswerCallback
+    let memory: QueryMemory | null
     try {
       statements = parseRequest(request)
-      answer = this.#holdSyntax(statements, options, done)
+      memory = this.#holdSyntax(statements, options)
     } catch (thrown) {
-      const { error, statement } = outcomeOfThrown(this.#host, thrown)
-      return done(refused(request, error, statement))
+      return refused(request, outcomeOfThrown(host, thrown))
     }
     const columns = reply?.step?.columns
     if (columns !== undefined)
       statements = statements.map((parsed) => ({ ...parsed, resultType: new ResultType(columns) }))
-    if (mayForward) this.#route(request, options, statements, beganMs, answer)
-    else new RequestRun(this.#services, request, options, statements, reply).begin(beganMs, answer)
+    const answer = yield* mayForward
+      ? this.#route(request, options, statements, beganMs)
+      : new RequestRun(this.#services, request, options, statements, reply).run(beganMs)
+    memory?.release()
+    return answer
   }
 
-  #route(
+  *#route(
     request: SqlRequest,
     options: ExecuteOptions,
     statements: readonly ExecutableStatement[],
     beganMs: number,
-    done: AnswerCallback,
-  ): void {
-    const host = this.#host
-    const runHere = (sinceMs: number, end: AnswerCallback): void =>
-      new RequestRun(this.#services, request, options, statements).begin(sinceMs, end)
-    const forward = (shard: number, onRefused: () => void): void => {
-      const mayWrite = (): boolean => {
-        const isEnforced = isRepeatable(request, statements)
-        return !statements.every((parsed) => onlyReads(host, parsed, isEnforced))
-      }
-      new RemoteRun(
-        this.#services,
-        { shard, request, rows: request.rows, options, mayWrite },
-        (answer, source) => {
-          if (typeof source === 'object') done(answer)
-          else if (source === 'refused' && isUnavailable(answer.error)) onRefused()
-          else done({ ...answer, statements: statements.length })
-        },
-      ).start()
+  ): Pauses<SqlRunResult> {
+    const services = this.#services
+    const runHere = (sinceMs: number): Pauses<SqlRunResult> =>
+      new RequestRun(services, request, options, statements).run(sinceMs)
+    const shard = destinationOf(services, options.principal, statements)
+    if (shard !== null) {
+      const remote = yield* this.#forward(shard, request, options, statements)
+      return remote ?? (yield* runHere(this.#host.clock.monotonicMs()))
     }
-    const shard = destinationOf(this.#services, options.principal, statements)
-    if (shard !== null) return forward(shard, () => runHere(host.clock.monotonicMs(), done))
-    runHere(beganMs, (answer) => {
-      // The replica has left meanwhile, or the names did not show that it is needed.
-      const isRefused = isUnavailable(answer.error) && answer.effect === 'none' && answer.results.length === 0
-      const moved = isRefused ? fallbackOf(this.#services, options.principal, statements) : null
-      if (moved === null) done(answer)
-      else forward(moved, () => done(answer))
-    })
+    const answer = yield* runHere(beganMs)
+    // The replica has left meanwhile, or the names did not show that it is needed.
+    const isRefused = isUnavailable(answer.error) && answer.effect === 'none' && answer.results.length === 0
+    const moved = isRefused ? fallbackOf(services, options.principal, statements) : null
+    return moved === null ? answer : ((yield* this.#forward(moved, request, options, statements)) ?? answer)
+  }
+
+  /** Returns null if no node of the shard is available. */
+  *#forward(
+    shard: number,
+    request: SqlRequest,
+    options: ExecuteOptions,
+    statements: readonly ExecutableStatement[],
+  ): Pauses<SqlRunResult | null> {
+    const mayWrite = (): boolean => {
+      const isEnforced = isRepeatable(request, statements)
+      return !statements.every((parsed) => onlyReads(this.#host, parsed, isEnforced))
+    }
+    const { answer, source } = yield* runRemotely(this.#services, { shard, request, options, mayWrite })
+    if (source === 'unavailable') return null
+    return source === 'failed' ? { ...answer, statements: statements.length } : answer
   }
 
   /** Q11: a query counts its own plan, but also keeps the other statements while it runs. Throws SqlFailure. */
-  #holdSyntax(
-    statements: readonly ExecutableStatement[],
-    { principal }: ExecuteOptions,
-    done: AnswerCallback,
-  ): AnswerCallback {
+  #holdSyntax(statements: readonly ExecutableStatement[], { principal }: ExecuteOptions): QueryMemory | null {
     if (statements.length === 1 || statements.every(({ statement }) => !specOf(statement).mayPause))
-      return done
+      return null
     let length = 0
     // The statements of a batch may share one tree.
     for (const text of new Map(statements.map((one) => [one.statement, one.text])).values())
       length += text.length
-    if (SYNTAX_BYTES * length < COUNTED_BYTES) return done
+    if (SYNTAX_BYTES * length < COUNTED_BYTES) return null
     const memory = this.#services.reads.memory.open(principal)
     memory.take(SYNTAX_BYTES * length, 'The request')
-    return (answer) => {
-      memory.release()
-      done(answer)
-    }
+    return memory
   }
 }
 
@@ -247,6 +237,6 @@ function levelOf({ dialect, transaction }: SqlRequest): number {
   return dialect === 'postgres' ? POSTGRES_LEVEL : SQL_LEVEL
 }
 
-function refused({ batch }: SqlRequest, error: StatementError, statement = -1): SqlRunResult {
+function refused({ batch }: SqlRequest, { error, statement = -1 }: FailedStep): SqlRunResult {
   return { ...failedRequest(error, batch === undefined ? 0 : statement), effect: 'none' }
 }

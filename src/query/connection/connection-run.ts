@@ -43,7 +43,7 @@ import { violatesDeferred } from '../write-sets/deferred-checks.ts'
 import type { ActionCall, ActionResult } from './action-call.ts'
 import { performAction } from './connection-actions.ts'
 import type { ConnectionState, ConnectionStatement } from './connection-state.ts'
-import { bytesOfInputs, HeldResults } from './held-results.ts'
+import { bytesOfInputs, holdResults } from './held-results.ts'
 import { ResultBuffer } from './result-buffer.ts'
 import { ResultQueue } from './result-queue.ts'
 import { RoutineCommits } from './routine-commits.ts'
@@ -82,7 +82,7 @@ export class ConnectionRun implements StatementRun {
   #sliceEndMs: number | null = null
   /** The revision of the account that was allowed to read the waiting results. */
   #revision: number | undefined
-  #heldInputs: HeldResults | null = null
+  #releaseInputs: (() => void) | null = null
   #ahead: Lookahead | null = null
   /** The route of the next statement has asked for the transaction. */
   #opensTransaction = false
@@ -166,7 +166,7 @@ export class ConnectionRun implements StatementRun {
     this.#isEnded = true
     this.#state.removeRun(this)
     this.#results.drop()
-    this.#heldInputs?.release()
+    this.#releaseInputs?.()
     this.#control.isDropped = true
     if (this.#running > 0) this.#control.cancel(new SqlFailure('CANCELED'))
     this.#control.onDrop?.()
@@ -224,8 +224,8 @@ export class ConnectionRun implements StatementRun {
     const length = this.#kind === 'query' || this.#kind === 'cursor' ? source.length || text.length : 0
     const bytes = bytesOfInputs(session, length, this.#output.maySuspend === true)
     if (bytes === 0) return
-    this.#heldInputs ??= new HeldResults(this.#state, bytes, () => {
-      this.#heldInputs?.release()
+    this.#releaseInputs ??= holdResults(this.#state, bytes, () => {
+      this.#releaseInputs?.()
       // The caller may be this run's own query, which must not end in the middle of a step.
       host.clock.defer(() =>
         this.#stop(new SqlFailure('QUERIES_TOO_LARGE', [`${services.reads.memory.maxBytes}`])),
@@ -584,7 +584,7 @@ export class ConnectionRun implements StatementRun {
     const state = this.#state
     this.#isEnded = true
     state.removeRun(this)
-    this.#heldInputs?.release()
+    this.#releaseInputs?.()
     if (this.#error !== null && this.#kind !== 'cursor') state.block.fail()
     else if (this.#kind === 'query' && state.block.status === 'idle') state.block.end(true)
     state.block.afterReleases(() => {

@@ -66,7 +66,6 @@ export class CopyInput implements CopyReceiver, PausedQuery {
   #isScheduled = false
   #isDone = false
   #failure: RoutineError | null = null
-  #pausedSinceMs = 0
 
   /** Asks the client for its data. Throws SqlFailure. */
   constructor(run: RoutineRun, channel: CopyChannel, format: CopyFormat, target: CopyTarget) {
@@ -89,7 +88,6 @@ export class CopyInput implements CopyReceiver, PausedQuery {
   *next(): Routine<CopyBatch | null> {
     const run = this.#run
     const { paused } = run.reads
-    this.#pausedSinceMs = run.host.clock.monotonicMs()
     // A client that stops sending must not keep memory that other queries need.
     paused.add(this, run.session.principal)
     // Nor may it keep locks, which a large COPY has on its whole table (P18).
@@ -144,10 +142,6 @@ export class CopyInput implements CopyReceiver, PausedQuery {
     if (failure === null) return
     this.#fail(failure)
     this.#run.ready()
-  }
-
-  pausedMs(nowMs: number): number {
-    return nowMs - this.#pausedSinceMs
   }
 
   evict(): void {

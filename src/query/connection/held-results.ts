@@ -1,39 +1,25 @@
-/** HeldResults: the memory of results, or of a message, that wait for a slow client. Others may take it back. */
+/** Held results: the memory of results, or of a message, that wait for a slow client. Others may take it back. */
 
 import { COUNTED_BYTES, SMALL_VALUES_BYTES, SYNTAX_BYTES } from '../runtime/kept-values.ts'
-import type { PausedQuery } from '../runtime/paused-queries.ts'
-import type { QueryMemory } from '../runtime/query-memory.ts'
-import type { SqlReads } from '../scans/reads.ts'
 import type { SessionState } from '../session/session-state.ts'
 import { bytesOfSettings } from '../session/transaction-block.ts'
 import type { ConnectionState } from './connection-state.ts'
 
-export class HeldResults implements PausedQuery {
-  readonly hasSnapshot = false
-  readonly heldBytes: number
-  readonly evict: () => void
-  readonly #reads: SqlReads
-  readonly #memory: QueryMemory
-  readonly #sinceMs: number
-
-  /** `evict` must discard the results and call release(). Throws SqlFailure if the node has no room. */
-  constructor({ services: { reads }, host, options }: ConnectionState, bytes: number, evict: () => void) {
-    this.heldBytes = bytes
-    this.evict = evict
-    this.#reads = reads
-    this.#sinceMs = host.clock.monotonicMs()
-    this.#memory = reads.memory.open(options.principal, Number.POSITIVE_INFINITY)
-    this.#memory.take(bytes, 'The result')
-    reads.paused.add(this, options.principal)
-  }
-
-  pausedMs(nowMs: number): number {
-    return nowMs - this.#sinceMs
-  }
-
-  release(): void {
-    this.#memory.release()
-    this.#reads.paused.delete(this)
+/** Returns the function that releases it. `evict` must call that, and discard the results. Throws SqlFailure. */
+export function holdResults(
+  { services, options }: ConnectionState,
+  bytes: number,
+  evict: () => void,
+): () => void {
+  const memory = services.reads.memory.open(options.principal, Number.POSITIVE_INFINITY)
+  memory.take(bytes, 'The result')
+  const endPause = services.reads.paused.hold(
+    { hasSnapshot: false, heldBytes: bytes, evict },
+    options.principal,
+  )
+  return () => {
+    memory.release()
+    endPause()
   }
 }
 

@@ -1,7 +1,7 @@
 /** ResultQueue: the results of a run's last step that the client has yet to take. */
 
 import type { ConnectionState } from './connection-state.ts'
-import { HeldResults } from './held-results.ts'
+import { holdResults } from './held-results.ts'
 import type { ResultBuffer } from './result-buffer.ts'
 
 /** The objects of a run whose rows wait. */
@@ -11,7 +11,7 @@ export class ResultQueue {
   readonly #state: ConnectionState
   /** The first one is last. */
   #results: ResultBuffer[] = []
-  #held: HeldResults | null = null
+  #releaseHeld: (() => void) | null = null
 
   constructor(state: ConnectionState) {
     this.#state = state
@@ -37,9 +37,9 @@ export class ResultQueue {
 
   /** Q11: rows that outlast their statement count as the memory of a paused query. Throws SqlFailure. */
   hold(onEvicted: () => void): void {
-    if (this.#held !== null) return
+    if (this.#releaseHeld !== null) return
     const bytes = this.#results.reduce((sum, result) => sum + result.bytes, 0)
-    this.#held = new HeldResults(this.#state, bytes === 0 ? 0 : RUN_BYTES + bytes, onEvicted)
+    this.#releaseHeld = holdResults(this.#state, bytes === 0 ? 0 : RUN_BYTES + bytes, onEvicted)
   }
 
   drop(): void {
@@ -49,7 +49,7 @@ export class ResultQueue {
   }
 
   #release(): void {
-    this.#held?.release()
-    this.#held = null
+    this.#releaseHeld?.()
+    this.#releaseHeld = null
   }
 }

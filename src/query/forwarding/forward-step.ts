@@ -9,11 +9,10 @@ import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { ExecutableStatement, SessionExecutor } from '../call.ts'
 import { queryEffectsOf, writeOf } from '../effect.ts'
 import { ADVISORY_LOCK } from '../routing/home.ts'
-import { wait } from '../runtime/driver.ts'
 import { failed, type StepOutcome } from '../runtime/outcome.ts'
 import { fallbackOf, isUnavailable, onlyReads, remoteShardOf, seemsToUseShard } from './destination.ts'
 import type { ForwardedRequest } from './messages.ts'
-import { type ForwardingDeps, RemoteRun } from './remote-run.ts'
+import { type ForwardingDeps, runRemotely } from './remote-run.ts'
 
 export interface RoutedStep {
   readonly executor: SessionExecutor & {
@@ -23,7 +22,6 @@ export interface RoutedStep {
     remoteAnswer: SqlRunResult | null
   }
   readonly client: Omit<ForwardedRequest, 'text' | 'parameters' | 'idempotency'>
-  readonly rows: SqlRequest['rows']
   readonly idempotency?: SqlRequest['idempotency']
   /** See StepContext. */
   readonly usesKey?: boolean
@@ -48,7 +46,7 @@ export function* routeStep(deps: ForwardingDeps, routed: RoutedStep): Pauses<Ste
 }
 
 function* forward(deps: ForwardingDeps, shard: number, routed: RoutedStep): Pauses<StepOutcome> {
-  const { executor, rows } = routed
+  const { executor } = routed
   const { step, session, control, options } = executor
   // P18: as in fixHome(), which cannot see this session's locks on the target.
   if (session.holder?.sessionLocks.size && step.some((parsed) => writeOf(parsed) ?? queryEffectsOf(parsed)))
@@ -56,13 +54,9 @@ function* forward(deps: ForwardingDeps, shard: number, routed: RoutedStep): Paus
       new SqlFailure('CROSS_GROUP', ['a sharded table', ADVISORY_LOCK, 'take the lock in another session']),
     )
   const mayWrite = (): boolean => !step.every((parsed) => onlyReads(deps.host, parsed, session.isRepeatable))
-  const work = { shard, request: requestOf(routed), rows, options, mayWrite, control, session }
-  const answer = yield* wait<SqlRunResult | null>((done) =>
-    new RemoteRun(deps, work, (own, source) =>
-      done(source === 'refused' && isUnavailable(own.error) ? null : own),
-    ).start(),
-  )
-  if (answer === null) return yield* routed.runHere()
+  const work = { shard, request: requestOf(routed), options, mayWrite, control, session }
+  const { answer, source } = yield* runRemotely(deps, work)
+  if (source === 'unavailable') return yield* routed.runHere()
   const { error, results, effect } = answer
   executor.remoteAnswer = answer
   executor.workMs += answer.workMs

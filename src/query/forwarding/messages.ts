@@ -18,6 +18,7 @@ import { ByteWriter } from '../../lib/byte-writer.ts'
 import { readType, writeType } from '../../sql/types/type-codec.ts'
 import type { Integer } from '../../sql/types/value.ts'
 import { readValue, writeValue } from '../../sql/types/value-codec.ts'
+import { readOptional, writeOptional } from '../../sql/write-format/codec.ts'
 import {
   readExactText,
   readParameter,
@@ -69,7 +70,7 @@ export interface StepContext {
   readonly isIncomplete?: boolean
 }
 
-export interface ForwardedRequest extends Omit<SqlRequest, 'rows' | 'transaction'> {
+export interface ForwardedRequest extends Omit<SqlRequest, 'transaction'> {
   readonly transaction?: Pick<NonNullable<SqlRequest['transaction']>, 'id' | 'isNew' | 'peer'> | undefined
   readonly step?: StepContext | undefined
 }
@@ -82,15 +83,6 @@ export interface NumberedSink extends RowSink {
 export interface OpenedSink {
   readonly columns: readonly ResultColumn[]
   readonly sink: RowSink
-}
-
-function writeIfSet<T>(writer: ByteWriter, value: T | null | undefined, write: (value: T) => void): void {
-  writer.u8(Number(value != null))
-  if (value != null) write(value)
-}
-
-function readIfSet<T>(reader: ByteReader, read: () => T): T | undefined {
-  return reader.u8() === 1 ? read() : undefined
 }
 
 /** For the fields that most requests lack. */
@@ -111,13 +103,13 @@ export function encodeForwarded(request: ForwardedRequest): Buffer {
     writer.list(parameters, (value) => writeParameter(writer, value))
   }
   writeSql(request)
-  writeIfSet(writer, request.batch, (batch) => writer.list(batch, writeSql))
+  writeOptional(writer, request.batch ?? null, (batch) => writer.list(batch, writeSql))
   writeJsonField(writer, request.transaction)
   writeJsonField(writer, request.files && [...request.files])
   writeJsonField(writer, request.database)
   writer.text(request.namespace)
   writer.text(request.address ?? '')
-  writeIfSet(writer, request.idempotency, ({ key, fingerprint }) => {
+  writeOptional(writer, request.idempotency, ({ key, fingerprint }) => {
     writer.bytes(key)
     writer.bytes(fingerprint)
   })
@@ -128,10 +120,10 @@ export function encodeForwarded(request: ForwardedRequest): Buffer {
     request.isSecure,
   ])
     writer.u8(Number(flag === true))
-  writeIfSet(writer, request.step, ({ session, columns, ...rest }) => {
+  writeOptional(writer, request.step ?? null, ({ session, columns, ...rest }) => {
     writeJsonField(writer, rest)
     writeSessionValues(writer, session)
-    writeIfSet(writer, columns, (all) =>
+    writeOptional(writer, columns ?? null, (all) =>
       writer.list(all, ({ name, type }) => {
         writer.text(name)
         writeType(writer, type)
@@ -141,17 +133,14 @@ export function encodeForwarded(request: ForwardedRequest): Buffer {
   return writer.finish()
 }
 
-export function decodeForwarded(
-  payload: Buffer,
-  rows: SqlRequest['rows'],
-): ForwardedRequest & Pick<SqlRequest, 'rows'> {
+export function decodeForwarded(payload: Buffer, rows: SqlRequest['rows']): ForwardedRequest {
   const reader = new ByteReader(payload)
   const readSql = (): ParameterizedSql => ({
     text: readExactText(reader),
     parameters: reader.list(() => readParameter(reader)),
   })
   const { text, parameters } = readSql()
-  const batch = readIfSet(reader, () => reader.list(readSql))
+  const batch = readOptional(reader, () => reader.list(readSql)) ?? undefined
   const transaction = readJsonField<ForwardedRequest['transaction']>(reader)
   const files = readJsonField<SqlRequest['files']>(reader)
   return {
@@ -164,21 +153,25 @@ export function decodeForwarded(
     database: readJsonField(reader),
     namespace: reader.text(),
     address: reader.text(),
-    idempotency:
-      readIfSet(reader, () => ({
-        key: Buffer.from(reader.bytes()),
-        fingerprint: Buffer.from(reader.bytes()),
-      })) ?? null,
+    idempotency: readOptional(reader, () => ({
+      key: Buffer.from(reader.bytes()),
+      fingerprint: Buffer.from(reader.bytes()),
+    })),
     dialect: reader.u8() === 1 ? 'postgres' : undefined,
     skipsInsertTriggers: reader.u8() === 1,
     isRootOpen: reader.u8() === 1,
     isSecure: reader.u8() === 1,
-    step: readIfSet(reader, () => ({
-      ...(readJsonField(reader) as StepContext),
-      session: readSessionValues(reader),
-      columns: readIfSet(reader, () => reader.list(() => ({ name: reader.text(), type: readType(reader) }))),
-    })),
+    step: readOptional(reader, () => readStepContext(reader)) ?? undefined,
   }
+}
+
+function readStepContext(reader: ByteReader): StepContext {
+  const rest = readJsonField(reader) as StepContext
+  const session = readSessionValues(reader)
+  const columns = readOptional(reader, () =>
+    reader.list(() => ({ name: reader.text(), type: readType(reader) })),
+  )
+  return { ...rest, session, columns: columns ?? undefined }
 }
 
 export function writeSessionValues(writer: ByteWriter, { settings, sequences }: SessionValues): void {
@@ -201,13 +194,13 @@ export function writeAnswer(writer: ByteWriter, answer: SqlRunResult, revision: 
     writer.text(result.kind === 'changed' ? result.verb : result.kind)
     if (result.kind === 'done') return writeJsonField(writer, result)
     writer.u64(result.count)
-    writeIfSet(writer, result.kind === 'rows' ? result : result.returned, ({ sink, count }) => {
+    writeOptional(writer, result.kind === 'rows' ? result : result.returned, ({ sink, count }) => {
       writer.u32((sink as NumberedSink).number)
       writer.u64(count)
     })
   })
   writer.list(answer.users, (user) => writer.text(user))
-  writeIfSet(writer, answer.error, (error) => writeStatementError(writer, error))
+  writeOptional(writer, answer.error, (error) => writeStatementError(writer, error))
   writer.text(answer.effect)
   writeValue(writer, answer.failed)
   writer.u32(answer.statements)
@@ -222,18 +215,16 @@ export function readAnswer(reader: ByteReader, sinks: readonly OpenedSink[]): Sq
     const kind = reader.text() as 'done' | 'rows' | 'insert' | 'update' | 'delete' | 'merge'
     if (kind === 'done') return readJsonField(reader) as StatementResult
     const count = reader.u64()
-    const returned = readIfSet(reader, () => {
+    const returned = readOptional(reader, () => {
       const { columns, sink } = sinks[reader.u32()] as OpenedSink
       return { kind: 'rows', columns, sink, count: reader.u64() } as const
     })
-    return kind === 'rows'
-      ? (returned as StatementResult)
-      : { kind: 'changed', verb: kind, count, returned: returned ?? null }
+    return kind === 'rows' ? (returned as StatementResult) : { kind: 'changed', verb: kind, count, returned }
   }
   return {
     results: reader.list(readResult),
     users: reader.list(() => reader.text()),
-    error: readIfSet(reader, () => readStatementError(reader)) ?? null,
+    error: readOptional(reader, () => readStatementError(reader)),
     effect: reader.text() as RequestEffect,
     failed: readValue(reader) as number,
     statements: reader.u32(),

@@ -30,7 +30,6 @@ import { message, outcomeOfThrown, resultsOf, settle } from '../runtime/outcome.
 import { RunControl } from '../runtime/run-control.ts'
 import { StatementExecutor } from '../statements/executor.ts'
 import { checkUndoable, commandOf, endsTransaction, isRefusedIn, specOf } from '../statements/table.ts'
-import type { AnswerCallback } from './request-run.ts'
 
 /** In `classic`, a transaction is serializable unless it asks for less. */
 const SERIALIZABLE: SettingChange = { name: 'transaction_isolation', values: ['serializable'], isLocal: true }
@@ -47,7 +46,6 @@ interface RunningRequest {
 }
 
 export class InteractiveTransaction {
-  readonly #id: string
   readonly #state: ConnectionState
   readonly #client: InteractiveClient
   readonly #session: Session
@@ -67,13 +65,11 @@ export class InteractiveTransaction {
 
   constructor(
     deps: ConnectionDeps,
-    id: string,
     { dialect, database, address = '', isRootOpen = false, isSecure = false, transaction }: SqlRequest,
     { principal }: ExecuteOptions,
     onClosed: () => void,
   ) {
     const { backends, clock } = deps.host
-    this.#id = id
     this.#client = must(transaction, 'client of a transaction')
     this.language = { dialect, database }
     this.#onClosed = onClosed
@@ -115,7 +111,7 @@ export class InteractiveTransaction {
   /** For responses. */
   get summary(): SqlRunResult['transaction'] {
     const { status } = this.#state.block
-    return status === 'idle' ? null : { id: this.#id, status }
+    return status === 'idle' ? null : { id: this.#client.id, status }
   }
 
   /** A request without statements shows that the client is still there. */
@@ -141,7 +137,7 @@ export class InteractiveTransaction {
     request: SqlRequest,
     options: ExecuteOptions,
     statements: readonly ExecutableStatement[],
-    done: AnswerCallback,
+    done: (answer: SqlRunResult) => void,
   ): void {
     this.#text = detachedText(request.text.slice(0, SHOWN_LENGTH))
     this.#activeMs = this.#state.host.clock.monotonicMs()

@@ -1,46 +1,52 @@
 /**
  * InteractiveTransactions: the transactions that HTTP clients have open on this node. Only the account that began one
- * can find it. Its timer runs only while there are any.
+ * can find it.
  */
 
 import { actorOf, missingActorCode } from '../../api/actor.ts'
 import { errorOf } from '../../api/command-error.ts'
 import type { ExecuteOptions } from '../../api/execute.ts'
 import type { InteractiveClient, SqlRequest, SqlRunResult, StatementError } from '../../api/sql.ts'
-import type { Timer } from '../../lib/clock.ts'
+import { clusterError } from '../../api/sql.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ExecutableStatement } from '../call.ts'
 import type { ConnectionDeps } from '../connection/connection-state.ts'
-import { refusedWith } from '../runtime/outcome.ts'
+import { ReviewTimer } from '../forwarding/review-timer.ts'
 import { OpenTransactions } from '../session/open-transactions.ts'
 import { endsTransaction } from '../statements/table.ts'
 import { InteractiveTransaction } from './interactive-transaction.ts'
 import { parseRequest } from './parse-request.ts'
-import type { AnswerCallback } from './request-run.ts'
 
 const REVIEW_MS = 250
 
 export class InteractiveTransactions {
   readonly #deps: ConnectionDeps
   /** By owner and id. */
-  readonly #open = new Map<string, Map<string, InteractiveTransaction>>()
+  readonly #open = new Map<string, InteractiveTransaction>()
   readonly #all = new OpenTransactions()
-  #timer: Timer | null = null
+  readonly #reviews: ReviewTimer
 
   constructor(deps: ConnectionDeps) {
     this.#deps = deps
+    this.#reviews = new ReviewTimer(deps.host.clock, REVIEW_MS)
   }
 
-  run(request: SqlRequest, client: InteractiveClient, options: ExecuteOptions, done: AnswerCallback): void {
+  run(
+    request: SqlRequest,
+    client: InteractiveClient,
+    options: ExecuteOptions,
+    done: (answer: SqlRunResult) => void,
+  ): void {
     const actor = actorOf(options.principal)
-    if (actor === null) return done(emptyAnswer(refusedWith(missingActorCode(options.principal)).error, null))
-    let transaction = this.#open.get(actor.owner)?.get(client.id)
+    if (actor === null) return done(emptyAnswer(clusterError(missingActorCode(options.principal)), null))
+    const key = JSON.stringify([actor.owner, client.id])
+    let transaction = this.#open.get(key)
     let statements: readonly ExecutableStatement[]
     try {
       if (!client.isNew && transaction === undefined) throw new SqlFailure('UNKNOWN_TRANSACTION')
       statements = parseRequest({ ...request, ...transaction?.language })
       checkBounds(statements, client.isNew)
-      transaction ??= this.#add(actor.owner, client.id, request, options)
+      transaction ??= this.#add(key, request, options)
     } catch (error) {
       if (transaction?.isBusy === false) transaction.fail()
       return done(emptyAnswer(errorOf(this.#deps.host, error), transaction?.summary ?? null))
@@ -54,30 +60,16 @@ export class InteractiveTransactions {
   }
 
   /** Throws SqlFailure. A failed transaction has no write set, but still counts here. */
-  #add(owner: string, id: string, request: SqlRequest, options: ExecuteOptions): InteractiveTransaction {
-    const owned = this.#open.get(owner) ?? new Map<string, InteractiveTransaction>()
+  #add(key: string, request: SqlRequest, options: ExecuteOptions): InteractiveTransaction {
     const claim = this.#all.add(options.principal)
-    const transaction = new InteractiveTransaction(this.#deps, id, request, options, () => {
-      owned.delete(id)
-      if (owned.size === 0) this.#open.delete(owner)
+    const transaction = new InteractiveTransaction(this.#deps, request, options, () => {
+      this.#open.delete(key)
       claim.release()
-      if (this.#all.count > 0) return
-      this.#timer?.cancel()
-      this.#timer = null
+      endReviews()
     })
-    this.#open.set(owner, owned.set(id, transaction))
-    this.#watch()
+    const endReviews = this.#reviews.add((nowMs) => transaction.review(nowMs))
+    this.#open.set(key, transaction)
     return transaction
-  }
-
-  #watch(): void {
-    const { clock } = this.#deps.host
-    this.#timer ??= clock.setTimer(REVIEW_MS, () => {
-      this.#timer = null
-      const nowMs = clock.monotonicMs()
-      for (const owned of this.#open.values()) for (const one of owned.values()) one.review(nowMs)
-      if (this.#all.count > 0) this.#watch()
-    })
   }
 }
 

@@ -24,7 +24,7 @@ import type { ParsedStatement } from '../../sql/parser/syntax.ts'
 import { callsFunction } from '../../sql/parser/walk.ts'
 import type { ExecutableStatement } from '../call.ts'
 import { effectiveSyntax, hasUncountedWrites, writeOf } from '../effect.ts'
-import { impersonatedName } from '../execute-as.ts'
+import { impersonatedName, isImpersonation } from '../execute-as.ts'
 import { fallbackOf, remoteShardOf } from '../forwarding/destination.ts'
 import { routeStep } from '../forwarding/forward-step.ts'
 import type { ReplyStream } from '../forwarding/reply-stream.ts'
@@ -32,7 +32,7 @@ import { openStepSession, sessionChanges } from '../forwarding/step-session.ts'
 import type { QueryHost } from '../host.ts'
 import { returnsToApply } from '../routing/expensive-writes.ts'
 import { type AttemptScope, runAttempts } from '../runtime/attempt-loop.ts'
-import { drive, rethrow, wait } from '../runtime/driver.ts'
+import { wait } from '../runtime/driver.ts'
 import type { StepOutcome } from '../runtime/outcome.ts'
 import { type FailedStep, failed, outcomeOfThrown, Restart, settle } from '../runtime/outcome.ts'
 import { RunControl } from '../runtime/run-control.ts'
@@ -40,7 +40,6 @@ import { SessionState } from '../session/session-state.ts'
 import { namespaceNamed } from '../session-statements/use-namespace.ts'
 import {
   changesSequences,
-  effectOfRequest,
   hasChanged,
   isDdl,
   isSchemaChange,
@@ -55,8 +54,6 @@ import { endsTransaction, isRefusedIn, specOf } from '../statements/table.ts'
 import { RequestTransaction } from './request-transaction.ts'
 import { SessionChanges } from './session-changes.ts'
 import { StepRecord } from './step-record.ts'
-
-export type AnswerCallback = (answer: SqlRunResult) => void
 
 const UNDEFINED_FUNCTION = '42883'
 
@@ -110,15 +107,10 @@ export class RequestRun {
     session.isRepeatable = reply?.step?.isRepeatable ?? isRepeatable(request, statements)
   }
 
-  /** Starts the request. `beganMs` is when parsing began. */
-  begin(beganMs: number, done: AnswerCallback): void {
-    const { clock, scheduler } = this.#host
-    this.#executor.workMs = clock.monotonicMs() - beganMs
-    drive(scheduler, this.#run(), done, rethrow)
-  }
-
-  *#run(): Pauses<SqlRunResult> {
+  /** Answers all failures itself. `beganMs` is when parsing began. */
+  *run(beganMs: number): Pauses<SqlRunResult> {
     const executor = this.#executor
+    executor.workMs = this.#host.clock.monotonicMs() - beganMs
     let failure = yield* this.#check()
     while (failure === null && this.#at < this.#statements.length) {
       executor.remoteAnswer = null
@@ -153,7 +145,7 @@ export class RequestRun {
         yield* executor.run(statements[refused] as ExecutableStatement)
         assert(false, 'A rejected request must not have results')
       }
-      yield* executor.findImpersonated(statements)
+      if (statements.some(isImpersonation)) yield* executor.findImpersonated(statements)
       if (statements.length !== 1) yield* executor.authorizeAll(statements)
       return null
     } catch (thrown) {
@@ -228,7 +220,6 @@ export class RequestRun {
     return routeStep(this.#executor.services, {
       executor: this.#executor,
       client,
-      rows: client.rows,
       idempotency: this.#keyOfStep(client.idempotency),
       usesKey: this.#idempotency !== null,
       isFirst: this.#at === 0,
@@ -437,11 +428,8 @@ export class RequestRun {
     const hasSet = session.setvalCalls > 0
     if (error === null) return this.#hasChanged || hasSet || this.#lostAt >= 0 ? 'applied' : 'none'
     const own = mayChange(step) || this.#hasHiddenChanges || hasSet ? effectOfError(error) : 'none'
-    return effectOfRequest(
-      own,
-      this.#hasChanged || hasSet,
-      this.#at + step.length === this.#statements.length,
-    )
+    if (own === 'none') return this.#hasChanged || hasSet ? 'partial' : 'none'
+    return own === 'applied' && this.#at + step.length < this.#statements.length ? 'partial' : own
   }
 }
 

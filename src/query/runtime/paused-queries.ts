@@ -21,15 +21,15 @@ const SNAPSHOTS_MAX = 1_000
 export interface PausedQuery {
   readonly hasSnapshot: boolean
   readonly heldBytes: number
-  /** The total time of its pauses up to `nowMs`. */
-  pausedMs(nowMs: number): number
+  /** The total time of its pauses up to `nowMs`. By default, that is the time since it was added. */
+  pausedMs?(nowMs: number): number
   /** Fails the query, and releases what it holds before it returns. */
   evict(): void
 }
 
 export class PausedQueries {
   /** Both are in the order in which the queries paused. */
-  readonly #all = new Map<PausedQuery, Principal>()
+  readonly #all = new Map<PausedQuery, { readonly principal: Principal; readonly sinceMs: number }>()
   /** With the names of their accounts. */
   readonly #withSnapshot = new Map<PausedQuery, string>()
   readonly #clock: Clock
@@ -40,7 +40,7 @@ export class PausedQueries {
 
   /** It may end any query, including this one. */
   add(query: PausedQuery, principal: Principal = ROOT): void {
-    this.#all.set(query, principal)
+    this.#all.set(query, { principal, sinceMs: this.#clock.monotonicMs() })
     if (!query.hasSnapshot || this.#withSnapshot.has(query)) return
     this.#withSnapshot.set(query, accountNameOf(principal))
     if (this.#withSnapshot.size > SNAPSHOTS_MAX) this.#endFirst(this.#ofLargestAccount())
@@ -51,22 +51,14 @@ export class PausedQueries {
    * needs a snapshot to finish, so the query meanwhile gives up its own if there is no other room.
    */
   waitFor<Result>(work: Pauses<Result>, release: (() => void) | null, principal: Principal): Pauses<Result> {
-    return onOwnDriver(work, release && (() => this.offerSnapshot(release, principal)))
+    return onOwnDriver(
+      work,
+      release && (() => this.hold({ hasSnapshot: true, heldBytes: 0, evict: release }, principal)),
+    )
   }
 
-  /** Adds a query that waits for others, and gives up only its snapshot. Returns what to call when it continues. */
-  offerSnapshot(release: () => void, principal: Principal): () => void {
-    const sinceMs = this.#clock.monotonicMs()
-    const evict = (): void => {
-      this.delete(query)
-      release()
-    }
-    const query: PausedQuery = {
-      hasSnapshot: true,
-      heldBytes: 0,
-      pausedMs: (nowMs) => nowMs - sinceMs,
-      evict,
-    }
+  /** Like add(), for a query that pauses only once. Returns what to call when it continues. */
+  hold(query: PausedQuery, principal: Principal): () => void {
     this.add(query, principal)
     return () => this.delete(query)
   }
@@ -87,11 +79,16 @@ export class PausedQueries {
   #endFirst(queries: Iterable<PausedQuery>): boolean {
     const nowMs = this.#clock.monotonicMs()
     for (const query of queries) {
-      if (query.pausedMs(nowMs) < GRACE_MS) continue
+      if (this.#pausedMs(query, nowMs) < GRACE_MS) continue
+      this.delete(query)
       query.evict()
       return true
     }
     return false
+  }
+
+  #pausedMs(query: PausedQuery, nowMs: number): number {
+    return query.pausedMs?.(nowMs) ?? nowMs - (this.#all.get(query)?.sinceMs ?? nowMs)
   }
 
   /**
@@ -102,15 +99,15 @@ export class PausedQueries {
     const nowMs = this.#clock.monotonicMs()
     const own = pool.shareOf(principal)
     const candidates = [...this.#all].filter(([query, owner]) => {
-      if (query.heldBytes < EVICTED_BYTES || query.pausedMs(nowMs) < GRACE_MS) return false
-      const share = pool.shareOf(owner)
+      if (query.heldBytes < EVICTED_BYTES || this.#pausedMs(query, nowMs) < GRACE_MS) return false
+      const share = pool.shareOf(owner.principal)
       return share === own || share.used > own.used + bytes
     })
     const available = candidates.reduce((sum, [query]) => sum + query.heldBytes, pool.roomFor(principal))
     if (available < bytes) return false
     const [largest] = ofLargestAccount(
       candidates,
-      ([, owner]) => accountNameOf(owner),
+      ([, owner]) => accountNameOf(owner.principal),
       ([query]) => query.heldBytes,
     ).reduce((a, b) => (b[0].heldBytes > a[0].heldBytes ? b : a))
     largest.evict()

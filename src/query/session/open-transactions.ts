@@ -11,10 +11,6 @@ export class OpenTransactions {
     user: limits.sqlOpenTransactions / 10,
   })
 
-  get count(): number {
-    return this.#pool.used
-  }
-
   /** Throws SqlFailure. */
   add(principal: Principal): PoolClaim {
     const pool = this.#pool

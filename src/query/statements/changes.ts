@@ -1,6 +1,6 @@
 /** What a statement may change, and whether a step or a request that failed has changed anything (R16). */
 
-import type { RequestEffect, StatementResult } from '../../api/sql.ts'
+import type { StatementResult } from '../../api/sql.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
 import { callsFunction } from '../../sql/parser/walk.ts'
 import { effectiveSyntax, hasUncountedWrites, queryEffectsOf, writeOf } from '../effect.ts'
@@ -60,14 +60,4 @@ export function leavesSettings({ statement }: ParsedStatement): boolean {
 export function actsWithoutKey(parsed: ParsedStatement): boolean {
   const { statement } = parsed
   return statement.kind === 'ack' || specOf(statement).changes === 'untracked' || changesSequences(parsed)
-}
-
-/** The effect of a request whose last executed step had the effect `own`. */
-export function effectOfRequest(
-  own: RequestEffect,
-  hasEarlierChanges: boolean,
-  isLastStep: boolean,
-): RequestEffect {
-  if (own === 'none') return hasEarlierChanges ? 'partial' : 'none'
-  return own === 'applied' && !isLastStep ? 'partial' : own
 }

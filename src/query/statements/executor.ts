@@ -239,9 +239,9 @@ export class StatementExecutor implements SessionExecutor {
   *#runWithShards(): Pauses<ResultList> {
     const { transaction } = this.session
     const runHere = (): Pauses<StepOutcome> => settle(this.#host, this.runStep())
-    const routed = { executor: this, client: this.#scope.client, rows: this.#rows, runHere }
     const mayLeave = this.isWholeStep && this.transaction === null && this.step.every(isImpersonation)
-    const outcome = yield* mayLeave ? routeStep(this.services, routed) : runHere()
+    const client = mayLeave ? { ...this.#scope.client, rows: this.#rows } : null
+    const outcome = yield* client ? routeStep(this.services, { executor: this, client, runHere }) : runHere()
     return resultsOf(yield* this.confirmInShards(outcome, transaction))
   }
 
