@@ -6,7 +6,6 @@ import { assert, must } from '../../lib/assert.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { detachedText } from '../../sql/functions/characters.ts'
-import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import { DdlPrinter } from '../../sql/printer/expression-ddl.ts'
 import { builtinOf, oidOfType, postgresTypeText } from '../../sql/types/postgres/builtin-types.ts'
 import { withoutModifiers } from '../../sql/types/postgres/cast-rules.ts'
@@ -14,14 +13,13 @@ import { isComposite, type SqlType } from '../../sql/types/sql-type.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { SyntaxOf } from '../call.ts'
 import { hasUncountedWrites } from '../effect.ts'
-import { wait } from '../runtime/driver.ts'
 import { failureOfReport } from '../runtime/reports.ts'
 import { isChange } from '../statements/changes.ts'
 import { isRefusedIn } from '../statements/table.ts'
 import type { ActionCall, ActionResult } from './action-call.ts'
 import { type ConnectionState, type ConnectionStatement, innerStatement } from './connection-state.ts'
 import { performCopy } from './copy.ts'
-import { Cursor, type CursorClient } from './cursor.ts'
+import { Cursor } from './cursor.ts'
 import { prepare } from './preparation.ts'
 import { performFunctionAction } from './temporary-functions.ts'
 
@@ -86,7 +84,7 @@ function* declare(action: SyntaxOf<'declare'>, call: ActionCall): Pauses<string>
   const memory = state.host.transactionMemory.open(state.session.principal)
   const cursor = new Cursor(state.host.clock, parsed.source, action, memory)
   portals.add(action.name, cursor)
-  yield* answerOf((done) => cursor.open({ control, sink: null, done }, () => call.startCursor(query, cursor)))
+  yield* cursor.open(control, () => call.startCursor(query, cursor))
   return call.tag
 }
 
@@ -96,14 +94,7 @@ function* fetch(action: SyntaxOf<'fetch'>, call: ActionCall): Pauses<string> {
   if (!(cursor instanceof Cursor))
     throw new SqlFailure('NOT_SUPPORTED', [`${call.tag} on a portal of the protocol`, 'send Execute'])
   const sink = action.isMove ? null : call.rows(cursor.columns ?? [])
-  return `${call.tag} ${yield* answerOf((done) => cursor.fetch(action, { control: call.control, sink, done }))}`
-}
-
-/** Waits for a cursor, and returns the number of rows that it has passed. */
-function* answerOf(ask: (done: CursorClient['done']) => void): Pauses<number> {
-  const answer = yield* wait<ErrorReport | number>((done) => ask((error, count) => done(error ?? count)))
-  if (typeof answer !== 'number') throw failureOfReport(answer)
-  return answer
+  return `${call.tag} ${yield* cursor.fetch(action, call.control, sink)}`
 }
 
 function* prepareNamed({ name, types, text }: SyntaxOf<'prepare'>, call: ActionCall): Pauses<string> {

@@ -5,7 +5,6 @@
 
 import { actorOf } from '../../api/actor.ts'
 import {
-  clusterError,
   effectOfError,
   type ResultColumn,
   type RowSink,
@@ -21,7 +20,14 @@ import type { ExecutableStatement } from '../call.ts'
 import { mayEmptyOnCommit } from '../routing/command-fit.ts'
 import { drive, rethrow } from '../runtime/driver.ts'
 import { SYNTAX_BYTES } from '../runtime/kept-values.ts'
-import { ENDED_WAIT, NeedsTransaction, outcomeOfThrown, type StepOutcome } from '../runtime/outcome.ts'
+import {
+  ENDED_WAIT,
+  NeedsTransaction,
+  outcomeOfThrown,
+  refusal,
+  type StepOutcome,
+  sinkOf,
+} from '../runtime/outcome.ts'
 import { reportOf, reportOfWrite, warning } from '../runtime/reports.ts'
 import { RunControl } from '../runtime/run-control.ts'
 import { StepLoop } from '../runtime/step-loop.ts'
@@ -200,8 +206,10 @@ export class ConnectionRun implements StatementRun {
     } catch (error) {
       this.#running = 0
       this.#control.endStatement()
-      this.#answer(this.#state.reportOf(error, parsed.source))
+      this.#fail(this.#state.reportOf(error, parsed.source))
     }
+    // A step that is still running continues the loop when it ends.
+    if (this.#running === 0) this.#steps.next()
   }
 
   #reportError(): void {
@@ -276,7 +284,7 @@ export class ConnectionRun implements StatementRun {
       if (block.status !== 'idle')
         state.notice(warning('25001', 'there is already a transaction in progress'))
       block.begin(statement.modes ?? [])
-      return this.#complete(commandOf(parsed))
+      return this.#addTag(commandOf(parsed))
     }
     if (isInBlock && isRefusedIn('connection block', parsed))
       throw new SqlFailure('BLOCK_FORBIDDEN', [commandOf(parsed)])
@@ -294,7 +302,7 @@ export class ConnectionRun implements StatementRun {
     session.transactionMs ??= session.statementMs
   }
 
-  /** Opens the transaction if the statement needs it. Returns false if it has also started or refused it. */
+  /** Opens the transaction if the statement needs it. Returns false if it has also started the statement. */
   #group(parsed: ConnectionStatement, isInBlock: boolean): boolean {
     const { session, block, hasTransactions } = this.#state
     const { statement } = parsed
@@ -319,10 +327,7 @@ export class ConnectionRun implements StatementRun {
         this.#run([BEGIN, ...rest, outline.end === 'commit' ? COMMIT : ROLLBACK], rest.length)
         return false
       }
-      if (!hasTransactions) {
-        this.#answer(reportOf(clusterError('UPGRADING', 'send the whole transaction in one message')))
-        return false
-      }
+      if (!hasTransactions) throw refusal('UPGRADING', 'send the whole transaction in one message')
       this.#openTransaction()
     }
     if (session.transaction !== null) checkUndoable(parsed)
@@ -345,9 +350,8 @@ export class ConnectionRun implements StatementRun {
 
   /** Throws SqlFailure. */
   #openTransaction(): void {
-    const { block, options } = this.#state
     this.#opensTransaction = false
-    block.openTransaction(actorOf(options.principal))
+    this.#state.block.openTransaction()
     this.#fixTime()
   }
 
@@ -371,7 +375,7 @@ export class ConnectionRun implements StatementRun {
     if (block.status === 'idle') state.notice(warning('25P01', 'there is no transaction in progress'))
     const complete = (): void => {
       if (chained !== null) block.begin(chained)
-      this.#complete(isKept ? 'COMMIT' : 'ROLLBACK')
+      this.#addTag(isKept ? 'COMMIT' : 'ROLLBACK')
     }
     if (isKept && state.session.transaction !== null) return this.#commit(complete)
     block.end(isKept)
@@ -385,7 +389,6 @@ export class ConnectionRun implements StatementRun {
     if (last !== undefined) last.tag = null
     this.#commit(() => {
       if (last !== undefined) last.tag = tag
-      this.#steps.next()
     })
   }
 
@@ -398,7 +401,8 @@ export class ConnectionRun implements StatementRun {
       if (state.isClosed) return
       this.#running = 0
       if (error === null) then()
-      else this.#answer(error)
+      else this.#fail(error)
+      this.#steps.next()
     }
     drive(state.host.scheduler, state.commit(this.#control), end, rethrow)
   }
@@ -441,11 +445,6 @@ export class ConnectionRun implements StatementRun {
       (result) => end(() => succeed(result)),
       (thrown) => end(() => fail(thrown)),
     )
-  }
-
-  #complete(tag: string): void {
-    this.#addTag(tag)
-    this.#steps.next()
   }
 
   #addTag(tag: string): void {
@@ -520,10 +519,10 @@ export class ConnectionRun implements StatementRun {
       const { error, statement = 0 } = outcome
       const effect = this.#isChange ? effectOfError(error) : 'none'
       const report = reportOf(error, this.#statements[first + Math.max(statement, 0)]?.source)
-      if (error.kind !== 'sql' || effect !== 'none' || !this.#isRepeatedStepwise(count, report))
-        return this.#answer(reportOfWrite(report, effect))
-      this.#at = first
-      this.#stepwiseUntil = first + count
+      if (error.kind === 'sql' && effect === 'none' && this.#isRepeatedStepwise(count, report)) {
+        this.#at = first
+        this.#stepwiseUntil = first + count
+      } else this.#fail(reportOfWrite(report, effect))
     } else {
       const { results } = outcome
       // A transaction also has results for the BEGIN and the end that were added to it.
@@ -562,17 +561,11 @@ export class ConnectionRun implements StatementRun {
   }
 
   #bufferOf(result: StatementResult, index: number): ResultBuffer {
-    const sink =
-      result.kind === 'rows' ? result.sink : result.kind === 'changed' ? result.returned?.sink : null
+    const sink = sinkOf(result)
     const buffer = sink instanceof ResultBuffer ? sink : new ResultBuffer(this.#output, null, index, false)
     buffer.index = index
     buffer.tag = tagOf(this.#statements[index] as ConnectionStatement, result)
     return buffer
-  }
-
-  #answer(error: ErrorReport): void {
-    this.#fail(error)
-    this.#steps.next()
   }
 
   #fail(report: ErrorReport): void {

@@ -1,5 +1,6 @@
 /** ConnectionSession: the implementation of SqlConnection. */
 
+import { clusterError } from '../../api/sql.ts'
 import type {
   BoundPrepared,
   ChannelNotification,
@@ -18,12 +19,14 @@ import { isPauses, type MayPause } from '../../sql/expression/pauses.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import { parseMessage } from '../parse-message.ts'
 import { drive, rethrow } from '../runtime/driver.ts'
+import { unlessFailed } from '../runtime/outcome.ts'
+import { reportOf } from '../runtime/reports.ts'
 import { SETTINGS } from '../session/setting-table.ts'
 import { SessionTextSettings } from '../session/text-settings.ts'
 import { deferralBeforeUpgrade, deferralOf } from '../statements/grouping.ts'
 import { ConnectionRun } from './connection-run.ts'
 import { type ConnectionDeps, ConnectionState, type ConnectionStatement } from './connection-state.ts'
-import { confirmSchema, prepare, validate } from './preparation.ts'
+import { prepare, validate } from './preparation.ts'
 import type { Prepared } from './prepared-statements.ts'
 
 const REPORTED = [...SETTINGS.values()].filter(({ isReported }) => isReported).map(({ name }) => name)
@@ -129,7 +132,10 @@ export class ConnectionSession implements SqlConnection {
   }
 
   confirmSchema(done: (error: ErrorReport | null) => void): void {
-    this.#answer(confirmSchema(this.#state), done)
+    const state = this.#state
+    state.host.group.readBarrier(state.options, (code) => {
+      if (!state.isClosed) done(code === null ? null : reportOf(clusterError(code)))
+    })
   }
 
   isCurrent(statement: PreparedStatement): boolean {
@@ -146,12 +152,8 @@ export class ConnectionSession implements SqlConnection {
 
   restore(name: string, statement: PreparedStatement | null): void {
     this.deallocate(name)
-    try {
-      if (statement !== null) this.#state.statements.add(name, statement as Prepared)
-    } catch (error) {
-      // Other connections have taken its memory meanwhile. A Bind then reports that it does not exist.
-      if (!(error instanceof SqlFailure)) throw error
-    }
+    // Other connections may have taken its memory meanwhile. A Bind then reports that it does not exist.
+    if (statement !== null) unlessFailed(() => this.#state.statements.add(name, statement as Prepared))
   }
 
   validate(statement: PreparedStatement, done: (error: ErrorReport | null) => void): void {

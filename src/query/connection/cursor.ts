@@ -8,22 +8,25 @@ import type { DescribedColumn, OpenPortal, RunOutput, StatementRun } from '../..
 import { must } from '../../lib/assert.ts'
 import type { Clock } from '../../lib/clock.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { ConnectionAction } from '../../sql/parser/session-syntax.ts'
 import { type ErrorReport, reportOfFailure } from '../../sql/printer/error-report.ts'
 import type { Value } from '../../sql/types/value.ts'
+import { wait } from '../runtime/driver.ts'
 import { COUNTED_BYTES, SYNTAX_BYTES } from '../runtime/kept-values.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
+import { failureOfReport } from '../runtime/reports.ts'
 import type { RunControl } from '../runtime/run-control.ts'
 
 type Declaration = Extract<ConnectionAction, { kind: 'declare' }>
 type Fetch = Extract<ConnectionAction, { kind: 'fetch' }>
 
 /** The DECLARE, FETCH or MOVE that is waiting for the cursor. */
-export interface CursorClient {
+interface CursorClient {
   readonly control: RunControl
   /** Null unless it wants the rows. */
   readonly sink: RowSink | null
-  readonly done: (error: ErrorReport | null, count: number) => void
+  readonly done: (answer: ErrorReport | number) => void
 }
 
 /** What a row that is only passed over adds to the weight of a time slice. */
@@ -66,30 +69,30 @@ export class Cursor implements RunOutput, OpenPortal {
     return this.#client === null || this.#client.control.output?.isSuspended === true
   }
 
-  /** `client` is answered when the query has its snapshot. */
-  open(client: CursorClient, start: () => StatementRun): void {
-    this.#serve(client)
-    const run = start()
-    if (this.#state === 'open') this.#run = run
+  /** Returns when the query has its snapshot. */
+  *open(control: RunControl, start: () => StatementRun): Pauses {
+    yield* this.#serve(control, null, () => {
+      const run = start()
+      if (this.#state === 'open') this.#run = run
+    })
   }
 
-  /** Throws SqlFailure. */
-  fetch({ direction, count, isMove }: Fetch, client: CursorClient): void {
+  /** Returns the number of rows that it has passed. */
+  *fetch({ direction, count, isMove }: Fetch, control: RunControl, sink: RowSink | null): Pauses<number> {
     if (this.#state === 'failed' || this.#client !== null)
       throw new SqlFailure('PORTAL_FINISHED', [this.#declaration.name])
     const position = this.#position
     const isOnRow = this.#state === 'open' && position > 0
     const to = direction === 'absolute' ? count : position + count
-    if (to === position && count === 0 && (isMove || !isOnRow)) return client.done(null, isOnRow ? 1 : 0)
+    if (to === position && count === 0 && (isMove || !isOnRow)) return isOnRow ? 1 : 0
     if (to <= position) {
       if (this.#declaration.isScrollable === false) throw new SqlFailure('CURSOR_FORWARD_ONLY')
       throw new SqlFailure('NOT_SUPPORTED', ['moving a cursor backward', 'declare the cursor again'])
     }
-    if (this.#state === 'ended') return client.done(null, 0)
+    if (this.#state === 'ended') return 0
     this.#from = direction === 'forward' ? position : to - 1
     this.#to = to
-    this.#serve(client)
-    this.#run?.resume()
+    return yield* this.#serve(control, sink, () => this.#run?.resume())
   }
 
   close(): void {
@@ -121,9 +124,14 @@ export class Cursor implements RunOutput, OpenPortal {
   complete(): void {}
   notice(): void {}
 
-  #serve(client: CursorClient): void {
-    this.#client = client
-    client.control.wake = () => (client.control.failure === null ? this.#run?.resume() : this.close())
+  *#serve(control: RunControl, sink: RowSink | null, resume: () => void): Pauses<number> {
+    control.wake = () => (control.failure === null ? this.#run?.resume() : this.close())
+    const answer = yield* wait<ErrorReport | number>((done) => {
+      this.#client = { control, sink, done }
+      resume()
+    })
+    if (typeof answer !== 'number') throw failureOfReport(answer)
+    return answer
   }
 
   #answer(error: ErrorReport | null): void {
@@ -133,6 +141,6 @@ export class Cursor implements RunOutput, OpenPortal {
     client.control.wake = null
     const count = Math.max(0, this.#position - this.#from)
     // The statements that follow must not run in the middle of a step of the cursor's query.
-    this.#clock.defer(() => client.done(error, count))
+    this.#clock.defer(() => client.done(error ?? count))
   }
 }

@@ -15,7 +15,6 @@ import { RunControl } from '../runtime/run-control.ts'
 import type { Description } from '../statements/describe.ts'
 import { isPlainQuery } from '../statements/grouping.ts'
 import { endsTransaction, specOf } from '../statements/table.ts'
-import { readBarrier } from '../waits.ts'
 import type { ConnectionState } from './connection-state.ts'
 import { Prepared } from './prepared-statements.ts'
 import { areSameInputs, type ParseInputs } from './unnamed-cache.ts'
@@ -73,16 +72,6 @@ function confirmationOf(
   // Before transactions, a query can be part of the command of a write.
   const level = isPlainQuery(parsed) ? TRANSACTIONS_LEVEL : SCHEMA_EPOCH_LEVEL
   return host.group.state.engineLevel >= level ? 'execution' : 'barrier'
-}
-
-/** Returns the error, or null. */
-export function* confirmSchema(state: ConnectionState): Pauses<ErrorReport | null> {
-  try {
-    yield* readBarrier(state.host.group, state.options)
-    return null
-  } catch (thrown) {
-    return state.reportOf(thrown)
-  }
 }
 
 /** Undefined if the text is empty. Throws SqlFailure. */

@@ -1,6 +1,5 @@
 /** RoutineCommits (F6): COMMIT and ROLLBACK in a CALL or DO that is all of its implicit transaction. */
 
-import { actorOf } from '../../api/actor.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import { wait } from '../runtime/driver.ts'
@@ -37,7 +36,7 @@ export class RoutineCommits {
     if (state.isClosed) return null
     try {
       changeSettings(session, modes)
-      block.openTransaction(actorOf(session.principal))
+      block.openTransaction()
     } catch (thrown) {
       return state.reportOf(thrown)
     }

@@ -123,7 +123,7 @@ export function fallbackOf(
 }
 
 /** Such a request is a single step, so no part of it can stay on this node. */
-function isOneTransaction(statements: readonly ParsedStatement[]): boolean {
+export function isOneTransaction(statements: readonly ParsedStatement[]): boolean {
   return (
     statements[0]?.statement.kind === 'begin' &&
     statements.findIndex(({ statement }) => statement.kind === 'commit' || statement.kind === 'rollback') ===

@@ -104,43 +104,36 @@ export class InteractiveTransaction {
     )
   }
 
-  get isBusy(): boolean {
-    return this.#running !== null
-  }
-
   /** For responses. */
   get summary(): SqlRunResult['transaction'] {
     const { status } = this.#state.block
     return status === 'idle' ? null : { id: this.#client.id, status }
   }
 
-  /** A request without statements shows that the client is still there. */
-  renew(): void {
-    this.#heardMs = this.#state.host.clock.monotonicMs()
-  }
-
-  /** Cancels the running request, and calls `next` after it. Returns false if another call is waiting. */
-  interrupt(next: () => void): boolean {
-    const running = must(this.#running, 'running request')
-    if (running.next !== null) return false
-    running.next = next
-    running.control.cancel(new SqlFailure('CANCELED'))
-    return true
-  }
-
   /** For a request that could not be parsed. */
   fail(): void {
-    this.#state.block.fail()
+    if (this.#running === null) this.#state.block.fail()
   }
 
+  /** A ROLLBACK cancels the running request, and calls `retry` after it. */
   run(
     request: SqlRequest,
     options: ExecuteOptions,
     statements: readonly ExecutableStatement[],
     done: (answer: SqlRunResult) => void,
+    retry: () => void,
   ): void {
+    // Even a request without statements shows that the client is still there.
+    this.#heardMs = this.#state.host.clock.monotonicMs()
+    if (statements.length === 0) return done(emptyAnswer(null, this.summary))
+    if (this.#running !== null) {
+      if (statements[0]?.statement.kind !== 'rollback' || this.#running.next !== null)
+        return done(emptyAnswer({ kind: 'sql', failure: new SqlFailure('TRANSACTION_BUSY') }, this.summary))
+      this.#running.next = retry
+      return this.#running.control.cancel(new SqlFailure('CANCELED'))
+    }
     this.#text = detachedText(request.text.slice(0, SHOWN_LENGTH))
-    this.#activeMs = this.#state.host.clock.monotonicMs()
+    this.#activeMs = this.#heardMs
     this.#state.session.statementMs = this.#state.host.hosts.transactionTimeMs(options.principal)
     const running: RunningRequest = { options, control: new RunControl(), next: null }
     this.#running = running
@@ -241,7 +234,7 @@ export class InteractiveTransaction {
         ...(this.language.dialect === 'postgres' ? [] : [SERIALIZABLE]),
         ...(statement.modes ?? []),
       ])
-      block.openTransaction(actorOf(state.options.principal))
+      block.openTransaction()
       return transactionMessages(host, true)[0]
     }
     if (statement.kind === 'commit' && block.status === 'open') return null
@@ -290,12 +283,29 @@ export class InteractiveTransaction {
       database: this.language.database ?? DEFAULT_DATABASE,
       application: session.setting('application_name') ?? '',
       peer: this.#client.peer,
-      state: this.isBusy ? 'active' : idle,
+      state: this.#running !== null ? 'active' : idle,
       query: this.#client.redact(this.#text),
       connectedMs: wallMs(this.#beganMs),
       transactionMs: wallMs(this.#beganMs),
       queryMs: wallMs(this.#activeMs),
       stateMs: wallMs(this.#activeMs),
     }
+  }
+}
+
+export function emptyAnswer(
+  error: StatementError | null,
+  transaction: SqlRunResult['transaction'],
+): SqlRunResult {
+  return {
+    results: [],
+    users: [],
+    error,
+    effect: 'none',
+    failed: 0,
+    statements: 0,
+    isReplay: false,
+    workMs: 0,
+    transaction,
   }
 }

@@ -6,7 +6,7 @@
 import { actorOf, missingActorCode } from '../../api/actor.ts'
 import { errorOf } from '../../api/command-error.ts'
 import type { ExecuteOptions } from '../../api/execute.ts'
-import type { InteractiveClient, SqlRequest, SqlRunResult, StatementError } from '../../api/sql.ts'
+import type { InteractiveClient, SqlRequest, SqlRunResult } from '../../api/sql.ts'
 import { clusterError } from '../../api/sql.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ExecutableStatement } from '../call.ts'
@@ -14,7 +14,7 @@ import type { ConnectionDeps } from '../connection/connection-state.ts'
 import { ReviewTimer } from '../forwarding/review-timer.ts'
 import { OpenTransactions } from '../session/open-transactions.ts'
 import { endsTransaction } from '../statements/table.ts'
-import { InteractiveTransaction } from './interactive-transaction.ts'
+import { emptyAnswer, InteractiveTransaction } from './interactive-transaction.ts'
 import { parseRequest } from './parse-request.ts'
 
 const REVIEW_MS = 250
@@ -48,15 +48,10 @@ export class InteractiveTransactions {
       checkBounds(statements, client.isNew)
       transaction ??= this.#add(key, request, options)
     } catch (error) {
-      if (transaction?.isBusy === false) transaction.fail()
+      transaction?.fail()
       return done(emptyAnswer(errorOf(this.#deps.host, error), transaction?.summary ?? null))
     }
-    transaction.renew()
-    if (statements.length === 0) return done(emptyAnswer(null, transaction.summary))
-    if (!transaction.isBusy) return transaction.run(request, options, statements, done)
-    const isRollback = statements[0]?.statement.kind === 'rollback'
-    if (isRollback && transaction.interrupt(() => this.run(request, client, options, done))) return
-    done(emptyAnswer({ kind: 'sql', failure: new SqlFailure('TRANSACTION_BUSY') }, transaction.summary))
+    transaction.run(request, options, statements, done, () => this.run(request, client, options, done))
   }
 
   /** Throws SqlFailure. A failed transaction has no write set, but still counts here. */
@@ -78,18 +73,4 @@ function checkBounds(statements: readonly ExecutableStatement[], isNew: boolean)
   const end = statements.findIndex(({ statement }) => endsTransaction(statement))
   if ((isNew && statements[0]?.statement.kind !== 'begin') || (end >= 0 && end < statements.length - 1))
     throw new SqlFailure('TRANSACTION_BOUNDS')
-}
-
-function emptyAnswer(error: StatementError | null, transaction: SqlRunResult['transaction']): SqlRunResult {
-  return {
-    results: [],
-    users: [],
-    error,
-    effect: 'none',
-    failed: 0,
-    statements: 0,
-    isReplay: false,
-    workMs: 0,
-    transaction,
-  }
 }

@@ -13,9 +13,10 @@ import type { ParsedStatement } from '../../sql/parser/syntax.ts'
 import { extentOf } from '../../sql/types/value.ts'
 import type { ExecutableStatement } from '../call.ts'
 import { withFiles } from '../file-placeholders.ts'
+import { isOneTransaction } from '../forwarding/destination.ts'
 import { checkSizes } from '../parse-message.ts'
 import { atStatement } from '../runtime/outcome.ts'
-import { commandOf, endsTransaction, isRefusedIn, specOf } from '../statements/table.ts'
+import { commandOf, isRefusedIn, specOf } from '../statements/table.ts'
 
 /** Throws SqlFailure, or a TransactionFailure for a statement of a batch. */
 export function parseRequest(request: SqlRequest): readonly ExecutableStatement[] {
@@ -31,9 +32,7 @@ function parseText(
 ): readonly ExecutableStatement[] {
   const statements = parse(text, dialect)
   if (statements.length > 1 && parameters.length > 0) {
-    const end = statements.findIndex(({ statement }) => endsTransaction(statement))
-    if (statements[0]?.statement.kind !== 'begin' || end !== statements.length - 1)
-      throw new SqlFailure('PARAMETERS_WITH_BATCH')
+    if (!isOneTransaction(statements)) throw new SqlFailure('PARAMETERS_WITH_BATCH')
     checkShared(statements.length - 2, parameters)
   }
   return statements.map((parsed) => withValues(parsed, parameters))

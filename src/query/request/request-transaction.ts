@@ -8,7 +8,7 @@
 
 import { type Actor, actorOf, isUnchanged, missingActorCode } from '../../api/actor.ts'
 import { StatementFailure } from '../../api/command-error.ts'
-import { effectOfError, type RowSink, type StatementError, type StatementResult } from '../../api/sql.ts'
+import { effectOfError, type StatementError, type StatementResult } from '../../api/sql.ts'
 import { objectLock } from '../../engine/locks/lock-request.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
@@ -28,6 +28,7 @@ import {
   type ResultList,
   refusal,
   resultsOf,
+  sinkOf,
 } from '../runtime/outcome.ts'
 import { changeSettings } from '../session/change-settings.ts'
 import { holderOf } from '../session/session-holder.ts'
@@ -199,8 +200,4 @@ function checkAllowed(parsed: ParsedStatement): void {
   if (isRefusedIn('request transaction', parsed))
     throw new SqlFailure('BLOCK_FORBIDDEN', [kind.toUpperCase()], at)
   checkUndoable(parsed)
-}
-
-function sinkOf(result: StatementResult): RowSink | undefined {
-  return result.kind === 'rows' ? result.sink : result.kind === 'changed' ? result.returned?.sink : undefined
 }

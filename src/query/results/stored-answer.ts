@@ -2,7 +2,6 @@
 
 import type { RowSink, StatementResult } from '../../api/sql.ts'
 import { limits } from '../../protocol/limits.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
 import { retainValue } from '../../sql/executor/pipeline/retained-values.ts'
 import type { Value } from '../../sql/types/value.ts'
 import {
@@ -12,6 +11,7 @@ import {
   NO_MEMO,
   wholeResultsReply,
 } from '../../sql/write-format/results-reply.ts'
+import { unlessFailed } from '../runtime/outcome.ts'
 import { encodeMemo, type MemoEntry } from './memo.ts'
 
 /** What replicas add to a memo, apart from rows and counts: the frame and a few drawn values. */
@@ -78,13 +78,8 @@ export function storedReply(
   changes: readonly Buffer[] = [NO_MEMO],
   counts: readonly number[] = [],
 ): Buffer | null {
-  let memo: Buffer
-  try {
-    memo = encodeMemo(entries)
-  } catch (error) {
-    if (error instanceof SqlFailure) return null
-    throw error
-  }
+  const memo = unlessFailed(() => encodeMemo(entries))
+  if (memo === undefined) return null
   for (const form of changes) {
     const reply = wholeResultsReply({ counts, memo: Buffer.concat([memo, form]), results: [] })
     if (reply !== null) return reply

@@ -2,17 +2,17 @@
 
 import type { StatementResult } from '../../api/sql.ts'
 import type { QueryHost } from '../host.ts'
+import { cached } from '../runtime/cached.ts'
 import { message } from '../runtime/outcome.ts'
 
 /** Each node numbers its transactions, so that they can be told apart in logs. Building its status is expensive. */
-const numbering = new WeakMap<QueryHost, { readonly bootId: string; last: number }>()
+const numberingOf = cached((host: QueryHost) => ({ bootId: host.status().bootId, last: 0 }))
 
 export function transactionMessages(
   host: QueryHost,
   isKept: boolean,
 ): readonly [StatementResult, StatementResult] {
-  const numbers = numbering.get(host) ?? { bootId: host.status().bootId, last: 0 }
-  numbering.set(host, numbers)
+  const numbers = numberingOf(host)
   const id = `${numbers.bootId}-${++numbers.last}`
   return [
     message(`Transaction started (${id})`),

@@ -18,30 +18,10 @@ import { must } from '../../lib/assert.ts'
 import type { Priority, Scheduler, Task } from '../../lib/scheduler.ts'
 import { isPauses, type MayPause, type Pauses } from '../../sql/expression/pauses.ts'
 
-/** What a running generator sees of its driver. */
-export interface RunningDriver {
-  /** Resumes the generator after 'waiting'. It may be called too often, so every wait must check its condition. */
-  readonly ready: () => void
-  /** Like ready(), but also after 'again', without waiting for the next slice. */
-  interrupt(): void
-  /** The number of requests and pauses so far. */
-  readonly waits: number
-  /** How often it has given up its time slice. */
-  readonly slices: number
-  /** A request of wait() is unanswered. */
-  readonly isInFlight: boolean
-  /** How many of the drivers on the JavaScript stack were started by onOwnDriver(). */
-  readonly nesting: number
-  /** Called whenever the generator pauses. */
-  onPause: (() => void) | null
-}
-
 /** The innermost driver on the JavaScript stack. */
 let running: Driver | null = null
 
-export const currentDriver: () => RunningDriver = runningDriver
-
-function runningDriver(): Driver {
+export function currentDriver(): Driver {
   return must(running, 'driver of a waiting generator')
 }
 
@@ -58,7 +38,7 @@ export function* wait<Answer, Result>(
   start: (done: (answer: Answer) => void) => void,
   check?: (answer: Answer) => Result,
 ): Pauses<Result> {
-  const driver = runningDriver()
+  const driver = currentDriver()
   let isAnswered = false
   let result: Answer | undefined
   let isPaused = false
@@ -87,7 +67,7 @@ export function* onOwnDriver<Result>(
   work: Pauses<Result>,
   onPause?: (() => () => void) | null,
 ): Pauses<Result> {
-  const { scheduler, priority } = runningDriver()
+  const { scheduler, priority } = currentDriver()
   let hasFailed = false
   const outcome = yield* wait<unknown>((done) => {
     let afterPause: (() => void) | undefined
@@ -109,7 +89,7 @@ export function* onOwnDriver<Result>(
 
 /** Runs all of `works` at the same time. Throws the first failure once all of them have ended. */
 export function* inParallel<Result>(works: readonly Pauses<Result>[]): Pauses<Result[]> {
-  const { scheduler, priority } = runningDriver()
+  const { scheduler, priority } = currentDriver()
   const results: Result[] = []
   const failures: unknown[] = []
   let left = works.length
@@ -155,11 +135,15 @@ export function rethrow(thrown: unknown): never {
   throw thrown
 }
 
-class Driver implements RunningDriver, Task {
+class Driver implements Task {
+  /** The number of requests and pauses so far. */
   waits = 0
+  /** How often it has given up its time slice. */
   slices = 0
   unanswered = 0
+  /** How many of the drivers on the JavaScript stack were started by onOwnDriver(). */
   nesting = 0
+  /** Called whenever the generator pauses. */
   onPause: (() => void) | null = null
   readonly scheduler: Scheduler
   readonly priority: Priority
@@ -186,6 +170,7 @@ class Driver implements RunningDriver, Task {
     this.#isNested = isNested
   }
 
+  /** A request of wait() is unanswered. */
   get isInFlight(): boolean {
     return this.unanswered > 0
   }
@@ -194,11 +179,13 @@ class Driver implements RunningDriver, Task {
     return this.#state === 'ended'
   }
 
+  /** Resumes the generator after 'waiting'. It may be called too often, so every wait must check its condition. */
   readonly ready = (): void => {
     if (this.#state === 'running') this.#state = 'woken'
     else if (this.#state === 'waiting' && this.step() === 'again') this.scheduler.wake(this, this.priority)
   }
 
+  /** Like ready(), but also after 'again', without waiting for the next slice. */
   interrupt(): void {
     if (this.#state === 'scheduled') this.#state = 'waiting'
     this.ready()

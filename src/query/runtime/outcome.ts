@@ -1,7 +1,7 @@
 /** Outcomes: what a statement returns and throws, and the form in which requests and connections keep that. */
 
 import { errorOf, StatementFailure } from '../../api/command-error.ts'
-import { clusterError, type StatementError, type StatementResult } from '../../api/sql.ts'
+import { clusterError, type RowSink, type StatementError, type StatementResult } from '../../api/sql.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
@@ -40,6 +40,10 @@ export function message(text: string, report?: ErrorReport): StatementResult {
 /** The result of a statement that starts jobs. PostgreSQL clients get no message, so a notice carries the ids. */
 export function started(text: string): StatementResult {
   return message(text, notice(text))
+}
+
+export function sinkOf(result: StatementResult): RowSink | undefined {
+  return result.kind === 'rows' ? result.sink : result.kind === 'changed' ? result.returned?.sink : undefined
 }
 
 export interface FailedOutcome {

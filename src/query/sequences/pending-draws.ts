@@ -7,6 +7,7 @@ import type { SequenceCounter } from '../../sql/expression/sequence-access.ts'
 import type { SequenceDefinition } from '../../sql/schema/objects.ts'
 import type { SequenceDraw } from '../../sql/write-format/draw-request.ts'
 import type { QueryHost } from '../host.ts'
+import { cached } from '../runtime/cached.ts'
 
 class PendingDraws {
   readonly #counts = new Map<number, number>()
@@ -27,12 +28,4 @@ class PendingDraws {
   }
 }
 
-const byHost = new WeakMap<QueryHost, PendingDraws>()
-
-export function pendingDrawsOf(host: QueryHost): PendingDraws {
-  const known = byHost.get(host)
-  if (known !== undefined) return known
-  const draws = new PendingDraws()
-  byHost.set(host, draws)
-  return draws
-}
+export const pendingDrawsOf = cached((_host: QueryHost) => new PendingDraws())

@@ -5,7 +5,7 @@
  */
 
 import type { PoolClaim } from '../../api/account-pool.ts'
-import type { Actor } from '../../api/actor.ts'
+import { actorOf } from '../../api/actor.ts'
 import type { SqlConnection } from '../../api/sql-connection.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -88,13 +88,13 @@ export class TransactionBlock {
   }
 
   /** Opens `session.transaction` unless it is open. Throws SqlFailure. */
-  openTransaction(actor: Actor | null): void {
+  openTransaction(): void {
     const { host, reads, session, open } = this.#deps
     if (session.transaction !== null) return
     this.#claim = open.add(session.principal)
     const transaction = new Transaction(host, reads, session)
     session.transaction = transaction
-    session.blockActor = actor
+    session.blockActor = actorOf(session.principal)
     for (const savepoint of this.#savepoints) savepoint.work = transaction.savepoint()
   }
 

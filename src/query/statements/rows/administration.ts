@@ -21,24 +21,13 @@ import type { StatementRows } from '../spec.ts'
 
 const METADATA = { changes: 'metadata', transaction: 'unsupported' } as const
 const CATALOG = { ...METADATA, changesCatalog: true } as const
+const USER = { ...CATALOG, audit: { ...BY_NAME, of: 'user', details: userChanges } } as const
 const OFFSETS = { changes: 'offsets', transaction: 'unsupported', columns: consumerColumns } as const
 
 export const ADMINISTRATION_ROWS = {
-  'create user': {
-    ...CATALOG,
-    role: ['dba', 'user operations'],
-    tag: 'CREATE ROLE',
-    audit: { ...BY_NAME, of: 'user', details: userChanges },
-    run: createUser,
-  },
+  'create user': { ...USER, role: ['dba', 'user operations'], tag: 'CREATE ROLE', run: createUser },
   // Users may change their own password and email address.
-  'alter user': {
-    ...CATALOG,
-    role: 'none',
-    tag: 'ALTER ROLE',
-    audit: { ...BY_NAME, of: 'user', details: userChanges },
-    run: alterUser,
-  },
+  'alter user': { ...USER, role: 'none', tag: 'ALTER ROLE', run: alterUser },
   'drop user': {
     ...CATALOG,
     role: ['dba', 'user operations'],

@@ -53,6 +53,17 @@ const TABLE_PART = {
 const TRIGGER = { ...TABLE_PART, role: ['service', 'change triggers'] } as const
 const POLICY = { ...TABLE_PART, role: ['service', 'change policies'] } as const
 
+const DATABASE = {
+  changes: 'schema',
+  byGrants: 'anywhere',
+  transaction: 'forbidden',
+  audit: BY_NAME,
+} as const
+const NAMESPACE = {
+  ...GRANTABLE,
+  role: ['dba', 'namespace operations'],
+  audit: { ...BY_NAME, of: 'schema' },
+} as const
 const NEW_OBJECT = { ...OBJECT, audit: { ...BY_NAME, of: 'new object' } } as const
 const DROP_OBJECTS = {
   ...OBJECT,
@@ -71,46 +82,26 @@ const PARTITION: Omit<StatementSpec<'attach partition' | 'detach partition'>, 'r
 
 export const SCHEMA_ROWS = {
   'create database': {
+    ...DATABASE,
     role: ['dba', 'CREATE DATABASE'],
-    changes: 'schema',
-    byGrants: 'anywhere',
-    transaction: 'forbidden',
-    audit: BY_NAME,
     run: (call, statement) =>
       withNamedOwner(call, statement.owner, (own) => createDatabase(call, { ...statement, ...own })),
   },
-  'drop database': {
-    role: ['dba', 'DROP DATABASE'],
-    changes: 'schema',
-    byGrants: 'anywhere',
-    transaction: 'forbidden',
-    audit: BY_NAME,
-    run: dropDatabase,
-  },
+  'drop database': { ...DATABASE, role: ['dba', 'DROP DATABASE'], run: dropDatabase },
   'create namespace': {
-    role: ['dba', 'namespace operations'],
-    ...GRANTABLE,
+    ...NAMESPACE,
     tag: 'CREATE SCHEMA',
-    audit: { ...BY_NAME, of: 'schema' },
     run: (call, statement) =>
       withNamedOwner(call, statement.owner, (own) => createNamespace(call, { ...statement, ...own })),
   },
-  'alter namespace': {
-    role: ['dba', 'namespace operations'],
-    changes: 'schema',
-    tag: 'ALTER SCHEMA',
-    audit: { ...BY_NAME, of: 'schema' },
-    run: alterNamespace,
-  },
+  'alter namespace': { ...NAMESPACE, byGrants: 'never', tag: 'ALTER SCHEMA', run: alterNamespace },
   'alter schema': {
-    role: ['dba', 'namespace operations'],
-    ...GRANTABLE,
+    ...NAMESPACE,
     audit: { targets: ({ name, to }) => [name, to], of: 'schema' },
     run: renameNamespace,
   },
   'drop namespace': {
-    role: ['dba', 'namespace operations'],
-    ...GRANTABLE,
+    ...NAMESPACE,
     tag: 'DROP SCHEMA',
     audit: { targets: ({ name, others = [] }) => [name, ...others], of: 'schema' },
     run: dropNamespace,
@@ -291,18 +282,12 @@ export const SCHEMA_ROWS = {
     run: dropRoutine,
   },
 
-  'create topic': {
-    role: ['dba', 'CREATE TOPIC'],
-    changes: 'schema',
-    audit: { ...BY_NAME, of: 'new object' },
-    run: createTopic,
-  },
+  'create topic': { ...TOPIC, role: ['dba', 'CREATE TOPIC'], audit: NEW_OBJECT.audit, run: createTopic },
   'alter topic': {
+    ...TOPIC,
     role: ['dba', 'ALTER TOPIC'],
-    changes: 'schema',
     audit: {
-      ...BY_NAME,
-      of: 'topic',
+      ...TOPIC.audit,
       details: ({ change }) =>
         'op' in change ? `${change.kind} ${change.table.name} on ${change.op}` : change.kind,
     },
