@@ -1,7 +1,7 @@
 /** The names and texts of routines in the catalogs: regproc, regprocedure, pg_get_functiondef() and the like. */
 
 import { must } from '../../lib/assert.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
+import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { CatalogLookup, RoutinePart } from '../../sql/expression/catalog-lookup.ts'
 import { isMissingFunction } from '../../sql/expression-binder/missing-functions.ts'
 import { isOwnName } from '../../sql/expression-binder/routine-choice.ts'
@@ -51,7 +51,7 @@ export class RoutineLookup {
       isMissingFunction(name.name) &&
       builtInRoutinesNamed(name.name).length === 0
     )
-      throw new SqlFailure('NOT_SUPPORTED', [`the ${variant} of ${quoteIdentifier(name.name)}`, ''])
+      throw notSupported(`the ${variant} of ${quoteIdentifier(name.name)}`)
     throw new SqlFailure('ROUTINE_NOT_FOUND', [`function "${text}" does not exist`])
   }
 

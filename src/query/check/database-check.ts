@@ -5,10 +5,16 @@
  * node lacks is checked on one that has it.
  */
 
+import { must } from '../../lib/assert.ts'
 import { META_GROUP } from '../../protocol/shards.ts'
+import { bindStoredView } from '../../sql/binder/stored-view.ts'
+import { declaredType } from '../../sql/ddl/declared-type.ts'
 import { permanentSchema } from '../../sql/ddl/permanent-schema.ts'
+import type { SqlEnvironment } from '../../sql/environment.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
-import { isTable, type TableDefinition } from '../../sql/schema/definition.ts'
+import { type Definitions, isTable, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
+import type { ViewDefinition } from '../../sql/schema/objects.ts'
 import { type RunnerOf, type StatementCall, storedRelationOf } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import type { CheckProgress, QueryHost } from '../host.ts'
@@ -20,9 +26,8 @@ import { ROW_COUNTS, ShardFacts } from '../shards/shard-facts.ts'
 import { columnsOf } from '../system/small-answer.ts'
 import { readBarrier } from '../waits.ts'
 import { outdatedInDomain, outdatedInTable } from './padding-check.ts'
-import { type DatabaseProblem, objectName } from './problems.ts'
+import { brokenView, type DatabaseProblem, objectName } from './problems.ts'
 import { TableCheck } from './table-check.ts'
-import { checkView } from './view-check.ts'
 
 export const CHECK_COLUMNS = columnsOf({ kind: 'text', object: 'text', problem: 'text', remedy: 'text' })
 
@@ -93,6 +98,27 @@ function* checkObject(call: StatementCall, oid: number): Pauses<DatabaseProblem[
   }
   yield* call.reads.run(call, () => ({ step }))
   return found.filter((problem) => problem !== null)
+}
+
+/** P10: a view must still bind, to the columns and types that it was created with. Returns null if it does. */
+function checkView(
+  view: ViewDefinition,
+  definitions: Definitions,
+  around: SqlEnvironment,
+): DatabaseProblem | null {
+  // A dropped column still binds, but shows stale values.
+  for (const { oid, column } of view.dependsOn) {
+    const table = column === 0 ? null : definitions.tableByOid(oid)
+    if (table !== null && !liveColumns(table).some(({ id }) => id === column))
+      return brokenView(`it reads a column that was dropped from ${objectName(table)}`)
+  }
+  const bound = bindStoredView(view, definitions, around)
+  if (bound instanceof SqlFailure) return brokenView(bound.message)
+  const { columns } = bound
+  const changed = view.columns.find(
+    ({ type }, at) => declaredType(type) !== declaredType(must(columns[at], 'column of a view').type),
+  )
+  return changed === undefined ? null : brokenView(`the type of its column ${changed.name} has changed`)
 }
 
 interface TableCheckRequest {

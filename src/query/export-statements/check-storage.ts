@@ -2,7 +2,6 @@
 
 import type { DirectoryProbe } from '../../parquet/storage-root.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { Value } from '../../sql/types/value.ts'
 import type { RunnerOf } from '../call.ts'
 import { wait } from '../runtime/driver.ts'
 import { answerRows, columnsOf } from '../system/small-answer.ts'
@@ -30,26 +29,13 @@ export const checkStorage: RunnerOf<'check storage'> = function* (call, { storag
   const startedMs = clock.monotonicMs()
   const destination = filesOf(host).destinationOf(storage.folder)
   const { can, space, error } = yield* wait<DirectoryProbe>((done) => destination.probe(storage.folder, done))
-  const { written, read, listed, removed } = can
-  const all = [written, read, listed, removed]
+  const all = [can.read, can.written, can.listed, can.removed]
   const status =
     all.every(Boolean) && error === null ? 'healthy' : all.some(Boolean) ? 'degraded' : 'unreachable'
   const latencyMs = Math.round(clock.monotonicMs() - startedMs)
   const total = space?.totalBytes ?? null
   const used = space === null ? null : space.totalBytes - space.freeBytes
   const testedAt = Math.floor(clock.wallMs()) * 1_000
-  const row: readonly Value[] = [
-    storage.name,
-    status,
-    read,
-    written,
-    listed,
-    removed,
-    latencyMs,
-    total,
-    used,
-    error?.message ?? null,
-    testedAt,
-  ]
+  const row = [storage.name, status, ...all, latencyMs, total, used, error?.message ?? null, testedAt]
   return answerRows(call, COLUMNS, [row])
 }

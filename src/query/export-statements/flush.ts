@@ -10,7 +10,7 @@ import { flushCommand } from '../../parquet/export-job.ts'
 import type { Command } from '../../protocol/commands.ts'
 import { META_GROUP } from '../../protocol/shards.ts'
 import { findTable } from '../../sql/binder/find-table.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
+import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { lookUpNamespace } from '../../sql/schema/resolver.ts'
@@ -112,8 +112,7 @@ function tablesOf(
     return all.filter((each) => each.kind !== 'stream' && !isTemporaryObject(each))
   }
   const found = findTable(definitions, call.namespace, { ...table, at }, [], call.environment)
-  if (isTemporaryObject(found))
-    throw new SqlFailure('NOT_SUPPORTED', ['this statement on a temporary table', ''], at)
+  if (isTemporaryObject(found)) throw notSupported('this statement on a temporary table', '', at)
   const name = `${found.namespace}.${found.name}`
   if (found.kind !== 'system' && found.kind !== 'stream') return [found]
   if (kind === 'compact') throw new SqlFailure('CANNOT_COMPACT', [name, found.kind.toUpperCase()], at)

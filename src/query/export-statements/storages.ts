@@ -17,7 +17,7 @@ import type { ParquetExport } from '../../parquet/parquet-export.ts'
 import { directoryProblem, isInBucket, relativeTo, templateProblem } from '../../parquet/paths.ts'
 import { MAINTENANCE_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
+import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { OptionSyntax } from '../../sql/parser/syntax.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
@@ -149,7 +149,7 @@ function withOption(storage: StorageDefinition, { name, value, at }: OptionSynta
   switch (name) {
     case 'type':
       if (['filesystem', 's3'].includes(value.toLowerCase())) return storage
-      throw new SqlFailure('NOT_SUPPORTED', [`storage type '${value}'`, TYPES_HINT], at)
+      throw notSupported(`storage type '${value}'`, TYPES_HINT, at)
     case 'path':
     case 'base_directory':
     case 'bucket':
@@ -166,7 +166,7 @@ function withOption(storage: StorageDefinition, { name, value, at }: OptionSynta
       return { ...storage, userTemplate: templateWith('{userId}') }
     case 'credentials':
     case 'config':
-      throw new SqlFailure('NOT_SUPPORTED', [`storage option ${name.toUpperCase()}`, CONFIGURATION_HINT], at)
+      throw notSupported(`storage option ${name.toUpperCase()}`, CONFIGURATION_HINT, at)
     default:
       return fail(`unknown option ${name.toUpperCase()}`)
   }

@@ -10,15 +10,13 @@ import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { RoleName } from '../../sql/parser/role-syntax.ts'
 import type { PolicyStatementSyntax } from '../../sql/parser/syntax.ts'
 import { PUBLIC_ROLE } from '../../sql/schema/access.ts'
-import { isTable, nextVersion, type TableDefinition } from '../../sql/schema/definition.ts'
-import { isBeingChanged } from '../../sql/schema/pending-change.ts'
+import { isTable, type TableDefinition } from '../../sql/schema/definition.ts'
 import { lookUpRelation } from '../../sql/schema/resolver.ts'
 import { type RunnerOf, type StatementCall, tableOf } from '../call.ts'
 import { findRoles } from '../roles/role-lookup.ts'
 import { message, refusal } from '../runtime/outcome.ts'
-import { changeSchema, ddlContext, replaced } from '../schema/change-schema.ts'
+import { changeSchema, ddlContext, nextVersions, requireIdle } from '../schema/change-schema.ts'
 import { confirmUnchanged } from '../schema/objects.ts'
-import { waitForTable } from '../write-sets/table-wait.ts'
 
 export const createPolicy: RunnerOf<'create policy'> = (call, statement) => {
   if (call.environment.clusterVersion < ROLES_LEVEL) throw refusal('UPGRADING')
@@ -57,10 +55,10 @@ function* changePolicies(
   const found = findRelation(call, wanted)
   if (!isTable(found)) throw new SqlFailure('WRONG_OBJECT_KIND', [found.name, 'a table', ''], wanted.at)
   const table = tableOf(call, wanted)
-  if (isBeingChanged(table)) return yield* waitForTable(call, table)
+  yield* requireIdle(call, [table])
   const names = statement.kind === 'drop policy' ? null : statement.roles
   const roles = names === null ? undefined : yield* policyRoles(call, names)
-  const tables = [replaced(table, change(nextVersion(table), roles))]
+  const tables = yield* nextVersions(call, [table], (next) => change(next, roles))
   const result = message(`Policy ${name.text} on ${table.namespace}.${table.name} ${verb}`)
   return yield* changeSchema(call, { tables }, result)
 }

@@ -4,6 +4,7 @@ import type { StatementResult } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
 import { DEFAULT_DATABASE } from '../../sql/environment.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
+import { roleByOid } from '../../sql/privileges/role-privileges.ts'
 import {
   type Securable,
   securableDatabase,
@@ -11,20 +12,13 @@ import {
   securableSchema,
 } from '../../sql/privileges/securable.ts'
 import type { Access } from '../../sql/schema/access.ts'
-import {
-  isTable,
-  type NamespaceDefinition,
-  nextVersion,
-  type TableDefinition,
-} from '../../sql/schema/definition.ts'
+import type { NamespaceDefinition, TableDefinition } from '../../sql/schema/definition.ts'
 import { DEFAULT_NAMESPACE } from '../../sql/schema/namespace-names.ts'
-import type { RoutineSetting, SchemaObject } from '../../sql/schema/objects.ts'
-import { isBeingChanged } from '../../sql/schema/pending-change.ts'
+import type { RoleDefinition, RoutineSetting, SchemaObject } from '../../sql/schema/objects.ts'
 import type { SchemaChange } from '../../sql/schema/schema-change.ts'
 import type { StatementCall } from '../call.ts'
 import { changeQuotaFailure } from '../privileges/schema-quota.ts'
-import { changeSchema, confirmSchema, replaced } from '../schema/change-schema.ts'
-import { waitForTable } from '../write-sets/table-wait.ts'
+import { changeSchema, confirmSchema, replacing } from '../schema/change-schema.ts'
 
 /** An object that has an owner. A string is the canonical name of a database. */
 export type OwnedObject = string | NamespaceDefinition | TableDefinition | SchemaObject
@@ -49,8 +43,15 @@ export class AccessChange {
     return 'kind' in target ? securableOf(this.current(target)) : securableSchema(this.#namespace(target))
   }
 
-  put(member: TableDefinition | SchemaObject): void {
+  /** With the changes so far, which may have created it. */
+  role(oid: number): RoleDefinition | null {
+    const changed = this.#members.get(oid)
+    return changed?.kind === 'role' ? changed : roleByOid(this.#call.definitions, oid)
+  }
+
+  put(member: TableDefinition | SchemaObject): this {
     this.#members.set(must(member.oid, 'OID of an object'), member)
+    return this
   }
 
   /** Replaces the fields that `access` has. */
@@ -81,38 +82,17 @@ export class AccessChange {
   }
 
   /** The caller must have authorized it. `first` takes precedence over the changes of the same objects. */
-  propose(result: StatementResult, first: Partial<SchemaChange> = {}): Pauses<StatementResult> {
+  *propose(result: StatementResult, first: Partial<SchemaChange> = {}): Pauses<StatementResult> {
     const call = this.#call
     const { namespaces = [], tables = [], objects = [] } = first
-    const members = [...this.#members.values()]
-    const busy = members.filter(isTable).find(isBeingChanged)
-    if (busy !== undefined) return waitForTable(call, busy)
-    const taken = new Set([...namespaces.map(({ name }) => name), ...objects.map(({ oid }) => oid)])
-    const takenIds = new Set(tables.map(({ id }) => id))
+    const own = yield* replacing(call, [...this.#namespaces.values(), ...this.#members.values()])
     const change = {
-      namespaces: [
-        ...namespaces,
-        ...[...this.#namespaces.values()]
-          .filter(({ name }) => !taken.has(name))
-          .map((one) => ({
-            name: one.name,
-            before: one.revision,
-            after: { ...one, revision: one.revision + 1 },
-          })),
-      ],
-      tables: [
-        ...tables,
-        ...members
-          .filter(isTable)
-          .flatMap((one) => (takenIds.has(one.id) ? [] : replaced(one, nextVersion(one)))),
-      ],
-      objects: [
-        ...objects,
-        ...members.flatMap((one) => (isTable(one) || taken.has(one.oid) ? [] : { oid: one.oid, after: one })),
-      ],
+      namespaces: withOthers(namespaces, own.namespaces, ({ name }) => name),
+      tables: withOthers(tables, own.tables, ({ id }) => id),
+      objects: withOthers(objects, own.objects, ({ oid }) => oid),
     }
     if (Object.values(change).every(({ length }) => length === 0))
-      return confirmSchema(call, (definitions) => definitions, result)
+      return yield* confirmSchema(call, (definitions) => definitions, result)
     const { statement } = call.parsed
     const grows =
       statement.kind === 'set default'
@@ -120,7 +100,7 @@ export class AccessChange {
         : ['grant', 'grant role', 'default privileges'].includes(statement.kind)
     const overQuota = grows ? changeQuotaFailure(call.actor, call.definitions, change) : null
     if (overQuota !== null) throw overQuota
-    return changeSchema(call, { ...change, isAuthorized: true }, result)
+    return yield* changeSchema(call, { ...change, isAuthorized: true }, result)
   }
 
   #defaultNamespace(): NamespaceDefinition {
@@ -130,4 +110,14 @@ export class AccessChange {
   #namespace(known: NamespaceDefinition): NamespaceDefinition {
     return this.#namespaces.get(known.name) ?? known
   }
+}
+
+/** `first`, followed by those of `others` that have another key. */
+function withOthers<Item>(
+  first: readonly Item[],
+  others: readonly Item[],
+  keyOf: (item: Item) => unknown,
+): Item[] {
+  const taken = new Set(first.map(keyOf))
+  return [...first, ...others.filter((item) => !taken.has(keyOf(item)))]
 }

@@ -5,7 +5,7 @@ import { databaseNamed, schemaNamed } from '../../sql/ddl/comments.ts'
 import { findRoutine, routineWord } from '../../sql/ddl/routine-names.ts'
 import { userTypeNamed } from '../../sql/ddl/type-names.ts'
 import { DEFAULT_DATABASE } from '../../sql/environment.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
+import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Name } from '../../sql/parser/query-syntax.ts'
 import type { GrantAction, GrantTarget } from '../../sql/parser/role-syntax.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
@@ -24,8 +24,7 @@ import { message } from '../runtime/outcome.ts'
 import { warning } from '../runtime/reports.ts'
 import { AccessChange, type OwnedObject } from './access-change.ts'
 import { checkConnected, checkMember, denialOn, ownRole, privilegesOn } from './own-privileges.ts'
-import { liveDefaults } from './role-dependents.ts'
-import { type FoundRole, findRoles, newRole } from './role-lookup.ts'
+import { type FoundRole, findRoles, liveDefaults, newRole } from './role-lookup.ts'
 
 export const grantOrRevoke: RunnerOf<'grant' | 'revoke'> = function* (call, { kind, action, target }) {
   if (target.kind !== 'database') checkConnected(call)
@@ -116,7 +115,7 @@ function objectsOf(call: StatementCall, target: GrantTarget): readonly OwnedObje
     case 'routine':
       return target.names.map((name) => {
         if (name.name.namespace !== 'pg_temp') return findRoutine(call, name)
-        throw new SqlFailure('NOT_SUPPORTED', ['a privilege on a temporary function', ''], name.name.at)
+        throw notSupported('a privilege on a temporary function', '', name.name.at)
       })
     case 'all':
       return [...new Set(target.names.map((name) => schemaNamed(call, name)))].flatMap(
@@ -138,7 +137,7 @@ function objectsOf(call: StatementCall, target: GrantTarget): readonly OwnedObje
           throw new SqlFailure('WRONG_OBJECT_KIND', [found.name, 'a sequence', ''], name.at)
         if (found.kind !== 'system' && !(isTable(found) && isOwned(found))) return found
         const what = `a privilege on the ${found.kind.toUpperCase()} table ${found.name}`
-        throw new SqlFailure('NOT_SUPPORTED', [what, 'only the account role decides who may use it'], name.at)
+        throw notSupported(what, 'only the account role decides who may use it', name.at)
       })
   }
 }

@@ -35,8 +35,7 @@ import { contentsOf, removal } from '../schema/namespaces.ts'
 import { AccessChange, type OwnedObject } from './access-change.ts'
 import { ownedDatabase } from './grants.ts'
 import { checkConnected, checkMember, denialOn, ownRole, privilegesOn } from './own-privileges.ts'
-import { liveDefaults } from './role-dependents.ts'
-import { type FoundRole, findRoles, RESERVED_ROLES, roleText } from './role-lookup.ts'
+import { type FoundRole, findRoles, liveDefaults, RESERVED_ROLES, roleText } from './role-lookup.ts'
 
 const CREATE = maskOf('create')
 /** These hold SQL values and expressions. */

@@ -9,7 +9,7 @@ import { errorOf, StatementFailure } from '../../api/command-error.ts'
 import type { StatementResult } from '../../api/sql.ts'
 import { type Account, newAccount, ownerOf } from '../../engine/accounts/account.ts'
 import { DEFAULT_DATABASE } from '../../sql/environment.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
+import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { RoleName, RoleOptions } from '../../sql/parser/role-syntax.ts'
 import { isTable } from '../../sql/schema/definition.ts'
@@ -24,9 +24,9 @@ import { runAttempts } from '../runtime/attempt-loop.ts'
 import { message, Restart } from '../runtime/outcome.ts'
 import { readAccount } from '../waits.ts'
 import { AccessChange } from './access-change.ts'
-import { Memberships } from './memberships.ts'
-import { dependentOf } from './role-dependents.ts'
+import { grantRole, revokeRole } from './memberships.ts'
 import {
+  dependentOf,
   findAccounts,
   findRoles,
   type NamedRoles,
@@ -51,7 +51,7 @@ function checkName({ text, keyword, at }: RoleName): void {
 /** An account is no part of a transaction. */
 function checkAlone({ transaction }: StatementCall, what: string): void {
   if (transaction !== null)
-    throw new SqlFailure('NOT_SUPPORTED', [`${what} inside a transaction or DO block`, 'send it by itself'])
+    throw notSupported(`${what} inside a transaction or DO block`, 'send it by itself')
 }
 
 function withAttributes(role: RoleDefinition, options: RoleOptions): RoleDefinition {
@@ -104,13 +104,11 @@ function roleChange(
   options: RoleOptions,
 ): AccessChange {
   const { memberOf = [], members = [], admins = [] } = options
-  const change = new AccessChange(call)
   const added = withAttributes(role, options)
-  const memberships = new Memberships(call.definitions, change, added)
-  change.put(added)
-  for (const name of memberOf) memberships.grant(roles.get(name), added, ROOT_AUTHOR, false)
+  const change = new AccessChange(call).put(added)
+  for (const name of memberOf) grantRole(change, roles.get(name), added, ROOT_AUTHOR, false)
   for (const name of [...members, ...admins])
-    memberships.grant(added, roles.get(name), ROOT_AUTHOR, admins.includes(name))
+    grantRole(change, added, roles.get(name), ROOT_AUTHOR, admins.includes(name))
   return change
 }
 
@@ -173,17 +171,11 @@ export const alterRole: RunnerOf<'alter role'> = function* (call, { name: writte
   const { accountRole } = roles.get(name)
   const role = call.definitions.role(name.text) as RoleDefinition
   if (isNoSuperuser && isAdministrator(accountRole))
-    throw new SqlFailure(
-      'NOT_SUPPORTED',
-      ['NOSUPERUSER', `run ALTER USER "${name.text}" SET ROLE user`],
-      name.at,
-    )
+    throw notSupported('NOSUPERUSER', `run ALTER USER "${name.text}" SET ROLE user`, name.at)
   const result = message(`Role '${name.text}' updated`)
   const needsAccount = canLogIn === true || Boolean(password)
   if (!needsAccount && (role.account === undefined || (canLogIn === undefined && password === undefined))) {
-    const change = new AccessChange(call)
-    change.put(withAttributes(role, options))
-    return yield* change.propose(result)
+    return yield* new AccessChange(call).put(withAttributes(role, options)).propose(result)
   }
   checkAlone(call, 'changing the login of a role')
   const problem = nameProblem(name.text)
@@ -226,9 +218,8 @@ export const dropRole: RunnerOf<'drop role'> = function* (call, { names, ifExist
     throw new Restart('schema')
   }
   const change = new AccessChange(call)
-  const memberships = new Memberships(definitions, change)
   for (const member of definitions.objects)
-    for (const { oid } of member.kind === 'role' ? dropped : []) memberships.revoke(oid, member.oid, false)
+    for (const { oid } of member.kind === 'role' ? dropped : []) revokeRole(change, oid, member.oid, false)
   const objects = [...dropped].map(({ oid }) => ({ oid, after: null }))
   return yield* change.propose(message(`Dropped ${objects.length} role(s)`), { objects })
 }

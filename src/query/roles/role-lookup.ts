@@ -1,24 +1,28 @@
-/** Finds the roles that a statement names (F24). An account gets its role object when it is first named. */
+/**
+ * Finds the roles that a statement names, and the definitions that name a role (F24). An account gets its role object
+ * when it is first named.
+ */
 
 import { nameProblem } from '../../api/accounts.ts'
 import { actorOf } from '../../api/actor.ts'
 import { type Account, ownerOf, type SqlRole, sqlRoleOf } from '../../engine/accounts/account.ts'
 import { ROLES_LEVEL } from '../../protocol/cluster-versions.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
+import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { RoleName } from '../../sql/parser/role-syntax.ts'
 import { BUILT_IN_ROLES } from '../../sql/privileges/role-names.ts'
-import { PUBLIC_ROLE } from '../../sql/schema/access.ts'
+import { type DefaultPrivileges, PUBLIC_ROLE } from '../../sql/schema/access.ts'
+import { type AnyDefinition, rolesNamedIn } from '../../sql/schema/access-changes.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import { ROOT_AUTHOR, type RoleDefinition } from '../../sql/schema/objects.ts'
+import { DEFAULT_DATABASE_OID } from '../../sql/schema/oids.ts'
 import type { ObjectReplacement } from '../../sql/schema/schema-change.ts'
-import type { StatementCall } from '../call.ts'
+import { type StatementCall, withoutNote } from '../call.ts'
 import { isAdministrator } from '../privileges/holders.ts'
 import { quotaFailure } from '../privileges/schema-quota.ts'
 import { message, Restart, refusal } from '../runtime/outcome.ts'
 import { changeSchema } from '../schema/change-schema.ts'
 import { readAccount, readBarrier } from '../waits.ts'
-import { dependentOf } from './role-dependents.ts'
 
 /** The names that need no role object. */
 export const RESERVED_ROLES: ReadonlyMap<string, number> = new Map([
@@ -132,7 +136,7 @@ export function* findRoles(
       if (found !== null && (mayBePublic || found.oid !== PUBLIC_ROLE)) return found
       if (name.text.startsWith('pg_')) {
         const hint = 'use GRANT … ON ALL TABLES IN SCHEMA, and ALTER DEFAULT PRIVILEGES'
-        throw new SqlFailure('NOT_SUPPORTED', [`the predefined role ${name.text}`, hint], name.at)
+        throw notSupported(`the predefined role ${name.text}`, hint, name.at)
       }
       throw new SqlFailure('ROLE_NOT_FOUND', [roleText(call, name)], name.at)
     },
@@ -141,6 +145,28 @@ export function* findRoles(
 
 /** For a step that is not the statement's own change: it is not audited, and does not answer a retry. */
 export function withoutRecord(call: StatementCall): StatementCall {
-  const { note: _, ...options } = call.options
-  return { ...call, options, record: null }
+  return { ...withoutNote(call), record: null }
+}
+
+/** The default privileges of a dropped schema or database stay stored until their role next changes. */
+export function liveDefaults(
+  definitions: Definitions,
+  { defaults }: RoleDefinition,
+): readonly DefaultPrivileges[] {
+  return defaults.filter(({ database, namespace }) =>
+    namespace === 0
+      ? database === DEFAULT_DATABASE_OID || definitions.objectByOid(database) !== null
+      : definitions.namespaces.some(({ oid }) => oid === namespace),
+  )
+}
+
+/** Any definition that keeps the role from being dropped. A role object stands for its default privileges. */
+export function dependentOf(definitions: Definitions, role: number): AnyDefinition | null {
+  const isDependent = (definition: AnyDefinition): boolean =>
+    'kind' in definition && definition.kind === 'role'
+      ? liveDefaults(definitions, definition).some(
+          ({ grants }) => definition.oid === role || grants.some(({ grantee }) => grantee === role),
+        )
+      : rolesNamedIn(definition, definitions).includes(role)
+  return [...definitions.objects, ...definitions.namespaces, ...definitions.tables].find(isDependent) ?? null
 }

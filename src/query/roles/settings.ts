@@ -5,7 +5,7 @@ import type { StatementResult } from '../../api/sql.ts'
 import { CLUSTER_SETTINGS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { DEFAULT_DATABASE } from '../../sql/environment.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
+import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { Name } from '../../sql/parser/query-syntax.ts'
 import type { SettingClause } from '../../sql/parser/routine-syntax.ts'
@@ -14,6 +14,7 @@ import { clusterSettingsOf, liveSettings, settingsIn } from '../../sql/privilege
 import type { Definitions } from '../../sql/schema/definition.ts'
 import { databaseOid } from '../../sql/schema/namespace-names.ts'
 import type { DatabaseDefinition, RoleDefinition, RoutineSetting } from '../../sql/schema/objects.ts'
+import { schemaLimit } from '../../sql/schema/schema-change.ts'
 import { checkRank } from '../accounts/users.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
 import { accountRoleOid, isAdministrator } from '../privileges/holders.ts'
@@ -41,11 +42,7 @@ export const setDefault: RunnerOf<'set default'> = function* (call, { role, data
   const denial = new SqlFailure('ADMIN_ONLY', ['the settings of another role'], role.at)
   if (!isAdministrator(actor.role) && name !== actorOf(options.principal)?.user) throw denial
   if (RESERVED_ROLES.has(name))
-    throw new SqlFailure(
-      'NOT_SUPPORTED',
-      [`a stored setting of the role ${name}`, 'use SET in the session'],
-      role.at,
-    )
+    throw notSupported(`a stored setting of the role ${name}`, 'use SET in the session', role.at)
   const roles = yield* findRoles(call, [role])
   const { oid, accountRole } = roles.get(role)
   // F26: the code of another role must not change the settings of the account that runs it.
@@ -67,9 +64,7 @@ function proposeSettings(
 ): Pauses<StatementResult> {
   const holder = `${changed.kind} '${changed.name}'`
   checkLength(holder, changed.settings ?? [])
-  const change = new AccessChange(call)
-  change.put(changed)
-  return change.propose(message(`The settings of ${holder} have changed`))
+  return new AccessChange(call).put(changed).propose(message(`The settings of ${holder} have changed`))
 }
 
 function* setClusterDefault(call: StatementCall, setting: SettingClause): Pauses<StatementResult> {
@@ -85,10 +80,8 @@ function* setClusterDefault(call: StatementCall, setting: SettingClause): Pauses
 
 /** Stored settings must leave room for the client's own, or nobody could connect. */
 function checkLength(holder: string, settings: readonly RoutineSetting[]): void {
-  const limit = limits.sqlStoredSettingsLength
-  if (lengthOfSettings(settings.map((one) => [one.name, one.value])) <= limit) return
-  const what = `characters in the stored settings of ${holder}`
-  throw new SqlFailure('SCHEMA_LIMIT', [what, `${limit}`, 'sqlStoredSettingsLength'])
+  if (lengthOfSettings(settings.map((one) => [one.name, one.value])) > limits.sqlStoredSettingsLength)
+    throw schemaLimit(`characters in the stored settings of ${holder}`, 'sqlStoredSettingsLength')
 }
 
 function changedDatabase(call: StatementCall, written: Name, setting: SettingClause): DatabaseDefinition {
@@ -96,9 +89,9 @@ function changedDatabase(call: StatementCall, written: Name, setting: SettingCla
   const own = ownRole(call)
   if (own !== null && (own.privileges.onDatabase(name) & OWNERSHIP) === 0) throw denialOn(own, name)
   if (name === DEFAULT_DATABASE)
-    throw new SqlFailure(
-      'NOT_SUPPORTED',
-      ['a setting of the default database', 'use ALTER ROLE … SET, or ALTER ROLE ALL SET'],
+    throw notSupported(
+      'a setting of the default database',
+      'use ALTER ROLE … SET, or ALTER ROLE ALL SET',
       written.at,
     )
   const old = call.definitions.database(name) as DatabaseDefinition
@@ -111,7 +104,7 @@ function changedSettings(
   clause: SettingClause,
 ): readonly RoutineSetting[] {
   if (clause.values !== null && NOT_STORED.test(clause.name ?? ''))
-    throw new SqlFailure('NOT_SUPPORTED', [`a stored value of "${clause.name}"`, 'use SET in the session'])
+    throw notSupported(`a stored value of "${clause.name}"`, 'use SET in the session')
   return routineSettings(session, old, [clause])
 }
 

@@ -1,9 +1,10 @@
-/** DO (P26): runs a PL/pgSQL block in the session's transaction. */
+/** DO (P26) and CALL, which run a PL/pgSQL block or a procedure in the session's transaction. */
 
-import type { RunnerOf } from '../call.ts'
-import { refusal } from '../runtime/outcome.ts'
+import type { RunnerOf, StatementCall } from '../call.ts'
+import { message, refusal } from '../runtime/outcome.ts'
+import type { SqlDispatcher } from '../writes/dispatcher.ts'
 import { runInlineBlock } from './plpgsql/language.ts'
-import { runForStatement } from './statement-routine.ts'
+import { runForStatement } from './routine-run.ts'
 
 /** The count of an outermost block is 1 if it has left something to commit, from which a request learns its effect. */
 export const doBlock: RunnerOf<'do'> = function* (call, { body, at }) {
@@ -19,4 +20,17 @@ export const doBlock: RunnerOf<'do'> = function* (call, { body, at }) {
     message: 'DO',
     count: transaction.hasChanged(before) && control.statement.depth === 0 ? 1 : 0,
   }
+}
+
+/** It is planned as a query that has the procedure in FROM, and returns a row only if that has outputs. */
+export const callProcedure: RunnerOf<'call', { readonly dispatcher: SqlDispatcher }> = function* (
+  call,
+  _statement,
+  { dispatcher },
+) {
+  if (call.transaction === null) throw refusal('UPGRADING')
+  const rows: StatementCall['rows'] = (columns) =>
+    columns.length > 0 ? call.rows(columns) : { add: () => 0 }
+  const result = yield* dispatcher.query({ ...call, rows })
+  return result.kind === 'rows' && result.columns.length === 0 ? message('CALL') : result
 }

@@ -5,6 +5,7 @@
 
 import type { StatementError } from '../../api/sql.ts'
 import { limits } from '../../protocol/limits.ts'
+import type { SqlEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ResolvedRoutine, RoutineAccess, TriggerData } from '../../sql/expression/routine-access.ts'
 import { canonicalDatabase, databaseOf, PUBLIC_SCHEMA } from '../../sql/schema/namespace-names.ts'
@@ -13,6 +14,7 @@ import type { Value } from '../../sql/types/value.ts'
 import type { RoutineFrame, StatementCall } from '../call.ts'
 import { currentDriver } from '../runtime/driver.ts'
 import { SharedSnapshot } from '../scans/shared-snapshot.ts'
+import type { SessionState } from '../session/session-state.ts'
 import { DEFAULT_PATH } from '../session/setting-table.ts'
 import type { Transaction } from '../transactions/transaction.ts'
 import { runPlpgsql } from './plpgsql/language.ts'
@@ -154,4 +156,16 @@ export class RoutineInvoker implements RoutineAccess {
       end()
     }
   }
+}
+
+/** The environment of the statements in a routine, whatever the dialect and database of its caller. */
+export function routineEnvironment(
+  { database, actor, definition }: RoutineFrame,
+  session: SessionState,
+  namespace: string,
+  engineLevel: number,
+): SqlEnvironment {
+  const environment = session.environment('postgres', database, namespace, engineLevel, actor)
+  const { bodyForm, dependsOn } = definition
+  return bodyForm === 'string' ? environment : { ...environment, dependsOn }
 }

@@ -4,7 +4,7 @@ import { must } from '../../lib/assert.ts'
 import { NameRecorder } from '../../sql/binder/name-recorder.ts'
 import { withChange } from '../../sql/ddl/schema-draft.ts'
 import { withFixedLiterals } from '../../sql/ddl/source-text.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
+import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Expression } from '../../sql/expression/expression.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { bind, binderOf } from '../../sql/expression-binder/bind.ts'
@@ -50,10 +50,7 @@ export function* checkedRoutine(
   const used = new Map<string, Dependency>()
   const recorded = (text: string, recorder: NameRecorder): [string, StoredNames] => {
     if (recorder.hasRecordCast)
-      throw new SqlFailure('NOT_SUPPORTED', [
-        'this conversion of a record in a default or unquoted body',
-        'write ROW(…)::type',
-      ])
+      throw notSupported('this conversion of a record in a default or unquoted body', 'write ROW(…)::type')
     recorder.recordConstants(context.catalogs)
     for (const each of recorder.dependencies) used.set(`${each.oid} ${each.column}`, each)
     return [withCheckedLiterals(text, recorder, call, context), recorder.names]
@@ -130,7 +127,7 @@ function checkDefault(
   executor.authorizeNames({ actor, parsed }, call)
   const { items } = (queryOf(parsed.statement) as QuerySyntax).body as SelectSyntax
   const subquery = (): never => {
-    throw new SqlFailure('NOT_SUPPORTED', ['a subquery in DEFAULT', ''])
+    throw notSupported('a subquery in DEFAULT')
   }
   const observe = (part: Expression): void => {
     recorder.expression(part)

@@ -6,7 +6,7 @@ import { limits } from '../../protocol/limits.ts'
 import { checkNotOfExtension } from '../../sql/ddl/extension-names.ts'
 import { findRoutine, routineIfExists, routineLabel } from '../../sql/ddl/routine-names.ts'
 import { defineRoutine, inPlaceOfRoutine, withAttributes } from '../../sql/ddl/routines.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
+import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import { type Pauses, withoutPauses } from '../../sql/expression/pauses.ts'
 import type { RoutineChange, SettingClause } from '../../sql/parser/routine-syntax.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
@@ -14,6 +14,7 @@ import { schemaName } from '../../sql/schema/namespace-names.ts'
 import { ROOT_AUTHOR, type RoutineDefinition, type RoutineSetting } from '../../sql/schema/objects.ts'
 import { creationNamespace } from '../../sql/schema/resolver.ts'
 import { inputKey } from '../../sql/schema/routines.ts'
+import { schemaLimit } from '../../sql/schema/schema-change.ts'
 import { authorOf } from '../authorize-change.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
@@ -34,10 +35,7 @@ const overtaken = new WeakSet<object>()
 export const createRoutine: RunnerOf<'create routine'> = function* (call, statement) {
   const { host, reads, definitions, environment, session } = call
   if (environment.clusterVersion < ROUTINES_LEVEL)
-    throw new SqlFailure('NOT_SUPPORTED', [
-      `CREATE ${statement.word.toUpperCase()}`,
-      'finish the upgrade of the cluster',
-    ])
+    throw notSupported(`CREATE ${statement.word.toUpperCase()}`, 'finish the upgrade of the cluster')
   let after = defineRoutine(call, statement, {
     oid: definitions.nextOid,
     namespace: creationNamespace(call, statement.name).name,
@@ -132,11 +130,7 @@ function overloadLike(definitions: Definitions, routine: RoutineDefinition): Rou
   const overloads = definitions.routines(routine.namespace, routine.name)
   const found = overloads.find((other) => inputKey(other) === inputKey(routine))
   if (found !== undefined || overloads.length < limits.sqlRoutineOverloads) return found
-  throw new SqlFailure('SCHEMA_LIMIT', [
-    'functions with one name',
-    `${limits.sqlRoutineOverloads}`,
-    'sqlRoutineOverloads',
-  ])
+  throw schemaLimit('functions with one name', 'sqlRoutineOverloads')
 }
 
 /** Applies SET and RESET clauses. Throws SqlFailure for a value that the session could not set. */

@@ -16,7 +16,7 @@ import { contentBytesOf, type Value } from '../../sql/types/value.ts'
 import type { ExecutableStatement, SessionExecutor, StatementCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import type { QueryHost } from '../host.ts'
-import { currentDriver, wait } from '../runtime/driver.ts'
+import { currentDriver, onOwnDriver, wait } from '../runtime/driver.ts'
 import { isConflict, NeedsTransaction, Restart } from '../runtime/outcome.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import { failureOfReport, reportOf } from '../runtime/reports.ts'
@@ -47,7 +47,7 @@ export class RoutineError extends Error {
   }
 }
 
-export function positioned(error: StatementError, at: number): StatementError {
+function positioned(error: StatementError, at: number): StatementError {
   if (error.kind !== 'sql' || error.failure.at === at) return error
   const { code, values, row } = error.failure
   return { ...error, failure: new SqlFailure(code, values, at, row) }
@@ -106,6 +106,28 @@ export function* runRoutine<T>(
     if (outer === null) shared.memory.release()
     else shared.memory.resize(outerBytes + shared.noticeBytes, '')
   }
+}
+
+/**
+ * Runs a routine as a statement's own work, such as the block of DO or the triggers of TRUNCATE. `body` starts on an
+ * empty stack, however deeply the statement is nested. Its failure gets the position `at`.
+ */
+export function runForStatement<T>(
+  call: StatementCall,
+  body: (run: RoutineRun) => Pauses<T>,
+  at = -1,
+): Pauses<T> {
+  function* later(run: RoutineRun): Pauses<T> {
+    yield 'again'
+    return yield* body(run)
+  }
+  // Nothing has been committed, whatever became of the last command.
+  return onOwnDriver(
+    runRoutine(call, call.executor, later, ({ error }) => ({
+      ...positioned(error, at),
+      effect: 'none',
+    })),
+  )
 }
 
 export function openRoutineMemory(reads: SqlReads, session: SessionState): RoutineMemory {

@@ -5,7 +5,7 @@ import { limits } from '../../protocol/limits.ts'
 import { type BoundStatement, bindStatement } from '../../sql/binder/bind-query.ts'
 import type { NameRecorder } from '../../sql/binder/name-recorder.ts'
 import type { SourceNames } from '../../sql/binder/source-names.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
+import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import { detached } from '../../sql/expression/compile.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { ResolvedRoutine } from '../../sql/expression/routine-access.ts'
@@ -167,12 +167,8 @@ export function* checkSqlBody(
     columns = null
     if (!DATA_STATEMENTS.has(statement.kind)) {
       if (routine.bodyForm === 'string') continue
-      if (statement.kind === 'unsupported')
-        throw new SqlFailure('NOT_SUPPORTED', [statement.what, statement.hint])
-      throw new SqlFailure('NOT_SUPPORTED', [
-        `${statement.kind.toUpperCase()} in an unquoted function body`,
-        '',
-      ])
+      if (statement.kind === 'unsupported') throw notSupported(statement.what, statement.hint)
+      throw notSupported(`${statement.kind.toUpperCase()} in an unquoted function body`)
     }
     executor.authorizeNames({ actor, parsed }, { definitions, environment, namespace })
     const values = references.map(({ variable, field }) => ({

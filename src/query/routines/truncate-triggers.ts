@@ -19,8 +19,7 @@ import { truncate } from '../schema/tables.ts'
 import type { EventTriggers } from '../writes/triggers/event-triggers.ts'
 import { TriggerRun } from '../writes/triggers/trigger-run.ts'
 import { triggerWaiter } from '../writes/triggers/trigger-waiter.ts'
-import type { Routine, RoutineRun } from './routine-run.ts'
-import { runForStatement } from './statement-routine.ts'
+import { type Routine, type RoutineRun, runForStatement } from './routine-run.ts'
 
 export const truncateWithTriggers: RunnerOf<'truncate'> = function* (call, statement) {
   const named = statement.tables.map((name) => tableOf(call, name))

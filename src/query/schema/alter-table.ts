@@ -11,7 +11,7 @@ import { withDependents } from '../../sql/ddl/dependencies.ts'
 import { substitutionNotice, withStorageParameters } from '../../sql/ddl/index-methods.ts'
 import { alteredRelation } from '../../sql/ddl/materialized-views.ts'
 import { checkUserQuota } from '../../sql/ddl/user-quota.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
+import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import type { ViewChange } from '../../sql/parser/name-syntax.ts'
@@ -39,7 +39,9 @@ import {
   confirmNewest,
   confirmSchema,
   ddlContext,
+  nextVersions,
   replaced,
+  requireIdle,
 } from './change-schema.ts'
 import { confirmUnchanged, skipRelation } from './objects.ts'
 import { inSchemaTransaction } from './own-transaction.ts'
@@ -74,7 +76,7 @@ export function* alterTable(
   if (call.environment.clusterVersion < VECTORS_LEVEL && changes.some(({ kind }) => kind === 'vector index'))
     throw refusal('UPGRADING')
   const table = storedRelationOf(call, name)
-  if (isBeingChanged(table)) return yield* waitForTable(call, table)
+  yield* requireIdle(call, [table])
   const ddl = ddlContext(call, table)
   const plan = (context: TableDdlContext): AlteredTable =>
     alteredTable(table, nextVersion(table), changes, context)
@@ -158,7 +160,7 @@ function alterOtherRelation(
     sequence: ['no effect'],
   }[kind]
   if (changes.every((each) => validInPostgres.includes(each.kind)))
-    throw new SqlFailure('NOT_SUPPORTED', [`this action on the ${kind} ${name.name}`, ''], at)
+    throw notSupported(`this action on the ${kind} ${name.name}`, '', at)
   throw new SqlFailure(
     'WRONG_OBJECT_KIND',
     [name.name, 'a table', `It is ${kind === 'index' ? 'an' : 'a'} ${kind}.`],
@@ -248,38 +250,29 @@ export function findIndex(
   return table && { table, index: null }
 }
 
-export function alterIndex(
+export function* alterIndex(
   call: StatementCall,
   { name, ifExists, to }: SyntaxOf<'alter index'>,
 ): Pauses<StatementResult> {
   if (lookUpIndex(call, name) === null && lookUpRelation(call, name) !== null)
-    throw new SqlFailure(
-      'NOT_SUPPORTED',
-      ['ALTER INDEX on another kind of relation', 'use ALTER TABLE'],
-      name.at,
-    )
+    throw notSupported('ALTER INDEX on another kind of relation', 'use ALTER TABLE', name.at)
   const found = findIndex(call, name)
-  if (found === null && ifExists) return confirmUnchanged(call, `Index ${name.name} does not exist (skipped)`)
+  if (found === null && ifExists)
+    return yield* confirmUnchanged(call, `Index ${name.name} does not exist (skipped)`)
   if (found === null) throw new SqlFailure('NO_SUCH_RELATION', [name.name], name.at)
   const { table, index } = found
-  if (isBeingChanged(table)) return waitForTable(call, table)
-  const next = nextVersion(table)
-  const after =
-    'parameters' in to
-      ? {
-          ...next,
-          indexes: next.indexes.map((each) =>
-            each === index ? withStorageParameters(each, to.parameters, to.isReset) : each,
-          ),
-        }
-      : renameIndex(next, index, to, ddlContext(call, table))
+  const tables = yield* nextVersions(call, [table], (next) => {
+    if (!('parameters' in to)) return renameIndex(next, index, to, ddlContext(call, table))
+    const altered = index && withStorageParameters(index, to.parameters, to.isReset)
+    return { ...next, indexes: next.indexes.map((each) => (altered && each === index ? altered : each)) }
+  })
   const answer = message(`Index ${name.name} ${'parameters' in to ? 'altered' : 'renamed'}`)
-  return changeSchema(call, { tables: [replaced(table, after)] }, answer)
+  return yield* changeSchema(call, { tables }, answer)
 }
 
 /** F16: only hidden columns can be outdated, so no other index needs any work. */
-export const reindex: RunnerOf<'reindex'> = (given, { target, name, at }) => {
-  const run = (call: StatementCall): Pauses<StatementResult> => {
+export const reindex: RunnerOf<'reindex'> = (given, { target, name, at }) =>
+  inSchemaTransaction(given, (call) => {
     const found =
       target === 'table' ? { table: storedRelationOf(call, name), index: null } : findIndex(call, name)
     if (found === null) throw new SqlFailure('NO_SUCH_RELATION', [name.name], name.at)
@@ -294,9 +287,7 @@ export const reindex: RunnerOf<'reindex'> = (given, { target, name, at }) => {
     return replaceTable(call, { ...ddl, table, after: nextVersion(table) }, () =>
       message(`${name.name} reindexed`, rewriteWarning(call, ddl)),
     )
-  }
-  return inSchemaTransaction(given, run)
-}
+  })
 
 function rewriteWarning({ parsed }: StatementCall, { effects }: TableDdlContext): ErrorReport | undefined {
   if (!effects.isRewritten || !('isConcurrent' in parsed.statement)) return undefined

@@ -13,18 +13,34 @@ import { isRetyped } from '../../sql/ddl/dependencies.ts'
 import { DdlSideEffects } from '../../sql/ddl/side-effects.ts'
 import { checkTemporaryRules } from '../../sql/ddl/temporary-rules.ts'
 import { checkTypeUsers } from '../../sql/ddl/type-users.ts'
+import type { Dialect } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { inputsOf } from '../../sql/expression-binder/inputs.ts'
-import type { ColumnDefinition, Definitions, TableDefinition } from '../../sql/schema/definition.ts'
+import { namedIn } from '../../sql/names/name-match.ts'
+import type { AnyDefinition } from '../../sql/schema/access-changes.ts'
+import {
+  type ColumnDefinition,
+  type Definitions,
+  isTable,
+  type NamespaceDefinition,
+  nextVersion,
+  type TableDefinition,
+} from '../../sql/schema/definition.ts'
 import { dependenciesOf } from '../../sql/schema/object-kinds.ts'
+import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { policiesOf, policyDependencies } from '../../sql/schema/policies.ts'
-import { encodeSchemaChange, limitFailure, type TableReplacement } from '../../sql/schema/schema-change.ts'
+import {
+  encodeSchemaChange,
+  limitFailure,
+  type NamespaceReplacement,
+  type SchemaChange,
+  type TableReplacement,
+} from '../../sql/schema/schema-change.ts'
 import { SCHEMA_LIMITS } from '../../sql/schema/schema-usage.ts'
 import { isTemporaryChange } from '../../sql/schema/temporary-changes.ts'
 import { authorizedChange, authorOf } from '../authorize-change.ts'
-import type { StatementCall } from '../call.ts'
-import { withoutNote } from '../call.ts'
+import { type StatementCall, withoutNote } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import type { QueryHost } from '../host.ts'
 import { message, Restart, refusal } from '../runtime/outcome.ts'
@@ -34,6 +50,9 @@ import { readBarrier, replyOf } from '../waits.ts'
 import { waitForTable } from '../write-sets/table-wait.ts'
 import { draftChange, type PlannedChange } from './draft-change.ts'
 import { mayHaveShardedRows } from './sharded-rows.ts'
+
+export type NamespaceProperties = Omit<NamespaceDefinition, 'name' | 'revision' | 'createdMs'>
+type DefinitionChange = Required<Pick<SchemaChange, 'namespaces' | 'tables' | 'objects'>>
 
 const ZERO = 0x30
 const BULK = 0x24
@@ -166,6 +185,48 @@ function assertSameLayouts(definitions: Definitions, { tables = [] }: Partial<Pl
 /** Replaces `table` with a new definition, or drops it if `after` is null. */
 export function replaced(table: TableDefinition, after: TableDefinition | null): TableReplacement {
   return { id: table.id, before: table.version, after, isEmptied: false, isEmpty: false }
+}
+
+/** Q18: if another statement is changing one of the tables, waits for it, and has this one planned again. */
+export function* requireIdle(call: StatementCall, tables: readonly TableDefinition[]): Pauses {
+  const busy = tables.find(isBeingChanged)
+  if (busy !== undefined) yield* waitForTable(call, busy)
+}
+
+/** Replaces each table with its next version, or with what `change` makes of that. See requireIdle(). */
+export function* nextVersions(
+  call: StatementCall,
+  tables: readonly TableDefinition[],
+  change = (next: TableDefinition): TableDefinition => next,
+): Pauses<TableReplacement[]> {
+  yield* requireIdle(call, tables)
+  return tables.map((table) => replaced(table, change(nextVersion(table))))
+}
+
+/** The change that stores definitions of any kind in place of their current ones. See requireIdle(). */
+export function* replacing(call: StatementCall, all: readonly AnyDefinition[]): Pauses<DefinitionChange> {
+  const members = all.filter((each) => 'kind' in each)
+  return {
+    namespaces: all.flatMap((each) => ('kind' in each ? [] : replacedNamespace(each, each))),
+    tables: yield* nextVersions(call, members.filter(isTable)),
+    objects: members.flatMap((after) => (isTable(after) ? [] : { oid: after.oid, after })),
+  }
+}
+
+/** Replaces a namespace with a new definition, or drops it if `after` is null. */
+export function replacedNamespace(
+  { name, revision }: NamespaceDefinition,
+  after: NamespaceDefinition | null,
+): NamespaceReplacement {
+  return { name, before: revision, after: after && { ...after, revision: revision + 1 } }
+}
+
+export function newNamespace(
+  name: string,
+  dialect: Dialect,
+  properties: NamespaceProperties,
+): NamespaceReplacement {
+  return { name, before: 0, after: { ...properties, ...namedIn(dialect), name, revision: 1, createdMs: 0 } }
 }
 
 export function checkStorage({ group }: QueryHost, { options }: TableDefinition, at: number): void {

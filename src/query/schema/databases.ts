@@ -22,7 +22,7 @@ import type { RunnerOf, StatementCall, SyntaxOf } from '../call.ts'
 import { isAdministrator } from '../privileges/holders.ts'
 import { message, refusal } from '../runtime/outcome.ts'
 import { warning } from '../runtime/reports.ts'
-import { changeSchema, confirmSchema } from './change-schema.ts'
+import { changeSchema, confirmSchema, newNamespace } from './change-schema.ts'
 import { copyDatabase } from './copy-database.ts'
 import { namespaceDrops } from './namespaces.ts'
 import { inSchemaTransaction } from './own-transaction.ts'
@@ -53,15 +53,8 @@ export function createDatabase(
     dialect: 'postgres',
     ...(access && { access }),
   }
-  const after = {
-    name: namespaceName(name, PUBLIC_SCHEMA),
-    dialect: 'postgres',
-    revision: 1,
-    createdMs: 0,
-    ...COMPATIBLE,
-  } as const
   const change = {
-    namespaces: [{ name: after.name, before: 0, after }],
+    namespaces: [newNamespace(namespaceName(name, PUBLIC_SCHEMA), 'postgres', COMPATIBLE)],
     objects: [{ oid: database.oid, after: database }],
   }
   const caveat = locale && `the locale "${locale}" is not supported, so text is sorted by its bytes`

@@ -3,7 +3,7 @@
 import { isAtLeast } from '../../engine/accounts/account.ts'
 import { checkExtensionNamesFree } from '../../sql/ddl/extension-names.ts'
 import { checkTypeNameFree } from '../../sql/ddl/type-names.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
+import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Name } from '../../sql/parser/query-syntax.ts'
 import {
   EXTENSIONS,
@@ -43,8 +43,7 @@ export const alterExtension: RunnerOf<'alter extension'> = (call, { name, schema
   if (namespace === null || namespace === found.namespace)
     return confirmUnchanged(call, `Extension ${name.text} is unchanged`)
   // Views and routines name such a type in their texts.
-  if (typeOfExtension(found) !== null)
-    throw new SqlFailure('NOT_SUPPORTED', ['moving an extension that has a type', ''], name.at)
+  if (typeOfExtension(found) !== null) throw notSupported('moving an extension that has a type', '', name.at)
   checkNamesFree(call, namespace, name)
   const objects = [{ oid: found.oid, after: { ...found, namespace } }]
   return changeObjects(call, { objects }, `Extension ${name.text} moved`)

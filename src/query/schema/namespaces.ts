@@ -9,7 +9,7 @@ import { checkNamespaceName } from '../../sql/ddl/names.ts'
 import { COMPATIBILITY, namespaceOptions } from '../../sql/ddl/options.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
-import { foldName, namedIn, namesClash } from '../../sql/names/name-match.ts'
+import { foldName, namesClash } from '../../sql/names/name-match.ts'
 import type { Name } from '../../sql/parser/query-syntax.ts'
 import {
   type Definitions,
@@ -17,7 +17,6 @@ import {
   isTable,
   type NamespaceDefinition,
   type NamespaceMember,
-  nextVersion,
 } from '../../sql/schema/definition.ts'
 import {
   ALIAS_OFF,
@@ -33,21 +32,25 @@ import {
   schemaName,
 } from '../../sql/schema/namespace-names.ts'
 import type { SchemaObject } from '../../sql/schema/objects.ts'
-import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { lookUpNamespace } from '../../sql/schema/resolver.ts'
 import type { NamespaceReplacement, SchemaChange } from '../../sql/schema/schema-change.ts'
 import type { RunnerOf, StatementCall, SyntaxOf } from '../call.ts'
 import { message } from '../runtime/outcome.ts'
-import { waitForTable } from '../write-sets/table-wait.ts'
-import { changeSchema, confirmNewest, confirmSchema, replaced } from './change-schema.ts'
+import {
+  changeSchema,
+  confirmNewest,
+  confirmSchema,
+  type NamespaceProperties,
+  newNamespace,
+  nextVersions,
+  replacedNamespace,
+} from './change-schema.ts'
 import { tableDrops } from './tables.ts'
-
-type Properties = Omit<NamespaceDefinition, 'name' | 'revision' | 'createdMs'>
 
 /** `access` has the owner that the statement names. */
 export function* createNamespace(
   call: StatementCall,
-  statement: SyntaxOf<'create namespace'> & Pick<Properties, 'access'>,
+  statement: SyntaxOf<'create namespace'> & Pick<NamespaceProperties, 'access'>,
 ): Pauses<StatementResult> {
   const { name, ifNotExists, access } = statement
   const find = (definitions: Definitions): NamespaceDefinition | null =>
@@ -77,14 +80,14 @@ function needsAlias(definitions: Definitions): boolean {
   return isDefaultInUse(definitions) && aliasOption(definitions) !== ALIAS_OFF
 }
 
-function modeOf({ isPlain }: Properties): string {
+function modeOf({ isPlain }: NamespaceProperties): string {
   return isPlain ? 'postgresql' : 'kalamdb'
 }
 
 /** Makes `public` an alias of `default` in `classic`. The mode '' removes the alias. */
 function aliasChange({ definitions }: StatementCall, mode: string): NamespaceReplacement {
   const known = must(definitions.namespace(DEFAULT_NAMESPACE), 'default namespace')
-  return replacement(known, {
+  return replacedNamespace(known, {
     ...known,
     ...namespaceOptions(known.options, [{ name: PUBLIC_ALIAS, value: mode, at: -1 }]),
   })
@@ -116,19 +119,16 @@ export const alterNamespace: RunnerOf<'alter namespace'> = (call, { name, option
       ? { ...option, name: PUBLIC_ALIAS, value: modeOf(namespaceOptions({}, [option])) }
       : option,
   )
-  const change = replacement(known, { ...known, ...namespaceOptions(known.options, stored) })
+  const change = replacedNamespace(known, { ...known, ...namespaceOptions(known.options, stored) })
   const altered = message(`Namespace '${known.name}' altered successfully`)
   return changeSchema(call, { namespaces: [change] }, altered)
 }
 
 /** Every member records its namespace, so all of them are replaced. */
-export const renameNamespace: RunnerOf<'alter schema'> = (call, { name, to }) => {
+export const renameNamespace: RunnerOf<'alter schema'> = function* (call, { name, to }) {
   const { definitions } = call
   const known = schemaNamed(call, name)
   checkNewName(call, to)
-  const members = contentsOf(definitions, known)
-  const busy = members.filter(isTable).find(isBeingChanged)
-  if (busy !== undefined) return waitForTable(call, busy)
   // `default` stays, and keeps its OID.
   const { oid, isDropped: _, databaseAccess: _access, clusterSettings: _settings, ...properties } = known
   const made = creation(
@@ -137,15 +137,16 @@ export const renameNamespace: RunnerOf<'alter schema'> = (call, { name, to }) =>
     known.name === DEFAULT_NAMESPACE || oid === undefined ? properties : known,
   )
   const namespace = made.name
-  const tables = members.filter(isTable).map((table) => replaced(table, { ...nextVersion(table), namespace }))
-  const objects = members.flatMap((member) =>
-    isTable(member) ? [] : { oid: member.oid, after: { ...member, namespace } },
+  const members = contentsOf(definitions, known)
+  const tables = yield* nextVersions(call, members.filter(isTable), (next) => ({ ...next, namespace }))
+  const objects = members.flatMap((one) =>
+    isTable(one) ? [] : { oid: one.oid, after: { ...one, namespace } },
   )
   const change = {
     namespaces: [removal(known), made],
     ...withDependents(definitions, { tables, objects }, false),
   }
-  return changeSchema(call, change, message(`Namespace '${known.name}' renamed to '${namespace}'`))
+  return yield* changeSchema(call, change, message(`Namespace '${known.name}' renamed to '${namespace}'`))
 }
 
 /** CASCADE also drops what is in them, and what depends on that. */
@@ -235,25 +236,18 @@ function checkNewName(call: StatementCall, name: Name): void {
 function creation(
   { definitions, environment }: StatementCall,
   schema: string,
-  properties: Properties,
+  properties: NamespaceProperties,
 ): NamespaceReplacement {
   const { dialect, database } = environment
   const name = dialect === 'classic' ? schema : namespaceName(database, schema)
   const standIn =
     dialect === 'postgres' && name === PUBLIC_SCHEMA ? definitions.namespace(DEFAULT_NAMESPACE) : null
-  if (standIn !== null) return replacement(standIn, { ...standIn, isDropped: false })
-  return { name, before: 0, after: { ...properties, ...namedIn(dialect), name, revision: 1, createdMs: 0 } }
+  if (standIn !== null) return replacedNamespace(standIn, { ...standIn, isDropped: false })
+  return newNamespace(name, dialect, properties)
 }
 
 /** `classic` relies on `default`, so it is only marked. */
 export function removal(known: NamespaceDefinition): NamespaceReplacement {
   const { comment: _, access: _access, ...rest } = known
-  return replacement(known, known.name === DEFAULT_NAMESPACE ? { ...rest, isDropped: true } : null)
-}
-
-function replacement(
-  { name, revision }: NamespaceDefinition,
-  after: NamespaceDefinition | null,
-): NamespaceReplacement {
-  return { name, before: revision, after: after && { ...after, revision: revision + 1 } }
+  return replacedNamespace(known, known.name === DEFAULT_NAMESPACE ? { ...rest, isDropped: true } : null)
 }

@@ -4,7 +4,7 @@ import type { StatementResult } from '../../api/sql.ts'
 import { findRelation } from '../../sql/binder/find-table.ts'
 import { withDependents } from '../../sql/ddl/dependencies.ts'
 import { domainNamed, userTypeNamed } from '../../sql/ddl/type-names.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
+import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { lookUpType } from '../../sql/expression-binder/named-type.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
@@ -83,10 +83,10 @@ export function dropObjects(
 export function skipRelation(call: StatementCall, namespace: string, name: string): Pauses<StatementResult> {
   const member = call.definitions.member(namespace, name, call.environment.dialect)
   if (member?.kind === 'extension' && typeOfExtension(member) === null)
-    throw new SqlFailure('NOT_SUPPORTED', [
+    throw notSupported(
       `a relation with the name of the extension ${name}`,
       'move the extension with ALTER EXTENSION … SET SCHEMA',
-    ])
+    )
   if (member?.kind === 'extension' || member?.kind === 'enum' || member?.kind === 'domain')
     throw new SqlFailure('OBJECT_EXISTS', ['type', name])
   return confirmUnchanged(call, `Relation ${name} already exists (skipped)`)

@@ -4,7 +4,7 @@ import type { StatementResult } from '../../api/sql.ts'
 import { alteredTable } from '../../sql/ddl/alter-table.ts'
 import { invalidChange } from '../../sql/ddl/partition-bounds.ts'
 import { withInherited, withKeyAttached } from '../../sql/ddl/partition-inheritance.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
+import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { matchName } from '../../sql/names/name-match.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
@@ -25,7 +25,7 @@ import type { RunnerOf, StatementCall } from '../call.ts'
 import { resultOf } from '../runtime/driver.ts'
 import { checkRestrictedDrops } from './alter-table.ts'
 import { validityStep } from './partitions.ts'
-import { inTableSteps, newestOf, type TableSteps, tableStep } from './table-steps.ts'
+import { inTableSteps, newestOf, tableStep } from './table-steps.ts'
 
 /** These actions concern only the table that they name. */
 const OWN_ACTIONS: readonly TableChange['kind'][] = [
@@ -60,16 +60,13 @@ export function repeatedOnPartitions<Kind extends 'alter table' | 'create index'
       if (change.kind === 'column type') checkOwnColumn(given, statement.table, change.column)
     if (isOwn || parentIn(given) === null) return own(given)
     if (given.environment.dialect !== 'postgres')
-      throw new SqlFailure('NOT_SUPPORTED', [
-        'changing a partitioned table in classic',
-        'use the postgres dialect',
-      ])
+      throw notSupported('changing a partitioned table in classic', 'use the postgres dialect')
     if ('isConcurrent' in statement)
-      throw new SqlFailure('NOT_SUPPORTED', [
+      throw notSupported(
         'CREATE INDEX CONCURRENTLY on a partitioned table',
         'create it ON ONLY the table, and attach an index of each partition',
-      ])
-    const plan = (call: StatementCall): TableSteps => {
+      )
+    return inTableSteps(given, (call) => {
       const parent = parentIn(call)
       if (parent === null) return { tables: [], steps: [own] }
       const partitions = partitionsOf(call.definitions, parent)
@@ -105,8 +102,7 @@ export function repeatedOnPartitions<Kind extends 'alter table' | 'create index'
         steps: [own, ...steps, validityStep(parent)],
         changesColumns: changes.some(({ kind }) => COLUMN_ACTIONS.includes(kind)),
       }
-    }
-    return inTableSteps(given, plan)
+    })
   }
 }
 
@@ -161,12 +157,12 @@ function repeatedChange(
   switch (change.kind) {
     case 'add constraint':
       if (!('index' in change.constraint)) return null
-      throw new SqlFailure('NOT_SUPPORTED', ['USING INDEX on a partitioned table', ''], change.at)
+      throw notSupported('USING INDEX on a partitioned table', '', change.at)
     case 'add column':
       if (change.column.isGenerated || change.column.identity !== null)
-        throw new SqlFailure(
-          'NOT_SUPPORTED',
-          ['adding a serial or identity column to a table that has partitions', 'use DEFAULT nextval(…)'],
+        throw notSupported(
+          'adding a serial or identity column to a table that has partitions',
+          'use DEFAULT nextval(…)',
           change.at,
         )
       return { ...change, column: { ...change.column, isPrimaryKey: false, uniqueKeys: [], checks: [] } }

@@ -22,7 +22,7 @@ import {
   withKeyAttached,
   withValidity,
 } from '../../sql/ddl/partition-inheritance.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
+import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import type {
@@ -82,7 +82,7 @@ export function createPartition(
   syntax: PartitionOfSyntax,
 ): Pauses<StatementResult> {
   const { name } = statement.table
-  const plan = (call: StatementCall): TableSteps => {
+  return inTableSteps(given, (call) => {
     const namespace = creationNamespace(call, statement.table, statement.at).name
     // This reports the name, or skips the statement.
     if (isRelationName(call.definitions, namespace, name))
@@ -95,8 +95,7 @@ export function createPartition(
     const create: SchemaStep = (own) => createTable(own, statement, parent)
     const alter = tableStep(find, (table, ddl) => alteredTable(table, table, changes, ddl).table)
     return { tables, steps: [create, ...(changes.length > 0 ? [alter] : []), ...steps] }
-  }
-  return inTableSteps(given, plan)
+  })
 }
 
 /** What PARTITION OF adds to the columns and constraints of the parent. */
@@ -127,9 +126,9 @@ function partitionChange<Kind extends 'attach partition' | 'detach partition'>(
     const { parent, partition, ifExists } = statement
     if (ifExists && lookUpRelation(given, parent) === null)
       return confirmUnchanged(given, `Table ${parent.name} does not exist (skipped)`)
-    const plan = (call: StatementCall): TableSteps =>
-      stepsOf(call, statement, partitionedTable(call, parent), tableOf(call, partition))
-    return inTableSteps(given, plan)
+    return inTableSteps(given, (call) =>
+      stepsOf(call, statement, partitionedTable(call, parent), tableOf(call, partition)),
+    )
   }
 }
 
@@ -137,10 +136,9 @@ export const attachPartition = partitionChange<'attach partition'>((call, statem
   const { at } = statement.partition
   if (table.partitionOf !== undefined)
     throw new SqlFailure('WRONG_PARTITION_OBJECT', [`"${table.name}" is already a partition`], at)
-  if (table.partitioning !== undefined)
-    throw new SqlFailure('NOT_SUPPORTED', ['a partition that is partitioned itself', ''], at)
+  if (table.partitioning !== undefined) throw notSupported('a partition that is partitioned itself', '', at)
   if (table.kind !== 'shared')
-    throw new SqlFailure('NOT_SUPPORTED', [`a ${table.kind.toUpperCase()} table as a partition`, ''], at)
+    throw notSupported(`a ${table.kind.toUpperCase()} table as a partition`, '', at)
   const { tables, steps } = attachment(call, parent, table.name, statement.bound, newestOf(table))
   checkAttachable(table, parent)
   return { tables: [...tables, table], steps }
@@ -164,7 +162,7 @@ export function validityStep(parent: TableDefinition): SchemaStep {
 export const attachIndex: RunnerOf<'attach index'> = (given, statement) => {
   if (statement.ifExists && findIndex(given, statement.parent) === null)
     return confirmUnchanged(given, `Index ${statement.parent.name} does not exist (skipped)`)
-  const plan = (call: StatementCall): TableSteps => {
+  return inTableSteps(given, (call) => {
     const named = (name: QualifiedName): NonNullable<ReturnType<typeof findIndex>> => {
       const found = findIndex(call, name)
       if (found === null) throw new SqlFailure('NO_SUCH_RELATION', [name.name], name.at)
@@ -196,6 +194,5 @@ export const attachIndex: RunnerOf<'attach index'> = (given, statement) => {
       tables: [parent, table],
       steps: [tableStep(newestOf(table), attach, { text }), validityStep(parent)],
     }
-  }
-  return inTableSteps(given, plan)
+  })
 }

@@ -5,7 +5,7 @@ import { columnOfRelation } from '../../sql/ddl/columns.ts'
 import { isRelationName } from '../../sql/ddl/default-names.ts'
 import { alteredSequence, newSequence, withResolvedType } from '../../sql/ddl/sequences.ts'
 import { movedRelation } from '../../sql/ddl/set-schema.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
+import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { SequenceOptions } from '../../sql/parser/object-syntax.ts'
 import type { SequenceDefinition } from '../../sql/schema/objects.ts'
@@ -49,12 +49,7 @@ export function alterSequence(
     const altered = alteredSequence(sequence, withResolvedType(change.options, call), counter)
     after = withOwner(call, altered, change.options)
   } else if (sequence.owner === undefined) after = movedRelation(call, sequence, change.to)
-  else
-    throw new SqlFailure(
-      'NOT_SUPPORTED',
-      ['moving an owned sequence into another schema', 'move its table'],
-      name.at,
-    )
+  else throw notSupported('moving an owned sequence into another schema', 'move its table', name.at)
   return changeObjects(call, { objects: [{ oid: after.oid, after }] }, `Sequence ${name.name} altered`)
 }
 

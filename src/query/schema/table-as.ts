@@ -7,6 +7,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { inputsOf } from '../../sql/expression-binder/inputs.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
+import { plainColumn } from '../../sql/parser/columns.ts'
 import type { InsertSyntax, Name, QuerySyntax } from '../../sql/parser/query-syntax.ts'
 import type { ColumnSyntax, CreateTableSyntax, TableContents } from '../../sql/parser/syntax.ts'
 import { mapSyntax, tablesInFrom, writesInWith } from '../../sql/parser/walk.ts'
@@ -77,23 +78,7 @@ function columnsOf(call: StatementCall, { query, names }: TableContents): readon
 
 /** The column that stores a result column of a query. */
 export function resultColumn(name: Name, type: SqlType): ColumnSyntax {
-  const { at } = name
-  return {
-    name,
-    type: { name: '', parameters: [], isArray: false, resolved: type, at },
-    isNullable: null,
-    default: null,
-    defaultText: '',
-    isPrimaryKey: false,
-    primaryKeyName: '',
-    uniqueKeys: [],
-    identity: null,
-    computed: null,
-    isGenerated: false,
-    isAlwaysGenerated: false,
-    checks: [],
-    at,
-  }
+  return plainColumn(name, { name: '', parameters: [], isArray: false, resolved: type, at: name.at })
 }
 
 /** The WITH of the query becomes that of the statement, where it may write. */

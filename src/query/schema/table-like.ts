@@ -4,7 +4,7 @@ import type { StatementResult } from '../../api/sql.ts'
 import { isAtLeast } from '../../engine/accounts/account.ts'
 import { limits } from '../../protocol/limits.ts'
 import { findRelation } from '../../sql/binder/find-table.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
+import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { isLiteral } from '../../sql/expression-binder/inputs.ts'
 import { printName } from '../../sql/names/print-name.ts'
@@ -81,7 +81,7 @@ function expansionOf(
   }
   if (source.kind !== 'view') throw new SqlFailure('WRONG_OBJECT_KIND', [name, 'a table or view', ''], at)
   if (like.included.includes('comments') && source.columns.some(({ comment }) => comment !== undefined))
-    throw new SqlFailure('NOT_SUPPORTED', ['LIKE with comments', 'add EXCLUDING COMMENTS'], at)
+    throw notSupported('LIKE with comments', 'add EXCLUDING COMMENTS', at)
   const elements = source.columns.map((column) => `${printName(column.name)} ${printer.type(column.type)}`)
   return { elements, keys: [], indexes: [] }
 }

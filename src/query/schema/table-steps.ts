@@ -9,14 +9,12 @@ import { must } from '../../lib/assert.ts'
 import type { TableDdlContext } from '../../sql/ddl/constraints.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { nextVersion, type TableDefinition } from '../../sql/schema/definition.ts'
-import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { type StatementCall, type TransactionCall, withNewestSchema, withoutNote } from '../call.ts'
 import { runAttempts } from '../runtime/attempt-loop.ts'
 import { wait } from '../runtime/driver.ts'
 import { asFinal, message } from '../runtime/outcome.ts'
-import { waitForTable } from '../write-sets/table-wait.ts'
 import { checkCanceled } from '../write-sets/work.ts'
-import { ddlContext } from './change-schema.ts'
+import { ddlContext, requireIdle } from './change-schema.ts'
 import { requireLocks } from './draft-change.ts'
 import { inSchemaTransaction } from './own-transaction.ts'
 import { replaceTable } from './validation.ts'
@@ -39,8 +37,7 @@ export function inTableSteps(
 ): Pauses<StatementResult> {
   return inSchemaTransaction(given, function* (call) {
     const { tables, steps, changesColumns } = plan(call)
-    const busy = tables.find(isBeingChanged)
-    if (busy !== undefined) return yield* waitForTable(call, busy)
+    yield* requireIdle(call, tables)
     yield* requireExclusiveLocks(call, tables)
     const { rewrittenTables } = call.transaction
     const outerCount = rewrittenTables.length

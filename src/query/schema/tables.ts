@@ -10,7 +10,7 @@ import { withDependents } from '../../sql/ddl/dependencies.ts'
 import { truncatedWith } from '../../sql/ddl/key-dependencies.ts'
 import { asMaterializedView } from '../../sql/ddl/materialized-views.ts'
 import { restarted } from '../../sql/ddl/sequences.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
+import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import {
@@ -21,15 +21,12 @@ import {
   withRestartedVersions,
 } from '../../sql/schema/definition.ts'
 import { ownedSequences } from '../../sql/schema/object-users.ts'
-import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { creationNamespace, lookUpRelation, searchedName } from '../../sql/schema/resolver.ts'
 import type { TableReplacement } from '../../sql/schema/schema-change.ts'
 import { newTableKind } from '../authorization.ts'
-import type { RunnerOf } from '../call.ts'
-import { type StatementCall, type SyntaxOf, tableOf } from '../call.ts'
+import { type RunnerOf, type StatementCall, type SyntaxOf, tableOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { message, refusal } from '../runtime/outcome.ts'
-import { waitForTable } from '../write-sets/table-wait.ts'
 import {
   changeSchema,
   checkStorage,
@@ -38,6 +35,7 @@ import {
   ddlContext,
   proposeChange,
   replaced,
+  requireIdle,
 } from './change-schema.ts'
 import { skipRelation } from './objects.ts'
 import { referencedTables } from './validation.ts'
@@ -68,7 +66,7 @@ export function* createTable(
   if (statement.partitionBy && call.environment.clusterVersion < EXTENDED_DDL_LEVEL)
     throw refusal('UPGRADING')
   if (parent !== undefined && kind !== 'shared')
-    throw new SqlFailure('NOT_SUPPORTED', [`a ${kind.toUpperCase()} table as a partition`, ''], at)
+    throw notSupported(`a ${kind.toUpperCase()} table as a partition`, '', at)
   const ddl = ddlContext(call, null)
   const after = newTable(statement, kind, namespace, ddl, known?.id ?? 0, parent)
   checkStorage(host, after, at)
@@ -138,22 +136,21 @@ export function tableDrops(host: QueryHost, tables: readonly TableDefinition[]):
 }
 
 /** Each table gets a new id, so the time does not depend on the number of rows. */
-export function truncate(call: StatementCall, statement: SyntaxOf<'truncate'>): Pauses<StatementResult> {
+export function* truncate(call: StatementCall, statement: SyntaxOf<'truncate'>): Pauses<StatementResult> {
   const named = statement.tables.map((name) => tableOf(call, name))
   if (named.some(({ partitioning }, at) => partitioning && statement.tables[at]?.isOnly))
     throw new SqlFailure('WRONG_PARTITION_OBJECT', ['cannot truncate only a partitioned table'], statement.at)
-  const tables = truncatedWith(call.definitions, named, statement.isCascade)
-  const busy = [...tables].find(isBeingChanged)
-  if (busy !== undefined) return waitForTable(call, busy)
-  const changes = [...tables].map((table) => {
+  const tables = [...truncatedWith(call.definitions, named, statement.isCascade)]
+  yield* requireIdle(call, tables)
+  const changes = tables.map((table) => {
     const after = emptied(nextVersion(withRestartedVersions(table)))
     return { ...replaced(table, after), isEmptied: true }
   })
-  const names = [...tables].map(({ namespace, name }) => `${namespace}.${name}`)
+  const names = tables.map(({ namespace, name }) => `${namespace}.${name}`)
   const answer = message(`Table ${names.join(', ')} truncated successfully`)
   const sequences = statement.restartsIdentity
-    ? [...tables].flatMap((table) => ownedSequences(call.definitions, table))
+    ? tables.flatMap((table) => ownedSequences(call.definitions, table))
     : []
   const objects = sequences.map((sequence) => ({ oid: sequence.oid, after: restarted(sequence) }))
-  return changeSchema(call, { tables: changes, objects }, answer)
+  return yield* changeSchema(call, { tables: changes, objects }, answer)
 }

@@ -27,7 +27,7 @@ import { TemporarySchema } from '../session/temporary-schema.ts'
 import type { Transaction } from '../transactions/transaction.ts'
 import { lock } from '../waits.ts'
 import { workOf } from '../write-sets/work.ts'
-import { proposeChange } from './change-schema.ts'
+import { newNamespace, proposeChange } from './change-schema.ts'
 
 /** Makes the runner of a CREATE statement prepare the session for a temporary object, if `nameOf` gives one. */
 export function mayBeTemporary<K extends StatementKind, Services>(
@@ -57,17 +57,8 @@ export function* prepareForTemporary(call: StatementCall): Pauses {
   if (environment.temporary === undefined) yield* reserveSchema(transaction, call)
   else if (ownTemporary(call) !== null) return
   else {
-    const name = environment.temporary.namespace
-    const after = {
-      name,
-      dialect: 'postgres',
-      revision: 1,
-      createdMs: 0,
-      options: {},
-      isPlain: true,
-    } as const
-    const change = { namespaces: [{ name, before: 0, after }], isAuthorized: true } as const
-    yield* proposeChange(call, change)
+    const schema = newNamespace(environment.temporary.namespace, 'postgres', { options: {}, isPlain: true })
+    yield* proposeChange(call, { namespaces: [schema], isAuthorized: true })
   }
   throw new Restart('schema')
 }

@@ -4,18 +4,16 @@ import type { StatementResult } from '../../api/sql.ts'
 import { ROUTINES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { findRelation } from '../../sql/binder/find-table.ts'
 import { findTrigger, triggerNamed, withCreatedTrigger, withTrigger } from '../../sql/ddl/triggers.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
+import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { markedAuthor } from '../../sql/printer/author-marks.ts'
-import { isTable, nextVersion, type TableDefinition } from '../../sql/schema/definition.ts'
+import { isTable, type TableDefinition } from '../../sql/schema/definition.ts'
 import { SERVICE_AUTHOR } from '../../sql/schema/objects.ts'
-import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { lookUpRelation } from '../../sql/schema/resolver.ts'
 import { authorOf } from '../authorize-change.ts'
 import { type RunnerOf, type StatementCall, type SyntaxOf, tableOf } from '../call.ts'
 import { message, refusal } from '../runtime/outcome.ts'
-import { waitForTable } from '../write-sets/table-wait.ts'
-import { changeSchema, ddlContext, replaced } from './change-schema.ts'
+import { changeSchema, ddlContext, nextVersions } from './change-schema.ts'
 import { confirmUnchanged } from './objects.ts'
 
 export const createTrigger: RunnerOf<'create trigger'> = (call, statement) => {
@@ -45,7 +43,7 @@ export const dropTrigger: RunnerOf<'drop trigger'> = (call, statement) => {
   return changeTriggers(call, statement, 'dropped', (table) => withTrigger(table, triggerNamed(table, name)))
 }
 
-function changeTriggers(
+function* changeTriggers(
   call: StatementCall,
   statement: SyntaxOf<'create trigger' | 'alter trigger' | 'drop trigger'>,
   verb: string,
@@ -57,17 +55,12 @@ function changeTriggers(
     if (statement.kind !== 'create trigger')
       throw new SqlFailure('UNKNOWN_TRIGGER', [name.text, found.name], name.at)
     if (found.kind === 'view' && statement.level === 'statement' && !statement.events.includes('truncate'))
-      throw new SqlFailure('NOT_SUPPORTED', ['a trigger on a view', 'views are read-only'], wanted.at)
+      throw notSupported('a trigger on a view', 'views are read-only', wanted.at)
     throw new SqlFailure('WRONG_OBJECT_KIND', [found.name, 'a table', ''], wanted.at)
   }
   const table = tableOf(call, wanted)
   if (table.partitioning !== undefined && statement.kind === 'create trigger')
-    throw new SqlFailure(
-      'NOT_SUPPORTED',
-      ['a trigger on a partitioned table', 'create it on each partition'],
-      wanted.at,
-    )
-  if (isBeingChanged(table)) return waitForTable(call, table)
+    throw notSupported('a trigger on a partitioned table', 'create it on each partition', wanted.at)
   const answer = message(`Trigger ${name.text} on ${table.namespace}.${table.name} ${verb}`)
-  return changeSchema(call, { tables: [replaced(table, change(nextVersion(table)))] }, answer)
+  return yield* changeSchema(call, { tables: yield* nextVersions(call, [table], change) }, answer)
 }

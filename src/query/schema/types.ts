@@ -1,9 +1,12 @@
-/** CREATE and ALTER TYPE. */
+/** CREATE and ALTER for enums, composite types and domains (F10). */
 
 import type { StatementResult } from '../../api/sql.ts'
+import { must } from '../../lib/assert.ts'
 import { EXTENDED_TYPES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { withAttributes } from '../../sql/ddl/composite-types.ts'
 import { tablesUsing, viewsUsing } from '../../sql/ddl/dependencies.ts'
+import { checkCopiedBytes, withDomainCopies } from '../../sql/ddl/domain-columns.ts'
+import { alteredDomain, newDomain } from '../../sql/ddl/domains.ts'
 import {
   changedLabels,
   domainWithEnum,
@@ -13,20 +16,18 @@ import {
   topicWithEnum,
   typeWithEnum,
 } from '../../sql/ddl/enums.ts'
-import { newTypeName, userTypeNamed, withTypeName } from '../../sql/ddl/type-names.ts'
+import { withChange } from '../../sql/ddl/schema-draft.ts'
+import { domainNamed, newTypeName, userTypeNamed, withTypeName } from '../../sql/ddl/type-names.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { UserTypeChange } from '../../sql/parser/object-syntax.ts'
-import { nextVersion } from '../../sql/schema/definition.ts'
 import { allUsersOf, usersOf } from '../../sql/schema/object-users.ts'
-import type { EnumDefinition, UserTypeDefinition } from '../../sql/schema/objects.ts'
-import { isBeingChanged } from '../../sql/schema/pending-change.ts'
+import type { DomainDefinition, EnumDefinition, UserTypeDefinition } from '../../sql/schema/objects.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
 import { refusal } from '../runtime/outcome.ts'
-import { waitForTable } from '../write-sets/table-wait.ts'
-import { replaced } from './change-schema.ts'
-import { replaceDomain } from './domains.ts'
+import { ddlContext, nextVersions, requireIdle } from './change-schema.ts'
 import { changeObjects, confirmUnchanged } from './objects.ts'
+import { inSchemaTransaction } from './own-transaction.ts'
 
 export const createType: RunnerOf<'create type'> = (call, statement) => {
   if ('attributes' in statement && call.environment.clusterVersion < EXTENDED_TYPES_LEVEL)
@@ -70,17 +71,15 @@ function alteredType(
 }
 
 /** P4: the types of columns and expressions carry the labels, so their definitions change in the same step. */
-function replaceEnum(
+function* replaceEnum(
   call: StatementCall,
   old: UserTypeDefinition,
   after: EnumDefinition,
 ): Pauses<StatementResult> {
   const { definitions } = call
   const users = tablesUsing(definitions, old.oid)
-  const busy = users.find(isBeingChanged)
-  if (busy !== undefined) return waitForTable(call, busy)
   const type = enumTypeOf(after)
-  const tables = users.map((table) => replaced(table, tableWithEnum(nextVersion(table), type)))
+  const tables = yield* nextVersions(call, users, (next) => tableWithEnum(next, type))
   const views = viewsUsing(definitions, old.oid).map((view) => ({
     ...view,
     columns: view.columns.map((column) => ({ ...column, type: typeWithEnum(column.type, type) })),
@@ -91,9 +90,36 @@ function replaceEnum(
   const domains = allUsersOf(definitions, [old.oid, ...users.flatMap(({ oid }) => oid ?? [])]).flatMap(
     (user) => (user.kind === 'domain' ? domainWithEnum(user, type) : []),
   )
-  const objects = [after, ...domains, ...views, ...topics].map((object) => ({
-    oid: object.oid,
-    after: object,
-  }))
-  return changeObjects(call, { tables, objects }, `Type ${old.name} altered`)
+  const objects = [after, ...domains, ...views, ...topics].map((one) => ({ oid: one.oid, after: one }))
+  return yield* changeObjects(call, { tables, objects }, `Type ${old.name} altered`)
+}
+
+export const createDomain: RunnerOf<'create domain'> = (call, statement) => {
+  if (call.environment.clusterVersion < EXTENDED_TYPES_LEVEL) throw refusal('UPGRADING')
+  const after = newDomain(statement, call, ddlContext(call, null))
+  return changeObjects(call, { objects: [{ oid: after.oid, after }] }, `Domain ${after.name} created`)
+}
+
+/** The domain and the copies in all tables change in one transaction, which validates their rows under locks. */
+export const alterDomain: RunnerOf<'alter domain'> = (given, { name, change }) =>
+  inSchemaTransaction(given, (call) => {
+    const old = domainNamed(call, name)
+    const after = alteredDomain(old, change, call, ddlContext(call, null))
+    return after === old ? confirmUnchanged(call, `Domain ${old.name} unchanged`) : replaceDomain(call, after)
+  })
+
+function* replaceDomain(call: StatementCall, after: DomainDefinition): Pauses<StatementResult> {
+  const { definitions } = call
+  // The domains that are based on it are replaced by themselves, which locks them against new columns.
+  const domains = [
+    after,
+    ...allUsersOf(definitions, [after.oid]).filter(({ kind, oid }) => kind === 'domain' && oid !== after.oid),
+  ]
+  const objects = domains.map((domain) => ({ oid: domain.oid, after: domain }))
+  const users = [...new Set(domains.flatMap(({ oid }) => tablesUsing(definitions, oid)))]
+  yield* requireIdle(call, users)
+  const changed = must(withChange(definitions, { objects }), 'schema with the domain')
+  checkCopiedBytes(users, changed, 'sqlSchemaBytes')
+  const tables = yield* nextVersions(call, users, (next) => withDomainCopies(next, changed, 'of old columns'))
+  return yield* changeObjects(call, { tables, objects }, `Domain ${after.name} altered`)
 }

@@ -15,18 +15,11 @@ import { withDependents } from '../../sql/ddl/dependencies.ts'
 import { newParentsOf, withMovedKeys } from '../../sql/ddl/key-dependencies.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
-import {
-  changedTriggers,
-  emptied,
-  foreignKeysOf,
-  nextVersion,
-  type TableDefinition,
-} from '../../sql/schema/definition.ts'
+import { changedTriggers, emptied, foreignKeysOf, type TableDefinition } from '../../sql/schema/definition.ts'
 import { isGateway } from '../../sql/schema/gateway-expressions.ts'
 import { isDeferrable } from '../../sql/schema/index-keys.ts'
 import {
   type Constraint,
-  isBeingChanged,
   isUnvalidated,
   unvalidatedOf,
   withNotNull,
@@ -38,8 +31,7 @@ import { runAttempts } from '../runtime/attempt-loop.ts'
 import { wait } from '../runtime/driver.ts'
 import { Restart, refusal, thrownFailure } from '../runtime/outcome.ts'
 import { poll, type WaitingCaller } from '../waits.ts'
-import { waitForTable } from '../write-sets/table-wait.ts'
-import { changeSchema, proposeChange, replaced, stillValidating } from './change-schema.ts'
+import { changeSchema, nextVersions, proposeChange, replaced, stillValidating } from './change-schema.ts'
 import { asPostgresFailure, failureOfJob } from './job-failure.ts'
 import { viewsLosingKey } from './views.ts'
 
@@ -138,9 +130,7 @@ export function* referencedTables(
   const parents = newParentsOf(call.definitions, table)
   if (foreignKeysOf(table).length > 0 && call.host.group.state.engineLevel < TRANSACTIONS_LEVEL)
     throw refusal('UPGRADING')
-  const busy = parents.find(isBeingChanged)
-  if (busy !== undefined) return yield* waitForTable(call, busy)
-  return parents.map((parent) => replaced(parent, nextVersion(parent)))
+  return yield* nextVersions(call, parents)
 }
 
 /** Waits for the job of a pending change, until the deadline at most. Throws StatementFailure unless it commits. */

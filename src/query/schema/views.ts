@@ -12,7 +12,7 @@ import { checkQuotedName } from '../../sql/ddl/names.ts'
 import { withTable } from '../../sql/ddl/schema-draft.ts'
 import { movedRelation } from '../../sql/ddl/set-schema.ts'
 import { temporaryAmong } from '../../sql/ddl/temporary-rules.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
+import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { QueryMeter } from '../../sql/expression-binder/query-meter.ts'
 import { matchName } from '../../sql/names/name-match.ts'
@@ -146,10 +146,7 @@ export function viewsLosingKey(
     mayGroup(view) && fails(view, changed) && !fails(view, definitions)
   const query = queriesUsing(definitions, table.oid ?? 0).find(isLost)
   if (query !== undefined && isCascade)
-    throw new SqlFailure('NOT_SUPPORTED', [
-      'dropping a key that a materialized view needs',
-      `drop ${query.name} first`,
-    ])
+    throw notSupported('dropping a key that a materialized view needs', `drop ${query.name} first`)
   const lost = [...viewsUsing(definitions, table.oid ?? 0).filter(isLost), ...(query ? [query] : [])]
   if (isCascade || lost.length === 0) return lost.map(({ oid }) => ({ oid, after: null }))
   const key = `constraint ${primaryKeyName(table)} on table ${table.name}`

@@ -1,8 +1,7 @@
 /** The system tables that list the live queries of this node. */
 
 import type { LiveQueryStatus } from '../../api/live.ts'
-import type { SystemScope } from './system-row.ts'
-import { type SystemRow, timestampOf, timestampOrNull } from './system-row.ts'
+import { type SystemRow, type SystemScope, timestampOf, timestampOrNull } from './system-row.ts'
 
 export const liveTables = { live, live_queries: live } as const
 

@@ -10,8 +10,7 @@ import { type Definitions, liveColumns, type TableDefinition } from '../../sql/s
 import type { SequenceDefinition, TopicSource, ViewDefinition } from '../../sql/schema/objects.ts'
 import { topicName, topicsOf } from '../../sql/schema/topics.ts'
 import type { QueryHost } from '../host.ts'
-import type { SystemScope } from './system-row.ts'
-import { type SystemRow, timestampOf } from './system-row.ts'
+import { type SystemRow, type SystemScope, timestampOf } from './system-row.ts'
 
 export const schemaTables = {
   namespaces,

@@ -4,14 +4,20 @@ import type { StatementResult } from '../../api/sql.ts'
 import { TOPICS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { storedComputation } from '../../sql/ddl/stored-expression.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
+import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
-import type { TopicChange, TopicSourceName } from '../../sql/parser/syntax.ts'
+import type { OptionSyntax, TopicChange, TopicSourceName } from '../../sql/parser/syntax.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { encodeObject } from '../../sql/schema/object-codec.ts'
-import type { TopicDefinition, TopicSource } from '../../sql/schema/objects.ts'
+import {
+  PAYLOAD_MODES,
+  type PayloadMode,
+  type TopicDefinition,
+  type TopicSource,
+} from '../../sql/schema/objects.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { creationNamespace, searchedName } from '../../sql/schema/resolver.ts'
+import { schemaLimit } from '../../sql/schema/schema-change.ts'
 import { findTopic, lookUpTopic, routesOf, topicName } from '../../sql/schema/topics.ts'
 import { type RunnerOf, type StatementCall, tableOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
@@ -19,13 +25,16 @@ import { refusal } from '../runtime/outcome.ts'
 import { ddlContext } from '../schema/change-schema.ts'
 import { changeObjects, confirmUnchanged } from '../schema/objects.ts'
 import { waitForTable } from '../write-sets/table-wait.ts'
-import {
-  checkPartitions,
-  DEFAULT_RETENTION,
-  invalidOption,
-  payloadMode,
-  withRetention,
-} from './topic-options.ts'
+
+type Retention = Pick<TopicDefinition, 'retentionSeconds' | 'retentionBytes'>
+
+/** KalamDB's defaults. */
+const DEFAULT_RETENTION: Retention = { retentionSeconds: 7 * 24 * 60 * 60, retentionBytes: 2 ** 30 }
+
+const RETENTION_FIELDS: ReadonlyMap<string, keyof Retention> = new Map([
+  ['retention_seconds', 'retentionSeconds'],
+  ['retention_max_bytes', 'retentionBytes'],
+])
 
 /** Only this statement needs the cluster version checked: the others need a topic. */
 export const createTopic: RunnerOf<'create topic'> = (call, statement) => {
@@ -112,10 +121,7 @@ function addSource(
   const { op, filter, options } = change
   const table = sourceTable(call, topic, change)
   if (table.partitioning !== undefined)
-    throw new SqlFailure('NOT_SUPPORTED', [
-      'a partitioned table as the source of a topic',
-      'add each partition',
-    ])
+    throw notSupported('a partitioned table as the source of a topic', 'add each partition')
   // A pending change may drop or retype a column of the filter.
   if (isBeingChanged(table)) return waitForTable(call, table)
   const ddl = ddlContext(call, table)
@@ -134,16 +140,12 @@ function addSource(
   // The commit would publish the earlier changes too, and cannot publish staged rows at all (P23).
   if (call.transaction?.state.writeSet.has(table.id)) {
     const hint = 'add the source first, or in a transaction of its own'
-    throw new SqlFailure('NOT_SUPPORTED', ['ADD SOURCE in a transaction that has changed the table', hint])
+    throw notSupported('ADD SOURCE in a transaction that has changed the table', hint)
   }
   if (
     routesOf(call.definitions, table).filter((route) => route.source.op === op).length >= limits.tableTopics
   )
-    throw new SqlFailure('SCHEMA_LIMIT', [
-      'topics for one operation on a table',
-      `${limits.tableTopics}`,
-      'tableTopics',
-    ])
+    throw schemaLimit('topics for one operation on a table', 'tableTopics')
   const after = { ...topic, sources: [...topic.sources, source] }
   return replaceTopic(call, after, `Added source ${text} to topic '${name}'`)
 }
@@ -177,4 +179,43 @@ function replaceTopic(call: StatementCall, topic: TopicDefinition, message: stri
 
 function nowMs({ group }: QueryHost): number {
   return Math.floor(group.logTimeMs())
+}
+
+function invalidOption(text: string, at: number): SqlFailure {
+  return new SqlFailure('INVALID_TOPIC_OPTION', [text], at)
+}
+
+function checkPartitions(partitions: number, at: number): void {
+  if (partitions < 1) throw invalidOption('Topic partitions must be greater than 0', at)
+  if (partitions > limits.topicPartitions)
+    throw invalidOption(`A topic may have ${limits.topicPartitions} partitions (limit topicPartitions)`, at)
+}
+
+/** An option that is omitted keeps its value, and NULL removes the limit. */
+function withRetention(topic: TopicDefinition, options: readonly OptionSyntax[]): TopicDefinition {
+  const changed = { ...topic }
+  for (const { name, value, at } of options) {
+    const field = RETENTION_FIELDS.get(name)
+    if (field === undefined)
+      throw invalidOption(
+        `Unknown topic option '${name}'. Expected retention_seconds or retention_max_bytes`,
+        at,
+      )
+    const number = /^\d+$/.test(value) ? Number(value) : 0
+    if (value.toLowerCase() === 'null') delete changed[field]
+    else if (number < 1) throw invalidOption(`${name} must be greater than 0 or NULL`, at)
+    else changed[field] = Math.min(number, Number.MAX_SAFE_INTEGER)
+  }
+  return changed
+}
+
+function payloadMode(options: readonly OptionSyntax[]): PayloadMode {
+  let mode: PayloadMode | undefined = 'full'
+  for (const { name, value, at } of options) {
+    if (name !== 'payload') throw invalidOption(`Unknown source option '${name}'. Expected payload`, at)
+    mode = PAYLOAD_MODES.find((each) => each === value.toLowerCase())
+    if (mode === undefined)
+      throw invalidOption(`Invalid payload mode '${value}'. Expected 'key', 'full' or 'diff'`, at)
+  }
+  return mode
 }

@@ -173,6 +173,10 @@ export class SqlFailure extends Error {
   }
 }
 
+export function notSupported(what: string, hint = '', at = -1): SqlFailure {
+  return new SqlFailure('NOT_SUPPORTED', [what, hint], at)
+}
+
 export function fill(text: string, values: readonly string[]): string {
   return text.replace(/\{(\d)\}/g, (_all, index) => values[Number(index)] ?? '')
 }

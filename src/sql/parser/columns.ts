@@ -31,10 +31,21 @@ export function parseColumnParts(
   name: ColumnSyntax['name'],
   type: ColumnSyntax['type'],
 ): ColumnSyntax {
-  const { at } = name
   const checks: ConstraintSyntax[] = []
   const uniqueKeys: ConstraintSyntax[] = []
   const column: Writable<ColumnSyntax> = {
+    ...plainColumn(name, type),
+    uniqueKeys,
+    isGenerated: SERIALS.has(type.name),
+    checks,
+  }
+  while (parseColumnPart(reader, column, checks, uniqueKeys)) {}
+  return column
+}
+
+/** A column without constraints or a default. */
+export function plainColumn(name: ColumnSyntax['name'], type: ColumnSyntax['type']): ColumnSyntax {
+  return {
     name,
     type,
     isNullable: null,
@@ -42,16 +53,14 @@ export function parseColumnParts(
     defaultText: '',
     isPrimaryKey: false,
     primaryKeyName: '',
-    uniqueKeys,
+    uniqueKeys: [],
     identity: null,
     computed: null,
-    isGenerated: SERIALS.has(type.name),
+    isGenerated: false,
     isAlwaysGenerated: false,
-    checks,
-    at,
+    checks: [],
+    at: name.at,
   }
-  while (parseColumnPart(reader, column, checks, uniqueKeys)) {}
-  return column
 }
 
 /** Parses one column constraint, such as NOT NULL or DEFAULT. Returns false if none follows. */

@@ -74,7 +74,12 @@ const LIMIT_NAMES: Readonly<Record<SchemaLimit, string>> = {
 }
 
 export function limitFailure(limit: SchemaLimit, definitions: Definitions): SqlFailure {
-  return new SqlFailure('SCHEMA_LIMIT', [limitName(limit, definitions), `${limits[limit]}`, limit])
+  return schemaLimit(limitName(limit, definitions), limit)
+}
+
+/** `what` says what the limit counts. */
+export function schemaLimit(what: string, limit: keyof typeof limits, at = -1): SqlFailure {
+  return new SqlFailure('SCHEMA_LIMIT', [what, `${limits[limit]}`, limit], at)
 }
 
 /** M7: it explains why a sharded cluster reaches the limit on bytes with a smaller schema. */

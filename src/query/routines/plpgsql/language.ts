@@ -1,7 +1,7 @@
 /** The language plpgsql (F5): gives a program its parameters and trigger variables, and starts the interpreter. */
 
 import { routineLabel } from '../../../sql/ddl/routine-names.ts'
-import { SqlFailure } from '../../../sql/errors/failure.ts'
+import { notSupported } from '../../../sql/errors/failure.ts'
 import type { ResolvedRoutine, TriggerData } from '../../../sql/expression/routine-access.ts'
 import { parseProgram } from '../../../sql/plpgsql/parse-program.ts'
 import { cachedProgramOf, headerOf, INLINE_HEADER, parsedBodyOf } from '../../../sql/plpgsql/programs.ts'
@@ -43,8 +43,7 @@ export function* runPlpgsql(
   }
   if (program.result !== null) variables.declare(program.result, resultType, null)
   if (program.header.returns === 'trigger') {
-    if (trigger === undefined)
-      throw new SqlFailure('NOT_SUPPORTED', ['calling a trigger function outside a trigger', ''])
+    if (trigger === undefined) throw notSupported('calling a trigger function outside a trigger')
     for (const variable of program.triggerVariables)
       variables.declare(variable, ...TRIGGER_VALUES[variable.name as TriggerVariable](trigger, run))
   }

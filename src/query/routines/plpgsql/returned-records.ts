@@ -3,7 +3,7 @@
  * know their fields and carries their text, so the routine that runs it exchanges each text for its record afterwards.
  */
 
-import { SqlFailure } from '../../../sql/errors/failure.ts'
+import { notSupported } from '../../../sql/errors/failure.ts'
 import { detached } from '../../../sql/expression/compile.ts'
 import { RECORD_TEXT } from '../../../sql/expression/routine-access.ts'
 import { isIdenticalType } from '../../../sql/types/compatibility.ts'
@@ -40,10 +40,7 @@ export class ReturnedRecords {
     const column = result.columns?.length === 1 ? result.columns[0] : undefined
     if (column?.type !== RECORD_TEXT) return result
     if (this.#type === null)
-      throw new SqlFailure('NOT_SUPPORTED', [
-        'a column of records with different fields',
-        'cast them to text',
-      ])
+      throw notSupported('a column of records with different fields', 'cast them to text')
     const rows: Value[][] = []
     for (const [text = null] of result.rows) {
       const record = text === null ? null : this.#byText?.get(text)

@@ -1,13 +1,16 @@
 /** SQL statements, EXECUTE and PERFORM in PL/pgSQL: what they assign to their targets, FOUND and ROW_COUNT. */
 
+import { bindStatement } from '../../../sql/binder/bind-query.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
+import { inputsOf, type StatementInputs } from '../../../sql/expression-binder/inputs.ts'
+import type { ExpressionSyntax } from '../../../sql/parser/query-syntax.ts'
 import type { ParsedStatement } from '../../../sql/parser/syntax.ts'
 import { DATA_STATEMENTS } from '../../../sql/plpgsql/embedded-sql.ts'
-import type { PlQuery, PlSql } from '../../../sql/plpgsql/syntax.ts'
+import type { EmbeddedSql, PlQuery, PlReference, PlSql } from '../../../sql/plpgsql/syntax.ts'
 import { printText } from '../../../sql/printer/expression.ts'
+import { isOutput } from '../../../sql/schema/routines.ts'
 import { shortened } from '../../../sql/types/value.ts'
 import type { Routine } from '../routine-run.ts'
-import { callTargets } from './call-targets.ts'
 import { type Evaluator, type PlResult, rowTypeOf } from './evaluator.ts'
 
 export function* runSql(evaluator: Evaluator, { kind, query, targets, isStrict }: PlSql): Routine {
@@ -50,3 +53,50 @@ function parameterDetail(
 }
 
 const SHOWN_PARAMETERS = 32
+
+/** The variables that a CALL passes for output parameters, in the order of its result. Throws SqlFailure. */
+function callTargets(evaluator: Evaluator, sql: EmbeddedSql): readonly PlReference[] {
+  return outputArguments(evaluator, sql).map(([name, argument]) => {
+    const target = argument?.kind === 'parameter' ? sql.references[argument.number - 1] : undefined
+    if (target === undefined)
+      throw new SqlFailure('ROUTINE_SYNTAX', [
+        `procedure parameter ${name} is an output parameter but corresponding argument is not writable`,
+      ])
+    if (target.variable.isConstant) throw new SqlFailure('CONSTANT_ASSIGNED', [target.variable.name])
+    return target
+  })
+}
+
+type OutputArgument = readonly [parameter: string, argument: ExpressionSyntax | undefined]
+
+/** Only the binder knows which overload is called. */
+function outputArguments(
+  { run, variables }: Evaluator,
+  { parsed, references }: EmbeddedSql,
+): readonly OutputArgument[] {
+  if (parsed instanceof SqlFailure || parsed.statement.kind !== 'call') return []
+  const found: OutputArgument[] = []
+  const onRoutine: StatementInputs['onRoutine'] = (syntax, { definition, parameters: passed }) => {
+    if (syntax.kind !== 'call' || !definition.isProcedure) return
+    const { args } = syntax
+    for (const [at, parameter] of definition.parameters.entries()) {
+      const { name } = parameter
+      if (!isOutput(parameter)) continue
+      found.push(
+        name === ''
+          ? [`${at + 1}`, args[at]]
+          : [`"${name}"`, args[passed.findIndex((each) => each.name === name)]],
+      )
+    }
+  }
+  const values = references.map((reference) => variables.get(reference))
+  try {
+    const { definitions, environment, namespace } = run.executor.callOf({ ...parsed, values })
+    const inputs = { ...inputsOf(parsed.literals, values, undefined, environment, definitions), onRoutine }
+    bindStatement(parsed.statement.query, { definitions, namespace, inputs, rowsOf: () => 0 })
+  } catch (error) {
+    // The statement itself reports this, in the form that the account may see.
+    if (!(error instanceof SqlFailure)) throw error
+  }
+  return found
+}

@@ -3,8 +3,7 @@
 import type { StatementResult } from '../../../api/sql.ts'
 import { must } from '../../../lib/assert.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
-import { callProcedure } from '../../routines/call-procedure.ts'
-import { doBlock } from '../../routines/do-block.ts'
+import { callProcedure, doBlock } from '../../routines/do-block.ts'
 import { subscribe } from '../../schema/subscribe.ts'
 import type { StatementRows, StatementSpec } from '../spec.ts'
 
