@@ -5,6 +5,7 @@
 
 import { must } from '../../lib/assert.ts'
 import { WordList } from '../../lib/word-list.ts'
+import { PLAIN_ROUTINE } from '../../sql/ddl/routines.ts'
 import { operandType } from '../../sql/expression-binder/postgres-comparison.ts'
 import { type SqlFunction, signature } from '../../sql/functions/function.ts'
 import {
@@ -179,33 +180,24 @@ function routineOf(
 ): BuiltInRoutine {
   const last = isVariadic ? inputs.length - 1 : -1
   return {
-    kind: 'routine',
+    ...PLAIN_ROUTINE,
     oid: FIXED_OIDS.get(name) ?? 0,
     namespace: PG_CATALOG,
     name,
-    dialect: 'postgres',
     letter: 'f',
     directArguments: undefined,
-    isProcedure: false,
     parameters: [
       ...inputs.map((typeOid, at) => ({ name: '', mode: at === last ? 'variadic' : 'in', typeOid }) as const),
       ...outputs.map((output) => ({ ...output, mode: 'out' }) as const),
     ],
     typeOid: result,
-    returnsSet: false,
     language: 'internal',
     body: name,
-    bodyForm: 'string',
     volatility: 'immutable',
     isStrict: true,
-    isSecurityDefiner: false,
-    settings: [],
     author: ROOT_AUTHOR,
-    dependsOn: [],
-    isLeakproof: false,
     parallel: 'safe',
     cost: 1,
-    rows: 0,
     ...traits,
     extension: traits.extension ?? extensionAmong([...inputs, result]),
   }

@@ -1,10 +1,11 @@
 /**
- * The rows of pg_depend, from which pg_dump derives the order of a dump. An object depends on another normally ('n'),
- * is dropped with it ('a'), is a part of it ('i'), or is a member of that extension ('e').
+ * The rows of pg_shdepend, and of pg_depend, from which pg_dump derives the order of a dump. There an object depends on
+ * another normally ('n'), is dropped with it ('a'), is a part of it ('i'), or is a member of that extension ('e').
  */
 
 import { bindStoredView, mayGroup } from '../../sql/binder/stored-view.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import { type Securable, securableDatabase, securableOf } from '../../sql/privileges/securable.ts'
 import { CATALOG_OIDS, type CatalogName } from '../../sql/schema/catalog-columns.ts'
 import {
   isTable,
@@ -12,9 +13,10 @@ import {
   type TableDefinition,
   triggersOf,
 } from '../../sql/schema/definition.ts'
-import { extensionOfOid, installedExtension, typeOfExtension } from '../../sql/schema/extensions.ts'
+import { extensionOfOid, typeOfExtension } from '../../sql/schema/extensions.ts'
 import { indexExpressions } from '../../sql/schema/index-keys.ts'
 import { isMaterialized, queryView } from '../../sql/schema/materialized-views.ts'
+import { canonicalDatabase, databaseOid } from '../../sql/schema/namespace-names.ts'
 import { triggerDependencies, typeDependency } from '../../sql/schema/needed-objects.ts'
 import { isIdentitySequence } from '../../sql/schema/object-users.ts'
 import {
@@ -32,11 +34,14 @@ import { type TypeOwner, typeIdentity } from '../../sql/schema/user-types.ts'
 import { declaredOid } from '../../sql/types/postgres/builtin-types.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { SystemRow } from '../system/system-row.ts'
+import { schemaSecurable, shownDefaults, shownGrants, shownOwner } from './access.ts'
 import { builtInObjects } from './built-in-objects.ts'
 import {
   type CatalogObjects,
   columnsOf,
   constrainedColumns,
+  databasesOf,
+  FIRST_DEFAULT_OID,
   hasDefault,
   indexesOf,
   relationsOf,
@@ -92,13 +97,12 @@ export function* dependencyRows(objects: CatalogObjects): Generator<SystemRow> {
 
 /** Without these rows, pg_dump would dump the functions and operators of extensions. */
 function* ofExtensionMembers(objects: CatalogObjects): Generator<SystemRow> {
-  const { definitions, environment } = objects.reader
-  if (!definitions.objects.some(({ kind }) => kind === 'extension')) return
+  if (!objects.reader.definitions.objects.some(({ kind }) => kind === 'extension')) return
   const { operators, casts } = builtInObjects()
   const lists = { pg_proc: objects.builtInRoutines(), pg_operator: operators.values(), pg_cast: casts }
   for (const [catalog, members] of Object.entries(lists)) {
     for (const { oid, extension } of members) {
-      const installed = installedExtension(definitions, environment.database, extension)
+      const installed = objects.extension(extension)
       if (installed) yield dependency([catalog as CatalogName, oid], ['pg_extension', installed.oid], 'e')
     }
   }
@@ -261,5 +265,52 @@ function* onObjects(
     const kind = objects.owner(oid)?.kind
     if (kind !== undefined && kind !== 'extension')
       yield dependency(from, isUserType({ kind }) ? ['pg_type', oid] : ['pg_class', oid, column])
+  }
+}
+
+/**
+ * The rows of pg_shdepend: the objects that a role owns ('o'), has privileges on ('a') or has a policy on ('r'). They
+ * cover the databases, and what the reader may see in the current one. As in PostgreSQL, built-in roles have no rows.
+ */
+export function* roleDependencyRows(objects: CatalogObjects): Generator<SystemRow> {
+  const { reader } = objects
+  const { definitions, environment } = reader
+  const current = databaseOid(definitions, environment.database)
+  const rows = (
+    catalog: CatalogName,
+    objid: number,
+    roles: readonly number[],
+    deptype: string,
+  ): SystemRow[] => {
+    const object = { dbid: catalog === 'pg_database' ? 0 : current, classid: CATALOG_OIDS[catalog], objid }
+    return [...new Set(roles)]
+      .filter((role) => role >= FIRST_OID)
+      .map((refobjid) => ({ ...object, refclassid: CATALOG_OIDS.pg_authid, refobjid, deptype }))
+  }
+  const ofSecurable = (catalog: CatalogName, oid: number, securable: Securable): SystemRow[] => {
+    const named = shownGrants(reader, securable).flatMap(({ grantee, grantor }) => [grantee, grantor])
+    const others = named.filter((role) => role !== securable.owner)
+    return [...rows(catalog, oid, [securable.owner], 'o'), ...rows(catalog, oid, others, 'a')]
+  }
+
+  for (const { oid, name } of databasesOf(reader))
+    yield* ofSecurable('pg_database', oid, securableDatabase(definitions, canonicalDatabase(name)))
+  for (const name of objects.namespaces()) {
+    const schema = schemaSecurable(objects, name)
+    if (schema !== null) yield* ofSecurable('pg_namespace', objects.namespaceOid(name), schema)
+  }
+  for (const routine of objects.routines()) yield* ofSecurable('pg_proc', routine.oid, securableOf(routine))
+  for (const member of objects.members()) {
+    const { oid = 0 } = member
+    if (member.kind === 'extension') yield* rows('pg_extension', oid, [shownOwner(member)], 'o')
+    else if (member.kind !== 'system')
+      yield* ofSecurable(isUserType(member) ? 'pg_type' : 'pg_class', oid, securableOf(member))
+    for (const policy of isTable(member) ? policiesOf(member) : [])
+      yield* rows('pg_policy', policy.oid ?? 0, policy.roles, 'r')
+  }
+  for (const [at, { role, grants }] of shownDefaults(objects).entries()) {
+    const others = grants.map(({ grantee }) => grantee).filter((grantee) => grantee !== role)
+    yield* rows('pg_default_acl', FIRST_DEFAULT_OID + at, [role], 'o')
+    yield* rows('pg_default_acl', FIRST_DEFAULT_OID + at, others, 'a')
   }
 }

@@ -5,7 +5,7 @@
 
 import { UUID_FUNCTIONS } from '../../sql/functions/postgres/uuids.ts'
 import { isTable, liveColumns } from '../../sql/schema/definition.ts'
-import { AVAILABLE_EXTENSIONS, EXTENSION_NAMES, installedExtension } from '../../sql/schema/extensions.ts'
+import { AVAILABLE_EXTENSIONS, EXTENSION_NAMES } from '../../sql/schema/extensions.ts'
 import { indexExpressions } from '../../sql/schema/index-keys.ts'
 import { isMaterialized, queryView } from '../../sql/schema/materialized-views.ts'
 import { PG_CATALOG, PUBLIC_SCHEMA } from '../../sql/schema/namespace-names.ts'
@@ -37,9 +37,8 @@ export function* extensionRows(objects: CatalogObjects): Generator<SystemRow> {
     }
   }
   yield row(PLPGSQL_OID, 'plpgsql', PG_CATALOG)
-  const { definitions, environment } = objects.reader
   for (const name of EXTENSION_NAMES) {
-    const found = installedExtension(definitions, environment.database, name)
+    const found = objects.extension(name)
     if (found !== null && objects.maySee(found))
       yield { ...row(found.oid, name, found.namespace), extowner: shownOwner(found), extrelocatable: true }
   }

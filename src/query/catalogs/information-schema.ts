@@ -4,12 +4,13 @@ import { must } from '../../lib/assert.ts'
 import { signatureTypeText } from '../../sql/ddl/routine-names.ts'
 import { NAME_BYTES } from '../../sql/names/name-match.ts'
 import type { ListedRoutine } from '../../sql/printer/routine-text.ts'
+import { triggerAction } from '../../sql/printer/trigger-text.ts'
 import { roleName } from '../../sql/privileges/role-names.ts'
 import { columnOf } from '../../sql/rows/layout.ts'
 import type { INFORMATION_SCHEMA_COLUMNS } from '../../sql/schema/catalog-columns.ts'
-import { isTable, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
+import { isTable, liveColumns, type TableDefinition, triggersOf } from '../../sql/schema/definition.ts'
 import type { EmptyCatalogName } from '../../sql/schema/empty-catalogs.ts'
-import { extensionOfOid, extensionOfType, installedExtension } from '../../sql/schema/extensions.ts'
+import { extensionOfOid, extensionOfType } from '../../sql/schema/extensions.ts'
 import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
 import { isIdentitySequence } from '../../sql/schema/object-users.ts'
 import { FIRST_OID } from '../../sql/schema/oids.ts'
@@ -20,10 +21,11 @@ import { builtinOf, declaredOid, postgresTypeText } from '../../sql/types/postgr
 import { withoutModifiers } from '../../sql/types/postgres/cast-rules.ts'
 import { missingTypeText } from '../../sql/types/postgres/missing-types.ts'
 import { elementOf, type SqlType, type TypeKind } from '../../sql/types/sql-type.ts'
-import { timingColumns } from '../system/information-schema.ts'
+import { mayWrite } from '../privileges/object-access.ts'
+import { BITS, timingColumns } from '../system/information-schema.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import { tablePrivilegeRows } from './access.ts'
-import type { PlacedName, SchemaLookup } from './lookup.ts'
+import type { PlacedName } from './lookup.ts'
 import {
   type CatalogColumn,
   type CatalogConstraint,
@@ -36,56 +38,290 @@ import {
 } from './objects.ts'
 import type { CatalogRows, RowParts } from './pg-catalog.ts'
 import { applicableRoleRows, enabledRoleRows } from './roles.ts'
-import { standardTriggerRows } from './trigger-rows.ts'
 import { COLLATIONS, domainChecks } from './type-rows.ts'
 
 export const informationSchemaRows: Readonly<
   Record<Exclude<keyof typeof INFORMATION_SCHEMA_COLUMNS, EmptyCatalogName>, CatalogRows>
 > = {
   applicable_roles: applicableRoleRows,
-  attributes,
   character_sets: () => [{ character_set_name: 'UTF8', character_repertoire: 'UCS', form_of_use: 'UTF8' }],
-  check_constraints: checks,
   collations: (objects) =>
     Object.keys(COLLATIONS).map((name) => [
       named(objects, 'collation', { namespace: PG_CATALOG, name }),
       { pad_attribute: 'NO PAD' },
     ]),
-  column_domain_usage: domainColumns,
-  columns,
-  constraint_column_usage: usedColumns,
-  constraint_table_usage: constraintTables,
-  domain_constraints: domainConstraints,
-  domains,
   enabled_roles: enabledRoleRows,
-  key_column_usage: keyColumns,
-  referential_constraints: foreignKeys,
-  parameters,
   role_table_grants: (objects) => tablePrivilegeRows(objects, false),
   routine_column_usage: (objects) => routineUsage(objects, 'column'),
   routine_routine_usage: (objects) => routineUsage(objects, 'routine'),
   routine_sequence_usage: (objects) => routineUsage(objects, 'sequence'),
   routine_table_usage: (objects) => routineUsage(objects, 'table'),
-  routines,
-  schemata,
-  sequences,
-  table_constraints: constraints,
   table_privileges: (objects) => tablePrivilegeRows(objects, true),
-  tables,
-  triggers: standardTriggerRows,
-  user_defined_types: compositeTypes,
-  view_table_usage: viewInputs,
-  views,
+
+  *attributes(objects) {
+    const fixed = { is_nullable: 'YES', is_derived_reference_attribute: 'NO' }
+    for (const relation of objects.relations('c'))
+      for (const { id, name, type } of columnsOf(relation))
+        yield [
+          named(objects, 'udt', relation),
+          { attribute_name: name, ordinal_position: id, dtd_identifier: `${id}`, ...fixed },
+          ...typeFacts(objects, type, 'attribute_udt'),
+        ]
+  },
+
+  *check_constraints(objects, lookup) {
+    for (const constraint of objects.constraints()) {
+      if (constraint.kind !== 'c') continue
+      const check_clause = `(${lookup.storedText(constraint.check.condition, constraint.table, false)})`
+      yield [...constraintNames(objects, constraint), { check_clause }]
+    }
+    for (const check of domainChecks(objects)) {
+      const check_clause = `(${lookup.expressionText(nodeTree('check', check.oid), false)})`
+      yield [named(objects, 'constraint', check), { check_clause }]
+    }
+    for (const check of notNullChecks(objects))
+      yield [...constraintNames(objects, check), { check_clause: check.clause }]
+  },
+
+  *column_domain_usage(objects) {
+    for (const relation of objects.relations('r', 'v'))
+      for (const { name, type } of columnsOf(relation)) {
+        const domain = type.domain && objects.owner(type.domain.oid)
+        if (domain)
+          yield [named(objects, 'domain', domain), named(objects, 'table', relation), { column_name: name }]
+      }
+  },
+
+  *columns(objects, lookup) {
+    for (const relation of objects.relations('r', 'v')) {
+      const { kind, member } = relation
+      for (const column of columnsOf(relation)) {
+        const { generated, identity } = column
+        const domain = domainChain(objects.reader.definitions, column.type.domain?.oid).at(-1)
+        const stored = hasDefault(column) ? (generated ?? column.default) : null
+        const text = stored && isTable(member) ? lookup.storedText(stored, member, false) : null
+        const facts = {
+          column_name: column.name,
+          ordinal_position: column.id,
+          column_default: generated === undefined ? text : null,
+          is_nullable: yesOrNo(column.isNullable !== false && domain?.isNullable !== false),
+          dtd_identifier: `${column.id}`,
+          is_self_referencing: 'NO',
+          is_identity: yesOrNo(identity !== undefined),
+          identity_generation: identity?.toUpperCase() ?? null,
+          is_generated: generated === undefined ? 'NEVER' : 'ALWAYS',
+          generation_expression: generated === undefined ? null : text,
+          is_updatable: yesOrNo(kind === 'r'),
+        }
+        yield [
+          named(objects, 'table', relation),
+          facts,
+          identityFacts(objects, column),
+          ...typeFacts(objects, domain?.base ?? column.type),
+          domain ? named(objects, 'domain', domain) : {},
+        ]
+      }
+    }
+  },
+
+  *constraint_column_usage(objects) {
+    for (const constraint of objects.constraints()) {
+      const { names, columns } = usage(objects, constraint)
+      for (const column_name of columns) yield [...names, { column_name }]
+    }
+  },
+
+  *constraint_table_usage(objects) {
+    for (const constraint of objects.constraints())
+      if (constraint.kind !== 'c') yield usage(objects, constraint).names
+  },
+
+  *domain_constraints(objects) {
+    for (const check of domainChecks(objects))
+      yield [named(objects, 'constraint', check), named(objects, 'domain', check.domain), timingColumns()]
+  },
+
+  *domains(objects, lookup) {
+    for (const member of objects.membersOfKind('domain'))
+      yield [
+        named(objects, 'domain', member),
+        { domain_default: lookup.domainDefault(member).typdefault ?? null, dtd_identifier: '1' },
+        ...typeFacts(objects, member.base),
+      ]
+  },
+
+  *key_column_usage(objects) {
+    for (const constraint of objects.constraints()) {
+      if (constraint.kind === 'c') continue
+      const key = constraint.kind === 'f' ? constraint.key : null
+      const positions = key?.parentColumns.map((id) => objects.referencedIndex(key).columns.indexOf(id) + 1)
+      for (const [at, id] of constrainedColumns(constraint).entries()) {
+        const column = { column_name: columnOf(constraint.table, id).name, ordinal_position: at + 1 }
+        const position_in_unique_constraint = positions?.[at] ?? null
+        yield [...constraintNames(objects, constraint), column, { position_in_unique_constraint }]
+      }
+    }
+  },
+
+  *referential_constraints(objects) {
+    for (const constraint of objects.constraints()) {
+      if (constraint.kind !== 'f') continue
+      const { key } = constraint
+      const { isPrimary, isConstraint, table, name } = objects.referencedIndex(key)
+      const unique = named(objects, 'unique_constraint', { namespace: table.namespace, name })
+      const rules = {
+        match_option: key.isMatchFull ? 'FULL' : 'NONE',
+        update_rule: key.onUpdate.toUpperCase(),
+        delete_rule: key.onDelete.toUpperCase(),
+      }
+      yield [...constraintNames(objects, constraint), isPrimary || isConstraint ? unique : {}, rules]
+    }
+  },
+
+  *parameters(objects, lookup) {
+    for (const routine of [...objects.builtInRoutines(), ...objects.routines()]) {
+      for (const [at, parameter] of routine.parameters.entries()) {
+        const facts = {
+          ordinal_position: at + 1,
+          parameter_mode: `${isInput(parameter) ? 'IN' : ''}${isOutput(parameter) ? 'OUT' : ''}`,
+          is_result: 'NO',
+          as_locator: 'NO',
+          parameter_name: parameter.name || null,
+          dtd_identifier: `${at + 1}`,
+          parameter_default: parameter.default === undefined ? null : lookup.routineText(routine.oid, at + 1),
+        }
+        const type = signatureTypeFacts(objects, parameter.typeOid, 'udt')
+        yield [specificName(objects, routine), facts, ...type]
+      }
+    }
+  },
+
+  *routines(objects) {
+    for (const routine of [...objects.builtInRoutines(), ...objects.routines()]) {
+      const { isProcedure, language } = routine
+      const isPlain = !('letter' in routine) || routine.letter === 'f'
+      const facts = {
+        routine_type: isProcedure ? 'PROCEDURE' : isPlain ? 'FUNCTION' : null,
+        dtd_identifier: isProcedure ? null : '0',
+        routine_body: language === 'sql' ? 'SQL' : 'EXTERNAL',
+        routine_definition: routine.bodyForm === 'string' ? routine.body : '',
+        external_language: language.toUpperCase(),
+        parameter_style: 'GENERAL',
+        is_deterministic: yesOrNo(routine.volatility === 'immutable'),
+        sql_data_access: 'MODIFIES',
+        is_null_call: isProcedure ? null : yesOrNo(routine.isStrict),
+        schema_level_routine: 'YES',
+        max_dynamic_result_sets: 0,
+        security_type: routine.isSecurityDefiner ? 'DEFINER' : 'INVOKER',
+        as_locator: 'NO',
+        is_udt_dependent: 'NO',
+      }
+      const result = isProcedure ? [] : signatureTypeFacts(objects, routine.typeOid, 'type_udt')
+      yield [specificName(objects, routine), named(objects, 'routine', routine), facts, ...result]
+    }
+  },
+
+  *schemata(objects) {
+    const { definitions, environment } = objects.reader
+    for (const name of objects.namespaces()) {
+      const owner = definitions.namespace(name, 'postgres')?.access?.owner ?? ROOT_OID
+      const schema_owner = roleName(definitions, owner)
+      yield { catalog_name: environment.database, schema_name: objects.schemaName(name), schema_owner }
+    }
+  },
+
+  *sequences(objects) {
+    for (const member of objects.membersOfKind('sequence')) {
+      const { type, owner, start, min, max, increment, isCyclic } = member
+      const table = objects.owner(owner?.oid ?? 0)
+      const columns = table !== null && isTable(table) ? table.columns : []
+      // The sequence of an identity column is part of that column.
+      if (columns.some((column) => isIdentitySequence(member.oid, column))) continue
+      const bounds = { start_value: `${start}`, minimum_value: `${min}`, maximum_value: `${max}` }
+      const steps = { increment: `${increment}`, cycle_option: yesOrNo(isCyclic) }
+      yield [named(objects, 'sequence', member), ...typeFacts(objects, type), bounds, steps]
+    }
+  },
+
+  *table_constraints(objects) {
+    for (const constraint of objects.constraints()) {
+      const { kind } = constraint
+      const timing = kind === 'f' ? constraint.key.timing : kind === 'u' ? constraint.index.timing : undefined
+      const nulls_distinct = kind === 'u' ? yesOrNo(!constraint.index.isNullUnique) : null
+      const facts = { constraint_type: CONSTRAINT_TYPES[kind], enforced: 'YES', nulls_distinct }
+      yield [...constraintNames(objects, constraint), timingColumns(timing), facts]
+    }
+    const ofCheck = { ...timingColumns(), constraint_type: 'CHECK', enforced: 'YES' }
+    for (const check of notNullChecks(objects)) yield [...constraintNames(objects, check), ofCheck]
+  },
+
+  *tables(objects) {
+    for (const relation of objects.relations('r', 'v')) {
+      const isBase = relation.kind === 'r'
+      const permanentType = isBase ? 'BASE TABLE' : 'VIEW'
+      const table_type = isTemporaryNamespace(relation.namespace) ? 'LOCAL TEMPORARY' : permanentType
+      yield [
+        named(objects, 'table', relation),
+        { table_type, is_insertable_into: yesOrNo(isBase), is_typed: 'NO' },
+      ]
+    }
+  },
+
+  /** It has a row for each event except TRUNCATE, and shows only the tables that the account may write. */
+  *triggers(objects, lookup) {
+    const { definitions, actor } = objects.reader
+    for (const table of objects.tables())
+      for (const trigger of triggersOf(table)) {
+        if (!mayWrite(actor, definitions, table)) continue
+        const { name, level, timing } = trigger
+        const { routine, condition } = lookup.triggerParts(trigger, table, false)
+        const peers = triggersOf(table).filter((peer) => peer.level === level && peer.timing === timing)
+        const own = named(objects, 'trigger', { namespace: table.namespace, name })
+        for (const event of trigger.events.filter((each) => each !== 'truncate')) {
+          const facts = {
+            event_manipulation: event.toUpperCase(),
+            event_object_table: table.name,
+            action_order: peers.filter(({ events }) => events.includes(event)).indexOf(trigger) + 1,
+            action_condition: condition,
+            action_statement: triggerAction(trigger, routine),
+            action_orientation: level.toUpperCase(),
+            action_timing: timing.toUpperCase(),
+          }
+          yield [own, named(objects, 'event_object', table), facts]
+        }
+      }
+  },
+
+  *user_defined_types(objects) {
+    const fixed = { user_defined_type_category: 'STRUCTURED', is_instantiable: 'YES' }
+    for (const type of objects.membersOfKind('composite'))
+      yield [named(objects, 'user_defined_type', type), fixed]
+  },
+
+  *view_table_usage(objects) {
+    for (const view of objects.membersOfKind('view'))
+      for (const input of new Set(view.dependsOn.map(({ oid }) => objects.relation(oid))))
+        if (input?.kind === 'r' || input?.kind === 'v')
+          yield [named(objects, 'view', view), named(objects, 'table', input)]
+  },
+
+  *views(objects, lookup) {
+    const fixed = { check_option: 'NONE', is_updatable: 'NO', is_insertable_into: 'NO' }
+    const byTriggers = {
+      is_trigger_updatable: 'NO',
+      is_trigger_deletable: 'NO',
+      is_trigger_insertable_into: 'NO',
+    }
+    for (const view of objects.relations('v'))
+      yield [
+        named(objects, 'table', view),
+        fixed,
+        byTriggers,
+        { view_definition: lookup.viewText(view.oid, false) },
+      ]
+  },
 }
 
-/** The precision of the binary types, in bits. */
-const BITS: Readonly<Partial<Record<TypeKind, number>>> = {
-  smallint: 16,
-  int: 32,
-  bigint: 64,
-  real: 24,
-  double: 53,
-}
 const TIME_DIGITS: Readonly<Partial<Record<TypeKind, number>>> = {
   date: 0,
   time: 6,
@@ -114,53 +350,13 @@ function yesOrNo(isTrue: boolean): string {
   return isTrue ? 'YES' : 'NO'
 }
 
-function* schemata(objects: CatalogObjects): Generator<RowParts> {
-  const { definitions, environment } = objects.reader
-  for (const name of objects.namespaces()) {
-    const owner = definitions.namespace(name, 'postgres')?.access?.owner ?? ROOT_OID
-    const schema_owner = roleName(definitions, owner)
-    yield { catalog_name: environment.database, schema_name: objects.schemaName(name), schema_owner }
-  }
-}
-
-function* tables(objects: CatalogObjects): Generator<RowParts> {
-  for (const { kind, namespace, name } of objects.relations('r', 'v')) {
-    const facts = {
-      table_type: isTemporaryNamespace(namespace) ? 'LOCAL TEMPORARY' : kind === 'r' ? 'BASE TABLE' : 'VIEW',
-      is_insertable_into: yesOrNo(kind === 'r'),
-    }
-    yield [named(objects, 'table', { namespace, name }), facts, { is_typed: 'NO' }]
-  }
-}
-
-function* views(objects: CatalogObjects, lookup: SchemaLookup): Generator<RowParts> {
-  const fixed = { check_option: 'NONE', is_updatable: 'NO', is_insertable_into: 'NO' }
-  for (const { oid, namespace, name } of objects.relations('v'))
-    yield {
-      ...named(objects, 'table', { namespace, name }),
-      is_trigger_updatable: 'NO',
-      is_trigger_deletable: 'NO',
-      is_trigger_insertable_into: 'NO',
-      view_definition: lookup.viewText(oid, false),
-      ...fixed,
-    }
-}
-
-function* viewInputs(objects: CatalogObjects): Generator<RowParts> {
-  for (const view of objects.membersOfKind('view'))
-    for (const input of new Set(view.dependsOn.map(({ oid }) => objects.relation(oid))))
-      if (input?.kind === 'r' || input?.kind === 'v')
-        yield [named(objects, 'view', view), named(objects, 'table', input)]
-}
-
 function typeFacts(objects: CatalogObjects, type: SqlType, prefix = 'udt'): SystemRow[] {
   // A domain shows no facts of its base type.
   const kind = type.domain === undefined ? type.kind : 'unknown'
   const [first = null, second = null] = 'modifiers' in type ? (type.modifiers ?? []) : []
   const element = kind === 'array' ? elementOf(type) : type
-  const { definitions, environment } = objects.reader
-  const extension = installedExtension(definitions, environment.database, extensionOfType(element))
-  const owner = typeOwnerOf(definitions, declaredOid(element))
+  const extension = objects.extension(extensionOfType(element))
+  const owner = typeOwnerOf(objects.reader.definitions, declaredOid(element))
   const namespace = (owner ?? extension)?.namespace ?? PG_CATALOG
   const name = owner?.name ?? builtinOf(element)?.name
   const digits = TIME_DIGITS[kind]
@@ -194,44 +390,16 @@ function specificName(
 
 /** A signature has no lengths or precisions, and shows a domain as itself. */
 function signatureTypeFacts(objects: CatalogObjects, oid: number, prefix: string): SystemRow[] {
-  const { definitions, environment } = objects.reader
+  const { definitions } = objects.reader
   const type = typeByOid(definitions, oid)
   const text = missingTypeText(oid) ?? signatureTypeText(definitions, oid)
   const isArray = text.endsWith('[]')
-  const owner =
-    oid < FIRST_OID
-      ? installedExtension(definitions, environment.database, extensionOfOid(oid))
-      : objects.owner(oid)
+  const owner = oid < FIRST_OID ? objects.extension(extensionOfOid(oid)) : objects.owner(oid)
   const name = owner?.name ?? (type && builtinOf(elementOf(type))?.name) ?? text.replaceAll('"', '')
   return [
     { data_type: isArray ? 'ARRAY' : owner === null ? text : 'USER-DEFINED' },
     named(objects, prefix, { namespace: owner?.namespace ?? PG_CATALOG, name: isArray ? `_${name}` : name }),
   ]
-}
-
-function* routines(objects: CatalogObjects): Generator<RowParts> {
-  for (const routine of [...objects.builtInRoutines(), ...objects.routines()]) {
-    const { isProcedure, language } = routine
-    const isPlain = !('letter' in routine) || routine.letter === 'f'
-    const facts = {
-      routine_type: isProcedure ? 'PROCEDURE' : isPlain ? 'FUNCTION' : null,
-      dtd_identifier: isProcedure ? null : '0',
-      routine_body: language === 'sql' ? 'SQL' : 'EXTERNAL',
-      routine_definition: routine.bodyForm === 'string' ? routine.body : '',
-      external_language: language.toUpperCase(),
-      parameter_style: 'GENERAL',
-      is_deterministic: yesOrNo(routine.volatility === 'immutable'),
-      sql_data_access: 'MODIFIES',
-      is_null_call: isProcedure ? null : yesOrNo(routine.isStrict),
-      schema_level_routine: 'YES',
-      max_dynamic_result_sets: 0,
-      security_type: routine.isSecurityDefiner ? 'DEFINER' : 'INVOKER',
-      as_locator: 'NO',
-      is_udt_dependent: 'NO',
-    }
-    const result = isProcedure ? [] : signatureTypeFacts(objects, routine.typeOid, 'type_udt')
-    yield [specificName(objects, routine), named(objects, 'routine', routine), facts, ...result]
-  }
 }
 
 /** What the defaults and unquoted bodies of routines use. */
@@ -253,23 +421,6 @@ function* routineUsage(
   }
 }
 
-function* parameters(objects: CatalogObjects, lookup: SchemaLookup): Generator<RowParts> {
-  for (const routine of [...objects.builtInRoutines(), ...objects.routines()]) {
-    for (const [at, parameter] of routine.parameters.entries()) {
-      const facts = {
-        ordinal_position: at + 1,
-        parameter_mode: `${isInput(parameter) ? 'IN' : ''}${isOutput(parameter) ? 'OUT' : ''}`,
-        is_result: 'NO',
-        as_locator: 'NO',
-        parameter_name: parameter.name || null,
-        dtd_identifier: `${at + 1}`,
-        parameter_default: parameter.default === undefined ? null : lookup.routineText(routine.oid, at + 1),
-      }
-      yield [specificName(objects, routine), facts, ...signatureTypeFacts(objects, parameter.typeOid, 'udt')]
-    }
-  }
-}
-
 function identityFacts(objects: CatalogObjects, column: CatalogColumn): SystemRow {
   const sequence = objects.owner(column.default?.dependsOn?.[0]?.oid ?? 0)
   if (column.identity === undefined || sequence?.kind !== 'sequence') return { identity_cycle: 'NO' }
@@ -282,95 +433,6 @@ function identityFacts(objects: CatalogObjects, column: CatalogColumn): SystemRo
   }
 }
 
-function* columns(objects: CatalogObjects, lookup: SchemaLookup): Generator<RowParts> {
-  for (const relation of objects.relations('r', 'v')) {
-    const { kind, member } = relation
-    for (const column of columnsOf(relation)) {
-      const { generated, identity } = column
-      const domain = domainChain(objects.reader.definitions, column.type.domain?.oid).at(-1)
-      const stored = hasDefault(column) ? (generated ?? column.default) : null
-      const text = stored && isTable(member) ? lookup.storedText(stored, member, false) : null
-      const facts = {
-        column_name: column.name,
-        ordinal_position: column.id,
-        column_default: generated === undefined ? text : null,
-        is_nullable: yesOrNo(column.isNullable !== false && domain?.isNullable !== false),
-        dtd_identifier: `${column.id}`,
-        is_self_referencing: 'NO',
-        is_identity: yesOrNo(identity !== undefined),
-        identity_generation: identity?.toUpperCase() ?? null,
-        is_generated: generated === undefined ? 'NEVER' : 'ALWAYS',
-        generation_expression: generated === undefined ? null : text,
-        is_updatable: yesOrNo(kind === 'r'),
-      }
-      yield [
-        named(objects, 'table', relation),
-        facts,
-        identityFacts(objects, column),
-        ...typeFacts(objects, domain?.base ?? column.type),
-        domain ? named(objects, 'domain', domain) : {},
-      ]
-    }
-  }
-}
-
-function* compositeTypes(objects: CatalogObjects): Generator<RowParts> {
-  const fixed = { user_defined_type_category: 'STRUCTURED', is_instantiable: 'YES' }
-  for (const type of objects.membersOfKind('composite'))
-    yield [named(objects, 'user_defined_type', type), fixed]
-}
-
-function* attributes(objects: CatalogObjects): Generator<RowParts> {
-  const fixed = { is_nullable: 'YES', is_derived_reference_attribute: 'NO' }
-  for (const relation of objects.relations('c'))
-    for (const { id, name, type } of columnsOf(relation))
-      yield [
-        named(objects, 'udt', relation),
-        { attribute_name: name, ordinal_position: id, dtd_identifier: `${id}`, ...fixed },
-        ...typeFacts(objects, type, 'attribute_udt'),
-      ]
-}
-
-function* domains(objects: CatalogObjects, lookup: SchemaLookup): Generator<RowParts> {
-  for (const member of objects.membersOfKind('domain'))
-    yield [
-      named(objects, 'domain', member),
-      { domain_default: lookup.domainDefault(member).typdefault ?? null, dtd_identifier: '1' },
-      ...typeFacts(objects, member.base),
-    ]
-}
-
-function* domainConstraints(objects: CatalogObjects): Generator<RowParts> {
-  for (const { domain, name } of domainChecks(objects))
-    yield [
-      named(objects, 'constraint', { namespace: domain.namespace, name }),
-      named(objects, 'domain', domain),
-      timingColumns(),
-    ]
-}
-
-function* domainColumns(objects: CatalogObjects): Generator<RowParts> {
-  for (const relation of objects.relations('r', 'v'))
-    for (const { name, type } of columnsOf(relation)) {
-      const domain = type.domain && objects.owner(type.domain.oid)
-      if (domain)
-        yield [named(objects, 'domain', domain), named(objects, 'table', relation), { column_name: name }]
-    }
-}
-
-function* sequences(objects: CatalogObjects): Generator<RowParts> {
-  for (const member of objects.membersOfKind('sequence')) {
-    const { type, owner, start, min, max, increment, isCyclic } = member
-    const table = objects.owner(owner?.oid ?? 0)
-    const columns = table !== null && isTable(table) ? table.columns : []
-    // The sequence of an identity column is part of that column.
-    if (columns.some((column) => isIdentitySequence(member.oid, column))) continue
-    const bounds = { start_value: `${start}`, minimum_value: `${min}`, maximum_value: `${max}` }
-    const steps = { increment: `${increment}`, cycle_option: yesOrNo(isCyclic) }
-    yield [named(objects, 'sequence', member), ...typeFacts(objects, type), bounds, steps]
-  }
-}
-
 function constraintNames(
   objects: CatalogObjects,
   { name, table }: Pick<CatalogConstraint, 'name' | 'table'>,
@@ -378,43 +440,15 @@ function constraintNames(
   return [named(objects, 'constraint', { namespace: table.namespace, name }), named(objects, 'table', table)]
 }
 
-function* constraints(objects: CatalogObjects): Generator<RowParts> {
-  for (const constraint of objects.constraints()) {
-    const { kind } = constraint
-    const timing = kind === 'f' ? constraint.key.timing : kind === 'u' ? constraint.index.timing : undefined
-    const nulls_distinct = kind === 'u' ? yesOrNo(!constraint.index.isNullUnique) : null
-    const facts = { constraint_type: CONSTRAINT_TYPES[kind], enforced: 'YES', nulls_distinct }
-    yield [...constraintNames(objects, constraint), timingColumns(timing), facts]
-  }
-  for (const check of notNullChecks(objects))
-    yield [...constraintNames(objects, check), timingColumns(), { constraint_type: 'CHECK', enforced: 'YES' }]
-}
-
 /** The standard counts NOT NULL as a check. PostgreSQL names it by numbers. */
 function* notNullChecks(
   objects: CatalogObjects,
 ): Generator<{ name: string; table: TableDefinition; clause: string }> {
-  for (const table of objects.members()) {
-    if (!isTable(table)) continue
+  for (const table of objects.tables()) {
     const prefix = `${objects.namespaceOid(table.namespace)}_${table.oid}`
     for (const { id, name, isNullable } of liveColumns(table))
       if (!isNullable) yield { name: `${prefix}_${id}_not_null`, table, clause: `${name} IS NOT NULL` }
   }
-}
-
-function* checks(objects: CatalogObjects, lookup: SchemaLookup): Generator<RowParts> {
-  for (const constraint of objects.constraints()) {
-    if (constraint.kind !== 'c') continue
-    const check_clause = `(${lookup.storedText(constraint.check.condition, constraint.table, false)})`
-    yield [...constraintNames(objects, constraint), { check_clause }]
-  }
-  for (const { domain, oid, name } of domainChecks(objects))
-    yield [
-      named(objects, 'constraint', { namespace: domain.namespace, name }),
-      { check_clause: `(${lookup.expressionText(nodeTree('check', oid), false)})` },
-    ]
-  for (const check of notNullChecks(objects))
-    yield [...constraintNames(objects, check), { check_clause: check.clause }]
 }
 
 /** A foreign key counts as a use of the table that it refers to. */
@@ -428,50 +462,5 @@ function usage(
   return {
     names: [...constraintNames(objects, constraint), named(objects, 'table', table)],
     columns: ids.map((id) => columnOf(table, id).name),
-  }
-}
-
-function* constraintTables(objects: CatalogObjects): Generator<RowParts> {
-  for (const constraint of objects.constraints())
-    if (constraint.kind !== 'c') yield usage(objects, constraint).names
-}
-
-function* usedColumns(objects: CatalogObjects): Generator<RowParts> {
-  for (const constraint of objects.constraints()) {
-    const { names, columns } = usage(objects, constraint)
-    for (const column_name of columns) yield [...names, { column_name }]
-  }
-}
-
-function* keyColumns(objects: CatalogObjects): Generator<RowParts> {
-  for (const constraint of objects.constraints()) {
-    if (constraint.kind === 'c') continue
-    const key = constraint.kind === 'f' ? constraint.key : null
-    const positions = key?.parentColumns.map((id) => objects.referencedIndex(key).columns.indexOf(id) + 1)
-    for (const [at, id] of constrainedColumns(constraint).entries()) {
-      yield [
-        ...constraintNames(objects, constraint),
-        {
-          column_name: columnOf(constraint.table, id).name,
-          ordinal_position: at + 1,
-          position_in_unique_constraint: positions?.[at] ?? null,
-        },
-      ]
-    }
-  }
-}
-
-function* foreignKeys(objects: CatalogObjects): Generator<RowParts> {
-  for (const constraint of objects.constraints()) {
-    if (constraint.kind !== 'f') continue
-    const { key } = constraint
-    const { isPrimary, isConstraint, table, name } = objects.referencedIndex(key)
-    const unique = named(objects, 'unique_constraint', { namespace: table.namespace, name })
-    const rules = {
-      match_option: key.isMatchFull ? 'FULL' : 'NONE',
-      update_rule: key.onUpdate.toUpperCase(),
-      delete_rule: key.onDelete.toUpperCase(),
-    }
-    yield [...constraintNames(objects, constraint), isPrimary || isConstraint ? unique : {}, rules]
   }
 }

@@ -42,7 +42,7 @@ import {
   type TriggerDefinition,
   triggersOf,
 } from '../../sql/schema/definition.ts'
-import { type ExtensionName, extensionOfOid, installedExtension } from '../../sql/schema/extensions.ts'
+import { type ExtensionName, extensionOfOid } from '../../sql/schema/extensions.ts'
 import { declaredMethodOf } from '../../sql/schema/index-keys.ts'
 import { isMaterialized, queryView } from '../../sql/schema/materialized-views.ts'
 import type { DomainDefinition } from '../../sql/schema/objects.ts'
@@ -245,10 +245,9 @@ export class SchemaLookup implements CatalogLookup {
   }
 
   #typeOwner(oid: number): NamespaceMember | null {
-    const { definitions, environment } = this.#objects.reader
     if (extensionOfOid(oid) !== undefined && typeOfOid(oid) !== null)
-      return installedExtension(definitions, environment.database, extensionOfOid(oid))
-    const owner = catalogOfType(oid) ?? typeOwnerOf(definitions, oid)
+      return this.#objects.extension(extensionOfOid(oid))
+    const owner = catalogOfType(oid) ?? typeOwnerOf(this.#objects.reader.definitions, oid)
     return owner !== null && this.#objects.maySee(owner) ? owner : null
   }
 
@@ -378,8 +377,7 @@ export class SchemaLookup implements CatalogLookup {
 
   /** A schema and a dot if the search path would not find the names of the extension; otherwise empty. */
   #extensionQualifier(name: ExtensionName | undefined): string {
-    const { definitions, environment } = this.#objects.reader
-    const extension = installedExtension(definitions, environment.database, name)
+    const extension = this.#objects.extension(name)
     return extension === null ? '' : this.#qualified(extension).slice(0, -extension.name.length)
   }
 

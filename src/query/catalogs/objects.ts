@@ -1,7 +1,6 @@
 /** CatalogObjects: the relations, types and constraints of one database that a user may see, in PostgreSQL's terms. */
 
 import type { Actor } from '../../api/actor.ts'
-import { isAtLeast } from '../../engine/accounts/account.ts'
 import { must } from '../../lib/assert.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
 import { keyName, numbered } from '../../sql/ddl/constraints.ts'
@@ -39,9 +38,9 @@ import {
   POSTGRES_INFORMATION_SCHEMA,
   schemaName,
 } from '../../sql/schema/namespace-names.ts'
-
 import {
   type Dependency,
+  type ExtensionDefinition,
   isTypeObject,
   ROOT_AUTHOR,
   type RoutineDefinition,
@@ -210,6 +209,10 @@ export class CatalogObjects {
     for (const member of this.members()) if (member.kind === kind) yield member as MemberOf<Kind>
   }
 
+  *tables(): Generator<TableDefinition> {
+    for (const member of this.members()) if (isTable(member)) yield member
+  }
+
   *routines(): Generator<RoutineDefinition> {
     for (const object of this.#candidates?.owners ?? this.reader.definitions.objects)
       if (object.kind === 'routine' && this.#maySeeRoutine(object)) yield object
@@ -220,11 +223,14 @@ export class CatalogObjects {
     return routine !== null && this.#maySeeRoutine(routine) ? routine : null
   }
 
+  /** Null unless it is installed in the reader's database. */
+  extension(name: ExtensionName | undefined): ExtensionDefinition | null {
+    return installedExtension(this.reader.definitions, this.reader.environment.database, name)
+  }
+
   /** The namespace of a built-in object. It is null if the object's extension is not installed. */
   builtInNamespace(extension: ExtensionName | undefined): string | null {
-    const { definitions, environment } = this.reader
-    if (extension === undefined) return PG_CATALOG
-    return installedExtension(definitions, environment.database, extension)?.namespace ?? null
+    return extension === undefined ? PG_CATALOG : (this.extension(extension)?.namespace ?? null)
   }
 
   *builtInRoutines(
@@ -293,7 +299,7 @@ export class CatalogObjects {
     if (table.kind === 'system') return 0
     if (isUnderPolicies(actor, this.reader.definitions, table)) return null
     if (table.kind === 'shared') return tables.rowsOf(table.id)
-    if (!isAtLeast(actor.role, 'dba')) return null
+    if (!isAdministrator(actor.role)) return null
     return shardedRows ? shardedRows(table.id) : tables.rowsOf(table.id)
   }
 

@@ -79,8 +79,8 @@ export function* inheritanceRows(objects: CatalogObjects): Generator<SystemRow> 
 }
 
 export function* partitionedTableRows(objects: CatalogObjects): Generator<SystemRow> {
-  for (const table of objects.members()) {
-    if (!isTable(table) || table.partitioning === undefined) continue
+  for (const table of objects.tables()) {
+    if (table.partitioning === undefined) continue
     const { strategy, columns } = table.partitioning
     const types = columns.map((id) => columnOf(table, id).type)
     const key = { id: 0, name: '', columns, isUnique: false, state: 'ready', problem: '' } as const

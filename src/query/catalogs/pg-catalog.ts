@@ -4,7 +4,7 @@ import type { StatementContext } from '../../sql/expression/expression.ts'
 import { securableDatabase } from '../../sql/privileges/securable.ts'
 import { CATALOG_OIDS, type PG_CATALOG_COLUMNS } from '../../sql/schema/catalog-columns.ts'
 import { isLiveColumn, isTable, ownChecks } from '../../sql/schema/definition.ts'
-import type { EMPTY_CATALOG_COLUMNS } from '../../sql/schema/empty-catalogs.ts'
+import type { EmptyCatalogName } from '../../sql/schema/empty-catalogs.ts'
 import { declaredMethodOf } from '../../sql/schema/index-keys.ts'
 import { isMaterialized } from '../../sql/schema/materialized-views.ts'
 import { canonicalDatabase, PG_CATALOG } from '../../sql/schema/namespace-names.ts'
@@ -18,7 +18,7 @@ import type { SystemRow } from '../system/system-row.ts'
 import { aclOf, aclOfObject, defaultAclRows, ownerName, schemaSecurable, shownOwner } from './access.ts'
 import { listedType } from './catalog-types.ts'
 import { columnStatisticsRows } from './column-statistics.ts'
-import { dependencyRows } from './dependencies.ts'
+import { dependencyRows, roleDependencyRows } from './dependencies.ts'
 import {
   databaseComment,
   descriptionsOf,
@@ -54,14 +54,12 @@ import {
   partitionConstraintColumns,
   partitionedTableRows,
 } from './partition-rows.ts'
-import { policyRows, policyViewRows } from './policy-rows.ts'
 import { checkSchemaName } from './portability.ts'
-import { roleDependencyRows } from './role-dependencies.ts'
 import { groupRows, memberRows, storedSettingRows } from './roles.ts'
 import { aggregateRows, languageRows, routineRows } from './routine-rows.ts'
+import { policyRows, policyViewRows, triggerRows } from './table-part-rows.ts'
 import { TEXT_SEARCH_ROWS, textSearchDescriptions } from './text-search-rows.ts'
 import { zoneAbbreviationRows, zoneNameRows } from './time-zones.ts'
-import { triggerRows } from './trigger-rows.ts'
 import {
   COLLATIONS,
   collationOf,
@@ -83,24 +81,13 @@ export type CatalogRows = (
 const DEFAULT_TABLESPACE = 1_663
 const UTF8 = 6
 
+/** These come from the activity of all nodes (reads/activity.ts), or from the stored accounts (roles.ts). */
+type OtherCatalogName =
+  | `pg_stat_${'activity' | 'bgwriter' | 'database' | 'progress_copy' | 'statements'}`
+  | `pg_${'locks' | 'roles' | 'authid' | 'shadow' | 'user'}`
+
 export const pgCatalogRows: Readonly<
-  Record<
-    Exclude<
-      keyof typeof PG_CATALOG_COLUMNS,
-      | 'pg_locks'
-      | 'pg_stat_activity'
-      | 'pg_stat_bgwriter'
-      | 'pg_stat_database'
-      | 'pg_stat_progress_copy'
-      | 'pg_stat_statements'
-      | 'pg_roles'
-      | 'pg_authid'
-      | 'pg_shadow'
-      | 'pg_user'
-      | keyof typeof EMPTY_CATALOG_COLUMNS
-    >,
-    CatalogRows
-  >
+  Record<Exclude<keyof typeof PG_CATALOG_COLUMNS, OtherCatalogName | EmptyCatalogName>, CatalogRows>
 > = {
   pg_aggregate: aggregateRows,
   pg_am: () =>
@@ -109,14 +96,9 @@ export const pgCatalogRows: Readonly<
       amname,
       amtype: amname === 'heap' ? 't' : 'i',
     })),
-  pg_attrdef: defaults,
-  pg_attribute: attributes,
   pg_auth_members: memberRows,
   pg_available_extensions: availableExtensionRows,
   pg_cast: castRows,
-  pg_class: classes,
-  pg_collation: collations,
-  pg_constraint: constraints,
   pg_cursors: ({ reader }) =>
     (seesSession(reader.actor) ? [...reader.session.connection.cursors()] : []).map(
       ([name, { portal, openedMs }]) => ({
@@ -126,20 +108,14 @@ export const pgCatalogRows: Readonly<
         creation_time: openedMs * 1000,
       }),
     ),
-  pg_database: databases,
   pg_db_role_setting: storedSettingRows,
   pg_default_acl: defaultAclRows,
   pg_depend: dependencyRows,
-  pg_description: descriptions,
   pg_enum: enumRows,
   pg_extension: extensionRows,
   pg_group: groupRows,
-  pg_index: indexes,
-  pg_indexes: indexView,
   pg_inherits: inheritanceRows,
   pg_language: languageRows,
-  pg_matviews: materializedViewView,
-  pg_namespace: namespaces,
   pg_opclass: operatorClassRows,
   pg_operator: operatorRows,
   pg_opfamily: operatorFamilyRows,
@@ -147,17 +123,11 @@ export const pgCatalogRows: Readonly<
   pg_policies: policyViewRows,
   pg_policy: policyRows,
   pg_proc: routineRows,
-  pg_rewrite: rules,
-  pg_sequence: sequences,
-  pg_sequences: sequenceView,
-  pg_settings: settings,
   pg_shdepend: roleDependencyRows,
-  pg_shdescription: databaseComments,
   pg_stat_all_indexes: indexStatistics,
   pg_stat_all_tables: tableStatistics,
   // The log archive has no WAL files to count, so every column is NULL.
   pg_stat_archiver: () => [{}],
-  pg_stat_database_conflicts: recoveryConflicts,
   pg_stat_user_indexes: indexStatistics,
   pg_stat_user_tables: tableStatistics,
   pg_statio_all_indexes: indexStatistics,
@@ -165,84 +135,320 @@ export const pgCatalogRows: Readonly<
   pg_statio_user_indexes: indexStatistics,
   pg_statio_user_tables: tableStatistics,
   pg_stats: columnStatisticsRows,
-  pg_tables: tableView,
   pg_tablespace: () => [{ oid: DEFAULT_TABLESPACE, spcname: 'pg_default', spcowner: ROOT_OID }],
   pg_timezone_abbrevs: (_objects, _lookup, context) => zoneAbbreviationRows(context),
   pg_timezone_names: (_objects, _lookup, context) => zoneNameRows(context),
   pg_trigger: triggerRows,
   ...TEXT_SEARCH_ROWS,
   pg_type: typeRows,
-  pg_views: viewView,
-}
 
-function* namespaces(objects: CatalogObjects): Generator<SystemRow> {
-  for (const name of objects.namespaces()) {
-    const nspname = objects.schemaName(name)
-    if (name !== PG_CATALOG) checkSchemaName(objects.reader.session, nspname)
-    const schema = schemaSecurable(objects, name)
-    const owned = { nspowner: schema?.owner ?? ROOT_OID, nspacl: schema && aclOf(objects.reader, schema) }
-    yield { oid: objects.namespaceOid(name), nspname, ...owned }
-  }
-}
-
-function* databases({ reader }: CatalogObjects): Generator<SystemRow> {
-  const locale = { encoding: UTF8, datlocprovider: 'c', datcollate: 'C', datctype: 'C' }
-  const rest = { datallowconn: true, datconnlimit: -1, dattablespace: DEFAULT_TABLESPACE }
-  for (const { oid, name } of databasesOf(reader)) {
-    const database = securableDatabase(reader.definitions, canonicalDatabase(name))
-    const owned = { datdba: database.owner, datacl: aclOf(reader, database, true) }
-    yield { oid, datname: name, datistemplate: oid === TEMPLATE_DATABASE_OID, ...owned, ...locale, ...rest }
-  }
-}
-
-function* databaseComments(objects: CatalogObjects): Generator<SystemRow> {
-  for (const { oid } of databasesOf(objects.reader)) {
-    const description = databaseComment(objects, oid)
-    if (description !== null) yield { objoid: oid, classoid: CATALOG_OIDS.pg_database, description }
-  }
-}
-
-/** Only a standby server has these conflicts, and no node is one. */
-function* recoveryConflicts({ reader }: CatalogObjects): Generator<SystemRow> {
-  const none = {
-    confl_tablespace: 0,
-    confl_lock: 0,
-    confl_snapshot: 0,
-    confl_bufferpin: 0,
-    confl_deadlock: 0,
-  }
-  for (const { oid, name } of databasesOf(reader)) yield { datid: oid, datname: name, ...none }
-}
-
-function* classes(objects: CatalogObjects): Generator<SystemRow> {
-  for (const relation of objects.relations()) {
-    const { oid, name, namespace, kind, member, index } = relation
-    const hasRows = kind === 'r' || kind === 'm'
-    const table = hasRows && isTable(member) && member.kind !== 'system' ? member : null
-    yield {
-      oid,
-      relname: name,
-      relnamespace: objects.namespaceOid(namespace),
-      reltype: kind === 'i' ? 0 : (listedType(member)?.oid ?? 0),
-      relowner: shownOwner(member),
-      relacl: kind === 'i' || kind === 'c' ? null : aclOfObject(objects, member),
-      relam: hasRows ? ACCESS_METHODS.heap : index ? ACCESS_METHODS[declaredMethodOf(index)] : 0,
-      reloptions: index?.storageParameters ?? optionsOfView(relation),
-      reltuples: -1,
-      relhasindex: table !== null && indexesOf(table).length > 0,
-      relpersistence: kind !== 'c' && isTemporaryObject(member) ? 't' : 'p',
-      relkind: kind,
-      relnatts: table?.columns.length ?? columnsOf(relation).length,
-      relchecks: table === null ? 0 : ownChecks(table).length,
-      relhasrules: kind === 'v' || kind === 'm',
-      relhastriggers: table !== null && objects.hasTriggers(table),
-      relrowsecurity: table?.rowSecurity?.isEnabled === true,
-      relforcerowsecurity: table?.rowSecurity?.isForced === true,
-      relispopulated: table?.materialized?.isPopulated ?? true,
-      relreplident: table === null ? 'n' : 'd',
-      ...partitionClassColumns(objects, relation),
+  *pg_attrdef(objects) {
+    for (const member of objects.tables()) {
+      const { oid: adrelid = 0 } = member
+      for (const { id } of columnsOf({ member }).filter(hasDefault))
+        yield {
+          oid: objects.defaultOid(member, id),
+          adrelid,
+          adnum: id,
+          adbin: nodeTree('default', adrelid, id),
+        }
     }
-  }
+  },
+
+  *pg_attribute(objects) {
+    for (const relation of objects.relations()) {
+      const isInherited = relation.kind === 'r' && 'partitionOf' in relation.member
+      for (const column of withDropped(relation)) {
+        const { id, name, type, isNullable, identity, generated, droppedIn = 0 } = column
+        const { length, isByValue, alignment, storage } = storageOf(type)
+        yield {
+          attrelid: relation.oid,
+          attname: name,
+          atttypid: droppedIn === 0 ? declaredOid(type) : 0,
+          attstattarget: droppedIn === 0 ? -1 : 0,
+          attlen: length,
+          attnum: id,
+          attndims: type.kind === 'array' && !type.domain ? 1 : 0,
+          attcacheoff: -1,
+          atttypmod: declaredModifier(type),
+          attbyval: isByValue,
+          attalign: alignment,
+          attstorage: storage,
+          attnotnull: isNullable === false,
+          atthasdef: hasDefault(column),
+          attidentity: identity === undefined ? '' : identity === 'always' ? 'a' : 'd',
+          attgenerated: generated === undefined ? '' : 's',
+          attisdropped: droppedIn !== 0,
+          attislocal: !isInherited,
+          attinhcount: isInherited ? 1 : 0,
+          attcollation: collationOf(type),
+        }
+      }
+    }
+  },
+
+  *pg_class(objects) {
+    for (const relation of objects.relations()) {
+      const { oid, name, namespace, kind, member, index } = relation
+      const hasRows = kind === 'r' || kind === 'm'
+      const table = hasRows && isTable(member) && member.kind !== 'system' ? member : null
+      yield {
+        oid,
+        relname: name,
+        relnamespace: objects.namespaceOid(namespace),
+        reltype: kind === 'i' ? 0 : (listedType(member)?.oid ?? 0),
+        relowner: shownOwner(member),
+        relacl: kind === 'i' || kind === 'c' ? null : aclOfObject(objects, member),
+        relam: hasRows ? ACCESS_METHODS.heap : index ? ACCESS_METHODS[declaredMethodOf(index)] : 0,
+        reloptions: index?.storageParameters ?? optionsOfView(relation),
+        reltuples: -1,
+        relhasindex: table !== null && indexesOf(table).length > 0,
+        relpersistence: kind !== 'c' && isTemporaryObject(member) ? 't' : 'p',
+        relkind: kind,
+        relnatts: table?.columns.length ?? columnsOf(relation).length,
+        relchecks: table === null ? 0 : ownChecks(table).length,
+        relhasrules: kind === 'v' || kind === 'm',
+        relhastriggers: table !== null && objects.hasTriggers(table),
+        relrowsecurity: table?.rowSecurity?.isEnabled === true,
+        relforcerowsecurity: table?.rowSecurity?.isForced === true,
+        relispopulated: table?.materialized?.isPopulated ?? true,
+        relreplident: table === null ? 'n' : 'd',
+        ...partitionClassColumns(objects, relation),
+      }
+    }
+  },
+
+  *pg_collation(objects) {
+    const common = { collnamespace: objects.namespaceOid(PG_CATALOG), collowner: ROOT_OID, collencoding: -1 }
+    for (const [collname, oid] of Object.entries(COLLATIONS))
+      yield {
+        ...common,
+        oid,
+        collname,
+        collprovider: collname === 'default' ? 'd' : 'c',
+        collisdeterministic: true,
+      }
+  },
+
+  *pg_constraint(objects) {
+    const common = { confupdtype: ' ', confdeltype: ' ', confmatchtype: ' ', conislocal: true }
+    for (const { domain, oid, namespace, name, isValid } of domainChecks(objects)) {
+      const names = {
+        oid,
+        conname: name,
+        connamespace: objects.namespaceOid(namespace),
+        contypid: domain.oid,
+      }
+      yield [common, names, { contype: 'c', convalidated: isValid, conbin: nodeTree('check', oid) }]
+    }
+    for (const constraint of objects.constraints()) {
+      const { oid, name, kind, table } = constraint
+      yield {
+        oid,
+        conname: name,
+        connamespace: objects.namespaceOid(table.namespace),
+        contype: kind,
+        conrelid: table.oid ?? 0,
+        ...common,
+        conkey: constrainedColumns(constraint),
+        ...ownColumns(objects, constraint),
+        ...partitionConstraintColumns(objects, constraint),
+      }
+    }
+  },
+
+  *pg_database({ reader }) {
+    const locale = { encoding: UTF8, datlocprovider: 'c', datcollate: 'C', datctype: 'C' }
+    const rest = { datallowconn: true, datconnlimit: -1, dattablespace: DEFAULT_TABLESPACE }
+    for (const { oid, name } of databasesOf(reader)) {
+      const database = securableDatabase(reader.definitions, canonicalDatabase(name))
+      const owned = { datdba: database.owner, datacl: aclOf(reader, database, true) }
+      yield { oid, datname: name, datistemplate: oid === TEMPLATE_DATABASE_OID, ...owned, ...locale, ...rest }
+    }
+  },
+
+  *pg_description(objects) {
+    const rowOf = ({ catalog, oid, column, text }: ObjectDescription): SystemRow => {
+      return { objoid: oid, classoid: CATALOG_OIDS[catalog], objsubid: column, description: text }
+    }
+    yield* textSearchDescriptions.map(rowOf)
+    yield* extensionDescriptions(objects).map(rowOf)
+    for (const name of objects.namespaces()) yield* schemaDescriptions(objects, name).map(rowOf)
+    for (const member of objects.members()) yield* descriptionsOf(member).map(rowOf)
+    for (const { oid, comment } of objects.routines())
+      if (comment !== undefined) yield { objoid: oid, classoid: CATALOG_OIDS.pg_proc, description: comment }
+  },
+
+  *pg_index(objects) {
+    for (const relation of objects.relations()) {
+      const { oid, index } = relation
+      if (index === undefined) continue
+      const { columns, included = [], keys, state } = index
+      const types = columnsOf(relation)
+        .slice(0, columns.length)
+        .map(({ type }) => type)
+      yield {
+        indexrelid: oid,
+        indrelid: index.table.oid ?? 0,
+        indnatts: columns.length + included.length,
+        indnkeyatts: columns.length,
+        indisunique: index.isUnique,
+        indnullsnotdistinct: index.isNullUnique === true,
+        indisprimary: index.isPrimary,
+        indimmediate: index.timing === undefined,
+        // An index that is still being backfilled was validated by its transaction (P22).
+        indisvalid: state !== 'failed' && !(index.isPrimary && index.table.partitioning?.isKeyInvalid),
+        indisready: true,
+        indislive: true,
+        indkey: [...columns, ...included],
+        indcollation: types.map(collationOf),
+        indclass: types.map((type, at) => operatorClassOid(index, at, type)),
+        indoption: columns.map(
+          (_, at) => (keys?.[at]?.isDescending ? 1 : 0) | (keys?.[at]?.isNullsFirst ? 2 : 0),
+        ),
+        indexprs: columns.includes(0) ? nodeTree('keys', oid) : null,
+        indpred: index.predicate === undefined ? null : nodeTree('predicate', oid),
+      }
+    }
+  },
+
+  *pg_indexes(objects, lookup) {
+    for (const { oid, namespace, name, member } of objects.relations('i')) {
+      const indexdef = lookup.indexText(oid, 0, false)
+      yield { schemaname: objects.schemaName(namespace), tablename: member.name, indexname: name, indexdef }
+    }
+  },
+
+  *pg_matviews(objects, lookup) {
+    for (const view of objects.members()) {
+      if (!isMaterialized(view)) continue
+      yield {
+        schemaname: objects.schemaName(view.namespace),
+        matviewname: view.name,
+        matviewowner: ownerName(objects, view),
+        hasindexes: indexesOf(view).length > 0,
+        ispopulated: view.materialized.isPopulated,
+        definition: lookup.viewText(view.oid ?? 0, false),
+      }
+    }
+  },
+
+  *pg_namespace(objects) {
+    for (const name of objects.namespaces()) {
+      const nspname = objects.schemaName(name)
+      if (name !== PG_CATALOG) checkSchemaName(objects.reader.session, nspname)
+      const schema = schemaSecurable(objects, name)
+      const owned = { nspowner: schema?.owner ?? ROOT_OID, nspacl: schema && aclOf(objects.reader, schema) }
+      yield { oid: objects.namespaceOid(name), nspname, ...owned }
+    }
+  },
+
+  /** In PostgreSQL, the query of a view is a rule on SELECT. */
+  *pg_rewrite(objects) {
+    for (const { kind, oid } of objects.relations())
+      if ((kind === 'v' && oid >= FIRST_OID) || kind === 'm')
+        yield { oid, rulename: '_RETURN', ev_class: oid, ev_type: '1', ev_enabled: 'O', is_instead: true }
+  },
+
+  *pg_sequence(objects) {
+    for (const member of objects.membersOfKind('sequence')) {
+      yield {
+        seqrelid: member.oid,
+        seqtypid: oidOfType(member.type),
+        seqstart: integerOf(member.start),
+        seqincrement: integerOf(member.increment),
+        seqmax: integerOf(member.max),
+        seqmin: integerOf(member.min),
+        seqcache: integerOf(member.cache),
+        seqcycle: member.isCyclic,
+      }
+    }
+  },
+
+  /** As in PostgreSQL, last_value is NULL before the first draw, and for a user who may not read the sequence. */
+  *pg_sequences(objects) {
+    const { actor, definitions, tables } = objects.reader
+    for (const member of objects.membersOfKind('sequence')) {
+      const { value, isCalled } = tables.sequences.counterOf(member)
+      yield {
+        schemaname: objects.schemaName(member.namespace),
+        sequencename: member.name,
+        sequenceowner: ownerName(objects, member),
+        data_type: oidOfType(member.type),
+        start_value: integerOf(member.start),
+        min_value: integerOf(member.min),
+        max_value: integerOf(member.max),
+        increment_by: integerOf(member.increment),
+        cycle: member.isCyclic,
+        cache_size: integerOf(member.cache),
+        last_value:
+          isCalled && mayUseSequence(actor, definitions, member, SEQUENCE_USES.currval)
+            ? integerOf(value)
+            : null,
+      }
+    }
+  },
+
+  *pg_settings({ reader }) {
+    for (const setting of reader.session.listSettings())
+      yield {
+        name: setting.name,
+        setting: setting.value,
+        unit: setting.unit,
+        short_desc: setting.description,
+        context: setting.isReadOnly ? 'internal' : 'user',
+        vartype: setting.type,
+        source: setting.source,
+        min_val: setting.range?.[0] ?? null,
+        max_val: setting.range?.[1] ?? null,
+        enumvals: setting.choices,
+        boot_val: setting.bootValue,
+        reset_val: setting.resetValue,
+      }
+  },
+
+  *pg_shdescription(objects) {
+    for (const { oid } of databasesOf(objects.reader)) {
+      const description = databaseComment(objects, oid)
+      if (description !== null) yield { objoid: oid, classoid: CATALOG_OIDS.pg_database, description }
+    }
+  },
+
+  /** Only a standby server has these conflicts, and no node is one. */
+  *pg_stat_database_conflicts({ reader }) {
+    const none = {
+      confl_tablespace: 0,
+      confl_lock: 0,
+      confl_snapshot: 0,
+      confl_bufferpin: 0,
+      confl_deadlock: 0,
+    }
+    for (const { oid, name } of databasesOf(reader)) yield { datid: oid, datname: name, ...none }
+  },
+
+  *pg_tables(objects) {
+    for (const { namespace, name, member } of objects.relations('r')) {
+      yield {
+        schemaname: objects.schemaName(namespace),
+        tablename: name,
+        tableowner: ownerName(objects, member),
+        hasindexes: indexesOf(member).length > 0,
+        hastriggers: isTable(member) && objects.hasTriggers(member),
+        rowsecurity: isTable(member) && member.rowSecurity?.isEnabled === true,
+      }
+    }
+  },
+
+  *pg_views(objects, lookup) {
+    for (const { oid, namespace, name, member } of objects.relations('v')) {
+      yield {
+        schemaname: objects.schemaName(namespace),
+        viewname: name,
+        viewowner: ownerName(objects, member),
+        definition: lookup.viewText(oid, false),
+      }
+    }
+  },
 }
 
 /** pg_dump requires the numbers of the columns to have no gaps, so a hidden column appears as a dropped one. */
@@ -259,114 +465,6 @@ function withDropped(relation: CatalogRelation): readonly CatalogColumn[] {
       droppedIn: droppedIn || addedIn,
     }))
   return [...live, ...dropped].sort((a, b) => a.id - b.id)
-}
-
-function* attributes(objects: CatalogObjects): Generator<SystemRow> {
-  for (const relation of objects.relations()) {
-    const isInherited = relation.kind === 'r' && 'partitionOf' in relation.member
-    for (const column of withDropped(relation)) {
-      const { id, name, type, isNullable, identity, generated, droppedIn = 0 } = column
-      const { length, isByValue, alignment, storage } = storageOf(type)
-      yield {
-        attrelid: relation.oid,
-        attname: name,
-        atttypid: droppedIn === 0 ? declaredOid(type) : 0,
-        attstattarget: droppedIn === 0 ? -1 : 0,
-        attlen: length,
-        attnum: id,
-        attndims: type.kind === 'array' && !type.domain ? 1 : 0,
-        attcacheoff: -1,
-        atttypmod: declaredModifier(type),
-        attbyval: isByValue,
-        attalign: alignment,
-        attstorage: storage,
-        attnotnull: isNullable === false,
-        atthasdef: hasDefault(column),
-        attidentity: identity === undefined ? '' : identity === 'always' ? 'a' : 'd',
-        attgenerated: generated === undefined ? '' : 's',
-        attisdropped: droppedIn !== 0,
-        attislocal: !isInherited,
-        attinhcount: isInherited ? 1 : 0,
-        attcollation: collationOf(type),
-      }
-    }
-  }
-}
-
-function* defaults(objects: CatalogObjects): Generator<SystemRow> {
-  for (const member of objects.members()) {
-    if (!isTable(member)) continue
-    const { oid: adrelid = 0 } = member
-    for (const { id } of columnsOf({ member }).filter(hasDefault))
-      yield {
-        oid: objects.defaultOid(member, id),
-        adrelid,
-        adnum: id,
-        adbin: nodeTree('default', adrelid, id),
-      }
-  }
-}
-
-/** In PostgreSQL, the query of a view is a rule on SELECT. */
-function* rules(objects: CatalogObjects): Generator<SystemRow> {
-  for (const { kind, oid } of objects.relations())
-    if ((kind === 'v' && oid >= FIRST_OID) || kind === 'm')
-      yield { oid, rulename: '_RETURN', ev_class: oid, ev_type: '1', ev_enabled: 'O', is_instead: true }
-}
-
-function* indexes(objects: CatalogObjects): Generator<SystemRow> {
-  for (const relation of objects.relations()) {
-    const { oid, index } = relation
-    if (index === undefined) continue
-    const { columns, included = [], keys, state } = index
-    const types = columnsOf(relation)
-      .slice(0, columns.length)
-      .map(({ type }) => type)
-    yield {
-      indexrelid: oid,
-      indrelid: index.table.oid ?? 0,
-      indnatts: columns.length + included.length,
-      indnkeyatts: columns.length,
-      indisunique: index.isUnique,
-      indnullsnotdistinct: index.isNullUnique === true,
-      indisprimary: index.isPrimary,
-      indimmediate: index.timing === undefined,
-      // An index that is still being backfilled was validated by its transaction (P22).
-      indisvalid: state !== 'failed' && !(index.isPrimary && index.table.partitioning?.isKeyInvalid),
-      indisready: true,
-      indislive: true,
-      indkey: [...columns, ...included],
-      indcollation: types.map(collationOf),
-      indclass: types.map((type, at) => operatorClassOid(index, at, type)),
-      indoption: columns.map(
-        (_, at) => (keys?.[at]?.isDescending ? 1 : 0) | (keys?.[at]?.isNullsFirst ? 2 : 0),
-      ),
-      indexprs: columns.includes(0) ? nodeTree('keys', oid) : null,
-      indpred: index.predicate === undefined ? null : nodeTree('predicate', oid),
-    }
-  }
-}
-
-function* constraints(objects: CatalogObjects): Generator<SystemRow> {
-  const common = { confupdtype: ' ', confdeltype: ' ', confmatchtype: ' ', conislocal: true }
-  for (const { domain, oid, name, isValid } of domainChecks(objects)) {
-    const own = { contype: 'c', contypid: domain.oid, convalidated: isValid, conbin: nodeTree('check', oid) }
-    yield { oid, conname: name, connamespace: objects.namespaceOid(domain.namespace), ...common, ...own }
-  }
-  for (const constraint of objects.constraints()) {
-    const { oid, name, kind, table } = constraint
-    yield {
-      oid,
-      conname: name,
-      connamespace: objects.namespaceOid(table.namespace),
-      contype: kind,
-      conrelid: table.oid ?? 0,
-      ...common,
-      conkey: constrainedColumns(constraint),
-      ...ownColumns(objects, constraint),
-      ...partitionConstraintColumns(objects, constraint),
-    }
-  }
 }
 
 const ACTIONS = {
@@ -405,73 +503,10 @@ function ownColumns(objects: CatalogObjects, constraint: CatalogConstraint): Sys
   }
 }
 
-function* sequences(objects: CatalogObjects): Generator<SystemRow> {
-  for (const member of objects.membersOfKind('sequence')) {
-    yield {
-      seqrelid: member.oid,
-      seqtypid: oidOfType(member.type),
-      seqstart: integerOf(member.start),
-      seqincrement: integerOf(member.increment),
-      seqmax: integerOf(member.max),
-      seqmin: integerOf(member.min),
-      seqcache: integerOf(member.cache),
-      seqcycle: member.isCyclic,
-    }
-  }
-}
-
-/** As in PostgreSQL, last_value is NULL before the first draw, and for a user who may not read the sequence. */
-function* sequenceView(objects: CatalogObjects): Generator<SystemRow> {
-  const { actor, definitions, tables } = objects.reader
-  for (const member of objects.membersOfKind('sequence')) {
-    const { value, isCalled } = tables.sequences.counterOf(member)
-    yield {
-      schemaname: objects.schemaName(member.namespace),
-      sequencename: member.name,
-      sequenceowner: ownerName(objects, member),
-      data_type: oidOfType(member.type),
-      start_value: integerOf(member.start),
-      min_value: integerOf(member.min),
-      max_value: integerOf(member.max),
-      increment_by: integerOf(member.increment),
-      cycle: member.isCyclic,
-      cache_size: integerOf(member.cache),
-      last_value:
-        isCalled && mayUseSequence(actor, definitions, member, SEQUENCE_USES.currval)
-          ? integerOf(value)
-          : null,
-    }
-  }
-}
-
-function* descriptions(objects: CatalogObjects): Generator<SystemRow> {
-  const rowOf = ({ catalog, oid, column, text }: ObjectDescription): SystemRow => {
-    return { objoid: oid, classoid: CATALOG_OIDS[catalog], objsubid: column, description: text }
-  }
-  yield* textSearchDescriptions.map(rowOf)
-  yield* extensionDescriptions(objects).map(rowOf)
-  for (const name of objects.namespaces()) yield* schemaDescriptions(objects, name).map(rowOf)
-  for (const member of objects.members()) yield* descriptionsOf(member).map(rowOf)
-  for (const { oid, comment } of objects.routines())
-    if (comment !== undefined) yield { objoid: oid, classoid: CATALOG_OIDS.pg_proc, description: comment }
-}
-
-function* collations(objects: CatalogObjects): Generator<SystemRow> {
-  const common = { collnamespace: objects.namespaceOid(PG_CATALOG), collowner: ROOT_OID, collencoding: -1 }
-  for (const [collname, oid] of Object.entries(COLLATIONS))
-    yield {
-      ...common,
-      oid,
-      collname,
-      collprovider: collname === 'default' ? 'd' : 'c',
-      collisdeterministic: true,
-    }
-}
-
 /** Scans and blocks are not counted, so their columns are NULL. */
 function* tableStatistics(objects: CatalogObjects): Generator<SystemRow> {
-  for (const member of objects.members()) {
-    if (!isTable(member) || member.kind === 'system') continue
+  for (const member of objects.tables()) {
+    if (member.kind === 'system') continue
     const names = { schemaname: objects.schemaName(member.namespace), relname: member.name }
     yield { relid: member.oid ?? 0, ...names, n_live_tup: objects.rowCount(member) }
   }
@@ -482,69 +517,6 @@ function* indexStatistics(objects: CatalogObjects): Generator<SystemRow> {
     if (index === undefined) continue
     const table = { relid: index.table.oid ?? 0, relname: index.table.name }
     yield { ...table, schemaname: objects.schemaName(namespace), indexrelid: oid, indexrelname: name }
-  }
-}
-
-function* settings({ reader }: CatalogObjects): Generator<SystemRow> {
-  for (const setting of reader.session.listSettings())
-    yield {
-      name: setting.name,
-      setting: setting.value,
-      unit: setting.unit,
-      short_desc: setting.description,
-      context: setting.isReadOnly ? 'internal' : 'user',
-      vartype: setting.type,
-      source: setting.source,
-      min_val: setting.range?.[0] ?? null,
-      max_val: setting.range?.[1] ?? null,
-      enumvals: setting.choices,
-      boot_val: setting.bootValue,
-      reset_val: setting.resetValue,
-    }
-}
-
-function* tableView(objects: CatalogObjects): Generator<SystemRow> {
-  for (const { namespace, name, member } of objects.relations('r')) {
-    yield {
-      schemaname: objects.schemaName(namespace),
-      tablename: name,
-      tableowner: ownerName(objects, member),
-      hasindexes: indexesOf(member).length > 0,
-      hastriggers: isTable(member) && objects.hasTriggers(member),
-      rowsecurity: isTable(member) && member.rowSecurity?.isEnabled === true,
-    }
-  }
-}
-
-function* viewView(objects: CatalogObjects, lookup: SchemaLookup): Generator<SystemRow> {
-  for (const { oid, namespace, name, member } of objects.relations('v')) {
-    yield {
-      schemaname: objects.schemaName(namespace),
-      viewname: name,
-      viewowner: ownerName(objects, member),
-      definition: lookup.viewText(oid, false),
-    }
-  }
-}
-
-function* materializedViewView(objects: CatalogObjects, lookup: SchemaLookup): Generator<SystemRow> {
-  for (const view of objects.members()) {
-    if (!isMaterialized(view)) continue
-    yield {
-      schemaname: objects.schemaName(view.namespace),
-      matviewname: view.name,
-      matviewowner: ownerName(objects, view),
-      hasindexes: indexesOf(view).length > 0,
-      ispopulated: view.materialized.isPopulated,
-      definition: lookup.viewText(view.oid ?? 0, false),
-    }
-  }
-}
-
-function* indexView(objects: CatalogObjects, lookup: SchemaLookup): Generator<SystemRow> {
-  for (const { oid, namespace, name, member } of objects.relations('i')) {
-    const indexdef = lookup.indexText(oid, 0, false)
-    yield { schemaname: objects.schemaName(namespace), tablename: member.name, indexname: name, indexdef }
   }
 }
 

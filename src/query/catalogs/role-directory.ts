@@ -16,7 +16,7 @@ import { PUBLIC_ROLE, type RoleMembership } from '../../sql/schema/access.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import { canonicalDatabase } from '../../sql/schema/namespace-names.ts'
 import { ROOT_AUTHOR, type RoleDefinition, SERVICE_AUTHOR } from '../../sql/schema/objects.ts'
-import { allows, hasPrivilegesOf, isAdministrator } from '../privileges/holders.ts'
+import { allows, isAdministrator } from '../privileges/holders.ts'
 import { schemaSecurable, shownDefaults, shownGrants } from './access.ts'
 import { CatalogObjects, type CatalogReader, databasesOf } from './objects.ts'
 
@@ -109,23 +109,6 @@ export class RoleDirectory {
       allows(actor, isAdministrator, (privileges) => privileges.isMemberOf(member))
     const administered = new Set(all.flatMap((one) => (one.isAdmin && isOwn(one) ? one.role : [])))
     return all.filter((one) => administered.has(one.role) || isOwn(one))
-  }
-
-  /** The rows of applicable_roles. The owner of the current database is a member of pg_database_owner. */
-  applicable(): ShownMembership[] {
-    const { definitions, environment, actor } = this.#reader
-    const { owner } = securableDatabase(definitions, canonicalDatabase(environment.database))
-    const implied = { member: owner, role: DATABASE_OWNER_ROLE, grantor: ROOT_AUTHOR, isAdmin: false }
-    return [...this.memberships(), implied].filter(({ member }) => hasPrivilegesOf(actor, member, ''))
-  }
-
-  /** The names of the roles whose privileges the reader has. */
-  enabled(): string[] {
-    const { environment, actor } = this.#reader
-    const database = canonicalDatabase(environment.database)
-    const isEnabled = (oid: number): boolean => hasPrivilegesOf(actor, oid, database)
-    const oids = new Set([this.current, ...this.list().filter(isEnabled)])
-    return [...oids].flatMap((oid) => this.nameOf(oid) ?? [])
   }
 
   #namedRoles(): ReadonlySet<number> {

@@ -14,9 +14,11 @@ import {
 } from '../../engine/accounts/account.ts'
 import { roleName } from '../../sql/privileges/role-names.ts'
 import { roleByOid } from '../../sql/privileges/role-privileges.ts'
+import { DATABASE_OWNER_ROLE, securableDatabase } from '../../sql/privileges/securable.ts'
 import { clusterSettingsOf, liveSettings, settingsIn } from '../../sql/privileges/stored-settings.ts'
+import { canonicalDatabase } from '../../sql/schema/namespace-names.ts'
 import { ROOT_AUTHOR, type RoutineSetting } from '../../sql/schema/objects.ts'
-import { allows, isAdministrator, sharesDatabase } from '../privileges/holders.ts'
+import { allows, hasPrivilegesOf, isAdministrator, sharesDatabase } from '../privileges/holders.ts'
 import type { StoredSystemTable, SystemRow } from '../system/system-row.ts'
 import type { CatalogObjects, CatalogReader } from './objects.ts'
 import { accountOid, RoleDirectory } from './role-directory.ts'
@@ -124,14 +126,29 @@ export function groupRows({ reader }: CatalogObjects): SystemRow[] {
     }))
 }
 
+/** The owner of the current database is a member of pg_database_owner. */
 export function applicableRoleRows({ reader }: CatalogObjects): SystemRow[] {
-  return new RoleDirectory(reader).applicable().map(({ member, role, isAdmin }) => ({
-    grantee: roleName(reader.definitions, member),
-    role_name: roleName(reader.definitions, role),
-    is_grantable: isAdmin ? 'YES' : 'NO',
-  }))
+  const { definitions, environment, actor } = reader
+  const { owner } = securableDatabase(definitions, canonicalDatabase(environment.database))
+  return [
+    ...new RoleDirectory(reader).memberships(),
+    { member: owner, role: DATABASE_OWNER_ROLE, isAdmin: false },
+  ]
+    .filter(({ member }) => hasPrivilegesOf(actor, member, ''))
+    .map(({ member, role, isAdmin }) => ({
+      grantee: roleName(definitions, member),
+      role_name: roleName(definitions, role),
+      is_grantable: isAdmin ? 'YES' : 'NO',
+    }))
 }
 
+/** The roles whose privileges the reader has. */
 export function enabledRoleRows({ reader }: CatalogObjects): SystemRow[] {
-  return new RoleDirectory(reader).enabled().map((role_name) => ({ role_name }))
+  const roles = new RoleDirectory(reader)
+  const database = canonicalDatabase(reader.environment.database)
+  const oids = new Set([
+    roles.current,
+    ...roles.list().filter((oid) => hasPrivilegesOf(reader.actor, oid, database)),
+  ])
+  return [...oids].flatMap((oid) => roles.nameOf(oid) ?? []).map((role_name) => ({ role_name }))
 }

@@ -163,9 +163,9 @@ export function declaredModifier(type: SqlType): number {
 
 export function* domainChecks(
   objects: CatalogObjects,
-): Generator<DomainCheck & { readonly domain: DomainDefinition }> {
+): Generator<DomainCheck & { readonly domain: DomainDefinition; readonly namespace: string }> {
   for (const domain of objects.membersOfKind('domain'))
-    for (const check of domain.checks) yield { ...check, domain }
+    for (const check of domain.checks) yield { ...check, domain, namespace: domain.namespace }
 }
 
 export function* enumRows(objects: CatalogObjects): Generator<SystemRow> {

@@ -1,4 +1,7 @@
-/** CREATE, ALTER and DROP STORAGE. A storage is a directory under each node's storage root, or under its S3 prefix. */
+/**
+ * CREATE, ALTER and DROP STORAGE, and STORAGE CHECK. A storage is a directory under each node's storage root, or under
+ * its S3 prefix.
+ */
 
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import {
@@ -15,6 +18,7 @@ import {
 import { must } from '../../lib/assert.ts'
 import type { ParquetExport } from '../../parquet/parquet-export.ts'
 import { directoryProblem, isInBucket, relativeTo, templateProblem } from '../../parquet/paths.ts'
+import type { DirectoryProbe } from '../../parquet/storage-root.ts'
 import { MAINTENANCE_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
@@ -25,6 +29,7 @@ import type { QueryHost } from '../host.ts'
 import { wait } from '../runtime/driver.ts'
 import { message, refusal } from '../runtime/outcome.ts'
 import { confirmSchema, submit } from '../schema/change-schema.ts'
+import { answerRows, columnsOf } from '../system/small-answer.ts'
 
 const NAME = /^[A-Za-z0-9_-]{1,64}$/
 const TEXT_MAX = 1_000
@@ -93,6 +98,40 @@ export const dropStorage: RunnerOf<'drop storage'> = function* (call, { name, if
   if (tables > 0) throw new SqlFailure('STORAGE_IN_USE', [storage.name, `${tables}`], name.at)
   yield* change(call, { storage, isRemoved: true, replacedMs: storage.updatedMs })
   return message(`Storage '${name.text}' dropped successfully`)
+}
+
+const CHECK_COLUMNS = columnsOf({
+  storage_id: 'text?',
+  status: 'text?',
+  readable: 'boolean?',
+  writable: 'boolean?',
+  listable: 'boolean?',
+  deletable: 'boolean?',
+  latency_ms: 'bigint?',
+  total_bytes: 'bigint?',
+  used_bytes: 'bigint?',
+  error: 'text?',
+  tested_at: 'timestamp?',
+})
+
+/** Tests which operations the gateway node can perform in the storage's directory. */
+export const checkStorage: RunnerOf<'check storage'> = function* (call, { storage: name, at }) {
+  const { host } = call
+  const storage = host.group.state.tables.maintenance.storage(name)
+  if (storage === null) throw new SqlFailure('STORAGE_NOT_FOUND', [name], at)
+  const { clock } = host
+  const startedMs = clock.monotonicMs()
+  const destination = filesOf(host).destinationOf(storage.folder)
+  const { can, space, error } = yield* wait<DirectoryProbe>((done) => destination.probe(storage.folder, done))
+  const all = [can.read, can.written, can.listed, can.removed]
+  const status =
+    all.every(Boolean) && error === null ? 'healthy' : all.some(Boolean) ? 'degraded' : 'unreachable'
+  const latencyMs = Math.round(clock.monotonicMs() - startedMs)
+  const total = space?.totalBytes ?? null
+  const used = space === null ? null : space.totalBytes - space.freeBytes
+  const testedAt = Math.floor(clock.wallMs()) * 1_000
+  const row = [storage.name, status, ...all, latencyMs, total, used, error?.message ?? null, testedAt]
+  return answerRows(call, CHECK_COLUMNS, [row])
 }
 
 function change(call: StatementCall, change: StorageChange): Pauses {

@@ -92,7 +92,7 @@ export class AccessChange {
       objects: withOthers(objects, own.objects, ({ oid }) => oid),
     }
     if (Object.values(change).every(({ length }) => length === 0))
-      return yield* confirmSchema(call, (definitions) => definitions, result)
+      return yield* confirmSchema(call, ({ definitions }) => definitions, result)
     const { statement } = call.parsed
     const grows =
       statement.kind === 'set default'

@@ -15,6 +15,7 @@ import {
   withPopulated,
   withSourceAccess,
 } from '../../sql/ddl/materialized-views.ts'
+import { PLAIN_ROUTINE } from '../../sql/ddl/routines.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { ResolvedRoutine } from '../../sql/expression/routine-access.ts'
@@ -147,21 +148,8 @@ function refreshStatement(definitions: Definitions, view: MaterializedView): Exe
 }
 
 function routineOf({ namespace, name, materialized }: MaterializedView): ResolvedRoutine {
-  return {
-    argumentTypes: [],
-    resultType: ROW_COUNT,
-    isRefresh: true,
-    definition: {
-      ...{ kind: 'routine', oid: 0, namespace, name, dialect: 'postgres' },
-      ...{ isProcedure: false, parameters: [], typeOid: declaredOid(ROW_COUNT), returnsSet: false },
-      ...{ language: 'sql', body: '', bodyForm: 'string', dependsOn: [], settings: [] },
-      ...{
-        volatility: 'volatile',
-        isStrict: false,
-        isSecurityDefiner: true,
-        author: materialized.query.author,
-      },
-      ...{ isLeakproof: false, parallel: 'unsafe', cost: 0, rows: 0 },
-    },
-  }
+  const { author } = materialized.query
+  const code = { language: 'sql', body: '', parameters: [], typeOid: declaredOid(ROW_COUNT) } as const
+  const definition = { ...PLAIN_ROUTINE, ...code, oid: 0, namespace, name, author, isSecurityDefiner: true }
+  return { definition, argumentTypes: [], resultType: ROW_COUNT, isRefresh: true }
 }

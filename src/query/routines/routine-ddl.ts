@@ -82,7 +82,7 @@ export const alterRoutine: RunnerOf<'alter routine'> = (call, { word, target, ch
   checkNotOfExtension(call.definitions, after)
   const text = `Altered ${word} ${routineLabel(call.definitions, old)}`
   if (after !== old) return changeObjects(call, { objects: [{ oid: old.oid, after }] }, text)
-  return confirmSchema(call, (definitions) => definitions.objectByOid(old.oid), message(text))
+  return confirmSchema(call, ({ definitions }) => definitions.objectByOid(old.oid), message(text))
 }
 
 export const dropRoutine: RunnerOf<'drop routine'> = (call, { word, targets, ifExists, isCascade }) => {

@@ -12,13 +12,12 @@ import { substitutionNotice, withStorageParameters } from '../../sql/ddl/index-m
 import { alteredRelation } from '../../sql/ddl/materialized-views.ts'
 import { checkUserQuota } from '../../sql/ddl/user-quota.ts'
 import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
-import type { Pauses } from '../../sql/expression/pauses.ts'
+import type { MayPause, Pauses } from '../../sql/expression/pauses.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import type { ViewChange } from '../../sql/parser/name-syntax.ts'
 import type { TableChange } from '../../sql/parser/syntax.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import {
-  type Definitions,
   type IndexDefinition,
   liveColumns,
   nextVersion,
@@ -27,9 +26,16 @@ import {
 import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
 import { hiddenColumnsOf } from '../../sql/schema/gateway-expressions.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
-import { lookUpIndex, lookUpPrimaryKey, lookUpRelation, searchedName } from '../../sql/schema/resolver.ts'
+import {
+  lookUpIndex,
+  lookUpPrimaryKey,
+  lookUpRelation,
+  type NameResolution,
+  searchedName,
+} from '../../sql/schema/resolver.ts'
 import { type RunnerOf, type StatementCall, type SyntaxOf, storedRelationOf } from '../call.ts'
 import { authorizeAccess } from '../privileges/object-access.ts'
+import { resultOf } from '../runtime/driver.ts'
 import { message, refusal } from '../runtime/outcome.ts'
 import { notice, warning } from '../runtime/reports.ts'
 import { waitForTable } from '../write-sets/table-wait.ts'
@@ -44,7 +50,7 @@ import {
   requireIdle,
 } from './change-schema.ts'
 import { confirmUnchanged, skipRelation } from './objects.ts'
-import { inSchemaTransaction } from './own-transaction.ts'
+import { inSchemaTransaction, type SchemaStep } from './own-transaction.ts'
 import { alterSequence } from './sequences.ts'
 import { checkUnlockedInShards, mayHaveShardedRows } from './sharded-rows.ts'
 import { replaceTable } from './validation.ts'
@@ -60,19 +66,18 @@ export function* alterTable(
   const index = isPostgres && found === null ? findIndex(call, name) : null
   if (index !== null) {
     authorizeAccess(call.actor, call.definitions, index.table, { use: 'alter' }, name.at)
-    return yield* alterOtherRelation(call, statement, 'index')
+    return yield* resultOf(alterOtherRelation(call, statement, 'index'))
   }
   if (ifExists && found === null) {
     const missing = message(`Table ${searchedName(call, name)}.${name.name} does not exist (skipped)`)
-    const find = (definitions: Definitions): unknown =>
-      lookUpRelation({ ...call, definitions }, name) ??
-      (isPostgres && findIndex({ ...call, definitions }, name))
+    const find = (scope: NameResolution): unknown =>
+      lookUpRelation(scope, name) ?? (isPostgres && findIndex(scope, name))
     return yield* confirmSchema(call, find, missing)
   }
   if (found !== null && changes.every(({ kind }) => kind === 'no effect'))
     return yield* confirmUnchanged(call, `${found.name} unchanged`)
   if (isPostgres && (found?.kind === 'sequence' || found?.kind === 'view'))
-    return yield* alterOtherRelation(call, statement, found.kind)
+    return yield* resultOf(alterOtherRelation(call, statement, found.kind))
   if (call.environment.clusterVersion < VECTORS_LEVEL && changes.some(({ kind }) => kind === 'vector index'))
     throw refusal('UPGRADING')
   const table = storedRelationOf(call, name)
@@ -84,7 +89,7 @@ export function* alterTable(
   const label = `Table ${table.namespace}.${table.name}`
   if (!isChanged) {
     const unchanged = message(`${label} unchanged: ${said} (version ${table.version} - no changes needed)`)
-    return yield* confirmSchema(call, (newest) => newest.tableById(table.id), unchanged)
+    return yield* confirmSchema(call, ({ definitions }) => definitions.tableById(table.id), unchanged)
   }
   if (after.rowSecurity && call.environment.clusterVersion < ROLES_LEVEL) throw refusal('UPGRADING')
   checkStorage(call.host, after, at)
@@ -92,13 +97,12 @@ export function* alterTable(
   if (isByUser) checkUserChange(call, statement, table, after)
   const isCascade = changes.some((change) => 'isCascade' in change && change.isCascade)
   if (isCascade) checkRestrictedDrops(call, [table], () => changes)
-  const inTransaction = (): Pauses<StatementResult> =>
-    inSchemaTransaction(call, (own) => alterTable(own, statement))
+  const rerun: SchemaStep = (own) => alterTable(own, statement)
   // Row-level security and the modes of triggers do not depend on the table being empty.
   const hasRows =
     ddl.hasRows || changes.every(({ kind }) => kind === 'trigger mode' || kind === 'row security')
   if (isByUser && mayHaveShardedRows(call.host, table)) yield* checkUnlockedInShards(call, table)
-  return yield* replaceTable(call, { ...ddl, hasRows, table, after, isCascade, inTransaction }, (version) => {
+  return yield* replaceTable(call, { ...ddl, hasRows, table, after, isCascade, rerun }, (version) => {
     const text =
       vectorIndexMessage(table, changes) ?? `${label} altered successfully: ${said} (version ${version})`
     const loss = ddl.hasRows && call.environment.clusterVersion >= FILES_LEVEL ? fileLoss(table, after) : null
@@ -142,9 +146,9 @@ function alterOtherRelation(
   call: StatementCall,
   { table: name, changes, ifExists, at }: SyntaxOf<'alter table'>,
   kind: 'index' | 'sequence' | 'view',
-): Pauses<StatementResult> {
+): MayPause<StatementResult> {
   const change = changes.length === 1 ? changes[0] : undefined
-  const changeView = (change: ViewChange): Pauses<StatementResult> =>
+  const changeView = (change: ViewChange): MayPause<StatementResult> =>
     alterView(call, { kind: 'alter view', view: name, ifExists, change, at })
   if (change?.kind === 'rename table' && kind === 'index')
     return alterIndex(call, { kind: 'alter index', name, ifExists, to: change.to, at })
@@ -219,7 +223,7 @@ export function createIndex(
   if (!isSkipped && isBeingChanged(busy)) return waitForTable(call, busy)
   if (isSkipped) {
     const exists = message(`Index ${name} already exists (IF NOT EXISTS)`)
-    return confirmSchema(call, (newest) => newest.tableById(known.table.id), exists)
+    return confirmSchema(call, ({ definitions }) => definitions.tableById(known.table.id), exists)
   }
   if (ifNotExists && environment.dialect === 'postgres' && isRelationName(definitions, table.namespace, name))
     return skipRelation(call, table.namespace, name)
@@ -229,17 +233,16 @@ export function createIndex(
   )
   const made = after.indexes.at(-1) as IndexDefinition
   const substitution = substitutionNotice(made)
-  const inTransaction = (): Pauses<StatementResult> =>
-    inSchemaTransaction(call, (own) => createIndex(own, statement))
+  const rerun: SchemaStep = (own) => createIndex(own, statement)
   const text = `Index ${made.name} on ${table.namespace}.${table.name} created successfully`
-  return replaceTable(call, { ...ddl, table, after, inTransaction }, () =>
+  return replaceTable(call, { ...ddl, table, after, rerun }, () =>
     message(text, rewriteWarning(call, ddl) ?? (substitution === null ? undefined : notice(substitution))),
   )
 }
 
 /** In `postgres`, the primary key is an index too. Its `index` is null. */
 export function findIndex(
-  call: StatementCall,
+  call: NameResolution,
   name: QualifiedName,
 ): { readonly table: TableDefinition; readonly index: IndexDefinition | null } | null {
   const found = lookUpIndex(call, name)
@@ -250,10 +253,7 @@ export function findIndex(
   return table && { table, index: null }
 }
 
-export function* alterIndex(
-  call: StatementCall,
-  { name, ifExists, to }: SyntaxOf<'alter index'>,
-): Pauses<StatementResult> {
+export const alterIndex: RunnerOf<'alter index'> = function* (call, { name, ifExists, to }) {
   if (lookUpIndex(call, name) === null && lookUpRelation(call, name) !== null)
     throw notSupported('ALTER INDEX on another kind of relation', 'use ALTER TABLE', name.at)
   const found = findIndex(call, name)
@@ -319,9 +319,9 @@ export const dropIndex: RunnerOf<'drop index'> = function* (call, { indexes, ifE
   const answer = message(messages.join('; '))
   const dropped = [...changed].map(([table, after]) => replaced(table, after))
   const { tables } = withDependents(call.definitions, { tables: dropped }, isCascade)
-  const existing = (definitions: Definitions): number =>
-    indexes.filter((name) => lookUpIndex({ ...call, definitions }, name)).length
-  if (existing(call.definitions) < indexes.length) {
+  const existing = (scope: NameResolution): number =>
+    indexes.filter((name) => lookUpIndex(scope, name)).length
+  if (existing(call) < indexes.length) {
     if (tables.length === 0) return yield* confirmSchema(call, existing, answer)
     yield* confirmNewest(call, existing)
   }

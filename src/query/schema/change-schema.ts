@@ -30,6 +30,7 @@ import {
 import { dependenciesOf } from '../../sql/schema/object-kinds.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { policiesOf, policyDependencies } from '../../sql/schema/policies.ts'
+import type { NameResolution } from '../../sql/schema/resolver.ts'
 import {
   encodeSchemaChange,
   limitFailure,
@@ -52,6 +53,8 @@ import { draftChange, type PlannedChange } from './draft-change.ts'
 import { mayHaveShardedRows } from './sharded-rows.ts'
 
 export type NamespaceProperties = Omit<NamespaceDefinition, 'name' | 'revision' | 'createdMs'>
+/** Looks up what the result of a statement depends on. */
+type Selection = (scope: NameResolution) => unknown
 type DefinitionChange = Required<Pick<SchemaChange, 'namespaces' | 'tables' | 'objects'>>
 
 const ZERO = 0x30
@@ -89,7 +92,8 @@ export function* proposeChange(
   } catch (thrown) {
     const failure = new StatementFailure(errorOf(host, thrown))
     // F24: this node may not have applied a GRANT yet.
-    if (call.actor.holders !== undefined) yield* confirmNewest(call, ({ rulesEpoch }) => rulesEpoch)
+    if (call.actor.holders !== undefined)
+      yield* confirmNewest(call, ({ definitions }) => definitions.rulesEpoch)
     throw failure
   }
   const busy = busyDependency(definitions, change)
@@ -135,16 +139,16 @@ export function* submit(call: StatementCall, command: Command): Pauses {
 }
 
 /** Throws Restart unless `select` finds the same in the cluster's newest schema as in the planned one. */
-export function* confirmNewest(call: StatementCall, select: (definitions: Definitions) => unknown): Pauses {
-  const planned = select(call.definitions)
+export function* confirmNewest(call: StatementCall, select: Selection): Pauses {
+  const planned = select(call)
   yield* readBarrier(call.host.group, call.options)
-  if (select(call.tables.definitions) !== planned) throw new Restart('schema')
+  if (select({ ...call, definitions: call.tables.definitions }) !== planned) throw new Restart('schema')
 }
 
 /** For a result that depends only on what `select` finds in the schema. Returns it after confirmNewest(). */
 export function* confirmSchema(
   call: StatementCall,
-  select: (definitions: Definitions) => unknown,
+  select: Selection,
   result: StatementResult,
 ): Pauses<StatementResult> {
   yield* confirmNewest(call, select)

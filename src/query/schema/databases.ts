@@ -99,7 +99,7 @@ export const dropDatabase: RunnerOf<'drop database'> = (call, { name: { text: na
         at,
       )
     const missing = message(`Database '${name}' does not exist (skipped)`)
-    return confirmSchema(call, (newest) => newest.database(name), missing)
+    return confirmSchema(call, ({ definitions }) => definitions.database(name), missing)
   }
   const namespaces = definitions.namespaces.filter((namespace) => databaseOf(namespace.name) === name)
   const dropped = message(`Database '${name}' dropped successfully`)

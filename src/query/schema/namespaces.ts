@@ -32,7 +32,7 @@ import {
   schemaName,
 } from '../../sql/schema/namespace-names.ts'
 import type { SchemaObject } from '../../sql/schema/objects.ts'
-import { lookUpNamespace } from '../../sql/schema/resolver.ts'
+import { lookUpNamespace, type NameResolution } from '../../sql/schema/resolver.ts'
 import type { NamespaceReplacement, SchemaChange } from '../../sql/schema/schema-change.ts'
 import type { RunnerOf, StatementCall, SyntaxOf } from '../call.ts'
 import { message } from '../runtime/outcome.ts'
@@ -53,9 +53,8 @@ export function* createNamespace(
   statement: SyntaxOf<'create namespace'> & Pick<NamespaceProperties, 'access'>,
 ): Pauses<StatementResult> {
   const { name, ifNotExists, access } = statement
-  const find = (definitions: Definitions): NamespaceDefinition | null =>
-    lookUpNamespace({ ...call, definitions }, name.text)
-  const known = find(call.definitions)
+  const find = (scope: NameResolution): NamespaceDefinition | null => lookUpNamespace(scope, name.text)
+  const known = find(call)
   const created = message(
     `Namespace '${known === null || isAlias(call, name) ? name.text : known.name}' created successfully`,
   )
@@ -64,7 +63,7 @@ export function* createNamespace(
   const properties = { ...namespaceOptions({}, statement.options), ...(access && { access }) }
   const isPublic = call.environment.dialect === 'classic' && foldName(name.text) === PUBLIC_SCHEMA
   const change =
-    isPublic && needsAlias(call.definitions)
+    isPublic && needsAlias(call)
       ? aliasChange(call, modeOf(properties))
       : creation(call, name.text, properties)
   if (isPublic) yield* confirmNewest(call, needsAlias)
@@ -76,7 +75,7 @@ function isDefaultInUse(definitions: Definitions): boolean {
   return isDefaultPublic(definitions) && contentsOf(definitions, { name: DEFAULT_NAMESPACE }).length > 0
 }
 
-function needsAlias(definitions: Definitions): boolean {
+function needsAlias({ definitions }: NameResolution): boolean {
   return isDefaultInUse(definitions) && aliasOption(definitions) !== ALIAS_OFF
 }
 
@@ -153,10 +152,10 @@ export const renameNamespace: RunnerOf<'alter schema'> = function* (call, { name
 export const dropNamespace: RunnerOf<'drop namespace'> = function* (call, statement) {
   const { name, others = [], ifExists, isCascade } = statement
   if (isAlias(call, name)) return yield* dropAlias(call, statement)
-  const existing = (definitions: Definitions): readonly Name[] =>
-    [name, ...others].filter(({ text }) => lookUpNamespace({ ...call, definitions }, text) !== null)
-  const count = (definitions: Definitions): number => existing(definitions).length
-  const names = ifExists ? existing(call.definitions) : [name, ...others]
+  const existing = (scope: NameResolution): readonly Name[] =>
+    [name, ...others].filter(({ text }) => lookUpNamespace(scope, text) !== null)
+  const count = (scope: NameResolution): number => existing(scope).length
+  const names = ifExists ? existing(call) : [name, ...others]
   if (names.length === 0) {
     const missing = message(`Namespace '${name.text}' does not exist`)
     return yield* confirmSchema(call, count, missing)

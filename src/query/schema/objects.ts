@@ -8,7 +8,6 @@ import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { lookUpType } from '../../sql/expression-binder/named-type.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
-import type { ObjectStatementSyntax } from '../../sql/parser/object-syntax.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import { typeOfExtension } from '../../sql/schema/extensions.ts'
 import { isIdentitySequence } from '../../sql/schema/object-users.ts'
@@ -16,7 +15,7 @@ import type { SequenceDefinition } from '../../sql/schema/objects.ts'
 import { lookUpRelation } from '../../sql/schema/resolver.ts'
 import type { SchemaChange } from '../../sql/schema/schema-change.ts'
 import { visibleVersion } from '../../sql/schema/temporary.ts'
-import type { StatementCall } from '../call.ts'
+import type { RunnerOf, StatementCall } from '../call.ts'
 import { message } from '../runtime/outcome.ts'
 import { changeSchema, confirmSchema } from './change-schema.ts'
 
@@ -31,8 +30,7 @@ export function changeObjects(
 
 /** Reports that there is nothing to do, once the schema is known to be the newest. */
 export function confirmUnchanged(call: StatementCall, text: string): Pauses<StatementResult> {
-  const versionOf = (definitions: Definitions): object => visibleVersion({ ...call, definitions })
-  return confirmSchema(call, versionOf, message(text))
+  return confirmSchema(call, visibleVersion, message(text))
 }
 
 export function sequenceNamed(call: StatementCall, name: QualifiedName): SequenceDefinition {
@@ -54,10 +52,7 @@ export function checkNotIdentity(
   throw new SqlFailure(code, [`sequence ${name}`, `column ${column.name} of table ${table?.name}`])
 }
 
-export function dropObjects(
-  call: StatementCall,
-  statement: Extract<ObjectStatementSyntax, { readonly isCascade: boolean }>,
-): Pauses<StatementResult> {
+export const dropObjects: RunnerOf<'drop sequence' | 'drop type' | 'drop domain'> = (call, statement) => {
   const { kind, names, ifExists, isCascade } = statement
   const oids = new Set<number>()
   for (const name of names) {

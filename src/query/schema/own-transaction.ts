@@ -9,10 +9,10 @@ import { runAttempts } from '../runtime/attempt-loop.ts'
 import { AttemptMark } from '../write-sets/attempt-mark.ts'
 import { inTransaction } from '../write-sets/in-transaction.ts'
 
-type Run = (call: TransactionCall) => Pauses<StatementResult>
+export type SchemaStep = (call: TransactionCall) => Pauses<StatementResult>
 
 /** Like inTransaction(), with the newest schema. */
-export function* inSchemaTransaction(call: StatementCall, run: Run): Pauses<StatementResult> {
+export function* inSchemaTransaction(call: StatementCall, run: SchemaStep): Pauses<StatementResult> {
   const { host, reads, transaction } = call
   if (transaction !== null) return yield* run(withNewestSchema({ ...call, transaction }))
   const record = call.record?.isStoredBySchemaChange ? call.record : null
@@ -29,7 +29,7 @@ export function* inSchemaTransaction(call: StatementCall, run: Run): Pauses<Stat
 }
 
 /** A schema change starts again after it has taken locks, which a new transaction would not have. */
-function runKeepingLocks(own: TransactionCall, run: Run): Pauses<StatementResult> {
+function runKeepingLocks(own: TransactionCall, run: SchemaStep): Pauses<StatementResult> {
   const mark = new AttemptMark(own)
   return runAttempts({
     attempt: () => {

@@ -40,7 +40,8 @@ import { oidOfTable } from '../write-sets/work.ts'
 import { findIndex } from './alter-table.ts'
 import { ddlContext } from './change-schema.ts'
 import { confirmUnchanged } from './objects.ts'
-import { inTableSteps, newestOf, type SchemaStep, type TableSteps, tableStep } from './table-steps.ts'
+import type { SchemaStep } from './own-transaction.ts'
+import { inTableSteps, newestOf, type TableSteps, tableStep } from './table-steps.ts'
 import { createTable } from './tables.ts'
 
 function partitionedTable(call: StatementCall, name: QualifiedName): TableDefinition {

@@ -114,7 +114,7 @@ export function rewriteRows(
       rows.change(changes)
     })
   }
-  const store = completing(run, { after, planned, effects }, makeRow, (batch, make) =>
+  const store = completing(run, after, planned, effects, makeRow, (batch, make) =>
     inHalves(
       batch,
       hasTooManyTokens,
@@ -228,15 +228,12 @@ function* inChunks<Item>(
   } while (items.length > 0)
 }
 
-interface RewrittenTable extends Pick<TableRewrite, 'effects'> {
-  readonly after: TableDefinition
-  readonly planned: TableDefinition
-}
-
 /** Returns the function that stores a batch. Gateway expressions can pause, so they run between two local runs. */
 function completing(
   run: TransactionWork,
-  { after, planned, effects }: RewrittenTable,
+  after: TableDefinition,
+  planned: TableDefinition,
+  effects: DdlSideEffects,
   makeRow: MakeRow<readonly Value[]>,
   insert: (batch: Batch, make: typeof makeRow) => Pauses<unknown>,
 ): StoreBatch {

@@ -1,22 +1,17 @@
 /** CREATE and ALTER SEQUENCE. */
 
-import type { StatementResult } from '../../api/sql.ts'
 import { columnOfRelation } from '../../sql/ddl/columns.ts'
 import { isRelationName } from '../../sql/ddl/default-names.ts'
 import { alteredSequence, newSequence, withResolvedType } from '../../sql/ddl/sequences.ts'
 import { movedRelation } from '../../sql/ddl/set-schema.ts'
 import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
-import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { SequenceOptions } from '../../sql/parser/object-syntax.ts'
 import type { SequenceDefinition } from '../../sql/schema/objects.ts'
 import { creationNamespace, lookUpRelation } from '../../sql/schema/resolver.ts'
-import { type RunnerOf, type StatementCall, type SyntaxOf, tableOf } from '../call.ts'
+import { type RunnerOf, type StatementCall, tableOf } from '../call.ts'
 import { changeObjects, checkNotIdentity, confirmUnchanged, sequenceNamed, skipRelation } from './objects.ts'
 
-export const createSequence: RunnerOf<'create sequence'> = (
-  call,
-  { name, ifNotExists, settings: options },
-) => {
+export const createSequence: RunnerOf<'create sequence'> = (call, { name, ifNotExists, settings }) => {
   const { definitions } = call
   const namespace = creationNamespace(call, name).name
   if (isRelationName(definitions, namespace, name.name)) {
@@ -25,16 +20,13 @@ export const createSequence: RunnerOf<'create sequence'> = (
   }
   const made = newSequence(
     { oid: definitions.nextOid, namespace, name: name.name },
-    withResolvedType(options, call),
+    withResolvedType(settings, call),
   )
-  const objects = [{ oid: made.oid, after: withOwner(call, made, options) }]
+  const objects = [{ oid: made.oid, after: withOwner(call, made, settings) }]
   return changeObjects(call, { objects }, `Sequence ${name.name} created`)
 }
 
-export function alterSequence(
-  call: StatementCall,
-  { name, ifExists, change }: SyntaxOf<'alter sequence'>,
-): Pauses<StatementResult> {
+export const alterSequence: RunnerOf<'alter sequence'> = (call, { name, ifExists, change }) => {
   if (ifExists && lookUpRelation(call, name) === null)
     return confirmUnchanged(call, `Sequence ${name.name} does not exist (skipped)`)
   const sequence = sequenceNamed(call, name)

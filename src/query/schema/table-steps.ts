@@ -16,10 +16,8 @@ import { asFinal, message } from '../runtime/outcome.ts'
 import { checkCanceled } from '../write-sets/work.ts'
 import { ddlContext, requireIdle } from './change-schema.ts'
 import { requireLocks } from './draft-change.ts'
-import { inSchemaTransaction } from './own-transaction.ts'
+import { inSchemaTransaction, type SchemaStep } from './own-transaction.ts'
 import { replaceTable } from './validation.ts'
-
-export type SchemaStep = (call: TransactionCall) => Pauses<StatementResult>
 
 export interface TableSteps {
   /** They are locked exclusively before the first step, so that no step waits while it holds part of the change. */

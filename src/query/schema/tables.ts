@@ -14,14 +14,18 @@ import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import {
-  type Definitions,
   emptied,
   nextVersion,
   type TableDefinition,
   withRestartedVersions,
 } from '../../sql/schema/definition.ts'
 import { ownedSequences } from '../../sql/schema/object-users.ts'
-import { creationNamespace, lookUpRelation, searchedName } from '../../sql/schema/resolver.ts'
+import {
+  creationNamespace,
+  lookUpRelation,
+  type NameResolution,
+  searchedName,
+} from '../../sql/schema/resolver.ts'
 import type { TableReplacement } from '../../sql/schema/schema-change.ts'
 import { newTableKind } from '../authorization.ts'
 import { type RunnerOf, type StatementCall, type SyntaxOf, tableOf } from '../call.ts'
@@ -76,7 +80,11 @@ export function* createTable(
       throw new SqlFailure('TABLE_EXISTS', [known.namespace, known.name], table.at)
     }
     const exists = message(`Table ${known.namespace}.${known.name} already exists (IF NOT EXISTS)`)
-    return yield* confirmSchema(call, (newest) => newest.table(namespaceName, table.name), exists)
+    return yield* confirmSchema(
+      call,
+      ({ definitions }) => definitions.table(namespaceName, table.name),
+      exists,
+    )
   }
   const created = message(
     `${kind[0]?.toUpperCase()}${kind.slice(1)} table ${after.namespace}.${after.name} created successfully`,
@@ -107,8 +115,8 @@ export const dropTable: RunnerOf<'drop table'> = function* (call, statement) {
     statement.isCascade,
   )
   if (missing.length > 0) {
-    const anyExists = (definitions: Definitions): boolean =>
-      missing.some((name) => lookUpRelation({ ...call, definitions }, name) !== null)
+    const anyExists = (scope: NameResolution): boolean =>
+      missing.some((name) => lookUpRelation(scope, name) !== null)
     if (found.size === 0) return yield* confirmSchema(call, anyExists, message(skipped.join('; ')))
     yield* confirmNewest(call, anyExists)
   }

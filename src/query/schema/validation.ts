@@ -33,20 +33,21 @@ import { Restart, refusal, thrownFailure } from '../runtime/outcome.ts'
 import { poll, type WaitingCaller } from '../waits.ts'
 import { changeSchema, nextVersions, proposeChange, replaced, stillValidating } from './change-schema.ts'
 import { asPostgresFailure, failureOfJob } from './job-failure.ts'
+import { inSchemaTransaction, type SchemaStep } from './own-transaction.ts'
 import { viewsLosingKey } from './views.ts'
 
 interface TableChange extends Pick<TableDdlContext, 'hasRows' | 'effects' | 'inputs'> {
   readonly table: TableDefinition
   readonly after: TableDefinition
   readonly isCascade?: boolean
-  /** Runs the statement again as a transaction, for what a pending change cannot do. */
-  readonly inTransaction?: () => Pauses<StatementResult>
+  /** Runs the statement again in a transaction, for what a pending change cannot do. */
+  readonly rerun?: SchemaStep
 }
 
 /** Replaces the definition. `resultOfVersion` gets the new version once the whole change is in force. */
 export function* replaceTable(
   call: StatementCall,
-  { table, after: planned, hasRows, effects, inputs, isCascade = false, inTransaction }: TableChange,
+  { table, after: planned, hasRows, effects, inputs, isCascade = false, rerun }: TableChange,
   resultOfVersion: (version: number) => StatementResult,
 ): Pauses<StatementResult> {
   const { host } = call
@@ -85,8 +86,8 @@ export function* replaceTable(
     change.objects.length > 0 ||
     change.tables.length > 1
   ) {
-    if (inTransaction !== undefined && host.group.state.engineLevel >= TRANSACTIONS_LEVEL)
-      return yield* inTransaction()
+    if (rerun !== undefined && host.group.state.engineLevel >= TRANSACTIONS_LEVEL)
+      return yield* inSchemaTransaction(call, rerun)
     throw refusal('UPGRADING')
   }
   if (host.group.state.engineLevel < ATOMIC_SCHEMA_LEVEL)

@@ -24,7 +24,7 @@ import { temporaryName } from '../../sql/parser/temporary.ts'
 import { markedAuthor } from '../../sql/printer/author-marks.ts'
 import { type Definitions, primaryKeyName, type TableDefinition } from '../../sql/schema/definition.ts'
 import type { ViewDefinition } from '../../sql/schema/objects.ts'
-import { creationNamespace, lookUpRelation } from '../../sql/schema/resolver.ts'
+import { creationNamespace, lookUpRelation, type NameResolution } from '../../sql/schema/resolver.ts'
 import type { ObjectReplacement } from '../../sql/schema/schema-change.ts'
 import { isTemporaryNamespace } from '../../sql/schema/temporary.ts'
 import { authorOf } from '../authorize-change.ts'
@@ -87,12 +87,9 @@ function* createAsTemporary(
   return message(text, notice(text))
 }
 
-export function alterView(
-  call: StatementCall,
-  { view: name, ifExists, change }: SyntaxOf<'alter view'>,
-): Pauses<StatementResult> {
-  const find = (definitions: Definitions): unknown => lookUpRelation({ ...call, definitions }, name)
-  if (ifExists && find(call.definitions) === null)
+export const alterView: RunnerOf<'alter view'> = (call, { view: name, ifExists, change }) => {
+  const find = (scope: NameResolution): unknown => lookUpRelation(scope, name)
+  if (ifExists && find(call) === null)
     return confirmSchema(call, find, message(`View ${name.name} does not exist (skipped)`))
   const view = viewNamed(call, name)
   const answer = message(`View ${view.namespace}.${view.name} altered successfully`)
@@ -101,14 +98,12 @@ export function alterView(
 }
 
 export const dropView: RunnerOf<'drop view'> = (call, { views: names, ifExists, isCascade, isRestrict }) => {
-  const existing = (definitions: Definitions): readonly QualifiedName[] =>
-    names.filter((name) => lookUpRelation({ ...call, definitions }, name) !== null)
-  const views = [
-    ...new Set((ifExists ? existing(call.definitions) : names).map((name) => viewNamed(call, name))),
-  ]
+  const existing = (scope: NameResolution): readonly QualifiedName[] =>
+    names.filter((name) => lookUpRelation(scope, name) !== null)
+  const views = [...new Set((ifExists ? existing(call) : names).map((name) => viewNamed(call, name)))]
   if (views.length === 0) {
     const skipped = message(`View ${names.map(({ name }) => name).join(', ')} does not exist (skipped)`)
-    return confirmSchema(call, (definitions) => existing(definitions).length, skipped)
+    return confirmSchema(call, (scope) => existing(scope).length, skipped)
   }
   const objects = views.map(({ oid }) => ({ oid, after: null }))
   const dropped = new Set(views)

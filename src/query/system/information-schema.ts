@@ -21,25 +21,82 @@ import { ROOT_AUTHOR, type ViewDefinition } from '../../sql/schema/objects.ts'
 import type { TypeKind } from '../../sql/types/sql-type.ts'
 import { allows, isService } from '../privileges/holders.ts'
 import { maySee } from '../privileges/object-access.ts'
-import type { SystemRow, SystemScope } from './system-row.ts'
+import type { SystemRow, SystemRows } from './system-row.ts'
 
 export const informationSchemaTables = {
-  schemata,
-  tables,
-  columns,
-  table_constraints: constraints,
-  key_column_usage: keyColumns,
-} as const
+  /** Below `service`, a namespace needs a visible table or a privilege of its own. */
+  *schemata({ definitions, actor }) {
+    for (const [schema_name, found] of readable(definitions, actor)) {
+      const namespace = definitions.namespace(schema_name)
+      const isGranted = (privileges: RolePrivileges): boolean =>
+        namespace !== null && privileges.onSchema(namespace) !== 0
+      const schema_owner = roleName(definitions, namespace?.access?.owner ?? ROOT_AUTHOR)
+      if (found.length > 0 || allows(actor, isService, isGranted))
+        yield { catalog_name: CATALOG, schema_name, schema_owner }
+    }
+  },
 
-/** Precision in bits, as PostgreSQL reports it. */
-const PRECISIONS: Readonly<Partial<Record<TypeKind, number>>> = {
+  *tables({ definitions, actor }) {
+    for (const table of allTables(definitions, actor)) {
+      const table_type =
+        table.kind === 'system' ? 'SYSTEM VIEW' : table.materialized ? 'MATERIALIZED VIEW' : 'BASE TABLE'
+      yield { ...namesOf(table), table_type, is_insertable_into: table_type === 'BASE TABLE' ? 'YES' : 'NO' }
+    }
+    for (const view of allViews(definitions, actor))
+      yield { ...namesOf(view), table_type: 'VIEW', is_insertable_into: 'NO' }
+  },
+
+  *columns({ definitions, actor }) {
+    for (const table of allTables(definitions, actor)) {
+      for (const [at, column] of liveColumns(table).entries())
+        yield {
+          ...namesOf(table),
+          ...columnRow(column, at),
+          column_default: defaultText(column, table, definitions),
+        }
+    }
+    for (const view of allViews(definitions, actor)) {
+      for (const [at, column] of view.columns.entries())
+        yield { ...namesOf(view), ...columnRow({ ...column, isNullable: true, maxLength: 0 }, at) }
+    }
+  },
+
+  *table_constraints({ definitions, actor }) {
+    for (const table of allTables(definitions, actor)) {
+      for (const { name, columns: ids, timing } of uniqueKeysOf(table)) {
+        const constraint_type = ids === table.primaryKey ? 'PRIMARY KEY' : 'UNIQUE'
+        yield { ...constraintOf(table, name), constraint_type, ...timingColumns(timing) }
+      }
+      for (const { name, state } of ownChecks(table))
+        if (state === 'ready' || state === 'not valid')
+          yield { ...constraintOf(table, name), constraint_type: 'CHECK', ...timingColumns() }
+      for (const { name, timing } of foreignKeysOf(table))
+        yield { ...constraintOf(table, name), constraint_type: 'FOREIGN KEY', ...timingColumns(timing) }
+    }
+  },
+
+  *key_column_usage({ definitions, actor }) {
+    for (const table of allTables(definitions, actor)) {
+      for (const key of [...uniqueKeysOf(table), ...foreignKeysOf(table)]) {
+        for (const [position, id] of key.columns.entries()) {
+          const column = table.columns.find((each) => each.id === id)
+          const column_name = column?.name ?? null
+          yield { ...constraintOf(table, key.name), column_name, ordinal_position: position + 1 }
+        }
+      }
+    }
+  },
+} as const satisfies Readonly<Record<string, SystemRows>>
+
+/** The precision of the binary types, in bits. */
+export const BITS: Readonly<Partial<Record<TypeKind, number>>> = {
   smallint: 16,
   int: 32,
   bigint: 64,
-  float: 24,
   real: 24,
   double: 53,
 }
+const PRECISIONS: typeof BITS = { ...BITS, float: 24 }
 const TIMES: readonly TypeKind[] = ['timestamp', 'datetime', 'time']
 const TIME_DIGITS = 6
 
@@ -65,43 +122,6 @@ function* allViews(definitions: Definitions, actor: Actor): Generator<ViewDefini
 
 function namesOf({ namespace, name }: TableDefinition | ViewDefinition): SystemRow {
   return { table_catalog: CATALOG, table_schema: namespace, table_name: name }
-}
-
-/** Below `service`, a namespace needs a visible table or a privilege of its own. */
-function* schemata({ definitions, actor }: SystemScope): Generator<SystemRow> {
-  for (const [schema_name, found] of readable(definitions, actor)) {
-    const namespace = definitions.namespace(schema_name)
-    const isGranted = (privileges: RolePrivileges): boolean =>
-      namespace !== null && privileges.onSchema(namespace) !== 0
-    const schema_owner = roleName(definitions, namespace?.access?.owner ?? ROOT_AUTHOR)
-    if (found.length > 0 || allows(actor, isService, isGranted))
-      yield { catalog_name: CATALOG, schema_name, schema_owner }
-  }
-}
-
-function* tables({ definitions, actor }: SystemScope): Generator<SystemRow> {
-  for (const table of allTables(definitions, actor)) {
-    const table_type =
-      table.kind === 'system' ? 'SYSTEM VIEW' : table.materialized ? 'MATERIALIZED VIEW' : 'BASE TABLE'
-    yield { ...namesOf(table), table_type, is_insertable_into: table_type === 'BASE TABLE' ? 'YES' : 'NO' }
-  }
-  for (const view of allViews(definitions, actor))
-    yield { ...namesOf(view), table_type: 'VIEW', is_insertable_into: 'NO' }
-}
-
-function* columns({ definitions, actor }: SystemScope): Generator<SystemRow> {
-  for (const table of allTables(definitions, actor)) {
-    for (const [at, column] of liveColumns(table).entries())
-      yield {
-        ...namesOf(table),
-        ...columnRow(column, at),
-        column_default: defaultText(column, table, definitions),
-      }
-  }
-  for (const view of allViews(definitions, actor)) {
-    for (const [at, column] of view.columns.entries())
-      yield { ...namesOf(view), ...columnRow({ ...column, isNullable: true, maxLength: 0 }, at) }
-  }
 }
 
 function columnRow(
@@ -147,30 +167,5 @@ export function timingColumns(timing: KeyTiming = 'immediate'): SystemRow {
   return {
     is_deferrable: timing === 'immediate' ? 'NO' : 'YES',
     initially_deferred: timing === 'deferred' ? 'YES' : 'NO',
-  }
-}
-
-function* constraints({ definitions, actor }: SystemScope): Generator<SystemRow> {
-  for (const table of allTables(definitions, actor)) {
-    for (const { name, columns: ids, timing } of uniqueKeysOf(table)) {
-      const constraint_type = ids === table.primaryKey ? 'PRIMARY KEY' : 'UNIQUE'
-      yield { ...constraintOf(table, name), constraint_type, ...timingColumns(timing) }
-    }
-    for (const { name } of ownChecks(table).filter(({ state }) => state === 'ready' || state === 'not valid'))
-      yield { ...constraintOf(table, name), constraint_type: 'CHECK', ...timingColumns() }
-    for (const { name, timing } of foreignKeysOf(table))
-      yield { ...constraintOf(table, name), constraint_type: 'FOREIGN KEY', ...timingColumns(timing) }
-  }
-}
-
-function* keyColumns({ definitions, actor }: SystemScope): Generator<SystemRow> {
-  for (const table of allTables(definitions, actor)) {
-    for (const key of [...uniqueKeysOf(table), ...foreignKeysOf(table)]) {
-      for (const [position, id] of key.columns.entries()) {
-        const column = table.columns.find((each) => each.id === id)
-        const column_name = column?.name ?? null
-        yield { ...constraintOf(table, key.name), column_name, ordinal_position: position + 1 }
-      }
-    }
   }
 }

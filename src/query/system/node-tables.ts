@@ -1,7 +1,8 @@
-/** System tables about the cluster, this node, its settings and the data types, as this node sees them. */
+/** System tables about the cluster, this node, its live queries, its settings and the data types. */
 
 import type { GroupStatus, NodeStatus, PeerStatus } from '../../api/execute.ts'
 import { groupCountFields, groupName, isGroupAvailable } from '../../api/group-summary.ts'
+import type { LiveQueryStatus } from '../../api/live.ts'
 import { machineFields } from '../../api/machine-metrics.ts'
 import { peerSummary } from '../../api/peer-status.ts'
 import {
@@ -13,27 +14,88 @@ import {
 import { limits } from '../../protocol/limits.ts'
 import { META_GROUP } from '../../protocol/shards.ts'
 import { shardFact } from '../shards/shard-facts.ts'
-import type { SystemRow, SystemScope } from './system-row.ts'
+import {
+  type SystemRow,
+  type SystemRows,
+  type SystemScope,
+  timestampOf,
+  timestampOrNull,
+} from './system-row.ts'
 
 export const nodeTables = {
-  cluster,
-  cluster_groups: groups,
-  check_progress: checkProgress,
-  stats,
-  settings,
-  datatypes,
-} as const
+  live,
+  live_queries: live,
 
-function cluster({ host }: SystemScope): readonly SystemRow[] {
-  const status = host.status()
-  // The status has only the groups of this node's replicas.
-  const others = host.shardMap.status()?.shards.filter(({ id }) => host.hosts.get(id) === undefined) ?? []
-  return status.peers.map((peer) => {
-    const counts = groupCountFields(status, peer.member.name)
-    counts.groups_leading += others.filter(({ leader }) => leader === peer.member.name).length
-    return { ...peerRow(status, peer), ...counts }
-  })
-}
+  cluster({ host }) {
+    const status = host.status()
+    // The status has only the groups of this node's replicas.
+    const others = host.shardMap.status()?.shards.filter(({ id }) => host.hosts.get(id) === undefined) ?? []
+    return status.peers.map((peer) => {
+      const counts = groupCountFields(status, peer.member.name)
+      counts.groups_leading += others.filter(({ leader }) => leader === peer.member.name).length
+      return { ...peerRow(status, peer), ...counts }
+    })
+  },
+
+  /** A replica of each Raft group: this node's, if it has one. The meta group has the SHARED tables, hence its type. */
+  cluster_groups({ host, shards }) {
+    const status = host.status()
+    return shards.outcomes(GROUP_ROW).map((outcome, id, all) => ({
+      group_id: groupName(id, all.length),
+      cluster_id: status.clusterId,
+      group_type: id === META_GROUP ? 'shared_data' : 'user_data',
+      ...(outcome.kind === 'answer' ? outcome.answer : UNREACHABLE),
+    }))
+  },
+
+  check_progress({ host }) {
+    return [...host.checks].map(({ object, checkedRows, totalRows, problems }) => ({
+      object,
+      checked_rows: checkedRows(),
+      total_rows: totalRows,
+      problems,
+    }))
+  },
+
+  *stats({ host, definitions, shards }) {
+    const { tables, revision, engineLevel } = host.group.state
+    const all = definitions.namespaces.flatMap(({ name }) => definitions.tablesOf(name))
+    const rows = all.reduce((sum, { id }) => sum + (shards.rowsOf(id) ?? Number.NaN), 0)
+    const status = host.status()
+    const own = {
+      total_namespaces: definitions.namespaces.length,
+      total_tables: all.length,
+      ...(!Number.isNaN(rows) && { total_rows: rows }),
+      temporary_tables: tables.definitions.tableCount - tables.definitions.usage.sqlTables,
+      schema_bytes: tables.definitions.bytes,
+      last_seq: tables.lastSeq,
+      revision,
+      engine_level: engineLevel,
+      nodes: status.peers.length,
+    }
+    for (const [name, value] of Object.entries({ ...own, ...status.counters })) {
+      yield { metric_name: name, metric_value: String(value) }
+    }
+  },
+
+  *settings({ host: { group } }) {
+    for (const [name, description] of Object.entries(LIMITS)) {
+      yield { name, value: String(limits[name as keyof typeof limits]), description, category: 'limits' }
+    }
+    const notices = 'enabled classes of keyspace notifications, as set with CONFIG SET'
+    yield { name: NOTICES, value: group.state.setting(NOTICES) ?? '', description: notices, category: 'keys' }
+    for (const [name, defaultValue] of Object.entries(DEFAULT_LIMITS)) {
+      const value = group.state.setting(name as LimitSetting) ?? String(defaultValue)
+      yield { name, value, description: describeLimit(name), category: 'keys' }
+    }
+  },
+
+  datatypes() {
+    return TYPES.map(([arrow_type, kalam_type, sql_name, description]) => {
+      return { arrow_type, kalam_type, sql_name, description }
+    })
+  },
+} as const satisfies Readonly<Record<string, SystemRows>>
 
 function peerRow(status: NodeStatus, peer: PeerStatus): SystemRow {
   const { member, httpAddress } = peer
@@ -73,17 +135,6 @@ const UNREACHABLE = {
   catalog_version: 0,
 }
 
-/** One replica of each Raft group: this node's, if it has one. The meta group has the SHARED tables, hence its type. */
-function groups({ host, shards }: SystemScope): readonly SystemRow[] {
-  const status = host.status()
-  return shards.outcomes(GROUP_ROW).map((outcome, id, all) => ({
-    group_id: groupName(id, all.length),
-    cluster_id: status.clusterId,
-    group_type: id === META_GROUP ? 'shared_data' : 'user_data',
-    ...(outcome.kind === 'answer' ? outcome.answer : UNREACHABLE),
-  }))
-}
-
 function replicaRow(node: string, group: GroupStatus): SystemRow {
   return {
     node_id: node,
@@ -102,33 +153,32 @@ function replicaRow(node: string, group: GroupStatus): SystemRow {
   }
 }
 
-function checkProgress({ host }: SystemScope): readonly SystemRow[] {
-  return [...host.checks].map(({ object, checkedRows, totalRows, problems }) => ({
-    object,
-    checked_rows: checkedRows(),
-    total_rows: totalRows,
-    problems,
-  }))
+/** The id that KILL LIVE QUERY takes. It is unique in the cluster. */
+export function liveId(node: string, { user, request }: LiveQueryStatus): string {
+  return `${user}-${node}.${request.connection}-${request.id}`
 }
 
-function* stats({ host, definitions, shards }: SystemScope): Generator<SystemRow> {
-  const { tables, revision, engineLevel } = host.group.state
-  const all = definitions.namespaces.flatMap(({ name }) => definitions.tablesOf(name))
-  const rows = all.reduce((sum, { id }) => sum + (shards.rowsOf(id) ?? Number.NaN), 0)
-  const status = host.status()
-  const own = {
-    total_namespaces: definitions.namespaces.length,
-    total_tables: all.length,
-    ...(!Number.isNaN(rows) && { total_rows: rows }),
-    temporary_tables: tables.definitions.tableCount - tables.definitions.usage.sqlTables,
-    schema_bytes: tables.definitions.bytes,
-    last_seq: tables.lastSeq,
-    revision,
-    engine_level: engineLevel,
-    nodes: status.peers.length,
-  }
-  for (const [name, value] of Object.entries({ ...own, ...status.counters })) {
-    yield { metric_name: name, metric_value: String(value) }
+/** Lists this node's live queries. Query texts contain values, so other users' texts show only the table. */
+function* live({ host, actor }: SystemScope): Generator<SystemRow> {
+  const { name: node } = host.status()
+  for (const facts of host.live()) {
+    const { user, request, namespace, table, isCurrent, createdMs, updatedMs, changes } = facts
+    const { from, lastRows, batchRows } = request
+    yield {
+      live_id: liveId(node, facts),
+      connection_id: request.connection,
+      subscription_id: request.id,
+      namespace_id: namespace === '' ? null : namespace,
+      table_name: table === '' ? null : table,
+      user_id: user,
+      query: user === actor.user ? request.sql : `SELECT … FROM ${namespace}.${table}`,
+      options: JSON.stringify({ from, last_rows: lastRows, batch_size: batchRows }),
+      status: isCurrent ? 'active' : 'loading',
+      created_at: timestampOf(host, createdMs),
+      last_update: timestampOrNull(host, updatedMs),
+      changes,
+      node,
+    }
   }
 }
 
@@ -143,18 +193,6 @@ const LIMITS: Readonly<Partial<Record<keyof typeof limits, string>>> = {
   sqlIndexes: 'maximum number of indexes on a table',
   sqlNameLength: 'maximum length of a name, in characters',
   sqlKeyBytes: 'maximum size of an encoded primary key, in bytes',
-}
-
-function* settings({ host: { group } }: SystemScope): Generator<SystemRow> {
-  for (const [name, description] of Object.entries(LIMITS)) {
-    yield { name, value: String(limits[name as keyof typeof limits]), description, category: 'limits' }
-  }
-  const notices = 'enabled classes of keyspace notifications, as set with CONFIG SET'
-  yield { name: NOTICES, value: group.state.setting(NOTICES) ?? '', description: notices, category: 'keys' }
-  for (const [name, defaultValue] of Object.entries(DEFAULT_LIMITS)) {
-    const value = group.state.setting(name as LimitSetting) ?? String(defaultValue)
-    yield { name, value, description: describeLimit(name), category: 'keys' }
-  }
 }
 
 function describeLimit(name: string): string {
@@ -184,9 +222,3 @@ const TYPES: readonly (readonly [string, string, string, string])[] = [
   ['FixedSizeList(Float32)', 'Embedding', 'EMBEDDING(n)', 'vector of n single-precision numbers'],
   ['Utf8', 'File', 'FILE', 'file reference, stored as JSON'],
 ]
-
-function datatypes(): readonly SystemRow[] {
-  return TYPES.map(([arrow_type, kalam_type, sql_name, description]) => {
-    return { arrow_type, kalam_type, sql_name, description }
-  })
-}

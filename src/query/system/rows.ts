@@ -10,7 +10,6 @@ import type { QueryHost } from '../host.ts'
 import type { ShardFacts } from '../shards/shard-facts.ts'
 import { exportTables } from './export-tables.ts'
 import { informationSchemaTables } from './information-schema.ts'
-import { liveTables } from './live-tables.ts'
 import { nodeTables } from './node-tables.ts'
 import { schemaTables } from './schema-tables.ts'
 import type { SystemRow, SystemRows } from './system-row.ts'
@@ -21,7 +20,7 @@ type Stored = 'users' | 'audit_log' | 'topic_offsets'
 const sources: {
   readonly [N in SystemNamespaceName]: Readonly<Record<Exclude<SystemTableName<N>, Stored>, SystemRows>>
 } = {
-  system: { ...schemaTables, ...nodeTables, ...exportTables, ...liveTables },
+  system: { ...schemaTables, ...nodeTables, ...exportTables },
   information_schema: informationSchemaTables,
 }
 

@@ -10,42 +10,93 @@ import { type Definitions, liveColumns, type TableDefinition } from '../../sql/s
 import type { SequenceDefinition, TopicSource, ViewDefinition } from '../../sql/schema/objects.ts'
 import { topicName, topicsOf } from '../../sql/schema/topics.ts'
 import type { QueryHost } from '../host.ts'
-import { type SystemRow, type SystemScope, timestampOf } from './system-row.ts'
+import { type SystemRow, type SystemRows, timestampOf } from './system-row.ts'
 
 export const schemaTables = {
-  namespaces,
-  tables,
-  schemas,
-  columns,
-  topics,
-  definitions: definitionRows,
-} as const
-
-function* namespaces({ host, definitions }: SystemScope): Generator<SystemRow> {
-  for (const { name, createdMs, options } of definitions.namespaces) {
-    yield {
-      namespace_id: name,
-      name,
-      created_at: timestampOf(host, createdMs),
-      options: Object.keys(options).length === 0 ? null : JSON.stringify(options),
-      table_count: definitions.tablesOf(name).length,
+  *namespaces({ host, definitions }) {
+    for (const { name, createdMs, options } of definitions.namespaces) {
+      yield {
+        namespace_id: name,
+        name,
+        created_at: timestampOf(host, createdMs),
+        options: Object.keys(options).length === 0 ? null : JSON.stringify(options),
+        table_count: definitions.tablesOf(name).length,
+      }
     }
-  }
-}
+  },
 
-function* tables({ host, definitions }: SystemScope): Generator<SystemRow> {
-  for (const table of definitions.tables) yield { ...tableRow(host, table), is_latest: true }
-  for (const view of definitions.objects) if (view.kind === 'view') yield viewRow(host, definitions, view)
-}
+  *tables({ host, definitions }) {
+    for (const table of definitions.tables) yield { ...tableRow(host, table), is_latest: true }
+    for (const view of definitions.objects) if (view.kind === 'view') yield viewRow(host, definitions, view)
+  },
+
+  /** One row for each version. */
+  *schemas({ host, definitions }) {
+    for (const { id, version } of definitions.tables) {
+      for (const table of definitions.versionsOf(id)) {
+        const all = columnRows(table, definitions).map(
+          ({ namespace_id, table_name, version: _, ...column }) => column,
+        )
+        yield { ...tableRow(host, table), is_latest: table.version === version, columns: JSON.stringify(all) }
+      }
+    }
+  },
+
+  *columns({ definitions }) {
+    for (const table of definitions.tables) yield* columnRows(table, definitions)
+  },
+
+  *topics({ host, definitions }) {
+    for (const topic of topicsOf(definitions)) {
+      yield {
+        topic_id: topicName(topic),
+        name: topicName(topic),
+        partitions: topic.partitions,
+        retention_seconds: topic.retentionSeconds ?? null,
+        retention_max_bytes: topic.retentionBytes ?? null,
+        routes: JSON.stringify(topic.sources.map((source) => routeOf(definitions, source))),
+        created_at: timestampOf(host, topic.createdMs),
+        updated_at: timestampOf(host, topic.updatedMs),
+      }
+    }
+  },
+
+  /** The SQL that recreates each object. `set_counter` is the statement that restores the counter of a sequence. */
+  *definitions({ host, definitions }) {
+    const ddl = new SchemaDdl(definitions)
+    const counterColumns = (sequence: SequenceDefinition): SystemRow => {
+      const counter = host.group.state.tables.sequences.counterOf(sequence)
+      return {
+        next_value: `${nextValueAt(sequence, counter)}`,
+        set_counter: ddl.setCounter(sequence, counter),
+      }
+    }
+    let ordinal = 0
+    for (const object of ddl.objects()) {
+      const sequence = definitions.objectByOid(object.oid)
+      yield {
+        ordinal: ++ordinal,
+        oid: object.oid,
+        object_type: object.kind,
+        namespace_id: object.namespace,
+        object_name: object.name,
+        dialect: object.dialect,
+        database_name: object.database,
+        statements: JSON.stringify(object.statements),
+        depends_on: JSON.stringify(object.dependsOn),
+        is_classic: object.isClassic,
+        warning: object.warning || null,
+        ...(sequence?.kind === 'sequence' && counterColumns(sequence)),
+      }
+    }
+  },
+} as const satisfies Readonly<Record<string, SystemRows>>
 
 /** A view has no history, so it shows the time of its namespace. */
 function viewRow(host: QueryHost, definitions: Definitions, view: ViewDefinition): SystemRow {
-  const { namespace, name, comment = null } = view
-  const time = timestampOf(host, definitions.namespace(namespace)?.createdMs ?? 0)
+  const time = timestampOf(host, definitions.namespace(view.namespace)?.createdMs ?? 0)
   return {
-    table_id: `${namespace}:${name}`,
-    table_name: name,
-    namespace_id: namespace,
+    ...namesOf(view),
     table_type: 'view',
     created_at: time,
     updated_at: time,
@@ -53,34 +104,21 @@ function viewRow(host: QueryHost, definitions: Definitions, view: ViewDefinition
     version: 1,
     is_latest: true,
     options: JSON.stringify({ DIALECT: view.queryDialect, QUERY: viewText(definitions, view) }),
-    table_comment: comment,
-    comment,
   }
 }
 
-/** One row for each version. */
-function* schemas({ host, definitions }: SystemScope): Generator<SystemRow> {
-  for (const { id, version } of definitions.tables) {
-    for (const table of definitions.versionsOf(id)) {
-      const all = columnRows(table, definitions).map(
-        ({ namespace_id, table_name, version: _, ...column }) => column,
-      )
-      yield { ...tableRow(host, table), is_latest: table.version === version, columns: JSON.stringify(all) }
-    }
-  }
+function namesOf({ namespace, name, comment }: TableDefinition | ViewDefinition): SystemRow {
+  const names = { table_id: `${namespace}:${name}`, table_name: name, namespace_id: namespace }
+  return { ...names, table_comment: comment ?? null, comment: comment ?? null }
 }
 
 function tableRow(host: QueryHost, table: TableDefinition): SystemRow {
-  const { namespace, name, kind, version, options } = table
+  const { kind, version, options } = table
   return {
-    table_id: `${namespace}:${name}`,
-    table_name: name,
-    namespace_id: namespace,
+    ...namesOf(table),
     table_type: kind,
     created_at: timestampOf(host, table.createdMs),
     schema_version: version,
-    table_comment: table.comment ?? null,
-    comment: table.comment ?? null,
     updated_at: timestampOf(host, table.updatedMs),
     access_level: kind === 'shared' ? options.accessLevel : null,
     storage_id: options.storage,
@@ -88,10 +126,6 @@ function tableRow(host: QueryHost, table: TableDefinition): SystemRow {
     version,
     options: optionsText(table),
   }
-}
-
-function* columns({ definitions }: SystemScope): Generator<SystemRow> {
-  for (const table of definitions.tables) yield* columnRows(table, definitions)
 }
 
 function columnRows(table: TableDefinition, definitions: Definitions): SystemRow[] {
@@ -113,48 +147,6 @@ function columnRows(table: TableDefinition, definitions: Definitions): SystemRow
       primary_key_pos: inKey >= 0 ? inKey + 1 : null,
     }
   })
-}
-
-/** The SQL that recreates each object. `set_counter` is the statement that restores the counter of a sequence. */
-function* definitionRows({ host, definitions }: SystemScope): Generator<SystemRow> {
-  const ddl = new SchemaDdl(definitions)
-  const counterColumns = (sequence: SequenceDefinition): SystemRow => {
-    const counter = host.group.state.tables.sequences.counterOf(sequence)
-    return { next_value: `${nextValueAt(sequence, counter)}`, set_counter: ddl.setCounter(sequence, counter) }
-  }
-  let ordinal = 0
-  for (const object of ddl.objects()) {
-    const sequence = definitions.objectByOid(object.oid)
-    yield {
-      ordinal: ++ordinal,
-      oid: object.oid,
-      object_type: object.kind,
-      namespace_id: object.namespace,
-      object_name: object.name,
-      dialect: object.dialect,
-      database_name: object.database,
-      statements: JSON.stringify(object.statements),
-      depends_on: JSON.stringify(object.dependsOn),
-      is_classic: object.isClassic,
-      warning: object.warning || null,
-      ...(sequence?.kind === 'sequence' && counterColumns(sequence)),
-    }
-  }
-}
-
-function* topics({ host, definitions }: SystemScope): Generator<SystemRow> {
-  for (const topic of topicsOf(definitions)) {
-    yield {
-      topic_id: topicName(topic),
-      name: topicName(topic),
-      partitions: topic.partitions,
-      retention_seconds: topic.retentionSeconds ?? null,
-      retention_max_bytes: topic.retentionBytes ?? null,
-      routes: JSON.stringify(topic.sources.map((source) => routeOf(definitions, source))),
-      created_at: timestampOf(host, topic.createdMs),
-      updated_at: timestampOf(host, topic.updatedMs),
-    }
-  }
 }
 
 function routeOf(definitions: Definitions, { table: oid, op, payload, filter }: TopicSource): object {

@@ -22,6 +22,24 @@ const UNKNOWN = oidOfType({ kind: 'unknown' })
 export const DEFAULT_ROUTINE_COST = 100
 export const DEFAULT_ROUTINE_ROWS = 1000
 
+/** What a function has unless its definition says otherwise. */
+export const PLAIN_ROUTINE = {
+  kind: 'routine',
+  dialect: 'postgres',
+  isProcedure: false,
+  returnsSet: false,
+  bodyForm: 'string',
+  volatility: 'volatile',
+  isStrict: false,
+  isSecurityDefiner: false,
+  settings: [],
+  dependsOn: [],
+  isLeakproof: false,
+  parallel: 'unsafe',
+  cost: DEFAULT_ROUTINE_COST,
+  rows: 0,
+} as const
+
 /** It binds neither the defaults nor the body. Throws SqlFailure. */
 export function defineRoutine(
   resolution: NameResolution,
@@ -45,10 +63,9 @@ export function defineRoutine(
   const typeOid = resultTypeOid(resolution, statement, parameters.filter(isOutput))
   const types = [{ typeOid }, ...parameters].flatMap((each) => typeByOid(definitions, each.typeOid) ?? [])
   const routine: RoutineDefinition = {
-    kind: 'routine',
+    ...PLAIN_ROUTINE,
     ...own,
     name: statement.name.name,
-    dialect: 'postgres',
     isProcedure,
     parameters,
     typeOid,
@@ -56,15 +73,9 @@ export function defineRoutine(
     language,
     body,
     bodyForm,
-    volatility: 'volatile',
-    isStrict: false,
-    isSecurityDefiner: false,
     dependsOn: [...new Set(types.map(typeDependency))]
       .filter((oid) => oid !== 0)
       .map((oid) => ({ oid, column: 0 })),
-    isLeakproof: false,
-    parallel: 'unsafe',
-    cost: DEFAULT_ROUTINE_COST,
     rows: returnsSet ? DEFAULT_ROUTINE_ROWS : 0,
   }
   checkPolymorphism(routine)

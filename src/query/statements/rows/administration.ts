@@ -2,9 +2,8 @@
 
 import { alterUser, createUser, dropUser } from '../../accounts/users.ts'
 import { CHECK_COLUMNS, check } from '../../check/database-check.ts'
-import { checkStorage } from '../../export-statements/check-storage.ts'
 import { compact, flush, killJob } from '../../export-statements/flush.ts'
-import { alterStorage, createStorage, dropStorage } from '../../export-statements/storages.ts'
+import { alterStorage, checkStorage, createStorage, dropStorage } from '../../export-statements/storages.ts'
 import { exportUserData, showExport } from '../../export-statements/user-exports.ts'
 import { killLive } from '../../live/statements.ts'
 import { backupDatabase } from '../../maintenance/backup-database.ts'
