@@ -53,11 +53,11 @@ export class TemporaryFiles {
   /** On a slow disk, parallel transfers would fill the thread pool, which the rest of the node needs too. */
   readonly writes = new SerialQueue((run) => run())
   readonly reads = new SerialQueue((run) => run())
-  readonly creations = new SerialQueue((run) => run())
   /** Operators spill before memory runs out, so a query that spills at most this much must not need a disk. */
   fallbackBytes: number = limits.queryBytes
   writtenBytes = 0
   readonly #options: TemporaryFilesOptions
+  readonly #creations = new SerialQueue((run) => run())
   #created = 0
   #open = 0
 
@@ -67,6 +67,15 @@ export class TemporaryFiles {
 
   get metrics(): SpillMetrics {
     return { files: this.#created, heldBytes: this.quota.used, writtenBytes: this.writtenBytes }
+  }
+
+  create(done: Callback<SpillFile>): void {
+    this.#creations.add((finished) =>
+      this.#createUnlinked((...completion) => {
+        finished()
+        done(...completion)
+      }),
+    )
   }
 
   close(file: SpillFile): void {
@@ -81,8 +90,7 @@ export class TemporaryFiles {
     )
   }
 
-  /** Only within `creations`. */
-  create(done: Callback<SpillFile>): void {
+  #createUnlinked(done: Callback<SpillFile>): void {
     const { disk, folder } = this.#options
     const path = `${folder}/${FILE_NAME}`
     disk.open(path, 'create', (error, file) => {
@@ -152,8 +160,7 @@ export class QuerySpillSpace implements SpillSpace {
   }
 
   *#writeToFile(bytes: Buffer): Pauses<SpilledBlock> {
-    const file =
-      this.#file ?? (yield* this.#transfer<SpillFile>(this.#files.creations, (done) => this.#create(done)))
+    const file = this.#file ?? (yield* this.#io<SpillFile>((done) => this.#create(done)))
     const size = extentSize(bytes.length)
     const offset = this.#free?.get(size)?.pop() ?? (yield* this.#grow(size))
     yield* this.#transfer<void>(this.#files.writes, (done) => file.write(offset, [bytes], done))
@@ -193,7 +200,7 @@ export class QuerySpillSpace implements SpillSpace {
       const [error, file] = completion
       if (error === null) this.#file = file
       if (this.#isClosed) this.close()
-      done(...completion)
+      else done(...completion)
     })
   }
 
