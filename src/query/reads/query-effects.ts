@@ -36,11 +36,10 @@ export class EffectfulQuery {
   readonly #locks: AdvisoryCalls | undefined
 
   constructor(deps: ReadDeps, call: StatementCall, plan: QueryPlan, context: StatementContext) {
-    const { host, reads } = deps
     this.#call = call
     this.#context = context
-    const requests = new QueryRequests(reads.paused, call, this.#query)
-    this.#sequences = new QuerySequences(host, call, requests, plan)
+    const requests = new QueryRequests(deps.reads.paused, call, this.#query)
+    this.#sequences = new QuerySequences(call, requests, plan)
     this.#locks = plan.uses.advisoryLocks && advisoryCalls(deps, call, requests)
   }
 

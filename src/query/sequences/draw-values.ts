@@ -29,7 +29,6 @@ import {
 } from '../../sql/write-format/draw-request.ts'
 import { PLAN_AGAIN } from '../../sql/write-format/outcome.ts'
 import type { StatementCall, TransactionCall } from '../call.ts'
-import type { QueryHost } from '../host.ts'
 import type { LockDraws } from '../locks/holder.ts'
 import { wait } from '../runtime/driver.ts'
 import { Restart } from '../runtime/outcome.ts'
@@ -48,7 +47,6 @@ const NO_DRAWS: DrawnValues = { isApplied: true, reserved: new Map() }
 
 /** P6: the sequences that the transaction has created or restarted count here, and the others in the log. */
 export function* drawValues(
-  host: QueryHost,
   call: StatementCall,
   draws: readonly SequenceDraw[],
   key: KvIdempotency | null = null,
@@ -57,9 +55,9 @@ export function* drawValues(
   while (session.returnUnusedValues !== null) yield* wait(session.returnUnusedValues)
   const schema = call.transaction?.schema
   const own = draws.filter(({ oid }) => schema?.countsHere(oid))
-  if (schema === undefined || own.length === 0) return yield* sendDraws(host, call, draws, key)
+  if (schema === undefined || own.length === 0) return yield* sendDraws(call, draws, key)
   const others = draws.filter((draw) => !own.includes(draw))
-  const sent = others.length > 0 ? yield* sendDraws(host, call, others, key) : NO_DRAWS
+  const sent = others.length > 0 ? yield* sendDraws(call, others, key) : NO_DRAWS
   const { isApplied } = sent
   const reserved = new Map(sent.reserved)
   for (const draw of own) {
@@ -76,9 +74,9 @@ export function* drawValues(
  * of its step. The key therefore stands for the step and all its calls so far. A retry with other values gets other
  * keys.
  */
-export function* setCounter(host: QueryHost, call: StatementCall, draw: SequenceDraw): Pauses<DrawnValues> {
-  const { session, transaction } = call
-  if (transaction?.schema.countsHere(draw.oid)) return yield* drawValues(host, call, [draw])
+export function* setCounter(call: StatementCall, draw: SequenceDraw): Pauses<DrawnValues> {
+  const { host, session, transaction } = call
+  if (transaction?.schema.countsHere(draw.oid)) return yield* drawValues(call, [draw])
   const { value, isCalled } = must(draw.replacement, 'counter of setval()')
   session.setvalKey &&= {
     key: createHash('sha256')
@@ -89,7 +87,7 @@ export function* setCounter(host: QueryHost, call: StatementCall, draw: Sequence
   }
   const hasKeys = host.group.state.engineLevel >= KEYED_DRAWS_LEVEL
   try {
-    const drawn = yield* drawValues(host, call, [draw], hasKeys ? session.setvalKey : null)
+    const drawn = yield* drawValues(call, [draw], hasKeys ? session.setvalKey : null)
     if (drawn.isApplied) session.setvalCalls++
     return drawn
   } catch (thrown) {
@@ -99,7 +97,6 @@ export function* setCounter(host: QueryHost, call: StatementCall, draw: Sequence
 }
 
 function* sendDraws(
-  host: QueryHost,
   call: StatementCall,
   draws: readonly SequenceDraw[],
   key: KvIdempotency | null,
@@ -108,7 +105,7 @@ function* sendDraws(
   const args = [encodeDraws(draws), ...(isDrafted ? [Buffer.alloc(0)] : [])]
   const draw = { spec: writePlanCommands.draw, database: 0, args }
   const command = key === null ? draw : onceCommand(key, draw)
-  const result = yield* sendDraw(host.hosts.meta, call, command, sequenceLocks(call, draws))
+  const result = yield* sendDraw(call, command, sequenceLocks(call, draws))
   if (result.reply.equals(PLAN_AGAIN)) {
     // With a snapshot, planning again would use the same outdated definition.
     if (call.transaction?.snapshot == null) throw new Restart('schema')
@@ -175,45 +172,43 @@ export function keepsSequenceLocks({ transaction, session, control }: StatementC
 }
 
 /** An ordinary write would release the locks that the session has, such as an advisory lock of the same query. */
-function hasLocksIn({ group }: QueryHost, { session: { holder } }: StatementCall): boolean {
-  return holder?.isIdle === false && holder.group === group
+function hasLocksInMeta({ host, session: { holder } }: StatementCall): boolean {
+  return holder?.isIdle === false && holder.group === host.group
 }
 
 /**
- * Takes the locks that a query must have before it draws. `host` is that of the meta group. A query that sends rows
- * between its draws cannot start again if a sequence is altered, so it needs them outside a transaction too.
+ * Takes the locks that a query must have before it draws. A query that sends rows between its draws cannot start again
+ * if a sequence is altered, so it needs them outside a transaction too.
  */
 export function* lockSequences(
-  host: QueryHost,
   call: StatementCall,
   draws: readonly SequenceDraw[],
   isStreamed: boolean,
 ): Pauses {
-  const { engineLevel } = host.group.state
+  const { engineLevel } = call.host.group.state
   const isNeeded =
     keepsSequenceLocks(call) ||
     (isStreamed && (call.transaction ?? call.session.transaction) === null) ||
-    (engineLevel < SEQUENCE_LOCKS_LEVEL && hasLocksIn(host, call))
+    (engineLevel < SEQUENCE_LOCKS_LEVEL && hasLocksInMeta(call))
   if (!isNeeded || engineLevel < TRANSACTIONS_LEVEL) return
-  const holder = holderOf(host, call.session)
+  const holder = holderOf(call.host, call.session)
   const missing = sequenceLocks(call, draws).filter((request) => !holder.holds(request))
   yield* lock(holder, call, missing)
 }
 
 function sendDraw(
-  host: QueryHost,
   call: StatementCall,
   command: Command,
   locks: readonly LockRequest[],
 ): Pauses<ExecuteResult> {
-  const { session } = call
+  const { host, session } = call
   const { engineLevel } = host.group.state
   if (locks.length === 0 || engineLevel < TRANSACTIONS_LEVEL)
     return wait((done) => host.group.execute(command, call.options, done))
   if (keepsSequenceLocks(call)) return writeKeepingLocks(holderOf(host, session), call, command)
   // The session's holder is in the shard. No holder of the meta group waits for that, so there can be no deadlock.
   if ((call.transaction?.host ?? host) !== host) return heldWrite(newHolder(host, session), call, command)
-  if (hasLocksIn(host, call)) return writeKeepingLocks(holderOf(host, session), call, command)
+  if (hasLocksInMeta(call)) return writeKeepingLocks(holderOf(host, session), call, command)
   // Replicas of earlier versions would not report a conflict, so the locks come first there.
   const firstLocks = engineLevel < SEQUENCE_LOCKS_LEVEL ? locks : undefined
   // Nothing waits for the last draw of a dropped query, which must not release the locks of later statements.

@@ -30,7 +30,6 @@ import type { Integer } from '../../sql/types/value.ts'
 import { changesCounter } from '../../sql/write-format/draw-request.ts'
 import type { StatementCall } from '../call.ts'
 import { CatalogObjects } from '../catalogs/objects.ts'
-import type { QueryHost } from '../host.ts'
 import { refreshed, withoutGrants } from '../privileges/holders.ts'
 import { authorizeSequenceUse, SEQUENCE_USES } from '../privileges/object-access.ts'
 import { drive } from '../runtime/driver.ts'
@@ -62,7 +61,6 @@ interface Block {
 }
 
 export class QuerySequences implements WaitingSequences {
-  readonly #host: QueryHost
   readonly #call: StatementCall
   readonly #requests: QueryRequests
   readonly #mayRetry: boolean
@@ -73,8 +71,7 @@ export class QuerySequences implements WaitingSequences {
   #draws = 0
   #isFresh = false
 
-  constructor(host: QueryHost, call: StatementCall, requests: QueryRequests, plan: QueryPlan) {
-    this.#host = host.hosts.meta
+  constructor(call: StatementCall, requests: QueryRequests, plan: QueryPlan) {
     this.#call = call
     this.#requests = requests
     this.#mayRetry = !plan.hasEffects
@@ -127,29 +124,28 @@ export class QuerySequences implements WaitingSequences {
 
   /** Sets the counters back to the last values used. If others have drawn since, or this fails, a gap remains. */
   readonly returnUnused = (done: () => void): void => {
-    const { session } = this.#call
+    const { host, session } = this.#call
     if (session.returnUnusedValues === this.returnUnused) session.returnUnusedValues = null
     const draws = [...this.#blocks.values()]
       .filter(({ left, generation }) => left > 0 && generation !== undefined)
       .map((block) => drawOf(block.sequence, returnOf(block)))
     this.#blocks.clear()
     if (draws.length === 0) return done()
-    const host = this.#host
     const leaveGap = (thrown: unknown): void => {
       if (!(thrown instanceof Restart) && thrownError(thrown) === undefined) host.onBug(thrown as Error)
       done()
     }
-    drive(host.scheduler, drawValues(host, this.#call, draws), () => done(), leaveGap)
+    drive(host.scheduler, drawValues(this.#call, draws), () => done(), leaveGap)
   };
 
   /** Authorization sees neither the views that a statement reads nor the names that it computes. */
   *#sequenceOf(oid: number, needed: number): Pauses<SequenceDefinition> {
-    const { definitions, options, control, executor } = this.#call
+    const { host, definitions, options, control, executor } = this.#call
     const isFresh = this.#isFresh || control.statement.outer?.isFresh === true
     const { dialect, database } = this.#call.environment
     // F24: a query without tables has had no read barrier, and a draw does not compare the rules epoch.
     if (this.#call.actor.holders !== undefined && !isFresh) {
-      yield* this.#requests.perform(readBarrier(this.#host.group, options))
+      yield* this.#requests.perform(readBarrier(host.group, options))
       this.#isFresh = true
     }
     const actor = refreshed(this.#call.actor, executor.newestDefinitions)
@@ -166,8 +162,8 @@ export class QuerySequences implements WaitingSequences {
   }
 
   *#draw(sequence: SequenceDefinition, change: DrawChange, mayLeaveGap = false): Pauses<Block> {
-    const [host, call, requests] = [this.#host, this.#call, this.#requests]
-    const { session } = call
+    const [call, requests] = [this.#call, this.#requests]
+    const { host, session } = call
     const draw = drawOf(sequence, change)
     const { oid, count, replacement } = draw
     if (session.isReadOnly && changesCounter(draw) && !isTemporaryObject(sequence))
@@ -175,10 +171,10 @@ export class QuerySequences implements WaitingSequences {
     if (this.#blocks.size === SEQUENCES_MAX && !this.#blocks.has(oid)) yield* requests.send(this.returnUnused)
     // The query keeps its blocks of other sequences through its own requests.
     if (session.returnUnusedValues === this.returnUnused) session.returnUnusedValues = null
-    yield* requests.perform(lockSequences(host, call, [draw], this.#isStreamed))
+    yield* requests.perform(lockSequences(call, [draw], this.#isStreamed))
     const hasGenerations = host.group.state.engineLevel >= SEQUENCE_LOCKS_LEVEL
     const drawn = yield* requests.perform(
-      replacement === null || mayLeaveGap ? drawValues(host, call, [draw]) : setCounter(host, call, draw),
+      replacement === null || mayLeaveGap ? drawValues(call, [draw]) : setCounter(call, draw),
     )
     if (!drawn.isApplied && !mayLeaveGap) throw new StatementFailure(new SqlFailure('SEQUENCE_CONTENDED'))
     const { generation = 0, ...start } = must(drawn.reserved.get(oid), 'counter of a draw').start

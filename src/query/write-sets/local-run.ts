@@ -275,7 +275,7 @@ export class LocalRun<T> {
   *#draw(draws: readonly SequenceDraw[]): Pauses {
     this.#draws = draws
     this.#kept = null
-    this.#reserved = (yield* drawValues(this.options.host, this.options.call, draws)).reserved
+    this.#reserved = (yield* drawValues(this.options.call, draws)).reserved
   }
 
   *#drawWithLocks(draws: readonly SequenceDraw[], requests: readonly LockRequest[]): Pauses {
