@@ -1,15 +1,9 @@
-/** The owners and grants that the catalogs show (F29): the ACL columns, pg_default_acl and table_privileges. */
+/** The owners and grants that the catalogs show (F29): the ACL columns and pg_default_acl. */
 
 import { aclItem } from '../../sql/functions/postgres/acl-items.ts'
 import { roleName } from '../../sql/privileges/role-names.ts'
 import { type Securable, securableOf, securableSchema } from '../../sql/privileges/securable.ts'
-import {
-  type AccessKind,
-  type DefaultPrivileges,
-  type Grant,
-  PRIVILEGES,
-  PUBLIC_ROLE,
-} from '../../sql/schema/access.ts'
+import { type AccessKind, type DefaultPrivileges, type Grant, PUBLIC_ROLE } from '../../sql/schema/access.ts'
 import { canonicalDatabase, databaseOid, PUBLIC_SCHEMA } from '../../sql/schema/namespace-names.ts'
 import { ROOT_AUTHOR, SERVICE_AUTHOR } from '../../sql/schema/objects.ts'
 import { hasPrivilegesOf, sharesDatabase } from '../privileges/holders.ts'
@@ -97,30 +91,4 @@ export function defaultAclRows(objects: CatalogObjects): SystemRow[] {
     // PostgreSQL sorts these lists.
     defaclacl: grants.toSorted((a, b) => a.grantee - b.grantee).map((grant) => aclItem(grant, nameOf)),
   }))
-}
-
-/** The grants on tables and views from or to the reader's roles. role_table_grants leaves out the others to PUBLIC. */
-export function* tablePrivilegeRows(objects: CatalogObjects, withPublic: boolean): Generator<SystemRow> {
-  const { definitions, environment, actor } = objects.reader
-  for (const { member, namespace, name } of objects.relations('r', 'v')) {
-    if (member.kind === 'system') continue
-    const { owner, grants, database } = securableOf(member)
-    const isEnabled = (role: number): boolean =>
-      role !== PUBLIC_ROLE && hasPrivilegesOf(actor, role, database)
-    for (const { grantee, grantor, privileges, options } of grants) {
-      if (!isEnabled(grantee) && !isEnabled(grantor) && !(withPublic && grantee === PUBLIC_ROLE)) continue
-      for (const [at, privilege] of PRIVILEGES.entries())
-        if ((privileges >> at) & 1)
-          yield {
-            grantor: roleName(definitions, grantor),
-            grantee: grantee === PUBLIC_ROLE ? 'PUBLIC' : roleName(definitions, grantee),
-            table_catalog: environment.database,
-            table_schema: objects.schemaName(namespace),
-            table_name: name,
-            privilege_type: privilege.toUpperCase(),
-            is_grantable: grantee === owner || (options >> at) & 1 ? 'YES' : 'NO',
-            with_hierarchy: privilege === 'select' ? 'YES' : 'NO',
-          }
-    }
-  }
 }

@@ -6,7 +6,9 @@ import { NAME_BYTES } from '../../sql/names/name-match.ts'
 import type { ListedRoutine } from '../../sql/printer/routine-text.ts'
 import { triggerAction } from '../../sql/printer/trigger-text.ts'
 import { roleName } from '../../sql/privileges/role-names.ts'
+import { securableOf } from '../../sql/privileges/securable.ts'
 import { columnOf } from '../../sql/rows/layout.ts'
+import { PRIVILEGES, PUBLIC_ROLE } from '../../sql/schema/access.ts'
 import type { INFORMATION_SCHEMA_COLUMNS } from '../../sql/schema/catalog-columns.ts'
 import { isTable, liveColumns, type TableDefinition, triggersOf } from '../../sql/schema/definition.ts'
 import type { EmptyCatalogName } from '../../sql/schema/empty-catalogs.ts'
@@ -21,10 +23,10 @@ import { builtinOf, declaredOid, postgresTypeText } from '../../sql/types/postgr
 import { withoutModifiers } from '../../sql/types/postgres/cast-rules.ts'
 import { missingTypeText } from '../../sql/types/postgres/missing-types.ts'
 import { elementOf, type SqlType, type TypeKind } from '../../sql/types/sql-type.ts'
+import { hasPrivilegesOf } from '../privileges/holders.ts'
 import { mayWrite } from '../privileges/object-access.ts'
 import { BITS, timingColumns } from '../system/information-schema.ts'
 import type { SystemRow } from '../system/system-row.ts'
-import { tablePrivilegeRows } from './access.ts'
 import type { PlacedName } from './lookup.ts'
 import {
   type CatalogColumn,
@@ -462,5 +464,33 @@ function usage(
   return {
     names: [...constraintNames(objects, constraint), named(objects, 'table', table)],
     columns: ids.map((id) => columnOf(table, id).name),
+  }
+}
+
+/** The grants on tables and views from or to the reader's roles. role_table_grants leaves out the others to PUBLIC. */
+function* tablePrivilegeRows(objects: CatalogObjects, withPublic: boolean): Generator<RowParts> {
+  const { definitions, actor } = objects.reader
+  const nameOf = (role: number): string => roleName(definitions, role)
+  for (const { member } of objects.relations('r', 'v')) {
+    if (member.kind === 'system') continue
+    const { owner, grants, database } = securableOf(member)
+    const isEnabled = (role: number): boolean =>
+      role !== PUBLIC_ROLE && hasPrivilegesOf(actor, role, database)
+    for (const { grantee, grantor, privileges, options } of grants) {
+      if (!isEnabled(grantee) && !isEnabled(grantor) && !(withPublic && grantee === PUBLIC_ROLE)) continue
+      const roles = {
+        grantor: nameOf(grantor),
+        grantee: grantee === PUBLIC_ROLE ? 'PUBLIC' : nameOf(grantee),
+      }
+      for (const [at, privilege] of PRIVILEGES.entries()) {
+        if (((privileges >> at) & 1) === 0) continue
+        const is_grantable = yesOrNo(grantee === owner || ((options >> at) & 1) !== 0)
+        const kind = {
+          privilege_type: privilege.toUpperCase(),
+          with_hierarchy: yesOrNo(privilege === 'select'),
+        }
+        yield [named(objects, 'table', member), roles, kind, { is_grantable }]
+      }
+    }
   }
 }

@@ -4,7 +4,7 @@ import type { Actor } from '../../api/actor.ts'
 import { must } from '../../lib/assert.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
 import { keyName, numbered } from '../../sql/ddl/constraints.ts'
-import { DEFAULT_DATABASE } from '../../sql/environment.ts'
+import { DEFAULT_DATABASE, isSameEnvironment } from '../../sql/environment.ts'
 import { columnsOf as columnsUsedBy } from '../../sql/expression/expression.ts'
 import { parseExpressionText } from '../../sql/parser/name-text.ts'
 import type { EstimateSource } from '../../sql/planner/statistics.ts'
@@ -333,9 +333,21 @@ export class CatalogObjects {
   }
 }
 
-/** Equal for actors that see the same in one schema. F2: the grants may be newer than a transaction's schema. */
-export function visibilityKey({ actor }: Pick<CatalogReader, 'actor'>): string {
-  return `${privilegeKey(actor)} ${actor.holders?.[0]?.privileges.definitions.epoch}`
+/** All that the catalogs of a reader depend on. */
+export interface ReaderKey extends Pick<CatalogReader, 'definitions' | 'environment'> {
+  readonly role: string
+}
+
+/** F2: the grants may be newer than a transaction's schema. */
+export function readerKey({ definitions, environment, actor }: CatalogReader): ReaderKey {
+  const role = `${privilegeKey(actor)} ${actor.holders?.[0]?.privileges.definitions.epoch}`
+  return { definitions, environment, role }
+}
+
+export function isSameReader(a: ReaderKey, b: ReaderKey): boolean {
+  return (
+    a.definitions === b.definitions && a.role === b.role && isSameEnvironment(a.environment, b.environment)
+  )
 }
 
 /** F26: the cursors and the activity of a session are not for code whose author could not impersonate its account. */

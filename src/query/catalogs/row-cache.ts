@@ -4,17 +4,16 @@
  * may see less.
  */
 
-import { isSameEnvironment } from '../../sql/environment.ts'
 import { systemRowCount } from '../../sql/planner/catalog-estimator.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { extentOf, type Value } from '../../sql/types/value.ts'
-import { type CatalogReader, visibilityKey } from './objects.ts'
+import { type CatalogReader, isSameReader, type ReaderKey, readerKey } from './objects.ts'
 
 type Values = readonly Value[]
 
-interface Entry extends Pick<CatalogReader, 'definitions' | 'environment'> {
+interface Entry {
   readonly table: TableDefinition
-  readonly role: string
+  readonly key: ReaderKey
   rows: Values[]
   bytes: number
   isComplete: boolean
@@ -80,19 +79,12 @@ export class CatalogCache {
     yield* found
   }
 
-  #entryOf(table: TableDefinition, { definitions, environment, actor }: CatalogReader): Entry {
-    const role = visibilityKey({ actor })
-    const entry = [...this.#entries].findLast(
-      (each) =>
-        each.table === table &&
-        each.definitions === definitions &&
-        each.role === role &&
-        isSameEnvironment(each.environment, environment),
-    ) ?? {
+  #entryOf(table: TableDefinition, reader: CatalogReader): Entry {
+    const key = readerKey(reader)
+    const known = [...this.#entries].findLast((each) => each.table === table && isSameReader(each.key, key))
+    const entry = known ?? {
       table,
-      definitions,
-      environment,
-      role,
+      key,
       rows: [],
       bytes: 0,
       isComplete: false,

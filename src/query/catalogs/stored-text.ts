@@ -3,7 +3,6 @@
 import { storedEnvironment } from '../../sql/binder/gateway-expression.ts'
 import { triggerScope } from '../../sql/binder/trigger-condition.ts'
 import { currentSource } from '../../sql/ddl/source-text.ts'
-import { isSameEnvironment } from '../../sql/environment.ts'
 import { bind } from '../../sql/expression-binder/bind.ts'
 import { inputsOf } from '../../sql/expression-binder/inputs.ts'
 import { tableScope } from '../../sql/expression-binder/scope.ts'
@@ -23,7 +22,13 @@ import { isGateway } from '../../sql/schema/gateway-expressions.ts'
 import { isSameType } from '../../sql/types/compatibility.ts'
 import { BOOLEAN } from '../../sql/types/sql-type.ts'
 import { unlessFailed } from '../runtime/outcome.ts'
-import { type CatalogObjects, type CatalogReader, visibilityKey } from './objects.ts'
+import {
+  type CatalogObjects,
+  type CatalogReader,
+  isSameReader,
+  type ReaderKey,
+  readerKey,
+} from './objects.ts'
 import { isDump } from './portability.ts'
 
 interface PrintedExpression {
@@ -34,16 +39,14 @@ interface PrintedExpression {
 /** Longer texts are not kept. The size of a schema limits their number. */
 const KEPT_LENGTH = 256
 
-/** The plain and pretty texts that were printed for the last reader, and all that they depend on. */
-let printed:
-  | (Pick<CatalogReader, 'definitions' | 'environment'> & {
-      readonly role: string
-      readonly texts: Map<
-        StoredExpression,
-        { readonly table: TableDefinition; readonly forms: PrintedExpression[] }
-      >
-    })
-  | null = null
+/** The plain and the pretty text of an expression. */
+interface KeptTexts {
+  readonly table: TableDefinition
+  readonly forms: PrintedExpression[]
+}
+
+/** The texts that were printed for the last reader. */
+let printed: { readonly key: ReaderKey; readonly texts: Map<StoredExpression, KeptTexts> } | null = null
 
 export function printStored(
   stored: StoredExpression,
@@ -52,34 +55,24 @@ export function printStored(
   style: PrintStyle,
 ): PrintedExpression {
   const { session, definitions } = objects.reader
-  const plain = printCached(stored, table, objects, style)
+  const [forms, form] = [keptForms(stored, table, objects.reader), Number(style.isPretty)]
+  const plain = forms[form] ?? print(stored, table, objects, style)
+  if (plain.text.length <= KEPT_LENGTH) forms[form] = plain
   return isDump(session) ? { ...plain, text: withAuthorMark(plain.text, stored, definitions) } : plain
 }
 
 /** Tools ask for all defaults of a schema in several queries, and printing one parses and binds it. */
-function printCached(
+function keptForms(
   stored: StoredExpression,
   table: TableDefinition,
-  objects: CatalogObjects,
-  style: PrintStyle,
-): PrintedExpression {
-  const { definitions, environment, actor } = objects.reader
-  if (
-    printed?.definitions !== definitions ||
-    printed.role !== visibilityKey({ actor }) ||
-    !isSameEnvironment(printed.environment, environment)
-  )
-    printed = { definitions, environment, role: visibilityKey({ actor }), texts: new Map() }
+  reader: CatalogReader,
+): PrintedExpression[] {
+  const key = readerKey(reader)
+  if (printed === null || !isSameReader(printed.key, key)) printed = { key, texts: new Map() }
   const known = printed.texts.get(stored)
-  const forms = known?.table === table ? known.forms : []
-  const form = Number(style.isPretty)
-  if (forms[form] !== undefined) return forms[form]
-  const result = print(stored, table, objects, style)
-  if (result.text.length <= KEPT_LENGTH) {
-    forms[form] = result
-    printed.texts.set(stored, { table, forms })
-  }
-  return result
+  const kept = known?.table === table ? known : { table, forms: [] }
+  printed.texts.set(stored, kept)
+  return kept.forms
 }
 
 function print(

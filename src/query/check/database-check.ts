@@ -136,20 +136,16 @@ export function tableCheckCall(
   return {
     name: 'check table',
     *run(host, { id, oid, actor, node }, caller) {
-      const { sharding } = host.group.state
       let checked = null as TableCheck | null
       const rows = (): number => checked?.rows ?? 0
       caller.trackProgress?.(rows)
       try {
         yield* reads.of(host).pinned({ ...caller, actor }, null, (state, ready) => {
-          const { tables, stampMs, engineLevel: clusterVersion } = host.group.state
+          const { definitions } = host.group.state.tables
           // A rewrite changes the id, but tables have an OID only from cluster version 12 on.
-          const table =
-            oid === undefined ? tables.definitions.tableById(id) : tables.definitions.tableByOid(oid)
+          const table = oid === undefined ? definitions.tableById(id) : definitions.tableByOid(oid)
           const context = new GatewayContext(host, actor.user)
-          checked =
-            table &&
-            new TableCheck(table, { state, ready, tables, stampMs, sharding, clusterVersion }, context)
+          checked = table && new TableCheck(table, host.group, state, ready, context)
           return checked ?? FINISHED
         })
       } catch (thrown) {

@@ -5,8 +5,8 @@
  * validated is checked, and nothing of a pending change (Q18).
  */
 
+import type { Group } from '../../api/group.ts'
 import { accountKey, accountOf, decodeAccount, ownerOf } from '../../engine/accounts/account.ts'
-import type { TablesView } from '../../engine/tables/tables.ts'
 import { passesCheck } from '../../engine/write-plans/constraints.ts'
 import { splitEntry } from '../../engine/write-plans/deferrable-keys.ts'
 import { entriesOf, type IndexEntry } from '../../engine/write-plans/index-entries.ts'
@@ -70,16 +70,6 @@ interface Tally {
   rows: number
 }
 
-export interface CheckedSnapshot {
-  readonly state: ReadableState
-  readonly ready: () => void
-  /** They match `state` only until the constructor returns. */
-  readonly tables: TablesView
-  readonly stampMs: number
-  readonly clusterVersion: number
-  readonly sharding: GroupIdentity
-}
-
 export class TableCheck implements QueryExecution {
   /** The rows that the current scan has passed. */
   rows = 0
@@ -107,11 +97,15 @@ export class TableCheck implements QueryExecution {
   #isSecondScan = false
   #lastPrefix: ByteString | null = null
 
+  /** The applied state of `group` matches `state` only until the constructor returns. */
   constructor(
     definition: TableDefinition,
-    { state, ready, tables, stampMs, sharding, clusterVersion }: CheckedSnapshot,
+    group: Group,
+    state: ReadableState,
+    ready: () => void,
     context: GatewayContext,
   ) {
+    const { tables, stampMs, sharding, engineLevel: clusterVersion } = group.state
     const { indexes, checks } = definition
     const table = {
       ...withoutPending(definition),

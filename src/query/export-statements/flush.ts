@@ -1,6 +1,5 @@
 /** FLUSH, STORAGE FLUSH and STORAGE COMPACT, which start export jobs, and KILL JOB. */
 
-import type { StatementResult } from '../../api/sql.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { isInShards } from '../../engine/shards/task-scheduling.ts'
 import { groupOfJob, isUnfinished, jobId, jobNumber } from '../../engine/tables/maintenance/definitions.ts'
@@ -24,31 +23,33 @@ import { execute, readBarrier } from '../waits.ts'
 
 type FlushSyntax = SyntaxOf<'flush' | 'compact'>
 
-export const flush: RunnerOf<'flush'> = function* (call, statement) {
-  const { ids, scope } = yield* beginJobs(call, statement)
-  if (ids.length === 0) return message(`Storage flush skipped: no pending writes${scope}`)
-  return jobsStarted(statement.isOld ? 'Flush' : 'Storage flush', statement, scope, ids)
-}
-
-export const compact: RunnerOf<'compact'> = function* (call, statement) {
-  const { ids, skipped, scope } = yield* beginJobs(call, statement)
-  if (ids.length === 0 && skipped.length > 0) throw new SqlFailure('FLUSHES_WAITING', skipped, statement.at)
-  const note = skipped.length === 0 ? '' : ` (skipped while flushes are queued: ${skipped.join(', ')})`
-  return jobsStarted('Storage compaction', statement, scope + note, ids)
-}
-
-interface BegunJobs {
-  readonly ids: readonly string[]
-  /** The names of the tables that got no job. */
-  readonly skipped: readonly string[]
-  /** What the statement has named, as a part of its message. */
-  readonly scope: string
-}
-
-function* beginJobs(call: StatementCall, statement: FlushSyntax): Pauses<BegunJobs> {
-  const { host } = call
-  const { kind, table, namespace } = statement
+export const flushOrCompact: RunnerOf<'flush' | 'compact'> = function* (call, statement) {
+  const { kind, table, namespace, at } = statement
   const tables = tablesOf(call, statement)
+  const numbers = yield* beginJobs(call, kind, tables)
+  const { maintenance } = call.host.group.state.tables
+  // A flush may be left to a compaction that is already queued.
+  const ids = numbers
+    .filter((number) => number !== 0)
+    .map((number) => jobId(maintenance.job(number) ?? { kind, number }))
+  const names = tables.map((each) => `${each.namespace}.${each.name}`)
+  const skipped = kind === 'compact' ? names.filter((_, index) => numbers[index] === 0) : []
+  const scope = table === null ? namespace && ` in namespace '${namespace}'` : ` for table '${names[0]}'`
+  if (ids.length === 0 && kind === 'flush') return message(`Storage flush skipped: no pending writes${scope}`)
+  if (ids.length === 0 && skipped.length > 0) throw new SqlFailure('FLUSHES_WAITING', skipped, at)
+  const what = kind === 'compact' ? 'Storage compaction' : statement.isOld ? 'Flush' : 'Storage flush'
+  const note = skipped.length === 0 ? '' : ` (skipped while flushes are queued: ${skipped.join(', ')})`
+  if (table !== null) return started(`${what} started${scope}${note}. Job ID: ${ids[0]}`)
+  return started(`${what} started for ${ids.length} table(s)${scope}${note}. Job IDs: [${ids.join(', ')}]`)
+}
+
+/** Returns the number of each table's job, or 0 if it has got none. */
+function* beginJobs(
+  call: StatementCall,
+  kind: FlushSyntax['kind'],
+  tables: readonly TableDefinition[],
+): Pauses<readonly number[]> {
+  const { host } = call
   const { group } = host
   let tableIds = tables.map(({ id }) => id)
   if (kind === 'flush' && tables.some((each) => isInShards(group.state.sharding, each))) {
@@ -62,17 +63,9 @@ function* beginJobs(call: StatementCall, statement: FlushSyntax): Pauses<BegunJo
   const spec = kind === 'flush' ? internalCommands.beginFlushes : internalCommands.beginCompactions
   const command = { spec, database: 0, args: flushCommand(tableIds).args }
   const numbers = numbersOf(yield* execute(group, command, call.options))
-  const { definitions, maintenance } = group.state.tables
-  if (tables.some(({ id }) => definitions.tableById(id) === null)) throw new Restart('schema')
-  const names = tables.map((each) => `${each.namespace}.${each.name}`)
-  return {
-    // A flush may be left to a compaction that is already queued.
-    ids: numbers.flatMap((number) =>
-      number === 0 ? [] : jobId(maintenance.job(number) ?? { kind, number }),
-    ),
-    skipped: names.filter((_, at) => numbers[at] === 0),
-    scope: table === null ? namespace && ` in namespace '${namespace}'` : ` for table '${names[0]}'`,
-  }
+  if (tables.some(({ id }) => group.state.tables.definitions.tableById(id) === null))
+    throw new Restart('schema')
+  return numbers
 }
 
 export const UNEXPORTED_TABLES: ShardCall<number[], number[]> = {
@@ -87,16 +80,6 @@ function unexported({ group }: QueryHost, ids: readonly number[]): number[] {
     (id) =>
       tables.maintenance.flushOf(id) !== null || tables.maintenance.unwritten(id, tables.changesOf(id)) !== 0,
   )
-}
-
-function jobsStarted(
-  what: string,
-  { table }: FlushSyntax,
-  scope: string,
-  ids: readonly string[],
-): StatementResult {
-  if (table !== null) return started(`${what} started${scope}. Job ID: ${ids[0]}`)
-  return started(`${what} started for ${ids.length} table(s)${scope}. Job IDs: [${ids.join(', ')}]`)
 }
 
 /** The named table, or all tables of one namespace or of all namespaces. */

@@ -29,7 +29,7 @@ import type { QueryHost } from '../host.ts'
 import { wait } from '../runtime/driver.ts'
 import { message, refusal } from '../runtime/outcome.ts'
 import { confirmSchema, submit } from '../schema/change-schema.ts'
-import { answerRows, columnsOf } from '../system/small-answer.ts'
+import { answerOf, columnsOf } from '../system/small-answer.ts'
 
 const NAME = /^[A-Za-z0-9_-]{1,64}$/
 const TEXT_MAX = 1_000
@@ -131,7 +131,7 @@ export const checkStorage: RunnerOf<'check storage'> = function* (call, { storag
   const used = space === null ? null : space.totalBytes - space.freeBytes
   const testedAt = Math.floor(clock.wallMs()) * 1_000
   const row = [storage.name, status, ...all, latencyMs, total, used, error?.message ?? null, testedAt]
-  return answerRows(call, CHECK_COLUMNS, [row])
+  return answerOf(call, CHECK_COLUMNS, [row])
 }
 
 function change(call: StatementCall, change: StorageChange): Pauses {

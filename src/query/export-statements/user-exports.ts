@@ -9,7 +9,7 @@ import { integerOf } from '../../protocol/reply-elements.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { RunnerOf } from '../call.ts'
 import { refusal, started } from '../runtime/outcome.ts'
-import { answerRows, columnsOf } from '../system/small-answer.ts'
+import { answerOf, columnsOf } from '../system/small-answer.ts'
 import { timestampOf } from '../system/system-row.ts'
 import { execute, readBarrier } from '../waits.ts'
 
@@ -43,5 +43,5 @@ export const showExport: RunnerOf<'show export'> = function* (call) {
     const url = job.archive === null ? '' : `/v1/exports/${encodeURIComponent(user)}/${jobId(job)}`
     return [jobId(job), job.state, timestampOf(call.host, job.createdMs), job.message, url]
   })
-  return answerRows(call, EXPORT_COLUMNS, rows)
+  return answerOf(call, EXPORT_COLUMNS, rows)
 }

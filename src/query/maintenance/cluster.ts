@@ -19,7 +19,7 @@ import { inParallel, wait } from '../runtime/driver.ts'
 import { refusal } from '../runtime/outcome.ts'
 import { reportOf } from '../runtime/reports.ts'
 import { type ShardCall, type ShardCaller, tryShard } from '../shards/shard-call.ts'
-import { answerRows, columnsOf } from '../system/small-answer.ts'
+import { answerOf, columnsOf } from '../system/small-answer.ts'
 
 const COLUMNS = columnsOf({
   action: 'text',
@@ -48,7 +48,7 @@ const NOTHING_TO_CLEAR = [false, 0, 0, 0, 0, 0]
 /** `error` is null if the action took effect. */
 type ActionAnswer = readonly [error: string | null, snapshotIndex?: number]
 
-export function clusterColumns({ name }: ClusterAction): readonly ResultColumn[] {
+export function clusterColumns({ name }: ClusterAction): ResultColumn[] {
   return name === 'clear' ? CLEAR_COLUMNS : COLUMNS
 }
 
@@ -66,7 +66,7 @@ export const cluster: RunnerOf<'cluster'> = function* (call, { action }) {
     return action.name === 'clear' ? [...row, ...NOTHING_TO_CLEAR] : row
   }
   const rows = yield* inParallel(Array.from({ length: count }, (_, id) => rowOf(id)))
-  return answerRows(call, clusterColumns(action), rows)
+  return answerOf(call, clusterColumns(action), rows)
 }
 
 /** A group that cannot be reached fails only its own row. */

@@ -1,7 +1,6 @@
 /** Authorization of a planned schema change (F25), which shows what its statement's names do not. */
 
 import type { Actor } from '../../api/actor.ts'
-import { isAtLeast } from '../../engine/accounts/account.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { columnsOf } from '../../sql/expression/expression.ts'
 import { sequencesIn } from '../../sql/expression-binder/bind-sequence-call.ts'
@@ -17,7 +16,7 @@ import { gatewayExpressionsOf, routinesUsedBy } from '../../sql/schema/gateway-e
 import { ROOT_AUTHOR, type RoutineDefinition, SERVICE_AUTHOR } from '../../sql/schema/objects.ts'
 import { routineOf } from '../../sql/schema/routines.ts'
 import type { SchemaChange } from '../../sql/schema/schema-change.ts'
-import { isService, withoutGrants } from './holders.ts'
+import { isAdministrator, isService, withoutGrants } from './holders.ts'
 import { authorizeAccess, mayDrawFrom, mayExecute, mayWrite } from './object-access.ts'
 import { authorizeTemporaryRename } from './temporary-access.ts'
 
@@ -30,7 +29,7 @@ export function authorizeChangeByRole(
   at: number,
 ): void {
   const { role } = actor
-  if (isAtLeast(role, 'dba')) return
+  if (isAdministrator(role)) return
   // CASCADE drops the sources whose filters use a column.
   if (objects.some(({ after }) => after?.kind === 'topic'))
     throw new SqlFailure('ADMIN_ONLY', ['ALTER TOPIC'], at)

@@ -17,9 +17,8 @@ import type { Value } from '../../sql/types/value.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
 import { ROW_COUNTS, ShardFacts } from '../shards/shard-facts.ts'
 import { EXPORT_STATES } from '../system/export-tables.ts'
-import { FACT_OF_TABLE } from '../system/needed-facts.ts'
-import { systemRows } from '../system/rows.ts'
-import { answerOf, answerRows, type ColumnSpec, resultColumn } from '../system/small-answer.ts'
+import { FACT_OF_TABLE, systemRows } from '../system/rows.ts'
+import { answerOf, type ColumnSpec, resultColumn } from '../system/small-answer.ts'
 import { readBarrier } from '../waits.ts'
 import { settingValue } from './session-settings.ts'
 
@@ -97,11 +96,7 @@ export const show: RunnerOf<'show'> = function* (call, { what, table: name, name
     const aliased = rows.find((row) => row[position] === DEFAULT_NAMESPACE)
     if (aliased) rows.push(aliased.map((value) => (value === DEFAULT_NAMESPACE ? PUBLIC_SCHEMA : value)))
   }
-  return answerRows(
-    call,
-    columns,
-    wanted === null ? rows : rows.filter((row) => row[position] === wanted.name),
-  )
+  return answerOf(call, columns, wanted === null ? rows : rows.filter((row) => row[position] === wanted.name))
 }
 
 function showTable(

@@ -8,7 +8,7 @@ import type { SqlReads } from '../scans/reads.ts'
 import { IS_TABLE_LOCKED } from '../schema/sharded-rows.ts'
 import { type ShardCall, serveShardCall } from '../shards/shard-call.ts'
 import { LOCK_WAITS } from '../system/lock-facts.ts'
-import { FACT_OF_TABLE } from '../system/needed-facts.ts'
+import { FACT_OF_TABLE } from '../system/rows.ts'
 
 export function serveShardCalls(host: QueryHost, reads: SqlReads): void {
   const calls: ShardCall<unknown, unknown>[] = [

@@ -1,16 +1,19 @@
-/** System table dispatch: maps each system table to the function that produces its rows. */
+/** System table dispatch: the function that produces each table's rows, and the facts that it needs of other shards. */
 
 import type { Actor } from '../../api/actor.ts'
+import { isAtLeast } from '../../engine/accounts/account.ts'
 import { must } from '../../lib/assert.ts'
+import type { StatementUses } from '../../sql/binder/uses.ts'
 import { permanentSchema } from '../../sql/ddl/permanent-schema.ts'
 import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
 import type { SystemNamespaceName, SystemTableName } from '../../sql/schema/system-tables.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
 import type { QueryHost } from '../host.ts'
-import type { ShardFacts } from '../shards/shard-facts.ts'
-import { exportTables } from './export-tables.ts'
+import { ROW_COUNTS, type ShardFact, type ShardFacts } from '../shards/shard-facts.ts'
+import { EXPORT_STATES, exportTables, GROUP_JOBS } from './export-tables.ts'
 import { informationSchemaTables } from './information-schema.ts'
-import { nodeTables } from './node-tables.ts'
+import { HELD_LOCKS, LOCK_WAITS } from './lock-facts.ts'
+import { GROUP_ROW, nodeTables } from './node-tables.ts'
 import { schemaTables } from './schema-tables.ts'
 import type { SystemRow, SystemRows } from './system-row.ts'
 
@@ -41,4 +44,28 @@ export function* systemRows(
 
 export function tupleOf({ columns }: TableDefinition, row: SystemRow): Tuple {
   return { at: (column) => row[columns[column - 1]?.name ?? ''] ?? null }
+}
+
+export const FACT_OF_TABLE: ReadonlyMap<string, ShardFact<unknown>> = new Map<string, ShardFact<unknown>>([
+  ['jobs', GROUP_JOBS],
+  ['job_nodes', GROUP_JOBS],
+  ['manifest', EXPORT_STATES],
+  ['cluster_groups', GROUP_ROW],
+  ['stats', ROW_COUNTS],
+  ['pg_stat_all_tables', ROW_COUNTS],
+  ['pg_stat_user_tables', ROW_COUNTS],
+  ['pg_locks', HELD_LOCKS],
+])
+
+export function factsOfQuery(
+  { relations, backends, rowCounts }: StatementUses,
+  { role }: Actor,
+): ShardFact<unknown>[] {
+  const facts: ShardFact<unknown>[] = backends ? [LOCK_WAITS] : []
+  if (rowCounts && isAtLeast(role, 'dba')) facts.push(ROW_COUNTS)
+  for (const { relation } of relations) {
+    const fact = relation.kind === 'system' ? FACT_OF_TABLE.get(relation.name) : undefined
+    if (fact !== undefined && !facts.includes(fact)) facts.push(fact)
+  }
+  return facts
 }

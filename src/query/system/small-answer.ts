@@ -8,14 +8,6 @@ import type { StatementCall } from '../call.ts'
 /** Column names and types, in order. A '?' after the type makes the column nullable. */
 export type ColumnSpec = Readonly<Record<string, SqlType['kind'] | `${SqlType['kind']}?`>>
 
-export function answerOf(
-  call: StatementCall,
-  columns: ColumnSpec,
-  rows: Iterable<readonly Value[]>,
-): StatementResult {
-  return answerRows(call, columnsOf(columns), rows)
-}
-
 export function columnsOf(columns: ColumnSpec): ResultColumn[] {
   return Object.entries(columns).map(([name, type]) => {
     const kind = type.replace('?', '') as 'text'
@@ -27,11 +19,12 @@ export function resultColumn(name: string, type: SqlType, isRequired: boolean): 
   return { name, type, isKey: false, isRequired, isUnique: false }
 }
 
-export function answerRows(
+export function answerOf(
   call: StatementCall,
-  columns: readonly ResultColumn[],
+  given: ColumnSpec | ResultColumn[],
   rows: Iterable<readonly Value[]>,
 ): StatementResult {
+  const columns = Array.isArray(given) ? given : columnsOf(given)
   const sink = call.rows(columns)
   let count = 0
   for (const row of rows) {

@@ -15,16 +15,14 @@ import {
   type TopicDefinition,
   type TopicSource,
 } from '../../sql/schema/objects.ts'
-import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { creationNamespace, searchedName } from '../../sql/schema/resolver.ts'
 import { schemaLimit } from '../../sql/schema/schema-change.ts'
 import { findTopic, lookUpTopic, routesOf, topicName } from '../../sql/schema/topics.ts'
 import { type RunnerOf, type StatementCall, tableOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { refusal } from '../runtime/outcome.ts'
-import { ddlContext } from '../schema/change-schema.ts'
+import { ddlContext, requireIdle } from '../schema/change-schema.ts'
 import { changeObjects, confirmUnchanged } from '../schema/objects.ts'
-import { waitForTable } from '../write-sets/table-wait.ts'
 
 type Retention = Pick<TopicDefinition, 'retentionSeconds' | 'retentionBytes'>
 
@@ -113,7 +111,7 @@ export const dropTopic: RunnerOf<'drop topic'> = (call, { name, ifExists }) => {
   return changeObjects(call, { objects }, `Dropped topic '${topicName(topic)}'`)
 }
 
-function addSource(
+function* addSource(
   call: StatementCall,
   topic: TopicDefinition,
   change: Extract<TopicChange, { readonly kind: 'add source' }>,
@@ -123,7 +121,7 @@ function addSource(
   if (table.partitioning !== undefined)
     throw notSupported('a partitioned table as the source of a topic', 'add each partition')
   // A pending change may drop or retype a column of the filter.
-  if (isBeingChanged(table)) return waitForTable(call, table)
+  yield* requireIdle(call, [table])
   const ddl = ddlContext(call, table)
   const source: TopicSource = {
     table: table.oid ?? 0,
@@ -135,7 +133,7 @@ function addSource(
   const known = topic.sources.find((each) => each.table === table.oid && each.op === op)
   if (known !== undefined) {
     if (!isSameSource(topic, known, source)) throw new SqlFailure('TOPIC_SOURCE_DIFFERS', [name, text])
-    return confirmUnchanged(call, `Route for ${text} already exists in topic '${name}'`)
+    return yield* confirmUnchanged(call, `Route for ${text} already exists in topic '${name}'`)
   }
   // The commit would publish the earlier changes too, and cannot publish staged rows at all (P23).
   if (call.transaction?.state.writeSet.has(table.id)) {
@@ -147,7 +145,7 @@ function addSource(
   )
     throw schemaLimit('topics for one operation on a table', 'tableTopics')
   const after = { ...topic, sources: [...topic.sources, source] }
-  return replaceTopic(call, after, `Added source ${text} to topic '${name}'`)
+  return yield* replaceTopic(call, after, `Added source ${text} to topic '${name}'`)
 }
 
 /** As in KalamDB, `classic` looks for an unqualified table in the namespace of the topic. */

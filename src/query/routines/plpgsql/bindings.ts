@@ -6,7 +6,6 @@
 import { isSameEnvironment } from '../../../sql/environment.ts'
 import type { EvalFrame, Evaluate } from '../../../sql/expression/expression.ts'
 import type { EmbeddedSql, PlType } from '../../../sql/plpgsql/syntax.ts'
-import type { Definitions } from '../../../sql/schema/definition.ts'
 import { visibleVersion } from '../../../sql/schema/temporary.ts'
 import type { SqlType } from '../../../sql/types/sql-type.ts'
 import type { StatementCall } from '../../call.ts'
@@ -25,26 +24,17 @@ export type BindingScope = Pick<StatementCall, 'definitions' | 'environment' | '
 let cache = new WeakMap<object, Bindings[]>()
 let cachedBytes = 0
 
-export class Bindings {
-  readonly definitions: Definitions
-  readonly environment: BindingScope['environment']
-  readonly actor: BindingScope['actor']
+export interface Bindings extends BindingScope {
   /** An expression has a closure for each combination of types that its variables have had. */
-  readonly closures = new WeakMap<EmbeddedSql, Closure[]>()
-  readonly types = new WeakMap<PlType, SqlType>()
+  readonly closures: WeakMap<EmbeddedSql, Closure[]>
+  readonly types: WeakMap<PlType, SqlType>
   /** By source type, and then by target type. */
-  readonly casts = new WeakMap<SqlType, WeakMap<SqlType, Evaluate>>()
+  readonly casts: WeakMap<SqlType, WeakMap<SqlType, Evaluate>>
+}
 
-  constructor({ definitions, environment, actor }: BindingScope) {
-    this.definitions = definitions
-    this.environment = environment
-    this.actor = actor
-  }
-
-  /** Counts an entry that is being added. */
-  count(bytes = 0): void {
-    cachedBytes += ENTRY_BYTES + bytes
-  }
+/** Counts an entry that is being added. */
+export function countBinding(bytes = 0): void {
+  cachedBytes += ENTRY_BYTES + bytes
 }
 
 export function bindingsOf(scope: BindingScope): Bindings {
@@ -60,8 +50,11 @@ export function bindingsOf(scope: BindingScope): Bindings {
       isSameEnvironment(known.environment, scope.environment)
     )
       return known
-  const bindings = new Bindings(scope)
-  bindings.count()
+  // The scope may be a whole call, which must not stay in memory.
+  const { definitions, environment, actor } = scope
+  const caches = { closures: new WeakMap(), types: new WeakMap(), casts: new WeakMap() }
+  const bindings = { definitions, environment, actor, ...caches }
+  countBinding()
   cache.set(version, [bindings, ...variants.slice(0, VARIANTS_MAX - 1)])
   return bindings
 }

@@ -23,7 +23,7 @@ import { postgresText } from '../../../sql/types/postgres/text-form.ts'
 import { canGrow, growthOf } from '../../../sql/types/postgres/text-growth.ts'
 import { hasDomain, RECORD_JSON, type RowType, type SqlType, UNKNOWN } from '../../../sql/types/sql-type.ts'
 import { lengthOf, type Value } from '../../../sql/types/value.ts'
-import type { Bindings, Surroundings } from './bindings.ts'
+import { type Bindings, countBinding, type Surroundings } from './bindings.ts'
 
 /** Thrown before the check of a domain calls a routine, which can pause. Other conversions thus need no generator. */
 const MUST_WAIT = Symbol('must wait')
@@ -127,7 +127,7 @@ export class Conversions {
     if (!isToJson && from.kind !== 'unknown' && !canCast(from, to, 'assignment')) return null
     const operand: Expression = { kind: 'column', type: from, column: 0 }
     cast = compile(isToJson ? jsonOf(operand, bindings) : coerce(operand, to, 'assignment', -1, bindings))
-    bindings.count()
+    countBinding()
     bindings.casts.set(from, casts.set(to, cast))
     return cast
   }

@@ -11,7 +11,7 @@ import { builtinNamed, missingType } from '../../../sql/types/postgres/type-name
 import type { RowType, SqlType } from '../../../sql/types/sql-type.ts'
 import type { TypeSyntax } from '../../../sql/types/type-syntax.ts'
 import { mayUseType } from '../../privileges/object-access.ts'
-import { type BindingScope, type Bindings, bindingsOf } from './bindings.ts'
+import { type BindingScope, type Bindings, bindingsOf, countBinding } from './bindings.ts'
 
 type SchemaType = Extract<PlType, { kind: 'named' | 'relation' }>
 
@@ -23,7 +23,7 @@ export function resolveDeclaredType(type: SchemaType, bindings: Bindings): SqlTy
     type.kind === 'named'
       ? typeNamed(type.syntax, bindings)
       : typeInRelation(type.name, type.column, bindings)
-  bindings.count()
+  countBinding()
   bindings.types.set(type, found)
   return found
 }

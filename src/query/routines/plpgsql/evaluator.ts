@@ -13,7 +13,7 @@ import { contentBytesOf, shortened, type Value } from '../../../sql/types/value.
 import { parseMessage } from '../../parse-message.ts'
 import { cached } from '../../runtime/cached.ts'
 import { type InnerResult, type Routine, type RoutineRun, VALUE_BYTES } from '../routine-run.ts'
-import { type ExpressionSite, Surroundings } from './bindings.ts'
+import { countBinding, type ExpressionSite, Surroundings } from './bindings.ts'
 import { type Closure, type CompiledExpression, compileExpression, findClosure } from './closures.ts'
 import { Conversions } from './conversions.ts'
 import { ReturnedRecords } from './returned-records.ts'
@@ -125,7 +125,7 @@ export class Evaluator<Program extends Pick<PlProgram, 'slots' | 'found'> = PlPr
     const slots = [...new Set(references.map(({ variable }) => variable.slot))]
     const closure = { slots, types: slots.map((slot) => variables.types[slot] as SqlType), code }
     const bytes = closure.types.reduce((sum, type) => sum + bytesOfType(type), code?.bytes ?? 0)
-    bindings.count(bytes)
+    countBinding(bytes)
     this.run.slice.weigh?.(SYNTAX_BYTES * parsed.text.length + bytes)
     bindings.closures.set(sql, [closure, ...(bindings.closures.get(sql) ?? []).slice(0, CLOSURES_MAX - 1)])
     return closure

@@ -2,7 +2,7 @@
 
 import { alterUser, createUser, dropUser } from '../../accounts/users.ts'
 import { CHECK_COLUMNS, check } from '../../check/database-check.ts'
-import { compact, flush, killJob } from '../../export-statements/flush.ts'
+import { flushOrCompact, killJob } from '../../export-statements/flush.ts'
 import { alterStorage, checkStorage, createStorage, dropStorage } from '../../export-statements/storages.ts'
 import { exportUserData, showExport } from '../../export-statements/user-exports.ts'
 import { killLive } from '../../live/statements.ts'
@@ -59,13 +59,13 @@ export const ADMINISTRATION_ROWS = {
     placement: 'own node',
     run: checkStorage,
   },
-  flush: { ...METADATA, role: ['service', 'flush tables'], run: flush },
+  flush: { ...METADATA, role: ['service', 'flush tables'], run: flushOrCompact },
   compact: {
     ...METADATA,
     role: ['service', 'compact tables'],
     tag: 'STORAGE COMPACT',
     placement: 'own node',
-    run: compact,
+    run: flushOrCompact,
   },
 
   'backup database': {
