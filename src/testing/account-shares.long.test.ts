@@ -179,7 +179,9 @@ test('R20: live queries, watches, waiting consumers and listings have shares', a
 
 test('R20: a live query scans in the pool of all queries, or in batches if that is full', async (t) => {
   const node = new LiveNode()
-  await node.rows('CREATE TABLE t (id INT PRIMARY KEY); INSERT INTO t VALUES (1)')
+  // A small table is read without a scan.
+  const rows = Array.from({ length: 300 }, (_, id) => `(${id})`)
+  await node.rows(`CREATE TABLE t (id INT PRIMARY KEY); INSERT INTO t VALUES ${rows}`)
   const { memory } = (node.executor.sql as QueryService).reads
   memory.open(ROOT, memory.maxBytes).take(memory.maxBytes, 'The test')
   const opened = t.mock.method(memory, 'open')

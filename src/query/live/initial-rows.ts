@@ -37,13 +37,13 @@ export class InitialRows {
 
   /** Rows must be added in `_seq` order. `bytes` is the row's approximate size. */
   add(row: LiveRow, seq: number, bytes: number): void {
-    const { lastRows, batchRows, expected } = this.#options
+    const { sink, shape, lastRows, batchRows, expected } = this.#options
     if (lastRows === null) {
       this.#bytes += bytes
       const isFull = this.#found.length === batchRows || this.#bytes > BATCH_BYTES
       // The last row stays here, so that the last batch is never empty.
       if (isFull && this.#found.length > 0) {
-        if (this.#batches === 0) this.#open(Math.max(expected, this.#found.length + 1), null)
+        if (this.#batches === 0) sink.opened(shape, Math.max(expected, this.#found.length + 1), null)
         this.#sendBatch(this.#found, null)
         this.#found = []
         this.#bytes = bytes
@@ -56,15 +56,11 @@ export class InitialRows {
   /** All initial rows among the changes up to `seq` have been added. */
   finish(seq: number): void {
     const found = this.#found
-    const { batchRows } = this.#options
-    if (this.#batches === 0) this.#open(found.length, found.length === 0 ? seq : null)
+    const { sink, shape, batchRows } = this.#options
+    if (this.#batches === 0) sink.opened(shape, found.length, found.length === 0 ? seq : null)
     for (let at = 0; at < found.length; at += batchRows) {
       this.#sendBatch(found.slice(at, at + batchRows), at + batchRows >= found.length ? seq : null)
     }
-  }
-
-  #open(total: number, checkpoint: number | null): void {
-    this.#options.sink.opened(this.#options.shape, total, checkpoint)
   }
 
   /** `lastSeq` is set for the last batch: the client then has everything up to it. */

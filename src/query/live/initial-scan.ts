@@ -3,6 +3,7 @@
  * index, or finds the newest rows by reading the change index backward.
  */
 
+import type { ExecuteOptions } from '../../api/execute.ts'
 import type { LiveRow } from '../../api/live.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import type { ComputedRow, MemoryAccount } from '../../sql/executor/pipeline/operator.ts'
@@ -17,8 +18,9 @@ import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { VisitBorrowedRow } from '../../storage/lsm/types.ts'
 import { lookUp } from '../scans/key-lookups.ts'
 import { guardKeyspace, type ReadableState } from '../scans/keyspace-guard.ts'
-import type { QueryExecution } from '../scans/query-task.ts'
+import { metered, type QueryExecution } from '../scans/query-task.ts'
 import { RangeScan } from '../scans/range-scan.ts'
+import type { SqlReads } from '../scans/reads.ts'
 import { ScanStepper } from '../scans/scan-stepper.ts'
 import { scanByAccess } from '../scans/table-scan.ts'
 import type { LivePlan } from './live-plan.ts'
@@ -35,12 +37,40 @@ const SEQ: Expression = { kind: 'column', type: BIGINT, column: SEQ_COLUMN }
 const LOOKUPS_MIN = 16
 const LOOKUPS_MAX = 1_024
 
-/** Reads a pinned state, and is called again if that was lost. */
-export type InitialScan = (state: ReadableState, ready: () => void) => ScannedRows
+/** A pinned state, and what one scan of it needs. */
+export interface ScanSource {
+  readonly state: ReadableState
+  readonly ready: () => void
+  readonly memory: MemoryAccount
+  readonly stepper: ScanStepper
+}
 
-export interface ScannedRows extends QueryExecution {
-  /** The rows in `_seq` order, once the scan is done. */
-  rows(): readonly LiveRow[]
+/** Returns the rows in `_seq` order. */
+export type InitialScan = (source: ScanSource) => Pauses<readonly LiveRow[]>
+
+/** Runs `scan` on a pinned state of the plan's table. It is called at once, and again if that state was lost. */
+export function* scanPinned<Result>(
+  reads: SqlReads,
+  options: ExecuteOptions,
+  plan: LivePlan,
+  scan: (source: ScanSource) => Pauses<Result>,
+): Pauses<Result> {
+  const memory = reads.memory.open(options.principal)
+  let result: Result | undefined
+  function* keepResult(work: Pauses<Result>): Pauses {
+    result = yield* work
+  }
+  try {
+    yield* reads.pinned({ options, worked: () => {}, actor: plan }, plan.form.table, (state, ready) => {
+      memory.release()
+      const stepper = new ScanStepper()
+      const steps = keepResult(scan({ state, ready, memory, stepper }))
+      return { step: (slice) => stepper.step(steps, slice) }
+    })
+    return result as Result
+  } finally {
+    memory.release()
+  }
 }
 
 /** Returns null if the whole change index should be read instead. */
@@ -48,36 +78,26 @@ export function initialScanOf(
   query: LiveQuery,
   tableRows: number,
   lastRows: number | null,
-  memory: MemoryAccount,
 ): InitialScan | null {
-  const { select: source, table } = query.plan.form
+  const { select, table } = query.plan.form
   // An owner's row count is not known here, and most owners have few rows.
   if (tableRows <= SMALL_TABLE || (isOwned(table) && lastRows === null)) return null
-  const scan: InitialScan = (state, ready) =>
-    byAccess(query.plan, { tableRows, lastRows, memory }, state, ready)
-  if (source.access.rows < MAX_SELECTIVITY * tableRows) return scan
+  const scan: InitialScan = (source) => byAccess(query.plan, tableRows, lastRows, source)
+  if (select.access.rows < MAX_SELECTIVITY * tableRows) return scan
   if (lastRows === null) return null
+  // After so many tombstones, a scan of the rows is cheaper and takes over.
   const tombstonesMax = isOwned(table) ? SMALL_TABLE : tableRows
-  return (state, ready) => {
-    const newest = byChanges(query, lastRows, memory, state, ready)
-    let work: ScannedRows = newest
-    const step: ScannedRows['step'] = (slice) => {
-      const outcome = work.step(slice)
-      // After so many tombstones, a scan of the rows is cheaper and takes over.
-      if (outcome === 'again' && work === newest && newest.tombstones() > tombstonesMax)
-        work = scan(state, ready)
-      return outcome
-    }
-    return { step, rows: () => work.rows() }
+  return function* (source) {
+    return (yield* byChanges(query, lastRows, tombstonesMax, source)) ?? (yield* scan(source))
   }
 }
 
-function byAccess(
+function* byAccess(
   { form, frame, keyspace }: LivePlan,
-  { tableRows, lastRows, memory }: { tableRows: number; lastRows: number | null; memory: MemoryAccount },
-  state: ReadableState,
-  ready: () => void,
-): ScannedRows {
+  tableRows: number,
+  lastRows: number | null,
+  { state, ready, memory, stepper }: ScanSource,
+): Pauses<LiveRow[]> {
   const { table, access } = form.select
   const rows: LiveRow[] = []
   const isDescending = lastRows !== null
@@ -99,30 +119,20 @@ function byAccess(
     return operators.add(stored.read(table, record))
   }
   const source = scanByAccess({ table, keyspace, access, tableRows, frame, memory, visit }, state, ready)
-  let isRead = false
-  return {
-    step: (slice) => {
-      frame.context.beginSlice?.(slice)
-      const outcome = isRead ? 'done' : source.step(slice)
-      isRead = outcome === 'done'
-      if (!isRead) return outcome
-      return operators.finish(slice) ? 'done' : 'again'
-    },
-    rows: () => (isDescending ? rows.toReversed() : rows),
-  }
+  const sort: QueryExecution = { step: (slice) => (operators.finish(slice) ? 'done' : 'again') }
+  for (const work of [source, sort]) yield* stepper.run(metered(work, frame.context))
+  return isDescending ? rows.reverse() : rows
 }
 
-/** Finds the `count` newest matching rows in a pinned state by reading the table's change index backward. */
-function byChanges(
+/** Finds the `count` newest matching rows by reading the change index backward. Null if it has too many tombstones. */
+function* byChanges(
   query: LiveQuery,
   count: number,
-  memory: MemoryAccount,
-  pinned: ReadableState,
-  ready: () => void,
-): ScannedRows & { tombstones(): number } {
+  tombstonesMax: number,
+  { state: pinned, ready, memory, stepper }: ScanSource,
+): Pauses<LiveRow[] | null> {
   const { keyspace } = query.plan
   const state = guardKeyspace(keyspace, pinned)
-  const stepper = new ScanStepper()
   const rows: LiveRow[] = []
   const keys: ByteString[] = []
   let tombstones = 0
@@ -148,10 +158,9 @@ function byChanges(
       if (isRead || rows.length >= count) return
     }
   }
-  const steps = scan()
-  return {
-    step: (slice) => stepper.step(steps, slice),
-    rows: () => rows.toReversed(),
-    tombstones: () => tombstones,
+  for (const pause of scan()) {
+    yield pause
+    if (pause === 'again' && tombstones > tombstonesMax) return null
   }
+  return rows.reverse()
 }

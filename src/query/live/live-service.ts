@@ -4,13 +4,17 @@ import { actorOf } from '../../api/actor.ts'
 import type { EffectsListener, ExecuteOptions, Principal } from '../../api/execute.ts'
 import type { LiveQueries, LiveQueryStatus, LiveRequest, LiveSink, LiveSubscription } from '../../api/live.ts'
 import type { AcceptedTunnel } from '../../api/shard-tunnels.ts'
+import { internalCommands } from '../../engine/commands/command-table.ts'
 import type { Effects } from '../../engine/effects/effects.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
+import type { RunnerOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
+import { message } from '../runtime/outcome.ts'
 import type { SqlReads } from '../scans/reads.ts'
 import { liveId } from '../system/node-tables.ts'
+import { execute } from '../waits.ts'
 import { decodeHandover, LIVE_SERVICE } from './live-codec.ts'
 import { LiveFailure, tooMany } from './live-failure.ts'
 import { LiveHub } from './live-hub.ts'
@@ -136,4 +140,11 @@ export class LiveService implements EffectsListener, LiveQueries, SubscriptionOw
     if (bytes > 0 && this.#queuedBytes > limits.liveQueueBytes)
       [...this.#hubs.values()].reduce((a, b) => (b.queuedBytes > a.queuedBytes ? b : a)).reset()
   }
+}
+
+/** KILL LIVE QUERY. The command is applied on every node, and the one that has the live query ends it. */
+export const killLive: RunnerOf<'kill live'> = function* ({ host, options }, { query }) {
+  const command = { spec: internalCommands.killLive, database: 0, args: [Buffer.from(query)] }
+  yield* execute(host.group, command, options)
+  return message(`Live query killed: ${query}`)
 }

@@ -13,6 +13,7 @@ import type {
   LiveError,
   LiveQueryStatus,
   LiveRequest,
+  LiveRow,
   LiveSink,
   LiveSubscription,
 } from '../../api/live.ts'
@@ -24,7 +25,6 @@ import {
   changedSinceArgs,
   decodeChangedSince,
 } from '../../engine/tables/changed-since.ts'
-import { must } from '../../lib/assert.ts'
 import type { Timer } from '../../lib/clock.ts'
 import { setPauseTolerantTimer } from '../../lib/pause-tolerant-timer.ts'
 import type { Task } from '../../lib/scheduler.ts'
@@ -40,10 +40,9 @@ import { linearizableInShard, type QueryHost } from '../host.ts'
 import { hasOutdatedGrants, withGrants } from '../privileges/holders.ts'
 import { drive } from '../runtime/driver.ts'
 import { absentShard, Restart } from '../runtime/outcome.ts'
-import type { QueryMemory } from '../runtime/query-memory.ts'
 import { execute, readBarrier } from '../waits.ts'
 import { InitialRows } from './initial-rows.ts'
-import { type InitialScan, initialScanOf, type ScannedRows } from './initial-scan.ts'
+import { type InitialScan, initialScanOf, scanPinned } from './initial-scan.ts'
 import type { LiveHandover } from './live-codec.ts'
 import { failureOf, isTooLarge, LiveFailure, tooMany, tooOld, userGone } from './live-failure.ts'
 import type { LiveHub } from './live-hub.ts'
@@ -259,15 +258,9 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     const reader = this.#currentQuery()
     const { form, owner } = reader.plan
     if (this.#beginSeq === null && this.#from === null && !this.#isLarge) {
-      const memory = this.#hub.reads.memory.open(this.#options.principal)
-      const scan = initialScanOf(
-        reader,
-        group.state.tables.rowsOf(form.table.id),
-        this.#request.lastRows,
-        memory,
-      )
+      const scan = initialScanOf(reader, group.state.tables.rowsOf(form.table.id), this.#request.lastRows)
       if (scan !== null) {
-        yield* this.#runInitialScan(reader, scan, memory)
+        yield* this.#runInitialScan(reader, scan)
         return !this.#isClosed
       }
     }
@@ -455,18 +448,15 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     this.#sentSeq = seq
   }
 
-  *#runInitialScan(reader: LiveQuery, scan: InitialScan, memory: QueryMemory): Pauses {
+  *#runInitialScan(reader: LiveQuery, scan: InitialScan): Pauses {
     const { reads, host } = this.#hub
-    const { table, shape } = reader.plan.form
-    const caller = { options: this.#localReadOptions, worked: () => {}, actor: reader.plan }
+    const { plan } = reader
     let lastSeq = 0
-    let scanned: ScannedRows | undefined
+    let rows: readonly LiveRow[]
     try {
-      yield* reads.pinned(caller, table, (state, ready) => {
-        memory.release()
+      rows = yield* scanPinned(reads, this.#localReadOptions, plan, (source) => {
         lastSeq = host.group.state.tables.lastSeq
-        scanned = scan(state, ready)
-        return scanned
+        return scan(source)
       })
     } catch (thrown) {
       if (thrown instanceof Restart) return
@@ -475,14 +465,11 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
       this.#isLarge = isTooLarge(error) && this.#request.lastRows === null
       if (this.#isLarge) return
       throw failureOf(error)
-    } finally {
-      memory.release()
     }
     // A user who has lost the privilege meanwhile gets none of the rows.
     if (this.#isClosed || !this.#isAuthorized) return
-    const rows = must(scanned, 'initial scan').rows()
     this.#begin(reader, lastSeq, rows.length)
-    for (const row of rows) this.#initial?.add(row, Number(row[shape.seqAt]), sizeOfValues(row))
+    for (const row of rows) this.#initial?.add(row, Number(row[plan.form.shape.seqAt]), sizeOfValues(row))
     this.#sentSeq = lastSeq
   }
 

@@ -6,7 +6,6 @@
 
 import type { ExecuteOptions } from '../../api/execute.ts'
 import type { LiveRow } from '../../api/live.ts'
-import type { MemoryAccount } from '../../sql/executor/pipeline/operator.ts'
 import { sizeOfValues } from '../../sql/executor/pipeline/retained-values.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { seqOf } from '../../sql/rows/row-codec.ts'
@@ -15,6 +14,7 @@ import type { VisitBorrowedRow } from '../../storage/lsm/types.ts'
 import { Restart } from '../runtime/outcome.ts'
 import { RangeScan } from '../scans/range-scan.ts'
 import type { SqlReads } from '../scans/reads.ts'
+import { type ScanSource, scanPinned } from './initial-scan.ts'
 import type { LiveQuery } from './live-query.ts'
 
 /** Fewer tombstones do not justify a pinned state. */
@@ -30,42 +30,15 @@ interface Found {
   readonly bytes: number
 }
 
-/** The matching rows after `afterSeq` and up to `upToSeq`, which is lowered when they take too much memory. */
-class RowWindow {
-  readonly #afterSeq: number
-  upToSeq: number
-  rows: Found[] = []
-  #bytes = 0
-
-  constructor(afterSeq: number, upToSeq: number) {
-    this.#afterSeq = afterSeq
-    this.upToSeq = upToSeq
-  }
-
-  covers(seq: number): boolean {
-    return seq > this.#afterSeq && seq <= this.upToSeq
-  }
-
-  add(row: LiveRow, seq: number, memory: MemoryAccount): void {
-    const before = this.#bytes
-    const bytes = sizeOfValues(row)
-    this.rows.push({ row, seq, bytes })
-    this.#bytes += bytes
-    if (this.#bytes > 2 * WINDOW_BYTES) {
-      this.sort()
-      while (this.#bytes > WINDOW_BYTES && this.rows.length > 1) {
-        const last = this.rows.pop() as Found
-        this.#bytes -= last.bytes
-        this.upToSeq = last.seq - 1
-      }
-    }
-    memory.take(this.#bytes - before, 'A live query')
-  }
-
-  sort(): void {
-    this.rows.sort((a, b) => a.seq - b.seq)
-  }
+/** The next matching rows, up to `upToSeq` and in `_seq` order. */
+interface RowWindow {
+  readonly rows: readonly Found[]
+  readonly upToSeq: number
 }
+
+type SeqRange = readonly [afterSeq: number, upToSeq: number]
+
+const bySeq = (a: Found, b: Found): number => a.seq - b.seq
 
 export class TombstoneSkipper {
   /** The number of rows that the next scan is expected to read. */
@@ -91,33 +64,45 @@ export class TombstoneSkipper {
     reads: SqlReads,
     options: ExecuteOptions,
     query: LiveQuery,
-    [afterSeq, upToSeq]: readonly [number, number],
+    seqs: SeqRange,
   ): Pauses<RowWindow | null> {
-    const { plan } = query
-    const memory = reads.memory.open(options.principal)
-    let window = new RowWindow(afterSeq, upToSeq)
-    const visit: VisitBorrowedRow = (stored) => {
-      this.#scanRows++
-      const seq = seqOf(stored.bytes, stored.start)
-      const row = window.covers(seq) ? query.project(stored.key, stored.value) : null
-      if (row !== null) window.add(row, seq, memory)
-      return true
-    }
     try {
-      yield* reads.pinned({ options, worked: () => {}, actor: plan }, plan.form.table, (state, ready) => {
-        memory.release()
-        window = new RowWindow(afterSeq, upToSeq)
-        this.#scanRows = 0
-        return new RangeScan(state, [{ ...plan.keyspace.range(kinds.row), reverse: false }], visit, ready)
-      })
+      return yield* scanPinned(reads, options, query.plan, (source) => this.#readWindow(query, seqs, source))
     } catch (thrown) {
       if (!(thrown instanceof Restart)) this.#scanRows = Number.POSITIVE_INFINITY
       return null
     } finally {
-      memory.release()
       this.#tombstones = 0
     }
-    window.sort()
-    return window
+  }
+
+  /** It lowers `upToSeq` when the rows take too much memory. */
+  *#readWindow(query: LiveQuery, [afterSeq, upToSeq]: SeqRange, source: ScanSource): Pauses<RowWindow> {
+    const rows: Found[] = []
+    let windowBytes = 0
+    const visit: VisitBorrowedRow = (stored) => {
+      this.#scanRows++
+      const seq = seqOf(stored.bytes, stored.start)
+      const row = seq > afterSeq && seq <= upToSeq ? query.project(stored.key, stored.value) : null
+      if (row === null) return true
+      const before = windowBytes
+      const bytes = sizeOfValues(row)
+      rows.push({ row, seq, bytes })
+      windowBytes += bytes
+      if (windowBytes > 2 * WINDOW_BYTES) {
+        rows.sort(bySeq)
+        while (windowBytes > WINDOW_BYTES && rows.length > 1) {
+          const last = rows.pop() as Found
+          windowBytes -= last.bytes
+          upToSeq = last.seq - 1
+        }
+      }
+      source.memory.take(windowBytes - before, 'A live query')
+      return true
+    }
+    this.#scanRows = 0
+    const range = { ...query.plan.keyspace.range(kinds.row), reverse: false }
+    yield* source.stepper.run(new RangeScan(source.state, [range], visit, source.ready))
+    return { rows: rows.sort(bySeq), upToSeq }
   }
 }

@@ -5,7 +5,7 @@ import { CHECK_COLUMNS, check } from '../../check/database-check.ts'
 import { flushOrCompact, killJob } from '../../export-statements/flush.ts'
 import { alterStorage, checkStorage, createStorage, dropStorage } from '../../export-statements/storages.ts'
 import { exportUserData, showExport } from '../../export-statements/user-exports.ts'
-import { killLive } from '../../live/statements.ts'
+import { killLive } from '../../live/live-service.ts'
 import { backupDatabase } from '../../maintenance/backup-database.ts'
 import { cluster, clusterColumns } from '../../maintenance/cluster.ts'
 import {
