@@ -12,7 +12,7 @@ import { bytesOfStatements, type StatementEntry } from '../../api/statement-stat
 import { accountOf, isAtLeast } from '../../engine/accounts/account.ts'
 import { LOCK_KINDS, type LockMode, type LockRequest } from '../../engine/locks/lock-request.ts'
 import type { HolderRecord } from '../../engine/locks/lock-view.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
+import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import { InMemoryRows, type RowSource } from '../../sql/executor/operators/row-source.ts'
 import type { BackendAccess } from '../../sql/expression/lock-access.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
@@ -25,7 +25,6 @@ import type { StatementCall } from '../call.ts'
 import { databasesOf, seesSession } from '../catalogs/objects.ts'
 import { accountOid } from '../catalogs/role-directory.ts'
 import { catalogTuple } from '../catalogs/rows.ts'
-import type { QueryHost } from '../host.ts'
 import { advisoryColumns } from '../locks/advisory-names.ts'
 import { lockedObject } from '../locks/lock-failures.ts'
 import { wait } from '../runtime/driver.ts'
@@ -63,7 +62,7 @@ function zeros(columns: string, pattern: RegExp): SystemRow {
   return Object.fromEntries((columns.match(pattern) ?? []).map((name) => [name, 0]))
 }
 
-type Reader = Pick<StatementCall, 'actor' | 'definitions' | 'options' | 'control' | 'session'>
+type Reader = Pick<StatementCall, 'host' | 'actor' | 'definitions' | 'options' | 'control' | 'session'>
 
 /** F26: a role of SET ROLE or SECURITY DEFINER is not the account of that name, nor that of the session. */
 function actsAsAccount(actor: Actor): boolean {
@@ -95,7 +94,6 @@ function micros(wallMs: number | null): number | null {
 /** Null for any other system table. */
 export function activitySource(
   table: TableDefinition,
-  host: QueryHost,
   { call, frame }: SelectRun,
   shards: ShardFacts,
 ): RowSource | null {
@@ -103,7 +101,7 @@ export function activitySource(
   const views: Readonly<Record<string, () => Iterable<SystemRow>>> = {
     pg_locks: () => lockRows(shards, call),
     pg_stat_activity: () => activity().rows(),
-    pg_stat_bgwriter: () => [{ ...NO_BUFFER_WRITES, stats_reset: micros(host.hosts.startedMs) }],
+    pg_stat_bgwriter: () => [{ ...NO_BUFFER_WRITES, stats_reset: micros(call.host.hosts.startedMs) }],
     pg_stat_database: () => activity().databaseRows(databasesOf(call)),
     pg_stat_progress_copy: () => activity().copyRows(),
     pg_stat_statements: () => activity().statementRows(),
@@ -147,7 +145,6 @@ function lockColumns(request: LockRequest, { definitions }: Reader): SystemRow {
 
 /** The connections of the cluster, as they were when the statement began. */
 export class ClusterActivity implements BackendAccess {
-  readonly #host: QueryHost
   readonly #reader: Reader
   readonly #signaled = new Set<number>()
   readonly #backends: ReadonlyMap<number, ListedBackend>
@@ -159,13 +156,8 @@ export class ClusterActivity implements BackendAccess {
   readonly #statements: readonly StatementEntry[]
 
   /** Asks the other nodes for their connections, and then waits for the locks that those have taken. */
-  static *gather(
-    host: QueryHost,
-    reader: Reader,
-    shards: ShardFacts,
-    withStatements: boolean,
-  ): Pauses<ClusterActivity> {
-    const { options, control } = reader
+  static *gather(reader: Reader, shards: ShardFacts, withStatements: boolean): Pauses<ClusterActivity> {
+    const { host, options, control } = reader
     // Each node may answer with megabytes, so many readers at once would stall them all.
     const finished = withStatements
       ? yield* wait<() => void>((done) => host.statementListings.add(done))
@@ -181,20 +173,15 @@ export class ClusterActivity implements BackendAccess {
     } finally {
       finished?.()
     }
-    return new ClusterActivity(host, reader, listing, shards)
+    return new ClusterActivity(reader, listing, shards)
   }
 
-  private constructor(
-    host: QueryHost,
-    reader: Reader,
-    { backends, statements }: BackendListing,
-    shards: ShardFacts,
-  ) {
-    const { role, owner } = reader.actor
+  private constructor(reader: Reader, { backends, statements }: BackendListing, shards: ShardFacts) {
+    const { host, actor } = reader
     this.#statements = statements.filter(
-      ({ identity }) => isAtLeast(role, 'dba') || (identity.owner === owner && actsAsAccount(reader.actor)),
+      ({ identity }) =>
+        isAtLeast(actor.role, 'dba') || (identity.owner === actor.owner && actsAsAccount(actor)),
     )
-    this.#host = host
     this.#reader = reader
     this.#backends = new Map(backends.map((backend) => [backend.processId, backend]))
     for (const { group } of host.hosts.all) {
@@ -217,7 +204,7 @@ export class ClusterActivity implements BackendAccess {
     // F26: the signal is sent in the name of the session's account.
     const outcome = !actsAsAccount(actor)
       ? 'denied'
-      : this.#host.backends.signal(processId, action, options.principal)
+      : this.#reader.host.backends.signal(processId, action, options.principal)
     if (outcome === 'denied') throw new SqlFailure('SIGNAL_DENIED')
     const isSent = outcome === 'sent' && this.#backends.has(processId)
     if (isSent) this.#signaled.add(processId)
@@ -227,7 +214,7 @@ export class ClusterActivity implements BackendAccess {
   /** A statement ends only after its signals have arrived, or they could hit a statement that starts after it. */
   *confirmSignals(): Pauses {
     if (this.#signaled.size > 0)
-      yield* wait((done) => this.#host.backends.confirmSignals(this.#signaled, done))
+      yield* wait((done) => this.#reader.host.backends.confirmSignals(this.#signaled, done))
   }
 
   /** An HTTP request has no process id and appears as 0, as a prepared transaction does in PostgreSQL. */
@@ -236,10 +223,10 @@ export class ClusterActivity implements BackendAccess {
     const remote = this.#remoteWaits.get(processId)
     if (!found && !remote && this.#unanswered) throw new StatementFailure(this.#unanswered.error)
     if (remote?.blockers === null)
-      throw new SqlFailure('NOT_SUPPORTED', [
+      throw notSupported(
         `pg_blocking_pids() for more than ${EXPLAINED_WAITS} waiters in a shard of another node`,
         'read pg_locks',
-      ])
+      )
     const blockers = remote?.blockers ?? found?.group.state.locks.blockers(found.holder) ?? []
     return blockers
       .filter((blocker) => isVisible(this.#reader, blocker))
@@ -267,7 +254,7 @@ export class ClusterActivity implements BackendAccess {
     )
     if (match === undefined) return
     const { user, database } = match.identity
-    this.#host.backends.resetStatements({
+    this.#reader.host.backends.resetStatements({
       ...(userId !== 0 && { user }),
       ...(databaseId !== 0 && { database }),
       ...(queryId !== '0' && { queryId }),

@@ -3,7 +3,6 @@
  * command on the applied state, without a pin. If there turn out to be more rows, the query restarts on a pinned state.
  */
 
-import { StatementFailure } from '../../api/command-error.ts'
 import type { ExecuteOptions } from '../../api/execute.ts'
 import type { Row } from '../../engine/state/store.ts'
 import { type PointReadTarget, RowRead } from '../../engine/tables/read-rows.ts'
@@ -14,11 +13,10 @@ import type { EvalFrame } from '../../sql/expression/expression.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { TableQuery } from '../../sql/planner/plan.ts'
 import { kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
-import { isOwned } from '../../sql/schema/definition.ts'
+import { isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
 import type { StatementCall } from '../call.ts'
-import type { QueryHost } from '../host.ts'
 import { hasOutdatedGrants } from '../privileges/holders.ts'
-import { absentShard, Restart } from '../runtime/outcome.ts'
+import { Restart } from '../runtime/outcome.ts'
 import { isCurrent } from '../scans/reads.ts'
 import { execute } from '../waits.ts'
 
@@ -62,10 +60,9 @@ function spanOf({ table, access }: TableQuery, frame: EvalFrame): number {
 
 /** Returns the rows in key order, or null if there are too many. */
 export function* pointRead(
-  host: QueryHost,
-  { table }: TableQuery,
+  table: TableDefinition,
   target: PointReadTarget,
-  { tables, transaction, actor }: StatementCall,
+  { host, tables, transaction, actor }: StatementCall,
   options: ExecuteOptions,
 ): Pauses<readonly Row[] | null> {
   const writeSet = transaction?.state.writeSet
@@ -74,9 +71,7 @@ export function* pointRead(
     if (target.some((key) => writeSet.get(key) !== undefined)) return writtenRows(writeSet, target)
   }
   const read = new RowRead(target, ROWS_MAX)
-  const id = host.hosts.idOfTable(table, actor.owner)
-  const home = host.hosts.serving(id)
-  if (home === undefined) throw new StatementFailure(absentShard(id))
+  const home = host.hosts.require(host.hosts.idOfTable(table, actor.owner))
   yield* execute(home.group, read.command, options)
   if (!isCurrent(table, tables.definitions)) throw new Restart('schema')
   if (hasOutdatedGrants(actor, host.hosts.tables.definitions)) throw new Restart('privileges')

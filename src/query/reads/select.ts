@@ -29,7 +29,7 @@ import { ShardFacts } from '../shards/shard-facts.ts'
 import { factsOfQuery } from '../system/rows.ts'
 import { activitySource, ClusterActivity } from './activity.ts'
 import { pointRead, pointReadTarget } from './point-read.ts'
-import { EffectfulQuery } from './query-effects.ts'
+import { runWithEffects } from './query-effects.ts'
 import { type OpenWriter, SelectRun } from './select-run.ts'
 import {
   fetchedSource,
@@ -115,7 +115,7 @@ export function runSelect(
     run.openWriter = openWriter
     run.onAttempt = onAttempt
     call.onRun?.(run)
-    return run.complete(() => executeSelect(host, reads, run))
+    return run.complete(() => executeSelect(reads, run))
   }
   const { plan } = prepared
   const { sequences, advisoryLocks, changesSettings } = plan.uses
@@ -123,33 +123,32 @@ export function runSelect(
   if ((sequences ?? advisoryLocks ?? changesSettings) && call.control.output?.isHoldable)
     call.control.output = null
   if (!sequences && !advisoryLocks) return attempt(undefined)
-  return new EffectfulQuery({ host, reads }, call, plan, frame.context).run(attempt)
+  return runWithEffects(host, call, plan, frame.context, attempt)
 }
 
-function executeSelect(host: QueryHost, reads: SqlReads, run: SelectRun): Pauses {
-  const { environment, tables, control } = run.call
+function executeSelect(reads: SqlReads, run: SelectRun): Pauses {
+  const { host, environment, tables, control } = run.call
   const { uses, isVolatile } = run.plan
   if (environment.dialect === 'postgres' || uses.routines) run.schema = tables
   control.statement.relations = uses.relations
   control.statement.hasLargePlan = run.hasLargePlan
   run.holdPlan()
   const mayFetch = isVolatile || host.hosts.hasShards || uses.backends || uses.otherAccounts
-  return mayFetch ? fetchAndRead(host, reads, run) : readSource(host, reads, run)
+  return mayFetch ? fetchAndRead(reads, run) : readSource(reads, run)
 }
 
 /** Fetches what the query's expressions cannot wait for, and then reads its rows. */
-function* fetchAndRead(host: QueryHost, reads: SqlReads, run: SelectRun): Pauses {
+function* fetchAndRead(reads: SqlReads, run: SelectRun): Pauses {
   const { call, plan, frame } = run
-  const { options, actor } = call
+  const { host, options, actor } = call
   const { uses } = plan
   const { context } = frame
-  const { meta, hasShards } = host.hosts
   if (plan.isVolatile) yield* reads.ids.prepare(options)
-  if (hasShards) yield* gatherShards(host, run)
+  if (host.hosts.hasShards) yield* gatherShards(run)
   let activity: ClusterActivity | undefined
   if (uses.backends && context.backends === undefined) {
     const withStatements = uses.statementStatistics === true
-    activity = yield* ClusterActivity.gather(meta, call, shardsOf(host, run), withStatements)
+    activity = yield* ClusterActivity.gather(call, shardsOf(run), withStatements)
     context.backends = activity
     run.storedBytes += activity.statementBytes
     run.holdPlan(withStatements)
@@ -161,31 +160,31 @@ function* fetchAndRead(host: QueryHost, reads: SqlReads, run: SelectRun): Pauses
       run.storedBytes += accounts.bytes
       run.holdPlan(true)
     }
-    yield* readSource(host, reads, run)
+    yield* readSource(reads, run)
   } finally {
     if (activity !== undefined) yield* activity.confirmSignals()
   }
 }
 
-function readSource(host: QueryHost, reads: SqlReads, run: SelectRun): Pauses {
+function readSource(reads: SqlReads, run: SelectRun): Pauses {
   const { tableQuery, views, uses } = run.plan
-  if (views.length > 0) return readViews(host, reads, run)
+  if (views.length > 0) return readViews(reads, run)
   if (tableQuery === null || uses.routines || run.onAttempt || run.call.executor.routine?.snapshot)
-    return readTables(host, reads, run)
-  return readOneTable(host, reads, run, tableQuery)
+    return readTables(reads, run)
+  return readOneTable(reads, run, tableQuery)
 }
 
 /** Asks the shards of other nodes for what the query's system tables show of them. */
-function* gatherShards(host: QueryHost, run: SelectRun): Pauses {
+function* gatherShards(run: SelectRun): Pauses {
   const { call, plan, frame } = run
   const { context } = frame
   if (!(context instanceof GatewayContext) || context.shards !== undefined) return
   const facts = factsOfQuery(plan.uses, call.actor)
-  if (facts.length === 0 || !host.hosts.lacksShard) return
+  if (facts.length === 0 || !call.host.hosts.lacksShard) return
   // M16: an ordinary user must not make every node work.
   const { principal } = call.options
   const isOrdinary = hasUserRole(principal) && !isAdministrator(call.actor.role)
-  const shards = new ShardFacts(host, isOrdinary ? actorOf(principal) : null)
+  const shards = new ShardFacts(call.host, isOrdinary ? actorOf(principal) : null)
   context.shards = shards
   yield* shards.gather(facts, call)
   // The constants have been computed without the shards' row counts.
@@ -195,29 +194,29 @@ function* gatherShards(host: QueryHost, run: SelectRun): Pauses {
   run.holdPlan(true)
 }
 
-function shardsOf(host: QueryHost, { frame: { context } }: SelectRun): ShardFacts {
-  return (context instanceof GatewayContext && context.shards) || new ShardFacts(host)
+function shardsOf({ call, frame: { context } }: SelectRun): ShardFacts {
+  return (context instanceof GatewayContext && context.shards) || new ShardFacts(call.host)
 }
 
 /** A view may have been replaced through another node, which the versions of its tables do not show. */
-function* readViews(host: QueryHost, reads: SqlReads, run: SelectRun): Pauses {
+function* readViews(reads: SqlReads, run: SelectRun): Pauses {
   yield* reads.confirm(reads.optionsOf(run.call, []))
   const { definitions } = run.call.tables
   if (run.plan.views.some((view) => definitions.objectByOid(view.oid) !== view)) throw new Restart('schema')
-  yield* readTables(host, reads, run)
+  yield* readTables(reads, run)
 }
 
 /** F5: the query shares its snapshot with its stable routines, if it has any. */
-function* readTables(host: QueryHost, reads: SqlReads, run: SelectRun): Pauses {
+function* readTables(reads: SqlReads, run: SelectRun): Pauses {
   const { executor, transaction } = run.call
   const { routines, stableTriggers } = run.plan.uses
   const hasStable =
     stableTriggers || [...(routines ?? [])].some(({ volatility }) => volatility !== 'volatile')
-  if (!hasStable || executor.routine?.snapshot) return yield* readSnapshot(host, reads, run)
+  if (!hasStable || executor.routine?.snapshot) return yield* readSnapshot(reads, run)
   const snapshot = new SharedSnapshot(transaction?.state.writeSet)
   executor.snapshot = snapshot
   try {
-    yield* readSnapshot(host, reads, run)
+    yield* readSnapshot(reads, run)
   } finally {
     snapshot.release()
     executor.snapshot = null
@@ -225,17 +224,14 @@ function* readTables(host: QueryHost, reads: SqlReads, run: SelectRun): Pauses {
 }
 
 /** P10: all tables of a group are read in one snapshot. */
-function* readSnapshot(host: QueryHost, reads: SqlReads, run: SelectRun): Pauses {
+function* readSnapshot(reads: SqlReads, run: SelectRun): Pauses {
   const { call } = run
   const { executor, transaction, control } = call
   const own = executor.snapshot
   const tables = [...run.plan.tables.keys()]
   const stored = tables.filter((table) => table.kind !== 'system' || isStoredSystemTable(table))
-  const { meta } = host.hosts
-  const systemSourceOf = (table: TableDefinition, pinned: PinnedRows | null): RowSource => {
-    const shards = shardsOf(meta, run)
-    return activitySource(table, meta, run, shards) ?? systemSource(table, meta, call, pinned, shards)
-  }
+  const systemSourceOf = (table: TableDefinition, pinned: PinnedRows | null): RowSource =>
+    activitySource(table, run, shardsOf(run)) ?? systemSource(table, call, pinned, shardsOf(run))
   const over = (
     sourceOf: (table: TableDefinition) => RowSource,
     ready: () => void,
@@ -278,11 +274,11 @@ function* readSnapshot(host: QueryHost, reads: SqlReads, run: SelectRun): Pauses
 }
 
 /** A count, or a few rows by key, needs no pinned state. */
-function* readOneTable(host: QueryHost, reads: SqlReads, run: SelectRun, query: TableQuery): Pauses {
+function* readOneTable(reads: SqlReads, run: SelectRun, query: TableQuery): Pauses {
   const { call, frame } = run
   const { table } = query
   const { tables, transaction } = call
-  if (transaction?.allowsFastPath(table.id) === false) return yield* readTables(host, reads, run)
+  if (transaction?.allowsFastPath(table.id) === false) return yield* readTables(reads, run)
   const answer = (source: RowSource): Pauses =>
     reads.runAtOnce(call, (ready) => run.over(() => source, ready))
   const options = call.control.statement.outer === null ? call.options : reads.optionsOf(call, [table])
@@ -292,8 +288,8 @@ function* readOneTable(host: QueryHost, reads: SqlReads, run: SelectRun, query: 
     return yield* answer(fetchedSource(table, [], tables.rowsOf(table.id)))
   }
   const target = pointReadTarget(query, call.actor.owner, tables.rowsOf(table.id), frame)
-  const rows = target && (yield* pointRead(host, query, target, call, options))
-  if (rows === null) return yield* readTables(host, reads, run)
+  const rows = target && (yield* pointRead(table, target, call, options))
+  if (rows === null) return yield* readTables(reads, run)
   for (const { key, value } of rows) run.storedBytes += FETCHED_ROW_BYTES + key.length + value.length
   if (rows.length > 1 || run.counts !== null || run.hasLongCalls)
     return yield* answer(fetchedSource(table, rows))

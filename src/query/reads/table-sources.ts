@@ -13,7 +13,6 @@ import type { StatementCall } from '../call.ts'
 import { SYSTEM_SCHEMAS } from '../catalogs/objects.ts'
 import { ACCOUNT_CATALOGS, rolesTable } from '../catalogs/roles.ts'
 import { catalogTuple, readCatalog } from '../catalogs/rows.ts'
-import type { QueryHost } from '../host.ts'
 import type { ReadableState } from '../scans/keyspace-guard.ts'
 import { RangeScan } from '../scans/range-scan.ts'
 import { scanByAccess, scanDeleted } from '../scans/table-scan.ts'
@@ -100,8 +99,7 @@ export function isStoredSystemTable({ kind, namespace, name }: TableDefinition):
 /** Tables about the schema show it as of this call. Those about the node show it as of each scan. */
 export function systemSource(
   table: TableDefinition,
-  host: QueryHost,
-  { actor, environment, executor, tables }: StatementCall,
+  { host, actor, environment, executor, tables }: StatementCall,
   pinned: PinnedRows | null,
   shards: ShardFacts,
 ): RowSource {

@@ -4,7 +4,7 @@
  */
 
 import type { Actor } from '../../api/actor.ts'
-import { StatementFailure } from '../../api/command-error.ts'
+import { errorOf, StatementFailure } from '../../api/command-error.ts'
 import type { ExecuteOptions } from '../../api/execute.ts'
 import type { Group, SnapshotOptions } from '../../api/group.ts'
 import { clusterError, type StatementError } from '../../api/sql.ts'
@@ -130,8 +130,7 @@ export class SqlReads {
   ): Pauses {
     const { hosts } = this.#host
     const id = tables.some(isOwned) ? hosts.idOfOwner(caller.actor.owner) : META_GROUP
-    const first = hosts.serving(id)
-    if (first === undefined) throw new StatementFailure(absentShard(id))
+    const first = hosts.require(id)
     const meta = first === hosts.meta || tables.every(isOwned) ? null : hosts.meta.group
     return this.of(first).#read({ caller, tables, meta, begin, shared })
   }
@@ -267,14 +266,11 @@ export class SqlReads {
   }
 
   errorOf(error: Error): StatementError {
-    if (error instanceof SqlFailure) return { kind: 'sql', failure: error }
-    if (error instanceof StatementFailure) return error.error
     const code = errorCode(error)
     if (code === 'GONE') return { kind: 'sql', failure: new SqlFailure('STATE_GONE') }
     if (code === 'CLOSED') return clusterError('SHUTTING_DOWN')
     if (code === 'CORRUPT') return clusterError(code)
-    this.#host.onBug(error)
-    return clusterError('INTERNAL')
+    return errorOf(this.#host, error)
   }
 
   /** Whatever an execution throws is final, because no SQL text may crash a node. */

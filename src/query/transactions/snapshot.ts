@@ -38,7 +38,6 @@ export class TransactionSnapshot implements PausedQuery {
   readonly #clock: Clock
   readonly #principal: Principal
   #readers = 0
-  #idleSinceMs = 0
   #timer: Timer | null = null
 
   /** `state` must be the one that the group of `host` has applied. */
@@ -124,10 +123,6 @@ export class TransactionSnapshot implements PausedQuery {
     }
   }
 
-  pausedMs(nowMs: number): number {
-    return nowMs - this.#idleSinceMs
-  }
-
   evict(): void {
     this.#resume()
     this.#state?.release()
@@ -135,7 +130,6 @@ export class TransactionSnapshot implements PausedQuery {
   }
 
   #pause(): void {
-    this.#idleSinceMs = this.#clock.monotonicMs()
     this.#timer = this.#clock.setTimer(limits.sqlPausedMs, () => this.evict())
     this.#paused.add(this, this.#principal)
   }
