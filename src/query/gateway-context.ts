@@ -3,7 +3,7 @@
 import { must } from '../lib/assert.ts'
 import type { Slice } from '../lib/slice.ts'
 import { bindStored } from '../sql/binder/gateway-expression.ts'
-import { SqlFailure } from '../sql/errors/failure.ts'
+import { notSupported } from '../sql/errors/failure.ts'
 import type { CatalogLookup } from '../sql/expression/catalog-lookup.ts'
 import type { CryptoAccess, Evaluate, StatementContext } from '../sql/expression/expression.ts'
 import type { RoutineAccess } from '../sql/expression/routine-access.ts'
@@ -185,9 +185,6 @@ export class GatewayContext implements StatementContext {
 
   #requireIds(): NodeIds {
     if (this.#ids !== null) return this.#ids
-    throw new SqlFailure('NOT_SUPPORTED', [
-      'Generating an id in RETURNING',
-      'store the id in a column and return that column',
-    ])
+    throw notSupported('Generating an id in RETURNING', 'store the id in a column and return that column')
   }
 }

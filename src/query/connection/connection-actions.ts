@@ -3,7 +3,7 @@
 import type { RowSink } from '../../api/sql.ts'
 import type { DescribedColumn } from '../../api/sql-connection.ts'
 import { assert, must } from '../../lib/assert.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
+import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { detachedText } from '../../sql/functions/characters.ts'
 import { DdlPrinter } from '../../sql/printer/expression-ddl.ts'
@@ -75,9 +75,8 @@ function* declare(action: SyntaxOf<'declare'>, call: ActionCall): Pauses<string>
   const { state, parsed, control } = call
   const query = innerStatement(action.query, parsed.values)
   if (query.statement.kind !== 'select' || hasUncountedWrites(query))
-    throw new SqlFailure('NOT_SUPPORTED', ['a cursor for a write', ''])
-  if (action.isHoldable && isChange(query))
-    throw new SqlFailure('NOT_SUPPORTED', ['a locking clause in a cursor WITH HOLD', ''])
+    throw notSupported('a cursor for a write')
+  if (action.isHoldable && isChange(query)) throw notSupported('a locking clause in a cursor WITH HOLD')
   if (!action.isHoldable && !call.isInBlock) throw new SqlFailure('BLOCK_REQUIRED', ['DECLARE CURSOR'])
   const { portals } = state.block
   portals.makeRoom(action.name)
@@ -92,7 +91,7 @@ function* fetch(action: SyntaxOf<'fetch'>, call: ActionCall): Pauses<string> {
   const cursor = call.state.block.portals.get(action.name)
   if (cursor === null) throw new SqlFailure('UNKNOWN_CURSOR', [action.name])
   if (!(cursor instanceof Cursor))
-    throw new SqlFailure('NOT_SUPPORTED', [`${call.tag} on a portal of the protocol`, 'send Execute'])
+    throw notSupported(`${call.tag} on a portal of the protocol`, 'send Execute')
   const sink = action.isMove ? null : call.rows(cursor.columns ?? [])
   return `${call.tag} ${yield* cursor.fetch(action, call.control, sink)}`
 }
@@ -112,7 +111,7 @@ function* execute({ name, values }: SyntaxOf<'execute'>, call: ActionCall): Paus
   if (prepared === null) throw new SqlFailure('PREPARED_NOT_FOUND', [name])
   const { parameters, resultType, parsed } = prepared
   if (parsed === undefined || isRefusedIn('execute', parsed))
-    throw new SqlFailure('NOT_SUPPORTED', ['EXECUTE of a statement that PREPARE does not accept', ''])
+    throw notSupported('EXECUTE of a statement that PREPARE does not accept')
   if (parameters.length > 0 && values.length !== parameters.length)
     throw new SqlFailure('EXECUTE_ARGUMENTS', [name, `${parameters.length}`, `${values.length}`])
   const printer = new DdlPrinter(call.state.definitions, 'postgres', call.state.environment.database)

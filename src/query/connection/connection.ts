@@ -14,7 +14,7 @@ import type {
 } from '../../api/sql-connection.ts'
 import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
+import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import { isPauses, type MayPause } from '../../sql/expression/pauses.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import { parseMessage } from '../parse-message.ts'
@@ -99,8 +99,7 @@ export class ConnectionSession implements SqlConnection {
     try {
       statements = parseMessage(text).map(({ statement, text: own, literals, parameters }) => {
         if (parameters > 0) throw new SqlFailure('NO_PARAMETER', [`$${parameters}`])
-        if (statement.kind === 'unsupported')
-          throw new SqlFailure('NOT_SUPPORTED', [statement.what, statement.hint], statement.at)
+        if (statement.kind === 'unsupported') throw notSupported(statement.what, statement.hint, statement.at)
         return {
           statement,
           text: own,

@@ -7,7 +7,7 @@ import type { RowSink } from '../../api/sql.ts'
 import type { DescribedColumn, OpenPortal, RunOutput, StatementRun } from '../../api/sql-connection.ts'
 import { must } from '../../lib/assert.ts'
 import type { Clock } from '../../lib/clock.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
+import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { ConnectionAction } from '../../sql/parser/session-syntax.ts'
 import { type ErrorReport, reportOfFailure } from '../../sql/printer/error-report.ts'
@@ -87,7 +87,7 @@ export class Cursor implements RunOutput, OpenPortal {
     if (to === position && count === 0 && (isMove || !isOnRow)) return isOnRow ? 1 : 0
     if (to <= position) {
       if (this.#declaration.isScrollable === false) throw new SqlFailure('CURSOR_FORWARD_ONLY')
-      throw new SqlFailure('NOT_SUPPORTED', ['moving a cursor backward', 'declare the cursor again'])
+      throw notSupported('moving a cursor backward', 'declare the cursor again')
     }
     if (this.#state === 'ended') return 0
     this.#from = direction === 'forward' ? position : to - 1

@@ -4,7 +4,7 @@ import { EXTENDED_TYPES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { findRoutine, routineIfExists } from '../../sql/ddl/routine-names.ts'
 import { defineRoutine } from '../../sql/ddl/routines.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
+import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import { type Pauses, withoutPauses } from '../../sql/expression/pauses.ts'
 import { type RoutineDefinition, SERVICE_AUTHOR } from '../../sql/schema/objects.ts'
 import { inputKey, temporaryLength, temporaryRoutinesOf } from '../../sql/schema/routines.ts'
@@ -26,7 +26,7 @@ export function performFunctionAction(
   return asRoutine(action, function* (run) {
     if (state.session.isReadOnly) throw new SqlFailure('READ_ONLY', [tag])
     if (change.kind === 'alter routine')
-      throw new SqlFailure('NOT_SUPPORTED', ['altering a temporary function', 'use CREATE OR REPLACE'])
+      throw notSupported('altering a temporary function', 'use CREATE OR REPLACE')
     yield* run.withCall(parsed, (call) => {
       const temporaryRoutines =
         change.kind === 'create routine'

@@ -17,7 +17,7 @@ import {
 import { assert } from '../../lib/assert.ts'
 import { INCOMPLETE_STEPS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
+import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { quoteName } from '../../sql/functions/quotes.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
@@ -261,10 +261,10 @@ export class RequestRun {
     if (outcome.kind === 'results') {
       // The client would believe that it holds a lock which ends with this step.
       if (!this.#executor.session.holder?.sessionLocks.size) return outcome
-      const failure = new SqlFailure('NOT_SUPPORTED', [
+      const failure = notSupported(
         'a session advisory lock in a statement that runs on another node',
         'take the lock in a statement of its own',
-      ])
+      )
       return { kind: 'error', error: { kind: 'sql', failure, effect: 'applied' } }
     }
     const { error } = outcome
@@ -434,11 +434,11 @@ export class RequestRun {
 }
 
 function sessionNotKept(): StepOutcome {
-  const failure = new SqlFailure('NOT_SUPPORTED', [
+  const failure = notSupported(
     `continuing a retry after a transaction or function whose settings and results exceed ${limits.keptReplyBytes} bytes`,
     'put SET outside transactions and functions',
-  ])
-  return { kind: 'error', error: { kind: 'sql', failure } }
+  )
+  return failed(failure)
 }
 
 /** A CLUSTER statement does not count: it must work without a majority, which a key would need. */

@@ -48,7 +48,7 @@ export function checkNotIdentity(
   const table = definitions.tableByOid(owner?.oid ?? 0)
   const column = table?.columns.find(({ id }) => id === owner?.column)
   if (column === undefined || !isIdentitySequence(oid, column)) return
-  if (code === 'NOT_SUPPORTED') throw new SqlFailure(code, ['changing the owner of an identity sequence', ''])
+  if (code === 'NOT_SUPPORTED') throw notSupported('changing the owner of an identity sequence')
   throw new SqlFailure(code, [`sequence ${name}`, `column ${column.name} of table ${table?.name}`])
 }
 

@@ -3,7 +3,7 @@
 import { type LockRequest, objectLock } from '../../engine/locks/lock-request.ts'
 import { findRelation } from '../../sql/binder/find-table.ts'
 import { foldViews } from '../../sql/binder/view-inputs.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
+import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import { isTable } from '../../sql/schema/definition.ts'
 import { withPartitions } from '../../sql/schema/partitions.ts'
@@ -51,10 +51,10 @@ export const lockTable: RunnerOf<'lock table'> = function* (call, statement) {
     const anchor = homeOf({ relations }).anchor ?? 'a lock on a view'
     // M16: it would keep out only those accounts that happen to share the caller's shard.
     if (isInShard(anchor) && (mode === 'single' || mode === 'exclusive'))
-      throw new SqlFailure('NOT_SUPPORTED', [
+      throw notSupported(
         'LOCK TABLE on a sharded table in a mode stronger than ROW EXCLUSIVE',
         'lock rows with SELECT … FOR UPDATE',
-      ])
+      )
     fixHome(call.transaction, call, anchor)
   }
   yield* lock(holderOf(call.transaction.host, call.session), call, requests, isNowait ? 'nowait' : 'wait')

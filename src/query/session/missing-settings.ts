@@ -1,7 +1,7 @@
 /** The settings of PostgreSQL 15 for which we have no true value. They are refused by name (P26). */
 
 import { WordList } from '../../lib/word-list.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
+import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 
 const MISSING = new WordList(`allow_in_place_tablespaces allow_system_table_mods archive_cleanup_command
   archive_command archive_library archive_mode archive_timeout authentication_timeout autovacuum
@@ -50,6 +50,6 @@ const MISSING = new WordList(`allow_in_place_tablespaces allow_system_table_mods
 /** The error for a setting that has no value. An HTTP request also lacks `port` and `max_connections`. */
 export function missingSetting(name: string): SqlFailure {
   return MISSING.has(name.toLowerCase())
-    ? new SqlFailure('NOT_SUPPORTED', [`the setting ${name}`, ''])
+    ? notSupported(`the setting ${name}`)
     : new SqlFailure('UNKNOWN_SETTING', [name])
 }

@@ -16,7 +16,7 @@ import {
   requestEnvironment,
   type SqlEnvironment,
 } from '../../sql/environment.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
+import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { GatewaySession, ListedSetting, SessionSocket } from '../../sql/expression/gateway-state.ts'
 import { detachedText } from '../../sql/functions/characters.ts'
 import { quoteName } from '../../sql/functions/quotes.ts'
@@ -402,10 +402,10 @@ export class SessionState implements GatewaySession {
 
   set(name: string, value: string | null, isLocal: boolean): void {
     if (this.isInCommand)
-      throw new SqlFailure('NOT_SUPPORTED', [
+      throw notSupported(
         'set_config() at this point of a transaction',
         'use SET at the start of the transaction',
-      ])
+      )
     const key = name.toLowerCase()
     if (this.#parent !== null && !this.isInRoutine) this.#setInParent(this.#parent, key, value, isLocal)
     const spec = SETTINGS.get(key)

@@ -3,7 +3,7 @@
  * change a result here. A value that would need an effect that we lack is refused.
  */
 
-import { SqlFailure } from '../../sql/errors/failure.ts'
+import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import { SERVER_VERSION } from '../../sql/expression/gateway-state.ts'
 import { THRESHOLDS } from '../../sql/functions/postgres/similarity.ts'
 import { CONFIG_SETTING, DEFAULT_CONFIG } from '../../sql/functions/postgres/text-search/configurations.ts'
@@ -181,5 +181,5 @@ export function readSetting(
     throw new SqlFailure('INVALID_SETTING', [name, value, hint])
   }
   if (supported === undefined || canonical === current || supported.includes(canonical)) return canonical
-  throw new SqlFailure('NOT_SUPPORTED', [`${name} = '${value}'`, `leave it at '${current}'`])
+  throw notSupported(`${name} = '${value}'`, `leave it at '${current}'`)
 }

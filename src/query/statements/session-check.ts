@@ -1,6 +1,6 @@
 /** The checks that the state of a session, and the routine that it is in, let it run a statement. */
 
-import { SqlFailure } from '../../sql/errors/failure.ts'
+import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
 import { effectsOf } from '../../sql/parser/walk.ts'
@@ -27,8 +27,7 @@ export function checkSession(executor: SessionExecutor, parsed: ParsedStatement)
 
 /** F5: throws SqlFailure if a routine may not run the statement. */
 export function checkNestable(parsed: ParsedStatement, { routine, session }: SessionExecutor): void {
-  if (isRefusedIn('routine', parsed))
-    throw new SqlFailure('NOT_SUPPORTED', [`${commandOf(parsed)} in a function or DO block`, ''])
+  if (isRefusedIn('routine', parsed)) throw notSupported(`${commandOf(parsed)} in a function or DO block`)
   checkUndoable(parsed)
   const isQuery = parsed.statement.kind === 'select'
   const onlyLocks = isQuery && isChange(parsed) && !hasUncountedWrites(parsed)

@@ -3,7 +3,7 @@
 import type { Actor } from '../../api/actor.ts'
 import type { StatementResult } from '../../api/sql.ts'
 import { isAtLeast } from '../../engine/accounts/account.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
+import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { ParsedStatement, StatementSyntax } from '../../sql/parser/syntax.ts'
 import { hasDatabase } from '../../sql/schema/namespace-names.ts'
 import type { NameResolution } from '../../sql/schema/resolver.ts'
@@ -104,5 +104,5 @@ export function checkUndoable(parsed: ParsedStatement): void {
   const { transaction } = specOf(parsed.statement)
   if (transaction === 'forbidden') throw new SqlFailure('BLOCK_FORBIDDEN', [commandOf(parsed)])
   if (transaction === 'unsupported')
-    throw new SqlFailure('NOT_SUPPORTED', [`${commandOf(parsed)} inside a transaction`, 'send it by itself'])
+    throw notSupported(`${commandOf(parsed)} inside a transaction`, 'send it by itself')
 }

@@ -2,7 +2,7 @@
 
 import type { StatementResult } from '../../../api/sql.ts'
 import { must } from '../../../lib/assert.ts'
-import { SqlFailure } from '../../../sql/errors/failure.ts'
+import { notSupported } from '../../../sql/errors/failure.ts'
 import { callProcedure, doBlock } from '../../routines/do-block.ts'
 import { subscribe } from '../../schema/subscribe.ts'
 import type { StatementRows, StatementSpec } from '../spec.ts'
@@ -98,7 +98,7 @@ export const DATA_ROWS = {
     // Its own error says more than that of a batch.
     fitsBatch: true,
     run: (_call, { what, hint, at }) => {
-      throw new SqlFailure('NOT_SUPPORTED', [what, hint], at)
+      throw notSupported(what, hint, at)
     },
   },
 } satisfies Partial<StatementRows>

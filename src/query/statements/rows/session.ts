@@ -1,7 +1,7 @@
 /** The rows of the statement table for transaction control, settings, and what belongs to a connection. */
 
 import type { StatementResult } from '../../../api/sql.ts'
-import { SqlFailure } from '../../../sql/errors/failure.ts'
+import { notSupported } from '../../../sql/errors/failure.ts'
 import { notify } from '../../../sql/expression/gateway-state.ts'
 import type { StatementCall, SyntaxOf } from '../../call.ts'
 import { LOCKING_PRIVILEGES } from '../../privileges/object-access.ts'
@@ -48,7 +48,7 @@ function connectionAction(tag: string, hint?: string): StatementSpec {
 }
 
 function refuseInRequest(what: string, hint = "connect with PostgreSQL's protocol"): never {
-  throw new SqlFailure('NOT_SUPPORTED', [`${what} in a request`, hint])
+  throw notSupported(`${what} in a request`, hint)
 }
 
 function fetchTag({ isMove }: SyntaxOf<'fetch'>): string {
