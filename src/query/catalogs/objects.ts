@@ -1,11 +1,10 @@
 /** CatalogObjects: the relations, types and constraints of one database that a user may see, in PostgreSQL's terms. */
 
 import type { Actor } from '../../api/actor.ts'
-import { isAtLeast } from '../../engine/accounts/account.ts'
 import { must } from '../../lib/assert.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
 import { keyName, numbered } from '../../sql/ddl/constraints.ts'
-import { DEFAULT_DATABASE } from '../../sql/environment.ts'
+import { DEFAULT_DATABASE, isSameEnvironment } from '../../sql/environment.ts'
 import { columnsOf as columnsUsedBy } from '../../sql/expression/expression.ts'
 import { parseExpressionText } from '../../sql/parser/name-text.ts'
 import type { EstimateSource } from '../../sql/planner/statistics.ts'
@@ -39,9 +38,9 @@ import {
   POSTGRES_INFORMATION_SCHEMA,
   schemaName,
 } from '../../sql/schema/namespace-names.ts'
-
 import {
   type Dependency,
+  type ExtensionDefinition,
   isTypeObject,
   ROOT_AUTHOR,
   type RoutineDefinition,
@@ -210,6 +209,10 @@ export class CatalogObjects {
     for (const member of this.members()) if (member.kind === kind) yield member as MemberOf<Kind>
   }
 
+  *tables(): Generator<TableDefinition> {
+    for (const member of this.members()) if (isTable(member)) yield member
+  }
+
   *routines(): Generator<RoutineDefinition> {
     for (const object of this.#candidates?.owners ?? this.reader.definitions.objects)
       if (object.kind === 'routine' && this.#maySeeRoutine(object)) yield object
@@ -220,11 +223,14 @@ export class CatalogObjects {
     return routine !== null && this.#maySeeRoutine(routine) ? routine : null
   }
 
+  /** Null unless it is installed in the reader's database. */
+  extension(name: ExtensionName | undefined): ExtensionDefinition | null {
+    return installedExtension(this.reader.definitions, this.reader.environment.database, name)
+  }
+
   /** The namespace of a built-in object. It is null if the object's extension is not installed. */
   builtInNamespace(extension: ExtensionName | undefined): string | null {
-    const { definitions, environment } = this.reader
-    if (extension === undefined) return PG_CATALOG
-    return installedExtension(definitions, environment.database, extension)?.namespace ?? null
+    return extension === undefined ? PG_CATALOG : (this.extension(extension)?.namespace ?? null)
   }
 
   *builtInRoutines(
@@ -293,7 +299,7 @@ export class CatalogObjects {
     if (table.kind === 'system') return 0
     if (isUnderPolicies(actor, this.reader.definitions, table)) return null
     if (table.kind === 'shared') return tables.rowsOf(table.id)
-    if (!isAtLeast(actor.role, 'dba')) return null
+    if (!isAdministrator(actor.role)) return null
     return shardedRows ? shardedRows(table.id) : tables.rowsOf(table.id)
   }
 
@@ -327,9 +333,21 @@ export class CatalogObjects {
   }
 }
 
-/** Equal for actors that see the same in one schema. F2: the grants may be newer than a transaction's schema. */
-export function visibilityKey({ actor }: Pick<CatalogReader, 'actor'>): string {
-  return `${privilegeKey(actor)} ${actor.holders?.[0]?.privileges.definitions.epoch}`
+/** All that the catalogs of a reader depend on. */
+export interface ReaderKey extends Pick<CatalogReader, 'definitions' | 'environment'> {
+  readonly role: string
+}
+
+/** F2: the grants may be newer than a transaction's schema. */
+export function readerKey({ definitions, environment, actor }: CatalogReader): ReaderKey {
+  const role = `${privilegeKey(actor)} ${actor.holders?.[0]?.privileges.definitions.epoch}`
+  return { definitions, environment, role }
+}
+
+export function isSameReader(a: ReaderKey, b: ReaderKey): boolean {
+  return (
+    a.definitions === b.definitions && a.role === b.role && isSameEnvironment(a.environment, b.environment)
+  )
 }
 
 /** F26: the cursors and the activity of a session are not for code whose author could not impersonate its account. */

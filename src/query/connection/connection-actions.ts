@@ -3,10 +3,9 @@
 import type { RowSink } from '../../api/sql.ts'
 import type { DescribedColumn } from '../../api/sql-connection.ts'
 import { assert, must } from '../../lib/assert.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
+import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { detachedText } from '../../sql/functions/characters.ts'
-import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import { DdlPrinter } from '../../sql/printer/expression-ddl.ts'
 import { builtinOf, oidOfType, postgresTypeText } from '../../sql/types/postgres/builtin-types.ts'
 import { withoutModifiers } from '../../sql/types/postgres/cast-rules.ts'
@@ -14,14 +13,13 @@ import { isComposite, type SqlType } from '../../sql/types/sql-type.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { SyntaxOf } from '../call.ts'
 import { hasUncountedWrites } from '../effect.ts'
-import { wait } from '../runtime/driver.ts'
 import { failureOfReport } from '../runtime/reports.ts'
 import { isChange } from '../statements/changes.ts'
 import { isRefusedIn } from '../statements/table.ts'
 import type { ActionCall, ActionResult } from './action-call.ts'
 import { type ConnectionState, type ConnectionStatement, innerStatement } from './connection-state.ts'
 import { performCopy } from './copy.ts'
-import { Cursor, type CursorClient } from './cursor.ts'
+import { Cursor } from './cursor.ts'
 import { prepare } from './preparation.ts'
 import { performFunctionAction } from './temporary-functions.ts'
 
@@ -77,16 +75,15 @@ function* declare(action: SyntaxOf<'declare'>, call: ActionCall): Pauses<string>
   const { state, parsed, control } = call
   const query = innerStatement(action.query, parsed.values)
   if (query.statement.kind !== 'select' || hasUncountedWrites(query))
-    throw new SqlFailure('NOT_SUPPORTED', ['a cursor for a write', ''])
-  if (action.isHoldable && isChange(query))
-    throw new SqlFailure('NOT_SUPPORTED', ['a locking clause in a cursor WITH HOLD', ''])
+    throw notSupported('a cursor for a write')
+  if (action.isHoldable && isChange(query)) throw notSupported('a locking clause in a cursor WITH HOLD')
   if (!action.isHoldable && !call.isInBlock) throw new SqlFailure('BLOCK_REQUIRED', ['DECLARE CURSOR'])
   const { portals } = state.block
   portals.makeRoom(action.name)
   const memory = state.host.transactionMemory.open(state.session.principal)
   const cursor = new Cursor(state.host.clock, parsed.source, action, memory)
   portals.add(action.name, cursor)
-  yield* answerOf((done) => cursor.open({ control, sink: null, done }, () => call.startCursor(query, cursor)))
+  yield* cursor.open(control, () => call.startCursor(query, cursor))
   return call.tag
 }
 
@@ -94,16 +91,9 @@ function* fetch(action: SyntaxOf<'fetch'>, call: ActionCall): Pauses<string> {
   const cursor = call.state.block.portals.get(action.name)
   if (cursor === null) throw new SqlFailure('UNKNOWN_CURSOR', [action.name])
   if (!(cursor instanceof Cursor))
-    throw new SqlFailure('NOT_SUPPORTED', [`${call.tag} on a portal of the protocol`, 'send Execute'])
+    throw notSupported(`${call.tag} on a portal of the protocol`, 'send Execute')
   const sink = action.isMove ? null : call.rows(cursor.columns ?? [])
-  return `${call.tag} ${yield* answerOf((done) => cursor.fetch(action, { control: call.control, sink, done }))}`
-}
-
-/** Waits for a cursor, and returns the number of rows that it has passed. */
-function* answerOf(ask: (done: CursorClient['done']) => void): Pauses<number> {
-  const answer = yield* wait<ErrorReport | number>((done) => ask((error, count) => done(error ?? count)))
-  if (typeof answer !== 'number') throw failureOfReport(answer)
-  return answer
+  return `${call.tag} ${yield* cursor.fetch(action, call.control, sink)}`
 }
 
 function* prepareNamed({ name, types, text }: SyntaxOf<'prepare'>, call: ActionCall): Pauses<string> {
@@ -121,7 +111,7 @@ function* execute({ name, values }: SyntaxOf<'execute'>, call: ActionCall): Paus
   if (prepared === null) throw new SqlFailure('PREPARED_NOT_FOUND', [name])
   const { parameters, resultType, parsed } = prepared
   if (parsed === undefined || isRefusedIn('execute', parsed))
-    throw new SqlFailure('NOT_SUPPORTED', ['EXECUTE of a statement that PREPARE does not accept', ''])
+    throw notSupported('EXECUTE of a statement that PREPARE does not accept')
   if (parameters.length > 0 && values.length !== parameters.length)
     throw new SqlFailure('EXECUTE_ARGUMENTS', [name, `${parameters.length}`, `${values.length}`])
   const printer = new DdlPrinter(call.state.definitions, 'postgres', call.state.environment.database)

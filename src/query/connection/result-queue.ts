@@ -5,7 +5,7 @@ import type { Task } from '../../lib/scheduler.ts'
 import type { StatementExecutor } from '../statements/executor.ts'
 import { TransactionFile } from '../transactions/transaction-file.ts'
 import type { ConnectionState } from './connection-state.ts'
-import { HeldResults } from './held-results.ts'
+import { holdResults } from './held-results.ts'
 import { ResultBuffer } from './result-buffer.ts'
 import { SpilledRows } from './spilled-rows.ts'
 
@@ -17,7 +17,7 @@ export class ResultQueue implements Task {
   readonly #resume: () => void
   /** The first one is last. */
   #results: ResultBuffer[] = []
-  #held: HeldResults | null = null
+  #releaseHeld: (() => void) | null = null
   #isClosed = false
   #file: TransactionFile | null = null
 
@@ -75,9 +75,9 @@ export class ResultQueue implements Task {
 
   /** Q11: rows that outlast their statement count as the memory of a paused query. Throws SqlFailure. */
   hold(onEvicted: () => void): void {
-    if (this.#held !== null) return
+    if (this.#releaseHeld !== null) return
     const bytes = this.#results.reduce((sum, result) => sum + result.bytes, 0)
-    this.#held = new HeldResults(this.#state, bytes === 0 ? 0 : RUN_BYTES + bytes, onEvicted)
+    this.#releaseHeld = holdResults(this.#state, bytes === 0 ? 0 : RUN_BYTES + bytes, onEvicted)
   }
 
   drop(): void {
@@ -87,7 +87,7 @@ export class ResultQueue implements Task {
   }
 
   #release(): void {
-    this.#held?.release()
-    this.#held = null
+    this.#releaseHeld?.()
+    this.#releaseHeld = null
   }
 }

@@ -30,7 +30,6 @@ import { message, outcomeOfThrown, resultsOf, settle } from '../runtime/outcome.
 import { RunControl } from '../runtime/run-control.ts'
 import { StatementExecutor } from '../statements/executor.ts'
 import { checkUndoable, commandOf, endsTransaction, isRefusedIn, specOf } from '../statements/table.ts'
-import type { AnswerCallback } from './request-run.ts'
 
 /** In `classic`, a transaction is serializable unless it asks for less. */
 const SERIALIZABLE: SettingChange = { name: 'transaction_isolation', values: ['serializable'], isLocal: true }
@@ -47,7 +46,6 @@ interface RunningRequest {
 }
 
 export class InteractiveTransaction {
-  readonly #id: string
   readonly #state: ConnectionState
   readonly #client: InteractiveClient
   readonly #session: Session
@@ -67,13 +65,11 @@ export class InteractiveTransaction {
 
   constructor(
     deps: ConnectionDeps,
-    id: string,
     { dialect, database, address = '', isRootOpen = false, isSecure = false, transaction }: SqlRequest,
     { principal }: ExecuteOptions,
     onClosed: () => void,
   ) {
     const { backends, clock } = deps.host
-    this.#id = id
     this.#client = must(transaction, 'client of a transaction')
     this.language = { dialect, database }
     this.#onClosed = onClosed
@@ -108,43 +104,36 @@ export class InteractiveTransaction {
     )
   }
 
-  get isBusy(): boolean {
-    return this.#running !== null
-  }
-
   /** For responses. */
   get summary(): SqlRunResult['transaction'] {
     const { status } = this.#state.block
-    return status === 'idle' ? null : { id: this.#id, status }
-  }
-
-  /** A request without statements shows that the client is still there. */
-  renew(): void {
-    this.#heardMs = this.#state.host.clock.monotonicMs()
-  }
-
-  /** Cancels the running request, and calls `next` after it. Returns false if another call is waiting. */
-  interrupt(next: () => void): boolean {
-    const running = must(this.#running, 'running request')
-    if (running.next !== null) return false
-    running.next = next
-    running.control.cancel(new SqlFailure('CANCELED'))
-    return true
+    return status === 'idle' ? null : { id: this.#client.id, status }
   }
 
   /** For a request that could not be parsed. */
   fail(): void {
-    this.#state.block.fail()
+    if (this.#running === null) this.#state.block.fail()
   }
 
+  /** A ROLLBACK cancels the running request, and calls `retry` after it. */
   run(
     request: SqlRequest,
     options: ExecuteOptions,
     statements: readonly ExecutableStatement[],
-    done: AnswerCallback,
+    done: (answer: SqlRunResult) => void,
+    retry: () => void,
   ): void {
+    // Even a request without statements shows that the client is still there.
+    this.#heardMs = this.#state.host.clock.monotonicMs()
+    if (statements.length === 0) return done(emptyAnswer(null, this.summary))
+    if (this.#running !== null) {
+      if (statements[0]?.statement.kind !== 'rollback' || this.#running.next !== null)
+        return done(emptyAnswer({ kind: 'sql', failure: new SqlFailure('TRANSACTION_BUSY') }, this.summary))
+      this.#running.next = retry
+      return this.#running.control.cancel(new SqlFailure('CANCELED'))
+    }
     this.#text = detachedText(request.text.slice(0, SHOWN_LENGTH))
-    this.#activeMs = this.#state.host.clock.monotonicMs()
+    this.#activeMs = this.#heardMs
     this.#state.session.statementMs = this.#state.host.hosts.transactionTimeMs(options.principal)
     const running: RunningRequest = { options, control: new RunControl(), next: null }
     this.#running = running
@@ -245,7 +234,7 @@ export class InteractiveTransaction {
         ...(this.language.dialect === 'postgres' ? [] : [SERIALIZABLE]),
         ...(statement.modes ?? []),
       ])
-      block.openTransaction(actorOf(state.options.principal))
+      block.openTransaction()
       return transactionMessages(host, true)[0]
     }
     if (statement.kind === 'commit' && block.status === 'open') return null
@@ -294,12 +283,29 @@ export class InteractiveTransaction {
       database: this.language.database ?? DEFAULT_DATABASE,
       application: session.setting('application_name') ?? '',
       peer: this.#client.peer,
-      state: this.isBusy ? 'active' : idle,
+      state: this.#running !== null ? 'active' : idle,
       query: this.#client.redact(this.#text),
       connectedMs: wallMs(this.#beganMs),
       transactionMs: wallMs(this.#beganMs),
       queryMs: wallMs(this.#activeMs),
       stateMs: wallMs(this.#activeMs),
     }
+  }
+}
+
+export function emptyAnswer(
+  error: StatementError | null,
+  transaction: SqlRunResult['transaction'],
+): SqlRunResult {
+  return {
+    results: [],
+    users: [],
+    error,
+    effect: 'none',
+    failed: 0,
+    statements: 0,
+    isReplay: false,
+    workMs: 0,
+    transaction,
   }
 }

@@ -17,14 +17,14 @@ import {
 import { assert } from '../../lib/assert.ts'
 import { INCOMPLETE_STEPS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
+import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { quoteName } from '../../sql/functions/quotes.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
 import { callsFunction } from '../../sql/parser/walk.ts'
 import type { ExecutableStatement } from '../call.ts'
 import { effectiveSyntax, hasUncountedWrites, writeOf } from '../effect.ts'
-import { impersonatedName } from '../execute-as.ts'
+import { impersonatedName, isImpersonation } from '../execute-as.ts'
 import { fallbackOf, remoteShardOf } from '../forwarding/destination.ts'
 import { routeStep } from '../forwarding/forward-step.ts'
 import type { ReplyStream } from '../forwarding/reply-stream.ts'
@@ -32,7 +32,7 @@ import { openStepSession, sessionChanges } from '../forwarding/step-session.ts'
 import type { QueryHost } from '../host.ts'
 import { returnsToApply } from '../routing/expensive-writes.ts'
 import { type AttemptScope, runAttempts } from '../runtime/attempt-loop.ts'
-import { drive, rethrow, wait } from '../runtime/driver.ts'
+import { wait } from '../runtime/driver.ts'
 import type { StepOutcome } from '../runtime/outcome.ts'
 import { type FailedStep, failed, outcomeOfThrown, Restart, settle } from '../runtime/outcome.ts'
 import { RunControl } from '../runtime/run-control.ts'
@@ -40,7 +40,6 @@ import { SessionState } from '../session/session-state.ts'
 import { namespaceNamed } from '../session-statements/use-namespace.ts'
 import {
   changesSequences,
-  effectOfRequest,
   hasChanged,
   isDdl,
   isSchemaChange,
@@ -55,8 +54,6 @@ import { endsTransaction, isRefusedIn, specOf } from '../statements/table.ts'
 import { RequestTransaction } from './request-transaction.ts'
 import { SessionChanges } from './session-changes.ts'
 import { StepRecord } from './step-record.ts'
-
-export type AnswerCallback = (answer: SqlRunResult) => void
 
 const UNDEFINED_FUNCTION = '42883'
 
@@ -110,15 +107,10 @@ export class RequestRun {
     session.isRepeatable = reply?.step?.isRepeatable ?? isRepeatable(request, statements)
   }
 
-  /** Starts the request. `beganMs` is when parsing began. */
-  begin(beganMs: number, done: AnswerCallback): void {
-    const { clock, scheduler } = this.#host
-    this.#executor.workMs = clock.monotonicMs() - beganMs
-    drive(scheduler, this.#run(), done, rethrow)
-  }
-
-  *#run(): Pauses<SqlRunResult> {
+  /** Answers all failures itself. `beganMs` is when parsing began. */
+  *run(beganMs: number): Pauses<SqlRunResult> {
     const executor = this.#executor
+    executor.workMs = this.#host.clock.monotonicMs() - beganMs
     let failure = yield* this.#check()
     while (failure === null && this.#at < this.#statements.length) {
       executor.remoteAnswer = null
@@ -153,7 +145,7 @@ export class RequestRun {
         yield* executor.run(statements[refused] as ExecutableStatement)
         assert(false, 'A rejected request must not have results')
       }
-      yield* executor.findImpersonated(statements)
+      if (statements.some(isImpersonation)) yield* executor.findImpersonated(statements)
       if (statements.length !== 1) yield* executor.authorizeAll(statements)
       return null
     } catch (thrown) {
@@ -228,7 +220,6 @@ export class RequestRun {
     return routeStep(this.#executor.services, {
       executor: this.#executor,
       client,
-      rows: client.rows,
       idempotency: this.#keyOfStep(client.idempotency),
       usesKey: this.#idempotency !== null,
       isFirst: this.#at === 0,
@@ -270,10 +261,10 @@ export class RequestRun {
     if (outcome.kind === 'results') {
       // The client would believe that it holds a lock which ends with this step.
       if (!this.#executor.session.holder?.sessionLocks.size) return outcome
-      const failure = new SqlFailure('NOT_SUPPORTED', [
+      const failure = notSupported(
         'a session advisory lock in a statement that runs on another node',
         'take the lock in a statement of its own',
-      ])
+      )
       return { kind: 'error', error: { kind: 'sql', failure, effect: 'applied' } }
     }
     const { error } = outcome
@@ -437,20 +428,17 @@ export class RequestRun {
     const hasSet = session.setvalCalls > 0
     if (error === null) return this.#hasChanged || hasSet || this.#lostAt >= 0 ? 'applied' : 'none'
     const own = mayChange(step) || this.#hasHiddenChanges || hasSet ? effectOfError(error) : 'none'
-    return effectOfRequest(
-      own,
-      this.#hasChanged || hasSet,
-      this.#at + step.length === this.#statements.length,
-    )
+    if (own === 'none') return this.#hasChanged || hasSet ? 'partial' : 'none'
+    return own === 'applied' && this.#at + step.length < this.#statements.length ? 'partial' : own
   }
 }
 
 function sessionNotKept(): StepOutcome {
-  const failure = new SqlFailure('NOT_SUPPORTED', [
+  const failure = notSupported(
     `continuing a retry after a transaction or function whose settings and results exceed ${limits.keptReplyBytes} bytes`,
     'put SET outside transactions and functions',
-  ])
-  return { kind: 'error', error: { kind: 'sql', failure } }
+  )
+  return failed(failure)
 }
 
 /** A CLUSTER statement does not count: it must work without a majority, which a key would need. */

@@ -4,11 +4,10 @@ import type { StatementResult } from '../../api/sql.ts'
 import { findRelation } from '../../sql/binder/find-table.ts'
 import { withDependents } from '../../sql/ddl/dependencies.ts'
 import { domainNamed, userTypeNamed } from '../../sql/ddl/type-names.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
+import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { lookUpType } from '../../sql/expression-binder/named-type.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
-import type { ObjectStatementSyntax } from '../../sql/parser/object-syntax.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import { typeOfExtension } from '../../sql/schema/extensions.ts'
 import { isIdentitySequence } from '../../sql/schema/object-users.ts'
@@ -16,7 +15,7 @@ import type { SequenceDefinition } from '../../sql/schema/objects.ts'
 import { lookUpRelation } from '../../sql/schema/resolver.ts'
 import type { SchemaChange } from '../../sql/schema/schema-change.ts'
 import { visibleVersion } from '../../sql/schema/temporary.ts'
-import type { StatementCall } from '../call.ts'
+import type { RunnerOf, StatementCall } from '../call.ts'
 import { message } from '../runtime/outcome.ts'
 import { changeSchema, confirmSchema } from './change-schema.ts'
 
@@ -31,8 +30,7 @@ export function changeObjects(
 
 /** Reports that there is nothing to do, once the schema is known to be the newest. */
 export function confirmUnchanged(call: StatementCall, text: string): Pauses<StatementResult> {
-  const versionOf = (definitions: Definitions): object => visibleVersion({ ...call, definitions })
-  return confirmSchema(call, versionOf, message(text))
+  return confirmSchema(call, visibleVersion, message(text))
 }
 
 export function sequenceNamed(call: StatementCall, name: QualifiedName): SequenceDefinition {
@@ -50,14 +48,11 @@ export function checkNotIdentity(
   const table = definitions.tableByOid(owner?.oid ?? 0)
   const column = table?.columns.find(({ id }) => id === owner?.column)
   if (column === undefined || !isIdentitySequence(oid, column)) return
-  if (code === 'NOT_SUPPORTED') throw new SqlFailure(code, ['changing the owner of an identity sequence', ''])
+  if (code === 'NOT_SUPPORTED') throw notSupported('changing the owner of an identity sequence')
   throw new SqlFailure(code, [`sequence ${name}`, `column ${column.name} of table ${table?.name}`])
 }
 
-export function dropObjects(
-  call: StatementCall,
-  statement: Extract<ObjectStatementSyntax, { readonly isCascade: boolean }>,
-): Pauses<StatementResult> {
+export const dropObjects: RunnerOf<'drop sequence' | 'drop type' | 'drop domain'> = (call, statement) => {
   const { kind, names, ifExists, isCascade } = statement
   const oids = new Set<number>()
   for (const name of names) {
@@ -83,10 +78,10 @@ export function dropObjects(
 export function skipRelation(call: StatementCall, namespace: string, name: string): Pauses<StatementResult> {
   const member = call.definitions.member(namespace, name, call.environment.dialect)
   if (member?.kind === 'extension' && typeOfExtension(member) === null)
-    throw new SqlFailure('NOT_SUPPORTED', [
+    throw notSupported(
       `a relation with the name of the extension ${name}`,
       'move the extension with ALTER EXTENSION … SET SCHEMA',
-    ])
+    )
   if (member?.kind === 'extension' || member?.kind === 'enum' || member?.kind === 'domain')
     throw new SqlFailure('OBJECT_EXISTS', ['type', name])
   return confirmUnchanged(call, `Relation ${name} already exists (skipped)`)

@@ -15,18 +15,11 @@ import { withDependents } from '../../sql/ddl/dependencies.ts'
 import { newParentsOf, withMovedKeys } from '../../sql/ddl/key-dependencies.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
-import {
-  changedTriggers,
-  emptied,
-  foreignKeysOf,
-  nextVersion,
-  type TableDefinition,
-} from '../../sql/schema/definition.ts'
+import { changedTriggers, emptied, foreignKeysOf, type TableDefinition } from '../../sql/schema/definition.ts'
 import { isGateway } from '../../sql/schema/gateway-expressions.ts'
 import { isDeferrable } from '../../sql/schema/index-keys.ts'
 import {
   type Constraint,
-  isBeingChanged,
   isUnvalidated,
   unvalidatedOf,
   withNotNull,
@@ -38,23 +31,23 @@ import { runAttempts } from '../runtime/attempt-loop.ts'
 import { wait } from '../runtime/driver.ts'
 import { Restart, refusal, thrownFailure } from '../runtime/outcome.ts'
 import { poll, type WaitingCaller } from '../waits.ts'
-import { waitForTable } from '../write-sets/table-wait.ts'
-import { changeSchema, proposeChange, replaced, stillValidating } from './change-schema.ts'
+import { changeSchema, nextVersions, proposeChange, replaced, stillValidating } from './change-schema.ts'
 import { asPostgresFailure, failureOfJob } from './job-failure.ts'
+import { inSchemaTransaction, type SchemaStep } from './own-transaction.ts'
 import { viewsLosingKey } from './views.ts'
 
 interface TableChange extends Pick<TableDdlContext, 'hasRows' | 'effects' | 'inputs'> {
   readonly table: TableDefinition
   readonly after: TableDefinition
   readonly isCascade?: boolean
-  /** Runs the statement again as a transaction, for what a pending change cannot do. */
-  readonly inTransaction?: () => Pauses<StatementResult>
+  /** Runs the statement again in a transaction, for what a pending change cannot do. */
+  readonly rerun?: SchemaStep
 }
 
 /** Replaces the definition. `resultOfVersion` gets the new version once the whole change is in force. */
 export function* replaceTable(
   call: StatementCall,
-  { table, after: planned, hasRows, effects, inputs, isCascade = false, inTransaction }: TableChange,
+  { table, after: planned, hasRows, effects, inputs, isCascade = false, rerun }: TableChange,
   resultOfVersion: (version: number) => StatementResult,
 ): Pauses<StatementResult> {
   const { host } = call
@@ -93,8 +86,8 @@ export function* replaceTable(
     change.objects.length > 0 ||
     change.tables.length > 1
   ) {
-    if (inTransaction !== undefined && host.group.state.engineLevel >= TRANSACTIONS_LEVEL)
-      return yield* inTransaction()
+    if (rerun !== undefined && host.group.state.engineLevel >= TRANSACTIONS_LEVEL)
+      return yield* inSchemaTransaction(call, rerun)
     throw refusal('UPGRADING')
   }
   if (host.group.state.engineLevel < ATOMIC_SCHEMA_LEVEL)
@@ -138,9 +131,7 @@ export function* referencedTables(
   const parents = newParentsOf(call.definitions, table)
   if (foreignKeysOf(table).length > 0 && call.host.group.state.engineLevel < TRANSACTIONS_LEVEL)
     throw refusal('UPGRADING')
-  const busy = parents.find(isBeingChanged)
-  if (busy !== undefined) return yield* waitForTable(call, busy)
-  return parents.map((parent) => replaced(parent, nextVersion(parent)))
+  return yield* nextVersions(call, parents)
 }
 
 /** Waits for the job of a pending change, until the deadline at most. Throws StatementFailure unless it commits. */

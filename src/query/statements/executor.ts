@@ -45,8 +45,7 @@ import { routeStep } from '../forwarding/forward-step.ts'
 import type { CatalogView, QueryHost } from '../host.ts'
 import { withoutHiddenValues } from '../privileges/hidden-values.ts'
 import { refreshed, sessionActor } from '../privileges/holders.ts'
-import { RoutineInvoker } from '../routines/invoker.ts'
-import { routineEnvironment } from '../routines/routine-environment.ts'
+import { RoutineInvoker, routineEnvironment } from '../routines/invoker.ts'
 import { SessionMark } from '../routines/session-mark.ts'
 import { crossGroup, SCHEMA_CHANGE } from '../routing/home.ts'
 import { runAttempts } from '../runtime/attempt-loop.ts'
@@ -239,9 +238,9 @@ export class StatementExecutor implements SessionExecutor {
   *#runWithShards(): Pauses<ResultList> {
     const { transaction } = this.session
     const runHere = (): Pauses<StepOutcome> => settle(this.#host, this.runStep())
-    const routed = { executor: this, client: this.#scope.client, rows: this.#rows, runHere }
     const mayLeave = this.isWholeStep && this.transaction === null && this.step.every(isImpersonation)
-    const outcome = yield* mayLeave ? routeStep(this.services, routed) : runHere()
+    const client = mayLeave ? { ...this.#scope.client, rows: this.#rows } : null
+    const outcome = yield* client ? routeStep(this.services, { executor: this, client, runHere }) : runHere()
     return resultsOf(yield* this.confirmInShards(outcome, transaction))
   }
 

@@ -2,11 +2,10 @@
 
 import { alterUser, createUser, dropUser } from '../../accounts/users.ts'
 import { CHECK_COLUMNS, check } from '../../check/database-check.ts'
-import { checkStorage } from '../../export-statements/check-storage.ts'
-import { compact, flush, killJob } from '../../export-statements/flush.ts'
-import { alterStorage, createStorage, dropStorage } from '../../export-statements/storages.ts'
+import { flushOrCompact, killJob } from '../../export-statements/flush.ts'
+import { alterStorage, checkStorage, createStorage, dropStorage } from '../../export-statements/storages.ts'
 import { exportUserData, showExport } from '../../export-statements/user-exports.ts'
-import { killLive } from '../../live/statements.ts'
+import { killLive } from '../../live/live-service.ts'
 import { backupDatabase } from '../../maintenance/backup-database.ts'
 import { cluster, clusterColumns } from '../../maintenance/cluster.ts'
 import {
@@ -21,24 +20,13 @@ import type { StatementRows } from '../spec.ts'
 
 const METADATA = { changes: 'metadata', transaction: 'unsupported' } as const
 const CATALOG = { ...METADATA, changesCatalog: true } as const
+const USER = { ...CATALOG, audit: { ...BY_NAME, of: 'user', details: userChanges } } as const
 const OFFSETS = { changes: 'offsets', transaction: 'unsupported', columns: consumerColumns } as const
 
 export const ADMINISTRATION_ROWS = {
-  'create user': {
-    ...CATALOG,
-    role: ['dba', 'user operations'],
-    tag: 'CREATE ROLE',
-    audit: { ...BY_NAME, of: 'user', details: userChanges },
-    run: createUser,
-  },
+  'create user': { ...USER, role: ['dba', 'user operations'], tag: 'CREATE ROLE', run: createUser },
   // Users may change their own password and email address.
-  'alter user': {
-    ...CATALOG,
-    role: 'none',
-    tag: 'ALTER ROLE',
-    audit: { ...BY_NAME, of: 'user', details: userChanges },
-    run: alterUser,
-  },
+  'alter user': { ...USER, role: 'none', tag: 'ALTER ROLE', run: alterUser },
   'drop user': {
     ...CATALOG,
     role: ['dba', 'user operations'],
@@ -71,13 +59,13 @@ export const ADMINISTRATION_ROWS = {
     placement: 'own node',
     run: checkStorage,
   },
-  flush: { ...METADATA, role: ['service', 'flush tables'], run: flush },
+  flush: { ...METADATA, role: ['service', 'flush tables'], run: flushOrCompact },
   compact: {
     ...METADATA,
     role: ['service', 'compact tables'],
     tag: 'STORAGE COMPACT',
     placement: 'own node',
-    run: compact,
+    run: flushOrCompact,
   },
 
   'backup database': {
