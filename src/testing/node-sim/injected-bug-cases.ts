@@ -309,7 +309,6 @@ export const INJECTED_BUG_CASES: readonly InjectedBugCase[] = [
       pointReadIgnoresLayer: LOST_ROWS,
       snapshotUsesNewestLayers: LOST_ROWS,
       layerEndsWithHolder: LOST_ROWS,
-      blocksFreedEarly: /Lost update|lists have|CHECK DATABASE|disagree/,
       savepointLosesSpilledRun: /lacks the reader's own|Lost update/,
     },
   ),
@@ -323,11 +322,12 @@ export const INJECTED_BUG_CASES: readonly InjectedBugCase[] = [
   }),
   ...inScenario(readThroughMerge, {
     provisionalSeqShown: /The merge has changed the rows|precedes an earlier commit/,
+    blocksFreedEarly: /Missing unfinished layer/,
     seqReservedAtStaging: /precedes an earlier commit/,
   }),
   ...inScenario(() => addIndexInPhase('merging', 1), { jobReadsHalfMerged: /CHECK DATABASE/ }),
   ...inScenario(() => purgeInPhase('staging', 0, INSERTS), { purgeDuringStagingMissed: /A purged user/ }),
-  ...inScenario(() => restoreInPhase('merging', 2, 4), { reshardingOmitsLayer: /part of the transaction/ }),
+  ...inScenario(() => restoreInPhase('merging', 2, 4), { reshardingOmitsLayer: /a block of a layer is left/ }),
   ...inScenario(() => mergeOnFullDisk(['n1'], 24), {
     mergeRefusedOnFullDisk: /the layers to end/,
     mergeExhaustsDisk: /the layers to end/,

@@ -71,8 +71,8 @@ export const layerBugs = {
       ),
     )
   },
-  /** L7: the commit does not notice that its owner was purged during the staging. */
-  purgeDuringStagingMissed: userBugs.warrantsNotCompared,
+  /** L7: neither the gateway nor the commit notices that the owner was purged during the staging. */
+  purgeDuringStagingMissed: () => undoAll(userBugs.warrantsNotCompared(), userBugs.accountsNotFollowed()),
   /** L8: a snapshot follows the merge, instead of keeping the layers of its entry. */
   snapshotUsesNewestLayers: () =>
     intercept(Layers.prototype, 'setMerging', ({ self, original }, merging) => {

@@ -127,6 +127,13 @@ for (const shards of [undefined, 1]) {
       })
     })
 
+    declare(`L8: the database check finds nothing ${when}`, () => {
+      withLayerCluster({ ...ONE_NODE, shards }, (it) => {
+        it.reach(phase)
+        assert.deepEqual(it.classic('CHECK DATABASE'), [])
+      })
+    })
+
     declare(`L8: a Parquet export ${when} has the whole transaction or nothing of it`, () =>
       withLayerCluster({ ...ONE_NODE, shards }, async (it) => {
         const { cluster, machine } = it

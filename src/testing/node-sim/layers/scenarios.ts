@@ -6,6 +6,8 @@ import { type RestoreOptions, type RestoreResult, restoreInto } from '../../../n
 import { readBackup } from '../../../storage/backup/read-backup.ts'
 import { type TakenBackup, takeBackup } from '../../../storage/backup/take-backup.ts'
 import type { BackupSource, BackupTarget } from '../../../storage/backup/types.ts'
+import { CompactionSlot } from '../../../storage/lsm/compaction-runner.ts'
+import { intercept, undoAll } from '../../patch.ts'
 import type { SimSeams } from '../../sim/node.ts'
 import { SimBackupDestination } from '../backup-destination.ts'
 import { addressOf, DATA_DIRECTORY, type Machine, SMALL_COLLECTIONS } from '../machine.ts'
@@ -145,7 +147,11 @@ export function mergeOnFullDisk(names: readonly string[], layerMiB: number): voi
   const log = { segmentBytes: memtableBytes, memtableLogBytes: memtableBytes, trailingLogBytes: 0 }
   // A nearly empty shared table would be copied instead.
   withLayerCluster({ names, shards: 0, params: { ...log, memtableBytes, lowSpaceBytes } }, (it) => {
-    const restoreLimits = lowerLimits({ sqlMergeBlocks: 2, sqlFreedBlocks: MiB / WIDE_ROW_BYTES })
+    let isCompactionBusy = false
+    const undo = undoAll(
+      lowerLimits({ sqlMergeBlocks: 2, sqlFreedBlocks: MiB / WIDE_ROW_BYTES }),
+      intercept(CompactionSlot.prototype, 'take', ({ original }, runner) => !isCompactionBusy && original(runner)),
+    )
     try {
       const rows = (layerMiB * MiB) / WIDE_ROW_BYTES
       it.run('DROP TOPIC feed; CREATE TOPIC feed', null)
@@ -153,6 +159,8 @@ export function mergeOnFullDisk(names: readonly string[], layerMiB: number): voi
       const load = `${insert} FROM generate_series(101, ${100 + rows}) n`
       const client = it.reach('committed', it.machine, load)
       it.cluster.pass(2_000)
+      // In a large store, a compaction takes longer than the merge to come round to its blocks.
+      isCompactionBusy = true
       leaveFree(it, 0.7 * lowSpaceBytes)
       untilGrowthIs(true, it)
       assert.equal(client.wait(), 'COMMIT')
@@ -161,7 +169,7 @@ export function mergeOnFullDisk(names: readonly string[], layerMiB: number): voi
       assert.equal(it.run('SELECT count(id) FROM t WHERE u > 100'), `${rows}`)
       assert.equal(client.run('DELETE FROM t WHERE id BETWEEN 101 AND 110'), 'DELETE 10')
     } finally {
-      restoreLimits()
+      undo()
     }
   })
 }
