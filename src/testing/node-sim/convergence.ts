@@ -233,11 +233,18 @@ export class Convergence {
 
   /** L6, L9: every layer is merged or dropped, and has left its tables consistent. */
   #checkLayers(): void {
-    const haveEnded = (): boolean => this.#members().every(({ node }) => node !== null && !hasLayer(node))
-    this.#poll(EQUAL_MS, () => 'all layers end', haveEnded)
+    this.#poll(
+      EQUAL_MS,
+      () => 'all layers end',
+      () => !this.#hasLayers(),
+    )
     if (this.#simulation.layers.counts.layers === 0) return
     const problems = finalRows(this.#simulation, must(this.#members()[0], 'member'), 'CHECK DATABASE')
     check(problems.length === 0, () => `CHECK DATABASE finds ${problems.join('; ')}`)
+  }
+
+  #hasLayers(): boolean {
+    return this.#members().some(({ node }) => node === null || hasLayer(node))
   }
 
   /** Every job must have been taken by a worker or be in a list, on every node. */
@@ -293,6 +300,8 @@ export class Convergence {
       const contents = this.#contents(group)
       if (
         contents !== null &&
+        // A request from before the end of the faults may still be retrying its transaction.
+        !this.#hasLayers() &&
         this.#sameIndex(group) &&
         contents.every(({ index }) => index === contents[0]?.index)
       ) {

@@ -327,7 +327,9 @@ export const INJECTED_BUG_CASES: readonly InjectedBugCase[] = [
   }),
   ...inScenario(() => addIndexInPhase('merging', 1), { jobReadsHalfMerged: /CHECK DATABASE/ }),
   ...inScenario(() => purgeInPhase('staging', 0, INSERTS), { purgeDuringStagingMissed: /A purged user/ }),
-  ...inScenario(() => restoreInPhase('merging', 2, 4), { reshardingOmitsLayer: /a block of a layer is left/ }),
+  ...inScenario(() => restoreInPhase('merging', 2, 4), {
+    reshardingOmitsLayer: /a block of a layer is left/,
+  }),
   ...inScenario(() => mergeOnFullDisk(['n1'], 24), {
     mergeRefusedOnFullDisk: /the layers to end/,
     mergeExhaustsDisk: /the layers to end/,

@@ -150,7 +150,11 @@ export function mergeOnFullDisk(names: readonly string[], layerMiB: number): voi
     let isCompactionBusy = false
     const undo = undoAll(
       lowerLimits({ sqlMergeBlocks: 2, sqlFreedBlocks: MiB / WIDE_ROW_BYTES }),
-      intercept(CompactionSlot.prototype, 'take', ({ original }, runner) => !isCompactionBusy && original(runner)),
+      intercept(
+        CompactionSlot.prototype,
+        'take',
+        ({ original }, runner) => !isCompactionBusy && original(runner),
+      ),
     )
     try {
       const rows = (layerMiB * MiB) / WIDE_ROW_BYTES
