@@ -39,6 +39,7 @@ export class StatementFailed extends Error {}
 const FAULTS = ['57P03', '57P01', OUTCOME_UNKNOWN, '53000', '53100', '72000']
 const LOCK_TIMEOUT = '55P03'
 const SERIALIZATION = '40001'
+const DATA_CORRUPTED = 'XX001'
 const RECONNECT_MS = 100
 /** What one client sends in a run, at most and roughly. */
 const STATEMENTS = 400
@@ -146,6 +147,7 @@ export class TransactionClient {
       if (error === null) statement.onSuccess?.()
       if (error === null) return this.#resume(connection, script, () => script.next(answer))
       const { code, constraint = '', message, detail = '' } = error
+      if (connection.machine.corrupted) allowed.push(DATA_CORRUPTED)
       check(
         allowed.includes(code) || allowed.includes(constraint),
         () => `Unexpected error ${code} for ${activity} (${message} ${detail})`,
