@@ -12,6 +12,7 @@ import type { QueryPlan } from '../../sql/planner/plan.ts'
 import { type RowLimitName, rowLimitOf } from '../../sql/write-format/row-limit.ts'
 import type { PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
 import type { StatementCall } from '../call.ts'
+import { mayWrite } from '../privileges/object-access.ts'
 import { allowsLayers, hasLittleToCopy, mayBeLarge } from '../write-sets/private-tables.ts'
 import { drawsAtGateway, usesSession, writesUntilCommit } from './command-fit.ts'
 import { needsFewerKeys, obstacleOf } from './obstacles.ts'
@@ -37,7 +38,12 @@ export type ChosenRoute = SqlWriteRoute | 'read' | 'transaction' | 'query'
 export type ForeignUse = 'rows' | 'sequences' | null
 
 export type RoutedStatement =
-  | { readonly kind: 'write plan'; readonly plan: PreparedWrite; readonly foreignUse?: ForeignUse }
+  | {
+      readonly kind: 'write plan'
+      readonly plan: PreparedWrite
+      readonly foreignUse?: ForeignUse
+      readonly needsCommand?: boolean
+    }
   /** A SELECT, or a write that has no write plan. */
   | { readonly kind: 'query'; readonly plan: QueryPlan }
   /** A whole transaction. `misfit` says why one of its statements cannot be part of a command. */
@@ -99,15 +105,30 @@ export function chooseRoute(
  * L4: whether the write goes on in a transaction if it is too large or too expensive for a short command. A layer
  * cannot take the rows of a stream, and a write set has no final `_seq` to show.
  */
-export function isBounded(call: StatementCall, { table, uses }: PreparedWrite): boolean {
+export function isBounded(call: StatementCall, plan: PreparedWrite): boolean {
+  const { table, uses } = plan
   const commitsBatches = call.transaction === null && call.session.allowsBatches
   return (
     allowsLayers(call) &&
     table.kind !== 'stream' &&
     !uses.rowVersions &&
     !commitsBatches &&
-    !call.record?.isChecked
+    !call.record?.isChecked &&
+    !needsCommand(call, plan)
   )
+}
+
+/**
+ * L4: whether a transaction could run out of locks where a command, which takes none, succeeds. Its role can escalate
+ * only on the tables that it may write (O16), but foreign keys lock rows in others too.
+ */
+export function needsCommand(call: StatementCall, { lockedByKeys }: PreparedWrite): boolean {
+  const { actor, definitions, transaction } = call
+  if (transaction !== null) return false
+  return lockedByKeys.some((oid) => {
+    const table = definitions.tableByOid(oid)
+    return table !== null && !mayWrite(actor, definitions, table)
+  })
 }
 
 /**
@@ -146,7 +167,13 @@ function firstRoute(statement: RoutedStatement, state: RoutingState): ChosenRout
     if (statement.plan.afterEvent === undefined) return 'query'
   }
   // L2: if its rows turned out to be too many, a second attempt would skip the values that the first has drawn.
-  if (statement.kind === 'write plan' && hasLayers(state) && drawsForAnyRows(statement.plan)) return 'query'
+  if (
+    statement.kind === 'write plan' &&
+    hasLayers(state) &&
+    !statement.needsCommand &&
+    drawsForAnyRows(statement.plan)
+  )
+    return 'query'
   // P19: notifications travel in a commit.
   if (uses.notifications && mayOpenTransaction(state)) return 'transaction'
   if (writesUntilCommit(uses) && mayOpenTransaction(state)) return 'transaction'

@@ -32,6 +32,7 @@ import {
   chooseRoute,
   type FailedAttempt,
   type ForeignUse,
+  needsCommand,
   routingStateOf,
   soleRowLimit,
 } from '../routing/route.ts'
@@ -83,7 +84,12 @@ export class SqlDispatcher {
       yield* computeLongConstants(this.#deps, given, plan.uses, inputs.values)
     const deps: HomeDeps = host.hosts.hasShards ? yield* this.#enter(given, plan.uses, context) : this.#deps
     const { call = given } = deps
-    const statement = { kind: 'write plan', plan, foreignUse: foreignUseOf(deps, plan) } as const
+    const statement = {
+      kind: 'write plan',
+      plan,
+      foreignUse: foreignUseOf(deps, plan),
+      needsCommand: needsCommand(call, plan),
+    } as const
     let route = chooseRoute(statement, routingStateOf(call))
     if (route === 'query') return yield* this.query(given)
     if (statement.foreignUse !== null) checkReturnsNoSeq(plan)

@@ -146,6 +146,26 @@ test('L2: USER tables, sources of topics and tables with policies take large sta
   assert.equal('rows' in messages && messages.rows.length, 250)
 })
 
+test('L4: a write stays one command if its role cannot escalate where foreign keys lock rows', async (t) => {
+  t.after(lowerLimits({ sqlHolderLocks: 60 }))
+  const [a] = await open(
+    'CREATE TABLE c (id serial PRIMARY KEY, t int REFERENCES t ON DELETE CASCADE, u int REFERENCES t)',
+    'INSERT INTO c SELECT -id, 300 FROM t WHERE id <= 90',
+    'CREATE ROLE of_c; GRANT ALL ON c, c_id_seq TO of_c; CREATE ROLE of_t; GRANT ALL ON t TO of_t',
+    'GRANT CONNECT ON DATABASE postgres TO of_c, of_t',
+  )
+  for (const [role, sql] of [
+    ['of_c', 'INSERT INTO c SELECT 1000 + n, n, 100 + n FROM generate_series(1, 90) n'],
+    ['of_c', 'INSERT INTO c (t, u) SELECT n, 100 + n FROM generate_series(1, 90) n'],
+    ['of_c', 'UPDATE c SET t = t + 100, u = u + 100 WHERE id > 1000'],
+    ['of_t', 'DELETE FROM t WHERE id = 300'],
+  ] as const)
+    assert.equal(await run(a, `SET ROLE ${role}`, sql), '', sql)
+  assert.equal(await run(a, 'RESET ROLE', 'SELECT count(*), max(u) FROM c'), '180,290')
+  await run(a, 'SET ROLE of_c')
+  assert.equal(await plansOf(a, () => run(a, 'UPDATE c SET id = id + 1000 WHERE id > 1000')), 0)
+})
+
 test('L2, L13: a table that the transaction has created, loaded or rewritten takes large statements', async () => {
   const update = 'UPDATE t SET v = v + 1 FROM (VALUES (1), (2)) twice'
   const numbered = ['CREATE SEQUENCE s', "INSERT INTO t SELECT nextval('s') FROM generate_series(1, 300)"]

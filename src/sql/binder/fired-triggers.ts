@@ -138,6 +138,23 @@ export function actionsRunCode(
   return false
 }
 
+/** The OIDs of the tables in which foreign keys make the changes lock rows: parents, and the targets of actions. */
+export function tablesLockedByKeys(
+  definitions: Definitions,
+  changes: readonly TableEvent[],
+): readonly number[] {
+  const oids = new Set<number>()
+  for (const change of changes)
+    for (const { parent, columns } of foreignKeysOf(change.table))
+      if (change.event === 'insert' || (change.event === 'update' && updatesAny(change, columns)))
+        oids.add(parent)
+  actionsRunCode(definitions, changes, (change) => {
+    oids.add(change.table.oid ?? 0)
+    return false
+  })
+  return [...oids]
+}
+
 function actionOf(parent: TableEvent, table: TableDefinition, key: ForeignKeyDefinition): TableEvent | null {
   const isDelete = parent.event === 'delete'
   const action = isDelete ? key.onDelete : key.onUpdate

@@ -5,7 +5,7 @@ import { limits } from '../../protocol/limits.ts'
 import { statementEnvironment } from '../binder/bind-query.ts'
 import type { BoundAssignment, BoundChange, BoundConflict, BoundInsert } from '../binder/bound-write.ts'
 import { indexOf, relationOf, renumbered } from '../binder/column-numbers.ts'
-import { eventsOfWrite, noteTriggers } from '../binder/fired-triggers.ts'
+import { eventsOfWrite, noteTriggers, tablesLockedByKeys } from '../binder/fired-triggers.ts'
 import type { PlanContext, StatementBinding } from '../binder/statement.ts'
 import { bindWrite } from '../binder/writes.ts'
 import { hasLargeTransactions } from '../environment.ts'
@@ -101,6 +101,7 @@ function writePlanOf(
     verb,
     table,
     afterEvent,
+    lockedByKeys: tablesLockedByKeys(statement.context.definitions, eventsOfWrite(write)),
     taken,
     values: compileAll(taken, inputs),
     // This copy must include the long constants that compileAll() has found.

@@ -43,6 +43,8 @@ export interface PreparedWrite {
   readonly uses: StatementUses
   /** F3: set if it has triggers to fire, and all can follow a local run. */
   readonly afterEvent: TableEvent | undefined
+  /** L4: see tablesLockedByKeys(). */
+  readonly lockedByKeys: readonly number[]
   readonly template: WriteTemplate
   /** The hoisted expressions, and the same compiled. */
   readonly taken: readonly Expression[]
