@@ -28,7 +28,8 @@ export function commitLayer(context: CommandContext, planTables: WritePlanTables
   if (!locks.holds(lock) || layers.stagedBlocks(id) !== blocks)
     throw new SqlFailure('COMMIT_OUTDATED', ['a layer'])
   const opened = staged.tables.map((each) => countTable(context, planTables, each))
-  const firstSeq = tables.takeSeq(stampMs, seqCount)
+  // It is also the number of the layer's holder, so it must be unique even if all rows were deleted again.
+  const firstSeq = tables.takeSeq(stampMs, Math.max(1, seqCount))
   const routes = opened.flatMap(({ shape }) => routesOf(tables.definitions, shape.table))
   layers.setStagedBlocks(id, 0)
   layers.setMerging([

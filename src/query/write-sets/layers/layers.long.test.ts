@@ -240,6 +240,18 @@ test('L3: a layer waits for no other writer of its table, and a second layer fol
   node.assertNothingLeft()
 })
 
+test('L6: a layer without a changed row has a holder of its own', async (t) => {
+  const node = await open(t, 'CREATE TABLE other (id int PRIMARY KEY)')
+  const { engine } = node.executor
+  // After a large commit, `_seq` is ahead of the clock.
+  engine.tables.beginAfterRestore(realClock.wallMs() + 60_000, null)
+  const first = await node.commit('INSERT INTO other VALUES (1)', 'DELETE FROM other')
+  const second = await node.commit('UPDATE t SET k = 100')
+  node.merge()
+  assert.deepEqual([await first.answer, await second.answer], ['', ''])
+  node.assertNothingLeft()
+})
+
 test('L6: a schema change waits for the merge', async (t) => {
   const node = await open(t)
   const { answer } = await node.commit('UPDATE t SET k = id + 100')
