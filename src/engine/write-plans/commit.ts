@@ -1,6 +1,6 @@
 /**
  * The `commit` command (P11): stores the write set of a transaction. Its locks guarantee that the rows are unchanged,
- * but replicas verify that and all constraints anyway. It replies with the constant OK (P20).
+ * but replicas verify that and all constraints anyway, except for a layer (L6). It replies with the constant OK (P20).
  */
 
 import { AssertionError } from '../../lib/assert.ts'
