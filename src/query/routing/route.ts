@@ -114,6 +114,7 @@ export function isBounded(call: StatementCall, plan: PreparedWrite): boolean {
     !uses.rowVersions &&
     !commitsBatches &&
     !call.record?.isChecked &&
+    (call.transaction !== null || call.hints.expensiveWrite !== 'apply') &&
     !needsCommand(call, plan)
   )
 }

@@ -25,13 +25,14 @@ import { type PreparedQuery, runSelect, type SelectPlans, withValues } from '../
 import { transactionMessages } from '../results/transaction-results.ts'
 import { CommandFit, noWritePlan } from '../routing/command-fit.ts'
 import { type EnteredHome, enterHome } from '../routing/enter-home.ts'
-import { returnsToApply } from '../routing/expensive-writes.ts'
+import { fitsEitherRoute, returnsToApply } from '../routing/expensive-writes.ts'
 import { homeOf } from '../routing/home.ts'
 import {
   type ChosenRoute,
   chooseRoute,
   type FailedAttempt,
   type ForeignUse,
+  isBounded,
   needsCommand,
   routingStateOf,
   soleRowLimit,
@@ -42,7 +43,7 @@ import { mayDraw } from '../sequences/drawing-writes.ts'
 import { checkReturnsNoSeq } from '../transactions/provisional-seq.ts'
 import { releaseLocks } from '../waits.ts'
 import { inTransaction } from '../write-sets/in-transaction.ts'
-import { isSizeError } from '../write-sets/size-errors.ts'
+import { exceedsCommit, isSizeError } from '../write-sets/size-errors.ts'
 import { runBatchedInsert } from './batched-insert.ts'
 import { runBatchedWrite } from './batched-write.ts'
 import { sendCommand, sendTransaction } from './command.ts'
@@ -102,6 +103,8 @@ export class SqlDispatcher {
       route = chooseRoute(statement, routingStateOf(call), outcome)
       if (route === 'batched write') return yield* runBatchedWrite(write, outcome.step)
       obstacle = outcome.error
+      if (route === 'query write' && outcome.route === 'write plan' && mayFitCommand(call, plan, obstacle))
+        return yield* orAsCommand(call, runQueryWrite(deps, call, planAsQuery(deps, call), obstacle))
     }
     return yield* runQuery(deps, accepted(route), call, planAsQuery(deps, call), obstacle)
   }
@@ -259,6 +262,23 @@ function accepted(route: ChosenRoute | StatementError): ChosenRoute {
   if (typeof route !== 'string') throw new StatementFailure(route)
   if (route === 'transaction') throw new NeedsTransaction()
   return route
+}
+
+/** L4: whether only the bound on short commands may have turned the write plan away. */
+function mayFitCommand(call: StatementCall, plan: PreparedWrite, obstacle: StatementError): boolean {
+  return (
+    isBounded(call, plan) && isSizeError(obstacle) && !exceedsCommit(obstacle) && fitsEitherRoute(plan.uses)
+  )
+}
+
+/** L4: a transaction can lose a deadlock, meet a conflict or run out of locks, where one long command succeeds. */
+function* orAsCommand({ hints }: StatementCall, write: Pauses<StatementResult>): Pauses<StatementResult> {
+  hints.expensiveWrite = 'query'
+  try {
+    return yield* write
+  } catch (thrown) {
+    throw returnsToApply(hints, thrownError(thrown)) ? new Restart('route') : thrown
+  }
 }
 
 function* tryWritePlan(write: RoutedWrite): Pauses<StatementResult | FailedWrite> {

@@ -149,7 +149,7 @@ test('L2: USER tables, sources of topics and tables with policies take large sta
 test('L4: a write stays one command if its role cannot escalate where foreign keys lock rows', async (t) => {
   t.after(lowerLimits({ sqlHolderLocks: 60 }))
   const [a] = await open(
-    'CREATE TABLE c (id serial PRIMARY KEY, t int REFERENCES t ON DELETE CASCADE, u int REFERENCES t)',
+    'CREATE TABLE c (id serial PRIMARY KEY, t int REFERENCES t ON DELETE CASCADE, u int REFERENCES t, v int)',
     'INSERT INTO c SELECT -id, 300 FROM t WHERE id <= 90',
     'CREATE ROLE of_c; GRANT ALL ON c, c_id_seq TO of_c; CREATE ROLE of_t; GRANT ALL ON t TO of_t',
     'GRANT CONNECT ON DATABASE postgres TO of_c, of_t',
@@ -163,7 +163,30 @@ test('L4: a write stays one command if its role cannot escalate where foreign ke
     assert.equal(await run(a, `SET ROLE ${role}`, sql), '', sql)
   assert.equal(await run(a, 'RESET ROLE', 'SELECT count(*), max(u) FROM c'), '180,290')
   await run(a, 'SET ROLE of_c')
-  assert.equal(await plansOf(a, () => run(a, 'UPDATE c SET id = id + 1000 WHERE id > 1000')), 0)
+  assert.equal(await run(a, 'BEGIN; UPDATE c SET id = id + 1000 WHERE id > 1000; COMMIT'), '')
+  assert.equal(await plansOf(a, () => run(a, 'UPDATE c SET v = 1 WHERE id BETWEEN 1 AND 55')), 0)
+  assert.equal(await run(a, 'SELECT sum(v) FROM c'), '55')
+})
+
+test('L4: a statement that fits into one command goes back to it after a deadlock or a conflict', async () => {
+  const update = 'UPDATE t SET v = v + 1 WHERE id <= 90'
+  const [a, b] = await open()
+  const c = new LocalSession(a.node, { processId: 3 })
+  await run(b, 'BEGIN', 'UPDATE t SET v = 10 WHERE id = 90')
+  await run(c, 'BEGIN', 'UPDATE t SET v = 10 WHERE id = 50')
+  const deadlocked = run(a, update)
+  await untilWaiting(a)
+  const small = run(b, 'UPDATE t SET v = 10 WHERE id = 1', 'COMMIT')
+  await untilWaiting(a, 2)
+  await run(c, 'COMMIT')
+  assert.deepEqual(await Promise.all([deadlocked, small]), ['', ''])
+
+  await run(b, 'BEGIN', 'UPDATE t SET v = v + 100 WHERE id = 90')
+  const overtaken = run(a, "SET default_transaction_isolation = 'repeatable read'", update)
+  await untilWaiting(a)
+  await run(b, 'COMMIT')
+  assert.equal(await overtaken, '')
+  assert.equal(await run(b, 'SELECT sum(v) FROM t'), '310')
 })
 
 test('L2, L13: a table that the transaction has created, loaded or rewritten takes large statements', async () => {

@@ -144,9 +144,13 @@ export function tablesLockedByKeys(
   changes: readonly TableEvent[],
 ): readonly number[] {
   const oids = new Set<number>()
+  // A row whose primary key changes is checked like a new one.
   for (const change of changes)
     for (const { parent, columns } of foreignKeysOf(change.table))
-      if (change.event === 'insert' || (change.event === 'update' && updatesAny(change, columns)))
+      if (
+        change.event === 'insert' ||
+        (change.event === 'update' && updatesAny(change, [...columns, ...change.table.primaryKey]))
+      )
         oids.add(parent)
   actionsRunCode(definitions, changes, (change) => {
     oids.add(change.table.oid ?? 0)
