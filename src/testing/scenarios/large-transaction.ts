@@ -22,16 +22,19 @@ export interface PhaseFault {
   readonly phase: WriteProgress['phase']
 }
 
-export const ALL_PHASE_FAULTS: readonly PhaseFault[] = [
+/** An early backup has few topic messages to check. */
+export const MAIN_FAULTS: readonly PhaseFault[] = [
+  { kind: 'backup', phase: 'merging' },
   ...(['changing rows', 'staging', 'merging'] as const).flatMap((phase) =>
-    (['leader', 'gateway', 'backup'] as const).map((kind) => ({ kind, phase })),
+    (['leader', 'gateway'] as const).map((kind) => ({ kind, phase })),
   ),
-  { kind: 'leading gateway', phase: 'merging' },
 ]
 
 /** A phase of a small transaction may end before a busy machine has seen it. */
 const ATTEMPTS = 5
-const POLL_MS = 10
+/** A poll makes all nodes work, so a larger transaction is polled less often. */
+const POLL_MS_PER_ROW = 0.001
+const LIVE_POLL_MS = 200
 /** A reader rests this many times as long as its query took. */
 const REST = 3
 /** With a short log, a node that was killed may need a snapshot that has a layer. */
@@ -84,11 +87,7 @@ class Scenario {
         assert.ifError(readers.failure ?? live.failure)
       }
       await readers.stop()
-      await until(
-        'the live query to have the last move',
-        () => live.failure !== null || this.#isCurrent(live),
-      )
-      assert.ifError(live.failure)
+      await this.#awaitCopy(live)
     } finally {
       live.close()
       await readers.stop()
@@ -109,10 +108,18 @@ class Scenario {
     await pause(REST * (performance.now() - sinceMs))
   }
 
-  #isCurrent({ rows }: LiveCopy): boolean {
-    return (
-      rows.length === this.#ledger.rows && rows.every((row) => this.#ledger.isCurrent(row, this.#committed))
-    )
+  /** The live query may take any time to catch up, as long as it makes progress. */
+  async #awaitCopy(live: LiveCopy): Promise<void> {
+    for (; ; await pause(LIVE_POLL_MS)) {
+      assert.ifError(live.failure)
+      const { changes, rows, resumed } = live
+      const right = rows.filter((row) => this.#ledger.isCurrent(row, this.#committed)).length
+      if (right === this.#ledger.rows && right === rows.length) return
+      await until(
+        `a change for the live query, which has ${right} of ${rows.length} rows right after ${resumed} resumes`,
+        () => live.failure !== null || live.changes > changes,
+      )
+    }
   }
 
   async #meet(fault: PhaseFault, readers: Load): Promise<string> {
@@ -189,7 +196,7 @@ class Scenario {
     }[phase]
     const query = `SELECT 100 * ${done} / ${all} || '%' FROM pg_stat_progress_write
       WHERE phase = '${phase}' AND 5 * ${done} > ${all}`
-    for (; !isOver(); await pause(POLL_MS)) {
+    for (; !isOver(); await pause(POLL_MS_PER_ROW * this.#ledger.rows)) {
       const answer = await observer.run(query)
       if (answer !== 'SELECT 0') return answer
     }

@@ -25,7 +25,7 @@ import { greedyClients } from '../scenarios/greedy-clients.ts'
 import { hangingDisk } from '../scenarios/hanging-disk.ts'
 import { histories } from '../scenarios/histories.ts'
 import { ALL_LOAD_KILLS, largeLoad } from '../scenarios/large-load.ts'
-import { ALL_PHASE_FAULTS, largeTransactions } from '../scenarios/large-transaction.ts'
+import { largeTransactions, MAIN_FAULTS } from '../scenarios/large-transaction.ts'
 import { leaderLoss, sqlLeaderLoss } from '../scenarios/leader-loss.ts'
 import { lateWrites, overload } from '../scenarios/links.ts'
 import { majority } from '../scenarios/majority.ts'
@@ -73,7 +73,7 @@ const scenarios: Readonly<Record<string, (size: Size) => Promise<Outcome>>> = {
   'catch-up-log': ({ clients }) => catchUp({ by: 'log', writes: WRITES_MISSED, clients }),
   'catch-up-snapshot': ({ clients }) => catchUp({ by: 'snapshot', writes: WRITES_MISSED, clients }),
   'large-load': () => largeLoad(100_000, ALL_LOAD_KILLS),
-  'large-transaction': () => largeTransactions(300_000, ALL_PHASE_FAULTS),
+  'large-transaction': () => largeTransactions(300_000, MAIN_FAULTS),
   majority: ({ rounds }) => majority({ rounds: Math.ceil(rounds / 4), writes: 1_000 }),
   'sql-majority': ({ rounds }) => sqlMajority(Math.ceil(rounds / 4)),
   partition: (size) => withNamespaces(() => partition({ cuts: BOTH_WAYS, ...size })),
