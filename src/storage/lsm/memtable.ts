@@ -30,6 +30,8 @@ export class Memtable {
   #charged = 0
   /** The number of tombstones that may hide a record in an older memtable or an SSTable. */
   deletions = 0
+  /** The length of the longest value that it has held. */
+  longestValue = 0
   /** While pinned: the addresses of overwritten records with versions up to #pinnedIndex, oldest first. */
   #older: Map<ByteString, number[]> | null = null
   #pinnedIndex = -1
@@ -53,12 +55,14 @@ export class Memtable {
   put(key: ByteString, hash: number, version: number, value: Buffer | null): number {
     const address = this.#arena.append(version, key, value)
     if (this.#enter(hash, address) && value === null) this.deletions++
+    if (value !== null && value.length > this.longestValue) this.longestValue = value.length
     return address
   }
 
   putBytes(record: RecordBytes, version: number): number {
     const address = this.#arena.appendBytes(version, record)
     this.#enter(hashKeyBytes(record.key, 0, record.keyLength), address)
+    this.longestValue = Math.max(this.longestValue, record.end - record.start)
     return address
   }
 

@@ -40,7 +40,9 @@ export class GarbageEstimator {
     const isLarge =
       this.#largeBytes(key, hash) > 0 ||
       this.#state.sealed.some(
-        ({ memtable }) => (this.#state.valueIn(memtable, key)?.length ?? 0) > LARGE_BYTES,
+        ({ memtable }) =>
+          memtable.longestValue > LARGE_BYTES &&
+          (this.#state.valueIn(memtable, key)?.length ?? 0) > LARGE_BYTES,
       )
     if (!isLarge || this.#largeKeys.has(key)) return
     this.#largeKeys.add(key)
