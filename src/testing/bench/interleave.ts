@@ -6,8 +6,9 @@ export async function interleave<Target, Stats extends Record<keyof Stats, numbe
   rounds: number,
   targets: readonly Target[],
   measure: (target: Target) => Promise<Stats>,
+  hasWarmUp = true,
 ): Promise<[Target, Stats][]> {
-  for (const target of targets) await measure(target)
+  if (hasWarmUp) for (const target of targets) await measure(target)
   const runs = targets.map((target) => ({ target, samples: [] as Stats[] }))
   for (let round = 0; round < rounds; round++)
     for (const { target, samples } of runs) samples.push(await measure(target))

@@ -1,4 +1,4 @@
-/** The servers that benchmarks of the PostgreSQL port compare. All have default settings, and sync every write. */
+/** The servers that benchmarks of the PostgreSQL port compare. All sync every write. */
 
 import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -33,8 +33,9 @@ export function withPortTargets<T>(
 
 export async function withPostgresTarget<T>(
   use: (target: PortTarget, postgres: PostgresServer) => Promise<T>,
+  settings: readonly string[] = [],
 ): Promise<T> {
-  const postgres = await startPostgres([])
+  const postgres = await startPostgres(settings)
   assert.ok(postgres !== null, 'PostgreSQL is not installed')
   try {
     const { port, cpuUs } = postgres

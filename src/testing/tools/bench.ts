@@ -21,6 +21,7 @@
  *   npm run bench -- --ddl              schema changes among 250 tables, compared with PostgreSQL (ddl-bench.ts)
  *   npm run bench -- --changes          commits of 4,000 to 20,000 rows on three nodes (changes-bench.ts)
  *   npm run bench -- --large            large transactions on a million rows, against PostgreSQL (large-bench.ts)
+ *   npm run bench -- --migrations       a load, new constraints and indexes, against PostgreSQL (migrations-bench.ts)
  *   npm run bench -- --copy             COPY of five million rows, compared with PostgreSQL (copy-bench.ts)
  *   npm run bench -- --scans            only the three queries of --sql over a million rows
  *   npm run bench -- --spill            a sort, a grouping and a join of 1 GB, or --megabytes N (spill-bench.ts)
@@ -49,8 +50,10 @@
  * --shards and --routines take --rounds N, and --turns OTHER to add another build without shards or triggers.
  * --routines splits each round into three of one second.
  * --ddl takes --rounds N, --turns OTHER and --queries WORD,WORD…, which selects cases by name.
- * --large takes --rounds N, --rows N, --nodes 1|3, --memory SIZE and --queries with some of
- * update,insert,delete,all,3000,5000,15000,wide.
+ * --large and --migrations take --rounds N or --once (one run without a warm-up), --rows N, --nodes 1|3, --memory SIZE
+ * and --queries ID,ID…. The cases of --large are update,insert,delete,all,3000,5000,15000,wide. Those of --migrations
+ * are load,json,fk,check,not-null,index,text,unique,concurrently,index-block,fk-block,gin. Its servers have default
+ * settings, unless --cached gives both a cache that holds the table and turns off PostgreSQL's parallel workers.
  * --redis-cluster, --scale-out, --changes and --grants take --rounds N.
  */
 
@@ -78,6 +81,7 @@ import { httpBench } from '../bench/http-bench.ts'
 import { interleavedBench } from '../bench/interleaved-bench.ts'
 import { largeBench } from '../bench/large-bench.ts'
 import { liveBench } from '../bench/live-bench.ts'
+import { migrationsBench } from '../bench/migrations-bench.ts'
 import { pgbenchBench } from '../bench/pgbench-bench.ts'
 import { redisClusterBench } from '../bench/redis-cluster-bench.ts'
 import { restoreBench } from '../bench/restore-bench.ts'
@@ -121,9 +125,12 @@ const { values } = parseArgs({
     ddl: { type: 'boolean', default: false },
     changes: { type: 'boolean', default: false },
     large: { type: 'boolean', default: false },
+    migrations: { type: 'boolean', default: false },
+    cached: { type: 'boolean', default: false },
+    once: { type: 'boolean', default: false },
     rows: { type: 'string' },
     nodes: { type: 'string' },
-    memory: { type: 'string', default: '512mb' },
+    memory: { type: 'string' },
     copy: { type: 'boolean', default: false },
     vectors: { type: 'boolean', default: false },
     search: { type: 'boolean', default: false },
@@ -181,12 +188,12 @@ function bench(): Promise<readonly object[]> {
   if (values['scale-out']) return scaleOutBench(rounds, share, print)
   if (values.distance) return distanceBench({ rounds, seconds: quick ? 1 : 2, other: turns[0] }, print)
   if (values.changes) return changesBench(rounds, print)
-  if (values.large) {
+  if (values.large || values.migrations) {
     const [rows, nodes] = [positive('rows', MILLION * share), positive('nodes')]
-    return largeBench(
-      { rounds, rows, nodes, memory: values.memory, queries: values.queries?.split(',') },
-      print,
-    )
+    const options = { rounds, isOnce: values.once, rows, nodes, queries: values.queries?.split(',') }
+    return values.large
+      ? largeBench({ ...options, memory: values.memory ?? '512mb' }, print)
+      : migrationsBench({ ...options, memory: values.memory ?? '0', isCached: values.cached }, print)
   }
   if (values.grants) return grantsBench(rounds, print)
   if (values.routines) return routinesBench({ other: turns[0], rounds: rounds * seconds, seconds: 1 }, print)
