@@ -238,3 +238,49 @@ SELECT json_agg(u), jsonb_object_agg(1, t) FROM generate_series('2020-03-28 12:0
 SELECT * FROM json_to_record('{"t": "2020-01-01 12:00"}') r (t timestamptz);
 --> t timestamp with time zone
 --> 2020-01-01 12:00:00+01
+
+-- Members that a scan reads from the stored bytes.
+CREATE TABLE stored_documents (id int PRIMARY KEY, doc jsonb);
+INSERT INTO stored_documents VALUES (1, '{"n": 7, "\n\n": "x\"y", "abc": {"k": [1, 2.50, "é"]}}'), (2, '{"n": "7", "abc": null}'), (3, '["n", 7.0, {"n": 7}]'), (4, '"n"'), (5, 'null'), (6, NULL), (7, '{}'), (8, '{"n": 70, "abc": {"k": "é"}}');
+--> INSERT 0 8
+SELECT id, doc->'n', doc->>'abc', doc->>E'\n\n', doc->>0, doc->-1, doc#>>'{abc,k,-2}', doc#>>'{}', doc ? 'n', doc->'abc'->'k' ? 'é' FROM stored_documents ORDER BY id;
+--> id integer | ?column? jsonb | ?column? text | ?column? text | ?column? text | ?column? jsonb | ?column? text | ?column? text | ?column? boolean | ?column? boolean
+--> 1 | 7 | {"k": [1, 2.50, "é"]} | x"y | NULL | NULL | 2.50 | {"n": 7, "\n\n": "x\"y", "abc": {"k": [1, 2.50, "é"]}} | t | t
+--> 2 | "7" | NULL | NULL | NULL | NULL | NULL | {"n": "7", "abc": null} | t | NULL
+--> 3 | NULL | NULL | NULL | n | {"n": 7} | NULL | ["n", 7.0, {"n": 7}] | t | NULL
+--> 4 | NULL | NULL | NULL | n | "n" | NULL | n | t | NULL
+--> 5 | NULL | NULL | NULL | NULL | null | NULL | NULL | f | NULL
+--> 6 | NULL | NULL | NULL | NULL | NULL | NULL | NULL | NULL | NULL
+--> 7 | NULL | NULL | NULL | NULL | NULL | NULL | {} | f | NULL
+--> 8 | 70 | {"k": "é"} | NULL | NULL | NULL | NULL | {"n": 70, "abc": {"k": "é"}} | t | t
+SELECT id, doc @> '{"n": 7.0}', doc @> '[7]', doc @> '{"abc": {"k": [2.5, "é"]}}', doc @> '{"abc": {"k": "é"}}', doc @> '{"abc": null}' FROM stored_documents ORDER BY id;
+--> id integer | ?column? boolean | ?column? boolean | ?column? boolean | ?column? boolean | ?column? boolean
+--> 1 | t | f | t | f | f
+--> 2 | f | f | f | f | t
+--> 3 | f | t | f | f | f
+--> 4 | f | f | f | f | f
+--> 5 | f | f | f | f | f
+--> 6 | NULL | NULL | NULL | NULL | NULL
+--> 7 | f | f | f | f | f
+--> 8 | f | f | f | t | f
+SELECT id FROM stored_documents WHERE doc->>'n' = '7' ORDER BY id;
+--> id integer
+--> 1
+--> 2
+SELECT id FROM stored_documents WHERE doc->>'n' <> '7' OR doc->>E'\n\n' = 'x"y' ORDER BY id;
+--> id integer
+--> 1
+--> 8
+SELECT id FROM stored_documents WHERE NOT doc ? 'abc' ORDER BY id;
+--> id integer
+--> 3
+--> 4
+--> 5
+--> 7
+SELECT doc->>'n', sum((doc->>'n')::int) FROM stored_documents GROUP BY 1 ORDER BY 1;
+--> ?column? text | sum bigint
+--> 7 | 14
+--> 70 | 70
+--> NULL | NULL
+SELECT id FROM stored_documents WHERE (doc->>'abc')::int > 0;
+--> error 22P02

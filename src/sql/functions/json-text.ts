@@ -113,7 +113,7 @@ export function textOf(text: string, part: JsonSpan | null): string | null {
 export type JsonPathStep = string | number
 
 /** Negative indexes count from the end. Returns NaN if the step is not an index. */
-function indexOfStep(step: JsonPathStep): number {
+export function indexOfStep(step: JsonPathStep): number {
   if (typeof step === 'number') return step
   return /^\s*[+-]?\d{1,9}\s*$/.test(step) ? Number(step) : Number.NaN
 }

@@ -348,6 +348,12 @@ export class StoredRow implements Tuple {
     return this.#end(slot) - begin === 4 * length ? begin : -1
   }
 
+  /** The offset of a column's tagged value in `bytes`, or -1 unless the row stores it so. NULL has no bytes. */
+  taggedAt(column: number): number {
+    const slot = (this.#layout as RowLayout).slots[column]
+    return slot?.form === FORM.tagged ? this.#begin(slot) : -1
+  }
+
   hasText(column: number, text: string, encoded: Buffer): boolean | null {
     const slot = (this.#layout as RowLayout).slots[column] as ColumnSlot
     if (slot.form !== FORM.text) {

@@ -6,18 +6,24 @@ import { TABLE_OID_COLUMN } from '../../binder/table-columns.ts'
 import { slotsOfRun } from '../../planner/partition-pruning.ts'
 import type { AppendNode, ScanNode } from '../../planner/plan.ts'
 import type { Column } from './batch.ts'
+import { FIRST_JSON_COLUMN, type JsonColumn } from './json-columns.ts'
 import { type CompileNode, Layout, type Needed, withColumnsOf } from './layout.ts'
 import type { CompiledNode, OperatorRun, Steps } from './operator-run.ts'
 import { merged } from './sorted-inputs.ts'
 
-export function compileAppend(node: AppendNode, needed: Needed, compile: CompileNode): CompiledNode {
+export function compileAppend(
+  node: AppendNode,
+  needed: Needed,
+  compile: CompileNode,
+  json: readonly JsonColumn[],
+): CompiledNode {
   const { relation, table, map, constraint, mergeKeys } = node
   const used = withColumnsOf(
     mergeKeys.map(({ expression }) => expression),
     needed,
   )
   const columns = [...used].filter((column) => relationOf(column) === relation)
-  const inputs = node.inputs.map((scan) => compilePartition(node, scan, columns, compile))
+  const inputs = node.inputs.map((scan) => compilePartition(node, scan, columns, compile, json))
   const positions = new Map(node.inputs.map((scan, position) => [scan.table, position]))
   function* run(operator: OperatorRun): Steps {
     const { execution, frame, wanted, filters } = operator
@@ -40,12 +46,15 @@ function compilePartition(
   scan: ScanNode,
   columns: readonly number[],
   compile: CompileNode,
+  json: readonly JsonColumn[],
 ): CompiledNode {
   const idOf = columnMapping(table, scan.table)
   const isStored = (column: number): boolean =>
     relationOf(column) === relation && indexOf(column) !== TABLE_OID_COLUMN.column
-  const own = (column: number): number => columnNumber(relation, idOf(indexOf(column)))
-  const input = compile(scan, new Set(columns.filter(isStored).map(own)))
+  const own = (column: number): number =>
+    indexOf(column) >= FIRST_JSON_COLUMN ? column : columnNumber(relation, idOf(indexOf(column)))
+  const ownJson = json.map((one) => ({ ...one, column: idOf(one.column) }))
+  const input = compile(scan, new Set(columns.filter(isStored).map(own)), ownJson)
   const { positionOf } = new Layout(input.columns)
   const positions = columns.map((column) => (isStored(column) ? positionOf(own(column)) : null))
   function* run(operator: OperatorRun): Steps {

@@ -5,7 +5,7 @@
 
 import { aggregateArguments } from '../../binder/bound-query.ts'
 import { columnNumber } from '../../binder/column-numbers.ts'
-import { type Evaluate, nodesOf } from '../../expression/expression.ts'
+import { type Evaluate, type Expression, nodesOf } from '../../expression/expression.ts'
 import { Suspension } from '../../expression/suspension.ts'
 import { type AggregateNode, expressionsOf, type SortNode } from '../../planner/plan.ts'
 import type { Tuple } from '../../types/value.ts'
@@ -19,7 +19,7 @@ import type { Batch, Column } from './batch.ts'
 import { BatchSink } from './batch-sink.ts'
 import { DistanceFilter, distanceKeyOf } from './distance-filter.ts'
 import { type GroupingSpec, GroupTables } from './group-tables.ts'
-import { type CompileNode, Layout, type Needed, withColumnsOf } from './layout.ts'
+import { type CompileNode, compileInput, Layout, type Needed, withColumnsOf } from './layout.ts'
 import {
   type BatchRow,
   type CompiledNode,
@@ -35,19 +35,19 @@ import { compileVector, type EvaluateBatch } from './vectors.ts'
 
 export function compileAggregate(node: AggregateNode, compile: CompileNode): CompiledNode {
   const { keys, aggregates, isFirst } = node
-  const input = compile(node.input, withColumnsOf(expressionsOf(node)))
+  const { input, rewrite } = compileInput(node.input, expressionsOf(node), new Set(), compile)
   const layout = new Layout(input.columns)
   const grouped = compileGrouping(
     keys.map(({ expression }) => expression),
     aggregates,
-    layout.compile,
+    (expression) => layout.compile(rewrite(expression)),
     isFirst,
   )
   const columns = [
     ...keys.map(({ column }) => column),
     ...aggregates.map((_one, i) => columnNumber(node.relation, i)),
   ]
-  const read = withColumnsOf(aggregates.flatMap(aggregateArguments))
+  const read = withColumnsOf(aggregates.flatMap(aggregateArguments).map(rewrite))
   const spec: GroupingSpec = {
     node,
     grouped,
@@ -55,7 +55,10 @@ export function compileAggregate(node: AggregateNode, compile: CompileNode): Com
     presorted: node.presorted.map(({ expression }) => layout.positionOf(expression.column)),
   }
   const wanted = isFirst ? 1 : Number.POSITIVE_INFINITY
-  const vectors = isFirst || node.sets !== null ? null : compileVectors(node, layout)
+  const vectors =
+    isFirst || node.sets !== null
+      ? null
+      : compileVectors(node, (expression) => compileVector(rewrite(expression), layout))
   function* group(operator: OperatorRun, rows: Input): Steps {
     const groups = new GroupTables(operator, spec)
     if (vectors !== null) yield* addBatches(operator, groups, rows, vectors)
@@ -78,11 +81,14 @@ const STEP_CELLS = 2_048
 /** What a step reports to the time slice, so that it reads the clock. */
 const STEP_BYTES = 16 * 1024
 
-function compileVectors(node: AggregateNode, layout: Layout): GroupingVectors | null {
+function compileVectors(
+  node: AggregateNode,
+  compile: (expression: Expression) => EvaluateBatch | null,
+): GroupingVectors | null {
   const nodes = expressionsOf(node).reduce((sum, expression) => sum + nodesOf(expression), 0)
   if (nodes > MAX_VECTOR_NODES || !node.aggregates.every(isPlainAggregate)) return null
-  const keys = node.keys.map(({ expression }) => compileVector(expression, layout))
-  const args = node.aggregates.map(({ args: [arg] }) => arg && compileVector(arg, layout))
+  const keys = node.keys.map(({ expression }) => compile(expression))
+  const args = node.aggregates.map(({ args: [arg] }) => arg && compile(arg))
   if (keys.includes(null) || args.includes(null)) return null
   return { keys: keys as EvaluateBatch[], args: args.map((arg) => arg ?? null) }
 }

@@ -15,6 +15,7 @@ import { compileAggregate, compileSort } from './blocking.ts'
 import { compileCommonTable, compileRecursive, compileWith, compileWorkTable } from './common-tables.ts'
 import { compileExpand } from './expand.ts'
 import { compileJoin } from './join.ts'
+import type { JsonColumn } from './json-columns.ts'
 import { compileLateral } from './lateral.ts'
 import type { CompileNode, Needed } from './layout.ts'
 import { compileLock } from './lock-rows.ts'
@@ -53,10 +54,10 @@ export class CompiledPlan {
   constructor(plan: QueryPlan, inputs: StatementInputs, heldBefore = 0) {
     const meter = withPlanningLimit(inputs, () => plan.isSimple)
     const rowByRow = new Set<PlanNode>()
-    const compile: CompileNode = (node, needed) => {
+    const compile: CompileNode = (node, needed, json) => {
       meter.charge(COLUMN_COST * needed.size)
       this.hasLongCalls ||= expressionsOf(node).some(hasLongCall)
-      const compiled = compileNode(node, needed, compile)
+      const compiled = compileNode(node, needed, compile, json)
       meter.hold(COLUMN_BYTES * compiled.columns.length)
       if (!plan.hasEffects || !hasEffects(node, rowByRow)) return compiled
       rowByRow.add(node)
@@ -131,12 +132,17 @@ function hasEffects(node: PlanNode, known: ReadonlySet<PlanNode>): boolean {
   )
 }
 
-function compileNode(node: PlanNode, needed: Needed, compile: CompileNode): CompiledNode {
+function compileNode(
+  node: PlanNode,
+  needed: Needed,
+  compile: CompileNode,
+  json: readonly JsonColumn[] = [],
+): CompiledNode {
   switch (node.kind) {
     case 'scan':
-      return compileScan(node, needed)
+      return compileScan(node, needed, json)
     case 'append':
-      return compileAppend(node, needed, compile)
+      return compileAppend(node, needed, compile, json)
     case 'count':
       return compileCount(node)
     case 'values':

@@ -5,12 +5,33 @@ import { renumbered } from '../../binder/column-numbers.ts'
 import { compileOutput } from '../../expression/compile.ts'
 import { columnsOf, type Evaluate, type Expression } from '../../expression/expression.ts'
 import type { PlanNode } from '../../planner/plan.ts'
+import { type JsonColumn, JsonColumns } from './json-columns.ts'
 import type { CompiledNode } from './operator-run.ts'
 
 /** The columns that the nodes above use. A node produces at least those of them that it has. */
 export type Needed = ReadonlySet<number>
 
-export type CompileNode = (node: PlanNode, needed: Needed) => CompiledNode
+/** Only the nodes that scan a table take `json`, which defines the JSON columns among `needed`. */
+export type CompileNode = (node: PlanNode, needed: Needed, json?: readonly JsonColumn[]) => CompiledNode
+
+interface CompiledInput {
+  readonly input: CompiledNode
+  /** Must be applied to each of the expressions before it is compiled for the rows of `input`. */
+  readonly rewrite: (expression: Expression) => Expression
+}
+
+/** Compiles the input of a node that evaluates `expressions`. A scan takes over the JSON reads in them. */
+export function compileInput(
+  node: PlanNode,
+  expressions: readonly Expression[],
+  needed: Needed,
+  compile: CompileNode,
+): CompiledInput {
+  const json = node.kind === 'scan' || node.kind === 'append' ? new JsonColumns(true) : null
+  const rewrite = json?.replace ?? ((expression: Expression) => expression)
+  const used = withColumnsOf(expressions.map(rewrite), needed)
+  return { input: compile(node, used, json?.all), rewrite }
+}
 
 export function withColumnsOf(
   expressions: readonly (Expression | null)[],

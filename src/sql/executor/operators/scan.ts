@@ -21,6 +21,7 @@ import { SpanReader } from '../span-reader.ts'
 import { BatchBuilder } from './batch.ts'
 import type { DistanceFilter } from './distance-filter.ts'
 import { type EntryPlan, EntryScan, planEntries, type ScanConjunct } from './entry-scan.ts'
+import { FIRST_JSON_COLUMN, type JsonColumn, JsonColumnReader, JsonColumns } from './json-columns.ts'
 import { type KeyFilter, narrowedAccess } from './key-filter.ts'
 import { Layout, type Needed, withColumnsOf } from './layout.ts'
 import type { CompiledNode, OperatorRun, ScanBudget, Steps } from './operator-run.ts'
@@ -35,14 +36,15 @@ export const MAX_SPAN_BYTES = 32 * 1024
 export const MAX_SPAN_FILTERS = 16
 
 /** A reader cannot be suspended within a row, so conditions with long calls (F22) are applied to its batches. */
-export function compileScan(node: ScanNode, needed: Needed): CompiledNode {
+export function compileScan(node: ScanNode, needed: Needed, json: readonly JsonColumn[]): CompiledNode {
   const all = node.filter === null ? [] : conjunctsOf(node.filter)
   // The filter refers to columns by id, and a batch by number.
   const long = all.filter(hasLongCall).map((one) => renumbered(one, (id) => columnNumber(node.relation, id)))
-  if (long.length === 0) return compileReader(node, needed, all, true)
+  if (long.length === 0) return compileReader(node, needed, json, all, true)
   const reader = compileReader(
     node,
     withColumnsOf(long, needed),
+    json,
     all.filter((one) => !hasLongCall(one)),
     false,
   )
@@ -73,16 +75,20 @@ function* counted({ execution: { batchMemory } }: OperatorRun, batches: Steps): 
 function compileReader(
   node: ScanNode,
   needed: Needed,
+  jsonAbove: readonly JsonColumn[],
   conditions: readonly Expression[],
   isWhole: boolean,
 ): CompiledNode {
   const { table, access, isDeleted } = node
   const columns = [...needed].filter((column) => relationOf(column) === node.relation)
   const ids = columns.map(indexOf)
-  const conjuncts = conditions.map((expression) => ({
-    expression,
-    holds: compileRowList(expression) ?? compileOutput(expression),
-  }))
+  const json = new JsonColumns(false, jsonAbove)
+  // No index entry provides a jsonb column, so only rows are asked for JSON columns.
+  const conjuncts = conditions.map((expression) => {
+    const replaced = json.replace(expression)
+    return { expression, holds: compileRowList(replaced) ?? compileOutput(replaced) }
+  })
+  const jsonColumns = json.all
   // A lookup join has two paths for one scan.
   const entryPlans = new Map<AccessPath, EntryPlan | null>()
   const entryPlanOf = (path: AccessPath): EntryPlan | null => {
@@ -93,7 +99,7 @@ function compileReader(
   const run = (operator: OperatorRun): Steps => {
     const { frame, memory, scanned, execution, counts } = operator
     const filters = operator.filters.filter(({ column }) => relationOf(column) === node.relation)
-    const scan = new Scan(operator, table, ids, conjuncts, filters)
+    const scan = new Scan(operator, table, ids, conjuncts, filters, jsonColumns)
     if (node.isRepeatable && conjuncts.some(({ expression }) => isNeverTrue(expression, frame.values)))
       return batchesOf(operator, scan.out, { step: () => 'done' })
     const planned = scanned?.access ?? access
@@ -152,6 +158,7 @@ class Scan {
   readonly #ids: readonly number[]
   readonly #conjuncts: readonly ScanConjunct[]
   readonly #keyFilters: readonly KeyFilter[]
+  readonly #json: JsonColumnReader | null
   readonly #nearest: DistanceFilter | undefined
   /** Made for the first span, because a read by key has none. */
   #split: SplitFilter | null = null
@@ -162,6 +169,7 @@ class Scan {
     ids: readonly number[],
     conjuncts: readonly ScanConjunct[],
     keyFilters: readonly KeyFilter[],
+    json: readonly JsonColumn[],
   ) {
     this.out = new BatchBuilder(ids.length, operator.wanted)
     this.#operator = operator
@@ -169,6 +177,7 @@ class Scan {
     this.#ids = ids
     this.#conjuncts = conjuncts
     this.#keyFilters = keyFilters
+    this.#json = json.length === 0 ? null : new JsonColumnReader(json, operator.frame)
     this.#nearest = operator.scanned?.nearest
   }
 
@@ -183,7 +192,8 @@ class Scan {
       if (!keys.mayHave(row.at(indexOf(column)))) return
     }
     if (!this.#matches(row, this.#conjuncts)) return
-    for (let i = 0; i < ids.length; i++) this.out.set(i, retainValue(row.at(ids[i] as number)))
+    const whole = this.#json?.extend(row) ?? row
+    for (let i = 0; i < ids.length; i++) this.out.set(i, retainValue(whole.at(ids[i] as number)))
     this.out.endRow()
   }
 
@@ -207,8 +217,9 @@ class Scan {
   #matches(row: Tuple, conjuncts: readonly ScanConjunct[]): boolean {
     const { frame } = this.#operator
     frame.context.beginRow?.()
+    const whole = this.#json?.extend(row) ?? row
     for (let i = 0; i < conjuncts.length; i++)
-      if ((conjuncts[i] as ScanConjunct).holds(row, frame) !== true) return false
+      if ((conjuncts[i] as ScanConjunct).holds(whole, frame) !== true) return false
     return this.#nearest === undefined || !(row instanceof StoredRow) || this.#nearest.mayPass(row)
   }
 
@@ -240,7 +251,10 @@ class Scan {
     return stop
   }
 
-  /** Adds no row, and returns false, if values are much larger than what is stored, as an added column's can be. */
+  /**
+   * Adds no row, and returns false, if values are much larger than what is stored, as an added column's can be, or if a
+   * JSON column requires its closure.
+   */
   #decode(rows: SpanReader, stored: StoredRow): boolean {
     const { out } = this
     const ids = this.#ids
@@ -251,7 +265,9 @@ class Scan {
       const values = out.column(position)
       if (rows.decode(id, values, out.count)) continue
       for (let i = 0; i < rows.count; i++) {
-        const value = retainValue(rows.read(i, stored).at(id))
+        const row = rows.read(i, stored)
+        const value = id < FIRST_JSON_COLUMN ? retainValue(row.at(id)) : this.#json?.readStored(row, id)
+        if (value === undefined) return false
         values[out.count + i] = value
         bytes += extentOf(value)
         if (bytes > MAX_SPAN_BYTES) return false

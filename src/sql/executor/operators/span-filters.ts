@@ -1,6 +1,6 @@
 /**
  * Span filters: conjuncts of a scan's filter that run as loops over stored bytes, without decoding a value (P8). They
- * compare a column with values or with another column, and cannot fail, so they may run in any order.
+ * compare a column or a JSON read with values, or two columns. They cannot fail, so they may run in any order.
  */
 
 import { SPAN_ROWS } from '../../../lib/row-span.ts'
@@ -14,8 +14,10 @@ import { DAY } from '../../types/times.ts'
 import type { Decimal, Integer, Value } from '../../types/value.ts'
 import { isWidening } from '../../types/widening.ts'
 import type { SpanReader, TextTest } from '../span-reader.ts'
+import { hasBytesAt } from '../stored-json.ts'
+import { type JsonRead, jsonReaderOf, jsonReadOf } from './json-reads.ts'
 
-/** Narrows the selection to the rows that satisfy a conjunct. Returns false, and does nothing, if it cannot. */
+/** Narrows the selection to the rows that satisfy a conjunct. Returns false if others may remain in it. */
 export type SpanFilter = (rows: SpanReader) => boolean
 
 /** The outcomes of a comparison that an operator accepts, one bit each. */
@@ -55,6 +57,8 @@ export function spanFilterOf(
   const [first, ...others] = conjunct.args
   if (first === undefined) return null
   if (conjunct.function === FUNCTION.not) return spanFilterOf(first, values, !isTrue)
+  const condition = jsonReadOf(conjunct)
+  if (condition !== null) return keepJson(condition, values, null, isTrue)
   const operator = conjunct.function === FUNCTION.like ? 'like' : comparisonOf(conjunct)?.operator
   const [second] = others
   if (operator === undefined || second === undefined) return null
@@ -68,12 +72,16 @@ export function spanFilterOf(
     operand.kind === 'value' ? (values[operand.index] ?? null) : null,
   )
   if (operands.includes(null)) return null
-  if (first.kind === 'column' && first.type.kind === 'text') {
+  const text = first.type.kind !== 'text' ? null : first.kind === 'column' ? first : jsonReadOf(first)
+  if (text !== null) {
     const isEquality = outcomes === EQUAL || outcomes === (LESS | GREATER)
     if (outcomes !== undefined && !isEquality) return null
     const test = textTestOf(operands as string[], operator === 'like')
     const expected = isEquality ? outcomes === EQUAL : isTrue
-    return test === null ? null : (rows) => rows.keepTexts(first.column, test, expected)
+    if (test === null) return null
+    return 'calls' in text
+      ? keepJson(text, values, test, expected)
+      : (rows) => rows.keepTexts(text.column, test, expected)
   }
   const isCast = first.kind === 'call' && first.function === FUNCTION.cast
   const source = isCast ? first.args[0] : first
@@ -152,6 +160,16 @@ function keepNumbers(column: number, holds: (value: number) => boolean): SpanFil
   }
 }
 
+function keepJson(
+  read: JsonRead,
+  values: readonly Value[],
+  test: TextTest | null,
+  expected: boolean,
+): SpanFilter | null {
+  const reader = jsonReaderOf(read, values)
+  return reader === null ? null : (rows) => reader.keep(rows, test, expected)
+}
+
 /** Tests for equality with any of `texts`, or for a match of a LIKE pattern whose only special character is %. */
 function textTestOf(texts: readonly string[], isPattern: boolean): TextTest | null {
   // A lone surrogate has no encoding of its own.
@@ -163,7 +181,7 @@ function textTestOf(texts: readonly string[], isPattern: boolean): TextTest | nu
   if (isPattern && pieces.length > 1) return likeTest(pieces)
   const lengths = pieces.map(({ length }) => length)
   const matches: TextTest['matches'] = (bytes, begin, end) => {
-    for (const text of pieces) if (text.length === end - begin && isAt(bytes, begin, text)) return true
+    for (const text of pieces) if (text.length === end - begin && hasBytesAt(bytes, begin, text)) return true
     return false
   }
   return { shortest: Math.min(...lengths), longest: Math.max(...lengths), matches }
@@ -176,20 +194,15 @@ function likeTest(pieces: readonly Buffer[]): TextTest {
   const matches: TextTest['matches'] = (bytes, begin, end) => {
     let at = begin + first.length
     const to = end - last.length
-    if (!isAt(bytes, begin, first) || !isAt(bytes, to, last)) return false
+    if (!hasBytesAt(bytes, begin, first) || !hasBytesAt(bytes, to, last)) return false
     for (const piece of middle) {
       const lastStart = to - piece.length
       const firstByte = piece[0]
-      while (at <= lastStart && (bytes[at] !== firstByte || !isAt(bytes, at, piece))) at++
+      while (at <= lastStart && (bytes[at] !== firstByte || !hasBytesAt(bytes, at, piece))) at++
       if (at > lastStart) return false
       at += piece.length
     }
     return true
   }
   return { shortest: first.length + last.length, longest: Number.POSITIVE_INFINITY, matches }
-}
-
-function isAt(bytes: Buffer, at: number, text: Buffer): boolean {
-  for (let i = 0; i < text.length; i++) if (bytes[at + i] !== text[i]) return false
-  return true
 }

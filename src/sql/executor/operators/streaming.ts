@@ -10,7 +10,7 @@ import { sizeOfKey } from '../pipeline/distinct.ts'
 import { hashKeyOfRow } from '../pipeline/hash-key.ts'
 import { rowCountOf } from '../pipeline/row-operators.ts'
 import { type Batch, BatchBuilder, pickColumns } from './batch.ts'
-import { type CompileNode, Layout, type Needed, withColumnsOf } from './layout.ts'
+import { type CompileNode, compileInput, Layout, type Needed, withColumnsOf } from './layout.ts'
 import {
   BatchRow,
   type CompiledNode,
@@ -89,14 +89,10 @@ export function rowsWhere(
 
 export function compileProject(node: NodeOf<'project'>, needed: Needed, compile: CompileNode): CompiledNode {
   // As in PostgreSQL, a volatile call runs even if nothing reads its result, because it may have an effect.
-  const items = node.items.filter(({ column, expression }) => needed.has(column) || isVolatile(expression))
-  const input = compile(
-    node.input,
-    withColumnsOf(
-      items.map(({ expression }) => expression),
-      needed,
-    ),
-  )
+  const used = node.items.filter(({ column, expression }) => needed.has(column) || isVolatile(expression))
+  const expressions = used.map(({ expression }) => expression)
+  const { input, rewrite } = compileInput(node.input, expressions, needed, compile)
+  const items = used.map(({ column, expression }) => ({ column, expression: rewrite(expression) }))
   const layout = new Layout(input.columns)
   const kept = layout.keep(needed)
   const [columns, positions] = [[...kept.columns], [...kept.positions]]
