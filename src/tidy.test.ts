@@ -103,7 +103,7 @@ const QUERY_LAYERS: readonly (readonly string[])[] = [
   ['plan-cache.ts', 'system'],
   ['catalogs'],
   ['gateway-context.ts', 'results'],
-  ['sequences', 'table-copies'],
+  ['backfill', 'sequences', 'table-copies'],
   ['reads', 'write-sets', 'live'],
   ['routing'],
   ['writes'],

@@ -1,5 +1,6 @@
 /** Backends: the PostgreSQL connections of the cluster, which any node can list, cancel and terminate (P24). */
 
+import type { BackfillProgress } from './backfill-scan.ts'
 import type { Principal } from './execute.ts'
 import type { StatementEntry, StatementFilter, StatementStatistics } from './statement-statistics.ts'
 
@@ -23,6 +24,14 @@ export interface WriteProgress {
   mergedBlocks: number
 }
 
+/** For pg_stat_progress_create_index. A build by keys has the phase 'building', and no counts. */
+export interface IndexProgress extends Omit<BackfillProgress, 'phase'> {
+  readonly command: string
+  readonly tableOid: number
+  readonly indexOid: number
+  readonly phase: BackfillProgress['phase'] | 'building'
+}
+
 /** What a connection is doing, for pg_stat_activity. Times are those of its node's wall clock, in ms. */
 export interface BackendActivity {
   readonly database: string
@@ -39,6 +48,7 @@ export interface BackendActivity {
   /** Present during a COPY. */
   readonly copy?: CopyProgress | undefined
   readonly write?: WriteProgress | undefined
+  readonly index?: IndexProgress | undefined
 }
 
 export interface ListedBackend extends BackendActivity {

@@ -12,7 +12,7 @@ import type { ErrorReport } from '../sql/printer/error-report.ts'
 import type { TextSettings } from '../sql/types/postgres/text-settings.ts'
 import type { SqlType } from '../sql/types/sql-type.ts'
 import type { Value } from '../sql/types/value.ts'
-import type { WriteProgress } from './backends.ts'
+import type { IndexProgress, WriteProgress } from './backends.ts'
 import type { Principal, Session } from './execute.ts'
 
 export type DescribedColumn = Pick<OutputColumn, 'name' | 'type' | 'origin'>
@@ -159,6 +159,7 @@ export interface SqlConnection {
   readonly textSettings: TextSettings
   readonly applicationName: string
   readonly writeProgress: WriteProgress | undefined
+  readonly indexProgress: IndexProgress | undefined
   /** M26: a statement has needed the shard of the account. */
   readonly usesOwnShard: boolean
   /** The settings to send as ParameterStatus: all of them at first, then those that have changed. */

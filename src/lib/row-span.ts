@@ -41,3 +41,41 @@ export class RowSpan {
     return this.bytes.toString('latin1', this.keyStarts[row], this.keyEnds[row])
   }
 }
+
+/** One row of a span. */
+export class SpanRow {
+  readonly #span: RowSpan
+  index = 0
+
+  constructor(span: RowSpan) {
+    this.#span = span
+  }
+
+  get key(): ByteString {
+    return this.#span.key(this.index)
+  }
+
+  get bytes(): Buffer {
+    return this.#span.bytes
+  }
+
+  get keyStart(): number {
+    return this.#span.keyStarts[this.index] as number
+  }
+
+  get keyEnd(): number {
+    return this.#span.keyEnds[this.index] as number
+  }
+
+  get value(): Buffer {
+    return this.#span.bytes.subarray(this.start, this.end)
+  }
+
+  get start(): number {
+    return this.#span.starts[this.index] as number
+  }
+
+  get end(): number {
+    return this.#span.ends[this.index] as number
+  }
+}

@@ -15,6 +15,7 @@ import type { Scheduler } from '../lib/scheduler.ts'
 import { SerialQueue } from '../lib/serial-queue.ts'
 import type { ParquetExport } from '../parquet/parquet-export.ts'
 import { limits } from '../protocol/limits.ts'
+import { backgroundScans } from '../query/backfill/background-scan.ts'
 import { GroupHosts, type QueryHost } from '../query/host.ts'
 import { LiveService } from '../query/live/live-service.ts'
 import { HolderRegistry } from '../query/locks/holder-registry.ts'
@@ -179,9 +180,11 @@ export class NodeServices {
     }
   }
 
-  #serve({ group, holders }: QueryHost): void {
+  #serve(host: QueryHost): void {
+    const { group, holders } = host
     this.waiting.add(group)
     group.listen(holders)
-    for (const job of leaderJobs(group.state)) group.addLeaderJob(job)
+    const startScan = backgroundScans({ host, reads: this.sql.reads.of(host) })
+    for (const job of leaderJobs(group.state, startScan)) group.addLeaderJob(job)
   }
 }

@@ -173,6 +173,8 @@ export const ANNOUNCED_SYNCS_LEVEL = 18
 export const POLICY_PLANS_LEVEL = 18
 /** A large transaction commits through a layer (L5), and one owner's rows of a table have a lock (L3). */
 export const LAYERS_LEVEL = 18
+/** An index is built from sorted batches of entries, and a schema job records its progress (Q22). */
+export const BULK_BUILD_LEVEL = 18
 /**
  * - clock_timestamp() in a write plan or a default is the time of the write, instead of that of its transaction.
  * - The error of nextval() for an OID that is no sequence does not name the object.

@@ -538,6 +538,10 @@ export const limits = {
   sqlMergeBlocks: 16, // L9
   /** Merged blocks of a layer after which their disk space is freed, without waiting for a compaction. */
   sqlFreedBlocks: 4_096, // L12
+  /** Rows that one command indexes or validates. The leader scans a larger table on its own. */
+  sqlBackfillRows: 1_000, // Q22
+  /** Size at which a batch of a new index's entries ends. Storing it takes about 5 ms. */
+  sqlEntryBatchBytes: 256 * 1024, // Q22
   /** Estimated CPU cost of the expensive SQL writes that a node sends at once. A larger one is sent alone. */
   sqlWritesInFlightCost: 100_000_000, // Q21
   /**

@@ -333,6 +333,7 @@ const SESSION_CATALOGS: ReadonlySet<string> = new Set([
   'pg_locks',
   'pg_stat_activity',
   'pg_stat_progress_copy',
+  'pg_stat_progress_create_index',
   'pg_stat_progress_write',
   'pg_stat_statements',
 ])

@@ -19,7 +19,7 @@ import { wait } from './runtime/driver.ts'
 import { refusal, thrownFailure } from './runtime/outcome.ts'
 import type { RunControl } from './runtime/run-control.ts'
 
-const POLL_BACKOFF: Backoff = { initialMs: 5, maxMs: 200 }
+const POLL_BACKOFF: Backoff = { initialMs: 5, maxMs: 20 }
 
 /** For a request whose callback gets an error or null. */
 export function succeed(start: (done: (error: StatementError | null) => void) => void): Pauses {

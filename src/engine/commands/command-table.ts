@@ -17,7 +17,7 @@
  *
  *     80-84  stores, renews, discards and removes files, and sweeps their links
  *
- *     86  stages a layer        87  merges one
+ *     86  stages a layer        87  merges one                  74  stores the entries of a new index
  *
  *     53  puts keys under leases    54-58  grants, renews, revokes, reads and ends leases
  *

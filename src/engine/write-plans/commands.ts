@@ -1,6 +1,7 @@
 /** Internal commands that change table rows. Frontends never build them: query/ turns statements into write plans. */
 
 import {
+  BULK_BUILD_LEVEL,
   BULK_LOAD_LEVEL,
   POSTGRES_LEVEL,
   SQL_LEVEL,
@@ -14,6 +15,7 @@ import { drawValues } from './draw.ts'
 import { reserveIds } from './reserve-ids.ts'
 import { runWritePlans } from './run.ts'
 import { stageRecords } from './stage.ts'
+import { storeEntries } from './store-entries.ts'
 import { removeTombstones } from './tombstone-gc.ts'
 
 const changeRows = internalCommand(30, 'internal|changerows', {
@@ -85,6 +87,14 @@ const build = internalCommand(68, 'internal|buildindex', {
   execute: buildIndex,
 })
 
+const store = internalCommand(74, 'internal|storeentries', {
+  syntax: 'head:string entries:string',
+  does: 'grow',
+  level: BULK_BUILD_LEVEL,
+  summary: 'Stores sorted entries of a new index.',
+  execute: storeEntries,
+})
+
 const tombstoneGc = internalCommand(35, 'internal|forgetrows', {
   syntax: 'deletions:string',
   does: 'write',
@@ -103,5 +113,6 @@ export const writePlanCommands = {
   stage,
   backfillIndexes,
   buildIndex: build,
+  storeEntries: store,
   tombstoneGc,
 }

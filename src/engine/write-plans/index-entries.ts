@@ -6,6 +6,7 @@ import { immutableContext } from '../../sql/expression/row-context.ts'
 import { encodeDirected } from '../../sql/rows/directed-key.ts'
 import { checkKeySize } from '../../sql/rows/key-codec.ts'
 import type { TableKeyspace } from '../../sql/rows/storage-keys.ts'
+import type { IndexDefinition } from '../../sql/schema/definition.ts'
 import { isGinIndex } from '../../sql/schema/index-keys.ts'
 import { extentOf, type Tuple, type Value } from '../../sql/types/value.ts'
 import type { Rows } from '../state/rows.ts'
@@ -55,11 +56,15 @@ export function entryWithValues(
   values: readonly Value[],
   key: ByteString,
 ): IndexEntry {
-  const { id, isUnique, isNullUnique, keys } = index.definition
+  const { id, keys } = index.definition
   const prefix = keyspace.index(id) + checkKeySize(encodeDirected(index.types, keys, values))
-  if (isUnique && (isNullUnique || !values.includes(null)))
-    return { index, key: prefix, holder: key, value: key }
+  if (hasHolder(index.definition, values)) return { index, key: prefix, holder: key, value: key }
   return { index, key: prefix + key, holder: null, value: keys === undefined ? '' : key }
+}
+
+/** Whether the entry with these values must be unique. */
+export function hasHolder({ isUnique, isNullUnique }: IndexDefinition, values: readonly Value[]): boolean {
+  return isUnique && (isNullUnique === true || !values.includes(null))
 }
 
 export function indexValuesOf(

@@ -6,9 +6,11 @@
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import { readU64, writeU64 } from '../../lib/bytes.ts'
+import { BULK_BUILD_LEVEL } from '../../protocol/cluster-versions.ts'
 import { integerReply } from '../../protocol/reply.ts'
 import { readChange } from '../../sql/rows/changes.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
+import { PLAN_AGAIN } from '../../sql/write-format/outcome.ts'
 import type { CommandContext } from '../context.ts'
 
 export function encodeTombstoneGc(table: number, seqs: readonly number[]): Buffer[] {
@@ -24,6 +26,8 @@ export function removeTombstones(context: CommandContext, [bytes]: readonly Buff
   const { rows, tables } = context
   const table = tables.definitions.tableById(id)
   if (table === null) return integerReply(0)
+  // Q22: an index build learns of deletions from the change log.
+  if (table.pending !== undefined && context.engineLevel >= BULK_BUILD_LEVEL) return PLAN_AGAIN
   const keyspace = TableKeyspace.of(table, '')
   const seqs = Array.from({ length: ((bytes as Buffer).length - 4) / 8 }, () => reader.u64())
   rows.need([keyspace.metadataKey, ...seqs.map((seq) => keyspace.change(seq))])

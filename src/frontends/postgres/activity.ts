@@ -45,7 +45,7 @@ export class ActivityTracker {
   }
 
   describe(
-    { status, applicationName, writeProgress }: SqlConnection,
+    { status, applicationName, writeProgress, indexProgress }: SqlConnection,
     copy: CopyProgress | undefined,
   ): BackendActivity {
     const wall = (monotonicMs: number): number => monotonicMs + this.#wallOffsetMs
@@ -62,6 +62,7 @@ export class ActivityTracker {
       stateMs: wall(this.#stateMs),
       copy,
       write: writeProgress && { ...writeProgress },
+      index: indexProgress,
     }
   }
 }

@@ -83,7 +83,8 @@ const UTF8 = 6
 
 /** These come from the activity of all nodes (reads/activity.ts), or from the stored accounts (roles.ts). */
 type OtherCatalogName =
-  | `pg_stat_${'activity' | 'bgwriter' | 'database' | 'progress_copy' | 'progress_write' | 'statements'}`
+  | `pg_stat_${'activity' | 'bgwriter' | 'database' | 'statements'}`
+  | `pg_stat_progress_${'copy' | 'create_index' | 'write'}`
   | `pg_${'locks' | 'roles' | 'authid' | 'shadow' | 'user'}`
 
 export const pgCatalogRows: Readonly<

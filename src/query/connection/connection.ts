@@ -60,6 +60,10 @@ export class ConnectionSession implements SqlConnection {
     return this.#state.session.writeProgress
   }
 
+  get indexProgress(): SqlConnection['indexProgress'] {
+    return this.#state.session.indexProgress
+  }
+
   get usesOwnShard(): boolean {
     return this.#state.session.usesOwnShard
   }

@@ -5,7 +5,7 @@
  */
 
 import type { Actor } from '../../api/actor.ts'
-import type { BackendListing, ListedBackend } from '../../api/backends.ts'
+import type { BackendListing, IndexProgress, ListedBackend } from '../../api/backends.ts'
 import { StatementFailure } from '../../api/command-error.ts'
 import type { Group } from '../../api/group.ts'
 import { bytesOfStatements, type StatementEntry } from '../../api/statement-statistics.ts'
@@ -59,6 +59,13 @@ const LOCK_TYPES: Readonly<Record<string, string>> = {
 const ZERO_COUNTERS = zeros(PG_CATALOG_COLUMNS.pg_stat_statements, /\w*(?:plan|blk|jit)\w*/g)
 /** There are no shared buffers, and so nothing that writes them. */
 const NO_BUFFER_WRITES = zeros(PG_CATALOG_COLUMNS.pg_stat_bgwriter, /(?:checkpoint|buffers|maxwritten)\w*/g)
+const NO_BUILD_COUNTS = zeros(PG_CATALOG_COLUMNS.pg_stat_progress_create_index, /\w+_(?:total|done|pid)/g)
+const BUILD_PHASES: Readonly<Record<IndexProgress['phase'], string>> = {
+  building: 'building index',
+  scanning: 'building index: scanning table',
+  sorting: 'building index: sorting live tuples',
+  storing: 'building index: loading tuples in tree',
+}
 
 function zeros(columns: string, pattern: RegExp): SystemRow {
   return Object.fromEntries((columns.match(pattern) ?? []).map((name) => [name, 0]))
@@ -106,6 +113,7 @@ export function activitySource(
     pg_stat_bgwriter: () => [{ ...NO_BUFFER_WRITES, stats_reset: micros(call.host.hosts.startedMs) }],
     pg_stat_database: () => activity().databaseRows(databasesOf(call)),
     pg_stat_progress_copy: () => activity().copyRows(),
+    pg_stat_progress_create_index: () => activity().indexRows(),
     pg_stat_progress_write: () => activity().writeRows(),
     pg_stat_statements: () => activity().statementRows(),
   }
@@ -317,6 +325,26 @@ export class ClusterActivity implements BackendAccess {
         bytes_total: 0,
         tuples_processed: copy.rows,
         tuples_excluded: 0,
+      }
+    }
+  }
+
+  /** A table has no blocks, so those columns count the rows of the scan. */
+  *indexRows(): Generator<SystemRow> {
+    for (const { processId, database, index } of this.#visible()) {
+      if (index === undefined) continue
+      const unit = index.phase === 'scanning' ? 'blocks' : 'tuples'
+      yield {
+        ...NO_BUILD_COUNTS,
+        pid: processId,
+        datid: databaseOid(this.#reader.definitions, database),
+        datname: database,
+        relid: index.tableOid,
+        index_relid: index.indexOid,
+        command: index.command,
+        phase: BUILD_PHASES[index.phase],
+        [`${unit}_total`]: index.total,
+        [`${unit}_done`]: index.done,
       }
     }
   }

@@ -58,7 +58,7 @@ import {
   type StepOutcome,
 } from '../runtime/outcome.ts'
 import { jobOf } from '../schema/change-schema.ts'
-import { awaitJob } from '../schema/validation.ts'
+import { awaitJob } from '../schema/job-wait.ts'
 import { actsWithoutKey, isDdl, isSchemaChange, leavesSettings } from '../statements/changes.ts'
 import { specOf } from '../statements/table.ts'
 import { replayed } from './replayed-answer.ts'

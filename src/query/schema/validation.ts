@@ -3,10 +3,8 @@
  * pending change and then only watches its job. The outcome is the same whether or not the gateway lives to report it.
  */
 
-import { awaitShards } from '../../api/catalog-wait.ts'
 import { StatementFailure } from '../../api/command-error.ts'
 import type { StatementResult } from '../../api/sql.ts'
-import { isUnfinished, jobNumber, type TableJob } from '../../engine/tables/maintenance/definitions.ts'
 import { ATOMIC_SCHEMA_LEVEL, ROUTINES_LEVEL, TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { withoutIndex } from '../../sql/ddl/alter-table.ts'
 import type { TableDdlContext } from '../../sql/ddl/constraints.ts'
@@ -26,13 +24,12 @@ import {
 } from '../../sql/schema/pending-change.ts'
 import type { TableReplacement } from '../../sql/schema/schema-change.ts'
 import type { StatementCall } from '../call.ts'
-import type { QueryHost } from '../host.ts'
 import { runAttempts } from '../runtime/attempt-loop.ts'
-import { wait } from '../runtime/driver.ts'
 import { Restart, refusal, thrownFailure } from '../runtime/outcome.ts'
-import { poll, type WaitingCaller } from '../waits.ts'
+import { poll } from '../waits.ts'
 import { changeSchema, nextVersions, proposeChange, replaced, stillValidating } from './change-schema.ts'
-import { asPostgresFailure, failureOfJob } from './job-failure.ts'
+import { asPostgresFailure } from './job-failure.ts'
+import { awaitOwnJob } from './job-wait.ts'
 import { inSchemaTransaction, type SchemaStep } from './own-transaction.ts'
 import { viewsLosingKey } from './views.ts'
 
@@ -97,7 +94,7 @@ export function* replaceTable(
   })
   if (typeof job !== 'string') return job
   try {
-    yield* awaitJob(host, call, job)
+    yield* awaitOwnJob(call, job)
   } catch (thrown) {
     const failure = call.environment.dialect === 'postgres' ? thrownFailure(thrown) : null
     throw failure === null ? thrown : new StatementFailure(asPostgresFailure(failure, after))
@@ -132,20 +129,6 @@ export function* referencedTables(
   if (foreignKeysOf(table).length > 0 && call.host.group.state.engineLevel < TRANSACTIONS_LEVEL)
     throw refusal('UPGRADING')
   return yield* nextVersions(call, parents)
-}
-
-/** Waits for the job of a pending change, until the deadline at most. Throws StatementFailure unless it commits. */
-export function* awaitJob(host: QueryHost, caller: WaitingCaller, id: string): Pauses {
-  const currentJob = (): TableJob | null => host.group.state.tables.maintenance.job(jobNumber(id))
-  yield* poll(host.clock, caller, () => currentJob()?.state !== 'running')
-  const job = currentJob()
-  if (job === null) throw refusal('UNKNOWN_OUTCOME', `job ${id} has ended and is no longer in system.jobs`)
-  if (job.state === 'completed') return
-  if (isUnfinished(job))
-    throw stillValidating({ namespace: job.namespace, name: job.table }, `job ${id} in system.jobs`)
-  // M9: a shard enforces the pending constraints until it has the rollback. The failure is true either way.
-  yield* wait<unknown>((done) => awaitShards(host.group, host.clock, caller.options, done))
-  throw new StatementFailure(failureOfJob(job))
 }
 
 /**

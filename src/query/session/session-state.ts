@@ -4,7 +4,7 @@
  */
 
 import { type Actor, actorOf, roleOf } from '../../api/actor.ts'
-import type { WriteProgress } from '../../api/backends.ts'
+import type { IndexProgress, WriteProgress } from '../../api/backends.ts'
 import type { Consistency, Principal } from '../../api/execute.ts'
 import { isAtLeast } from '../../engine/accounts/account.ts'
 import { must } from '../../lib/assert.ts'
@@ -135,6 +135,7 @@ export class SessionState implements GatewaySession {
   /** Null until the session first needs a lock. */
   holder: Holder | null = null
   writeProgress: WriteProgress | undefined
+  indexProgress: IndexProgress | undefined
   /** F11: null until the session first creates a temporary object. */
   temporarySchema: TemporarySchema | null = null
   /** The log time for NOW() in a transaction that runs in several steps; otherwise null. */

@@ -3,41 +3,45 @@
  * entries in new indexes, and validate them against new foreign keys. The transaction already sees the new definition.
  */
 
-import { type BackfillDriver, BackfillScan } from '../../api/backfill-scan.ts'
+import { type BackfillDriver, BackfillScan, backfillKeys } from '../../api/backfill-scan.ts'
 import { errorOfAnyResult, StatementFailure } from '../../api/command-error.ts'
 import type { StatementError } from '../../api/sql.ts'
-import type { Row } from '../../engine/state/store.ts'
 import { WriteBudget } from '../../engine/write-plans/budget.ts'
 import { encodeBuild } from '../../engine/write-plans/build-index.ts'
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
 import { withNewKeyForecast } from '../../engine/write-plans/commit-forecast.ts'
 import { storedTokens } from '../../engine/write-plans/gin-entries.ts'
-import { linksOf } from '../../engine/write-plans/key-link.ts'
-import { KeyLookups, type ReferencingRow } from '../../engine/write-plans/key-lookups.ts'
+import { type KeyLink, linksOf } from '../../engine/write-plans/key-link.ts'
+import { KeyLookups } from '../../engine/write-plans/key-lookups.ts'
 import { TableRows } from '../../engine/write-plans/table-rows.ts'
-import { shapeOf } from '../../engine/write-plans/table-shape.ts'
+import { type IndexShape, shapeOf } from '../../engine/write-plans/table-shape.ts'
 import { schemaOf } from '../../engine/write-plans/violations.ts'
 import type { WriteSet, WrittenEntry } from '../../engine/write-plans/write-set.ts'
 import { must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
+import type { Command } from '../../protocol/commands.ts'
+import { isErrorReply } from '../../protocol/reply.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { NO_PAUSE, type PauseReason, type Pauses } from '../../sql/expression/pauses.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { keySuffix, ownerAt, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import {
+  type Definitions,
   type ForeignKeyDefinition,
   type IndexDefinition,
   isOwned,
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
 import { isGinIndex } from '../../sql/schema/index-keys.ts'
-import type { Completion } from '../../storage/disk.ts'
-import { wait } from '../runtime/driver.ts'
+import { buildInBulk, type IndexWork, suitsBulkBuild } from '../backfill/bulk-build.ts'
+import { readRange } from '../backfill/changed-rows.ts'
+import { scanForeignKey } from '../backfill/constraint-scans.ts'
+import { showIndexProgress } from '../backfill/index-progress.ts'
 import { thrownError } from '../runtime/outcome.ts'
 import { inHalves } from './halves.ts'
 import { hasTooManyTokens } from './size-errors.ts'
 import { stageIfDue } from './staging.ts'
-import { TableWalk, type WalkedRow } from './table-walk.ts'
+import { stepReader, TableWalk, type WalkedRow } from './table-walk.ts'
 import {
   checkCanceled,
   currentTable,
@@ -134,34 +138,52 @@ function countTokens(run: TransactionWork, table: TableDefinition, keys: readonl
   })
 }
 
-/** The scan needs no read barrier, because this node has applied the command that begins the build. */
+/** The scans need no read barrier, because this node has applied the command that begins the build. */
 function* storeEntries(run: TransactionWork, table: TableDefinition, index: IndexDefinition): Pauses {
-  const { host, reads, call } = run
+  const { host, call } = run
+  const { writeSet } = call.transaction.state
   let lastError: StatementError | null = null
-  const driver: BackfillDriver<PauseReason, void> = {
-    skips: (key) => call.transaction.state.writeSet.get(key) !== undefined,
-    *read(range, limit, valueBytes) {
-      const [error, rows] = yield* wait<Completion<Row[]>>((done) =>
-        host.group.readRange(range, limit, (...answer) => host.clock.defer(() => done(answer)), valueBytes),
-      )
-      if (error) throw withoutEffect(reads.errorOf(error))
-      checkCanceled(call)
-      return rows
-    },
-    *submit(keys) {
-      const args = encodeBuild(table, index, keys)
-      const result = yield* writeUncommitted(run, { spec: writePlanCommands.buildIndex, database: 0, args })
-      checkCanceled(call)
-      lastError = errorOfAnyResult(result)
-      return result.reply
-    },
+  function* send(spec: Command['spec'], args: readonly Buffer[]): Pauses<Buffer> {
+    checkCanceled(call)
+    const result = yield* writeUncommitted(run, { spec, database: 0, args })
+    checkCanceled(call)
+    lastError = errorOfAnyResult(result)
+    return result.reply
   }
-  const scan = new BackfillScan(table)
-  checkCanceled(call)
-  yield* driver.submit([])
-  // The scan continues after an error that a smaller batch can avoid.
-  if (lastError === null) while ((yield* scan.step(driver)) === 'more') lastError = null
-  if (lastError !== null) throw withoutEffect(lastError)
+  const failure = (): StatementFailure => withoutEffect(must(lastError, 'error of a build'))
+  const driver: BackfillDriver<PauseReason, void> = {
+    skips: writeSet.has(table.id) ? (key) => writeSet.get(key) !== undefined : undefined,
+    read: (range, limit, valueBytes) => readRange(run, range, limit, valueBytes),
+    submit: (keys) => send(writePlanCommands.buildIndex, encodeBuild(table, index, keys)),
+  }
+  const work: IndexWork = {
+    ...stepReader(run),
+    view: (stored) => stored,
+    table,
+    skips: driver.skips,
+    *confirm(keys) {
+      if ((yield* backfillKeys(table, keys, driver.submit)) !== null) throw failure()
+    },
+    store: (args) => send(writePlanCommands.storeEntries, args),
+    report: (progress) => showIndexProgress(call, table, index, progress),
+  }
+  showIndexProgress(call, table, index, null)
+  try {
+    if (isErrorReply(yield* driver.submit([]))) throw failure()
+    if (suitsBulkBuild(host, table) && (yield* buildInBulk(work, shapeOfIndex(table, index)))) return
+    const scan = new BackfillScan(table)
+    for (let outcome = yield* scan.step(driver); outcome !== 'end'; outcome = yield* scan.step(driver))
+      if (outcome !== 'more') throw failure()
+  } finally {
+    call.session.indexProgress = undefined
+  }
+}
+
+function shapeOfIndex(table: TableDefinition, index: IndexDefinition): IndexShape {
+  return must(
+    shapeOf(table).indexes.find(({ definition }) => definition === index),
+    'new index',
+  )
 }
 
 /** Adds the entries of these rows to the write set. */
@@ -172,10 +194,7 @@ function indexRows(
   rows: readonly WalkedRow[],
 ): Pauses {
   const shape = shapeOf(table)
-  const built = must(
-    shape.indexes.find(({ definition }) => definition === index),
-    'new index',
-  )
+  const built = shapeOfIndex(table, index)
   const keyspace = TableKeyspace.visibleTo(run.call.actor.owner, table)
   return locally(run, (context) => {
     const found = rows.map(({ storageKey, bytes }) => ({
@@ -196,25 +215,26 @@ export function* validateKey(
   const { transaction } = run.call
   const { state } = transaction
   transaction.restore({ ...state, writeSet: withNewKeyForecast(state.writeSet, table.id) })
-  const validate = (rows: readonly WalkedRow[]): Pauses =>
-    locally(run, (context) => {
-      const { definitions } = context.tables
-      const { outgoing } = linksOf(definitions, must(definitions.tableById(table.id), 'referencing table'))
-      const link = must(
-        outgoing.find(({ key }) => key.name === name),
-        'foreign key',
-      )
-      const byOwner = new Map<string, ReferencingRow[]>()
-      for (const { storageKey, bytes } of rows) {
-        const owner = isOwned(table) ? ownerAt(storageKey) : ''
-        const own = byOwner.get(owner) ?? []
-        own.push({ link, row: new StoredRow(context.meter).set(table, storageKey, bytes) })
-        byOwner.set(owner, own)
-      }
-      context.rows.needEach([...byOwner], ([owner, own]) => {
-        const orphan = new KeyLookups(context, owner).firstOrphan(own, false)
-        if (orphan !== null) throw link.orphanFailure(orphan.row)
+  const linkIn = (definitions: Definitions): KeyLink => {
+    const { outgoing } = linksOf(definitions, must(definitions.tableById(table.id), 'referencing table'))
+    return must(
+      outgoing.find(({ key }) => key.name === name),
+      'foreign key',
+    )
+  }
+  const reader = stepReader(run)
+  function* confirm(keys: readonly ByteString[]): Pauses {
+    for (const key of keys) {
+      yield* locally(run, (context) => {
+        const bytes = context.rows.get(key)
+        if (bytes === null) return
+        const link = linkIn(context.tables.definitions)
+        const row = new StoredRow(context.meter).set(table, key, bytes)
+        const lookups = new KeyLookups(context, isOwned(table) ? ownerAt(key) : '')
+        if (lookups.firstOrphan([{ link, row }], false) !== null) throw link.orphanFailure(row)
       })
-    })
-  yield* blamingRows(planned, new TableWalk(run, table).eachBatch(validate))
+    }
+  }
+  const link = linkIn(transaction.privateState().definitions)
+  yield* blamingRows(planned, scanForeignKey({ ...reader, table, confirm, report: () => {} }, link))
 }

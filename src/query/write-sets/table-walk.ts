@@ -13,17 +13,14 @@ import {
   indexAt,
   kindAt,
   kinds,
+  rowRangeOf,
   type StorageKeyRange,
   TableKeyspace,
-  tableRange,
 } from '../../sql/rows/storage-keys.ts'
 import { isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
 import { isGinIndex } from '../../sql/schema/index-keys.ts'
-import type { BorrowedRow, VisitBorrowedRow } from '../../storage/lsm/types.ts'
-import type { TransactionCall } from '../call.ts'
-import { metered } from '../scans/query-task.ts'
-import { RangeScan } from '../scans/range-scan.ts'
-import type { SqlReads } from '../scans/reads.ts'
+import type { BorrowedRow } from '../../storage/lsm/types.ts'
+import { ResumableScan, type StepReader } from '../scans/resumable-scan.ts'
 import { withWriteSet } from '../transactions/merged-state.ts'
 import type { TransactionWork } from './work.ts'
 
@@ -51,11 +48,6 @@ export function batchLimitsOf({ columns, indexes }: TableDefinition): { rows: nu
   }
 }
 
-/** In a table with owners, the range has other records too. */
-function rowRangeOf(table: TableDefinition): StorageKeyRange {
-  return isOwned(table) ? tableRange(table.id) : TableKeyspace.of(table, '').range(kinds.row)
-}
-
 function entryRangeOf(table: TableDefinition, index: number): StorageKeyRange {
   const keyspace = TableKeyspace.of(table, '')
   return { from: keyspace.index(index), to: keyspace.index(index + 1) }
@@ -68,25 +60,29 @@ interface WalkOptions {
   readonly index?: number
 }
 
-export class TableWalk {
-  readonly #reads: SqlReads
-  readonly #call: TransactionCall
-  readonly #table: TableDefinition
-  readonly #writeSet: WriteSet
-  readonly #index: number | undefined
-  #range: StorageKeyRange
+/** Reads the newest state, in which `writeSet` takes precedence. */
+export function stepReader(
+  { host, reads, call }: TransactionWork,
+  writeSet = call.transaction.state.writeSet,
+): StepReader {
+  return {
+    host,
+    reads,
+    caller: { ...call, transaction: null },
+    view: (stored) => withWriteSet(stored, writeSet),
+  }
+}
 
-  constructor(
-    { reads, call }: TransactionWork,
-    table: TableDefinition,
-    { writeSet, index }: WalkOptions = {},
-  ) {
-    this.#reads = reads
-    this.#call = call
+export class TableWalk {
+  readonly #table: TableDefinition
+  readonly #index: number | undefined
+  readonly #scan: ResumableScan
+
+  constructor(run: TransactionWork, table: TableDefinition, { writeSet, index }: WalkOptions = {}) {
     this.#table = table
-    this.#writeSet = writeSet ?? call.transaction.state.writeSet
     this.#index = index
-    this.#range = index === undefined || isOwned(table) ? rowRangeOf(table) : entryRangeOf(table, index)
+    const range = index === undefined || isOwned(table) ? rowRangeOf(table) : entryRangeOf(table, index)
+    this.#scan = new ResumableScan(stepReader(run, writeSet), range)
   }
 
   /** Visits the storage keys in order, until `visit` returns false. */
@@ -133,18 +129,10 @@ export class TableWalk {
     }
   }
 
-  /** Continues after the last row that was visited, also if the snapshot is evicted. */
-  #read(context: StatementContext | null, visit: VisitBorrowedRow): Pauses {
-    const visitRecord: VisitBorrowedRow = (record) => {
-      this.#range = { from: `${record.key}\0`, to: this.#range.to }
-      const isWanted =
-        this.#index === undefined ? kindAt(record.key) === kinds.row : indexAt(record.key) === this.#index
-      return !isWanted || visit(record)
-    }
-    return this.#reads.pinnedStep({ ...this.#call, transaction: null }, (stored, ready) => {
-      const state = withWriteSet(stored, this.#writeSet)
-      const scan = new RangeScan(state, [{ ...this.#range, reverse: false }], visitRecord, ready)
-      return context === null ? scan : metered(scan, context)
-    })
+  #read(context: StatementContext | null, visit: (record: BorrowedRow) => boolean): Pauses {
+    if (!isOwned(this.#table)) return this.#scan.read(context, visit)
+    const isWanted = ({ key }: BorrowedRow): boolean =>
+      this.#index === undefined ? kindAt(key) === kinds.row : indexAt(key) === this.#index
+    return this.#scan.read(context, (record) => !isWanted(record) || visit(record))
   }
 }

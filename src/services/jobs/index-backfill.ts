@@ -1,13 +1,14 @@
 /**
  * Index backfill: a leader job that validates existing rows for schema changes and removes the entries of dropped
- * indexes. It scans its own store and proposes the keys in batches, one table after another in rotation. When all scans
- * have succeeded or a row has failed one, it proposes the end of the change (Q18). A new leader restarts the scans.
+ * indexes. A large table is scanned in the background (Q22). The keys of the others are proposed in batches, one table
+ * after another in rotation. When all scans have succeeded or a row has failed one, it proposes the end of the change
+ * (Q18). A new leader restarts the scans.
  *
  * A sharded table is scanned by each shard, which proposes its result instead. The meta group ends the change when the
  * results have decided it (M12).
  */
 
-import { BackfillScan } from '../../api/backfill-scan.ts'
+import { BackfillScan, type BackgroundScan, type StartScan } from '../../api/backfill-scan.ts'
 import type { AppliedState, JobPass, JobSteps, LeaderJob, OwnCommand } from '../../api/group.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { objectLock } from '../../engine/locks/lock-request.ts'
@@ -29,6 +30,8 @@ interface Backfill {
   readonly table: TableDefinition
   /** The scans that remain, the current one first. */
   readonly scans: { readonly work: TableWork; readonly scan: BackfillScan }[]
+  /** It does the current work in place of `scan`. Undefined until that work begins. */
+  background?: BackgroundScan | null | undefined
 }
 
 export class IndexBackfill implements LeaderJob {
@@ -37,13 +40,18 @@ export class IndexBackfill implements LeaderJob {
   readonly intervalMs = 0
   readonly #state: Pick<AppliedState, 'locks' | 'engineLevel' | 'sharding'>
   readonly #tables: AppliedState['tables']
+  readonly #startScan: StartScan
   /** By table id, in the order of their next batches. */
   readonly #backfills = new Map<number, Backfill>()
   /** The schema that the backfills were derived from. */
   #definitions: Definitions | null = null
 
-  constructor(state: Pick<AppliedState, 'tables' | 'locks' | 'engineLevel' | 'sharding'>) {
+  constructor(
+    state: Pick<AppliedState, 'tables' | 'locks' | 'engineLevel' | 'sharding'>,
+    startScan: StartScan = () => null,
+  ) {
     this.#state = state
+    this.#startScan = startScan
     this.#tables = state.tables
   }
 
@@ -56,32 +64,54 @@ export class IndexBackfill implements LeaderJob {
         yield* this.#end(pass, table, work, problem, cause)
         continue
       }
+      if (backfill.background === undefined) backfill.background = this.#startScan(table, work)
+      const { background } = backfill
+      if (background?.outcome === null) {
+        yield (resume) => background.look(() => resume(undefined))
+        continue
+      }
       const { code } = internalCommands.backfillIndexes
-      const outcome = yield* scan.step({
-        read: (...args) => pass.read(...args),
-        submit: (keys) => pass.submit({ code, args: encodeBackfill(table, work, keys) }),
-      })
+      const outcome =
+        background?.outcome ??
+        (yield* scan.step({
+          read: (...args) => pass.read(...args),
+          submit: (keys) => pass.submit({ code, args: encodeBackfill(table, work, keys) }),
+        }))
       if (outcome === 'more') continue
-      if (outcome !== 'end') {
+      if (outcome === 'abandoned') backfill.background = null
+      else if (outcome !== 'end') {
         const failure = batchFailureOf(outcome)
         if (failure === null) yield* pass.sleep(RETRY_MS)
         else yield* this.#end(pass, table, work, problemText(table, work, failure.problem), outcome)
-      } else if (scans.length > 1) scans.shift()
-      else yield* this.#end(pass, table, work, '')
+      } else if (scans.length > 1) {
+        scans.shift()
+        backfill.background = undefined
+      } else yield* this.#end(pass, table, work, '')
     }
   }
 
-  /** The backfill that has waited longest. It moves to the end of the order. */
+  stop(): void {
+    for (const backfill of this.#backfills.values()) {
+      backfill.background?.cancel()
+      backfill.background = undefined
+    }
+  }
+
+  /** The backfill that has waited longest, preferably one that is not busy. It moves to the end of the order. */
   #rotate(): Backfill | undefined {
     const { definitions } = this.#tables
     if (definitions !== this.#definitions) this.#update(definitions)
+    let next: Backfill | undefined
     for (const backfill of this.#backfills.values()) {
       if (this.#isLocked(backfill.table) || this.#awaitsOtherGroups(backfill.table)) continue
-      this.#backfills.delete(backfill.table.id)
-      this.#backfills.set(backfill.table.id, backfill)
-      return backfill
+      const isBusy = backfill.background?.outcome === null
+      if (!isBusy || next === undefined) next = backfill
+      if (!isBusy) break
     }
-    return undefined
+    if (next === undefined) return undefined
+    this.#backfills.delete(next.table.id)
+    this.#backfills.set(next.table.id, next)
+    return next
   }
 
   /** P21: a transaction is changing the table. A pending change goes on, because the transaction waits for it. */
@@ -103,7 +133,11 @@ export class IndexBackfill implements LeaderJob {
   #update(definitions: Definitions): void {
     const { added } = definitions.replacedSince(this.#definitions)
     this.#definitions = definitions
-    for (const [id, { table }] of this.#backfills) if (!this.#isCurrent(table)) this.#backfills.delete(id)
+    for (const [id, { table, background }] of this.#backfills) {
+      if (this.#isCurrent(table)) continue
+      background?.cancel()
+      this.#backfills.delete(id)
+    }
     for (const table of added.filter(isTable)) {
       if (this.#backfills.has(table.id)) continue
       const scans = workOf(table).map((work) => {

@@ -1,5 +1,6 @@
 /** The leader jobs of a group. A shard has no leases, topics or SHARED rows to look after. */
 
+import type { StartScan } from '../../api/backfill-scan.ts'
 import type { AppliedState, LeaderJob } from '../../api/group.ts'
 import { collectionGc } from './collection-gc.ts'
 import { fileGc } from './file-gc.ts'
@@ -12,13 +13,13 @@ import { topicRetention } from './topic-retention.ts'
 import { leaseExpiry, ttlExpiryJobs } from './ttl-expiry.ts'
 import { userPurge } from './user-purge.ts'
 
-export function leaderJobs(state: AppliedState): LeaderJob[] {
+export function leaderJobs(state: AppliedState, startScan?: StartScan): LeaderJob[] {
   const inMetaGroup = (job: LeaderJob): LeaderJob[] => (state.sharding.isShard ? [] : [job])
   return [
     ...ttlExpiryJobs(state),
     ...inMetaGroup(leaseExpiry()),
     collectionGc,
-    new IndexBackfill(state),
+    new IndexBackfill(state, startScan),
     ...inMetaGroup(new TombstoneGc(state)),
     userPurge,
     fileGc,

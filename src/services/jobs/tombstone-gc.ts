@@ -57,7 +57,7 @@ export class TombstoneGc implements LeaderJob {
       const rows: Row[] = yield* pass.read(keys.changes(cursor, lastSeq), BATCH_ROWS)
       const seqs = rows.filter(({ value }) => readChange(value).isDeletion).map(({ key }) => seqOfChange(key))
       const command = { code: internalCommands.tombstoneGc.code, args: encodeTombstoneGc(table.id, seqs) }
-      // L7: a layer may have been committed since the read.
+      // A layer may have been committed since the read (L7), or the table may have a pending change (Q22).
       if (seqs.length > 0 && isErrorReply(yield* pass.submit(command))) return
       cursor = rows.length < BATCH_ROWS ? lastSeq : seqOfChange((rows.at(-1) as Row).key)
       this.#cursors.set(table.id, cursor)

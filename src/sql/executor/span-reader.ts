@@ -3,10 +3,9 @@
  * the stored bytes, and only the rows that remain are decoded. It charges no cost meter, so a span must be small.
  */
 
-import type { ByteString } from '../../lib/bytes.ts'
-import { type RowSpan, SPAN_ROWS } from '../../lib/row-span.ts'
+import { type RowSpan, SPAN_ROWS, SpanRow } from '../../lib/row-span.ts'
 import { type ColumnSlot, FORM, layoutOf, type RowLayout } from '../rows/layout.ts'
-import { FORMAT, type RowBytes, StoredRow, schemaVersionAt } from '../rows/row-codec.ts'
+import { FORMAT, StoredRow, schemaVersionAt } from '../rows/row-codec.ts'
 import { readText } from '../rows/short-texts.ts'
 import { suffixStartIn } from '../rows/storage-keys.ts'
 import type { TableDefinition } from '../schema/definition.ts'
@@ -22,36 +21,6 @@ export interface TextTest {
   readonly longest: number
   /** Tests the UTF-8 in [begin, end), whose length is within those bounds. */
   readonly matches: (bytes: Buffer, begin: number, end: number) => boolean
-}
-
-/** One row of a span. */
-class SpanRow implements RowBytes {
-  readonly #span: RowSpan
-  index = 0
-
-  constructor(span: RowSpan) {
-    this.#span = span
-  }
-
-  get key(): ByteString {
-    return this.#span.key(this.index)
-  }
-
-  get bytes(): Buffer {
-    return this.#span.bytes
-  }
-
-  get keyStart(): number {
-    return this.#span.keyStarts[this.index] as number
-  }
-
-  get start(): number {
-    return this.#span.starts[this.index] as number
-  }
-
-  get end(): number {
-    return this.#span.ends[this.index] as number
-  }
 }
 
 /** Only one span is read at a time, so all readers share these. */

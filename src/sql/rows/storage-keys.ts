@@ -142,6 +142,11 @@ export function tableRange(table: number): StorageKeyRange {
   return { from: bigEndian32(table), to: bigEndian32(table + 1) }
 }
 
+/** The range that has the rows of all owners. In a table with owners, it has other records too. */
+export function rowRangeOf(table: Pick<TableDefinition, 'id' | 'kind'>): StorageKeyRange {
+  return isOwned(table) ? tableRange(table.id) : TableKeyspace.of(table, '').range(kinds.row)
+}
+
 export function tableAt(storageKey: ByteString): number {
   return readBigEndian32(storageKey, 0)
 }

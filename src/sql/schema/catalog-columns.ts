@@ -135,6 +135,9 @@ export const PG_CATALOG_COLUMNS = {
     confl_bufferpin int8, confl_deadlock int8`,
   pg_stat_progress_copy: `pid int4, datid, datname name, relid, command text, type text, bytes_processed int8,
     bytes_total int8, tuples_processed int8, tuples_excluded int8`,
+  pg_stat_progress_create_index: `pid int4, datid, datname name, relid, index_relid, command text, phase text,
+    lockers_total int8, lockers_done int8, current_locker_pid int8, blocks_total int8, blocks_done int8,
+    tuples_total int8, tuples_done int8, partitions_total int8, partitions_done int8`,
   // PostgreSQL has no such view.
   pg_stat_progress_write: `pid int4, datid, datname name, phase text, tuples_changed int8, tuples_staged int8,
     blocks_staged int8, blocks_merged int8`,
@@ -392,6 +395,7 @@ export const CATALOG_OIDS: Readonly<Record<CatalogName, number>> = {
   pg_stat_database: 12266,
   pg_stat_database_conflicts: 12271,
   pg_stat_progress_copy: 12322,
+  pg_stat_progress_create_index: 12312,
   pg_stat_progress_write: 12410,
   pg_stat_statements: 12400,
   pg_stat_user_indexes: 12192,

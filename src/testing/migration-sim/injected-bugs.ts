@@ -1,16 +1,56 @@
 /** Injected bugs of schema changes that overlap transactions (see node-sim/injected-bugs.ts). */
+import { internalCommands } from '../../engine/commands/command-table.ts'
 import { objectLock } from '../../engine/locks/lock-request.ts'
 import { Rows } from '../../engine/state/rows.ts'
+import type { Row } from '../../engine/state/store.ts'
+import { TableRows } from '../../engine/write-plans/table-rows.ts'
+import { shapeOf } from '../../engine/write-plans/table-shape.ts'
 import { Holder } from '../../query/locks/holder.ts'
 import { TransactionSnapshot } from '../../query/transactions/snapshot.ts'
 import { Transaction } from '../../query/transactions/transaction.ts'
 import { TransactionSchema } from '../../query/transactions/transaction-schema.ts'
 import { LocalRun } from '../../query/write-sets/local-run.ts'
-import { foreignKeysOf } from '../../sql/schema/definition.ts'
+import { RaftGroup } from '../../replica/raft-group.ts'
+import { type ChangeRecord, readChange } from '../../sql/rows/changes.ts'
+import { kindAt, kinds } from '../../sql/rows/storage-keys.ts'
+import { foreignKeysOf, withoutPending } from '../../sql/schema/definition.ts'
 import { Schema } from '../../sql/schema/schema.ts'
 import { intercept, undoAll } from '../patch.ts'
 
+/** Q22: hides some entries of the change log from a build's commands, and perhaps from its node too. */
+function withoutChanges(isHidden: (change: ChangeRecord) => boolean, isHiddenFromNode = true): () => void {
+  const visible = (rows: readonly Row[]): Row[] =>
+    rows.filter(({ key, value }) => kindAt(key) !== kinds.change || !isHidden(readChange(value)))
+  return undoAll(
+    intercept(internalCommands.storeEntries, 'execute', ({ original }, ...args) => {
+      const undo = intercept(Rows.prototype, 'range', (call, ...range) => visible(call.original(...range)))
+      try {
+        return original(...args)
+      } finally {
+        undo()
+      }
+    }),
+    intercept(RaftGroup.prototype, 'readRange', ({ original }, range, limit, done, valueBytes) => {
+      const filtered: typeof done = (error, rows) => (error ? done(error, rows) : done(null, visible(rows)))
+      original(range, limit, isHiddenFromNode ? filtered : done, valueBytes)
+    }),
+  )
+}
+
 export const migrationBugs = {
+  /** Q22: a row that is inserted after the scan gets no entry. */
+  buildMissesInsert: () =>
+    intercept(TableRows.prototype, 'change', ({ self, original }, changes) => {
+      const { shape } = self
+      const { indexes, btrees, gins } = shapeOf(withoutPending(shape.table))
+      if (changes.every(({ before }) => before === null))
+        Object.assign(self, { shape: { ...shape, indexes, btrees, gins } })
+      return original(changes)
+    }),
+  buildMissesUpdate: () => withoutChanges(({ isDeletion }) => !isDeletion),
+  buildMissesDelete: () => withoutChanges(({ isDeletion }) => isDeletion),
+  /** Q22: replicas store the entries of rows that have changed while the batch was on its way. */
+  batchIgnoresChanges: () => withoutChanges(() => true, false),
   /** Q18: a write set has no tombstone for an index entry that the backfill stores later. */
   unbuiltEntriesKept: () =>
     undoAll(

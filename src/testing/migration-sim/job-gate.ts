@@ -1,7 +1,10 @@
 /** Job gate: pauses the leader's schema job between each read and the command that it leads to. */
 import type { JobPass, JobSteps } from '../../api/group.ts'
+import { JobScan } from '../../query/backfill/background-scan.ts'
 import { IndexBackfill } from '../../services/jobs/index-backfill.ts'
-import { intercept } from '../patch.ts'
+import { intercept, undoAll } from '../patch.ts'
+
+const POLL_MS = 20
 
 export class JobGate {
   /** How many more commands the job may propose. */
@@ -11,7 +14,12 @@ export class JobGate {
 
   /** Gates the jobs of all nodes of this process, and shortens their batches. Returns a function that undoes it. */
   install(batchRows: number): () => void {
-    return intercept(IndexBackfill.prototype, 'run', ({ original }, pass) =>
+    const gate = this
+    const undoScans = intercept(JobScan.prototype, 'submit', function* ({ self, original }, command) {
+      while (!gate.#takePermit()) yield* self.pause(POLL_MS)
+      return yield* original(command)
+    })
+    const undoJob = intercept(IndexBackfill.prototype, 'run', ({ original }, pass) =>
       original({
         nowMs: () => pass.nowMs(),
         propose: (...args) => pass.propose(...args),
@@ -20,12 +28,18 @@ export class JobGate {
         submit: (command) => this.#whenPermitted(pass, () => pass.submit(command)),
       }),
     )
+    return undoAll(undoScans, undoJob)
+  }
+
+  #takePermit(): boolean {
+    if (this.permits === 0) return false
+    this.permits--
+    this.steps++
+    return true
   }
 
   *#whenPermitted<T>(pass: JobPass, step: () => JobSteps<T>): JobSteps<T> {
-    while (this.permits === 0) yield* pass.sleep(0)
-    this.permits--
-    this.steps++
+    while (!this.#takePermit()) yield* pass.sleep(0)
     return yield* step()
   }
 }

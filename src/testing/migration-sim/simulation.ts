@@ -11,7 +11,7 @@ import type { Definitions } from '../../sql/schema/definition.ts'
 import { lowerLayerLimits, seedUsesLayers } from '../node-sim/layers/low-limits.ts'
 import type { Machine } from '../node-sim/machine.ts'
 import { SmallCluster } from '../node-sim/small-cluster.ts'
-import { lowerRowLimit } from '../node-sim/transactions/row-limit.ts'
+import { lowerBackfillLimits, lowerRowLimit } from '../node-sim/transactions/row-limit.ts'
 import { leftoversOf } from '../node-sim/transactions/workload.ts'
 import { check, Violation } from '../node-sim/violation.ts'
 import { intercept, undoAll } from '../patch.ts'
@@ -30,7 +30,7 @@ import { COMMIT, ROLLBACK, type SessionStatement } from './transactions.ts'
 import { SELECT_AUDIT } from './triggers.ts'
 
 const ROUNDS = 60
-/** A statement counts as waiting after this long without progress. Statements poll for jobs every 200 ms at most. */
+/** A statement counts as waiting after this long without progress. A job retries every 200 ms. */
 const QUIET_MS = 260
 /** Longer than an election and the retries after it. */
 const RECOVERY_MS = 2_000
@@ -71,6 +71,7 @@ export function runMigrationSeed(
     // USER tables have no large transactions.
     choices.chance(75) && !features.includes('userTables') ? lowerRowLimit() : () => {},
     theme === undefined && seedUsesLayers(seed) ? lowerLayerLimits(seed) : () => {},
+    seed % 3 === 0 ? () => {} : lowerBackfillLimits(seed),
     features.includes('gin') ? overstateRowEstimates() : () => {},
     features.includes('spilling') ? forceSpilling(choices.pick([400, 2_000])) : () => {},
   )

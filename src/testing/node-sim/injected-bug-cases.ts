@@ -35,6 +35,8 @@ import { runNodeSeed } from './simulation.ts'
 
 type Bug = NodeBug | RaftBug
 
+const WRONG_ENTRIES = /Wrong result.*CHECK DATABASE/
+
 const LITTLE_MEMORY: Partial<NodeSimParams> = {
   watchers: 0,
   idempotentWriters: 0,
@@ -349,6 +351,18 @@ export const INJECTED_BUG_CASES: readonly InjectedBugCase[] = [
   ...inMigrations('indexes', {
     unbuiltEntriesKept: /Wrong result|Unexpected error 23505/,
   }),
+  ...inMigrations('indexes', {
+    buildMissesInsert: WRONG_ENTRIES,
+    buildMissesUpdate: WRONG_ENTRIES,
+    batchIgnoresChanges: WRONG_ENTRIES,
+  }),
+  ...inMigrations('indexes', { buildMissesDelete: WRONG_ENTRIES }, [
+    [1, 'load'],
+    [0, 'createIndex'],
+    [1, 'delete'],
+    [1, 'delete'],
+    'job',
+  ]),
   ...inMigrations('indexes', { indexRemovalConflicts: /Unexpected error 40001/ }, [
     [0, 'createIndex'],
     'job',

@@ -28,8 +28,12 @@ export function applyStep(context: CommandContext, step: JobStep): boolean {
   if (job.kind === 'schema') {
     if (step.kind === 'end')
       endSchemaJob(context, { ...job, ...(step.cause && { cause: step.cause }) }, step.state, step.message)
-    return step.kind === 'end'
+    if (step.kind !== 'progress') return step.kind === 'end'
+    const { phase: message, done: rows, total: changes } = step
+    context.tables.maintenance.putJob({ ...job, message, rows, changes }, context.stampMs)
+    return true
   }
+  if (step.kind === 'progress') return false
   if (isTask(job)) return stepTask(context, job, step)
   switch (step.kind) {
     case 'take':

@@ -51,7 +51,7 @@ export interface TableJob {
   readonly folder: string
   /** The number of the file that it is writing, or of a task's attempt; -1 = none. */
   readonly file: number
-  /** What it has written so far. */
+  /** What it has written so far. A running schema job has its progress in `message`, `rows` and `changes`. */
   readonly files: number
   readonly rows: number
   /**

@@ -91,11 +91,19 @@ export type JobStep =
       readonly holders: readonly string[]
       readonly owners: readonly OwnerStep[]
     }
+  /** Q22: how far the build of an index has got. */
+  | {
+      readonly kind: 'progress'
+      readonly job: number
+      readonly phase: string
+      readonly done: number
+      readonly total: number
+    }
 
 export type EndState = Extract<TableJobState, 'completed' | 'failed' | 'cancelled' | 'skipped'>
 
 /** The positions in these lists are part of the log format. */
-const KINDS = ['take', 'enter', 'none', 'end', 'owners'] as const
+const KINDS = ['take', 'enter', 'none', 'end', 'owners', 'progress'] as const
 export const END_STATES: readonly EndState[] = ['completed', 'failed', 'cancelled', 'skipped']
 
 export function encodeStep(step: JobStep): Buffer {
@@ -129,6 +137,11 @@ export function encodeStep(step: JobStep): Buffer {
       writer.u64(step.changes + 1)
       writer.list(step.holders, (holder) => writer.text(holder))
       writer.list(step.owners, (owner) => writeOwner(writer, owner))
+      break
+    case 'progress':
+      writer.text(step.phase)
+      writer.u64(step.done)
+      writer.u64(step.total)
   }
   return writer.finish()
 }
@@ -169,6 +182,8 @@ export function decodeStep(bytes: Buffer): JobStep {
       const holders = reader.list(() => reader.text())
       return { kind, job, file, changes, holders, owners: reader.list(() => readOwner(reader)) }
     }
+    case 'progress':
+      return { kind, job, phase: reader.text(), done: reader.u64(), total: reader.u64() }
   }
 }
 

@@ -30,7 +30,7 @@ const MIN_FAN_IN = 16
 /** Whom a sort works for: the node that EXPLAIN ANALYZE shows its bytes at, and the name for errors. */
 export interface SortOwner {
   readonly operator: OperatorRun
-  readonly node: PlanNode
+  readonly node: PlanNode | null
   readonly name: string
 }
 
@@ -50,6 +50,10 @@ export class ExternalSort {
     this.#order = rowOrder(directions)
     this.#memory = new WorkMemory(owner.operator, share)
     this.#buffer = this.#newBuffer()
+  }
+
+  get isFull(): boolean {
+    return this.#memory.isFull
   }
 
   /** A step of drive() that may add a row must call this first. It throws Suspension to write a run. */
@@ -136,7 +140,7 @@ export class ExternalSort {
     const run = new SpilledRun(operator)
     const maxBytes = this.#runs.length < FIRST_RUNS ? FIRST_BLOCK_BYTES : BLOCK_BYTES
     yield* run.write(rows, Math.min(maxBytes, Math.ceil(this.#memory.limit / MIN_FAN_IN)))
-    const counts = operator.execution.counts?.get(node)
+    const counts = node === null ? undefined : operator.execution.counts?.get(node)
     if (counts !== undefined) counts.spilledBytes = (counts.spilledBytes ?? 0) + run.fileBytes
     return run
   }

@@ -2,8 +2,9 @@
 
 import { SeededRandom } from '../../../lib/random.ts'
 import { limits } from '../../../protocol/limits.ts'
+import { undoAll } from '../../patch.ts'
 import { pick } from '../../random-choice.ts'
-import { lowerLimits } from '../transactions/row-limit.ts'
+import { lowerBackfillLimits, lowerLimits } from '../transactions/row-limit.ts'
 
 /** About what the commit of a small row with one index costs. */
 const ROW_COST = 25_000
@@ -13,14 +14,15 @@ export function seedUsesLayers(seed: number): boolean {
   return seed % 4 === 3
 }
 
-/** Returns a function that restores the limits. */
+/** Indexes are built in bulk too. Returns a function that restores the limits. */
 export function lowerLayerLimits(seed: number): () => void {
   const random = new SeededRandom(seed).fork('layers')
-  return lowerLimits({
+  const undo = lowerLimits({
     sqlLayerCost: pick(random, [0, 0, 1, 3]) * ROW_COST,
     sqlLayerBlockBytes: pick(random, [1, 1, 60, 300]),
     sqlMergeBlocks: pick(random, [1, 1, 2, limits.sqlMergeBlocks]),
     sqlFreedBlocks: pick(random, [3, limits.sqlFreedBlocks]),
     sqlWriteSetBytes: pick(random, [1, 2_000, limits.sqlWriteSetBytes]),
   })
+  return undoAll(undo, lowerBackfillLimits(seed))
 }

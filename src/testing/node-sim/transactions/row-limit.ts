@@ -30,3 +30,8 @@ export function lowerLockLimits(): () => void {
     sqlLockTableBytes: 3_072,
   })
 }
+
+/** A table of a few rows is validated by a scan, and indexed in bulk with one or a few entries in each batch (Q22). */
+export function lowerBackfillLimits(seed: number): () => void {
+  return lowerLimits({ sqlBackfillRows: 2, sqlEntryBatchBytes: seed % 5 < 2 ? 1 : 80 })
+}
