@@ -35,6 +35,8 @@ export class RowExaminer {
   readonly context: GatewayContext
   readonly #work: BackfillWork
   #rows = 0
+  /** The first doubtful row is probably a violation, and is confirmed at once. If they pass, more go together. */
+  #mostDoubtful = 1
 
   constructor(work: BackfillWork) {
     this.#work = work
@@ -59,10 +61,12 @@ export class RowExaminer {
       // Replicas must be able to process every row, and only they know the exact cost.
       if (unlessFailed(attempt) !== true || context.meter.cost > limits.commandCost / 2)
         doubtful.push(record.key)
-      return ++this.#rows < end && doubtful.length === 0 && !isFull()
+      return ++this.#rows < end && doubtful.length < this.#mostDoubtful && !isFull()
     })
     const total = Math.max(this.#rows, host.group.state.tables.rowsOf(table.id))
     this.#work.report({ phase: 'scanning', done: this.#rows, total })
-    if (doubtful.length > 0) yield* this.#work.confirm(doubtful)
+    if (doubtful.length === 0) return
+    yield* this.#work.confirm(doubtful)
+    this.#mostDoubtful = Math.min(2 * this.#mostDoubtful, limits.sqlBackfillRows)
   }
 }

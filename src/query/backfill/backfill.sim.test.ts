@@ -5,6 +5,7 @@ import { type TestContext, test } from 'node:test'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { SeededRandom } from '../../lib/random.ts'
 import { BULK_BUILD_LEVEL } from '../../protocol/cluster-versions.ts'
+import { RaftGroup } from '../../replica/raft-group.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { JobGate } from '../../testing/migration-sim/job-gate.ts'
 import { SmallCluster, type SmallClusterOptions } from '../../testing/node-sim/small-cluster.ts'
@@ -65,7 +66,7 @@ function setUp(t: TestContext, options: SmallClusterOptions = { names: ['n1'] })
     cluster.until('a step', () => gate.permits === 0 || client.answer !== null)
     cluster.pass(30)
   }
-  return { cluster, client, other, counts, begin, step, finish }
+  return { cluster, client, other, counts, gate, begin, step, finish }
 }
 
 const CHANGES = [
@@ -147,6 +148,38 @@ test('Q22: rows that change between the batches end with the right entries', (t)
     assert.equal(other.run('CHECK DATABASE'), CLEAN, change)
   }
   assert.ok(counts.keys > 0)
+})
+
+// The sender reads 2,000 changes at once.
+for (const added of [0, 2_000])
+  test(`Q22: a row that replicas have left out is indexed, if it changes again after ${added} others`, (t) => {
+    const { cluster, other, begin, finish, gate } = setUp(t)
+    begin('CREATE INDEX ON t (u)')
+    other.run('UPDATE t SET p = 1')
+    const held: (() => void)[] = []
+    const release = intercept(RaftGroup.prototype, 'readRange', ({ original }, ...args) => {
+      held.push(() => original(...args))
+    })
+    gate.permits = 1
+    cluster.until('the batch', () => gate.permits === 0)
+    cluster.pass(30)
+    release()
+    other.run(`INSERT INTO t (id) SELECT 100 + n FROM generate_series(1, ${added}) n`)
+    other.run('UPDATE t SET p = 2 WHERE id < 100')
+    assert.ok(held.length > 0)
+    for (const read of held) cluster.leader.sim.process.schedule(0, 'read', read)
+    assert.equal(finish(), 'CREATE INDEX')
+    assert.equal(other.run('CHECK DATABASE'), CLEAN)
+  })
+
+test('Q22: rows that the scan cannot settle share their commands', (t) => {
+  const { client, gate, counts } = setUp(t)
+  // These arrays fit into a key, but count as too large for the sort.
+  client.run('UPDATE t SET tags = array_fill(id, ARRAY[200])')
+  assert.equal(client.run('CREATE INDEX ON t (tags)'), 'CREATE INDEX')
+  assert.equal(counts.keys, ROWS)
+  assert.ok(gate.steps < ROWS / 4, `${gate.steps} commands`)
+  assert.equal(client.run('CHECK DATABASE'), CLEAN)
 })
 
 test('Q22: a unique build sees a value that a writer has taken, and not one that a row has given up', (t) => {

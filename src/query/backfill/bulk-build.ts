@@ -140,9 +140,8 @@ class BulkBuild {
     const changed = this.#changed
     const reply = yield* this.#work.store(batch.encode(this.#work.table, this.#index.definition, changed.seq))
     if (reply.equals(ALL_STORED)) return
-    const isStored = reply.equals(UNCHANGED_STORED)
-    if (isStored) yield* changed.catchUp()
-    for (const key of batch.keys()) if (!isStored || changed.mayHave(key)) this.#doubtful.add(key)
+    const knowsLeftOut = reply.equals(UNCHANGED_STORED) && (yield* changed.catchUp())
+    for (const key of batch.keys()) if (!knowsLeftOut || changed.mayHave(key)) this.#doubtful.add(key)
   }
 
   *#confirm(): Pauses {

@@ -19,7 +19,7 @@ const HASH_BITS = 25
 const PAGE_CHANGES = 2_000
 
 export class ChangedRows {
-  /** It has all changes up to this `_seq`. */
+  /** It has every row whose latest change is not after this `_seq`. */
   seq: number
   readonly #deps: ReadDeps
   readonly #keyspace: TableKeyspace
@@ -38,20 +38,26 @@ export class ChangedRows {
     return ((this.#bits[bit >>> 3] as number) & (1 << (bit & 7))) !== 0
   }
 
-  /** Adds the changes that this node has applied. */
-  *catchUp(): Pauses {
+  /**
+   * Adds the changes that this node has applied. A row that changes again moves to the end of the log, so only a read
+   * that reaches the end finds them all. It returns false if writers have kept it from getting there.
+   */
+  *catchUp(): Pauses<boolean> {
     const { lastSeq } = this.#deps.host.group.state.tables
+    let isAtEnd = this.seq >= lastSeq
     while (this.seq < lastSeq) {
-      // An entry that is replaced between two pages has a successor, which a later call finds.
-      const range = this.#keyspace.changes(this.seq, lastSeq)
+      const range = this.#keyspace.changes(this.seq)
       const page = yield* readRange(this.#deps, range, PAGE_CHANGES, 1 + limits.sqlKeyBytes)
       for (const { value } of page) {
         const bit = bitOf(readChange(value).key)
         this.#bits ??= new Uint8Array(2 ** (HASH_BITS - 3))
         this.#bits[bit >>> 3] = (this.#bits[bit >>> 3] as number) | (1 << (bit & 7))
       }
-      this.seq = page.length < PAGE_CHANGES ? lastSeq : seqOfChange((page.at(-1) as Row).key)
+      isAtEnd = page.length < PAGE_CHANGES
+      const last = page.at(-1)
+      this.seq = Math.max(isAtEnd ? lastSeq : 0, last === undefined ? 0 : seqOfChange(last.key))
     }
+    return isAtEnd
   }
 }
 
