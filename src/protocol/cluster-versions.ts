@@ -175,6 +175,8 @@ export const POLICY_PLANS_LEVEL = 18
 export const LAYERS_LEVEL = 18
 /** An index is built from sorted batches of entries, and a schema job records its progress (Q22). */
 export const BULK_BUILD_LEVEL = 18
+/** A new hidden column needs no rewrite: rows can have trailers, and indexes the state `computing` (F16). */
+export const TRAILERS_LEVEL = 18
 /**
  * - clock_timestamp() in a write plan or a default is the time of the write, instead of that of its transaction.
  * - The error of nextval() for an OID that is no sequence does not name the object.

@@ -356,7 +356,12 @@ const CODES: Readonly<Record<number, Readonly<Record<string, number>>>> = {
     'internal|deliver': 97,
     'internal|trimoutbox': 98,
   },
-  18: { 'internal|stagelayer': 86, 'internal|mergelayer': 87, 'internal|storeentries': 74 },
+  18: {
+    'internal|stagelayer': 86,
+    'internal|mergelayer': 87,
+    'internal|storeentries': 74,
+    'internal|fillhidden': 75,
+  },
 }
 
 const rowOf = (name: string) => must(commandTable.get(name), name)

@@ -23,6 +23,8 @@
  *
  *     62-64  takes and releases SQL locks, ends a node's holders   65  runs a write as a holder   66  ends a backfill
  *
+ *     75  fills hidden columns
+ *
  *     71  trims a topic         90, 94-98  the catalog log, reports and outboxes of shards
  *
  *     76-79  reads a topic, and polls, claims for and changes a consumer group

@@ -5,6 +5,7 @@ import {
   BULK_LOAD_LEVEL,
   POSTGRES_LEVEL,
   SQL_LEVEL,
+  TRAILERS_LEVEL,
   TRANSACTIONS_LEVEL,
 } from '../../protocol/cluster-versions.ts'
 import { internalCommand } from '../commands/command.ts'
@@ -12,6 +13,7 @@ import { backfillRows } from './backfill.ts'
 import { buildIndex } from './build-index.ts'
 import { commitTransaction } from './commit.ts'
 import { drawValues } from './draw.ts'
+import { fillHidden } from './fill-hidden.ts'
 import { reserveIds } from './reserve-ids.ts'
 import { runWritePlans } from './run.ts'
 import { stageRecords } from './stage.ts'
@@ -95,6 +97,14 @@ const store = internalCommand(74, 'internal|storeentries', {
   execute: storeEntries,
 })
 
+const fill = internalCommand(75, 'internal|fillhidden', {
+  syntax: 'rows:string',
+  does: 'grow',
+  level: TRAILERS_LEVEL,
+  summary: 'Stores the values of new hidden columns in old rows.',
+  execute: fillHidden,
+})
+
 const tombstoneGc = internalCommand(35, 'internal|forgetrows', {
   syntax: 'deletions:string',
   does: 'write',
@@ -114,5 +124,6 @@ export const writePlanCommands = {
   backfillIndexes,
   buildIndex: build,
   storeEntries: store,
+  fillHidden: fill,
   tombstoneGc,
 }

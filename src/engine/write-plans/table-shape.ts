@@ -107,7 +107,7 @@ function withPending(shape: TableShape, pending: TableDefinition): TableShape {
     checks: [...shape.checks, ...added.checks.map(viewed)],
     ...byMethod([
       ...shape.indexes,
-      ...added.indexes.map((index) => ({ ...index, pending: { columns: added.columns, view } })),
+      ...added.indexes.map((index) => ({ ...index, pending: { columns: added.stored, view } })),
     ]),
   }
 }

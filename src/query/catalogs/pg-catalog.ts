@@ -298,8 +298,11 @@ export const pgCatalogRows: Readonly<
         indisprimary: index.isPrimary,
         indimmediate: index.timing === undefined,
         // An index that is still being backfilled was validated by its transaction (P22).
-        indisvalid: state !== 'failed' && !(index.isPrimary && index.table.partitioning?.isKeyInvalid),
-        indisready: true,
+        indisvalid:
+          state !== 'failed' &&
+          state !== 'computing' &&
+          !(index.isPrimary && index.table.partitioning?.isKeyInvalid),
+        indisready: state !== 'computing',
         indislive: true,
         indkey: [...columns, ...included],
         indcollation: types.map(collationOf),

@@ -49,6 +49,8 @@ import {
   replaced,
   requireIdle,
 } from './change-schema.ts'
+import { createComputedIndex, waitForComputing } from './computed-index.ts'
+import { newHiddenColumns } from './hidden-fill.ts'
 import { confirmUnchanged, skipRelation } from './objects.ts'
 import { inSchemaTransaction, type SchemaStep } from './own-transaction.ts'
 import { alterSequence } from './sequences.ts'
@@ -221,6 +223,7 @@ export function createIndex(
   const busy = known?.index.state === 'filling' ? known.table : table
   const isSkipped = ifNotExists && known?.index.state === 'ready'
   if (!isSkipped && isBeingChanged(busy)) return waitForTable(call, busy)
+  if (known?.index.state === 'computing') return waitForComputing(call, known)
   if (isSkipped) {
     const exists = message(`Index ${name} already exists (IF NOT EXISTS)`)
     return confirmSchema(call, ({ definitions }) => definitions.tableById(known.table.id), exists)
@@ -235,9 +238,13 @@ export function createIndex(
   const substitution = substitutionNotice(made)
   const rerun: SchemaStep = (own) => createIndex(own, statement)
   const text = `Index ${made.name} on ${table.namespace}.${table.name} created successfully`
-  return replaceTable(call, { ...ddl, table, after, rerun }, () =>
-    message(text, rewriteWarning(call, ddl) ?? (substitution === null ? undefined : notice(substitution))),
+  const result = message(
+    text,
+    rewriteWarning(call, ddl) ?? (substitution === null ? undefined : notice(substitution)),
   )
+  const mustFill = ddl.hasRows && !ddl.effects.isRewritten && newHiddenColumns(after).length > 0
+  if (mustFill && call.transaction === null) return createComputedIndex(call, table, after, result)
+  return replaceTable(call, { ...ddl, table, after, rerun }, () => result)
 }
 
 /** In `postgres`, the primary key is an index too. Its `index` is null. */

@@ -2,9 +2,10 @@
 
 import { errorOf, StatementFailure } from '../../api/command-error.ts'
 import type { StatementResult } from '../../api/sql.ts'
+import { isAtLeast } from '../../engine/accounts/account.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { assert } from '../../lib/assert.ts'
-import { TABLE_HISTORY_LEVEL, TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
+import { TABLE_HISTORY_LEVEL, TRAILERS_LEVEL, TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { Command } from '../../protocol/commands.ts'
 import { decodeOnceReply, encodeIdempotency } from '../../protocol/once.ts'
 import { integerReply } from '../../protocol/reply.ts'
@@ -251,6 +252,7 @@ export function ddlContext(
   const rows = assumedRows ?? (table === null ? 0 : call.tables.rowsOf(table.id))
   const mayRewriteRows = table?.kind === 'shared' && environment.clusterVersion >= TRANSACTIONS_LEVEL
   const effects = new DdlSideEffects(definitions, rows, mayRewriteRows, call.hints.mustRewrite)
+  effects.mayFillRows = table !== null && mayFillRows(call, table)
   return {
     definitions,
     namespace: call.namespace,
@@ -263,6 +265,12 @@ export function ddlContext(
     author: () => authorOf(call),
     counterOf: (sequence) => sequences.counterOf(sequence),
   }
+}
+
+/** F16: no gateway node can reach sharded rows, and an ordinary user must not enlarge the rows of other users. */
+function mayFillRows({ host, actor, environment }: StatementCall, table: TableDefinition): boolean {
+  if (environment.clusterVersion < TRAILERS_LEVEL) return false
+  return table.kind === 'shared' || (isAtLeast(actor.role, 'service') && !mayHaveShardedRows(host, table))
 }
 
 /** The deadline has passed while rows are validated. `where` tells the user where the outcome will appear. */

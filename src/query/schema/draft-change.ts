@@ -35,6 +35,7 @@ import { checkDeferred } from '../write-sets/deferred-checks.ts'
 import { validateKey } from '../write-sets/existing-rows.ts'
 import { allowsLayers, makeRoom, mayBeLarge, orInCopy } from '../write-sets/private-tables.ts'
 import { addIdBlock, oidOfTable, type TransactionWork, workOf } from '../write-sets/work.ts'
+import { fillHiddenColumns, newHiddenColumns } from './hidden-fill.ts'
 import { locksAhead } from './locks-ahead.ts'
 import { checkNarrowings, checkRewritable, rewriteRows, type TableRewrite } from './rewrite.ts'
 import { validateUniqueKeys, validationSteps } from './row-validation.ts'
@@ -220,6 +221,12 @@ function* settleKeys(run: TransactionWork, { tables, rewrite }: PlannedChange): 
   }
 }
 
+/** F16: the indexes are built from the rows as the fill has left them. */
+function* validateRows(run: TransactionWork, planned: TableDefinition, table: TableDefinition): Pauses {
+  if (newHiddenColumns(table).length > 0) yield* fillHiddenColumns(run, table)
+  for (const step of validationSteps(run, planned, table)) yield* orInCopy(run, table, step)
+}
+
 /**
  * Makes `draft` the transaction's, and returns the work that remains to be done to the rows, which has not started.
  * That work is prepared first, because it must read the rows with the earlier write set. Throws SqlFailure.
@@ -258,8 +265,7 @@ function adopt(run: TransactionWork, planned: PlannedChange, draft: SchemaDraft)
     if (own?.effects.narrowings.size) steps.push(checkNarrowings(run, own))
     if (own?.effects.isRewritten)
       steps.push(rewriteRows(run, own, table, after), validateUniqueKeys(run, table))
-    else if (!isEmptied && !isEmpty)
-      steps.push(...validationSteps(run, after, table).map((step) => orInCopy(run, table, step)))
+    else if (!isEmptied && !isEmpty) steps.push(validateRows(run, after, table))
     const isConverted = (columns: readonly number[]): boolean =>
       own?.effects.isRewritten === true &&
       columns.some((column) => own.effects.newValues.has(column) || columnOf(table, column).generated)

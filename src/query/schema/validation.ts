@@ -28,6 +28,7 @@ import { runAttempts } from '../runtime/attempt-loop.ts'
 import { Restart, refusal, thrownFailure } from '../runtime/outcome.ts'
 import { poll } from '../waits.ts'
 import { changeSchema, nextVersions, proposeChange, replaced, stillValidating } from './change-schema.ts'
+import { withTrailerId } from './hidden-fill.ts'
 import { asPostgresFailure } from './job-failure.ts'
 import { awaitOwnJob } from './job-wait.ts'
 import { inSchemaTransaction, type SchemaStep } from './own-transaction.ts'
@@ -44,12 +45,14 @@ interface TableChange extends Pick<TableDdlContext, 'hasRows' | 'effects' | 'inp
 /** Replaces the definition. `resultOfVersion` gets the new version once the whole change is in force. */
 export function* replaceTable(
   call: StatementCall,
-  { table, after: planned, hasRows, effects, inputs, isCascade = false, rerun }: TableChange,
+  { table, after: given, hasRows, effects, inputs, isCascade = false, rerun }: TableChange,
   resultOfVersion: (version: number) => StatementResult,
 ): Pauses<StatementResult> {
   const { host } = call
-  if (planned.defersKeys && call.environment.clusterVersion < ROUTINES_LEVEL) throw refusal('UPGRADING')
+  if (given.defersKeys && call.environment.clusterVersion < ROUTINES_LEVEL) throw refusal('UPGRADING')
   const { isRewritten } = effects
+  const planned =
+    hasRows && !isRewritten && call.transaction !== null ? yield* withTrailerId(call, given) : given
   const objects = [...effects.objects, ...viewsLosingKey(call, table, planned, isCascade)]
   const own = {
     ...replaced(table, null),

@@ -32,6 +32,7 @@ export function* waitForChange(
   caller: Pick<StatementCall, 'options' | 'control' | 'session'>,
   find: (definitions: Definitions) => TableDefinition | null,
   busy: SqlFailure,
+  isBusy = isBeingChanged,
 ): Pauses {
   const { clock, group } = host
   const { session, control } = caller
@@ -39,7 +40,7 @@ export function* waitForChange(
   let failure: SqlFailure | null = busy
   const isOver = (): boolean => {
     const table = find(group.state.tables.definitions)
-    if (table === null || !isBeingChanged(table)) failure = null
+    if (table === null || !isBusy(table)) failure = null
     else if (control.failure?.code === 'CANCELED') failure = control.failure
     else if (clock.monotonicMs() >= untilMs) failure = new SqlFailure('LOCK_TIMEOUT')
     else return mayDeadlock(host, session.holder, table)

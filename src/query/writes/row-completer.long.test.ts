@@ -43,7 +43,7 @@ function sessionOf({ node }: LocalSession, role: 'service' | 'user'): LocalSessi
 test('F15, F16: large statements, batches, COPY and rewrites fill hidden columns', async (t) => {
   const client = await (await postgresFixtureFor(t)).root()
   const insert = `INSERT INTO t SELECT generate_series(1, ${MANY})`
-  assert.equal(await run(client, TABLE, insert, INDEX, COUNT), `${MANY}`)
+  assert.equal(await run(client, TABLE, insert, `BEGIN; ${INDEX}; REINDEX TABLE t; COMMIT`, COUNT), `${MANY}`)
   assert.match(await run(client, 'EXPLAIN SELECT * FROM t WHERE twice(id + n) = 10'), /doubled/)
   const lines = Array.from({ length: MANY }, (_none, id) => `${-id}\n`).join('')
   for (const setting of ['RESET wide_statements', "SET wide_statements = 'batches'"]) {
@@ -70,12 +70,14 @@ test('F15: only a write that needs an expression takes locks', async () => {
   assert.equal(await locks('DELETE FROM t WHERE id = 1'), false)
 })
 
-test('F15: errors name the expression and show no hidden value, and a new index reuses the column', async () => {
+test('F15: errors name the expression and show no hidden value, and an empty table reuses the column', async () => {
   const session = await sessionWith(
     INDEX,
     'INSERT INTO t VALUES (1)',
     'DROP INDEX doubled',
+    'DELETE FROM t',
     INDEX,
+    'INSERT INTO t VALUES (1)',
     'ALTER TABLE t RENAME n TO m',
   )
   assert.equal(
@@ -186,7 +188,10 @@ test('F26: only an administrator attaches a routine to a USER table', async () =
     '23514 Failing row contains (5).',
   )
   assert.equal(await run(service, "ALTER TABLE u ADD CHECK (id::text ~ '1')"), '')
-  assert.equal(await run(root, 'CREATE INDEX ON u (twice(id))'), '0A000')
+  // F16: an error reveals nothing about the row.
+  assert.doesNotMatch(JSON.stringify(await root.query("CREATE INDEX ON u ((('x' || twice(id))::int))")), /x2/)
+  assert.equal(await run(root, 'CREATE INDEX ON u (twice(id))', 'CHECK DATABASE'), '')
+  assert.equal(await run(user, 'SELECT id FROM u WHERE twice(id) = 2'), '1')
 })
 
 test('F15: a search uses the hidden column, but neither `classic` nor a topic shows it', async () => {

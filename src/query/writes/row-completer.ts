@@ -116,6 +116,11 @@ export class RowCompleter {
     checkRow(row, { shape, isPostgres }, this.#waiter.frame.context)
     const broken = yield* this.brokenCheck(row)
     if (broken !== null) throw checkViolation(row, broken, shape, isPostgres)
+    if (this.#indexes.length > 0) yield* this.computeHidden(row, values)
+  }
+
+  /** Assigns the due hidden columns in `values`, from which `row` must read them. */
+  *computeHidden(row: Tuple, values: Value[]): Pauses {
     for (const { index, hidden } of this.#indexes) {
       for (const { id, generated } of hidden) {
         const predicate = index.columns.includes(id) ? index.predicate : undefined

@@ -6,6 +6,7 @@ import { collectionGc } from './collection-gc.ts'
 import { fileGc } from './file-gc.ts'
 import { holderExpiry } from './holder-expiry.ts'
 import { IndexBackfill } from './index-backfill.ts'
+import { indexGc } from './index-gc.ts'
 import { layerMerge } from './layer-merge.ts'
 import { temporaryGc } from './temporary-gc.ts'
 import { TombstoneGc } from './tombstone-gc.ts'
@@ -27,5 +28,6 @@ export function leaderJobs(state: AppliedState, startScan?: StartScan): LeaderJo
     holderExpiry(state),
     layerMerge(state),
     ...inMetaGroup(temporaryGc(state)),
+    ...inMetaGroup(indexGc(state)),
   ]
 }

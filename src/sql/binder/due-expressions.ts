@@ -50,7 +50,9 @@ export function dueExpressions({
     const inputs = indexExpressions(declaredIndex(table, index)).flatMap(({ expression }) => [
       ...columnsOf(expression),
     ])
-    if (changesAny(inputs)) due.push(...hiddenColumnsOf(table, index).map(({ generated }) => generated))
+    // F16: the old row may still lack the values of a computing index.
+    if (changesAny(inputs) || index.state === 'computing')
+      due.push(...hiddenColumnsOf(table, index).map(({ generated }) => generated))
   }
   return new Set(due.filter(isGateway))
 }

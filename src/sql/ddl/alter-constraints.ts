@@ -14,13 +14,12 @@ import {
   type TableDefinition,
   withForeignKeys,
 } from '../schema/definition.ts'
-import { declaredIndex } from '../schema/gateway-expressions.ts'
+import { declaredIndex, withoutHiddenColumns } from '../schema/gateway-expressions.ts'
 import { droppedIndex, isDeclaredUnique, isPlainIndex } from '../schema/index-keys.ts'
 import { renamed } from './columns.ts'
 import { indexName, type TableDdlContext, withConstraint } from './constraints.ts'
 import { isConstraintName, isRelationName } from './default-names.ts'
 import { withAlteredKey } from './foreign-keys.ts'
-import { withoutHiddenColumns } from './hidden-columns.ts'
 
 /** `classic` does not distinguish unique indexes from constraints, neither in its statements nor in what they made. */
 function uniqueConstraint(

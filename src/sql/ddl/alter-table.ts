@@ -24,7 +24,7 @@ import {
   type TableDefinition,
   withForeignKeys,
 } from '../schema/definition.ts'
-import { declaredIndex } from '../schema/gateway-expressions.ts'
+import { declaredIndex, withoutHiddenColumns } from '../schema/gateway-expressions.ts'
 import { droppedIndex, indexedColumns } from '../schema/index-keys.ts'
 import { allowsPlainTables } from '../schema/namespace-names.ts'
 import { ownedSequences } from '../schema/object-users.ts'
@@ -62,7 +62,7 @@ import { isRelationName } from './default-names.ts'
 import { withDomainCopies, withoutDomainCopies } from './domain-columns.ts'
 import { withAlteredKey } from './foreign-keys.ts'
 import { changeIdentity, dropGeneration, withGeneration, withNewSequences } from './generated-columns.ts'
-import { withHiddenNames, withoutHiddenColumns } from './hidden-columns.ts'
+import { withHiddenNames } from './hidden-columns.ts'
 import { checkColumnName, checkName, checkQuotedName } from './names.ts'
 import { tableOptions } from './options.ts'
 import { securedTable } from './policies.ts'

@@ -3,10 +3,12 @@
  * the text of the expression, for violations and EXPLAIN.
  */
 
+import { limits } from '../../protocol/limits.ts'
 import { columnAt } from '../binder/column-numbers.ts'
 import { withCurrentNames } from '../printer/current-names.ts'
 import type { ColumnDefinition, IndexDefinition, TableDefinition } from '../schema/definition.ts'
-import { hiddenColumnsOf, isGateway, type StoredGatewayExpression } from '../schema/gateway-expressions.ts'
+import { isGateway, type StoredGatewayExpression } from '../schema/gateway-expressions.ts'
+import { indexExpressions } from '../schema/index-keys.ts'
 import { checkColumnSlots, withoutField } from './columns.ts'
 import type { DdlSideEffects } from './side-effects.ts'
 
@@ -18,10 +20,13 @@ export function withStoredIndex(
   at: number,
 ): TableDefinition {
   const columns = [...table.columns]
+  const needed = indexExpressions(index).filter(isGateway).length
+  // A rewrite can use the slots of dropped hidden columns.
+  const keepsRows = hasRows && effects.mayFillRows && columns.length + needed <= limits.sqlColumnSlots
   const hide = (generated: StoredGatewayExpression): number => {
-    if (hasRows) effects.rewrite('an index with this expression', at)
-    // No stored row survives the statement, so none has a value of an earlier hidden column.
-    const free = columns.findIndex(({ isHidden, droppedIn }) => isHidden && droppedIn !== 0)
+    if (hasRows && !keepsRows) effects.rewrite('an index with this expression', at)
+    // A stored row may still have the value of an earlier hidden column.
+    const free = keepsRows ? -1 : columns.findIndex(({ isHidden, droppedIn }) => isHidden && droppedIn !== 0)
     if (free === -1) checkColumnSlots(columns, at)
     const id = columns[free]?.id ?? Math.max(0, ...columns.map((column) => column.id)) + 1
     columns[free === -1 ? columns.length : free] = {
@@ -56,18 +61,6 @@ export function withStoredIndex(
     { ...index, columns: ids, ...(keys && { keys }), ...(predicate && { predicate }) },
   ]
   return { ...table, columns, indexes }
-}
-
-/** Drops the hidden columns of the index. */
-export function withoutHiddenColumns(table: TableDefinition, index: IndexDefinition): TableDefinition {
-  const hidden = hiddenColumnsOf(table, index)
-  if (hidden.length === 0) return table
-  const columns = table.columns.map((column) =>
-    hidden.includes(column)
-      ? { ...withoutField(column, 'generated'), name: '', droppedIn: table.version }
-      : column,
-  )
-  return { ...table, columns }
 }
 
 /** Must follow the renaming of a column. */

@@ -17,6 +17,8 @@ export class DdlSideEffects {
   /** By OID; null if it is dropped. */
   readonly #objects = new Map<number, SchemaObject | null>()
   readonly takeOids: TakeOids
+  /** F16: the rows can get the values of a new hidden column without a rewrite. */
+  mayFillRows = false
   /** P22: the action for which the table needs a new id, because its stored rows no longer fit; '' if there is none. */
   rewriteCause = ''
   /** By column id: the value that a rewrite computes from the old row. Null stands for the column's default. */

@@ -31,6 +31,8 @@ export const FORM = {
   fixed: 11,
   /** Stored with a different type in rows of this version. */
   changed: 12,
+  /** In the trailer of rows of this version (row-trailer.ts). */
+  trailer: 13,
 } as const
 
 export interface ColumnSlot {
@@ -65,6 +67,8 @@ export interface RowLayout {
   readonly slots: readonly (ColumnSlot | undefined)[]
   /** The offset of the variable-length data. */
   readonly textsAt: number
+  /** The offset of the u32 end offset of the last variable-length value; 0 if there is none. */
+  readonly lastEndAt: number
 }
 
 /** Slot sizes by form. Variable-length forms store a u32. */
@@ -140,9 +144,10 @@ function makeLayout(table: TableDefinition, version: number): RowLayout {
     if (form >= FORM.text) before = at
     at += size
   })
-  for (const column of table.columns) slots[column.id] ??= slotOf(column, { fixed: column.initial })
+  for (const column of table.columns)
+    slots[column.id] ??= slotOf(column, column.trailerId ? { form: FORM.trailer } : { fixed: column.initial })
   for (const slot of keySlots(table)) if (!isLostInKeys(slot.type)) slots[slot.column.id] = slot
-  return { version, keyTypes: keyTypesOf(table), stored, slots, textsAt: at }
+  return { version, keyTypes: keyTypesOf(table), stored, slots, textsAt: at, lastEndAt: before }
 }
 
 /** The defaults describe a column that is not stored. All slots have one hidden class, which keeps reads fast. */

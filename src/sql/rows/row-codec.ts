@@ -1,7 +1,7 @@
 /**
  * Row codec. Rows are read in place: a reader decodes only the columns that it needs.
  *
- *   format u8 = 1 | schema version u8, u16 | seq u56 | born u56 | NULLs, a bit each | slots | texts
+ *   format u8 = 1 | schema version u8, u16 | seq u56 | born u56 | NULLs, a bit each | slots | texts | trailer
  *
  * All numbers are little-endian. The slot of a variable-length value holds its end offset; it starts where the previous
  * one ends. Columns of the primary key are read from the key. `born` is the seq at which the key was inserted.
@@ -35,6 +35,7 @@ import { readValue, writeValue } from '../types/value-codec.ts'
 import { widen } from '../types/widening.ts'
 import { decodeInteger, decodeKey, readKeyInteger } from './key-codec.ts'
 import { type ColumnSlot, FORM, HEADER_SIZE, layoutOf, type RowLayout } from './layout.ts'
+import { ENTRY_HEAD_SIZE, entryEnd, findEntry } from './row-trailer.ts'
 import { readText } from './short-texts.ts'
 import { SHARED_START, suffixStart, suffixStartIn } from './storage-keys.ts'
 
@@ -312,6 +313,12 @@ export class StoredRow implements Tuple {
     return readU56(this.#bytes, this.#start + BORN_AT)
   }
 
+  /** The offset in the row at which its trailer begins. Most rows end there. */
+  get trailerStart(): number {
+    const { lastEndAt, textsAt } = this.#layout as RowLayout
+    return lastEndAt === 0 ? textsAt : readU32(this.#bytes, this.#start + lastEndAt)
+  }
+
   /** The values of the primary key. */
   get key(): readonly Value[] {
     if (this.#key !== null) return this.#key
@@ -411,9 +418,7 @@ export class StoredRow implements Tuple {
   }
 
   /** Every read is charged, whether or not it decodes. */
-  #tagged(slot: ColumnSlot): Value {
-    const begin = this.#begin(slot)
-    const end = this.#end(slot)
+  #tagged(slot: ColumnSlot, begin = this.#begin(slot), end = this.#end(slot)): Value {
     this.#charge(READ.taggedByte * (end - begin), TAGGED_GROWTH * (end - begin))
     if (slot === this.#taggedSlot) return this.#taggedValue
     const value = readValue(new ByteReader(this.#bytes, begin, end))
@@ -462,6 +467,10 @@ export class StoredRow implements Tuple {
     }
     this.#charge(READ.object, OBJECT_BYTES)
     const bytes = this.#bytes
+    if (slot.form === FORM.trailer) {
+      const entry = findEntry(bytes, this.#start + this.trailerStart, this.#row.end, slot.column)
+      return entry < 0 ? null : this.#tagged(slot, entry + ENTRY_HEAD_SIZE, entryEnd(bytes, entry))
+    }
     const at = this.#start + slot.at
     if (slot.form === FORM.uuid) return readUuid(bytes, at)
     if (slot.form === FORM.tagged) return this.#tagged(slot)

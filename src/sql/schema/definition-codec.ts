@@ -75,7 +75,13 @@ const ALWAYS_GENERATED = 4
 /** Indexes into these lists are stored, so their order must never change. */
 const KINDS: readonly TableDefinition['kind'][] = ['shared', 'user', 'stream']
 const COMPRESSION_CODES: readonly Compression[] = ['', ...COMPRESSIONS]
-const INDEX_STATES: readonly IndexDefinition['state'][] = ['filling', 'ready', 'failed', 'dropped']
+const INDEX_STATES: readonly IndexDefinition['state'][] = [
+  'filling',
+  'ready',
+  'failed',
+  'dropped',
+  'computing',
+]
 const CHECK_STATES: readonly CheckDefinition['state'][] = ['checking', 'ready', 'failed', 'not valid']
 
 const REFERENCE = recordOf<SourceReference>({
@@ -189,6 +195,7 @@ const COLUMN_FIELDS: TaggedFields<ColumnDefinition> = {
   ],
   hasDomainDefault: [12, BOOLEAN],
   isHidden: [13, BOOLEAN],
+  trailerId: [14, U32],
 }
 const INDEX_FIELDS: TaggedFields<IndexDefinition> = {
   ...NUMBERED,

@@ -96,6 +96,8 @@ export interface ColumnDefinition extends Described {
   readonly hasDomainDefault?: boolean
   /** F15: it stores a key or the predicate of one index, and no statement can name it. From cluster version 17 on. */
   readonly isHidden?: boolean
+  /** F16: rows of earlier versions have this hidden column in their trailers. From cluster version 18 on. */
+  readonly trailerId?: number
 }
 
 export interface IndexDefinition extends Numbered {
@@ -109,9 +111,10 @@ export interface IndexDefinition extends Numbered {
   readonly isNullUnique?: boolean
   /**
    * filling: the index is being backfilled; writes maintain it, but no query reads it yet. failed: existing rows
-   * violate it, as `problem` describes. dropped: it has no name, and its entries await removal.
+   * violate it, as `problem` describes. dropped: it has no name, and its entries await removal. computing: a
+   * statement is filling its hidden columns, and it has no entries yet (F16). That exists from cluster version 18 on.
    */
-  readonly state: 'filling' | 'ready' | 'failed' | 'dropped'
+  readonly state: 'filling' | 'ready' | 'failed' | 'dropped' | 'computing'
   readonly problem: string
   /** It was declared as a UNIQUE constraint. */
   readonly isConstraint?: boolean

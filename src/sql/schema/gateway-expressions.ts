@@ -51,6 +51,17 @@ export function hiddenColumnsOf(
   )
 }
 
+/** Drops the hidden columns of the index. */
+export function withoutHiddenColumns(table: TableDefinition, index: IndexDefinition): TableDefinition {
+  const hidden = hiddenColumnsOf(table, index)
+  if (hidden.length === 0) return table
+  const columns = table.columns.map((column) => {
+    const { generated: _expression, trailerId: _id, ...rest } = column
+    return hidden.includes(column) ? { ...rest, name: '', droppedIn: table.version } : column
+  })
+  return { ...table, columns }
+}
+
 /** The index as it was written, with expressions in place of its hidden columns. */
 export function declaredIndex(table: TableDefinition, index: IndexDefinition): IndexDefinition {
   const sources = new Map(hiddenColumnsOf(table, index).map(({ id, generated }) => [id, generated]))

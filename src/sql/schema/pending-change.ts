@@ -14,9 +14,11 @@ import {
   foreignKeysOf,
   type IndexDefinition,
   liveColumns,
+  nextVersion,
   type TableDefinition,
   withForeignKeys,
 } from './definition.ts'
+import { withoutHiddenColumns } from './gateway-expressions.ts'
 import { droppedIndex } from './index-keys.ts'
 
 export type Constraint = IndexDefinition | CheckDefinition
@@ -48,12 +50,16 @@ export function committed(pending: TableDefinition): TableDefinition {
   return withNotNull({ ...keyed, indexes: pending.indexes.map(ready), checks: pending.checks.map(ready) })
 }
 
-/** The old definition, plus the partly built indexes, whose entries must be removed. */
+/** The old definition, plus the partly built indexes, whose entries must be removed. F16: a computing one goes too. */
 export function rolledBack({ pending, ...table }: TableDefinition): TableDefinition {
   const abandoned = (pending?.indexes ?? [])
     .filter(isUnvalidated)
     .map((index): IndexDefinition => ({ ...droppedIndex(index), columns: [] }))
-  return { ...table, version: table.version + 1, indexes: [...table.indexes, ...abandoned] }
+  const computed = table.indexes.filter(
+    ({ id, state }) => state === 'computing' && abandoned.some((index) => index.id === id),
+  )
+  const kept = table.indexes.filter((index) => !computed.includes(index))
+  return { ...computed.reduce(withoutHiddenColumns, nextVersion(table)), indexes: [...kept, ...abandoned] }
 }
 
 /** Shows a row of the old definition as `pending` will read it: with the added columns and the new types. */

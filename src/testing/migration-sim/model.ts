@@ -36,6 +36,8 @@ interface Fields {
     columns: readonly string[]
     /** It indexes the absolute values. */
     isOnExpression: boolean
+    /** F15: that expression is a gateway expression. */
+    isComputed?: boolean
     isGin?: boolean
     /** It has only the rows in which this column is positive. */
     filter: string | null

@@ -14,6 +14,7 @@ import {
   withCell,
 } from './model.ts'
 import {
+  absoluteOf,
   type ChoiceScope,
   ENUM_COLUMN,
   PARITY_TOKENS,
@@ -123,7 +124,7 @@ function inRange(
   high: number,
 ): Condition {
   const filter = index?.filter ? model.column(index.filter).name : null
-  const term = index?.isOnExpression ? `abs(${name})` : name
+  const term = index?.isOnExpression ? absoluteOf(name, index.isComputed) : name
   const range = low === high ? `= ${low}` : `BETWEEN ${low} AND ${high}`
   const tokens =
     low === WHOLE_RANGE[0] ? PARITY_TOKENS : Array.from({ length: high - low + 1 }, (_, at) => low + at)

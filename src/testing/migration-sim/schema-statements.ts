@@ -3,6 +3,7 @@ import { addUnique, alterTable, anyConstraint, plainColumn } from './alter-table
 import { ddl, type ModeledStatement } from './execution.ts'
 import { type DatabaseEntry, type DatabaseModel, primaryKeyOf, refuse } from './model.ts'
 import {
+  absoluteOf,
   type ChoiceScope,
   COLUMN_NAMES,
   ENUM_COLUMN,
@@ -130,10 +131,11 @@ export function createIndex(scope: ChoiceScope, isGin = false): ModeledStatement
   // The tokens of a GIN index are computed from numbers.
   const excluded = isGin ? [first, ENUM_COLUMN] : [first]
   const names = choices.chance(20) ? [first, scope.column(...excluded).name] : [first]
-  const isOnExpression = !isGin && names.length === 1 && choices.chance(20)
+  const isOnExpression = !isGin && names.length === 1 && choices.chance(40)
+  const isComputed = isOnExpression && !scope.features.includes('userTables') && choices.chance(65)
   const positive = choices.chance(20) ? scope.column(ENUM_COLUMN).name : null
   const concurrently = scope.changes ? '' : scope.maybe(50, 'CONCURRENTLY')
-  const terms = `${isOnExpression ? `abs(${first})` : names}${scope.maybe(15, 'DESC')}`
+  const terms = `${isOnExpression ? absoluteOf(first, isComputed) : names}${scope.maybe(15, 'DESC')}`
   const keys = isGin ? `USING gin (${names.map((name) => `(${tokensOf(name)})`)})` : `(${terms})`
   const where = positive ? ` WHERE ${positive} > 0` : ''
   return ddl(`CREATE ${role}${concurrently} ${id} ON ${table.name} ${keys}${where}`, (execution) => {
@@ -152,6 +154,7 @@ export function createIndex(scope: ChoiceScope, isGin = false): ModeledStatement
       columns,
       partOf,
       isOnExpression,
+      isComputed,
       isGin,
       filter,
     })

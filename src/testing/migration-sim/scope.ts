@@ -127,6 +127,11 @@ export function tokensOf(column: string): string {
   return `ARRAY[${column}::int, ${PARITY_TOKENS[0]} + abs(${column}::int) % 2]`
 }
 
+/** The key of an index on an expression. The second factor is 1, but replicas cannot evaluate it (F15). */
+export function absoluteOf(column: string, isComputed = false): string {
+  return `abs(${column}${isComputed ? `::int * length(to_tsvector('simple', ${column}::int::text))` : ''})`
+}
+
 export function sqlOf(literal: ModelValue): string {
   return typeof literal === 'string' ? `'${literal}'` : String(literal ?? 'NULL')
 }

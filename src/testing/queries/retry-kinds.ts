@@ -82,6 +82,7 @@ const SCHEMA: readonly KindStep[] = [
     text: "CREATE TABLE u AS TABLE t; ALTER TABLE u ADD CHECK (n = 0); COMMENT ON TABLE u IS 'copy'",
   },
   { setUp: TABLE, text: 'CREATE INDEX i ON t (n); REINDEX INDEX i; ALTER INDEX i RENAME TO j; DROP INDEX j' },
+  { setUp: TABLE, text: "CREATE INDEX ON t USING gin (to_tsvector('simple', n::text))" },
   {
     setUp: `CREATE TABLE whole (n int) PARTITION BY LIST (n); CREATE TABLE part (n int); INSERT INTO part VALUES (1);
       CREATE INDEX part_n ON part (n)`,

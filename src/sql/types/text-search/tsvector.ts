@@ -221,7 +221,13 @@ export function tsVectorOf(entries: Iterable<TsEntry>): TsVector {
     if (known === undefined) merged.set(lexeme, positions.slice())
     else for (const position of positions) known.push(position)
   }
-  const lexemes = [...merged.keys()].sort(compareTexts)
+  for (const [lexeme, positions] of merged) merged.set(lexeme, distinctPositions(positions))
+  return tsVectorOfLexemes(merged)
+}
+
+/** The positions of each lexeme must be distinct and in ascending order. */
+export function tsVectorOfLexemes(positions: ReadonlyMap<string, readonly number[]>): TsVector {
+  const lexemes = [...positions.keys()].sort(compareTexts)
   const joined = lexemes.join('')
   const bytes = Buffer.from(joined)
   let end = 0
@@ -229,7 +235,7 @@ export function tsVectorOf(entries: Iterable<TsEntry>): TsVector {
     lexemes.map((lexeme) => {
       const start = end
       end += bytes.length === joined.length ? lexeme.length : Buffer.byteLength(lexeme)
-      return { bytes, start, end, positions: distinctPositions(merged.get(lexeme) as number[]) }
+      return { bytes, start, end, positions: positions.get(lexeme) as readonly number[] }
     }),
   )
 }

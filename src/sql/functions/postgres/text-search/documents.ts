@@ -7,7 +7,7 @@ import {
   contentAfter,
   MAX_POSITIONS,
   type TsVector,
-  tsVectorOf,
+  tsVectorOfLexemes,
 } from '../../../types/text-search/tsvector.ts'
 import type { TextSearchConfig } from './configurations.ts'
 import { visitLexemes } from './lexemes.ts'
@@ -56,5 +56,5 @@ export function* vectorOfParts(
     if (hasLexeme) last += gap
   }
   meter?.release(LEXEME_BYTES * found.size)
-  return tsVectorOf(Array.from(found, ([lexeme, positions]) => ({ lexeme, positions })))
+  return tsVectorOfLexemes(found)
 }
