@@ -4,15 +4,14 @@
  */
 
 import { CoarseSlice } from '../../../lib/slice.ts'
-import { StepSort } from '../../../lib/step-sort.ts'
 import { Suspension } from '../../expression/suspension.ts'
 import type { PlanNode } from '../../planner/plan.ts'
 import { extentOf, type Tuple, type Value } from '../../types/value.ts'
 import { BatchBuilder } from '../operators/batch.ts'
 import { eachRow, type Input, type OperatorRun, type Pauses, type Steps } from '../operators/operator-run.ts'
-import { AbbreviatedKeys } from '../pipeline/abbreviated-keys.ts'
 import { retainValue, sizeOfValues } from '../pipeline/retained-values.ts'
 import { type CompareRows, rowOrder, type SortDirection } from '../pipeline/row-order.ts'
+import { NumberBuffer, type SortBuffer, ValueBuffer } from './sort-buffers.ts'
 import { MergedRuns, type SortedRows, type SortRow, SpilledRun } from './sorted-runs.ts'
 import { SHARES, WorkMemory } from './work-memory.ts'
 
@@ -41,7 +40,11 @@ export class ExternalSort {
   readonly #memory: WorkMemory
   /** In the order of their rows' arrival. */
   readonly #runs: SpilledRun[] = []
-  #buffer: SortBuffer
+  /** Null while it is empty. */
+  #buffer: SortBuffer | null = null
+  /** The memory that is counted for each row of the buffer. */
+  #sizes: number[] = []
+  #largestRowBytes = 0
 
   /** `directions` are those of the first values of each row. `share` applies until the first run is written. */
   constructor(owner: SortOwner, directions: readonly SortDirection[], share: number = SHARES.run) {
@@ -49,7 +52,6 @@ export class ExternalSort {
     this.#directions = directions
     this.#order = rowOrder(directions)
     this.#memory = new WorkMemory(owner.operator, share)
-    this.#buffer = this.#newBuffer()
   }
 
   get isFull(): boolean {
@@ -71,10 +73,10 @@ export class ExternalSort {
     const bytes = ENTRY_BYTES + sizeOfValues(row)
     this.#memory.take(bytes, this.#owner.name)
     this.#owner.operator.execution.slice.weigh?.(bytes)
-    this.#buffer.rows.push(row)
-    this.#buffer.largestRowBytes = Math.max(this.#buffer.largestRowBytes, bytes)
-    this.#buffer.keys.add(row)
-    this.#buffer.numbers.add(this.#buffer.sizes.push(bytes) - 1)
+    this.#buffer ??= new NumberBuffer(this.#directions)
+    if (!this.#buffer.add(row)) this.#toValueBuffer(this.#buffer).add(row)
+    this.#sizes.push(bytes)
+    this.#largestRowBytes = Math.max(this.#largestRowBytes, bytes)
   }
 
   /** Adds `head`, followed by the values of `row` at `positions`. */
@@ -99,7 +101,7 @@ export class ExternalSort {
   *finish(): Pauses<SortedRows> {
     const runs = this.#runs
     if (runs.length === 0) return yield* this.#sortBuffer()
-    if (this.#buffer.rows.length > 0) yield* this.#spill()
+    if (this.#buffer !== null) yield* this.#spill()
     // Only neighbors are merged, which keeps the sort stable, and only until one merge can read all that remain.
     for (let at = 0; this.#fanIn(0) < runs.length; at = at + 2 < runs.length ? at + 1 : 0) {
       const merged = this.#merge(runs.splice(at, this.#fanIn(at)))
@@ -108,24 +110,22 @@ export class ExternalSort {
     return this.#merge(runs)
   }
 
-  #newBuffer(): SortBuffer {
-    const keys = new AbbreviatedKeys(this.#directions, this.#order)
-    return {
-      rows: [],
-      sizes: [],
-      largestRowBytes: 0,
-      keys,
-      numbers: new StepSort((a, b) => keys.compare(a, b)),
-    }
+  #toValueBuffer(numbers: SortBuffer): SortBuffer {
+    this.#buffer = new ValueBuffer(this.#directions, this.#order)
+    for (const number of this.#sizes.keys()) this.#buffer.add(numbers.at(number))
+    return this.#buffer
   }
 
   *#sortBuffer(): Pauses<SortedRows> {
-    const buffer = this.#buffer
-    this.#buffer = this.#newBuffer()
+    const buffer = this.#buffer ?? new NumberBuffer(this.#directions)
+    const contents = { buffer, sizes: this.#sizes, largestRowBytes: this.#largestRowBytes }
+    this.#buffer = null
+    this.#sizes = []
+    this.#largestRowBytes = 0
     for (;;) {
       const { slice } = this.#owner.operator.execution
-      const order = buffer.numbers.finish(buffer.keys.isExact ? new CoarseSlice(slice) : slice)
-      if (order !== null) return new BufferedRows(buffer, order, this.#memory)
+      const order = buffer.numbers.finish(buffer.isExact ? new CoarseSlice(slice) : slice)
+      if (order !== null) return new BufferedRows(contents, order, this.#memory)
       yield 'again'
     }
   }
@@ -162,39 +162,40 @@ export class ExternalSort {
   }
 }
 
-/** The rows that are in memory. Their numbers are sorted in their place. */
-interface SortBuffer {
-  readonly rows: (SortRow | null)[]
-  readonly sizes: number[]
-  largestRowBytes: number
-  readonly keys: AbbreviatedKeys
-  readonly numbers: StepSort<number>
+interface BufferContents {
+  readonly buffer: SortBuffer
+  readonly sizes: readonly number[]
+  readonly largestRowBytes: number
 }
 
 /** It gives up each row that is consumed, so that the next operator can use the memory. */
 class BufferedRows implements SortedRows {
   readonly largestRowBytes: number
-  readonly #rows: SortBuffer['rows']
+  readonly #buffer: SortBuffer
   readonly #sizes: readonly number[]
   readonly #order: readonly number[]
   readonly #memory: WorkMemory
   #at = 0
 
-  constructor({ rows, sizes, largestRowBytes }: SortBuffer, order: readonly number[], memory: WorkMemory) {
+  constructor(
+    { buffer, sizes, largestRowBytes }: BufferContents,
+    order: readonly number[],
+    memory: WorkMemory,
+  ) {
     this.largestRowBytes = largestRowBytes
-    this.#rows = rows
+    this.#buffer = buffer
     this.#sizes = sizes
     this.#order = order
     this.#memory = memory
   }
 
   peek(): SortRow | null {
-    return this.#at < this.#order.length ? (this.#rows[this.#order[this.#at] as number] as SortRow) : null
+    return this.#at < this.#order.length ? this.#buffer.at(this.#order[this.#at] as number) : null
   }
 
   advance(): void {
     const number = this.#order[this.#at++] as number
-    this.#rows[number] = null
+    this.#buffer.drop(number)
     if (this.#at === this.#order.length) this.#memory.release()
     else this.#memory.take(-(this.#sizes[number] as number), '')
   }
