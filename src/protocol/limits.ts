@@ -540,8 +540,8 @@ export const limits = {
   sqlFreedBlocks: 4_096, // L12
   /** Rows that one command indexes or validates. The leader scans a larger table on its own. */
   sqlBackfillRows: 1_000, // Q22
-  /** Size at which a batch of a new index's entries ends. Storing it takes about 5 ms. */
-  sqlEntryBatchBytes: 256 * 1024, // Q22
+  /** Size at which a batch of a new index's entries ends. Storing it takes about 10 ms. */
+  sqlEntryBatchBytes: 512 * 1024, // Q22
   /** Estimated CPU cost of the expensive SQL writes that a node sends at once. A larger one is sent alone. */
   sqlWritesInFlightCost: 100_000_000, // Q21
   /**

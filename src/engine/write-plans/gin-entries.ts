@@ -8,8 +8,8 @@ import type { CostMeter, Meter } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { immutableContext } from '../../sql/expression/row-context.ts'
-import { encodeToken, tokensOf } from '../../sql/rows/gin-tokens.ts'
-import type { TableKeyspace } from '../../sql/rows/storage-keys.ts'
+import { encodeToken, MAX_ENCODED_TOKEN_BYTES, tokensOf } from '../../sql/rows/gin-tokens.ts'
+import { INDEX_SIZE, SHARED_START, type TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { isIdentical } from '../../sql/types/compare.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import { extentOf, type Tuple, type Value } from '../../sql/types/value.ts'
@@ -96,6 +96,12 @@ function extract(
   return { entries, count }
 }
 
+/** An upper bound of what a value, and this many tokens, count in a shared table. It needs no entries. */
+export function mostCountOf(value: Value, tokens: number, keyLength: number): number {
+  const entryBytes = SHARED_START + INDEX_SIZE + MAX_ENCODED_TOKEN_BYTES + keyLength
+  return Math.floor(extentOf(value) / VALUE_BYTES) + tokens * Math.ceil(entryBytes / ENTRY_BYTES)
+}
+
 /** Whether two versions of a row are known to have the same tokens, without extracting them. */
 export function hasSameTokens(indexes: readonly IndexShape[], a: Tuple, b: Tuple, meter: Meter): boolean {
   return indexes.every((index) => {
@@ -108,7 +114,7 @@ export function hasSameTokens(indexes: readonly IndexShape[], a: Tuple, b: Tuple
 }
 
 /** One for each key, or none if a partial index leaves the row out. */
-function indexedValues(index: IndexShape, row: Tuple, meter: Meter): readonly Value[] {
+export function indexedValues(index: IndexShape, row: Tuple, meter: Meter): readonly Value[] {
   const { definition, expressions, predicate, pending } = index
   const viewed = pending?.view(row) ?? row
   meter.charge(COST.key + COST.keyColumn * definition.columns.length)

@@ -126,6 +126,16 @@ test('Q22: a row that violates a change gives the same error as in a small table
   assert.equal(client.run('CHECK DATABASE'), CLEAN)
 })
 
+test('F19: a bulk build counts the tokens of a row in all GIN indexes together', (t) => {
+  const { client, counts } = setUp(t)
+  t.after(lowerLimits({ sqlRowTokens: 55 }))
+  client.run('UPDATE t SET tags = ARRAY(SELECT generate_series(1, 20)) WHERE id = 41')
+  assert.equal(client.run('CREATE INDEX ON t USING gin (tags)'), 'CREATE INDEX')
+  assert.equal(counts.keys, 1)
+  assert.equal(client.run('CREATE INDEX ON t USING gin (tags)'), 'ERROR 54000')
+  assert.equal(client.run('CHECK DATABASE'), CLEAN)
+})
+
 test('Q22: rows that change between the batches end with the right entries', (t) => {
   const { client, other, begin, step, counts } = setUp(t)
   const random = new SeededRandom(7)

@@ -6,22 +6,22 @@
 
 import { ALL_STORED, EntryBatch, UNCHANGED_STORED } from '../../engine/write-plans/store-entries.ts'
 import type { IndexShape } from '../../engine/write-plans/table-shape.ts'
-import { type ByteString, byteStringAt } from '../../lib/bytes.ts'
+import type { ByteString } from '../../lib/bytes.ts'
 import { BULK_BUILD_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { OperatorRun } from '../../sql/executor/operators/operator-run.ts'
 import { ExternalSort } from '../../sql/executor/spill/external-sort.ts'
-import type { SortedRows } from '../../sql/executor/spill/sorted-runs.ts'
+import type { SortedRows, SortRow } from '../../sql/executor/spill/sorted-runs.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
-import { keySuffix, SHARED_START, TableKeyspace } from '../../sql/rows/storage-keys.ts'
+import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
-import type { BorrowedRow } from '../../storage/lsm/types.ts'
 import type { QueryHost } from '../host.ts'
 import { thrownFailure, unlessFailed } from '../runtime/outcome.ts'
 import { type BackfillWork, type ExamineRow, RowExaminer } from './backfill-work.ts'
 import { ChangedRows } from './changed-rows.ts'
 import { type EntrySource, entrySource } from './entry-sources.ts'
 import { withOperator } from './lone-operator.ts'
+import { type PackedKey, packedKeyOf, unpackKey } from './packed-keys.ts'
 
 /** A row has many entries in a GIN index. The build remembers this many bytes of the keys that it has confirmed. */
 const [CONFIRMED_BYTES, KEY_OVERHEAD] = [8 * 1024 * 1024, 64]
@@ -76,10 +76,7 @@ class BulkBuild {
     this.#operator = operator
     this.#keyspace = TableKeyspace.of(work.table, '')
     this.#changed = new ChangedRows(work, this.#keyspace)
-    this.#source = entrySource(work.table, index, (group) => {
-      this.#sort.add(group)
-      this.#total += group.length - this.#source.directions.length
-    })
+    this.#source = entrySource({ table: work.table, index, operator, emit: (group) => this.#add(group) })
     this.#sort = new ExternalSort({ operator, node: null, name: 'An index build' }, this.#source.directions)
   }
 
@@ -102,12 +99,27 @@ class BulkBuild {
     const [source, sort] = [this.#source, this.#sort]
     const rows = new RowExaminer(this.#work)
     const add: ExamineRow = (row, record) =>
-      skips?.(record.key) === true || source.add(row, primaryKeyOf(record), rows.context.meter)
+      skips?.(record.key) === true || source.add(row, packedKeyOf(record), rows.context.meter)
     while (!rows.scan.isEnded) {
       yield* rows.part(add, () => sort.isFull || source.isFull)
-      source.flush()
+      if (source.isFull || rows.scan.isEnded) yield* reads.inSlices(caller, this.#addKeptGroups())
       yield* reads.inSlices(caller, sort.spillIfFull())
     }
+  }
+
+  #add(group: SortRow): void {
+    this.#sort.add(group)
+    this.#total += group.length - this.#source.directions.length
+  }
+
+  #addKeptGroups(): Pauses {
+    const groups = this.#source.keptGroups()
+    return this.#operator.drive(null, () => {
+      this.#sort.makeRoom()
+      const { value } = groups.next()
+      if (value !== undefined) this.#add(value)
+      return value !== undefined
+    })
   }
 
   *#nextBatch(groups: SortedRows): Pauses<EntryBatch> {
@@ -121,7 +133,7 @@ class BulkBuild {
       const columns = unlessFailed(() => source.columnsOf(group))
       const isUnique = source.isUnique(group)
       for (let at = width; at < group.length; at++) {
-        const key = group[at] as ByteString
+        const key = unpackKey(group[at] as PackedKey)
         if (columns === undefined || changed.mayHave(key) || (isUnique && columns <= lastUnique))
           doubtful.add(key)
         else {
@@ -158,10 +170,4 @@ class BulkBuild {
       this.#confirmedBytes += KEY_OVERHEAD + key.length
     }
   }
-}
-
-function primaryKeyOf(record: BorrowedRow): ByteString {
-  const { keyStart = -1 } = record
-  if (keyStart < 0) return keySuffix(record.key)
-  return byteStringAt(record.bytes, keyStart + SHARED_START, record.keyEnd as number)
 }

@@ -1,21 +1,27 @@
 /** Entry sources (Q22): what a bulk build must know of an index method. */
 
-import { checkedTokens } from '../../engine/write-plans/gin-entries.ts'
+import { checkedTokens, indexedValues, mostCountOf } from '../../engine/write-plans/gin-entries.ts'
 import { entryValuesOf, hasHolder } from '../../engine/write-plans/index-entries.ts'
 import { type IndexShape, shapeOf } from '../../engine/write-plans/table-shape.ts'
-import type { ByteString } from '../../lib/bytes.ts'
+import { type ByteString, fromByteString, toByteString } from '../../lib/bytes.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
+import type { OperatorRun } from '../../sql/executor/operators/operator-run.ts'
 import { retainValue } from '../../sql/executor/pipeline/retained-values.ts'
 import type { SortDirection } from '../../sql/executor/pipeline/row-order.ts'
 import { ASCENDING } from '../../sql/executor/spill/external-sort.ts'
 import type { SortRow } from '../../sql/executor/spill/sorted-runs.ts'
+import { SHARES, WorkMemory } from '../../sql/executor/spill/work-memory.ts'
 import { encodeDirected } from '../../sql/rows/directed-key.ts'
+import { encodeToken, tokensOf } from '../../sql/rows/gin-tokens.ts'
 import { checkKeySize } from '../../sql/rows/key-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
+import type { TokenExtractor } from '../../sql/schema/definition-parts.ts'
 import { isGinIndex } from '../../sql/schema/index-keys.ts'
+import type { SqlType } from '../../sql/types/sql-type.ts'
 import { extentOf, type Tuple, type Value } from '../../sql/types/value.ts'
+import { type PackedKey, unpackKey } from './packed-keys.ts'
 
 /**
  * It passes *groups* to the sort: a value for each of `directions`, and then the primary keys of rows that have them.
@@ -23,10 +29,10 @@ import { extentOf, type Tuple, type Value } from '../../sql/types/value.ts'
 export interface EntrySource {
   readonly directions: readonly SortDirection[]
   /** Returns false, or throws SqlFailure, to leave the row to the replicas. */
-  add(row: Tuple, key: ByteString, meter: Meter): boolean
-  /** Passes on the groups that it has kept back. */
-  flush(): void
-  /** Whether it has kept back so much that flush() is due. */
+  add(row: Tuple, key: PackedKey, meter: Meter): boolean
+  /** Gives up the groups that it has yet to pass on. */
+  keptGroups(): Iterator<SortRow, undefined>
+  /** Whether it needs to. */
   readonly isFull: boolean
   /** What follows the index's prefix in the group's entries. It may throw SqlFailure. */
   columnsOf(group: SortRow): ByteString
@@ -36,12 +42,19 @@ export interface EntrySource {
 
 type AddGroup = (group: SortRow) => void
 
-export function entrySource(table: TableDefinition, index: IndexShape, emit: AddGroup): EntrySource {
-  return isGinIndex(index.definition) ? new GinSource(table, index, emit) : btreeSource(index, emit)
+interface SourceOptions {
+  readonly table: TableDefinition
+  readonly index: IndexShape
+  readonly operator: OperatorRun
+  readonly emit: AddGroup
+}
+
+export function entrySource(options: SourceOptions): EntrySource {
+  return isGinIndex(options.index.definition) ? new GinSource(options) : btreeSource(options)
 }
 
 /** Values compare faster than their encodings, and have the same order (Q3). */
-function btreeSource(index: IndexShape, emit: AddGroup): EntrySource {
+function btreeSource({ index, emit }: SourceOptions): EntrySource {
   const { types, definition } = index
   const { keys } = definition
   const width = types.length
@@ -62,60 +75,91 @@ function btreeSource(index: IndexShape, emit: AddGroup): EntrySource {
       emit(group)
       return true
     },
-    flush: () => {},
+    keptGroups: () => [].values(),
     isFull: false,
     columnsOf: (group) => checkKeySize(encodeDirected(types, keys, group.slice(0, width))),
     isUnique: (group) => hasHolder(definition, group),
   }
 }
 
-/** The memory for the lists of tokens, of which each list and each key in it take about this much. */
-const [LISTS_BYTES, LIST_BYTES, KEY_BYTES] = [4 * 1024 * 1024, 400, 12]
+/** About the memory of a list, apart from its token, and of a key in it. */
+const [LIST_BYTES, KEY_BYTES] = [150, 12]
 /** A list ends at this many keys, or at this many bytes of them. */
 const [LIST_KEYS, LIST_KEY_BYTES] = [256, 16 * 1024]
+const NAME = 'The tokens of an index'
 
 /** Most tokens occur in many rows, so it sorts lists of keys instead of single entries. */
 class GinSource implements EntrySource {
   readonly directions = [ASCENDING]
   readonly #keyspace: TableKeyspace
-  /** F19: a row's tokens are limited in all GIN indexes together. */
-  readonly #indexes: readonly IndexShape[]
-  readonly #prefix: ByteString
+  readonly #index: IndexShape
+  readonly #otherIndexes: readonly IndexShape[]
   readonly #emit: AddGroup
-  readonly #lists = new Map<ByteString, ByteString[]>()
-  #bytes = 0
+  readonly #memory: WorkMemory
+  /** For each key of the index, the unfinished group of each token. */
+  readonly #lists: readonly Map<ByteString, Value[]>[]
 
-  constructor(table: TableDefinition, index: IndexShape, emit: AddGroup) {
+  constructor({ table, index, operator, emit }: SourceOptions) {
     this.#keyspace = TableKeyspace.of(table, '')
-    this.#indexes = shapeOf(table).gins
-    this.#prefix = this.#keyspace.index(index.definition.id)
+    this.#index = index
+    this.#otherIndexes = shapeOf(table).gins.filter((other) => other !== index)
     this.#emit = emit
+    this.#memory = new WorkMemory(operator, SHARES.run)
+    this.#lists = index.types.map(() => new Map())
   }
 
   get isFull(): boolean {
-    return this.#bytes >= LISTS_BYTES
+    return this.#memory.isFull
   }
 
-  add(row: Tuple, key: ByteString, meter: Meter): boolean {
-    this.#bytes += key.length
-    for (const entry of checkedTokens(this.#keyspace, this.#indexes, row, key, meter).entries) {
-      if (!entry.startsWith(this.#prefix)) continue
-      const token = entry.slice(this.#prefix.length, entry.length - key.length)
-      const list = this.#lists.get(token)
-      this.#bytes += list === undefined ? LIST_BYTES + key.length : KEY_BYTES
-      if (list === undefined) this.#lists.set(token, [token, key])
-      else if (list.push(key) > LIST_KEYS || list.length * key.length > LIST_KEY_BYTES) {
-        this.#emit(list)
-        this.#lists.delete(token)
+  add(row: Tuple, key: PackedKey, meter: Meter): boolean {
+    const { definition, types } = this.#index
+    const keyLength = unpackKey(key).length
+    // F19: a row's tokens are limited in all GIN indexes together.
+    let count = 0
+    if (this.#otherIndexes.length > 0)
+      count = checkedTokens(this.#keyspace, this.#otherIndexes, row, unpackKey(key), meter).count
+    const all = indexedValues(this.#index, row, meter).map((value, at) => {
+      count += mostCountOf(value, 0, keyLength)
+      if (count > limits.sqlRowTokens) return []
+      const tokens = tokensOf(
+        definition.extractors?.[at] as TokenExtractor,
+        value,
+        types[at] as SqlType,
+        meter,
+      )
+      count += mostCountOf(null, tokens.length, keyLength)
+      return tokens
+    })
+    if (count > limits.sqlRowTokens) return false
+    let bytes = typeof key === 'string' ? KEY_BYTES + keyLength : 0
+    for (let at = 0; at < all.length; at++) {
+      const lists = this.#lists[at] as Map<ByteString, Value[]>
+      for (const token of all[at] as ByteString[]) {
+        const list = lists.get(token)
+        bytes += KEY_BYTES
+        if (list === undefined) {
+          // A token may be a slice of a long value, which it would keep in memory.
+          const own = toByteString(fromByteString(token))
+          lists.set(own, [encodeToken(at, own), key])
+          bytes += LIST_BYTES + 2 * token.length
+        } else if (list.push(key) > LIST_KEYS || list.length * keyLength > LIST_KEY_BYTES) {
+          this.#emit(list)
+          lists.set(token, [list[0] as Value])
+          bytes -= KEY_BYTES * (list.length - 1)
+        }
       }
     }
+    this.#memory.take(bytes, NAME)
     return true
   }
 
-  flush(): void {
-    for (const list of this.#lists.values()) this.#emit(list)
-    this.#lists.clear()
-    this.#bytes = 0
+  *keptGroups(): Generator<SortRow, undefined> {
+    this.#memory.release()
+    for (const lists of this.#lists) {
+      for (const list of lists.values()) if (list.length > 1) yield list
+      lists.clear()
+    }
   }
 
   columnsOf([token]: SortRow): ByteString {

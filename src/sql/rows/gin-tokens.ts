@@ -23,6 +23,7 @@ import { encodeUncheckedKey } from './key-codec.ts'
 /** A longer token is cut, which is safe because every scan rechecks its rows. */
 const TOKEN_BYTES = 128
 const TOKEN_END = '\0\x01'
+export const MAX_ENCODED_TOKEN_BYTES = 1 + 2 * TOKEN_BYTES + TOKEN_END.length
 
 /** Charges to the cost meter. `token` includes its share of the sort. */
 const COST = { value: 500, byte: 20, token: 700, jsonbKeyByte: 300, trigramByte: 150 } as const
