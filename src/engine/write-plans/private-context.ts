@@ -35,8 +35,6 @@ import {
   type WrittenRecords,
 } from './write-set.ts'
 
-export { PROVISIONAL_SEQ }
-
 /** Such a row needs no lock, and must take none: other transactions give the same keys to their own rows. */
 export function hasProvisionalKey(table: TableDefinition, storageKey: ByteString): boolean {
   if (table.primaryKey.length > 0 || kindAt(storageKey) !== kinds.row) return false

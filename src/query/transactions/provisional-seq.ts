@@ -1,7 +1,7 @@
 /** P11: a row gets its `_seq` at the commit. Until then results show NULL, so that nobody resumes from a false one. */
 
 import type { ResultColumn, RowSink } from '../../api/sql.ts'
-import { PROVISIONAL_SEQ } from '../../engine/write-plans/private-context.ts'
+import { PROVISIONAL_SEQ } from '../../engine/layers/layer-format.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { columnsOf } from '../../sql/expression/expression.ts'
 import { SEQ_COLUMN } from '../../sql/schema/definition.ts'

@@ -4,7 +4,7 @@
  */
 
 import type { Principal } from '../../api/execute.ts'
-import { PROVISIONAL_SEQ } from '../../engine/write-plans/private-context.ts'
+import { PROVISIONAL_SEQ } from '../../engine/layers/layer-format.ts'
 import type { SnapshotCheck } from '../../engine/write-plans/write-context.ts'
 import type { WriteSet } from '../../engine/write-plans/write-set.ts'
 import type { ByteString } from '../../lib/bytes.ts'

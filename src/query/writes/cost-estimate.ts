@@ -6,11 +6,12 @@
 
 import { localRead } from '../../engine/commands/local-read.ts'
 import type { CommandContext } from '../../engine/context.ts'
+import { PROVISIONAL_SEQ } from '../../engine/layers/layer-format.ts'
 import type { LockCheck } from '../../engine/locks/lock-request.ts'
 import { CommandAborted } from '../../engine/state/abort.ts'
 import { compileTemplate } from '../../engine/write-plans/compiled.ts'
 import { compileGuarded } from '../../engine/write-plans/guarded.ts'
-import { LOCAL_RUN, PROVISIONAL_SEQ, PrivateContext } from '../../engine/write-plans/private-context.ts'
+import { LOCAL_RUN, PrivateContext } from '../../engine/write-plans/private-context.ts'
 import { Results } from '../../engine/write-plans/results.ts'
 import { runStatement } from '../../engine/write-plans/run.ts'
 import type { WritePlanTables } from '../../engine/write-plans/targets.ts'

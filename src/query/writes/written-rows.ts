@@ -4,7 +4,7 @@
  * deleted row has none, so it counts as the statement's own once its batch has ended.
  */
 
-import { PROVISIONAL_SEQ } from '../../engine/write-plans/private-context.ts'
+import { PROVISIONAL_SEQ } from '../../engine/layers/layer-format.ts'
 import type { WriteSet } from '../../engine/write-plans/write-set.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { seqOf } from '../../sql/rows/row-codec.ts'
