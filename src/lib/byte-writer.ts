@@ -1,18 +1,32 @@
 /** ByteWriter: builds little-endian messages of unknown length from fixed-width integers and length-prefixed bytes. */
-import { type ByteString, copyInto, copyRange, viewOf, writeByteString, writeU32, writeU64 } from './bytes.ts'
+import {
+  type ByteString,
+  copyInto,
+  copyRange,
+  isShortAscii,
+  viewOf,
+  writeByteString,
+  writeU32,
+  writeU64,
+  writeUtf8,
+} from './bytes.ts'
 
 const FIRST_SIZE = 256
-/** Up to this length, a loop copies a string faster than the native call. */
-const LOOP_LENGTH = 32
 
 /** Grows as it is written to; what is written is never read back. */
 export class ByteWriter {
   #bytes: Buffer
-  #size = 0
+  #size: number
 
   /** `memory` is used until it is too small. A caller that copies the result can pass the same buffer every time. */
-  constructor(memory: Buffer = Buffer.allocUnsafe(FIRST_SIZE)) {
+  constructor(memory: Buffer = Buffer.allocUnsafe(FIRST_SIZE), size = 0) {
     this.#bytes = memory
+    this.#size = size
+  }
+
+  /** It begins with the `size` bytes that are written. */
+  get memory(): Buffer {
+    return this.#bytes
   }
 
   get size(): number {
@@ -49,8 +63,13 @@ export class ByteWriter {
 
   /** Writes UTF-8 text prefixed with a u32 length. */
   text(value: string): void {
-    if (value.length <= LOOP_LENGTH && isAscii(value)) this.byteString(value)
-    else this.bytes(Buffer.from(value))
+    if (isShortAscii(value)) this.byteString(value)
+    else {
+      const length = Buffer.byteLength(value)
+      this.u32(length)
+      const at = this.#grow(length)
+      writeUtf8(this.#bytes, at, value)
+    }
   }
 
   /** Writes the bytes of a ByteString prefixed with a u32 length. */
@@ -108,9 +127,4 @@ export class ByteWriter {
     }
     return at
   }
-}
-
-function isAscii(text: string): boolean {
-  for (let i = 0; i < text.length; i++) if (text.charCodeAt(i) >= 0x80) return false
-  return true
 }

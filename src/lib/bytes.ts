@@ -76,9 +76,18 @@ export function textAt(bytes: Buffer, start: number, end: number): string {
   return utf8Slice.call(bytes, start, end)
 }
 
+/** False for a longer text, which native code handles faster than a loop. */
+export function isShortAscii(text: string): boolean {
+  if (text.length > LOOP_BYTES) return false
+  for (let i = 0; i < text.length; i++) if (text.charCodeAt(i) >= 0x80) return false
+  return true
+}
+
 /** The UTF-8 bytes of a text, one in each character. */
 export function utf8Of(text: string): ByteString {
-  return Buffer.byteLength(text) === text.length ? text : Buffer.from(text).toString('latin1')
+  return isShortAscii(text) || Buffer.byteLength(text) === text.length
+    ? text
+    : Buffer.from(text).toString('latin1')
 }
 
 export function fromByteString(text: ByteString): Buffer {

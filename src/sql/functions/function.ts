@@ -238,6 +238,16 @@ export function strict(evaluate: (...args: never[]) => Value): CompileCall {
         return b === null ? null : call(a, b)
       }
     }
+    if (args.length === 3) {
+      return (row, frame) => {
+        const a = first(row, frame)
+        if (a === null) return null
+        const b = second(row, frame)
+        if (b === null) return null
+        const c = third(row, frame)
+        return c === null ? null : call(a, b, c)
+      }
+    }
     return (row, frame) => {
       const values: Value[] = []
       for (const arg of args) {

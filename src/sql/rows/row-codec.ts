@@ -89,20 +89,18 @@ export function assembleRow(
       for (let at = slot.at; at < slot.at + slot.size; at++) row[at] = 0
     } else if (slot.form < FORM.text) {
       writeSlot(row, slot, value)
+    } else if (slot.form === FORM.tagged) {
+      const writer = new ByteWriter(row, end)
+      writeValue(writer, value)
+      row = writer.memory
+      end = writer.size
     } else {
-      const tail = slot.form === FORM.tagged ? tagged(value) : value
-      row = withRoom(row, end, tail)
-      end = writeTail(row, end, tail)
+      row = withRoom(row, end, value)
+      end = writeTail(row, end, value)
     }
     if (slot.form >= FORM.text) writeU32(row, slot.at, end)
   }
   return { bytes: row, end }
-}
-
-function tagged(value: Value): Buffer {
-  const writer = new ByteWriter()
-  writeValue(writer, value)
-  return writer.finish()
 }
 
 /** `row`, or a larger copy of its first `end` bytes that has room for `value`. */

@@ -1,14 +1,22 @@
 /** Codec for 128-bit integers and UUIDs: their 16 bytes in rows, write plans and saved states. It must never change. */
 
-import { type ByteString, readU32 } from '../../lib/bytes.ts'
+import { type ByteString, readU32, writeU32 } from '../../lib/bytes.ts'
+
+const scratch = new DataView(new ArrayBuffer(8))
 
 /** Little-endian. */
 export function writeI128(bytes: Buffer, at: number, value: bigint): void {
+  if (BigInt.asIntN(64, value) === value) {
+    scratch.setBigInt64(0, value, true)
+    const sign = (scratch.getInt32(4, true) >> 31) >>> 0
+    writeU32(bytes, at, scratch.getUint32(0, true))
+    writeU32(bytes, at + 4, scratch.getUint32(4, true))
+    writeU32(bytes, at + 8, sign)
+    return writeU32(bytes, at + 12, sign)
+  }
   bytes.writeBigUInt64LE(BigInt.asUintN(64, value), at)
   bytes.writeBigInt64LE(value >> 64n, at + 8)
 }
-
-const scratch = new DataView(new ArrayBuffer(8))
 
 export function readI128(bytes: Buffer, at: number): bigint {
   const high = readU32(bytes, at + 4) | 0

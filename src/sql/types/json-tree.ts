@@ -14,6 +14,14 @@ export function unquote(quoted: string): string {
   return quoted.includes('\\') ? (JSON.parse(quoted) as string) : quoted.slice(1, -1)
 }
 
+/** What JSON.stringify() may escape. */
+const ESCAPED = /[^ !#-[\]-\ud7ff]/
+
+/** The same as JSON.stringify(), which takes longer for a short text. */
+export function jsonString(text: string): string {
+  return ESCAPED.test(text) ? JSON.stringify(text) : `"${text}"`
+}
+
 /** Parsing cannot pause, so the length of a document is limited. */
 const LONGEST_PARSED = 2 * 1024 * 1024
 
@@ -60,11 +68,32 @@ function isInWord(unit: number): boolean {
   return unit > 0x20 && unit !== 0x2c && unit !== 0x5d && unit !== 0x7d
 }
 
+interface JsonMember {
+  readonly key: string
+  readonly bytes: string
+  readonly value: JsonTree
+}
+
+/** Up to this many members, an insertion sort is several times faster than sort(). */
+const FEW_MEMBERS = 8
+
+function compareMembers(a: JsonMember, b: JsonMember): number {
+  return a.bytes.length - b.bytes.length || (a.bytes < b.bytes ? -1 : 1)
+}
+
 /** The members in jsonb's order: by the length of the key in bytes, and then by its bytes. */
-export function sortedMembers(object: JsonObject): { key: string; bytes: string; value: JsonTree }[] {
-  return Array.from(object, ([key, value]) => ({ key, bytes: utf8Of(key), value })).sort(
-    (a, b) => a.bytes.length - b.bytes.length || (a.bytes < b.bytes ? -1 : 1),
-  )
+export function sortedMembers(object: JsonObject): JsonMember[] {
+  const members = new Array<JsonMember>(object.size)
+  const isFew = object.size <= FEW_MEMBERS
+  let count = 0
+  object.forEach((value, key) => {
+    const member = { key, bytes: utf8Of(key), value }
+    let at = count++
+    for (; isFew && at > 0 && compareMembers(member, members[at - 1] as JsonMember) < 0; at--)
+      members[at] = members[at - 1] as JsonMember
+    members[at] = member
+  })
+  return isFew ? members : members.sort(compareMembers)
 }
 
 /** It concatenates instead of joining, which would copy the text once for each level. */
@@ -76,7 +105,7 @@ export function treeText(tree: JsonTree): string {
     return `[${text}]`
   }
   for (const { key, value } of sortedMembers(tree))
-    text += `${text === '' ? '' : ', '}${JSON.stringify(key)}: ${treeText(value)}`
+    text += `${text === '' ? '' : ', '}${jsonString(key)}: ${treeText(value)}`
   return `{${text}}`
 }
 

@@ -1,7 +1,8 @@
 /** The keys of jsonb values, which indexes store. The script json.sql compares their order with PostgreSQL's. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { readJsonb } from './jsonb.ts'
+import { jsonString } from './json-tree.ts'
+import { checkJsonb, readJsonb } from './jsonb.ts'
 
 test('P4: the format of keys does not change, and equal values have one key', () => {
   const keys = {
@@ -16,4 +17,25 @@ test('P4: the format of keys does not change, and equal values have one key', ()
     for (const text of texts)
       assert.equal(Buffer.from(readJsonb(text).key, 'latin1').toString('hex'), hex, text)
   }
+})
+
+test('members are sorted by length and then by bytes, however many there are', () => {
+  const keys = ['a', 'z', 'aa', 'é', 'abc', 'b"c', 'éa', 'abcd', 'abce', '😀']
+  const objectOf = (names: string[]): string =>
+    `{${names.map((name) => `${JSON.stringify(name)}: 1`).join(', ')}}`
+  for (let count = 0; count <= keys.length; count++)
+    assert.equal(readJsonb(objectOf(keys.slice(0, count).reverse())).text, objectOf(keys.slice(0, count)))
+})
+
+test('jsonString() escapes each code unit as JSON.stringify() does', () => {
+  for (let unit = 0; unit <= 0xffff; unit++) {
+    const text = String.fromCharCode(unit)
+    assert.equal(jsonString(text), JSON.stringify(text))
+  }
+})
+
+test('checkJsonb() refuses valid JSON that is no jsonb', () => {
+  for (const text of ['{', '"\\u0000"', '[1e2000]', '9'.repeat(1_001)])
+    assert.throws(() => checkJsonb(text), text)
+  for (const text of ['{"a": "\\u00e9"}', '[1e20]', '9'.repeat(999)]) checkJsonb(text)
 })

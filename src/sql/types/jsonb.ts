@@ -85,6 +85,15 @@ export function readJsonb(text: string): Jsonb {
   return jsonbOf(checkJson(text))
 }
 
+/** Shorter JSON has no number with too many digits. */
+const SHORT_JSON = 1_000
+
+/** Throws what readJsonb() would. Short JSON can fail to become jsonb only by an escape or an exponent. */
+export function checkJsonb(text: string): void {
+  if (text.length < SHORT_JSON && !/\\u|\d[eE]/.test(text)) checkJson(text)
+  else readJsonb(text)
+}
+
 /** For a value that contains others, which may already be as deep as a value can be. */
 export function nestedJsonb(canonical: string): Jsonb {
   checkDepth(canonical)

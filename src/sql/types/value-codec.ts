@@ -69,6 +69,8 @@ function writeInteger(writer: ByteWriter, value: Integer): void {
   writer.raw(bytes)
 }
 
+const units = Buffer.allocUnsafeSlow(16)
+
 function writeObject(writer: ByteWriter, value: Buffer | Float32Array | Decimal | Interval): void {
   if (Buffer.isBuffer(value)) {
     writer.u8(7)
@@ -90,9 +92,8 @@ function writeObject(writer: ByteWriter, value: Buffer | Float32Array | Decimal 
   } else if ('units' in value) {
     writer.u8(8)
     writer.u8(value.scale)
-    const bytes = Buffer.allocUnsafe(16)
-    writeI128(bytes, 0, value.units)
-    writer.raw(bytes)
+    writeI128(units, 0, value.units)
+    writer.raw(units)
   } else {
     writer.u8(9)
     writer.u32(value.months >>> 0)

@@ -42,6 +42,8 @@ export const BATCH_BYTES = 2 * 1024 * 1024
 type InputRow = TargetRow & { readonly kept: readonly Value[] }
 type Written = readonly (Tuple | null)[]
 
+const NOTHING_KEPT: readonly Value[] = []
+
 export function compileWrite(
   node: WriteNode<WriteOperation>,
   needed: Needed,
@@ -129,12 +131,17 @@ function compileInput(
       if (keyAt !== null && keys.has(key)) return
       // V8 is slow to add a property to the result of a spread.
       const { cells, values } = newValues(row, operator.frame)
-      const found = { cells, values, key, kept: kept.map((at) => row.at(at)) }
+      const found = {
+        cells,
+        values,
+        key,
+        kept: kept.length === 0 ? NOTHING_KEPT : kept.map((at) => row.at(at)),
+      }
       const size = 2 * key.length + sizeOfValues(found.values) + sizeOfValues(found.kept)
       writer.admit(write, ++count, bytes + size)
       operator.take(size, WRITE_OPERATOR)
       bytes += size
-      keys.add(key)
+      if (keyAt !== null) keys.add(key)
       rows.push(found)
     }
     for (const batch of operator.open(input, isRowByRow ? ROW_BY_ROW : undefined)) {

@@ -6,7 +6,7 @@
 import { must } from '../../../lib/assert.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import { checkDepth } from '../../types/json.ts'
-import { canonicalScalar, sortedMembers } from '../../types/json-tree.ts'
+import { canonicalScalar, jsonString, sortedMembers } from '../../types/json-tree.ts'
 import { Jsonb, jsonbOf } from '../../types/jsonb.ts'
 import { postgresText } from '../../types/postgres/text-form.ts'
 import { temporalJsonText } from '../../types/postgres/time-output.ts'
@@ -46,7 +46,7 @@ export function canonicalArray(elements: readonly string[]): string {
 
 /** The canonical text of an object whose values are canonical texts. */
 export function canonicalObject(members: Map<string, string>): string {
-  const texts = sortedMembers(members).map(({ key, value }) => `${JSON.stringify(key)}: ${value}`)
+  const texts = sortedMembers(members).map(({ key, value }) => `${jsonString(key)}: ${value}`)
   return `{${texts.join(', ')}}`
 }
 
@@ -60,6 +60,8 @@ const NUMBERS: ReadonlySet<TypeKind> = new Set([
   'float',
   'double',
 ])
+
+const NOT_SCALAR: ReadonlySet<TypeKind> = new Set(['array', 'record', 'json', 'jsonb'])
 
 /** Converts values to JSON text. It counts what it has produced, because field names can multiply the length. */
 export class JsonWriter {
@@ -91,7 +93,7 @@ export class JsonWriter {
   /** The key of an object, without quotes. */
   key(value: Value, type: SqlType): string {
     if (value === null) throw invalidArgument('a key of a JSON object must not be null')
-    if (['array', 'record', 'json', 'jsonb'].includes(type.kind))
+    if (NOT_SCALAR.has(type.kind))
       throw invalidArgument('key value must be scalar, not array, composite, or json')
     return this.#counted(this.#plain(value, type))
   }
@@ -99,11 +101,12 @@ export class JsonWriter {
   #scalar(value: Value, type: SqlType): string {
     if (value instanceof Jsonb) return value.text
     const text = this.#plain(value, type)
+    if (type.kind === 'int' || type.kind === 'bigint') return text
     const isCanonical = this.#kind === 'jsonb'
     if (type.kind === 'json' || type.kind === 'file' || type.kind === 'embedding')
       return isCanonical ? jsonbOf(text).text : text
     if (NUMBERS.has(type.kind) && /\d$/.test(text)) return isCanonical ? canonicalScalar(text) : text
-    return type.kind === 'boolean' ? text : JSON.stringify(text)
+    return type.kind === 'boolean' ? text : jsonString(text)
   }
 
   #plain(value: Value, type: SqlType): string {

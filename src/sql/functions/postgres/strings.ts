@@ -3,10 +3,12 @@
 import { must } from '../../../lib/assert.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import { keywords } from '../../names/keywords.ts'
+import { integerText } from '../../types/integer.ts'
 import { postgresCast } from '../../types/postgres/cast-value.ts'
 import { postgresText } from '../../types/postgres/text-form.ts'
+import type { SqlType } from '../../types/sql-type.ts'
 import { elementOf } from '../../types/sql-type.ts'
-import type { Value } from '../../types/value.ts'
+import type { Integer, Value } from '../../types/value.ts'
 import type { AggregateFunction, Collector } from '../aggregate.ts'
 import { characterCount, checkLength } from '../characters.ts'
 import { JoinedText, plainText } from '../collectors.ts'
@@ -166,17 +168,20 @@ const paddedLength = printing(([text = null]) => (text === null ? null : Buffer.
 const join = strict((a: string, b: string) => a + b)
 
 /** Unlike concat(), the operator casts its other operand to text. */
-const joinAny: CompileCall = (call, args) =>
-  strict((a: Value, b: Value, timeZone: string) => {
-    const text = (value: Value, at: number): string =>
-      postgresCast(
-        value,
-        must(call.args[at], 'operand').type,
-        { kind: 'text' },
-        { timeZone, isExplicit: true },
-      ) as string
-    return text(a, 0) + text(b, 1)
-  })(call, args)
+const joinAny: CompileCall = (call, args) => {
+  const [left, right] = [castToText(call.args[0]), castToText(call.args[1])]
+  return strict((a: Value, b: Value, timeZone: string) => left(a, timeZone) + right(b, timeZone))(call, args)
+}
+
+function castToText(
+  operand: { readonly type: SqlType } | undefined,
+): (value: Value, timeZone: string) => string {
+  const { type } = must(operand, 'operand')
+  if (type.kind === 'text') return (value) => value as string
+  if (type.kind === 'int' || type.kind === 'bigint') return (value) => integerText(value as Integer)
+  return (value, timeZone) =>
+    postgresCast(value, type, { kind: 'text' }, { timeZone, isExplicit: true }) as string
+}
 const startsWith = strict((text: string, part: string) => text.startsWith(part))
 const randomUuid = must(
   contextFunctions.find(({ name }) => name === 'gen_random_uuid'),
