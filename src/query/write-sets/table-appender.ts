@@ -6,6 +6,8 @@
 import { StatementFailure } from '../../api/command-error.ts'
 import { type AppendedRows, encodeAppended, type HighestKeys } from '../../engine/write-plans/append.ts'
 import { shapeForOldRows, shapeOf, type TableShape } from '../../engine/write-plans/table-shape.ts'
+import type { TableWrites } from '../../engine/write-plans/write-set.ts'
+import type { CostMeter } from '../../protocol/cost-meter.ts'
 import { mapRows } from '../../sql/errors/rows.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
@@ -20,10 +22,14 @@ import { type TransactionWork, withoutRestart } from './work.ts'
 
 export type MakeRow<Item> = (shape: TableShape, item: Item, context: StatementContext) => Tuple
 
+/** Runs `work` on so many rows. It may end it with a size error. */
+type MeasureRun = (meter: CostMeter, rows: number, work: () => AppendedRows) => AppendedRows
+
+/** Known only while all rows of a table have been appended. Any other write replaces its TableWrites. */
+const highestKeys = new WeakMap<TableWrites, HighestKeys>()
+
 export class TableAppender {
   readonly #areRowsNew: boolean
-  /** Null unless all rows of the table came from here. Nothing else may write the table between two batches. */
-  #highest: HighestKeys | null = null
 
   /** Rows that a table had before its rewrite are exempt from foreign keys and NOT VALID checks. */
   constructor(areRowsNew = true) {
@@ -36,21 +42,25 @@ export class TableAppender {
     table: TableDefinition,
     items: readonly Item[],
     make: MakeRow<Item>,
+    measure: MeasureRun = (_meter, _rows, work) => work(),
   ): Pauses {
     const shape = this.#areRowsNew ? shapeOf(table) : shapeForOldRows(shapeOf(table))
     const { call } = run
+    const writes = (): TableWrites => call.transaction.state.writeSet.writesOf(table.id)
     const encode = (part: readonly Item[], from: number): Pauses<AppendedRows> => {
-      if (call.transaction.newestTables.rowsOf(table.id) === 0) this.#highest = new Map()
-      const options = { highest: this.#highest, checksReferences: this.#areRowsNew }
-      const work: LocalWork<AppendedRows> = (context, statement) => {
-        const rows = mapRows(part, (item) => make(shape, item, statement))
-        return encodeAppended(context, statement, shape, rows, options)
-      }
+      const isEmpty = call.transaction.newestTables.rowsOf(table.id) === 0
+      const highest = isEmpty ? new Map() : (highestKeys.get(writes()) ?? null)
+      const options = { highest, checksReferences: this.#areRowsNew }
+      const work: LocalWork<AppendedRows> = (context, statement) =>
+        measure(context.meter, part.length, () => {
+          const rows = mapRows(part, (item) => make(shape, item, statement))
+          return encodeAppended(context, statement, shape, rows, options)
+        })
       return locatingRows(runLocally(call, work, true), from, part.length)
     }
-    const stage = ({ highest, commands }: AppendedRows, part: readonly Item[]): Pauses => {
-      this.#highest = highest
-      return stageNewRows(run, table.id, part.length, commands)
+    function* stage({ highest, commands }: AppendedRows, part: readonly Item[]): Pauses {
+      yield* stageNewRows(run, table.id, part.length, commands)
+      if (highest !== null) highestKeys.set(writes(), highest)
     }
     yield* stageAll(run)
     yield* withoutRestart(inHalves(items, isSizeError, encode, stage))

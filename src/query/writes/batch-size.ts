@@ -9,7 +9,7 @@ import { limits } from '../../protocol/limits.ts'
 import { tooExpensive } from '../../sql/write-format/row-limit.ts'
 import { isResourceError, isSizeError } from '../write-sets/size-errors.ts'
 
-/** The most rows of any batch. */
+/** The most rows of a batch that goes into a write set. */
 export const BATCH_ROWS = 1_000
 /** What a run should cost, in units of the meter, and what ends it. */
 const [RUN_COST, RUN_COST_MAX] = [25_000_000, 80_000_000]
@@ -42,7 +42,12 @@ export function isTooMuchForRun(thrown: unknown): boolean {
 }
 
 export class BatchSize {
-  rows = rowsPerRun()
+  rows: number
+  readonly #most: number
+
+  constructor(most = rowsPerRun()) {
+    this.rows = this.#most = most
+  }
 
   /** For a statement whose rows may be too wide for a whole batch to be in memory. */
   beginSmall(): void {
@@ -55,7 +60,7 @@ export class BatchSize {
     const value = rows === 1 ? work() : withinRunCost(meter, rows, work)
     const share = Math.max(meter.cost / RUN_COST, meter.heldBytes / RUN_BYTES)
     if (share > 1 || rows >= this.rows)
-      this.rows = Math.max(1, Math.min(rowsPerRun(), FACTOR * rows, Math.floor(rows / share)))
+      this.rows = Math.max(1, Math.min(this.#most, FACTOR * rows, Math.floor(rows / share)))
     return value
   }
 

@@ -326,3 +326,31 @@ test('L2: COPY adds any number of rows to a table that has some, and checks its 
   assert.equal(await exchange(client, ...copy(901, 1200, 1)), 'G C(COPY 300) Z(T)')
   assert.equal(await run(client, 'ROLLBACK TO s', 'COMMIT', 'SELECT count(*) FROM t'), '900')
 })
+
+test('P23: an INSERT into a nearly empty table appends its rows, and checks them as any other does', async (t) => {
+  const [a] = await open()
+  const changes = t.mock.method(TableRows.prototype, 'change')
+  const columns = `id int PRIMARY KEY, u int UNIQUE, t int REFERENCES t CHECK (t > 0), s serial,
+    at timestamptz DEFAULT now(), g int GENERATED ALWAYS AS (2 * id) STORED`
+  const summary = `SELECT count(*), sum(g), count(DISTINCT s), bool_and(at = now()),
+    (SELECT id FROM e WHERE u = -250) FROM e`
+  const load = async (values: string, definition = columns, tail = ''): Promise<string> => {
+    await run(a, 'ROLLBACK', 'DROP TABLE IF EXISTS e', `CREATE TABLE e (${definition})`)
+    changes.mock.resetCalls()
+    return run(a, 'BEGIN', `INSERT INTO e SELECT ${values} FROM generate_series(1, 300) n ${tail}`, summary)
+  }
+  assert.equal(await load('n, -n, n'), '300,90300,300,t,250')
+  assert.equal(changes.mock.callCount(), 0)
+  assert.equal(await run(a, 'UPDATE e SET u = 0 WHERE id = 7', 'COMMIT', 'SELECT id FROM e WHERE u = 0'), '7')
+  assert.equal(await load('n % 290, -n, n'), '23505')
+  assert.equal(await load('n, n % 290, n'), '23505')
+  assert.equal(await load('n, n, n + 1'), '23503')
+  assert.equal(await load('n, n, 300 - n'), '23514')
+  // These need the write set.
+  assert.equal(
+    await load('n, -n, 301 - n', columns.replace('REFERENCES t', 'REFERENCES e')),
+    '300,90300,300,t,250',
+  )
+  assert.equal(await load('least(n, 260), -n, n', columns, 'ON CONFLICT DO NOTHING'), '260,67860,260,t,250')
+  await run(a, 'ROLLBACK')
+})

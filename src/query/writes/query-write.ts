@@ -31,6 +31,7 @@ import {
 import { exceedsCommit, hasTooManyRows } from '../write-sets/size-errors.ts'
 import { stageAll } from '../write-sets/staging.ts'
 import { workOf } from '../write-sets/work.ts'
+import { AppendedInsert, mayAppend } from './appended-insert.ts'
 import { beginLargeWrite, makeWrittenPrivate } from './large-write.ts'
 import { LateTableLocks } from './late-table-locks.ts'
 import type { WriteDeps } from './statement-part.ts'
@@ -40,8 +41,11 @@ import { TriggerWriter } from './triggers/trigger-writer.ts'
 
 type QueryResult = Extract<StatementResult, { readonly kind: 'rows' }>
 
-/** With 'late locks', the snapshot precedes the table locks (P15). */
-type AttemptMode = 'normal' | 'late locks' | LargeMode
+/**
+ * With 'late locks', the snapshot precedes the table locks (P15). A 'load' runs in batches, and has just made its table
+ * private (L13), so staging its rows costs no savepoint.
+ */
+type AttemptMode = 'normal' | 'late locks' | 'load' | LargeMode
 
 /** The plans that have polled a queue, and can take their table locks late. */
 const polls = new WeakSet<PreparedQuery['prepared']>()
@@ -194,7 +198,7 @@ function* runOnCopy(
   const write = must(query.prepared.plan.write, 'write')
   if (write.table.oid !== table.oid || copiesOf(workOf(call))?.cascadesOf(write) === null)
     throw new Restart('schema')
-  return yield* lockAndExecute(deps, call, query, hasLayers ? 'batches' : 'copy')
+  return yield* lockAndExecute(deps, call, query, hasLayers ? 'load' : 'copy')
 }
 
 /** P15: the snapshot must be taken after the table locks, so that it shows what their exclusive holder did. */
@@ -238,6 +242,8 @@ function* execute(
       store.beginLarge(mode === 'escalated' ? operationsOf(must(write, 'write')) : [])
     writer = new TriggerWriter(call, store, uses)
     writer.prefersCopy = () => prefersCopy(call, prepared)
+    if (mode === 'load' && !store.returnsRows && !writer.isRowByRow && mayAppend(must(write, 'write')))
+      writer.appended = new AppendedInsert(store, frame.context.nowMicros)
     if (mode === 'late locks')
       store.runs.tableLocks = new LateTableLocks(holderOf(deps.host, call.session), locked)
     return writer

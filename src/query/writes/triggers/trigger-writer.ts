@@ -32,6 +32,7 @@ import type { Tuple, Value } from '../../../sql/types/value.ts'
 import { rowLimitOf, tooManyRows } from '../../../sql/write-format/row-limit.ts'
 import type { TransactionCall } from '../../call.ts'
 import { writesPrivateTable } from '../../write-sets/private-tables.ts'
+import type { AppendedInsert } from '../appended-insert.ts'
 import { PartitionWriter } from '../partition-writer.ts'
 import { RowCompleter, rowTuple } from '../row-completer.ts'
 import type { TransactionWriter } from '../transaction-writer.ts'
@@ -60,6 +61,8 @@ export class TriggerWriter implements RowWriter {
   readonly #reserved = new Map<ByteString, QueuedEvent>()
   /** O17: whether the statement should start again on a copy, rather than become a large commit. */
   prefersCopy: (() => boolean) | null = null
+  /** P23: it takes the statement's rows, unless they need triggers or gateway expressions. */
+  appended: AppendedInsert | null = null
   /** The row whose BEFORE triggers are running, or else those that are being inserted. It locates an error. */
   current: readonly NewRowValues[] = []
 
@@ -81,7 +84,7 @@ export class TriggerWriter implements RowWriter {
   }
 
   get batchRows(): number {
-    return this.store.batchRows
+    return (this.appended ?? this.store).batchRows
   }
 
   admit(write: RowOperation, count: number, bytes: number): void {
@@ -131,6 +134,7 @@ export class TriggerWriter implements RowWriter {
     const { triggers = [] } = write.table
     const hasChecks = write.checks !== undefined && write.verb !== 'delete'
     if (triggers.length + gatewayExpressionsOf(write.table).length === 0 && !hasChecks) return false
+    this.appended = null
     // No trigger may fire before its table is locked. For a row trigger, reading or writing the row does that.
     if (triggers.some(({ level }) => level === 'statement')) yield* this.store.lockTable(write.table)
     this.#triggers ??= new TriggerRun(this.#call, waiter)
@@ -177,7 +181,7 @@ export class TriggerWriter implements RowWriter {
     if (write.table.partitioning) return this.#partitions.insert(write, rows, check)
     const [event, update] = this.#events.get(write) ?? []
     return event === undefined
-      ? this.store.insert(write, rows)
+      ? (this.appended ?? this.store).insert(write, rows)
       : this.#insert(write, rows, event, update, check)
   }
 
