@@ -201,6 +201,7 @@ export const pgCatalogRows: Readonly<
         relowner: shownOwner(member),
         relacl: kind === 'i' || kind === 'c' ? null : aclOfObject(objects, member),
         relam: hasRows ? ACCESS_METHODS.heap : index ? ACCESS_METHODS[declaredMethodOf(index)] : 0,
+        relfilenode: table?.kind === 'shared' ? table.id : 0,
         reloptions: index?.storageParameters ?? optionsOfView(relation),
         reltuples: -1,
         relhasindex: table !== null && indexesOf(table).length > 0,

@@ -27,6 +27,8 @@ const BATCH_NAMES = 1_000
 /** Less input than this waits for the rest of the client's messages that have arrived. */
 const DECODED_FROM = 32 * 1024
 
+export type CopySource = Pick<CopyChannel, 'receive' | 'resume'>
+
 export interface CopyTarget {
   readonly name: string
   readonly oid: number
@@ -55,7 +57,7 @@ export class CopyInput implements CopyReceiver, PausedQuery {
   /** Input arrives while triggers run, so it cannot count toward the memory that they release when they return. */
   readonly #memory: QueryMemory
   readonly #target: CopyTarget
-  readonly #channel: CopyChannel
+  readonly #channel: CopySource
   readonly #decoder: CopyDecoder
   readonly #batchRows: number
   readonly #idleTimer: LazyTimer
@@ -68,7 +70,7 @@ export class CopyInput implements CopyReceiver, PausedQuery {
   #failure: RoutineError | null = null
 
   /** Asks the client for its data. Throws SqlFailure. */
-  constructor(run: RoutineRun, channel: CopyChannel, format: CopyFormat, target: CopyTarget) {
+  constructor(run: RoutineRun, channel: CopySource, format: CopyFormat, target: CopyTarget) {
     const { columns, oid } = target
     this.#run = run
     this.#memory = run.reads.memory.open(run.session.principal)

@@ -11,17 +11,20 @@ import type { CopyAction } from '../../sql/parser/session-syntax.ts'
 import { liveColumns } from '../../sql/schema/definition.ts'
 import { isTemporaryObject } from '../../sql/schema/temporary.ts'
 import { authorizeNamedUse } from '../authorization.ts'
+import type { ExecutableStatement } from '../call.ts'
 import { writeOf } from '../effect.ts'
 import type { Routine, RoutineRun } from '../routines/routine-run.ts'
 import { routingStateOf } from '../routing/route.ts'
 import { type ActionCall, type ActionResult, asRoutine } from './action-call.ts'
 import { type ConnectionStatement, innerStatement } from './connection-state.ts'
-import { CopyInput } from './copy-input.ts'
+import { CopyInput, type CopySource } from './copy-input.ts'
 import { CopyLoad, copyRowLimit, type LoadedTable, refuseCopyUnderPolicies } from './copy-load.ts'
 
 export function* performCopy(action: CopyAction, call: ActionCall): Pauses<ActionResult> {
-  if (action.kind === 'copy from')
-    return `COPY ${yield* asRoutine(call, (run) => copyFrom(run, call, action))}`
+  if (action.kind === 'copy from') {
+    const channel = must(call.state.output?.copy, 'channel for COPY')
+    return `COPY ${yield* asRoutine(call, (run) => copyFrom(run, call.parsed, action, channel))}`
+  }
   const [query, oid] = yield* asRoutine(call, (run) => queryOf(run, call, action))
   if (call.control.failure !== null) throw call.control.failure
   call.state.output?.copy?.send(action.format, oid)
@@ -84,9 +87,30 @@ function targetOf(run: RoutineRun, action: CopyAction, statement: ConnectionStat
   })
 }
 
-function* copyFrom(run: RoutineRun, { state, parsed }: ActionCall, action: CopyAction): Routine<number> {
+/** COPY FROM in a request, whose only parameter is the input. Returns the number of stored rows. */
+export function copyFromParameter(
+  run: RoutineRun,
+  parsed: ExecutableStatement,
+  action: CopyAction,
+): Routine<number> {
+  const [input] = parsed.values
+  if (typeof input !== 'string' || parsed.values.length > 1)
+    throw new SqlFailure('COPY_FAILED', ['the request must have the input as its only parameter, a string'])
+  const receive: CopySource['receive'] = (_format, _oid, _width, receiver) =>
+    run.host.clock.defer(() => {
+      receiver.data(Buffer.from(input))
+      receiver.end(null)
+    })
+  return copyFrom(run, { ...parsed, values: [], source: '' }, action, { receive, resume: () => {} })
+}
+
+function* copyFrom(
+  run: RoutineRun,
+  parsed: ConnectionStatement,
+  action: CopyAction,
+  channel: CopySource,
+): Routine<number> {
   const target = yield* targetOf(run, action, parsed)
   if (run.session.isReadOnly && !target.isTemporary) throw new SqlFailure('READ_ONLY', ['COPY FROM'])
-  const input = new CopyInput(run, must(state.output?.copy, 'channel for COPY'), action.format, target)
-  return yield* new CopyLoad(run, parsed, target, input).load()
+  return yield* new CopyLoad(run, parsed, target, new CopyInput(run, channel, action.format, target)).load()
 }

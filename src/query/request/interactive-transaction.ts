@@ -21,10 +21,12 @@ import { DEFAULT_DATABASE } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { detachedText } from '../../sql/functions/characters.ts'
-import type { SettingChange } from '../../sql/parser/session-syntax.ts'
+import type { CopyAction, SettingChange } from '../../sql/parser/session-syntax.ts'
 import type { ExecutableStatement } from '../call.ts'
 import { type ConnectionDeps, ConnectionState } from '../connection/connection-state.ts'
+import { copyFromParameter } from '../connection/copy.ts'
 import { transactionMessages } from '../results/transaction-results.ts'
+import { runRoutine } from '../routines/routine-run.ts'
 import { drive, rethrow, wait } from '../runtime/driver.ts'
 import { message, outcomeOfThrown, resultsOf, settle } from '../runtime/outcome.ts'
 import { RunControl } from '../runtime/run-control.ts'
@@ -194,7 +196,7 @@ export class InteractiveTransaction {
           continue
         }
         const executor = new StatementExecutor(scope, control, request.rows)
-        const outcome = yield* settle(host, executor.execute([parsed]))
+        const outcome = yield* settle(host, this.#execute(executor, parsed))
         const isCommit = parsed.statement.kind === 'commit'
         workMs += executor.workMs
         if (isCommit) block.end(outcome.kind === 'results')
@@ -220,6 +222,24 @@ export class InteractiveTransaction {
       isReplay: false,
       workMs: workMs + control.waits.lockMs,
     }
+  }
+
+  #execute(executor: StatementExecutor, parsed: ExecutableStatement): Pauses<readonly StatementResult[]> {
+    const { statement } = parsed
+    return statement.kind === 'copy from'
+      ? this.#copy(executor, parsed, statement)
+      : executor.execute([parsed])
+  }
+
+  *#copy(
+    executor: StatementExecutor,
+    parsed: ExecutableStatement,
+    action: CopyAction,
+  ): Pauses<readonly StatementResult[]> {
+    const count = yield* runRoutine(this.#state.services, executor, (run) =>
+      copyFromParameter(run, parsed, action),
+    )
+    return [{ kind: 'changed', verb: 'insert', count, returned: null }]
   }
 
   /** Performs a statement about the block itself. Returns null for one that an executor must run. Throws SqlFailure. */

@@ -4,10 +4,12 @@ import { once } from 'node:events'
 import { after, before, test } from 'node:test'
 import { WebSocket } from 'ws'
 import type { SqlRunResult } from '../../../api/sql.ts'
+import { limits } from '../../../protocol/limits.ts'
 import { MULTIPLEX_PATH } from '../../../protocol/multiplex.ts'
 import { FakeExecutor } from '../../../testing/frontends/fake-executor.ts'
 import { type FrontendFixture, openFixture } from '../../../testing/frontends/frontend-fixture.ts'
 import { realClock } from '../../../testing/frontends/real-clock.ts'
+import { lowerLimits } from '../../../testing/node-sim/transactions/row-limit.ts'
 import type { EnvelopeError } from './envelope.ts'
 
 interface Answer extends Pick<SqlRunResult, 'transaction'> {
@@ -27,14 +29,14 @@ before(async () => {
 })
 after(() => fixture.close())
 
-async function post(sql: string, transaction?: string, user = ''): Promise<Answer> {
+async function post(sql: string, transaction?: string, user = '', params: unknown[] = []): Promise<Answer> {
   const response = await fetch(`http://127.0.0.1:${fixture.frontends.httpPort}/v1/api/sql`, {
     method: 'POST',
     headers: {
       'content-type': 'application/json',
       ...(user && { authorization: `Basic ${btoa(`${user}:${PASSWORD}`)}` }),
     },
-    body: JSON.stringify({ sql, transaction, dialect: 'postgres' }),
+    body: JSON.stringify({ sql, params, transaction, dialect: 'postgres' }),
   })
   return (await response.json()) as Answer
 }
@@ -96,4 +98,48 @@ test('F27: the settings of ALTER ROLE ALL apply neither to a request nor to a tr
     assert.deepEqual((await post('SHOW timezone', transaction)).results[0]?.rows, [['UTC']])
   await post('ROLLBACK', id)
   await post('ALTER ROLE ALL RESET ALL')
+})
+
+test('COPY takes its input from the parameter, with the privileges of an INSERT', async () => {
+  await fixture.sql(`CREATE TABLE copied (id INT PRIMARY KEY, note TEXT);
+    CREATE USER bob WITH PASSWORD '${PASSWORD}' ROLE user`)
+  const copy = 'COPY copied FROM STDIN (FORMAT csv)'
+  const id = await begin('BEGIN')
+  assert.equal((await post(copy, id, '', ['1,"a,b"\n2,\n'])).error, null)
+  await post('COMMIT', id)
+  const rows = (await post('SELECT * FROM copied ORDER BY id')).results[0]?.rows
+  assert.deepEqual(rows, [
+    [1, 'a,b'],
+    [2, null],
+  ])
+  const stateOf = async (params: unknown[], start = 'BEGIN', user = ''): Promise<string | undefined> => {
+    const other = await begin(start, user)
+    const { error, transaction } = await post(copy, other, user, params)
+    assert.equal(transaction?.status, 'failed')
+    await post('ROLLBACK', other, user)
+    return error?.sqlstate
+  }
+  assert.equal(await stateOf(['3,x\n1,y\n']), '23505')
+  assert.equal(await stateOf(['x,y\n']), '22P02')
+  assert.equal(await stateOf([]), '57014')
+  assert.equal(await stateOf(['3,x\n'], 'BEGIN READ ONLY'), '25006')
+  assert.equal(await stateOf(['3,x\n'], 'BEGIN', 'bob'), '42501')
+  assert.equal((await post(copy, undefined, '', ['3,x\n'])).error?.sqlstate, '0A000')
+})
+
+test('P23: a COPY finds the keys of an earlier one, and those that were written between the two', async (t) => {
+  t.after(lowerLimits({ sqlChangedRows: 50 }))
+  await fixture.sql('CREATE TABLE loaded (id INT PRIMARY KEY)')
+  const rows = limits.sqlChangedRows + 1
+  const copy = (id: string, first: number): Promise<Answer> =>
+    post('COPY loaded FROM STDIN', id, '', [Array.from({ length: rows }, (_, at) => first + at).join('\n')])
+  for (const [between, first] of [
+    ['SELECT', rows],
+    [`INSERT INTO loaded VALUES (${rows + 9})`, rows + 1],
+  ] as const) {
+    const id = await begin('BEGIN')
+    assert.deepEqual([(await copy(id, 1)).error, (await post(between, id)).error], [null, null])
+    assert.equal((await copy(id, first)).error?.sqlstate, '23505')
+    await post('ROLLBACK', id)
+  }
 })

@@ -163,7 +163,11 @@ export const SESSION_ROWS = {
     countsAsWrite: true,
   },
 
-  'copy from': { ...connectionAction('COPY'), transaction: 'required', countsAsWrite: true },
+  'copy from': {
+    ...connectionAction('COPY', "use an interactive transaction, or connect with PostgreSQL's protocol"),
+    transaction: 'required',
+    countsAsWrite: true,
+  },
   'copy to': { ...connectionAction('COPY'), transaction: 'optional', countsAsWrite: true },
   'temporary routine': {
     ...connectionAction('a temporary function'),
