@@ -76,6 +76,17 @@ test('rows without a key come once', async () => {
   assert.deepEqual(await bench.sql('SELECT COUNT(*), COUNT(DISTINCT n) FROM t.log'), [['3500', '3500']])
 })
 
+test('a bulk load whose node dies is repeated, and stores each row once', async () => {
+  await bench.sql('CREATE SCHEMA b; CREATE TABLE b.log (n INT, note TEXT)')
+  const lines = numbers(24_000).map((number) => `${number},${'x'.repeat(100)}\n`)
+  const path = bench.write('bulk.csv', `n,note\n${lines.join('')}`)
+  const summary = await withLostLeader(/COPY/, (target) =>
+    runImport(path, { table: 'b.log' }, target, testContext()),
+  )
+  assert.deepEqual([errorsOf(summary), summary.written], [[], 24_000])
+  assert.deepEqual(await bench.sql('SELECT COUNT(*), COUNT(DISTINCT n) FROM b.log'), [['24000', '24000']])
+})
+
 test('a statement of the schema whose answer is lost is run once', async () => {
   const path = bench.write(
     'schema.sql',

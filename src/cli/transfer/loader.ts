@@ -49,25 +49,16 @@ export class Loader {
     this.next = options.resumeAt
   }
 
-  /** Throws if it stops before the end of the input. */
+  /** Throws if it stops before the end of the input. `bypass` may store some records itself, and yields the others. */
   async load<T extends InputRecord>(
     records: RecordBatches<T>,
     sink: ImportSink<T>,
     stop: AbortSignal,
+    bypass = (all: RecordBatches<T>): RecordBatches<T> => all,
   ): Promise<void> {
-    const batches = records[Symbol.asyncIterator]()
-    const readAhead = (): ReturnType<typeof batches.next> => {
-      const pending = batches.next()
-      // A failure is handled later, when the batch is awaited.
-      pending.catch(() => {})
-      return pending
-    }
     try {
-      for (let pending = readAhead(); ; ) {
-        const { done, value } = await unlessStopped(pending, stop)
-        if (done === true) return
-        pending = readAhead()
-        await this.#batch(value, sink, stop)
+      for await (const batch of bypass(readingAhead(records, stop))) {
+        await this.#batch(batch, sink, stop)
         this.#options.onProgress()
       }
     } catch (error) {
@@ -142,5 +133,17 @@ export class Loader {
       )
     }
     this.next++
+  }
+}
+
+async function* readingAhead<T>(records: RecordBatches<T>, stop: AbortSignal): RecordBatches<T> {
+  const batches = records[Symbol.asyncIterator]()
+  for (let pending = batches.next(); ; ) {
+    const { done, value } = await unlessStopped(pending, stop)
+    if (done === true) return
+    pending = batches.next()
+    // A failure is handled later, when the batch is awaited.
+    pending.catch(() => {})
+    yield value
   }
 }

@@ -17,6 +17,18 @@ export interface CopyFormat {
   readonly forceNull: readonly string[]
 }
 
+export const TEXT_FORMAT: CopyFormat = {
+  kind: 'text',
+  delimiter: '\t',
+  nullText: '\\N',
+  header: false,
+  quote: '"',
+  escape: '"',
+  forceQuote: [],
+  forceNotNull: [],
+  forceNull: [],
+}
+
 export const BINARY_SIGNATURE = Buffer.from('PGCOPY\n\xff\r\n\0', 'latin1')
 export const END_MARKER = '\\.'
 

@@ -37,6 +37,8 @@ export interface DumpRow {
   readonly target: RowTarget
   /** Undefined stands for DEFAULT. */
   readonly values: readonly (SqlText | undefined)[]
+  /** The same values in the text format of COPY, if the dump has them in that form. */
+  readonly line?: string | undefined
 }
 
 /** One INSERT for rows of the same target. */

@@ -2,14 +2,18 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { parseTypeName } from '../../../sql/parser/name-text.ts'
+import { checkJsonb } from '../../../sql/types/jsonb.ts'
 import { asPostgresType, regVariant } from '../../../sql/types/postgres/builtin-types.ts'
 import { readPostgresText } from '../../../sql/types/postgres/text-form.ts'
 import { builtinNamed } from '../../../sql/types/postgres/type-names.ts'
 import type { SqlType } from '../../../sql/types/sql-type.ts'
 import { DUPLICATE_STATES } from '../../sql/error-cause.ts'
 import type { SqlApiColumn } from '../../sql/response.ts'
+import type { RecordBatches } from '../bad-input.ts'
 import { countValues, type TrialGuard, trialGuard } from '../dry-run/triable-rows.ts'
 import type { ImportSink, RecordRejection, SendResult } from '../loader.ts'
+import { type CopyableRecords, copyField } from '../tables/bulk-load.ts'
+import { plainFormOf } from '../tables/plain-forms.ts'
 import {
   rowCountIn,
   runSql,
@@ -42,6 +46,7 @@ const CLEAN = 'drop it first, or make the dump with pg_dump --clean'
 interface CheckedColumn {
   readonly name: string
   readonly type: SqlType
+  readonly plainForm: RegExp | null
 }
 
 export class DumpSink implements ImportSink<DumpRecord> {
@@ -94,6 +99,27 @@ export class DumpSink implements ImportSink<DumpRecord> {
     return this.#rehearsal === null ? this.#insert(rows) : this.#check(rows, columns)
   }
 
+  copyable(readAgain: () => RecordBatches<DumpRecord>): CopyableRecords<DumpRecord> {
+    const isPlain = ({ target, values }: DumpRow): boolean =>
+      !target.skipsConflicts && values.length > 0 && !values.includes(undefined)
+    return {
+      groupOf: (record) => ('target' in record && isPlain(record) ? record.target : null),
+      tableOf: (record) => {
+        const { table, columns, context } = (record as DumpRow).target
+        const isOmitted = this.#restorer.omittedAt(table, context) !== undefined
+        return isOmitted ? null : { table, columns, context: requestContext(context) }
+      },
+      lineOf: (record) => {
+        const { line, values } = record as DumpRow
+        return line ?? (values as readonly SqlText[]).map(copyField).join('\t')
+      },
+      readAgain,
+      onCommit: (rows) => {
+        this.#task.tally.dump.rows += rows
+      },
+    }
+  }
+
   async #run(statement: DumpStatement): Promise<SendResult> {
     const outcome = await this.#restorer.run(statement)
     if (outcome === 'done') this.#task.tally.written++
@@ -122,10 +148,10 @@ export class DumpSink implements ImportSink<DumpRecord> {
       runSql(this.#task.link, { sql, ...requestContext(context) }, 'read'))
     if (refusal !== null)
       return { message: `no rows of ${table} can be imported: ${refusal.message}`, remedy: refusal.hint }
-    const described = (results[0]?.schema ?? []).map((column) => ({
-      name: column.name,
-      type: checkedType(column),
-    }))
+    const described = (results[0]?.schema ?? []).map((column) => {
+      const type = checkedType(column)
+      return { name: column.name, type, plainForm: plainFormOf(type) }
+    })
     const rehearsal = this.#rehearsal
     if (this.#task.isDryRun && rehearsal !== null)
       this.#isTried = await trialGuard(this.#task.tally, table, (query) => rehearsal.query(query, context))
@@ -175,10 +201,13 @@ function checkedType(column: SqlApiColumn): SqlType {
 }
 
 function badValueIn({ values }: DumpRow, columns: readonly CheckedColumn[]): RecordRejection | null {
-  for (const [at, { name, type }] of columns.entries()) {
+  for (let at = 0; at < columns.length; at++) {
+    const { name, type, plainForm } = columns[at] as CheckedColumn
     const value = values[at]
+    if (typeof value !== 'string' || plainForm?.test(value) === true) continue
     try {
-      if (typeof value === 'string') readPostgresText(value, type, 'UTC')
+      if (type.kind === 'jsonb') checkJsonb(value)
+      else readPostgresText(value, type, 'UTC')
     } catch (error) {
       if (!(error instanceof SqlFailure)) throw error
       return { message: `column ${name}: ${error.message}`, remedy: error.hint }

@@ -11,6 +11,7 @@ import { linesOf, textOf } from '../files/text.ts'
 import { Loader } from '../loader.ts'
 import type { ImportOptions } from '../options.ts'
 import { amount } from '../summary.ts'
+import { withBulkLoads } from '../tables/bulk-load.ts'
 import { importStatements } from '../tables/import-statements.ts'
 import { TransferStats, type TransferTask, unlessStopped } from '../task.ts'
 import { DumpLexer, type DumpSystem } from './dump-lexer.ts'
@@ -58,7 +59,7 @@ export async function importSql(
       ? importStatements(task, loader, chunks, options)
       : restore(task, loader, input, system, chunks, { ...encodingIn(start), ...options })
   if (input.size > 0 || (system === null && !task.isDryRun)) {
-    // The first pass continues the stream that has been opened, because only one can read the input at a time.
+    // The first pass continues the stream that has been opened, because a pipe can be read only once.
     const opened = [prepend(head, stream)]
     return load(() => opened.pop() ?? input.chunks())
   }
@@ -169,7 +170,8 @@ async function restore(
     }
   }
   const sink = new DumpSink(task, null, leaveOut, await omittedBefore(task))
-  await loader.load(read(format.reader()), sink, stop)
+  const rows = sink.copyable(() => read(format.reader()))
+  await loader.load(read(format.reader()), sink, stop, (all) => withBulkLoads(task, loader, all, rows))
 }
 
 /** Finds what an earlier run has left out, by rehearsing its definitions. Those that it has made fail as duplicates. */

@@ -12,9 +12,11 @@ const CUT_LENGTH = 64 * 1024
 
 /** Whether a key of the row could exceed the limit. The margin is for what the encoding of a key adds. */
 export function isLong({ values }: DumpRow): boolean {
-  let bytes = 0
-  for (const value of values) bytes += Buffer.byteLength(value ?? '')
-  return bytes > limits.sqlKeyBytes / 2
+  const most = limits.sqlKeyBytes / 2
+  let length = 0
+  for (const value of values) length += value?.length ?? 0
+  // A code unit takes at most three bytes.
+  return 3 * length > most && values.reduce((sum, value) => sum + Buffer.byteLength(value ?? ''), 0) > most
 }
 
 export class LongRows {

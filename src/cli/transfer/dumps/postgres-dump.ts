@@ -1,5 +1,5 @@
 /** The reader of the plain-text output of pg_dump. It does what psql would: COPY blocks and backslash commands. */
-import { type CopyFormat, END_MARKER, fieldText } from '../../../sql/copy/copy-format.ts'
+import { type CopyFormat, END_MARKER, fieldText, TEXT_FORMAT } from '../../../sql/copy/copy-format.ts'
 import { DEFAULT_DATABASE } from '../../../sql/environment.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { unquote, unquoteName } from '../../../sql/parser/literals.ts'
@@ -236,11 +236,17 @@ function copiedRow(
         '',
         position,
       )
-    return {
-      position,
-      target,
-      values: fields.map((field) => (field === format.nullText ? null : fieldText(field, format))),
+    const hasEscapes = text.includes('\\')
+    const values: SqlText[] = fields
+    for (let at = 0; at < fields.length; at++) {
+      const field = fields[at] as string
+      if (field === format.nullText) values[at] = null
+      else if (hasEscapes) values[at] = fieldText(field, format)
     }
+    // COPY would take a carriage return, or a backslash at the end, for a part of the line's end.
+    const isStandard = format.delimiter === TEXT_FORMAT.delimiter && format.nullText === TEXT_FORMAT.nullText
+    const isVerbatim = isStandard && !text.includes('\r') && !text.endsWith('\\')
+    return { position, target, values, line: isVerbatim ? text : undefined }
   } catch (error) {
     return asBadInput(error, position)
   }

@@ -72,19 +72,22 @@ export class ImportInput {
   }
 
   async *#stored(): AsyncGenerator<Buffer> {
+    let position = 0
     this.position = 0
     this.#isRead = true
     for await (const chunk of this.file === null ? process.stdin : this.#pieces(this.file)) {
-      this.position += chunk.length
+      position += chunk.length
+      this.position = position
       yield chunk
     }
   }
 
   async *#pieces(file: FileHandle): AsyncGenerator<Buffer> {
-    for (;;) {
-      const at = this.size === 0 ? null : this.position
+    for (let position = 0; ; ) {
+      const at = this.size === 0 ? null : position
       const { buffer, bytesRead } = await file.read(Buffer.allocUnsafe(CHUNK_BYTES), 0, CHUNK_BYTES, at)
       if (bytesRead === 0) return
+      position += bytesRead
       yield buffer.subarray(0, bytesRead)
     }
   }

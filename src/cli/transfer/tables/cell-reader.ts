@@ -4,9 +4,10 @@ import { type Json, readJson, writeJson } from '../../../lib/exact-json.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { castValue } from '../../../sql/types/cast.ts'
 import { readDecimal } from '../../../sql/types/decimal.ts'
+import { checkJsonb } from '../../../sql/types/jsonb.ts'
 import { isPostgresOnly } from '../../../sql/types/postgres/cast-rules.ts'
-import { readPostgresText } from '../../../sql/types/postgres/text-form.ts'
-import { printValue, typeText } from '../../../sql/types/print.ts'
+import { postgresText, readPostgresText } from '../../../sql/types/postgres/text-form.ts'
+import { typeText } from '../../../sql/types/print.ts'
 import type { SqlType, TypeKind } from '../../../sql/types/sql-type.ts'
 import type { Decimal, Value } from '../../../sql/types/value.ts'
 import { listText } from '../../sql/cells.ts'
@@ -68,7 +69,8 @@ export function readCell(
     // A JSON number does not depend on the locale.
     const isLocalized = typeof cell === 'string' || (isJsonCell(cell) && cell.json.startsWith('"'))
     const text = normalizeLiteral(given, type, isLocalized ? locale : {})
-    valueOfText(text, type)
+    if (type.kind === 'jsonb') checkJsonb(text)
+    else valueOfText(text, type)
     return text
   } catch (error) {
     if (error instanceof BadInput) throw new BadInput(`column ${name}: ${error.message}`, error.remedy)
@@ -96,10 +98,15 @@ export function valueOfText(text: SqlText, type: SqlType): Value {
   return isPostgres ? readPostgresText(text, type, 'UTC') : castValue(text, TEXT_TYPE, type)
 }
 
-/** `classic` converts a TIMESTAMP with a time zone to UTC, but `postgres` would ignore the zone. */
-export function inUtc(text: SqlText, type: SqlType | undefined): SqlText {
-  const value = type?.kind === 'timestamp' ? valueOfText(text, type) : null
-  return value === null ? text : printValue(value, { kind: 'timestamp' })
+/** Whether both dialects read every valid text of the type in the same way. */
+function hasOneForm(type: SqlType): boolean {
+  return type.kind === 'text' || JSON_KINDS.has(type.kind) || isPostgresOnly(type)
+}
+
+/** The text of a valid cell for `postgres`, which would for example ignore the time zone of a TIMESTAMP. */
+export function inPostgresForm(text: SqlText, type: SqlType | undefined): SqlText {
+  if (text === null || type === undefined || hasOneForm(type)) return text
+  return postgresText(valueOfText(text, type), type, 'UTC')
 }
 
 function givenText(

@@ -7,7 +7,7 @@ import { printText } from '../../../sql/printer/expression.ts'
 import { dialectOf } from '../../../sql/printer/object-ddl.ts'
 import { usageError } from '../../exit.ts'
 import { type RowsTarget, targetFor, targetIn } from '../../sql/infinity.ts'
-import { BadInput, mapRecords, quoteValue, withInputPosition } from '../bad-input.ts'
+import { BadInput, mapRecords, quoteValue, type RecordBatches, withInputPosition } from '../bad-input.ts'
 import { onScratchCopy, type PlannedStatement } from '../dry-run/scratch-copy.ts'
 import {
   countValues,
@@ -23,9 +23,11 @@ import { type RowFile, spelledName } from '../files/rows.ts'
 import { textOf } from '../files/text.ts'
 import type { ImportSink, Loader, SendResult } from '../loader.ts'
 import type { ConflictRule, ImportOptions, TransferKind } from '../options.ts'
-import { type TransferTask, unlessStopped } from '../task.ts'
-import { inUtc } from './cell-reader.ts'
+import { TransferStats, type TransferTask, unlessStopped } from '../task.ts'
+import { withBulkLoads } from './bulk-load.ts'
+import { inPostgresForm } from './cell-reader.ts'
 import { indexOfName, isImported } from './column-names.ts'
+import { copyableRows } from './copied-rows.ts'
 import { createTable } from './create-table.ts'
 import { rejectRepeatedKeys } from './repeated-keys.ts'
 import { RowMapper, type TableRow } from './row-reader.ts'
@@ -114,7 +116,20 @@ async function loadRows(
     const mapped = mapRecords(rows, (row) => reader.read(row))
     // A trigger could give a row another key.
     const checksKeys = task.isDryRun && rule === 'error' && table.hasTriggers !== true
-    await loader.load(checksKeys ? rejectRepeatedKeys(mapped, table) : mapped, sink, stop)
+    const readAgain = async function* (): RecordBatches<TableRow> {
+      const silent = { ...task, tally: new TransferStats() }
+      const again = await openRows(silent, input, work, options, existing)
+      const mapper = new RowMapper(table, options.columns, locales, silent.tally)
+      try {
+        yield* mapRecords(again.rows, (row) => mapper.read(row))
+      } finally {
+        again.close?.()
+      }
+    }
+    const mayCopy = !task.isDryRun && rule === 'error' && input.size > 0
+    await loader.load(checksKeys ? rejectRepeatedKeys(mapped, table) : mapped, sink, stop, (all) =>
+      mayCopy ? withBulkLoads(task, loader, all, copyableRows(table, tally, readAgain)) : all,
+    )
   } finally {
     file.close?.()
   }
@@ -300,7 +315,9 @@ class InsertSink implements ImportSink<TableRow> {
       const texts = indexes.map((index) => {
         const value = values[index]
         if (value === undefined) return 'DEFAULT'
-        return textOf(target.dialect === 'postgres' ? inUtc(value, table.columns[index]?.type) : value)
+        return textOf(
+          target.dialect === 'postgres' ? inPostgresForm(value, table.columns[index]?.type) : value,
+        )
       })
       return `(${texts.join(',')})`
     })

@@ -12,9 +12,10 @@ import {
   UNNAMED_IGNORED,
 } from '../files/rows.ts'
 import type { TransferStats } from '../task.ts'
-import { HAS_NUL, hasNul, lostDetail } from './cell-reader.ts'
+import { HAS_NUL, hasNul, INTEGER_KINDS, lostDetail, NUMBER_KINDS } from './cell-reader.ts'
 import { DELETED, indexOfName, isImported, isSystemColumn, plainName } from './column-names.ts'
 import { CopyCellReader } from './copy-forms.ts'
+import { plainFormOf } from './plain-forms.ts'
 import type { SqlText } from './sql-requests.ts'
 import { isGenerated, type TransferColumn, type TransferTable } from './table.ts'
 
@@ -36,6 +37,8 @@ interface Layout {
   /** For each cell, the index of its column, or -1. */
   readonly columnIndexes: readonly number[]
   readonly locales: readonly CellLocale[]
+  /** For each cell, the form in which it needs neither a conversion nor further checks. */
+  readonly plainForms: readonly (RegExp | null)[]
   readonly given: readonly number[]
   readonly deletedAt: number
 }
@@ -46,6 +49,7 @@ export class RowMapper {
   readonly #localeOf: ColumnLocales
   readonly #tally: TransferStats
   readonly #cells: CopyCellReader
+  readonly #plainForms: readonly (RegExp | null)[]
   /** The objects of a JSON file may each have other names, so a name is matched only once. */
   readonly #indexes = new Map<string, number>()
   #layout: Layout | null = null
@@ -61,6 +65,7 @@ export class RowMapper {
     this.#localeOf = localeOf
     this.#tally = tally
     this.#cells = new CopyCellReader(tally)
+    this.#plainForms = table.columns.map(({ type }) => plainFormOf(type))
   }
 
   /** Throws BadInput if rows with these names do not fit the table. */
@@ -89,13 +94,21 @@ export class RowMapper {
     const isData = columns.some(({ name }) => name === DELETED) || this.#only?.includes(DELETED) === true
     const deletedAt = isData ? -1 : names.indexOf(DELETED)
     const locales = names.map((name, at) => this.#localeOf(spelledName(name, at)))
-    this.#layout = { names, columnIndexes, locales, given, deletedAt }
+    const plainForms = columnIndexes.map((index, at) => {
+      const { decimal, delimiter } = locales[at] ?? {}
+      const { kind = 'text' } = columns[index]?.type ?? {}
+      const mayGroupByPoint = decimal === 'comma' || (decimal === undefined && delimiter === ';')
+      return mayGroupByPoint && NUMBER_KINDS.has(kind) && !INTEGER_KINDS.has(kind)
+        ? null
+        : (this.#plainForms[index] ?? null)
+    })
+    this.#layout = { names, columnIndexes, locales, plainForms, given, deletedAt }
     return this.#layout
   }
 
   /** Returns null for the tombstone of a deleted row. Throws BadInput. */
   read({ position, names, cells }: FileRow): TableRow | null {
-    const { columnIndexes, locales, given, deletedAt } = this.layoutOf(names)
+    const { columnIndexes, locales, plainForms, given, deletedAt } = this.layoutOf(names)
     const { columns } = this.#table
     const deleted = cells[deletedAt] ?? null
     if ((isJsonCell(deleted) ? deleted.json : deleted) === 'true') {
@@ -103,11 +116,16 @@ export class RowMapper {
       return null
     }
     const values = new Array<SqlText | undefined>(columns.length)
-    for (const [at, index] of columnIndexes.entries()) {
+    for (let at = 0; at < columnIndexes.length; at++) {
+      const index = columnIndexes[at] as number
       const column = columns[index]
       const cell = cells[at] ?? null
       if (column === undefined) {
         if (names[at] === '' && cell && this.#only === undefined) this.#tally.warn(UNNAMED_IGNORED)
+        continue
+      }
+      if (typeof cell === 'string' && plainForms[at]?.test(cell) === true && cell !== locales[at]?.null) {
+        values[index] = cell
         continue
       }
       const isText = isJsonCell(cell) && names[at]?.endsWith(AS_TEXT) === true

@@ -29,6 +29,8 @@ export interface TransferSqlResult {
   readonly bytes: number
   /** The id of the interactive transaction, while it is open. */
   readonly transaction?: string | undefined
+  /** An earlier attempt of the request may have run too. */
+  readonly isRepeated?: boolean
 }
 
 export interface TransferSqlRequest extends DialectChoice {
@@ -50,9 +52,9 @@ export async function runSql(
   request: TransferSqlRequest,
   retryMode: RetryMode,
 ): Promise<TransferSqlResult> {
-  const { text, isLost } = await link.post('/v1/api/sql', request, retryMode)
+  const { text, isLost, isRepeated } = await link.post('/v1/api/sql', request, retryMode)
   const { results = [], error, transaction } = readJson(text) as unknown as SqlApiResponse
-  const result = { results, bytes: text.length, transaction: transaction?.id }
+  const result = { results, bytes: text.length, transaction: transaction?.id, isRepeated }
   if (error == null || isLost) return { ...result, refusal: null }
   const { hint = '', line = 0, column = 0, sqlstate = '' } = error
   const message = error.message.replace(/^Statement \d+ failed: /, '').replace(/ \(row 1\)$/, '')
