@@ -18,7 +18,7 @@ import { poll, type WaitingCaller } from '../waits.ts'
 import { stillValidating } from './change-schema.ts'
 import { failureOfJob } from './job-failure.ts'
 
-/** For the statement that has started the job. A timeout leaves the job running. */
+/** For the statement that has started the job. A timeout or the end of the connection leaves the job running. */
 export function* awaitOwnJob(call: StatementCall, id: string): Pauses {
   const { host, control, session, options } = call
   const { group } = host
@@ -33,7 +33,7 @@ export function* awaitOwnJob(call: StatementCall, id: string): Pauses {
   try {
     yield* poll(host.clock, call, hasEnded)
     const { failure } = control
-    if (failure?.code === 'CANCELED' && !hasEnded()) {
+    if (failure?.code === 'CANCELED' && !control.isStoppedByDrop && !hasEnded()) {
       const message = `Canceled by ${call.actor.user}`
       const step = encodeStep({ kind: 'end', job: jobNumber(id), file: -1, state: 'cancelled', message })
       const command = { code: internalCommands.stepJob.code, args: [step] }
