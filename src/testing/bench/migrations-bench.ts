@@ -97,6 +97,13 @@ function casesOf(rows: number, customers: number): readonly Migration[] {
       answer: `${Math.floor((rows - 7) / COUPONS) + 1}`,
     },
     foreignKey,
+    {
+      ...foreignKey,
+      id: 'fk-indexed',
+      name: 'ADD FOREIGN KEY on an indexed column',
+      before: ['CREATE INDEX existing ON orders (customer_id)'],
+      after: ['ALTER TABLE orders DROP CONSTRAINT added', 'DROP INDEX existing'],
+    },
     constraint('check', 'ADD CHECK', 'CHECK (total >= 0)'),
     {
       id: 'not-null',

@@ -52,8 +52,9 @@
  * --ddl takes --rounds N, --turns OTHER and --queries WORD,WORD…, which selects cases by name.
  * --large and --migrations take --rounds N or --once (one run without a warm-up), --rows N, --nodes 1|3, --memory SIZE
  * and --queries ID,ID…. The cases of --large are update,insert,delete,all,3000,5000,15000,wide. Those of --migrations
- * are load,json,fk,check,not-null,index,text,unique,concurrently,index-block,fk-block,gin. Its servers have default
- * settings, unless --cached gives both a cache that holds the table and turns off PostgreSQL's parallel workers.
+ * are load,json,fk,fk-indexed,check,not-null,index,text,unique,concurrently,index-block,fk-block,gin. Its servers have
+ * default settings, unless --cached gives both a cache that holds the table and turns off PostgreSQL's parallel
+ * workers.
  * --redis-cluster, --scale-out, --changes and --grants take --rounds N.
  */
 
