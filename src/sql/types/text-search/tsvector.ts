@@ -210,6 +210,17 @@ function u32At(bytes: Buffer, at: number): number {
   )
 }
 
+/** Like writeUInt16BE(), without its argument checks. Returns the offset after the number. */
+function putU16(bytes: Buffer, at: number, value: number): number {
+  bytes[at] = value >>> 8
+  bytes[at + 1] = value
+  return at + 2
+}
+
+function putU32(bytes: Buffer, at: number, value: number): number {
+  return putU16(bytes, putU16(bytes, at, value >>> 16), value)
+}
+
 /** Builds a vector from entries in any order. It merges equal lexemes, and sorts their positions. */
 export function tsVectorOf(entries: Iterable<TsEntry>): TsVector {
   const merged = new Map<string, number[]>()
@@ -227,8 +238,10 @@ export function tsVectorOf(entries: Iterable<TsEntry>): TsVector {
 
 /** The positions of each lexeme must be distinct and in ascending order. */
 export function tsVectorOfLexemes(positions: ReadonlyMap<string, readonly number[]>): TsVector {
-  const lexemes = [...positions.keys()].sort(compareTexts)
-  const joined = lexemes.join('')
+  const lexemes = [...positions.keys()].sort()
+  let joined = lexemes.join('')
+  // The default order is that of UTF-8 unless there are surrogates, and is faster.
+  if (/[\ud800-\udfff]/.test(joined)) joined = lexemes.sort(compareTexts).join('')
   const bytes = Buffer.from(joined)
   let end = 0
   return tsVectorOfSorted(
@@ -265,12 +278,12 @@ export function tsVectorOfSorted(entries: readonly RawEntry[]): TsVector {
   }
   checkContentLength('tsvector', content)
   const bytes = Buffer.allocUnsafe(size)
-  let slot = bytes.writeUInt32BE(entries.length)
+  let slot = putU32(bytes, 0, entries.length)
   let to = base
   for (const { bytes: source, start, end, positions } of entries) {
-    slot = bytes.writeUInt32BE(((to - base) << LENGTH_BITS) | (end - start), slot)
+    slot = putU32(bytes, slot, ((to - base) << LENGTH_BITS) | (end - start))
     for (let from = start; from < end; from++) bytes[to++] = source[from] as number
-    for (const position of positions) to = bytes.writeUInt16BE(position, to)
+    for (const position of positions) to = putU16(bytes, to, position)
   }
   return new TsVector(bytes)
 }

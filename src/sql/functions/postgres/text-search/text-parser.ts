@@ -139,10 +139,10 @@ export class TextParser {
   #word(): boolean {
     const text = this.#text
     const letters = this.#skip(this.start, ASCII_LETTER)
-    if (text[letters] === ' ') return this.#accept('asciiword', letters)
-    if (this.#address()) return true
     const end = this.#skip(letters, IN_WORD)
-    const type = this.#wordType(WORDS, end)
+    const type = end === letters ? 'asciiword' : this.#wordType(WORDS, end)
+    if (end === text.length || text[end] === ' ') return this.#accept(type, end)
+    if (this.#address()) return true
     if (type === 'asciiword' && text.startsWith('://', end)) return this.#accept('protocol', end + 3)
     if (type !== 'word' && (this.#email(end) || this.#fileName(end))) return true
     return this.#compound(end) || this.#accept(type, end)
