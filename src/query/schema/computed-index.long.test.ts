@@ -169,6 +169,16 @@ describe('F16: outside a transaction', { timeout: 60_000 }, () => {
     }
   })
 
+  test('a row that changes between its scan and its batch is left as it is', async () => {
+    const { node, client } = await setUp()
+    await client.run("UPDATE t SET body = repeat('x', 99) WHERE id = 1")
+    const finish = await node.begin('CREATE INDEX CONCURRENTLY i ON t (f(n))')
+    await client.run("UPDATE t SET body = '' WHERE id = 1")
+    const size = node.firstRowSize
+    assert.deepEqual([await finish(), node.firstRowSize], ['', size])
+    await client.verify()
+  })
+
   test('the fill begins after the transactions that have written without the values', async () => {
     const { node, client } = await setUp()
     await client.run('BEGIN', 'INSERT INTO t VALUES (0, 77)', 'UPDATE t SET n = 78 WHERE id = 1')
@@ -276,7 +286,15 @@ describe('F16: in a transaction', { timeout: 60_000 }, () => {
 
   test('the values of a rolled back index are never read, and those before a savepoint stay', async () => {
     const { node, client } = await setUp()
-    assert.equal(await client.run('BEGIN', 'CREATE INDEX j ON t (g(n))', 'ROLLBACK'), '')
+    assert.equal(
+      await client.run(
+        'UPDATE t SET n = NULL WHERE id = 2',
+        'BEGIN',
+        'CREATE INDEX j ON t (f(id))',
+        'ROLLBACK',
+      ),
+      '',
+    )
     assert.equal(node.hiddenColumns, 0)
     await client.run('BEGIN', 'UPDATE t SET n = NULL WHERE id = 1', 'CREATE UNIQUE INDEX i ON t (f(n))')
     assert.equal(await client.run('SAVEPOINT s', 'DROP INDEX i', 'CREATE INDEX j ON t (g(n))'), '')
