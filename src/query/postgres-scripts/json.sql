@@ -227,6 +227,14 @@ SELECT id, doc, raw FROM docs WHERE doc = '{"n":1}' OR doc ? 'm';
 --> 1 | {"n": 1.0} | {"n":  1}
 --> 2 | {"m": [], "n": 3} | NULL
 
+-- The keys of a call may change from row to row.
+SELECT jsonb_build_object('bb', n, k, 'x', 'a"', NULL) FROM (VALUES (1, 'bb'), (2, 'bb'), (3, 'c'), (4, 'bb')) v (n, k) ORDER BY n;
+--> jsonb_build_object jsonb
+--> {"a\"": null, "bb": "x"}
+--> {"a\"": null, "bb": "x"}
+--> {"c": "x", "a\"": null, "bb": 3}
+--> {"a\"": null, "bb": "x"}
+
 -- Timestamps follow the session's time zone.
 SET TIME ZONE 'Europe/Berlin';
 SELECT to_json(t), to_jsonb(ARRAY[t]), row_to_json(ROW(t, 1)), json_build_object(t, t), array_to_string(ARRAY[t], ','), ROW(t) FROM (SELECT '2020-06-01 12:00+00'::timestamptz t) u;

@@ -64,6 +64,8 @@ describe('Q4: integers', () => {
       const value = randomValue(random, { kind: i % 2 === 0 ? 'bigint' : 'timestamp' }) as Integer
       assert.equal(integerText(value), String(value))
     }
+    for (const value of [999, 1_000, 1_007, 999_999, 1_000_000, 20_003_040, 999_999_999, 1_000_000_000])
+      assert.equal(integerText(value), String(value))
     assert.equal(integerText(-4_000_000_007), '-4000000007')
   })
 

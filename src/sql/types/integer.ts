@@ -74,8 +74,16 @@ export function remainderOfIntegers(a: Integer, b: Integer): Integer {
 
 const HALF = 1e8
 
+const GROUP = 1_000
+/** String() is slow for a number that is not in V8's cache, which a long series of them also fills with garbage. */
+const GROUPS = Array.from({ length: GROUP }, (_, group) => String(group).padStart(3, '0'))
+
 /** JavaScript prints large integers as floating-point numbers. Printing two halves takes a third of the time. */
 export function integerText(value: Integer): string {
+  if (typeof value === 'number' && value >= GROUP && value < GROUP ** 3 && value === (value | 0)) {
+    const high = (value / GROUP) | 0
+    return integerText(high) + GROUPS[value - high * GROUP]
+  }
   if (typeof value === 'bigint' || value === (value | 0)) return String(value)
   const size = Math.abs(value)
   const high = Math.floor(size / HALF)

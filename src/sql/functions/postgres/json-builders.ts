@@ -2,12 +2,13 @@
 
 import { SqlFailure } from '../../errors/failure.ts'
 import { endOfString } from '../../types/json.ts'
+import { jsonString, sortedMembers } from '../../types/json-tree.ts'
 import { Jsonb } from '../../types/jsonb.ts'
 import { arrayText } from '../../types/postgres/array-text.ts'
 import { type ArrayType, RECORD_JSON } from '../../types/sql-type.ts'
 import { isList, type Value } from '../../types/value.ts'
 import type { AggregateFunction, Collector } from '../aggregate.ts'
-import { checkLength } from '../characters.ts'
+import { checkLength, detachedText } from '../characters.ts'
 import { JoinedText } from '../collectors.ts'
 import {
   type CompileCall,
@@ -71,16 +72,52 @@ function buildArray(kind: JsonKind): CompileCall {
 }
 
 function buildObject(kind: JsonKind): CompileCall {
-  return nonStrict((values, call) => {
-    if (values.length % 2 !== 0) throw invalidArgument('argument list must have even number of elements')
-    const writer = new JsonWriter(kind)
-    const members: Member[] = []
-    for (let at = 0; at < values.length; at += 2) {
-      const key = writer.key(values[at] ?? null, typeAt(call, at))
-      members.push([key, writer.write(values[at + 1] ?? null, typeAt(call, at + 1))])
+  return (call, args, compile) => {
+    const objects = new JsonbObjects()
+    return nonStrict((values) => {
+      if (values.length % 2 !== 0) throw invalidArgument('argument list must have even number of elements')
+      const writer = new JsonWriter(kind)
+      const members = new Array<Member>(values.length / 2)
+      for (let at = 0; at < values.length; at += 2) {
+        const key = writer.key(values[at] ?? null, typeAt(call, at))
+        members[at / 2] = [key, writer.write(values[at + 1] ?? null, typeAt(call, at + 1))]
+      }
+      return (kind === 'jsonb' ? objects.of(members) : null) ?? objectOf(kind, members)
+    })(call, args, compile)
+  }
+}
+
+/** The keys of a call that has longer ones are not kept. */
+const KEPT_KEY_LENGTH = 64
+
+/** The objects of one call. Their keys are usually constants, so those of the first are sorted and quoted only once. */
+class JsonbObjects {
+  #keys: readonly string[] | null = null
+  /** In canonical order: the index of a member, and the text before its value. */
+  #slots: readonly { readonly at: number; readonly before: string }[] = []
+
+  /** Returns null for other keys. Their number is the same in each evaluation. */
+  of(members: readonly Member[]): Jsonb | null {
+    if (this.#keys === null) {
+      if (members.length === 0 || members.some(([key]) => key.length > KEPT_KEY_LENGTH)) return null
+      this.#keys = members.map(([key]) => detachedText(key))
+      this.#slots = sortedMembers(new Map(this.#keys.map((key, at) => [key, `${at}`]))).map(
+        ({ key, value }, rank) => ({
+          at: Number(value),
+          before: detachedText(`${rank === 0 ? '{' : ', '}${jsonString(key)}: `),
+        }),
+      )
     }
-    return objectOf(kind, members)
-  })
+    for (let at = 0; at < this.#keys.length; at++) if (members[at]?.[0] !== this.#keys[at]) return null
+    const parts = new Array<string>(2 * this.#slots.length + 1)
+    let count = 0
+    for (const { at, before } of this.#slots) {
+      parts[count++] = before
+      parts[count++] = (members[at] as Member)[1]
+    }
+    parts[count] = '}'
+    return new Jsonb(parts.join(''))
+  }
 }
 
 /** Takes one array of keys and values in turn, or an array of each. */
