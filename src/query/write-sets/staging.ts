@@ -7,6 +7,7 @@ import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { Transaction } from '../transactions/transaction.ts'
+import { highestKeysIn, noteHighestKeys } from './highest-keys.ts'
 import { spillIfDue } from './spill.ts'
 import { checkCanceled, type TransactionWork, withoutEffect, writeUncommitted } from './work.ts'
 
@@ -20,6 +21,9 @@ export function* stageAll(run: TransactionWork): Pauses {
     yield* sendStages(run, encodeStages(table, writes.records.range('', null)))
     finish()
     transaction.forgetStaged()
+    const definition = writes.stagings === 0 ? transaction.schema.newest.tableById(table) : null
+    if (definition !== null)
+      noteHighestKeys(transaction, definition, highestKeysIn(definition, writes.records))
   }
 }
 

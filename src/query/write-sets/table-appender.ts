@@ -4,9 +4,8 @@
  */
 
 import { StatementFailure } from '../../api/command-error.ts'
-import { type AppendedRows, encodeAppended, type HighestKeys } from '../../engine/write-plans/append.ts'
+import { type AppendedRows, encodeAppended } from '../../engine/write-plans/append.ts'
 import { shapeForOldRows, shapeOf, type TableShape } from '../../engine/write-plans/table-shape.ts'
-import type { TableWrites } from '../../engine/write-plans/write-set.ts'
 import type { CostMeter } from '../../protocol/cost-meter.ts'
 import { mapRows } from '../../sql/errors/rows.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
@@ -15,6 +14,7 @@ import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { Tuple } from '../../sql/types/value.ts'
 import { thrownFailure } from '../runtime/outcome.ts'
 import { inHalves } from './halves.ts'
+import { highestKeysOf, noteHighestKeys } from './highest-keys.ts'
 import { type LocalWork, runLocally } from './local-run.ts'
 import { isSizeError } from './size-errors.ts'
 import { stageAll, stageNewRows } from './staging.ts'
@@ -24,9 +24,6 @@ export type MakeRow<Item> = (shape: TableShape, item: Item, context: StatementCo
 
 /** Runs `work` on so many rows. It may end it with a size error. */
 type MeasureRun = (meter: CostMeter, rows: number, work: () => AppendedRows) => AppendedRows
-
-/** Known only while all rows of a table have been appended. Any other write replaces its TableWrites. */
-const highestKeys = new WeakMap<TableWrites, HighestKeys>()
 
 export class TableAppender {
   readonly #areRowsNew: boolean
@@ -46,11 +43,8 @@ export class TableAppender {
   ): Pauses {
     const shape = this.#areRowsNew ? shapeOf(table) : shapeForOldRows(shapeOf(table))
     const { call } = run
-    const writes = (): TableWrites => call.transaction.state.writeSet.writesOf(table.id)
     const encode = (part: readonly Item[], from: number): Pauses<AppendedRows> => {
-      const isEmpty = call.transaction.newestTables.rowsOf(table.id) === 0
-      const highest = isEmpty ? new Map() : (highestKeys.get(writes()) ?? null)
-      const options = { highest, checksReferences: this.#areRowsNew }
+      const options = { highest: highestKeysOf(call.transaction, table), checksReferences: this.#areRowsNew }
       const work: LocalWork<AppendedRows> = (context, statement) =>
         measure(context.meter, part.length, () => {
           const rows = mapRows(part, (item) => make(shape, item, statement))
@@ -60,7 +54,7 @@ export class TableAppender {
     }
     function* stage({ highest, commands }: AppendedRows, part: readonly Item[]): Pauses {
       yield* stageNewRows(run, table.id, part.length, commands)
-      if (highest !== null) highestKeys.set(writes(), highest)
+      if (highest !== null) noteHighestKeys(call.transaction, table, highest)
     }
     yield* stageAll(run)
     yield* withoutRestart(inHalves(items, isSizeError, encode, stage))

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
+import { Rows } from '../../engine/state/rows.ts'
 import { KeyLookups } from '../../engine/write-plans/key-lookups.ts'
 import { TableRows } from '../../engine/write-plans/table-rows.ts'
 import { LAYERS_LEVEL } from '../../protocol/cluster-versions.ts'
@@ -352,5 +353,24 @@ test('P23: an INSERT into a nearly empty table appends its rows, and checks them
     '300,90300,300,t,250',
   )
   assert.equal(await load('least(n, 260), -n, n', columns, 'ON CONFLICT DO NOTHING'), '260,67860,260,t,250')
+  await run(a, 'ROLLBACK')
+})
+
+test('P23: an append looks up only the keys that are not above those which the table had', async (t) => {
+  const [a] = await open(
+    'CREATE TABLE e (id int PRIMARY KEY, u int UNIQUE)',
+    'INSERT INTO e VALUES (1, 400), (400, 1)',
+  )
+  const lookups = t.mock.method(Rows.prototype, 'needEach')
+  const load = (values: string): Promise<string> => {
+    lookups.mock.resetCalls()
+    return run(a, 'ROLLBACK', 'BEGIN', `INSERT INTO e SELECT ${values} FROM generate_series(1, 300) n`)
+  }
+  assert.equal(await load('n + 200, n + 400'), '23505')
+  assert.equal(await load('n + 400, n + 200'), '23505')
+  assert.equal(await load('n + 1, n + 1'), '')
+  const unordered = lookups.mock.callCount()
+  assert.equal(await load('n + 400, n + 400'), '')
+  assert.ok(2 * lookups.mock.callCount() < unordered, `${lookups.mock.callCount()} of ${unordered}`)
   await run(a, 'ROLLBACK')
 })

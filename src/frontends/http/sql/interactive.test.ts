@@ -143,3 +143,17 @@ test('P23: a COPY finds the keys of an earlier one, and those that were written 
     await post('ROLLBACK', id)
   }
 })
+
+test('P23: a COPY finds duplicates in a unique index that was created after an earlier one', async (t) => {
+  t.after(lowerLimits({ sqlChangedRows: 50 }))
+  await fixture.sql('CREATE TABLE indexed (id INT PRIMARY KEY, u INT)')
+  const id = await begin('BEGIN')
+  const copy = (first: number): Promise<Answer> =>
+    post('COPY indexed FROM STDIN', id, '', [
+      Array.from({ length: 60 }, (_, at) => `${first + at}\t${at}\n`).join(''),
+    ])
+  assert.equal((await copy(0)).error, null)
+  assert.equal((await post('CREATE UNIQUE INDEX ON indexed (u)', id)).error, null)
+  assert.equal((await copy(60)).error?.sqlstate, '23505')
+  await post('ROLLBACK', id)
+})
