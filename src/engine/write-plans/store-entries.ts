@@ -36,8 +36,10 @@ export const UNCHANGED_STORED = integerReply(1)
 export const NONE_STORED = integerReply(2)
 
 const HEADER_BYTES = 5
-/** The most changes, and the most entries of other rows, that a batch reads. */
-const MAX_FOUND = 10_000
+/** The most changes that a batch reads. */
+const MAX_CHANGES = 10_000
+/** Stored entries may be long, so a batch reads them in pages, up to about this many bytes besides its own entries. */
+const [PAGE_ENTRIES, MAX_FOUND_BYTES] = [1_000, 1024 * 1024]
 
 export class EntryBatch {
   count = 0
@@ -125,8 +127,8 @@ export function storeEntries(context: CommandContext, args: readonly Buffer[]): 
   const keyspace = TableKeyspace.of(table, '')
   const prefix = keyspace.index(index)
   const { from, to } = keyspace.changes(seq)
-  const changes = rows.range(from, to, MAX_FOUND, 1 + limits.sqlKeyBytes)
-  if (changes.length === MAX_FOUND) return NONE_STORED
+  const changes = rows.range(from, to, MAX_CHANGES, 1 + limits.sqlKeyBytes)
+  if (changes.length === MAX_CHANGES) return NONE_STORED
   const changed = new Set(changes.map(({ value }) => readChange(value).key))
   if (mayCollide(rows, prefix, entries, changed)) return NONE_STORED
   rows.putAtCommit(storing(prefix, entries, storesKeys, changed))
@@ -150,11 +152,20 @@ function mayCollide(
   }
   if (first === null) return false
   const to = `${prefix}${byteStringAt(entries, last, lastEnd)}\0`
+  const holders = new Map<ByteString, Buffer>()
   // A build that another leader has begun finds the entries of the batch itself.
-  const limit = MAX_FOUND + Math.ceil(entries.length / (2 * HEADER_BYTES))
-  const found = rows.range(prefix + first, to, limit, limits.sqlKeyBytes)
-  if (found.length === 0 || found.length === limit) return found.length > 0
-  const holders = new Map(found.map(({ key, value }) => [key.slice(prefix.length), value]))
+  let room = MAX_FOUND_BYTES + 2 * entries.length
+  for (let from = prefix + first; ; ) {
+    const page = rows.range(from, to, PAGE_ENTRIES, limits.sqlKeyBytes)
+    for (const { key, value } of page) {
+      holders.set(key.slice(prefix.length), value)
+      room -= key.length + value.length
+      from = `${key}\0`
+    }
+    if (page.length < PAGE_ENTRIES) break
+    if (room < 0) return true
+  }
+  if (holders.size === 0) return false
   for (const entry = new EntryCursor(entries); entry.next(); ) {
     const holder = entry.hasHolder ? holders.get(entry.columns) : undefined
     if (holder !== undefined && toByteString(holder) !== entry.key && !changed.has(entry.key)) return true

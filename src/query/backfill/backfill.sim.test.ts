@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { internalCommands } from '../../engine/commands/command-table.ts'
+import { Rows } from '../../engine/state/rows.ts'
 import { SeededRandom } from '../../lib/random.ts'
 import { BULK_BUILD_LEVEL } from '../../protocol/cluster-versions.ts'
 import { RaftGroup } from '../../replica/raft-group.ts'
@@ -205,6 +206,28 @@ test('Q22: a unique build sees a value that a writer has taken, and not one that
   )
   assert.equal(finish(), 'CREATE INDEX')
   assert.equal(other.run('CHECK DATABASE'), CLEAN)
+})
+
+test('Q22: a batch reads a bounded part of the long entries that writers have stored in its range', (t) => {
+  const { other, begin, finish } = setUp(t)
+  t.after(lowerLimits({ sqlEntryBatchBytes: 10_000 }))
+  begin('CREATE UNIQUE INDEX ON t (name, id)')
+  const insert = `INSERT INTO t (id, name) SELECT n, rpad('é5', 1500) FROM generate_series(101, 2100) n`
+  assert.equal(other.run(insert), 'INSERT 0 2000')
+  const { mock } = t.mock.method(Rows.prototype, 'range')
+  assert.equal(finish(), 'CREATE INDEX')
+  const longEntries = mock.calls.flatMap(({ result = [] }) => result).filter(({ key }) => key.length > 1500)
+  assert.equal(new Set(longEntries.map(({ key }) => key)).size, 1_000)
+  assert.equal(other.run('CHECK DATABASE'), CLEAN)
+})
+
+test('Q22: a unique build finds a taken value after many others in its range', (t) => {
+  const { other, begin, finish } = setUp(t)
+  t.after(lowerLimits({ sqlEntryBatchBytes: 10_000 }))
+  other.run('UPDATE t SET u = u * 10000')
+  begin('CREATE UNIQUE INDEX ON t (u)')
+  other.run('INSERT INTO t (id, u) SELECT n, n FROM generate_series(9000, 10000) n')
+  assert.equal(finish(), 'ERROR 23505')
 })
 
 test('Q22: an orphan that is deleted after the scan neither fails the key nor hides another one', (t) => {
