@@ -38,8 +38,11 @@ export const NONE_STORED = integerReply(2)
 const HEADER_BYTES = 5
 /** The most changes that a batch reads. */
 const MAX_CHANGES = 10_000
-/** Stored entries may be long, so a batch reads them in pages, up to about this many bytes besides its own entries. */
-const [PAGE_ENTRIES, MAX_FOUND_BYTES] = [1_000, 1024 * 1024]
+/**
+ * Stored entries may be long, so a batch reads them in pages, up to about this many bytes besides its own entries. Each
+ * page that is not in memory restarts the command (R2), so there must be few.
+ */
+const [PAGE_ENTRIES, MAX_FOUND_BYTES] = [4_000, 1024 * 1024]
 
 export class EntryBatch {
   count = 0

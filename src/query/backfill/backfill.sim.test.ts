@@ -212,12 +212,12 @@ test('Q22: a batch reads a bounded part of the long entries that writers have st
   const { other, begin, finish } = setUp(t)
   t.after(lowerLimits({ sqlEntryBatchBytes: 10_000 }))
   begin('CREATE UNIQUE INDEX ON t (name, id)')
-  const insert = `INSERT INTO t (id, name) SELECT n, rpad('é5', 1500) FROM generate_series(101, 2100) n`
-  assert.equal(other.run(insert), 'INSERT 0 2000')
+  const insert = `INSERT INTO t (id, name) SELECT n, rpad('é5', 300) FROM generate_series(101, 4200) n`
+  assert.equal(other.run(insert), 'INSERT 0 4100')
   const { mock } = t.mock.method(Rows.prototype, 'range')
   assert.equal(finish(), 'CREATE INDEX')
-  const longEntries = mock.calls.flatMap(({ result = [] }) => result).filter(({ key }) => key.length > 1500)
-  assert.equal(new Set(longEntries.map(({ key }) => key)).size, 1_000)
+  const longEntries = mock.calls.flatMap(({ result = [] }) => result).filter(({ key }) => key.length > 300)
+  assert.equal(new Set(longEntries.map(({ key }) => key)).size, 4_000)
   assert.equal(other.run('CHECK DATABASE'), CLEAN)
 })
 
@@ -226,7 +226,7 @@ test('Q22: a unique build finds a taken value after many others in its range', (
   t.after(lowerLimits({ sqlEntryBatchBytes: 10_000 }))
   other.run('UPDATE t SET u = u * 10000')
   begin('CREATE UNIQUE INDEX ON t (u)')
-  other.run('INSERT INTO t (id, u) SELECT n, n FROM generate_series(9000, 10000) n')
+  other.run('INSERT INTO t (id, u) SELECT n, n FROM generate_series(16000, 20000) n')
   assert.equal(finish(), 'ERROR 23505')
 })
 
