@@ -233,3 +233,23 @@ test('P11: reads by key see own rows, committed rows and both together', async (
   await rows(a, 'ROLLBACK TO s')
   assert.deepEqual(await read('= 5'), [])
 })
+
+test('P17: the snapshot of an abandoned statement does not replace that of its transaction', async () => {
+  const [a, b] = await twoSessions('CREATE TABLE t (id int PRIMARY KEY)')
+  const { group } = a.node.executor
+  const { snapshot } = group
+  let late = () => {}
+  await rows(a, 'BEGIN ISOLATION LEVEL REPEATABLE READ; SAVEPOINT s')
+  group.snapshot = (...args) => {
+    group.snapshot = snapshot
+    late = () => snapshot(...args)
+    void a.connection().then((connection) => connection.cancel())
+  }
+  assert.equal(await errorCode(a, 'DECLARE c CURSOR FOR TABLE t'), '57014')
+  await rows(a, 'ROLLBACK TO s')
+  assert.deepEqual(await rows(a, 'SELECT count(*) FROM t'), [['0']])
+  await rows(b, 'INSERT INTO t VALUES (1)')
+  late()
+  assert.deepEqual(await rows(a, 'SELECT count(*) FROM t'), [['0']])
+  await rows(a, 'COMMIT')
+})

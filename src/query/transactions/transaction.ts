@@ -186,6 +186,11 @@ export class Transaction implements ReadingTransaction {
     const consistency = isShard ? 'linearizable' : options.consistency
     group.snapshot({ ...options, consistency, isProtected: true, makeRoom: paused.freeSnapshot }, (state) => {
       if (typeof state === 'string') return done(clusterError(state))
+      // A statement that was canceled may have asked for one too.
+      if (this.#snapshot !== null) {
+        state.release()
+        return done(null)
+      }
       // M10: a shard is certain to have only the schema from before its barrier.
       const mayLackSchema =
         isShard && hosts.tables.definitions.permanentVersion !== definitions.permanentVersion
