@@ -257,6 +257,25 @@ test('L4: a cascade that is too large for its write plan goes on in a transactio
   }
 })
 
+test('L4: a write plan that must search again can leave the log, although it has sent its key', async (t) => {
+  const [a, b] = await open('CREATE TABLE u (id int PRIMARY KEY)')
+  t.after(lowerLimits({ sqlChangedRows: 2_000, sqlCommitRows: 2_000, sqlLayerCost: 1e9 }))
+  const { executor } = a.node
+  const execute = executor.execute.bind(executor)
+  executor.execute = (command, ...rest) => {
+    if (!command.spec.name.endsWith('once') || !command.args.some(({ length }) => length > 200))
+      return execute(command, ...rest)
+    executor.execute = execute
+    void run(b, 'UPDATE t SET v = 1 WHERE id = 1').then(() => {
+      lowerLimits({ sqlLayerCost: 0 })
+      execute(command, ...rest)
+    })
+  }
+  const text = 'INSERT INTO u SELECT id FROM t WHERE v = 0 ORDER BY id LIMIT 400'
+  assert.equal((await a.node.answer(text, [], {}, { dialect: 'postgres', idempotency: KEY })).error, null)
+  assert.equal(await run(a, 'SELECT count(*) FROM u'), '299')
+})
+
 test('L4: a write plan is not sent if it is expensive, unless it needs its final `_seq`', async (t) => {
   const [a] = await open('ALTER TABLE t ADD s text', "UPDATE t SET s = repeat('x', 100000) WHERE id <= 40")
   t.after(lowerLimits({ sqlLayerCost: 5_000_000 }))

@@ -138,9 +138,9 @@ function* send(
   if (returned !== null || (outcome.kind === 'done' && isPostgres)) noteDrawnValues(session, returned)
   if (outcome.kind === 'done' || outcome.kind === 'error') noteCost(plans, group.state.lastWriteCost)
   control.isWriting = outcome.kind === 'done' && wantsRows
-  // An error that has changed nothing is not stored, so the key can still go with a commit.
-  if (once !== null && batch.isBounded && outcome.kind === 'error' && isSizeError(outcome.error))
-    once.isChecked = false
+  // These outcomes have changed nothing and are not stored, so the key can still go with a commit.
+  const isUnstored = outcome.kind === 'search' || (outcome.kind === 'error' && isSizeError(outcome.error))
+  if (once !== null && batch.isBounded && isUnstored) once.isChecked = false
   if (outcome.kind === 'error') throw new StatementFailure(outcome.error, outcome.statement)
   if (outcome.kind !== 'plan') return outcome
   if (group.state.tables.definitions.rulesEpoch !== definitions.rulesEpoch) call.hints.outdatedPlans++
