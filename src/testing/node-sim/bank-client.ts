@@ -8,7 +8,7 @@ import { SQL_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { pick } from '../random-choice.ts'
 import type { Machine } from './machine.ts'
-import { askSql, writerFor } from './sql-client.ts'
+import { askSql, TRANSACTION_FAULTS, writerFor } from './sql-client.ts'
 import { check } from './violation.ts'
 import { type ClientWorld, pickMachine, repeat } from './workload.ts'
 
@@ -65,9 +65,13 @@ export class BankClient {
       this.pending--
       if (error?.kind === 'sql') {
         // A duplicate key means that an account was to move to an id in use.
-        const isKnown = ['DUPLICATE_KEY', 'UNIQUE_VIOLATION', 'SEARCH_OVERTAKEN', 'SCHEMA_CHANGES'].includes(
-          error.failure.code,
-        )
+        const isKnown = [
+          'DUPLICATE_KEY',
+          'UNIQUE_VIOLATION',
+          'SEARCH_OVERTAKEN',
+          'SCHEMA_CHANGES',
+          ...(ask === askSql ? [] : TRANSACTION_FAULTS),
+        ].includes(error.failure.code)
         check(isKnown, () => `${machine.name} refused ${what}: ${error.failure.message}`)
       }
       if (error !== null) return this.#bank.count('tellerRefused')

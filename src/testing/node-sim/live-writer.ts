@@ -4,7 +4,7 @@ import type { Random } from '../../lib/random.ts'
 import { SQL_LEVEL } from '../../protocol/cluster-versions.ts'
 import { pick } from '../random-choice.ts'
 import type { LiveOracle } from './live-oracle.ts'
-import { askSql, writerFor } from './sql-client.ts'
+import { askSql, TRANSACTION_FAULTS, writerFor } from './sql-client.ts'
 import { check } from './violation.ts'
 import { type ClientWorld, pickMachine, repeat } from './workload.ts'
 
@@ -52,7 +52,9 @@ export class LiveWriter {
     ask(machine, text, ({ error }) => {
       this.#pending--
       if (error === null) this.#truth.counts.liveWritten++
-      const isKnown = error?.kind !== 'sql' || EXPECTED_ERRORS.includes(error.failure.code)
+      const isKnown =
+        error?.kind !== 'sql' ||
+        [...EXPECTED_ERRORS, ...(ask === askSql ? [] : TRANSACTION_FAULTS)].includes(error.failure.code)
       check(isKnown, () => `${machine.name} refused ${text}: ${JSON.stringify(error)}`)
     })
   }

@@ -160,7 +160,10 @@ export class MembershipChanges {
   /** True if at least two other members have the data, and all of them are healthy. */
   #areOthersHealthy(machine: Machine, members: readonly Machine[]): boolean {
     const others = members.filter((other) => other !== machine)
-    return this.#mayLoseDisks && others.length >= 2 && others.every((other) => other.isUp && !other.isPaused)
+    // One that is still in a joint configuration may need the vote of this machine.
+    const isHealthy = ({ isUp, isPaused, node }: Machine): boolean =>
+      isUp && !isPaused && !node?.group.replica?.configuration.confState.votersOutgoing.length
+    return this.#mayLoseDisks && others.length >= 2 && others.every(isHealthy)
   }
 
   /** Wipes a node's disk. All other members must be healthy, because one replica is lost. */

@@ -70,6 +70,9 @@ export function askInTransaction(machine: Machine, text: string, done: SqlCallba
   askSql(machine, block.replace(/COMMIT$/, 'SET CONSTRAINTS ALL IMMEDIATE; COMMIT'), done, 'postgres')
 }
 
+/** What a pause or a partition can do to such a transaction, and not to one command. */
+export const TRANSACTION_FAULTS: readonly string[] = ['LOCKS_LOST', 'QUERY_TIMEOUT']
+
 /** How a workload sends a write. In a seed with layers, most are transactions. */
 export function writerFor(
   { params }: ClientWorld,

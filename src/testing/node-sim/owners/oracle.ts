@@ -42,6 +42,7 @@ interface AppliedWrite {
   readonly group: number
   /** '' in the shared table. */
   readonly owner: string
+  readonly table: number
 }
 
 interface OwnerHistory {
@@ -148,7 +149,7 @@ export class OwnerOracle {
     this.#checkDelivery('Notification', [...this.#notified.keys()], notifying, false)
   }
 
-  /** M13: each item arrives once, and in the order of its group. L10: layers keep only the order of each owner. */
+  /** M13: each item arrives once, and in the order of its group. L10: layers keep only the order of each keyspace. */
   #checkDelivery(
     what: string,
     found: readonly number[],
@@ -159,8 +160,8 @@ export class OwnerOracle {
     const times = new Map<string | number, number>()
     for (const token of found) {
       check(missing.delete(token), () => `${what} ${token} is repeated, or was never committed`)
-      const { group, owner, time } = must(this.#applied.get(token), 'write')
-      const sender = isByOwner ? owner : group
+      const { group, owner, table, time } = must(this.#applied.get(token), 'write')
+      const sender = isByOwner ? `${table} ${owner}` : group
       check(time >= (times.get(sender) ?? 0), () => `${what} ${token} is out of order`)
       times.set(sender, time)
     }
@@ -229,7 +230,7 @@ export class OwnerOracle {
       () => `The id ${generated} was generated twice`,
     )
     this.#generated.set(`${generated}`, key)
-    this.#applied.set(token, { time: this.time, group, owner })
+    this.#applied.set(token, { time: this.time, group, owner, table: table.id })
     if (owner !== '') this.#historyOf(owner).rows.set(key, { token, n: Number(n) })
   }
 

@@ -147,6 +147,10 @@ export class TransactionClient {
       if (error === null) statement.onSuccess?.()
       if (error === null) return this.#resume(connection, script, () => script.next(answer))
       const { code, constraint = '', message, detail = '' } = error
+      // Q18: a wait for a job counts as one for a lock, whichever timeout ends it.
+      if (this.#timeouts.length > 0 && message.includes('still validating')) allowed.push(LOCK_TIMEOUT)
+      // M10: a shard's replica refuses commands while it waits for the meta replica.
+      if (this.#shared.params.shards > 0 && message.includes('wanted revision')) allowed.push(SERIALIZATION)
       if (connection.machine.corrupted) allowed.push(DATA_CORRUPTED)
       check(
         allowed.includes(code) || allowed.includes(constraint),

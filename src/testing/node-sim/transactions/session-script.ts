@@ -288,8 +288,8 @@ export class SessionScript {
     const isHttp = this.#guarded === null && !joined.includes('DO $$') && this.#choices.chance(40)
     const text = isHttp && statements.length > 1 ? `BEGIN; ${joined}; COMMIT` : joined
     const mayFail = statements.flatMap((statement) => statement.mayFail ?? [])
-    // P11, P16: a request is retried after a deadlock.
-    if (!isHttp) mayFail.push(DEADLOCK)
+    // P11, P16: a request is retried after a deadlock, unless a schema change has opened a transaction of its own.
+    if (!isHttp || joined.startsWith('ALTER TABLE')) mayFail.push(DEADLOCK)
     yield { text, mayFail, isHttp, commits: this.#attempt }
     this.#oracle.count(isHttp ? 'HTTP writes' : 'autocommit writes')
   }
