@@ -540,7 +540,10 @@ export class SessionState implements GatewaySession {
   }
 
   #checkMode(key: string, value: string): void {
-    if (!this.hasQueried && !this.hasSavepoints) return
+    // COPY, DECLARE and DO can start the transaction too, which fixes its level. Serializable satisfies any other.
+    const isLevelFixed = this.transaction?.isStarted && !this.transaction.snapshot?.isSerializable
+    const hasQueried = this.hasQueried || isLevelFixed
+    if (!hasQueried && !this.hasSavepoints) return
     const isKept = value === this.setting(key)
     let text = ''
     if (key === 'transaction_read_only' && value === 'off' && !isKept) {
@@ -549,7 +552,7 @@ export class SessionState implements GatewaySession {
         : 'transaction read-write mode must be set before any query'
     } else if (key === 'transaction_deferrable' || (key === 'transaction_isolation' && !isKept)) {
       const mode = key === 'transaction_isolation' ? 'ISOLATION LEVEL' : '[NOT] DEFERRABLE'
-      const rule = this.hasQueried ? 'be called before any query' : 'not be called in a subtransaction'
+      const rule = hasQueried ? 'be called before any query' : 'not be called in a subtransaction'
       text = `SET TRANSACTION ${mode} must ${rule}`
     }
     if (text !== '') throw new SqlFailure('TRANSACTION_MODE_FIXED', [text])

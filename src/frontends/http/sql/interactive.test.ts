@@ -127,6 +127,14 @@ test('COPY takes its input from the parameter, with the privileges of an INSERT'
   assert.equal((await post(copy, undefined, '', ['3,x\n'])).error?.sqlstate, '0A000')
 })
 
+test('the isolation level cannot change after a COPY', async () => {
+  await fixture.sql('CREATE TABLE early (id INT PRIMARY KEY)')
+  const id = await begin('BEGIN')
+  assert.equal((await post('COPY early FROM STDIN', id, '', ['1\n'])).error, null)
+  assert.equal((await post('SET TRANSACTION ISOLATION LEVEL SERIALIZABLE', id)).error?.sqlstate, '25001')
+  await post('ROLLBACK', id)
+})
+
 test('P23: a COPY finds the keys of an earlier one, and those that were written between the two', async (t) => {
   t.after(lowerLimits({ sqlChangedRows: 50 }))
   await fixture.sql('CREATE TABLE loaded (id INT PRIMARY KEY)')
