@@ -128,6 +128,15 @@ describe('F16: outside a transaction', { timeout: 60_000 }, () => {
     await client.verify()
   })
 
+  test('P17: a snapshot from the time of the fill does not use the index after a change of its own', async () => {
+    const { node, client } = await setUp()
+    const finish = await node.begin('CREATE INDEX i ON t (f(n))')
+    assert.equal(await client.run('BEGIN ISOLATION LEVEL REPEATABLE READ', 'SELECT 1'), '1')
+    assert.equal(await finish(), '')
+    const search = 'SELECT id FROM t WHERE f(n) = -7'
+    assert.equal(await client.run('CREATE INDEX ON t (other)', 'SET enable_seqscan = off', search), '7')
+  })
+
   test('below cluster version 18, the table is rewritten', async () => {
     const { node, client } = await setUp(TRAILERS_LEVEL - 1)
     const { id } = node.table('t')

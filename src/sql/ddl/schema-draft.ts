@@ -165,7 +165,7 @@ export class SchemaDraft {
       // An index that is listed as dropped in the same version was built before the snapshot.
       const isKnown = (index: IndexDefinition): boolean =>
         old.indexes.some((other) =>
-          old.version === before ? other.id === index.id : other.oid === index.oid,
+          old.version === before ? other.id === index.id : other.oid === index.oid && other.state === 'ready',
         )
       // Without rows there is nothing to miss, but the snapshot may have entries of an older index with the same id.
       const isEmpty = (index: IndexDefinition): boolean =>
