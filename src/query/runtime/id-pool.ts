@@ -50,7 +50,9 @@ export class SchemaIdPool {
 
 /** Sends a command that reserves ids, and returns the numbers in its reply. */
 export function* reserve(group: Group, command: Command, options: ExecuteOptions): Pauses<number[]> {
-  const result = yield* wait<ExecuteResult>((done) => group.execute(command, options, done))
+  // The audit note belongs to the statement's change.
+  const { note: _note, ...plain } = options
+  const result = yield* wait<ExecuteResult>((done) => group.execute(command, plain, done))
   const error = errorOfReservation(result)
   if (error !== null) throw new StatementFailure(error)
   return result.reply.toString('latin1').split('\r\n:').slice(1).map(Number)
