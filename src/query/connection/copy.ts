@@ -22,7 +22,7 @@ import { CopyLoad, copyRowLimit, type LoadedTable, refuseCopyUnderPolicies } fro
 
 export function* performCopy(action: CopyAction, call: ActionCall): Pauses<ActionResult> {
   if (action.kind === 'copy from') {
-    const channel = must(call.state.output?.copy, 'channel for COPY')
+    const channel = call.state.output?.copy
     return `COPY ${yield* asRoutine(call, (run) => copyFrom(run, call.parsed, action, channel))}`
   }
   const [query, oid] = yield* asRoutine(call, (run) => queryOf(run, call, action))
@@ -108,9 +108,10 @@ function* copyFrom(
   run: RoutineRun,
   parsed: ConnectionStatement,
   action: CopyAction,
-  channel: CopySource,
+  channel: CopySource | undefined,
 ): Routine<number> {
   const target = yield* targetOf(run, action, parsed)
   if (run.session.isReadOnly && !target.isTemporary) throw new SqlFailure('READ_ONLY', ['COPY FROM'])
-  return yield* new CopyLoad(run, parsed, target, new CopyInput(run, channel, action.format, target)).load()
+  const input = new CopyInput(run, must(channel, 'channel for COPY'), action.format, target)
+  return yield* new CopyLoad(run, parsed, target, input).load()
 }
