@@ -218,7 +218,13 @@ export class SessionOracle {
 /** What the DDL adds is already there, and what it drops is still there. */
 function whilePending(ddl: SessionStatement, committed: DatabaseModel): DatabaseModel {
   const { changes } = execute(ddl, committed, null).execution
-  return committed.with(new Map([...changes].filter(([, entry]) => entry !== null)))
+  const pending = new Map<string, DatabaseEntry>()
+  for (const [id, entry] of changes) {
+    // A new default takes effect only with the whole change.
+    const old = entry?.kind === 'column' ? committed.get<'column'>(id) : undefined
+    if (entry !== null) pending.set(id, old ? { ...entry, byDefault: old.byDefault } : entry)
+  }
+  return committed.with(pending)
 }
 
 /** One outcome for each state that the statement may have read. */

@@ -1,4 +1,5 @@
 /** Generators of queries and writes, each with its effect on the model. */
+import { isDeepStrictEqual } from 'node:util'
 import { LOW_ROW_LIMIT } from '../node-sim/transactions/row-limit.ts'
 import { checkRows, orphansOf, uniqueKeyOf } from './constraints.ts'
 import type { ModelExecution, ModeledStatement } from './execution.ts'
@@ -268,7 +269,9 @@ function update(scope: ChoiceScope): ModeledStatement {
       // A BEFORE trigger with a statement makes each row a batch.
       const isBatched =
         rows.length > LOW_ROW_LIMIT || model.all('trigger').some(({ events }) => events.startsWith('BEFORE'))
-      if (isKey && isBatched && [...old].some((value) => old.has(next(value))))
+      // A statement that fails anyway may meet the old value first, as in PostgreSQL.
+      const isInOrder = isBatched || execution.errors.size > 0
+      if (isKey && isInOrder && [...old].some((value) => old.has(next(value))))
         execution.permitted.add('23505').add('23503')
       return `UPDATE ${rows.length}`
     },
@@ -313,7 +316,9 @@ function targetsOf(execution: ModelExecution, table: string, where: Condition): 
   const holds = where.bind(model, table)
   const matches = (row: Row): boolean => holds(row) && execution.allows(row)
   const found = searched.all('row', table).filter(matches)
-  if (isRepeatable) return found.every((row) => model.get(row.id) === row) ? found : refuse('40001')
+  // The oracle merges states that have the same values, so it cannot know of an update that has changed none.
+  const isUnchanged = (row: Row): boolean => isDeepStrictEqual(model.get(row.id), row)
+  if (isRepeatable) return found.every(isUnchanged) ? found : refuse('40001')
   const key = primaryKeyOf(model, table)
   const identityOf = (row: Row): string | null => (key ? uniqueKeyOf(model, key, row) : row.id)
   const identities = new Set(found.map(identityOf))
