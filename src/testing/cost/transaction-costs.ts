@@ -18,18 +18,22 @@ export interface CommandCost {
 export async function measureTransactions({ name, messages }: TransactionCase): Promise<CommandCost[]> {
   const costs: CommandCost[] = []
   let meter = new CostMeter()
+  /** A local run starts the meter again after work that has a limit of its own. Null before the first start. */
+  let earlierNs: number | null = null
   const measure = <T>(command: string, run: () => T): T => {
+    earlierNs = null
     const since = process.cpuUsage()
     const sinceMs = performance.now()
     const result = run()
     const { user, system } = process.cpuUsage(since)
     // CPU time includes other threads, and elapsed time includes other processes.
     const cpuNs = Math.min((user + system) * 1e3, (performance.now() - sinceMs) * 1e6)
-    costs.push({ command, chargedNs: meter.cost, cpuNs })
+    costs.push({ command, chargedNs: (earlierNs ?? 0) + meter.cost, cpuNs })
     return result
   }
   const undo = undoAll(
     intercept(CostMeter.prototype, 'begin', ({ self, original }, ...how) => {
+      earlierNs = earlierNs === null ? 0 : earlierNs + meter.cost
       meter = self
       original(...how)
     }),
