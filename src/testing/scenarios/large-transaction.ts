@@ -77,11 +77,14 @@ class Scenario {
   async run(faults: readonly PhaseFault[]): Promise<Record<string, string>> {
     const { nodes } = this.#cluster
     await this.#with(nodes.node(0), (client) => this.#ledger.create(client))
+    // A client cannot resume from a position within a load, or right at its end.
+    await runSql(nodes.node(0), 'UPDATE ledger SET move = 0 WHERE id = 0')
     await runSql(nodes.node(0), 'CREATE TOPIC feed; ALTER TOPIC feed ADD SOURCE ledger ON UPDATE')
     const outcomes: Record<string, string> = {}
     const live = new LiveCopy(nodes.nodes, 0, 'ledger')
     const readers = new Load(this.#cluster, 3, (client) => this.#readAndRest(client))
     try {
+      await until('the initial rows', () => live.rows.length === this.#ledger.rows)
       for (const fault of faults) {
         outcomes[`${fault.kind} in ${fault.phase}`] = await this.#meet(fault, readers)
         assert.ifError(readers.failure ?? live.failure)
