@@ -221,8 +221,9 @@ function whilePending(ddl: SessionStatement, committed: DatabaseModel): Database
   const pending = new Map<string, DatabaseEntry>()
   for (const [id, entry] of changes) {
     // A new default takes effect only with the whole change.
-    const old = entry?.kind === 'column' ? committed.get<'column'>(id) : undefined
-    if (entry !== null) pending.set(id, old ? { ...entry, byDefault: old.byDefault } : entry)
+    const old = committed.get<'column'>(id)
+    if (entry?.kind === 'column' && old) pending.set(id, { ...entry, byDefault: old.byDefault })
+    else if (entry !== null) pending.set(id, entry)
   }
   return committed.with(pending)
 }

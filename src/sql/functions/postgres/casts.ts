@@ -3,9 +3,11 @@
 import { must } from '../../../lib/assert.ts'
 import type { IntervalStyle } from '../../environment.ts'
 import { SqlFailure } from '../../errors/failure.ts'
+import { checkRange, type IntegerKind } from '../../types/integer.ts'
 import { declaredOid } from '../../types/postgres/builtin-types.ts'
 import { postgresCast } from '../../types/postgres/cast-value.ts'
-import { type CompileCall, define, type SqlFunction } from '../function.ts'
+import type { Integer } from '../../types/value.ts'
+import { type CompileCall, define, isIntegerType, type SqlFunction } from '../function.ts'
 import { FUNCTION } from '../function-numbers.ts'
 import { domainCheck, waitingDomainCheck } from './domains.ts'
 
@@ -13,6 +15,13 @@ function cast(isExplicit: boolean): CompileCall {
   return (call, [first, zone, style]) => {
     const operand = must(first, 'operand')
     const from = must(call.args[0], 'operand').type
+    if (isIntegerType(from) && isIntegerType(call.type)) {
+      const kind = call.type.kind as IntegerKind
+      return (row, frame) => {
+        const value = operand(row, frame)
+        return value === null ? null : checkRange(value as Integer, kind)
+      }
+    }
     return (row, frame) => {
       const timeZone = (zone?.(row, frame) ?? 'UTC') as string
       const intervalStyle = style?.(row, frame) as IntervalStyle | undefined
