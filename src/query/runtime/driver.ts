@@ -87,6 +87,33 @@ export function* onOwnDriver<Result>(
   return outcome as Result
 }
 
+/** Starts `work` on a driver of its own. The returned generator waits for its end, and throws its failure. */
+export function inBackground(work: Pauses): Pauses {
+  const { scheduler, priority } = currentDriver()
+  let outcome: { readonly thrown?: unknown } | null = null
+  let onEnd = (): void => {}
+  const end = (ended: typeof outcome): void => {
+    outcome = ended
+    onEnd()
+  }
+  drive(
+    scheduler,
+    work,
+    () => end({}),
+    (thrown) => end({ thrown }),
+    priority,
+  )
+  return wait<void, void>(
+    (done) => {
+      if (outcome === null) onEnd = done
+      else done()
+    },
+    () => {
+      if (outcome !== null && 'thrown' in outcome) throw outcome.thrown
+    },
+  )
+}
+
 /** Runs all of `works` at the same time. Throws the first failure once all of them have ended. */
 export function* inParallel<Result>(works: readonly Pauses<Result>[]): Pauses<Result[]> {
   const { scheduler, priority } = currentDriver()

@@ -60,11 +60,11 @@ export function* stageNewRows(
   const { transaction } = run.call
   const writes = transaction.state.writeSet.writesOf(table)
   transaction.stagings.begin(table, writes)
-  yield* sendStages(run, commands)
   const stagings = must(writes.stagings, 'stagings of a private table') + 1
   const next = { ...writes, addedRows: writes.addedRows + rows, stagings }
   const { state } = transaction
   transaction.restore({ ...state, writeSet: state.writeSet.withWrites(table, next) })
+  yield* sendStages(run, commands)
 }
 
 export function* sendStages(run: TransactionWork, commands: Iterable<Buffer[]>): Pauses {

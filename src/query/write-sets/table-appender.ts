@@ -12,6 +12,7 @@ import type { StatementContext } from '../../sql/expression/expression.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { Tuple } from '../../sql/types/value.ts'
+import { inBackground, resultOf } from '../runtime/driver.ts'
 import { thrownFailure } from '../runtime/outcome.ts'
 import { inHalves } from './halves.ts'
 import { highestKeysOf, noteHighestKeys } from './highest-keys.ts'
@@ -27,6 +28,8 @@ type MeasureRun = (meter: CostMeter, rows: number, work: () => AppendedRows) => 
 
 export class TableAppender {
   readonly #areRowsNew: boolean
+  /** Waits for the rows that are on their way through the log. */
+  #staging: Pauses | null = null
 
   /** Rows that a table had before its rewrite are exempt from foreign keys and NOT VALID checks. */
   constructor(areRowsNew = true) {
@@ -35,6 +38,17 @@ export class TableAppender {
 
   /** `table` must be private. An error names the position of its item. */
   *append<Item>(
+    run: TransactionWork,
+    table: TableDefinition,
+    items: readonly Item[],
+    make: MakeRow<Item>,
+  ): Pauses {
+    yield* this.send(run, table, items, make)
+    yield* this.finish()
+  }
+
+  /** Like append(), but the last rows are still on their way. Nothing else may use the table before finish(). */
+  *send<Item>(
     run: TransactionWork,
     table: TableDefinition,
     items: readonly Item[],
@@ -52,12 +66,23 @@ export class TableAppender {
         })
       return locatingRows(runLocally(call, work, true), from, part.length)
     }
-    function* stage({ highest, commands }: AppendedRows, part: readonly Item[]): Pauses {
-      yield* stageNewRows(run, table.id, part.length, commands)
+    let left = items.length
+    const stage = ({ highest, commands }: AppendedRows, part: readonly Item[]): Pauses => {
+      this.#staging = inBackground(stageNewRows(run, table.id, part.length, commands))
       if (highest !== null) noteHighestKeys(call.transaction, table, highest)
+      left -= part.length
+      return left > 0 ? this.finish() : resultOf(undefined)
     }
+    // New rows are checked against all earlier ones.
+    yield* this.finish()
     yield* stageAll(run)
     yield* withoutRestart(inHalves(items, isSizeError, encode, stage))
+  }
+
+  *finish(): Pauses {
+    const staging = this.#staging
+    this.#staging = null
+    if (staging !== null) yield* withoutRestart(staging)
   }
 }
 

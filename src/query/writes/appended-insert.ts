@@ -58,11 +58,16 @@ export class AppendedInsert {
     const make: MakeRow<NewRowValues> = (shape, { cells, values }, context) =>
       NewRow.inserted(shape, formOf(cells), NO_ROW, { values, context: withTime(context) })
     yield* runs.request(
-      this.#appender.append(workOf(runs.call), write.table, rows, make, (meter, count, work) =>
+      this.#appender.send(workOf(runs.call), write.table, rows, make, (meter, count, work) =>
         this.#size.measure(meter, count, work),
       ),
     )
     this.#store.count(write, rows.length)
     return []
+  }
+
+  /** The query computes each batch while the previous one is stored, so this must follow it, also after a failure. */
+  finish(): Pauses {
+    return this.#appender.finish()
   }
 }

@@ -3,16 +3,19 @@
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
+import { clusterError } from '../../api/sql.ts'
 import { Rows } from '../../engine/state/rows.ts'
 import { KeyLookups } from '../../engine/write-plans/key-lookups.ts'
 import { TableRows } from '../../engine/write-plans/table-rows.ts'
 import { LAYERS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { lowerLimits } from '../../testing/node-sim/transactions/row-limit.ts'
+import { intercept } from '../../testing/patch.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { COPY_DONE, copyData, exchange, query } from '../../testing/postgres/messages.ts'
 import { postgresFixtureFor } from '../../testing/postgres/port-fixture.ts'
 import { fieldsOf } from '../../testing/postgres/wire-client.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
+import { Holder } from '../locks/holder.ts'
 
 after(lowerLimits({ sqlChangedRows: 50, sqlCommitRows: 100, sqlHolderLocks: 200, sqlCopiedRows: 0 }))
 
@@ -373,6 +376,28 @@ test('P23: an INSERT into a nearly empty table appends its rows, and checks them
   )
   assert.equal(await load('least(n, 260), -n, n', columns, 'ON CONFLICT DO NOTHING'), '260,67860,260,t,250')
   await run(a, 'ROLLBACK')
+})
+
+test('P23: an append fails if any of its batches is not stored, although it does not wait for each', async (t) => {
+  const [a] = await open('CREATE TABLE e (id int PRIMARY KEY)')
+  let left = 0
+  t.after(
+    intercept(Holder.prototype, 'writeKeepingLocks', async ({ original }, call, command, done) => {
+      await setImmediate()
+      if (left-- === 0) done(clusterError('OVERLOADED'))
+      else original(call, command, done)
+    }),
+  )
+  for (let stored = 0; ; stored++) {
+    left = stored
+    const answer = await run(a, 'INSERT INTO e SELECT generate_series(1, 300)')
+    const isStored = left >= 0
+    assert.deepEqual(
+      [answer === '', await run(a, 'SELECT count(*) FROM e')],
+      [isStored, isStored ? '300' : '0'],
+    )
+    if (isStored) return assert.ok(stored > 2)
+  }
 })
 
 test('P23: an append looks up only the keys that are not above those which the table had', async (t) => {

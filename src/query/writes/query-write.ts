@@ -260,6 +260,7 @@ function* execute(
     if (writer !== null) {
       if (writer.store.isPoll && mayLockLate(deps, prepared)) polls.add(prepared)
       writer.close()
+      if (writer.appended !== null) yield* writer.appended.finish()
     }
   }
 }
