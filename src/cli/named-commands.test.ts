@@ -39,6 +39,8 @@ const OTHER_FLAGS = [
   'from-key',
   'docker',
   'wait',
+  'cached',
+  'once',
 ]
 
 /** The command and all of its descendants. */
