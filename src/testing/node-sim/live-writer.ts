@@ -52,9 +52,13 @@ export class LiveWriter {
     ask(machine, text, ({ error }) => {
       this.#pending--
       if (error === null) this.#truth.counts.liveWritten++
+      // Even one command may time out while it waits for the layer of another write.
+      const ofCommand = this.#shared.params.usesLayers ? ['QUERY_TIMEOUT'] : []
       const isKnown =
         error?.kind !== 'sql' ||
-        [...EXPECTED_ERRORS, ...(ask === askSql ? [] : TRANSACTION_FAULTS)].includes(error.failure.code)
+        [...EXPECTED_ERRORS, ...(ask === askSql ? ofCommand : TRANSACTION_FAULTS)].includes(
+          error.failure.code,
+        )
       check(isKnown, () => `${machine.name} refused ${text}: ${JSON.stringify(error)}`)
     })
   }
