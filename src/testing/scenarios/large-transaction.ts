@@ -76,12 +76,16 @@ class Scenario {
 
   async run(faults: readonly PhaseFault[]): Promise<Record<string, string>> {
     const { nodes } = this.#cluster
-    await this.#with(nodes.node(0), (client) => this.#ledger.create(client))
-    // A client cannot resume from a position within a load, or right at its end.
-    await runSql(nodes.node(0), 'UPDATE ledger SET move = 0 WHERE id = 0')
+    await this.#with(nodes.node(0), async (client) => {
+      await this.#ledger.create(client)
+      // A client cannot resume from within a load, or from its very end. In `classic`, this would take no `_seq`.
+      await client.run('UPDATE ledger SET move = 0 WHERE id = 0')
+    })
     await runSql(nodes.node(0), 'CREATE TOPIC feed; ALTER TOPIC feed ADD SOURCE ledger ON UPDATE')
     const outcomes: Record<string, string> = {}
-    const live = new LiveCopy(nodes.nodes, 0, 'ledger')
+    // It starts on the first gateway node, so that it has to resume if that is killed.
+    const [follower] = nodes.others(await nodes.leader()) as [NodeProcess]
+    const live = new LiveCopy(nodes.nodes, nodes.nodes.indexOf(follower), 'ledger')
     const readers = new Load(this.#cluster, 3, (client) => this.#readAndRest(client))
     try {
       await until('the initial rows', () => live.rows.length === this.#ledger.rows)
