@@ -88,7 +88,7 @@ test('Q8: each use of a wide record is charged for its fields', async () => {
 test('Q8: a write whose returned arrays or padding no frontend could send has no effect', async () => {
   const outcome = await sessionWith(...TABLE, `INSERT INTO t SELECT g, 'x' FROM generate_series(2, 9) g`)
   const arrays = list(8, (at) => `ARRAY[repeat(s, ${9_000_000 + at})]`)
-  assert.match(await outcome(`DELETE FROM t RETURNING ${arrays}`), /queryBytes|MemoryBytes/)
+  assert.match(await outcome(`DELETE FROM t RETURNING ${arrays}`), /queryBytes/)
   assert.match(await outcome('DELETE FROM t RETURNING s::char(9000000)'), /queryBytes/)
   assert.equal(await outcome('SELECT FROM t'), 'SELECT 9')
 })

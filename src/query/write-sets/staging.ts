@@ -60,6 +60,7 @@ export function* stageNewRows(
   const { transaction } = run.call
   const writes = transaction.state.writeSet.writesOf(table)
   transaction.stagings.begin(table, writes)
+  // The state changes before the first pause, because the caller may go on while the rows are being sent.
   const stagings = must(writes.stagings, 'stagings of a private table') + 1
   const next = { ...writes, addedRows: writes.addedRows + rows, stagings }
   const { state } = transaction

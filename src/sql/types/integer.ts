@@ -68,7 +68,7 @@ export function divideIntegers(a: Integer, b: Integer): Integer {
 /** Has the sign of `a`. */
 export function remainderOfIntegers(a: Integer, b: Integer): Integer {
   if (b === 0) throw new SqlFailure('DIVISION_BY_ZERO')
-  // The quotient of safe integers is exact, and this is several times faster than `%` of doubles.
+  // The quotient of safe integers is exact, and `%` of doubles is slow.
   if (typeof a === 'number' && typeof b === 'number') return a - Math.trunc(a / b) * b + 0
   return integerOf(BigInt(a) % BigInt(b))
 }
