@@ -7,6 +7,16 @@ import { COLUMN_TYPES, pick, randomValue } from '../../../testing/sql/random-val
 import { AbbreviatedKeys } from './abbreviated-keys.ts'
 import { rowOrder } from './row-order.ts'
 
+function assertSameOrder(columns, rows) {
+  const order = rowOrder(columns)
+  const keys = new AbbreviatedKeys(columns, order)
+  for (const row of rows) keys.add(row)
+  for (const [a, left] of rows.entries()) {
+    for (const [b, right] of rows.entries())
+      assert.equal(Math.sign(keys.compare(a, b)), Math.sign(order(left, right)))
+  }
+}
+
 test('every pair of rows compares alike, for all types, directions and NULLs', () => {
   const random = new SeededRandom(1)
   for (let round = 0; round < 1_000; round++) {
@@ -17,13 +27,25 @@ test('every pair of rows compares alike, for all types, directions and NULLs', (
       )
       return { values, isDescending: random.below(2) === 0, nullsFirst: random.below(2) === 0 }
     })
-    const order = rowOrder(columns)
-    const keys = new AbbreviatedKeys(columns, order)
     const rows = Array.from({ length: 12 }, () => columns.map(({ values }) => pick(random, values)))
-    for (const row of rows) keys.add(row)
-    for (const [a, left] of rows.entries()) {
-      for (const [b, right] of rows.entries())
-        assert.equal(Math.sign(keys.compare(a, b)), Math.sign(order(left, right)))
-    }
+    assertSameOrder(columns, rows)
+  }
+})
+
+test('texts that share their first characters compare alike', () => {
+  const random = new SeededRandom(2)
+  const text = () =>
+    Array.from({ length: random.below(4) }, () => pick(random, ['\0', 'a', '\x7f', 'é', 'ü'])).join('')
+  for (let round = 0; round < 1_000; round++) {
+    const columns = [0, 1].map(() => ({
+      isDescending: random.below(2) === 0,
+      nullsFirst: random.below(2) === 0,
+    }))
+    const prefix = 'x'.repeat(random.below(16))
+    const value = () => (random.below(8) === 0 ? null : prefix + text())
+    assertSameOrder(
+      columns,
+      Array.from({ length: 12 }, () => [value(), value()]),
+    )
   }
 })

@@ -1,5 +1,5 @@
 /**
- * Abbreviated keys: the sort keys of many rows, with a number that stands for each of the first keys. The numbers lie
+ * Abbreviated keys: the sort keys of many rows, with two numbers that stand for the first keys of each. They lie
  * in one array, so most comparisons touch no row, which would be a cache miss. The order is exactly that of the keys.
  */
 
@@ -7,7 +7,6 @@ import { decimalToDouble } from '../../types/decimal.ts'
 import type { Value } from '../../types/value.ts'
 import type { CompareRows, SortDirection } from './row-order.ts'
 
-const MAX_ABBREVIATED = 2
 /** A double holds this many ASCII characters. */
 const CHARACTERS = 7
 const LAST_ASCII = 127
@@ -15,62 +14,68 @@ const LAST_ASCII = 127
 export class AbbreviatedKeys {
   readonly #directions: readonly SortDirection[]
   readonly #order: CompareRows
-  readonly #keyCount: number
   readonly #keys: (readonly Value[])[] = []
-  /** A lower number means an earlier row. An equal number, or NaN, says nothing unless the key is exact. */
+  /**
+   * A lower number means an earlier row. The first is for the first key. The second is for the second key, or for more
+   * characters of a first key that is a text. An equal number, or NaN, says nothing unless all keys are exact.
+   */
   readonly #numbers: number[] = []
-  /** For this many leading keys, equal numbers mean equal values. */
-  #exact: number
+  /** Whether the second numbers order the rows whose first numbers are equal. */
+  #usesSecond = true
+  /** Whether the numbers decide every comparison. */
+  isExact: boolean
 
   constructor(directions: readonly SortDirection[], order: CompareRows) {
-    this.#directions = directions.slice(0, MAX_ABBREVIATED)
+    this.#directions = directions
     this.#order = order
-    this.#keyCount = directions.length
-    this.#exact = this.#directions.length
-  }
-
-  /** Whether the numbers decide every comparison. */
-  get isExact(): boolean {
-    return this.#exact === this.#keyCount
+    this.isExact = directions.length <= 2
   }
 
   /** Rows are numbered from 0. Other values may follow the keys. */
   add(keys: readonly Value[]): void {
+    const [first] = keys
+    const isText = typeof first === 'string'
     this.#keys.push(keys)
-    for (let i = 0; i < this.#directions.length; i++) {
-      const { isDescending, nullsFirst } = this.#directions[i] as SortDirection
-      const value = keys[i] as Value
-      if (value === null) this.#numbers.push(nullsFirst ? -Infinity : Infinity)
-      else this.#numbers.push(isDescending ? -abbreviate(value) : abbreviate(value))
-      if (!Number.isFinite(value)) this.#exact = Math.min(this.#exact, i)
-    }
+    this.#numbers.push(
+      this.#number(keys, 0, 0),
+      isText ? this.#number(keys, 0, CHARACTERS) : this.#number(keys, 1, 0),
+    )
+    this.#usesSecond &&= isText || first === null || Number.isFinite(first)
   }
 
   compare(a: number, b: number): number {
-    const width = this.#directions.length
-    for (let i = 0; i < width && i <= this.#exact; i++) {
-      const left = this.#numbers[a * width + i] as number
-      const right = this.#numbers[b * width + i] as number
+    const numbers = this.#numbers
+    for (let i = 0; i < (this.#usesSecond ? 2 : 1); i++) {
+      const left = numbers[2 * a + i] as number
+      const right = numbers[2 * b + i] as number
       if (left < right) return -1
       if (left > right) return 1
     }
-    const keys = this.#keys
     if (this.isExact) return 0
-    return this.#order(keys[a] as readonly Value[], keys[b] as readonly Value[])
+    return this.#order(this.#keys[a] as readonly Value[], this.#keys[b] as readonly Value[])
+  }
+
+  #number(keys: readonly Value[], at: number, skipped: number): number {
+    const direction = this.#directions[at]
+    if (direction === undefined) return 0
+    const value = keys[at] as Value
+    this.isExact &&= Number.isFinite(value)
+    if (value === null) return direction.nullsFirst ? -Infinity : Infinity
+    return direction.isDescending ? -abbreviate(value, skipped) : abbreviate(value, skipped)
   }
 }
 
-/** A lower value never gets a higher number. */
-function abbreviate(value: NonNullable<Value>): number {
+/** A lower value never gets a higher number, among texts whose `skipped` first characters abbreviate alike. */
+function abbreviate(value: NonNullable<Value>, skipped: number): number {
   if (typeof value === 'object') return 'units' in value ? decimalToDouble(value) : Number.NaN
   if (typeof value !== 'string') return Number(value)
   let number = 0
   let end = value.length
-  for (let at = 0; at < CHARACTERS; at++) {
+  for (let at = 0; at < skipped + CHARACTERS; at++) {
     const code = at < end ? Math.min(value.charCodeAt(at), LAST_ASCII) : 0
     // Characters that share a code are not ordered by those after them.
     if (code === LAST_ASCII) end = at
-    number = number * (LAST_ASCII + 1) + code
+    if (at >= skipped) number = number * (LAST_ASCII + 1) + code
   }
   return number
 }
