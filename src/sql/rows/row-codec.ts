@@ -19,6 +19,7 @@ import {
   readU32,
   writeU16,
   writeU32,
+  writeUtf8,
 } from '../../lib/bytes.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
 import {
@@ -125,14 +126,14 @@ function writeTail(row: Buffer, at: number, value: Value): number {
 }
 
 function writeText(row: Buffer, at: number, text: string): number {
-  if (text.length > SHORT_TEXT) return at + row.write(text, at)
+  if (text.length > SHORT_TEXT) return at + writeUtf8(row, at, text)
   let units = 0
   for (let i = 0; i < text.length; i++) {
     const unit = text.charCodeAt(i)
     units |= unit
     row[at + i] = unit
   }
-  return at + (units < 0x80 ? text.length : row.write(text, at))
+  return at + (units < 0x80 ? text.length : writeUtf8(row, at, text))
 }
 
 function writeSlot(bytes: Buffer, slot: ColumnSlot, value: Value): void {

@@ -4,10 +4,11 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SeededRandom } from '../../../lib/random.ts'
 import { COLUMN_TYPES, pick, randomValue } from '../../../testing/sql/random-values.ts'
+import type { Value } from '../../types/value.ts'
 import { AbbreviatedKeys } from './abbreviated-keys.ts'
-import { rowOrder } from './row-order.ts'
+import { rowOrder, type SortDirection } from './row-order.ts'
 
-function assertSameOrder(columns, rows) {
+function assertSameOrder(columns: readonly SortDirection[], rows: readonly Value[][]): void {
   const order = rowOrder(columns)
   const keys = new AbbreviatedKeys(columns, order)
   for (const row of rows) keys.add(row)

@@ -25,6 +25,11 @@ const FIRST_RUNS = 8
 const FIRST_BLOCK_BYTES = 252 * 1024
 /** With little memory, blocks shrink so that a merge can still read this many runs at once. */
 const MIN_FAN_IN = 16
+/**
+ * Once a sort has spilled, short runs are faster, because their rows stay in the processor's cache. Their length doubles
+ * after this many runs, so that one merge can still read them all.
+ */
+const [SHORT_RUN_ROWS, RUNS_PER_LENGTH] = [32_768, 32]
 
 /** Whom a sort works for: the node that EXPLAIN ANALYZE shows its bytes at, and the name for errors. */
 export interface SortOwner {
@@ -45,6 +50,7 @@ export class ExternalSort {
   /** The memory that is counted for each row of the buffer. */
   #sizes: number[] = []
   #largestRowBytes = 0
+  #runRows = Number.POSITIVE_INFINITY
 
   /** `directions` are those of the first values of each row. `share` applies until the first run is written. */
   constructor(owner: SortOwner, directions: readonly SortDirection[], share: number = SHARES.run) {
@@ -55,17 +61,17 @@ export class ExternalSort {
   }
 
   get isFull(): boolean {
-    return this.#memory.isFull
+    return this.#memory.isFull || this.#sizes.length >= this.#runRows
   }
 
   /** A step of drive() that may add a row must call this first. It throws Suspension to write a run. */
   makeRoom(): void {
-    if (this.#memory.isFull) throw new Suspension(this.spillIfFull())
+    if (this.isFull) throw new Suspension(this.spillIfFull())
   }
 
   /** Like makeRoom(), between steps. */
   *spillIfFull(): Pauses {
-    if (this.#memory.isFull) yield* this.#spill()
+    if (this.isFull) yield* this.#spill()
   }
 
   /** The sort keeps the array. */
@@ -133,6 +139,7 @@ export class ExternalSort {
   *#spill(): Pauses {
     this.#memory.share = SHARES.run
     this.#runs.push(yield* this.#write(yield* this.#sortBuffer()))
+    this.#runRows = SHORT_RUN_ROWS * 2 ** Math.floor(this.#runs.length / RUNS_PER_LENGTH)
   }
 
   *#write(rows: SortedRows): Pauses<SpilledRun> {
