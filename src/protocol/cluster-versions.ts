@@ -183,3 +183,5 @@ export const TRAILERS_LEVEL = 18
  * - DUMP is charged for each field of a stream's entries.
  */
 export const FIXES_18_LEVEL = 18
+/** `hnsw` and `ivfflat` indexes, which have no entries (F21). */
+export const VECTOR_INDEXES_LEVEL = 18

@@ -17,7 +17,6 @@ import { encodeToken, tokensOf } from '../../sql/rows/gin-tokens.ts'
 import { checkKeySize } from '../../sql/rows/key-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
-import type { TokenExtractor } from '../../sql/schema/definition-parts.ts'
 import { isGinIndex } from '../../sql/schema/index-keys.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import { extentOf, type Tuple, type Value } from '../../sql/types/value.ts'
@@ -119,15 +118,12 @@ class GinSource implements EntrySource {
     let count = 0
     if (this.#otherIndexes.length > 0)
       count = checkedTokens(this.#keyspace, this.#otherIndexes, row, unpackKey(key), meter).count
-    const all = indexedValues(this.#index, row, meter).map((value, at) => {
+    const values = indexedValues(this.#index, row, meter)
+    const all = (definition.extractors ?? []).map((extractor, at) => {
+      const value = values[at] ?? null
       count += mostCountOf(value, 0, keyLength)
       if (count > limits.sqlRowTokens) return []
-      const tokens = tokensOf(
-        definition.extractors?.[at] as TokenExtractor,
-        value,
-        types[at] as SqlType,
-        meter,
-      )
+      const tokens = tokensOf(extractor, value, types[at] as SqlType, meter)
       count += mostCountOf(null, tokens.length, keyLength)
       return tokens
     })

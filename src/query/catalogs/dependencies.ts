@@ -46,7 +46,7 @@ import {
   indexesOf,
   relationsOf,
 } from './objects.ts'
-import { operatorClassesOf } from './operator-classes.ts'
+import { operatorClassesOf, VECTOR_METHOD_OIDS } from './operator-classes.ts'
 import { parentConstraintOf, parentRelationOf } from './partition-rows.ts'
 import { isPortable } from './portability.ts'
 
@@ -78,6 +78,8 @@ export function* dependencyRows(objects: CatalogObjects): Generator<SystemRow> {
       for (const each of operatorClassesOf(member.name))
         for (const catalog of ['pg_opclass', 'pg_opfamily'] as const)
           yield dependency([catalog, each], ['pg_extension', oid], 'e')
+      for (const each of member.name === 'vector' ? VECTOR_METHOD_OIDS : [])
+        yield dependency(['pg_am', each], ['pg_extension', oid], 'e')
       const type = typeOfExtension(member)
       if (type === null) continue
       yield dependency(['pg_type', declaredOid(type)], ['pg_extension', oid], 'e')

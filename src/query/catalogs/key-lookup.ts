@@ -22,6 +22,7 @@ import {
   FIRST_DEFAULT_OID,
   relationsOf,
 } from './objects.ts'
+import { VECTOR_METHOD_OIDS } from './operator-classes.ts'
 
 /** A foreign key belongs to the referencing table, but appears under these keys of the referenced one. */
 const OF_PARENT = /^(pg_constraint\.(confrelid|conindid)|constraint_(column|table)_usage\.table_name)$/
@@ -52,9 +53,9 @@ export function candidatesFor(
   }
   for (const key of keys) {
     addOwner(Number(type.kind === 'oid' ? key : NOT_NULL.exec(key)?.[1]))
-    if (type.kind === 'oid' && extensionOfOid(Number(key)) !== undefined)
-      for (const extension of membersNamed(definitions, extensionOfOid(Number(key)) ?? ''))
-        found.add(extension)
+    const extension = VECTOR_METHOD_OIDS.includes(Number(key)) ? 'vector' : extensionOfOid(Number(key))
+    if (type.kind === 'oid' && extension !== undefined)
+      for (const member of membersNamed(definitions, extension)) found.add(member)
     const builtIn = catalog === 'pg_proc' || catalog === 'pg_depend' ? builtInRoutine(Number(key)) : undefined
     if (builtIn !== undefined) builtIns.add(builtIn)
     if (type.kind === 'oid') continue

@@ -5,13 +5,24 @@
 
 import { OPERATOR_CLASSES, operatorClassFor } from '../../sql/ddl/operator-classes.ts'
 import type { IndexDefinition } from '../../sql/schema/definition.ts'
-import { type ExtensionName, extensionOfOid } from '../../sql/schema/extensions.ts'
+import { EXTENSIONS, type ExtensionName, extensionOfOid } from '../../sql/schema/extensions.ts'
 import { builtinOf } from '../../sql/types/postgres/builtin-types.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import { type CatalogObjects, ROOT_OID } from './objects.ts'
 
-export const ACCESS_METHODS = { heap: 2, btree: 403, hash: 405, gist: 783, gin: 2742, brin: 3580 } as const
+export const ACCESS_METHODS = {
+  heap: 2,
+  btree: 403,
+  hash: 405,
+  gist: 783,
+  gin: 2742,
+  brin: 3580,
+  hnsw: 10_500,
+  ivfflat: 10_501,
+} as const
+/** The methods that the extension `vector` adds. */
+export const VECTOR_METHOD_OIDS: readonly number[] = [ACCESS_METHODS.hnsw, ACCESS_METHODS.ivfflat]
 
 /** PostgreSQL's OIDs, except for citext. 0 means that the method has no such class. */
 const CLASSES: ReadonlyMap<string, readonly number[]> = new Map(
@@ -55,7 +66,12 @@ const CLASSES: ReadonlyMap<string, readonly number[]> = new Map(
 /** The classes of the other methods are numbered from here. */
 const FIRST_METHOD_CLASS = 10_200
 /** The OIDs of the types that CLASSES lacks. */
-const OTHER_INPUTS: Readonly<Record<string, number>> = { varchar: 1043, cidr: 650, tsvector: 3614 }
+const OTHER_INPUTS: Readonly<Record<string, number>> = {
+  varchar: 1043,
+  cidr: 650,
+  tsvector: 3614,
+  vector: EXTENSIONS.vector.oid,
+}
 
 function defaultOperatorClass(type: SqlType): string {
   const name = builtinOf(type)?.name ?? type.kind
@@ -75,6 +91,13 @@ export function operatorClassesOf(name: string): number[] {
     ...[...CLASSES.values()].flatMap(([type = 0, ...oids]) => (extensionOfOid(type) === name ? oids : [])),
     ...OPERATOR_CLASSES.map(({ extension }, at) => (extension === name ? FIRST_METHOD_CLASS + at : 0)),
   ].filter((oid) => oid !== 0)
+}
+
+export function accessMethodRows(objects: CatalogObjects): SystemRow[] {
+  const hasVectors = objects.builtInNamespace('vector') !== null
+  return Object.entries(ACCESS_METHODS)
+    .filter(([, oid]) => hasVectors || !VECTOR_METHOD_OIDS.includes(oid))
+    .map(([amname, oid]) => ({ oid, amname, amtype: amname === 'heap' ? 't' : 'i' }))
 }
 
 export function* operatorClassRows(objects: CatalogObjects): Generator<SystemRow> {

@@ -43,6 +43,7 @@ import {
 } from './objects.ts'
 import {
   ACCESS_METHODS,
+  accessMethodRows,
   operatorClassOid,
   operatorClassRows,
   operatorFamilyRows,
@@ -91,12 +92,7 @@ export const pgCatalogRows: Readonly<
   Record<Exclude<keyof typeof PG_CATALOG_COLUMNS, OtherCatalogName | EmptyCatalogName>, CatalogRows>
 > = {
   pg_aggregate: aggregateRows,
-  pg_am: () =>
-    Object.entries(ACCESS_METHODS).map(([amname, oid]) => ({
-      oid,
-      amname,
-      amtype: amname === 'heap' ? 't' : 'i',
-    })),
+  pg_am: accessMethodRows,
   pg_auth_members: memberRows,
   pg_available_extensions: availableExtensionRows,
   pg_cast: castRows,

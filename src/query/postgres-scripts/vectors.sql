@@ -239,10 +239,6 @@ DROP TABLE dumped CASCADE;
 SELECT typname, oid, oid::regtype::text, typdelim FROM pg_type WHERE oid = to_regtype('bit');
 --> typname name | oid oid | oid text | typdelim "char"
 --> bit | 1560 | bit | ,
-CREATE INDEX ON items USING hnsw (embedding vector_l2_ops);
---> refused
-CREATE INDEX ON items USING ivfflat (embedding vector_cosine_ops) WITH (lists = 100);
---> refused
 CREATE INDEX ON items (embedding);
 --> refused
 SELECT '[1]'::halfvec;

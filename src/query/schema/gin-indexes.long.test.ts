@@ -4,9 +4,10 @@ import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { GinWriter } from '../../engine/write-plans/gin-writer.ts'
 import { must } from '../../lib/assert.ts'
-import { LAYERS_LEVEL } from '../../protocol/cluster-versions.ts'
+import { LAYERS_LEVEL, VECTOR_INDEXES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { decodeMessage } from '../../raft/message-codec.ts'
+import { substitutionNotice } from '../../sql/ddl/index-methods.ts'
 import { indexAt, tableRange } from '../../sql/rows/storage-keys.ts'
 import { checkTable } from '../../testing/engine/table-invariants.ts'
 import { orThrow } from '../../testing/or-throw.ts'
@@ -90,6 +91,20 @@ test('F21: BRIN on a scalar builds a B-tree, and GiST on a tsvector builds a GIN
     "INSERT INTO t (id, n, v) VALUES (1, 1, 'a b c')",
   )
   assert.equal(db.entries.length, 1 + 3)
+})
+
+test('F21: a vector index has no entries, gives a notice, and requires its cluster version', async () => {
+  const setup = [
+    'CREATE EXTENSION vector',
+    'ALTER TABLE t ADD v vector(2)',
+    "INSERT INTO t (id, v) VALUES (1, '[1,2]')",
+  ]
+  const create = 'CREATE INDEX near ON t USING hnsw (v vector_l2_ops)'
+  const db = await Database.with(...setup, create, "INSERT INTO t (id, v) VALUES (2, '[3,4]')")
+  assert.deepEqual(db.entries, [])
+  assert.match(substitutionNotice(must(db.node.table('t').indexes[0], 'index')) ?? '', /searches are exact/)
+  const old = await new Database(new SqlNode({ engineLevel: VECTOR_INDEXES_LEVEL - 1 })).run(TABLE, ...setup)
+  assert.match(await old.error(create), /^0A000 .*before cluster version 18/)
 })
 
 test('F19: an update writes only the difference', async (t) => {

@@ -8,7 +8,6 @@ import { textLength } from '../expression-binder/text-length.ts'
 import { matchName, type Named, namedIn, namesClash } from '../names/name-match.ts'
 import { ofRelation } from '../names/qualifiers.ts'
 import { plainCall } from '../parser/calls.ts'
-import { EXACT_SEARCH } from '../parser/indexes.ts'
 import type { Name } from '../parser/query-syntax.ts'
 import type { ColumnSyntax, WrittenExpression } from '../parser/syntax.ts'
 import { type ColumnDefinition, isLiveColumn, type TableDefinition } from '../schema/definition.ts'
@@ -170,7 +169,8 @@ export function checkOrdered(
   dialect: Dialect,
 ): void {
   const { kind } = type.kind === 'array' ? type.element : type
-  if (kind === 'vector') throw new SqlFailure('NOT_SUPPORTED', ['an index on a vector', EXACT_SEARCH], at)
+  if (kind === 'vector')
+    throw new SqlFailure('NOT_SUPPORTED', ['a B-tree index on a vector', 'use hnsw or ivfflat'], at)
   if (descriptors[kind].hasUnorderedKeys)
     throw new SqlFailure('NOT_SUPPORTED', [`a B-tree index on a ${kind}`, ''], at)
   if (isJsonPath(type)) throw new SqlFailure('NO_OPERATOR_CLASS', ['jsonpath'], at)

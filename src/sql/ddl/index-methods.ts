@@ -1,13 +1,13 @@
-/** Index methods (F18): validates a GIN, GiST or BRIN index, and chooses how it is built (F21). */
+/** Index methods (F18): validates a GIN, GiST, BRIN or vector index, and chooses how it is built (F21). */
 
-import { EXTENDED_DDL_LEVEL } from '../../protocol/cluster-versions.ts'
+import { EXTENDED_DDL_LEVEL, VECTOR_INDEXES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { seesExtension } from '../expression-binder/extension-calls.ts'
 import type { TypeScope } from '../expression-binder/named-type.ts'
 import type { IndexKeySyntax, OptionSyntax } from '../parser/syntax.ts'
 import type { IndexDefinition, TableDefinition } from '../schema/definition.ts'
 import { EXTENSIONS, installedExtension } from '../schema/extensions.ts'
-import { indexTypes, isGinIndex } from '../schema/index-keys.ts'
+import { indexTypes, isGinIndex, isVectorMethod } from '../schema/index-keys.ts'
 import { databaseOf, PG_CATALOG } from '../schema/namespace-names.ts'
 import { postgresTypeText } from '../types/postgres/builtin-types.ts'
 import type { SqlType } from '../types/sql-type.ts'
@@ -34,10 +34,16 @@ export function withMethod(
   scope: TypeScope,
 ): IndexDefinition {
   const refuse = (what: string, hint = ''): never => {
-    throw new SqlFailure('NOT_SUPPORTED', [`a ${method} index ${what}`, hint])
+    throw new SqlFailure('NOT_SUPPORTED', [
+      `${isVectorMethod(method) ? 'an' : 'a'} ${method} index ${what}`,
+      hint,
+    ])
   }
-  if (scope.environment.clusterVersion < EXTENDED_DDL_LEVEL)
-    refuse(`before cluster version ${EXTENDED_DDL_LEVEL}`, 'finish upgrading the cluster')
+  const isVector = isVectorMethod(method)
+  const level = isVector ? VECTOR_INDEXES_LEVEL : EXTENDED_DDL_LEVEL
+  if (scope.environment.clusterVersion < level)
+    refuse(`before cluster version ${level}`, 'finish upgrading the cluster')
+  if (isVector && columns.length > 1) refuse('on several columns')
   if (index.isUnique) refuse('that is unique')
   if (index.included !== undefined && method !== 'gist') refuse('with included columns')
   if (columns.some(({ isDescending, nullsFirst }) => isDescending || nullsFirst !== null))
@@ -89,6 +95,7 @@ export function withOperatorClasses(
     const found = operatorClassFor(method, name, type)
     if (found === undefined || !isInstalled(found)) throw classFailure(method, name, type, found)
     if (found.extractor === 'array') checkOrdered({ name: index.name, type }, -1, 'postgres')
+    if (isVectorMethod(method)) checkVectorIndex(index, type)
     return found
   })
   const isGin = method === 'gin' || classes.some(({ extractor }) => extractor !== 'scalar')
@@ -105,10 +112,29 @@ export function withOperatorClasses(
       each === operatorClassFor(method, '', types[at] as SqlType) ? '' : each.name,
     ),
     ...(isGin && { extractors: classes.map(({ extractor }) => extractor) }),
+    ...(isVectorMethod(method) && { extractors: [] }),
     ...(extensions.size > 0 && {
       dependsOn: [...extensions].map((name) => ({ oid: EXTENSIONS[name].oid, column: 0 })),
     }),
   }
+}
+
+const MOST_INDEXED_DIMENSIONS = 2_000
+
+/** These are pgvector's rules, so a dump can be restored there. */
+function checkVectorIndex(
+  { declaredMethod = 'hnsw', storageParameters = [] }: IndexDefinition,
+  type: SqlType,
+): void {
+  const dimensions = 'modifiers' in type ? type.modifiers?.[0] : undefined
+  if (dimensions === undefined) throw new SqlFailure('INVALID_ARGUMENT', ['column does not have dimensions'])
+  if (dimensions > MOST_INDEXED_DIMENSIONS)
+    throw new SqlFailure('TOO_MANY_INDEXED_DIMENSIONS', [`${MOST_INDEXED_DIMENSIONS}`, declaredMethod])
+  const { m = 16, ef_construction = 64 } = Object.fromEntries(
+    storageParameters.map((pair) => pair.split('=')),
+  )
+  if (Number(ef_construction) < 2 * Number(m))
+    throw new SqlFailure('INVALID_ARGUMENT', ['ef_construction must be greater than or equal to 2 * m'])
 }
 
 /** `missing` would serve if its extension were installed. */
@@ -138,6 +164,9 @@ const STORAGE_PARAMETERS: Readonly<Record<string, (value: string) => boolean>> =
   'gist fillfactor': isBetween(10, 100),
   'brin autosummarize': (value) => BOOLEAN.test(value),
   'brin pages_per_range': isBetween(1, 131_072),
+  'hnsw m': isBetween(2, 100),
+  'hnsw ef_construction': isBetween(4, 1_000),
+  'ivfflat lists': isBetween(1, 32_768),
 }
 /** Leading zeros could make a valid number of any length. */
 const LONGEST_VALUE = 32
@@ -167,6 +196,8 @@ export function withStorageParameters(
 export function substitutionNotice(index: IndexDefinition): string | null {
   const { declaredMethod = 'gin', name } = index
   if (declaredMethod === 'gin') return null
+  if (isVectorMethod(declaredMethod))
+    return `access method "${declaredMethod}" is not implemented: index "${name}" stays empty, and searches are exact`
   const built = isGinIndex(index) ? 'a GIN index' : 'a B-tree'
   return `access method "${declaredMethod}" is not implemented: index "${name}" is built as ${built}`
 }

@@ -1,4 +1,4 @@
-/** The operator classes of GIN, GiST and BRIN (F19, F21): the types that each method accepts, and their tokens. */
+/** The operator classes of all methods but B-trees (F19, F21): the types that each accepts, and their tokens. */
 
 import type { IndexDefinition } from '../schema/definition.ts'
 import type { TokenExtractor } from '../schema/definition-parts.ts'
@@ -59,6 +59,15 @@ export const OPERATOR_CLASSES: readonly OperatorClass[] = [
   ...ORDERED.map((input) => operatorClass('brin', `${input}_minmax_multi_ops`, input, OPTIONAL)),
   ...[...ORDERED, 'text', 'bpchar', 'bytea', 'char', 'name'].map((input) =>
     operatorClass('brin', `${input}_bloom_ops`, input, OPTIONAL),
+  ),
+  ...['l2', 'ip', 'cosine', 'l1'].map((distance) =>
+    operatorClass('hnsw', `vector_${distance}_ops`, 'vector', { ...OPTIONAL, extension: 'vector' }),
+  ),
+  ...['l2', 'ip', 'cosine'].map((distance) =>
+    operatorClass('ivfflat', `vector_${distance}_ops`, 'vector', {
+      isDefault: distance === 'l2',
+      extension: 'vector',
+    }),
   ),
 ]
 

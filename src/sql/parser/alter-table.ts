@@ -10,7 +10,6 @@ import {
   parseWrittenDefault,
 } from './columns.ts'
 import { parseTiming } from './foreign-keys.ts'
-import { EXACT_SEARCH } from './indexes.ts'
 import { parseOptions, parseTableSettings, parseValue } from './options.ts'
 import { parsePartitionChange } from './partitions.ts'
 import { parseRowSecurity } from './policies.ts'
@@ -162,7 +161,10 @@ function parseVectorIndex(reader: TokenReader, at: number): TableChange {
   const column = reader.name('a column name')
   if (!reader.take('using')) return { kind: 'vector index', column, metric: 'cosine', at }
   if (reader.is('hnsw') || reader.is('ivfflat'))
-    reader.unsupported(`index method ${reader.word.toUpperCase()}`, EXACT_SEARCH)
+    reader.unsupported(
+      `index method ${reader.word.toUpperCase()}`,
+      'leave the index out: vector searches are exact, and need none',
+    )
   return { kind: 'vector index', column, metric: reader.expectOne(VECTOR_METRICS) as VectorMetric, at }
 }
 

@@ -8,8 +8,6 @@ import type { IndexKeySyntax, OptionSyntax, StatementSyntax, WrittenExpression }
 import { parseTableTarget } from './table-target.ts'
 import type { TokenReader } from './token-reader.ts'
 
-export const EXACT_SEARCH = 'leave the index out: vector searches are exact, and need none'
-
 /** Parses an expression that a definition keeps, together with its text. */
 export function parseWritten(
   reader: TokenReader,
@@ -61,8 +59,7 @@ function parseMethod(reader: TokenReader): IndexMethod {
   const method = isPostgres ? reader.name('an index method').text : reader.word
   const known = INDEX_METHODS.find((each) => each === method)
   if (isPostgres && known !== undefined) return known
-  const hint =
-    method === 'hnsw' || method === 'ivfflat' ? EXACT_SEARCH : known ? 'use the dialect postgres' : ''
+  const hint = known ? 'use the dialect postgres' : ''
   return reader.unsupported(`index method ${method.toUpperCase()}`, hint, at)
 }
 

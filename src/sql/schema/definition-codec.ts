@@ -208,7 +208,7 @@ const INDEX_FIELDS: TaggedFields<IndexDefinition> = {
   operatorClasses: [15, listOf(STRING), 'note'],
   isHidden: [14, BOOLEAN],
   extractors: [20, listOf(oneOf(TOKEN_EXTRACTORS))],
-  declaredMethod: [21, oneOf(['gin', 'gist', 'brin'])],
+  declaredMethod: [21, oneOf(['gin', 'gist', 'brin', 'hnsw', 'ivfflat'])],
   storageParameters: [22, listOf(STRING), 'note'],
   dependsOn: [23, listOf(DEPENDENCY), 'note'],
   timing: [24, oneOf(['deferrable', 'deferred'])],

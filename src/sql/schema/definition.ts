@@ -130,10 +130,13 @@ export interface IndexDefinition extends Numbered {
   readonly isHash?: boolean
   /** P26: the same for the operator class of each key, or '' for the default. From cluster version 13 on. */
   readonly operatorClasses?: readonly string[]
-  /** F19: it is a GIN index, with one of these for each key. Otherwise it is a B-tree. From cluster version 17 on. */
+  /**
+   * F19: it is a GIN index, with one of these for each key, or with none if it is a vector index (F21). Otherwise it is
+   * a B-tree. From cluster version 17 on.
+   */
   readonly extractors?: readonly TokenExtractor[]
   /** F21: the method after USING, which only the catalogs show. Read it with declaredMethodOf(). */
-  readonly declaredMethod?: 'gin' | 'gist' | 'brin'
+  readonly declaredMethod?: 'gin' | 'gist' | 'brin' | 'hnsw' | 'ivfflat'
   /** The same for the `name=value` pairs of WITH. Both exist from cluster version 17 on. */
   readonly storageParameters?: readonly string[]
   /** The extensions of its operator classes. From cluster version 17 on. */

@@ -6,7 +6,7 @@ import type { SqlType } from '../types/sql-type.ts'
 import type { IndexDefinition, StoredExpression, TableDefinition } from './definition.ts'
 import type { DeferrableConstraint } from './definition-parts.ts'
 
-export const INDEX_METHODS = ['btree', 'hash', 'gin', 'gist', 'brin'] as const
+export const INDEX_METHODS = ['btree', 'hash', 'gin', 'gist', 'brin', 'hnsw', 'ivfflat'] as const
 export type IndexMethod = (typeof INDEX_METHODS)[number]
 
 export function indexTypes(table: TableDefinition, { columns, keys }: IndexDefinition): readonly SqlType[] {
@@ -16,6 +16,11 @@ export function indexTypes(table: TableDefinition, { columns, keys }: IndexDefin
 /** F19: its entries are tokens, so it can serve no order, range or uniqueness. */
 export function isGinIndex({ extractors }: IndexDefinition): boolean {
   return extractors !== undefined
+}
+
+/** F21: such an index is a GIN index without extractors, so it has no entries and no query reads it. */
+export function isVectorMethod(method: IndexMethod | undefined): boolean {
+  return method === 'hnsw' || method === 'ivfflat'
 }
 
 export function declaredMethodOf({

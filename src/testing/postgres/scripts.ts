@@ -42,11 +42,11 @@ export function ctypeOf(name: string): string | undefined {
   return /^-- LC_CTYPE (\S+)/.exec(readFileSync(SCRIPTS + name, 'utf8'))?.[1]
 }
 
-/** The scripts that a real server can run. That of vectors needs pgvector. */
+/** The scripts that a real server can run. Those of vectors need pgvector. */
 export async function scriptsFor(session: ScriptSession): Promise<string[]> {
   const answer = await session.query("SELECT FROM pg_available_extensions WHERE name = 'vector'")
   const hasVectors = 'rows' in answer && answer.rows.length > 0
-  return scriptNames().filter((name) => hasVectors || name !== 'vectors.sql')
+  return scriptNames().filter((name) => hasVectors || !name.startsWith('vector'))
 }
 
 export function readScript(name: string): ScriptStatement[] {

@@ -13,6 +13,11 @@ export const vectorErrors = {
   // From here on, the texts are pgvector's.
   EMPTY_VECTOR: { number: 1920, state: '22000', text: 'vector must have at least 1 dimension' },
   VECTOR_TOO_LONG: { number: 1921, state: '54000', text: 'vector cannot have more than {0} dimensions' },
+  TOO_MANY_INDEXED_DIMENSIONS: {
+    number: 5300,
+    state: '54000',
+    text: 'column cannot have more than {0} dimensions for {1} index',
+  },
   VECTOR_NOT_FINITE: { number: 1922, state: '22000', text: '{0} not allowed in vector' },
   VECTOR_OUT_OF_RANGE: { number: 1923, state: '22003', text: '"{0}" is out of range for type vector' },
   UNEXPECTED_DIMENSIONS: { number: 1924, state: '22000', text: 'expected {0} dimensions, not {1}' },
