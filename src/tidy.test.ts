@@ -83,6 +83,7 @@ const NOT_FROZEN_SQL = [
   'functions/set-returning.ts',
   'schema/partitions.ts',
   'schema/routine-signature.ts',
+  'schema/view-table.ts',
   'expression/routine-access.ts',
   'types/postgres/binary-form.ts',
   'types/postgres/type-names.ts',

@@ -175,6 +175,8 @@ export const POLICY_PLANS_LEVEL = 18
 export const LAYERS_LEVEL = 18
 /** An index is built from sorted batches of entries, and a schema job records its progress (Q22). */
 export const BULK_BUILD_LEVEL = 18
+/** Views keep their options as written, and can have a check option and defaults (F35). */
+export const WRITTEN_VIEWS_LEVEL = 18
 /** A new hidden column needs no rewrite: rows can have trailers, and indexes the state `computing` (F16). */
 export const TRAILERS_LEVEL = 18
 /**

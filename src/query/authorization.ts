@@ -276,7 +276,12 @@ function authorizeOwnRows({ role, isConfined }: Actor, { relation, at }: Relatio
 
 /** F26: a view that is read through a grant reads as its author. No view reads more than an author below `service`. */
 function authorizeUseInView(actor: Actor, use: RelationUse, definitions: Definitions, start: number): void {
-  const isThroughGrant = isReadAsAuthor(actor, definitions, use.views)
+  const isThroughGrant = isReadAsAuthor(
+    actor,
+    definitions,
+    use.views,
+    use.use === 'write to' ? use.use : 'read',
+  )
   if (isThroughGrant) authorizeOwnRows(actor, use)
   else authorizeUse(actor, use, definitions, start)
   // Reading a view does not entitle anyone to lock its rows.

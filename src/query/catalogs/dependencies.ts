@@ -31,6 +31,7 @@ import {
 import { FIRST_OID, TABLE_OIDS } from '../../sql/schema/oids.ts'
 import { policiesOf, policyDependencies } from '../../sql/schema/policies.ts'
 import { type TypeOwner, typeIdentity } from '../../sql/schema/user-types.ts'
+import { tableOfView } from '../../sql/schema/view-table.ts'
 import { declaredOid } from '../../sql/types/postgres/builtin-types.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { SystemRow } from '../system/system-row.ts'
@@ -91,7 +92,10 @@ export function* dependencyRows(objects: CatalogObjects): Generator<SystemRow> {
     else {
       yield* ofType(objects, member)
       if (isTable(member)) yield* ofTable(objects, member)
-      else if (member.kind === 'view') yield* ofView(objects, member)
+      else if (member.kind === 'view') {
+        yield* ofView(objects, member)
+        yield* ofTable(objects, tableOfView(member))
+      }
       if (isMaterialized(member)) yield* ofView(objects, queryView(member))
     }
   }

@@ -1,6 +1,7 @@
 /** The rows of information_schema in the `postgres` dialect. They cover one database, with PostgreSQL's names. */
 
 import { must } from '../../lib/assert.ts'
+import { WRITE_BITS } from '../../sql/binder/updatable-views.ts'
 import { signatureTypeText } from '../../sql/ddl/routine-names.ts'
 import { NAME_BYTES } from '../../sql/names/name-match.ts'
 import type { ListedRoutine } from '../../sql/printer/routine-text.ts'
@@ -15,10 +16,12 @@ import type { EmptyCatalogName } from '../../sql/schema/empty-catalogs.ts'
 import { extensionOfOid, extensionOfType } from '../../sql/schema/extensions.ts'
 import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
 import { isIdentitySequence } from '../../sql/schema/object-users.ts'
+import { checkOptionOf } from '../../sql/schema/objects.ts'
 import { FIRST_OID } from '../../sql/schema/oids.ts'
 import { isInput, isOutput } from '../../sql/schema/routines.ts'
 import { isTemporaryNamespace } from '../../sql/schema/temporary.ts'
 import { domainChain, typeByOid, typeOwnerOf } from '../../sql/schema/user-types.ts'
+import { tableOfView } from '../../sql/schema/view-table.ts'
 import { builtinOf, declaredOid, postgresTypeText } from '../../sql/types/postgres/builtin-types.ts'
 import { withoutModifiers } from '../../sql/types/postgres/cast-rules.ts'
 import { missingTypeText } from '../../sql/types/postgres/missing-types.ts'
@@ -101,7 +104,8 @@ export const informationSchemaRows: Readonly<
         const { generated, identity } = column
         const domain = domainChain(objects.reader.definitions, column.type.domain?.oid).at(-1)
         const stored = hasDefault(column) ? (generated ?? column.default) : null
-        const text = stored && isTable(member) ? lookup.storedText(stored, member, false) : null
+        const table = member.kind === 'view' ? tableOfView(member) : member
+        const text = stored && isTable(table) ? lookup.storedText(stored, table, false) : null
         const facts = {
           column_name: column.name,
           ordinal_position: column.id,
@@ -113,7 +117,7 @@ export const informationSchemaRows: Readonly<
           identity_generation: identity?.toUpperCase() ?? null,
           is_generated: generated === undefined ? 'NEVER' : 'ALWAYS',
           generation_expression: generated === undefined ? null : text,
-          is_updatable: yesOrNo(kind === 'r'),
+          is_updatable: yesOrNo(kind === 'r' || lookup.isColumnUpdatable(relation.oid, column.id)),
         }
         yield [
           named(objects, 'table', relation),
@@ -257,14 +261,18 @@ export const informationSchemaRows: Readonly<
     for (const check of notNullChecks(objects)) yield [...constraintNames(objects, check), ofCheck]
   },
 
-  *tables(objects) {
+  *tables(objects, lookup) {
     for (const relation of objects.relations('r', 'v')) {
       const isBase = relation.kind === 'r'
       const permanentType = isBase ? 'BASE TABLE' : 'VIEW'
       const table_type = isTemporaryNamespace(relation.namespace) ? 'LOCAL TEMPORARY' : permanentType
       yield [
         named(objects, 'table', relation),
-        { table_type, is_insertable_into: yesOrNo(isBase), is_typed: 'NO' },
+        {
+          table_type,
+          is_insertable_into: yesOrNo((lookup.possibleWrites(relation.oid) & WRITE_BITS.insert) !== 0),
+          is_typed: 'NO',
+        },
       ]
     }
   },
@@ -308,19 +316,22 @@ export const informationSchemaRows: Readonly<
   },
 
   *views(objects, lookup) {
-    const fixed = { check_option: 'NONE', is_updatable: 'NO', is_insertable_into: 'NO' }
     const byTriggers = {
       is_trigger_updatable: 'NO',
       is_trigger_deletable: 'NO',
       is_trigger_insertable_into: 'NO',
     }
-    for (const view of objects.relations('v'))
-      yield [
-        named(objects, 'table', view),
-        fixed,
-        byTriggers,
-        { view_definition: lookup.viewText(view.oid, false) },
-      ]
+    for (const view of objects.relations('v')) {
+      const { oid, member } = view
+      const writes = lookup.possibleWrites(oid)
+      const facts = {
+        view_definition: lookup.viewText(oid, false),
+        check_option: (member.kind === 'view' && checkOptionOf(member)?.toUpperCase()) || 'NONE',
+        is_updatable: yesOrNo((writes & WRITE_BITS.update) !== 0 && (writes & WRITE_BITS.delete) !== 0),
+        is_insertable_into: yesOrNo((writes & WRITE_BITS.insert) !== 0),
+      }
+      yield [named(objects, 'table', view), facts, byTriggers]
+    }
   },
 }
 

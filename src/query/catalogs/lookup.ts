@@ -1,7 +1,9 @@
 /** SchemaLookup: names, comments and definitions as PostgreSQL's catalog functions print them. */
 
 import { must } from '../../lib/assert.ts'
+import { bindQuery } from '../../sql/binder/bind-query.ts'
 import { refuseMissingCatalog } from '../../sql/binder/missing-catalogs.ts'
+import { possibleWrites, WRITE_BITS } from '../../sql/binder/updatable-views.ts'
 import { valueTable } from '../../sql/ddl/domains.ts'
 import type { SqlEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -60,6 +62,7 @@ import {
 import { routineOf } from '../../sql/schema/routines.ts'
 import { printedSchema } from '../../sql/schema/temporary.ts'
 import { typeOwnerOf } from '../../sql/schema/user-types.ts'
+import { tableOfView } from '../../sql/schema/view-table.ts'
 import {
   builtinTypes,
   declaredOid,
@@ -287,7 +290,8 @@ export class SchemaLookup implements CatalogLookup {
   expressionText(tree: string, isPretty: boolean): string | null {
     const [, kind, oid, column] = /^\{(\w+) (\d{1,10}) (\d{1,5})\}$/.exec(tree) ?? []
     if (kind === 'defaults') return this.routineText(Number(oid), 'defaults')
-    const table = this.#objects.owner(Number(oid ?? 0))
+    const owner = this.#objects.owner(Number(oid ?? 0))
+    const table = owner?.kind === 'view' ? tableOfView(owner) : owner
     if (table?.kind === 'domain') {
       const stored =
         kind === 'default' ? table.default : table.checks.find((each) => each.oid === Number(oid))?.condition
@@ -471,6 +475,24 @@ export class SchemaLookup implements CatalogLookup {
   hasPrivilege(question: PrivilegeQuestion): boolean | null {
     this.#inquiry ??= new PrivilegeInquiry(this.#objects, this.#roles, (objects) => new SchemaLookup(objects))
     return this.#inquiry.answer(question, this.#accounts?.())
+  }
+
+  possibleWrites(oid: number, column?: number): number {
+    const { reader, meter } = this.#objects
+    const found = this.#objects.relation(oid)
+    if (found?.kind !== 'r' && found?.kind !== 'v') return 0
+    if (found.member.kind === 'system' && found.kind === 'v') return 0
+    const { definitions, environment } = reader
+    return possibleWrites(
+      found.member,
+      { definitions, environment, meter, bindQuery },
+      column === undefined ? undefined : [column],
+    )
+  }
+
+  isColumnUpdatable(oid: number, column: number): boolean {
+    const needed = WRITE_BITS.update | WRITE_BITS.delete
+    return column > 0 && (this.possibleWrites(oid, column) & needed) === needed
   }
 
   hasActivePolicies(oid: number): boolean {

@@ -3,6 +3,7 @@
 import type { Actor } from '../../api/actor.ts'
 import { must } from '../../lib/assert.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
+import type { ViewInput } from '../../sql/binder/view-inputs.ts'
 import { keyName, numbered } from '../../sql/ddl/constraints.ts'
 import { DEFAULT_DATABASE, isSameEnvironment } from '../../sql/environment.ts'
 import { columnsOf as columnsUsedBy } from '../../sql/expression/expression.ts'
@@ -58,6 +59,7 @@ import { reverseIndex } from '../../sql/schema/reverse-index.ts'
 import { routineOf, routinesIn } from '../../sql/schema/routines.ts'
 import { systemNamespaces } from '../../sql/schema/system-tables.ts'
 import { isOtherTemporary } from '../../sql/schema/temporary.ts'
+import { tableOfView } from '../../sql/schema/view-table.ts'
 import { asPostgresType } from '../../sql/types/postgres/builtin-types.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { StatementCall } from '../call.ts'
@@ -213,6 +215,13 @@ export class CatalogObjects {
     for (const member of this.members()) if (isTable(member)) yield member
   }
 
+  /** The views are in the form of tables. */
+  *tablesAndViews(): Generator<TableDefinition> {
+    for (const member of this.members())
+      if (isTable(member)) yield member
+      else if (member.kind === 'view') yield tableOfView(member)
+  }
+
   *routines(): Generator<RoutineDefinition> {
     for (const object of this.#candidates?.owners ?? this.reader.definitions.objects)
       if (object.kind === 'routine' && this.#maySeeRoutine(object)) yield object
@@ -363,7 +372,10 @@ export function seesSession({ isConfined, holders: [current, ...authors] = [] }:
  * columns that sqlSchemaBytes allows are in one group, the OIDs fit into 32 bits.
  */
 const DEFAULT_GROUPS = 509
-const tablesInGroup = reverseIndex(isTable, ({ oid = 0 }) => [oid % DEFAULT_GROUPS])
+const tablesInGroup = reverseIndex(
+  (each): each is ViewInput => isTable(each) || each.kind === 'view',
+  ({ oid = 0 }) => [oid % DEFAULT_GROUPS],
+)
 
 /** The default database has the name that the session has connected with, which current_database() returns. */
 export function databasesOf({

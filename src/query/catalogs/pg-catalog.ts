@@ -140,7 +140,7 @@ export const pgCatalogRows: Readonly<
   pg_type: typeRows,
 
   *pg_attrdef(objects) {
-    for (const member of objects.tables()) {
+    for (const member of objects.tablesAndViews()) {
       const { oid: adrelid = 0 } = member
       for (const { id } of columnsOf({ member }).filter(hasDefault))
         yield {
@@ -521,7 +521,7 @@ function* indexStatistics(objects: CatalogObjects): Generator<SystemRow> {
   }
 }
 
-function optionsOfView({ member }: CatalogRelation): string[] | null {
-  const names = member.kind === 'view' ? viewOptions(member) : []
-  return names.length === 0 ? null : names.map((name) => `${name}=true`)
+function optionsOfView({ member }: CatalogRelation): readonly string[] | null {
+  const options = member.kind === 'view' ? viewOptions(member) : []
+  return options.length === 0 ? null : options
 }

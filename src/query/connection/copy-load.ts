@@ -248,7 +248,7 @@ export class CopyLoad {
   #tableOf(call: StatementCall): TableDefinition {
     const name = this.#target.written
     authorizeNamedUse(call.actor, call, { name, use: 'write to', privileges: maskOf('insert') })
-    const table = writableTable('insert', name, { ...call, inputs: inputsFor(call), rowsOf: () => 0 }, [])
+    const table = writableTable('insert', name, { ...call, inputs: inputsFor(call), rowsOf: () => 0 })
     refuseCopyUnderPolicies(call, table)
     const types = new Map(liveColumns(table).map(({ id, type }) => [id, type]))
     const isSame = ({ id, type }: ColumnDefinition): boolean => {

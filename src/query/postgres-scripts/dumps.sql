@@ -26,7 +26,6 @@ CREATE TABLE typed OF pair;
 CREATE TABLE part PARTITION OF cache FOR VALUES WITH (MODULUS 2, REMAINDER 0);
 --> refused
 CREATE VIEW owned WITH (security_invoker='false') AS SELECT id FROM cache;
---> refused
 CREATE USER MAPPING FOR app SERVER remote;
 --> refused
 COMMENT ON CONSTRAINT positive ON DOMAIN public.year IS 'c';

@@ -61,8 +61,6 @@ CREATE VIEW v AS SELECT nothing FROM item;
 --> error 42703
 CREATE VIEW v AS SELECT $1::int;
 --> error 42P02
-INSERT INTO cheap VALUES (4, 'd');
---> refused
 
 -- A view keeps its meaning.
 CREATE VIEW everything AS SELECT * FROM copy;

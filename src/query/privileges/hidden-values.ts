@@ -6,7 +6,7 @@ import type { SqlEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { type Definitions, foreignKeysOf, type TableDefinition } from '../../sql/schema/definition.ts'
 import { canonicalDatabase, databaseOf } from '../../sql/schema/namespace-names.ts'
-import { isService } from './holders.ts'
+import { isAdministrator, isService } from './holders.ts'
 import { mayWrite } from './object-access.ts'
 import { mayReadAllRows } from './row-security.ts'
 
@@ -36,8 +36,8 @@ export function withoutHiddenValues(
     const isShown = actor !== null && table !== null && mayReadAllRows(actor, definitions, table)
     return isShown ? cause : withoutValues(cause)
   }
-  // Below `service`, only grants allow writing a shared table, and the rows of other tables are the account's own.
-  if (actor !== null && (isService(actor.role) || actor.holders === undefined)) return failure
+  // Only a grant, on a table or on a view, lets a role write rows that it cannot read.
+  if (actor !== null && (isAdministrator(actor.role) || actor.holders === undefined)) return failure
   const { code, values, at, row } = failure
   const [schema, name, constraint] = values
   const named = (): readonly TableDefinition[] =>
@@ -73,6 +73,7 @@ export function withoutHiddenValues(
     }
     case 'DUPLICATE_KEY':
     case 'DUPLICATE_VALUE': {
+      if (actor !== null && isService(actor.role)) return failure
       // These do not name their table, which a cascade may have reached.
       const writesShared =
         actor === null ||

@@ -324,9 +324,10 @@ export function isReadAsAuthor(
   { role }: Actor,
   definitions: Definitions,
   views: readonly ViewDefinition[] = [],
+  use: UseKind = 'read',
 ): boolean {
   const [outermost] = views
-  return outermost !== undefined && !views.at(-1)?.isInvoker && !roleMayRead(role, definitions, outermost)
+  return outermost !== undefined && !views.at(-1)?.isInvoker && !roleMayUse(role, definitions, outermost, use)
 }
 
 /** The authors who must be able to read it. A security_invoker view does not stand in for the views around it. */

@@ -56,7 +56,7 @@ test('F28: dumps and exports keep security_barrier, and OR REPLACE sets it again
     'root',
     `CREATE OR REPLACE VIEW own WITH (security_barrier = off, security_invoker) AS ${query}`,
   )
-  assert.equal(await roles.ask('root', options), '{security_invoker=true}')
+  assert.equal(await roles.ask('root', options), '{security_barrier=off,security_invoker=true}')
 })
 
 test('F22: a condition with a long call can filter any table of a join, in a policy or in WHERE', async () => {

@@ -265,7 +265,7 @@ export function writesOnce(uses: StatementUses): boolean {
 
 /** A table counts once for each write in the statement. */
 export function writtenRelations({ relations }: StatementUses): number {
-  return relations.filter(({ use }) => use === 'write to').length
+  return relations.filter(({ relation, use }) => use === 'write to' && relation.kind !== 'view').length
 }
 
 function insertsInBatches(
@@ -277,8 +277,9 @@ function insertsInBatches(
   if (statement.plan.uses.volatileRoutines) return false
   if (statement.kind === 'query') {
     const { write, columns } = statement.plan
-    // F28: the write plans of batches check no policy.
-    return write?.verb === 'insert' && !write.conflict?.update && !write.checks && columns.length === 0
+    if (write?.verb !== 'insert' || write.conflict?.update || columns.length > 0) return false
+    // F28, F35: the write plans of batches know neither policies nor views.
+    return !write.checks && !write.viewChecks
   }
   const { template, returning } = statement.plan
   return template.kind === 'insert' && !template.conflict?.assignments && returning.length === 0

@@ -56,7 +56,7 @@ import { inSchemaTransaction, type SchemaStep } from './own-transaction.ts'
 import { alterSequence } from './sequences.ts'
 import { checkUnlockedInShards, mayHaveShardedRows } from './sharded-rows.ts'
 import { replaceTable } from './validation.ts'
-import { alterView, viewsLosingKey } from './views.ts'
+import { alterView, applyViewActions, viewsLosingKey } from './views.ts'
 
 export function* alterTable(
   call: StatementCall,
@@ -76,6 +76,7 @@ export function* alterTable(
       lookUpRelation(scope, name) ?? (isPostgres && findIndex(scope, name))
     return yield* confirmSchema(call, find, missing)
   }
+  if (statement.isView) return yield* applyViewActions(call, name, changes)
   if (found !== null && changes.every(({ kind }) => kind === 'no effect'))
     return yield* confirmUnchanged(call, `${found.name} unchanged`)
   if (isPostgres && (found?.kind === 'sequence' || found?.kind === 'view'))
@@ -160,9 +161,9 @@ function alterOtherRelation(
     return alterSequence(call, { kind: 'alter sequence', name, ifExists, change: own, at })
   }
   if (kind === 'view' && change?.kind === 'rename column') return changeView(change)
+  if (kind === 'view') return applyViewActions(call, name, changes)
   const validInPostgres = {
     index: ['options', 'no effect', 'rename column'],
-    view: ['options', 'no effect', 'default'],
     sequence: ['no effect'],
   }[kind]
   if (changes.every((each) => validInPostgres.includes(each.kind)))

@@ -1,7 +1,7 @@
 /** CREATE, ALTER and DROP VIEW (P10). */
 
 import type { StatementResult } from '../../api/sql.ts'
-import { POSTGRES_LEVEL, ROLES_LEVEL, ROUTINES_LEVEL } from '../../protocol/cluster-versions.ts'
+import { POSTGRES_LEVEL, ROUTINES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { defineView } from '../../sql/binder/define-view.ts'
 import { findRelation } from '../../sql/binder/find-table.ts'
 import { bindStoredView, mayGroup } from '../../sql/binder/stored-view.ts'
@@ -12,6 +12,7 @@ import { checkQuotedName } from '../../sql/ddl/names.ts'
 import { withTable } from '../../sql/ddl/schema-draft.ts'
 import { movedRelation } from '../../sql/ddl/set-schema.ts'
 import { temporaryAmong } from '../../sql/ddl/temporary-rules.ts'
+import { withViewAction, withViewOptions } from '../../sql/ddl/view-changes.ts'
 import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { QueryMeter } from '../../sql/expression-binder/query-meter.ts'
@@ -20,6 +21,7 @@ import type { QualifiedName } from '../../sql/names/object-name.ts'
 import { ofRelation } from '../../sql/names/qualifiers.ts'
 import type { ViewChange } from '../../sql/parser/name-syntax.ts'
 import type { Name } from '../../sql/parser/query-syntax.ts'
+import type { TableChange } from '../../sql/parser/syntax.ts'
 import { temporaryName } from '../../sql/parser/temporary.ts'
 import { markedAuthor } from '../../sql/printer/author-marks.ts'
 import { type Definitions, primaryKeyName, type TableDefinition } from '../../sql/schema/definition.ts'
@@ -32,7 +34,7 @@ import type { RunnerOf, StatementCall, SyntaxOf } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { message, refusal } from '../runtime/outcome.ts'
 import { notice } from '../runtime/reports.ts'
-import { changeSchema, confirmSchema, replaced } from './change-schema.ts'
+import { changeSchema, confirmSchema, ddlContext, replaced } from './change-schema.ts'
 import { prepareForTemporary } from './temporary-objects.ts'
 
 /** The most views that a message names. */
@@ -57,7 +59,7 @@ export function createView(call: StatementCall, statement: SyntaxOf<'create view
     known?.author !== undefined ||
     (hasSideEffects && dialect === 'postgres' && environment.clusterVersion >= ROUTINES_LEVEL) ||
     query.dependsOn.some(({ oid }) => 'author' in (definitions.objectByOid(oid) ?? {}))
-  const after: ViewDefinition = {
+  const plain: ViewDefinition = {
     kind: 'view',
     oid: definitions.nextOid,
     namespace,
@@ -65,10 +67,10 @@ export function createView(call: StatementCall, statement: SyntaxOf<'create view
     dialect,
     ...known,
     ...query,
-    isInvoker: environment.clusterVersion >= ROLES_LEVEL ? statement.isInvoker : undefined,
-    isBarrier: environment.clusterVersion >= ROLES_LEVEL ? statement.isBarrier : undefined,
+    options: [],
     ...(hasAuthor && { author: markedAuthor(statement.text, authorOf(call), definitions) }),
   }
+  const after = withViewOptions(plain, statement.options, false, ddlContext(call, null))
   const answer = message(
     `View ${namespace}.${after.name} ${known === null ? 'created' : 'replaced'} successfully`,
   )
@@ -95,6 +97,19 @@ export const alterView: RunnerOf<'alter view'> = (call, { view: name, ifExists, 
   const answer = message(`View ${view.namespace}.${view.name} altered successfully`)
   const objects = [{ oid: view.oid, after: altered(call, view, change) }]
   return changeSchema(call, { objects }, answer)
+}
+
+/** The actions that ALTER VIEW shares with ALTER TABLE. */
+export function applyViewActions(
+  call: StatementCall,
+  name: QualifiedName,
+  actions: readonly TableChange[],
+): Pauses<StatementResult> {
+  const view = viewNamed(call, name)
+  const ddl = ddlContext(call, null)
+  const after = actions.reduce((each, action) => withViewAction(each, action, ddl), view)
+  const answer = message(`View ${view.namespace}.${view.name} altered successfully`)
+  return changeSchema(call, { objects: [{ oid: view.oid, after }] }, answer)
 }
 
 export const dropView: RunnerOf<'drop view'> = (call, { views: names, ifExists, isCascade, isRestrict }) => {

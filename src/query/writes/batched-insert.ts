@@ -69,6 +69,10 @@ class BatchWriter implements RowWriter {
     this.#commit = commit
   }
 
+  mayReadAllRows(): boolean {
+    return false
+  }
+
   *insert(write: WriteOperation, rows: readonly NewRowValues[]): Pauses<readonly never[]> {
     assert(write.checks === undefined, 'A batched insert cannot check policies')
     yield* this.#commit(write, rows)

@@ -236,7 +236,9 @@ function* execute(
     if (writer !== null && !withoutPauses(mark.restore({ keepsLocks: true })))
       throw new SqlFailure('SNAPSHOT_TOO_OLD')
     const store = new TransactionWriter(call, frame.context, query, copy)
-    store.returnsRows = write === null || prepared.plan.columns.length > 0 || writtenRelations(uses) > 1
+    const hasCheckOption = write?.verb !== 'merge' && Boolean(write?.viewChecks?.written.length)
+    store.returnsRows =
+      write === null || hasCheckOption || prepared.plan.columns.length > 0 || writtenRelations(uses) > 1
     if (store.mayBatch) store.noteSnapshot(locked)
     if (mode !== 'normal' && mode !== 'late locks')
       store.beginLarge(mode === 'escalated' ? operationsOf(must(write, 'write')) : [])

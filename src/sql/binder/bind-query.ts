@@ -53,7 +53,7 @@ function numberedRepeats(columns: readonly OutputColumn[]): readonly OutputColum
   return withUniqueNames(items).map(({ shown }) => shown)
 }
 
-function bindQuery(syntax: QuerySyntax | WriteSyntax, around: Environment): BoundSelect {
+export function bindQuery(syntax: QuerySyntax | WriteSyntax, around: Environment): BoundSelect {
   const { statement } = around
   return statement.nested(syntax.at, () => {
     const first = statement.relations

@@ -9,7 +9,7 @@ import type { ColumnDefinition, TableDefinition } from '../schema/definition.ts'
 import type { Source, TableSource } from './bound-query.ts'
 import type { PlannedItem } from './select-list.ts'
 import type { BoundSelect } from './statement.ts'
-import type { WriteChecks } from './write-operation.ts'
+import type { ViewChecks, WriteChecks } from './write-operation.ts'
 
 export type BoundWrite = BoundInsert | BoundChange
 
@@ -23,6 +23,7 @@ interface WrittenTable {
   /** F24: it uses values of its table's rows, which needs the privilege SELECT. */
   readonly readsRows: boolean
   readonly checks?: WriteChecks | undefined
+  readonly viewChecks?: ViewChecks | undefined
 }
 
 export type BoundInsert = WrittenTable & InsertClauses

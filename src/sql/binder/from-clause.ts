@@ -17,7 +17,7 @@ import type { Name, SourceSyntax } from '../parser/query-syntax.ts'
 import { isTable, SEQ_COLUMN } from '../schema/definition.ts'
 import { isMaterialized, queryView } from '../schema/materialized-views.ts'
 import { DEFAULT_NAMESPACE, PUBLIC_SCHEMA, schemaName } from '../schema/namespace-names.ts'
-import type { ViewDefinition } from '../schema/objects.ts'
+import type { SourceColumn, ViewDefinition } from '../schema/objects.ts'
 import { blockScope } from './block-scope.ts'
 import { leavesOf, queriesOf, type Source } from './bound-query.ts'
 import { columnAt, columnNumber, MARKER_INDEX, relationOf } from './column-numbers.ts'
@@ -38,7 +38,7 @@ import {
   type TableReference,
   tableNames,
 } from './source-names.ts'
-import type { Environment } from './statement.ts'
+import type { Environment, StatementBinding } from './statement.ts'
 import { COMPUTED, isPostgresCompatible } from './table-columns.ts'
 import { searchQuery } from './vector-search.ts'
 import { inputOf, sourceColumns, type ViewInput } from './view-inputs.ts'
@@ -142,7 +142,13 @@ class FromBinder {
     if (former !== undefined) statement.noteDropped(table, relation)
     const isPlain = table.kind === 'system' || isPostgresCompatible(table, context, syntax.table.namespace)
     const source = { kind: 'table', relation, table, isDeleted: false, isOnly: syntax.table.isOnly } as const
-    const names = tableNames(table, relation, isPlain, this.#reference(table, syntax), former?.columns)
+    const names = tableNames(
+      table,
+      relation,
+      isPlain,
+      tableReference(table, syntax, statement),
+      former?.columns,
+    )
     statement.rowTypes.set(
       names,
       rowTypeOf(syntax, table, () => tableFields(table, relation), this.#environment),
@@ -151,42 +157,12 @@ class FromBinder {
     return this.#labeled(source, alias, names)
   }
 
-  /**
-   * Adds the schema that a column can be qualified with, which in `postgres` is not the name of the namespace. In a
-   * view, it is the schema that the table was in when the view was created.
-   */
-  #reference(input: ViewInput, syntax: Of<'table'>): TableReference {
-    const { statement } = this.#environment
-    if (syntax.table.namespace !== '') return syntax
-    let { namespace } = syntax.stored?.() ?? input
-    if (statement.dialect === 'postgres') {
-      const wasPublic = namespace === DEFAULT_NAMESPACE && namespace !== input.namespace
-      namespace = wasPublic ? PUBLIC_SCHEMA : schemaName(statement.context.definitions, namespace)
-    }
-    return { ...syntax, table: { ...syntax.table, namespace } }
-  }
-
-  /** `known` are the columns that the query knows the view to have, which has gained more if it was replaced. */
-  #view(view: ViewDefinition, syntax: Of<'table'>, known = sourceColumns(view)): BoundSource {
+  #view(view: ViewDefinition, syntax: Of<'table'>, known?: readonly SourceColumn[]): BoundSource {
     const { statement } = this.#environment
     const { query, items } = bindView(view, this.#environment, syntax.at)
     const relation = statement.newRelation()
     statement.context.observer?.source(syntax.table, view, relation)
-    const all = outputColumns(items, relation)
-    const columns = known.map(({ id, name, dialect }): NamedColumn => {
-      const { shown, expression } = must(all[id - 1], 'column of a view')
-      return {
-        shown: { ...shown, name, ...COMPUTED },
-        expression,
-        isSystem: false,
-        isCaseless: dialect !== 'postgres',
-      }
-    })
-    const names = referencedNames(view, this.#reference(view, syntax), renamed(columns, syntax))
-    statement.rowTypes.set(
-      names,
-      rowTypeOf(syntax, view, () => viewFields(view, all), this.#environment),
-    )
+    const names = viewNames(view, outputColumns(items, relation), syntax, this.#environment, known)
     const source = {
       kind: 'query',
       relation,
@@ -341,6 +317,50 @@ class FromBinder {
       return [columnOf(left, 'left'), columnOf(right, 'right')]
     })
   }
+}
+
+/**
+ * Adds the schema that a column can be qualified with, which in `postgres` is not the name of the namespace. In a view,
+ * it is the schema that the table was in when the view was created.
+ */
+export function tableReference(
+  input: ViewInput,
+  syntax: Of<'table'>,
+  statement: StatementBinding,
+): TableReference {
+  if (syntax.table.namespace !== '') return syntax
+  let { namespace } = syntax.stored?.() ?? input
+  if (statement.dialect === 'postgres') {
+    const wasPublic = namespace === DEFAULT_NAMESPACE && namespace !== input.namespace
+    namespace = wasPublic ? PUBLIC_SCHEMA : schemaName(statement.context.definitions, namespace)
+  }
+  return { ...syntax, table: { ...syntax.table, namespace } }
+}
+
+/** `known` are the columns that the query knows the view to have, which has gained more if it was replaced. */
+export function viewNames(
+  view: ViewDefinition,
+  all: readonly NamedColumn[],
+  syntax: Of<'table'>,
+  environment: Environment,
+  known = sourceColumns(view),
+): SourceNames {
+  const { statement } = environment
+  const columns = known.map(({ id, name, dialect }): NamedColumn => {
+    const { shown, expression } = must(all[id - 1], 'column of a view')
+    return {
+      shown: { ...shown, name, ...COMPUTED },
+      expression,
+      isSystem: false,
+      isCaseless: dialect !== 'postgres',
+    }
+  })
+  const names = referencedNames(view, tableReference(view, syntax, statement), renamed(columns, syntax))
+  statement.rowTypes.set(
+    names,
+    rowTypeOf(syntax, view, () => viewFields(view, all), environment),
+  )
+  return names
 }
 
 const COLUMN_BYTES = 300

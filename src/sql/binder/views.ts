@@ -48,7 +48,17 @@ export function openView(
 ): { readonly query: QuerySyntax; readonly context: PlanContext } {
   const { meter } = around.inputs
   meter.charge(CHARACTER_COST * view.text.length)
-  const { query, literals } = parseStoredView(view, around.definitions, meter)
+  return openQuery(parseStoredView(view, around.definitions, meter), view, around, at)
+}
+
+/** The same for any query that is to be read as `view` would read it. */
+export function openQuery(
+  { query, literals }: ReturnType<typeof parseStoredView>,
+  view: ViewDefinition,
+  around: PlanContext,
+  at: number,
+): ReturnType<typeof openView> {
+  const { meter } = around.inputs
   const environment = viewEnvironment(view, around.inputs.environment)
   const { types, values } = inputsOf(literals, [], meter, environment)
   const firstLiteral = addInputs(around.inputs, types, values)

@@ -29,6 +29,16 @@ export interface WriteOperation extends NewValues {
   readonly conflict: ConflictOperation | null
   /** Present if the table's policies apply. */
   readonly checks?: WriteChecks | undefined
+  /** Present if the statement names a view. */
+  readonly viewChecks?: ViewChecks | undefined
+}
+
+/** F35: each has the name of a view. Their columns are those of the write's `relation`. */
+export interface ViewChecks {
+  /** WITH CHECK OPTION. */
+  readonly written: readonly PolicyCheck[]
+  /** Whether the view shows the existing row of ON CONFLICT DO UPDATE. */
+  readonly conflicting: readonly PolicyCheck[]
 }
 
 /** F28: a row that fails one is an error. Their columns are those of the write's `relation`. */
@@ -100,7 +110,7 @@ export function mapWrite(write: BlockWrite, other: (expression: Expression) => E
 }
 
 function mapOperation(write: WriteOperation, other: (expression: Expression) => Expression): WriteOperation {
-  const { values, conflict, checks } = write
+  const { values, conflict, checks, viewChecks } = write
   const mapped = (list: readonly PolicyCheck[]): PolicyCheck[] =>
     list.map(({ name, condition }) => ({ name, condition: other(condition) }))
   const update = conflict?.update ?? null
@@ -111,6 +121,10 @@ function mapOperation(write: WriteOperation, other: (expression: Expression) => 
       inserted: mapped(checks.inserted),
       updated: mapped(checks.updated),
       conflicting: mapped(checks.conflicting),
+    },
+    viewChecks: viewChecks && {
+      written: mapped(viewChecks.written),
+      conflicting: mapped(viewChecks.conflicting),
     },
     conflict: conflict && {
       ...conflict,

@@ -7,6 +7,7 @@ import { bindList } from '../expression-binder/bind-containers.ts'
 import { coerce } from '../expression-binder/coerce.ts'
 import { routinesNamed } from '../expression-binder/routine-choice.ts'
 import { type CallSyntax, type NameScope, tableScope } from '../expression-binder/scope.ts'
+import { forTable } from '../names/qualifiers.ts'
 import { plainSelect } from '../parser/queries.ts'
 import type {
   Assignment,
@@ -44,7 +45,8 @@ import { formerColumns, joinNames, NO_NAMES, type SourceNames, tableNames } from
 import type { Environment } from './statement.ts'
 import { bindFields } from './subqueries.ts'
 import { isPostgresCompatible, TABLE_OID_COLUMN } from './table-columns.ts'
-import { writableTable } from './written-table.ts'
+import { writableRelation } from './written-table.ts'
+import { WrittenView } from './written-view.ts'
 import { zonedDefault, zonedDefaults } from './zoned-defaults.ts'
 
 /** What the bound write is to become. A write plan happens at one instant, and its rows can share their casts. */
@@ -83,6 +85,8 @@ class WriteBinder {
   readonly #environment: Environment
   readonly #first: number
   readonly #isQuery: boolean
+  /** F35: the view that the statement names in place of its table. */
+  readonly #view: WrittenView | null = null
   readonly #current: TableDefinition
   /** The table as the text knows it. In stored text, it has its former name and columns. */
   readonly #table: TableDefinition
@@ -100,13 +104,22 @@ class WriteBinder {
     this.#environment = environment
     this.#first = first
     this.#isQuery = purpose === 'query'
-    this.#current = writableTable(
+    const target = writableRelation(
       syntax.kind,
       syntax.table,
       context,
       syntax.kind === 'insert' ? syntax.columns : [],
       syntax.isRefresh,
     )
+    if (target.kind === 'view') {
+      this.#view = new WrittenView(
+        target,
+        syntax.kind as BoundWrite['verb'],
+        environment.statement,
+        syntax.table.at,
+      )
+      this.#current = this.#view.table
+    } else this.#current = target
     const former = syntax.stored?.()
     this.#table = former
       ? {
@@ -117,7 +130,7 @@ class WriteBinder {
             ...this.#current.columns.filter(({ isHidden }) => isHidden),
           ],
         }
-      : this.#current
+      : (this.#view?.shape ?? this.#current)
     this.#isPlain = isPostgresCompatible(this.#table, context, syntax.table.namespace)
     this.#foreignExpressions = this.#queryExpressions
   }
@@ -137,7 +150,8 @@ class WriteBinder {
     const table = this.#current
     const { statement } = this.#environment
     const needs = syntax.isRefresh ? [] : [maskOf(syntax.kind)]
-    statement.use(table, 'write to', syntax.table.at, needs)
+    if (this.#view === null) statement.use(table, 'write to', syntax.table.at, needs)
+    else this.#view.use(needs)
     const firstSubquery = statement.subqueries.length
     const clauses = syntax.kind === 'insert' ? this.#insert(syntax) : this.#change(syntax)
     const relation = statement.newRelation(this.#isQuery)
@@ -148,7 +162,7 @@ class WriteBinder {
     if (clauses.verb === 'insert' && clauses.conflict?.update) needs.push(maskOf('update'))
     if (readsRows) needs.push(maskOf('select'))
     const write = { table, relation, returning, hasQueryExpressions, readsRows, ...clauses }
-    return { ...write, checks: secureWrite(write, statement, syntax.table.at) }
+    return this.#view?.secure(write) ?? { ...write, checks: secureWrite(write, statement, syntax.table.at) }
   }
 
   #readsRows(
@@ -161,6 +175,7 @@ class WriteBinder {
     const conflict = syntax.kind === 'insert' ? syntax.conflict : null
     if (conflict && (conflict.columns.length + conflict.expressions.length > 0 || conflict.constraint !== ''))
       return true
+    if (this.#view !== null) return this.#view.isRead
     const own =
       clauses.verb === 'insert' ? [] : [clauses.where, ...clauses.assignments.map(({ value }) => value)]
     const outer = this.#environment.statement.subqueries
@@ -181,6 +196,7 @@ class WriteBinder {
     relation = this.#environment.statement.newRelation(this.#isQuery),
   ): TableRow {
     const { table, at } = this.#syntax
+    if (this.#view !== null) return { relation, names: this.#view.names(relation, { table, alias }) }
     const { statement } = this.#environment
     const { rowTypes, context } = statement
     const [current, former] = [this.#current, this.#syntax.stored?.().columns]
@@ -196,8 +212,9 @@ class WriteBinder {
     return { relation, names }
   }
 
-  /** Stored text also needs the columns that it names outside its expressions. */
-  #depend(columns: Iterable<{ readonly id: number }>): void {
+  /** Notes the columns that get values. Stored text needs them too, although no expression names them. */
+  #depend(columns: readonly ColumnDefinition[], verb: 'insert' | 'update' = 'insert'): void {
+    this.#view?.checkAssigned(columns, verb)
     const { observer } = this.#environment.statement.context
     if (observer !== undefined) for (const { id } of columns) observer.depend(this.#table.oid, id)
   }
@@ -215,7 +232,7 @@ class WriteBinder {
   /** P2: a write on one table matches the case of a qualifier as leniently as that of the table's name. */
   #rowScope(row: TableRow, names = this.#withJoined(row)): NameScope {
     const scope = this.#scope(names)
-    if (this.#joined !== NO_NAMES) return scope
+    if (this.#joined !== NO_NAMES || this.#view !== null) return scope
     const own = tableScope(this.#table, this.#syntax.alias, scope.inputs)
     return {
       ...scope,
@@ -241,7 +258,7 @@ class WriteBinder {
     const row = this.#row()
     statement.labels.set(row.relation, {
       name: syntax.alias || syntax.table.name,
-      columns: row.names.columns(),
+      columns: (this.#view?.tableNames(row.relation) ?? row.names).columns(),
     })
     const others = isUpdate ? syntax.from : syntax.using
     const joined = others && bindFrom(others, this.#environment, this.#first)
@@ -252,7 +269,13 @@ class WriteBinder {
     const scope = this.#rowScope(row)
     return {
       verb: syntax.kind,
-      target: { kind: 'table', relation: row.relation, table, isDeleted: false, isOnly: syntax.table.isOnly },
+      target: {
+        kind: 'table',
+        relation: row.relation,
+        table,
+        isDeleted: false,
+        isOnly: (this.#view ?? syntax.table).isOnly,
+      },
       joined: joined?.source ?? null,
       where: syntax.where && bindCondition(syntax.where, scope),
       assignments: isUpdate ? this.#assignments(syntax.assignments, row, scope) : [],
@@ -266,12 +289,13 @@ class WriteBinder {
   ): readonly BoundAssignment[] {
     const { inputs } = scope
     const assigned = assignedColumns(this.#table, assignments, inputs.environment.dialect)
-    this.#depend(assigned.keys())
+    this.#depend([...assigned.keys()], 'update')
     const subqueries = new Map<ExpressionSyntax, Expression>()
     const lists = new Map<ExpressionSyntax, readonly Expression[]>()
     return [...assigned].map(([column, { value, field }]): BoundAssignment => {
       const { id, type } = column
-      if (value.kind === 'default') return { column: id, value: zonedDefault(column, inputs) }
+      if (value.kind === 'default')
+        return { column: id, value: this.#view?.assignedDefault(column) ?? zonedDefault(column, inputs) }
       const cast = (bound: Expression): BoundAssignment => ({
         column: id,
         value: coerce(bound, type, 'assignment', value.at, inputs),
@@ -318,12 +342,13 @@ class WriteBinder {
     const source = this.#source(syntax, columns)
     // The source may leave out the columns that get DEFAULT.
     this.#depend([...source.columns, ...columns.slice(0, valuesOf(syntax)?.[0]?.length ?? 0)])
-    return {
+    const insert: InsertClauses = {
       verb: 'insert',
       source,
       defaults: zonedDefaults(this.#current, context.inputs, syntax.at),
       conflict: syntax.conflict && this.#conflict(syntax.conflict),
     }
+    return this.#view?.withDefaults(insert, syntax.isOverriding) ?? insert
   }
 
   #source(insert: InsertSyntax, columns: readonly ColumnDefinition[]): InsertClauses['source'] {
@@ -397,6 +422,8 @@ class WriteBinder {
   #conflict(conflict: ConflictSyntax): BoundConflict {
     const { assignments, where, at } = conflict
     const { inputs, observer, isNeverRun } = this.#environment.statement.context
+    if (this.#view !== null && conflict.constraint !== '')
+      throw new SqlFailure('CONSTRAINT_NOT_FOUND', [conflict.constraint, forTable(this.#table)], at)
     const keyScope = tableScope(this.#table, this.#syntax.alias, inputs)
     const arbiter = arbiterOf(this.#table, conflict, keyScope, isNeverRun)
     if (observer !== undefined) {
@@ -426,6 +453,8 @@ class WriteBinder {
 
   /** An unqualified column is ambiguous in `postgres`, and that of the existing row in `classic`. */
   #conflictScope(existing: TableRow, excluded: TableRow): NameScope {
+    if (this.#view !== null)
+      return this.#scope(joinNames(existing.names, excluded.names, [], this.#syntax.at, 'postgres'))
     const tables = new Map([...existing.names.tables, ...excluded.names.tables])
     const scope = this.#rowScope(existing, { ...existing.names, tables })
     return {

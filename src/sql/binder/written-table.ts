@@ -1,4 +1,4 @@
-/** The table of a write: resolving its name, and refusing views and system tables. */
+/** The target of a write: resolving its name, and refusing what cannot be written. */
 
 import { SqlFailure } from '../errors/failure.ts'
 import type { QualifiedName } from '../names/object-name.ts'
@@ -8,17 +8,31 @@ import { isMaterialized } from '../schema/materialized-views.ts'
 import { PG_CATALOG } from '../schema/namespace-names.ts'
 import { findRelation } from './find-table.ts'
 import type { PlanContext } from './statement.ts'
+import type { ViewInput } from './view-inputs.ts'
+
+export function writableTable(
+  command: WriteSyntax['kind'],
+  name: QualifiedName,
+  context: PlanContext,
+): TableDefinition {
+  const found = writableRelation(command, name, context)
+  if (found.kind === 'view') throw new SqlFailure('READ_ONLY_VIEW', [found.name], name.at)
+  return found
+}
 
 /** `columns` are those that the statement names. They are used in the hint if the table does not exist. */
-export function writableTable(
+export function writableRelation(
   command: WriteSyntax['kind'],
   name: QualifiedName,
   { definitions, namespace, inputs }: PlanContext,
   columns: readonly Name[] = [],
   isRefresh = false,
-): TableDefinition {
+): ViewInput {
   const table = findRelation({ definitions, namespace, environment: inputs.environment }, name, columns)
-  if (table.kind === 'view') throw new SqlFailure('READ_ONLY_VIEW', [table.name], name.at)
+  if (table.kind === 'view') {
+    if (command !== 'merge' && inputs.environment.dialect === 'postgres') return table
+    throw new SqlFailure('READ_ONLY_VIEW', [table.name], name.at)
+  }
   if (!isTable(table)) throw new SqlFailure('WRONG_OBJECT_KIND', [table.name, 'a table', ''], name.at)
   if (isMaterialized(table) && command === 'merge')
     throw new SqlFailure('NOT_SUPPORTED', ['MERGE into a materialized view', 'use REFRESH'], name.at)

@@ -514,7 +514,8 @@ export function withoutIndex(table: TableDefinition, index: IndexDefinition): Ta
   return { ...withoutHiddenColumns(table, index), indexes }
 }
 
-function changeOptions(table: TableDefinition, { options }: Of<'options'>): Step {
+function changeOptions(table: TableDefinition, { options, isReset, at }: Of<'options'>): Step {
+  if (isReset) throw new SqlFailure('NOT_SUPPORTED', [`RESET (${options[0]?.name})`, 'use SET (…)'], at)
   const changed = tableOptions(table.kind, table.options, options)
   const said = options.map(({ name, value }) =>
     name === 'access_level'

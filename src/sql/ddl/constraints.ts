@@ -102,7 +102,11 @@ export function withConstraint(
   }
 }
 
-function checkClusterVersion(what: string, { inputs }: TableDdlContext, level = EXTENDED_DDL_LEVEL): void {
+export function checkClusterVersion(
+  what: string,
+  { inputs }: TableDdlContext,
+  level = EXTENDED_DDL_LEVEL,
+): void {
   if (inputs.environment.clusterVersion >= level) return
   throw new SqlFailure('NOT_SUPPORTED', [
     `${what} before cluster version ${level}`,

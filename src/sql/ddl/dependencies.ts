@@ -200,6 +200,8 @@ class Cascade {
     if (current.kind === 'topic') return this.#dropSources(current, gone)
     if (current.kind === 'domain' && !uses({ ...current, checks: [] }, gone))
       return this.#dropChecks(current, gone)
+    if (current.kind === 'view' && !includes(current.dependsOn, gone))
+      return this.#dropViewParts(current, gone)
     if (current.kind === 'composite') return this.#dropAttributes(current, gone)
     if (current.kind !== 'sequence') this.#blame(describe(this.#definitions, { oid, column: 0 }), gone)
     this.#objects.set(oid, { oid, after: null })
@@ -211,6 +213,16 @@ class Cascade {
     for (const { name } of lost) this.#blame(`constraint ${name}`, gone)
     const checks = domain.checks.filter((check) => !lost.includes(check))
     this.#objects.set(domain.oid, { oid: domain.oid, after: { ...domain, checks } })
+  }
+
+  #dropViewParts(view: ViewDefinition, gone: Dependency): void {
+    const columns = view.columns.map((column) => {
+      const { default: stored, ...rest } = column
+      if (!includes(stored?.dependsOn ?? [], gone)) return column
+      this.#blame(`default value for column ${column.name} of view ${view.name}`, gone)
+      return rest
+    })
+    this.#objects.set(view.oid, { oid: view.oid, after: { ...view, columns } })
   }
 
   #dropAttributes(type: CompositeDefinition, gone: Dependency): void {

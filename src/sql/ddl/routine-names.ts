@@ -28,7 +28,7 @@ export function signatureTypeOid(resolution: NameResolution, syntax: SignatureTy
       : relation.kind === 'view'
         ? relation.columns
         : []
-    const column = matchName<ViewColumn>(columns, syntax.column.text, 'postgres')
+    const column = matchName<Omit<ViewColumn, 'default'>>(columns, syntax.column.text, 'postgres')
     if (column === null)
       throw new SqlFailure('COLUMN_NOT_FOUND', [syntax.column.text, ofRelation(relation)], syntax.column.at)
     return declaredOid(columnType(column))

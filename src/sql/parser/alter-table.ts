@@ -68,6 +68,10 @@ export function parseTableChanges(
 function parseChange(reader: TokenReader): TableChange {
   const { at, word } = reader
   if (reader.dialect === 'postgres' && takeWithoutEffect(reader)) return { kind: 'no effect', at }
+  if (reader.dialect === 'postgres' && reader.take('reset')) {
+    const options = parseTableSettings(reader)
+    return options.length === 0 ? { kind: 'no effect', at } : { kind: 'options', options, isReset: true, at }
+  }
   if (reader.dialect === 'postgres' && reader.takeAll('owner to'))
     return { kind: 'no effect', owner: parseRoleName(reader), at }
   const mode = reader.dialect === 'postgres' ? (parseTriggerMode(reader) ?? parseRowSecurity(reader)) : null
@@ -130,9 +134,7 @@ function takeWithoutEffect(reader: TokenReader): boolean {
     reader.name('an index name')
     return true
   }
-  if (!reader.take('reset')) return WITHOUT_EFFECT.some((words) => reader.takeAll(words))
-  const [option] = parseTableSettings(reader)
-  return option === undefined || reader.unsupported(`RESET (${option.name})`, 'use SET (…)', option.at)
+  return WITHOUT_EFFECT.some((words) => reader.takeAll(words))
 }
 
 function parseNullable(reader: TokenReader): boolean | null {

@@ -19,6 +19,12 @@ export type ObjectName =
     }
   | { readonly kind: 'schema' | 'database' | 'extension'; readonly name: Name }
 
+/** An option of a table, namespace or storage: its name in lower case, and its value as text. */
+export interface OptionSyntax extends Positioned {
+  readonly name: string
+  readonly value: string
+}
+
 /** What views and materialized views have in common. */
 export interface ViewSyntax extends Positioned {
   readonly view: QualifiedName
@@ -32,10 +38,8 @@ export interface ViewSyntax extends Positioned {
 export interface CreateViewSyntax extends ViewSyntax {
   readonly kind: 'create view'
   readonly isReplace: boolean
-  /** WITH (security_invoker). */
-  readonly isInvoker?: true
-  /** WITH (security_barrier). */
-  readonly isBarrier?: true
+  /** WITH CHECK OPTION is the option check_option. */
+  readonly options: readonly OptionSyntax[]
 }
 
 export type ViewChange =

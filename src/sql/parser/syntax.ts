@@ -11,7 +11,7 @@ import type { TypeSyntax } from '../types/type-syntax.ts'
 import type { ClusterAction } from './cluster-syntax.ts'
 import type { ConsumerSyntax } from './consumers.ts'
 import type { ReferenceSyntax, SetConstraintsSyntax } from './foreign-keys.ts'
-import type { NameStatementSyntax, ViewSyntax } from './name-syntax.ts'
+import type { NameStatementSyntax, OptionSyntax, ViewSyntax } from './name-syntax.ts'
 import type { ObjectStatementSyntax, SequenceOptions, TypeNameChange } from './object-syntax.ts'
 import type {
   ExpressionSyntax,
@@ -36,11 +36,7 @@ export interface IndexKeySyntax extends OrderSyntax, WrittenExpression {
   readonly operatorClass?: QualifiedName
 }
 
-/** An option of a table, namespace or storage: its name in lower case, and its value as text. */
-export interface OptionSyntax extends Positioned {
-  readonly name: string
-  readonly value: string
-}
+export type { OptionSyntax }
 
 export interface TopicSourceName {
   readonly table: QualifiedName
@@ -247,7 +243,7 @@ export type TableChange = Positioned &
     /** P26: storage options, and OWNER TO among other actions. */
     | { readonly kind: 'no effect'; readonly owner?: RoleName }
     /** SET TBLPROPERTIES (…), SET ACCESS LEVEL …, SET (…). */
-    | { readonly kind: 'options'; readonly options: readonly OptionSyntax[] }
+    | { readonly kind: 'options'; readonly options: readonly OptionSyntax[]; readonly isReset?: boolean }
   )
 
 export interface UserChange extends Positioned {
@@ -337,6 +333,8 @@ export type StatementSyntax = Positioned &
       }
     | {
         readonly kind: 'alter table'
+        /** It was written as ALTER VIEW. */
+        readonly isView?: true
         readonly isMaterialized?: true
         readonly table: QualifiedName
         readonly ifExists: boolean

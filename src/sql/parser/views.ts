@@ -1,15 +1,16 @@
 /** Grammar of CREATE, ALTER and DROP VIEW. */
 
 import { SqlFailure } from '../errors/failure.ts'
-import type { CreateViewSyntax, NameStatementSyntax, ViewChange, ViewSyntax } from './name-syntax.ts'
+import { parseTableChanges } from './alter-table.ts'
+import type { CreateViewSyntax, ViewChange, ViewSyntax } from './name-syntax.ts'
 import { parseOptions } from './options.ts'
-import type { OptionSyntax } from './syntax.ts'
+import type { OptionSyntax, StatementSyntax } from './syntax.ts'
 import { parseCascade, selectInto } from './tables.ts'
 import { takeCreateTemporary, temporaryName } from './temporary.ts'
 import type { TokenReader } from './token-reader.ts'
 
 /** Returns null if another statement follows. */
-export function parseViewStatement(reader: TokenReader): NameStatementSyntax | null {
+export function parseViewStatement(reader: TokenReader): StatementSyntax | null {
   const { at } = reader
   const isReplace = reader.takeAll('create or replace view')
   if (isReplace || reader.takeAll('create view')) return parseCreateView(reader, isReplace, at)
@@ -20,13 +21,13 @@ export function parseViewStatement(reader: TokenReader): NameStatementSyntax | n
   }
   if (reader.takeAll('alter view')) {
     const ifExists = reader.takeAll('if exists')
-    return {
-      kind: 'alter view',
-      ifExists,
-      view: reader.qualified('a view name'),
-      change: parseChange(reader),
-      at,
-    }
+    const view = reader.qualified('a view name')
+    const hasActions =
+      reader.dialect === 'postgres' &&
+      ['alter', 'set', 'reset'].includes(reader.word) &&
+      reader.peek() !== 'schema'
+    if (hasActions) return { ...parseTableChanges(reader, at, { table: view, ifExists }), isView: true }
+    return { kind: 'alter view', ifExists, view, change: parseChange(reader), at }
   }
   if (!reader.takeAll('drop view')) return null
   const ifExists = reader.takeAll('if exists')
@@ -40,20 +41,20 @@ function parseCreateView(reader: TokenReader, isReplace: boolean, at: number): C
   const view = reader.qualified('a view name')
   const columns = reader.is('(') ? reader.names() : []
   const options = reader.dialect === 'postgres' && reader.take('with') ? parseOptions(reader) : []
-  const other = options.find(
-    ({ name, value }) => !/^security_(barrier=|invoker=(true|on|1)$)/.test(`${name}=${value}`),
-  )
-  if (other !== undefined || reader.is('with'))
-    reader.unsupported(
-      'an option of a view',
-      'only security_barrier and security_invoker = true are accepted',
-      other?.at,
-    )
+  if (reader.is('with')) reader.unsupported('an option of a view', 'use the postgres dialect')
   const query = parseViewText(reader)
-  if (reader.is('with')) reader.unsupported('WITH CHECK OPTION', 'views are read-only')
-  const invoker = options.some(({ name }) => name === 'security_invoker') && { isInvoker: true as const }
-  const barrier = options.some(isBarrier) && { isBarrier: true as const }
-  return { kind: 'create view', view, isReplace, ...invoker, ...barrier, columns, ...query, at }
+  if (reader.is('with')) options.push(parseCheckOption(reader))
+  return { kind: 'create view', view, isReplace, options, columns, ...query, at }
+}
+
+function parseCheckOption(reader: TokenReader): OptionSyntax {
+  const { at } = reader
+  if (reader.dialect === 'classic') reader.unsupported('WITH CHECK OPTION', 'use the postgres dialect')
+  reader.expect('with')
+  const value = reader.is('check') ? 'cascaded' : reader.expectOne(['local', 'cascaded'])
+  reader.expect('check')
+  reader.expect('option')
+  return { name: 'check_option', value, at }
 }
 
 /** AS query */
@@ -66,10 +67,6 @@ export function parseViewText(reader: TokenReader): Pick<ViewSyntax, 'query' | '
   // The literals are part of the text, so statements that differ in them must not share this tree.
   reader.literalTokens.fill(-1)
   return { query, text: reader.between(textAt, reader.at - 1), textAt }
-}
-
-function isBarrier({ name, value }: OptionSyntax): boolean {
-  return name === 'security_barrier' && !/^(false|off|no|0)$/i.test(`${value}`)
 }
 
 function parseChange(reader: TokenReader): ViewChange {

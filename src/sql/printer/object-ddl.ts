@@ -29,17 +29,16 @@ import { DEFAULT_NAMESPACE, databaseOf, PUBLIC_SCHEMA, schemaName } from '../sch
 import { neededBy, oidsIn, typeDependency } from '../schema/needed-objects.ts'
 import { dependenciesOf } from '../schema/object-kinds.ts'
 import { allUsersOf, inDependencyOrder, isIdentitySequence } from '../schema/object-users.ts'
-import {
-  type CompositeDefinition,
-  type DatabaseDefinition,
-  type DomainDefinition,
-  type EnumDefinition,
-  type ExtensionDefinition,
-  type RoutineDefinition,
-  type SchemaObject,
-  type SequenceDefinition,
-  type ViewDefinition,
-  viewOptions,
+import type {
+  CompositeDefinition,
+  DatabaseDefinition,
+  DomainDefinition,
+  EnumDefinition,
+  ExtensionDefinition,
+  RoutineDefinition,
+  SchemaObject,
+  SequenceDefinition,
+  ViewDefinition,
 } from '../schema/objects.ts'
 import { DEFAULT_DATABASE_OID, FIRST_OID } from '../schema/oids.ts'
 import { parentOf } from '../schema/partitions.ts'
@@ -47,10 +46,8 @@ import { type PolicyDefinition, withRowSecurity } from '../schema/policies.ts'
 import { isPostgresOnly } from '../types/postgres/cast-rules.ts'
 import { hasPart, isComposite } from '../types/sql-type.ts'
 import { type AccessDdl, defaultPrivilegesDdl, roleStatements, roleText } from './access-ddl.ts'
-import { withViewMark } from './author-marks.ts'
-import { atomically, ownerOf, routineDdl, triggerDdl } from './code-ddl.ts'
+import { atomically, routineDdl, triggerDdl } from './code-ddl.ts'
 import type { DdlScript, ObjectDdl } from './ddl-objects.ts'
-import { exportedQuery } from './deparse/exported-view.ts'
 import { printText } from './expression.ts'
 import { DdlPrinter } from './expression-ddl.ts'
 import { foreignKeyText } from './foreign-key-text.ts'
@@ -60,6 +57,7 @@ import { boundText } from './partition-text.ts'
 import { rowSecurityDdl, rowSecuritySwitches } from './policy-ddl.ts'
 import { commentOn, expressionsOf, liveIndexes, sequenceOptionsText, TableDdl } from './table-ddl.ts'
 import { compositeStatements, domainStatements, notValidStatements } from './type-ddl.ts'
+import { viewStatements } from './view-ddl.ts'
 
 /** M11: shards cannot validate a gateway check. It then stays NOT VALID, and holds for later writes. */
 function validation(table: TableDefinition, statement: string): string {
@@ -574,25 +572,17 @@ export class SchemaDdl {
         ...this.#member(view, [], []),
         warning: 'it is left out, because a view that it reads was dropped',
       }
-    const needed = [...view.dependsOn.map(({ oid }) => oid), ...roleOids([view.author])]
+    const authors = [view.author, ...view.columns.map((column) => column.default?.gateway?.author)]
+    const needed = [...dependenciesOf(view).map(({ oid }) => oid), ...roleOids(authors)]
     const table = this.#definitions.tableByOid(view.oid)
     if (table !== null) {
       const [create = '', ...rest] = materializedViewStatements(this.#definitions, table, view)
       return this.#member(view, [this.#inSearchPath(view, create), ...rest], needed)
     }
-    const { queryDialect: dialect, columns, comment } = view
-    const name = new DdlPrinter(this.#definitions, dialect).qualified(view)
-    const names = columns.map((column) => printName(column.name)).join(', ')
-    const set = viewOptions(view)
-    const options = set.length > 0 ? ` WITH (${set.join(', ')})` : ''
-    const query = withViewMark(exportedQuery(this.#definitions, view), this.#definitions, view)
-    const create = `CREATE VIEW ${name} (${names})${options} AS ${query}`
-    const statements = [
-      this.#inSearchPath(view, create),
-      ...(view.access === undefined ? ownerOf(`VIEW ${name}`, view.author) : []),
-      ...commentOn(`VIEW ${name}`, comment),
-      ...columns.flatMap((column) => commentOn(`COLUMN ${name}.${printName(column.name)}`, column.comment)),
-    ]
-    return { ...this.#member(view, statements, needed), dialect }
+    const [create = '', ...rest] = viewStatements(this.#definitions, view)
+    return {
+      ...this.#member(view, [this.#inSearchPath(view, create), ...rest], needed),
+      dialect: view.queryDialect,
+    }
   }
 }

@@ -65,7 +65,12 @@ const COMMON = {
   access: [6, ACCESS],
 } as const
 
-const VIEW_COLUMN = recordOf<ViewColumn>({ name: [1, STRING], type: [2, TYPE], comment: [3, STRING] })
+const VIEW_COLUMN = recordOf<ViewColumn>({
+  name: [1, STRING],
+  type: [2, TYPE],
+  comment: [3, STRING],
+  default: [4, STORED],
+})
 const ATTRIBUTE = recordOf<CompositeAttribute>({
   name: [1, STRING],
   type: [2, TYPE],
@@ -160,6 +165,7 @@ const CODECS: { readonly [K in Kind]: FieldCodec<Fields<K>> } = {
     functionRows: [26, listOf(FUNCTION_ROW)],
     isInvoker: [27, BOOLEAN],
     isBarrier: [28, BOOLEAN],
+    options: [31, listOf(STRING)],
   }),
   sequence: recordOf<Fields<'sequence'>>({
     ...COMMON,

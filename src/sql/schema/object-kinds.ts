@@ -23,7 +23,13 @@ interface ObjectKind<Definition> {
 const KINDS: { readonly [K in SchemaObject['kind']]: ObjectKind<Extract<SchemaObject, { kind: K }>> } = {
   database: { noun: 'database', isIndependent: true },
   role: { noun: 'role' },
-  view: { noun: 'view', needs: ({ dependsOn }) => dependsOn },
+  view: {
+    noun: 'view',
+    needs: ({ dependsOn, columns }) => [
+      ...dependsOn,
+      ...columns.flatMap((column) => column.default?.dependsOn ?? []),
+    ],
+  },
   routine: { noun: 'function', needs: ({ dependsOn }) => dependsOn },
   sequence: {
     noun: 'sequence',

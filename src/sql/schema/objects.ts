@@ -34,6 +34,8 @@ export interface ViewColumn {
   readonly name: string
   readonly type: SqlType
   readonly comment?: string
+  /** F35: it takes the place of the table's default in a write to the view. From cluster version 18 on. */
+  readonly default?: StoredExpression
 }
 
 export interface SourceColumn extends Named {
@@ -146,6 +148,8 @@ export interface ViewDefinition extends ObjectBase, StoredNames {
   readonly isInvoker?: boolean | undefined
   /** security_barrier: a reader's expressions see only the rows that it returns (F28). Likewise. */
   readonly isBarrier?: boolean | undefined
+  /** The `name=value` pairs of WITH, from cluster version 18 on. Read them with viewOptions(). */
+  readonly options?: readonly string[] | undefined
 }
 
 /** P6. Its counter is not part of the schema. */
@@ -180,7 +184,7 @@ export interface CompositeDefinition extends ObjectBase {
   readonly lastId: number
 }
 
-export interface CompositeAttribute extends ViewColumn {
+export interface CompositeAttribute extends Omit<ViewColumn, 'default'> {
   readonly id: number
 }
 
@@ -354,7 +358,16 @@ export function limitingAuthor({ author, access }: ViewDefinition): number {
   return author ?? access?.owner ?? ROOT_AUTHOR
 }
 
-/** The names of the options that are set, as in CREATE VIEW … WITH. */
-export function viewOptions({ isBarrier, isInvoker }: ViewDefinition): readonly string[] {
-  return [...(isBarrier ? ['security_barrier'] : []), ...(isInvoker ? ['security_invoker'] : [])]
+/** The `name=value` pairs of CREATE VIEW … WITH. */
+export function viewOptions({ isBarrier, isInvoker, options }: ViewDefinition): readonly string[] {
+  return (
+    options ?? [
+      ...(isBarrier ? ['security_barrier=true'] : []),
+      ...(isInvoker ? ['security_invoker=true'] : []),
+    ]
+  )
+}
+
+export function checkOptionOf({ options = [] }: ViewDefinition): 'local' | 'cascaded' | undefined {
+  return (['local', 'cascaded'] as const).find((each) => options.includes(`check_option=${each}`))
 }

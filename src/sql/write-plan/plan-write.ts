@@ -37,6 +37,7 @@ export type MissingFeature =
   | 'triggers'
   | 'policies'
   | 'partitions'
+  | 'views'
 
 type PlannedParts = Pick<PreparedWrite, 'template' | 'rows' | 'access' | 'computed'>
 
@@ -53,6 +54,7 @@ export function planWrite(
   if (listed > limits.sqlChangedRows && hasLargeTransactions(environment)) return 'more rows'
   const around = statementEnvironment(context)
   const write = bindWrite(syntax, around, 0, 'write plan')
+  if (write.viewChecks !== undefined) return 'views'
   const isSecured = context.inputs.uses.securedTables !== undefined
   if (isSecured && !policiesFitReplicas(write, around.statement)) return 'policies'
   if (around.statement.used.some(({ relation }) => 'partitioning' in relation)) return 'partitions'

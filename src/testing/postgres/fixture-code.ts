@@ -67,6 +67,8 @@ export const FIXTURE_CODE = `CREATE SCHEMA code;
   CREATE TABLE open_shifts PARTITION OF shifts FOR VALUES IN ('open');
   CREATE TABLE other_shifts PARTITION OF shifts DEFAULT;
   INSERT INTO shifts VALUES ('open', 1), ('done', 2);
+  CREATE VIEW short_tasks WITH (security_barrier = on) AS SELECT id, hours FROM tasks WHERE hours < 4 WITH CHECK OPTION;
+  ALTER VIEW short_tasks ALTER COLUMN id SET DEFAULT last_task() + 1;
   RESET search_path`
 
 /** It uses every object, and can run once. Its answer also shows that loading the rows has fired no trigger. */

@@ -123,7 +123,8 @@ export const SCHEMA_ROWS = {
   'alter table': {
     role: 'none',
     ...GRANTABLE,
-    tag: ({ isMaterialized }) => (isMaterialized ? 'ALTER MATERIALIZED VIEW' : 'ALTER TABLE'),
+    tag: ({ isMaterialized, isView }) =>
+      `ALTER ${isMaterialized ? 'MATERIALIZED VIEW' : isView ? 'VIEW' : 'TABLE'}`,
     audit: {
       targets: ({ table }) => [table],
       details: ({ changes }) =>

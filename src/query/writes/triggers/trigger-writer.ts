@@ -26,7 +26,7 @@ import {
 import type { Pauses, Waiter } from '../../../sql/expression/suspension.ts'
 import type { ExpressionUses } from '../../../sql/expression-binder/inputs.ts'
 import { mayUseTables } from '../../../sql/plpgsql/table-use.ts'
-import { ROW_KEY_COLUMN } from '../../../sql/schema/definition.ts'
+import { ROW_KEY_COLUMN, type TableDefinition } from '../../../sql/schema/definition.ts'
 import { gatewayExpressionsOf } from '../../../sql/schema/gateway-expressions.ts'
 import type { Tuple, Value } from '../../../sql/types/value.ts'
 import { rowLimitOf, tooManyRows } from '../../../sql/write-format/row-limit.ts'
@@ -118,6 +118,10 @@ export class TriggerWriter implements RowWriter {
 
   needsLocks(mark: RowMark): boolean {
     return this.store.needsLocks(mark)
+  }
+
+  mayReadAllRows(table: TableDefinition): boolean {
+    return this.store.mayReadAllRows(table)
   }
 
   hasWritten(key: ByteString): boolean {

@@ -20,9 +20,38 @@ export const viewErrors = {
   READ_ONLY_VIEW: {
     number: 968,
     state: '0A000',
-    text: 'cannot write to view "{0}": views are read-only',
-    hint: 'write to its table instead',
+    text: 'cannot write to view "{0}" with this statement',
+    hint: 'use INSERT, UPDATE or DELETE in the postgres dialect, or write to its table',
   },
+  VIEW_NOT_UPDATABLE: {
+    number: 5500,
+    state: '55000',
+    text: 'cannot {0} view "{1}"',
+    fields: { detail: 'Views {2} are not automatically updatable.' },
+  },
+  VIEW_COLUMN_NOT_UPDATABLE: {
+    number: 5501,
+    state: '0A000',
+    text: 'cannot {0} column "{1}" of view "{2}"',
+    fields: { detail: 'View columns that are not columns of their base relation are not updatable.' },
+  },
+  CHECK_OPTION_VIOLATION: {
+    number: 5502,
+    state: '44000',
+    text: 'new row violates check option for view "{0}"',
+  },
+  CONFLICT_OUTSIDE_VIEW: {
+    number: 5503,
+    state: '42501',
+    text: 'permission denied to update a conflicting row that view "{0}" does not show',
+  },
+  CHECK_OPTION_NOT_UPDATABLE: {
+    number: 5504,
+    state: '0A000',
+    text: 'WITH CHECK OPTION is supported only on automatically updatable views',
+    hint: 'Views {0} are not automatically updatable.',
+  },
+
   NOT_POPULATED: {
     number: 4500,
     state: '55000',

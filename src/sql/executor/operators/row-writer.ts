@@ -4,6 +4,7 @@ import type { ByteString } from '../../../lib/bytes.ts'
 import type { RowMark } from '../../binder/bound-query.ts'
 import type { RowOperation, WrittenCell } from '../../binder/write-operation.ts'
 import type { Pauses, Waiter } from '../../expression/suspension.ts'
+import type { TableDefinition } from '../../schema/definition.ts'
 import type { Tuple, Value } from '../../types/value.ts'
 
 export interface NewRowValues {
@@ -46,6 +47,8 @@ export interface RowWriter {
   admit(write: RowOperation, count: number, bytes: number): void
   /** False while no other transaction can have changed the table's rows since the snapshot, or can lock them. */
   needsLocks(mark: RowMark): boolean
+  /** F29: whether the role may select all of the table's rows. */
+  mayReadAllRows(table: TableDefinition): boolean
   /** Whether any write of the statement has changed the row. That of an earlier batch counts only after lock(). */
   hasWritten(key: ByteString): boolean
   /** The tuples of the batch are no longer needed. */

@@ -24,7 +24,7 @@ import {
   type Pauses,
   type Steps,
 } from './operator-run.ts'
-import { compileChecks } from './policy-checks.ts'
+import { compileChecks, compileViewChecks } from './policy-checks.ts'
 import {
   isConflict,
   type NewRowValues,
@@ -60,12 +60,19 @@ export function compileWrite(
   const [checkInserted, checkUpdated, checkConflicting] = (
     ['inserted', 'updated', 'conflicting'] as const
   ).map((rows) => compileChecks(write, rows))
+  const checkOption = compileViewChecks(write, 'written')
+  const checkShown = compileViewChecks(write, 'conflicting')
 
   function* apply(operator: OperatorRun, writer: RowWriter, rows: readonly InputRow[]): Pauses<Written> {
     if (write.verb !== 'insert') return yield* writer.change(write, rows, checkUpdated?.(operator))
     const outcomes = yield* writer.insert(write, rows, checkInserted?.(operator))
     if (resolve === null) return outcomes as Written
-    const targets = yield* resolve(operator, outcomes.filter(isConflict), checkConflicting?.(operator))
+    // F35: a view must not hand a row that it hides to a role that cannot read the table.
+    const isLimited = checkShown !== undefined && !writer.mayReadAllRows(write.table)
+    const checks = [checkConflicting, isLimited ? checkShown : undefined].flatMap(
+      (check) => check?.(operator) ?? [],
+    )
+    const targets = yield* resolve(operator, outcomes.filter(isConflict), checks)
     const updated = yield* writer.change(write, [...targets.values()], checkUpdated?.(operator))
     for (const { values } of targets.values()) operator.take(-sizeOfValues(values), WRITE_OPERATOR)
     const byConflict = new Map([...targets.keys()].map((conflict, i) => [conflict, updated[i] ?? null]))
@@ -83,6 +90,8 @@ export function compileWrite(
       }
       for (const part of isOneByOne ? rows.map((row) => [row]) : [rows]) {
         const written = yield* apply(operator, writer, part)
+        const check = checkOption?.(operator)
+        if (check !== undefined) for (const row of written) if (row !== null) yield* check(row)
         if (node.isReturning) yield* output(operator, part, written)
       }
       if (writer.isLarge) yield* writer.endBatch(execution)
@@ -186,13 +195,13 @@ function compileConflicts(
 ): (
   operator: OperatorRun,
   conflicts: readonly RowConflict[],
-  check?: RowCheck,
+  checks: readonly RowCheck[],
 ) => Pauses<Map<RowConflict, TargetRow>> {
   const columns = [...withColumnsOf([update.condition, ...update.values])]
   const layout = new Layout(columns)
   const condition = update.condition && layout.compile(update.condition)
   const newValues = compileNewValues(update, layout)
-  return function* (operator, conflicts, check) {
+  return function* (operator, conflicts, checks) {
     const targets = new Map<RowConflict, TargetRow>()
     const keys = new Set<ByteString>()
     const row = new BatchRow(operator)
@@ -200,7 +209,7 @@ function compileConflicts(
       const { existing, excluded } = conflict
       const key = existing.at(ROW_KEY_COLUMN) as ByteString
       if (keys.has(key)) throw new SqlFailure('SECOND_CHANGE')
-      if (check !== undefined) yield* check(existing)
+      for (const check of checks) yield* check(existing)
       yield* operator.drive(null, () => {
         row.columns = columns.map((column) => [
           (relationOf(column) === update.existing ? existing : excluded).at(indexOf(column)),

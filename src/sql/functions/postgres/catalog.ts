@@ -307,6 +307,18 @@ export const catalogSet: FunctionSet = {
       const tree = lookup.partitionTree(oid)
       return tree && (tree.parent ?? oid)
     }),
+    catalogFunction<[number, boolean]>(
+      5500,
+      'pg_relation_is_updatable',
+      'regclass boolean -> int',
+      (lookup, [oid]) => lookup.possibleWrites(oid),
+    ),
+    catalogFunction<[number, number, boolean]>(
+      5501,
+      'pg_column_is_updatable',
+      'regclass smallint boolean -> boolean',
+      (lookup, [oid, column]) => lookup.isColumnUpdatable(oid, column),
+    ),
     catalogFunction<[number]>(3021, 'pg_operator_is_visible', 'oid -> boolean', (lookup, [oid]) =>
       lookup.isVisible('regoperator', oid),
     ),

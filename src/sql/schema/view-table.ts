@@ -1,0 +1,37 @@
+/** A view in the form of a table, for the code that handles the columns and defaults of both. It is never stored. */
+
+import type { ColumnDefinition, TableDefinition } from './definition.ts'
+import type { ViewDefinition } from './objects.ts'
+
+const tables = new WeakMap<ViewDefinition, TableDefinition>()
+
+const NO_OPTIONS = {
+  storage: '',
+  flushRows: 0,
+  flushSeconds: 0,
+  deletedRetentionHours: 0,
+  accessLevel: 'private',
+  compression: '',
+  ttlSeconds: 0,
+} as const
+
+/** Its id is 0, and its columns are numbered from 1. */
+export function tableOfView(view: ViewDefinition): TableDefinition {
+  const known = tables.get(view)
+  if (known !== undefined) return known
+  const { oid, namespace, name, dialect } = view
+  const columns = view.columns.map(
+    ({ name, type: { domain, ...type }, default: stored = null }, at): ColumnDefinition => ({
+      ...{ id: at + 1, name, dialect: view.queryDialect, type, ...(domain && { domain }), default: stored },
+      ...{ maxLength: 0, earlier: [], isNullable: true, isAlwaysGenerated: false },
+      ...{ addedIn: 1, initial: null, droppedIn: 0 },
+    }),
+  )
+  const table: TableDefinition = {
+    ...{ id: 0, oid, namespace, name, dialect, kind: 'shared', version: 1, columns },
+    ...{ primaryKey: [], indexes: [], checks: [], options: NO_OPTIONS },
+    ...{ floorSeq: 0, expiredSeq: 0, createdMs: 0, updatedMs: 0 },
+  }
+  tables.set(view, table)
+  return table
+}
