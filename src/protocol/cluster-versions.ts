@@ -187,3 +187,5 @@ export const TRAILERS_LEVEL = 18
 export const FIXES_18_LEVEL = 18
 /** `hnsw` and `ivfflat` indexes, which have no entries (F21). */
 export const VECTOR_INDEXES_LEVEL = 18
+/** Arrays with several dimensions (P4). */
+export const ARRAY_DIMENSIONS_LEVEL = 18

@@ -10,7 +10,6 @@ import { LocalSession } from '../testing/postgres/local-session.ts'
 const KNOWN: readonly (readonly [type: RegExp, form: RegExp, found: RegExp])[] = [
   [/^bytea$/, /LIKE/, /^error 0A000/],
   [/^time$/, /AT TIME ZONE/, /^error 0A000/],
-  [/\[\]$/, /^array|^unnest/, /^error 0A000\na multidimensional array/],
   [/^reg|^relation$/, /^row from text$/, /^error 0A000/],
   [/^ts/, /^index$/, /^error 0A000/],
   // PostgreSQL refuses to store a constant of this type.

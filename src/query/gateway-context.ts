@@ -78,6 +78,10 @@ export class GatewayContext implements StatementContext {
     return group.state.wallTime.toWall(Math.floor(transactionMs ?? group.logTimeMs()))
   }
 
+  get clusterVersion(): number {
+    return this.#host.group.state.engineLevel
+  }
+
   get nowMicros(): number {
     return this.nowMs * 1000
   }

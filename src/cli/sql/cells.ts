@@ -1,5 +1,5 @@
 /** Cell formatting for display: times as times and bytes in hexadecimal, as PostgreSQL prints them. */
-import { exactInteger } from '../../client/sql/cells.ts'
+import { exactInteger, isSubarrayCell } from '../../client/sql/cells.ts'
 import { isJsonObject, type Json, writeJson } from '../../lib/exact-json.ts'
 import { integerOf } from '../../sql/types/integer.ts'
 import { postgresText } from '../../sql/types/postgres/text-form.ts'
@@ -23,16 +23,26 @@ export function cellText(cell: Json, type: Json): string | null {
   if (cell === null) return null
   if (typeof cell === 'string') return cell
   if (isJsonObject(type) && 'Array' in type)
-    return listText((cell as readonly Json[]).map((item) => cellText(item, type.Array as Json)))
+    return listText(
+      cell as readonly Json[],
+      (item) => cellText(item, type.Array as Json),
+      type.Array === 'Bytes',
+    )
   const time = typeof type === 'string' ? TIMES[type] : undefined
   if (time !== undefined) return printValue(integerOf(exactInteger(cell)), time)
   if (type === 'Bytes' && Array.isArray(cell)) return `\\x${Buffer.from(cell as number[]).toString('hex')}`
   return writeJson(cell)
 }
 
-/** The text form of an array, given those of its elements. */
-export function listText(items: readonly (string | null)[]): string {
-  return postgresText(items, TEXTS, 'UTC')
+/** The text form of an array cell. `hasBytes` is null if a nested list is an element, whatever it contains. */
+export function listText(
+  items: readonly Json[],
+  textOf: (item: Json) => string | null,
+  hasBytes: boolean | null,
+): string {
+  if (hasBytes === null || !items.some((item) => isSubarrayCell(item, hasBytes)))
+    return postgresText(items.map(textOf), TEXTS, 'UTC')
+  return `{${items.map((item) => (Array.isArray(item) ? listText(item, textOf, hasBytes) : 'NULL')).join(',')}}`
 }
 
 export function isNumeric({ data_type: type, sql_type = '' }: SqlApiColumn): boolean {

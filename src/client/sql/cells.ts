@@ -117,10 +117,18 @@ export function rowOf<Row>(
   return Object.fromEntries(members) as Row
 }
 
+/** Whether an item of an array cell is a subarray, which is never empty. Bytes are a list too, but of numbers. */
+export function isSubarrayCell(item: unknown, hasBytes: boolean): item is readonly unknown[] {
+  return Array.isArray(item) && item.length > 0 && !(hasBytes && typeof item[0] === 'number')
+}
+
 function cellValue(cell: unknown, column: Column, type: string, bigint: ClientOptions['bigint']): unknown {
   if (cell === null) return null
   const { elementType = '', sqlType } = column
-  if (type === 'Array') return (cell as unknown[]).map((item) => cellValue(item, column, elementType, bigint))
+  if (type === 'Array')
+    return (cell as unknown[]).map((item) =>
+      cellValue(item, column, isSubarrayCell(item, elementType === 'Bytes') ? type : elementType, bigint),
+    )
   const read = sqlType !== undefined && NUMBERS_AS_TEXT.test(sqlType) ? Number : READERS[type]
   return read === undefined ? cell : read(cell as never, bigint)
 }

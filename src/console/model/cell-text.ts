@@ -1,6 +1,6 @@
 /** The cells of a SQL result in PostgreSQL's text form, at full precision. Timestamps are in UTC. */
 import { toHex } from '../../client/link/bytes.ts'
-import { type Column, exactInteger, infinityIn, rowOf } from '../../client/sql/cells.ts'
+import { type Column, exactInteger, infinityIn, isSubarrayCell, rowOf } from '../../client/sql/cells.ts'
 import { type Json, writeJson } from '../../lib/exact-json.ts'
 
 const DAY_MICROS = 86_400_000_000n
@@ -29,6 +29,7 @@ export function cellText(column: Column, cell: unknown): string | null {
 /** Elements are quoted where PostgreSQL quotes them. */
 function arrayText(element: Column, cells: readonly unknown[]): string {
   const items = cells.map((cell) => {
+    if (isSubarrayCell(cell, element.type === 'Bytes')) return arrayText(element, cell)
     const text = cellText(element, cell)
     if (text === null) return 'NULL'
     return /^(?:null)?$|[\s{},"\\]/i.test(text) ? `"${text.replace(/["\\]/g, '\\$&')}"` : text

@@ -30,6 +30,10 @@ export class ApplyStatementContext implements StatementContext {
     this.sequences = new WritePlanSequences(context)
   }
 
+  get clusterVersion(): number {
+    return this.#context.engineLevel
+  }
+
   get clockMicros(): number {
     const { wallTime, stampMs } = this.#context
     return Math.max(this.nowMicros, wallTime.toWall(stampMs) * 1000)

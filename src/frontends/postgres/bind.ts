@@ -4,6 +4,7 @@ import type { BoundPrepared, PreparedStatement } from '../../api/sql-connection.
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { TypedValue } from '../../sql/expression-binder/inputs.ts'
+import { shapeOfList, withShape } from '../../sql/types/array-shape.ts'
 import { splitArrayText } from '../../sql/types/postgres/array-text.ts'
 import { readPostgresBinary, splitBinaryArray } from '../../sql/types/postgres/binary-form.ts'
 import { withFittedFields } from '../../sql/types/postgres/cast-value.ts'
@@ -74,7 +75,9 @@ export class BindReader {
     this.valueBytes += VALUE_BYTES
     if (type.kind === 'array' && encoded !== null) {
       const parts =
-        typeof encoded === 'string' ? splitArrayText(encoded, type) : splitBinaryArray(encoded, type)
+        typeof encoded === 'string'
+          ? splitArrayText(encoded, type, this.#settings)
+          : splitBinaryArray(encoded, type, this.#settings)
       this.#array = { element: type.element, encoded: parts, items: [] }
       this.#values.push({ type: withoutDomains(type), value: this.#array.items })
       return true
@@ -119,7 +122,9 @@ export class BindReader {
       this.valueBytes += sizeOfValue(item)
       length += Math.max(next?.length ?? 0, 32)
     }
-    if (items.length === encoded.length) this.#array = null
+    if (items.length < encoded.length) return true
+    withShape(items, shapeOfList(encoded))
+    this.#array = null
     return true
   }
 
@@ -130,7 +135,7 @@ export class BindReader {
     const value =
       typeof encoded === 'string'
         ? readPostgresText(encoded, type, this.#settings.timeZone, this.#settings)
-        : readPostgresBinary(encoded, type)
+        : readPostgresBinary(encoded, type, this.#settings)
     return type.kind === 'record' ? withFittedFields(value, type, this.#settings.timeZone) : value
   }
 }

@@ -127,7 +127,7 @@ const days: PhysicalType['physical'] = (value) =>
 const TEXT: PhysicalType = { elements: [{ type: 'BYTE_ARRAY', converted_type: 'UTF8' }], physical: same }
 
 function physicalTypeOf(type: SqlType): PhysicalType {
-  // Lists do not nest.
+  // Lists do not nest. A column has one type, so an array with several dimensions becomes the list of its elements.
   if (type.kind === 'array')
     return listType(type.element.kind === 'vector' ? printedType(type.element) : physicalTypeOf(type.element))
   if (type.kind === 'oid' && type.variant === 'regconfig') return printedType(type)

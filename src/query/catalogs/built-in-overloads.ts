@@ -55,7 +55,7 @@ function inputWords(signature: FunctionSignature, count: number): string[][] {
     if (word === 'whole') return at === 0 || result === 'widest' ? INTEGERS : ['int']
     if (word === 'same') return [isCompatible ? 'anycompatible' : 'anyelement']
     if (word === 'shown') return ['text', 'anyelement']
-    if (word === 'any' && result === 'anyarray') return ['anynonarray']
+    if (word === 'any' && result === 'anyarray') return ['anynonarray', 'anyarray']
     const isReturned =
       at === 0 && (word === 'any' ? result === 'first' : word === 'record' && result === word)
     return [isReturned ? 'anyelement' : word]

@@ -83,6 +83,7 @@ import type { AccountDirectory } from './account-directory.ts'
 import { catalogOfType, listedType } from './catalog-types.ts'
 import { databaseComment, descriptionsOf, schemaDescriptions } from './descriptions.ts'
 import { extensionDescriptions, extensionNamespace } from './extensions.ts'
+import { indexKeyProperty } from './index-properties.ts'
 import { type CatalogIndex, CatalogObjects, indexesOf, nodeTree, relationsOf } from './objects.ts'
 import { isOperatorVisible } from './operator-rows.ts'
 import { partitionTreeOf } from './partition-rows.ts'
@@ -415,6 +416,11 @@ export class SchemaLookup implements CatalogLookup {
     const where = predicate === undefined ? '' : ` WHERE ${this.storedText(predicate, table, isPretty)}`
     const options = nullsClause(index) + storageClause(index)
     return `${head} USING ${declaredMethodOf(index)} ${keyList(keys, texts)}${options}${where}`
+  }
+
+  indexKeyProperty(oid: number, key: number, property: string): boolean | null {
+    const index = this.#objects.relation(oid)?.index
+    return index === undefined ? null : indexKeyProperty(index, key, property.toLowerCase())
   }
 
   constraintText(oid: number, isPretty: boolean): string | null {

@@ -1,4 +1,4 @@
--- P4: arrays have one dimension. Text input and output.
+-- P4: arrays with one dimension. Text input and output.
 SELECT '{1, 2 ,NULL}'::int[], '{}'::text[], ' { a b , "c,d", "", null, "NULL", e\ , "\"\\" } '::text[], '[1:2]={1,2}'::int[];
 --> int4 integer[] | text text[] | text text[] | int4 integer[]
 --> {1,2,NULL} | {} | {"a b","c,d","",NULL,"NULL","e ","\"\\"} | {1,2}
@@ -15,11 +15,7 @@ SELECT '[1:3]={1,2}'::int[];
 --> error 22P02
 SELECT '{a}'::int[];
 --> error 22P02
-SELECT '{{1},{2}}'::int[];
---> refused
 SELECT '[0:1]={1,2}'::int[];
---> refused
-SELECT ARRAY[[1], [2]];
 --> refused
 SELECT '1 2 3'::int2vector, ('1 2 3'::int2vector)[0], array_lower('1 2'::oidvector, 1), array_upper('4 5'::int2vector, 1), 2 = ANY('1 2'::int2vector);
 --> int2vector int2vector | int2vector smallint | array_lower integer | array_upper integer | ?column? boolean

@@ -129,3 +129,24 @@ SELECT 'a' || 'items'::regclass, concat(23::regtype), format('%s %I', 'items'::r
 SELECT array_agg(n) FROM (SELECT DISTINCT ON (n) n FROM unnest(ARRAY[3, NULL, 1, 3, 2]) AS n) AS s;
 --> array_agg integer[]
 --> {1,2,3,NULL}
+CREATE TABLE keyed (id int PRIMARY KEY, a int, tags text[], words tsvector);
+CREATE INDEX keyed_tree ON keyed (a DESC, id NULLS FIRST) INCLUDE (tags);
+CREATE INDEX keyed_hash ON keyed USING hash (a);
+CREATE INDEX keyed_gin ON keyed USING gin (tags);
+CREATE INDEX keyed_gist ON keyed USING gist (words);
+CREATE INDEX keyed_brin ON keyed USING brin (a);
+SELECT relname, n, ARRAY(SELECT pg_index_column_has_property(oid, n, p) FROM unnest('{asc,DESC,nulls_first,nulls_last,orderable,distance_orderable,returnable,search_array,search_nulls,clusterable,other}'::text[]) p) FROM pg_class, generate_series(0, 3) n WHERE relname LIKE 'keyed%' AND (n = 1 OR relname = 'keyed_tree');
+--> relname name | n integer | array boolean[]
+--> keyed | 1 | {NULL,NULL,NULL,NULL,NULL,NULL,NULL,NULL,NULL,NULL,NULL}
+--> keyed_brin | 1 | {f,f,f,f,f,f,f,f,t,NULL,NULL}
+--> keyed_gin | 1 | {f,f,f,f,f,f,f,f,f,NULL,NULL}
+--> keyed_gist | 1 | {f,f,f,f,f,f,f,f,t,NULL,NULL}
+--> keyed_hash | 1 | {f,f,f,f,f,f,f,f,f,NULL,NULL}
+--> keyed_pkey | 1 | {t,f,f,t,t,f,t,t,t,NULL,NULL}
+--> keyed_tree | 0 | {NULL,NULL,NULL,NULL,NULL,NULL,NULL,NULL,NULL,NULL,NULL}
+--> keyed_tree | 1 | {f,t,t,f,t,f,t,t,t,NULL,NULL}
+--> keyed_tree | 2 | {t,f,t,f,t,f,t,t,t,NULL,NULL}
+--> keyed_tree | 3 | {NULL,NULL,NULL,NULL,f,f,t,NULL,NULL,NULL,NULL}
+SELECT count(*) FROM pg_class c LEFT JOIN pg_type t ON t.oid = reltype AND typrelid = c.oid WHERE relkind IN ('r', 'v') AND t.oid IS NULL;
+--> count bigint
+--> 0

@@ -29,6 +29,10 @@ export class SessionTextSettings implements TextSettings, SessionClock {
     return this.#session.intervalStyle
   }
 
+  get clusterVersion(): number {
+    return this.#hosts.meta.group.state.engineLevel
+  }
+
   readClock(): ReturnType<SessionClock['readClock']> {
     const { transactionMs, principal, timeZone } = this.#session
     const logTimeMs = transactionMs ?? this.#hosts.transactionTimeMs(principal)

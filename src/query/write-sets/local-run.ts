@@ -243,6 +243,7 @@ export class LocalRun<T> {
       user: call.actor.user,
       version: '',
       isReplicated: true,
+      clusterVersion: call.environment.clusterVersion,
       meter,
       sequences,
       snowflakeId: replaying(this.#ids, () => reads.ids.take()),

@@ -185,6 +185,7 @@ function trialState(
       user: call.actor.user,
       version: '',
       isReplicated: true,
+      clusterVersion: call.environment.clusterVersion,
       meter,
       sequences: new TentativeSequences(call.definitions, (one) => call.tables.sequences.counterOf(one)),
       snowflakeId: takeNumber,

@@ -107,9 +107,9 @@ export class NameRecorder implements BindingObserver {
 
   /** Records what the strings of all statements name. */
   recordConstants(catalogs: CatalogLookup | undefined): void {
-    const { definitions } = this.#resolution
+    const { definitions, environment } = this.#resolution
     for (const [at, { literal, type }] of this.literals) {
-      const constant = storedConstant(literal, type, definitions, catalogs)
+      const constant = storedConstant(literal, type, definitions, catalogs, environment)
       if (constant === null) continue
       this.reference({ kind: 'constant', at, oid: typeDependency(type), constant })
       for (const oid of objectsInConstant(constant, definitions)) this.depend(oid)

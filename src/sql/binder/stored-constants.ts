@@ -18,6 +18,7 @@ import { FIRST_OID, TABLE_OIDS } from '../schema/oids.ts'
 import { pseudoTypeOf } from '../schema/routine-signature.ts'
 import { isInput } from '../schema/routines.ts'
 import { numberedFields, typeByOid, typeOwnerOf } from '../schema/user-types.ts'
+import { type ShapeSource, shapeOfList, withShape } from '../types/array-shape.ts'
 import { arrayText, readRecord, recordText, splitArrayText } from '../types/postgres/array-text.ts'
 import { regVariant } from '../types/postgres/builtin-types.ts'
 import { hasPart, isComposite, type SqlType, TEXT } from '../types/sql-type.ts'
@@ -47,14 +48,18 @@ export function storedConstant(
   whole: SqlType,
   definitions: Definitions,
   catalogs: CatalogLookup | undefined,
+  source: ShapeSource,
 ): StoredConstant | null {
   const read = (text: string | null, type: SqlType): StoredConstant => {
     if (text === null) return { kind: 'text' }
     const plain = { kind: 'text', text } as const
     if (!hasPart(type, (part) => part.kind === 'enum' || isComposite(part) || regVariant(part) !== null))
       return plain
-    if (type.kind === 'array')
-      return { kind: 'array', items: splitArrayText(text, type).map((item) => read(item, type.element)) }
+    if (type.kind === 'array') {
+      const texts = splitArrayText(text, type, source)
+      const shape = shapeOfList(texts)
+      return { kind: 'array', items: texts.map((item) => read(item, type.element)), ...(shape && { shape }) }
+    }
     if (type.kind === 'enum') {
       const label = type.labels.find((each) => each.label === text)?.value
       return label === undefined ? plain : { kind: 'label', oid: type.oid, label }
@@ -117,7 +122,7 @@ function currentText(
   definitions: Definitions,
   textOf: ConstantText,
 ): string | null {
-  const { kind = 'text', oid = 0, text = null, label, items = [] } = constant ?? {}
+  const { kind = 'text', oid = 0, text = null, label, items = [], shape } = constant ?? {}
   switch (kind) {
     case 'text':
       return text
@@ -126,7 +131,7 @@ function currentText(
       return (type?.kind === 'enum' ? type.labels : []).find(({ value }) => value === label)?.label ?? null
     }
     case 'array':
-      return arrayText(items.map(textOf), { kind, element: TEXT }, String)
+      return arrayText(withShape(items.map(textOf), shape), { kind, element: TEXT }, String)
     case 'row': {
       const byId = new Map(items.map((item) => [item.field, item]))
       const texts = numberedFields(definitions, oid).map(({ id }) => textOf(byId.get(id)))

@@ -4,14 +4,14 @@ import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
 import { negated } from '../expression-binder/bind-comparison.ts'
-import { bindList } from '../expression-binder/bind-containers.ts'
+import { bindList, checkSubarray } from '../expression-binder/bind-containers.ts'
 import { coerceForComparison } from '../expression-binder/call.ts'
 import { coerce } from '../expression-binder/coerce.ts'
 import { chargeNodes } from '../expression-binder/plan-size.ts'
 import type { Binder, SubquerySyntax } from '../expression-binder/scope.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { aggregatesNamed, functionOf } from '../functions/function-table.ts'
-import { arrayOf } from '../functions/postgres/arrays.ts'
+import { arrayOfItems } from '../functions/postgres/arrays.ts'
 import { BOOLEAN, type SqlType, UNKNOWN } from '../types/sql-type.ts'
 import { blockOver, type Subquery } from './bound-query.ts'
 import { columnAt, columnNumber } from './column-numbers.ts'
@@ -108,9 +108,10 @@ function bindArray(syntax: SubquerySyntax, environment: Environment): Expression
   if (column === undefined || other !== undefined) throw new SqlFailure('SUBQUERY_NOT_SCALAR', [], at)
   const source = { kind: 'query', relation: statement.newRelation(), query } as const
   const { dialect } = statement.context.inputs.environment
-  const type: SqlType = dialect === 'postgres' ? arrayOf(column.type) : { kind: 'json' }
+  const type: SqlType = dialect === 'postgres' ? arrayOfItems(column.type) : { kind: 'json' }
   const aggregate = must(aggregatesNamed('array_agg', dialect)[0], 'ARRAY_AGG')
   const args = [columnAt(column.type, columnNumber(source.relation, 0))]
+  if (dialect === 'postgres') checkSubarray(args[0] as Expression, statement.context.inputs, at)
   const aggregates = [{ aggregate, type, args, isDistinct: false, filter: null, order: [] }]
   const relation = statement.newRelation()
   const results = [

@@ -4,6 +4,7 @@ import { SqlFailure } from '../errors/failure.ts'
 import { columnsOf, type Expression, nodesOf } from '../expression/expression.ts'
 import { bind, bindCondition, binderOf } from '../expression-binder/bind.ts'
 import { orderBy } from '../expression-binder/bind-call.ts'
+import { checkSubarray } from '../expression-binder/bind-containers.ts'
 import {
   castArguments,
   isRowIndependent,
@@ -222,6 +223,7 @@ function bindCallee(syntax: CallSyntax, scope: NameScope): Omit<WindowCall, 'fra
   if (found === null || (name === 'count' && syntax.args.length === 0))
     return refuseCall(name, bound, at, scope.inputs)
   const { callee } = found
+  if (name === 'array_agg') checkSubarray(bound[0] as Expression, scope.inputs, at)
   const args = castArguments(found.signature, bound, name, at, scope.inputs, unifyColumn)
   if ('isOrderedSet' in callee && callee.isOrderedSet && !args.slice(1).every(isRowIndependent)) {
     throw new SqlFailure('SHARE_OF_ROW', [name], at)

@@ -34,8 +34,8 @@ export class FieldReader {
     this.#type = type
     this.#base = withoutModifiers(asPostgresType(type))
     this.#needsCast = !isSameType(this.#base, type)
-    const { timeZone, intervalStyle, clock } = settings
-    this.#settings = { timeZone, intervalStyle, clock, isExplicit: false }
+    const { timeZone, intervalStyle, clock, clusterVersion } = settings
+    this.#settings = { timeZone, intervalStyle, clock, clusterVersion, isExplicit: false }
     this.#safeDigits = SAFE_DIGITS[type.kind] ?? 0
   }
 
@@ -62,7 +62,7 @@ export class FieldReader {
   /** Throws SqlFailure. */
   ofBinary(bytes: Buffer): Value {
     this.#checkLength(bytes.length)
-    return this.#fitted(readPostgresBinary(Buffer.from(bytes), this.#base))
+    return this.#fitted(readPostgresBinary(Buffer.from(bytes), this.#base, this.#settings))
   }
 
   #fitted(value: Value): Value {

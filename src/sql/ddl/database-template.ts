@@ -35,6 +35,7 @@ import type { SchemaChange } from '../schema/schema-change.ts'
 import { systemNamespaces } from '../schema/system-tables.ts'
 import { isTemporaryNamespace } from '../schema/temporary.ts'
 import { typeOwnerOf } from '../schema/user-types.ts'
+import { mapList } from '../types/array-shape.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import { isList, type Value } from '../types/value.ts'
 import { permanentSchema } from './permanent-schema.ts'
@@ -210,7 +211,7 @@ const VALUE_FIELDS: ReadonlySet<string> = new Set(['value', 'values', 'initial',
 function withNewConstants(stored: StoredExpression, newOid: (oid: number) => number): StoredExpression {
   const values = [...stored.values]
   const replaced = (value: Value): Value =>
-    isList(value) ? value.map(replaced) : typeof value === 'number' ? newOid(value) : value
+    isList(value) ? mapList(value, replaced) : typeof value === 'number' ? newOid(value) : value
   const visit = (part: Expression, isSequence: boolean): Expression => {
     if (part.kind === 'call')
       return { ...part, args: part.args.map((arg) => visit(arg, part.function === SEQUENCE.next)) }

@@ -23,7 +23,7 @@ import { postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { canCast, isAnyRecord, returnedType } from '../types/postgres/cast-rules.ts'
 import { builtinNamed } from '../types/postgres/type-names.ts'
 import { RECORD_JSON, type SqlType, withoutDomain } from '../types/sql-type.ts'
-import { fieldAt } from './bind-containers.ts'
+import { checkSubarray, fieldAt } from './bind-containers.ts'
 import {
   bindRoutineCall,
   refuseAggregateClauses,
@@ -346,6 +346,7 @@ function bindAggregate(binder: Binder, named: readonly AggregateFunction[], synt
   )
   if (found === null || (name === 'count' && args.length === 0))
     return refuseCall(name, bound, at, scope.inputs)
+  if (name === 'array_agg') checkSubarray(must(bound[0], 'argument'), scope.inputs, at)
   const typed = castArguments(found.signature, bound, name, at, scope.inputs)
   const cast = typed.map((arg, i) =>
     i === 0 && (isDistinct || COMPARING.has(name)) ? comparable(arg, scope.inputs) : arg,

@@ -4,12 +4,14 @@ import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
-import { arrayOf } from '../functions/postgres/arrays.ts'
+import { arrayOf, arrayOfItems, isSubarray } from '../functions/postgres/arrays.ts'
+import { lowerBoundOf } from '../functions/postgres/container-forms.ts'
 import { CONTAINER } from '../functions/postgres/container-numbers.ts'
 import type { ExpressionSyntax } from '../parser/query-syntax.ts'
 import { isExpanded } from '../parser/walk.ts'
 import { numberedFields } from '../schema/user-types.ts'
-import { multidimensional } from '../types/postgres/array-text.ts'
+import { checkDimensionCount, checkShapesAllowed } from '../types/array-shape.ts'
+import { arrayOfArrays, otherLowerBound } from '../types/postgres/array-text.ts'
 import { asPostgresType, postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { canCast } from '../types/postgres/cast-rules.ts'
 import { builtinNamed } from '../types/postgres/type-names.ts'
@@ -51,15 +53,33 @@ function flag(value: boolean): Expression {
 /** Under a cast, each item is cast to the element type, so the items need no common type. */
 export function bindArray(binder: Binder, { items, at }: Of<'array' | 'row'>, element?: SqlType): Expression {
   const { inputs } = binder.scope
-  const bound = items.map((item) => binder.bind(item))
-  if (bound.some(({ type }) => type.kind === 'array')) throw multidimensional(at)
+  const bound = items.map((item) =>
+    item.kind === 'array' && element !== undefined ? bindArray(binder, item, element) : binder.bind(item),
+  )
+  const isNested = bound.some(({ type }) => type.kind === 'array')
+  for (const item of isNested ? bound : []) checkSubarray(item, inputs, at)
+  const cast = element !== undefined && isNested ? arrayOf(element) : element
   const args =
-    element === undefined
+    cast === undefined
       ? unifyTypes(bound, 'ARRAY', at, inputs)
-      : bound.map((item) => coerce(item, element, 'explicit', at, inputs))
-  const type = element ?? args[0]?.type
+      : bound.map((item) => coerce(item, cast, 'explicit', at, inputs))
+  const type = cast ?? args[0]?.type
   if (type === undefined) throw new SqlFailure('EMPTY_ARRAY_TYPE', [], at)
-  return { kind: 'call', type: arrayOf(type), function: CONTAINER.array, args, at }
+  return {
+    kind: 'call',
+    type: arrayOfItems(type),
+    function: isNested ? CONTAINER.arrayOfArrays : CONTAINER.array,
+    args,
+    at,
+  }
+}
+
+/** For a value that is put into an array. If it is an array itself, it becomes a subarray. Throws SqlFailure. */
+export function checkSubarray(item: Expression, { environment }: StatementInputs, at: number): void {
+  if (item.type.kind !== 'array') return
+  checkShapesAllowed(environment, at)
+  if (!isSubarray(item.type)) throw arrayOfArrays(at)
+  if (lowerBoundOf(item) !== 1) throw otherLowerBound()
 }
 
 /** ROW(a, t.*) has the fields f1, f2 and so on. */
@@ -251,21 +271,33 @@ export function bindSubscript(binder: Binder, syntax: Of<'subscript'>): Expressi
   }
   if (type.kind !== 'array')
     throw new SqlFailure('CANNOT_SUBSCRIPT', [postgresTypeText(type), 'it does not support subscripting'], at)
-  if (first === undefined || second !== undefined) throw multidimensional(at)
+  if (second !== undefined) checkShapesAllowed(binder.scope.inputs.environment, at)
+  checkDimensionCount(subscripts.length, at)
   const bound = (index: ExpressionSyntax | null, otherwise: number): Expression =>
     index === null ? integer(otherwise) : arrayIndex(binder, index)
-  const args = [operand, bound(first.from, 0)]
-  if (first.isSlice) args.push(bound(first.to, LAST_SUBSCRIPT))
-  if (assigned !== null) {
-    args.push(
-      assignedValue(binder, assigned, first.isSlice ? type : type.element, syntax.convertsThroughText),
-    )
-    if (!first.isSlice) return { kind: 'call', type, function: CONTAINER.withElement, args, at }
-    args.push(flag(first.from !== null), flag(first.to !== null))
-    return { kind: 'call', type, function: CONTAINER.withSlice, args, at }
-  }
-  if (!first.isSlice) return { kind: 'call', type: type.element, function: CONTAINER.element, args, at }
-  return { kind: 'call', type: arrayOf(type.element), function: CONTAINER.slice, args, at }
+  const isSlice = subscripts.some((each) => each.isSlice)
+  const bounds = subscripts.flatMap((each) => {
+    if (!isSlice) return bound(each.from, 0)
+    // Among slices, [n] means [1:n].
+    const [from, to] = each.isSlice ? [each.from, each.to] : [undefined, each.from]
+    const pair = [from === undefined ? integer(1) : bound(from, 0), bound(to, LAST_SUBSCRIPT)]
+    return assigned === null ? pair : [...pair, flag(from !== null), flag(to !== null)]
+  })
+  const call = (number: number, result: SqlType, args: readonly Expression[]): Expression => ({
+    kind: 'call',
+    type: result,
+    function: number,
+    args: [operand, ...args],
+    at,
+  })
+  if (assigned === null)
+    return isSlice
+      ? call(CONTAINER.slice, arrayOf(type.element), bounds)
+      : call(CONTAINER.element, type.element, bounds)
+  const value = assignedValue(binder, assigned, isSlice ? type : type.element, syntax.convertsThroughText)
+  return isSlice
+    ? call(CONTAINER.withSlice, type, [value, ...bounds])
+    : call(CONTAINER.withElement, type, [...bounds, value])
 }
 
 function assignedValue(

@@ -1,5 +1,6 @@
 /** Type coercion: which types are compatible, and the casts that convert expressions to a common type. */
 
+import { ARRAY_DIMENSIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { CLASSIC, type Dialect, type SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
@@ -252,9 +253,14 @@ function coerceInPostgres(
       type: BOOLEAN,
       value: type.element.kind.startsWith('json'),
     }
+    // An element of these types may be written as a JSON array itself.
+    const hasDimensions =
+      !['json', 'jsonb', 'vector'].includes(type.element.kind) &&
+      (inputs?.environment.clusterVersion ?? 0) >= ARRAY_DIMENSIONS_LEVEL
+    const flags = hasDimensions ? [keepsJson, { ...keepsJson, value: true }] : [keepsJson]
     const texts = castTo(expression, { kind: 'array', element: UNKNOWN }, at, CONTAINER.arrayOfJson)
     return coerceInPostgres(
-      { ...texts, args: [{ ...expression, type: TEXT }, keepsJson] },
+      { ...texts, args: [{ ...expression, type: TEXT }, ...flags] },
       type,
       how,
       at,

@@ -10,7 +10,7 @@ import { type ExtensionDefinition, isTypeObject } from '../schema/objects.ts'
 import { lookUp } from '../schema/resolver.ts'
 import { definedType, isTypeOwner, type TypeOwner } from '../schema/user-types.ts'
 import { classicType } from '../types/classic-type.ts'
-import { multidimensional } from '../types/postgres/array-text.ts'
+import { arrayOfArrays } from '../types/postgres/array-text.ts'
 import { builtinOf } from '../types/postgres/builtin-types.ts'
 import { builtinNamed, missingType, withParameters } from '../types/postgres/type-names.ts'
 import { elementOf, identityOf, type SqlType } from '../types/sql-type.ts'
@@ -28,7 +28,7 @@ export function namedType(syntax: TypeSyntax, scope?: TypeScope): SqlType {
   if (scope?.environment.dialect !== 'postgres') return classicType(syntax)
   const type = builtinNamed(syntax) ?? userType(syntax, scope) ?? ownType(syntax)
   checkTypeVersion(type, scope.environment, syntax.at)
-  if (syntax.isArray && type.kind === 'array' && type.domain !== undefined) throw multidimensional(syntax.at)
+  if (syntax.isArray && type.kind === 'array' && type.domain !== undefined) throw arrayOfArrays(syntax.at)
   if (!syntax.isArray || (type.kind === 'array' && type.variant === undefined)) return type
   if (type.kind === 'enum' || (builtinOf(type)?.arrayOid && type.kind !== 'array' && type.kind !== 'file'))
     return { kind: 'array', element: type }
@@ -87,7 +87,7 @@ function userType(syntax: TypeSyntax, scope: TypeScope): SqlType | null {
     member.kind === 'extension'
       ? withParameters(must(typeOfExtension(member), 'type of an extension'), syntax)
       : definedType(member, scope.definitions)
-  if (isArray && element.kind === 'array') throw multidimensional(syntax.at)
+  if (isArray && element.kind === 'array') throw arrayOfArrays(syntax.at)
   return isArray ? { kind: 'array', element } : element
 }
 

@@ -1,5 +1,6 @@
 /** CatalogLookup: what the catalog functions ask about the schema. It knows only what the caller may see. */
 
+import { mapList } from '../types/array-shape.ts'
 import { regVariant } from '../types/postgres/builtin-types.ts'
 import type { ArrayType, SqlType, TypeVariant } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
@@ -19,6 +20,8 @@ export interface CatalogLookup {
   expressionText(tree: string, isPretty: boolean): string | null
   /** The whole definition, or only a key if `key` is not 0. */
   indexText(oid: number, key: number, isPretty: boolean): string | null
+  /** As pg_index_column_has_property() answers. */
+  indexKeyProperty(oid: number, key: number, property: string): boolean | null
   triggerText(oid: number, isPretty: boolean): string | null
   constraintText(oid: number, isPretty: boolean): string | null
   viewText(oid: number, isPretty: boolean): string | null
@@ -86,7 +89,7 @@ export interface PrivilegeQuestion {
 /** Prints a value of a reg type, or the elements of an array of them. */
 export function objectNames(lookup: CatalogLookup, type: SqlType, value: Value): Value {
   if (Array.isArray(value))
-    return value.map((item, at) =>
+    return mapList(value as readonly Value[], (item, at) =>
       objectNames(
         lookup,
         (type.kind === 'record' ? type.fields[at]?.type : (type as ArrayType).element) as SqlType,

@@ -17,6 +17,7 @@ import {
 } from '../functions/costs.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { functionOf } from '../functions/function-table.ts'
+import { mapList } from '../types/array-shape.ts'
 import { isBinaryCoercible } from '../types/compatibility.ts'
 import { LONG_KINDS } from '../types/descriptors.ts'
 import { Jsonb } from '../types/jsonb.ts'
@@ -173,7 +174,7 @@ const SHARED_BYTES = 256
 
 /** Copies the value, because a substring or subarray keeps its whole parent in memory. */
 export function detached(value: Value): Value {
-  if (isList(value)) return value.map(detached)
+  if (isList(value)) return mapList(value, detached)
   if (value instanceof Jsonb) return new Jsonb(detachedText(value.text))
   return typeof value === 'string' ? detachedText(value) : retainValue(value)
 }

@@ -88,6 +88,8 @@ export interface StatementContext {
   readonly version: string
   /** Every replica evaluates the expression, so nothing may depend on the runtime (Q2). */
   readonly isReplicated?: boolean
+  /** Absent where the result must never change, as in an index. */
+  readonly clusterVersion?: number | undefined
   /** Absent at apply and in live queries. Read it with gatewayOf(): its type includes the schema, a higher layer. */
   readonly gateway?: object | undefined
   /** Present only on the gateway node. */

@@ -3,7 +3,7 @@
 import { must } from '../../lib/assert.ts'
 import type { CallExpression, Evaluate, Expression, StatementContext } from '../expression/expression.ts'
 import type { ExtensionName } from '../schema/extensions.ts'
-import { multidimensional } from '../types/postgres/array-text.ts'
+import { arrayOfArrays } from '../types/postgres/array-text.ts'
 import { builtinTypes } from '../types/postgres/builtin-types.ts'
 import { returnedType } from '../types/postgres/cast-rules.ts'
 import type { SqlType, TypeKind, TypeVariant } from '../types/sql-type.ts'
@@ -131,7 +131,7 @@ function polymorphicResult(result: string, parameters: readonly ParameterType[])
     const type = must(types[at], 'polymorphic argument')
     const given = isArray(parameters[at]) && type.kind === 'array' ? type.element : type
     const element = returnedType(given)
-    if (isArray(result) && element.kind === 'array') throw multidimensional()
+    if (isArray(result) && element.kind === 'array') throw arrayOfArrays()
     return isArray(result) ? { kind: 'array', element } : element
   }
 }

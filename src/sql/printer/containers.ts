@@ -12,6 +12,8 @@ const operand: Form = ([first = '']) => first
 const list: Form = (items, { type }) =>
   `ARRAY[${items.join(', ')}]${items.length === 0 ? `::${typeText(type)}` : ''}`
 const subscripts: Form = ([value, ...steps]) => `(${value})[${steps.join('][')}]`
+const slices: Form = ([value, ...bounds]) =>
+  `(${value})${bounds.map((bound, at) => (at % 2 === 0 ? `[${bound}:` : `${bound}]`)).join('')}`
 const quantified: Form = ([value, items, number, isNegated, isAny]) => {
   const operator = `${isNegated === 'true' ? 'NOT ' : ''}${functionOf(Number(number)).name.toUpperCase()}`
   return `(${value} ${operator} ${isAny === 'true' ? 'ANY' : 'ALL'} (${items}))`
@@ -19,6 +21,7 @@ const quantified: Form = ([value, items, number, isNegated, isAny]) => {
 
 export const containerTexts: readonly (readonly [number, Form])[] = [
   [CONTAINER.array, list],
+  [CONTAINER.arrayOfArrays, list],
   [CONTAINER.jsonPath, list],
   [CONTAINER.row, (fields) => `ROW(${fields.join(', ')})`],
   [
@@ -27,7 +30,7 @@ export const containerTexts: readonly (readonly [number, Form])[] = [
   ],
   [CONTAINER.element, subscripts],
   [CONTAINER.jsonbSubscript, subscripts],
-  [CONTAINER.slice, ([items, from, to]) => `(${items})[${from}:${to}]`],
+  [CONTAINER.slice, slices],
   [CONTAINER.inArray, ([value, items]) => `(${value} = ANY (${items}))`],
   [CONTAINER.quantified, quantified],
   [CONTAINER.quantifiedAtGateway, quantified],

@@ -11,7 +11,8 @@
  *   numeric                       01 negative, 02 zero, 03 positive; then the exponent u32, the digits and 00, all
  *                                 inverted when negative
  *   object values, such as jsonb  their key, as bytes
- *   array record                  each element as a column of an index entry, then 00
+ *   array record                  each element as a column of an index entry, then 00. With several dimensions, the
+ *                                 shape takes the place of the 00 (shapeMark)
  *
  * The last column of a primary key is neither escaped nor terminated. In index entries all columns are, and a marker
  * byte precedes each: 01 value, 02 NULL.
@@ -24,6 +25,7 @@ import { bigEndian32, readBigEndian32 } from '../../lib/big-endian.ts'
 import { type ByteString, fromByteString, toByteString } from '../../lib/bytes.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
+import { type ArrayShape, shapeOfList, withShape } from '../types/array-shape.ts'
 import { rescale } from '../types/decimal.ts'
 import type { KeyEncoding } from '../types/descriptor.ts'
 import { descriptors } from '../types/descriptors.ts'
@@ -125,10 +127,12 @@ function encodePart(type: SqlType, value: Value, isLast: boolean): ByteString {
       return terminated((value as ObjectValue).key, isLast)
     case 'list': {
       const items = value as readonly Value[]
-      return `${encodeNullableColumns(
-        items.map((_item, at) => itemType(type as ArrayType | RowType, at)),
-        items,
-      )}${LIST_END}`
+      const shape = shapeOfList(items)
+      const types = items.map((_item, at) => itemType(type as ArrayType | RowType, at))
+      return (
+        encodeNullableColumns(types, items) +
+        (shape === undefined ? LIST_END : encodeShape(shape, type as ArrayType))
+      )
     }
     case 'bytes':
       return terminated(toByteString(value as Buffer), isLast)
@@ -179,6 +183,33 @@ function encodeWide(value: bigint): ByteString {
 
 function itemType(type: ArrayType | RowType, at: number): SqlType {
   return type.kind === 'array' ? type.element : must(type.fields[at], 'field of a record').type
+}
+
+const LEAST_KEY_BYTES: Readonly<Partial<Record<KeyEncoding, number>>> = {
+  integer: 8,
+  double: 8,
+  decimal: 16,
+  interval: 16,
+  numeric: 1,
+  list: 1,
+  boolean: 1,
+  uuid: 16,
+}
+
+/**
+ * An array with several dimensions sorts after the one-dimensional array of its elements, and before every longer one.
+ * So its shape begins like one more element, whose bytes are below those of any value. The least bigint and -infinity
+ * do have these bytes: the byte 03 keeps the keys distinct, but an array that continues with them sorts too early.
+ */
+function shapeMark({ element }: ArrayType): ByteString {
+  return `${VALUE}${'\0'.repeat(LEAST_KEY_BYTES[encodingOf(element)] ?? END.length)}\x03`
+}
+
+function encodeShape(shape: ArrayShape, type: ArrayType): ByteString {
+  // The least values of these types are common.
+  if (type.element.kind === 'boolean' || type.element.kind === 'uuid')
+    throw new SqlFailure('NOT_SUPPORTED', [`a multidimensional array of ${type.element.kind} in a key`, ''])
+  return shapeMark(type) + String.fromCharCode(shape.length) + shape.map(bigEndian32).join('')
 }
 
 function encodeNumeric(value: Decimal): ByteString {
@@ -265,7 +296,17 @@ class KeyReader {
 
   #list(type: ArrayType | RowType): Value[] {
     const items: Value[] = []
-    while (this.#key[this.at] !== LIST_END) items.push(this.nullable(itemType(type, items.length)))
+    const mark = type.kind === 'array' ? shapeMark(type) : null
+    while (this.#key[this.at] !== LIST_END) {
+      if (mark !== null && this.#key.startsWith(mark, this.at)) {
+        this.at += mark.length
+        return withShape(
+          items,
+          Array.from({ length: this.#key.charCodeAt(this.at++) }, () => this.#word()),
+        )
+      }
+      items.push(this.nullable(itemType(type, items.length)))
+    }
     this.at++
     return items
   }

@@ -28,6 +28,7 @@ const CONSTANT: FieldCodec<StoredConstant> = recordOf<StoredConstant>({
   label: [4, U32],
   items: [5, listOf({ write: (to, item) => CONSTANT.write(to, item), read: (from) => CONSTANT.read(from) })],
   field: [6, U32],
+  shape: [7, listOf(U32)],
 })
 export const REFERENCE = recordOf<NameReference>({
   at: [1, U32],

@@ -89,6 +89,8 @@ export interface StoredConstant {
   /** The value of the label. */
   readonly label?: number
   readonly items?: readonly StoredConstant[]
+  /** For an array with several dimensions: their lengths. From cluster version 18 on. */
+  readonly shape?: readonly number[]
   /** For an item of a row: the id of its field. */
   readonly field?: number
 }

@@ -1,5 +1,6 @@
 /** Value comparison. The order is the same as that of the encoded keys (Q3). */
 
+import { compareShapes, shapeOfList } from './array-shape.ts'
 import { compareDecimals } from './decimal.ts'
 import { compareIntervals } from './interval.ts'
 import { isObjectValue, type ObjectValue } from './object-value.ts'
@@ -64,7 +65,12 @@ function compareLists(a: readonly Value[], b: readonly Value[]): number {
         : compareValues(left, right)
     if (order !== 0) return order
   }
-  return a.length - b.length
+  return a.length - b.length || compareListShapes(a, b)
+}
+
+function compareListShapes(a: readonly Value[], b: readonly Value[]): number {
+  const [left, right] = [shapeOfList(a), shapeOfList(b)]
+  return left === right ? 0 : compareShapes(left, right)
 }
 
 function compareEmbeddings(a: Float32Array, b: Float32Array): number {
@@ -79,7 +85,12 @@ function compareEmbeddings(a: Float32Array, b: Float32Array): number {
 export function isIdentical(a: Value, b: Value): boolean {
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return Object.is(a, b)
   if (isList(a))
-    return isList(b) && a.length === b.length && a.every((item, at) => isIdentical(item, b[at] as Value))
+    return (
+      isList(b) &&
+      a.length === b.length &&
+      compareListShapes(a, b) === 0 &&
+      a.every((item, at) => isIdentical(item, b[at] as Value))
+    )
   if (isObjectValue(a)) return a.isIdentical(b as ObjectValue)
   if ('units' in a && a.scale !== (b as Decimal).scale) return false
   if ('months' in a && (a.months !== (b as Interval).months || a.days !== (b as Interval).days)) return false

@@ -1,6 +1,7 @@
 /** JSON encoding of types and values in results, in the format that KalamDB's users expect. */
 
 import type { Dialect } from '../environment.ts'
+import { nestedText, shapeOfList } from './array-shape.ts'
 import { descriptors } from './descriptors.ts'
 import { integerText } from './integer.ts'
 import { jsonString, stringText } from './kinds/strings.ts'
@@ -41,8 +42,11 @@ export function jsonCell(value: Value, type: SqlType, dialect?: Dialect): string
       return jsonString(stringText(value as string, type))
     case 'int':
       return integerText(value as Integer)
-    case 'array':
-      return `[${(value as readonly Value[]).map((item) => jsonCell(item, type.element, 'postgres')).join(',')}]`
+    case 'array': {
+      const items = value as readonly Value[]
+      const cells = items.map((item) => jsonCell(item, type.element, 'postgres'))
+      return nestedText(cells, shapeOfList(items), (parts) => `[${parts.join(',')}]`)
+    }
     default:
       return (
         descriptors[type.kind].json?.(value, type, dialect) ??

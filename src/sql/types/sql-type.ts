@@ -75,7 +75,7 @@ export interface PlainType extends DomainBase {
   readonly modifiers?: readonly number[]
 }
 
-/** A one-dimensional array, whose first index is 1. The vectors of the catalogs and TG_ARGV start at 0. */
+/** Its dimensions belong to the value, and start at 1. The vectors of the catalogs and TG_ARGV start at 0. */
 export interface ArrayType extends DomainBase {
   readonly kind: 'array'
   readonly element: SqlType

@@ -4,13 +4,15 @@
  *   0 NULL   1 false   2 true   3 i32   4 i64   5 double   6 text   7 bytes
  *   8 decimal: scale u8, i128   9 interval: months i32, days i32, i64   10 embedding: u32, f32 each
  *   11 array or record: u32, values   13 long numeric: scale u32, negative u8, bytes big-endian
- *   12, and from 14 on: object values, whose descriptors read them
+ *   SHAPED_TAG, an array with several dimensions: u32, their lengths u32 each; u32, values
+ *   12, and the others from 14 on: object values, whose descriptors read them
  */
 
 import { unreachable } from '../../lib/assert.ts'
 import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
 import { fromHalves } from '../../lib/bytes.ts'
+import { shapeOfList, withShape } from './array-shape.ts'
 import { descriptors } from './descriptors.ts'
 import { readI128, writeI128 } from './int128-codec.ts'
 import { magnitude } from './numeric.ts'
@@ -25,6 +27,8 @@ import {
   type Value,
 } from './value.ts'
 
+const SHAPED_TAG = 32
+
 export function writeValue(writer: ByteWriter, value: Value): void {
   if (value === null) writer.u8(0)
   else if (typeof value === 'boolean') writer.u8(value ? 2 : 1)
@@ -36,7 +40,9 @@ export function writeValue(writer: ByteWriter, value: Value): void {
     writer.u8(4)
     writeInteger(writer, value)
   } else if (isList(value)) {
-    writer.u8(11)
+    const shape = shapeOfList(value)
+    writer.u8(shape === undefined ? 11 : SHAPED_TAG)
+    if (shape !== undefined) writer.list(shape, (length) => writer.u32(length))
     writer.list(value, (item) => writeValue(writer, item))
   } else if (isObjectValue(value)) {
     writer.u8(value.tag)
@@ -139,6 +145,13 @@ export function readValue(reader: ByteReader): Value {
     }
     case 11:
       return reader.list(() => readValue(reader))
+    case SHAPED_TAG: {
+      const shape = reader.list(() => reader.u32())
+      return withShape(
+        reader.list(() => readValue(reader)),
+        shape,
+      )
+    }
     case 13: {
       const [scale, sign] = [reader.u32(), reader.u8() === 1 ? -1n : 1n]
       return { units: sign * BigInt(`0x${reader.bytes().toString('hex')}`), scale }
@@ -159,7 +172,7 @@ function readInteger(reader: ByteReader): Integer {
 export function sizeOfValue(value: Value): number {
   if (typeof value === 'string') return 24 + 2 * value.length
   if (typeof value !== 'object' || value === null) return 8
-  if (isList(value)) return 32 + sizeOfItems(value)
+  if (isList(value)) return (shapeOfList(value) === undefined ? 32 : 160) + sizeOfItems(value)
   if (isObjectValue(value)) return value.memory
   if (Buffer.isBuffer(value)) return 96 + value.length
   if (value instanceof Float32Array) return 96 + 4 * value.length

@@ -16,7 +16,7 @@
  *   numeric                  Decimal, at a scale of its own
  *   jsonb and later kinds    an ObjectValue of the kind's own class
  *   oid; enum                number; number, the `value` of its label
- *   array; record            an array of values, immutable
+ *   array; record            an array of values, immutable; array-shape.ts describes several dimensions
  *   void                     ''
  */
 

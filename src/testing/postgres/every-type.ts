@@ -67,6 +67,8 @@ export const TYPED_VALUES: Readonly<Record<string, string>> = {
   'int4[]': '{7,NULL}',
   'char(4)[]': '{"ab  ",NULL}',
   'regclass[]': '{item,NULL}',
+  'varchar(4)[]': '{{ab},{NULL}}',
+  'regtype[]': '{{mood,NULL}}',
 }
 
 const SYMBOLS = [...new Set(callableNames('postgres'))].filter((name) => /^[^\w\s]+$/.test(name))

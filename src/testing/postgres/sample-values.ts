@@ -52,11 +52,11 @@ export const SAMPLES: ReadonlyMap<string, readonly string[]> = new Map([
   ],
   ['json', JSONS],
   ['jsonb', JSONS],
-  ['integer[]', list('{}|{1}|{3,1,2,1}|{1,NULL}')],
+  ['integer[]', list('{}|{1}|{3,1,2,1}|{1,NULL}|{{3,1},{2,1}}|{{{1}},{{NULL}}}')],
   ['bigint[]', list('{}|{1,4294967296}')],
-  ['numeric[]', list('{1.0,2.50}|{1.00,NULL}')],
-  ['double precision[]', list('{0.25,0.5}|{NaN}')],
-  ['text[]', list('{}|{a}|{b,c}|{a,NULL,"x y",""}|{b,c,0}|{0}')],
+  ['numeric[]', list('{1.0,2.50}|{1.00,NULL}|{{1.0},{2.50}}')],
+  ['double precision[]', list('{0.25,0.5}|{NaN}|{{0.25},{0.5}}')],
+  ['text[]', list('{}|{a}|{b,c}|{a,NULL,"x y",""}|{b,c,0}|{0}|{{b,c}}|{{a,b},{c,NULL}}')],
   ['timestamp with time zone[]', list('{"2024-02-29 13:14:15+01"}')],
 ])
 

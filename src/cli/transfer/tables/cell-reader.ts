@@ -115,7 +115,13 @@ function givenText(
 ): string {
   if (typeof cell === 'string') return cell
   if (isJsonCell(cell) && type.kind === 'array' && cell.json.startsWith('['))
-    return listText((readJson(cell.json) as readonly Json[]).map(elementText))
+    return listText(
+      readJson(cell.json) as readonly Json[],
+      elementText,
+      JSON_KINDS.has(type.element.kind) || type.element.kind === 'vector'
+        ? null
+        : type.element.kind === 'bytes',
+    )
   if (isJsonCell(cell)) return JSON_KINDS.has(type.kind) ? cell.json : jsonText(cell.json)
   if (type.kind === 'bytes') return `\\x${cell.toString('hex')}`
   if (isUtf8(cell)) return cell.toString()

@@ -123,7 +123,11 @@ function checkQuery(sql: string): void {
 function textIn(cell: Json, type: SqlType): SqlText {
   if (cell === null || typeof cell === 'string') return cell
   if (type.kind === 'array')
-    return listText((cell as readonly Json[]).map((item) => textIn(item, type.element)))
+    return listText(
+      cell as readonly Json[],
+      (item) => textIn(item, type.element),
+      type.element.kind === 'bytes',
+    )
   if (type.kind === 'bytes') return printValue(Buffer.from(cell as readonly number[]), type)
   if (!TIME_KINDS.has(type.kind)) return writeJson(cell)
   return printValue(integerOf(exactInteger(cell)), type)

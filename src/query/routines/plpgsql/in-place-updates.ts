@@ -71,7 +71,7 @@ function elementOperands(expression: Expression, target: number): readonly Expre
   if (expression.kind !== 'call') return []
   if (expression.function !== CONTAINER.withElement && expression.function !== CONTAINER.append) return []
   const [array, ...operands] = expression.args
-  return isArrayColumn(array) && array.column === target ? operands : []
+  return isArrayColumn(array) && array.column === target && operands.length <= 2 ? operands : []
 }
 
 /** Whether it is an array that starts at 1. */

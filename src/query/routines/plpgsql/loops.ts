@@ -2,6 +2,7 @@
 
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import type { PlFor, PlReference } from '../../../sql/plpgsql/syntax.ts'
+import { countOfShape, dimensionsOf, withShape } from '../../../sql/types/array-shape.ts'
 import { postgresTypeText } from '../../../sql/types/postgres/builtin-types.ts'
 import type { SqlType } from '../../../sql/types/sql-type.ts'
 import { contentBytesOf, type Value } from '../../../sql/types/value.ts'
@@ -46,24 +47,27 @@ function* overArray(evaluator: Evaluator, { array, targets, slice }: LoopOf<'for
   if (items === null) throw new SqlFailure('NULL_IN_ROUTINE', ['FOREACH expression'])
   if (type.kind !== 'array')
     throw invalid(`FOREACH expression must yield an array, not type ${postgresTypeText(type)}`)
-  const dimensions = Math.min(items.length, 1)
-  if (slice > dimensions)
+  const shape = dimensionsOf(items)
+  if (slice > shape.length)
     throw new SqlFailure('ARRAY_SUBSCRIPT', [
-      `slice dimension (${slice}) is out of the valid range 0..${dimensions}`,
+      `slice dimension (${slice}) is out of the valid range 0..${shape.length}`,
     ])
   const first = targets[0] as PlReference
   const takesArray = targets.length === 1 && variables.declaredType(first).kind === 'array'
   if (takesArray && slice === 0) throw invalid('FOREACH loop variable must not be of an array type')
   if (!takesArray && slice > 0) throw invalid('FOREACH ... SLICE loop variable must be of an array type')
   const { element } = type
+  const inner = shape.slice(shape.length - slice)
+  const size = countOfShape(inner)
   const assign = (index: number): void => {
     const item = items[index] ?? null
-    if (takesArray) variables.set(first, type, items)
+    if (takesArray)
+      variables.set(first, type, withShape(items.slice(index * size, (index + 1) * size), inner))
     else if (targets.length === 1) variables.set(first, element, item)
     else if (element.kind === 'record') variables.setRow(targets, element, (item ?? []) as readonly Value[])
     else throw invalid('cannot assign non-composite value to a row variable')
   }
-  return { count: takesArray ? 1 : items.length, bytes: contentBytesOf(items), assign }
+  return { count: items.length / size, bytes: contentBytesOf(items), assign }
 }
 
 /** F5: the rows are read beforehand, so the body may change or drop what they come from. */

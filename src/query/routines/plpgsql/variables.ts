@@ -4,8 +4,10 @@ import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { detached } from '../../../sql/expression/compile.ts'
 import { NO_FIELD, type TypedValue } from '../../../sql/expression-binder/inputs.ts'
 import { checkLength } from '../../../sql/functions/characters.ts'
-import { assignedOffset } from '../../../sql/functions/postgres/container-forms.ts'
+import { extensible } from '../../../sql/functions/postgres/arrays.ts'
+import { assignedOffset } from '../../../sql/functions/postgres/subscripts.ts'
 import type { PlReference, PlVariable } from '../../../sql/plpgsql/syntax.ts'
+import { mapList } from '../../../sql/types/array-shape.ts'
 import { isIdenticalType } from '../../../sql/types/compatibility.ts'
 import { isAnyRecord } from '../../../sql/types/postgres/cast-rules.ts'
 import { elementOf, type RowType, type SqlType, UNKNOWN } from '../../../sql/types/sql-type.ts'
@@ -122,7 +124,7 @@ export class Variables implements UpdatableVariables {
 
   setElement(slot: number, index: Value | undefined, from: SqlType, given: Value): Value {
     const before = (this.#values[slot] ?? []) as Value[]
-    const at = assignedOffset(before, index === undefined ? before.length + 1 : index)
+    const at = assignedOffset(before, index === undefined ? extensible(before).length + 1 : index)
     const item = detached(this.#conversions.convert(given, from, elementOf(this.types[slot] as SqlType)))
     checkLength(extentWithElement(before, at, item))
     const added = ELEMENT_EXTENT * Math.max(at + 1 - before.length, 0) + contentBytesOf(item)
@@ -213,7 +215,7 @@ export class Variables implements UpdatableVariables {
       return this.#put(slot, type, copy, contentBytesOf(copy))
     }
     let bytes = (this.#bytes[slot] as number) + ELEMENT_EXTENT * (value.length - before.length)
-    const items = value.map((item, at) => {
+    const items = mapList(value, (item, at) => {
       const old = before[at] ?? null
       if (Object.is(item, old)) return old
       bytes += contentBytesOf(item) - contentBytesOf(old)

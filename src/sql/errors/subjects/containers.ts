@@ -47,6 +47,16 @@ export const containerErrors = {
     state: '54000',
     text: 'array size exceeds the maximum allowed ({0} elements)',
   },
+  TOO_MANY_DIMENSIONS: {
+    number: 5301,
+    state: '54000',
+    text: 'number of array dimensions ({0}) exceeds the maximum allowed ({1})',
+  },
+  ONE_DIMENSION_REQUIRED: {
+    number: 5302,
+    state: '22000',
+    text: 'argument must be empty or one-dimensional array',
+  },
   JSON_PATH_MISMATCH: { number: 863, state: '2203A', text: '{0}' },
   JSON_PATH_SYNTAX: { number: 864, state: '42601', text: '{0}' },
   JSON_PATH_LIMIT: { number: 865, state: '54000', text: 'the JSON path needs more than {0} (limit {1})' },

@@ -1,6 +1,7 @@
 /** Hash keys for GROUP BY and DISTINCT: equal rows have equal Map keys, and NULL equals NULL. */
 
 import { storedKey } from '../../../lib/growing-map.ts'
+import { shapeOfList } from '../../types/array-shape.ts'
 import { intervalMicros } from '../../types/interval.ts'
 import { trimScale } from '../../types/numeric.ts'
 import { isObjectValue } from '../../types/object-value.ts'
@@ -13,7 +14,7 @@ export function hashKeyOf(value: Value, hasOneScale = false): HashKey {
   if (typeof value !== 'object' || value === null) return value
   if (Buffer.isBuffer(value)) return value.toString('latin1')
   if (value instanceof Float32Array) return value.join()
-  if (isList(value)) return `[${hashKeyOfRow([value.length, ...value])}`
+  if (isList(value)) return `${shapeOfList(value) ?? ''}[${hashKeyOfRow([value.length, ...value])}`
   if (isObjectValue(value)) return value.key
   if (!('units' in value)) return intervalMicros(value)
   if (hasOneScale) return value.units

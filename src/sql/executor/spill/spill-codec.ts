@@ -10,6 +10,7 @@ import { ByteReader } from '../../../lib/byte-reader.ts'
 import { ByteWriter } from '../../../lib/byte-writer.ts'
 import { byteStringAt, copyInto, viewOf, writeByteString } from '../../../lib/bytes.ts'
 import { readText } from '../../rows/short-texts.ts'
+import { shapeOfList } from '../../types/array-shape.ts'
 import { isList, type Value } from '../../types/value.ts'
 import { readValue, writeValue } from '../../types/value-codec.ts'
 import { retainValue } from '../pipeline/retained-values.ts'
@@ -54,7 +55,7 @@ export class SpillWriter {
       else if (value === null || typeof value === 'boolean')
         this.#header(TAGS.constant, CONSTANTS.indexOf(value), 0)
       else if (typeof value === 'bigint') this.#byteString(TAGS.bigint, `${value}`)
-      else if (isList(value)) this.write(value)
+      else if (isList(value) && shapeOfList(value) === undefined) this.write(value)
       else {
         const writer = new ByteWriter(scratch)
         writeValue(writer, value)

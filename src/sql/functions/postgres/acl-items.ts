@@ -3,6 +3,7 @@
 import { SqlFailure } from '../../errors/failure.ts'
 import type { CatalogLookup } from '../../expression/catalog-lookup.ts'
 import { type Grant, PRIVILEGES, PUBLIC_ROLE } from '../../schema/access.ts'
+import { shapeOfList } from '../../types/array-shape.ts'
 import type { Value } from '../../types/value.ts'
 import { alwaysQuoted } from '../quotes.ts'
 
@@ -54,6 +55,8 @@ export function defaultAcl(kind: string, ownerName: string): string[] {
 
 /** The rows of aclexplode(): grantor, grantee, privilege and grant option. */
 export function* explodedAcl(items: readonly (string | null)[], lookup: CatalogLookup): Generator<Value[]> {
+  if (shapeOfList(items) !== undefined)
+    throw new SqlFailure('INVALID_ARGUMENT', ['ACL arrays must be one-dimensional'])
   const oidOf = (name: string): number =>
     name === '' ? PUBLIC_ROLE : lookup.oidNamed('regrole', name.startsWith('"') ? name : alwaysQuoted(name))
   for (const item of items) {

@@ -1,14 +1,27 @@
-/** Functions of the `postgres` dialect: arrays. They have one dimension, so other dimensions give NULL. */
+/** Functions of the `postgres` dialect: arrays. */
 
 import { must } from '../../../lib/assert.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import { setKeyOf } from '../../executor/pipeline/hash-key.ts'
 import { retainValue } from '../../executor/pipeline/retained-values.ts'
+import {
+  type ArrayShape,
+  checkDimensionCount,
+  checkFlat,
+  checkShapesAllowed,
+  compareShapes,
+  countOfShape,
+  dimensionsOf,
+  type ShapeSource,
+  shapeOfList,
+  subscriptFailure,
+  withShape,
+} from '../../types/array-shape.ts'
 import { compareValues } from '../../types/compare.ts'
 import {
+  arrayOfArrays,
   checkElements,
   mapElements,
-  multidimensional,
   otherLowerBound,
 } from '../../types/postgres/array-text.ts'
 import { asPostgresType } from '../../types/postgres/builtin-types.ts'
@@ -34,6 +47,7 @@ import {
 import { CONTAINER } from './container-numbers.ts'
 import type { FunctionSet } from './function-set.ts'
 import { seriesFunctions } from './series.ts'
+import { sliceOf } from './subscripts.ts'
 
 /** As in IS NOT DISTINCT FROM, NULL equals NULL. */
 function isSame(a: Value, b: Value): boolean {
@@ -52,10 +66,19 @@ function overlaps(a: ValueList, b: ValueList): boolean {
 
 /** Compiles a function of one dimension of an array. An empty array has none. */
 function ofDimension(evaluate: (lower: number, length: number) => Value): CompileCall {
-  return withLowerBound((lower, { length }, dimension: number = 1) =>
-    length > 0 && dimension === 1 ? evaluate(lower, length) : null,
-  )
+  return withLowerBound((lower, items, dimension: number) => {
+    const length = dimensionsOf(items)[dimension - 1]
+    return length === undefined ? null : evaluate(lower, length)
+  })
 }
+
+/** PostgreSQL does not support these either. */
+function refuseShaped(items: ValueList, what: string): ValueList {
+  if (shapeOfList(items) === undefined) return items
+  throw new SqlFailure('NOT_SUPPORTED', [`${what} multidimensional arrays`, ''])
+}
+
+const SEARCHING = 'searching for elements in'
 
 /** Compiles a function that returns NULL for a NULL array, but accepts NULL for its other arguments. */
 function ofArray(evaluate: (items: ValueList, rest: ValueList, lower: number) => Value): CompileCall {
@@ -65,33 +88,44 @@ function ofArray(evaluate: (items: ValueList, rest: ValueList, lower: number) =>
 }
 
 function position(items: ValueList, [sought = null, start]: ValueList, lower: number): Value {
-  if (items.length === 0 || (sought === null && !items.includes(null))) return null
+  if (refuseShaped(items, SEARCHING).length === 0 || (sought === null && !items.includes(null))) return null
   if (start === null) throw new SqlFailure('NULL_NOT_ALLOWED', ['initial position'])
   const from = start === undefined ? 0 : (start as number) - lower
   const at = items.findIndex((item, i) => i >= from && isSame(item, sought))
   return at === -1 ? null : at + lower
 }
 
-function fill([value = null, lengths, lowers = [1]]: ValueList): ValueList {
+function fill([value = null, lengths, given]: ValueList, source: ShapeSource): ValueList {
+  const lowers = given === undefined ? [] : given
   if (
     lengths === null ||
     lowers === null ||
     [...(lengths as ValueList), ...(lowers as ValueList)].includes(null)
   )
     throw new SqlFailure('NULL_NOT_ALLOWED', ['a dimension or lower bound'])
-  const [length = 0, other] = lengths as readonly number[]
-  if (other !== undefined) throw multidimensional()
-  if ((lowers as ValueList).join() !== '1') throw otherLowerBound()
-  checkElements(length < 0 ? Number.POSITIVE_INFINITY : length)
+  const [shape, firsts] = [lengths, lowers] as [ArrayShape, ArrayShape]
+  checkFlat(shape)
+  checkFlat(firsts)
+  if (shape.length > 1) {
+    checkShapesAllowed(source)
+    checkDimensionCount(shape.length)
+    if (given !== undefined && firsts.length !== shape.length) throw subscriptFailure()
+  }
+  if (
+    given !== undefined &&
+    (firsts.length !== Math.max(shape.length, 1) || firsts.some((first) => first !== 1))
+  )
+    throw otherLowerBound()
+  const length = shape.length === 0 ? 0 : countOfShape(shape)
+  checkElements(shape.some((each) => each < 0) ? Number.POSITIVE_INFINITY : length)
   checkLength(length * (ELEMENT_EXTENT + extentOf(value)))
-  return new Array<Value>(length).fill(value)
+  return withShape(new Array<Value>(length).fill(value), [...shape])
 }
 
 function trim(items: ValueList, count: number): ValueList {
-  if (count >= 0 && count <= items.length) return items.slice(0, items.length - count)
-  throw new SqlFailure('ARRAY_SUBSCRIPT', [
-    `number of elements to trim must be between 0 and ${items.length}`,
-  ])
+  const [length = 0] = dimensionsOf(items)
+  if (count >= 0 && count <= length) return sliceOf(1, items, 1, length - count)
+  throw subscriptFailure(`number of elements to trim must be between 0 and ${length}`)
 }
 
 /** A NULL element is left out, unless there is a text for it. The binder has printed those that need a time zone. */
@@ -118,10 +152,29 @@ const split = nonStrict((args) => {
   return items
 })
 
-const append = nonStrict(([items, item = null]) => ((items ?? []) as ValueList).concat([item]))
-const prepend = nonStrict(([item = null, items]) => [item].concat((items ?? []) as ValueList))
+/** The array that gets one more element. Throws SqlFailure. */
+export function extensible(given: Value | undefined): ValueList {
+  const items = (given ?? []) as ValueList
+  if (shapeOfList(items) !== undefined) throw new SqlFailure('ONE_DIMENSION_REQUIRED')
+  return items
+}
+
+/** An array with one dimension less than the other becomes one subarray of the result. */
+function concatenated(a: ValueList, b: ValueList): ValueList {
+  if (a.length === 0 || b.length === 0) return a.length === 0 ? b : a
+  const items = a.concat(b)
+  if (shapeOfList(a) === undefined && shapeOfList(b) === undefined) return items
+  const shapes = [dimensionsOf(a), dimensionsOf(b)] as const
+  const inner = shapes[shapes[0].length < shapes[1].length ? 1 : 0].slice(1)
+  if (shapes.some((shape) => compareShapes(shape.slice(-inner.length), inner) !== 0))
+    throw subscriptFailure('cannot concatenate incompatible arrays')
+  return withShape(items, [items.length / countOfShape(inner), ...inner])
+}
+
+const append = nonStrict(([items, item = null]) => extensible(items).concat([item]))
+const prepend = nonStrict(([item = null, items]) => [item].concat(extensible(items)))
 const concatenate = nonStrict(([a = null, b = null]) =>
-  a === null || b === null ? (a ?? b) : (a as ValueList).concat(b as ValueList),
+  a === null || b === null ? (a ?? b) : concatenated(a as ValueList, b as ValueList),
 )
 
 const PAIR = 'anyarray anyarray -> boolean'
@@ -164,13 +217,18 @@ const functions: readonly SqlFunction[] = [
     1229,
     'array_ndims',
     'anyarray -> int',
-    ofDimension(() => 1),
+    strict((items: ValueList) => dimensionsOf(items).length || null),
   ),
   define(
     1230,
     'array_dims',
     'anyarray -> text',
-    ofDimension((lower, length) => `[${lower}:${lower + length - 1}]`),
+    withLowerBound(
+      (lower, items) =>
+        dimensionsOf(items)
+          .map((length) => `[${lower}:${lower + length - 1}]`)
+          .join('') || null,
+    ),
   ),
   define(
     1231,
@@ -182,7 +240,9 @@ const functions: readonly SqlFunction[] = [
     1232,
     'array_remove',
     `${SEARCH} -> anycompatiblearray`,
-    ofArray((items, [sought = null]) => items.filter((item) => !isSame(item, sought))),
+    ofArray((items, [sought = null]) =>
+      refuseShaped(items, 'removing elements from').filter((item) => !isSame(item, sought)),
+    ),
     comparing,
   ),
   define(
@@ -200,7 +260,7 @@ const functions: readonly SqlFunction[] = [
     'array_positions',
     `${SEARCH} -> int[]`,
     ofArray((items, [sought = null], lower) =>
-      items.flatMap((item, at) => (isSame(item, sought) ? at + lower : [])),
+      refuseShaped(items, SEARCHING).flatMap((item, at) => (isSame(item, sought) ? at + lower : [])),
     ),
     comparing,
   ),
@@ -208,7 +268,11 @@ const functions: readonly SqlFunction[] = [
     1236,
     'array_fill',
     'anyelement int[] -> anyarray, anyelement int[] int[] -> anyarray',
-    nonStrict(fill),
+    (_call, args) => (row, frame) =>
+      fill(
+        args.map((arg) => arg(row, frame)),
+        frame.context,
+      ),
   ),
   define(1237, 'trim_array', 'anyarray int -> anyarray', strict(trim)),
   define(1238, 'array_to_string', 'anyarray text [text] -> text', join, {
@@ -240,20 +304,60 @@ export class Elements implements Collector {
   }
 
   /** A window asks for the result and then adds more rows. */
-  result(): Value {
+  result(): Value[] | null {
     return this.#items.length === 0 ? null : this.#items.slice()
+  }
+}
+
+/** Collects arrays into one that has another dimension. */
+class Subarrays implements Collector {
+  readonly #elements: Elements
+  #shape: ArrayShape | undefined
+
+  constructor(type: ArrayType) {
+    this.#elements = new Elements(type)
+  }
+
+  get heldBytes(): number {
+    return this.#elements.heldBytes
+  }
+
+  add(value: Value): void {
+    if (value === null) throw new SqlFailure('NULL_NOT_ALLOWED', ['an accumulated array'])
+    const shape = dimensionsOf(value as ValueList)
+    if (shape.length === 0) throw subscriptFailure('cannot accumulate empty arrays')
+    checkDimensionCount(shape.length + 1)
+    this.#shape ??= shape
+    if (compareShapes(shape, this.#shape) !== 0)
+      throw subscriptFailure('cannot accumulate arrays of different dimensionality')
+    for (const item of value as ValueList) this.#elements.add(item)
+  }
+
+  result(): Value[] | null {
+    const [items, shape = []] = [this.#elements.result(), this.#shape]
+    return items && withShape(items, [items.length / countOfShape(shape), ...shape])
   }
 }
 
 export function arrayOf(given: SqlType): ArrayType {
   const element = asPostgresType(given)
-  if (element.kind === 'array') throw multidimensional()
+  if (element.kind === 'array') throw arrayOfArrays()
   return { kind: 'array', element }
+}
+
+/** Whether the values of this type become subarrays when they are put into an array, rather than its elements. */
+export function isSubarray(type: SqlType): type is ArrayType {
+  return type.kind === 'array' && type.variant === undefined && type.domain === undefined
+}
+
+/** The type of an array that is made of values of this type. */
+export function arrayOfItems(type: SqlType): ArrayType {
+  return isSubarray(type) ? type : arrayOf(type)
 }
 
 /** Only a domain and CHAR(n) keep their modifiers. That of CHAR(n) stands for its padding. */
 function aggregatedType(type: SqlType): SqlType {
-  return arrayOf(returnedType(asPostgresType(type)))
+  return isSubarray(type) ? returnedType(type) : arrayOf(returnedType(asPostgresType(type)))
 }
 
 const arrayAggregate: AggregateFunction = {
@@ -262,7 +366,10 @@ const arrayAggregate: AggregateFunction = {
   takesNulls: true,
   dependsOnOrder: true,
   isOrderedSet: false,
-  collectors: (call) => () => new Elements(call.type as ArrayType),
+  collectors: (call) => {
+    const Collected = call.args[0]?.type.kind === 'array' ? Subarrays : Elements
+    return () => new Collected(call.type as ArrayType)
+  },
 }
 
 const INT: SqlType = { kind: 'int' }
@@ -275,10 +382,10 @@ const setFunctions: readonly SetFunction[] = [
   defineSet(
     'generate_subscripts',
     'anyarray int [boolean] -> int',
-    function* ([{ length }, dimension, isReverse]: readonly [ValueList, number, boolean?], call): SetRows {
+    function* ([items, dimension, isReverse]: readonly [ValueList, number, boolean?], call): SetRows {
       const lower = lowerBoundOf(must(call.args[0], 'array'))
-      for (let at = 0; at < length && dimension === 1; at++)
-        yield [lower + (isReverse ? length - 1 - at : at)]
+      const length = dimensionsOf(items)[dimension - 1] ?? 0
+      for (let at = 0; at < length; at++) yield [lower + (isReverse ? length - 1 - at : at)]
     },
   ),
   defineSet(
@@ -293,7 +400,7 @@ const setFunctions: readonly SetFunction[] = [
       })),
     ],
     function* ([items]: readonly [ValueList]): SetRows {
-      for (const [at, item] of items.entries()) yield [item, at + 1]
+      for (const [at, item] of refuseShaped(items, 'expanding').entries()) yield [item, at + 1]
     },
     { columns: ['x', 'n'] },
   ),

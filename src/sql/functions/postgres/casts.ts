@@ -25,12 +25,13 @@ function cast(isExplicit: boolean): CompileCall {
     return (row, frame) => {
       const timeZone = (zone?.(row, frame) ?? 'UTC') as string
       const intervalStyle = style?.(row, frame) as IntervalStyle | undefined
-      const { isReplicated, clock } = frame.context
+      const { isReplicated, clusterVersion, clock } = frame.context
       return postgresCast(operand(row, frame), from, call.type, {
         timeZone,
         intervalStyle,
         isExplicit,
         isReplicated,
+        clusterVersion,
         clock,
       })
     }
@@ -45,13 +46,14 @@ const tryCast: CompileCall = (call, [first, zone, style]) => {
     const value = operand(row, frame)
     const timeZone = (zone?.(row, frame) ?? 'UTC') as string
     const intervalStyle = style?.(row, frame) as IntervalStyle | undefined
-    const { isReplicated, clock } = frame.context
+    const { isReplicated, clusterVersion, clock } = frame.context
     try {
       return postgresCast(value, from, call.type, {
         timeZone,
         intervalStyle,
         isExplicit: true,
         isReplicated,
+        clusterVersion,
         clock,
       })
     } catch (error) {

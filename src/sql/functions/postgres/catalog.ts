@@ -11,6 +11,7 @@ import {
 } from '../../expression/catalog-lookup.ts'
 import type { CallExpression, StatementContext } from '../../expression/expression.ts'
 import { NAME_BYTES } from '../../names/name-match.ts'
+import { mapList } from '../../types/array-shape.ts'
 import { decimalText, powerOfTen } from '../../types/decimal.ts'
 import { regVariant, withNamesForOids } from '../../types/postgres/builtin-types.ts'
 import { isHiddenFromProbes } from '../../types/postgres/missing-types.ts'
@@ -61,13 +62,16 @@ function catalogFunction<Args extends readonly (Value | undefined)[]>(
 
 /** The input function of a reg type, or of an array of one. It takes text, or an array of text. */
 function oidsNamed(lookup: CatalogLookup, variant: TypeVariant, value: Value): Value {
-  if (Array.isArray(value)) return value.map((item) => oidsNamed(lookup, variant, item))
+  if (Array.isArray(value))
+    return mapList(value as readonly Value[], (item) => oidsNamed(lookup, variant, item))
   return value === null ? null : lookup.oidNamed(variant, value as string)
 }
 
 /** The input function of a reg type, or of an array of one. It is charged like a cast. Throws SqlFailure. */
 export function readObjectNames(context: StatementContext, text: string, type: SqlType): Value {
-  const names = readPostgresText(text, withNamesForOids(type), 'UTC')
+  const names = readPostgresText(text, withNamesForOids(type), 'UTC', {
+    clusterVersion: context.clusterVersion,
+  })
   context.spend?.(STEPS.call * (Array.isArray(names) ? names.length : 1))
   return oidsNamed(lookupOf(context), regVariant(type) as TypeVariant, names)
 }
@@ -236,6 +240,12 @@ export const catalogSet: FunctionSet = {
       'pg_get_indexdef',
       'oid -> text, oid int boolean -> text',
       (lookup, [oid, key = 0, isPretty = false]) => lookup.indexText(oid, key, isPretty),
+    ),
+    catalogFunction<[number, number, string]>(
+      5301,
+      'pg_index_column_has_property',
+      'regclass int text -> boolean',
+      (lookup, [oid, key, property]) => lookup.indexKeyProperty(oid, key, property),
     ),
     catalogFunction<[number, boolean?]>(
       1963,

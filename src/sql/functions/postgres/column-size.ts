@@ -1,6 +1,7 @@
 /** pg_column_size(): the bytes that a value takes in PostgreSQL without compression. */
 
 import { must } from '../../../lib/assert.ts'
+import { dimensionsOf } from '../../types/array-shape.ts'
 import { asPostgresType, builtinOf } from '../../types/postgres/builtin-types.ts'
 import { postgresText } from '../../types/postgres/text-form.ts'
 import type { SqlType } from '../../types/sql-type.ts'
@@ -54,7 +55,7 @@ function variableSize(value: Value, type: SqlType): number {
       )
     case 'array': {
       const unit = fixedLength(type.element) > 0 ? 1 : LENGTH_WORD
-      let size = items.length === 0 ? EMPTY_ARRAY : ARRAY_HEADER
+      let size = items.length === 0 ? EMPTY_ARRAY : ARRAY_HEADER + 8 * (dimensionsOf(items).length - 1)
       for (const item of items) size += unit * Math.ceil(sizeOf(item, type.element, false) / unit)
       return size
     }

@@ -1,15 +1,16 @@
 /** Special forms on arrays and records: constructors, subscripts, fields, ANY and ALL. The binder gives them types. */
 
 import { must } from '../../../lib/assert.ts'
-import { SqlFailure } from '../../errors/failure.ts'
 import { type HashKey, setKeyOf } from '../../executor/pipeline/hash-key.ts'
 import type { Evaluate, Expression } from '../../expression/expression.ts'
-import { checkElements, otherLowerBound } from '../../types/postgres/array-text.ts'
+import { shapeOfList, stacked } from '../../types/array-shape.ts'
+import { checkElements } from '../../types/postgres/array-text.ts'
 import type { ArrayType } from '../../types/sql-type.ts'
-import { putElement, type Value } from '../../types/value.ts'
+import type { Value } from '../../types/value.ts'
 import { type CompileCall, define, nonStrict, type SqlFunction, specialForm, strict } from '../function.ts'
 import { CASTS } from '../function-numbers.ts'
 import { CONTAINER } from './container-numbers.ts'
+import { elementAt, sliceOf, withElement, withSlice } from './subscripts.ts'
 
 export type ValueList = readonly Value[]
 
@@ -92,38 +93,16 @@ const quantified: CompileCall = (call, args, compile) => {
   }
 }
 
-/** The offset of the element that a subscript assigns. Throws SqlFailure. */
-export function assignedOffset(items: ValueList, index: Value): number {
-  if (index === null) throw new SqlFailure('NULL_NOT_ALLOWED', ['array subscript in assignment'])
-  const at = (index as number) - 1
-  if (at < 0 || (at > 0 && items.length === 0)) throw otherLowerBound()
-  checkElements(at + 1)
-  return at
-}
+const elementOfList = withLowerBound((lower, items, at: number) =>
+  shapeOfList(items) === undefined ? (items[at - lower] ?? null) : null,
+)
+const elementOfShaped = strict((items: ValueList, ...subscripts: number[]) => elementAt(items, subscripts))
 
-function withElement([given, index = null, value = null]: ValueList): ValueList {
-  const items = [...((given ?? []) as ValueList)]
-  putElement(items, assignedOffset(items, index), value)
-  return items
-}
-
-/** An omitted bound is that of the array. Assigning NULL changes nothing. */
-function withSlice([given = null, from, to, source, hasFrom, hasTo]: ValueList): Value {
-  if (from === null || to === null)
-    throw new SqlFailure('NULL_NOT_ALLOWED', ['array subscript in assignment'])
-  if (source === null) return given ?? []
-  const [items, values] = [given ?? [], source] as [ValueList, ValueList]
-  const invalid = (reason: string): SqlFailure => new SqlFailure('ARRAY_SUBSCRIPT', [reason])
-  if (items.length === 0 && !(hasFrom && hasTo))
-    throw invalid('array slice subscript must provide both boundaries')
-  const start = hasFrom ? (from as number) - 1 : 0
-  const end = hasTo ? (to as number) : items.length
-  if (end <= start) throw invalid('upper bound cannot be less than lower bound')
-  if (values.length < end - start) throw invalid('source array too small')
-  if (start < 0 || (start > 0 && items.length === 0)) throw otherLowerBound()
-  checkElements(end)
-  const gap = new Array<Value>(Math.max(start - items.length, 0)).fill(null)
-  return items.slice(0, start).concat(gap, values.slice(0, end - start), items.slice(end))
+/** A NULL subarray counts as an empty one. */
+function arrayOfArrays(values: ValueList): ValueList {
+  const parts = values.map((part) => (part ?? []) as ValueList)
+  checkElements(parts.reduce((count, { length }) => count + length, 0))
+  return stacked(parts)
 }
 
 function form(number: number, name: string, compile: CompileCall, steps = {}): SqlFunction {
@@ -146,18 +125,11 @@ export const containerForms: readonly SqlFunction[] = [
     'field',
     strict((fields: ValueList, at: number) => fields[at] ?? null),
   ),
-  form(
-    CONTAINER.element,
-    'subscript',
-    withLowerBound((lower, items, at: number) => items[at - lower] ?? null),
+  form(CONTAINER.arrayOfArrays, 'array', nonStrict(arrayOfArrays)),
+  form(CONTAINER.element, 'subscript', (call, args) =>
+    (args.length === 2 ? elementOfList : elementOfShaped)(call, args),
   ),
-  form(
-    CONTAINER.slice,
-    'slice',
-    withLowerBound((lower, items, from: number, to: number) =>
-      items.slice(Math.max(from - lower, 0), Math.max(to - lower + 1, 0)),
-    ),
-  ),
+  form(CONTAINER.slice, 'slice', withLowerBound(sliceOf)),
   form(CONTAINER.withElement, 'array_set_element', nonStrict(withElement)),
   define(CONTAINER.withSlice, 'array_set_slice', [], nonStrict(withSlice), {
     ...specialForm,

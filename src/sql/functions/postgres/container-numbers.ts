@@ -23,4 +23,5 @@ export const CONTAINER = {
   withSlice: 1217,
   withJsonbElement: 1218,
   append: 1224,
+  arrayOfArrays: 5300,
 } as const

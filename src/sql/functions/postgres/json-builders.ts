@@ -1,6 +1,7 @@
 /** Functions and aggregates of the `postgres` dialect that build json and jsonb from SQL values. */
 
 import { SqlFailure } from '../../errors/failure.ts'
+import { checkFlat, mapList, shapeOfList } from '../../types/array-shape.ts'
 import { endOfString } from '../../types/json.ts'
 import { jsonString, sortedMembers } from '../../types/json-tree.ts'
 import { Jsonb } from '../../types/jsonb.ts'
@@ -120,10 +121,17 @@ class JsonbObjects {
   }
 }
 
-/** Takes one array of keys and values in turn, or an array of each. */
+/** Takes one array of keys and values in turn or in pairs, or an array of each. */
 function objectOfTexts(kind: JsonKind): CompileCall {
   return nonStrict(([first, second]) => {
     if (first === null || second === null) return null
+    if (second !== undefined) for (const list of [first, second]) checkFlat(list as ValueList)
+    else if (
+      shapeOfList(first as ValueList)
+        ?.slice(1)
+        .join() !== '2'
+    )
+      checkFlat(first as ValueList, 'array must have two columns')
     const every = (rest: number): ValueList => (first as ValueList).filter((_item, at) => at % 2 === rest)
     const [keys, values] =
       second === undefined ? [every(0), every(1)] : [first as ValueList, second as ValueList]
@@ -148,7 +156,7 @@ const KEYING = { ...specialForm, steps: { call: 1_000, character: 30 } }
 
 function withKeys(value: Value): Value {
   if (value instanceof Jsonb) return value.withKey()
-  return isList(value) ? value.map(withKeys) : value
+  return isList(value) ? mapList(value, withKeys) : value
 }
 
 function builders(kind: JsonKind, first: number): readonly SqlFunction[] {

@@ -4,20 +4,22 @@ import { must } from '../../../lib/assert.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import type { StatementContext } from '../../expression/expression.ts'
 import { gatewayOf } from '../../expression/gateway-state.ts'
+import { withShape } from '../../types/array-shape.ts'
 import { checkParsedLength, unquote } from '../../types/json-tree.ts'
 import { jsonbOf } from '../../types/jsonb.ts'
-import { mapElements, multidimensional } from '../../types/postgres/array-text.ts'
+import { mapElements } from '../../types/postgres/array-text.ts'
 import { regVariant } from '../../types/postgres/builtin-types.ts'
 import { isAnyRecord } from '../../types/postgres/cast-rules.ts'
 import { postgresCast } from '../../types/postgres/cast-value.ts'
 import { type RowType, type SqlType, UNKNOWN } from '../../types/sql-type.ts'
 import { isList, type Value } from '../../types/value.ts'
 import { type CompileCall, define, type FunctionSignature, type SqlFunction, signature } from '../function.ts'
-import { type JsonSpan, jsonKind, membersOf, rootSpan } from '../json-text.ts'
+import { type JsonSpan, jsonKind, rootSpan } from '../json-text.ts'
 import { defineSet, type SetCall, type SetFunction, type SetRows, type Spend } from '../set-function.ts'
 import { Elements } from './arrays.ts'
 import { readObjectNames } from './catalog.ts'
 import { checkDomains } from './domains.ts'
+import { visitJsonArray } from './json-arrays.ts'
 import { membersIn } from './json-sets.ts'
 import { type JsonKind, type JsonValue, sqlTextOf, textOfJson } from './json-values.ts'
 
@@ -58,7 +60,13 @@ function fieldValue(conversion: Conversion, part: JsonSpan, type: SqlType, base:
   }
   if (type.kind === 'record' && kind !== 'string') return recordOf(conversion, part, type.fields, base)
   if (type.kind !== 'array' || kind === 'string') {
-    const settings = { timeZone, intervalStyle, isExplicit: false, clock: context.clock }
+    const settings = {
+      timeZone,
+      intervalStyle,
+      isExplicit: false,
+      clock: context.clock,
+      clusterVersion: context.clusterVersion,
+    }
     const input = sqlTextOf(text, part)
     return input === null || regVariant(type) === null
       ? postgresCast(input, UNKNOWN, type, settings)
@@ -66,11 +74,10 @@ function fieldValue(conversion: Conversion, part: JsonSpan, type: SqlType, base:
   }
   if (kind !== 'array') throw new SqlFailure('MALFORMED_LITERAL', ['array', kind])
   const elements = new Elements(type)
-  for (const element of membersOf(text, part)) {
-    if (jsonKind(text, element) === 'array') throw multidimensional()
-    elements.add(fieldValue(conversion, element, type.element, null))
-  }
-  return elements.result() ?? []
+  const shape = visitJsonArray(text, part, context, (element) =>
+    elements.add(fieldValue(conversion, element, type.element, null)),
+  )
+  return withShape(elements.result() ?? [], shape)
 }
 
 function fieldsOf(name: string, type: SqlType): RowType['fields'] {

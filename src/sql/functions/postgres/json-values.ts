@@ -5,6 +5,7 @@
 
 import { must } from '../../../lib/assert.ts'
 import { SqlFailure } from '../../errors/failure.ts'
+import { nestedText, shapeOfList } from '../../types/array-shape.ts'
 import { checkDepth } from '../../types/json.ts'
 import { canonicalScalar, jsonString, sortedMembers } from '../../types/json-tree.ts'
 import { Jsonb, jsonbOf } from '../../types/jsonb.ts'
@@ -77,8 +78,11 @@ export class JsonWriter {
     if (value === null) return 'null'
     const items = value as readonly Value[]
     if (type.kind === 'array') {
-      const texts = items.map((item) => this.write(item, type.element, depth + 1))
-      return this.#kind === 'json' ? `[${texts.join(separator)}]` : canonicalArray(texts)
+      const shape = shapeOfList(items)
+      const texts = items.map((item) => this.write(item, type.element, depth + (shape?.length ?? 1)))
+      return nestedText(texts, shape, (parts, level) =>
+        this.#kind === 'json' ? `[${parts.join(level === 0 ? separator : ',')}]` : canonicalArray(parts),
+      )
     }
     if (type.kind === 'json' || type.kind === 'jsonb') checkDepth(String(value), depth)
     if (type.kind !== 'record') return this.#counted(this.#scalar(value, type))

@@ -2,6 +2,7 @@
 
 import { must } from '../../../lib/assert.ts'
 import { SqlFailure } from '../../errors/failure.ts'
+import { withShape } from '../../types/array-shape.ts'
 import { endOfString } from '../../types/json.ts'
 import { type JsonTree, parseTree, sortedMembers, unquote } from '../../types/json-tree.ts'
 import type { Jsonb } from '../../types/jsonb.ts'
@@ -14,6 +15,7 @@ import { type JsonSpan, jsonKind, membersOf, rootSpan, spanAtPath } from '../jso
 import type { ValueList } from './container-forms.ts'
 import { CONTAINER } from './container-numbers.ts'
 import type { FunctionSet } from './function-set.ts'
+import { visitJsonArray } from './json-arrays.ts'
 import { jsonAggregates, jsonBuilderFunctions } from './json-builders.ts'
 import { jsonRecordSets, populateRecord } from './json-records.ts'
 import { jsonSetFunctions } from './json-sets.ts'
@@ -145,13 +147,22 @@ function hasNames(quantifier: 'some' | 'every'): CompileCall {
   })
 }
 
-/** The elements of a JSON array as the texts that an array of any type is read from. */
-function arrayOfJson(text: string, keepsJson: boolean): ValueList {
+/**
+ * The elements of a JSON array as the texts that an array of any type is read from. With `hasDimensions`, which the
+ * binder sets from cluster version 18 on, nested arrays are dimensions.
+ */
+function arrayOfJson(text: string, keepsJson: boolean, hasDimensions = false): ValueList {
   if (typeOf(text) !== 'array') throw new SqlFailure('MALFORMED_LITERAL', ['array', shortened(text)])
-  return Array.from(membersOf(text, rootSpan(text)), (part) => {
+  const textOf = (part: JsonSpan): string | null => {
     const found = sqlTextOf(text, part)
     return keepsJson && found !== null ? text.slice(part.start, part.end) : found
-  })
+  }
+  if (!hasDimensions) return Array.from(membersOf(text, rootSpan(text)), textOf)
+  const items: Value[] = []
+  return withShape(
+    items,
+    visitJsonArray(text, rootSpan(text), {}, (part) => items.push(textOf(part))),
+  )
 }
 
 const naming = { steps: { call: 2_500, character: 60 } }

@@ -1,6 +1,7 @@
 /** Functions that change jsonb values. Each rebuilds one container and copies the rest of the canonical text. */
 
 import { SqlFailure } from '../../errors/failure.ts'
+import { checkFlat } from '../../types/array-shape.ts'
 import { unquote } from '../../types/json-tree.ts'
 import { Jsonb, nestedJsonb } from '../../types/jsonb.ts'
 import { checkElements } from '../../types/postgres/array-text.ts'
@@ -39,6 +40,7 @@ function concatenate(a: Jsonb, b: Jsonb): Jsonb {
 
 /** Removes the members with these keys, or the elements that are these strings. */
 function removeKeys({ text }: Jsonb, keys: Path): Jsonb {
+  checkFlat(keys)
   const contents = contentsOf(text)
   if (contents === null) throw invalidArgument('cannot delete from scalar')
   const names = new Set(keys)
@@ -96,6 +98,7 @@ interface Change {
 
 /** Changes the container of the value at `path`, if that container exists. */
 function changeAt(document: Jsonb, path: Path, change: Change): Jsonb {
+  checkFlat(path)
   const { text } = document
   if (text[0] !== '[' && text[0] !== '{') throw invalidArgument('cannot change a path in a scalar')
   if (path.length === 0) return document
@@ -114,6 +117,7 @@ function isEmpty({ text }: Jsonb): boolean {
 }
 
 function set(document: Jsonb, path: Path, { text }: Jsonb, creates = true): Jsonb {
+  checkFlat(path)
   if (!creates && isEmpty(document)) return document
   return changeAt(document, path, {
     member: (members, key) => (creates || members.has(key)) && members.set(key, text),
@@ -135,6 +139,7 @@ function insert(document: Jsonb, path: Path, { text }: Jsonb, isAfter = false): 
 }
 
 function removePath(document: Jsonb, path: Path): Jsonb {
+  checkFlat(path)
   if (isEmpty(document)) return document
   return changeAt(document, path, {
     member: (members, key) => members.delete(key),

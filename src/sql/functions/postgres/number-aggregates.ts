@@ -2,6 +2,7 @@
 
 import { must } from '../../../lib/assert.ts'
 import { SqlFailure } from '../../errors/failure.ts'
+import { shapeOfList, withShape } from '../../types/array-shape.ts'
 import { checkNumeric } from '../../types/numeric.ts'
 import {
   exactProduct,
@@ -183,7 +184,7 @@ class Percentiles implements Collector {
     const chosen = new Elements(this.#type)
     for (const fraction of this.#fractions)
       chosen.add(fraction === null ? null : this.#choose(this.#values, checkFraction(fraction as number)))
-    return chosen.result() ?? []
+    return withShape(chosen.result() ?? [], shapeOfList(this.#fractions))
   }
 
   get heldBytes(): number {

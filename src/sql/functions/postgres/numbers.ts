@@ -2,6 +2,7 @@
 
 import { must } from '../../../lib/assert.ts'
 import { SqlFailure } from '../../errors/failure.ts'
+import { checkFlat } from '../../types/array-shape.ts'
 import { compareValues } from '../../types/compare.ts'
 import { checkRange, type IntegerKind, remainderOfIntegers, subtractIntegers } from '../../types/integer.ts'
 import type { EnumType } from '../../types/sql-type.ts'
@@ -39,6 +40,7 @@ function between(all: readonly number[], bounds: readonly Value[]): Value {
 
 /** The number of thresholds that `value` has reached. They must be sorted. */
 function bucketAmong(value: Value, thresholds: readonly Value[]): number {
+  checkFlat(thresholds, 'thresholds must be one-dimensional array')
   if (thresholds.includes(null)) throw new SqlFailure('NULL_THRESHOLD')
   let [low, high] = [0, thresholds.length]
   while (low < high) {

@@ -4,6 +4,7 @@
  */
 
 import type { IntervalStyle } from '../../environment.ts'
+import { mapList } from '../../types/array-shape.ts'
 import { styledIntervalText } from '../../types/postgres/interval-output.ts'
 import { temporalJsonText } from '../../types/postgres/time-output.ts'
 import { type SqlType, TEXT, type TypeKind } from '../../types/sql-type.ts'
@@ -27,7 +28,7 @@ function printing(kind: TypeKind, print: (value: Value, setting: string) => stri
   const convert = (value: Value, type: SqlType, setting: string): Value => {
     if (value === null) return null
     const items = value as readonly Value[]
-    if (type.kind === 'array') return items.map((item) => convert(item, type.element, setting))
+    if (type.kind === 'array') return mapList(items, (item) => convert(item, type.element, setting))
     if (type.kind === 'record')
       return type.fields.map((field, at) => convert(items[at] ?? null, field.type, setting))
     return type.kind === kind ? print(value, setting) : value

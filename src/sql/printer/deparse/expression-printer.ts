@@ -11,7 +11,15 @@ import { quoteIdentifier } from '../../functions/postgres/strings.ts'
 import type { ExpressionSyntax, QuerySyntax, SubscriptSyntax } from '../../parser/query-syntax.ts'
 import { canCast, withoutModifiers } from '../../types/postgres/cast-rules.ts'
 import { postgresText } from '../../types/postgres/text-form.ts'
-import { type ArrayType, BOOLEAN, isComposite, type SqlType, TEXT, UNKNOWN } from '../../types/sql-type.ts'
+import {
+  type ArrayType,
+  BOOLEAN,
+  isComposite,
+  type SqlType,
+  TEXT,
+  UNKNOWN,
+  withoutDomain,
+} from '../../types/sql-type.ts'
 import { type BoundText, unprintable } from './bound-text.ts'
 import { callTerm, type TermPrinter } from './calls.ts'
 import { HALF_STEP, lineBreak, type TextLayout } from './layout.ts'
@@ -139,10 +147,11 @@ export class ExpressionPrinter implements TermPrinter {
       case 'cast':
         return this.#cast(syntax)
       case 'array': {
-        const { element } = this.typeOf(syntax) as ArrayType
+        const type = this.typeOf(syntax) as ArrayType
+        const items = this.terms(syntax.items)
         return this.build.array(
-          this.terms(syntax.items).map((item) => this.build.coerced(item, element)),
-          element,
+          items.map((item) => this.build.coerced(item, itemType(items, type))),
+          type.element,
         )
       }
       case 'row':
@@ -434,8 +443,11 @@ export class ExpressionPrinter implements TermPrinter {
       return build.cast({ ...this.term(operand), type: UNKNOWN }, type)
     if (operand.kind !== 'array' || type.kind !== 'array') return build.cast(this.term(operand), type)
     if (operand.items.length === 0) return build.cast(build.array([], withoutModifiers(type.element)), type)
+    const items = operand.items.map((item) =>
+      item.kind === 'array' ? this.#cast({ ...syntax, operand: item }, withoutDomain(type)) : this.term(item),
+    )
     const array = build.array(
-      this.terms(operand.items).map((item) => build.cast(item, type.element)),
+      items.map((item) => build.cast(item, itemType(items, type))),
       type.element,
     )
     return type.domain === undefined ? array : build.cast(array, type)
@@ -475,4 +487,9 @@ export class ExpressionPrinter implements TermPrinter {
       text: [isNamed ? whole.text : ['(', whole.text, ')'], part],
     }
   }
+}
+
+/** The items of ARRAY[…] are its elements, or else its subarrays. */
+function itemType(items: readonly PrintedTerm[], { element }: ArrayType): SqlType {
+  return items.some(({ type }) => type.kind === 'array') ? { kind: 'array', element } : element
 }

@@ -4,6 +4,7 @@ import type { SqlEnvironment } from '../../environment.ts'
 import type { StatementInputs } from '../../expression-binder/inputs.ts'
 import type { ExtensionName } from '../../schema/extensions.ts'
 import type { RoutineDefinition } from '../../schema/objects.ts'
+import { mapList } from '../../types/array-shape.ts'
 import { isSameType } from '../../types/compatibility.ts'
 import { asPostgresType, declaredOid } from '../../types/postgres/builtin-types.ts'
 import { canCast, withoutModifiers } from '../../types/postgres/cast-rules.ts'
@@ -99,7 +100,7 @@ export class TermBuilder {
     const texts: SqlType = { kind: 'array', element: TEXT }
     const names = readPostgresText(literal, texts, 'UTC') as readonly (string | null)[]
     return postgresText(
-      names.map((name) => name && this.#objectNames(name, type.element)),
+      mapList(names, (name) => name && this.#objectNames(name, type.element)),
       texts,
       'UTC',
     )

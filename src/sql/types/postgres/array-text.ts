@@ -2,6 +2,17 @@
 
 import { limits } from '../../../protocol/limits.ts'
 import { SqlFailure } from '../../errors/failure.ts'
+import {
+  type ArrayShape,
+  checkDimensionCount,
+  checkShapesAllowed,
+  compareShapes,
+  mapList,
+  nestedText,
+  type ShapeSource,
+  shapeOfList,
+  withShape,
+} from '../array-shape.ts'
 import type { ArrayType, RowType, SqlType } from '../sql-type.ts'
 import { ELEMENT_EXTENT, extentOf, shortened, type Value } from '../value.ts'
 import { regVariant } from './builtin-types.ts'
@@ -22,7 +33,7 @@ function checkExtent(extent: number): void {
 /** For elements that may become much longer. It stops as soon as the array is too long. */
 export function mapElements<Item>(items: readonly Item[], convert: (item: Item) => Value): readonly Value[] {
   let extent = 0
-  return items.map((item) => {
+  return mapList(items, (item) => {
     const value = convert(item)
     extent += ELEMENT_EXTENT + extentOf(value)
     checkExtent(extent)
@@ -30,8 +41,9 @@ export function mapElements<Item>(items: readonly Item[], convert: (item: Item) 
   })
 }
 
-export function multidimensional(at = -1): SqlFailure {
-  return new SqlFailure('NOT_SUPPORTED', ['a multidimensional array', 'use jsonb for nested lists'], at)
+/** The elements of an array cannot be arrays themselves, as those of a domain or of int2vector would be. */
+export function arrayOfArrays(at = -1): SqlFailure {
+  return new SqlFailure('NOT_SUPPORTED', ['an array whose element type is an array', ''], at)
 }
 
 export function otherLowerBound(): SqlFailure {
@@ -39,19 +51,14 @@ export function otherLowerBound(): SqlFailure {
 }
 
 /** Each level of nesting can double the length of a text, so it is checked as it grows. */
-function joinItems(
-  items: readonly Value[],
-  separator: string,
-  print: (item: Value, at: number) => string,
-): string {
+function printItems(items: readonly Value[], print: (item: Value, at: number) => string): string[] {
   let length = 0
-  const texts = items.map((item, at) => {
+  return items.map((item, at) => {
     const text = print(item, at)
     length += text.length
     checkExtent(length)
     return text
   })
-  return texts.join(separator)
 }
 
 const QUOTED_ELEMENT = /^$|^null$|[{},"\\ \t\n\r\v\f]/i
@@ -79,21 +86,22 @@ export function arrayText(
   print: PrintItem,
 ): string {
   if (variant !== undefined && variant !== 'zero-based') return items.join(' ')
-  const body = joinItems(items, ',', (item) => {
+  const texts = printItems(items, (item) => {
     if (item === null) return 'NULL'
     const text = print(item, element)
     return QUOTED_ELEMENT.test(text) ? quoted(text, BACKSLASH) : text
   })
-  return variant === undefined ? `{${body}}` : `[0:${items.length - 1}]={${body}}`
+  const text = nestedText(texts, shapeOfList(items), (parts) => `{${parts.join(',')}}`)
+  return variant === undefined ? text : `[0:${items.length - 1}]=${text}`
 }
 
 export function recordText(items: readonly Value[], { fields }: RowType, print: PrintItem): string {
-  const body = joinItems(items, ',', (item, at) => {
+  const texts = printItems(items, (item, at) => {
     if (item === null) return ''
     const text = print(item, (fields[at] as RowType['fields'][number]).type)
     return QUOTED_FIELD.test(text) ? quoted(text, QUOTE) : text
   })
-  return `(${body})`
+  return `(${texts.join(',')})`
 }
 
 /** The input function of composite types. `read` is that of the fields. */
@@ -139,26 +147,41 @@ function unquotedField(text: string): string {
   return bytes.toString('utf8', 0, length)
 }
 
-const BOUNDS = /^\s*\[(?:([+-]?\d{1,10}):)?([+-]?\d{1,10})\]\s*(=|\[)/
+const BOUNDS = /^\s*\[(?:([+-]?\d{1,10}):)?([+-]?\d{1,10})\]\s*(=|(?=\[))/
 
 /** The input function of arrays. `read` is that of the elements. */
 export function readArray(
   text: string,
   type: ArrayType,
   read: (text: string, type: SqlType) => Value,
+  source?: ShapeSource,
 ): readonly Value[] {
-  return mapElements(splitArrayText(text, type), (item) => (item === null ? null : read(item, type.element)))
+  return mapElements(splitArrayText(text, type, source), (item) =>
+    item === null ? null : read(item, type.element),
+  )
 }
 
-/** The texts of the elements. */
-export function splitArrayText(text: string, { variant }: ArrayType): readonly (string | null)[] {
+/** The texts of the elements, with the shape of the array. */
+export function splitArrayText(
+  text: string,
+  { variant }: ArrayType,
+  source?: ShapeSource,
+): readonly (string | null)[] {
   if (variant !== undefined) return text.match(/\S+/g) ?? []
-  const [bounds, lower = '1', upper, after] = BOUNDS.exec(text) ?? []
-  if (after === '[') throw multidimensional()
-  if (Number(lower) !== 1) throw otherLowerBound()
-  const reader = new ArrayReader(text, bounds?.length ?? 0)
+  const declared: number[] = []
+  let at = 0
+  for (let found = BOUNDS.exec(text); found !== null; ) {
+    const [bounds, lower = '1', upper, after] = found
+    if (after === '') checkShapesAllowed(source)
+    if (Number(lower) !== 1) throw otherLowerBound()
+    checkDimensionCount(declared.push(Number(upper)))
+    at += bounds.length
+    found = after === '' ? BOUNDS.exec(text.slice(at)) : null
+  }
+  const reader = new ArrayReader(text, at, source)
   const items = reader.items()
-  if (upper !== undefined && Number(upper) !== items.length) throw reader.malformed()
+  if (declared.length > 0 && compareShapes(declared, shapeOfList(items) ?? [items.length]) !== 0)
+    throw reader.malformed()
   return items
 }
 
@@ -168,25 +191,44 @@ function isSpace(unit: number): boolean {
 
 class ArrayReader {
   readonly #text: string
+  readonly #source: ShapeSource | undefined
   #at: number
 
-  constructor(text: string, at: number) {
+  constructor(text: string, at: number, source: ShapeSource | undefined) {
     this.#text = text
+    this.#source = source
     this.#at = at
   }
 
   items(): (string | null)[] {
     const items: (string | null)[] = []
     if (!this.#take('{')) throw this.malformed()
-    if (this.#take('{')) throw multidimensional()
-    if (!this.#take('}')) {
-      do checkElements(items.push(this.#take('"') ? this.#quoted() : this.#bare()))
-      while (this.#take(','))
-      if (!this.#take('}')) throw this.malformed()
-    }
+    const shape = this.#list(items, 1)
     this.#skipSpace()
     if (this.#at < this.#text.length) throw this.malformed()
-    return items
+    return withShape(items, shape)
+  }
+
+  /** Reads what follows an opening brace, adds its elements to `items`, and returns its shape. */
+  #list(items: (string | null)[], depth: number): ArrayShape {
+    if (depth === 1 && this.#take('}')) return [0]
+    let length = 0
+    let inner: ArrayShape = []
+    if (this.#take('{')) {
+      checkShapesAllowed(this.#source)
+      checkDimensionCount(depth + 1)
+      inner = this.#list(items, depth + 1)
+      for (length = 1; this.#take(','); checkElements(++length))
+        if (!this.#take('{') || compareShapes(this.#list(items, depth + 1), inner) !== 0)
+          throw this.malformed()
+    } else {
+      do {
+        checkElements(items.push(this.#take('"') ? this.#quoted() : this.#bare()))
+        length++
+      } while (this.#take(','))
+    }
+    if (!this.#take('}')) throw this.malformed()
+    return [length, ...inner]
   }
 
   malformed(): SqlFailure {

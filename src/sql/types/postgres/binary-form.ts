@@ -1,6 +1,15 @@
 /** PostgreSQL's binary form of values, which clients may choose for each parameter and result column. */
 
 import { SqlFailure } from '../../errors/failure.ts'
+import {
+  checkDimensionCount,
+  checkShapesAllowed,
+  countOfShape,
+  dimensionsOf,
+  mapList,
+  type ShapeSource,
+  withShape,
+} from '../array-shape.ts'
 import { descriptors } from '../descriptors.ts'
 import type { ArrayType, RowType, SqlType } from '../sql-type.ts'
 import type { Value } from '../value.ts'
@@ -29,9 +38,9 @@ function itemBytes(value: Value, type: SqlType): Buffer[] {
 }
 
 function arrayBytes(items: readonly Value[], { element, variant }: ArrayType): Buffer {
-  const dimension =
-    items.length === 0 && variant === undefined ? [] : [items.length, variant === undefined ? 1 : 0]
-  const header = [dimension.length / 2, items.includes(null) ? 1 : 0, oidOfType(element), ...dimension]
+  const bounds =
+    variant === undefined ? dimensionsOf(items).flatMap((length) => [length, 1]) : [items.length, 0]
+  const header = [bounds.length / 2, items.includes(null) ? 1 : 0, oidOfType(element), ...bounds]
   return Buffer.concat([...header.map(int32), ...items.flatMap((item) => itemBytes(item, element))])
 }
 
@@ -44,18 +53,21 @@ function recordBytes(values: readonly Value[], { fields }: RowType): Buffer {
 }
 
 /** Throws SqlFailure if `bytes` are not a value of the type. The result does not share their memory. */
-export function readPostgresBinary(bytes: Buffer, given: SqlType): Value {
+export function readPostgresBinary(bytes: Buffer, given: SqlType, source?: ShapeSource): Value {
   const type = asPostgresType(given)
-  if (type.kind === 'record') return readBinaryRecord(bytes, type)
+  if (type.kind === 'record') return readBinaryRecord(bytes, type, source)
   if (type.kind === 'array')
-    return splitBinaryArray(bytes, type).map((item) => item && readPostgresBinary(item, type.element))
+    return mapList(
+      splitBinaryArray(bytes, type, source),
+      (item) => item && readPostgresBinary(item, type.element, source),
+    )
   const { readBinary, readText } = descriptors[type.kind]
   return readBinary === undefined
     ? readText(textOfUtf8(bytes), type, 'UTC')
     : (readBinary(bytes, type) ?? invalid(type))
 }
 
-function readBinaryRecord(bytes: Buffer, record: RowType): Value {
+function readBinaryRecord(bytes: Buffer, record: RowType, source?: ShapeSource): Value {
   if (record.named === undefined) throw anonymousInput()
   if (bytes.length < 4 || bytes.readInt32BE() !== record.fields.length) invalid(record)
   let at = 4
@@ -65,7 +77,7 @@ function readBinaryRecord(bytes: Buffer, record: RowType): Value {
     at += 8 + Math.max(length, 0)
     if (length < -1 || at > bytes.length || (oid !== declaredOid(type) && oid !== oidOfType(type)))
       invalid(record)
-    return length === -1 ? null : readPostgresBinary(bytes.subarray(at - length, at), type)
+    return length === -1 ? null : readPostgresBinary(bytes.subarray(at - length, at), type, source)
   })
   return at === bytes.length ? values : invalid(record)
 }
@@ -74,20 +86,23 @@ function invalid(type: SqlType): never {
   throw new SqlFailure('INVALID_BINARY', [postgresTypeText(type)])
 }
 
-/** Views of the elements. */
-export function splitBinaryArray(bytes: Buffer, type: ArrayType): (Buffer | null)[] {
+/** Views of the elements, with the shape of the array. */
+export function splitBinaryArray(bytes: Buffer, type: ArrayType, source?: ShapeSource): (Buffer | null)[] {
   let at = 0
   const next = (): number => {
     at += 4
     return at <= bytes.length ? bytes.readInt32BE(at - 4) : invalid(type)
   }
   const [dimensions, , oid] = [next(), next(), next() >>> 0]
-  if (dimensions > 1) throw new SqlFailure('NOT_SUPPORTED', ['a multidimensional array', 'use jsonb'])
+  if (dimensions < 0 || (dimensions > 1 && type.variant !== undefined)) invalid(type)
+  if (dimensions > 1) checkShapesAllowed(source)
+  checkDimensionCount(dimensions)
   if (oid !== oidOfType(type.element))
     throw new SqlFailure('WRONG_ELEMENT_TYPE', [`${oid}`, postgresTypeText(type.element)])
-  const [count, first] = dimensions === 0 ? [0, 1] : [next(), next()]
-  if (dimensions < 0 || count < 0) invalid(type)
-  if (count > 0 && first !== (type.variant === undefined ? 1 : 0))
+  const bounds = Array.from({ length: dimensions }, () => ({ length: next(), first: next() }))
+  const shape = bounds.map(({ length }) => (length < 0 ? invalid(type) : length))
+  const count = dimensions === 0 ? 0 : countOfShape(shape)
+  if (count > 0 && bounds.some(({ first }) => first !== (type.variant === undefined ? 1 : 0)))
     throw new SqlFailure('NOT_SUPPORTED', ['an array whose first index is not 1', ''])
   checkElements(count)
   const items: (Buffer | null)[] = []
@@ -97,5 +112,5 @@ export function splitBinaryArray(bytes: Buffer, type: ArrayType): (Buffer | null
     items.push(length === -1 ? null : bytes.subarray(at, at + length))
     at += Math.max(length, 0)
   }
-  return at === bytes.length ? items : invalid(type)
+  return at === bytes.length ? withShape(items, shape) : invalid(type)
 }

@@ -1,6 +1,7 @@
 /** Value conversion for PostgreSQL's casts. cast-rules.ts says which exist. */
 
 import { SqlFailure } from '../../errors/failure.ts'
+import { mapList } from '../array-shape.ts'
 import { castValue } from '../cast.ts'
 import { decimalText, decimalToDouble } from '../decimal.ts'
 import { descriptors } from '../descriptors.ts'
@@ -201,7 +202,7 @@ function withModifiers(value: Value, type: SqlType, settings: CastSettings): Val
   if (type.kind === 'array' && type.element.kind === 'bit')
     return mapElements(value as readonly Value[], (item) => withModifiers(item, type.element, settings))
   if (type.kind === 'array' && 'modifiers' in type.element)
-    return (value as readonly Value[]).map((item) => withModifiers(item, type.element, settings))
+    return mapList(value as readonly Value[], (item) => withModifiers(item, type.element, settings))
   if (!('modifiers' in type) || type.modifiers?.[0] === undefined) return value
   return descriptors[type.kind].fit?.(value, type, settings.isExplicit) ?? value
 }

@@ -43,7 +43,7 @@ export function readPostgresText(
   const type = asPostgresType(given)
   switch (type.kind) {
     case 'array':
-      return readArray(text, type, (item, of) => readPostgresText(item, of, timeZone, settings))
+      return readArray(text, type, (item, of) => readPostgresText(item, of, timeZone, settings), settings)
     case 'record':
       return readRecord(text, type, (item, of) => readPostgresText(item, of, timeZone, settings))
     default:

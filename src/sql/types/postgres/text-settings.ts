@@ -11,6 +11,8 @@ export interface SessionClock {
 export interface InputSettings {
   /** Replicas accept only what cluster version 12 did, and know neither named zones nor the session (Q2). */
   readonly isReplicated?: boolean | undefined
+  /** It decides whether an array may have several dimensions. */
+  readonly clusterVersion?: number | undefined
   readonly intervalStyle?: IntervalStyle | undefined
   /** Without it, 'now' and 'today' are refused. */
   readonly clock?: SessionClock | undefined

@@ -1,6 +1,7 @@
 /** pgvector's type `vector`: its limits, and its text and binary forms. Its values are those of an embedding. */
 
 import { SqlFailure } from '../../errors/failure.ts'
+import { shapeOfList } from '../array-shape.ts'
 import { realText } from '../double.ts'
 import { LONGEST_SHORT_TEXT, shortened, type Value } from '../value.ts'
 
@@ -35,6 +36,7 @@ export function checkVector(numbers: Float32Array): Float32Array {
 
 /** `toNumber` converts an element of the array. */
 export function vectorOfArray(items: readonly Value[], toNumber: (item: Value) => number): Float32Array {
+  if (shapeOfList(items) !== undefined) throw new SqlFailure('ONE_DIMENSION_REQUIRED')
   if (items.includes(null)) throw new SqlFailure('NULL_IN_VECTOR')
   return checkVector(Float32Array.from(items, toNumber))
 }

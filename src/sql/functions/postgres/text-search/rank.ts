@@ -5,6 +5,7 @@
 
 import type { Meter } from '../../../../protocol/cost-meter.ts'
 import { SqlFailure } from '../../../errors/failure.ts'
+import { checkFlat } from '../../../types/array-shape.ts'
 import { operandsOf, type TsNode, type TsOperand, type TsQuery } from '../../../types/text-search/tsquery.ts'
 import { MAX_POSITION, type TsVector, WEIGHT_SHIFT } from '../../../types/text-search/tsvector.ts'
 import { matchesPositions, NODE_COST, nextLexeme, weightedPositions } from './match.ts'
@@ -38,6 +39,7 @@ export type Ranking = (
 
 /** A negative score stands for the default. */
 export function checkedScores(given: readonly (number | null)[]): readonly number[] {
+  checkFlat(given, 'array of weight must be one-dimensional')
   if (given.length < 4)
     throw new SqlFailure('ARRAY_SUBSCRIPT', [
       `array of weight ${given.length === 0 ? 'must be one-dimensional' : 'is too short'}`,
