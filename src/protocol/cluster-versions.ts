@@ -179,6 +179,8 @@ export const BULK_BUILD_LEVEL = 18
 export const WRITTEN_VIEWS_LEVEL = 18
 /** A new hidden column needs no rewrite: rows can have trailers, and indexes the state `computing` (F16). */
 export const TRAILERS_LEVEL = 18
+/** Grants on columns, and members of pg_read_all_data and pg_write_all_data (F24). */
+export const COLUMN_GRANTS_LEVEL = 18
 /**
  * - clock_timestamp() in a write plan or a default is the time of the write, instead of that of its transaction.
  * - The error of nextval() for an OID that is no sequence does not name the object.

@@ -6,6 +6,7 @@ import { TABLE_HISTORY_LEVEL } from '../protocol/cluster-versions.ts'
 import { findRelation } from '../sql/binder/find-table.ts'
 import type { RelationUse, StatementUses } from '../sql/binder/uses.ts'
 import { foldViews } from '../sql/binder/view-inputs.ts'
+import { findColumn } from '../sql/ddl/columns.ts'
 import { requestedKind } from '../sql/ddl/options.ts'
 import { CLASSIC, DEFAULT_DATABASE, type Dialect, type SqlEnvironment } from '../sql/environment.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
@@ -13,7 +14,7 @@ import type { GatewaySession } from '../sql/expression/gateway-state.ts'
 import { lookUpType } from '../sql/expression-binder/named-type.ts'
 import { foldName } from '../sql/names/name-match.ts'
 import type { QualifiedName } from '../sql/names/object-name.ts'
-import type { WriteSyntax } from '../sql/parser/query-syntax.ts'
+import type { Name, WriteSyntax } from '../sql/parser/query-syntax.ts'
 import type { CreateTableSyntax, StatementSyntax } from '../sql/parser/syntax.ts'
 import { callsFunction, tablesInFrom, typesNamedIn, writesInWith } from '../sql/parser/walk.ts'
 import { maskOf, securableDatabase } from '../sql/privileges/securable.ts'
@@ -56,8 +57,11 @@ import { cached } from './runtime/cached.ts'
 /** The use of a relation that a statement names. */
 export interface NamedUse extends RelationAccess {
   readonly name: QualifiedName
+  /** The columns that a foreign key references. None means the primary key. */
+  readonly referenced?: readonly Name[]
 }
 
+const [READS, WRITES] = [[maskOf('select')], [maskOf('insert', 'update', 'delete')]]
 const REPEATED_KINDS: ReadonlySet<string> = new Set(['select', 'insert', 'update', 'delete', 'merge'])
 
 /**
@@ -172,8 +176,15 @@ export function authorizeNamedUse(
   access: NamedUse,
   isEarly = false,
 ): void {
-  const { name, use } = access
+  const { name, use, referenced } = access
   const found = lookUpRelation(resolution, name)
+  if (found?.kind === 'shared' && referenced !== undefined) {
+    const named = referenced.map(({ text }) =>
+      findColumn(found.columns, text, resolution.environment.dialect),
+    )
+    const columns = named.length > 0 ? named.map((column) => column?.id ?? 0) : found.primaryKey
+    return authorizeAccess(actor, resolution.definitions, found, { use, columns }, name.at)
+  }
   if (found !== null) return authorizeAccess(actor, resolution.definitions, found, access, name.at)
   // A missing table must fail as early as a hidden one. Otherwise another error in the statement tells them apart.
   if (!isService(actor.role) && !isEarly && (use === 'read' || use === 'write to'))
@@ -259,10 +270,11 @@ function authorizeUse(actor: Actor, used: RelationUse, definitions: Definitions,
   // P13: locking a row requires the privilege to write it.
   const kind = use === 'read' ? use : 'write to'
   const isStored = (views ?? used.inPolicies) !== undefined
-  if (needs === undefined) return authorizeAccess(actor, definitions, relation, { use: kind, isStored }, at)
   const position = use === 'lock' ? start : at
-  for (const privileges of needs)
-    authorizeAccess(actor, definitions, relation, { use: kind, isStored, privileges }, position)
+  for (const privileges of needs ?? (use === 'read' ? READS : WRITES)) {
+    const columns = used.columns?.get(privileges)
+    authorizeAccess(actor, definitions, relation, { use: kind, isStored, privileges, columns }, position)
+  }
 }
 
 /** F26: the rows of the session's account are only for code whose author could impersonate it. */
@@ -359,14 +371,19 @@ export function checkRowSecurity(session: GatewaySession, tables: Iterable<Table
 /** Keyed by syntax tree, which statements of the same shape and dialect share. */
 const usesCache = new WeakMap<StatementSyntax, readonly NamedUse[]>()
 
-/** The uses of the queries and writes in a statement. */
+/** The uses of the queries and writes in a statement. The binder finds which columns they need. */
 function queryUses(statement: StatementSyntax, dialect: Dialect): readonly NamedUse[] {
   const uses = usesCache.get(statement)
   if (uses !== undefined) return uses
   const found = writesIn(statement).map(
-    (write): NamedUse => ({ name: write.table, use: 'write to', privileges: firstPrivilege(write) }),
+    (write): NamedUse => ({
+      name: write.table,
+      use: 'write to',
+      privileges: firstPrivilege(write),
+      columns: [],
+    }),
   )
-  for (const name of tablesInFrom(statement, dialect)) found.push({ name, use: 'read' })
+  for (const name of tablesInFrom(statement, dialect)) found.push({ name, use: 'read', columns: [] })
   usesCache.set(statement, found)
   return found
 }

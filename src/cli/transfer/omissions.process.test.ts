@@ -74,8 +74,8 @@ test('an omission hides no later one, except those that belong to its object', a
     GRANT ALL ON FUNCTION public.fast(xml) TO crew;
     CREATE TABLE public.card (a integer);
     GRANT crew TO kim WITH INHERIT TRUE, SET FALSE;
-    GRANT SELECT(a) ON TABLE public.card TO crew;
-    GRANT pg_read_all_data TO kim;
+    GRANT USAGE ON LANGUAGE sql TO crew;
+    GRANT pg_checkpoint TO kim;
     REVOKE ALL ON TABLE public.absent FROM PUBLIC;
     COMMENT ON ROLE kim IS 'public.fast(xml)';
     ALTER DEFAULT PRIVILEGES FOR ROLE crew GRANT SELECT ON TABLES TO kim;`

@@ -2,7 +2,12 @@
 
 import { aclItem } from '../../sql/functions/postgres/acl-items.ts'
 import { roleName } from '../../sql/privileges/role-names.ts'
-import { type Securable, securableOf, securableSchema } from '../../sql/privileges/securable.ts'
+import {
+  grantsOnColumn,
+  type Securable,
+  securableOf,
+  securableSchema,
+} from '../../sql/privileges/securable.ts'
 import { type AccessKind, type DefaultPrivileges, type Grant, PUBLIC_ROLE } from '../../sql/schema/access.ts'
 import { canonicalDatabase, databaseOid, PUBLIC_SCHEMA } from '../../sql/schema/namespace-names.ts'
 import { ROOT_AUTHOR, SERVICE_AUTHOR } from '../../sql/schema/objects.ts'
@@ -68,6 +73,13 @@ export function aclOfObject({ reader }: CatalogObjects, object: CatalogOwner): s
   const isDefiner = object.kind === 'routine' && object.isSecurityDefiner
   if (object.access === undefined && !isDefiner) return null
   return aclOf(reader, securableOf(object), isDefiner)
+}
+
+export function aclOfColumn({ reader }: CatalogObjects, relation: CatalogOwner, id: number): string[] | null {
+  if (relation.access?.columns === undefined) return null
+  const target = securableOf(relation)
+  const grants = grantsOnColumn(target, id)
+  return aclOf(reader, { ...target, grants, isDefault: grants.length === 0 })
 }
 
 /** The default privileges in the current database, each with its role. */

@@ -5,7 +5,12 @@
 
 import { bindStoredView, mayGroup } from '../../sql/binder/stored-view.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { type Securable, securableDatabase, securableOf } from '../../sql/privileges/securable.ts'
+import {
+  type Securable,
+  securableColumn,
+  securableDatabase,
+  securableOf,
+} from '../../sql/privileges/securable.ts'
 import { CATALOG_OIDS, type CatalogName } from '../../sql/schema/catalog-columns.ts'
 import {
   isTable,
@@ -294,7 +299,10 @@ export function* roleDependencyRows(objects: CatalogObjects): Generator<SystemRo
       .map((refobjid) => ({ ...object, refclassid: CATALOG_OIDS.pg_authid, refobjid, deptype }))
   }
   const ofSecurable = (catalog: CatalogName, oid: number, securable: Securable): SystemRow[] => {
-    const named = shownGrants(reader, securable).flatMap(({ grantee, grantor }) => [grantee, grantor])
+    const named = shownGrants(reader, securableColumn(securable)).flatMap(({ grantee, grantor }) => [
+      grantee,
+      grantor,
+    ])
     const others = named.filter((role) => role !== securable.owner)
     return [...rows(catalog, oid, [securable.owner], 'o'), ...rows(catalog, oid, others, 'a')]
   }

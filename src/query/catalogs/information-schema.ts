@@ -7,7 +7,14 @@ import { NAME_BYTES } from '../../sql/names/name-match.ts'
 import type { ListedRoutine } from '../../sql/printer/routine-text.ts'
 import { triggerAction } from '../../sql/printer/trigger-text.ts'
 import { roleName } from '../../sql/privileges/role-names.ts'
-import { securableOf } from '../../sql/privileges/securable.ts'
+import {
+  ALL_OF,
+  ALL_OF_COLUMN,
+  mergedGrants,
+  type Securable,
+  securableColumn,
+  securableOf,
+} from '../../sql/privileges/securable.ts'
 import { columnOf } from '../../sql/rows/layout.ts'
 import { PRIVILEGES, PUBLIC_ROLE } from '../../sql/schema/access.ts'
 import type { INFORMATION_SCHEMA_COLUMNS } from '../../sql/schema/catalog-columns.ts'
@@ -27,7 +34,7 @@ import { withoutModifiers } from '../../sql/types/postgres/cast-rules.ts'
 import { missingTypeText } from '../../sql/types/postgres/missing-types.ts'
 import { elementOf, type SqlType, type TypeKind } from '../../sql/types/sql-type.ts'
 import { hasPrivilegesOf } from '../privileges/holders.ts'
-import { mayWrite } from '../privileges/object-access.ts'
+import { maySee, mayWrite } from '../privileges/object-access.ts'
 import { BITS, timingColumns } from '../system/information-schema.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import type { PlacedName } from './lookup.ts'
@@ -56,6 +63,8 @@ export const informationSchemaRows: Readonly<
       { pad_attribute: 'NO PAD' },
     ]),
   enabled_roles: enabledRoleRows,
+  column_privileges: (objects) => columnPrivilegeRows(objects, true),
+  role_column_grants: (objects) => columnPrivilegeRows(objects, false),
   role_table_grants: (objects) => tablePrivilegeRows(objects, false),
   routine_column_usage: (objects) => routineUsage(objects, 'column'),
   routine_routine_usage: (objects) => routineUsage(objects, 'routine'),
@@ -98,11 +107,13 @@ export const informationSchemaRows: Readonly<
   },
 
   *columns(objects, lookup) {
+    const { actor, definitions } = objects.reader
     for (const relation of objects.relations('r', 'v')) {
       const { kind, member } = relation
       for (const column of columnsOf(relation)) {
+        if (member.access?.columns && !maySee(actor, definitions, member, [column.id])) continue
         const { generated, identity } = column
-        const domain = domainChain(objects.reader.definitions, column.type.domain?.oid).at(-1)
+        const domain = domainChain(definitions, column.type.domain?.oid).at(-1)
         const stored = hasDefault(column) ? (generated ?? column.default) : null
         const table = member.kind === 'view' ? tableOfView(member) : member
         const text = stored && isTable(table) ? lookup.storedText(stored, table, false) : null
@@ -478,30 +489,43 @@ function usage(
   }
 }
 
-/** The grants on tables and views from or to the reader's roles. role_table_grants leaves out the others to PUBLIC. */
 function* tablePrivilegeRows(objects: CatalogObjects, withPublic: boolean): Generator<RowParts> {
-  const { definitions, actor } = objects.reader
-  const nameOf = (role: number): string => roleName(definitions, role)
-  for (const { member } of objects.relations('r', 'v')) {
+  for (const { member } of objects.relations('r', 'v'))
+    if (member.kind !== 'system')
+      for (const facts of privilegeFacts(objects, securableOf(member), ALL_OF.table, withPublic)) {
+        const with_hierarchy = yesOrNo(facts.privilege_type === 'SELECT')
+        yield [named(objects, 'table', member), facts, { with_hierarchy }]
+      }
+}
+
+function* columnPrivilegeRows(objects: CatalogObjects, withPublic: boolean): Generator<RowParts> {
+  for (const relation of objects.relations('r', 'v')) {
+    const { member } = relation
     if (member.kind === 'system') continue
-    const { owner, grants, database } = securableOf(member)
-    const isEnabled = (role: number): boolean =>
-      role !== PUBLIC_ROLE && hasPrivilegesOf(actor, role, database)
-    for (const { grantee, grantor, privileges, options } of grants) {
-      if (!isEnabled(grantee) && !isEnabled(grantor) && !(withPublic && grantee === PUBLIC_ROLE)) continue
-      const roles = {
-        grantor: nameOf(grantor),
-        grantee: grantee === PUBLIC_ROLE ? 'PUBLIC' : nameOf(grantee),
-      }
-      for (const [at, privilege] of PRIVILEGES.entries()) {
-        if (((privileges >> at) & 1) === 0) continue
-        const is_grantable = yesOrNo(grantee === owner || ((options >> at) & 1) !== 0)
-        const kind = {
+    const whole = securableOf(member)
+    for (const { id, name } of columnsOf(relation))
+      for (const facts of privilegeFacts(objects, securableColumn(whole, id), ALL_OF_COLUMN, withPublic))
+        yield [named(objects, 'table', member), facts, { column_name: name }]
+  }
+}
+
+/** The grants from or to the reader's roles. The views whose names begin with `role_` leave out the others to PUBLIC. */
+function* privilegeFacts(
+  { reader: { definitions, actor } }: CatalogObjects,
+  { owner, grants, database }: Securable,
+  mask: number,
+  withPublic: boolean,
+): Generator<Readonly<Record<string, string>>> {
+  const isEnabled = (role: number): boolean => role !== PUBLIC_ROLE && hasPrivilegesOf(actor, role, database)
+  for (const { grantee, grantor, privileges, options } of mergedGrants(grants)) {
+    if (!isEnabled(grantee) && !isEnabled(grantor) && !(withPublic && grantee === PUBLIC_ROLE)) continue
+    for (const [at, privilege] of PRIVILEGES.entries())
+      if ((((privileges & mask) >> at) & 1) !== 0)
+        yield {
+          grantor: roleName(definitions, grantor),
+          grantee: grantee === PUBLIC_ROLE ? 'PUBLIC' : roleName(definitions, grantee),
           privilege_type: privilege.toUpperCase(),
-          with_hierarchy: yesOrNo(privilege === 'select'),
+          is_grantable: yesOrNo(grantee === owner || ((options >> at) & 1) !== 0),
         }
-        yield [named(objects, 'table', member), roles, kind, { is_grantable }]
-      }
-    }
   }
 }

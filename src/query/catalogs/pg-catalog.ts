@@ -15,7 +15,15 @@ import { integerOf } from '../../sql/types/integer.ts'
 import { declaredOid, oidOfType } from '../../sql/types/postgres/builtin-types.ts'
 import { mayUseSequence, SEQUENCE_USES } from '../privileges/object-access.ts'
 import type { SystemRow } from '../system/system-row.ts'
-import { aclOf, aclOfObject, defaultAclRows, ownerName, schemaSecurable, shownOwner } from './access.ts'
+import {
+  aclOf,
+  aclOfColumn,
+  aclOfObject,
+  defaultAclRows,
+  ownerName,
+  schemaSecurable,
+  shownOwner,
+} from './access.ts'
 import { listedType } from './catalog-types.ts'
 import { columnStatisticsRows } from './column-statistics.ts'
 import { dependencyRows, roleDependencyRows } from './dependencies.ts'
@@ -179,6 +187,7 @@ export const pgCatalogRows: Readonly<
           attislocal: !isInherited,
           attinhcount: isInherited ? 1 : 0,
           attcollation: collationOf(type),
+          attacl: relation.kind === 'i' ? null : aclOfColumn(objects, relation.member, id),
         }
       }
     }

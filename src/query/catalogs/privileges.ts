@@ -13,6 +13,7 @@ import type { RolePrivileges } from '../../sql/privileges/role-privileges.ts'
 import {
   maskOf,
   type Securable,
+  securableColumn,
   securableDatabase,
   securableOf,
   securableSchema,
@@ -181,12 +182,17 @@ export class PrivilegeInquiry {
     const isVisibleIn = (objects: CatalogObjects): boolean => objects.maySee(member)
     // The error would reveal the columns of a hidden table.
     const checksColumn = kind === 'column' && relation !== undefined && isVisibleIn(this.#objects)
-    if (checksColumn && !columnsOf(relation).some(({ id, name }) => id === column || name === column)) {
+    const named = relation && columnsOf(relation).find(({ id, name }) => id === column || name === column)
+    if (checksColumn && named === undefined) {
       if (typeof column === 'number') return null
       throw new SqlFailure('UNKNOWN_COLUMN', [column, '', ofRelation(relation)])
     }
     if (member.kind === 'system') return BUILT_IN
-    const securable = securableOf(member)
+    const whole = securableOf(member)
+    const ofColumn = kind === 'column' || kind === 'any_column'
+    const securable = ofColumn
+      ? securableColumn(whole, kind === 'column' ? (named?.id ?? 0) : undefined)
+      : whole
     // A row type has no grants of its own.
     if (kind === 'type' && securable.kind !== 'type') return isVisibleIn(this.#objects) ? BUILT_IN : null
     return { securable, isVisibleIn, hasOwnRows: isTable(member) && isOwned(member) }

@@ -4,11 +4,12 @@
  */
 
 import { accountOf } from '../../engine/accounts/account.ts'
-import { BUILT_IN_ROLES, MONITOR_ROLE, roleName, roleNamed } from '../../sql/privileges/role-names.ts'
+import { BUILT_IN_ROLES, PREDEFINED_ROLES, roleName, roleNamed } from '../../sql/privileges/role-names.ts'
 import { type RolePrivileges, roleByOid } from '../../sql/privileges/role-privileges.ts'
 import {
   DATABASE_OWNER_ROLE,
   type Securable,
+  securableColumn,
   securableDatabase,
   securableOf,
 } from '../../sql/privileges/securable.ts'
@@ -93,7 +94,7 @@ export class RoleDirectory {
     return [
       ROOT_AUTHOR,
       DATABASE_OWNER_ROLE,
-      ...(definitions.hasPrivileges ? [MONITOR_ROLE] : []),
+      ...(definitions.hasPrivileges ? PREDEFINED_ROLES : []),
       ...(hasServices ? [SERVICE_AUTHOR] : []),
       ...rolesOf(definitions).flatMap(({ oid }) => (!BUILT_IN_ROLES.has(oid) && this.maySee(oid) ? oid : [])),
     ]
@@ -124,7 +125,7 @@ export class RoleDirectory {
     ]
     const defaults = shownDefaults(objects)
     const grants = [
-      ...targets.flatMap((target) => shownGrants(reader, target)),
+      ...targets.flatMap((target) => shownGrants(reader, securableColumn(target))),
       ...defaults.flatMap((one) => one.grants),
     ]
     const named = new Set([

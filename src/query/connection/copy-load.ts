@@ -247,7 +247,8 @@ export class CopyLoad {
   /** Until it is locked, the table can change under the rows that were decoded for it. Throws SqlFailure. */
   #tableOf(call: StatementCall): TableDefinition {
     const name = this.#target.written
-    authorizeNamedUse(call.actor, call, { name, use: 'write to', privileges: maskOf('insert') })
+    const columns = this.#target.columns.map(({ id }) => id)
+    authorizeNamedUse(call.actor, call, { name, use: 'write to', privileges: maskOf('insert'), columns })
     const table = writableTable('insert', name, { ...call, inputs: inputsFor(call), rowsOf: () => 0 })
     refuseCopyUnderPolicies(call, table)
     const types = new Map(liveColumns(table).map(({ id, type }) => [id, type]))

@@ -61,7 +61,8 @@ function targetOf(run: RoutineRun, action: CopyAction, statement: ConnectionStat
   const written = must(action.table, 'table of COPY')
   return run.withCall(statement, (call) => {
     const { definitions, namespace, environment, actor } = call
-    authorizeNamedUse(actor, call, { name: written, use: action.kind === 'copy from' ? 'write to' : 'read' })
+    const use = action.kind === 'copy from' ? 'write to' : 'read'
+    authorizeNamedUse(actor, call, { name: written, use, columns: [] })
     const table = findTable(definitions, namespace, written, [], environment)
     if (action.kind === 'copy from') refuseCopyUnderPolicies(call, table)
     const named = namedColumns(

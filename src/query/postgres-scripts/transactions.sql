@@ -65,5 +65,5 @@ INSERT INTO t VALUES (7, 7); SELECT set_config('app.n', '8', true); UPDATE t SET
 SELECT * FROM t WHERE id > 4;
 --> id integer | n integer
 --> 7 | 8
-GRANT SELECT (id) ON t TO PUBLIC;
+GRANT USAGE ON LANGUAGE sql TO PUBLIC;
 --> refused

@@ -8,7 +8,7 @@ import type { Actor } from '../../api/actor.ts'
 import { isAtLeast, type SqlRole } from '../../engine/accounts/account.ts'
 import { foldViews } from '../../sql/binder/view-inputs.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { OWNERSHIP, type RolePrivileges } from '../../sql/privileges/role-privileges.ts'
+import { OWNERSHIP, orOnColumn, type RolePrivileges } from '../../sql/privileges/role-privileges.ts'
 import { ALL_OF, maskOf, securableDatabase, securableOf } from '../../sql/privileges/securable.ts'
 import {
   type AccessLevel,
@@ -39,6 +39,8 @@ export interface RelationAccess {
   readonly use: UseKind
   /** A mask, of which any one privilege suffices. The default follows from `use`. */
   readonly privileges?: number | undefined
+  /** It also suffices to have the privilege on each of these columns, or on any column if there are none. */
+  readonly columns?: Iterable<number> | undefined
   /** Stored text has found the relation, so its schema does not matter. */
   readonly isStored?: boolean
 }
@@ -98,7 +100,11 @@ function roleMayUse(role: SqlRole, definitions: Definitions, member: NamespaceMe
 
 function isGranted(privileges: RolePrivileges, member: NamespaceMember, access: RelationAccess): boolean {
   const held = access.isStored ? privileges.on(member) : privileges.onNamed(member)
-  return (held & (access.privileges ?? PRIVILEGES_FOR[access.use])) !== 0
+  const needed = access.privileges ?? PRIVILEGES_FOR[access.use]
+  if ((held & needed) !== 0) return true
+  if (access.columns === undefined || (held & orOnColumn(needed)) === 0) return false
+  const masks = privileges.onColumns(member)
+  return [...access.columns].every((id) => ((masks.get(id) ?? 0) & needed) !== 0)
 }
 
 export function mayUse(
@@ -119,14 +125,20 @@ export function mayRead(actor: Actor, definitions: Definitions, member: Namespac
 }
 
 export function mayWrite(actor: Actor, definitions: Definitions, table: TableDefinition): boolean {
-  return mayUse(actor, definitions, table, { use: 'write to' })
+  return mayUse(actor, definitions, table, { use: 'write to', columns: [] })
 }
 
-/** F29: whether the catalogs show it, which any privilege on it is enough for. */
-export function maySee(actor: Actor, definitions: Definitions, member: NamespaceMember): boolean {
+/** F29: whether the catalogs show it, or these columns of it, which any privilege on it is enough for. */
+export function maySee(
+  actor: Actor,
+  definitions: Definitions,
+  member: NamespaceMember,
+  columns: readonly number[] = [],
+): boolean {
   return mayUse(actor, definitions, member, {
     use: 'read',
     privileges: ALL_OF.table | USAGE | OWNERSHIP,
+    columns,
     isStored: true,
   })
 }

@@ -4,14 +4,16 @@ import type { StatementResult } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
 import { DEFAULT_DATABASE } from '../../sql/environment.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
+import { isSameGrants } from '../../sql/privileges/grant-lists.ts'
 import { roleByOid } from '../../sql/privileges/role-privileges.ts'
 import {
+  grantsOnColumn,
   type Securable,
   securableDatabase,
   securableOf,
   securableSchema,
 } from '../../sql/privileges/securable.ts'
-import type { Access } from '../../sql/schema/access.ts'
+import type { Access, Grant } from '../../sql/schema/access.ts'
 import type { NamespaceDefinition, TableDefinition } from '../../sql/schema/definition.ts'
 import { DEFAULT_NAMESPACE } from '../../sql/schema/namespace-names.ts'
 import type { RoleDefinition, RoutineSetting, SchemaObject } from '../../sql/schema/objects.ts'
@@ -71,6 +73,14 @@ export class AccessChange {
       const namespace = this.#namespace(target)
       this.#namespaces.set(namespace.name, { ...namespace, access: { ...namespace.access, ...access } })
     }
+  }
+
+  /** Replaces all grants on the columns of a relation, unless they are the same. */
+  setColumns(target: OwnedObject, byId: ReadonlyMap<number, readonly Grant[]>): void {
+    const old = this.securable(target)
+    if ([...byId].every(([id, grants]) => isSameGrants(grants, grantsOnColumn(old, id)))) return
+    const columns = [...byId].flatMap(([column, grants]) => (grants.length === 0 ? [] : { column, grants }))
+    this.set(target, { columns })
   }
 
   setClusterSettings(settings: readonly RoutineSetting[]): void {

@@ -1,26 +1,42 @@
 /** GRANT and REVOKE on objects, and ALTER DEFAULT PRIVILEGES (F24). */
 
+import { COLUMN_GRANTS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { findRelation } from '../../sql/binder/find-table.ts'
+import { sourceColumns } from '../../sql/binder/view-inputs.ts'
 import { databaseNamed, schemaNamed } from '../../sql/ddl/comments.ts'
 import { findRoutine, routineWord } from '../../sql/ddl/routine-names.ts'
 import { userTypeNamed } from '../../sql/ddl/type-names.ts'
 import { DEFAULT_DATABASE } from '../../sql/environment.ts'
 import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
+import { matchName } from '../../sql/names/name-match.ts'
+import { ofRelation } from '../../sql/names/qualifiers.ts'
 import type { Name } from '../../sql/parser/query-syntax.ts'
 import type { GrantAction, GrantTarget } from '../../sql/parser/role-syntax.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
-import { changedGrants, isSameGrants, namedPrivileges } from '../../sql/privileges/grant-lists.ts'
+import {
+  changedGrants,
+  checkGrantCount,
+  type GrantChange,
+  isSameGrants,
+  namedPrivileges,
+} from '../../sql/privileges/grant-lists.ts'
 import { OWNERSHIP, type RolePrivileges, roleByOid } from '../../sql/privileges/role-privileges.ts'
-import { initialDefaults, type Securable } from '../../sql/privileges/securable.ts'
+import {
+  ALL_OF_COLUMN,
+  initialDefaults,
+  maskOf,
+  type Securable,
+  securableColumn,
+} from '../../sql/privileges/securable.ts'
 import { PUBLIC_ROLE } from '../../sql/schema/access.ts'
-import { isOwned, isTable } from '../../sql/schema/definition.ts'
+import { isOwned, isTable, type TableDefinition } from '../../sql/schema/definition.ts'
 import { canonicalDatabase, databaseOid } from '../../sql/schema/namespace-names.ts'
-import { ROOT_AUTHOR } from '../../sql/schema/objects.ts'
+import { ROOT_AUTHOR, type SourceColumn, type ViewDefinition } from '../../sql/schema/objects.ts'
 import { routinesIn } from '../../sql/schema/routines.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
 import { isService } from '../privileges/holders.ts'
 import { roleMayRead } from '../privileges/object-access.ts'
-import { message } from '../runtime/outcome.ts'
+import { message, refusal } from '../runtime/outcome.ts'
 import { warning } from '../runtime/reports.ts'
 import { AccessChange, type OwnedObject } from './access-change.ts'
 import { checkConnected, checkMember, denialOn, ownRole, privilegesOn } from './own-privileges.ts'
@@ -37,29 +53,78 @@ export const grantOrRevoke: RunnerOf<'grant' | 'revoke'> = function* (call, { ki
   const grantees = found.map(({ oid }) => oid)
   const change = new AccessChange(call)
   let notice = maintainWarning(action)
-  for (const object of objects) {
-    const securable = change.securable(object)
-    const wanted = namedPrivileges(action, securable.kind)
-    const [grantor, privileges] = grantorOf(own?.privileges, securable, wanted)
-    const name = typeof object === 'string' ? object : object.name
-    if (privileges !== wanted && (privileges === 0 || action.privileges !== null)) {
+  /** Who grants what on `target`. The statement warns if that is less than it names. */
+  const changeOf = (target: Securable, wanted: number, isAll: boolean, name: string): GrantChange => {
+    const [grantor, privileges] = grantorOf(own?.privileges, target, wanted)
+    if (privileges !== wanted && (privileges === 0 || !isAll)) {
       const outcome = action.isRevoke ? 'could be revoked' : 'were granted'
       const amount = privileges === 0 ? 'no' : 'not all'
-      notice ??= warning(action.isRevoke ? '01006' : '01007', `${amount} privileges ${outcome} for "${name}"`)
+      notice ??= warning(action.isRevoke ? '01006' : '01007', `${amount} privileges ${outcome} for ${name}`)
     }
+    return { ...action, grantees, grantor, privileges }
+  }
+  for (const object of objects) {
+    const securable = change.securable(object)
+    const { owner } = securable
+    const name = `"${typeof object === 'string' ? object : object.name}"`
+    const whole = changeOf(
+      securable,
+      namedPrivileges(action, securable.kind),
+      action.privileges === null,
+      name,
+    )
     const keeper = action.isRevoke ? found.find((role) => keepsAccess(call, role, object)) : undefined
     if (keeper !== undefined)
-      notice ??= warning('01000', `the account role of ${keeper.name} still gives access to "${name}"`)
-    const grants = changedGrants(securable.grants, securable.owner, {
-      ...action,
-      grantees,
-      grantor,
-      privileges,
-    })
-    if (securable.isDefault ? privileges !== 0 : !isSameGrants(grants, securable.grants))
+      notice ??= warning('01000', `the account role of ${keeper.name} still gives access to ${name}`)
+    const grants = changedGrants(securable.grants, owner, whole)
+    if (securable.isDefault ? whole.privileges !== 0 : !isSameGrants(grants, securable.grants))
       change.set(object, { grants })
+
+    // As in PostgreSQL, what is revoked on a relation is also revoked on each of its columns.
+    const columns = new Map(
+      securable.columns.map((one) => [
+        one.column,
+        action.isRevoke ? changedGrants(one.grants, owner, whole, grants) : one.grants,
+      ]),
+    )
+    let count = securable.columns.reduce((sum, one) => sum + one.grants.length, 0)
+    for (const [column, wanted] of namedColumns(call, action, object)) {
+      const label = `column "${column.name}" of relation ${name}`
+      const part = changeOf(securableColumn(securable, column.id), wanted, wanted === ALL_OF_COLUMN, label)
+      const old = columns.get(column.id) ?? []
+      const changed = changedGrants(old, owner, part, grants)
+      count += changed.length - old.length
+      checkGrantCount(count)
+      columns.set(column.id, changed)
+    }
+    change.setColumns(object, columns)
   }
   return yield* change.propose(message(kind.toUpperCase(), notice))
+}
+
+/** The masks of the privileges that the statement names for each column. Throws SqlFailure. */
+function namedColumns(
+  { environment }: StatementCall,
+  { onColumns }: GrantAction,
+  object: OwnedObject,
+): ReadonlyMap<SourceColumn, number> {
+  const masks = new Map<SourceColumn, number>()
+  if (onColumns.length === 0) return masks
+  if (environment.clusterVersion < COLUMN_GRANTS_LEVEL) throw refusal('UPGRADING')
+  if (!isTableOrView(object))
+    throw new SqlFailure('INVALID_GRANT', ['column privileges are only valid for relations'])
+  const all = sourceColumns(object)
+  for (const { privilege, columns } of onColumns)
+    for (const { text, at } of columns) {
+      const column = matchName(all, text, environment.dialect)
+      if (column === null) throw new SqlFailure('UNKNOWN_COLUMN', [text, '', ofRelation(object)], at)
+      masks.set(column, (masks.get(column) ?? 0) | (privilege === null ? ALL_OF_COLUMN : maskOf(privilege)))
+    }
+  return masks
+}
+
+function isTableOrView(object: OwnedObject): object is TableDefinition | ViewDefinition {
+  return typeof object !== 'string' && 'kind' in object && (isTable(object) || object.kind === 'view')
 }
 
 function maintainWarning({ hasMaintain, isRevoke }: GrantAction): ErrorReport | undefined {
@@ -88,9 +153,7 @@ function keepsAccess(
   { oid, accountRole }: FoundRole,
   object: OwnedObject,
 ): boolean {
-  const isTableOrView =
-    typeof object !== 'string' && 'kind' in object && (isTable(object) || object.kind === 'view')
-  if (!isTableOrView) return isService(accountRole)
+  if (!isTableOrView(object)) return isService(accountRole)
   return oid === PUBLIC_ROLE
     ? isTable(object) && roleMayRead('user', definitions, object)
     : roleMayRead(accountRole, definitions, object)

@@ -1,7 +1,7 @@
 /** GRANT and REVOKE of roles (F24). */
 
 import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
-import { MONITOR_ROLE } from '../../sql/privileges/role-names.ts'
+import { PREDEFINED_ROLES } from '../../sql/privileges/role-names.ts'
 import { roleByOid } from '../../sql/privileges/role-privileges.ts'
 import type { RoleMembership } from '../../sql/schema/access.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
@@ -24,7 +24,7 @@ export function grantRole(
   isAdmin: boolean,
 ): void {
   // Root and kvorum_service stand for account roles, which no membership conveys.
-  if (role.oid !== MONITOR_ROLE && RESERVED_ROLES.get(role.name) === role.oid)
+  if (!PREDEFINED_ROLES.includes(role.oid) && RESERVED_ROLES.get(role.name) === role.oid)
     throw new SqlFailure('INVALID_GRANT', [`role "${role.name}" cannot have explicit members`])
   // Root needs no membership.
   if (member.oid === ROOT_AUTHOR) return

@@ -14,10 +14,10 @@ import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { ObjectName } from '../../sql/parser/name-syntax.ts'
 import type { RoleName } from '../../sql/parser/role-syntax.ts'
 import { supportedGrants } from '../../sql/privileges/grant-lists.ts'
-import { MONITOR_ROLE } from '../../sql/privileges/role-names.ts'
+import { PREDEFINED_ROLES } from '../../sql/privileges/role-names.ts'
 import { OWNERSHIP, RolePrivileges } from '../../sql/privileges/role-privileges.ts'
 import { accessWithOwner, DATABASE_OWNER_ROLE, maskOf } from '../../sql/privileges/securable.ts'
-import { PUBLIC_ROLE } from '../../sql/schema/access.ts'
+import { type Grant, PUBLIC_ROLE } from '../../sql/schema/access.ts'
 import { authorsIn } from '../../sql/schema/access-changes.ts'
 import { type Definitions, isOwned, isTable, type NamespaceDefinition } from '../../sql/schema/definition.ts'
 import { canonicalDatabase, databaseOf, databaseOid } from '../../sql/schema/namespace-names.ts'
@@ -64,14 +64,13 @@ function withAuthor<Part>(part: Part, from: number, to: number, includesLent = f
 function transfer(definitions: Definitions, change: AccessChange, target: OwnedObject, to: number): void {
   const securable = change.securable(target)
   if (securable.owner === to) return
-  const { owner, grants } = accessWithOwner(securable, to)
-  if (typeof target === 'string' || !('kind' in target))
-    return change.set(target, { owner: to, ...(grants && { grants }) })
+  const access = accessWithOwner(securable, to)
+  if (typeof target === 'string' || !('kind' in target)) return change.set(target, access)
   const after = withAuthor(change.current(target), securable.owner, to)
   change.put(after)
   if (after.kind === 'routine') checkNotOfExtension(definitions, after)
-  if (after.kind !== 'routine' || grants !== undefined)
-    change.set(target, { ...(after.kind !== 'routine' && owner && { owner }), ...(grants && { grants }) })
+  if (after.kind !== 'routine') change.set(target, access)
+  else if (access.grants !== undefined) change.set(target, { grants: access.grants })
   if (!isTable(target)) return
   for (const sequence of definitions.membersOf(target.namespace))
     if (sequence.kind === 'sequence' && sequence.owner?.oid === target.oid)
@@ -116,7 +115,7 @@ function ownerOid({ oid, accountRole }: FoundRole, target: OwnedObject): number 
     kind === 'user' ||
     kind === 'stream' ||
     oid === PUBLIC_ROLE ||
-    oid === MONITOR_ROLE
+    PREDEFINED_ROLES.includes(oid)
   )
     return null
   if (oid === DATABASE_OWNER_ROLE) return kind === 'schema' ? oid : null
@@ -244,15 +243,20 @@ export const dropOwned: RunnerOf<'drop owned'> = function* (call, { roles, isCas
   // CASCADE changes some tables that remain, and those lose their grants too.
   for (const { after } of dropped.tables) if (after !== null) change.put(after)
   for (const object of all) {
-    const { owner, grants } = change.securable(object)
+    const { owner, grants, columns } = change.securable(object)
     // As with REVOKE, a role that is no administrator changes only the grants of its own objects.
     if (oids.has(owner) || (own !== null && (privilegesOn(own.privileges, object) & OWNERSHIP) === 0))
       continue
     const table = typeof object !== 'string' && 'rowSecurity' in object ? object : null
     if (table !== null && policiesOf(table).some((policy) => policy.roles.some((oid) => oids.has(oid))))
       change.put(withoutPolicyRoles(change.current(table), oids))
-    const kept = grants.filter(({ grantee }) => !oids.has(grantee))
-    if (kept.length < grants.length) change.set(object, { grants: supportedGrants(kept, owner) })
+    const isKept = ({ grantee }: Grant): boolean => !oids.has(grantee)
+    const kept = grants.every(isKept) ? grants : supportedGrants(grants.filter(isKept), owner)
+    if (kept !== grants) change.set(object, { grants: kept })
+    change.setColumns(
+      object,
+      new Map(columns.map((one) => [one.column, supportedGrants(one.grants.filter(isKept), owner, kept)])),
+    )
   }
   const database = databaseOid(definitions, environment.database)
   for (const role of definitions.objects) {

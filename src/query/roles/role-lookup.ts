@@ -6,11 +6,12 @@
 import { nameProblem } from '../../api/accounts.ts'
 import { actorOf } from '../../api/actor.ts'
 import { type Account, ownerOf, type SqlRole, sqlRoleOf } from '../../engine/accounts/account.ts'
-import { ROLES_LEVEL } from '../../protocol/cluster-versions.ts'
+import { COLUMN_GRANTS_LEVEL, ROLES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { RoleName } from '../../sql/parser/role-syntax.ts'
 import { BUILT_IN_ROLES } from '../../sql/privileges/role-names.ts'
+import { READ_ALL_ROLE, WRITE_ALL_ROLE } from '../../sql/privileges/securable.ts'
 import { type DefaultPrivileges, PUBLIC_ROLE } from '../../sql/schema/access.ts'
 import { type AnyDefinition, rolesNamedIn } from '../../sql/schema/access-changes.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
@@ -126,6 +127,8 @@ export function* findRoles(
     const name = roleText(call, written)
     const account = accounts.get(name)
     const builtIn = account === undefined ? RESERVED_ROLES.get(name) : undefined
+    const isNew = builtIn === READ_ALL_ROLE || builtIn === WRITE_ALL_ROLE
+    if (isNew && call.environment.clusterVersion < COLUMN_GRANTS_LEVEL) throw refusal('UPGRADING')
     const oid = isRoot(account) ? ROOT_AUTHOR : (builtIn ?? definitions.role(name)?.oid)
     return oid === undefined ? null : { name, oid, accountRole: account ? sqlRoleOf(account) : 'none' }
   }
@@ -134,10 +137,7 @@ export function* findRoles(
     get: (name, mayBePublic = false) => {
       const found = find(name)
       if (found !== null && (mayBePublic || found.oid !== PUBLIC_ROLE)) return found
-      if (name.text.startsWith('pg_')) {
-        const hint = 'use GRANT … ON ALL TABLES IN SCHEMA, and ALTER DEFAULT PRIVILEGES'
-        throw notSupported(`the predefined role ${name.text}`, hint, name.at)
-      }
+      if (name.text.startsWith('pg_')) throw notSupported(`the predefined role ${name.text}`, '', name.at)
       throw new SqlFailure('ROLE_NOT_FOUND', [roleText(call, name)], name.at)
     },
   }

@@ -72,7 +72,7 @@ test('F24: a grant counts only with CONNECT, and membership conveys no account r
   assert.match(await roles.ask('reader@shop', 'SELECT * FROM t'), DENIED)
   await roles.run('app@shop', 'GRANT CONNECT ON DATABASE shop TO reader')
   assert.equal(await roles.ask('reader@shop', 'SELECT * FROM t'), '1|one')
-  assert.match(await roles.ask('root', 'GRANT pg_read_all_data TO reader'), /^ERROR 0A000/)
+  assert.match(await roles.ask('root', 'GRANT pg_checkpoint TO reader'), /^ERROR 0A000/)
   await roles.run('root', 'GRANT boss TO reader')
   for (const text of ['DELETE FROM t', 'SET ROLE boss; DELETE FROM t', 'SET ROLE boss; CREATE ROLE x'])
     assert.match(await roles.ask('reader@shop', text), DENIED, text)

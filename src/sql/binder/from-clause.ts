@@ -20,6 +20,7 @@ import { DEFAULT_NAMESPACE, PUBLIC_SCHEMA, schemaName } from '../schema/namespac
 import type { SourceColumn, ViewDefinition } from '../schema/objects.ts'
 import { blockScope } from './block-scope.ts'
 import { leavesOf, queriesOf, type Source } from './bound-query.ts'
+import type { ColumnNeeds } from './column-needs.ts'
 import { columnAt, columnNumber, MARKER_INDEX, relationOf } from './column-numbers.ts'
 import { findRelation } from './find-table.ts'
 import { bindFunction } from './function-source.ts'
@@ -120,8 +121,8 @@ class FromBinder {
         syntax.at,
       )
     if (syntax.isRefresh && isMaterialized(table)) return this.#view(queryView(table), syntax)
-    statement.use(table, 'read', syntax.table.at)
-    if (table.kind === 'view') return this.#view(table, syntax, former?.columns)
+    const needs = statement.use(table, 'read', syntax.table.at)
+    if (table.kind === 'view') return this.#view(table, syntax, former?.columns, needs)
     if (table.kind === 'sequence' && inputs.environment.dialect === 'postgres') {
       if (context.isInView === true)
         throw new SqlFailure(
@@ -138,6 +139,7 @@ class FromBinder {
     if (!isTable(table))
       throw new SqlFailure('NOT_SUPPORTED', ['a sequence in FROM', 'use the postgres dialect'], syntax.at)
     const relation = statement.newRelation()
+    if (needs) statement.withColumnGrants.set(relation, { needs, firstId: 0 })
     context.observer?.source(syntax.table, table, relation)
     if (former !== undefined) statement.noteDropped(table, relation)
     const isPlain = table.kind === 'system' || isPostgresCompatible(table, context, syntax.table.namespace)
@@ -157,10 +159,11 @@ class FromBinder {
     return this.#labeled(source, alias, names)
   }
 
-  #view(view: ViewDefinition, syntax: Of<'table'>, known?: readonly SourceColumn[]): BoundSource {
+  #view(view: ViewDefinition, syntax: Of<'table'>, known?: readonly SourceColumn[], needs?: ColumnNeeds): BoundSource {
     const { statement } = this.#environment
     const { query, items } = bindView(view, this.#environment, syntax.at)
     const relation = statement.newRelation()
+    if (needs) statement.withColumnGrants.set(relation, { needs, firstId: 1 })
     statement.context.observer?.source(syntax.table, view, relation)
     const names = viewNames(view, outputColumns(items, relation), syntax, this.#environment, known)
     const source = {

@@ -3,6 +3,7 @@
 import { SqlFailure } from '../errors/failure.ts'
 import { localName } from '../names/name-match.ts'
 import { LOCK_STRENGTHS, LOCK_WAITS, type LockingSyntax } from '../parser/query-syntax.ts'
+import { orOnColumn } from '../privileges/role-privileges.ts'
 import { maskOf } from '../privileges/securable.ts'
 import { ROW_KEY_COLUMN, SEQ_COLUMN } from '../schema/definition.ts'
 import { isMaterialized } from '../schema/materialized-views.ts'
@@ -152,7 +153,7 @@ function lockedSource(
     if (isMaterialized(table))
       throw new SqlFailure('MATERIALIZED_WRITE', ['lock rows in', table.name], locking.at)
     if (isDeleted) throw new SqlFailure('LOCKED_SOURCE', [clauseText(locking), 'deleted rows'], locking.at)
-    statement.use(table, 'lock', locking.at, [maskOf('update')])
+    statement.use(table, 'lock', locking.at, [orOnColumn(maskOf('update'))])
     const added = statement.secured.get(source.relation)?.require('update') ?? []
     const locked =
       source.kind === 'table' ? source : { ...source, conditions: [...source.conditions, ...added] }

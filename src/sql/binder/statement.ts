@@ -24,6 +24,7 @@ import {
   type Source,
   type Subquery,
 } from './bound-query.ts'
+import { type ColumnNeeds, noteReadColumns, type ReadRelation } from './column-needs.ts'
 import { type ColumnExpression, columnNumber, relationOf } from './column-numbers.ts'
 import type { Rewrite } from './rewrites.ts'
 import type { PlannedItem } from './select-list.ts'
@@ -140,6 +141,8 @@ export class StatementBinding {
   readonly droppedColumns = new Map<number, string>()
   /** F28: the tables in FROM whose policies apply, by relation. */
   readonly secured = new Map<number, TablePolicies>()
+  /** F24: the tables and views in FROM that have grants on columns, by relation. */
+  readonly withColumnGrants = new Map<number, ReadRelation>()
   /** The number of relations so far. */
   relations = 0
   /** How often a recursive query was bound again with wider types. */
@@ -182,19 +185,29 @@ export class StatementBinding {
     return { ...this.#context.inputs.uses, relations: this.used }
   }
 
-  use(relation: NamespaceMember, use: RelationUse['use'], at: number, needs?: readonly number[]): void {
-    const { inputs, views, inPolicies } = this.#context
+  /** Returns where to record the columns that it needs, if grants on columns can allow it. */
+  use(
+    relation: NamespaceMember,
+    use: RelationUse['use'],
+    at: number,
+    needs?: readonly number[],
+  ): ColumnNeeds | undefined {
+    const { inputs, views, inPolicies, isLive } = this.#context
+    // Q14: a live query reveals the keys of changed rows, whatever it selects.
+    const columns: ColumnNeeds | undefined = relation.access?.columns && !isLive ? new Map() : undefined
     this.used.push({
       relation,
       use,
       at,
       ...(needs && { needs }),
+      ...(columns && { columns }),
       ...(views && { views }),
       ...(inPolicies && { inPolicies }),
     })
     if (relation.kind === 'system' && BACKEND_VIEWS.includes(relation.name)) inputs.uses.backends = true
     if (relation.kind === 'system' && relation.name === 'pg_stat_statements')
       inputs.uses.statementStatistics = true
+    return columns
   }
 
   /** Nothing keeps a column that a temporary routine uses from being dropped, but old rows still have its values. */
@@ -224,6 +237,7 @@ export class StatementBinding {
 
   /** Derives the properties of a block. `first` is the number of the first relation that belongs to it. */
   complete(bound: QueryBlock, first: number, at: number): BoundQuery {
+    if (this.withColumnGrants.size > 0) noteReadColumns(bound, this.withColumnGrants)
     const block = this.secured.size === 0 ? bound : { ...bound, from: this.#withPolicies(bound.from) }
     const outer = new Map<number, ColumnExpression>()
     const { observer } = this.#context

@@ -3,6 +3,7 @@
 import type { ExpressionUses } from '../expression-binder/inputs.ts'
 import { isTable, type NamespaceMember, type TableDefinition } from '../schema/definition.ts'
 import type { ViewDefinition } from '../schema/objects.ts'
+import type { ColumnNeeds } from './column-needs.ts'
 
 export interface RelationUse {
   /** A table, view or sequence. */
@@ -11,6 +12,8 @@ export interface RelationUse {
   readonly at: number
   /** F24: the masks of the privileges that a write or a row lock needs, all of them. */
   readonly needs?: readonly number[]
+  /** Only a relation that has grants on columns has it. */
+  readonly columns?: ColumnNeeds
   /** The views whose text contains it, the outermost first. */
   readonly views?: readonly ViewDefinition[]
   /** The same for policies. */

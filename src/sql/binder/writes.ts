@@ -34,6 +34,7 @@ import type {
   InsertClauses,
   SelectedRows,
 } from './bound-write.ts'
+import { noteWrittenColumns } from './column-needs.ts'
 import { columnAt, columnNumber, indexOf, relationOf, renumbered } from './column-numbers.ts'
 import { bindFrom } from './from-clause.ts'
 import { bindListedRows, checkValueCount } from './inserted-values.ts'
@@ -150,40 +151,48 @@ class WriteBinder {
     const table = this.#current
     const { statement } = this.#environment
     const needs = syntax.isRefresh ? [] : [maskOf(syntax.kind)]
-    if (this.#view === null) statement.use(table, 'write to', syntax.table.at, needs)
-    else this.#view.use(needs)
+    this.#view?.use(needs)
+    const columns = this.#view ? undefined : statement.use(table, 'write to', syntax.table.at, needs)
     const firstSubquery = statement.subqueries.length
     const clauses = syntax.kind === 'insert' ? this.#insert(syntax) : this.#change(syntax)
     const relation = statement.newRelation(this.#isQuery)
     statement.context.observer?.source(syntax.table, table, relation)
     const returning = syntax.returning.length === 0 ? [] : this.#returning(relation)
     const hasQueryExpressions = this.#queryExpressions > this.#foreignExpressions
-    const readsRows = this.#readsRows(clauses, returning, firstSubquery)
+    const expressions = this.#expressionsOf(clauses, returning, firstSubquery)
+    const readsRows = this.#readsRows(clauses, expressions)
     if (clauses.verb === 'insert' && clauses.conflict?.update) needs.push(maskOf('update'))
     if (readsRows) needs.push(maskOf('select'))
     const write = { table, relation, returning, hasQueryExpressions, readsRows, ...clauses }
+    if (columns) noteWrittenColumns(columns, write, expressions, this.#rows)
     return this.#view?.secure(write) ?? { ...write, checks: secureWrite(write, statement, syntax.table.at) }
   }
 
-  #readsRows(
+  /** Those that can refer to a row of the target. */
+  #expressionsOf(
     clauses: InsertClauses | ChangeClauses,
     returning: readonly PlannedItem[],
     firstSubquery: number,
-  ): boolean {
+  ): readonly Expression[] {
+    const update =
+      clauses.verb === 'insert' ? clauses.conflict?.update : { ...clauses, condition: clauses.where }
+    const own = update ? [update.condition, ...update.assignments.map(({ value }) => value)] : []
+    const outer = this.#environment.statement.subqueries
+      .slice(firstSubquery)
+      .flatMap(({ query }) => query.outer)
+    return [...own.filter((one) => one !== null), ...returning.map(({ untyped }) => untyped), ...outer]
+  }
+
+  #readsRows(clauses: InsertClauses | ChangeClauses, expressions: readonly Expression[]): boolean {
     const syntax = this.#syntax
     // Whether a row conflicts tells of the values in the columns that the statement names for that.
     const conflict = syntax.kind === 'insert' ? syntax.conflict : null
     if (conflict && (conflict.columns.length + conflict.expressions.length > 0 || conflict.constraint !== ''))
       return true
     if (this.#view !== null) return this.#view.isRead
-    const own =
-      clauses.verb === 'insert' ? [] : [clauses.where, ...clauses.assignments.map(({ value }) => value)]
-    const outer = this.#environment.statement.subqueries
-      .slice(firstSubquery)
-      .flatMap(({ query }) => query.outer)
-    return [...own, ...returning.map(({ untyped }) => untyped), ...outer].some(
-      (expression) => expression && readsColumn(expression, (column) => this.#rows.has(relationOf(column))),
-    )
+    const proposed = clauses.verb === 'insert' ? clauses.conflict?.update?.excluded : undefined
+    const isStored = (relation: number): boolean => this.#rows.has(relation) && relation !== proposed
+    return expressions.some((one) => readsColumn(one, (column) => isStored(relationOf(column))))
   }
 
   get #queryExpressions(): number {

@@ -1,6 +1,7 @@
 /** Grammar of GRANT, REVOKE, default privileges and the statements about owners. */
 
 import { SqlFailure } from '../errors/failure.ts'
+import { ALL_OF_COLUMN, maskOf } from '../privileges/securable.ts'
 import { type AccessKind, PRIVILEGES, type Privilege } from '../schema/access.ts'
 import type { ObjectName } from './name-syntax.ts'
 import type { Name } from './query-syntax.ts'
@@ -83,32 +84,37 @@ function parseMembershipOptions(reader: TokenReader): Partial<Record<string, boo
   return Object.fromEntries(options)
 }
 
-type PrivilegeList = Pick<GrantAction, 'privileges' | 'hasMaintain'>
+type PrivilegeList = Pick<GrantAction, 'privileges' | 'hasMaintain' | 'onColumns'>
 
 /** Consumes the ON that follows them. */
 function parsePrivileges(reader: TokenReader): PrivilegeList {
-  const refuseColumns = (): void => {
-    if (reader.is('('))
-      reader.unsupported('a privilege on columns', 'grant it on a view that has only those columns')
-  }
+  const withColumns = <Word>(privilege: Word) => ({
+    privilege,
+    columns: reader.is('(') ? reader.names() : [],
+  })
   const isAll = reader.takeAll('all privileges') || reader.take('all')
-  const privileges = isAll
-    ? null
-    : listOf(reader, () => {
-        const { text, at } = reader.anyName('a privilege')
-        if (text === 'maintain') return text
-        const privilege = PRIVILEGES.find((each) => each === (text === 'temp' ? 'temporary' : text))
-        if (privilege === undefined && !['set', 'alter'].includes(text))
-          throw new SqlFailure('UNKNOWN_PRIVILEGE', [text], at)
-        refuseColumns()
-        return privilege ?? reader.unsupported('a privilege on a parameter', '', at)
-      })
-  refuseColumns()
+  const items = isAll ? [withColumns(null)] : listOf(reader, () => withColumns(parsePrivilege(reader)))
   reader.expect('on')
+  const whole = items.flatMap(({ privilege, columns }) => (columns.length === 0 ? [privilege] : []))
   return {
-    privileges: privileges?.filter((each): each is Privilege => each !== 'maintain') ?? null,
-    hasMaintain: privileges?.includes('maintain') === true,
+    privileges: whole.includes(null) ? null : PRIVILEGES.filter((each) => whole.includes(each)),
+    hasMaintain: whole.includes('maintain'),
+    onColumns: items.flatMap(({ privilege, columns }) => {
+      if (columns.length === 0) return []
+      if (privilege === null || (privilege !== 'maintain' && (maskOf(privilege) & ALL_OF_COLUMN) !== 0))
+        return { privilege, columns }
+      throw new SqlFailure('INVALID_GRANT', [`invalid privilege type ${privilege.toUpperCase()} for column`])
+    }),
   }
+}
+
+function parsePrivilege(reader: TokenReader): Privilege | 'maintain' {
+  const { text, at } = reader.anyName('a privilege')
+  if (text === 'maintain') return text
+  const privilege = PRIVILEGES.find((each) => each === (text === 'temp' ? 'temporary' : text))
+  if (privilege === undefined && !['set', 'alter'].includes(text))
+    throw new SqlFailure('UNKNOWN_PRIVILEGE', [text], at)
+  return privilege ?? reader.unsupported('a privilege on a parameter', '', at)
 }
 
 function parseTarget(reader: TokenReader): GrantTarget {
@@ -163,6 +169,8 @@ function parseDefaultPrivileges(reader: TokenReader, at: number): StatementSynta
   const isRevoke = reader.expectOne(['grant', 'revoke']) === 'revoke'
   const isOption = isRevoke && reader.takeAll('grant option for')
   const privileges = parsePrivileges(reader)
+  if (privileges.onColumns.length > 0)
+    throw new SqlFailure('INVALID_GRANT', ['default privileges cannot be set for columns'])
   const of = DEFAULT_KINDS[reader.expectOne(Object.keys(DEFAULT_KINDS))] as AccessKind
   return {
     kind: 'default privileges',

@@ -44,6 +44,8 @@ export interface GrantAction {
   readonly privileges: readonly Privilege[] | null
   /** It also names MAINTAIN of PostgreSQL 17, which only owners have here. */
   readonly hasMaintain: boolean
+  /** The privileges that have a list of columns. They are not in `privileges`. Null stands for ALL. */
+  readonly onColumns: readonly { readonly privilege: Privilege | null; readonly columns: readonly Name[] }[]
   readonly grantees: readonly RoleName[]
   /** WITH GRANT OPTION, or GRANT OPTION FOR. */
   readonly isOption: boolean

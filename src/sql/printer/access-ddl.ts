@@ -1,13 +1,20 @@
 /** DDL generation for roles, owners, grants and default privileges (F24). The statements are in `postgres`. */
 
+import { sourceColumns } from '../binder/view-inputs.ts'
 import { quoteIdentifier } from '../functions/postgres/strings.ts'
 import { roleName } from '../privileges/role-names.ts'
-import { initialDefaults, mergedGrants, type Securable } from '../privileges/securable.ts'
+import {
+  grantsOnColumn,
+  initialDefaults,
+  mergedGrants,
+  type Securable,
+  securableOf,
+} from '../privileges/securable.ts'
 import { settingsIn } from '../privileges/stored-settings.ts'
 import { type DefaultPrivileges, type Grant, PRIVILEGES, PUBLIC_ROLE } from '../schema/access.ts'
-import type { Definitions } from '../schema/definition.ts'
+import type { Definitions, TableDefinition } from '../schema/definition.ts'
 import { databaseOid, schemaName } from '../schema/namespace-names.ts'
-import type { RoleDefinition } from '../schema/objects.ts'
+import type { RoleDefinition, ViewDefinition } from '../schema/objects.ts'
 import { printText } from './expression.ts'
 import { settingClause } from './routine-text.ts'
 
@@ -62,6 +69,7 @@ function grantChanges(
   from: readonly Grant[],
   to: readonly Grant[],
   others: readonly number[] = [],
+  column = '',
 ): string[] {
   const wanted = mergedGrants(to.map((grant) => ({ ...grant, grantor: 0 })))
   const kept = wanted.filter(
@@ -73,10 +81,10 @@ function grantChanges(
     .filter((role) => !kept.some(({ grantee }) => grantee === role))
     .map((role) => `REVOKE ALL ON ${on} FROM ${roleText(definitions, role)}`)
   const grant = (mask: number, grantee: number, tail = ''): string[] => {
-    const names = PRIVILEGES.filter((_, at) => (mask >> at) & 1).join(', ')
+    const names = PRIVILEGES.filter((_, at) => (mask >> at) & 1).map((name) => name.toUpperCase() + column)
     return mask === 0
       ? []
-      : [`GRANT ${names.toUpperCase()} ON ${on} TO ${roleText(definitions, grantee)}${tail}`]
+      : [`GRANT ${names.join(', ')} ON ${on} TO ${roleText(definitions, grantee)}${tail}`]
   }
   const granted = wanted
     .filter((one) => !kept.includes(one))
@@ -112,6 +120,28 @@ export function grantsDdl(
   return {
     statements: [...new Set([...revoked, ...grantChanges(definitions, on, first.grants, grants, others)])],
     roles: [owner, ...grants.map(({ grantee }) => grantee), ...others],
+  }
+}
+
+/** These must follow the statements for the whole relation, whose REVOKE also applies to its columns. */
+export function columnGrantsDdl(
+  definitions: Definitions,
+  name: string,
+  relation: TableDefinition | ViewDefinition,
+): AccessDdl {
+  const target = securableOf(relation)
+  return {
+    statements: sourceColumns(relation).flatMap((column) =>
+      grantChanges(
+        definitions,
+        `TABLE ${name}`,
+        [],
+        grantsOnColumn(target, column.id),
+        [],
+        ` (${quoteIdentifier(column.name)})`,
+      ),
+    ),
+    roles: target.columns.flatMap(({ grants }) => grants.map(({ grantee }) => grantee)),
   }
 }
 

@@ -18,7 +18,7 @@ import {
 } from '../schema/definition.ts'
 import { databaseOf, schemaName } from '../schema/namespace-names.ts'
 import { ROOT_AUTHOR, type SchemaObject } from '../schema/objects.ts'
-import { type AccessDdl, databaseSettingsDdl, grantsDdl, roleText } from './access-ddl.ts'
+import { type AccessDdl, columnGrantsDdl, databaseSettingsDdl, grantsDdl, roleText } from './access-ddl.ts'
 import { routineTarget } from './code-ddl.ts'
 import { DdlPrinter } from './expression-ddl.ts'
 
@@ -54,14 +54,10 @@ export class ObjectAccessDdl {
       ...now,
       grants: [{ grantee: owner, grantor: owner, privileges: ALL_OF.database, options: 0 }],
     }
-    const parts = [
+    return joined(
       this.#ddl(`DATABASE ${printName(name)}`, now, first, ROOT_AUTHOR),
       databaseSettingsDdl(this.#definitions, name),
-    ]
-    return {
-      statements: parts.flatMap((part) => part.statements),
-      roles: parts.flatMap((part) => part.roles),
-    }
+    )
   }
 
   ofSchema(namespace: NamespaceDefinition): AccessDdl {
@@ -84,7 +80,9 @@ export class ObjectAccessDdl {
     const name = new DdlPrinter(definitions, 'postgres', databaseOf(object.namespace)).qualified(object)
     const word = object.kind === 'view' || object.kind === 'domain' ? object.kind : now.kind
     const isOfColumn = object.kind === 'sequence' && object.owner !== undefined
-    return this.#ddl(`${word.toUpperCase()} ${name}`, now, first, isOfColumn ? now.owner : ROOT_AUTHOR)
+    const whole = this.#ddl(`${word.toUpperCase()} ${name}`, now, first, isOfColumn ? now.owner : ROOT_AUTHOR)
+    const hasColumnGrants = now.columns.length > 0 && (isTable(object) || object.kind === 'view')
+    return hasColumnGrants ? joined(whole, columnGrantsDdl(definitions, name, object)) : whole
   }
 
   #ddl(target: string, now: Securable, first: Securable, firstOwner: number): AccessDdl {
@@ -104,4 +102,8 @@ export class ObjectAccessDdl {
       roles,
     }
   }
+}
+
+function joined(first: AccessDdl, second: AccessDdl): AccessDdl {
+  return { statements: [...first.statements, ...second.statements], roles: [...first.roles, ...second.roles] }
 }

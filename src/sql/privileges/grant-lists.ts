@@ -24,11 +24,12 @@ export function namedPrivileges({ privileges, hasMaintain }: GrantAction, kind: 
   throw new SqlFailure('INVALID_GRANT', [`invalid privilege type ${invalid.toUpperCase()} for ${noun}`])
 }
 
-/** Throws SqlFailure. */
+/** For a column, `enclosing` are the grants on its relation. Throws SqlFailure. */
 export function changedGrants(
   grants: readonly Grant[],
   owner: number,
   change: GrantChange,
+  enclosing: readonly Grant[] = [],
 ): readonly Grant[] {
   const { grantees, grantor, privileges, isOption } = change
   if (!change.isRevoke) {
@@ -37,13 +38,13 @@ export function changedGrants(
     const options = isOption ? privileges : 0
     if (options !== 0 && grantor !== owner)
       for (const grantee of grantees)
-        checkNotCircular(grants, owner, { grantee, grantor, privileges, options })
+        checkNotCircular([...enclosing, ...grants], owner, { grantee, grantor, privileges, options })
     const merged = mergedGrants([
       ...grants,
       ...grantees.map((grantee) => ({ grantee, grantor, privileges, options })),
     ])
-    if (merged.length <= limits.sqlGrants) return merged
-    throw new SqlFailure('SCHEMA_LIMIT', ['grants on one object', `${limits.sqlGrants}`, 'sqlGrants'])
+    checkGrantCount(merged.length)
+    return merged
   }
   const revoked = mergedGrants(
     grants.map((grant) =>
@@ -56,9 +57,15 @@ export function changedGrants(
         : grant,
     ),
   )
-  const supported = supportedGrants(revoked, owner)
+  const supported = supportedGrants(revoked, owner, enclosing)
   if (change.isCascade || isSameGrants(supported, revoked)) return supported
   throw new SqlFailure('DEPENDENT_PRIVILEGES')
+}
+
+/** A relation can have as many again on all of its columns together. Throws SqlFailure. */
+export function checkGrantCount(count: number): void {
+  if (count > limits.sqlGrants)
+    throw new SqlFailure('SCHEMA_LIMIT', ['grants on one object', `${limits.sqlGrants}`, 'sqlGrants'])
 }
 
 /** The grantor must have the options without the help of the grantee. */
@@ -73,10 +80,16 @@ function checkNotCircular(grants: readonly Grant[], owner: number, added: Grant)
 }
 
 /** Keeps what a chain of grant options leads to from the owner. Grants that only support each other end too. */
-export function supportedGrants(grants: readonly Grant[], owner: number): readonly Grant[] {
+export function supportedGrants(
+  grants: readonly Grant[],
+  owner: number,
+  enclosing: readonly Grant[] = [],
+): readonly Grant[] {
   const options = new Map([[owner, ~0]])
+  for (const grant of enclosing)
+    if (grant.options !== 0) options.set(grant.grantee, (options.get(grant.grantee) ?? 0) | grant.options)
   // The loop also visits the roles that it adds. Each is added at most once for each privilege.
-  const grantors = [owner]
+  const grantors = [...options.keys()]
   for (const grantor of grantors) {
     for (const grant of grants) {
       const known = options.get(grant.grantee) ?? 0

@@ -3,14 +3,19 @@
 import type { Definitions } from '../schema/definition.ts'
 import { ROOT_AUTHOR, SERVICE_AUTHOR, SERVICE_ROLE } from '../schema/objects.ts'
 
-import { DATABASE_OWNER_ROLE } from './securable.ts'
+import { DATABASE_OWNER_ROLE, READ_ALL_ROLE, WRITE_ALL_ROLE } from './securable.ts'
 
-export const MONITOR_ROLE = 3373
+const MONITOR_ROLE = 3373
+
+/** The built-in roles that can have members. */
+export const PREDEFINED_ROLES: readonly number[] = [MONITOR_ROLE, READ_ALL_ROLE, WRITE_ALL_ROLE]
 
 export const BUILT_IN_ROLES: ReadonlyMap<number, string> = new Map([
   [ROOT_AUTHOR, 'root'],
   [DATABASE_OWNER_ROLE, 'pg_database_owner'],
   [MONITOR_ROLE, 'pg_monitor'],
+  [READ_ALL_ROLE, 'pg_read_all_data'],
+  [WRITE_ALL_ROLE, 'pg_write_all_data'],
   [SERVICE_AUTHOR, SERVICE_ROLE],
 ])
 

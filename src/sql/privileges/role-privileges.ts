@@ -1,7 +1,7 @@
 /** RolePrivileges (F24): what one role may do by ownership and grants, in one snapshot of the schema. */
 
 import { DEFAULT_DATABASE } from '../environment.ts'
-import { PUBLIC_ROLE } from '../schema/access.ts'
+import { type AccessKind, type Grant, PUBLIC_ROLE } from '../schema/access.ts'
 import {
   type Definitions,
   isOwned,
@@ -13,16 +13,21 @@ import { hasDatabase } from '../schema/namespace-names.ts'
 import type { RoleDefinition, SchemaObject } from '../schema/objects.ts'
 import { isTemporaryNamespace } from '../schema/temporary.ts'
 import {
+  ALL_OF_COLUMN,
   DATABASE_OWNER_ROLE,
   maskOf,
+  READ_ALL_ROLE,
   type Securable,
   securableDatabase,
   securableOf,
   securableSchema,
+  WRITE_ALL_ROLE,
 } from './securable.ts'
 
 /** In the result of RolePrivileges.on(), this bit stands for ownership. No privilege has it. */
 export const OWNERSHIP = 1 << 16
+/** Above that bit are the privileges that the role has on at least one column. */
+const COLUMN_SHIFT = 17
 /** Stands for a role that has no privileges, not even those of PUBLIC. */
 export const NO_ROLE = -1
 const CONNECT = maskOf('connect')
@@ -31,8 +36,21 @@ const USAGE = maskOf('usage')
 const CREATE = maskOf('create')
 const TEMPORARY = maskOf('temporary')
 
+const OF_PREDEFINED: readonly (readonly [role: number, Partial<Record<AccessKind, number>>])[] = [
+  [READ_ALL_ROLE, { schema: USAGE, table: maskOf('select'), sequence: maskOf('select') }],
+  [
+    WRITE_ALL_ROLE,
+    { schema: USAGE, table: maskOf('insert', 'update', 'delete'), sequence: maskOf('update') },
+  ],
+]
+
 const cache = new WeakMap<Definitions, Map<number, RolePrivileges>>()
 const cacheOfAuthors = new WeakMap<Definitions, Map<number, RolePrivileges>>()
+
+/** Matches the result of RolePrivileges.on() also if the role has one of the privileges only on some column. */
+export function orOnColumn(mask: number): number {
+  return mask | ((mask & ALL_OF_COLUMN) << COLUMN_SHIFT)
+}
 
 export function roleByOid(definitions: Definitions, oid: number): RoleDefinition | null {
   const object = definitions.objectByOid(oid)
@@ -49,6 +67,7 @@ export class RolePrivileges {
   readonly #inherited: ReadonlySet<number>
   readonly #masks = new WeakMap<object, number>()
   readonly #namedMasks = new WeakMap<object, number>()
+  readonly #columnMasks = new WeakMap<object, ReadonlyMap<number, number>>()
   readonly #databaseMasks = new Map<string, number>()
   #hasDatabase: boolean | undefined
 
@@ -91,11 +110,22 @@ export class RolePrivileges {
   }
 
   /** The mask of its privileges, with OWNERSHIP. Unlike the other methods, it ignores what encloses the object. */
-  directlyOn({ owner, grants, database }: Securable): number {
-    let mask = this.hasPrivilegesOf(owner, database) ? OWNERSHIP : 0
-    for (const { grantee, privileges } of grants)
-      if (this.hasPrivilegesOf(grantee, database)) mask |= privileges
+  directlyOn({ kind, owner, grants, columns, database }: Securable): number {
+    let mask = (this.hasPrivilegesOf(owner, database) ? OWNERSHIP : 0) | this.#grantedBy(grants, database)
+    for (const column of columns) mask |= this.#grantedBy(column.grants, database) << COLUMN_SHIFT
+    for (const [role, masks] of OF_PREDEFINED) if (this.#inherited.has(role)) mask |= masks[kind] ?? 0
     return mask
+  }
+
+  /** The masks of its privileges on the columns of a relation, by their ids, without those on the whole relation. */
+  onColumns(object: TableDefinition | SchemaObject): ReadonlyMap<number, number> {
+    let masks = this.#columnMasks.get(object)
+    if (masks === undefined) {
+      const { columns, database } = this.#securable(object)
+      masks = new Map(columns.map(({ column, grants }) => [column, this.#grantedBy(grants, database)]))
+      this.#columnMasks.set(object, masks)
+    }
+    return masks
   }
 
   /** F27: all privileges in a database count only with CONNECT, which its owner always has. */
@@ -150,9 +180,7 @@ export class RolePrivileges {
   on(object: TableDefinition | SchemaObject): number {
     let mask = this.#masks.get(object)
     if (mask === undefined) {
-      const { definitions } = this
-      const oid = object.oid ?? 0
-      const target = securableOf(definitions.tableByOid(oid) ?? definitions.objectByOid(oid) ?? object)
+      const target = this.#securable(object)
       const hasNoGrants = object.kind === 'system' || (isTable(object) && isOwned(object))
       mask = !hasNoGrants && this.mayConnect(target.database) ? this.directlyOn(target) : 0
       this.#masks.set(object, mask)
@@ -167,6 +195,19 @@ export class RolePrivileges {
       mask = this.mayUseSchema(object.namespace) ? this.on(object) : 0
       this.#namedMasks.set(object, mask)
     }
+    return mask
+  }
+
+  #securable(object: TableDefinition | SchemaObject): Securable {
+    const { definitions } = this
+    const oid = object.oid ?? 0
+    return securableOf(definitions.tableByOid(oid) ?? definitions.objectByOid(oid) ?? object)
+  }
+
+  #grantedBy(grants: readonly Grant[], database: string): number {
+    let mask = 0
+    for (const { grantee, privileges } of grants)
+      if (this.hasPrivilegesOf(grantee, database)) mask |= privileges
     return mask
   }
 

@@ -4,11 +4,13 @@ import { DEFAULT_DATABASE } from '../environment.ts'
 import {
   type Access,
   type AccessKind,
+  type ColumnGrants,
   type Grant,
   PRIVILEGES,
   type Privilege,
   PUBLIC_ROLE,
 } from '../schema/access.ts'
+import { columnGrantsOf } from '../schema/column-grants.ts'
 import {
   type Definitions,
   isTable,
@@ -21,6 +23,9 @@ import { ROOT_AUTHOR, type SchemaObject } from '../schema/objects.ts'
 /** The built-in role whose only member is the owner of the database at hand. */
 export const DATABASE_OWNER_ROLE = 6171
 
+/** The members of these built-in roles have privileges on all schemas, tables, views and sequences. */
+export const [READ_ALL_ROLE, WRITE_ALL_ROLE] = [6181, 6182]
+
 /** An object that has an owner and privileges. */
 export interface Securable {
   readonly kind: AccessKind
@@ -28,6 +33,7 @@ export interface Securable {
   readonly database: string
   readonly owner: number
   readonly grants: readonly Grant[]
+  readonly columns: readonly ColumnGrants[]
   /** `grants` are the built-in defaults, which the catalogs show as NULL. */
   readonly isDefault: boolean
 }
@@ -45,6 +51,8 @@ export const ALL_OF: Readonly<Record<AccessKind, number>> = {
   schema: maskOf('usage', 'create'),
   database: maskOf('create', 'temporary', 'connect'),
 }
+
+export const ALL_OF_COLUMN = maskOf('insert', 'select', 'update', 'references')
 
 /** The grants of an object for which none are stored. `toPublic` is what every role has. */
 function defaultGrants(kind: AccessKind, owner: number, toPublic: number): readonly Grant[] {
@@ -68,6 +76,7 @@ function securable(
     database,
     owner,
     grants: grants ?? defaultGrants(kind, owner, toPublic),
+    columns: [],
     isDefault: grants === undefined,
   }
 }
@@ -94,7 +103,8 @@ export function securableOf(object: TableDefinition | SchemaObject): Securable {
   const { access } = object
   if (object.kind === 'database') return securable('database', object.name, access)
   const database = databaseOf(object.namespace)
-  if (isTable(object) || object.kind === 'view') return securable('table', database, access)
+  if (isTable(object) || object.kind === 'view')
+    return { ...securable('table', database, access), columns: columnGrantsOf(object) }
   if (object.kind === 'sequence') return securable('sequence', database, access)
   if (object.kind !== 'routine') return securable('type', database, access, ALL_OF.type)
   // F25: nobody may use an owner's privileges unless the owner has said so.
@@ -102,15 +112,31 @@ export function securableOf(object: TableDefinition | SchemaObject): Securable {
   return securable('routine', database, { ...access, owner: object.author }, toPublic)
 }
 
+export function grantsOnColumn({ columns }: Securable, id: number): readonly Grant[] {
+  return columns.find(({ column }) => column === id)?.grants ?? []
+}
+
+/** One column, or else any, with the grants of its relation. */
+export function securableColumn(relation: Securable, id?: number): Securable {
+  const own =
+    id === undefined ? relation.columns.flatMap(({ grants }) => grants) : grantsOnColumn(relation, id)
+  return { ...relation, grants: [...relation.grants, ...own], columns: [] }
+}
+
 /** Gives the object to `owner`. As in PostgreSQL, the grants to and by the old owner pass to the new one. */
-export function accessWithOwner({ owner: old, grants, isDefault }: Securable, owner: number): Access {
-  if (isDefault) return { owner }
+export function accessWithOwner(
+  { owner: old, grants, columns, isDefault }: Securable,
+  owner: number,
+): Access {
   const replace = (role: number): number => (role === old ? owner : role)
+  const passed = (list: readonly Grant[]): readonly Grant[] =>
+    mergedGrants(
+      list.map((grant) => ({ ...grant, grantee: replace(grant.grantee), grantor: replace(grant.grantor) })),
+    )
   return {
     owner,
-    grants: mergedGrants(
-      grants.map((grant) => ({ ...grant, grantee: replace(grant.grantee), grantor: replace(grant.grantor) })),
-    ),
+    ...(!isDefault && { grants: passed(grants) }),
+    ...(columns.length > 0 && { columns: columns.map((one) => ({ ...one, grants: passed(one.grants) })) }),
   }
 }
 

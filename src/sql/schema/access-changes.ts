@@ -1,6 +1,7 @@
 /** What replicas need to know of owners and grants (F2, F24): when they change, and which roles they name. */
 
-import { type Access, PUBLIC_ROLE } from './access.ts'
+import { type Access, type Grant, PUBLIC_ROLE } from './access.ts'
+import { columnGrantsOf } from './column-grants.ts'
 import {
   type Definitions,
   isTable,
@@ -22,10 +23,12 @@ export function changesAccess(before: AnyDefinition | null, after: AnyDefinition
 }
 
 function accessText(definition: AnyDefinition): string {
+  const textOf = (grants: readonly Grant[] | undefined): string | undefined =>
+    grants?.map((it) => [it.grantee, it.grantor, it.privileges, it.options]).join(';')
   return accessesOf(definition)
     .map((access) => {
-      const grants = access?.grants?.map((it) => [it.grantee, it.grantor, it.privileges, it.options])
-      return `${access?.owner} ${grants?.join(';')}`
+      const columns = access?.columns?.map(({ column, grants }) => `${column}:${textOf(grants)}`)
+      return `${access?.owner} ${textOf(access?.grants)} ${columns?.join(' ')}`
     })
     .join()
 }
@@ -42,11 +45,17 @@ export function hasAccess(definition: AnyDefinition | undefined): boolean {
 export function rolesNamedIn(definition: AnyDefinition, definitions: Definitions): readonly number[] {
   const named = accessesOf(definition).flatMap((access) => [
     access?.owner ?? PUBLIC_ROLE,
-    ...(access?.grants?.flatMap(({ grantee, grantor }) => [grantee, grantor]) ?? []),
+    ...rolesIn(access?.grants ?? []),
   ])
+  if ('kind' in definition)
+    for (const { grants } of columnGrantsOf(definition)) named.push(...rolesIn(grants))
   if ('rowSecurity' in definition) named.push(...policiesOf(definition).flatMap(({ roles }) => roles))
   named.push(...authorsIn(definition))
   return [...new Set(named)].filter((oid) => definitions.objectByOid(oid)?.kind === 'role')
+}
+
+function rolesIn(grants: readonly Grant[]): readonly number[] {
+  return grants.flatMap(({ grantee, grantor }) => [grantee, grantor])
 }
 
 /** F26: the authors of the code in a definition. */

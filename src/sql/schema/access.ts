@@ -33,12 +33,20 @@ export interface Grant {
   readonly options: number
 }
 
+/** The grants on one column, in addition to those on its relation. The columns of a view are numbered from 1. */
+export interface ColumnGrants {
+  readonly column: number
+  readonly grants: readonly Grant[]
+}
+
 /** Read it with the functions of sql/privileges/securable.ts, which know the defaults. */
 export interface Access {
   /** A routine's owner is its `author` instead. */
   readonly owner?: number
   /** If present, these are all privileges, including the owner's. */
   readonly grants?: readonly Grant[]
+  /** From cluster version 18 on. No column has an empty list. */
+  readonly columns?: readonly ColumnGrants[]
 }
 
 export interface RoleMembership {

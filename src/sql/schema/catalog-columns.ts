@@ -19,6 +19,8 @@ const INDEX_BLOCKS = `relid, indexrelid, schemaname name, relname name, indexrel
   idx_blks_hit int8`
 const TABLE_PRIVILEGES = `grantor name, grantee name, table_catalog name, table_schema name, table_name name,
   privilege_type, is_grantable yes_or_no, with_hierarchy yes_or_no`
+const COLUMN_PRIVILEGES = `grantor name, grantee name, table_catalog name, table_schema name, table_name name,
+  column_name name, privilege_type, is_grantable yes_or_no`
 const ROUTINE_USAGE = `specific_catalog name, specific_schema name, specific_name name, routine_catalog name,
   routine_schema name, routine_name name`
 
@@ -202,6 +204,7 @@ export const INFORMATION_SCHEMA_COLUMNS = {
   collations: `collation_catalog name, collation_schema name, collation_name name, pad_attribute`,
   column_domain_usage: `domain_catalog name, domain_schema name, domain_name name, table_catalog name,
     table_schema name, table_name name, column_name name`,
+  column_privileges: COLUMN_PRIVILEGES,
   columns: `table_catalog name, table_schema name, table_name name, column_name name, ordinal_position int4,
     column_default, is_nullable yes_or_no, data_type, character_maximum_length int4, character_octet_length int4,
     numeric_precision int4, numeric_precision_radix int4, numeric_scale int4, datetime_precision int4,
@@ -239,6 +242,7 @@ export const INFORMATION_SCHEMA_COLUMNS = {
     datetime_precision int4, interval_type, interval_precision int4, udt_catalog name, udt_schema name,
     udt_name name, scope_catalog name, scope_schema name, scope_name name, maximum_cardinality int4,
     dtd_identifier name, parameter_default`,
+  role_column_grants: COLUMN_PRIVILEGES,
   role_table_grants: TABLE_PRIVILEGES,
   routine_column_usage: `${ROUTINE_USAGE}, table_catalog name, table_schema name, table_name name, column_name name`,
   routine_routine_usage: ROUTINE_USAGE,
@@ -424,6 +428,7 @@ export const CATALOG_OIDS: Readonly<Record<CatalogName, number>> = {
   check_constraints: 13260,
   collations: 13265,
   column_domain_usage: 13280,
+  column_privileges: 13285,
   columns: 13295,
   constraint_column_usage: 13300,
   constraint_table_usage: 13305,
@@ -433,6 +438,7 @@ export const CATALOG_OIDS: Readonly<Record<CatalogName, number>> = {
   key_column_usage: 13329,
   referential_constraints: 13339,
   parameters: 13334,
+  role_column_grants: 13344,
   role_table_grants: 13421,
   routine_column_usage: 13348,
   routine_routine_usage: 13362,

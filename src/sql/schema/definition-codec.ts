@@ -8,7 +8,7 @@ import { readExpression, writeExpression } from '../expression/codec.ts'
 import type { TypeIdentity } from '../types/sql-type.ts'
 import { readType, writeType } from '../types/type-codec.ts'
 import { readValue, writeValue } from '../types/value-codec.ts'
-import type { Access, Grant } from './access.ts'
+import type { Access, ColumnGrants, Grant } from './access.ts'
 import {
   ACCESS_LEVELS,
   type CheckDefinition,
@@ -119,7 +119,12 @@ export const GRANT = recordOf<Grant>({
   privileges: [3, U32],
   options: [4, U32],
 })
-export const ACCESS = recordOf<Access>({ owner: [1, U32], grants: [2, listOf(GRANT)] })
+const COLUMN_GRANTS = recordOf<ColumnGrants>({ column: [1, U32], grants: [2, listOf(GRANT)] })
+export const ACCESS = recordOf<Access>({
+  owner: [1, U32],
+  grants: [2, listOf(GRANT)],
+  columns: [3, listOf(COLUMN_GRANTS)],
+})
 export const SETTING = { name: [1, STRING], value: [2, STRING] } as const
 export const SETTINGS = listOf(recordOf<RoutineSetting>(SETTING))
 const NAMESPACE_FIELDS: TaggedFields<NamespaceDefinition> = {

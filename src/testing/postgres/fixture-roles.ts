@@ -6,6 +6,7 @@ export const FIXTURE_ROLES = [
   'CREATE ROLE readers',
   `CREATE ROLE "o'dd */ one" NOINHERIT`,
   `GRANT readers TO "o'dd */ one" WITH ADMIN OPTION`,
+  'GRANT pg_write_all_data TO app',
   'CREATE DATABASE store OWNER app',
   `GRANT CONNECT ON DATABASE store TO readers, "o'dd */ one"`,
   `ALTER ROLE app SET search_path = "it's", public`,
@@ -38,6 +39,8 @@ export const FIXTURE_GRANTS = `
   CREATE VIEW sales.doubled AS SELECT sales.twice(n), '/* written by root */' AS decoy FROM sales.items;
   INSERT INTO sales.items (n) VALUES (1);
   GRANT INSERT ON sales.items TO "o'dd */ one" WITH GRANT OPTION;
+  GRANT SELECT (id, n), UPDATE (mood) ON sales.items TO "o'dd */ one";
+  GRANT SELECT (decoy) ON sales.doubled TO "o'dd */ one" WITH GRANT OPTION;
   GRANT USAGE ON SEQUENCE sales.items_id_seq TO readers;
   REVOKE TRUNCATE ON sales.items FROM app;
   SET ROLE "o'dd */ one";
@@ -48,6 +51,7 @@ export const FIXTURE_GRANTS = `
 export const FIXTURE_PRIVILEGES = `WITH objects (name, owner, acl) AS (
     SELECT relname::text, relowner, coalesce(relacl, acldefault('r', relowner)) FROM pg_class
       WHERE oid >= 16384 AND relkind IN ('r', 'v', 'S')
+    UNION ALL SELECT attname::text, 0, attacl FROM pg_attribute WHERE attrelid >= 16384 AND attacl IS NOT NULL
     UNION ALL SELECT nspname::text, nspowner, nspacl FROM pg_namespace WHERE nspname = 'sales'
     UNION ALL SELECT typname::text, typowner, typacl FROM pg_type WHERE typname = 'mood'
     UNION ALL SELECT 'default ' || defaclobjtype::text, defaclrole, defaclacl FROM pg_default_acl)

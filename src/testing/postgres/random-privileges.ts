@@ -18,6 +18,8 @@ const SCHEMAS = ['one', 'two']
 const TABLES = ['one.a', 'one.b', 'two.c']
 const VIEWS = ['one.v', 'two.w']
 const TABLE_PRIVILEGES = ['SELECT', 'INSERT', 'UPDATE', 'DELETE', 'TRUNCATE', 'REFERENCES', 'TRIGGER']
+const COLUMN_PRIVILEGES = ['SELECT', 'SELECT', 'INSERT', 'UPDATE', 'ALL']
+const PREDEFINED = ['pg_read_all_data', 'pg_write_all_data']
 const POLICIES = ['p', 'q', 'r', 's']
 
 const SET_UP = [
@@ -47,6 +49,14 @@ class PrivilegeStatements {
       [1, () => ['root', `ALTER ROLE ${c.pick(ROLES)} ${c.pick(['INHERIT', 'INHERIT', 'NOINHERIT'])}`]],
       [1, () => [login, this.#membership()]],
       [8, () => ['root', this.#grant()]],
+      [7, () => ['root', this.#columnGrant()]],
+      [
+        1,
+        () => [
+          'root',
+          `${c.pick(['GRANT % TO', 'REVOKE % FROM', 'REVOKE % FROM']).replace('%', c.pick(PREDEFINED))} ${c.pick(ROLES)}`,
+        ],
+      ],
       [10, () => [login, this.#grant()]],
       [2, () => [c.pick(['root', login]), this.#ownership()]],
       [2, () => [login, c.chance(50) ? 'RESET ROLE' : `SET ROLE ${c.pick(ROLES)}`]],
@@ -89,6 +99,14 @@ class PrivilegeStatements {
       [2, () => this.#action(['USAGE', 'SELECT', 'UPDATE'], 'SEQUENCE s')],
       [1, () => this.#action(['EXECUTE'], 'FUNCTION one.f()')],
     )
+  }
+
+  /** It has no grant option, because PostgreSQL keeps what was passed on with one after that is revoked on the table. */
+  #columnGrant(): string {
+    const c = this.#choices
+    const [privilege, columns] = [c.pick(COLUMN_PRIVILEGES), c.pick(['id', 'n', 'id, n'])]
+    const what = `${privilege} (${columns}) ON ${c.pick(privilege === 'SELECT' ? [...TABLES, ...VIEWS] : TABLES)}`
+    return c.chance(80) ? `GRANT ${what} TO ${c.pick(ROLES)}` : `REVOKE ${what} FROM ${c.pick(ROLES)}`
   }
 
   #defaults(): string {
@@ -173,7 +191,13 @@ class PrivilegeStatements {
     const where = c.pick(['', `WHERE id = ${id}`, 'WHERE n < 2'])
     const returning = c.pick(['', '', 'RETURNING n', 'RETURNING 1'])
     return c.weighted(
-      [6, () => `SELECT ${c.pick(['*', 'count(*)'])} FROM ${relation} ${where}`],
+      [6, () => `SELECT ${c.pick(['*', 'count(*)', 'id', 'n'])} FROM ${relation} ${where}`],
+      [
+        1,
+        () =>
+          `SELECT a.id FROM ${table} a WHERE EXISTS (SELECT FROM ${relation} b WHERE b.id = a.${c.pick(['id', 'n'])})`,
+      ],
+      [1, () => `INSERT INTO ${table} (id) VALUES (${id}) ON CONFLICT DO NOTHING ${returning}`],
       [1, () => `SELECT id FROM ${table} ${where} FOR ${c.pick(['UPDATE', 'SHARE'])}`],
       [4, () => `${insert} DO NOTHING ${returning}`],
       [2, () => `${insert} (id) DO ${c.pick(['NOTHING', 'UPDATE SET n = 1', 'UPDATE SET n = excluded.n'])}`],

@@ -49,7 +49,9 @@ export function ownerUses({ owner }: SequenceOptions): NamedUse[] {
 /** P12: a foreign key restricts every writer of the table that it references. */
 function referenceUses(constraints: readonly ConstraintSyntax[]): NamedUse[] {
   return constraints.flatMap((each) =>
-    each.kind === 'foreign key' ? { name: each.references.table, use: 'reference' } : [],
+    each.kind === 'foreign key'
+      ? { name: each.references.table, use: 'reference', referenced: each.references.columns }
+      : [],
   )
 }
 
