@@ -16,7 +16,7 @@ for (const path of GENERATED_DOCUMENTS) {
 }
 
 test('R20: every limit says what it limits', () => {
-  const source = readFileSync(join(projectRoot(), 'src', 'protocol', 'limits.ts'), 'utf8')
-  const meanings = commentsByProperty(source)
+  const read = (name: string): string => readFileSync(join(projectRoot(), 'src', 'protocol', name), 'utf8')
+  const meanings = commentsByProperty(read('limits.ts') + read('internal-limits.ts'))
   for (const name of Object.keys(limits)) assert.ok((meanings.get(name) ?? '') !== '', name)
 })

@@ -170,7 +170,6 @@ function limitSections(): string {
   const source = readFileSync(join(projectRoot(), 'src', 'protocol', 'limits.ts'), 'utf8')
   const groups = source.split('\n  // # ').slice(1)
   return groups
-    .filter((group) => !group.startsWith('Internal\n'))
     .map((group) => {
       const rows = [...commentsByProperty(group)].map(([name, meaning]) => [
         meaning,

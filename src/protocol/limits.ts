@@ -1,7 +1,9 @@
 /**
  * The table of limits (R20). Every queue, buffer and cache is bounded by a number from here. docs/reference/limits.md
- * is generated from these comments, with a section for each `// #` heading except the last.
+ * is generated from these comments, with a section for each `// #` heading.
  */
+import { internalLimits } from './internal-limits.ts'
+
 const KiB = 1024
 const MiB = 1024 * KiB
 
@@ -24,7 +26,9 @@ export const limits = {
   /** Client connections to one node. */
   clientConnections: 10_000,
   /** Size of the SQL text in one request. */
-  sqlBytes: 1 * MiB,
+  sqlBytes: 16 * MiB,
+  /** Size of one SQL statement that is not a query or a write. */
+  sqlDefinitionBytes: 1 * MiB,
   /** Parameters in one SQL request. */
   sqlParameters: 65_535,
   /** Rows that one statement or transaction of the `postgres` dialect can change in one command. */
@@ -201,8 +205,12 @@ export const limits = {
   // # SQL statements and values
   /** Statements in one SQL request. */
   sqlStatements: 10_000,
-  /** Tokens in one SQL request. */
+  /** Tokens in one SQL request. In `postgres`, a long `IN` list of integers or strings counts as one. */
   sqlTokens: 250_000,
+  /** Values in such a list. */
+  sqlListValues: 1_000_000,
+  /** Quotes and backslashes in the strings of one SQL request, and characters in one name or number. */
+  sqlEscapes: 1_048_576,
   /** Nesting depth of SQL expressions and queries. */
   sqlNesting: 500,
   /** Nesting depth of statements that run other statements, such as DO. */
@@ -343,7 +351,7 @@ export const limits = {
   sqlStoredSettingsLength: 16 * KiB,
   /** Roles in one list of a statement, such as the grantees of a GRANT. */
   sqlNamedRoles: 100, // F24
-  /** Pairs of a grantee and a grantor on one object. */
+  /** Pairs of a grantee and a grantor on one object, and again on all columns of a table together. */
   sqlGrants: 500, // F24
 
   // # Topics
@@ -454,145 +462,5 @@ export const limits = {
   /** Entries in the slow log of one node, regardless of slowlog-max-len. */
   slowLogEntries: 10_000,
 
-  // # Internal
-  /** Size of a log entry. A larger command gets an entry of its own. */
-  entryBytes: 1 * MiB, // R1
-  /** Commands in one log entry. */
-  entryCommands: 1_000, // R1
-  /** Total data that the commands of one log entry may write. */
-  entryWriteBytes: 128 * MiB,
-  /** Size of a log entry received from a peer. It fits the largest request plus framing. */
-  entryBytesMax: 68 * MiB,
-  /** Batching delay at the gateway node, and again at the leader. It drops to 1 ms if a round trip takes longer. */
-  entryDelayMs: 4, // R1
-  /** Size of the leader's uncommitted entries. At the limit, the leader pauses new proposals. */
-  uncommittedBytes: 64 * MiB,
-  /** Raft AppendEntries messages in flight to one follower. */
-  inflightMessages: 256,
-  /** Total size of the AppendEntries messages in flight to one follower. */
-  inflightBytes: 8 * MiB,
-  /** Size of the entries in one AppendEntries message. A larger entry is sent alone. */
-  appendBytes: 1 * MiB,
-  /** Size of the in-memory cache of recent log entries. */
-  entryCacheBytes: 32 * MiB,
-  /** Size of a write-ahead log segment. */
-  segmentBytes: 64 * MiB,
-  /** Size of the first log segment, kept small for a fast first start. Later ones double up to segmentBytes. */
-  firstSegmentBytes: 4 * MiB,
-  /** Size of one group commit to the log. A larger append is written alone. */
-  logBatchBytes: 4 * MiB,
-  /** Size at which a memtable is flushed. */
-  memtableBytes: 64 * MiB, // R9
-  /** A memtable is also flushed when the log that it covers reaches this size. */
-  memtableLogBytes: 256 * MiB, // R9
-  /** A memtable is also flushed when its log took this long to apply. This bounds the replay time at a restart. */
-  memtableApplyMs: 5_000, // R9
-  /** Log retained for lagging followers after a flush. */
-  trailingLogBytes: 64 * MiB,
-  /** Retained log of one Raft group that a node with shards writes again in order to free old segments. */
-  logRelocationBytes: 128 * MiB, // M3
-  /** Size of a node's block cache. */
-  blockCacheBytes: 128 * MiB,
-  /** Pending writes of one node session, which is the window for deduplicating retries. */
-  sessionWindow: 8_192, // R13
-  /** Total size of the replies stored for retries in one session. */
-  keptRepliesBytes: 4 * MiB, // R13
-  /**
-   * Total size of one session's larger stored replies that contain removed data, such as popped elements. At the limit,
-   * such commands wait.
-   */
-  keptRowsBytes: 512 * MiB, // C18
-  /** Unapplied entries of the shards that wait for their node's meta replica. At the limit, they accept no more. */
-  waitingEntryBytes: 64 * MiB,
-  /** Reads waiting for a ReadIndex round on one node. */
-  pendingReads: 100_000,
-  /** The entries of pg_stat_statements on one node. Each counts as its text and 512 bytes. */
-  sqlStatementStatisticsBytes: 2 * MiB,
-  /** Length of the longest prepared or repeated statement whose syntax tree and plan are kept. */
-  sqlPreparedLength: 32 * KiB,
-  /** Parsed statements that a node caches. */
-  sqlShapes: 2_048,
-  /** Length of the longest statement that a node caches at its first use. */
-  sqlShapeLength: 2_048,
-  /**
-   * Export directories of dropped tables that are remembered, so that a recreated table continues their file numbering.
-   */
-  formerFolders: 10_000,
-  /** Manifest text shown in system.manifest on one node, in characters. Further manifests are listed without text. */
-  manifestBytes: 8 * MiB,
-  /** Rows in one exported Parquet file. */
-  fileRows: 200_000,
-  /** Stored size of the rows in one exported Parquet file. A larger row gets its own file. */
-  fileBytes: 16 * MiB,
-  /** Parquet files of a table beyond the number that its rows need. Above the limit, the files are compacted. */
-  tableFiles: 1_000,
-  /** Users whose Parquet files are written and committed in one batch, for a USER table. */
-  fileOwners: 250,
-  /** Estimated CPU cost above which a SQL write runs in time slices on its gateway node, or else waits for its turn. */
-  sqlCheapWriteCost: 10_000_000, // Q21
-  /** Estimated CPU cost above which a SQL write or commit in the `postgres` dialect is applied in steps. */
-  sqlLayerCost: 250_000_000, // L4
-  /** Size at which a block of a layer ends. The store reads such a value without a worker thread. */
-  sqlLayerBlockBytes: 8 * 1024, // L5
-  /** Blocks of a layer that one command merges, which takes about 5 ms. */
-  sqlMergeBlocks: 16, // L9
-  /** Merged blocks of a layer after which their disk space is freed, without waiting for a compaction. */
-  sqlFreedBlocks: 4_096, // L12
-  /** Rows that one command indexes or validates. The leader scans a larger table on its own. */
-  sqlBackfillRows: 1_000, // Q22
-  /** Size at which a batch of a new index's entries ends. Storing it takes about 10 ms. */
-  sqlEntryBatchBytes: 512 * 1024, // Q22
-  /** Estimated CPU cost of the expensive SQL writes that a node sends at once. A larger one is sent alone. */
-  sqlWritesInFlightCost: 100_000_000, // Q21
-  /**
-   * Evaluation steps of one SQL write, below cluster version 10. A function call takes at least 120 steps, plus at
-   * least 2 per input character.
-   */
-  sqlSteps: 150_000_000,
-  /**
-   * Changes to a table between a write's search for rows and its execution. Above the limit, the search is refreshed.
-   */
-  sqlChangesSince: 2_000,
-  /** Changes that one refresh of a search may process. */
-  sqlFollowedChanges: 1_000_000,
-  /** Size of a frame sent between nodes. */
-  frameBytes: 72 * MiB,
-  /** Data queued for one peer connection. Above the limit, messages are dropped and Raft resends them. */
-  peerQueueBytes: 64 * MiB,
-  /** Size of a frame from a peer that has not authenticated yet. */
-  handshakeBytes: 8 * KiB,
-  /** Open tunnels to and from a node: one for each proxied connection, subscription or request in progress. */
-  tunnels: 100_000,
-  /** What a tunnel sends before the other end has read it. */
-  tunnelWindowBytes: 256 * KiB,
-  /** Peer addresses taken from DNS. */
-  discoveredAddresses: 64,
-  /** Client addresses tracked for failed logins. The least recently active is evicted. */
-  authAddresses: 4_096,
-  /** Accounts that a node caches, in addition to those in use. */
-  knownAccounts: 10_000,
-  /** Verified passwords that a node caches for a few minutes to avoid hashing them again. */
-  knownPasswords: 10_000,
-  /** Size of a chunk in a snapshot transfer. */
-  snapshotChunkBytes: 1 * MiB,
-  /** Size of the largest snapshot chunk that a receiver may request over a fast, high-latency link. */
-  snapshotChunkBytesMax: 4 * MiB,
-  /** Memory that a multipart SQL request counts against httpBodiesBytes while it is streamed. */
-  uploadMemoryBytes: 4 * MiB,
-  /** Data returned by one backup read. */
-  backupReadBytes: 1 * MiB,
-  /** Memory retained only for open read snapshots. Above the limit, the oldest snapshot is closed. */
-  snapshotMemoryBytes: 256 * MiB,
-  /** Size of the file that contains a backup's manifest and metadata. */
-  backupFileBytes: 1024 * MiB,
-  /** Size of the row changes queued for live queries on one node. */
-  liveQueueBytes: 32 * MiB,
-  /** Size of the catalog records that a shard may lack before only administrators can add more. */
-  catalogLogBytes: 64 * MiB, // M7
-  /** How long the meta group keeps a catalog record that every shard has. */
-  catalogLogMs: 86_400_000, // M7
-  /** Size of the catalog records or outbox items that are passed to another group at once, unless it is only one. */
-  relayBatchBytes: 1 * MiB, // M13
-  /** How long the reply to a shard's write waits for the delivery of its messages. */
-  deliveryWaitMs: 1_000, // M13
+  ...internalLimits,
 } as const

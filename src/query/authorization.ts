@@ -51,6 +51,7 @@ import {
   roleMayEnter,
 } from './privileges/object-access.ts'
 import { quotaFailure, SOME_GROWTH } from './privileges/schema-quota.ts'
+import { deniedIfPrivileged } from './privileges/superuser-features.ts'
 import { authorizeTemporary } from './privileges/temporary-access.ts'
 import { cached } from './runtime/cached.ts'
 
@@ -239,7 +240,10 @@ const readsShared = readsAny(({ kind }) => kind === 'shared')
 
 /** The failure that the actor gets. It must not reveal whether a table that the actor cannot see exists. */
 export function redactFailure(actor: Actor | null, failure: SqlFailure, environment = CLASSIC): SqlFailure {
-  if (failure.code !== 'TABLE_NOT_FOUND') return failure
+  if (failure.code !== 'TABLE_NOT_FOUND')
+    return environment.dialect === 'postgres'
+      ? deniedIfPrivileged(isAdministrator(actor?.role ?? 'none'), failure)
+      : failure
   const isTold =
     actor !== null &&
     (isService(actor.role) ||

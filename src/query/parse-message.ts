@@ -16,7 +16,7 @@ export function checkSizes(texts: readonly ParameterizedSql[]): void {
   if (texts.length > limits.sqlStatements)
     throw new SqlFailure('TOO_MANY_STATEMENTS', [`${limits.sqlStatements}`])
   if (texts.reduce((sum, { text }) => sum + Buffer.byteLength(text), 0) > limits.sqlBytes)
-    throw new SqlFailure('STATEMENT_TOO_LONG', [`${limits.sqlBytes}`])
+    throw new SqlFailure('STATEMENT_TOO_LONG', [`${limits.sqlBytes}`, 'sqlBytes'])
   if (texts.reduce((sum, { parameters }) => sum + parameters.length, 0) > limits.sqlParameters)
     throw new SqlFailure('TOO_MANY_PARAMETERS', [`${limits.sqlParameters}`])
 }

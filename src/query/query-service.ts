@@ -30,7 +30,7 @@ import { InteractiveTransactions } from './request/interactive-transactions.ts'
 import { parseRequest } from './request/parse-request.ts'
 import { isRepeatable, RequestRun } from './request/request-run.ts'
 import { drive, rethrow, wait } from './runtime/driver.ts'
-import { COUNTED_BYTES, SYNTAX_BYTES } from './runtime/kept-values.ts'
+import { COUNTED_BYTES, syntaxBytesOf } from './runtime/kept-values.ts'
 import { type FailedStep, outcomeOfThrown, refusal } from './runtime/outcome.ts'
 import type { QueryMemory } from './runtime/query-memory.ts'
 import { reportOf } from './runtime/reports.ts'
@@ -225,9 +225,9 @@ export class QueryService implements SqlExecutor {
     // The statements of a batch may share one tree.
     for (const text of new Map(statements.map((one) => [one.statement, one.text])).values())
       length += text.length
-    if (SYNTAX_BYTES * length < COUNTED_BYTES) return null
+    if (syntaxBytesOf(length) < COUNTED_BYTES) return null
     const memory = this.#services.reads.memory.open(principal)
-    memory.take(SYNTAX_BYTES * length, 'The request')
+    memory.take(syntaxBytesOf(length), 'The request')
     return memory
   }
 }

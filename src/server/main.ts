@@ -219,6 +219,7 @@ class NodeProcess {
           trustsPostgresClients: this.#initializer?.trustsPostgresClients ?? false,
           parameters: frontendParameters(this.#config),
           configFile: this.#configFile,
+          dataDirectory: resolve(this.#config.data),
           commandTimeoutMs: 2 * this.#config.holdMs,
           buildDate: buildDate(),
           consoleDirectory: packageFile('dist/program/console'),

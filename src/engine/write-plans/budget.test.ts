@@ -17,7 +17,7 @@ import { randomValue } from '../../testing/sql/random-values.ts'
 import { compileGuarded } from './guarded.ts'
 
 /** The longest text that an INSERT can carry. */
-const LONGEST = limits.sqlBytes
+const LONGEST = limits.sqlDefinitionBytes
 /** Functions that can return without reading their text. */
 const LAZY = ['and', 'or', 'case', 'case of', 'pg_typeof']
 

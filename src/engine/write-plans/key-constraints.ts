@@ -337,7 +337,8 @@ export class KeyConstraints {
   }
 
   /** Runs or defers a check. Returns true if the action changes the children instead, which is left to the caller. */
-  #act(link: KeyLink, action: KeyAction, lost: readonly LostKey[]): boolean {
+  #act(link: KeyLink, declared: KeyAction, lost: readonly LostKey[]): boolean {
+    const action = this.#context.skipsActions ? 'no action' : declared
     if (lost.length === 0) return false
     if (link.isPending || action === 'restrict') this.#restrict(link, lost, false)
     else if (action !== 'no action') return true

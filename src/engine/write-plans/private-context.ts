@@ -49,7 +49,7 @@ export const LOCAL_RUN = internalCommand(69, 'internal|localread', {
   execute: () => OK_REPLY,
 })
 
-export interface PrivateState extends Pick<WriteContext, 'snapshot' | 'isDeferred'> {
+export interface PrivateState extends Pick<WriteContext, 'snapshot' | 'isDeferred' | 'skipsActions'> {
   readonly writeSet: WriteSet
   readonly definitions: Definitions
   readonly hasChangedSchema: boolean
@@ -67,6 +67,7 @@ export class PrivateContext implements WriteContext {
   readonly locks: LockCheck
   readonly snapshot: SnapshotCheck | null
   readonly isDeferred: WriteContext['isDeferred']
+  readonly skipsActions: WriteContext['skipsActions']
   /** The committed rows, without the write set. */
   readonly committed: Pick<Rows, 'get' | 'need'>
   readonly stampMs: number
@@ -91,6 +92,7 @@ export class PrivateContext implements WriteContext {
       definitions,
       snapshot = null,
       isDeferred,
+      skipsActions,
       hasChangedSchema,
       isOuterTarget,
       takeNumber,
@@ -110,6 +112,7 @@ export class PrivateContext implements WriteContext {
     this.locks = locks
     this.snapshot = snapshot
     this.isDeferred = isDeferred
+    this.skipsActions = skipsActions
     this.committed = base.rows
     this.stampMs = base.stampMs
     this.tables = {

@@ -22,6 +22,8 @@ export interface WriteContext
   readonly locks: LockCheck
   /** P12: the choice of SET CONSTRAINTS. If absent, each key has the timing that it was declared with. */
   readonly isDeferred?: ((key: DeferrableConstraint) => boolean) | undefined
+  /** F7: every foreign key acts like NO ACTION. */
+  readonly skipsActions?: boolean | undefined
   /** P12: is told each parent row whose loss of a key awaits a deferred check. */
   noteLost?(keyspace: TableKeyspace, row: ReturnedRow): void
   /** F19: is told the GIN tokens of the old and the new version of a row, which the commit will extract again. */

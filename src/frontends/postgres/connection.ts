@@ -168,6 +168,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
         client: this.peer,
         server: this.local,
         maxConnections: () => this.#frontend.tuning.maxClients,
+        dataDirectory: this.#frontend.config.dataDirectory,
       },
       isRootOpen: origin.isRootOpen,
       isSecure: origin.isSecure,

@@ -345,7 +345,9 @@ export class QueryProtocol implements ResultHost {
 
   /** The statement that was bound last is already counted with its portal. */
   #syntaxBytes(statement: PreparedStatement): number {
-    return statement === this.#lastBound ? 0 : SYNTAX_BYTES * statement.text.length
+    return statement === this.#lastBound
+      ? 0
+      : SYNTAX_BYTES * Math.min(statement.text.length, limits.sqlDefinitionBytes)
   }
 
   #bind(input: MessageReader): void {

@@ -58,6 +58,8 @@ export interface FrontendConfig {
   readonly parameters: Readonly<Record<string, string>>
   /** The configuration file that the node was started with; '' = none. */
   readonly configFile: string
+  /** The absolute path of the node's data, which administrators may see. */
+  readonly dataDirectory: string
   /** The build date of the binary in ISO 8601, or null if unknown. */
   readonly buildDate: string | null
   /** The directory of the console's built files; '' = none. */
@@ -136,6 +138,7 @@ export const defaultFrontendConfig: FrontendConfig = {
   clientBytes: limits.clientBytes,
   parameters: {},
   configFile: '',
+  dataDirectory: '',
   buildDate: null,
   consoleDirectory: '',
   commandTimeoutMs: 2 * limits.holdMs,

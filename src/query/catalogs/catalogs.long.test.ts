@@ -255,7 +255,12 @@ test('an account is a member of its own role only, and cannot count the connecti
 })
 
 test('only a session with a socket has addresses, a port and a connection limit', async () => {
-  const socket = { client: '[::1]:40000', server: '[::ffff:127.0.0.1]:5433', maxConnections: () => 7 }
+  const socket = {
+    client: '[::1]:40000',
+    server: '[::ffff:127.0.0.1]:5433',
+    maxConnections: () => 7,
+    dataDirectory: '',
+  }
   const session = new LocalSession(undefined, { socket })
   const text = `SELECT inet_client_addr(), inet_client_port(), inet_server_addr(), inet_server_port(),
     string_agg(setting, ' ' ORDER BY name) FROM pg_settings WHERE name IN ('max_connections', 'port')`

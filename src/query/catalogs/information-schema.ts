@@ -509,7 +509,7 @@ function* columnPrivilegeRows(objects: CatalogObjects, withPublic: boolean): Gen
   }
 }
 
-/** The grants from or to the reader's roles. The views whose names begin with `role_` leave out the others to PUBLIC. */
+/** The grants from or to the reader's roles. The `role_` views leave out the others to PUBLIC. */
 function* privilegeFacts(
   { reader: { definitions, actor } }: CatalogObjects,
   { owner, grants, database }: Securable,

@@ -19,7 +19,7 @@ import { lookUpRelation } from '../../sql/schema/resolver.ts'
 import type { ExecutableStatement } from '../call.ts'
 import { mayEmptyOnCommit } from '../routing/command-fit.ts'
 import { drive, rethrow } from '../runtime/driver.ts'
-import { SYNTAX_BYTES } from '../runtime/kept-values.ts'
+import { syntaxBytesOf } from '../runtime/kept-values.ts'
 import {
   ENDED_WAIT,
   NeedsTransaction,
@@ -268,7 +268,8 @@ export class ConnectionRun implements StatementRun {
     const { session, block } = state
     const spec = specOf(statement)
     if (spec.mayPause) this.#holdInputs(parsed)
-    if (this.#kind === 'query') this.#control.statement.heldBytes = SYNTAX_BYTES * parsed.source.length
+    if (this.#kind === 'query') this.#control.statement.heldBytes = syntaxBytesOf(parsed.source.length)
+    this.#control.statement.clientText = parsed.source || parsed.text
     if (this.#opensTransaction) this.#openTransaction()
     if (this.#kind === 'cursor') return this.#run([parsed], 1)
     state.checkUsable(parsed)

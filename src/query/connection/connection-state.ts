@@ -17,6 +17,7 @@ import type { ExecutableStatement } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { parseMessage } from '../parse-message.ts'
 import { sessionActor } from '../privileges/holders.ts'
+import { deniedIfPrivileged } from '../privileges/superuser-features.ts'
 import { applyStoredSettings } from '../roles/settings.ts'
 import { bytesOfReport } from '../routines/routine-run.ts'
 import { outcomeOfThrown, settle } from '../runtime/outcome.ts'
@@ -192,7 +193,9 @@ export class ConnectionState {
   }
 
   reportOf(thrown: unknown, text = ''): ErrorReport {
-    return reportOf(outcomeOfThrown(this.host, thrown).error, text)
+    // The parser refuses some features before any statement runs.
+    const shown = deniedIfPrivileged(this.session.isSuperuser, thrown)
+    return reportOf(outcomeOfThrown(this.host, shown).error, text)
   }
 
   /** P17: `run` is about to start or continue, and may change the settings under the others. */

@@ -13,7 +13,7 @@ import type { ConnectionAction } from '../../sql/parser/session-syntax.ts'
 import { type ErrorReport, reportOfFailure } from '../../sql/printer/error-report.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { wait } from '../runtime/driver.ts'
-import { COUNTED_BYTES, SYNTAX_BYTES } from '../runtime/kept-values.ts'
+import { COUNTED_BYTES, syntaxBytesOf } from '../runtime/kept-values.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import { failureOfReport } from '../runtime/reports.ts'
 import type { RunControl } from '../runtime/run-control.ts'
@@ -52,7 +52,7 @@ export class Cursor implements RunOutput, OpenPortal {
 
   /** Throws SqlFailure if there is no memory for it. */
   constructor(clock: Clock, text: string, declaration: Declaration, memory: QueryMemory) {
-    const syntaxBytes = Math.min(SYNTAX_BYTES * declaration.query.length, COUNTED_BYTES)
+    const syntaxBytes = Math.min(syntaxBytesOf(declaration.query.length), COUNTED_BYTES)
     memory.take(CURSOR_BYTES + 2 * text.length + syntaxBytes, 'The cursor')
     this.#memory = memory
     this.#clock = clock

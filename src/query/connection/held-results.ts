@@ -1,6 +1,6 @@
 /** Held results: the memory of results, or of a message, that wait for a slow client. Others may take it back. */
 
-import { COUNTED_BYTES, SMALL_VALUES_BYTES, SYNTAX_BYTES } from '../runtime/kept-values.ts'
+import { COUNTED_BYTES, SMALL_VALUES_BYTES, syntaxBytesOf } from '../runtime/kept-values.ts'
 import type { SessionState } from '../session/session-state.ts'
 import { bytesOfSettings } from '../session/transaction-block.ts'
 import type { ConnectionState } from './connection-state.ts'
@@ -30,6 +30,6 @@ export function holdResults(
 export function bytesOfInputs(session: SessionState, length: number, maySuspend: boolean): number {
   const { writeSet } = (maySuspend && session.transaction?.state) || {}
   const settingBytes = maySuspend ? bytesOfSettings(session.saveSettings()) : 0
-  const bytes = SYNTAX_BYTES * length + settingBytes + (writeSet?.total('heldBytes') ?? 0)
+  const bytes = syntaxBytesOf(length) + settingBytes + (writeSet?.total('heldBytes') ?? 0)
   return bytes < COUNTED_BYTES && settingBytes < SMALL_VALUES_BYTES ? 0 : bytes
 }

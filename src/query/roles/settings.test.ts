@@ -158,3 +158,29 @@ test('F27: the settings of all roles wait for their cluster version', async () =
   const answer = await session.query('ALTER ROLE ALL SET app.x = 1')
   assert.match('error' in answer ? (answer.error.M ?? '') : '', /runs an older version/)
 })
+
+test('F7: session_replication_role is for administrators, and allows no orphans', async () => {
+  const roles = await withShop()
+  assert.match(
+    await roles.ask('app', 'ALTER DATABASE shop SET session_replication_role = replica'),
+    /^ERROR 42501/,
+  )
+  await roles.run('app', 'SET session_replication_role = origin')
+  await roles.run(
+    'root',
+    'CREATE TABLE parent (id int PRIMARY KEY)',
+    'CREATE TABLE child (id int PRIMARY KEY, parent int REFERENCES parent ON DELETE CASCADE)',
+    'INSERT INTO parent VALUES (1); INSERT INTO child VALUES (1, 1)',
+    'SET session_replication_role = replica',
+  )
+  for (const text of [
+    'DELETE FROM parent',
+    'BEGIN; INSERT INTO child VALUES (2, 2); SET LOCAL session_replication_role = origin; COMMIT',
+    'BEGIN; TRUNCATE child; INSERT INTO child VALUES (2, 2); COMMIT',
+  ])
+    assert.match(await roles.ask('root', text), /^ERROR 23503/, text)
+  assert.equal(
+    await roles.ask('root', 'SELECT count(*) FROM child JOIN parent ON parent.id = child.parent'),
+    '1',
+  )
+})

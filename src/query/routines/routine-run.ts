@@ -16,6 +16,7 @@ import { contentBytesOf, type Value } from '../../sql/types/value.ts'
 import type { ExecutableStatement, SessionExecutor, StatementCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import type { QueryHost } from '../host.ts'
+import { deniedIfPrivileged } from '../privileges/superuser-features.ts'
 import { currentDriver, onOwnDriver, wait } from '../runtime/driver.ts'
 import { isConflict, NeedsTransaction, Restart } from '../runtime/outcome.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
@@ -358,7 +359,8 @@ export class RoutineRun {
   /** Adds a line to the context of an error, unless this run has done so. */
   errorOf(thrown: unknown, line?: string): RoutineError {
     if (thrown instanceof RoutineError && (line === undefined || thrown.placedBy === this)) return thrown
-    const error = thrown instanceof RoutineError ? thrown.error : errorOf(this.host, thrown)
+    const shown = deniedIfPrivileged(this.session.isSuperuser, thrown)
+    const error = thrown instanceof RoutineError ? thrown.error : errorOf(this.host, shown)
     const report = reportOf(error)
     const context = report.context && line ? `${report.context}\n${line}` : (report.context ?? line)
     const own = new RoutineError(error, this.#isCatchable(error), { ...report, context })

@@ -1,6 +1,7 @@
 /** Kept values (Q11): the memory of the text, parameters and constants that a statement has while it runs. */
 
 import type { ParameterValue } from '../../api/sql.ts'
+import { limits } from '../../protocol/limits.ts'
 import type { Expression } from '../../sql/expression/expression.ts'
 import { isList, type Value } from '../../sql/types/value.ts'
 import { sizeOfValue } from '../../sql/types/value-codec.ts'
@@ -8,9 +9,15 @@ import { sizeOfValue } from '../../sql/types/value-codec.ts'
 /** Less than this is not counted while a statement runs, so that point statements work even if the pool is full. */
 export const SMALL_VALUES_BYTES = 16 * 1024
 /** The memory of a syntax tree for each character, and the size from which that of a message is counted. */
-export const SYNTAX_BYTES = 32
+const SYNTAX_BYTES = 32
 export const COUNTED_BYTES = 256 * 1024
 const SET_ENTRY_BYTES = 32
+
+/** The tokens of a text are limited, so what makes it longer than a definition can be is mostly its literals. */
+export function syntaxBytesOf(length: number): number {
+  const dense = Math.min(length, limits.sqlDefinitionBytes)
+  return SYNTAX_BYTES * dense + (length - dense)
+}
 
 /** = ANY keeps a set of the elements of an array, whose keys may be copies. */
 function bytesOfValue(value: Value): number {

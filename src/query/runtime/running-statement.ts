@@ -38,6 +38,8 @@ export class RunningStatement {
   readonly depth: number
   /** How many triggers are running. Nested statements share it. */
   readonly triggers: { depth: number }
+  /** The text that the client has sent, for current_query(). */
+  clientText: string | null
   /** Null until the statement, or one that encloses it, runs a routine. */
   routines: RoutineMemory | null
   hasCalledRoutine = false
@@ -65,6 +67,7 @@ export class RunningStatement {
     this.outer = outer
     this.depth = outer === null ? 0 : outer.depth + 1
     this.triggers = outer?.triggers ?? { depth: 0 }
+    this.clientText = outer?.clientText ?? null
     this.routines = outer?.routines ?? null
     this.isFresh = outer?.isFresh ?? false
     if (this.depth > limits.sqlStatementDepth)

@@ -29,7 +29,6 @@ import { type TransactionCall, withNewestSchema } from '../call.ts'
 import { leadingLocks } from '../locks/lock-order.ts'
 import { asFinal, Restart, thrownFailure } from '../runtime/outcome.ts'
 import { holderOf } from '../session/session-holder.ts'
-import { isDeferredIn } from '../transactions/constraint-modes.ts'
 import { lock, unlessBusy } from '../waits.ts'
 import { checkDeferred } from '../write-sets/deferred-checks.ts'
 import { validateKey } from '../write-sets/existing-rows.ts'
@@ -188,13 +187,13 @@ function locksOf(
  */
 function* settleKeys(run: TransactionWork, { tables, rewrite }: PlannedChange): Pauses {
   const { definitions, transaction } = run.call
-  const { constraints, writeSet } = transaction.state
+  const { writeSet } = transaction.state
   const changes = new Map(tables.map((change) => [change.id, change]))
   const remainingKeys = (table: TableDefinition): readonly ForeignKeyDefinition[] => {
     const { after = table, isEmptied = false } = changes.get(table.id) ?? {}
     return after === null || (isEmptied && table !== rewrite?.table) ? [] : foreignKeysOf(after)
   }
-  const isDeferred = (key: ForeignKeyDefinition): boolean => isDeferredIn(constraints, key)
+  const isDeferred = (key: ForeignKeyDefinition): boolean => transaction.isDeferred(key)
   const due = new Set<number | undefined>()
   for (const { id, after, isEmptied } of tables) {
     const table = definitions.tableById(id)

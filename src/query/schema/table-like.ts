@@ -27,8 +27,8 @@ export function* createTableLike(call: StatementCall, likes: readonly LikeSyntax
     keyTexts.unshift(...keys)
     indexTexts.unshift(...indexes)
     text = text.slice(0, like.start) + elements.join(', ') + text.slice(like.end)
-    if (text.length + keyTexts.join('').length + indexTexts.join('').length > limits.sqlBytes)
-      throw new SqlFailure('STATEMENT_TOO_LONG', [`${limits.sqlBytes}`])
+    if (text.length + keyTexts.join('').length + indexTexts.join('').length > limits.sqlDefinitionBytes)
+      throw new SqlFailure('STATEMENT_TOO_LONG', [`${limits.sqlDefinitionBytes}`, 'sqlDefinitionBytes'])
   }
   try {
     const parsed = parse(text, 'postgres')[0] as ParsedStatement

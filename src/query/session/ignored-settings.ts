@@ -3,7 +3,19 @@
  * result. The others accept only the value that describes what we do.
  */
 
-import { flag, INT_MAX, integer, oneOf, only, real, type SettingKind, text } from './setting-kinds.ts'
+import {
+  flag,
+  INT_MAX,
+  integer,
+  oneOf,
+  only,
+  privileged,
+  real,
+  type SettingKind,
+  text,
+} from './setting-kinds.ts'
+
+const LOG_LEVELS = 'debug5 debug4 debug3 debug2 debug1 info notice warning error log fatal panic'.split(' ')
 
 export const IGNORED_SETTINGS: Readonly<Record<string, SettingKind>> = {
   // pg-boss reads these in its maintenance. No table has dead rows, so none ever reaches the threshold.
@@ -76,7 +88,10 @@ export const IGNORED_SETTINGS: Readonly<Record<string, SettingKind>> = {
   jit_tuple_deforming: flag('on'),
   join_collapse_limit: integer(8, 1, INT_MAX),
   log_duration: only(flag('off')),
+  log_error_verbosity: privileged(oneOf('default', 'terse', 'verbose')),
   log_lock_waits: only(flag('off')),
+  log_min_error_statement: privileged({ ...oneOf(...LOG_LEVELS), initial: 'error' }),
+  log_min_messages: privileged({ ...oneOf(...LOG_LEVELS), initial: 'warning' }),
   log_statement: only(oneOf('none', 'ddl', 'mod', 'all')),
   maintenance_io_concurrency: integer(10, 0, 1000),
   maintenance_work_mem: integer(65_536, 1024, INT_MAX, 'kB'),
@@ -96,7 +111,6 @@ export const IGNORED_SETTINGS: Readonly<Record<string, SettingKind>> = {
   random_page_cost: real(4),
   recursive_worktable_factor: real(10, 0.001, 1_000_000),
   seq_page_cost: real(1),
-  session_replication_role: only(oneOf('origin', 'replica', 'local')),
   synchronize_seqscans: flag('on'),
   tcp_keepalives_count: integer(0, 0, INT_MAX),
   tcp_keepalives_idle: integer(0, 0, INT_MAX, 's'),

@@ -29,11 +29,12 @@ import type { CatalogView } from '../host.ts'
 import type { Holder } from '../locks/holder.ts'
 import { roleToSet } from '../privileges/holders.ts'
 import type { Isolation, Transaction } from '../transactions/transaction.ts'
-import { missingSetting } from './missing-settings.ts'
+import { missingSetting, setsPrivileged, unreadableSetting } from './missing-settings.ts'
 import type { NamedPortal } from './portals.ts'
 import type { SettingSpec } from './setting-kinds.ts'
 import {
   type CommonSettings,
+  checkLateMode,
   checkLength,
   commonSettings,
   isTransactionMode,
@@ -48,6 +49,7 @@ import {
   IDLE_IN_TRANSACTION_MS,
   isCustomSetting,
   LOG_MIN_DURATION,
+  REPLICATION_ROLE,
   readSetting,
   SETTINGS,
 } from './setting-table.ts'
@@ -254,6 +256,15 @@ export class SessionState implements GatewaySession {
     return role === undefined || role === 'none' || role === actorOf(this.principal)?.user ? undefined : role
   }
 
+  get isSuperuser(): boolean {
+    return !this.isConfined && this.role === undefined && isAtLeast(roleOf(this.principal), 'dba')
+  }
+
+  /** F7: session_replication_role is `replica`. */
+  get isReplica(): boolean {
+    return this.#values.get(REPLICATION_ROLE) === 'replica'
+  }
+
   get timeZone(): string {
     return this.#common().timeZone
   }
@@ -375,13 +386,13 @@ export class SessionState implements GatewaySession {
     const spec = SETTINGS.get(key)
     if (spec === undefined) return this.#values.get(key) ?? null
     const value = this.#valueOf(key, spec)
-    if (value === '' && spec.type === 'integer') return null
+    if (value === '' && (spec.type === 'integer' || key === 'data_directory')) return null
     return spec.unit === undefined ? value : quantityText(Number(value), spec.unit)
   }
 
   show(name: string): string {
     const value = this.setting(name)
-    if (value === null) throw missingSetting(name)
+    if (value === null) throw this.isSuperuser ? missingSetting(name) : unreadableSetting(name)
     return value
   }
 
@@ -412,10 +423,10 @@ export class SessionState implements GatewaySession {
     const key = name.toLowerCase()
     if (this.#parent !== null && !this.isInRoutine) this.#setInParent(this.#parent, key, value, isLocal)
     const spec = SETTINGS.get(key)
+    if (!this.isSuperuser && setsPrivileged(key, spec, value))
+      throw new SqlFailure('NOT_PERMITTED', [`set parameter "${key}"`])
     if (spec === undefined && !isCustomSetting(key)) throw missingSetting(name)
     if (spec !== undefined && spec.read === undefined) throw new SqlFailure('FIXED_SETTING', [spec.name])
-    if (key === LOG_MIN_DURATION && this.setting('is_superuser') !== 'on')
-      throw new SqlFailure('NOT_PERMITTED', [`set parameter "${key}"`])
     checkLength(value?.length ?? 0)
     if (key === 'role') this.#checkRole(value)
     let canonical: string | undefined
@@ -544,18 +555,10 @@ export class SessionState implements GatewaySession {
     const isLevelFixed = this.transaction?.isStarted && !this.transaction.snapshot?.isSerializable
     const hasQueried = this.hasQueried || isLevelFixed
     if (!hasQueried && !this.hasSavepoints) return
-    const isKept = value === this.setting(key)
-    let text = ''
-    if (key === 'transaction_read_only' && value === 'off' && !isKept) {
-      text = this.hasSavepoints
-        ? 'cannot set transaction read-write mode inside a read-only transaction'
-        : 'transaction read-write mode must be set before any query'
-    } else if (key === 'transaction_deferrable' || (key === 'transaction_isolation' && !isKept)) {
-      const mode = key === 'transaction_isolation' ? 'ISOLATION LEVEL' : '[NOT] DEFERRABLE'
-      const rule = hasQueried ? 'be called before any query' : 'not be called in a subtransaction'
-      text = `SET TRANSACTION ${mode} must ${rule}`
-    }
-    if (text !== '') throw new SqlFailure('TRANSACTION_MODE_FIXED', [text])
+    checkLateMode(key, value, this.setting(key), {
+      hasQueried: hasQueried === true,
+      hasSavepoints: this.hasSavepoints,
+    })
   }
 
   #common(): CommonSettings {
@@ -584,10 +587,8 @@ export class SessionState implements GatewaySession {
     if (key === 'port' && socket !== undefined) return `${splitHostPort(socket.server).port}`
     if (key === 'max_connections' && socket !== undefined) return `${socket.maxConnections()}`
     if (key === 'session_authorization') return actorOf(this.principal)?.user ?? ''
-    if (key === 'is_superuser')
-      return !this.isConfined && this.role === undefined && isAtLeast(roleOf(this.principal), 'dba')
-        ? 'on'
-        : 'off'
+    if (key === 'data_directory' && socket !== undefined && this.isSuperuser) return socket.dataDirectory
+    if (key === 'is_superuser') return this.isSuperuser ? 'on' : 'off'
     const namespace = this.#cached?.namespace ?? 'default'
     return key === 'search_path' && namespace !== 'default' ? quoteName(namespace) : initial
   }

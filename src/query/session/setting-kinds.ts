@@ -17,6 +17,8 @@ export interface SettingSpec {
   readonly range?: readonly [min: string, max: string]
   /** The only values that we can honor. */
   readonly supported?: readonly string[]
+  /** Only administrators may set it, except to one of these values. */
+  readonly openValues?: readonly string[]
   /** The client is told of every change. */
   readonly isReported?: boolean
 }
@@ -68,6 +70,10 @@ export function real(initial: number, min = 0, max = Number.MAX_VALUE): SettingK
 
 export function only(kind: SettingKind, ...others: readonly string[]): SettingKind {
   return { ...kind, supported: [kind.initial, ...others] }
+}
+
+export function privileged(kind: SettingKind, ...openValues: readonly string[]): SettingKind {
+  return { ...kind, openValues }
 }
 
 export function reported(kind: SettingKind): SettingKind {

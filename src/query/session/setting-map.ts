@@ -61,6 +61,26 @@ export function isTransactionMode(key: string): boolean {
   return key.startsWith('transaction_') && SETTINGS.has(key)
 }
 
+/** For a mode that is set after a query or a savepoint. Throws SqlFailure. */
+export function checkLateMode(
+  key: string,
+  value: string,
+  current: string | null,
+  { hasQueried, hasSavepoints }: { readonly hasQueried: boolean; readonly hasSavepoints: boolean },
+): void {
+  let text = ''
+  if (key === 'transaction_read_only' && value === 'off' && value !== current) {
+    text = hasSavepoints
+      ? 'cannot set transaction read-write mode inside a read-only transaction'
+      : 'transaction read-write mode must be set before any query'
+  } else if (key === 'transaction_deferrable' || (key === 'transaction_isolation' && value !== current)) {
+    const mode = key === 'transaction_isolation' ? 'ISOLATION LEVEL' : '[NOT] DEFERRABLE'
+    const rule = hasQueried ? 'be called before any query' : 'not be called in a subtransaction'
+    text = `SET TRANSACTION ${mode} must ${rule}`
+  }
+  if (text !== '') throw new SqlFailure('TRANSACTION_MODE_FIXED', [text])
+}
+
 export function withValue(values: SettingValues, key: string, value: string | undefined): SettingValues {
   if (values.get(key) === value) return values
   const changed = new Map(values)

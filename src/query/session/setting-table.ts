@@ -18,6 +18,7 @@ import {
   integer,
   oneOf,
   only,
+  privileged,
   real,
   reported,
   type SettingKind,
@@ -28,6 +29,7 @@ import {
 export const DEFAULT_PATH = '"$user", public'
 export const WIDE_STATEMENTS = 'wide_statements'
 export const LOG_MIN_DURATION = 'log_min_duration_statement'
+export const REPLICATION_ROLE = 'session_replication_role'
 export const IDLE_IN_TRANSACTION_MS = 600_000
 const ISOLATION = ['read committed', 'read uncommitted', 'repeatable read', 'serializable']
 const MESSAGE_LEVELS = 'notice debug5 debug4 debug3 debug2 debug1 debug log info warning error'.split(' ')
@@ -63,16 +65,19 @@ function readSearchConfig(value: string): string | null {
 
 const timeout = integer(0, 0, INT_MAX, 'ms')
 const locale = only(text('C'), 'POSIX', 'C.UTF-8', 'C.utf8')
+const NO_WORKERS = 'A node is one process.'
 const NO_EFFECT = 'Accepted without effect.'
 
 const ROWS: readonly (readonly [name: string, kind: SettingKind, description: string])[] = [
   ['application_name', reported(text('', readApplicationName)), 'The name of the client application.'],
   ['array_nulls', only(flag('on')), 'Whether NULL in the text of an array is a null element.'],
+  ['autovacuum_max_workers', fixed('0', 'integer'), NO_WORKERS],
   ['backslash_quote', oneOf('safe_encoding', 'on'), "Whether \\' is allowed in an escape string."],
   ['block_size', fixed('8192', 'integer'), "The size of PostgreSQL's disk blocks."],
   ['bytea_output', only(oneOf('hex', 'escape')), 'The output format of bytea.'],
   ['client_encoding', reported(only(text('UTF8', readEncoding), 'SQL_ASCII')), "The client's character set."],
   ['client_min_messages', oneOf(...MESSAGE_LEVELS), 'The lowest level of the messages that the client gets.'],
+  ['data_directory', fixed(''), "This node's data directory. Only administrators see it."],
   ['DateStyle', reported(only(text('ISO, MDY', readDateStyle))), 'The format of dates and times.'],
   [
     CONFIG_SETTING,
@@ -105,13 +110,15 @@ const ROWS: readonly (readonly [name: string, kind: SettingKind, description: st
   ['lock_timeout', timeout, 'The longest that a statement may wait for one lock; 0 means no limit.'],
   [
     LOG_MIN_DURATION,
-    integer(-1, -1, INT_MAX, 'ms'),
+    privileged(integer(-1, -1, INT_MAX, 'ms')),
     'Statements that take this long are logged; -1 means none.',
   ],
   ['max_connections', fixed('', 'integer'), 'The most clients that this node accepts, in all protocols.'],
   ['max_identifier_length', fixed('63', 'integer'), 'The longest name, in bytes.'],
   ['max_index_keys', fixed('32', 'integer'), "The most columns in one of PostgreSQL's indexes."],
+  ['max_logical_replication_workers', fixed('0', 'integer'), NO_WORKERS],
   ['max_prepared_transactions', fixed('0', 'integer'), 'Two-phase commit is not supported.'],
+  ['max_worker_processes', fixed('0', 'integer'), NO_WORKERS],
   ['password_encryption', only(oneOf('scram-sha-256', 'md5')), 'How passwords are stored.'],
   ...THRESHOLDS.map(
     ({ name, initial, operators }) =>
@@ -132,6 +139,11 @@ const ROWS: readonly (readonly [name: string, kind: SettingKind, description: st
   ['server_version', reported(fixed(SERVER_VERSION)), 'The version of PostgreSQL whose dialect this is.'],
   ['server_version_num', fixed(SERVER_VERSION.replace('.', '00'), 'integer'), 'The same as a number.'],
   ['session_authorization', reported(only(text(''))), 'The user who logged in.'],
+  [
+    REPLICATION_ROLE,
+    privileged(oneOf('origin', 'replica', 'local'), 'origin'),
+    'With replica, only the triggers in the modes REPLICA and ALWAYS fire, and foreign keys wait for the commit.',
+  ],
   [
     'standard_conforming_strings',
     reported(only(flag('on'))),

@@ -18,6 +18,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { tableAt } from '../../sql/rows/storage-keys.ts'
 import { type Definitions, isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
+import type { DeferrableConstraint } from '../../sql/schema/definition-parts.ts'
 import { withPartitions } from '../../sql/schema/partitions.ts'
 import type { SchemaCommit } from '../../sql/schema/schema-commit.ts'
 import type { StagedLayer, TableReads } from '../../sql/write-format/commit-request.ts'
@@ -119,6 +120,8 @@ export class Transaction implements ReadingTransaction {
   #isStarted = false
   #isEnded = false
   #lastNumber = PROVISIONAL_SEQ
+  /** F7: it has written under session_replication_role = replica. */
+  #defersForeignKeys = false
 
   constructor(host: QueryHost, reads: SqlReads, session: TransactionOwner) {
     session.forgetAbortedHolder()
@@ -300,8 +303,18 @@ export class Transaction implements ReadingTransaction {
     return writeSet.has(table) ? withWriteSet(logged, writeSet) : logged
   }
 
+  isDeferred(key: DeferrableConstraint): boolean {
+    return (this.#defersForeignKeys && 'parent' in key) || isDeferredIn(this.#state.constraints, key)
+  }
+
+  /** Whether its statements may have left the constraint unchecked. */
+  mayHaveDeferred(key: DeferrableConstraint): boolean {
+    return key.timing !== 'immediate' || this.isDeferred(key)
+  }
+
   /** What an attempt of a local run starts from. */
-  privateState(isOuterTarget?: PrivateState['isOuterTarget']): PrivateState {
+  privateState(isOuterTarget?: PrivateState['isOuterTarget'], isReplica = false): PrivateState {
+    this.#defersForeignKeys ||= isReplica
     const { writeSet, draft } = this.#state
     const { sharding, tables } = this.host.group.state
     return {
@@ -310,7 +323,8 @@ export class Transaction implements ReadingTransaction {
       definitions: sharding.isShard ? tables.definitions : this.schema.newest,
       hasChangedSchema: !draft.isEmpty,
       snapshot: this.#snapshot?.checkFor(writeSet, this.tables.definitions) ?? null,
-      isDeferred: (key) => isDeferredIn(this.#state.constraints, key),
+      isDeferred: (key) => this.isDeferred(key),
+      skipsActions: isReplica,
       isOuterTarget,
       takeNumber: () => ++this.#lastNumber,
     }

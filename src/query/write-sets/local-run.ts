@@ -207,7 +207,10 @@ export class LocalRun<T> {
 
   #attempt(base: CommandContext): LocalAttempt<T> {
     const { host, call, work, keptBytes } = this.options
-    const state = call.transaction.privateState((table) => call.control.statement.isOuterTarget(table))
+    const state = call.transaction.privateState(
+      (table) => call.control.statement.isOuterTarget(table),
+      call.session.isReplica,
+    )
     const locks = new NeededLocks(this.#holder, state.definitions)
     const context = new PrivateContext(base, state, locks)
     // The statement has been authorized, and a column's default needs no privilege on its sequence.

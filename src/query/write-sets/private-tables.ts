@@ -326,6 +326,6 @@ export function* checkPrivateKeys(
 
 /** What must precede the commit of a transaction with private tables. */
 export function* finishPrivateTables(run: TransactionWork): Pauses {
-  yield* checkPrivateKeys(run, ({ timing }) => timing !== 'immediate')
+  yield* checkPrivateKeys(run, (key) => run.call.transaction.mayHaveDeferred(key))
   yield* stageAll(run)
 }

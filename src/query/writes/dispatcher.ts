@@ -150,7 +150,8 @@ export class SqlDispatcher {
     firesTriggers = false,
   ): BoundPlan<PreparedWrite> | null {
     const { outdatedPlans, expensiveWrite } = call.hints
-    return outdatedPlans < OUTDATED_PLANS_MAX && expensiveWrite !== 'query'
+    // F7: replicas know nothing of session_replication_role.
+    return outdatedPlans < OUTDATED_PLANS_MAX && expensiveWrite !== 'query' && !call.session.isReplica
       ? this.#plans.get(call, meter, firesTriggers)
       : null
   }

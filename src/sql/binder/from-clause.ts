@@ -159,7 +159,12 @@ class FromBinder {
     return this.#labeled(source, alias, names)
   }
 
-  #view(view: ViewDefinition, syntax: Of<'table'>, known?: readonly SourceColumn[], needs?: ColumnNeeds): BoundSource {
+  #view(
+    view: ViewDefinition,
+    syntax: Of<'table'>,
+    known?: readonly SourceColumn[],
+    needs?: ColumnNeeds,
+  ): BoundSource {
     const { statement } = this.#environment
     const { query, items } = bindView(view, this.#environment, syntax.at)
     const relation = statement.newRelation()

@@ -34,7 +34,6 @@ import type {
   InsertClauses,
   SelectedRows,
 } from './bound-write.ts'
-import { noteWrittenColumns } from './column-needs.ts'
 import { columnAt, columnNumber, indexOf, relationOf, renumbered } from './column-numbers.ts'
 import { bindFrom } from './from-clause.ts'
 import { bindListedRows, checkValueCount } from './inserted-values.ts'
@@ -46,8 +45,10 @@ import { formerColumns, joinNames, NO_NAMES, type SourceNames, tableNames } from
 import type { Environment } from './statement.ts'
 import { bindFields } from './subqueries.ts'
 import { isPostgresCompatible, TABLE_OID_COLUMN } from './table-columns.ts'
+import { noteWrittenColumns } from './written-columns.ts'
 import { writableRelation } from './written-table.ts'
 import { WrittenView } from './written-view.ts'
+
 import { zonedDefault, zonedDefaults } from './zoned-defaults.ts'
 
 /** What the bound write is to become. A write plan happens at one instant, and its rows can share their casts. */

@@ -31,7 +31,7 @@ export function withDomainCopies(
   rows: ExistingRows,
 ): TableDefinition {
   if (liveColumns(table).every(({ domain }) => domain === undefined)) return table
-  checkCopiedBytes([table], definitions, 'sqlBytes')
+  checkCopiedBytes([table], definitions, 'sqlDefinitionBytes')
   const old = new Map(table.checks.map((check) => [`${check.copyOf?.column} ${check.copyOf?.oid}`, check]))
   const checks = table.checks.filter(({ copyOf }) => copyOf === undefined)
   for (const column of liveColumns(table)) {
@@ -79,7 +79,7 @@ function isNullTest(operand: Expression): Expression {
 export function checkCopiedBytes(
   tables: readonly TableDefinition[],
   definitions: Definitions,
-  limit: 'sqlBytes' | 'sqlSchemaBytes',
+  limit: 'sqlDefinitionBytes' | 'sqlSchemaBytes',
 ): void {
   let bytes = 0
   for (const { domain } of tables.flatMap(liveColumns))

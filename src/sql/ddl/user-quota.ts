@@ -21,8 +21,8 @@ export function checkUserQuota(before: TableDefinition, after: TableDefinition, 
   if (liveColumns(after).length > columns) refuse('columns', columns, 'sqlColumns / 2')
   if (after.columns.length > slots) refuse('current and dropped columns', slots, 'sqlColumnSlots / 2')
   // Each column of an enum carries all of its labels.
-  if (encodeTable(after).length - encodeTable(before).length > limits.sqlBytes)
-    refuse('bytes added to the definition', limits.sqlBytes, 'sqlBytes')
+  if (encodeTable(after).length - encodeTable(before).length > limits.sqlDefinitionBytes)
+    refuse('bytes added to the definition', limits.sqlDefinitionBytes, 'sqlDefinitionBytes')
   if (defaultBytes(after) > Math.max(defaultBytes(before), limits.sqlUserDefaultBytes)) {
     refuse('bytes in the column defaults', limits.sqlUserDefaultBytes, 'sqlUserDefaultBytes')
   }

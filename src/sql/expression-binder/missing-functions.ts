@@ -74,7 +74,7 @@ const NAMES = new WordList(`aclcontains aclinsert aclitemeq aclitemin aclitemout
   circle_gt circle_in circle_le circle_left circle_lt circle_mul_pt circle_ne circle_out circle_overabove
   circle_overbelow circle_overlap circle_overleft circle_overright circle_recv circle_right circle_same circle_send
   circle_sub_pt close_ls close_lseg close_pb close_pl close_ps close_sb contjoinsel contsel convert cstring_in
-  cstring_out cstring_recv cstring_send cume_dist_final current_query currtid2 cursor_to_xml cursor_to_xmlschema
+  cstring_out cstring_recv cstring_send cume_dist_final currtid2 cursor_to_xml cursor_to_xmlschema
   database_to_xml database_to_xml_and_xmlschema database_to_xmlschema date_cmp date_cmp_timestamp
   date_cmp_timestamptz date_eq date_eq_timestamp date_eq_timestamptz date_ge date_ge_timestamp date_ge_timestamptz
   date_gt date_gt_timestamp date_gt_timestamptz date_in date_larger date_le date_le_timestamp date_le_timestamptz

@@ -18,7 +18,7 @@ export interface GatewayState {
   readonly control: {
     /** pg_sleep() adds to this, and the query pauses before its next row. */
     sleepMs: number
-    readonly statement: { readonly triggers: { readonly depth: number } }
+    readonly statement: { readonly triggers: { readonly depth: number }; readonly clientText: string | null }
   }
 }
 
@@ -45,6 +45,7 @@ export interface SessionSocket {
   readonly server: string
   /** The most clients that the node accepts. */
   readonly maxConnections: () => number
+  readonly dataDirectory: string
 }
 
 export interface ListedSetting {

@@ -167,7 +167,7 @@ function refuseKeywordArguments(reader: TokenReader): void {
 /** (ORDER BY …) */
 function parseWithin(reader: TokenReader): readonly OrderSyntax[] {
   reader.expect('(')
-  const order = reader.grammar.order(reader)
+  const order = reader.grammar.order(reader, false)
   reader.expect(')')
   return order
 }
@@ -181,7 +181,7 @@ function parseArguments(reader: TokenReader): Arguments & Pick<Call, 'isDistinct
   return {
     ...parseArgumentList(reader),
     isDistinct,
-    order: reader.word === 'order' ? reader.grammar.order(reader) : [],
+    order: reader.word === 'order' ? reader.grammar.order(reader, false) : [],
   }
 }
 

@@ -1,9 +1,13 @@
 /** Expression parser: parses operators by precedence climbing. operands.ts parses their operands. */
 
+import { limits } from '../../protocol/limits.ts'
+import { SqlFailure } from '../errors/failure.ts'
 import { extensionFunctionsNamed, isNameOfExtensionType } from '../functions/function-table.ts'
 import { isBareAlias, STANDARD_FUNCTIONS } from '../names/keywords.ts'
+import { checkNoNul } from '../types/postgres/bytes-input.ts'
 import { parseNormalForm, plainCall } from './calls.ts'
-import { SYMBOL } from './lexer.ts'
+import { LIST, SYMBOL } from './lexer.ts'
+import { arrayOfList } from './long-lists.ts'
 import { parseGroup, parseOperand } from './operands.ts'
 import type { ExpressionSyntax } from './query-syntax.ts'
 import type { TokenReader } from './token-reader.ts'
@@ -347,7 +351,39 @@ function parseIn(
   if (reader.word !== '(') reader.fail('the values after IN must be in parentheses')
   // Applications generate empty lists. Nothing is in an empty list, not even NULL.
   if (reader.takeAll('( )')) return reader.constant({ kind: 'boolean', value: isNegated }, at)
+  if (reader.tokens.kinds[reader.at + 1] === LIST) return parseLongList(reader, operand, isNegated, at)
   return { kind: 'in', operand, items: parseGroup(reader), isNegated, at }
+}
+
+/** It becomes = ANY ('{…}'), or <> ALL. */
+function parseLongList(
+  reader: TokenReader,
+  left: ExpressionSyntax,
+  isNegated: boolean,
+  at: number,
+): ExpressionSyntax {
+  if (reader.dialect === 'classic') throw new SqlFailure('TOO_MANY_TOKENS', [`${limits.sqlTokens}`], at)
+  reader.advance()
+  const { text, type: name } = arrayOfList(checkNoNul(reader.tokens.slice(reader.at)))
+  let right = reader.constant({ kind: 'text', text }, reader.at)
+  if (name !== undefined)
+    right = {
+      kind: 'cast',
+      operand: right,
+      type: { name, parameters: [], isArray: true, at },
+      isTry: false,
+      at,
+    }
+  reader.advance()
+  reader.expect(')')
+  return {
+    kind: 'quantified',
+    operator: isNegated ? '<>' : '=',
+    left,
+    quantifier: isNegated ? 'all' : 'any',
+    right,
+    at,
+  }
 }
 
 function parseZone(reader: TokenReader, operand: ExpressionSyntax): ExpressionSyntax {

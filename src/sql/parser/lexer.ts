@@ -6,6 +6,7 @@
 import { limits } from '../../protocol/limits.ts'
 import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
+import { endOfLongList } from './long-lists.ts'
 
 export const END = 0
 /** An unquoted identifier or keyword. */
@@ -20,6 +21,8 @@ export const TEXT = 7
 export const BYTES = 8
 /** A number followed directly by letters, as in the legacy INTERVAL 300s. */
 export const MEASURE = 9
+/** The values of a long IN list, without its parentheses. */
+export const LIST = 10
 
 const WHITESPACE = 1
 const LETTER = 2
@@ -43,6 +46,7 @@ const QUOTE = 39
 const DOUBLE_QUOTE = 34
 const DOLLAR = 36
 const AMPERSAND = 38
+const OPENING = 40
 const DOT = 46
 const COLON = 58
 const SEMICOLON = 59
@@ -61,8 +65,9 @@ const NUMBER_FORM = new RegExp(
     '0[bB](?:_?[01])+',
     // 1, 1., 1.5 or .5, with an optional exponent. In 1..2 the number ends before the dots.
     '(?:\\d(?:_?\\d)*(?:\\.(?!\\.)(?:\\d(?:_?\\d)*)?)?|\\.\\d(?:_?\\d)*)(?:[eE][+-]?\\d(?:_?\\d)*)?',
-  ].join('|'),
-  'y',
+  ]
+    .map((form) => `^${form}`)
+    .join('|'),
 )
 const DOLLAR_TAG = /\$(?:[A-Za-z_\x80-\uffff][\w\x80-\uffff]*)?\$/y
 /** An operator may end in + or - only if it also contains one of these. */
@@ -86,9 +91,21 @@ export class SqlTokens {
   read(text: string, dialect: Dialect = 'classic'): void {
     this.text = text
     this.dialect = dialect
+    try {
+      this.#read(false)
+    } catch (error) {
+      if (!(error instanceof SqlFailure && error.code === 'TOO_MANY_TOKENS')) throw error
+      this.#read(true)
+    }
+  }
+
+  #read(joinsLists: boolean): void {
+    const { text } = this
     this.count = 0
     this.literals = 0
     this.#statements = 0
+    this.#escapes = 0
+    this.#joinsLists = joinsLists
     let at = this.#skipWhitespace(0)
     while (at < text.length) at = this.#skipWhitespace(this.#token(at))
     this.#begin(text.length)
@@ -102,6 +119,9 @@ export class SqlTokens {
 
   /** Semicolons so far. */
   #statements = 0
+  /** Decoding a string takes time for each of its doubled quotes, continuations and backslashes. */
+  #escapes = 0
+  #joinsLists = false
   /** Whether the current word contains a non-ASCII character. */
   #hasNonAscii = false
 
@@ -123,18 +143,35 @@ export class SqlTokens {
   }
 
   #fail(
-    code: 'TOO_MANY_STATEMENTS' | 'TOO_MANY_TOKENS' | 'UNTERMINATED' | 'MALFORMED' | 'SYNTAX',
+    code:
+      | 'TOO_MANY_STATEMENTS'
+      | 'TOO_MANY_TOKENS'
+      | 'TOO_MANY_ESCAPES'
+      | 'UNTERMINATED'
+      | 'MALFORMED'
+      | 'SYNTAX',
     ...values: string[]
   ): never {
     throw new SqlFailure(code, values, this.count)
   }
 
   #add(kind: number, end: number): number {
+    const length = end - (this.starts[this.count] as number)
+    if (length > limits.sqlEscapes && !this.#isPlain(kind)) this.#countEscapes(length)
     this.kinds[this.count] = kind
     this.ends[this.count] = end
     this.count++
     if (kind >= INTEGER) this.literals++
     return end
+  }
+
+  /** Whether the current token decodes as fast as it is copied, apart from the escapes that were counted. */
+  #isPlain(kind: number): boolean {
+    return (
+      kind === LIST ||
+      kind === BYTES ||
+      (kind === TEXT && this.text[(this.starts[this.count] as number) + 1] !== '&')
+    )
   }
 
   #token(at: number): number {
@@ -149,7 +186,7 @@ export class SqlTokens {
         if (code === SEMICOLON && ++this.#statements > limits.sqlStatements) {
           this.#fail('TOO_MANY_STATEMENTS', `${limits.sqlStatements}`)
         }
-        return this.#add(SYMBOL, at + 1)
+        return code === OPENING && this.#joinsLists ? this.#opening(at) : this.#add(SYMBOL, at + 1)
       case DIGIT:
         return this.#number(at)
       case OPERATOR:
@@ -165,6 +202,21 @@ export class SqlTokens {
     if (code === DOLLAR) return this.#dollar(at)
     const shown = code < 32 || code === 127 ? `\\x${code.toString(16).padStart(2, '0')}` : text[at]
     return this.#fail('SYNTAX', shown ?? '', 'this character is only allowed inside quotes')
+  }
+
+  #opening(at: number): number {
+    const before = this.count - 1
+    const end =
+      this.kinds[before] === WORD && /^in$/i.test(this.slice(before)) ? endOfLongList(this.text, at + 1) : -1
+    this.#add(SYMBOL, at + 1)
+    if (end < 0) return at + 1
+    this.#begin(at + 1)
+    return this.#add(LIST, end)
+  }
+
+  #countEscapes(count = 1): void {
+    this.#escapes += count
+    if (this.#escapes > limits.sqlEscapes) this.#fail('TOO_MANY_ESCAPES', `${limits.sqlEscapes}`)
   }
 
   #skipWhitespace(from: number): number {
@@ -278,8 +330,7 @@ export class SqlTokens {
     const next = text.charCodeAt(end)
     if (end > from && next !== DOT && !(next >= 128) && classes[next] !== LETTER)
       return this.#add(INTEGER, end)
-    NUMBER_FORM.lastIndex = from
-    const found = NUMBER_FORM.exec(text)?.[0] ?? ''
+    const found = NUMBER_FORM.exec(text.slice(from, from + limits.sqlEscapes + 1))?.[0] ?? ''
     end = from + found.length
     const stop = this.#wordEnd(end)
     if (stop > end) return this.#add(MEASURE, stop)
@@ -299,6 +350,7 @@ export class SqlTokens {
         if (next < 0) return at
         at = next
       }
+      this.#countEscapes()
       at++
     }
   }
@@ -307,8 +359,10 @@ export class SqlTokens {
     const { text } = this
     for (let at = from; at < text.length; at++) {
       const code = text.charCodeAt(at)
-      if (code === BACKSLASH) at++
-      else if (code === QUOTE) return at
+      if (code === QUOTE) return at
+      if (code !== BACKSLASH) continue
+      this.#countEscapes()
+      at++
     }
     return -1
   }

@@ -72,7 +72,7 @@ function digitsOf(text: string): string {
 
 function bytesOf(text: string, token: number): Buffer {
   const digits = piecesOf(text, 1)
-  if (!/^(?:[\da-f]{2})*$/i.test(digits)) {
+  if (digits.length % 2 !== 0 || /[^\da-f]/i.test(digits)) {
     throw new SqlFailure('MALFORMED', ['expected an even number of hexadecimal digits', digits, ''], token)
   }
   return Buffer.from(digits, 'hex')
@@ -82,14 +82,14 @@ function bytesOf(text: string, token: number): Buffer {
 function piecesOf(text: string, from: number): string {
   if (text.indexOf("'", from + 1) === text.length - 1) return text.slice(from + 1, -1)
   let found = ''
-  for (const [, piece = ''] of text.matchAll(/'((?:[^']|'')*)'/g)) found += piece.replaceAll("''", "'")
+  for (const [, piece = ''] of text.matchAll(/'([^']*(?:''[^']*)*)'/g)) found += piece.replaceAll("''", "'")
   return found
 }
 
 /** E'a\\nb' and its continuations. */
 function withoutEscapes(text: string, token: number, dialect: Dialect): string {
   let found = ''
-  for (const [, piece = ''] of text.matchAll(/'((?:[^'\\]|''|\\[\s\S])*)'/g)) {
+  for (const [, piece = ''] of text.matchAll(/'([^'\\]*(?:(?:''|\\[\s\S])[^'\\]*)*)'/g)) {
     found +=
       dialect === 'postgres'
         ? piece.replace(POSTGRES_ESCAPES, (escaped, bytes, pair) =>

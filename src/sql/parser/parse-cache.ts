@@ -114,7 +114,7 @@ export class ParseCache {
   }
 }
 
-const DATA_KINDS = ['select', 'insert', 'update', 'delete', 'merge']
+export const DATA_KINDS = ['select', 'insert', 'update', 'delete', 'merge']
 
 function textOf(fixed: readonly number[], tokens: SqlTokens): string {
   let text = ''

@@ -2,11 +2,12 @@
 
 import { assert } from '../../lib/assert.ts'
 import { isWellFormed } from '../../lib/well-formed.ts'
+import { limits } from '../../protocol/limits.ts'
 import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { detachedText } from '../functions/characters.ts'
 import { SqlTokens } from './lexer.ts'
-import { CacheAdmission, ParseCache, type ParsedShape, statementOf } from './parse-cache.ts'
+import { CacheAdmission, DATA_KINDS, ParseCache, type ParsedShape, statementOf } from './parse-cache.ts'
 import type { QuerySyntax } from './query-syntax.ts'
 import { grammar, parseStatement } from './statements.ts'
 import type { ParsedStatement } from './syntax.ts'
@@ -73,6 +74,13 @@ function holdsText({ statement: { kind } }: ParsedShape): boolean {
   return KINDS_WITH_TEXT.includes(kind)
 }
 
+/** The other statements store their text or parse parts of it again, in steps that cannot pause. */
+function checkLength({ kind }: ParsedShape['statement'], first: number, last: number): void {
+  const length = (tokens.ends[last] as number) - (tokens.starts[first] as number)
+  if (length > limits.sqlDefinitionBytes && !DATA_KINDS.includes(kind) && kind !== 'explain')
+    throw new SqlFailure('STATEMENT_TOO_LONG', [`${limits.sqlDefinitionBytes}`, 'sqlDefinitionBytes'], first)
+}
+
 function read(dialect: Dialect): readonly ParsedShape[] {
   const reader = new TokenReader(tokens, grammar, dialect)
   const found: ParsedShape[] = []
@@ -80,6 +88,7 @@ function read(dialect: Dialect): readonly ParsedShape[] {
     if (reader.take(';')) continue
     const first = reader.at
     const statement = parseStatement(reader)
+    if (tokens.text.length > limits.sqlDefinitionBytes) checkLength(statement, first, reader.at - 1)
     const { literals, literalTokens, parameters } = reader.startStatement()
     found.push({ statement, first, last: reader.at - 1, literals, literalTokens, parameters })
   }

@@ -287,12 +287,12 @@ function parseAlias(reader: TokenReader): string {
 }
 
 /** Parses ORDER BY …, which must come next. */
-export function parseOrder(reader: TokenReader): OrderSyntax[] {
+export function parseOrder(reader: TokenReader, hasPositions = true): OrderSyntax[] {
   reader.expect('order')
   reader.expect('by')
   const found: OrderSyntax[] = []
   do {
-    const key = ordinalOf(reader, reader.expression())
+    const key = hasPositions ? ordinalOf(reader, reader.expression()) : reader.expression()
     found.push(reader.is('using') ? parseOrderUsing(reader, key) : parseOrderItem(reader, key))
   } while (reader.take(','))
   return found

@@ -1,7 +1,10 @@
 /** Source positions: maps the token number in the `at` of an error or syntax node to a line and column. */
 
 import { SqlFailure } from '../errors/failure.ts'
+import { characterCount } from '../functions/characters.ts'
 import { SqlTokens } from './lexer.ts'
+
+const [NEWLINE, RETURN] = [10, 13]
 
 export interface SourcePosition {
   /** From 1. */
@@ -21,6 +24,12 @@ export function sourcePositionOf(text: string, at: number): SourcePosition {
     if (!(error instanceof SqlFailure)) throw error
   }
   const offset = Math.min(tokens.starts[at] ?? text.length, text.length)
-  const lines = text.slice(0, offset).split(/\r\n|\r|\n/)
-  return { line: lines.length, column: [...(lines.at(-1) ?? '')].length + 1, offset }
+  let [line, start] = [1, 0]
+  for (let i = 0; i < offset; i++) {
+    const code = text.charCodeAt(i)
+    if (code !== NEWLINE && code !== RETURN) continue
+    if (code === RETURN || text.charCodeAt(i - 1) !== RETURN) line++
+    start = i + 1
+  }
+  return { line, column: characterCount(text.slice(start, offset)) + 1, offset }
 }

@@ -74,7 +74,8 @@ export interface Grammar {
   query(reader: TokenReader): QuerySyntax
   /** Parses what follows a parenthesized query. */
   queryRest(reader: TokenReader, first: QuerySyntax): QuerySyntax
-  order(reader: TokenReader): OrderSyntax[]
+  /** In an aggregate, an integer is a constant and not a position. */
+  order(reader: TokenReader, hasPositions?: boolean): OrderSyntax[]
   /** Parses a write within WITH. `tables` is its own WITH. */
   write(reader: TokenReader, tables: WithClause): WriteSyntax
 }

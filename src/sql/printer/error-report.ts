@@ -1,6 +1,7 @@
 /** Error reports (P25): errors and notices with the fields and the wording that PostgreSQL's clients expect. */
 
 import { fill, fillFields, type SqlFailure } from '../errors/failure.ts'
+import { characterCount } from '../functions/characters.ts'
 import { sourcePositionOf } from '../parser/source-position.ts'
 import { postgresWording } from './postgres-wording.ts'
 
@@ -35,7 +36,7 @@ export function reportOfFailure(failure: SqlFailure, text = ''): ErrorReport {
     code: form.state,
     message: fill(form.text, values),
     hint: fill(form.hint ?? '', values) || undefined,
-    position: offset < 0 ? undefined : [...text.slice(0, offset)].length + 1,
+    position: offset < 0 ? undefined : characterCount(text.slice(0, offset)) + 1,
     routine: code === 'RESULT_TYPE_CHANGED' ? 'RevalidateCachedQuery' : undefined,
     ...Object.fromEntries(fields.filter(([, value]) => value !== '')),
   }

@@ -434,8 +434,9 @@ export function withTriggers(
   return triggers.length === 0 ? rest : { ...rest, triggers }
 }
 
+/** Whether it fires under some session_replication_role. */
 export function isTriggerEnabled({ mode }: TriggerDefinition): boolean {
-  return mode === 'origin' || mode === 'always'
+  return mode !== 'disabled'
 }
 
 export function isOwned({ kind }: Pick<TableDefinition, 'kind'>): boolean {

@@ -57,6 +57,7 @@ export function withoutTriggers(write: BoundWrite, context: PlanContext): WriteW
   const isBefore = ({ timing }: TriggerDefinition): boolean => timing === 'before'
   if (events.some((change) => change.event !== 'update' && firedTriggers(change).some(isBefore))) return null
   const all = events.flatMap(firedTriggers)
+  if (all.some(({ mode }) => mode === 'replica')) return null
   const before = all.filter(isBefore)
   const result = before.length === 0 ? { write, replaced: [] } : withAssignments(write, before, context)
   if (result === null) return null

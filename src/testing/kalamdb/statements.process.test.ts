@@ -227,7 +227,7 @@ kalamCase(31, 'a missing table', [
 ])
 kalamCase(32, 'an unknown column', [ITEMS, ['SELECT nonsense FROM n.t', /^400 .*column.*nonsense/]])
 kalamCase(33, 'the length of a statement', [
-  [`SELECT '${'x'.repeat(1024 * 1024)}'`, /^400 .*SQL query too long/],
+  [`SELECT '${'x'.repeat(16 * 1024 * 1024)}'`, /^400 .*SQL query too long/],
 ])
 kalamCase(34, 'an empty statement, and a body that is not JSON', async (client) => {
   await client.run(['', /^400 .*"EMPTY_SQL"/])

@@ -101,7 +101,7 @@ class PrivilegeStatements {
     )
   }
 
-  /** It has no grant option, because PostgreSQL keeps what was passed on with one after that is revoked on the table. */
+  /** It has no grant option: PostgreSQL keeps what a role has passed on after its option on the table has ended. */
   #columnGrant(): string {
     const c = this.#choices
     const [privilege, columns] = [c.pick(COLUMN_PRIVILEGES), c.pick(['id', 'n', 'id, n'])]

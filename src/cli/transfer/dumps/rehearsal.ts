@@ -98,7 +98,7 @@ export class Rehearsal implements DumpSession {
   async #tryInsert(rows: readonly DumpRow[], text: string): Promise<TransferSqlResult> {
     const insert = insertText(rows, (value) => (value === null ? 'NULL' : quoteLiteral(value)))
     const sql = `SAVEPOINT dump;\n${text}\n;${insert}`
-    if (Buffer.byteLength(sql) > limits.sqlBytes) {
+    if (Buffer.byteLength(sql) > limits.sqlDefinitionBytes) {
       this.#task.tally.warn(TOO_LARGE_TO_TRY, `line ${rows[0]?.position}`)
       return ACCEPTED
     }

@@ -283,7 +283,8 @@ class InsertSink implements ImportSink<TableRow> {
     const sql = `BEGIN; ${this.#creation}${request.sql}; ROLLBACK`
     if (this.#creation === null || (this.#creation !== '' && request.dialect === 'postgres'))
       tally.warn(`${ONLY_TYPES} rows for the new table`)
-    else if (Buffer.byteLength(sql) > limits.sqlBytes) tally.warn(TOO_LARGE_TO_TRY, `${rows[0]?.position}`)
+    else if (Buffer.byteLength(sql) > limits.sqlDefinitionBytes)
+      tally.warn(TOO_LARGE_TO_TRY, `${rows[0]?.position}`)
     else {
       const result = await runSql(link, { ...request, sql }, 'read')
       if (result.refusal === null) return triable.length === rows.length ? result : null

@@ -83,7 +83,7 @@ export async function* statementsIn(
       for (const { position, text } of batch as readonly InputLine[]) {
         if (position === 1) checkDialect(text)
         if (reader.isEmpty) open = { position, length: 0 }
-        if (open.length > limits.sqlBytes) throw tooLong(open.position)
+        if (open.length > limits.sqlDefinitionBytes) throw tooLong(open.position)
         const next = reader.isEmpty ? afterDirective(context, text, position) : null
         context = next ?? context
         const pieces = reader.add(next === null ? `${text}\n` : '\n')
@@ -128,16 +128,20 @@ function checkDialect(firstLine: string): void {
 }
 
 function tooLong(position: number): BadInput {
-  return new BadInput(`the statement is longer than the limit of ${limits.sqlBytes} bytes`, SMALLER, position)
+  return new BadInput(
+    `the statement is longer than the limit of ${limits.sqlDefinitionBytes} bytes`,
+    SMALLER,
+    position,
+  )
 }
 
 function read(given: string, position: number, context: FileContext): FileStatement | BadInput {
   let text = given
   const params: string[] = []
   try {
-    if (Buffer.byteLength(text) > limits.sqlBytes && /^insert\b/i.test(text))
+    if (Buffer.byteLength(text) > limits.sqlDefinitionBytes && /^insert\b/i.test(text))
       text = extractLiterals(text, params)
-    if (Buffer.byteLength(text) > limits.sqlBytes) return tooLong(position)
+    if (Buffer.byteLength(text) > limits.sqlDefinitionBytes) return tooLong(position)
     const parsed = parse(text, context.dialect)
     for (const { statement } of parsed) {
       if (statement.kind === 'unsupported')

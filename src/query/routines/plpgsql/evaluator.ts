@@ -178,7 +178,7 @@ export class Evaluator<Program extends Pick<PlProgram, 'slots' | 'found'> = PlPr
     }
     try {
       const text = (yield* this.required(query.text, TEXT, 'query string argument of EXECUTE')) as string
-      hold(SYNTAX_BYTES * Math.min(text.length, limits.sqlBytes))
+      hold(SYNTAX_BYTES * Math.min(text.length, limits.sqlDefinitionBytes))
       const statements = parseMessage(text)
       const parameters: TypedValue[] = []
       for (const expression of query.using) {

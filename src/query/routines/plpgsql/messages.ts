@@ -54,7 +54,7 @@ function printerOf(evaluator: Evaluator): (value: Value) => string {
   return (value) => {
     const text = value === null ? '<NULL>' : evaluator.conversions.print(value, evaluator.type)
     length += text.length
-    if (length <= limits.sqlBytes) return text
-    throw new SqlFailure('QUERY_TOO_LARGE', ['The message of RAISE', `${limits.sqlBytes}`])
+    if (length <= limits.sqlDefinitionBytes) return text
+    throw new SqlFailure('QUERY_TOO_LARGE', ['The message of RAISE', `${limits.sqlDefinitionBytes}`])
   }
 }

@@ -72,7 +72,7 @@ export function* stageLayer(run: TransactionWork, tables: readonly TableDefiniti
   } catch (thrown) {
     if (!(thrown instanceof Restart && thrown.reason === 'transaction')) throw thrown
   }
-  yield* checkDeferred(run, ({ timing }) => timing !== 'immediate')
+  yield* checkDeferred(run, (key) => transaction.mayHaveDeferred(key))
   const number = (layerCounts.get(host.hosts.meta) ?? 0) + 1
   layerCounts.set(host.hosts.meta, number)
   const stager = new LayerStager(run, layerId(host.group.nodeSession, number))

@@ -302,3 +302,11 @@ test('L11: the saved state has the layers and their locks', async (t) => {
   assert.deepEqual([await answer, await node.run('SELECT sum(k) FROM t')], ['', '6000'])
   node.assertNothingLeft()
 })
+
+test('F7: a layer checks the foreign keys that session_replication_role has deferred', async (t) => {
+  const node = await open(t, 'CREATE TABLE child (id int PRIMARY KEY, t int REFERENCES t)')
+  const orphan = ['BEGIN', 'SET LOCAL session_replication_role = replica', 'INSERT INTO child VALUES (1, 99)']
+  assert.equal(await node.run(...orphan), '')
+  assert.equal(await node.run('COMMIT'), '23503')
+  assert.equal(await node.run(...orphan, 'INSERT INTO t VALUES (99)', 'COMMIT', 'TABLE child'), '1,99')
+})

@@ -101,11 +101,12 @@ export function eventTriggers(call: TransactionCall, change: TableEvent): EventT
   }
 }
 
-/** F7: `restore --missing` skips the triggers of its inserts. Throws SqlFailure. */
+/** F7: session_replication_role selects them, and `restore --missing` skips those of inserts. Throws SqlFailure. */
 function unlessSkipped({ session }: TransactionCall, change: TableEvent): readonly TriggerDefinition[] {
-  const triggers = firedTriggers(change)
+  const skipped = session.isReplica ? 'origin' : 'replica'
+  const triggers = firedTriggers(change).filter(({ mode }) => mode !== skipped)
   if (!session.skipsInsertTriggers || change.event !== 'insert' || triggers.length === 0) return triggers
-  if (session.setting('is_superuser') === 'on') return []
+  if (session.isSuperuser) return []
   throw new SqlFailure('ADMIN_ONLY', ['skipping triggers'])
 }
 

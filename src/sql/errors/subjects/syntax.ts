@@ -20,6 +20,12 @@ export const syntaxErrors = {
     text: 'the request has more than {0} tokens (limit sqlTokens)',
     hint: 'send the rows in several statements',
   },
+  TOO_MANY_ESCAPES: {
+    number: 5600,
+    state: '54001',
+    text: 'the request has more than {0} escapes in strings, or characters in a name or number (limit sqlEscapes)',
+    hint: 'send long values as parameters',
+  },
   TOO_DEEP: {
     number: 7,
     state: '54001',
@@ -34,7 +40,7 @@ export const syntaxErrors = {
   STATEMENT_TOO_LONG: {
     number: 501,
     state: '54000',
-    text: 'SQL query too long: more than {0} bytes (limit sqlBytes)',
+    text: 'SQL query too long: more than {0} bytes (limit {1})',
   },
   CONFLICTING_CLAUSES: { number: 1015, state: '42601', text: '{0}' },
   MISPLACED_INTO: { number: 1357, state: '42601', text: 'SELECT ... INTO is not allowed here' },

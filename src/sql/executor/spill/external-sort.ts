@@ -26,8 +26,8 @@ const FIRST_BLOCK_BYTES = 252 * 1024
 /** With little memory, blocks shrink so that a merge can still read this many runs at once. */
 const MIN_FAN_IN = 16
 /**
- * Once a sort has spilled, short runs are faster, because their rows stay in the processor's cache. Their length doubles
- * after this many runs, so that one merge can still read them all.
+ * Once a sort has spilled, short runs are faster, because their rows stay in the processor's cache. Their length
+ * doubles after this many runs, so that one merge can still read them all.
  */
 const [SHORT_RUN_ROWS, RUNS_PER_LENGTH] = [32_768, 32]
 

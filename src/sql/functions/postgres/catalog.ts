@@ -25,6 +25,7 @@ import { defaultAcl, explodedAcl } from './acl-items.ts'
 import type { FunctionSet } from './function-set.ts'
 import { keywordList } from './keyword-list.ts'
 import { partitionSets } from './partition-sets.ts'
+import { temporaryFiles } from './session.ts'
 
 const UTF8 = 6
 /** A lookup follows the search path, and a definition can be as long as a statement. */
@@ -397,6 +398,7 @@ export const catalogSet: FunctionSet = {
   ],
   setFunctions: [
     keywordList,
+    temporaryFiles,
     defineSet(
       'aclexplode',
       [signature('text[] -> record', () => ({ kind: 'record', fields: ACL_FIELDS }))],

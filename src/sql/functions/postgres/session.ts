@@ -7,7 +7,8 @@ import { PG_CATALOG, schemaName } from '../../schema/namespace-names.ts'
 import { isTemporaryTarget, pathNamespaces } from '../../schema/resolver.ts'
 import { ownTemporary, PG_TEMP } from '../../schema/temporary.ts'
 import type { Value } from '../../types/value.ts'
-import { define, type SqlFunction, type Stability, strict } from '../function.ts'
+import { declaredType, define, type SqlFunction, type Stability, signature, strict } from '../function.ts'
+import { defineSet, type SetFunction } from '../set-function.ts'
 import type { FunctionSet } from './function-set.ts'
 
 type Evaluation = (gateway: GatewayState, args: readonly Value[], context: StatementContext) => Value
@@ -62,6 +63,25 @@ const setConfig: Evaluation = ({ session }, [name, value, isLocal]) => {
   session.set(name as string, value as string | null, isLocal === true)
   return session.setting(name as string)
 }
+
+const FILE_FIELDS = [
+  { name: 'name', type: declaredType('text') },
+  { name: 'size', type: declaredType('bigint') },
+  { name: 'modification', type: declaredType('timestamp') },
+]
+
+/** O12: a temporary file is unlinked before it has any contents, so no directory lists it. */
+export const temporaryFiles: SetFunction = defineSet(
+  'pg_ls_tmpdir',
+  ['-> record', 'oid -> record'].map((text) =>
+    signature(text, () => ({ kind: 'record', fields: FILE_FIELDS })),
+  ),
+  (_args, _call, _spend, context) => {
+    if (gatewayOf(context, 'pg_ls_tmpdir').session.setting('is_superuser') === 'on') return []
+    throw new SqlFailure('NOT_PERMITTED', ['execute the function pg_ls_tmpdir'])
+  },
+  { columns: FILE_FIELDS.map(({ name }) => name) },
+)
 
 const sleep: Evaluation = ({ control }, [seconds]) => {
   if (seconds === null) return null
@@ -120,6 +140,7 @@ export const sessionSet: FunctionSet = {
       'statement',
       ({ control }) => control.statement.triggers.depth,
     ),
+    onGateway(5600, 'current_query', '-> text', 'statement', ({ control }) => control.statement.clientText),
     onGateway(1908, 'pg_sleep', 'double -> void', 'never', sleep),
     // Every node accepts writes.
     define(
