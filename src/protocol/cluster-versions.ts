@@ -177,6 +177,12 @@ export const LAYERS_LEVEL = 18
 export const BULK_BUILD_LEVEL = 18
 /** Views keep their options as written, and can have a check option and defaults (F35). */
 export const WRITTEN_VIEWS_LEVEL = 18
+/** A unique index can stand for an exclusion constraint, and its violations then have their own error (F36). */
+export const EXCLUSION_LEVEL = 18
+/** Tables, columns and B-trees keep the settings of PostgreSQL's storage, which have no effect (P26). */
+export const STORAGE_SETTINGS_LEVEL = 18
+/** Hash partitions, whose hidden checks call two new functions (F23). */
+export const HASH_PARTITIONS_LEVEL = 18
 /** A new hidden column needs no rewrite: rows can have trailers, and indexes the state `computing` (F16). */
 export const TRAILERS_LEVEL = 18
 /** Grants on columns, and members of pg_read_all_data and pg_write_all_data (F24). */

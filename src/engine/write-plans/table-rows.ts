@@ -550,7 +550,7 @@ export class TableRows {
   #takenIn(index: IndexShape, row: Tuple): SqlFailure {
     const { definition, types, expressions, pending } = index
     const viewed = pending?.view(row) ?? row
-    if (!this.isPostgres && expressions === null)
+    if (!this.isPostgres && expressions === null && !definition.isExclusion)
       return new SqlFailure('DUPLICATE_VALUE', this.valuesIn(definition.columns, viewed, pending?.columns))
     const names = keyNames(definition, pending?.columns ?? this.shape.stored)
     return uniqueViolation(

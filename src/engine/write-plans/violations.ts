@@ -27,14 +27,17 @@ export function keyNames(
 }
 
 export function uniqueViolation(
-  { namespace, name: table }: TableDefinition,
+  { namespace, name: table, indexes, pending }: TableDefinition,
   constraint: string,
   names: readonly string[],
   types: readonly SqlType[],
   values: readonly Value[],
 ): SqlFailure {
   const shown = types.map((type, at) => valueText(values[at] as Value, type, LONGEST_SHORT_TEXT))
-  return new SqlFailure('UNIQUE_VIOLATION', [
+  const isExclusion = (pending?.indexes ?? indexes).some(
+    (index) => index.isExclusion && index.name === constraint,
+  )
+  return new SqlFailure(isExclusion ? 'EXCLUSION_VIOLATION' : 'UNIQUE_VIOLATION', [
     schemaOf(namespace),
     table,
     constraint,

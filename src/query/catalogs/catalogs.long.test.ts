@@ -237,7 +237,7 @@ test('P26: what is not supported is refused by name', async () => {
     ['CREATE INDEX ON t USING spgist (tags)', /spgist/i],
     ["SELECT 'a'::xml", /xml/],
     ['CREATE TABLE r (during int4range)', /int4range/],
-    ['CREATE TABLE p (id integer) PARTITION BY HASH (id)', /partition/i],
+    ['CREATE TABLE p (id integer) PARTITION BY HASH ((id + 1))', /partition/i],
   ] as const) {
     const answer = await session.query(text)
     assert.ok('error' in answer && answer.error.C === '0A000', `${text}: ${JSON.stringify(answer)}`)

@@ -241,6 +241,9 @@ function* ofTable(objects: CatalogObjects, table: TableDefinition): Generator<Sy
   for (const constraint of objects.constraintsOf(table)) {
     const from: Address = ['pg_constraint', constraint.oid]
     yield* onColumns(from, constrainedColumns(constraint))
+    if (constraint.kind === 'x')
+      for (const { dependsOn } of [constraint.index, ...indexExpressions(constraint.index)])
+        yield* onObjects(objects, from, dependsOn)
     if (constraint.kind === 'c') yield* ofExpression(from, constraint.check.condition)
     else if (constraint.kind !== 'f') yield dependency(['pg_class', constraint.index.oid], from, 'i')
     else {

@@ -84,7 +84,7 @@ export const informationSchemaRows: Readonly<
   },
 
   *check_constraints(objects, lookup) {
-    for (const constraint of objects.constraints()) {
+    for (const constraint of standardConstraints(objects)) {
       if (constraint.kind !== 'c') continue
       const check_clause = `(${lookup.storedText(constraint.check.condition, constraint.table, false)})`
       yield [...constraintNames(objects, constraint), { check_clause }]
@@ -142,14 +142,14 @@ export const informationSchemaRows: Readonly<
   },
 
   *constraint_column_usage(objects) {
-    for (const constraint of objects.constraints()) {
+    for (const constraint of standardConstraints(objects)) {
       const { names, columns } = usage(objects, constraint)
       for (const column_name of columns) yield [...names, { column_name }]
     }
   },
 
   *constraint_table_usage(objects) {
-    for (const constraint of objects.constraints())
+    for (const constraint of standardConstraints(objects))
       if (constraint.kind !== 'c') yield usage(objects, constraint).names
   },
 
@@ -168,7 +168,7 @@ export const informationSchemaRows: Readonly<
   },
 
   *key_column_usage(objects) {
-    for (const constraint of objects.constraints()) {
+    for (const constraint of standardConstraints(objects)) {
       if (constraint.kind === 'c') continue
       const key = constraint.kind === 'f' ? constraint.key : null
       const positions = key?.parentColumns.map((id) => objects.referencedIndex(key).columns.indexOf(id) + 1)
@@ -181,7 +181,7 @@ export const informationSchemaRows: Readonly<
   },
 
   *referential_constraints(objects) {
-    for (const constraint of objects.constraints()) {
+    for (const constraint of standardConstraints(objects)) {
       if (constraint.kind !== 'f') continue
       const { key } = constraint
       const { isPrimary, isConstraint, table, name } = objects.referencedIndex(key)
@@ -261,7 +261,7 @@ export const informationSchemaRows: Readonly<
   },
 
   *table_constraints(objects) {
-    for (const constraint of objects.constraints()) {
+    for (const constraint of standardConstraints(objects)) {
       const { kind } = constraint
       const timing = kind === 'f' ? constraint.key.timing : kind === 'u' ? constraint.index.timing : undefined
       const nulls_distinct = kind === 'u' ? yesOrNo(!constraint.index.isNullUnique) : null
@@ -462,6 +462,14 @@ function constraintNames(
   { name, table }: Pick<CatalogConstraint, 'name' | 'table'>,
 ): SystemRow[] {
   return [named(objects, 'constraint', { namespace: table.namespace, name }), named(objects, 'table', table)]
+}
+
+type StandardConstraint = CatalogConstraint & { readonly kind: keyof typeof CONSTRAINT_TYPES }
+
+/** The standard has no exclusion constraints. */
+function* standardConstraints(objects: CatalogObjects): Generator<StandardConstraint> {
+  for (const constraint of objects.constraints())
+    if (constraint.kind !== 'x') yield constraint as StandardConstraint
 }
 
 /** The standard counts NOT NULL as a check. PostgreSQL names it by numbers. */

@@ -44,8 +44,8 @@ import {
   type TriggerDefinition,
   triggersOf,
 } from '../../sql/schema/definition.ts'
-import { type ExtensionName, extensionOfOid } from '../../sql/schema/extensions.ts'
-import { declaredMethodOf } from '../../sql/schema/index-keys.ts'
+import { type ExtensionName, extensionOfOid, extensionOfType } from '../../sql/schema/extensions.ts'
+import { declaredMethodOf, indexTypes } from '../../sql/schema/index-keys.ts'
 import { isMaterialized, queryView } from '../../sql/schema/materialized-views.ts'
 import type { DomainDefinition } from '../../sql/schema/objects.ts'
 import { parentOf } from '../../sql/schema/partitions.ts'
@@ -339,13 +339,15 @@ export class SchemaLookup implements CatalogLookup {
     const check = table.partitionOf && table.checks.find(({ isBound }) => isBound)
     const keys = check ? [...columnsUsedBy(check.condition.expression)] : []
     if (!check || keys.length === 0) return null
+    const { parent, bound } = must(table.partitionOf, 'bound of a partition')
+    const names = keys.map((id) => quoteIdentifier(columnOf(table, id).name))
+    if (bound.kind === 'hash')
+      return `satisfies_hash_partition('${parent}'::oid, ${bound.modulus}, ${bound.remainder}, ${names.join(', ')})`
     // A bound expression has no IS NOT NULL. These tests precede all constants.
-    return keys
-      .map((id) => quoteIdentifier(columnOf(table, id).name))
-      .reduce(
-        (text, name) => text.replace(`(NOT (${name} IS NULL))`, () => `(${name} IS NOT NULL)`),
-        this.storedText(check.condition, table, false),
-      )
+    return names.reduce(
+      (text, name) => text.replace(`(NOT (${name} IS NULL))`, () => `(${name} IS NOT NULL)`),
+      this.storedText(check.condition, table, false),
+    )
   }
 
   partitionTree(oid: number): PartitionTree | null {
@@ -400,16 +402,33 @@ export class SchemaLookup implements CatalogLookup {
     })
   }
 
+  /** The keys among `texts`, with their operator classes and directions. */
+  #withKeyOptions(index: CatalogIndex, texts: readonly string[]): string[] {
+    return texts.slice(0, index.columns.length).map((text, at) => {
+      const { isDescending = false, isNullsFirst: nullsFirst = false } = index.keys?.[at] ?? {}
+      const operatorClass = operatorClassClause(index, at, (extension) => this.#extensionQualifier(extension))
+      return `${text}${operatorClass}${direction({ isDescending, nullsFirst })}`
+    })
+  }
+
+  #exclusionText(index: CatalogIndex, isPretty: boolean): string {
+    const { table, predicate } = index
+    const texts = this.#keyTexts(index, isPretty)
+    const types = indexTypes(table, index)
+    const keys = this.#withKeyOptions(index, texts).map(
+      (key, at) =>
+        `${key} WITH ${this.#style(isPretty).operator('=', extensionOfType(types[at] as SqlType))}`,
+    )
+    const where = predicate === undefined ? '' : ` WHERE (${this.storedText(predicate, table, isPretty)})`
+    return `EXCLUDE USING ${declaredMethodOf(index)} ${keyList(keys, texts)}${storageClause(index)}${where}`
+  }
+
   indexText(oid: number, key: number, isPretty: boolean): string | null {
     const index = this.#objects.relation(oid)?.index
     if (index === undefined) return null
     const texts = this.#keyTexts(index, isPretty)
     if (key !== 0) return texts[key - 1] ?? ''
-    const keys = texts.slice(0, index.columns.length).map((text, at) => {
-      const { isDescending = false, isNullsFirst: nullsFirst = false } = index.keys?.[at] ?? {}
-      const operatorClass = operatorClassClause(index, at, (extension) => this.#extensionQualifier(extension))
-      return `${text}${operatorClass}${direction({ isDescending, nullsFirst })}`
-    })
+    const keys = this.#withKeyOptions(index, texts)
     const { name, table, isUnique, predicate } = index
     const on = (table.partitioning ? 'ONLY ' : '') + this.#qualified(table, !isPretty)
     const head = `CREATE ${isUnique ? 'UNIQUE ' : ''}INDEX ${quoteIdentifier(name)} ON ${on}`
@@ -443,6 +462,7 @@ export class SchemaLookup implements CatalogLookup {
     const texts = this.#keyTexts(found.index, isPretty)
     const keys = texts.slice(0, found.index.columns.length)
     const timing = TIMINGS[found.index.timing ?? 'immediate']
+    if (found.kind === 'x') return this.#exclusionText(found.index, isPretty) + timing
     const kind = found.kind === 'p' ? 'PRIMARY KEY' : `UNIQUE${nullsClause(found.index)}`
     return `${kind} ${keyList(keys, texts)}${timing}`
   }

@@ -122,7 +122,7 @@ export type CatalogConstraint = {
   readonly table: TableDefinition
   readonly comment?: string | undefined
 } & (
-  | { readonly kind: 'p' | 'u'; readonly index: CatalogIndex }
+  | { readonly kind: 'p' | 'u' | 'x'; readonly index: CatalogIndex }
   | { readonly kind: 'c'; readonly check: CheckDefinition }
   | { readonly kind: 'f'; readonly key: ForeignKeyDefinition }
 )
@@ -398,7 +398,7 @@ export const indexesOf = cached((member: NamespaceMember): readonly CatalogIndex
     .filter(({ state, isHidden }) => state !== 'dropped' && isHidden !== true)
     .map((index) => ({
       ...declaredIndex(table, index),
-      isUnique: isDeclaredUnique(index),
+      isUnique: isDeclaredUnique(index) && !index.isExclusion,
       oid: index.oid ?? 0,
       table,
       isPrimary: false,
@@ -408,7 +408,14 @@ export const indexesOf = cached((member: NamespaceMember): readonly CatalogIndex
   const oid = (table.oid ?? 0) + TABLE_OIDS.primaryKeyIndex
   const primary = { id: 0, oid, name: primaryKeyName(table), columns, table, isPrimary: true, isUnique: true }
   return [
-    { ...primary, included, state: 'ready', problem: '', ...(comment === undefined ? {} : { comment }) },
+    {
+      ...primary,
+      ...table.tuning?.primaryKey,
+      included,
+      state: 'ready',
+      problem: '',
+      ...(comment === undefined ? {} : { comment }),
+    },
     ...declared,
   ]
 })
@@ -436,7 +443,7 @@ export const constraintsOf = cached((member: NamespaceMember): readonly CatalogC
       : index.oid + INDEX_OIDS.constraint
     const comment = isPrimary ? table.primaryKeyComment : index.constraintComment
     return isPrimary || isConstraint === true
-      ? [{ oid, name, table, comment, kind: isPrimary ? 'p' : 'u', index }]
+      ? [{ oid, name, table, comment, kind: isPrimary ? 'p' : index.isExclusion ? 'x' : 'u', index }]
       : []
   })
   const checks = ownChecks(table).map(

@@ -1,6 +1,8 @@
 /** The rows of pg_operator and pg_cast. An operator has no function here, so its `oprcode` is 0. */
 
 import { searchedFor } from '../../sql/schema/resolver.ts'
+import { oidOfType } from '../../sql/types/postgres/builtin-types.ts'
+import { type SqlType, TEXT } from '../../sql/types/sql-type.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import { builtInObjects } from './built-in-objects.ts'
 import { type CatalogObjects, ROOT_OID } from './objects.ts'
@@ -22,6 +24,14 @@ export function* operatorRows(objects: CatalogObjects): Generator<SystemRow> {
       oprresult: result,
     }
   }
+}
+
+/** The operator `=` between two values of the type, or 0 if it is not listed. */
+export function equalityOid(type: SqlType): number {
+  const own = oidOfType(type.kind === 'text' && type.variant === 'varchar' ? TEXT : type)
+  for (const { oid, name, left, right } of builtInObjects().operators.values())
+    if (name === '=' && left === own && right === own) return oid
+  return 0
 }
 
 /** Null if there is no such operator. */

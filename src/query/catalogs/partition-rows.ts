@@ -86,11 +86,11 @@ export function* partitionedTableRows(objects: CatalogObjects): Generator<System
     const key = { id: 0, name: '', columns, isUnique: false, state: 'ready', problem: '' } as const
     yield {
       partrelid: table.oid ?? 0,
-      partstrat: strategy === 'list' ? 'l' : 'r',
+      partstrat: strategy.charAt(0),
       partnatts: columns.length,
       partdefid: partitionMapOf(objects.reader.definitions, table).defaultPartition?.oid ?? 0,
       partattrs: columns,
-      partclass: types.map((type, at) => operatorClassOid(key, at, type)),
+      partclass: types.map((type, at) => operatorClassOid({ ...key, isHash: strategy === 'hash' }, at, type)),
       partcollation: types.map(collationOf),
     }
   }

@@ -5,7 +5,7 @@ import { securableDatabase } from '../../sql/privileges/securable.ts'
 import { CATALOG_OIDS, type PG_CATALOG_COLUMNS } from '../../sql/schema/catalog-columns.ts'
 import { isLiveColumn, isTable, ownChecks } from '../../sql/schema/definition.ts'
 import type { EmptyCatalogName } from '../../sql/schema/empty-catalogs.ts'
-import { declaredMethodOf } from '../../sql/schema/index-keys.ts'
+import { declaredMethodOf, indexTypes } from '../../sql/schema/index-keys.ts'
 import { isMaterialized } from '../../sql/schema/materialized-views.ts'
 import { canonicalDatabase, PG_CATALOG } from '../../sql/schema/namespace-names.ts'
 import { viewOptions } from '../../sql/schema/objects.ts'
@@ -56,7 +56,7 @@ import {
   operatorClassRows,
   operatorFamilyRows,
 } from './operator-classes.ts'
-import { castRows, operatorRows } from './operator-rows.ts'
+import { castRows, equalityOid, operatorRows } from './operator-rows.ts'
 import {
   inheritanceRows,
   partitionClassColumns,
@@ -89,6 +89,7 @@ export type CatalogRows = (
 
 const DEFAULT_TABLESPACE = 1_663
 const UTF8 = 6
+const STORAGE_LETTERS = { plain: 'p', external: 'e', extended: 'x', main: 'm' } as const
 
 /** These come from the activity of all nodes (reads/activity.ts), or from the stored accounts (roles.ts). */
 type OtherCatalogName =
@@ -164,13 +165,13 @@ export const pgCatalogRows: Readonly<
     for (const relation of objects.relations()) {
       const isInherited = relation.kind === 'r' && 'partitionOf' in relation.member
       for (const column of withDropped(relation)) {
-        const { id, name, type, isNullable, identity, generated, droppedIn = 0 } = column
+        const { id, name, type, isNullable, identity, generated, droppedIn = 0, tuning = {} } = column
         const { length, isByValue, alignment, storage } = storageOf(type)
         yield {
           attrelid: relation.oid,
           attname: name,
           atttypid: droppedIn === 0 ? declaredOid(type) : 0,
-          attstattarget: droppedIn === 0 ? -1 : 0,
+          attstattarget: droppedIn === 0 ? (tuning.statistics ?? -1) : 0,
           attlen: length,
           attnum: id,
           attndims: type.kind === 'array' && !type.domain ? 1 : 0,
@@ -178,7 +179,9 @@ export const pgCatalogRows: Readonly<
           atttypmod: declaredModifier(type),
           attbyval: isByValue,
           attalign: alignment,
-          attstorage: storage,
+          attstorage: tuning.storage ? STORAGE_LETTERS[tuning.storage] : storage,
+          attcompression: tuning.compression?.charAt(0) ?? '',
+          attoptions: tuning.parameters ?? null,
           attnotnull: isNullable === false,
           atthasdef: hasDefault(column),
           attidentity: identity === undefined ? '' : identity === 'always' ? 'a' : 'd',
@@ -207,10 +210,15 @@ export const pgCatalogRows: Readonly<
         relacl: kind === 'i' || kind === 'c' ? null : aclOfObject(objects, member),
         relam: hasRows ? ACCESS_METHODS.heap : index ? ACCESS_METHODS[declaredMethodOf(index)] : 0,
         relfilenode: table?.kind === 'shared' ? table.id : 0,
-        reloptions: index?.storageParameters ?? optionsOfView(relation),
+        reloptions: optionsOf(relation),
         reltuples: -1,
         relhasindex: table !== null && indexesOf(table).length > 0,
-        relpersistence: kind !== 'c' && isTemporaryObject(member) ? 't' : 'p',
+        relpersistence:
+          kind !== 'c' && isTemporaryObject(member)
+            ? 't'
+            : isTable(member) && member.tuning?.isUnlogged
+              ? 'u'
+              : 'p',
         relkind: kind,
         relnatts: table?.columns.length ?? columnsOf(relation).length,
         relchecks: table === null ? 0 : ownChecks(table).length,
@@ -219,7 +227,7 @@ export const pgCatalogRows: Readonly<
         relrowsecurity: table?.rowSecurity?.isEnabled === true,
         relforcerowsecurity: table?.rowSecurity?.isForced === true,
         relispopulated: table?.materialized?.isPopulated ?? true,
-        relreplident: table === null ? 'n' : 'd',
+        relreplident: table === null ? 'n' : (table.tuning?.replicaIdentity?.charAt(0) ?? 'd'),
         ...partitionClassColumns(objects, relation),
       }
     }
@@ -302,6 +310,7 @@ export const pgCatalogRows: Readonly<
         indisunique: index.isUnique,
         indnullsnotdistinct: index.isNullUnique === true,
         indisprimary: index.isPrimary,
+        indisexclusion: index.isExclusion === true,
         indimmediate: index.timing === undefined,
         // An index that is still being backfilled was validated by its transaction (P22).
         indisvalid:
@@ -310,6 +319,8 @@ export const pgCatalogRows: Readonly<
           !(index.isPrimary && index.table.partitioning?.isKeyInvalid),
         indisready: state !== 'computing',
         indislive: true,
+        indisclustered: index.isClustered === true,
+        indisreplident: index.isReplicaIdentity === true,
         indkey: [...columns, ...included],
         indcollation: types.map(collationOf),
         indclass: types.map((type, at) => operatorClassOid(index, at, type)),
@@ -495,6 +506,8 @@ function ownColumns(objects: CatalogObjects, constraint: CatalogConstraint): Sys
       condeferrable: constraint.index.timing !== undefined,
       condeferred: constraint.index.timing === 'deferred',
       conindid: constraint.index.oid,
+      conexclop:
+        constraint.kind === 'x' ? indexTypes(constraint.table, constraint.index).map(equalityOid) : null,
       connoinherit: true,
     }
   const { key } = constraint
@@ -530,7 +543,11 @@ function* indexStatistics(objects: CatalogObjects): Generator<SystemRow> {
   }
 }
 
-function optionsOfView({ member }: CatalogRelation): readonly string[] | null {
-  const options = member.kind === 'view' ? viewOptions(member) : []
+/** PostgreSQL lists the parameters of long values with their own table, which does not exist here. */
+function optionsOf({ member, index }: CatalogRelation): readonly string[] | null {
+  if (index !== undefined) return index.storageParameters ?? null
+  const ofTable = (isTable(member) && member.tuning?.parameters) || []
+  const options =
+    member.kind === 'view' ? viewOptions(member) : ofTable.filter((pair) => !pair.startsWith('toast.'))
   return options.length === 0 ? null : options
 }

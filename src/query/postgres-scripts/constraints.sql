@@ -154,7 +154,7 @@ ALTER TABLE rare NOT OF;
 --> refused
 ALTER TABLE ALL IN TABLESPACE a SET TABLESPACE b;
 --> refused
-ALTER TABLE rare ADD UNIQUE (body) USING INDEX TABLESPACE pg_default;
+ALTER TABLE rare ADD UNIQUE (body) USING INDEX TABLESPACE fast;
 --> refused
 ALTER INDEX rare RENAME TO common;
 --> refused

@@ -24,7 +24,7 @@ DROP FUNCTION IF EXISTS public.touch(a integer);
 CREATE TABLE typed OF pair;
 --> refused
 CREATE TABLE part PARTITION OF cache FOR VALUES WITH (MODULUS 2, REMAINDER 0);
---> refused
+--> error 42P17
 CREATE VIEW owned WITH (security_invoker='false') AS SELECT id FROM cache;
 CREATE USER MAPPING FOR app SERVER remote;
 --> refused

@@ -55,6 +55,8 @@ export function withoutHiddenValues(
   switch (code) {
     case 'UNIQUE_VIOLATION':
     case 'INDEX_HAS_DUPLICATES':
+    case 'EXCLUSION_VIOLATION':
+    case 'EXCLUSION_HAS_CONFLICTS':
     case 'NOT_NULL_VIOLATION':
     case 'ROW_FAILS_CHECK':
     case 'ROW_OUTSIDE_PARTITION':

@@ -8,8 +8,9 @@ import { type AlteredTable, alteredTable, withoutIndex } from '../../sql/ddl/alt
 import { type TableDdlContext, withIndex } from '../../sql/ddl/constraints.ts'
 import { isRelationName } from '../../sql/ddl/default-names.ts'
 import { withDependents } from '../../sql/ddl/dependencies.ts'
-import { substitutionNotice, withStorageParameters } from '../../sql/ddl/index-methods.ts'
+import { substitutionNotice, withKeyParameters, withStorageParameters } from '../../sql/ddl/index-methods.ts'
 import { alteredRelation } from '../../sql/ddl/materialized-views.ts'
+import { keepsTuning } from '../../sql/ddl/tuning.ts'
 import { checkUserQuota } from '../../sql/ddl/user-quota.ts'
 import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { MayPause, Pauses } from '../../sql/expression/pauses.ts'
@@ -19,6 +20,7 @@ import type { TableChange } from '../../sql/parser/syntax.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import {
   type IndexDefinition,
+  isTable,
   liveColumns,
   nextVersion,
   type TableDefinition,
@@ -77,7 +79,8 @@ export function* alterTable(
     return yield* confirmSchema(call, find, missing)
   }
   if (statement.isView) return yield* applyViewActions(call, name, changes)
-  if (found !== null && changes.every(({ kind }) => kind === 'no effect'))
+  const isKept = found !== null && isTable(found) && found.kind !== 'system' && keepsTuning(call.environment)
+  if (found !== null && changes.every((change) => change.kind === 'no effect' && !(isKept && change.setting)))
     return yield* confirmUnchanged(call, `${found.name} unchanged`)
   if (isPostgres && (found?.kind === 'sequence' || found?.kind === 'view'))
     return yield* resultOf(alterOtherRelation(call, statement, found.kind))
@@ -153,6 +156,10 @@ function alterOtherRelation(
   const change = changes.length === 1 ? changes[0] : undefined
   const changeView = (change: ViewChange): MayPause<StatementResult> =>
     alterView(call, { kind: 'alter view', view: name, ifExists, change, at })
+  if (change?.kind === 'options' && kind === 'index') {
+    const to = { parameters: change.options, isReset: change.isReset === true }
+    return alterIndex(call, { kind: 'alter index', name, ifExists, to, at })
+  }
   if (change?.kind === 'rename table' && kind === 'index')
     return alterIndex(call, { kind: 'alter index', name, ifExists, to: change.to, at })
   if ((change?.kind === 'rename table' || change?.kind === 'set schema') && kind !== 'index') {
@@ -271,8 +278,9 @@ export const alterIndex: RunnerOf<'alter index'> = function* (call, { name, ifEx
   const { table, index } = found
   const tables = yield* nextVersions(call, [table], (next) => {
     if (!('parameters' in to)) return renameIndex(next, index, to, ddlContext(call, table))
-    const altered = index && withStorageParameters(index, to.parameters, to.isReset)
-    return { ...next, indexes: next.indexes.map((each) => (altered && each === index ? altered : each)) }
+    if (index === null) return withKeyParameters(next, to.parameters, call.environment, to.isReset)
+    const altered = withStorageParameters(index, to.parameters, call.environment, to.isReset)
+    return { ...next, indexes: next.indexes.map((each) => (each === index ? altered : each)) }
   })
   const answer = message(`Index ${name.name} ${'parameters' in to ? 'altered' : 'renamed'}`)
   return yield* changeSchema(call, { tables }, answer)

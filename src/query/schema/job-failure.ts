@@ -28,6 +28,7 @@ export function failureOfJob(job: TableJob): SqlFailure {
 export function asPostgresFailure(failure: SqlFailure, table: TableDefinition): SqlFailure {
   const { code, values, cause } = failure
   if (code !== 'ROW_BREAKS_CHECK' && code !== 'ROW_BREAKS_INDEX') return failure
+  if (cause?.code === 'EXCLUSION_VIOLATION') return new SqlFailure('EXCLUSION_HAS_CONFLICTS', cause.values)
   if (cause?.form.state.startsWith('22') || cause?.code === 'ROW_TOO_LARGE_FOR_GIN') return cause
   if (!cause?.form.state.startsWith('23')) return new SqlFailure('ROW_NOT_EVALUATED', values).causedBy(cause)
   const namesCheck = ['OLD_ROW_VIOLATION', 'CHECK_VIOLATION', 'ROW_OF_ONE_USER'].includes(cause.code)

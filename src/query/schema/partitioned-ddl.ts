@@ -4,6 +4,7 @@ import type { StatementResult } from '../../api/sql.ts'
 import { alteredTable } from '../../sql/ddl/alter-table.ts'
 import { invalidChange } from '../../sql/ddl/partition-bounds.ts'
 import { withInherited, withKeyAttached } from '../../sql/ddl/partition-inheritance.ts'
+import { isTuning } from '../../sql/ddl/tuning.ts'
 import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { matchName } from '../../sql/names/name-match.ts'
@@ -158,6 +159,8 @@ function repeatedChange(
     case 'add constraint':
       if (!('index' in change.constraint)) return null
       throw notSupported('USING INDEX on a partitioned table', '', change.at)
+    case 'options':
+      return { ...change, options: change.options.filter((option) => !isTuning(option)) }
     case 'add column':
       if (change.column.isGenerated || change.column.identity !== null)
         throw notSupported(

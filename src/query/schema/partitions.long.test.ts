@@ -262,11 +262,11 @@ test('F23: what is missing is refused by name', async () => {
     'CREATE TOPIC changes',
   )
   for (const text of [
-    'CREATE TABLE p (a int) PARTITION BY HASH (a)',
+    'CREATE TABLE p (a jsonb) PARTITION BY HASH (a)',
     'CREATE TABLE p (a int) PARTITION BY LIST ((a + 1))',
     'CREATE TABLE p PARTITION OF t DEFAULT PARTITION BY LIST (n)',
     'CREATE TABLE p (LIKE t) PARTITION BY LIST (n); ALTER TABLE t ATTACH PARTITION p DEFAULT',
-    'UPDATE t SET id = 30 WHERE id = 1',
+    'INSERT INTO t VALUES (1) ON CONFLICT (id) DO UPDATE SET id = 30',
     'UPDATE t SET n = DEFAULT',
     'CREATE TABLE p (a int REFERENCES t)',
     'CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION f()',

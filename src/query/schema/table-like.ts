@@ -42,7 +42,8 @@ export function* createTableLike(call: StatementCall, likes: readonly LikeSyntax
     })
     // As in PostgreSQL, the copied keys are not merged with equal ones, so they stay apart from those of the text.
     const [keys] = parse(`CREATE TABLE copied (${keyTexts.join(', ')})`, 'postgres') as [ParsedStatement]
-    const copiedKeys = (keys.statement as CreateTableSyntax).constraints
+    const { constraints: copiedKeys } = withLiteralsFrom(literals.length, keys.statement) as CreateTableSyntax
+    for (const literal of keys.literals) literals.push(literal)
     const statement = { ...parsed.statement, copiedKeys, indexes } as CreateTableSyntax
     return yield* createTable({ ...call, parsed: { ...parsed, literals } }, statement)
   } catch (error) {

@@ -66,6 +66,7 @@ export function* blamingRows(table: TableDefinition, work: Pauses, index = ''): 
       return index === '' ? hidden : new SqlFailure('ROW_BREAKS_INDEX', [hidden.message])
     }
     if (code === 'UNIQUE_VIOLATION') return new SqlFailure('INDEX_HAS_DUPLICATES', values)
+    if (code === 'EXCLUSION_VIOLATION') return new SqlFailure('EXCLUSION_HAS_CONFLICTS', values)
     if (code === 'DUPLICATE_VALUE')
       return new SqlFailure('INDEX_HAS_DUPLICATES', [schemaOf(table.namespace), table.name, index, ...values])
     return new SqlFailure(code === 'ROW_FAILS_CHECK' ? 'SOME_ROW_FAILS_CHECK' : code, values)

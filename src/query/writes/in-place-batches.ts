@@ -15,7 +15,8 @@ import { isResourceError } from '../write-sets/size-errors.ts'
 import { rowsPerRun } from './batch-size.ts'
 import type { StoredChange } from './pending-changes.ts'
 
-const UNIQUE_VIOLATION = '23505'
+/** The violations of unique and exclusion constraints. */
+const DUPLICATE_STATES = ['23505', '23P01']
 
 /**
  * Calls `write` for consecutive ranges of `count` rows, and returns its results. A later row of an update may vacate
@@ -53,7 +54,7 @@ function excessError({ state: { writeSet } }: Transaction, count: number): SqlFa
 }
 
 export function isDuplicate(error: StatementError): boolean {
-  return error.kind === 'sql' && error.failure.form.state === UNIQUE_VIOLATION
+  return error.kind === 'sql' && DUPLICATE_STATES.includes(error.failure.form.state)
 }
 
 /** The batch has begun at row `from` of the statement's `count` rows. */

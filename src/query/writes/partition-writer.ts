@@ -8,6 +8,7 @@ import { must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import type { RowMark } from '../../sql/binder/bound-query.ts'
 import { dueExpressions } from '../../sql/binder/due-expressions.ts'
+import { isBeforeRow } from '../../sql/binder/fired-triggers.ts'
 import { type ColumnMapping, columnMapping, PartitionRow } from '../../sql/binder/partition-columns.ts'
 import { partitionMapOf } from '../../sql/binder/partition-map.ts'
 import type { RowOperation, WrittenCell } from '../../sql/binder/write-operation.ts'
@@ -29,6 +30,7 @@ import {
   type Definitions,
   liveColumns,
   type TableDefinition,
+  type TriggerDefinition,
   triggersOf,
   withTriggers,
 } from '../../sql/schema/definition.ts'
@@ -55,8 +57,21 @@ interface PartitionWrite {
   readonly inParent: (row: Tuple) => Tuple
 }
 
+/** An update deletes each row whose new key is outside its partition, and inserts it through the parent. */
+interface RowMoves {
+  readonly removal: RowOperation
+  readonly insertion: RowOperation
+  /** By storage key, the new values of the rows that are to be deleted next, and of those that have been. */
+  readonly leaving: Map<ByteString, readonly Value[]>
+  readonly removed: Map<ByteString, readonly Value[]>
+}
+
 interface RoutedWrite {
   readonly waiter: Waiter
+  /** Only an update has them. */
+  readonly moves?: RowMoves
+  /** It is the removal or the insertion of those. */
+  readonly isOfMoves?: true
   /** By the id of the partition. Each begins with its first row. */
   readonly parts: Map<number, PartitionWrite>
 }
@@ -68,6 +83,11 @@ export class PartitionWriter {
   readonly #call: TransactionCall
   readonly #writer: TableWriter
   readonly #writes = new Map<RowOperation, RoutedWrite>()
+  /** The updates of partitions that can give a row another key, with the update of their parent. */
+  readonly #movable = new Map<
+    RowOperation,
+    { readonly parent: TableDefinition; readonly idOf: ColumnMapping; readonly moves: RowMoves }
+  >()
 
   constructor(call: TransactionCall, writer: TableWriter) {
     this.#call = call
@@ -81,14 +101,86 @@ export class PartitionWriter {
 
   /** Triggers must fire in the order of the rows, so those cannot be grouped by partition then. */
   beginWrite(write: RowOperation, waiter: Waiter): boolean {
-    this.#writes.set(write, { waiter, parts: new Map() })
+    this.#writes.set(write, {
+      waiter,
+      parts: new Map(),
+      ...(write.verb === 'update' && { moves: this.#beginMoves(write, waiter) }),
+    })
     return partitionsOf(this.#definitions, write.table).some(({ triggers }) => triggers !== undefined)
+  }
+
+  #beginMoves({ table, checks }: RowOperation, waiter: Waiter): RowMoves {
+    const cells = liveColumns(table).flatMap(({ id, generated }) =>
+      generated ? [] : { column: id, index: id },
+    )
+    const removal = { verb: 'delete', table, forms: [[]], conflict: null } as const
+    const insertion = { verb: 'insert', table, forms: [cells], conflict: null, checks } as const
+    for (const write of [removal, insertion])
+      this.#writes.set(write, { waiter, parts: new Map(), isOfMoves: true })
+    return { removal, insertion, leaving: new Map(), removed: new Map() }
+  }
+
+  /** Whether the writer must pass each row of this write to takeIfLeaving(). */
+  mayMoveRows(write: RowOperation): boolean {
+    return this.#movable.has(write)
+  }
+
+  /** `values` are those after the BEFORE triggers, by column id. If it returns true, the row must not be stored. */
+  takeIfLeaving(write: RowOperation, { key }: TargetRow, values: readonly Value[]): boolean {
+    const movable = this.#movable.get(write)
+    if (movable === undefined) return false
+    const { parent, idOf, moves } = movable
+    const partitionKey = must(parent.partitioning, 'partition key').columns.map(
+      (id) => values[idOf(id)] as Value,
+    )
+    if (partitionMapOf(this.#definitions, parent).route(partitionKey)?.id === write.table.id) return false
+    const inParent = new Array<Value>(parent.columns.length + 1).fill(null)
+    for (const { id } of liveColumns(parent)) inParent[id] = values[idOf(id)] as Value
+    moves.leaving.set(key, this.#writer.store.held(inParent))
+    return true
+  }
+
+  /** Precedes the update of the rows that stay, since those may take the unique values of the others. */
+  *removeLeaving(write: RowOperation): Pauses {
+    const moves = this.#movable.get(write)?.moves
+    if (moves === undefined || moves.leaving.size === 0) return
+    const leaving = [...moves.leaving]
+    moves.leaving.clear()
+    const deleted = yield* this.change(
+      moves.removal,
+      leaving.map(([key]) => ({ key, cells: [], values: [] })),
+    )
+    for (const [at, [key, values]] of leaving.entries())
+      if (deleted[at] !== null) moves.removed.set(key, values)
+  }
+
+  /** Returns the new rows by their old keys. A trigger can skip a row, but with triggers there is only one. */
+  *#insertRemoved(
+    { insertion, removed }: RowMoves,
+    check: RowCheck | undefined,
+  ): Pauses<ReadonlyMap<ByteString, Tuple>> {
+    const moved = [...removed]
+    removed.clear()
+    const [cells = []] = insertion.forms
+    const inserted = yield* this.insert(
+      insertion,
+      moved.map(([, values]) => ({ cells, values })),
+      check,
+    )
+    return new Map(inserted.map((row, at) => [moved[at]?.[0] as ByteString, row as Tuple]))
   }
 
   *endWrite(write: RowOperation): Pauses {
     for (const part of this.#writes.get(write)?.parts.values() ?? []) {
       yield* this.#writer.endWrite(part.write)
       this.#writer.store.count(write, this.#writer.store.countOf(part.write))
+      this.#movable.delete(part.write)
+    }
+    const moves = this.#writes.get(write)?.moves
+    if (moves !== undefined) {
+      yield* this.endWrite(moves.removal)
+      yield* this.endWrite(moves.insertion)
+      this.#writer.store.count(write, this.#writer.store.countOf(moves.insertion))
     }
     this.#writes.delete(write)
   }
@@ -102,8 +194,9 @@ export class PartitionWriter {
       const table = this.#partitionAt(own[0] as ByteString)
       const idOf = columnMapping(mark.table, table)
       // F7: a write must fail on a row that a nested statement has changed, so it has to begin first.
-      for (const write of this.#writes.keys())
-        if (write.table === mark.table && write.verb !== 'insert') yield* this.#partOf(write, table)
+      for (const [write, { isOfMoves }] of this.#writes)
+        if (write.table === mark.table && write.verb !== 'insert' && !isOfMoves)
+          yield* this.#partOf(write, table)
       const rows = yield* this.#writer.lock({ ...mark, table }, own, isSkipping ? left : own.length)
       for (const [i, row] of rows.entries())
         found[positions[i] as number] = row && new PartitionRow(table, idOf, row)
@@ -153,17 +246,19 @@ export class PartitionWriter {
       const part = yield* this.#partOf(write, table)
       for (const batch of batchesOf(positions, part)) {
         const own = batch.map((at) => rows[at] as TargetRow)
-        const written = yield* this.#refusingMoves(
-          this.#writer.change(
-            part.write,
-            own.map((row) => ({ ...row, cells: part.inPartition(row.cells) })),
-            check && ((row) => check(part.inParent(row))),
-          ),
+        const changing = this.#writer.change(
+          part.write,
+          own.map((row) => ({ ...row, cells: part.inPartition(row.cells) })),
+          check && ((row) => check(part.inParent(row))),
         )
+        const written = yield* write.verb === 'insert' ? this.#refusingMoves(changing) : changing
         for (const [i, row] of written.entries()) outcomes[batch[i] as number] = row && part.inParent(row)
       }
     }
-    return outcomes
+    const moves = this.#writes.get(write)?.moves
+    if (moves === undefined || moves.removed.size === 0) return outcomes
+    const moved = yield* this.#insertRemoved(moves, check)
+    return rows.map(({ key }, at) => moved.get(key) ?? outcomes[at] ?? null)
   }
 
   /** Gives new rows the defaults of the parent, and finds their partitions. The values are by column id. */
@@ -202,7 +297,7 @@ export class PartitionWriter {
   }
 
   *#partOf(write: RowOperation, partition: TableDefinition): Pauses<PartitionWrite> {
-    const { waiter, parts } = must(this.#writes.get(write), 'write that has begun')
+    const { waiter, parts, moves } = must(this.#writes.get(write), 'write that has begun')
     const known = parts.get(partition.id)
     if (known !== undefined) return known
     const idOf = columnMapping(write.table, partition)
@@ -225,6 +320,8 @@ export class PartitionWriter {
       },
       checks: write.checks,
     }
+    if (moves !== undefined && mayChangeKey(write, partition))
+      this.#movable.set(own, { parent: write.table, idOf, moves })
     const isOneByOne = yield* this.#writer.beginWrite(own, waiter)
     const inParent = (row: Tuple): Tuple => new PartitionRow(partition, idOf, row)
     const part = { write: own, isOneByOne, inPartition, inParent }
@@ -232,7 +329,7 @@ export class PartitionWriter {
     return part
   }
 
-  /** PostgreSQL would move a row that an update takes out of its partition. */
+  /** As in PostgreSQL, an upsert cannot take a row out of its partition. */
   *#refusingMoves<T>(work: Pauses<T>): Pauses<T> {
     try {
       return yield* work
@@ -241,9 +338,18 @@ export class PartitionWriter {
       // An error with a report comes from a trigger.
       const isMove = error?.kind === 'sql' && error.failure.code === 'ROW_OUTSIDE_PARTITION' && !error.report
       const hint = 'delete the row, and insert it with its new key'
-      throw isMove ? new SqlFailure('NOT_SUPPORTED', ['moving a row to another partition', hint]) : thrown
+      throw isMove
+        ? new SqlFailure('NOT_SUPPORTED', ['an upsert that moves a row to another partition', hint])
+        : thrown
     }
   }
+}
+
+function mayChangeKey({ table, forms }: RowOperation, partition: TableDefinition): boolean {
+  const isKey = ({ column }: WrittenCell): boolean => table.partitioning?.columns.includes(column) === true
+  const isAssigning = (trigger: TriggerDefinition): boolean =>
+    isBeforeRow(trigger) && trigger.events.includes('update')
+  return forms.some((cells) => cells.some(isKey)) || triggersOf(partition).some(isAssigning)
 }
 
 /** The positions of the items that are equal, for each distinct one. */

@@ -43,6 +43,7 @@ export function arbiterOf(
     if (hasKey && namesClash(key, { name: constraint, dialect })) return PRIMARY_KEY
     refuseDeferrable((each) => namesClash(each, { name: constraint, dialect }))
     const index = matchName(unique, constraint, dialect)
+    if (index?.isExclusion && syntax.assignments !== null) throw new SqlFailure('EXCLUSION_ARBITER', [], at)
     if (index !== null && (index.isConstraint === true || index.dialect !== 'postgres')) return index.id
     throw dialect === 'postgres'
       ? new SqlFailure('CONSTRAINT_NOT_FOUND', [constraint, forTable(table)], at)
@@ -69,11 +70,11 @@ export function arbiterOf(
       keys.every((key) => stored.some((own) => isStored(key, own, holds)))
     )
   }
-  refuseDeferrable(hasKeys)
+  refuseDeferrable((each) => !each.isExclusion && hasKeys(each))
   if (hasKey && hasKeys({ columns: table.primaryKey })) return PRIMARY_KEY
   const matching = unique
     .map((index) => boundIndex(table, index, inputs))
-    .filter((index) => hasKeys(index) && coversRows(index, conditions, holds))
+    .filter((index) => !index.isExclusion && hasKeys(index) && coversRows(index, conditions, holds))
   // An index of all rows finds the conflicts of the others on the same keys, but those of NULLs only if it has
   // NULLS NOT DISTINCT.
   const full = matching.filter(({ predicate }) => predicate === undefined)

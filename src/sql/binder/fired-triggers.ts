@@ -108,11 +108,15 @@ export function noteTriggers(
 
 /** F23: the changes that one of a partitioned table can cause. They count as assigning every column. */
 function inPartitions(definitions: Definitions, { table, event }: TableEvent): readonly TableEvent[] {
-  return partitionsOf(definitions, table).map((partition) => ({
-    table: partition,
-    event,
-    assigned: partition.columns.map(({ id }) => id),
-  }))
+  // An update can move a row.
+  const events = event === 'update' ? ([event, 'delete', 'insert'] as const) : [event]
+  return partitionsOf(definitions, table).flatMap((partition) =>
+    events.map((each) => ({
+      table: partition,
+      event: each,
+      assigned: partition.columns.map(({ id }) => id),
+    })),
+  )
 }
 
 /** Follows the foreign key actions that the changes can cause, including those of pending keys. */

@@ -2,13 +2,17 @@
  * PartitionMap (F23): finds the partition of a row, and those that a condition allows.
  *
  * The values that the bounds give for the first key column divide that column into slots: each such value is one, and
- * so is each gap before, between and after them. All values of a slot can be in the same partitions.
+ * so is each gap before, between and after them. All values of a slot can be in the same partitions. With hash
+ * partitions, each slot is one partition, and the last has the values that none takes.
  */
 
+import { keyHashOf, withKeyColumn } from '../functions/postgres/partition-hash.ts'
+import { columnOf } from '../rows/layout.ts'
 import type { Definitions, TableDefinition } from '../schema/definition.ts'
 import type { PartitionBound, RangeLimit } from '../schema/definition-parts.ts'
 import { partitionsOf } from '../schema/partitions.ts'
 import { compareValues } from '../types/compare.ts'
+import type { SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 
 export const NULL_SLOT = -1
@@ -32,16 +36,98 @@ export function boundOfPartition({ partitionOf }: TableDefinition): PartitionBou
   return (partitionOf as NonNullable<typeof partitionOf>).bound
 }
 
+export interface PartitionMap {
+  readonly defaultPartition: TableDefinition | null
+  readonly lastSlot: number
+  /** The slots are in the order of their values. */
+  readonly isOrdered: boolean
+  /** Whether slotOf() can take a value of this type. */
+  hasSlotsFor(type: SqlType): boolean
+  slotOf(value: Value): number
+  /** `key` has the values of the key columns. Returns null if no partition takes the row. */
+  route(key: readonly Value[]): TableDefinition | null
+  /** The partitions that can have rows in these slots, in the order of the slots. The default partition is last. */
+  select(ranges: readonly SlotRange[]): TableDefinition[]
+}
+
 const maps = new WeakMap<readonly TableDefinition[], PartitionMap>()
 
 export function partitionMapOf(definitions: Definitions, parent: TableDefinition): PartitionMap {
   const partitions = partitionsOf(definitions, parent)
-  const map = maps.get(partitions) ?? new PartitionMap(partitions)
+  const map =
+    maps.get(partitions) ??
+    (parent.partitioning?.strategy === 'hash' && partitions.length > 0
+      ? new HashMap(
+          partitions,
+          parent.partitioning.columns.map((id) => columnOf(parent, id).type),
+        )
+      : new OrderedMap(partitions))
   maps.set(partitions, map)
   return map
 }
 
-export class PartitionMap {
+class HashMap implements PartitionMap {
+  readonly defaultPartition = null
+  readonly isOrdered = false
+  /** Sorted by modulus and remainder. */
+  readonly #partitions: readonly TableDefinition[]
+  readonly #types: readonly SqlType[]
+  /** By modulus and remainder. Each modulus divides the next, so there are at most 31. */
+  readonly #slots = new Map<bigint, Map<bigint, number>>()
+
+  constructor(partitions: readonly TableDefinition[], types: readonly SqlType[]) {
+    const all = partitions
+      .map((table) => ({ table, modulus: 1, remainder: 0, ...boundOfPartition(table) }))
+      .sort((a, b) => a.modulus - b.modulus || a.remainder - b.remainder)
+    this.#partitions = all.map(({ table }) => table)
+    this.#types = types
+    for (const [slot, { modulus, remainder }] of all.entries())
+      this.#slots.set(
+        BigInt(modulus),
+        (this.#slots.get(BigInt(modulus)) ?? new Map()).set(BigInt(remainder), slot),
+      )
+  }
+
+  get lastSlot(): number {
+    return this.#partitions.length
+  }
+
+  hasSlotsFor(type: SqlType): boolean {
+    return this.#types.length === 1 && keyHashOf(type) === keyHashOf(this.#types[0] as SqlType)
+  }
+
+  slotOf(value: Value): number {
+    return this.#slotOfKey([value])
+  }
+
+  #slotOfKey(key: readonly Value[]): number {
+    const hash = key.reduce<bigint>(
+      (before, value, at) => withKeyColumn(before, value, this.#types[at] as SqlType),
+      0n,
+    )
+    for (const [modulus, slots] of this.#slots) {
+      const slot = slots.get(hash % modulus)
+      if (slot !== undefined) return slot
+    }
+    return this.lastSlot
+  }
+
+  route(key: readonly Value[]): TableDefinition | null {
+    return this.#partitions[this.#slotOfKey(key)] ?? null
+  }
+
+  select(ranges: readonly SlotRange[]): TableDefinition[] {
+    const found = new Set<number>()
+    for (const [first, last] of ranges) for (let slot = first; slot <= last; slot++) found.add(slot)
+    // The other columns of a key decide about a row whose first is NULL.
+    if (found.has(NULL_SLOT) && this.#types.length > 1) return [...this.#partitions]
+    if (found.has(NULL_SLOT)) found.add(this.slotOf(null))
+    return [...found].sort((a, b) => a - b).flatMap((slot) => this.#partitions[slot] ?? [])
+  }
+}
+
+class OrderedMap implements PartitionMap {
+  readonly isOrdered = true
   readonly defaultPartition: TableDefinition | null
   /** Sorted, and without duplicates. The value at index i is the slot 2i + 1. */
   readonly #values: readonly Value[]
@@ -78,6 +164,10 @@ export class PartitionMap {
     return this.#slots.length - 1
   }
 
+  hasSlotsFor(): boolean {
+    return true
+  }
+
   slotOf(value: Value): number {
     if (value === null) return NULL_SLOT
     let [low, high] = [0, this.#values.length]
@@ -95,7 +185,6 @@ export class PartitionMap {
     return first?.kind === 'value' ? this.slotOf(first.value) : first?.kind === 'minvalue' ? 0 : this.lastSlot
   }
 
-  /** `key` has the values of the key columns. Returns null if no partition takes the row. */
   route(key: readonly Value[]): TableDefinition | null {
     if (key.includes(null)) return this.#ofNull
     const candidates = this.#slots[this.slotOf(key[0] as Value)] ?? []
@@ -106,7 +195,6 @@ export class PartitionMap {
     return candidates.find((table) => holds(boundOfPartition(table))) ?? null
   }
 
-  /** The partitions that can have rows in these slots, in the order of the slots. The default partition is last. */
   select(ranges: readonly SlotRange[]): TableDefinition[] {
     const found = new Set<TableDefinition>()
     for (const [first, last] of ranges.toSorted(([a], [b]) => a - b))

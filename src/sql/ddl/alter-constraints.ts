@@ -20,6 +20,7 @@ import { renamed } from './columns.ts'
 import { indexName, type TableDdlContext, withConstraint } from './constraints.ts'
 import { isConstraintName, isRelationName } from './default-names.ts'
 import { withAlteredKey } from './foreign-keys.ts'
+import { withKeyTuning } from './tuning.ts'
 
 /** `classic` does not distinguish unique indexes from constraints, neither in its statements nor in what they made. */
 function uniqueConstraint(
@@ -71,7 +72,7 @@ export function withoutPrimaryKey(
     primaryKeyComment,
     primaryKeyIndexComment,
     ...rest
-  } = table
+  } = withKeyTuning(table, undefined)
   return { ...rest, primaryKey: [] }
 }
 

@@ -70,6 +70,7 @@ import { withNewMutability } from './retyped-expressions.ts'
 import { movedRelation } from './set-schema.ts'
 import { valueForExistingRows } from './stored-expression.ts'
 import { withTriggerMode } from './triggers.ts'
+import { withoutTuning, withTuningAction, withTuningOptions } from './tuning.ts'
 
 const SOME_LOST = 'some values might not fit'
 
@@ -182,9 +183,9 @@ function apply(table: TableDefinition, change: TableChange, ddl: TableDdlContext
         said: `${change.action.toUpperCase()} ROW LEVEL SECURITY`,
       }
     case 'no effect':
-      return { table, said: 'an option without effect' }
+      return { table: withTuningAction(table, change.setting, ddl.inputs.environment), said: 'tuning' }
     case 'options':
-      return changeOptions(table, change)
+      return changeOptions(table, change, ddl)
   }
 }
 
@@ -514,15 +515,22 @@ export function withoutIndex(table: TableDefinition, index: IndexDefinition): Ta
   return { ...withoutHiddenColumns(table, index), indexes }
 }
 
-function changeOptions(table: TableDefinition, { options, isReset, at }: Of<'options'>): Step {
-  if (isReset) throw new SqlFailure('NOT_SUPPORTED', [`RESET (${options[0]?.name})`, 'use SET (…)'], at)
-  const changed = tableOptions(table.kind, table.options, options)
+function changeOptions(
+  table: TableDefinition,
+  { options, isReset = false, at }: Of<'options'>,
+  { inputs: { environment } }: TableDdlContext,
+): Step {
+  const own = withoutTuning(options, environment)
+  if (isReset && own.length > 0)
+    throw new SqlFailure('NOT_SUPPORTED', [`RESET (${own[0]?.name})`, 'use SET (…)'], at)
+  const tuned = withTuningOptions(table, options, isReset, environment)
+  const changed = tableOptions(table.kind, table.options, own)
   const said = options.map(({ name, value }) =>
     name === 'access_level'
       ? `SET ACCESS LEVEL ${value.charAt(0).toUpperCase()}${value.slice(1).toLowerCase()}`
       : `SET ${name.toUpperCase()} = '${value}'`,
   )
-  return { table: { ...table, options: changed }, said: said.join(', ') }
+  return { table: { ...tuned, options: changed }, said: said.join(', ') }
 }
 
 function refuseSystemColumn(

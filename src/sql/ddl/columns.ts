@@ -1,5 +1,6 @@
 /** Column definitions: lookup by name, and construction of a new column. */
 
+import { STORAGE_SETTINGS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
@@ -91,6 +92,8 @@ export function newColumn(
     addedIn: version,
     initial: null,
     droppedIn: 0,
+    ...(syntax.tuning?.compression &&
+      ddl.inputs.environment.clusterVersion >= STORAGE_SETTINGS_LEVEL && { tuning: syntax.tuning }),
   }
   return syntax.isGenerated || syntax.computed !== null
     ? column

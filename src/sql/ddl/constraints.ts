@@ -1,6 +1,6 @@
 /** Indexes and constraints: adding them to a table definition, and generating their names. */
 
-import { EXTENDED_DDL_LEVEL, TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
+import { EXCLUSION_LEVEL, EXTENDED_DDL_LEVEL, TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { nameOf } from '../binder/select-list.ts'
 import { SqlFailure } from '../errors/failure.ts'
@@ -9,7 +9,7 @@ import type { SequenceCounter } from '../expression/sequence-access.ts'
 import { namedIn } from '../names/name-match.ts'
 import { forRelation, forTable, IN_KEY } from '../names/qualifiers.ts'
 import type { ExpressionSyntax, Name } from '../parser/query-syntax.ts'
-import type { ConstraintSyntax, IndexKeySyntax, WrittenExpression } from '../parser/syntax.ts'
+import type { ConstraintSyntax, IndexKeySyntax, OptionSyntax, WrittenExpression } from '../parser/syntax.ts'
 import {
   type CheckDefinition,
   type Definitions,
@@ -19,7 +19,7 @@ import {
   type TableDefinition,
 } from '../schema/definition.ts'
 import type { KeyTiming } from '../schema/definition-parts.ts'
-import type { IndexMethod } from '../schema/index-keys.ts'
+import { type IndexMethod, isGinIndex } from '../schema/index-keys.ts'
 import type { SequenceDefinition } from '../schema/objects.ts'
 import { withPartitions } from '../schema/partitions.ts'
 import type { SqlType } from '../types/sql-type.ts'
@@ -27,7 +27,7 @@ import { checkOrdered, columnNamed, keyColumn } from './columns.ts'
 import { defaultName, isConstraintName, isIndexNameOf, isRelationName } from './default-names.ts'
 import { withForeignKey } from './foreign-keys.ts'
 import { withStoredIndex } from './hidden-columns.ts'
-import { withMethod } from './index-methods.ts'
+import { withKeyParameters, withMethod, withStorageParameters } from './index-methods.ts'
 import { checkName } from './names.ts'
 import type { DdlSideEffects } from './side-effects.ts'
 import { type DdlContext, storedCheck, storedComputation } from './stored-expression.ts'
@@ -50,6 +50,7 @@ interface IndexSyntax {
   readonly included?: readonly Name[]
   readonly where?: WrittenExpression | null
   readonly method?: IndexMethod
+  readonly parameters?: readonly OptionSyntax[] | undefined
   readonly isUnique: boolean
   readonly isNullUnique?: boolean | undefined
   readonly timing?: KeyTiming | undefined
@@ -77,6 +78,8 @@ export function withConstraint(
         ddl,
         'key',
       )
+    case 'exclusion':
+      return withExclusion(table, constraint, ddl)
     case 'check':
       if (name !== '') checkName({ text: name, at }, dialect)
       if (isConstraintName(table, name, dialect))
@@ -100,6 +103,30 @@ export function withConstraint(
     case 'foreign key':
       return withForeignKey(table, constraint, ddl)
   }
+}
+
+/** F36: two rows conflict exactly if a unique index on the same keys would reject them. */
+function withExclusion(
+  table: TableDefinition,
+  syntax: ConstraintSyntax & { readonly kind: 'exclusion' },
+  ddl: TableDdlContext,
+): TableDefinition {
+  const { method, where, timing, at } = syntax
+  const refuse = (what: string): never => {
+    throw new SqlFailure('NOT_SUPPORTED', [`an exclusion constraint ${what}`, ''], at)
+  }
+  checkClusterVersion('an exclusion constraint', ddl, EXCLUSION_LEVEL)
+  if (table.partitioning !== undefined) refuse('on a partitioned table')
+  if (table.kind !== 'shared') refuse(`on a ${table.kind.toUpperCase()} table`)
+  if (method !== 'btree' && method !== 'hash' && method !== 'gist') refuse(`with the method ${method}`)
+  const indexed = withIndex(table, { ...syntax, isUnique: false }, ddl, 'excl')
+  const index = indexed.indexes.at(-1) as IndexDefinition
+  // The deferred check looks up the values of plain columns in ascending order (F14).
+  if (timing !== undefined && (where !== null || index.keys !== undefined))
+    refuse('that is deferrable and has an expression, an order or WHERE')
+  if (isGinIndex(index)) refuse('with this operator class')
+  const exclusion = { ...index, isUnique: timing === undefined, isExclusion: true }
+  return { ...indexed, indexes: indexed.indexes.with(-1, exclusion) }
 }
 
 export function checkClusterVersion(
@@ -126,7 +153,13 @@ function plainKey({ text, at }: Name): IndexKeySyntax {
 
 export function withPrimaryKey(
   table: TableDefinition,
-  { name, columns, included = [], at }: ConstraintSyntax & { readonly kind: 'primary key' | 'unique' },
+  {
+    name,
+    columns,
+    included = [],
+    parameters = [],
+    at,
+  }: ConstraintSyntax & { readonly kind: 'primary key' | 'unique' },
   ddl: TableDdlContext,
 ): TableDefinition {
   const { dialect } = ddl.inputs.environment
@@ -145,7 +178,7 @@ export function withPrimaryKey(
     checkKeyCount(columns.length + included.length, at)
   }
   return {
-    ...table,
+    ...withKeyParameters(table, parameters, ddl.inputs.environment),
     columns: table.columns.map((column) =>
       primaryKey.includes(column.id) ? { ...column, isNullable: false } : column,
     ),
@@ -159,7 +192,7 @@ export function withIndex(
   table: TableDefinition,
   syntax: IndexSyntax,
   ddl: TableDdlContext,
-  ending: 'key' | 'idx',
+  ending: 'key' | 'idx' | 'excl',
 ): TableDefinition {
   const { columns: keys, included = [], isUnique, isNullUnique, at } = syntax
   const { dialect } = ddl.inputs.environment
@@ -196,7 +229,9 @@ export function withIndex(
     state: ddl.hasRows ? 'filling' : 'ready',
     problem: '',
   }
-  const index = isOrdered ? keyed : withMethod(table, keyed, method, syntax, ddl.inputs)
+  const index = isOrdered
+    ? withStorageParameters(keyed, syntax.parameters ?? [], ddl.inputs.environment)
+    : withMethod(table, keyed, method, syntax, ddl.inputs)
   return withStoredIndex(table, index, ddl, at)
 }
 
@@ -260,7 +295,7 @@ function postgresFields(
   return {
     dialect: 'postgres',
     ...(hasClasses && { operatorClasses }),
-    ...(ending === 'key' && { isConstraint: true }),
+    ...(ending !== 'idx' && { isConstraint: true }),
     ...(!isOrdinary && { keys }),
     ...(where && { predicate: storedComputation(where, table, ddl, 'index predicate') }),
     ...(included.length > 0 && {

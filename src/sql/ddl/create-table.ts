@@ -1,5 +1,6 @@
 /** CREATE TABLE: builds the table definition. */
 
+import { HASH_PARTITIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { namedIn } from '../names/name-match.ts'
@@ -11,12 +12,19 @@ import type {
   NamespaceDefinition,
   TableDefinition,
   TableKind,
+  TableOptions,
 } from '../schema/definition.ts'
 import { encodeTableShape } from '../schema/definition-codec.ts'
 import { withKeyIndexes } from '../schema/key-indexes.ts'
 import { allowsPlainTables } from '../schema/namespace-names.ts'
 import { columnDefault, columnNamed, newColumn, withoutField } from './columns.ts'
-import { type TableDdlContext, withConstraint, withIndex, withPrimaryKey } from './constraints.ts'
+import {
+  checkClusterVersion,
+  type TableDdlContext,
+  withConstraint,
+  withIndex,
+  withPrimaryKey,
+} from './constraints.ts'
 import { withDomainCopies } from './domain-columns.ts'
 import { withGeneration, withNewSequences } from './generated-columns.ts'
 import { checkName, checkQuotedName } from './names.ts'
@@ -24,6 +32,7 @@ import { newTableOptions, tableOptions } from './options.ts'
 import { withPartitionKey } from './partition-bounds.ts'
 import { checkPartitioned, checkPersistence, inheritedColumns } from './partition-inheritance.ts'
 import { onCommitOf } from './temporary-rules.ts'
+import { withoutTuning, withTuningOptions } from './tuning.ts'
 
 /**
  * Throws SqlFailure. `id` is that of an existing table of this name, for comparison. A new table passes 0, and gets its
@@ -43,13 +52,7 @@ export function newTable(
   const isLenient = isPlain || allowsPlainTables(namespace)
   const check = isLenient ? checkQuotedName : checkName
   check({ text: table.name, at: table.at }, dialect)
-  const options = parent
-    ? tableOptions(
-        kind,
-        parent.options,
-        statement.options.filter(({ name }) => name !== ON_COMMIT),
-      )
-    : newTableOptions(statement, kind, isPlain)
+  const options = optionsOf(statement, kind, isPlain, ddl, parent)
   const written = [...columns.flatMap(columnConstraints), ...constraints]
   const all = [...withoutRepeatedKeys(written, dialect), ...(statement.copiedKeys ?? [])]
   const keys = all.filter(({ kind }) => kind === 'primary key')
@@ -86,7 +89,9 @@ export function newTable(
   for (const column of columns) definition = withGeneration(definition, column, ddl)
   const complete = withNewSequences(ddl)
   if (defersDefaults) for (const column of columns) definition = withDefault(definition, column, complete)
+  if (statement.partitionBy?.strategy === 'hash') checkClusterVersion('HASH', ddl, HASH_PARTITIONS_LEVEL)
   if (statement.partitionBy) definition = withPartitionKey(definition, statement.partitionBy)
+  definition = withTuningOptions(definition, statement.options, false, ddl.inputs.environment)
   for (const constraint of all)
     if (constraint !== key && !isForeignKey(constraint))
       definition = withConstraint(definition, constraint, complete)
@@ -96,6 +101,22 @@ export function newTable(
   for (const key of all.filter(isForeignKey)) definition = withConstraint(definition, key, ddl)
   if (statement.partitionBy) checkPartitioned(definition)
   return withKeyIndexes(withDomainCopies(definition, ddl.definitions, 'none'), null, false)
+}
+
+function optionsOf(
+  statement: CreateTableSyntax,
+  kind: TableKind,
+  isPlain: boolean,
+  { inputs }: TableDdlContext,
+  parent: TableDefinition | undefined,
+): TableOptions {
+  const options = withoutTuning(statement.options, inputs.environment)
+  if (parent === undefined) return newTableOptions({ ...statement, options }, kind, isPlain)
+  return tableOptions(
+    kind,
+    parent.options,
+    options.filter(({ name }) => name !== ON_COMMIT),
+  )
 }
 
 function withDefault(table: TableDefinition, syntax: ColumnSyntax, ddl: TableDdlContext): TableDefinition {
@@ -170,7 +191,13 @@ export function isSameTable(a: TableDefinition, b: TableDefinition): boolean {
  */
 export function columnConstraints(column: ColumnSyntax): readonly ConstraintSyntax[] {
   const { name, isPrimaryKey, primaryKeyName, uniqueKeys, checks, at } = column
-  const primary = { kind: 'primary key', name: primaryKeyName, columns: [name], at } as const
+  const primary = {
+    kind: 'primary key',
+    name: primaryKeyName,
+    columns: [name],
+    parameters: column.primaryKeyParameters,
+    at,
+  } as const
   const unique = new Map(uniqueKeys.map((key) => [keyText(key), key]))
   return [...(isPrimaryKey ? [primary] : []), ...unique.values(), ...checks]
 }

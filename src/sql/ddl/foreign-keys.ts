@@ -175,12 +175,14 @@ function referencedKey(
   const isExact = (ids: readonly number[]): boolean =>
     ids.length === parentColumns.length && parentColumns.every((id) => ids.includes(id))
   if (isExact(primaryKey)) return { parentColumns, parentIndex: 0 }
-  const unique = indexes.filter((index) => index.isUnique && isPlainIndex(index) && isExact(index.columns))
+  const unique = indexes.filter(
+    (index) => index.isUnique && !index.isExclusion && isPlainIndex(index) && isExact(index.columns),
+  )
   // One that is not ready belongs to the same statement.
   const index =
     unique.find(({ state }) => state === 'ready') ?? unique.find(({ state }) => state === 'filling')
   if (index !== undefined) return { parentColumns, parentIndex: index.id }
-  if (indexes.some((each) => each.timing !== undefined && isExact(each.columns)))
+  if (indexes.some((each) => each.timing !== undefined && !each.isExclusion && isExact(each.columns)))
     throw new SqlFailure('DEFERRABLE_REFERENCED_KEY', [name])
   return invalid(`there is no unique constraint matching given keys for referenced table "${name}"`)
 }

@@ -1,13 +1,21 @@
 /** Index methods (F18): validates a GIN, GiST, BRIN or vector index, and chooses how it is built (F21). */
 
 import { EXTENDED_DDL_LEVEL, VECTOR_INDEXES_LEVEL } from '../../protocol/cluster-versions.ts'
+import type { SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { seesExtension } from '../expression-binder/extension-calls.ts'
 import type { TypeScope } from '../expression-binder/named-type.ts'
 import type { IndexKeySyntax, OptionSyntax } from '../parser/syntax.ts'
 import type { IndexDefinition, TableDefinition } from '../schema/definition.ts'
+import type { IndexTuning } from '../schema/definition-parts.ts'
 import { EXTENSIONS, installedExtension } from '../schema/extensions.ts'
-import { indexTypes, isGinIndex, isVectorMethod } from '../schema/index-keys.ts'
+import {
+  declaredMethodOf,
+  type IndexMethod,
+  indexTypes,
+  isGinIndex,
+  isVectorMethod,
+} from '../schema/index-keys.ts'
 import { databaseOf, PG_CATALOG } from '../schema/namespace-names.ts'
 import { postgresTypeText } from '../types/postgres/builtin-types.ts'
 import type { SqlType } from '../types/sql-type.ts'
@@ -19,10 +27,12 @@ import {
   operatorClassNamed,
   UNBOUNDED_INPUTS,
 } from './operator-classes.ts'
+import { between, type KnownParameters, SWITCH, withParameters } from './relation-parameters.ts'
+import { keepsTuning, withKeyTuning } from './tuning.ts'
 
 interface MethodSyntax {
   readonly columns: readonly IndexKeySyntax[]
-  readonly parameters?: readonly OptionSyntax[]
+  readonly parameters?: readonly OptionSyntax[] | undefined
 }
 
 /** `index` has its keys. Throws SqlFailure. */
@@ -49,7 +59,11 @@ export function withMethod(
   if (columns.some(({ isDescending, nullsFirst }) => isDescending || nullsFirst !== null))
     refuse('with a sort order')
   const operatorClasses = columns.map((key) => writtenClass(method, key, scope))
-  const declared = withStorageParameters({ ...index, declaredMethod: method, operatorClasses }, parameters)
+  const declared = withStorageParameters(
+    { ...index, declaredMethod: method, operatorClasses },
+    parameters,
+    scope.environment,
+  )
   return withOperatorClasses(table, declared, scope)
 }
 
@@ -153,43 +167,42 @@ function classFailure(
   return new SqlFailure('NO_DEFAULT_CLASS', [typeName, method, hint])
 }
 
-const BOOLEAN = /^(on|off?|t(rue)?|f(alse)?|y(es)?|no?|[01])$/i
-const isBetween = (least: number, most: number) => (value: string) =>
-  Number(value) >= least && Number(value) <= most
-
-const STORAGE_PARAMETERS: Readonly<Record<string, (value: string) => boolean>> = {
-  'gin fastupdate': (value) => BOOLEAN.test(value),
-  'gin gin_pending_list_limit': isBetween(64, 2 ** 31 - 1),
-  'gist buffering': (value) => /^(on|off|auto)$/i.test(value),
-  'gist fillfactor': isBetween(10, 100),
-  'brin autosummarize': (value) => BOOLEAN.test(value),
-  'brin pages_per_range': isBetween(1, 131_072),
-  'hnsw m': isBetween(2, 100),
-  'hnsw ef_construction': isBetween(4, 1_000),
-  'ivfflat lists': isBetween(1, 32_768),
+const FILLFACTOR = between(10, 100)
+const STORAGE_PARAMETERS: Readonly<Record<IndexMethod, KnownParameters>> = {
+  btree: {
+    fillfactor: FILLFACTOR,
+    deduplicate_items: SWITCH,
+    vacuum_cleanup_index_scale_factor: between(0, 1e10),
+  },
+  hash: { fillfactor: FILLFACTOR },
+  gin: { fastupdate: SWITCH, gin_pending_list_limit: between(64, 2 ** 31 - 1) },
+  gist: { buffering: ['on', 'off', 'auto'], fillfactor: FILLFACTOR },
+  brin: { autosummarize: SWITCH, pages_per_range: between(1, 131_072) },
+  hnsw: { m: between(2, 100), ef_construction: between(4, 1_000) },
+  ivfflat: { lists: between(1, 32_768) },
 }
-/** Leading zeros could make a valid number of any length. */
-const LONGEST_VALUE = 32
 
-/** P26: they have no effect. Those of a B-tree are not even kept. Throws SqlFailure. */
-export function withStorageParameters(
-  index: IndexDefinition,
+/** P26: they have no effect. Throws SqlFailure. */
+export function withStorageParameters<
+  Index extends IndexTuning & Pick<IndexDefinition, 'declaredMethod' | 'isHash'>,
+>(index: Index, given: readonly OptionSyntax[], environment: SqlEnvironment, isReset = false): Index {
+  if (given.length === 0 || (index.declaredMethod === undefined && !keepsTuning(environment))) return index
+  const known = STORAGE_PARAMETERS[declaredMethodOf(index)]
+  const pairs = withParameters(index.storageParameters ?? [], given, isReset, known)
+  return { ...index, storageParameters: pairs.length === 0 ? undefined : pairs }
+}
+
+/** The same for the index of the primary key. */
+export function withKeyParameters(
+  table: TableDefinition,
   given: readonly OptionSyntax[],
+  environment: SqlEnvironment,
   isReset = false,
-): IndexDefinition {
-  const { storageParameters: old = [], ...rest } = index
-  if (index.declaredMethod === undefined) return index
-  const pairs = old.filter((pair) => !given.some(({ name }) => pair.startsWith(`${name}=`)))
-  for (const { name, value } of isReset ? [] : given) {
-    const isValid = STORAGE_PARAMETERS[`${index.declaredMethod} ${name}`]
-    if (isValid === undefined) throw new SqlFailure('INVALID_OPTION', [`unrecognized parameter "${name}"`])
-    if (pairs.some((pair) => pair.startsWith(`${name}=`)))
-      throw new SqlFailure('INVALID_OPTION', [`parameter "${name}" specified more than once`])
-    if (value.length > LONGEST_VALUE || !isValid(value))
-      throw new SqlFailure('INVALID_OPTION', [`invalid value for option "${name}"`])
-    pairs.push(`${name}=${value.toLowerCase()}`)
-  }
-  return pairs.length === 0 ? rest : { ...rest, storageParameters: pairs }
+): TableDefinition {
+  return withKeyTuning(
+    table,
+    withStorageParameters(table.tuning?.primaryKey ?? {}, given, environment, isReset),
+  )
 }
 
 /** F21: the notice for an index that is built with another method than it declares; otherwise null. */

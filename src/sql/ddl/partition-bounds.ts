@@ -7,6 +7,7 @@ import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
 import { condition } from '../expression-binder/coerce.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
+import { keyHashOf, PARTITION_HASH } from '../functions/postgres/partition-hash.ts'
 import { IN_PARTITION_KEY } from '../names/qualifiers.ts'
 import type { BoundSyntax, PartitionKeySyntax, WrittenExpression } from '../parser/syntax.ts'
 import { columnOf } from '../rows/layout.ts'
@@ -14,6 +15,7 @@ import { checkTextLength } from '../rows/text-length.ts'
 import type { CheckDefinition, ColumnDefinition, TableDefinition } from '../schema/definition.ts'
 import type { PartitionBound, RangeLimit } from '../schema/definition-parts.ts'
 import { compareValues } from '../types/compare.ts'
+import { postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { BOOLEAN } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import { keyColumn } from './columns.ts'
@@ -49,6 +51,12 @@ export function withPartitionKey(
     const { id, type, generated } = keyColumn(table.columns, name, 'postgres', IN_PARTITION_KEY)
     if (generated !== undefined)
       throw invalidPartitioning('cannot use generated column in partition key', name.at)
+    if (strategy === 'hash' && keyHashOf(type) === undefined)
+      throw new SqlFailure(
+        'NOT_SUPPORTED',
+        [`the type ${postgresTypeText(type)} in a hash partition key`, ''],
+        name.at,
+      )
     if (type.kind !== 'array') return id
     throw new SqlFailure('NOT_SUPPORTED', ['an array in a partition key', ''], name.at)
   })
@@ -62,11 +70,22 @@ export function keyColumnsOf(parent: TableDefinition): readonly ColumnDefinition
 /** Throws SqlFailure. */
 export function evaluateBound(syntax: BoundSyntax, parent: TableDefinition, ddl: DdlContext): PartitionBound {
   const bound = { kind: syntax.kind, values: [], from: [], to: [] }
-  if (syntax.kind === 'default') return bound
   const columns = keyColumnsOf(parent)
   const strategy = parent.partitioning?.strategy
+  if (syntax.kind === 'default') {
+    if (strategy !== 'hash') return bound
+    throw invalidChange('a hash-partitioned table may not have a default partition', syntax.at)
+  }
   if (syntax.kind !== strategy)
     throw invalidChange(`invalid bound specification for a ${strategy} partition`, syntax.at)
+  if (syntax.kind === 'hash') {
+    const { modulus, remainder, at } = syntax
+    if (modulus === 0)
+      throw invalidChange('modulus for hash partition must be an integer value greater than zero', at)
+    if (remainder >= modulus)
+      throw invalidChange('remainder for hash partition must be less than modulus', at)
+    return { ...bound, modulus, remainder }
+  }
   if (syntax.kind === 'list') {
     const all = syntax.values.map((written) => evaluateValue(written, columns[0] as ColumnDefinition, ddl))
     const sorted = [...all.keys()].sort((a, b) => compareNullable(all[a] as Value, all[b] as Value))
@@ -121,7 +140,13 @@ export function checkBoundIsFree(
   bound: PartitionBound,
   siblings: readonly TableDefinition[],
 ): void {
-  const { kind, values, from, to } = bound
+  const { kind, values, from, to, modulus = 1, remainder = 0 } = bound
+  if (
+    siblings
+      .map(boundOfPartition)
+      .some(({ modulus: other = 1 }) => other % modulus !== 0 && modulus % other !== 0)
+  )
+    throw invalidPartitioning('every hash partition modulus must be a factor of the next larger modulus')
   if (kind === 'range' && compareLimits(from, to) >= 0)
     throw invalidPartitioning(`empty range bound specified for partition "${name}"`)
   const sorted = values.toSorted(compareNullable)
@@ -136,6 +161,8 @@ export function checkBoundIsFree(
   }
   const overlaps = (other: PartitionBound): boolean => {
     if (other.kind !== kind) return false
+    if (kind === 'hash')
+      return (remainder - (other.remainder ?? 0)) % Math.min(modulus, other.modulus ?? 1) === 0
     if (kind === 'range') return compareLimits(from, other.to) < 0 && compareLimits(other.from, to) < 0
     return kind === 'default' || other.values.some(isListed)
   }
@@ -160,6 +187,7 @@ export function withBound(
     return columnAt(must(own, 'key column of a partition').type, own?.id ?? 0)
   })
   const bound = boundOfPartition(partition)
+  if (bound.kind === 'hash') return withBoundCheck(partition, hasRemainder(keys, bound), hasRows)
   if (bound.kind !== 'default') return withBoundCheck(partition, inBounds(keys, [bound]), hasRows)
   const others = siblings.map(boundOfPartition).filter(({ kind }) => kind !== 'default')
   return withBoundCheck(partition, not(inBounds(keys, others)), hasRows)
@@ -179,6 +207,20 @@ function withBoundCheck(table: TableDefinition, expression: Expression, hasRows:
     isBound: true,
   }
   return { ...table, checks: [...withoutBound(table).checks, check] }
+}
+
+function hasRemainder(
+  keys: readonly Expression[],
+  { modulus = 1, remainder = 0 }: PartitionBound,
+): Expression {
+  const [int, bigint] = [{ kind: 'int' }, { kind: 'bigint' }] as const
+  const hash = keys.reduce<Expression>(
+    (before, key) => ({ kind: 'call', type: bigint, function: PARTITION_HASH.add, args: [before, key] }),
+    { kind: 'constant', type: bigint, value: 0 },
+  )
+  const args = [hash, { kind: 'constant', type: int, value: modulus } as const]
+  const found: Expression = { kind: 'call', type: int, function: PARTITION_HASH.remainder, args }
+  return condition(FUNCTION.equal, [found, constantOf(found, remainder)])
 }
 
 /** The result is never NULL, which would pass a check. */

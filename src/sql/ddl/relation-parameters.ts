@@ -8,7 +8,11 @@ export type ParameterValues = readonly string[] | { readonly min: number; readon
 export type KnownParameters = Readonly<Record<string, ParameterValues>>
 
 const TRUE_WORDS = ['true', 't', 'on', 'yes', 'y', '1']
-export const SWITCH = [...TRUE_WORDS, 'false', 'f', 'off', 'no', 'n', '0']
+export const SWITCH = [...TRUE_WORDS, 'false', 'f', 'off', 'of', 'no', 'n', '0']
+
+export function between(min: number, max: number): ParameterValues {
+  return { min, max }
+}
 
 export function isTrue(parameters: readonly string[], name: string): boolean {
   return TRUE_WORDS.some((word) => parameters.includes(`${name}=${word}`))
@@ -42,4 +46,5 @@ export function withParameters(
   return [...kept, ...added]
 }
 
+/** Leading zeros could make a valid number of any length. */
 const LONGEST_VALUE = 32

@@ -1,33 +1,36 @@
 /** Grammar of ALTER TABLE, in PostgreSQL's and KalamDB's syntax. */
 
-import { VECTOR_METRICS, type VectorMetric } from '../schema/definition-parts.ts'
+import {
+  COLUMN_STORAGES,
+  type ColumnTuning,
+  VECTOR_METRICS,
+  type VectorMetric,
+} from '../schema/definition-parts.ts'
 import {
   isConstraintNext,
   parseColumn,
+  parseCompression,
   parseConstraint,
   parseIdentity,
   parseWhenGenerated,
   parseWrittenDefault,
 } from './columns.ts'
 import { parseTiming } from './foreign-keys.ts'
-import { parseOptions, parseTableSettings, parseValue } from './options.ts'
+import { parseOptions, parseTableSettings, parseValue, takeTablespace } from './options.ts'
 import { parsePartitionChange } from './partitions.ts'
 import { parseRowSecurity } from './policies.ts'
 import type { Name } from './query-syntax.ts'
 import { parseRoleName } from './roles.ts'
 import { parseSequenceOptions } from './sequence-options.ts'
-import type { StatementSyntax, TableChange } from './syntax.ts'
+import type { StatementSyntax, TableChange, TuningSyntax } from './syntax.ts'
 import { parseTableTarget } from './table-target.ts'
 import { parseCascade } from './tables.ts'
 import type { TokenReader } from './token-reader.ts'
 import { parseTriggerMode } from './triggers.ts'
 import { parseCollation, parseType } from './types.ts'
 
-/** P26: storage options, and actions that ask for what is already so. */
-const WITHOUT_EFFECT = [
-  ...['without oids', 'without cluster', 'logged', 'unlogged'].map((words) => `set ${words}`),
-  ...['default', 'full', 'nothing'].map((word) => `replica identity ${word}`),
-]
+/** PostgreSQL lowers a higher statistics target to this. */
+const STATISTICS_MAX = 10_000
 
 /** Called after ALTER. */
 export function parseAlterTable(reader: TokenReader, at: number): StatementSyntax {
@@ -65,17 +68,25 @@ export function parseTableChanges(
   return { kind: 'alter table', table, ifExists, changes, at }
 }
 
-function parseChange(reader: TokenReader): TableChange {
-  const { at, word } = reader
-  if (reader.dialect === 'postgres' && takeWithoutEffect(reader)) return { kind: 'no effect', at }
-  if (reader.dialect === 'postgres' && reader.take('reset')) {
+/** Returns null unless a change follows that only the postgres dialect has. */
+function parseDialectChange(reader: TokenReader): TableChange | null {
+  const { at } = reader
+  if (reader.takeAll('set without oids') || takeTablespace(reader, 'set tablespace'))
+    return { kind: 'no effect', at }
+  const setting = parseTuning(reader)
+  if (setting !== null) return { kind: 'no effect', setting, at }
+  if (reader.take('reset')) {
     const options = parseTableSettings(reader)
     return options.length === 0 ? { kind: 'no effect', at } : { kind: 'options', options, isReset: true, at }
   }
-  if (reader.dialect === 'postgres' && reader.takeAll('owner to'))
-    return { kind: 'no effect', owner: parseRoleName(reader), at }
-  const mode = reader.dialect === 'postgres' ? (parseTriggerMode(reader) ?? parseRowSecurity(reader)) : null
-  if (mode !== null) return mode
+  if (reader.takeAll('owner to')) return { kind: 'no effect', owner: parseRoleName(reader), at }
+  return parseTriggerMode(reader) ?? parseRowSecurity(reader)
+}
+
+function parseChange(reader: TokenReader): TableChange {
+  const { at, word } = reader
+  const change = reader.dialect === 'postgres' ? parseDialectChange(reader) : null
+  if (change !== null) return change
   reader.advance()
   switch (word) {
     case 'add':
@@ -129,12 +140,28 @@ function parseChange(reader: TokenReader): TableChange {
   return reader.fail()
 }
 
-function takeWithoutEffect(reader: TokenReader): boolean {
-  if (reader.takeAll('cluster on') || reader.takeAll('replica identity using index')) {
-    reader.name('an index name')
-    return true
+function parseTuning(reader: TokenReader): TuningSyntax | null {
+  if (reader.takeAll('set logged')) return { kind: 'persistence', isUnlogged: false }
+  if (reader.takeAll('set unlogged')) return { kind: 'persistence', isUnlogged: true }
+  if (reader.takeAll('set without cluster')) return { kind: 'cluster', index: null }
+  if (reader.takeAll('cluster on')) return { kind: 'cluster', index: reader.name('an index name') }
+  if (!reader.takeAll('replica identity')) return null
+  const kind = 'replica identity'
+  if (reader.takeAll('using index')) return { kind, identity: 'index', index: reader.name('an index name') }
+  const word = reader.expectOne(['default', 'full', 'nothing'])
+  return { kind, identity: (['full', 'nothing'] as const).find((each) => each === word), index: null }
+}
+
+/** Returns null unless SET STATISTICS, SET STORAGE or SET COMPRESSION follows. */
+function parseColumnTuning(reader: TokenReader): ColumnTuning | null {
+  if (reader.takeAll('set compression')) return parseCompression(reader)
+  if (reader.takeAll('set storage')) {
+    const word = reader.expectOne([...COLUMN_STORAGES, 'default'])
+    return { storage: COLUMN_STORAGES.find((each) => each === word) }
   }
-  return WITHOUT_EFFECT.some((words) => reader.takeAll(words))
+  if (!reader.takeAll('set statistics')) return null
+  const target = Number(parseValue(reader))
+  return { statistics: target >= 0 ? Math.min(Math.trunc(target), STATISTICS_MAX) : undefined }
 }
 
 function parseNullable(reader: TokenReader): boolean | null {
@@ -231,14 +258,15 @@ function parsePostgresChange(reader: TokenReader, column: Name, at: number): Tab
   for (const kind of ['drop identity', 'drop expression'] as const) {
     if (reader.takeAll(kind)) return { kind, column, ifExists: reader.takeAll('if exists'), at }
   }
-  if (['statistics', 'storage', 'compression'].some((word) => reader.takeAll(`set ${word}`))) {
-    parseValue(reader)
-    return { kind: 'no effect', at }
-  }
-  if (reader.peek() === '(' && (reader.take('set') || reader.take('reset'))) {
-    parseOptions(reader)
-    return { kind: 'no effect', at }
-  }
+  const tuning = parseColumnTuning(reader)
+  if (tuning !== null) return { kind: 'no effect', setting: { kind: 'column', column, tuning }, at }
+  const isReset = reader.is('reset')
+  if (reader.peek() === '(' && (reader.take('set') || reader.take('reset')))
+    return {
+      kind: 'no effect',
+      setting: { kind: 'column options', column, options: parseOptions(reader), isReset },
+      at,
+    }
   const first = reader.at
   const before = parseSequenceOptions(reader, true)
   const isAlways = reader.peek() === 'generated' && reader.take('set') ? parseWhenGenerated(reader) : null

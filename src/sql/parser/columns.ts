@@ -1,15 +1,15 @@
 /** Grammar of column definitions and table constraints, for CREATE TABLE and ALTER TABLE. */
 
 import { SqlFailure } from '../errors/failure.ts'
-import type { KeyTiming } from '../schema/definition-parts.ts'
+import { COLUMN_COMPRESSIONS, type ColumnTuning, type KeyTiming } from '../schema/definition-parts.ts'
 import { plainCall } from './calls.ts'
 import { parseReferences, parseTiming } from './foreign-keys.ts'
-import { parseIndexOptions, parseNulls, parseWritten } from './indexes.ts'
+import { parseExclusion, parseIndexOptions, parseNulls, parseWritten } from './indexes.ts'
 import { END, SYMBOL } from './lexer.ts'
 import type { SequenceOptions } from './object-syntax.ts'
 import type { Name } from './query-syntax.ts'
 import { parseSequenceOptions } from './sequence-options.ts'
-import type { ColumnSyntax, ConstraintSyntax, WrittenExpression } from './syntax.ts'
+import type { ColumnSyntax, ConstraintSyntax, OptionSyntax, WrittenExpression } from './syntax.ts'
 import type { TokenReader } from './token-reader.ts'
 import { parseCollation, parseType } from './types.ts'
 
@@ -20,9 +20,14 @@ const SERIALS = new Set(['serial', 'serial2', 'serial4', 'serial8', 'smallserial
 export function parseColumn(reader: TokenReader, name = reader.newName('a column name')): ColumnSyntax {
   const type = parseType(reader)
   // P26: a compression method has no effect.
-  if (reader.dialect === 'postgres' && reader.take('compression'))
-    reader.expectOne(['pglz', 'lz4', 'default'])
-  return parseColumnParts(reader, name, type)
+  if (reader.dialect === 'classic' || !reader.take('compression')) return parseColumnParts(reader, name, type)
+  const tuning = parseCompression(reader)
+  return { ...parseColumnParts(reader, name, type), tuning }
+}
+
+export function parseCompression(reader: TokenReader): ColumnTuning {
+  const word = reader.expectOne([...COLUMN_COMPRESSIONS, 'default'])
+  return { compression: COLUMN_COMPRESSIONS.find((each) => each === word) }
 }
 
 /** Parses what follows the type of a column. */
@@ -96,13 +101,14 @@ function parseColumnPart(
       reader.expect('key')
       column.isPrimaryKey = true
       column.primaryKeyName = name
-      if (reader.dialect === 'postgres') parseColumnKeyOptions(reader, false)
+      if (reader.dialect === 'postgres')
+        column.primaryKeyParameters = parseColumnKeyOptions(reader, false).parameters
       return true
     case 'unique': {
       reader.advance()
       const key = { kind: 'unique', columns: [column.name], ...parseNulls(reader), at: column.at } as const
       if (reader.dialect === 'classic') uniqueKeys[0] = { ...key, name: '' }
-      else uniqueKeys.push({ ...key, name, timing: parseColumnKeyOptions(reader, true) })
+      else uniqueKeys.push({ ...key, name, ...parseColumnKeyOptions(reader, true) })
       return true
     }
     case 'auto_increment':
@@ -208,8 +214,9 @@ export function parseConstraint(reader: TokenReader): ConstraintSyntax {
   const { at } = reader
   const name = reader.take('constraint') ? reader.name('a constraint name').text : ''
   const body = parseConstraintBody(reader, name, at)
-  const timing = parseKeyTiming(reader, body.kind === 'unique')
-  const constraint = body.kind === 'unique' && timing !== 'immediate' ? { ...body, timing } : body
+  const isDeferrable = body.kind === 'unique' || body.kind === 'exclusion'
+  const timing = parseKeyTiming(reader, isDeferrable)
+  const constraint = isDeferrable && timing !== 'immediate' ? { ...body, timing } : body
   if (reader.dialect === 'classic' || !reader.takeAll('not valid')) return constraint
   if (constraint.kind !== 'check')
     return reader.unsupported(`${constraint.kind.toUpperCase()} … NOT VALID`, '', at)
@@ -217,9 +224,12 @@ export function parseConstraint(reader: TokenReader): ConstraintSyntax {
   return { ...constraint, isNotValid: true }
 }
 
-function parseColumnKeyOptions(reader: TokenReader, isUnique: boolean): KeyTiming {
-  if (reader.is('with') || reader.is('using')) parseIndexOptions(reader)
-  return parseKeyTiming(reader, isUnique)
+function parseColumnKeyOptions(
+  reader: TokenReader,
+  isUnique: boolean,
+): { readonly parameters: readonly OptionSyntax[]; readonly timing: KeyTiming } {
+  const parameters = reader.is('with') || reader.is('using') ? parseIndexOptions(reader).parameters : []
+  return { parameters, timing: parseKeyTiming(reader, isUnique) }
 }
 
 /** A foreign key has parsed its own timing by now. */
@@ -248,6 +258,7 @@ function refuseTemporal(reader: TokenReader): void {
 function parseKeyColumns(reader: TokenReader): {
   readonly columns: Name[]
   readonly included: readonly Name[]
+  readonly parameters?: readonly OptionSyntax[]
   readonly index?: Name
 } {
   if (reader.dialect === 'postgres' && reader.takeAll('using index'))
@@ -255,9 +266,9 @@ function parseKeyColumns(reader: TokenReader): {
   if (reader.is('using')) reader.unsupported('a constraint USING INDEX', 'name the columns instead')
   refuseTemporal(reader)
   const columns = reader.names()
-  const { included, isNullUnique } = parseIndexOptions(reader)
+  const { included, parameters, isNullUnique } = parseIndexOptions(reader)
   if (isNullUnique) reader.fail('NULLS NOT DISTINCT must follow UNIQUE')
-  return { columns, included }
+  return { columns, included, parameters }
 }
 
 function parseConstraintBody(reader: TokenReader, name: string, at: number): ConstraintSyntax {
@@ -283,7 +294,7 @@ function parseConstraintBody(reader: TokenReader, name: string, at: number): Con
       return { kind: 'foreign key', name, columns, references: parseReferences(reader, true), at }
     }
     case 'exclude':
-      return reader.unsupported('EXCLUDE')
+      return parseExclusion(reader, name, at)
     case 'not':
       return reader.unsupported('NOT NULL as a table constraint', 'declare it with its column')
     case 'like':

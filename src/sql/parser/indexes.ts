@@ -1,10 +1,16 @@
 /** Grammar of CREATE INDEX, and of the index clauses that constraints and ON CONFLICT share. */
 
 import { INDEX_METHODS, type IndexMethod } from '../schema/index-keys.ts'
-import { parseOptions } from './options.ts'
+import { parseOptions, takeTablespace } from './options.ts'
 import { parseOrderItem } from './queries.ts'
 import type { ExpressionSyntax, Name } from './query-syntax.ts'
-import type { IndexKeySyntax, OptionSyntax, StatementSyntax, WrittenExpression } from './syntax.ts'
+import type {
+  ConstraintSyntax,
+  IndexKeySyntax,
+  OptionSyntax,
+  StatementSyntax,
+  WrittenExpression,
+} from './syntax.ts'
 import { parseTableTarget } from './table-target.ts'
 import type { TokenReader } from './token-reader.ts'
 
@@ -66,6 +72,7 @@ function parseMethod(reader: TokenReader): IndexMethod {
 export function parseIndexKeys(
   reader: TokenReader,
   method: IndexMethod = 'btree',
+  afterKey?: (reader: TokenReader) => void,
 ): readonly IndexKeySyntax[] {
   const keys: IndexKeySyntax[] = []
   reader.expect('(')
@@ -79,9 +86,38 @@ export function parseIndexKeys(
       else reader.unsupported('an operator class with parameters')
     }
     keys.push({ ...parseOrderItem(reader, expression), text, ...named })
+    afterKey?.(reader)
   } while (reader.take(','))
   reader.expect(')')
   return keys
+}
+
+/** Called at EXCLUDE. */
+export function parseExclusion(reader: TokenReader, name: string, at: number): ConstraintSyntax {
+  if (reader.dialect === 'classic') reader.unsupported('EXCLUDE', 'use the dialect postgres')
+  reader.expect('exclude')
+  const method = reader.take('using') ? parseMethod(reader) : 'btree'
+  const columns = parseIndexKeys(reader, method, parseEquality)
+  const { included, parameters, isNullUnique } = parseIndexOptions(reader)
+  if (isNullUnique) reader.fail('NULLS NOT DISTINCT must follow UNIQUE')
+  const exclusion = { kind: 'exclusion', name, method, columns, included, parameters, at } as const
+  if (!reader.take('where')) return { ...exclusion, where: null }
+  reader.expect('(')
+  const where = parseWritten(reader)
+  reader.expect(')')
+  return { ...exclusion, where }
+}
+
+/** WITH = or WITH OPERATOR(schema.=) */
+function parseEquality(reader: TokenReader): void {
+  reader.expect('with')
+  const isWrapped = reader.takeAll('operator (')
+  if (reader.peek() === '.') {
+    reader.name('a schema name')
+    reader.advance()
+  }
+  if (!reader.take('=')) reader.unsupported('an exclusion constraint with another operator than =')
+  if (isWrapped) reader.expect(')')
 }
 
 /** Parses what may follow the keys in `postgres`. */
@@ -94,7 +130,7 @@ export function parseIndexOptions(reader: TokenReader): {
   const included = reader.take('include') ? reader.names() : []
   const nulls = parseNulls(reader)
   const parameters = reader.take('with') ? parseOptions(reader) : []
-  if (reader.takeAll('using index tablespace')) reader.unsupported('a tablespace')
+  takeTablespace(reader, reader.is('using') ? 'using index tablespace' : 'tablespace')
   return { included, parameters, ...nulls }
 }
 

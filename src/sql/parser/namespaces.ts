@@ -3,6 +3,7 @@
 import { parseOptions } from './options.ts'
 import type { Name } from './query-syntax.ts'
 import { parseRoleName } from './roles.ts'
+import { isElementNext, parseSchemaElements } from './schema-elements.ts'
 import type { StatementSyntax } from './syntax.ts'
 import { parseCascade } from './tables.ts'
 import type { TokenReader } from './token-reader.ts'
@@ -20,9 +21,12 @@ export function parseCreateNamespace(reader: TokenReader, at: number): Statement
   const name = reader.namespace()
   const options = isSchema ? [{ name: 'compatibility', value: 'postgresql', at }] : []
   const isNamed = reader.dialect === 'postgres' && reader.take('authorization')
+  const ownerAt = reader.at - Number(!isNamed)
   const owner = isNamed ? parseRoleName(reader) : isOfRole && name
-  if (reader.dialect === 'postgres' && (reader.is('create') || reader.is('grant')))
-    reader.unsupported('CREATE SCHEMA with its contents', 'send each statement separately')
+  if (reader.dialect === 'postgres' && isElementNext(reader)) {
+    if (ifNotExists) reader.unsupported('CREATE SCHEMA IF NOT EXISTS with elements')
+    return parseSchemaElements(reader, name.text, owner ? reader.between(ownerAt, reader.at - 1) : '', at)
+  }
   if (reader.take('with') || reader.take('options')) options.push(...parseOptions(reader))
   return { kind: 'create namespace', name, ifNotExists, options, ...(owner && { owner }), at }
 }

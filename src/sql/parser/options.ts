@@ -20,16 +20,22 @@ export function parseOptions(reader: TokenReader): OptionSyntax[] {
   return found
 }
 
-const STORAGE_PARAMETER =
-  /^(fillfactor|parallel_workers|user_catalog_table|toast_tuple_target|(toast\.)?(log_)?(auto)?vacuum_\w+)$/
+/** UNLOGGED is passed as an option, under a name that no statement can write. */
+export const UNLOGGED = 'UNLOGGED'
 
-/** The options of a table. P26: PostgreSQL's storage parameters are left out, since they have no effect. */
+/** The options of a table. */
 export function parseTableSettings(reader: TokenReader): OptionSyntax[] {
   const options = parseOptions(reader)
-  if (reader.dialect === 'classic') return options
-  return options.filter(
-    ({ name, value }) => !STORAGE_PARAMETER.test(name) && `${name}=${value}` !== 'oids=false',
-  )
+  return reader.dialect === 'classic'
+    ? options
+    : options.filter(({ name, value }) => `${name}=${value}` !== 'oids=false')
+}
+
+/** Takes `words` and the name of the only tablespace, if they follow. */
+export function takeTablespace(reader: TokenReader, words = 'tablespace'): boolean {
+  if (reader.dialect === 'classic' || !reader.takeAll(words)) return false
+  const { text, at } = reader.name('a tablespace name')
+  return text === 'pg_default' || reader.unsupported('a tablespace other than pg_default', '', at)
 }
 
 /** Names of settings and options may contain dots. */

@@ -18,8 +18,7 @@ import type { TokenReader } from './token-reader.ts'
 export function parsePartitionKey(reader: TokenReader): PartitionKeySyntax | null {
   const { at } = reader
   if (reader.dialect !== 'postgres' || !reader.takeAll('partition by')) return null
-  if (reader.is('hash')) reader.unsupported('PARTITION BY HASH', 'use LIST or RANGE')
-  const strategy = reader.expectOne(['list', 'range']) as PartitionKeySyntax['strategy']
+  const strategy = reader.expectOne(['list', 'range', 'hash']) as PartitionKeySyntax['strategy']
   const columns: Name[] = []
   reader.expect('(')
   do {
@@ -63,11 +62,25 @@ function parseBound(reader: TokenReader): BoundSyntax {
   if (reader.take('default')) return { kind: 'default', at }
   reader.expect('for')
   reader.expect('values')
-  if (reader.is('with')) reader.unsupported('a hash partition', 'use LIST or RANGE')
+  if (reader.take('with')) return parseHashBound(reader, at)
   if (reader.expectOne(['in', 'from']) === 'in') return { kind: 'list', values: parseValues(reader), at }
   const from = parseValues(reader)
   reader.expect('to')
   return { kind: 'range', from, to: parseValues(reader), at }
+}
+
+/** (MODULUS m, REMAINDER r), in either order. */
+function parseHashBound(reader: TokenReader, at: number): BoundSyntax {
+  reader.expect('(')
+  const isModulusFirst = reader.expectOne(['modulus', 'remainder']) === 'modulus'
+  const first = reader.integer()
+  reader.expect(',')
+  reader.expect(isModulusFirst ? 'remainder' : 'modulus')
+  const second = reader.integer()
+  if (Math.max(first, second) >= 2 ** 31) reader.fail('a modulus must be below 2147483648')
+  reader.expect(')')
+  const [modulus, remainder] = isModulusFirst ? [first, second] : [second, first]
+  return { kind: 'hash', modulus, remainder, at }
 }
 
 function parseValues(reader: TokenReader): WrittenExpression[] {

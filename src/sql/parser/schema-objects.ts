@@ -1,7 +1,7 @@
 /** Grammar of the statements about sequences and index names, and of DROP TYPE and DROP DOMAIN. */
 
 import type { SequenceChange } from './object-syntax.ts'
-import { parseOptions, parseValue } from './options.ts'
+import { parseOptions, parseValue, takeTablespace } from './options.ts'
 import { parseSequenceOptions } from './sequence-options.ts'
 import type { StatementSyntax } from './syntax.ts'
 import { parseCascade, parseTables } from './tables.ts'
@@ -36,6 +36,8 @@ export function parseObjectStatement(reader: TokenReader): StatementSyntax | nul
     }
     if (reader.takeAll('attach partition'))
       return { kind: 'attach index', parent: name, partition: reader.qualified(), ifExists, at }
+    if (takeTablespace(reader, 'set tablespace'))
+      return { kind: 'alter index', name, ifExists, to: { parameters: [], isReset: false }, at }
     const isReset = reader.is('reset')
     if (reader.peek(1) === '(' && (reader.take('set') || reader.take('reset')))
       return { kind: 'alter index', name, ifExists, to: { parameters: parseOptions(reader), isReset }, at }

@@ -46,7 +46,8 @@ export type ConnectionAction =
 
 /** DO, CALL, and the statements about the routines in pg_temp. */
 export type RoutineAction =
-  | { readonly kind: 'do'; readonly body: string }
+  /** `tag` is that of the statement that the block stands for. */
+  | { readonly kind: 'do'; readonly body: string; readonly tag?: string }
   /** The query selects the outputs of the procedure. */
   | { readonly kind: 'call'; readonly query: QuerySyntax }
   | { readonly kind: 'temporary routine'; readonly change: RoutineStatementSyntax }

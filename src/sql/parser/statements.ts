@@ -15,7 +15,7 @@ import { parseLockTable } from './lock-table.ts'
 import { parseMaintenance } from './maintenance.ts'
 import { parseMaterializedViewStatement } from './materialized-views.ts'
 import { parseAlterNamespace, parseCreateNamespace, parseDropNamespace } from './namespaces.ts'
-import { parseOptions } from './options.ts'
+import { parseOptions, UNLOGGED } from './options.ts'
 import { parsePolicyStatement } from './policies.ts'
 import { parseSessionStatement } from './postgres-sessions.ts'
 import { isWriteNext, parseOrder, parseQuery, parseQueryAfter, parseQueryRest, parseWith } from './queries.ts'
@@ -174,7 +174,10 @@ function parseCreate(reader: TokenReader): StatementSyntax {
   reader.advance()
   if (takeTemporary(reader)) return parseCreateTable(reader, at, true)
   // P26: UNLOGGED is a storage option. Every table is logged and replicated.
-  reader.take('unlogged')
+  if (reader.take('unlogged') && reader.dialect === 'postgres') {
+    const table = parseCreateTable(reader, at)
+    return { ...table, options: [...table.options, { name: UNLOGGED, value: '', at }] }
+  }
   if (isUserNext(reader)) return parseCreateUser(reader, at)
   if (TABLE_WORDS.includes(reader.word)) return parseCreateTable(reader, at)
   switch (reader.word) {

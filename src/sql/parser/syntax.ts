@@ -4,7 +4,14 @@
  */
 
 import type { QualifiedName } from '../names/object-name.ts'
-import type { KeyTiming, TriggerEvent, TriggerMode, VectorMetric } from '../schema/definition-parts.ts'
+import type {
+  ColumnTuning,
+  KeyTiming,
+  TableTuning,
+  TriggerEvent,
+  TriggerMode,
+  VectorMetric,
+} from '../schema/definition-parts.ts'
 import type { IndexMethod } from '../schema/index-keys.ts'
 import type { PolicyCommand, RowSecurity } from '../schema/policies.ts'
 import type { TypeSyntax } from '../types/type-syntax.ts'
@@ -75,6 +82,8 @@ export interface ColumnSyntax extends Positioned {
   readonly isPrimaryKey: boolean
   /** The name that CONSTRAINT gives to the primary key; otherwise ''. */
   readonly primaryKeyName: string
+  readonly primaryKeyParameters?: readonly OptionSyntax[]
+  readonly tuning?: ColumnTuning
   readonly uniqueKeys: readonly ConstraintSyntax[]
   /** The options of GENERATED … AS IDENTITY; null for other columns. */
   readonly identity: SequenceOptions | null
@@ -93,11 +102,22 @@ export type ConstraintSyntax = Positioned & { readonly name: string } & (
         readonly kind: 'primary key' | 'unique'
         readonly columns: readonly Name[]
         readonly included?: readonly Name[]
+        readonly parameters?: readonly OptionSyntax[] | undefined
         /** USING INDEX, in which case `columns` is empty. */
         readonly index?: Name
         /** Only a unique constraint can have these two. */
         readonly timing?: KeyTiming | undefined
         readonly isNullUnique?: boolean | undefined
+      }
+    | {
+        /** Each key is compared with `=`. */
+        readonly kind: 'exclusion'
+        readonly method: IndexMethod
+        readonly columns: readonly IndexKeySyntax[]
+        readonly included: readonly Name[]
+        readonly parameters: readonly OptionSyntax[]
+        readonly where: WrittenExpression | null
+        readonly timing?: KeyTiming | undefined
       }
     | {
         readonly kind: 'check'
@@ -111,6 +131,23 @@ export type ConstraintSyntax = Positioned & { readonly name: string } & (
         readonly references: ReferenceSyntax
       }
   )
+
+/** P26: an action of ALTER TABLE that only catalogs and dumps show. */
+export type TuningSyntax =
+  | { readonly kind: 'persistence'; readonly isUnlogged: boolean }
+  | { readonly kind: 'cluster'; readonly index: Name | null }
+  | {
+      readonly kind: 'replica identity'
+      readonly identity: TableTuning['replicaIdentity']
+      readonly index: Name | null
+    }
+  | { readonly kind: 'column'; readonly column: Name; readonly tuning: ColumnTuning }
+  | {
+      readonly kind: 'column options'
+      readonly column: Name
+      readonly options: readonly OptionSyntax[]
+      readonly isReset: boolean
+    }
 
 export interface CreateTableSyntax extends Positioned {
   readonly kind: 'create table'
@@ -241,7 +278,7 @@ export type TableChange = Positioned &
     | { readonly kind: 'trigger mode'; readonly target: Name | 'all' | 'user'; readonly mode: TriggerMode }
     | { readonly kind: 'row security'; readonly action: string; readonly flags: Partial<RowSecurity> }
     /** P26: storage options, and OWNER TO among other actions. */
-    | { readonly kind: 'no effect'; readonly owner?: RoleName }
+    | { readonly kind: 'no effect'; readonly owner?: RoleName; readonly setting?: TuningSyntax }
     /** SET TBLPROPERTIES (…), SET ACCESS LEVEL …, SET (…). */
     | { readonly kind: 'options'; readonly options: readonly OptionSyntax[]; readonly isReset?: boolean }
   )
@@ -474,7 +511,7 @@ export interface ExplainOptions {
 }
 
 export interface PartitionKeySyntax {
-  readonly strategy: 'list' | 'range'
+  readonly strategy: 'list' | 'range' | 'hash'
   readonly columns: readonly Name[]
   readonly at: number
 }
@@ -482,6 +519,7 @@ export interface PartitionKeySyntax {
 /** MINVALUE and MAXVALUE are parsed as columns. */
 export type BoundSyntax = { readonly at: number } & (
   | { readonly kind: 'default' }
+  | { readonly kind: 'hash'; readonly modulus: number; readonly remainder: number }
   | { readonly kind: 'list'; readonly values: readonly WrittenExpression[] }
   | {
       readonly kind: 'range'

@@ -2,7 +2,7 @@
 
 import type { QualifiedName } from '../names/object-name.ts'
 import { isConstraintNext, parseColumn, parseConstraint } from './columns.ts'
-import { parseLegacyClause, parseTableSettings } from './options.ts'
+import { parseLegacyClause, parseTableSettings, takeTablespace } from './options.ts'
 import { parsePartitionKey, parsePartitionOf } from './partitions.ts'
 import type { QueryBody, QuerySyntax } from './query-syntax.ts'
 import type {
@@ -130,7 +130,7 @@ export function parseTableOptions(reader: TokenReader): OptionSyntax[] {
     if (reader.take('with')) options.push(...parseTableSettings(reader))
     else if (
       reader.dialect === 'postgres' &&
-      (reader.takeAll('without oids') || reader.takeAll('using heap'))
+      (reader.takeAll('without oids') || reader.takeAll('using heap') || takeTablespace(reader))
     )
       continue
     else {

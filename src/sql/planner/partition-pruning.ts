@@ -5,6 +5,7 @@
 
 import { NULL_SLOT, type PartitionMap, type SlotRange } from '../binder/partition-map.ts'
 import type { Expression } from '../expression/expression.ts'
+import { elementOf } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import { allBounds, type ColumnConstraints, IS_NULL } from './constraints.ts'
 import type { ValueTest } from './index-matching.ts'
@@ -27,7 +28,7 @@ function allowedSlots(map: PartitionMap, constraint: KeyConstraint, slotsOf: Slo
   let [first, last] = [constraint?.isNotNull ? 0 : NULL_SLOT, map.lastSlot]
   for (const end of ['low', 'high'] as const) {
     for (const { value, isIncluded, isPattern } of allBounds(constraint?.[end])) {
-      const slots = isPattern ? null : slotsOf(value)
+      const slots = isPattern || !map.isOrdered ? null : slotsOf(value)
       if (slots === null) continue
       const [slot] = slots
       if (slot === undefined) return []
@@ -39,7 +40,7 @@ function allowedSlots(map: PartitionMap, constraint: KeyConstraint, slotsOf: Slo
   }
   if (!constraint?.points) return [[first, last]]
   const points = [...new Set(constraint.points)].map((point) =>
-    point === IS_NULL ? [NULL_SLOT] : slotsOf(point),
+    point === IS_NULL ? [NULL_SLOT] : map.hasSlotsFor(elementOf(point.type)) ? slotsOf(point) : null,
   )
   if (points.includes(null)) return [[first, last]]
   return points

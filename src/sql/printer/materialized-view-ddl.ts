@@ -10,6 +10,7 @@ import { withViewMark } from './author-marks.ts'
 import { exportedQuery } from './deparse/exported-view.ts'
 import { DdlPrinter } from './expression-ddl.ts'
 import { TableDdl } from './table-ddl.ts'
+import { tuningStatements } from './tuning-ddl.ts'
 
 /** Like queryView(), but it also depends on what the indexes use. */
 export function indexedQueryView(table: MaterializedView): ViewDefinition {
@@ -29,7 +30,7 @@ export function materializedViewStatements(
   const { accessLevel } = table.options
   const options = accessLevel === 'private' ? '' : ` WITH (ACCESS_LEVEL = '${accessLevel}')`
   const create = `CREATE MATERIALIZED VIEW ${printer.qualified(table)} (${names})${options} AS ${query}\nWITH NO DATA`
-  return [create, ...ddl.indexes(), ...ddl.comments()]
+  return [create, ...ddl.indexes(), ...tuningStatements(printer, table), ...ddl.comments()]
 }
 
 export function refreshStatement(printer: DdlPrinter, view: TableDefinition): string {

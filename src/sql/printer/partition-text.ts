@@ -17,11 +17,12 @@ export function partitionKeyText(
 }
 
 export function boundText(
-  { kind, values, from, to }: PartitionBound,
+  { kind, values, from, to, modulus, remainder }: PartitionBound,
   parent: TableDefinition,
   timeZone: string,
 ): string {
   if (kind === 'default') return 'DEFAULT'
+  if (kind === 'hash') return `FOR VALUES WITH (modulus ${modulus}, remainder ${remainder})`
   const literal = (value: Value, at: number): string =>
     constantText(value, columnOf(parent, parent.partitioning?.columns[at] ?? 0).type, timeZone)
   if (kind === 'list') return `FOR VALUES IN (${values.map((value) => literal(value, 0)).join(', ')})`

@@ -25,6 +25,7 @@ import type { DdlPrinter } from './expression-ddl.ts'
 import { TIMINGS } from './foreign-key-text.ts'
 import { nullsClause, operatorClassClause, storageClause } from './index-clauses.ts'
 import { partitionKeyText } from './partition-text.ts'
+import { tuningStatements } from './tuning-ddl.ts'
 
 export function commentOn(target: string, comment: string | undefined): string[] {
   return comment === undefined ? [] : [`COMMENT ON ${target} IS ${printText(comment)}`]
@@ -76,7 +77,14 @@ export class TableDdl {
 
   /** CREATE TABLE with all constraints comes first. The other indexes follow, as their names may be taken by now. */
   statements(): string[] {
-    return [this.#create(), ...this.indexes(), ...this.#owners(), ...this.#metrics(), ...this.comments()]
+    return [
+      this.#create(),
+      ...this.indexes(),
+      ...tuningStatements(this.#printer, this.#table),
+      ...this.#owners(),
+      ...this.#metrics(),
+      ...this.comments(),
+    ]
   }
 
   /** CREATE INDEX for each index that is no constraint. */
@@ -201,14 +209,20 @@ export class TableDdl {
   }
 
   #unique(index: IndexDefinition): string {
-    const { columns, included, timing } = index
+    const { columns, included, timing, predicate } = index
+    if (index.isExclusion) {
+      const keys = this.#keys(index).map((key) => `${key} WITH =`)
+      const where = predicate === undefined ? '' : ` WHERE (${this.#expression(predicate)})`
+      const options = this.#include(included) + storageClause(index) + where + TIMINGS[timing ?? 'immediate']
+      return `EXCLUDE USING ${declaredMethodOf(index)} (${keys.join(', ')})${options}`
+    }
     const names = columns.map((id) => this.#column(id)).join(', ')
     return `UNIQUE${nullsClause(index)} (${names})${this.#include(included)}${TIMINGS[timing ?? 'immediate']}`
   }
 
-  #index(index: IndexDefinition): string {
-    const { name, columns, isUnique, keys, predicate, included } = index
-    const items = columns.map((id, at) => {
+  #keys(index: IndexDefinition): string[] {
+    const { columns, keys } = index
+    return columns.map((id, at) => {
       const { expression, isDescending = false, isNullsFirst = false } = keys?.[at] ?? {}
       const key = expression === undefined ? this.#column(id) : `(${this.#expression(expression)})`
       const nulls = isNullsFirst === isDescending ? '' : isNullsFirst ? ' NULLS FIRST' : ' NULLS LAST'
@@ -217,6 +231,11 @@ export class TableDdl {
       )
       return `${key}${operatorClass}${isDescending ? ' DESC' : ''}${nulls}`
     })
+  }
+
+  #index(index: IndexDefinition): string {
+    const { name, isUnique, predicate, included } = index
+    const items = this.#keys(index)
     const where = predicate === undefined ? '' : ` WHERE ${this.#expression(predicate)}`
     const head = `CREATE ${isUnique ? 'UNIQUE ' : ''}INDEX ${printName(name)} ON ${this.#name}`
     const method = declaredMethodOf(index)

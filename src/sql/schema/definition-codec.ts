@@ -32,10 +32,15 @@ import {
   withoutPending,
 } from './definition.ts'
 import {
+  COLUMN_COMPRESSIONS,
+  COLUMN_STORAGES,
+  type ColumnTuning,
   type GatewayExpression,
   type GatewayTraits,
+  type IndexTuning,
   KEY_ACTIONS,
   KEY_TIMINGS,
+  type TableTuning,
   TOKEN_EXTRACTORS,
   TRIGGER_EVENTS,
   TRIGGER_MODES,
@@ -168,6 +173,23 @@ const TRIGGER = recordOf<TriggerDefinition>({
   mode: [16, oneOf(TRIGGER_MODES)],
   author: [17, U32],
 })
+const INDEX_TUNING = {
+  storageParameters: [22, listOf(STRING), 'note'],
+  isClustered: [29, BOOLEAN],
+  isReplicaIdentity: [30, BOOLEAN],
+} as const
+const TABLE_TUNING = recordOf<TableTuning>({
+  parameters: [1, listOf(STRING)],
+  isUnlogged: [2, BOOLEAN],
+  replicaIdentity: [3, oneOf(['full', 'nothing', 'index'])],
+  primaryKey: [4, recordOf<IndexTuning>(INDEX_TUNING)],
+})
+const COLUMN_TUNING = recordOf<ColumnTuning>({
+  parameters: [1, listOf(STRING)],
+  statistics: [2, U32],
+  storage: [3, oneOf(COLUMN_STORAGES)],
+  compression: [4, oneOf(COLUMN_COMPRESSIONS)],
+})
 const TABLE_FIELDS: TaggedFields<TableDefinition> = {
   ...NUMBERED,
   primaryKeyName: [8, STRING],
@@ -182,6 +204,7 @@ const TABLE_FIELDS: TaggedFields<TableDefinition> = {
   onCommit: [17, oneOf(['delete', 'drop'])],
   partitioning: [19, PARTITIONING],
   partitionOf: [20, PARTITION_LINK],
+  tuning: [30, TABLE_TUNING],
   materialized: [23, recordOf<Materialization>({ query: [1, CONDITION], isPopulated: [2, BOOLEAN] })],
 }
 const COLUMN_FIELDS: TaggedFields<ColumnDefinition> = {
@@ -201,6 +224,7 @@ const COLUMN_FIELDS: TaggedFields<ColumnDefinition> = {
   hasDomainDefault: [12, BOOLEAN],
   isHidden: [13, BOOLEAN],
   trailerId: [14, U32],
+  tuning: [20, COLUMN_TUNING],
 }
 const INDEX_FIELDS: TaggedFields<IndexDefinition> = {
   ...NUMBERED,
@@ -214,11 +238,12 @@ const INDEX_FIELDS: TaggedFields<IndexDefinition> = {
   isHidden: [14, BOOLEAN],
   extractors: [20, listOf(oneOf(TOKEN_EXTRACTORS))],
   declaredMethod: [21, oneOf(['gin', 'gist', 'brin', 'hnsw', 'ivfflat'])],
-  storageParameters: [22, listOf(STRING), 'note'],
+  ...INDEX_TUNING,
   dependsOn: [23, listOf(DEPENDENCY), 'note'],
   timing: [24, oneOf(['deferrable', 'deferred'])],
   parentIndex: [26, U32],
   isNullUnique: [27, BOOLEAN],
+  isExclusion: [28, BOOLEAN],
 }
 const CHECK_FIELDS: TaggedFields<CheckDefinition> = {
   ...NUMBERED,

@@ -80,7 +80,7 @@ export const TOKEN_EXTRACTORS = ['scalar', 'array', 'jsonb', 'jsonb path', 'tsve
 export type TokenExtractor = (typeof TOKEN_EXTRACTORS)[number]
 
 export interface Partitioning {
-  readonly strategy: 'list' | 'range'
+  readonly strategy: 'list' | 'range' | 'hash'
   /** Column ids. */
   readonly columns: readonly number[]
   /** Increases whenever a partition is attached, detached or dropped. */
@@ -97,11 +97,14 @@ export interface RangeLimit {
 
 /** Only a list has `values`, and only a range has `from` and `to`. The others are empty. */
 export interface PartitionBound {
-  readonly kind: 'list' | 'range' | 'default'
+  readonly kind: 'list' | 'range' | 'default' | 'hash'
   readonly values: readonly Value[]
   readonly from: readonly RangeLimit[]
   /** It is excluded. */
   readonly to: readonly RangeLimit[]
+  /** Only a hash bound has these two, from cluster version 18 on. */
+  readonly modulus?: number
+  readonly remainder?: number
 }
 
 export interface PartitionLink {
@@ -110,4 +113,31 @@ export interface PartitionLink {
   readonly bound: PartitionBound
   /** Its primary key belongs to that of the parent. */
   readonly inheritsKey?: boolean
+}
+
+/** P26: storage settings have no effect. Only catalogs and dumps show them. From cluster version 18 on. */
+export interface TableTuning {
+  /** `name=value` pairs. */
+  readonly parameters?: readonly string[] | undefined
+  readonly isUnlogged?: boolean | undefined
+  readonly replicaIdentity?: 'full' | 'nothing' | 'index' | undefined
+  readonly primaryKey?: IndexTuning | undefined
+}
+
+export interface IndexTuning {
+  /** The `name=value` pairs of WITH. Cluster version 17 has them only with `declaredMethod`. */
+  readonly storageParameters?: readonly string[] | undefined
+  /** CLUSTER ON and REPLICA IDENTITY USING INDEX have named it. */
+  readonly isClustered?: boolean | undefined
+  readonly isReplicaIdentity?: boolean | undefined
+}
+
+export const COLUMN_STORAGES = ['plain', 'external', 'extended', 'main'] as const
+export const COLUMN_COMPRESSIONS = ['pglz', 'lz4'] as const
+
+export interface ColumnTuning {
+  readonly parameters?: readonly string[] | undefined
+  readonly statistics?: number | undefined
+  readonly storage?: (typeof COLUMN_STORAGES)[number] | undefined
+  readonly compression?: (typeof COLUMN_COMPRESSIONS)[number] | undefined
 }

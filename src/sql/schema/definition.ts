@@ -12,14 +12,17 @@ import type { SqlType, TypeIdentity } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import type { Access } from './access.ts'
 import type {
+  ColumnTuning,
   Dependency,
   GatewayExpression,
+  IndexTuning,
   KeyAction,
   KeyTiming,
   Partitioning,
   PartitionLink,
   SourceReference,
   StoredExpression,
+  TableTuning,
   TokenExtractor,
   TriggerEvent,
   TriggerMode,
@@ -98,9 +101,10 @@ export interface ColumnDefinition extends Described {
   readonly isHidden?: boolean
   /** F16: rows of earlier versions have this hidden column in their trailers. From cluster version 18 on. */
   readonly trailerId?: number
+  readonly tuning?: ColumnTuning | undefined
 }
 
-export interface IndexDefinition extends Numbered {
+export interface IndexDefinition extends Numbered, IndexTuning {
   /** Starts at 1, and never changes. */
   readonly id: number
   readonly name: string
@@ -118,6 +122,8 @@ export interface IndexDefinition extends Numbered {
   readonly problem: string
   /** It was declared as a UNIQUE constraint. */
   readonly isConstraint?: boolean
+  /** F36: that constraint is EXCLUDE, with `=` for every key. From cluster version 18 on. */
+  readonly isExclusion?: boolean
   readonly constraintComment?: string
   /** F14: that constraint is deferrable. `isUnique` is then false, as a statement can see duplicates. */
   readonly timing?: Exclude<KeyTiming, 'immediate'>
@@ -137,8 +143,6 @@ export interface IndexDefinition extends Numbered {
   readonly extractors?: readonly TokenExtractor[]
   /** F21: the method after USING, which only the catalogs show. Read it with declaredMethodOf(). */
   readonly declaredMethod?: 'gin' | 'gist' | 'brin' | 'hnsw' | 'ivfflat'
-  /** The same for the `name=value` pairs of WITH. Both exist from cluster version 17 on. */
-  readonly storageParameters?: readonly string[]
   /** The extensions of its operator classes. From cluster version 17 on. */
   readonly dependsOn?: readonly Dependency[]
   /** P12: it has no name, and exists only while a foreign key needs it. From cluster version 13 on. */
@@ -281,6 +285,7 @@ export interface TableDefinition extends Numbered {
   /** F11: ON COMMIT DELETE ROWS or DROP, for a temporary table. From cluster version 17 on. */
   readonly onCommit?: 'delete' | 'drop'
   readonly options: TableOptions
+  readonly tuning?: TableTuning | undefined
   readonly partitioning?: Partitioning
   readonly partitionOf?: PartitionLink
   /**

@@ -76,6 +76,7 @@ export function droppedIndex(index: IndexDefinition): IndexDefinition {
     predicate,
     included,
     isConstraint,
+    isExclusion,
     timing,
     isHidden,
     extractors,

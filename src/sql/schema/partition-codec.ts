@@ -15,14 +15,16 @@ const LIMITS = listOf<RangeLimit>({
   read: (from) => ({ kind: KIND.read(from), value: readValue(from) }),
 })
 const BOUND = recordOf<PartitionBound>({
-  kind: [1, oneOf(['list', 'range', 'default'])],
+  kind: [1, oneOf(['list', 'range', 'default', 'hash'])],
   values: [2, listOf(VALUE)],
   from: [3, LIMITS],
   to: [4, LIMITS],
+  modulus: [5, U32],
+  remainder: [6, U32],
 })
 
 export const PARTITIONING = recordOf<Partitioning>({
-  strategy: [1, oneOf(['list', 'range'])],
+  strategy: [1, oneOf(['list', 'range', 'hash'])],
   columns: [2, listOf(U32)],
   revision: [3, U32],
   isKeyInvalid: [4, BOOLEAN],

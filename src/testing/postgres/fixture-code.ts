@@ -69,6 +69,16 @@ export const FIXTURE_CODE = `CREATE SCHEMA code;
   INSERT INTO shifts VALUES ('open', 1), ('done', 2);
   CREATE VIEW short_tasks WITH (security_barrier = on) AS SELECT id, hours FROM tasks WHERE hours < 4 WITH CHECK OPTION;
   ALTER VIEW short_tasks ALTER COLUMN id SET DEFAULT last_task() + 1;
+  CREATE TABLE desks (room text, seat integer, EXCLUDE (label(room) WITH =,
+    coalesce(seat, -1) WITH =) WHERE (room <> ''));
+  CREATE UNLOGGED TABLE drafts (id integer PRIMARY KEY WITH (fillfactor = 80), body text) WITH (fillfactor = 70);
+  CREATE INDEX drafts_by_body ON drafts (body) WITH (deduplicate_items = off);
+  ALTER TABLE drafts CLUSTER ON drafts_by_body, REPLICA IDENTITY USING INDEX drafts_pkey,
+    ALTER body SET STATISTICS 5, ALTER body SET STORAGE EXTERNAL, ALTER body SET (n_distinct = -1);
+  CREATE TABLE blobs (name text, size bigint) PARTITION BY HASH (name, size);
+  CREATE TABLE blobs_0 PARTITION OF blobs FOR VALUES WITH (MODULUS 2, REMAINDER 0);
+  CREATE TABLE blobs_1 PARTITION OF blobs FOR VALUES WITH (MODULUS 2, REMAINDER 1);
+  INSERT INTO blobs SELECT 'blob ' || n, n FROM generate_series(1, 9) n;
   RESET search_path`
 
 /** It uses every object, and can run once. Its answer also shows that loading the rows has fired no trigger. */

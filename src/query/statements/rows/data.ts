@@ -61,6 +61,7 @@ export const DATA_ROWS = {
   },
   do: {
     role: 'none',
+    tag: ({ tag = 'DO' }) => tag,
     changes: 'nested',
     transaction: 'required',
     refusedIn: ['execute'],

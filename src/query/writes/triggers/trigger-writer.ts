@@ -136,7 +136,8 @@ export class TriggerWriter implements RowWriter {
     this.store.beginWrite(write)
     if (write.table.partitioning) return this.#partitions.beginWrite(write, waiter)
     const { triggers = [] } = write.table
-    const hasChecks = write.checks !== undefined && write.verb !== 'delete'
+    const hasChecks =
+      (write.checks !== undefined && write.verb !== 'delete') || this.#partitions.mayMoveRows(write)
     if (triggers.length + gatewayExpressionsOf(write.table).length === 0 && !hasChecks) return false
     this.appended = null
     // No trigger may fire before its table is locked. For a row trigger, reading or writing the row does that.
@@ -242,6 +243,7 @@ export class TriggerWriter implements RowWriter {
     check: RowCheck | undefined,
   ): Pauses<readonly (Tuple | null)[]> {
     const rows = yield* this.#beforeRows(write, given, event, check)
+    yield* this.#partitions.removeLeaving(write)
     const oldRows = event.afterRow.length > 0 ? new Map<ByteString, Tuple>() : undefined
     const outcomes = yield* this.store.change(write, rows, oldRows)
     const written = new Map(rows.map(({ key }, i) => [key, outcomes[i] ?? null]))
@@ -272,7 +274,7 @@ export class TriggerWriter implements RowWriter {
       this.current = [row]
       const { before, after } = versions
       const values = yield* completer && after
-        ? this.#completed(row, before, after, event, completer, check)
+        ? this.#completed(write, row, { before, after }, event, completer, check)
         : this.#run.beforeRow(event, before, after)
       if (values === null) continue
       rows.push(
@@ -284,13 +286,14 @@ export class TriggerWriter implements RowWriter {
 
   /** F7: the triggers see the defaults, and all other expressions see what the triggers have assigned. */
   *#completed(
-    { cells }: NewRowValues,
-    before: Tuple | null,
-    after: Tuple,
+    write: RowOperation,
+    row: NewRowValues,
+    { before, after }: { readonly before: Tuple | null; readonly after: Tuple },
     event: EventCode,
     completer: RowCompleter,
     check: RowCheck | undefined,
   ): Pauses<readonly Value[] | null> {
+    const { cells } = row
     const values = yield* completer.withDefaults(after, (id) => {
       const cell = cells.find(({ column }) => column === id)
       return cell === undefined ? before === null : cell.index === null
@@ -301,6 +304,7 @@ export class TriggerWriter implements RowWriter {
       if (fields === null) return null
       for (const { column, index } of event.cells) values[column] = fields[index as number] ?? null
     }
+    if (this.#partitions.takeIfLeaving(write, row as TargetRow, values)) return null
     yield* completer.complete(values, check)
     return values
   }

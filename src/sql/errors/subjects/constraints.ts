@@ -55,6 +55,27 @@ export const constraintErrors = {
     text: 'duplicate key value violates unique constraint "{2}"',
     fields: { ...IN_TABLE, constraint: '{2}', detail: 'Key ({3})=({4}) already exists.' },
   },
+  EXCLUSION_VIOLATION: {
+    number: 5510,
+    state: '23P01',
+    text: 'conflicting key value violates exclusion constraint "{2}"',
+    fields: {
+      ...IN_TABLE,
+      constraint: '{2}',
+      detail: 'Key ({3})=({4}) conflicts with existing key ({3})=({4}).',
+    },
+  },
+  EXCLUSION_HAS_CONFLICTS: {
+    number: 5511,
+    state: '23P01',
+    text: 'could not create exclusion constraint "{2}"',
+    fields: { ...IN_TABLE, constraint: '{2}', detail: 'Key ({3})=({4}) conflicts with key ({3})=({4}).' },
+  },
+  EXCLUSION_ARBITER: {
+    number: 5512,
+    state: '42809',
+    text: 'ON CONFLICT DO UPDATE not supported with exclusion constraints',
+  },
   DEFERRABLE_ARBITER: {
     number: 4310,
     state: '55000',

@@ -38,4 +38,9 @@ export const namespaceErrors = {
     text: 'unacceptable schema name "{0}"',
     fields: { detail: '{1}' },
   },
+  ELEMENT_OF_OTHER_SCHEMA: {
+    number: 5520,
+    state: '42P15',
+    text: 'CREATE specifies a schema ({0}) different from the one being created ({1})',
+  },
 } as const satisfies SqlErrorSpecs

@@ -16,8 +16,8 @@ function rotated(word: number, bits: number): number {
   return (word << bits) | (word >>> (32 - bits))
 }
 
-function hashText(text: string, seed: bigint): bigint {
-  const bytes = Buffer.from(text)
+/** The result is a signed 64-bit integer. Hash partitions rely on it, so it must never change. */
+export function hashBytes(bytes: Buffer, seed: bigint): bigint {
   let a = (INITIAL + bytes.length) | 0
   let b = a
   let c = a
@@ -46,8 +46,8 @@ function hashText(text: string, seed: bigint): bigint {
   return (BigInt(a) << 32n) | BigInt(b >>> 0)
 }
 
-const narrow = strict((text: string) => Number(BigInt.asIntN(32, hashText(text, 0n))))
-const wide = strict((text: string, seed: Integer) => integerOf(hashText(text, BigInt(seed))))
+const narrow = strict((text: string) => Number(BigInt.asIntN(32, hashBytes(Buffer.from(text), 0n))))
+const wide = strict((text: string, seed: Integer) => integerOf(hashBytes(Buffer.from(text), BigInt(seed))))
 const TRAITS = { isFrozen: false, steps: { call: 2000, character: 30 } } as const
 
 export const hashFunctions: readonly SqlFunction[] = [

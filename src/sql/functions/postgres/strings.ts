@@ -23,6 +23,7 @@ import { byteFunctions } from './bytes.ts'
 import type { FunctionSet } from './function-set.ts'
 import { hashFunctions } from './hash-text.ts'
 import { normalizationFunctions } from './normalization.ts'
+import { partitionHashFunctions } from './partition-hash.ts'
 import { defineZoned } from './zoned.ts'
 
 type OfTexts = (texts: readonly (string | null)[]) => Value
@@ -249,6 +250,7 @@ export const stringSet: FunctionSet = {
     ...byteFunctions,
     ...normalizationFunctions,
     ...hashFunctions,
+    ...partitionHashFunctions,
     ...regexFunctions,
     ...postgresRegexFunctions,
   ],
