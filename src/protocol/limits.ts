@@ -208,8 +208,8 @@ export const limits = {
   /** Tokens in one SQL request. In `postgres`, a long `IN` list of integers or strings counts as one. */
   sqlTokens: 250_000,
   /** Values in such a list. */
-  sqlListValues: 1_000_000,
-  /** Quotes and backslashes in the strings of one SQL request, and characters in one name or number. */
+  sqlListValues: 500_000,
+  /** Quotes and backslashes within the strings of one SQL request, and characters in its very long names and numbers. */
   sqlEscapes: 1_048_576,
   /** Nesting depth of SQL expressions and queries. */
   sqlNesting: 500,

@@ -73,6 +73,7 @@ const DOLLAR_TAG = /\$(?:[A-Za-z_\x80-\uffff][\w\x80-\uffff]*)?\$/y
 /** An operator may end in + or - only if it also contains one of these. */
 const NON_SQL_OPERATOR_CHARS = /[~!@#^&|`?%]/
 const OPERATOR_MAX = 63
+const LONG_TOKEN = 256
 const LOOKALIKES = /[\u00a0\u00ab\u00bb\u2000-\u206f\u3000\ufeff]/
 const ESCAPE_CLAUSE = /\s*uescape\s*'[!-&(-~]'(?!')/iy
 
@@ -157,7 +158,7 @@ export class SqlTokens {
 
   #add(kind: number, end: number): number {
     const length = end - (this.starts[this.count] as number)
-    if (length > limits.sqlEscapes && !this.#isPlain(kind)) this.#countEscapes(length)
+    if (length > LONG_TOKEN && !this.#isPlain(kind)) this.#countEscapes(length)
     this.kinds[this.count] = kind
     this.ends[this.count] = end
     this.count++
@@ -211,6 +212,10 @@ export class SqlTokens {
     this.#add(SYMBOL, at + 1)
     if (end < 0) return at + 1
     this.#begin(at + 1)
+    for (let i = at; i < end; i++) {
+      const code = this.text.charCodeAt(i)
+      if (code === BACKSLASH || code === DOUBLE_QUOTE) this.#countEscapes()
+    }
     return this.#add(LIST, end)
   }
 

@@ -23,7 +23,7 @@ export const syntaxErrors = {
   TOO_MANY_ESCAPES: {
     number: 5600,
     state: '54001',
-    text: 'the request has more than {0} escapes in strings, or characters in a name or number (limit sqlEscapes)',
+    text: 'the request has more than {0} escapes in strings, or characters in long names and numbers (limit sqlEscapes)',
     hint: 'send long values as parameters',
   },
   TOO_DEEP: {
