@@ -18,6 +18,7 @@ import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import { isPauses, type MayPause } from '../../sql/expression/pauses.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import { parseMessage } from '../parse-message.ts'
+import { isPrivileged } from '../privileges/superuser-features.ts'
 import { drive, rethrow } from '../runtime/driver.ts'
 import { unlessFailed } from '../runtime/outcome.ts'
 import { reportOf } from '../runtime/reports.ts'
@@ -107,7 +108,9 @@ export class ConnectionSession implements SqlConnection {
     try {
       statements = parseMessage(text).map(({ statement, text: own, literals, parameters }) => {
         if (parameters > 0) throw new SqlFailure('NO_PARAMETER', [`$${parameters}`])
-        if (statement.kind === 'unsupported') throw notSupported(statement.what, statement.hint, statement.at)
+        // An earlier statement may set the role, which decides the error for a privileged feature.
+        if (statement.kind === 'unsupported' && !isPrivileged(statement.what))
+          throw notSupported(statement.what, statement.hint, statement.at)
         return {
           statement,
           text: own,

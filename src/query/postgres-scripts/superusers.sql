@@ -71,6 +71,8 @@ DO $$ BEGIN CREATE EXTENSION dblink; EXCEPTION WHEN insufficient_privilege THEN 
 DO $$ BEGIN EXECUTE 'CREATE EXTENSION dblink'; EXCEPTION WHEN insufficient_privilege THEN NULL; END $$;
 DO $$ BEGIN CREATE EVENT TRIGGER watch ON sql_drop EXECUTE FUNCTION quiet(); EXCEPTION WHEN insufficient_privilege THEN NULL; END $$;
 RESET ROLE;
+SET ROLE su_plain; CREATE FUNCTION native() RETURNS int LANGUAGE c AS 'none', 'none';
+--> error 42501
 
 -- session_replication_role
 CREATE TABLE parent (id int PRIMARY KEY, changed timestamptz);

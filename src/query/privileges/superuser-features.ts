@@ -19,10 +19,14 @@ const FEATURES = `
   PG_(RELOAD_CONF|ROTATE_LOGFILE|STAT_FILE|SWITCH_WAL).*`
 const PATTERN = new RegExp(`^(?:${FEATURES.trim().split(/,\s+/).join('|')})$`)
 
+export function isPrivileged(feature: string): boolean {
+  return PATTERN.test(feature)
+}
+
 /** What a role gets in the `postgres` dialect in place of anything that was thrown. */
 export function deniedIfPrivileged<Thrown>(isSuperuser: boolean, failure: Thrown): Thrown | SqlFailure {
   if (!(failure instanceof SqlFailure)) return failure
   const { feature, at } = failure
-  if (feature === undefined || isSuperuser || !PATTERN.test(feature)) return failure
+  if (feature === undefined || isSuperuser || !isPrivileged(feature)) return failure
   return new SqlFailure('NOT_PERMITTED', [`use ${feature}, which Kvorum does not support`], at)
 }

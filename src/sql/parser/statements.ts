@@ -38,7 +38,7 @@ import { takeTemporary } from './temporary.ts'
 import type { Grammar, TokenReader } from './token-reader.ts'
 import { parseTopicStatement } from './topics.ts'
 import { parseTriggerStatement } from './triggers.ts'
-import { parseUnsupported } from './unsupported.ts'
+import { parseUnsupported, unlessForeign } from './unsupported.ts'
 import { parseTypeStatement } from './user-types.ts'
 import { parseViewStatement } from './views.ts'
 import { depthOfSyntax } from './walk.ts'
@@ -110,7 +110,7 @@ export function parseStatement(reader: TokenReader): StatementSyntax {
       ? (parseSessionStatement(reader) ??
         parseRoleStatement(reader) ??
         parsePrivilegeStatement(reader) ??
-        inSessionIfTemporary(parseRoutineStatement(reader)) ??
+        unlessForeign(reader, () => inSessionIfTemporary(parseRoutineStatement(reader))) ??
         parseMaterializedViewStatement(reader) ??
         parseObjectStatement(reader) ??
         parseTypeStatement(reader))

@@ -1,5 +1,6 @@
 /** Unsupported statements that the parser recognizes, each with a hint about what to use instead. */
 
+import { SqlFailure } from '../errors/failure.ts'
 import { END } from './lexer.ts'
 import type { StatementSyntax } from './syntax.ts'
 import { takeCreateTemporary } from './temporary.ts'
@@ -146,6 +147,22 @@ export function parseUnsupported(reader: TokenReader): StatementSyntax | null {
     what: `${keyword} ${found.replace(/ (for|if)$/, '')}`.trim().toUpperCase(),
     hint,
     at,
+  }
+}
+
+/** A routine in another language is an unsupported statement, whose error depends on the role that reaches it. */
+export function unlessForeign(
+  reader: TokenReader,
+  parse: () => StatementSyntax | null,
+): StatementSyntax | null {
+  const { at } = reader
+  try {
+    return parse()
+  } catch (error) {
+    if (!(error instanceof SqlFailure) || !error.feature?.startsWith('the language ')) throw error
+    reader.moveTo(at)
+    skipStatement(reader)
+    return { kind: 'unsupported', what: error.feature, hint: error.values[1] ?? '', at: error.at }
   }
 }
 
