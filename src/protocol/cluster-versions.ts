@@ -197,3 +197,11 @@ export const FIXES_18_LEVEL = 18
 export const VECTOR_INDEXES_LEVEL = 18
 /** Arrays with several dimensions (P4). */
 export const ARRAY_DIMENSIONS_LEVEL = 18
+/** Transition tables, constraint triggers, and triggers on partitioned tables (F40). */
+export const TRIGGER_KINDS_LEVEL = 18
+/** The type refcursor (F41). */
+export const REFCURSOR_LEVEL = 18
+/** CREATE AGGREGATE (F42). */
+export const USER_AGGREGATES_LEVEL = 18
+/** CREATE TEXT SEARCH CONFIGURATION (F43). */
+export const SEARCH_CONFIGS_LEVEL = 18

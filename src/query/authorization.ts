@@ -8,7 +8,13 @@ import type { RelationUse, StatementUses } from '../sql/binder/uses.ts'
 import { foldViews } from '../sql/binder/view-inputs.ts'
 import { findColumn } from '../sql/ddl/columns.ts'
 import { requestedKind } from '../sql/ddl/options.ts'
-import { CLASSIC, DEFAULT_DATABASE, type Dialect, type SqlEnvironment } from '../sql/environment.ts'
+import {
+  CLASSIC,
+  DEFAULT_DATABASE,
+  type Dialect,
+  type SqlEnvironment,
+  transitionNamed,
+} from '../sql/environment.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import type { GatewaySession } from '../sql/expression/gateway-state.ts'
 import { lookUpType } from '../sql/expression-binder/named-type.ts'
@@ -134,8 +140,10 @@ export function authorizeStatement(
   if (statement.kind === 'alter index') authorizeIndexChange(actor, resolution, statement.name)
   if (statement.kind === 'comment') authorizeComment(actor, statement, resolution)
   for (const use of declared) authorizeNamedUse(actor, resolution, use, isEarly)
+  // F40: the binder never takes the name of a transition table for that of a relation.
   for (const use of queryUses(statement, resolution.environment.dialect))
-    authorizeNamedUse(actor, resolution, use, isEarly)
+    if (transitionNamed(resolution.environment, use.name) === null)
+      authorizeNamedUse(actor, resolution, use, isEarly)
   if (resolution.environment.dialect === 'postgres')
     for (const type of typesNamedIn(statement)) authorizeTypeName(actor, resolution, type)
   if (isRepeatable) noteAllowed(actor, statement, resolution)

@@ -11,7 +11,7 @@ import { SqlFailure } from '../sql/errors/failure.ts'
 import type { Execution } from '../sql/executor/operators/operator-run.ts'
 import type { EvalFrame, KnownCalls } from '../sql/expression/expression.ts'
 import type { MayPause, Pauses } from '../sql/expression/pauses.ts'
-import type { RoutineAccess } from '../sql/expression/routine-access.ts'
+import type { RoutineAccess, TransitionTables } from '../sql/expression/routine-access.ts'
 import type { QualifiedName } from '../sql/names/object-name.ts'
 import type { Name } from '../sql/parser/query-syntax.ts'
 import type { ParsedStatement, StatementSyntax } from '../sql/parser/syntax.ts'
@@ -151,6 +151,8 @@ export interface RoutineFrame {
   readonly nowMs: number
   /** The number of calls up to this one. */
   readonly depth: number
+  /** F40: the routines that it calls do not see them. */
+  readonly transitions: TransitionTables | undefined
 }
 
 /** F6: ends the session's transaction, and opens the next. Returns null on success. */
@@ -195,6 +197,8 @@ export interface SessionExecutor
   routinesOf(call: StatementCall, nowMs: number): RoutineAccess
   /** The executor for the body of such a routine. */
   enter(routine: RoutineFrame): SessionExecutor
+  /** F40: fires all deferred triggers of a transaction that is about to commit. */
+  fireDeferred(call: TransactionCall): Pauses
   /** F6: undoes what the statement and its routines have done to the session. Returns why it cannot, or null. */
   restartRoutines(): SqlFailure | null
   /** An authorized call of a statement, which is not run. Throws SqlFailure. */

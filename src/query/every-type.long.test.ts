@@ -46,6 +46,7 @@ test('every type that a column can have has a value in that test', () => {
   )
   assert.deepEqual(
     untested.map(({ name }) => name),
-    ['pg_node_tree'],
+    // PostgreSQL has no operators for these. plpgsql-cursors.sql passes a refcursor in the usual ways.
+    ['pg_node_tree', 'refcursor'],
   )
 })

@@ -33,6 +33,27 @@ export interface SqlEnvironment {
   readonly temporaryRoutines?: readonly object[] | undefined
   /** F11: set in `postgres` once the session has needed a temporary schema. */
   readonly temporary?: TemporaryScope | undefined
+  /** F40: set for the statements of a trigger function that has any. It is compared by identity. */
+  readonly transitionTables?: TransitionScope | undefined
+}
+
+/** What a plan depends on of a trigger's transition tables. */
+export interface TransitionScope {
+  readonly oldTable?: string | undefined
+  readonly newTable?: string | undefined
+  /** A RowType, which belongs to a higher layer. */
+  readonly rowType: object
+  /** The order of magnitude of their rows. */
+  readonly rows: number
+}
+
+/** The transition table that a name in FROM means. It hides a table, but not a WITH query. */
+export function transitionNamed(
+  { transitionTables: scope }: SqlEnvironment,
+  { namespace, name }: { readonly namespace: string; readonly name: string },
+): 'old' | 'new' | null {
+  if (scope === undefined || namespace !== '') return null
+  return name === scope.oldTable ? 'old' : name === scope.newTable ? 'new' : null
 }
 
 export interface TemporaryScope {
@@ -62,6 +83,7 @@ export function isSameEnvironment(a: SqlEnvironment, b: SqlEnvironment): boolean
       a.temporaryRoutines === b.temporaryRoutines &&
       a.temporary?.namespace === b.temporary?.namespace &&
       a.temporary?.owner === b.temporary?.owner &&
+      a.transitionTables === b.transitionTables &&
       a.isAdministrator === b.isAdministrator &&
       a.hasOtherUser === b.hasOtherUser &&
       a.timeZone === b.timeZone &&

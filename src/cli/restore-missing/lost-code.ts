@@ -49,7 +49,11 @@ export async function lostCodeOf(
     return affected.filter(({ name }) => !present.includes(name))
   }
   const policies = await lost('policy', policiesOf(table), (policy) => ddl.policies(table, [policy]))
-  const triggers = await lost('trigger', triggersOf(table), (trigger) => ddl.trigger(table, trigger))
+  const triggers = await lost(
+    'trigger',
+    triggersOf(table).filter(({ isInherited }) => !isInherited),
+    (trigger) => ddl.trigger(table, trigger),
+  )
   return [
     ...(policies.length === 0 ? [] : [ddl.policies(table, policies)]),
     ...triggers.map((trigger) => ddl.trigger(table, trigger)),

@@ -13,7 +13,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
-import type { TableDefinition } from '../../sql/schema/definition.ts'
+import type { ForeignKeyDefinition, TableDefinition } from '../../sql/schema/definition.ts'
 import type { DeferrableConstraint, KeyAction } from '../../sql/schema/definition-parts.ts'
 import { postgresCast } from '../../sql/types/postgres/cast-value.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
@@ -56,6 +56,7 @@ interface ActionAssignment {
 /** F8: an action that the gateway runs itself. */
 export interface DueAction {
   readonly table: TableDefinition
+  readonly key: ForeignKeyDefinition
   /** Null if the children are deleted. */
   readonly assignments: readonly ActionAssignment[] | null
   /** Their storage keys, and a value for each assignment. They are locked. */
@@ -284,6 +285,7 @@ export class KeyConstraints {
     })
     return {
       table: link.table,
+      key: link.key,
       assignments: isDelete ? null : assignmentsOf(link, action, after),
       children,
     }

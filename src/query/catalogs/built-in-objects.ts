@@ -102,7 +102,7 @@ const WRITTEN_SIGNATURES: ReadonlyMap<string, string> = new Map([
   ['setval', 'regclass bigint [boolean] -> bigint'],
 ])
 /** These have no comparisons or casts of their own. */
-const PLAIN_TYPES = ['int2vector', 'jsonpath', 'pg_node_tree', 'record', 'unknown', 'void']
+const PLAIN_TYPES = ['int2vector', 'jsonpath', 'pg_node_tree', 'record', 'refcursor', 'unknown', 'void']
 const COMPARISONS = ['=', '<>', '<', '<=', '>', '>=']
 /** The binder chooses their functions by the type of the left operand. */
 const PATTERN_OPERATORS = ['~~', '!~~', '~~*', '!~~*', '~', '!~', '~*', '!~*']
@@ -346,4 +346,9 @@ function isRelabeling(from: SqlType, to: SqlType): boolean {
     isAmong('int', 'oid') ||
     isAmong('bit', 'varbit')
   )
+}
+
+/** F42: the row of pg_proc that stands for a built-in function of an aggregate. */
+export function builtInFunction(name: string, argumentCount: number): BuiltInRoutine | undefined {
+  return builtInRoutinesNamed(name).find(({ parameters }) => parameters.length === argumentCount)
 }

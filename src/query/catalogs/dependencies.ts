@@ -34,6 +34,7 @@ import {
   type ViewDefinition,
 } from '../../sql/schema/objects.ts'
 import { FIRST_OID, TABLE_OIDS } from '../../sql/schema/oids.ts'
+import { inheritedFrom } from '../../sql/schema/partitions.ts'
 import { policiesOf, policyDependencies } from '../../sql/schema/policies.ts'
 import { type TypeOwner, typeIdentity } from '../../sql/schema/user-types.ts'
 import { tableOfView } from '../../sql/schema/view-table.ts'
@@ -75,6 +76,8 @@ function dependency(from: Address, on: Address, deptype: 'n' | 'a' | 'i' | 'e' |
 export function* dependencyRows(objects: CatalogObjects): Generator<SystemRow> {
   yield* ofExtensionMembers(objects)
   for (const routine of objects.routines()) yield* ofRoutine(objects, routine)
+  for (const { oid, namespace } of objects.searchConfigs())
+    yield dependency(['pg_ts_config', oid], ['pg_namespace', objects.namespaceOid(namespace)])
   for (const member of objects.members()) {
     if (member.kind === 'system') continue
     const { oid = 0, namespace } = member
@@ -143,7 +146,9 @@ function* ofType(objects: CatalogObjects, member: TypeOwner): Generator<SystemRo
 function* ofRoutine(objects: CatalogObjects, routine: RoutineDefinition): Generator<SystemRow> {
   const from: Address = ['pg_proc', routine.oid]
   yield dependency(from, ['pg_namespace', objects.namespaceOid(routine.namespace)])
-  for (const oid of new Set([routine, ...routine.parameters].map(({ typeOid }) => typeOid)))
+  for (const oid of new Set(
+    [routine, routine.aggregate ?? routine, ...routine.parameters].map(({ typeOid }) => typeOid),
+  ))
     if (oid >= FIRST_OID || extensionOfOid(oid) !== undefined) yield dependency(from, ['pg_type', oid])
   yield* onObjects(
     objects,
@@ -226,6 +231,9 @@ function* ofTable(objects: CatalogObjects, table: TableDefinition): Generator<Sy
     const from: Address = ['pg_trigger', trigger.oid ?? 0]
     yield dependency(from, ['pg_class', oid], 'a')
     yield* onObjects(objects, from, triggerDependencies(trigger, table))
+    if (trigger.constraintTiming) yield dependency(['pg_constraint', trigger.oid ?? 0], from, 'i')
+    const inherited = inheritedFrom(objects.reader.definitions, table, trigger)
+    if (inherited !== undefined) yield dependency(from, ['pg_trigger', inherited.oid ?? 0], 'P')
   }
   for (const policy of policiesOf(table)) {
     const from: Address = ['pg_policy', policy.oid ?? 0]
@@ -276,6 +284,8 @@ function* onObjects(
 ): Generator<SystemRow> {
   for (const { oid, column } of used) {
     if (objects.routine(oid) !== null) yield dependency(from, ['pg_proc', oid])
+    if (objects.reader.definitions.objectByOid(oid)?.kind === 'search config')
+      yield dependency(from, ['pg_ts_config', oid])
     const kind = objects.owner(oid)?.kind
     if (kind !== undefined && kind !== 'extension')
       yield dependency(from, isUserType({ kind }) ? ['pg_type', oid] : ['pg_class', oid, column])

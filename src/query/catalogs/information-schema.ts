@@ -216,7 +216,7 @@ export const informationSchemaRows: Readonly<
   *routines(objects) {
     for (const routine of [...objects.builtInRoutines(), ...objects.routines()]) {
       const { isProcedure, language } = routine
-      const isPlain = !('letter' in routine) || routine.letter === 'f'
+      const isPlain = 'letter' in routine ? routine.letter === 'f' : routine.aggregate === undefined
       const facts = {
         routine_type: isProcedure ? 'PROCEDURE' : isPlain ? 'FUNCTION' : null,
         dtd_identifier: isProcedure ? null : '0',
@@ -305,6 +305,8 @@ export const informationSchemaRows: Readonly<
             action_order: peers.filter(({ events }) => events.includes(event)).indexOf(trigger) + 1,
             action_condition: condition,
             action_statement: triggerAction(trigger, routine),
+            action_reference_old_table: trigger.oldTable ?? null,
+            action_reference_new_table: trigger.newTable ?? null,
             action_orientation: level.toUpperCase(),
             action_timing: timing.toUpperCase(),
           }

@@ -17,6 +17,7 @@ import type {
 import { columnsOf as columnsUsedBy } from '../../sql/expression/expression.ts'
 import { namedType } from '../../sql/expression-binder/named-type.ts'
 import { quoteIdentifier } from '../../sql/functions/postgres/strings.ts'
+import { findConfig, storedConfigNamed } from '../../sql/functions/postgres/text-search/find-config.ts'
 import {
   findSearchObject,
   searchKindOf,
@@ -116,6 +117,7 @@ export class SchemaLookup implements CatalogLookup {
     const objects = this.#objects
     const { reader } = objects
     const searchKind = searchKindOf(variant)
+    if (searchKind === 'configuration') return findConfig(reader, text).oid
     if (searchKind !== null) return searchObject(searchKind, text).oid
     if (variant === 'regtype') return this.#typeNamed(text)
     if (variant === 'regproc' || variant === 'regprocedure') return this.#routines.oidNamed(variant, text)
@@ -193,6 +195,14 @@ export class SchemaLookup implements CatalogLookup {
   nameOf(variant: TypeVariant, oid: number): string | null {
     const objects = this.#objects
     const searchKind = searchKindOf(variant)
+    const config =
+      variant === 'regconfig' ? objects.searchConfigs().find((each) => each.oid === oid) : undefined
+    if (config !== undefined) {
+      const name = quoteIdentifier(config.name)
+      return storedConfigNamed(objects.reader, name) === config
+        ? name
+        : `${quoteIdentifier(objects.schemaName(config.namespace))}.${name}`
+    }
     if (searchKind !== null) {
       const found = findSearchObject(searchKind, oid)
       return found ? this.#extensionQualifier(extensionOfOid(oid)) + found.name : null
@@ -272,6 +282,9 @@ export class SchemaLookup implements CatalogLookup {
     if (catalog === 'pg_database') return databaseComment(objects, oid)
     if (catalog === 'pg_extension')
       return extensionDescriptions(objects).find((each) => each.oid === oid)?.text ?? null
+    const config = objects.searchConfigs().find((each) => each.oid === oid)
+    if (config !== undefined)
+      return column === 0 && (catalog ?? 'pg_ts_config') === 'pg_ts_config' ? (config.comment ?? null) : null
     const owner = objects.owner(oid)
     const schema = owner === null ? objects.namespaceByOid(oid) : undefined
     const others = schema === undefined ? textSearchDescriptions : schemaDescriptions(objects, schema)
@@ -447,6 +460,9 @@ export class SchemaLookup implements CatalogLookup {
     const check = owner?.kind === 'domain' ? owner.checks.find((each) => each.oid === oid) : undefined
     if (check !== undefined)
       return `CHECK (${this.expressionText(nodeTree('check', oid), isPretty)})${check.isValid ? '' : ' NOT VALID'}`
+    const trigger =
+      owner !== null && isTable(owner) ? triggersOf(owner).find((each) => each.oid === oid) : undefined
+    if (trigger?.constraintTiming) return `TRIGGER${TIMINGS[trigger.constraintTiming]}`
     const found =
       owner === null ? undefined : this.#objects.constraintsOf(owner).find((each) => each.oid === oid)
     if (found === undefined) return null

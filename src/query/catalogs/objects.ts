@@ -46,6 +46,7 @@ import {
   ROOT_AUTHOR,
   type RoutineDefinition,
   type SchemaObject,
+  type SearchConfigDefinition,
 } from '../../sql/schema/objects.ts'
 import {
   COMPOSITE_OIDS,
@@ -57,6 +58,7 @@ import {
 import { schemasOf } from '../../sql/schema/resolver.ts'
 import { reverseIndex } from '../../sql/schema/reverse-index.ts'
 import { routineOf, routinesIn } from '../../sql/schema/routines.ts'
+import { searchConfigsOf } from '../../sql/schema/search-configs.ts'
 import { systemNamespaces } from '../../sql/schema/system-tables.ts'
 import { isOtherTemporary } from '../../sql/schema/temporary.ts'
 import { tableOfView } from '../../sql/schema/view-table.ts'
@@ -225,6 +227,10 @@ export class CatalogObjects {
   *routines(): Generator<RoutineDefinition> {
     for (const object of this.#candidates?.owners ?? this.reader.definitions.objects)
       if (object.kind === 'routine' && this.#maySeeRoutine(object)) yield object
+  }
+
+  searchConfigs(): readonly SearchConfigDefinition[] {
+    return searchConfigsOf(this.reader)
   }
 
   routine(oid: number): RoutineDefinition | null {

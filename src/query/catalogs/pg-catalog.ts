@@ -66,7 +66,7 @@ import {
 import { checkSchemaName } from './portability.ts'
 import { groupRows, memberRows, storedSettingRows } from './roles.ts'
 import { aggregateRows, languageRows, routineRows } from './routine-rows.ts'
-import { policyRows, policyViewRows, triggerRows } from './table-part-rows.ts'
+import { policyRows, policyViewRows, triggerConstraintRows, triggerRows } from './table-part-rows.ts'
 import { TEXT_SEARCH_ROWS, textSearchDescriptions } from './text-search-rows.ts'
 import { zoneAbbreviationRows, zoneNameRows } from './time-zones.ts'
 import {
@@ -106,7 +106,7 @@ export const pgCatalogRows: Readonly<
   pg_available_extensions: availableExtensionRows,
   pg_cast: castRows,
   pg_cursors: ({ reader }) =>
-    (seesSession(reader.actor) ? [...reader.session.connection.cursors()] : []).map(
+    (seesSession(reader.actor) ? [...(reader.session.connection.portals()?.named ?? [])] : []).map(
       ([name, { portal, openedMs }]) => ({
         name,
         statement: portal.text,
@@ -256,6 +256,7 @@ export const pgCatalogRows: Readonly<
       }
       yield [common, names, { contype: 'c', convalidated: isValid, conbin: nodeTree('check', oid) }]
     }
+    for (const row of triggerConstraintRows(objects)) yield { ...common, ...row }
     for (const constraint of objects.constraints()) {
       const { oid, name, kind, table } = constraint
       yield {
@@ -290,6 +291,8 @@ export const pgCatalogRows: Readonly<
     yield* extensionDescriptions(objects).map(rowOf)
     for (const name of objects.namespaces()) yield* schemaDescriptions(objects, name).map(rowOf)
     for (const member of objects.members()) yield* descriptionsOf(member).map(rowOf)
+    for (const { oid, comment } of objects.searchConfigs())
+      if (comment !== undefined) yield rowOf({ catalog: 'pg_ts_config', oid, column: 0, text: comment })
     for (const { oid, comment } of objects.routines())
       if (comment !== undefined) yield { objoid: oid, classoid: CATALOG_OIDS.pg_proc, description: comment }
   },

@@ -89,7 +89,8 @@ export class RoutineLookup {
     const builtIn = this.#objects.builtInRoutine(oid)
     const routine = builtIn ?? this.#objects.routine(oid)
     // CREATE FUNCTION cannot describe an aggregate.
-    if (routine === null || (builtIn?.letter === 'a' && part === 'definition')) return null
+    if (routine === null || ((builtIn?.letter === 'a' || routine.aggregate) && part === 'definition'))
+      return null
     const { reader, meter } = this.#objects
     const printer = new RoutinePrinter(routine, {
       name: this.#qualified(routine),

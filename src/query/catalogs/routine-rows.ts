@@ -2,13 +2,23 @@
 
 import { variadicElementOid } from '../../sql/ddl/routines.ts'
 import type { ListedRoutine } from '../../sql/printer/routine-text.ts'
+import type { AggregateSupport } from '../../sql/schema/objects.ts'
 import { isInput } from '../../sql/schema/routines.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import { aclOfObject } from './access.ts'
+import { builtInFunction } from './built-in-objects.ts'
 import { oidOfWord } from './built-in-overloads.ts'
 import { type CatalogObjects, nodeTree, ROOT_OID } from './objects.ts'
 
 const LANGUAGES = { internal: 12, sql: 14, plpgsql: 13_563 } as const
+
+const OF_AGGREGATES = {
+  prokind: 'a',
+  prolang: LANGUAGES.internal,
+  prosrc: 'aggregate_dummy',
+  provolatile: 'i',
+  procost: 1,
+}
 
 export function languageRows(): SystemRow[] {
   return Object.entries(LANGUAGES).map(([lanname, oid]) => ({
@@ -27,10 +37,11 @@ export function* routineRows(objects: CatalogObjects): Generator<SystemRow[]> {
     yield [
       routineRow(objects, routine),
       { prokind: routine.isProcedure ? 'p' : 'f', proacl: aclOfObject(objects, routine) },
+      routine.aggregate ? OF_AGGREGATES : {},
     ]
 }
 
-/** No aggregate is made of functions that SQL can call, so the columns for those are 0. */
+/** No built-in aggregate is made of functions that SQL can call, so the columns for those are 0. */
 export function* aggregateRows(objects: CatalogObjects): Generator<SystemRow> {
   for (const { oid, letter, directArguments } of objects.builtInRoutines()) {
     if (letter !== 'a') continue
@@ -41,6 +52,23 @@ export function* aggregateRows(objects: CatalogObjects): Generator<SystemRow> {
       aggfinalmodify: 'r',
       aggmfinalmodify: 'r',
       aggtranstype: oidOfWord('internal'),
+    }
+  }
+  for (const { oid, aggregate, parameters } of objects.routines()) {
+    if (aggregate === undefined) continue
+    const { transition, final, hasFinalExtra } = aggregate
+    const oidOf = (support: AggregateSupport | undefined, takesInputs: boolean): number =>
+      support?.oid ?? builtInFunction(support?.name ?? '', takesInputs ? 1 + parameters.length : 1)?.oid ?? 0
+    yield {
+      aggfnoid: oid,
+      aggkind: 'n',
+      aggtransfn: oidOf(transition, true),
+      aggfinalfn: oidOf(final, hasFinalExtra),
+      aggfinalextra: hasFinalExtra,
+      aggfinalmodify: 'r',
+      aggmfinalmodify: 'r',
+      aggtranstype: aggregate.typeOid,
+      agginitval: aggregate.initial ?? null,
     }
   }
 }

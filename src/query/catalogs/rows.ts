@@ -9,7 +9,8 @@ import type { StatementContext } from '../../sql/expression/expression.ts'
 import { columnOf } from '../../sql/rows/layout.ts'
 import { SEQ_COLUMN, type TableDefinition } from '../../sql/schema/definition.ts'
 import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
-import { withNamesForOids } from '../../sql/types/postgres/builtin-types.ts'
+import { searchConfigsOf } from '../../sql/schema/search-configs.ts'
+import { namedVariant, withNamesForOids } from '../../sql/types/postgres/builtin-types.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
 import { cached } from '../runtime/cached.ts'
@@ -131,7 +132,10 @@ export function withObjectNames(
   columns: readonly ResultColumn[],
   reader: CatalogReader,
 ): Pick<RowSink, 'add'> {
-  if (sink.isInternal || columns.every(({ type }) => withNamesForOids(type) === type)) return sink
+  const hasNames = ({ type }: ResultColumn): boolean =>
+    withNamesForOids(type, namedVariant) !== type &&
+    (withNamesForOids(type) !== type || searchConfigsOf(reader).length > 0)
+  if (sink.isInternal || !columns.some(hasNames)) return sink
   const lookup = new SchemaLookup(new CatalogObjects(reader))
   const named = (value: Value, at: number): Value =>
     objectNames(lookup, (columns[at] as ResultColumn).type, value)

@@ -2,7 +2,8 @@
 
 import { roleName } from '../../sql/privileges/role-names.ts'
 import { PUBLIC_ROLE } from '../../sql/schema/access.ts'
-import { triggersOf } from '../../sql/schema/definition.ts'
+import { triggerConstraintsOf, triggersOf } from '../../sql/schema/definition.ts'
+import { inheritedFrom } from '../../sql/schema/partitions.ts'
 import { type PolicyDefinition, policiesOf } from '../../sql/schema/policies.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import type { SchemaLookup } from './lookup.ts'
@@ -67,10 +68,16 @@ const TYPE_BITS = {
 export function* triggerRows(objects: CatalogObjects): Generator<SystemRow> {
   for (const table of objects.tables())
     for (const trigger of triggersOf(table)) {
-      const { oid = 0, level, timing, events, args } = trigger
+      const { oid = 0, level, timing, events, args, constraintTiming = 'immediate' } = trigger
       yield {
         oid,
         tgrelid: table.oid ?? 0,
+        tgparentid: inheritedFrom(objects.reader.definitions, table, trigger)?.oid ?? 0,
+        tgconstraint: trigger.constraintTiming ? oid : 0,
+        tgdeferrable: constraintTiming !== 'immediate',
+        tginitdeferred: constraintTiming === 'deferred',
+        tgoldtable: trigger.oldTable ?? null,
+        tgnewtable: trigger.newTable ?? null,
         tgname: trigger.name,
         tgfoid: trigger.routine,
         tgtype: [level, timing, ...events].reduce((bits, each) => bits | TYPE_BITS[each], 0),
@@ -81,4 +88,21 @@ export function* triggerRows(objects: CatalogObjects): Generator<SystemRow> {
         tgqual: trigger.condition === undefined ? null : nodeTree('when', oid),
       }
     }
+}
+
+/** The columns of pg_constraint for the constraint triggers. */
+export function* triggerConstraintRows(objects: CatalogObjects): Generator<SystemRow> {
+  for (const table of objects.tables())
+    for (const { oid = 0, name, constraintTiming } of triggerConstraintsOf(table))
+      yield {
+        oid,
+        conname: name,
+        connamespace: objects.namespaceOid(table.namespace),
+        contype: 't',
+        conrelid: table.oid ?? 0,
+        condeferrable: constraintTiming !== 'immediate',
+        condeferred: constraintTiming === 'deferred',
+        convalidated: true,
+        connoinherit: true,
+      }
 }

@@ -1,6 +1,7 @@
 /** The rows of pg_ts_config and the other catalogs of text search, and the comments on their objects. */
 
-import { dictionaryFor } from '../../sql/functions/postgres/text-search/configurations.ts'
+import { dictionariesFor } from '../../sql/functions/postgres/text-search/configurations.ts'
+import { configOf } from '../../sql/functions/postgres/text-search/find-config.ts'
 import {
   DEFAULT_PARSER,
   searchObjects,
@@ -15,19 +16,23 @@ import { type CatalogObjects, ROOT_OID } from './objects.ts'
 
 export const TEXT_SEARCH_ROWS = {
   pg_ts_config: (objects) =>
-    searchObjects.configuration.map(({ oid, name }) => ({
-      oid,
-      cfgname: name,
-      cfgnamespace: objects.namespaceOid(PG_CATALOG),
-      cfgowner: ROOT_OID,
+    [...searchObjects.configuration, ...objects.searchConfigs()].map((config) => ({
+      oid: config.oid,
+      cfgname: config.name,
+      cfgnamespace: objects.namespaceOid('kind' in config ? config.namespace : PG_CATALOG),
+      cfgowner: ('kind' in config && config.access?.owner) || ROOT_OID,
       cfgparser: DEFAULT_PARSER.oid,
     })),
-  pg_ts_config_map: () =>
-    searchObjects.configuration.flatMap((config) =>
-      TOKEN_TYPES.flatMap((type) => {
-        const mapdict = dictionaryFor(config, type)?.oid
-        return mapdict ? { mapcfg: config.oid, maptokentype: tokenNumber(type), mapseqno: 1, mapdict } : []
-      }),
+  pg_ts_config_map: (objects) =>
+    [...searchObjects.configuration, ...objects.searchConfigs().map(configOf)].flatMap((config) =>
+      TOKEN_TYPES.flatMap((type) =>
+        dictionariesFor(config, type).map(({ oid }, at) => ({
+          mapcfg: config.oid,
+          maptokentype: tokenNumber(type),
+          mapseqno: at + 1,
+          mapdict: oid,
+        })),
+      ),
     ),
   pg_ts_dict: (objects) =>
     searchObjects.dictionary.map(({ oid, name, language }) => ({

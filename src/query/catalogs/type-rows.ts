@@ -35,7 +35,7 @@ const ALIGNMENTS = new Map([
 export function collationOf(type: SqlType): number {
   if (type.kind === 'array') return collationOf(type.element)
   if (type.kind === 'citext') return COLLATIONS.default
-  if (type.kind !== 'text' || type.variant === 'char' || type.variant === 'jsonpath') return 0
+  if (type.kind !== 'text' || ['char', 'jsonpath', 'refcursor'].includes(type.variant ?? '')) return 0
   return type.variant === 'name' ? COLLATIONS.C : COLLATIONS.default
 }
 

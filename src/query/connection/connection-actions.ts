@@ -1,6 +1,6 @@
 /** Connection actions: the statements on savepoints, cursors, prepared statements and channels. */
 
-import type { RowSink } from '../../api/sql.ts'
+import type { ResultColumn, RowSink } from '../../api/sql.ts'
 import type { DescribedColumn } from '../../api/sql-connection.ts'
 import { assert, must } from '../../lib/assert.ts'
 import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
@@ -13,7 +13,9 @@ import { isComposite, type SqlType } from '../../sql/types/sql-type.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { SyntaxOf } from '../call.ts'
 import { hasUncountedWrites } from '../effect.ts'
+import { deliverRows } from '../results/deliver-rows.ts'
 import { failureOfReport } from '../runtime/reports.ts'
+import { RowCursor } from '../session/row-cursor.ts'
 import { isChange } from '../statements/changes.ts'
 import { isRefusedIn } from '../statements/table.ts'
 import type { ActionCall, ActionResult } from './action-call.ts'
@@ -90,10 +92,28 @@ function* declare(action: SyntaxOf<'declare'>, call: ActionCall): Pauses<string>
 function* fetch(action: SyntaxOf<'fetch'>, call: ActionCall): Pauses<string> {
   const cursor = call.state.block.portals.get(action.name)
   if (cursor === null) throw new SqlFailure('UNKNOWN_CURSOR', [action.name])
+  if (cursor instanceof RowCursor) return `${call.tag} ${yield* fetchHeldRows(cursor, action, call)}`
   if (!(cursor instanceof Cursor))
     throw notSupported(`${call.tag} on a portal of the protocol`, 'send Execute')
   const sink = action.isMove ? null : call.rows(cursor.columns ?? [])
   return `${call.tag} ${yield* cursor.fetch(action, call.control, sink)}`
+}
+
+/** F41: the rows of a cursor that a routine has opened. */
+function* fetchHeldRows(cursor: RowCursor, action: SyntaxOf<'fetch'>, call: ActionCall): Pauses<number> {
+  const { columns } = cursor
+  const rows = cursor.move(action)
+  if (action.isMove) return rows.length
+  const { state, control, parsed } = call
+  const own = { ...state.executor(control).callOf(parsed), rows: () => call.rows(columns) }
+  const delivery = {
+    columns: columns as readonly ResultColumn[],
+    count: rows.length,
+    rowAt: (at: number) => rows[at] ?? [],
+    isSmall: false,
+  }
+  yield* deliverRows(state.services.reads, own, delivery, null)
+  return rows.length
 }
 
 function* prepareNamed({ name, types, text }: SyntaxOf<'prepare'>, call: ActionCall): Pauses<string> {

@@ -116,7 +116,7 @@ export class ConnectionState {
       sendNotice: (report) => this.output?.notice(report),
       holdSettings: (length) => this.hold('settings', length),
       channels: () => [...this.listener.channels],
-      cursors: () => this.block.portals.named,
+      portals: () => this.block.portals,
     })
     applyStoredSettings(session, host.hosts.tables.definitions, client.database, protocol === 'postgres')
     for (const [name, value] of client.settings) session.set(name, value, false)

@@ -12,7 +12,7 @@ import type { CopyFormat } from '../../sql/copy/copy-format.ts'
 import type { ReadNames } from '../../sql/copy/copy-values.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { readObjectNames } from '../../sql/functions/postgres/catalog.ts'
-import { regVariant } from '../../sql/types/postgres/builtin-types.ts'
+import { namedVariant } from '../../sql/types/postgres/builtin-types.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { type Routine, type RoutineError, type RoutineRun, VALUE_BYTES } from '../routines/routine-run.ts'
@@ -166,7 +166,7 @@ export class CopyInput implements CopyReceiver, PausedQuery {
 
   /** Input arrives while triggers run, so names are looked up in a context of their own. */
   #namesReader(): ReadNames | undefined {
-    if (this.#target.columns.every(({ type }) => regVariant(type) === null)) return undefined
+    if (this.#target.columns.every(({ type }) => namedVariant(type) === null)) return undefined
     const { host, context: shared } = this.#run
     const context = new GatewayContext(host, must(shared.gateway, 'statement of a COPY'))
     return (text, type) => {

@@ -62,8 +62,6 @@ CREATE FUNCTION bad() RETURNS void LANGUAGE plpgsql AS 'BEGIN NULL; EXCEPTION WH
 --> error 42704
 CREATE FUNCTION bad() RETURNS void LANGUAGE plpgsql AS 'DECLARE x no_such_type; BEGIN END';
 --> error 42704
-CREATE FUNCTION bad() RETURNS void LANGUAGE plpgsql AS 'DECLARE c CURSOR FOR SELECT 1; BEGIN END';
---> refused
 
 -- Control statements.
 CREATE FUNCTION flow(OUT s text) LANGUAGE plpgsql AS $$ DECLARE a int; b text; l int[]; BEGIN s := ''

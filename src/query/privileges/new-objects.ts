@@ -35,6 +35,8 @@ export function withFirstAccess<Change extends Partial<SchemaChange>>(
   }
   const ofObject = (object: SchemaObject): { access?: Access } => {
     if (object.kind === 'role' || object.kind === 'topic' || object.kind === 'extension') return {}
+    if (object.kind === 'search config')
+      return creator.owner === ROOT_AUTHOR ? {} : { access: { owner: creator.owner } }
     const owning = (owner: number): Securable => securableOf({ ...object, access: { owner } })
     if (object.kind === 'routine') {
       const grants = defaultsOf(definitions, creator.role, securableOf(object), object.namespace)

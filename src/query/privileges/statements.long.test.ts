@@ -12,6 +12,7 @@ const SET_UP = [
   "CREATE FUNCTION f() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END'",
   "CREATE PROCEDURE p() LANGUAGE sql AS 'DELETE FROM t'; CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION f()",
   'CREATE POLICY own ON t USING (false); CREATE MATERIALIZED VIEW m AS TABLE t',
+  'CREATE TEXT SEARCH CONFIGURATION c (COPY = simple)',
   'GRANT CONNECT ON DATABASE shop TO guest',
 ]
 
@@ -58,6 +59,9 @@ const ATTEMPTS: Readonly<Record<StatementKind, string | null>> = {
   'create trigger': 'CREATE TRIGGER other BEFORE UPDATE ON t FOR EACH ROW EXECUTE FUNCTION f()',
   'alter trigger': 'ALTER TRIGGER g ON t RENAME TO other',
   'drop trigger': 'DROP TRIGGER g ON t',
+  'create search config': 'CREATE TEXT SEARCH CONFIGURATION other (COPY = c)',
+  'alter search config': 'ALTER TEXT SEARCH CONFIGURATION c DROP MAPPING FOR word',
+  'drop search config': 'DROP TEXT SEARCH CONFIGURATION c',
   'create policy': 'CREATE POLICY other ON t USING (true)',
   'alter policy': 'ALTER POLICY own ON t USING (true)',
   'drop policy': 'DROP POLICY own ON t',

@@ -7,6 +7,7 @@ import { schemaNamed } from '../../sql/ddl/comments.ts'
 import { withDependents } from '../../sql/ddl/dependencies.ts'
 import { checkNotOfExtension } from '../../sql/ddl/extension-names.ts'
 import { findRoutine } from '../../sql/ddl/routine-names.ts'
+import { searchConfigNamed } from '../../sql/ddl/search-configs.ts'
 import { userTypeNamed } from '../../sql/ddl/type-names.ts'
 import { DEFAULT_DATABASE } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -80,6 +81,7 @@ function transfer(definitions: Definitions, change: AccessChange, target: OwnedO
 /** Null for an index, which belongs to its table, and for a missing object under IF EXISTS. Throws SqlFailure. */
 function ownedObject(call: StatementCall, target: ObjectName, ifExists: boolean): OwnedObject | null {
   if (target.kind === 'routine') return findRoutine(call, target)
+  if (target.kind === 'search config') return searchConfigNamed(call, target.name)
   if (!('namespace' in target.name))
     return target.kind === 'schema' ? schemaNamed(call, target.name) : ownedDatabase(call, target.name)
   const { kind, name } = target

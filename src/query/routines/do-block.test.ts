@@ -1,4 +1,5 @@
 /** Tests of DO in HTTP requests, and of nested statements. postgres-scripts/plpgsql.sql tests the language. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { ExecuteOptions } from '../../api/execute.ts'
@@ -9,6 +10,7 @@ import { TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { fixtureFor } from '../../testing/frontends/frontend-fixture.ts'
 import { realClock } from '../../testing/frontends/real-clock.ts'
+import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { TestAccount } from '../../testing/queries/accounts.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 import { reportOf } from '../runtime/reports.ts'
@@ -157,4 +159,31 @@ test('the HTTP response has the message, hint and SQLSTATE of RAISE', async (t) 
     [response.status, message, hint, sqlstate, effect],
     [400, 'Statement 1 failed: sold out', 'wait', 'AB123', 'none'],
   )
+})
+
+test('WHEN OTHERS catches an unsupported feature, and a warning names it', async () => {
+  const session = new LocalSession()
+  const warningsOf = async (statement: string, condition = 'OTHERS'): Promise<string> => {
+    assert.ok('tag' in (await session.query(block(`${statement}; EXCEPTION WHEN ${condition} THEN NULL;`))))
+    return session.notices.map(({ severity, message }) => `${severity}: ${message}`).join()
+  }
+  const rule = 'CREATE RULE r AS ON INSERT TO t DO NOTHING'
+  assert.match(
+    await warningsOf(rule),
+    /^WARNING: WHEN OTHERS has caught the use of an unsupported feature: CREATE RULE/,
+  )
+  assert.equal(await warningsOf(rule, 'feature_not_supported'), '')
+  assert.equal(await warningsOf('RAISE feature_not_supported'), '')
+})
+
+test('F41: a request has cursors, and those of a connection free their memory with the transaction', async () => {
+  const { ask } = await start()
+  const loop = `OPEN c; FOR i IN 1..2 LOOP MOVE c; IF FOUND THEN ${ADD} END IF; END LOOP;`
+  assert.equal(await ask(block(loop, 'c CURSOR FOR SELECT 1;')), 'ok applied 1')
+  const session = new LocalSession()
+  const { transactionMemory } = session.node.executor.hosts.meta
+  await session.query(`BEGIN; ${block('OPEN c;', 'c CURSOR FOR SELECT generate_series(1, 1000);')}`)
+  assert.ok(transactionMemory.bytes > 50_000)
+  await session.query('COMMIT')
+  assert.equal(transactionMemory.bytes, 0)
 })

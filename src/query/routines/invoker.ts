@@ -17,6 +17,7 @@ import { SharedSnapshot } from '../scans/shared-snapshot.ts'
 import type { SessionState } from '../session/session-state.ts'
 import { DEFAULT_PATH } from '../session/setting-table.ts'
 import type { Transaction } from '../transactions/transaction.ts'
+import { runAggregate } from './aggregate-function.ts'
 import { runPlpgsql } from './plpgsql/language.ts'
 import { actorInRoutine, exceedsCaller, isTemporary, redactedError } from './routine-actor.ts'
 import { type Routine, type RoutineError, type RoutineRun, runRoutine } from './routine-run.ts'
@@ -48,6 +49,10 @@ export class RoutineInvoker implements RoutineAccess {
     this.#call = call
     this.#nowMs = nowMs
     this.#language = language
+  }
+
+  get transitions(): RoutineAccess['transitions'] {
+    return this.#call.executor.routine?.transitions
   }
 
   invoke(given: ResolvedRoutine, args: readonly Value[], trigger?: TriggerData): Routine<Value> {
@@ -117,6 +122,7 @@ export class RoutineInvoker implements RoutineAccess {
       snapshot,
       nowMs: this.#nowMs,
       depth,
+      transitions: trigger?.transitions,
     }
   }
 
@@ -144,7 +150,8 @@ export class RoutineInvoker implements RoutineAccess {
       else if (environment.dialect === 'postgres' && environment.database !== frame.database)
         session.set('search_path', DEFAULT_PATH, true)
       for (const { name, value } of definition.settings) session.set(name, value, true)
-      return yield* (this.#language ?? LANGUAGES[definition.language])(run, routine, args, trigger)
+      const language = definition.aggregate ? runAggregate : LANGUAGES[definition.language]
+      return yield* (this.#language ?? language)(run, routine, args, trigger)
     } finally {
       session.isConfined = isConfined
       session.isInRoutine = isInRoutine
@@ -160,12 +167,13 @@ export class RoutineInvoker implements RoutineAccess {
 
 /** The environment of the statements in a routine, whatever the dialect and database of its caller. */
 export function routineEnvironment(
-  { database, actor, definition }: RoutineFrame,
+  { database, actor, definition, transitions }: RoutineFrame,
   session: SessionState,
   namespace: string,
   engineLevel: number,
 ): SqlEnvironment {
   const environment = session.environment('postgres', database, namespace, engineLevel, actor)
+  if (transitions !== undefined) return { ...environment, transitionTables: transitions.scope }
   const { bodyForm, dependsOn } = definition
   return bodyForm === 'string' ? environment : { ...environment, dependsOn }
 }

@@ -28,7 +28,7 @@ import type {
 import { isPolymorphic } from '../../sql/schema/routine-signature.ts'
 import { inputKey, isInput, routineOf, temporaryRoutinesOf } from '../../sql/schema/routines.ts'
 import { typeByOid } from '../../sql/schema/user-types.ts'
-import { declaredOid, regVariant } from '../../sql/types/postgres/builtin-types.ts'
+import { declaredOid, namedVariant } from '../../sql/types/postgres/builtin-types.ts'
 import { withoutModifiers } from '../../sql/types/postgres/cast-rules.ts'
 import { readPostgresText } from '../../sql/types/postgres/text-form.ts'
 import { elementOf } from '../../sql/types/sql-type.ts'
@@ -108,7 +108,7 @@ function withCheckedLiterals(
   const settings = { ...environment, clock }
   for (const [at, { literal, type }] of literals) {
     // The binder leaves the conversion to the first call.
-    if (regVariant(type) === null) readPostgresText(literal, withoutModifiers(type), 'UTC', settings)
+    if (namedVariant(type) === null) readPostgresText(literal, withoutModifiers(type), 'UTC', settings)
     else if (type.kind === 'oid' && type.variant) clock.catalogs?.oidNamed(type.variant, literal)
     literals.set(at, { literal, type, isInstant: elementOf(type).kind === 'datetime' })
   }

@@ -1,7 +1,7 @@
 /** CREATE, ALTER and DROP for functions and procedures (F1). */
 
 import type { Scheduler } from '../../lib/scheduler.ts'
-import { ROUTINES_LEVEL } from '../../protocol/cluster-versions.ts'
+import { ROUTINES_LEVEL, USER_AGGREGATES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { checkNotOfExtension } from '../../sql/ddl/extension-names.ts'
 import { findRoutine, routineIfExists, routineLabel } from '../../sql/ddl/routine-names.ts'
@@ -24,6 +24,7 @@ import { changeObjects, confirmUnchanged } from '../schema/objects.ts'
 import { settingText } from '../session/change-settings.ts'
 import { SessionState } from '../session/session-state.ts'
 import { SETTINGS } from '../session/setting-table.ts'
+import { withAggregate } from './aggregate-ddl.ts'
 import { checkedRoutine } from './routine-check.ts'
 import { STATEMENT_WEIGHT } from './routine-run.ts'
 
@@ -34,7 +35,7 @@ const overtaken = new WeakSet<object>()
 
 export const createRoutine: RunnerOf<'create routine'> = function* (call, statement) {
   const { host, reads, definitions, environment, session } = call
-  if (environment.clusterVersion < ROUTINES_LEVEL)
+  if (environment.clusterVersion < (statement.aggregate ? USER_AGGREGATES_LEVEL : ROUTINES_LEVEL))
     throw notSupported(`CREATE ${statement.word.toUpperCase()}`, 'finish the upgrade of the cluster')
   let after = defineRoutine(call, statement, {
     oid: definitions.nextOid,
@@ -42,6 +43,7 @@ export const createRoutine: RunnerOf<'create routine'> = function* (call, statem
     author: authorOf(call),
     settings: routineSettings(session, [], statement.settings),
   })
+  if (statement.aggregate) after = withAggregate(call, after, statement.aggregate)
   const old = overloadLike(definitions, after)
   if (old !== undefined) {
     if (!statement.isReplace) throw new SqlFailure('FUNCTION_EXISTS', [after.name])
@@ -51,8 +53,9 @@ export const createRoutine: RunnerOf<'create routine'> = function* (call, statem
   // A dump turns the setting off. It creates every routine as root, and only then names the owner.
   if (old === undefined && session.setting('check_function_bodies') === 'on')
     refuseServiceOverloads(definitions, after)
-  const check = checkedRoutine(call, after, new GatewayContext(host, call))
   const text = `${old === undefined ? 'Created' : 'Replaced'} ${statement.word} ${routineLabel(definitions, after)}`
+  if (after.aggregate) return yield* changeObjects(call, { objects: [{ oid: after.oid, after }] }, text)
+  const check = checkedRoutine(call, after, new GatewayContext(host, call))
   if (after.bodyForm === 'string' || after.body.length < LONG_BODY || overtaken.has(statement))
     after = withoutPauses(check)
   else {
@@ -87,14 +90,22 @@ export const alterRoutine: RunnerOf<'alter routine'> = (call, { word, target, ch
 
 export const dropRoutine: RunnerOf<'drop routine'> = (call, { word, targets, ifExists, isCascade }) => {
   const found = targets.map((target) => (ifExists ? routineIfExists : findRoutine)(call, target))
+  for (const each of word === 'function' ? found : [])
+    if (!(each instanceof SqlFailure)) refuseAggregate(each)
   const oids = new Set(found.flatMap((each) => (each instanceof SqlFailure ? [] : each.oid)))
   if (oids.size === 0) return confirmUnchanged(call, `${(found[0] as SqlFailure).message}, skipping`)
   const objects = [...oids].map((oid) => ({ oid, after: null }))
   return changeObjects(call, { objects }, `Dropped ${oids.size} ${word}(s)`, isCascade)
 }
 
+function refuseAggregate({ aggregate, name }: RoutineDefinition): void {
+  if (aggregate !== undefined)
+    throw new SqlFailure('WRONG_ROUTINE_KIND', [`"${name}" is an aggregate function`])
+}
+
 function altered(call: StatementCall, old: RoutineDefinition, change: RoutineChange): RoutineDefinition {
   const { definitions, session } = call
+  if (change.kind === 'options') refuseAggregate(old)
   if (change.kind === 'options')
     return withAttributes(
       { ...old, settings: routineSettings(session, old.settings, change.settings) },

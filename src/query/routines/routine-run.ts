@@ -25,6 +25,7 @@ import type { RunControl } from '../runtime/run-control.ts'
 import type { RoutineMemory } from '../runtime/running-statement.ts'
 import { FINISHED } from '../scans/query-task.ts'
 import type { ReadDeps, SqlReads } from '../scans/reads.ts'
+import { Portals } from '../session/portals.ts'
 import type { SessionState } from '../session/session-state.ts'
 import { bytesOfSettings } from '../session/transaction-block.ts'
 
@@ -135,6 +136,18 @@ export function openRoutineMemory(reads: SqlReads, session: SessionState): Routi
   return { memory: reads.memory.open(session.principal), noticeBytes: 0, callStack: [], records: null }
 }
 
+const requestPortals = new WeakMap<RoutineMemory, Portals>()
+
+/** F41: the cursors that routines use. Those of a request last only as long as the memory of its routines. */
+export function portalsOf({ connection }: SessionState, shared: RoutineMemory): Portals {
+  let portals = connection.portals() ?? requestPortals.get(shared)
+  if (portals === undefined) {
+    portals = new Portals(() => 0)
+    requestPortals.set(shared, portals)
+  }
+  return portals
+}
+
 export class RoutineRun {
   readonly host: QueryHost
   readonly reads: SqlReads
@@ -168,6 +181,10 @@ export class RoutineRun {
   /** Continues the routine after 'waiting'. */
   get ready(): () => void {
     return this.#driver.ready
+  }
+
+  get portals(): Portals {
+    return portalsOf(this.session, this.shared)
   }
 
   get slice(): Slice {
@@ -246,6 +263,7 @@ export class RoutineRun {
     const bytes = bytesOfSettings(settings)
     memory.take(bytes, 'The list of savepoints')
     const savepoint = transaction?.savepoint()
+    const { mark } = this.portals
     session.hasSavepoints = true
     try {
       return yield* work
@@ -254,6 +272,7 @@ export class RoutineRun {
       // The whole statement fails, and its caller rolls back.
       if (!error.isCatchable) throw error
       session.rollBackSettings(settings)
+      this.portals.closeSince(mark)
       if (transaction === null || savepoint === undefined) return error
       if (!transaction.canRestore(savepoint.state)) throw new SqlFailure('SAVEPOINT_STAGED')
       yield* wait((done) => transaction.rollBackTo(savepoint, done))

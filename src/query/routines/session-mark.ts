@@ -10,8 +10,9 @@ import { wait } from '../runtime/driver.ts'
 import type { RunControl } from '../runtime/run-control.ts'
 import type { RoutineMemory } from '../runtime/running-statement.ts'
 import type { SqlReads } from '../scans/reads.ts'
+import type { Portals } from '../session/portals.ts'
 import type { SavedSettings, SessionState } from '../session/session-state.ts'
-import { openRoutineMemory } from './routine-run.ts'
+import { openRoutineMemory, portalsOf } from './routine-run.ts'
 
 const NO_LOCKS: ReadonlyMap<string, number> = new Map()
 
@@ -26,6 +27,10 @@ export class SessionMark {
   readonly #undone: string[] = []
   /** Null if the statement is itself part of a routine. */
   readonly #memory: RoutineMemory | null = null
+  readonly #portals: Portals
+  readonly #portalMark: number
+  /** See Portals.watchers. */
+  oldestChanged = Number.POSITIVE_INFINITY
 
   constructor(reads: SqlReads, session: SessionState, control: RunControl) {
     this.#session = session
@@ -38,6 +43,9 @@ export class SessionMark {
       this.#memory = openRoutineMemory(reads, session)
       control.statement.routines = this.#memory
     }
+    this.#portals = portalsOf(session, control.statement.routines)
+    this.#portalMark = this.#portals.mark
+    this.#portals.watchers.add(this)
     // Other statements of the session may run while a query waits for its client.
     if (!control.mayPause) session.heldNotices ??= []
   }
@@ -45,6 +53,7 @@ export class SessionMark {
   /** Returns null, or why the statement cannot start again. */
   restart(): SqlFailure | null {
     if (this.#control.mayPause) return null
+    if (this.oldestChanged < this.#portalMark) return new SqlFailure('CURSOR_HAS_MOVED')
     const held = this.#session.holder?.sessionLocks ?? new Map<string, number>()
     for (const [lock, count] of this.#locks)
       if ((held.get(lock) ?? 0) < count) return new SqlFailure('CANNOT_RESTART')
@@ -56,6 +65,7 @@ export class SessionMark {
         this.#undone.push(lock)
       }
     }
+    this.#portals.closeOpenedByRoutines(this.#portalMark)
     this.#session.restoreSettings(this.#settings)
     this.#session.heldNotices?.splice(this.#notices ?? 0)
     return null
@@ -63,6 +73,7 @@ export class SessionMark {
 
   *end(): Pauses {
     const { holder } = this.#session
+    this.#portals.watchers.delete(this)
     if (this.#memory !== null) {
       this.#memory.memory.release()
       this.#control.statement.routines = null

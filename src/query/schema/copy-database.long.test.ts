@@ -57,6 +57,12 @@ const KINDS: Record<string, readonly [create: string, query?: string, answer?: s
     "SELECT v <-> '[3]'::vector FROM t",
     '2',
   ],
+  'search config': [
+    `CREATE TEXT SEARCH CONFIGURATION c (COPY = english);
+      CREATE TABLE t (a text, b tsvector GENERATED ALWAYS AS (to_tsvector('c', a)) STORED, c regconfig DEFAULT 'c')`,
+    "INSERT INTO t VALUES ('cats') RETURNING b::text || c::text",
+    "'cat':1c",
+  ],
   routine: [FIXTURE_CODE, FIXTURE_CODE_USE, FIXTURE_CODE_ANSWER],
   composite: ['CREATE TABLE t (n int); CREATE TYPE c AS (l t[])', 'SELECT pg_typeof((NULL::c).l)', 't[]'],
   domain: [

@@ -127,13 +127,19 @@ function checkRowsReachable(call: TransactionCall, { tables, rewrite }: PlannedC
  * incoming foreign key. Throws SqlFailure.
  */
 export function checkUnused(
-  { control, definitions }: TransactionCall,
+  { control, definitions, transaction }: TransactionCall,
   { tables }: { readonly tables: readonly (Partial<TableReplacement> & { readonly id: number })[] },
 ): void {
   for (const { id, after, isEmptied } of tables) {
     const table = definitions.tableById(id)
     if (table === null) continue
     const keepsRows = !isEmptied && after?.columns === table.columns && after.indexes === table.indexes
+    // F40: the events hold rows of the table as it is, and need their triggers to stay enabled.
+    const isDisabling = after?.triggers?.some(({ oid, mode }) =>
+      table.triggers?.some((old) => old.oid === oid && old.mode !== mode),
+    )
+    if ((!keepsRows || isDisabling) && transaction.state.deferred?.tableOids.has(table.oid ?? 0))
+      throw new SqlFailure('PENDING_TRIGGER_EVENTS', [table.name])
     const minds = (each: RelationUse): boolean => reachesTable(each, table) && (locksRows(each) || !keepsRows)
     if (control.statement.isInside(({ relations }) => relations.some(minds)))
       throw new SqlFailure('TABLE_IN_USE', [table.name])

@@ -2,6 +2,7 @@
 
 import type { StatementResult } from '../../api/sql.ts'
 import { alteredTable } from '../../sql/ddl/alter-table.ts'
+import { rowTriggersOf } from '../../sql/ddl/inherited-triggers.ts'
 import { invalidChange } from '../../sql/ddl/partition-bounds.ts'
 import { withInherited, withKeyAttached } from '../../sql/ddl/partition-inheritance.ts'
 import { isTuning } from '../../sql/ddl/tuning.ts'
@@ -59,7 +60,18 @@ export function repeatedOnPartitions<Kind extends 'alter table' | 'create index'
     const isOwn = changes.length > 0 && changes.every(({ kind }) => OWN_ACTIONS.includes(kind))
     for (const change of changes)
       if (change.kind === 'column type') checkOwnColumn(given, statement.table, change.column)
-    if (isOwn || parentIn(given) === null) return own(given)
+    const named = parentIn(given)
+    if (
+      named &&
+      statement.table.isOnly &&
+      rowTriggersOf(named).length > 0 &&
+      changes.some(({ kind }) => kind === 'trigger mode')
+    )
+      throw notSupported(
+        'ONLY with ENABLE or DISABLE TRIGGER on a partitioned table',
+        'leave out ONLY, and then alter the partitions',
+      )
+    if (isOwn || named === null) return own(given)
     if (given.environment.dialect !== 'postgres')
       throw notSupported('changing a partitioned table in classic', 'use the postgres dialect')
     if ('isConcurrent' in statement)

@@ -259,6 +259,7 @@ test('F23: what is missing is refused by name', async () => {
   const session = await sessionWith(
     'INSERT INTO t VALUES (1), (21)',
     'CREATE FUNCTION f() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RETURN NEW; END $$',
+    'CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION f()',
     'CREATE TOPIC changes',
   )
   for (const text of [
@@ -269,7 +270,7 @@ test('F23: what is missing is refused by name', async () => {
     'INSERT INTO t VALUES (1) ON CONFLICT (id) DO UPDATE SET id = 30',
     'UPDATE t SET n = DEFAULT',
     'CREATE TABLE p (a int REFERENCES t)',
-    'CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION f()',
+    'ALTER TABLE ONLY t DISABLE TRIGGER g',
     'ALTER TOPIC changes ADD SOURCE t ON INSERT',
     'ALTER TABLE t ADD COLUMN s serial',
     'ALTER TABLE t DETACH PARTITION low CONCURRENTLY',

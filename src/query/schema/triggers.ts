@@ -1,19 +1,21 @@
 /** CREATE, ALTER and DROP TRIGGER. */
 
 import type { StatementResult } from '../../api/sql.ts'
-import { ROUTINES_LEVEL } from '../../protocol/cluster-versions.ts'
+import { ROUTINES_LEVEL, TRIGGER_KINDS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { findRelation } from '../../sql/binder/find-table.ts'
+import { withPartitionDependents } from '../../sql/ddl/partition-dependencies.ts'
 import { findTrigger, triggerNamed, withCreatedTrigger, withTrigger } from '../../sql/ddl/triggers.ts'
 import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { markedAuthor } from '../../sql/printer/author-marks.ts'
-import { isTable, type TableDefinition } from '../../sql/schema/definition.ts'
+import { hasTransitionTables, isTable, type TableDefinition } from '../../sql/schema/definition.ts'
 import { SERVICE_AUTHOR } from '../../sql/schema/objects.ts'
+import { partitionsOf } from '../../sql/schema/partitions.ts'
 import { lookUpRelation } from '../../sql/schema/resolver.ts'
 import { authorOf } from '../authorize-change.ts'
 import { type RunnerOf, type StatementCall, type SyntaxOf, tableOf } from '../call.ts'
 import { message, refusal } from '../runtime/outcome.ts'
-import { changeSchema, ddlContext, nextVersions } from './change-schema.ts'
+import { changeSchema, ddlContext, nextVersions, requireIdle } from './change-schema.ts'
 import { confirmUnchanged } from './objects.ts'
 
 export const createTrigger: RunnerOf<'create trigger'> = (call, statement) => {
@@ -27,6 +29,11 @@ export const createTrigger: RunnerOf<'create trigger'> = (call, statement) => {
 export const alterTrigger: RunnerOf<'alter trigger'> = (call, statement) =>
   changeTriggers(call, statement, 'altered', (table) => {
     const trigger = triggerNamed(table, statement.name)
+    if (trigger.isInherited)
+      throw notSupported(
+        'altering a trigger that a partition has inherited',
+        'alter it on the partitioned table',
+      )
     return withTrigger(table, trigger, {
       ...trigger,
       ...(statement.to === null ? { author: SERVICE_AUTHOR } : { name: statement.to.text }),
@@ -40,7 +47,11 @@ export const dropTrigger: RunnerOf<'drop trigger'> = (call, statement) => {
     const missing = `${found === null ? '' : `trigger "${name.text}" for `}relation "${wanted.name}"`
     return confirmUnchanged(call, `${missing} does not exist, skipping`)
   }
-  return changeTriggers(call, statement, 'dropped', (table) => withTrigger(table, triggerNamed(table, name)))
+  return changeTriggers(call, statement, 'dropped', (table) => {
+    const trigger = triggerNamed(table, name)
+    if (trigger.isInherited) throw new SqlFailure('INHERITED_TRIGGER', [name.text, table.name])
+    return withTrigger(table, trigger)
+  })
 }
 
 function* changeTriggers(
@@ -59,8 +70,12 @@ function* changeTriggers(
     throw new SqlFailure('WRONG_OBJECT_KIND', [found.name, 'a table', ''], wanted.at)
   }
   const table = tableOf(call, wanted)
-  if (table.partitioning !== undefined && statement.kind === 'create trigger')
-    throw notSupported('a trigger on a partitioned table', 'create it on each partition', wanted.at)
+  const isNewKind =
+    statement.kind === 'create trigger' &&
+    (table.partitioning || statement.constraintTiming || hasTransitionTables(statement))
+  if (isNewKind && call.environment.clusterVersion < TRIGGER_KINDS_LEVEL) throw refusal('UPGRADING')
   const answer = message(`Trigger ${name.text} on ${table.namespace}.${table.name} ${verb}`)
-  return yield* changeSchema(call, { tables: yield* nextVersions(call, [table], change) }, answer)
+  yield* requireIdle(call, partitionsOf(call.definitions, table))
+  const tables = withPartitionDependents(call.definitions, yield* nextVersions(call, [table], change))
+  return yield* changeSchema(call, { tables }, answer)
 }

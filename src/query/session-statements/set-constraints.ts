@@ -1,13 +1,16 @@
-/** SET CONSTRAINTS (P12). A key that becomes immediate is checked at once against the transaction's net changes. */
+/**
+ * SET CONSTRAINTS (P12). A key that becomes immediate is checked at once against the transaction's net changes.
+ * A constraint trigger that does so fires its pending events (F40).
+ */
 
 import { isConstraintName } from '../../sql/ddl/default-names.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { matchName } from '../../sql/names/name-match.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
-import { foreignKeysOf } from '../../sql/schema/definition.ts'
+import { foreignKeysOf, triggerConstraintsOf } from '../../sql/schema/definition.ts'
 import type { DeferrableConstraint } from '../../sql/schema/definition-parts.ts'
 import { isDeferrable } from '../../sql/schema/index-keys.ts'
-import { partitionsOf } from '../../sql/schema/partitions.ts'
+import { partitionsOf, withPartitions } from '../../sql/schema/partitions.ts'
 import { lookUpNamespace, pathNamespaces } from '../../sql/schema/resolver.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
 import { maySee } from '../privileges/object-access.ts'
@@ -16,6 +19,7 @@ import { warning } from '../runtime/reports.ts'
 import { type ConstraintModes, isDeferredIn } from '../transactions/constraint-modes.ts'
 import { checkDeferred } from '../write-sets/deferred-checks.ts'
 import { workOf } from '../write-sets/work.ts'
+import { fireDueTriggers } from '../writes/triggers/deferred-triggers.ts'
 
 const DONE = 'SET CONSTRAINTS'
 
@@ -26,15 +30,23 @@ export const setConstraints: RunnerOf<'set constraints'> = function* (call, { na
     const { message: text, form } = new SqlFailure('BLOCK_REQUIRED', [DONE])
     return message(DONE, warning(form.state, text))
   }
-  const before = transaction.state.constraints
+  const { state } = transaction
+  const before = state.constraints
   const constraints: ConstraintModes =
     keys === undefined
       ? { ...before, areAllDeferred: isDeferred, named: new Map() }
       : { ...before, named: new Map([...before.named, ...keys.map(({ oid }) => [oid, isDeferred] as const)]) }
   const isDue = (key: DeferrableConstraint): boolean =>
     isDeferredIn(before, key) && !isDeferredIn(constraints, key)
-  if (!isDeferred) yield* checkDeferred(workOf({ ...call, transaction }), isDue)
-  transaction.restore({ ...transaction.state, constraints })
+  transaction.restore({ ...state, constraints })
+  if (isDeferred) return message(DONE)
+  try {
+    yield* fireDueTriggers({ ...call, transaction }, constraints)
+    yield* checkDeferred(workOf({ ...call, transaction }), isDue)
+  } catch (thrown) {
+    transaction.restore(state)
+    throw thrown
+  }
   return message(DONE)
 }
 
@@ -53,7 +65,17 @@ function keysNamed(
       .filter(
         (table) => isConstraintName(table, name, environment.dialect) && maySee(actor, definitions, table),
       )
-      .flatMap((table) => {
+      .flatMap((table): readonly (DeferrableConstraint | null)[] => {
+        const triggers = withPartitions(definitions, table).flatMap((each) =>
+          triggerConstraintsOf(each).filter(
+            (trigger) => trigger.name === name && (each === table || trigger.isInherited),
+          ),
+        )
+        if (triggers.length > 0)
+          return triggers.map(({ oid = 0, constraintTiming = 'immediate' }) => ({
+            oid,
+            timing: constraintTiming,
+          }))
         const own = [...foreignKeysOf(table), ...table.indexes.filter(isDeferrable)]
         const key = matchName(own, name, environment.dialect)
         // F23: a partition can be in another schema, and can have another name for its parent's key.

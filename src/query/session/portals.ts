@@ -6,6 +6,7 @@
 import type { OpenPortal, PortalTable } from '../../api/sql-connection.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import { RowCursor } from './row-cursor.ts'
 
 export interface NamedPortal {
   readonly portal: OpenPortal
@@ -18,9 +19,12 @@ export class Portals implements PortalTable {
   readonly named = new Map<string, NamedPortal>()
   /** The number of the next portal. */
   mark = 1
+  /** F41: for each statement that could start again, the lowest number of a cursor that its routines have changed. */
+  readonly watchers = new Set<{ oldestChanged: number }>()
   /** Most clients use only this portal. */
   #unnamed: OpenPortal | null = null
   #unnamedNumber = 0
+  #generatedNames = 0
   readonly #wallMs: () => number
 
   constructor(wallMs: () => number) {
@@ -29,6 +33,20 @@ export class Portals implements PortalTable {
 
   get(name: string): OpenPortal | null {
     return name === '' ? this.#unnamed : (this.named.get(name)?.portal ?? null)
+  }
+
+  /** A routine is about to move or close the cursor. */
+  noteChange(name: string): void {
+    const { number = this.mark } = this.named.get(name) ?? {}
+    for (const watcher of this.watchers) watcher.oldestChanged = Math.min(watcher.oldestChanged, number)
+  }
+
+  /** The name for a cursor whose variable has none. */
+  newName(): string {
+    for (;;) {
+      const name = `<unnamed portal ${++this.#generatedNames}>`
+      if (!this.named.has(name)) return name
+    }
   }
 
   makeRoom(name: string): void {
@@ -60,6 +78,12 @@ export class Portals implements PortalTable {
     if (this.#unnamed !== null && this.#unnamedNumber >= mark) this.close('')
     if (this.named.size === 0) return
     for (const [name, { number }] of this.named) if (number >= mark) this.close(name)
+  }
+
+  /** Like closeSince(), but the portal that runs the routines stays open, and so does the cursor of a running loop. */
+  closeOpenedByRoutines(mark: number): void {
+    for (const [name, { portal, number }] of this.named)
+      if (number >= mark && portal instanceof RowCursor && !portal.isHoldable) this.close(name)
   }
 
   endTransaction(isCommitted: boolean): void {

@@ -30,7 +30,7 @@ import type { Holder } from '../locks/holder.ts'
 import { roleToSet } from '../privileges/holders.ts'
 import type { Isolation, Transaction } from '../transactions/transaction.ts'
 import { missingSetting, setsPrivileged, unreadableSetting } from './missing-settings.ts'
-import type { NamedPortal } from './portals.ts'
+import type { Portals } from './portals.ts'
 import type { SettingSpec } from './setting-kinds.ts'
 import {
   type CommonSettings,
@@ -73,7 +73,8 @@ export interface SessionConnection {
   /** Counts settings of this total length. Throws SqlFailure. */
   readonly holdSettings: (length: number) => void
   readonly channels: () => readonly string[]
-  readonly cursors: () => ReadonlyMap<string, NamedPortal>
+  /** Null for a request, which has none. */
+  readonly portals: () => Portals | null
 }
 
 /** The defaults that an operator can change while sessions are open. */
@@ -100,7 +101,7 @@ export const NO_CONNECTION: SessionConnection = {
   sendNotice: () => {},
   holdSettings: () => {},
   channels: () => [],
-  cursors: () => new Map(),
+  portals: () => null,
 }
 /** What a fork reads and changes in the session that it was made from. */
 const SHARED_WITH_FORKS = [

@@ -8,7 +8,7 @@ import { SERVER_VERSION } from '../../sql/expression/gateway-state.ts'
 import { THRESHOLDS } from '../../sql/functions/postgres/similarity.ts'
 import { CONFIG_SETTING, DEFAULT_CONFIG } from '../../sql/functions/postgres/text-search/configurations.ts'
 import { findSearchObject } from '../../sql/functions/postgres/text-search/search-objects.ts'
-import { readNameList } from '../../sql/names/object-name.ts'
+import { parseObjectName, readNameList } from '../../sql/names/object-name.ts'
 import { canonicalTimeZone } from '../../sql/types/postgres/time-zone.ts'
 import { IGNORED_SETTINGS } from './ignored-settings.ts'
 import {
@@ -60,7 +60,9 @@ function readApplicationName(value: string): string {
 
 function readSearchConfig(value: string): string | null {
   const config = findSearchObject('configuration', value)
-  return config === undefined ? null : `pg_catalog.${config.name}`
+  if (config !== undefined) return `pg_catalog.${config.name}`
+  // F43: a configuration of the schema is looked up when it is used.
+  return ['', 'pg_catalog'].includes(parseObjectName(value).namespace) ? null : value
 }
 
 const timeout = integer(0, 0, INT_MAX, 'ms')

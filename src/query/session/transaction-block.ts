@@ -171,6 +171,7 @@ export class TransactionBlock {
   /** Like end(), but the portal of the running CALL or DO stays open. */
   endInRoutine(isCommitted: boolean): void {
     const { session, listener } = this.#deps
+    this.portals.closeOpenedByRoutines(0)
     this.closeTransaction(isCommitted)
     if (this.#savepoints.length > 0) this.#keepSavepoints(0)
     session.endTransaction(isCommitted)

@@ -26,6 +26,7 @@ import {
   type RoutineFrame,
   type SessionExecutor,
   type StatementCall,
+  type TransactionCall,
   type WriteRecord,
   withNewestSchema,
 } from '../call.ts'
@@ -70,6 +71,7 @@ import type { SavedSettings, SessionState } from '../session/session-state.ts'
 import { isInShard, type Transaction } from '../transactions/transaction.ts'
 import { succeed } from '../waits.ts'
 import { catchUp, needsCatchUp } from '../write-sets/index-catch-up.ts'
+import { fireDeferredTriggers } from '../writes/triggers/deferred-triggers.ts'
 import { StatementAttempts } from './attempts.ts'
 import { statementNote } from './audit-notes.ts'
 import { isSchemaChange, mayRunCatalogStatement } from './changes.ts'
@@ -159,6 +161,10 @@ export class StatementExecutor implements SessionExecutor {
 
   routinesOf(call: StatementCall, nowMs: number): RoutineInvoker {
     return new RoutineInvoker(call, nowMs)
+  }
+
+  fireDeferred(call: TransactionCall): Pauses {
+    return fireDeferredTriggers(call)
   }
 
   /** P17: if its query waits for the client to ask for rows, it keeps its settings while other statements run. */

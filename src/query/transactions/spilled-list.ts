@@ -55,6 +55,18 @@ export class SpilledList {
     }
   }
 
+  /** The number of parts that read() takes. */
+  get parts(): number {
+    return this.#blocks.length + 1
+  }
+
+  /** Returns the rows of one part, and keeps them in the list. */
+  *read(part: number): Pauses<Row[]> {
+    const stored = this.#blocks[part]
+    if (stored !== undefined) return decoded(yield* this.#owner.file.read(stored.block), stored.rows)
+    return this.#writer === null ? [] : decoded(this.#writer.finish(), this.#bufferedRows)
+  }
+
   /** Frees its space in the file, which otherwise lasts as long as the transaction. */
   clear(): void {
     for (const { block } of this.#blocks.splice(0)) this.#owner.file.free(block)

@@ -30,6 +30,7 @@ import type { ReadableState } from '../scans/keyspace-guard.ts'
 import type { ReadDeps, ReadingTransaction, SqlReads } from '../scans/reads.ts'
 import { excessOf } from './commit-limits.ts'
 import { type ConstraintModes, DECLARED_MODES, isDeferredIn } from './constraint-modes.ts'
+import type { DeferredEvents } from './deferred-events.ts'
 import { withWriteSet } from './merged-state.ts'
 import { PendingNotifications } from './notifications.ts'
 import { type SavedState, Savepoints } from './savepoints.ts'
@@ -57,6 +58,7 @@ export interface TransactionState {
   readonly constraints: ConstraintModes
   readonly draft: SchemaDraft
   readonly notifications: PendingNotifications
+  readonly deferred: DeferredEvents | null
 }
 
 export type TransactionSavepoint = Readonly<SavedState<TransactionState>>
@@ -81,6 +83,7 @@ const INITIAL: TransactionState = {
   constraints: DECLARED_MODES,
   draft: SchemaDraft.EMPTY,
   notifications: PendingNotifications.NONE,
+  deferred: null,
 }
 
 export class Transaction implements ReadingTransaction {
@@ -458,6 +461,7 @@ export class Transaction implements ReadingTransaction {
       NOTIFICATION_FACTOR * state.notifications.bytes +
       state.writeSet.heldBytes +
       state.draft.heldBytes +
+      (state.deferred?.heldBytes ?? 0) +
       this.#savepoints.bytesBesides(state) +
       (this.#snapshot?.reads?.heldBytes ?? 0)
     )

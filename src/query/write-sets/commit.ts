@@ -20,10 +20,12 @@ export function* commitTransaction(
   call: StatementCall,
   answer: CommittedAnswer | null = null,
 ): Pauses {
-  const { host, state } = transaction
+  const { host } = transaction
   let isCommitted = false
   let layer: StagedLayer | null = null
   try {
+    if (transaction.state.deferred !== null) yield* call.executor.fireDeferred({ ...call, transaction })
+    const { state } = transaction
     const refusal = transaction.commitRefusal()
     if (refusal !== null) throw refusal
     if (state.writeSet.privateIds.length > 0 && !transaction.isExactCopy)

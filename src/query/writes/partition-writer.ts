@@ -6,7 +6,6 @@
 import { schemaOf, valueText } from '../../engine/write-plans/violations.ts'
 import { must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
-import type { RowMark } from '../../sql/binder/bound-query.ts'
 import { dueExpressions } from '../../sql/binder/due-expressions.ts'
 import { isBeforeRow } from '../../sql/binder/fired-triggers.ts'
 import { type ColumnMapping, columnMapping, PartitionRow } from '../../sql/binder/partition-columns.ts'
@@ -41,6 +40,7 @@ import { ANY_CONSTRAINT, PRIMARY_KEY } from '../../sql/write-format/write-plan.t
 import type { TransactionCall } from '../call.ts'
 import { thrownError } from '../runtime/outcome.ts'
 import { RowCompleter } from './row-completer.ts'
+import type { LockTarget } from './row-locker.ts'
 import type { TransactionWriter } from './transaction-writer.ts'
 
 /** The writer of ordinary tables. */
@@ -185,7 +185,7 @@ export class PartitionWriter {
     this.#writes.delete(write)
   }
 
-  *lock(mark: RowMark, keys: readonly ByteString[], most: number): Pauses<readonly (Tuple | null)[]> {
+  *lock(mark: LockTarget, keys: readonly ByteString[], most: number): Pauses<readonly (Tuple | null)[]> {
     const isSkipping = mark.wait === 'skip locked'
     const found: (Tuple | null)[] = []
     let left = most
@@ -197,7 +197,7 @@ export class PartitionWriter {
       for (const [write, { isOfMoves }] of this.#writes)
         if (write.table === mark.table && write.verb !== 'insert' && !isOfMoves)
           yield* this.#partOf(write, table)
-      const rows = yield* this.#writer.lock({ ...mark, table }, own, isSkipping ? left : own.length)
+      const rows = yield* this.#writer.store.lock({ ...mark, table }, own, isSkipping ? left : own.length)
       for (const [i, row] of rows.entries())
         found[positions[i] as number] = row && new PartitionRow(table, idOf, row)
       left -= rows.filter((row) => row !== null).length
@@ -391,7 +391,7 @@ function refuseKey(table: TableDefinition, key: readonly Value[]): never {
 }
 
 /** Only a statement that names a partition fires them. */
-function withoutStatementTriggers(table: TableDefinition): TableDefinition {
+export function withoutStatementTriggers(table: TableDefinition): TableDefinition {
   const kept = triggersOf(table).filter(({ level }) => level === 'row')
   return kept.length === triggersOf(table).length ? table : withTriggers(table, kept)
 }

@@ -13,10 +13,11 @@ import {
   triggersOf,
 } from '../schema/definition.ts'
 import { ROOT_AUTHOR, type RoutineDefinition } from '../schema/objects.ts'
-import { partitionsOf } from '../schema/partitions.ts'
+import { parentOf, partitionsOf } from '../schema/partitions.ts'
 import { routineOf } from '../schema/routines.ts'
 import type { BoundWrite } from './bound-write.ts'
 import { dueExpressions, type TableEvent } from './due-expressions.ts'
+import { columnMapping } from './partition-columns.ts'
 import type { RowOperation } from './write-operation.ts'
 
 export type { TableEvent }
@@ -119,6 +120,18 @@ function inPartitions(definitions: Definitions, { table, event }: TableEvent): r
   )
 }
 
+/** F40: the action of an inherited foreign key fires the statement triggers of the partitioned table. */
+export function asEventOfParent(change: TableEvent, parent: TableDefinition): TableEvent {
+  if (change.table === parent) return change
+  const idOf = columnMapping(change.table, parent)
+  return {
+    table: parent,
+    event: change.event,
+    assigned: change.assigned.map(idOf),
+    given: change.given?.map(idOf) ?? [],
+  }
+}
+
 /** Follows the foreign key actions that the changes can cause, including those of pending keys. */
 export function actionsRunCode(
   definitions: Definitions,
@@ -133,7 +146,8 @@ export function actionsRunCode(
       for (const key of [...foreignKeysOf(table), ...(table.pending?.foreignKeys ?? [])]) {
         const change = key.parent === parent.table.oid ? actionOf(parent, table, key) : null
         if (change === null || followed.has(`${key.oid} ${parent.event}`)) continue
-        if (holds(change)) return true
+        const whole = key.inheritedFrom === undefined ? null : parentOf(definitions, table)
+        if (holds(change) || (whole?.triggers && holds(asEventOfParent(change, whole)))) return true
         followed.add(`${key.oid} ${parent.event}`)
         reached.push(change)
       }

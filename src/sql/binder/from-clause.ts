@@ -2,7 +2,7 @@
 
 import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
-import type { Dialect } from '../environment.ts'
+import { type Dialect, transitionNamed } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { type Expression, nodesOf } from '../expression/expression.ts'
 import { bindCondition } from '../expression-binder/bind.ts'
@@ -41,6 +41,7 @@ import {
 } from './source-names.ts'
 import type { Environment, StatementBinding } from './statement.ts'
 import { COMPUTED, isPostgresCompatible } from './table-columns.ts'
+import { transitionQuery } from './transition-source.ts'
 import { searchQuery } from './vector-search.ts'
 import { inputOf, sourceColumns, type ViewInput } from './view-inputs.ts'
 import { bindView } from './views.ts'
@@ -106,6 +107,8 @@ class FromBinder {
       throw new SqlFailure('NOT_SUPPORTED', [`system.${name.toLowerCase()}`, hint], syntax.at)
     const { definitions, inputs } = context
     const former = syntax.stored?.()
+    const version = former === undefined ? transitionNamed(inputs.environment, syntax.table) : null
+    if (version !== null) return this.#transitionTable(version, syntax)
     // The statement of a routine must read the table that authorization has found for the name.
     const table =
       former === undefined || !context.isInView
@@ -144,19 +147,35 @@ class FromBinder {
     if (former !== undefined) statement.noteDropped(table, relation)
     const isPlain = table.kind === 'system' || isPostgresCompatible(table, context, syntax.table.namespace)
     const source = { kind: 'table', relation, table, isDeleted: false, isOnly: syntax.table.isOnly } as const
-    const names = tableNames(
-      table,
-      relation,
-      isPlain,
-      tableReference(table, syntax, statement),
-      former?.columns,
-    )
+    const reference = tableReference(table, syntax, statement)
+    const names = tableNames(table, relation, isPlain, reference, former?.columns)
     statement.rowTypes.set(
       names,
       rowTypeOf(syntax, table, () => tableFields(table, relation), this.#environment),
     )
     secureTable(table, relation, statement, syntax.at)
     return this.#labeled(source, alias, names)
+  }
+
+  #transitionTable(version: 'old' | 'new', syntax: Of<'table'>): BoundSource {
+    const { statement } = this.#environment
+    const { name, at } = syntax.table
+    if (statement.context.isInView || statement.context.observer !== undefined)
+      throw new SqlFailure('NOT_SUPPORTED', ['a transition table in a stored definition', ''], at)
+    statement.isSimple = false
+    const query = transitionQuery(version, name, statement, at)
+    const relation = statement.newRelation()
+    const columns = query.columns.map((shown, i) => ({
+      shown,
+      expression: columnAt(shown.type, columnNumber(relation, i)),
+      isSystem: false,
+    }))
+    const alias = syntax.alias || name
+    return this.#labeled(
+      { kind: 'query', relation, query },
+      alias,
+      relationNames(alias, renamed(columns, syntax)),
+    )
   }
 
   #view(

@@ -20,7 +20,7 @@ import { isInput } from '../schema/routines.ts'
 import { numberedFields, typeByOid, typeOwnerOf } from '../schema/user-types.ts'
 import { type ShapeSource, shapeOfList, withShape } from '../types/array-shape.ts'
 import { arrayText, readRecord, recordText, splitArrayText } from '../types/postgres/array-text.ts'
-import { regVariant } from '../types/postgres/builtin-types.ts'
+import { namedVariant } from '../types/postgres/builtin-types.ts'
 import { hasPart, isComposite, type SqlType, TEXT } from '../types/sql-type.ts'
 
 /** Units of the cost meter for writing a part of a constant, each of its characters, and the name of an object. */
@@ -53,7 +53,7 @@ export function storedConstant(
   const read = (text: string | null, type: SqlType): StoredConstant => {
     if (text === null) return { kind: 'text' }
     const plain = { kind: 'text', text } as const
-    if (!hasPart(type, (part) => part.kind === 'enum' || isComposite(part) || regVariant(part) !== null))
+    if (!hasPart(type, (part) => part.kind === 'enum' || isComposite(part) || namedVariant(part) !== null))
       return plain
     if (type.kind === 'array') {
       const texts = splitArrayText(text, type, source)
@@ -72,7 +72,7 @@ export function storedConstant(
       }))
       return { kind: 'row', oid: type.named.owner, items }
     }
-    const variant = regVariant(type)
+    const variant = namedVariant(type)
     const kind = CONSTANT_KINDS.find((each) => each === variant)
     const oid = (kind && variant && catalogs?.oidNamed(variant, text)) ?? 0
     return kind === undefined || oid < FIRST_OID ? plain : { kind, oid }

@@ -18,7 +18,7 @@ import { ExpressionIndex } from '../expression-binder/expression-index.ts'
 import { comparable } from '../expression-binder/json-operands.ts'
 import { resolve } from '../expression-binder/overloads.ts'
 import { chargeNodes } from '../expression-binder/plan-size.ts'
-import type { CallSyntax, NameScope } from '../expression-binder/scope.ts'
+import type { BoundCallee, CallSyntax, NameScope } from '../expression-binder/scope.ts'
 import { bindArgument } from '../expression-binder/whole-row.ts'
 import { signature } from '../functions/function.ts'
 import { aggregatesNamed, functionsNamed, windowFunctionsNamed } from '../functions/function-table.ts'
@@ -83,8 +83,8 @@ export class WindowList {
   }
 
   /** The callback for scopes. It returns the column of the call's result. */
-  readonly collect = (syntax: CallSyntax, over: WindowSyntax): Expression => {
-    const bound = bindCallee(syntax, this.#scope)
+  readonly collect = (syntax: CallSyntax, over: WindowSyntax, callee?: BoundCallee): Expression => {
+    const bound = bindCallee(syntax, this.#scope, callee)
     const definition = this.#define(over)
     if (this.#relation === -1) this.#relation = this.#statement.newRelation()
     const column = columnNumber(this.#relation, this.#calls.size)
@@ -196,7 +196,11 @@ function invalid(message: string, at: number): SqlFailure {
   return new SqlFailure('INVALID_WINDOW', [message], at)
 }
 
-function bindCallee(syntax: CallSyntax, scope: NameScope): Omit<WindowCall, 'frame' | 'column'> {
+function bindCallee(
+  syntax: CallSyntax,
+  scope: NameScope,
+  known?: BoundCallee,
+): Omit<WindowCall, 'frame' | 'column'> {
   const { name, filter, at } = syntax
   const { dialect } = scope.inputs.environment
   const functions = windowFunctionsNamed(name)
@@ -204,7 +208,8 @@ function bindCallee(syntax: CallSyntax, scope: NameScope): Omit<WindowCall, 'fra
     functions.length > 0 ? functions : aggregatesNamed(name, dialect)
   const isFunction =
     functionsNamed(name, dialect).length > 0 || (dialect === 'postgres' && isSetReturning(name, dialect))
-  if (callees.length === 0 && isFunction) throw new SqlFailure('NOT_A_WINDOW_FUNCTION', [name], at)
+  if (known === undefined && callees.length === 0 && isFunction)
+    throw new SqlFailure('NOT_A_WINDOW_FUNCTION', [name], at)
   for (const [isPresent, what] of [
     [syntax.isDistinct, 'DISTINCT in a window function'],
     [syntax.isWithinGroup, 'WITHIN GROUP in a window function'],
@@ -213,6 +218,9 @@ function bindCallee(syntax: CallSyntax, scope: NameScope): Omit<WindowCall, 'fra
   ] as const) {
     if (isPresent) throw new SqlFailure('NOT_SUPPORTED', [what, ''], at)
   }
+  const boundFilter = (): Expression | null =>
+    filter && bindCondition(filter, { ...scope, aggregate: null }, 'FILTER')
+  if (known !== undefined) return { ...known, filter: boundFilter() }
   const isStar = syntax.args.length === 1 && syntax.args[0]?.kind === 'star' && syntax.args[0].table === ''
   const bound = isStar ? [] : syntax.args.map((arg) => bindArgument(binderOf(scope), name, arg))
   const found = resolve(
@@ -232,7 +240,7 @@ function bindCallee(syntax: CallSyntax, scope: NameScope): Omit<WindowCall, 'fra
     callee,
     type: returnedType(resultOf(found.signature, args, scope.inputs)),
     args,
-    filter: filter && bindCondition(filter, { ...scope, aggregate: null }, 'FILTER'),
+    filter: boundFilter(),
   }
 }
 

@@ -50,7 +50,10 @@ export interface WriteChecks {
 }
 
 /** What storing its rows needs of a write. COPY and foreign key actions have no more than this. */
-export type RowOperation = Pick<WriteOperation, 'verb' | 'table' | 'forms' | 'conflict' | 'checks'>
+export type RowOperation = Pick<WriteOperation, 'verb' | 'table' | 'forms' | 'conflict' | 'checks'> & {
+  /** F40: set for the action of a key that a partition has inherited. It fires this table's statement triggers. */
+  readonly parent?: TableDefinition
+}
 
 export interface ConflictOperation {
   readonly arbiter: number

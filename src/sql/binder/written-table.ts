@@ -1,5 +1,6 @@
 /** The target of a write: resolving its name, and refusing what cannot be written. */
 
+import { transitionNamed } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { QualifiedName } from '../names/object-name.ts'
 import type { Name, WriteSyntax } from '../parser/query-syntax.ts'
@@ -28,6 +29,8 @@ export function writableRelation(
   columns: readonly Name[] = [],
   isRefresh = false,
 ): ViewInput {
+  if (transitionNamed(inputs.environment, name) !== null)
+    throw new SqlFailure('NOT_SUPPORTED', [`writing to the transition table "${name.name}"`, ''], name.at)
   const table = findRelation({ definitions, namespace, environment: inputs.environment }, name, columns)
   if (table.kind === 'view') {
     if (command !== 'merge' && inputs.environment.dialect === 'postgres') return table

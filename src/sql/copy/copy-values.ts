@@ -4,7 +4,7 @@ import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { isSameType } from '../types/compatibility.ts'
 import { readPostgresBinary } from '../types/postgres/binary-form.ts'
-import { asPostgresType, regVariant } from '../types/postgres/builtin-types.ts'
+import { asPostgresType, namedVariant } from '../types/postgres/builtin-types.ts'
 import { withoutModifiers } from '../types/postgres/cast-rules.ts'
 import { type CastSettings, postgresCast } from '../types/postgres/cast-value.ts'
 import { readPostgresText } from '../types/postgres/text-form.ts'
@@ -30,7 +30,7 @@ export class FieldReader {
   readonly #readNames: ReadNames | undefined
 
   constructor(type: SqlType, settings: TextSettings, readNames?: ReadNames) {
-    this.#readNames = regVariant(type) === null ? undefined : readNames
+    this.#readNames = namedVariant(type) === null ? undefined : readNames
     this.#type = type
     this.#base = withoutModifiers(asPostgresType(type))
     this.#needsCast = !isSameType(this.#base, type)

@@ -33,6 +33,7 @@ import { systemNamespaces } from '../schema/system-tables.ts'
 import { withChangedCheck } from './domains.ts'
 import { policyNamed, withPolicy } from './policies.ts'
 import { findRoutine } from './routine-names.ts'
+import { searchConfigNamed } from './search-configs.ts'
 import { triggerNamed, withTrigger } from './triggers.ts'
 import { domainNamed } from './type-names.ts'
 
@@ -57,6 +58,8 @@ export function withComment(resolution: NameResolution, target: ObjectName, text
       if (target.name.namespace === 'pg_temp')
         throw new SqlFailure('NOT_SUPPORTED', ['a comment on a temporary function', ''])
       return noted(findRoutine(resolution, target), 'comment', text)
+    case 'search config':
+      return noted(searchConfigNamed(resolution, target.name), 'comment', text)
     case 'index':
       return withIndexComment(resolution, target.name, text)
     case 'column': {

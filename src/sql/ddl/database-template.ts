@@ -177,7 +177,9 @@ function namesObjects(type: SqlType): boolean {
   if (type.kind === 'array') return namesObjects(type.element)
   return (
     type.kind === 'oid' &&
-    ['regclass', 'regtype', 'regnamespace', 'regproc', 'regprocedure'].includes(type.variant ?? '')
+    ['regclass', 'regtype', 'regnamespace', 'regproc', 'regprocedure', 'regconfig'].includes(
+      type.variant ?? '',
+    )
   )
 }
 

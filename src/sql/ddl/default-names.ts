@@ -9,6 +9,7 @@ import {
   isPrimaryKeyName,
   primaryKeyName,
   type TableDefinition,
+  triggerConstraintsOf,
 } from '../schema/definition.ts'
 
 /** table_column_key, then table_column_key1, and so on. */
@@ -71,5 +72,6 @@ export function isConstraintName(table: TableDefinition, name: string, dialect: 
     return true
   if (dialect === 'classic' || name === '') return false
   const isKey = table.primaryKey.length > 0 && primaryKeyName(table) === name
+  if (triggerConstraintsOf(table).some((trigger) => trigger.name === name)) return true
   return isKey || table.indexes.some((index) => index.isConstraint === true && index.name === name)
 }

@@ -5,6 +5,7 @@ import { NameRecorder } from '../binder/name-recorder.ts'
 import { relationInLiteral } from '../binder/relation-literals.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
+import { configReferences } from '../expression-binder/config-names.ts'
 import { extensionDependency } from '../expression-binder/extension-calls.ts'
 import type { StatementInputs } from '../expression-binder/inputs.ts'
 import { parseExpressionText } from '../parser/name-text.ts'
@@ -53,7 +54,7 @@ export function gatewayText(
     if (reference !== null) found.push(reference)
     return null
   })
-  for (const { oid } of found) recorder.depend(oid)
+  for (const { oid } of [...found, ...configReferences(bound)]) recorder.depend(oid)
   // The fixed OID makes an extension's names visible to the text, and the installed one identifies the database.
   for (const { oid } of recorder.dependencies) recorder.depend(extensionWith(oid, resolution)?.oid)
   const { source = text, references = [] } = sourceOf(written, bound, columns ? null : table, inputs, clock)

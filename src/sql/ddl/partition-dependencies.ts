@@ -18,6 +18,7 @@ import { parentOf, partitionsOf } from '../schema/partitions.ts'
 import { busyFailure } from '../schema/pending-change.ts'
 import type { TableReplacement } from '../schema/schema-change.ts'
 import { withoutIndex } from './alter-table.ts'
+import { withTriggerChanges } from './inherited-triggers.ts'
 import { invalidChange, withBound } from './partition-bounds.ts'
 import { checkPartitioned, hasSameType, partitionedIndexes } from './partition-inheritance.ts'
 
@@ -29,7 +30,7 @@ export function withNextRevision(parent: TableDefinition): TableDefinition {
 
 /**
  * Drops the partitions of a dropped table, and the indexes and keys that belong to those which a parent loses. If a
- * partition is dropped or detached, the default partition takes over its values.
+ * partition is dropped or detached, the default partition takes over its values. Row triggers follow the parent's.
  */
 export function withPartitionDependents(
   definitions: Definitions,
@@ -59,6 +60,11 @@ export function withPartitionDependents(
     const mayLeaveOrphans = after?.indexes !== table.indexes || after.foreignKeys !== table.foreignKeys
     for (const partition of mayLeaveOrphans ? partitionsOf(definitions, table) : [])
       replace(partition, (current) => after && withoutOrphans(current, after))
+    if (after !== null && after.triggers !== table.triggers)
+      for (const partition of partitionsOf(definitions, table))
+        replace(partition, (current) =>
+          current.partitionOf ? withTriggerChanges(current, table, after) : current,
+        )
     if (after?.partitionOf === undefined) shrunk.add(parentOf(definitions, table))
   }
   for (const parent of shrunk) {

@@ -40,6 +40,7 @@ import { declaredType } from './declared-type.ts'
 import { defaultName, isConstraintName } from './default-names.ts'
 import { checkKeyLimits } from './foreign-keys.ts'
 import { withStoredIndex } from './hidden-columns.ts'
+import { withoutParentTriggers, withParentTriggers } from './inherited-triggers.ts'
 import { invalidChange, keyColumnsOf, withoutBound } from './partition-bounds.ts'
 
 /** Copies an expression of the parent for a partition. */
@@ -110,8 +111,8 @@ export function checkAttachable(table: TableDefinition, parent: TableDefinition)
 }
 
 /**
- * Gives a partition the checks, indexes and keys of its parent that it lacks, or adopts equal ones that it has. An
- * invalid index of the parent is left to ALTER INDEX … ATTACH PARTITION, unless the partition `isNew`.
+ * Gives a partition the checks, indexes, keys and triggers of its parent that it lacks, or adopts equal ones.
+ * An invalid index of the parent is left to ALTER INDEX … ATTACH PARTITION, unless the partition `isNew`.
  */
 export function withInherited(
   partition: TableDefinition,
@@ -126,7 +127,7 @@ export function withInherited(
   for (const index of partitionedIndexes(parent))
     if (isNew || index.state === 'ready') table = withInheritedIndex(table, parent, index, ddl)
   for (const key of foreignKeysOf(parent)) table = withInheritedForeignKey(table, key, idOf, ddl)
-  return table
+  return isNew ? withParentTriggers(table, parent) : table
 }
 
 /** The indexes of a parent that each partition must have. */
@@ -331,9 +332,9 @@ function withInheritedForeignKey(
   return withForeignKeys(table, [...keys, { ...copy, name, state, inheritedFrom: oid }])
 }
 
-/** A detached partition keeps all that it has inherited, as its own. */
+/** A detached partition keeps all that it has inherited as its own, except for triggers. */
 export function detached(partition: TableDefinition): TableDefinition {
-  const table = withoutBound(withoutField(partition, 'partitionOf'))
+  const table = withoutBound(withoutField(withoutParentTriggers(partition), 'partitionOf'))
   return withForeignKeys(
     { ...table, indexes: table.indexes.map((index) => withoutField(index, 'parentIndex')) },
     foreignKeysOf(table).map((key) => withoutField(key, 'inheritedFrom')),

@@ -67,9 +67,11 @@ export function routineWord({ isProcedure }: RoutineDefinition): 'function' | 'p
 export function findRoutine(resolution: NameResolution, target: RoutineName): RoutineDefinition {
   const { word, name, parameters } = target
   const written = name.namespace === '' ? name.name : `${name.namespace}.${name.name}`
-  const noun = word === 'procedure' ? word : 'function'
+  const noun = word === 'procedure' || word === 'aggregate' ? word : 'function'
   const isRightKind = (routine: RoutineDefinition): boolean =>
-    word === 'routine' || word === routineWord(routine)
+    word === 'aggregate'
+      ? routine.aggregate !== undefined
+      : word === 'routine' || word === routineWord(routine)
   const only = ([first, second]: readonly RoutineDefinition[], missing: string): RoutineDefinition => {
     if (first === undefined) throw new SqlFailure('ROUTINE_NOT_FOUND', [missing])
     if (second !== undefined) throw new SqlFailure('ROUTINE_NOT_UNIQUE', [word, written])
@@ -94,7 +96,7 @@ export function findRoutine(resolution: NameResolution, target: RoutineName): Ro
   const shown = `${written}(${oids.map((oid) => signatureTypeText(resolution.definitions, oid)).join(', ')})`
   const found = only(candidates.filter(matches), `${noun} ${shown} does not exist`)
   if (isRightKind(found)) return found
-  throw new SqlFailure('WRONG_ROUTINE_KIND', [`${shown} is not a ${word}`])
+  throw new SqlFailure('WRONG_ROUTINE_KIND', [`${shown} is not ${word === 'aggregate' ? 'an' : 'a'} ${word}`])
 }
 
 /** Like findRoutine(), but returns the failure if the routine, its schema or one of its types does not exist. */

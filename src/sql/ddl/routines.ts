@@ -232,7 +232,7 @@ export function inPlaceOfRoutine(
       typeOid === RECORD &&
         parameters.filter(isOutput).map((each, at) => [each.name || `column${at + 1}`, each.typeOid]),
     )
-  if (old.isProcedure !== routine.isProcedure)
+  if (old.isProcedure !== routine.isProcedure || !old.aggregate !== !routine.aggregate)
     throw new SqlFailure('WRONG_ROUTINE_KIND', ['cannot change routine kind'])
   if (old.isProcedure && old.typeOid !== routine.typeOid)
     refuse('cannot change whether a procedure has output parameters')

@@ -6,6 +6,7 @@
 import { TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { columnsOf, type Expression } from '../expression/expression.ts'
+import { configReferences } from '../expression-binder/config-names.ts'
 import type { StatementInputs } from '../expression-binder/inputs.ts'
 import { namedType } from '../expression-binder/named-type.ts'
 import { CASTS } from '../functions/function-numbers.ts'
@@ -49,7 +50,7 @@ export function sourceOf(
   const { dialect, clusterVersion, timeZone, intervalStyle } = inputs.environment
   if (dialect !== 'postgres' || text === '') return {}
   if (clusterVersion < TRANSACTIONS_LEVEL) return { source: text }
-  const references = namesIn(syntax, table, inputs)
+  const references = [...namesIn(syntax, table, inputs), ...configReferences(bound)]
   const literals = new Map<number, TypedLiteral>()
   const first = syntax.at - parseExpressionText(text).expression.at
   for (const [at, { literal, type }] of literalsIn(bound, inputs)) {

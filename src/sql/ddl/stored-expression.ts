@@ -15,6 +15,7 @@ import {
 import { bind, bindCondition } from '../expression-binder/bind.ts'
 import { sequenceConstant } from '../expression-binder/bind-sequence-call.ts'
 import { castTo, coerce, resolveUnknown } from '../expression-binder/coerce.ts'
+import { configReferences } from '../expression-binder/config-names.ts'
 import {
   evaluateHoisted,
   hasCall,
@@ -381,7 +382,8 @@ function keep(
     )
   for (const constant of taken) refuseLateClock(constant, { values: inputs.values, context })
   const stored = { expression: kept, values: evaluateHoisted(taken, { values: inputs.values, context }) }
-  const dependsOn = [...objectsIn(expression, new Set())].map((oid) => ({ oid, column: 0 }))
+  const configs = new Set(configReferences(expression).map(({ oid }) => oid))
+  const dependsOn = [...objectsIn(expression, configs)].map((oid) => ({ oid, column: 0 }))
   return {
     ...stored,
     ...sourceOf(written, expression, table, inputs, context.clock),

@@ -2,14 +2,16 @@
 
 import { limits } from '../../protocol/limits.ts'
 import { defineTriggerCondition } from '../binder/trigger-condition.ts'
-import { SqlFailure } from '../errors/failure.ts'
+import { notSupported, SqlFailure } from '../errors/failure.ts'
 import type { QualifiedName } from '../names/object-name.ts'
+import { forRelation } from '../names/qualifiers.ts'
 import type { Name } from '../parser/query-syntax.ts'
 import type { CreateTriggerSyntax, TableChange } from '../parser/syntax.ts'
 import { BUILT_IN_TRIGGERS } from '../schema/built-in-triggers.ts'
 import {
   type Definitions,
   foreignKeysOf,
+  hasTransitionTables,
   type TableDefinition,
   type TriggerDefinition,
   triggersOf,
@@ -21,6 +23,7 @@ import { PSEUDO_TYPES } from '../schema/routine-signature.ts'
 import { inputKey, lookUpRoutines } from '../schema/routines.ts'
 import { columnOfRelation } from './columns.ts'
 import type { TableDdlContext } from './constraints.ts'
+import { isConstraintName } from './default-names.ts'
 
 export function findTrigger(table: TableDefinition, { text }: Name): TriggerDefinition | undefined {
   return triggersOf(table).find(({ name }) => name === text)
@@ -43,6 +46,8 @@ export function withTrigger(
   if (trigger === undefined) return withTriggers(table, others)
   if (others.some(({ name }) => name === trigger.name))
     throw new SqlFailure('TRIGGER_EXISTS', [trigger.name, table.name])
+  if (trigger.constraintTiming && isConstraintName(withTriggers(table, others), trigger.name, 'postgres'))
+    throw new SqlFailure('CONSTRAINT_EXISTS', [trigger.name, forRelation(table)])
   if (others.length >= limits.sqlTriggers)
     throw new SqlFailure('SCHEMA_LIMIT', ['triggers on a table', `${limits.sqlTriggers}`, 'sqlTriggers'])
   return withTriggers(
@@ -61,7 +66,15 @@ export function withCreatedTrigger(
   const { name, timing, level, events, args, condition: written, at } = statement
   if (level === 'row' && events.includes('truncate'))
     throw new SqlFailure('NOT_SUPPORTED', ['a TRUNCATE trigger FOR EACH ROW', 'use FOR EACH STATEMENT'], at)
+  checkTransitionTables(statement, table)
+  const { oldTable, newTable, constraintTiming } = statement
   const old = statement.isReplace ? findTrigger(table, name) : undefined
+  if (old?.isInherited || old?.constraintTiming)
+    throw new SqlFailure('TRIGGER_NOT_REPLACEABLE', [
+      name.text,
+      table.name,
+      old.isInherited ? 'child' : 'constraint',
+    ])
   const texts = triggersOf(table).flatMap((each) =>
     each === old ? [] : [each.condition?.source, ...each.args],
   )
@@ -80,8 +93,38 @@ export function withCreatedTrigger(
     columns.push(id)
   }
   const { condition: _old, ...kept }: Partial<TriggerDefinition> = old ?? {}
-  const own = { name: name.text, timing, level, events, columns, routine, args, author }
+  const own = {
+    name: name.text,
+    timing,
+    level,
+    events,
+    columns,
+    routine,
+    args,
+    author,
+    oldTable,
+    newTable,
+    constraintTiming,
+  }
   return withTrigger(table, old, { ...kept, ...own, ...(condition && { condition }), mode: 'origin' })
+}
+
+function checkTransitionTables(statement: CreateTriggerSyntax, table: TableDefinition): void {
+  const { oldTable, newTable, timing, level, events, columns, at } = statement
+  if (!hasTransitionTables(statement)) return
+  const invalid = (message: string): SqlFailure => new SqlFailure('INVALID_DEFINITION', [message], at)
+  const refused = (trigger: string): SqlFailure => notSupported(`a transition table for ${trigger}`, '', at)
+  if (level === 'row' && (table.partitioning ?? table.partitionOf))
+    throw refused('a row trigger on a partitioned table or a partition')
+  if (timing !== 'after') throw invalid('transition table name can only be specified for an AFTER trigger')
+  if (events.includes('truncate')) throw refused('a TRUNCATE trigger')
+  if (events.length > 1) throw refused('a trigger with more than one event')
+  if (columns.length > 0) throw refused('a trigger with a column list')
+  if (newTable !== undefined && events.includes('delete'))
+    throw invalid('NEW TABLE can only be specified for an INSERT or UPDATE trigger')
+  if (oldTable !== undefined && events.includes('insert'))
+    throw invalid('OLD TABLE can only be specified for a DELETE or UPDATE trigger')
+  if (oldTable === newTable) throw invalid('OLD TABLE name and NEW TABLE name cannot be the same')
 }
 
 /** Returns its OID. */

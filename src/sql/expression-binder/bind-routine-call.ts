@@ -26,6 +26,7 @@ import { isAnyRecord, returnedType } from '../types/postgres/cast-rules.ts'
 import { elementOf, type SqlType, UNKNOWN } from '../types/sql-type.ts'
 import { contentBytesOf, type Value } from '../types/value.ts'
 import { coerce } from './coerce.ts'
+import { collectedRows } from './collect-rows.ts'
 import { refuseCipher, visibleExtensionFunctions } from './extension-calls.ts'
 import { usesStatementContext } from './hoist.ts'
 import type { StatementInputs } from './inputs.ts'
@@ -45,7 +46,7 @@ import { refuseUnsupportedFunction } from './unsupported.ts'
 
 export interface BoundRoutineCall {
   readonly routine: ResolvedRoutine
-  /** One for each input parameter. */
+  /** One for each input parameter. An aggregate has one instead, which collects those of all rows. */
   readonly args: readonly Expression[]
   readonly at: number
 }
@@ -74,8 +75,13 @@ export function bindRoutineCall(
   const mayBeBuiltIn =
     isPlain &&
     (!schema || isExtensionFunction(name) || visibleExtensionFunctions(inputs, name, schema).length > 0)
-  if (mayBeBuiltIn && (routines.length === 0 || isAggregateForm(syntax))) return BUILT_IN
-  const args = known ?? syntax.args.map((arg) => binder.bind(arg))
+  const aggregates = routines.filter(({ aggregate }) => aggregate !== undefined).length
+  if (mayBeBuiltIn && (routines.length === 0 || isAggregateForm(syntax, aggregates > 0))) return BUILT_IN
+  const outerNames = binder.scope.outerNames?.()
+  // No aggregate may be nested in another.
+  const bindInner = (): Expression[] => syntax.args.map((arg) => binder.inner().bind(arg))
+  const isGrouped = aggregates > 0 && aggregates === routines.length && syntax.window === null
+  const args = known ?? (isGrouped ? bindInner() : syntax.args.map((arg) => binder.bind(arg)))
   const types = args.map(({ type }) => type)
   const choice = chooseRoutine(routines, syntax, types, inputs)
   if (choice === null) return mayBeBuiltIn ? { routine: null, args } : refuseUnmatched(syntax, types, inputs)
@@ -87,15 +93,28 @@ export function bindRoutineCall(
       at,
     )
   if (definition.typeOid === PSEUDO_TYPES.trigger) throw new SqlFailure('CALL_OF_TRIGGER', [], at)
-  if (syntax.window !== null) throw new SqlFailure('NOT_A_WINDOW_FUNCTION', [name], at)
-  refuseAggregateClauses(syntax)
+  if (definition.aggregate === undefined) {
+    if (syntax.window !== null) throw new SqlFailure('NOT_A_WINDOW_FUNCTION', [name], at)
+    refuseAggregateClauses(syntax)
+  }
   inputs.uses.routines = (inputs.uses.routines ?? new Set()).add(definition)
   if (definition.volatility === 'volatile') inputs.uses.volatileRoutines = true
-  return passArguments(binder, syntax, choice, args)
+  if (definition.aggregate === undefined) return passArguments(binder, syntax, choice, args)
+  const call = passArguments(
+    binder,
+    syntax,
+    choice,
+    (known ?? syntax.window) || isGrouped ? args : bindInner(),
+  )
+  return { ...call, args: [collectedRows(binder, syntax, call.args, outerNames)] }
 }
 
-function isAggregateForm({ name, args: [first], window, isWithinGroup }: CallSyntax): boolean {
-  const hasClause = window !== null || isWithinGroup || (first?.kind === 'star' && first.table === '')
+function isAggregateForm(
+  { name, args: [first], window, isWithinGroup }: CallSyntax,
+  hasOverloads: boolean,
+): boolean {
+  const hasClause =
+    (window !== null && !hasOverloads) || isWithinGroup || (first?.kind === 'star' && first.table === '')
   return hasClause && aggregatesNamed(name, 'postgres').length + windowFunctionsNamed(name).length > 0
 }
 
@@ -170,13 +189,14 @@ function passArguments(
       at,
     }
   })
-  const resultType = resultTypeOf(definition, declared, (type) =>
+  const resolve = (type: SignatureType): SqlType =>
     type.kind === 'pseudo'
       ? (resolvedTypes([...parameters, overloadParameter(type)], [...wanted, UNKNOWN], at).at(-1) as SqlType)
-      : type,
-  )
+      : type
+  const resultType = resultTypeOf(definition, declared, resolve)
   const routine = {
     definition,
+    stateType: declared.state && resolve(declared.state),
     argumentTypes: argumentTypes.map((type) => knownToCluster(type, inputs)),
     resultType: knownToCluster(resultType, inputs),
     callerAuthors: inputs.authors,

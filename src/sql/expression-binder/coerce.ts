@@ -20,6 +20,7 @@ import { MAX_PRECISION } from '../types/decimal.ts'
 import type { CastContext } from '../types/descriptor.ts'
 import {
   asPostgresType,
+  namedVariant,
   postgresTypeText,
   regVariant,
   withNamesForOids,
@@ -48,6 +49,7 @@ import {
   withoutDomain,
 } from '../types/sql-type.ts'
 import { INTEGER_DIGITS } from '../types/widening.ts'
+import { needsConfigLookup, storedConfigIn } from './config-names.ts'
 import { domainRoutines } from './domain-check.ts'
 import { literalStyle, styledCast } from './interval-style.ts'
 import { OpenType } from './open-type.ts'
@@ -317,10 +319,13 @@ function castOfName(
     const named = withObjectNames(expression, at)
     if (named !== expression) return coerceInPostgres(named, type, how, at, inputs)
   }
-  const toReg = regVariant(type) !== null
+  const config = storedConfigIn(expression, type, inputs)
+  if (config !== null) return config
+  const variantOf = needsConfigLookup(expression, type, inputs) ? namedVariant : regVariant
+  const toReg = variantOf(type) !== null
   // A parameter for a reg type is described as text, so it must be assignable from that.
   const context = toReg && how === 'assignment' && expression.kind === 'value' ? 'explicit' : how
-  if (toReg === (regVariant(from) !== null) || !canCast(from, type, context)) return null
+  if (toReg === (variantOf(from) !== null) || !canCast(from, type, context)) return null
   const other = toReg ? from : type
   const { kind } = other.kind === 'array' ? other.element : other
   if (kind !== 'text' && kind !== 'unknown') return null

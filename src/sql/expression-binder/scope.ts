@@ -46,7 +46,7 @@ export interface NameScope {
   /** Absent where subqueries are not allowed. */
   subquery?(binder: Binder, syntax: SubquerySyntax): Expression
   /** Returns the expression that stands for a window call's result. Absent where those are not allowed. */
-  readonly window?: ((syntax: CallSyntax, over: WindowSyntax) => Expression) | undefined
+  readonly window?: ((syntax: CallSyntax, over: WindowSyntax, bound?: BoundCallee) => Expression) | undefined
   /** Returns the column for the values of a set-returning function. Absent where those are not allowed. */
   readonly setCall?: ((call: SetCall) => Expression) | undefined
   /** The items that go straight to the client, for which the text of a record is as good as the record. */
@@ -169,4 +169,11 @@ function columnsOf(table: TableDefinition): Columns {
 /** A scope without columns, for VALUES, defaults and SELECT without FROM. */
 export function emptyScope(inputs: StatementInputs, aggregate: NameScope['aggregate'] = null): NameScope {
   return { column: () => null, columnNames: () => [], inputs, aggregate }
+}
+
+/** The aggregate of a window call, if the caller has bound its arguments. */
+export interface BoundCallee {
+  readonly callee: Aggregate['aggregate']
+  readonly type: Aggregate['type']
+  readonly args: readonly Expression[]
 }

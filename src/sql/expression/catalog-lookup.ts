@@ -1,7 +1,7 @@
 /** CatalogLookup: what the catalog functions ask about the schema. It knows only what the caller may see. */
 
 import { mapList } from '../types/array-shape.ts'
-import { regVariant } from '../types/postgres/builtin-types.ts'
+import { namedVariant } from '../types/postgres/builtin-types.ts'
 import type { ArrayType, SqlType, TypeVariant } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 
@@ -96,7 +96,7 @@ export function objectNames(lookup: CatalogLookup, type: SqlType, value: Value):
         item,
       ),
     )
-  const variant = regVariant(type)
+  const variant = namedVariant(type)
   if (typeof value !== 'number' || variant === null) return value
   return lookup.nameOf(variant, value) ?? (value === 0 ? '-' : `${value}`)
 }

@@ -1,5 +1,6 @@
 /** RoutineAccess (F5): how operators and triggers invoke a stored routine from a running statement. */
 
+import type { TransitionScope } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { TableDefinition } from '../schema/definition.ts'
 import type { RoutineDefinition } from '../schema/objects.ts'
@@ -20,6 +21,8 @@ export interface ResolvedRoutine {
    * procedure, and the row type of the table for a trigger.
    */
   readonly resultType: SqlType
+  /** F42: for an aggregate. */
+  readonly stateType?: SqlType | undefined
   /** F26: the authors of the views and parameter defaults that contain the call, if there are any. */
   readonly callerAuthors?: readonly number[] | undefined
   /** F12: it is the query of a materialized view. The statement's own privileges cover the call. */
@@ -39,9 +42,23 @@ export interface TriggerData {
   readonly rowType: RowType
   readonly oldRow: readonly Value[] | null
   readonly newRow: readonly Value[] | null
+  readonly transitions?: TransitionTables | undefined
+}
+
+/** F40: the rows that the statement of a trigger has changed, with the fields of its row type. */
+export interface TransitionTables extends Readonly<Record<'old' | 'new', TransitionRows | null>> {
+  readonly scope: TransitionScope
+}
+
+/** They may be on disk, so they are read in parts of a bounded size. */
+export interface TransitionRows {
+  readonly parts: number
+  read(part: number): Generator<'again' | 'waiting', readonly (readonly Value[])[], void>
 }
 
 export interface RoutineAccess {
+  /** Those of the trigger function that runs the statement. */
+  readonly transitions: TransitionTables | undefined
   /**
    * Pauses like an operator. The caller has supplied the defaults and handled STRICT. A set is returned as an array of
    * its rows, whose memory the caller must count. An error need not be a SqlFailure, and must be passed on unchanged.

@@ -102,6 +102,8 @@ function parseCreateDatabase(reader: TokenReader, at: number): NameStatementSynt
 }
 
 function parseObjectName(reader: TokenReader): ObjectName {
+  if (reader.takeAll('text search configuration'))
+    return { kind: 'search config', name: reader.qualified('a name') }
   const { word: kind, at } = reader
   reader.advance()
   switch (kind) {
@@ -122,6 +124,7 @@ function parseObjectName(reader: TokenReader): ObjectName {
     case 'function':
     case 'procedure':
     case 'routine':
+    case 'aggregate':
       return parseRoutineName(reader, kind)
     case 'policy':
     case 'trigger': {

@@ -188,7 +188,7 @@ function parseOwner(reader: TokenReader): StatementSyntax | null {
   const isMaterialized = reader.peek() === 'materialized' && reader.peek(2) === 'view'
   const kind = isMaterialized ? 'table' : reader.peek()
   const literals = reader.literals.length
-  const routineWord = ROUTINE_WORDS.find((each) => each === kind)
+  const routineWord = kind === 'aggregate' ? kind : ROUTINE_WORDS.find((each) => each === kind)
   const isRelation = ['table', 'view', 'sequence', 'type', 'domain'].includes(kind)
   if (routineWord === undefined && !isRelation && kind !== 'schema' && kind !== 'database') return null
   reader.moveTo(at + (isMaterialized ? 3 : 2))

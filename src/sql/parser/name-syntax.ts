@@ -8,6 +8,7 @@ import type { RoutineName } from './routine-syntax.ts'
 /** The object of COMMENT ON or OWNER TO. For a column, constraint, trigger or policy, `name` is that of its table. */
 export type ObjectName =
   | RoutineName
+  | { readonly kind: 'search config'; readonly name: QualifiedName }
   | {
       readonly kind: 'table' | 'view' | 'materialized view' | 'index' | 'sequence' | 'type' | 'domain'
       readonly name: QualifiedName

@@ -3,6 +3,7 @@
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { PARALLEL_MODES, ROUTINE_LANGUAGES, type RoutineDefinition } from '../schema/objects.ts'
+import { parseCreateAggregate } from './aggregates.ts'
 import { TEXT } from './lexer.ts'
 import { parseDotted, parseValue } from './options.ts'
 import { parseSessionStatement } from './postgres-sessions.ts'
@@ -49,8 +50,15 @@ export function parseRoutineStatement(reader: TokenReader): RoutineStatementSynt
   if (verb !== 'create' && verb !== 'alter' && verb !== 'drop') return null
   const isReplace = verb === 'create' && reader.peek() === 'or' && reader.peek(2) === 'replace'
   const word = reader.peek(isReplace ? 3 : 1)
-  if (word !== 'function' && word !== 'procedure' && (word !== 'routine' || verb === 'create')) return null
+  if (
+    word !== 'function' &&
+    word !== 'procedure' &&
+    word !== 'aggregate' &&
+    (word !== 'routine' || verb === 'create')
+  )
+    return null
   reader.moveTo(at + (isReplace ? 4 : 2))
+  if (verb === 'create' && word === 'aggregate') return parseCreateAggregate(reader, isReplace, at)
   if (verb === 'create') return parseCreate(reader, word, isReplace, at)
   if (verb === 'alter')
     return {

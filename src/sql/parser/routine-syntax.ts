@@ -5,7 +5,7 @@ import type { ParameterMode, RoutineDefinition } from '../schema/objects.ts'
 import type { TypeSyntax } from '../types/type-syntax.ts'
 import type { Name, Positioned } from './query-syntax.ts'
 
-export type RoutineWord = 'function' | 'procedure' | 'routine'
+export type RoutineWord = 'function' | 'procedure' | 'routine' | 'aggregate'
 
 /** A type name, or table.column%TYPE. */
 export type SignatureTypeSyntax = TypeSyntax | { readonly table: QualifiedName; readonly column: Name }
@@ -58,7 +58,16 @@ export interface CreateRoutineSyntax
   readonly isReplace: boolean
   /** The columns of RETURNS TABLE come last. */
   readonly parameters: readonly ParameterSyntax[]
+  /** For an aggregate, it is the type of the state. */
   readonly result: SignatureTypeSyntax | null
+  readonly aggregate?: AggregateSyntax
+}
+
+export interface AggregateSyntax {
+  readonly transition: QualifiedName
+  readonly final?: QualifiedName | undefined
+  readonly initial?: string | undefined
+  readonly hasFinalExtra: boolean
 }
 
 export type RoutineChange =

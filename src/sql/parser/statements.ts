@@ -23,6 +23,7 @@ import { parseRoleStatement } from './roles.ts'
 import { parseRoutineStatement } from './routine-statements.ts'
 import { inSessionIfTemporary } from './routines.ts'
 import { parseObjectStatement } from './schema-objects.ts'
+import { parseSearchConfigStatement } from './search-configs.ts'
 import { parseActor, parseDescribe, parseSet, parseShow, parseTransaction, parseUse } from './sessions.ts'
 import {
   parseDropStorage,
@@ -111,6 +112,7 @@ export function parseStatement(reader: TokenReader): StatementSyntax {
         parseRoleStatement(reader) ??
         parsePrivilegeStatement(reader) ??
         unlessForeign(reader, () => inSessionIfTemporary(parseRoutineStatement(reader))) ??
+        parseSearchConfigStatement(reader) ??
         parseMaterializedViewStatement(reader) ??
         parseObjectStatement(reader) ??
         parseTypeStatement(reader))

@@ -31,6 +31,7 @@ import type {
 } from './query-syntax.ts'
 import type { RoleName, RoleStatementSyntax } from './role-syntax.ts'
 import type { RoutineStatementSyntax } from './routine-syntax.ts'
+import type { SearchConfigSyntax } from './search-config-syntax.ts'
 import type { SessionAction, SettingChange } from './session-syntax.ts'
 
 /** An expression that a definition keeps, with its source text. */
@@ -203,6 +204,11 @@ export interface CreateTriggerSyntax extends Positioned {
   readonly condition: WrittenExpression | null
   readonly routine: QualifiedName
   readonly args: readonly string[]
+  /** REFERENCING. */
+  readonly oldTable?: string | undefined
+  readonly newTable?: string | undefined
+  /** Set for CREATE CONSTRAINT TRIGGER. */
+  readonly constraintTiming?: KeyTiming | undefined
 }
 
 /** Each is null if it is not written. */
@@ -335,6 +341,7 @@ export type StatementSyntax = Positioned &
     | TopicStatementSyntax
     | PolicyStatementSyntax
     | CreateTriggerSyntax
+    | SearchConfigSyntax
     | {
         readonly kind: 'alter trigger'
         readonly name: Name

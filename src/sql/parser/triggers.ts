@@ -1,8 +1,10 @@
 /** Grammar of CREATE, ALTER and DROP TRIGGER, which the `postgres` dialect adds. */
 
+import { SqlFailure } from '../errors/failure.ts'
 import type { QualifiedName } from '../names/object-name.ts'
 import { TRIGGER_EVENTS, type TriggerEvent } from '../schema/definition-parts.ts'
 import { SERVICE_ROLE } from '../schema/objects.ts'
+import { parseTiming } from './foreign-keys.ts'
 import { parseWritten } from './indexes.ts'
 import { INTEGER, NUMBER, TEXT } from './lexer.ts'
 import type { Name } from './query-syntax.ts'
@@ -16,6 +18,9 @@ export function parseTriggerStatement(reader: TokenReader): StatementSyntax | nu
   if (reader.dialect !== 'postgres') return null
   const isReplace = reader.takeAll('create or replace trigger')
   if (isReplace || reader.takeAll('create trigger')) return parseCreateTrigger(reader, isReplace, at)
+  if (reader.takeAll('create constraint trigger')) return parseCreateTrigger(reader, false, at, true)
+  if (reader.takeAll('create or replace constraint trigger'))
+    reader.unsupported('CREATE OR REPLACE CONSTRAINT TRIGGER', 'drop the trigger first')
   if (reader.takeAll('alter trigger')) {
     const target = parseTriggerName(reader)
     if (reader.is('depends') || reader.is('no')) reader.unsupported('ALTER TRIGGER … DEPENDS ON EXTENSION')
@@ -59,14 +64,20 @@ export function parseTriggerMode(reader: TokenReader): TableChange | null {
   return { kind: 'trigger mode', target, mode, at }
 }
 
-function parseCreateTrigger(reader: TokenReader, isReplace: boolean, at: number): CreateTriggerSyntax {
+function parseCreateTrigger(
+  reader: TokenReader,
+  isReplace: boolean,
+  at: number,
+  isConstraint = false,
+): CreateTriggerSyntax {
   const name = reader.name('a trigger name')
+  if (isConstraint && !reader.is('after')) reader.fail('AFTER is expected')
   if (reader.is('instead')) reader.unsupported('an INSTEAD OF trigger', 'write to the tables of the view')
   const timing = reader.expectOne(['before', 'after']) as 'before' | 'after'
   const events = parseEvents(reader)
   reader.expect('on')
   const table = reader.qualified()
-  if (reader.is('referencing')) reader.unsupported('a transition table', 'use a trigger FOR EACH ROW')
+  const clauses = isConstraint ? parseConstraintClauses(reader) : parseTransitionTables(reader)
   const hasLevel = reader.takeAll('for each') || reader.take('for')
   const level = hasLevel && reader.expectOne(['row', 'statement']) === 'row' ? 'row' : 'statement'
   let condition: CreateTriggerSyntax['condition'] = null
@@ -93,8 +104,37 @@ function parseCreateTrigger(reader: TokenReader, isReplace: boolean, at: number)
     condition,
     routine,
     args,
+    ...clauses,
     at,
   }
+}
+
+function parseConstraintClauses(reader: TokenReader): Pick<CreateTriggerSyntax, 'constraintTiming'> {
+  if (reader.is('from')) reader.unsupported('FROM in a constraint trigger', 'leave it out')
+  const constraintTiming = parseTiming(reader) ?? 'immediate'
+  if (!reader.is('for') || reader.peek() !== 'each' || reader.peek(2) !== 'row')
+    reader.fail('FOR EACH ROW is expected')
+  return { constraintTiming }
+}
+
+function parseTransitionTables(reader: TokenReader): Pick<CreateTriggerSyntax, 'oldTable' | 'newTable'> {
+  const names: { oldTable?: string; newTable?: string } = {}
+  if (!reader.take('referencing')) return names
+  do {
+    const { at } = reader
+    const version = reader.expectOne(['old', 'new']) as 'old' | 'new'
+    if (reader.is('row')) reader.unsupported('naming a row in REFERENCING', 'use OLD TABLE or NEW TABLE')
+    reader.expect('table')
+    reader.take('as')
+    if (names[`${version}Table`] !== undefined)
+      throw new SqlFailure(
+        'INVALID_DEFINITION',
+        [`${version.toUpperCase()} TABLE cannot be specified multiple times`],
+        at,
+      )
+    names[`${version}Table`] = reader.name('a table name').text
+  } while (reader.is('old') || reader.is('new'))
+  return names
 }
 
 function parseEvents(reader: TokenReader): Pick<CreateTriggerSyntax, 'events' | 'columns'> {

@@ -100,11 +100,11 @@ export function statesOfCondition(name: string): readonly string[] {
 }
 
 /**
- * `state` is null for OTHERS. That does not catch a refusal or a limit, because a block would then silently skip what
- * PostgreSQL does.
+ * `state` is null for OTHERS. That does not catch a limit, because a block would then silently skip what PostgreSQL
+ * does. It catches a refusal, for which the interpreter sends a warning.
  */
 export function isCaught(state: string | null, code: string): boolean {
-  if (state === null) return !/^(0A000|53|54|57014|P0004)/.test(code)
+  if (state === null) return !/^(53|54|57014|P0004)/.test(code)
   return state === code || (state.endsWith('000') && code.startsWith(state.slice(0, 2)))
 }
 

@@ -4,7 +4,6 @@ import { SqlFailure } from '../errors/failure.ts'
 import { TEXT } from '../parser/lexer.ts'
 import { SQLSTATE_FORM, STACKED_ITEMS, statesOfCondition } from './conditions.ts'
 import { withLimit } from './embedded-sql.ts'
-import { CURSOR_HINT } from './parse-variables.ts'
 import { invalidProgram, type ProgramParser } from './program-parser.ts'
 import type { EmbeddedSql, PlAction, PlQuery, PlRaise, PlReference, PlSql } from './syntax.ts'
 
@@ -19,11 +18,6 @@ export function parseAction(parser: ProgramParser): readonly [action: PlAction, 
   const name = word.toUpperCase()
   reader.advance()
   switch (word) {
-    case 'open':
-    case 'fetch':
-    case 'move':
-    case 'close':
-      return reader.unsupported(`${name} of a cursor in PL/pgSQL`, CURSOR_HINT)
     case 'null':
       return [{ kind: 'null' }, name]
     case 'raise':

@@ -3,6 +3,7 @@
 import { SqlFailure } from '../errors/failure.ts'
 import { END } from '../parser/lexer.ts'
 import { parseAction, parseCondition, parseQuery } from './parse-actions.ts'
+import { CURSOR_WORDS, parseCursorLoop, parseCursorStatement } from './parse-cursors.ts'
 import { parseAssignment, parseDeclarations } from './parse-variables.ts'
 import { invalidProgram, ProgramParser, statementAt } from './program-parser.ts'
 import {
@@ -152,11 +153,13 @@ function parseStatement(parser: ProgramParser): PlStatement[] {
   const { word } = reader
   const at = `line ${parser.line} at`
   if (['loop', 'while', 'for', 'foreach'].includes(word))
-    return [parseLoop(parser, { name, isLoop: true }, at)]
+    return [parseLoop(parser, { name, isLoop: true }, at)].flat()
   if (name !== '' || word === 'declare' || word === 'begin')
     return parseBlock(parser, { name, isLoop: false })
   if (isAssignmentNext(parser))
     return parseAssignment(parser).map((action) => statementAt(`${at} assignment`, action))
+  if (CURSOR_WORDS.includes(word))
+    return parseCursorStatement(parser).map((action) => statementAt(`${at} ${word.toUpperCase()}`, action))
   if (reader.take('if')) return parseBranches(parser, 'if', `${at} IF`, () => parser.valueUntil('then'))
   if (reader.take('case')) return parseCase(parser, `${at} CASE`)
   const [action, shown] = parseAction(parser)
@@ -201,7 +204,7 @@ function parseBranches(
   )
 }
 
-function parseLoop(parser: ProgramParser, label: PlLabel, at: string): PlStatement {
+function parseLoop(parser: ProgramParser, label: PlLabel, at: string): PlStatement | PlStatement[] {
   const { reader } = parser
   const loop = (name: string, action: PlAction): PlStatement => statementAt(`${at} ${name}`, action)
   const body = (): PlStatement[] => {
@@ -227,6 +230,12 @@ function parseLoop(parser: ProgramParser, label: PlLabel, at: string): PlStateme
       return loop('FOREACH over array', { kind: 'foreach', targets, slice, array, label, body: body() })
     }
     reader.expect('for')
+    const over = parseCursorLoop(parser)
+    if (over !== null) {
+      const { declarations, opening, variable } = over
+      const action = { kind: 'for cursor', ...opening, variable, label, body: body() } as const
+      return [...declarations, action].map((each) => loop('FOR over cursor', each))
+    }
     const range = parseRange(parser)
     if (range !== null) return loop('FOR with integer loop variable', { ...range, label, body: body() })
     const targets = parser.targets()

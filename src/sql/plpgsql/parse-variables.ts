@@ -8,7 +8,10 @@ import { asElementAssignment } from './embedded-sql.ts'
 import { checkAssignable, invalidProgram, type ProgramParser, statementAt } from './program-parser.ts'
 import type { PlAction, PlStatement, PlType, PlVariable } from './syntax.ts'
 
-export const CURSOR_HINT = 'use FOR … IN query LOOP'
+const REFCURSOR: PlType = {
+  kind: 'named',
+  syntax: { name: 'refcursor', parameters: [], isArray: false, at: -1 },
+}
 
 /** The declarations before BEGIN, as the first statements of their block. */
 export function parseDeclarations(parser: ProgramParser): PlStatement[] {
@@ -33,8 +36,7 @@ export function parseDeclarations(parser: ProgramParser): PlStatement[] {
 function parseDeclaration(parser: ProgramParser, name: string): PlAction {
   const { reader } = parser
   const isConstant = reader.take('constant')
-  if (['cursor', 'scroll', 'no', 'refcursor'].includes(reader.word))
-    reader.unsupported('a cursor in PL/pgSQL', CURSOR_HINT)
+  if (['cursor', 'scroll', 'no'].includes(reader.word)) return parseBoundCursor(parser, name, isConstant)
   const type = parseVariableType(parser)
   parser.declaredTypes.push(type)
   if (reader.is('collate')) parseCollation(reader)
@@ -44,6 +46,36 @@ function parseDeclaration(parser: ProgramParser, name: string): PlAction {
   if (isRequired && operand === null) throw new SqlFailure('VARIABLE_NEEDS_DEFAULT', [name])
   const variable = parser.declare(name, { isConstant, isRequired, mayHaveFields: mayHaveFields(type) })
   return { kind: 'declare', variable, type, operand }
+}
+
+/** Returns false for NO SCROLL. */
+export function parseScroll({ reader }: ProgramParser): boolean {
+  return reader.take('scroll') || !reader.takeAll('no scroll')
+}
+
+/** As in PostgreSQL 15, the variable starts with its own name as that of the cursor. */
+function parseBoundCursor(parser: ProgramParser, name: string, isConstant: boolean): PlAction {
+  const { reader } = parser
+  const isScrollable = parseScroll(parser)
+  reader.expect('cursor')
+  const bound = parser.inScope({ name, isLoop: false }, () => {
+    const parameters: { variable: PlVariable; type: PlType }[] = []
+    while (reader.take(parameters.length === 0 ? '(' : ',')) {
+      const { text } = reader.anyName('a parameter name')
+      const type = parseVariableType(parser)
+      parser.declaredTypes.push(type)
+      parameters.push({ variable: parser.declare(text, { mayHaveFields: mayHaveFields(type) }), type })
+    }
+    if (parameters.length > 0) reader.expect(')')
+    reader.expectOne(['for', 'is'])
+    return {
+      parameters,
+      isScrollable,
+      query: { kind: 'static', sql: parser.embed(parser.textUntil(';')) } as const,
+    }
+  })
+  const operand = parser.embed(`SELECT '${name.replaceAll("'", "''")}'`)
+  return { kind: 'declare', variable: parser.declare(name, { isConstant, bound }), type: REFCURSOR, operand }
 }
 
 function parseVariableType(parser: ProgramParser): PlType {

@@ -20,6 +20,10 @@ export interface PlVariable {
   readonly isRequired: boolean
   /** Its type may be a row. Otherwise `name.field` is a column of a table with the same name. */
   readonly mayHaveFields: boolean
+  /** Set for a bound cursor. Its query can refer to the variables of `parameters`. */
+  readonly bound?: Omit<PlOpening, 'cursor'> & {
+    readonly parameters: readonly { readonly variable: PlVariable; readonly type: PlType }[]
+  }
 }
 
 export interface PlReference {
@@ -82,6 +86,25 @@ export interface PlRaise {
   readonly options: readonly (readonly [name: string, value: EmbeddedSql])[]
 }
 
+/** A cursor variable, and the query that it is opened for. */
+export interface PlOpening {
+  readonly cursor: PlVariable
+  readonly query: PlQuery
+  /** False for NO SCROLL. */
+  readonly isScrollable: boolean
+}
+
+export interface PlFetch {
+  readonly kind: 'fetch'
+  readonly cursor: PlVariable
+  readonly direction: 'forward' | 'absolute' | 'relative'
+  /** The distance is `count`, times the value of `factor` if there is one. */
+  readonly count: number
+  readonly factor: EmbeddedSql | null
+  /** Empty for MOVE. */
+  readonly targets: readonly PlReference[]
+}
+
 export type PlFor = PlBody &
   (
     | {
@@ -93,6 +116,7 @@ export type PlFor = PlBody &
         readonly isReverse: boolean
       }
     | { readonly kind: 'for rows'; readonly targets: readonly PlReference[]; readonly query: PlQuery }
+    | (PlOpening & { readonly kind: 'for cursor'; readonly variable: PlVariable })
     | {
         readonly kind: 'foreach'
         readonly targets: readonly PlReference[]
@@ -123,6 +147,9 @@ export type PlAction = { readonly operand?: EmbeddedSql | null } & (
   | PlFor
   | PlSql
   | PlTry
+  | PlFetch
+  | (PlOpening & { readonly kind: 'open' })
+  | { readonly kind: 'close'; readonly cursor: PlVariable }
   | (PlBody & { readonly kind: 'block' | 'loop' })
   | { readonly kind: 'null' | 'return' | 'return next' | 'raise again' | 'case not found' }
   /** Without a type, the variable gets that of the operand. */

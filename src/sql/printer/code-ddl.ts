@@ -4,9 +4,22 @@ import { must } from '../../lib/assert.ts'
 import { QueryMeter } from '../expression-binder/query-meter.ts'
 import { printName } from '../names/print-name.ts'
 import { builtInTriggerName } from '../schema/built-in-triggers.ts'
-import type { Definitions, TableDefinition, TriggerDefinition } from '../schema/definition.ts'
+import {
+  type Definitions,
+  type TableDefinition,
+  type TriggerDefinition,
+  triggersOf,
+} from '../schema/definition.ts'
 import { databaseOf } from '../schema/namespace-names.ts'
-import { ROOT_AUTHOR, type RoutineDefinition, SERVICE_AUTHOR, SERVICE_ROLE } from '../schema/objects.ts'
+import {
+  type AggregateParts,
+  type AggregateSupport,
+  ROOT_AUTHOR,
+  type RoutineDefinition,
+  SERVICE_AUTHOR,
+  SERVICE_ROLE,
+} from '../schema/objects.ts'
+import { inheritedFrom } from '../schema/partitions.ts'
 import { pseudoTypeOf } from '../schema/routine-signature.ts'
 import { isInput, routineOf } from '../schema/routines.ts'
 import { typeByOid } from '../schema/user-types.ts'
@@ -15,6 +28,7 @@ import { qualifyCalls, qualifyCallsInStatements } from './built-in-calls.ts'
 import { withCurrentNames } from './current-names.ts'
 import { EXPORT_ENVIRONMENT, exportStyle } from './deparse/exported-view.ts'
 import { printRoutineSource } from './deparse/routine-body.ts'
+import { printText } from './expression.ts'
 import { DdlPrinter } from './expression-ddl.ts'
 import { RoutinePrinter, type RoutineSource } from './routine-text.ts'
 import { commentOn } from './table-ddl.ts'
@@ -26,7 +40,12 @@ interface CodeDdl {
   readonly statements: readonly string[]
 }
 
-const MODE_ACTIONS = { disabled: 'DISABLE', replica: 'ENABLE REPLICA', always: 'ENABLE ALWAYS' } as const
+const MODE_ACTIONS = {
+  origin: 'ENABLE',
+  disabled: 'DISABLE',
+  replica: 'ENABLE REPLICA',
+  always: 'ENABLE ALWAYS',
+} as const
 
 function typeText(definitions: Definitions, { namespace }: RoutineDefinition, oid: number): string {
   const printer = new DdlPrinter(definitions, 'postgres', databaseOf(namespace))
@@ -41,6 +60,28 @@ function inputTexts(definitions: Definitions, routine: RoutineDefinition): strin
 export function routineTarget(definitions: Definitions, routine: RoutineDefinition): string {
   const inputs = inputTexts(definitions, routine).map((input) => `IN ${input}`)
   return `ROUTINE ${new DdlPrinter(definitions, 'postgres').qualified(routine)}(${inputs.join(', ')})`
+}
+
+function aggregateOptions(
+  definitions: Definitions,
+  routine: RoutineDefinition,
+  parts: AggregateParts,
+): string {
+  const { transition, final, typeOid, initial, hasFinalExtra } = parts
+  const nameOf = ({ oid = 0, name }: AggregateSupport): string =>
+    name === undefined
+      ? new DdlPrinter(definitions, 'postgres').qualified(
+          must(routineOf(definitions, oid), 'function of an aggregate'),
+        )
+      : `pg_catalog.${printName(name)}`
+  return [
+    `SFUNC = ${nameOf(transition)}`,
+    `STYPE = ${typeText(definitions, routine, typeOid)}`,
+    ...(initial === undefined ? [] : [`INITCOND = ${printText(initial)}`]),
+    ...(final === undefined ? [] : [`FINALFUNC = ${nameOf(final)}`]),
+    ...(hasFinalExtra ? ['FINALFUNC_EXTRA'] : []),
+    ...(routine.parallel === 'unsafe' ? [] : [`PARALLEL = ${routine.parallel}`]),
+  ].join(', ')
 }
 
 export function routineDdl(definitions: Definitions, routine: RoutineDefinition): CodeDdl {
@@ -62,10 +103,13 @@ export function routineDdl(definitions: Definitions, routine: RoutineDefinition)
       routine.namespace,
     )
   }
+  const printer = new RoutinePrinter(routine, { name, type, source })
   const create = atomically([
     // The body may name objects that are created later, or that no longer exist.
     'SET LOCAL check_function_bodies = off',
-    new RoutinePrinter(routine, { name, type, source }).definition('CREATE').trimEnd(),
+    routine.aggregate
+      ? `CREATE AGGREGATE ${name}(${printer.arguments()}) (${aggregateOptions(definitions, routine, routine.aggregate)})`
+      : printer.definition('CREATE').trimEnd(),
     // F26: without this statement, the routine would get the privileges of whoever restores it.
     ...(routine.author === ROOT_AUTHOR
       ? []
@@ -77,6 +121,7 @@ export function routineDdl(definitions: Definitions, routine: RoutineDefinition)
   }
 }
 
+/** An inherited trigger is created with the parent's, so it may need no statements. */
 export function triggerDdl(
   definitions: Definitions,
   table: TableDefinition,
@@ -85,6 +130,16 @@ export function triggerDdl(
   const { name, mode, condition, comment } = trigger
   const printer = new DdlPrinter(definitions, 'postgres')
   const [own, target] = [`TRIGGER ${printName(name)}`, printer.qualified(table)]
+  const setMode = `ALTER TABLE ${target} ${MODE_ACTIONS[mode]} ${own}`
+  const inherited = inheritedFrom(definitions, table, trigger)
+  if (inherited !== undefined)
+    return {
+      name: `${name} on ${table.name}`,
+      statements: [
+        ...(mode === inherited.mode ? [] : [setMode]),
+        ...commentOn(`${own} ON ${target}`, comment),
+      ],
+    }
   const create = triggerText(
     trigger,
     table,
@@ -105,7 +160,7 @@ export function triggerDdl(
     statements: [
       atomically([
         create,
-        ...(mode === 'origin' ? [] : [`ALTER TABLE ${target} ${MODE_ACTIONS[mode]} ${own}`]),
+        ...(mode === 'origin' ? [] : [setMode]),
         ...ownerOf(`${own} ON ${target}`, trigger.author),
       ]),
       ...commentOn(`${own} ON ${target}`, comment),
@@ -127,4 +182,20 @@ export function atomically(statements: readonly string[]): string {
   const parts = statements.map((text) => /^BEGIN;\n(.*);\nCOMMIT$/s.exec(text)?.[1] ?? text)
   const ended = parts.map((text) => (text.includes('--', text.lastIndexOf('\n')) ? `${text}\n` : text))
   return ['BEGIN', ...ended, 'COMMIT'].join(';\n')
+}
+
+/** The triggers that need statements. An inherited one follows that of its parent, which creates it. */
+export function triggersToCreate(
+  definitions: Definitions,
+): readonly (readonly [TableDefinition, TriggerDefinition])[] {
+  const all = definitions.tables.flatMap((table) =>
+    triggersOf(table).map((trigger) => [table, trigger] as const),
+  )
+  return [
+    ...all.filter(([, { isInherited }]) => !isInherited),
+    ...all.filter(
+      ([table, trigger]) =>
+        trigger.isInherited && triggerDdl(definitions, table, trigger).statements.length > 0,
+    ),
+  ]
 }

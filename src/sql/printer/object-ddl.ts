@@ -20,7 +20,6 @@ import {
   type NamespaceDefinition,
   type TableDefinition,
   type TriggerDefinition,
-  triggersOf,
   withTriggers,
 } from '../schema/definition.ts'
 import { definingOid } from '../schema/extensions.ts'
@@ -46,7 +45,7 @@ import { type PolicyDefinition, withRowSecurity } from '../schema/policies.ts'
 import { isPostgresOnly } from '../types/postgres/cast-rules.ts'
 import { hasPart, isComposite } from '../types/sql-type.ts'
 import { type AccessDdl, defaultPrivilegesDdl, roleStatements, roleText } from './access-ddl.ts'
-import { atomically, routineDdl, triggerDdl } from './code-ddl.ts'
+import { atomically, routineDdl, triggerDdl, triggersToCreate } from './code-ddl.ts'
 import type { DdlScript, ObjectDdl } from './ddl-objects.ts'
 import { printText } from './expression.ts'
 import { DdlPrinter } from './expression-ddl.ts'
@@ -55,6 +54,7 @@ import { indexedQueryView, materializedViewStatements, refreshStatement } from '
 import { type DefaultGrantee, ObjectAccessDdl } from './object-access-ddl.ts'
 import { boundText } from './partition-text.ts'
 import { rowSecurityDdl, rowSecuritySwitches } from './policy-ddl.ts'
+import { searchConfigDdl } from './search-config-ddl.ts'
 import { commentOn, expressionsOf, liveIndexes, sequenceOptionsText, TableDdl } from './table-ddl.ts'
 import { compositeStatements, domainStatements, notValidStatements } from './type-ddl.ts'
 import { viewStatements } from './view-ddl.ts'
@@ -151,6 +151,8 @@ export class SchemaDdl {
     for (const namespace of this.#definitions.namespaces)
       yield this.#with(this.#namespace(namespace), this.#access.ofSchema(namespace))
     for (const extension of this.#all('extension')) yield this.#extension(extension)
+    for (const config of this.#all('search config'))
+      yield this.#member(config, ...searchConfigDdl(this.#definitions, config))
     for (const type of this.#all('enum')) yield this.#with(this.#enum(type), this.#access.of(type))
     for (const sequence of this.#all('sequence')) yield this.#sequence(sequence)
     const domains = this.#all('domain')
@@ -190,8 +192,7 @@ export class SchemaDdl {
     for (const domain of domains) yield* this.#notValidDomainChecks(domain)
     for (const table of tables) if (table.rowSecurity) yield rowSecurityDdl(this.#definitions, table)
     if (this.#access.isNeeded) yield* this.#classicPrivileges()
-    for (const table of this.#definitions.tables)
-      for (const trigger of triggersOf(table)) yield this.trigger(table, trigger)
+    for (const [table, trigger] of triggersToCreate(this.#definitions)) yield this.trigger(table, trigger)
     yield* this.#defaultPrivileges()
     for (const { oid } of queries.length === 0 ? [] : inDependencyOrder(late)) yield* this.#refresh(oid)
   }

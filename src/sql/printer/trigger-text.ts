@@ -2,7 +2,12 @@
 
 import { quoteIdentifier } from '../functions/postgres/strings.ts'
 import { columnOf } from '../rows/layout.ts'
-import type { Definitions, TableDefinition, TriggerDefinition } from '../schema/definition.ts'
+import {
+  type Definitions,
+  hasTransitionTables,
+  type TableDefinition,
+  type TriggerDefinition,
+} from '../schema/definition.ts'
 import { ROOT_AUTHOR } from '../schema/objects.ts'
 import { authorMark } from './author-marks.ts'
 import { printText } from './expression.ts'
@@ -12,6 +17,12 @@ export interface PrintedTriggerParts {
   readonly table: string
   readonly routine: string
   readonly condition: string | null
+}
+
+const CONSTRAINT_CLAUSES = {
+  immediate: 'NOT DEFERRABLE INITIALLY IMMEDIATE',
+  deferrable: 'DEFERRABLE INITIALLY IMMEDIATE',
+  deferred: 'DEFERRABLE INITIALLY DEFERRED',
 }
 
 /** With `marksIn`, which has the names of roles, the text has the author's mark. */
@@ -25,9 +36,15 @@ export function triggerText(
   const events = trigger.events.map((event) =>
     event === 'update' && columns !== '' ? `UPDATE OF ${columns}` : event.toUpperCase(),
   )
+  const { constraintTiming, oldTable, newTable } = trigger
   return [
-    `CREATE TRIGGER ${quoteIdentifier(trigger.name)} ${trigger.timing.toUpperCase()} ${events.join(' OR ')}`,
-    `ON ${parts.table} FOR EACH ${trigger.level.toUpperCase()}`,
+    `CREATE ${constraintTiming ? 'CONSTRAINT ' : ''}TRIGGER ${quoteIdentifier(trigger.name)} ${trigger.timing.toUpperCase()} ${events.join(' OR ')}`,
+    `ON ${parts.table}`,
+    ...(constraintTiming ? [CONSTRAINT_CLAUSES[constraintTiming]] : []),
+    ...(hasTransitionTables(trigger) ? ['REFERENCING'] : []),
+    ...(oldTable === undefined ? [] : [`OLD TABLE AS ${quoteIdentifier(oldTable)}`]),
+    ...(newTable === undefined ? [] : [`NEW TABLE AS ${quoteIdentifier(newTable)}`]),
+    `FOR EACH ${trigger.level.toUpperCase()}`,
     ...(parts.condition === null ? [] : [`WHEN (${parts.condition})`]),
     ...(marksIn && trigger.author !== ROOT_AUTHOR ? [authorMark(marksIn, trigger.author, 'OWNER')] : []),
     triggerAction(trigger, parts.routine),

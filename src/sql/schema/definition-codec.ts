@@ -172,6 +172,10 @@ const TRIGGER = recordOf<TriggerDefinition>({
   args: [15, listOf(STRING)],
   mode: [16, oneOf(TRIGGER_MODES)],
   author: [17, U32],
+  oldTable: [18, STRING],
+  newTable: [19, STRING],
+  constraintTiming: [20, oneOf(KEY_TIMINGS)],
+  isInherited: [21, BOOLEAN],
 })
 const INDEX_TUNING = {
   storageParameters: [22, listOf(STRING), 'note'],

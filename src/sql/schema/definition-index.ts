@@ -209,6 +209,9 @@ export class DefinitionIndex {
       const isFree = others.every((other) => inputKey(other) !== inputKey(definition))
       return isFree && this.namespaces.get(definition.namespace, 'postgres') !== null
     }
+    // Its change is never independent, so the gateway node has found its name free in this very schema.
+    if (definition.kind === 'search config')
+      return this.namespaces.get(definition.namespace, 'postgres') !== null
     const members = this.#mutableMembers(definition.namespace)
     if (members === null || members.clashWith(definition) !== null) return false
     members.set(definition)
@@ -224,7 +227,8 @@ export class DefinitionIndex {
       const others = (this.routines.get(routineKey(definition)) ?? []).filter((each) => each !== definition)
       if (others.length > 0) this.routines.set(routineKey(definition), others)
       else this.routines.delete(routineKey(definition))
-    } else this.#mutableMembers(definition.namespace)?.delete(definition.name)
+    } else if (definition.kind !== 'search config')
+      this.#mutableMembers(definition.namespace)?.delete(definition.name)
   }
 
   /** The members of a namespace are copied when they are first modified. */

@@ -34,6 +34,7 @@ import type {
   RoutineDefinition,
   RoutineSetting,
   SchemaObject,
+  SearchConfigDefinition,
   TopicDefinition,
 } from './objects.ts'
 import type { PolicyCondition, RowSecurity } from './policies.ts'
@@ -217,13 +218,20 @@ export interface TriggerDefinition extends Omit<Numbered, 'dialect'> {
   /** The column ids of UPDATE OF. If empty, every update fires it. */
   readonly columns: readonly number[]
   /** WHEN. */
-  readonly condition?: GatewayExpression
+  readonly condition?: GatewayExpression | undefined
   /** The OID of its function. */
   readonly routine: number
   readonly args: readonly string[]
   readonly mode: TriggerMode
   /** F26: who created it. */
   readonly author: number
+  /** F40: the names of its transition tables. These and the following fields exist from cluster version 18 on. */
+  readonly oldTable?: string | undefined
+  readonly newTable?: string | undefined
+  /** Set for a constraint trigger, whose constraint has its name and its OID. */
+  readonly constraintTiming?: KeyTiming | undefined
+  /** It is a partition's copy of the row trigger that has this name in the parent. */
+  readonly isInherited?: boolean
 }
 
 /** Indexes into this list are stored, so its order must never change. */
@@ -326,11 +334,20 @@ export interface NamedIndex {
 /** Tables and the other objects of a namespace share one set of names. */
 export type NamespaceMember =
   | TableDefinition
-  | Exclude<SchemaObject, DatabaseDefinition | TopicDefinition | RoutineDefinition | RoleDefinition>
+  | Exclude<
+      SchemaObject,
+      DatabaseDefinition | TopicDefinition | RoutineDefinition | RoleDefinition | SearchConfigDefinition
+    >
 
 export function isMember(definition: TableDefinition | SchemaObject): definition is NamespaceMember {
   const { kind } = definition
-  return kind !== 'database' && kind !== 'topic' && kind !== 'routine' && kind !== 'role'
+  return (
+    kind !== 'database' &&
+    kind !== 'topic' &&
+    kind !== 'routine' &&
+    kind !== 'role' &&
+    kind !== 'search config'
+  )
 }
 
 /** A snapshot of the schema. Names match as in `dialect`, or else as in `classic` (name-match.ts). */
@@ -439,6 +456,18 @@ export function withTriggers(
   return triggers.length === 0 ? rest : { ...rest, triggers }
 }
 
+export function hasTransitionTables({
+  oldTable,
+  newTable,
+}: Pick<TriggerDefinition, 'oldTable' | 'newTable'>): boolean {
+  return (oldTable ?? newTable) !== undefined
+}
+
+/** The constraint triggers of a table. */
+export function triggerConstraintsOf(table: TableDefinition): readonly TriggerDefinition[] {
+  return triggersOf(table).filter(({ constraintTiming }) => constraintTiming !== undefined)
+}
+
 /** Whether it fires under some session_replication_role. */
 export function isTriggerEnabled({ mode }: TriggerDefinition): boolean {
   return mode !== 'disabled'
@@ -503,8 +532,15 @@ export function withRestartedVersions<Table extends TableDefinition>(table: Tabl
   return { ...table, version: 2, columns }
 }
 
-/** The old and new forms of the triggers that a planned change affects. Planning copies only those. */
+/**
+ * The old and new forms of the triggers that a planned change affects. Planning copies only those.
+ * Inherited triggers come and go with the parent's, so they count only if they are altered.
+ */
 export function changedTriggers(before: TableDefinition, after: TableDefinition): TriggerDefinition[] {
+  const changedIn = (own: readonly TriggerDefinition[], other: typeof own): TriggerDefinition[] =>
+    own.filter(
+      (each) => !other.includes(each) && (!each.isInherited || other.some(({ oid }) => oid === each.oid)),
+    )
   const [old, next] = [triggersOf(before), triggersOf(after)]
-  return [...old.filter((each) => !next.includes(each)), ...next.filter((each) => !old.includes(each))]
+  return [...changedIn(old, next), ...changedIn(next, old)]
 }

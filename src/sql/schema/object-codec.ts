@@ -21,6 +21,8 @@ import {
 } from './field-codec.ts'
 import { FUNCTION_ROW, NAMES, REFERENCE, VIEW_SOURCE } from './names-codec.ts'
 import {
+  type AggregateParts,
+  type AggregateSupport,
   BODY_FORMS,
   type CompositeAttribute,
   type DomainCheck,
@@ -32,6 +34,7 @@ import {
   type RoleSetting,
   type RoutineParameter,
   type SchemaObject,
+  type SearchMapping,
   TOPIC_OPERATIONS,
   type TopicSource,
   type ViewColumn,
@@ -52,6 +55,7 @@ export const OBJECT_KINDS = [
   'composite',
   'domain',
   'role',
+  'search config',
 ] as const
 const KIND = oneOf<Kind>(OBJECT_KINDS)
 
@@ -104,6 +108,14 @@ const DEFAULT_PRIVILEGES = recordOf<DefaultPrivileges>({
   kind: [3, oneOf(ACCESS_KINDS)],
   grants: [4, listOf(GRANT)],
 })
+const SUPPORT = recordOf<AggregateSupport>({ oid: [1, U32], name: [2, STRING], isStrict: [3, BOOLEAN] })
+const AGGREGATE = recordOf<AggregateParts>({
+  transition: [1, SUPPORT],
+  final: [2, SUPPORT],
+  typeOid: [3, U32],
+  initial: [4, STRING],
+  hasFinalExtra: [5, BOOLEAN],
+})
 const DOUBLE: FieldCodec<number> = {
   write: (to, value) => to.shortText(`${value}`),
   read: (from) => Number(from.shortText()),
@@ -148,6 +160,7 @@ const CODECS: { readonly [K in Kind]: FieldCodec<Fields<K>> } = {
     rows: [33, DOUBLE],
     namedInText: [34, listOf(DEPENDENCY)],
     bodyNames: [35, NAMES],
+    aggregate: [36, AGGREGATE],
   }),
   view: recordOf<Fields<'view'>>({
     ...COMMON,
@@ -192,6 +205,10 @@ const CODECS: { readonly [K in Kind]: FieldCodec<Fields<K>> } = {
     isNullable: [17, BOOLEAN],
     default: [18, STORED],
     checks: [19, listOf(DOMAIN_CHECK)],
+  }),
+  'search config': recordOf<Fields<'search config'>>({
+    ...COMMON,
+    mappings: [16, listOf(recordOf<SearchMapping>({ token: [1, U32], dictionaries: [2, listOf(U32)] }))],
   }),
   extension: recordOf<Fields<'extension'>>(COMMON),
   topic: recordOf<Fields<'topic'>>({

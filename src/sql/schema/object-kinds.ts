@@ -3,6 +3,7 @@
 import { columnsOf } from '../expression/expression.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Definitions } from './definition.ts'
+import { EXTENSIONS } from './extensions.ts'
 import { typeDependency } from './needed-objects.ts'
 import type { Dependency, SchemaObject, TopicSource } from './objects.ts'
 import { COMPOSITE_OIDS, consecutive } from './oids.ts'
@@ -52,6 +53,13 @@ const KINDS: { readonly [K in SchemaObject['kind']]: ObjectKind<Extract<SchemaOb
   },
   // It is not independent, because a database has it only once, in whichever schema.
   extension: { noun: 'extension' },
+  'search config': {
+    noun: 'text search configuration',
+    needs: ({ mappings }) =>
+      mappings.some(({ dictionaries }) => dictionaries.includes(EXTENSIONS.unaccent.oid))
+        ? [{ oid: EXTENSIONS.unaccent.oid, column: 0 }]
+        : [],
+  },
   topic: {
     noun: 'topic',
     needs: ({ sources }) => sources.flatMap(sourceDependencies),

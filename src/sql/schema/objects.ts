@@ -77,6 +77,7 @@ export const CONSTANT_KINDS = [
   'regproc',
   'regprocedure',
   'regnamespace',
+  'regconfig',
 ] as const
 
 /** A string in a stored text, or one of its elements or fields. */
@@ -288,6 +289,26 @@ export interface RoutineSetting {
   readonly value: string
 }
 
+/** A stored function by its OID, or else a built-in one by its name. */
+export interface AggregateSupport {
+  readonly oid?: number
+  readonly name?: string
+  /** Only for a built-in function, because a stored one can be altered. */
+  readonly isStrict?: boolean
+}
+
+/** F42. From cluster version 18 on. */
+export interface AggregateParts {
+  readonly transition: AggregateSupport
+  readonly final?: AggregateSupport | undefined
+  /** The type of the state. */
+  readonly typeOid: number
+  /** INITCOND. */
+  readonly initial?: string | undefined
+  /** FINALFUNC_EXTRA: the final function also gets a NULL for each argument. */
+  readonly hasFinalExtra: boolean
+}
+
 /** F1: a function or procedure. Overloads share a name, so it is no namespace member. From cluster version 17 on. */
 export interface RoutineDefinition extends ObjectBase {
   readonly kind: 'routine'
@@ -312,6 +333,8 @@ export interface RoutineDefinition extends ObjectBase {
   readonly dependsOn: readonly Dependency[]
   /** The part of `dependsOn` that those texts refer to by name. */
   readonly namedInText?: readonly Dependency[]
+  /** Set for an aggregate, whose body is empty. */
+  readonly aggregate?: AggregateParts
   /** These four only appear in the catalogs. */
   readonly isLeakproof: boolean
   readonly parallel: (typeof PARALLEL_MODES)[number]
@@ -334,7 +357,21 @@ export interface RoleDefinition extends ObjectBase {
   readonly settings?: readonly RoleSetting[]
 }
 
+/** The dictionaries that tokens of one type pass through. Both are built in, and have fixed numbers. */
+export interface SearchMapping {
+  readonly token: number
+  readonly dictionaries: readonly number[]
+}
+
+/** F43. From cluster version 18 on. It may have the name of a table, so it is not a member of its namespace. */
+export interface SearchConfigDefinition extends ObjectBase {
+  readonly kind: 'search config'
+  /** Sorted by token. */
+  readonly mappings: readonly SearchMapping[]
+}
+
 export type SchemaObject =
+  | SearchConfigDefinition
   | RoleDefinition
   | RoutineDefinition
   | DatabaseDefinition

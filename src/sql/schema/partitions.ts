@@ -3,7 +3,7 @@
  * parent. Replicas know only its hidden check, and that of the parent, which no row passes.
  */
 
-import { type Definitions, isTable, type TableDefinition } from './definition.ts'
+import { type Definitions, isTable, type TableDefinition, type TriggerDefinition } from './definition.ts'
 import { precedesByName, reverseIndex } from './reverse-index.ts'
 
 const byParent = reverseIndex(
@@ -23,4 +23,15 @@ export function withPartitions(definitions: Definitions, table: TableDefinition)
 
 export function parentOf(definitions: Definitions, { partitionOf }: TableDefinition): TableDefinition | null {
   return partitionOf === undefined ? null : definitions.tableByOid(partitionOf.parent)
+}
+
+/** F40: the trigger of the parent that a trigger of a partition is a copy of. */
+export function inheritedFrom(
+  definitions: Definitions,
+  table: TableDefinition,
+  trigger: TriggerDefinition,
+): TriggerDefinition | undefined {
+  return trigger.isInherited
+    ? parentOf(definitions, table)?.triggers?.find(({ name }) => name === trigger.name)
+    : undefined
 }

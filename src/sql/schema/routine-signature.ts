@@ -36,6 +36,8 @@ export interface RoutineSignature {
   readonly outputs: readonly TypedParameter[]
   /** If the outputs form a record, it has no fields here. */
   readonly result: SignatureType
+  /** For an aggregate. */
+  readonly state: SignatureType | undefined
 }
 
 const pseudoTypes = new Map<number, PseudoType>(
@@ -62,5 +64,6 @@ export function signatureOf(definitions: Definitions, routine: RoutineDefinition
     inputs: parameters.filter(isInput),
     outputs: parameters.filter(isOutput),
     result: typeOf(routine.typeOid),
+    state: routine.aggregate && typeOf(routine.aggregate.typeOid),
   }
 }

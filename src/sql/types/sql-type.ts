@@ -35,7 +35,7 @@ export type PlainKind =
   | 'bit'
   | 'varbit'
 
-/** PostgreSQL types whose values are those of another kind: the first six are text, and the others are OIDs. */
+/** PostgreSQL types whose values are those of another kind: the first seven are text, and the others are OIDs. */
 export type TypeVariant =
   | 'varchar'
   | 'bpchar'
@@ -43,6 +43,7 @@ export type TypeVariant =
   | 'char'
   | 'pg_node_tree'
   | 'jsonpath'
+  | 'refcursor'
   | 'regclass'
   | 'regtype'
   | 'regnamespace'

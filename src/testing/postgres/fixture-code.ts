@@ -79,6 +79,22 @@ export const FIXTURE_CODE = `CREATE SCHEMA code;
   CREATE TABLE blobs_0 PARTITION OF blobs FOR VALUES WITH (MODULUS 2, REMAINDER 0);
   CREATE TABLE blobs_1 PARTITION OF blobs FOR VALUES WITH (MODULUS 2, REMAINDER 1);
   INSERT INTO blobs SELECT 'blob ' || n, n FROM generate_series(1, 9) n;
+  CREATE FUNCTION counted() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM count(*) FROM added; RETURN NULL; END';
+  CREATE FUNCTION passed() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';
+  CREATE TRIGGER counted AFTER INSERT ON shifts REFERENCING NEW TABLE AS added EXECUTE FUNCTION counted();
+  CREATE CONSTRAINT TRIGGER passed AFTER INSERT ON shifts INITIALLY DEFERRED FOR EACH ROW WHEN (NEW.hours > 1)
+    EXECUTE FUNCTION passed();
+  ALTER TABLE open_shifts DISABLE TRIGGER passed;
+  CREATE FUNCTION joined(text[]) RETURNS text RETURN array_to_string($1, '+');
+  CREATE AGGREGATE listed(text) (SFUNC = array_append, STYPE = text[], INITCOND = '{all}', FINALFUNC = joined);
+  CREATE VIEW listing AS SELECT listed(hours::text ORDER BY hours) AS line FROM shifts;
+  CREATE EXTENSION unaccent SCHEMA extensions;
+  CREATE TEXT SEARCH CONFIGURATION plain (COPY = english);
+  ALTER TEXT SEARCH CONFIGURATION plain ALTER MAPPING FOR word WITH unaccent, simple;
+  COMMENT ON TEXT SEARCH CONFIGURATION plain IS 'a configuration';
+  CREATE TABLE notes (body text, words tsvector GENERATED ALWAYS AS (to_tsvector('plain', body)) STORED);
+  CREATE INDEX ON notes USING gin (to_tsvector('plain', body));
+  INSERT INTO notes VALUES ('tasks');
   RESET search_path`
 
 /** It uses every object, and can run once. Its answer also shows that loading the rows has fired no trigger. */
@@ -86,6 +102,7 @@ export const FIXTURE_CODE_USE = `CALL code.add_task(2);
   DO $$ BEGIN INSERT INTO code.shifts VALUES ('done', 2), ('done', 4) ON CONFLICT (state, hours) DO NOTHING; END $$;
   SELECT concat_ws(' / ', code.open_tasks(),
     (SELECT sum(days) FROM code.sizes(ARRAY(SELECT a FROM code.agenda a), '{}', 1)), string_agg(line, ','),
-    (SELECT short FROM code.tags), (SELECT line FROM code.summary), (SELECT sum(hours) FROM code.shifts))
+    (SELECT short FROM code.tags), (SELECT line FROM code.summary), (SELECT sum(hours) FROM code.shifts),
+    (SELECT line FROM code.listing), (SELECT words || to_tsvector('code.plain', 'é') FROM code.notes))
   FROM code.history`
-export const FIXTURE_CODE_ANSWER = "2 / 0.38 / it's new; 2 / new / plan1 / 7"
+export const FIXTURE_CODE_ANSWER = "2 / 0.38 / it's new; 2 / new / plan1 / 7 / all+1+2+4 / 'e':2 'task':1"

@@ -234,7 +234,7 @@ const rowOfColumns = cached(
 )
 
 /** `what` needs the rows. A cached plan always gives the same object, so closures recognize it. Throws SqlFailure. */
-export function rowTypeOf({ columns }: InnerResult, what: string): RowType {
+export function rowTypeOf({ columns }: Pick<InnerResult, 'columns'>, what: string): RowType {
   if (columns === null)
     throw new SqlFailure('ROUTINE_SYNTAX', [`${what} used with a command that cannot return data`])
   return rowOfColumns(columns)

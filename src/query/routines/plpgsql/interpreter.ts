@@ -11,8 +11,10 @@ import { isCaught, STACKED_ITEMS } from '../../../sql/plpgsql/conditions.ts'
 import type { PlAction, PlFor, PlLabel, PlStatement, PlTry, PlType } from '../../../sql/plpgsql/syntax.ts'
 import { type SqlType, TEXT, UNKNOWN } from '../../../sql/types/sql-type.ts'
 import type { Value } from '../../../sql/types/value.ts'
+import { warning } from '../../runtime/reports.ts'
 import type { RunningCall } from '../../runtime/running-statement.ts'
 import { bytesOfReport, type Routine, RoutineError } from '../routine-run.ts'
+import { closeCursor, fetchRow, openCursor } from './cursors.ts'
 import { resolveDeclaredType } from './declared-types.ts'
 import type { Evaluator } from './evaluator.ts'
 import { type Iterations, iterationsOf } from './loops.ts'
@@ -27,6 +29,12 @@ type ActionOf<Kind extends PlAction['kind']> = PlAction & { readonly kind: Kind 
 type Jump = ActionOf<'exit' | 'continue' | 'while' | 'return'>
 
 const BIGINT: SqlType = { kind: 'bigint' }
+const UNSUPPORTED = '0A000'
+
+/** An error that the program has raised itself says nothing about what the server supports. */
+function isRefusal({ error }: RoutineError): boolean {
+  return error.kind === 'sql' && error.failure.code !== 'RAISED'
+}
 
 /** A list of statements that is being executed. */
 class OpenList {
@@ -223,6 +231,9 @@ export class Interpreter implements RunningCall {
       case 'diagnostics':
         this.#getDiagnostics(action as ActionOf<'diagnostics'>)
         return true
+      case 'close':
+        closeCursor(evaluator, (action as ActionOf<'close'>).cursor)
+        return true
       case 'null':
         return true
       case 'raise again':
@@ -234,7 +245,7 @@ export class Interpreter implements RunningCall {
     }
   }
 
-  #performWaiting(action: PlAction): Routine {
+  #performWaiting(action: PlAction): Routine<unknown> {
     const evaluator = this.#evaluator
     switch (action.kind) {
       case 'sql':
@@ -250,6 +261,10 @@ export class Interpreter implements RunningCall {
       case 'rollback':
         evaluator.around.forget()
         return evaluator.run.endTransaction(action.kind, action.isChained)
+      case 'open':
+        return openCursor(evaluator, action)
+      case 'fetch':
+        return fetchRow(evaluator, action)
       case 'try':
         return this.#try(action)
       default:
@@ -259,7 +274,12 @@ export class Interpreter implements RunningCall {
 
   *#openLoop(loop: PlFor): Routine {
     const iterations = yield* iterationsOf(this.#evaluator, loop)
-    this.#evaluator.run.memory.take(iterations.bytes, MEMORY_OWNER)
+    try {
+      this.#evaluator.run.memory.take(iterations.bytes, MEMORY_OWNER)
+    } catch (thrown) {
+      iterations.end?.()
+      throw thrown
+    }
     this.#evaluator.run.slice.weigh?.(iterations.bytes)
     this.#open(loop.body, loop.label, iterations)
   }
@@ -281,6 +301,7 @@ export class Interpreter implements RunningCall {
   #drop(): void {
     const { outer, iterations } = this.#list as OpenList
     if (iterations !== null) this.#evaluator.run.memory.take(-iterations.bytes, MEMORY_OWNER)
+    iterations?.end?.()
     this.#list = outer
   }
 
@@ -316,6 +337,8 @@ export class Interpreter implements RunningCall {
     const { code, message } = outcome.report
     const handler = handlers.find(({ states }) => states.some((state) => isCaught(state, code)))
     if (handler === undefined) throw outcome
+    if (code === UNSUPPORTED && isRefusal(outcome) && !handler.states.includes(code))
+      run.notice(warning(code, `WHEN OTHERS has caught the use of an unsupported feature: ${message}`))
     variables.declare(sqlstate, TEXT, code)
     variables.declare(sqlerrm, TEXT, message)
     const bytes = bytesOfReport(outcome.report)

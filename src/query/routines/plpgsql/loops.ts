@@ -7,7 +7,9 @@ import { postgresTypeText } from '../../../sql/types/postgres/builtin-types.ts'
 import type { SqlType } from '../../../sql/types/sql-type.ts'
 import { contentBytesOf, type Value } from '../../../sql/types/value.ts'
 import type { Routine } from '../routine-run.ts'
+import { openCursor } from './cursors.ts'
 import { type Evaluator, rowTypeOf } from './evaluator.ts'
+import { ANY_RECORD } from './variables.ts'
 
 const INT: SqlType = { kind: 'int' }
 
@@ -16,12 +18,15 @@ export interface Iterations {
   /** The memory of what the loop goes through. */
   readonly bytes: number
   readonly assign: (index: number) => void
+  /** Called when the loop is left, in whatever way. */
+  readonly end?: () => void
 }
 
 type LoopOf<Kind> = Extract<PlFor, { kind: Kind }>
 
 export function iterationsOf(evaluator: Evaluator, loop: PlFor): Routine<Iterations> {
   if (loop.kind === 'for range') return overRange(evaluator, loop)
+  if (loop.kind === 'for cursor') return overCursor(evaluator, loop)
   return loop.kind === 'foreach' ? overArray(evaluator, loop) : overRows(evaluator, loop)
 }
 
@@ -78,4 +83,30 @@ function* overRows(evaluator: Evaluator, { query, targets }: LoopOf<'for rows'>)
   const assign = (index: number): void => evaluator.variables.setRow(targets, type, rows[index])
   if (rows.length === 0) yield* evaluator.conversions.finish(() => assign(0))
   return { count: rows.length, bytes, assign }
+}
+
+/** F41: the body may move the cursor, so the number of iterations is known only one step ahead. */
+function* overCursor(evaluator: Evaluator, loop: LoopOf<'for cursor'>): Routine<Iterations> {
+  const { variables, run } = evaluator
+  const { name, cursor, bytes } = yield* openCursor(evaluator, loop, true)
+  const type = rowTypeOf(cursor, 'FOR')
+  let done = 0
+  variables.declare(loop.variable, ANY_RECORD, null)
+  return {
+    bytes,
+    get count() {
+      return done + Number(cursor.hasNext)
+    },
+    assign: () => {
+      variables.set(
+        { variable: loop.variable, field: null },
+        type,
+        cursor.move({ direction: 'forward', count: 1 })[0] ?? null,
+      )
+      done++
+    },
+    end: () => {
+      if (run.portals.get(name) === cursor) run.portals.close(name)
+    },
+  }
 }

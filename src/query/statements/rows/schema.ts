@@ -19,6 +19,7 @@ import { alterNamespace, createNamespace, dropNamespace, renameNamespace } from 
 import { dropObjects } from '../../schema/objects.ts'
 import { repeatedOnPartitions } from '../../schema/partitioned-ddl.ts'
 import { attachIndex, attachPartition, detachPartition } from '../../schema/partitions.ts'
+import { alterSearchConfig, createSearchConfig, dropSearchConfig } from '../../schema/search-configs.ts'
 import { alterSequence, createSequence } from '../../schema/sequences.ts'
 import { describe, show } from '../../schema/show.ts'
 import { createAnyTable } from '../../schema/table-as.ts'
@@ -256,6 +257,28 @@ export const SCHEMA_ROWS = {
   'create extension': { ...NEW_OBJECT, role: 'none', run: createExtension },
   'alter extension': { ...OBJECT, role: ['dba', 'ALTER EXTENSION'], audit: BY_NAME, run: alterExtension },
   'drop extension': { ...OBJECT, role: 'none', audit: { targets: ({ names }) => names }, run: dropExtension },
+
+  'create search config': {
+    ...NEW_OBJECT,
+    role: ['service', 'create text search configurations'],
+    tag: 'CREATE TEXT SEARCH CONFIGURATION',
+    run: createSearchConfig,
+  },
+  // It changes what the indexes and generated columns of all tables compute.
+  'alter search config': {
+    ...OBJECT,
+    role: ['dba', 'ALTER TEXT SEARCH CONFIGURATION'],
+    tag: 'ALTER TEXT SEARCH CONFIGURATION',
+    audit: BY_NAME,
+    run: alterSearchConfig,
+  },
+  'drop search config': {
+    ...OBJECT,
+    role: ['dba', 'DROP TEXT SEARCH CONFIGURATION'],
+    tag: 'DROP TEXT SEARCH CONFIGURATION',
+    audit: { targets: ({ names }) => names },
+    run: dropSearchConfig,
+  },
 
   'create routine': {
     ...NEW_OBJECT,

@@ -28,7 +28,7 @@ export function* fireAfterLocalRun(
   let last: LastTrigger | null = null
   try {
     const event = yield* triggers.begin(change)
-    for (let at = 0; at < returned.length && event.afterRow.length > 0; at++)
+    for (let at = 0; at < returned.length && event.needsRows; at++)
       yield* triggers.afterRow(event, rowOf(oldRows?.[at]), rowOf(newRows?.[at]))
     yield* triggers.end(event)
     if (returned.length === 1) last = noteLastTrigger(call, event)

@@ -8,10 +8,11 @@ import { checkArgumentLength } from '../../../sql/functions/costs.ts'
 import { FUNCTION } from '../../../sql/functions/function-numbers.ts'
 import type { TextSearchConfig } from '../../../sql/functions/postgres/text-search/configurations.ts'
 import { vectorOfParts } from '../../../sql/functions/postgres/text-search/documents.ts'
-import { searchObject } from '../../../sql/functions/postgres/text-search/search-objects.ts'
+import { findConfig } from '../../../sql/functions/postgres/text-search/find-config.ts'
 import { parseObjectName } from '../../../sql/names/object-name.ts'
 import { BUILT_IN_TRIGGERS, builtInTriggerName } from '../../../sql/schema/built-in-triggers.ts'
 import type { ColumnDefinition, TriggerDefinition } from '../../../sql/schema/definition.ts'
+import type { NameResolution } from '../../../sql/schema/resolver.ts'
 import { isIdentical } from '../../../sql/types/compare.ts'
 import { builtinOf } from '../../../sql/types/postgres/builtin-types.ts'
 import type { EventTriggers, RowFields } from './event-triggers.ts'
@@ -29,11 +30,12 @@ export function* fireBuiltIn(
   event: EventTriggers,
   oldRow: RowFields | null,
   newRow: RowFields | null,
+  scope: NameResolution,
   meter: Meter | undefined,
 ): LongWork<RowFields | null> {
   if (newRow === null || !isBeforeRow(trigger)) throw misused(trigger, 'must fire before a row is stored')
   if (trigger.routine !== BUILT_IN_TRIGGERS.suppress_redundant_updates_trigger)
-    return yield* withSearchVector(trigger, event, newRow, meter)
+    return yield* withSearchVector(trigger, event, newRow, scope, meter)
   if (oldRow === null) throw misused(trigger, 'must fire only on UPDATE')
   const isRedundant = event.columns.every(
     ({ generated }, at) => generated !== undefined || isIdentical(oldRow[at] ?? null, newRow[at] ?? null),
@@ -50,6 +52,7 @@ function* withSearchVector(
   trigger: TriggerDefinition,
   event: EventTriggers,
   row: RowFields,
+  scope: NameResolution,
   meter: Meter | undefined,
 ): LongWork<RowFields> {
   const [vectorName = '', configName = '', ...textNames] = trigger.args
@@ -59,8 +62,8 @@ function* withSearchVector(
   const target = columnIndex(columns, vectorName, 'tsvector')
   const config =
     trigger.routine === BUILT_IN_TRIGGERS.tsvector_update_trigger
-      ? qualifiedConfig(configName)
-      : configInColumn(columns, configName, row)
+      ? qualifiedConfig(scope, configName)
+      : findConfig(scope, configInColumn(columns, configName, row))
   const sources = textNames.map((name) => columnIndex(columns, name, 'a character'))
   if (operation === 'UPDATE' && !sources.some((at) => assigned.includes(columns[at]?.id ?? 0))) return row
   const texts = sources.map((at) => `${row[at] ?? ''}`)
@@ -78,19 +81,15 @@ function columnIndex(columns: readonly ColumnDefinition[], name: string, type: k
   throw new SqlFailure('SEARCH_COLUMN_TYPE', [name, type])
 }
 
-function qualifiedConfig(name: string): TextSearchConfig {
-  if (parseObjectName(name).namespace !== '') return searchObject('configuration', name)
+function qualifiedConfig(scope: NameResolution, name: string): TextSearchConfig {
+  if (parseObjectName(name).namespace !== '') return findConfig(scope, name)
   throw new SqlFailure('INVALID_ARGUMENT', [
     `text search configuration name "${name}" must be schema-qualified`,
   ])
 }
 
-function configInColumn(
-  columns: readonly ColumnDefinition[],
-  name: string,
-  row: RowFields,
-): TextSearchConfig {
+function configInColumn(columns: readonly ColumnDefinition[], name: string, row: RowFields): number {
   const oid = row[columnIndex(columns, name, 'regconfig')]
   if (typeof oid !== 'number') throw new SqlFailure('NULL_CONFIGURATION', [name])
-  return searchObject('configuration', oid)
+  return oid
 }

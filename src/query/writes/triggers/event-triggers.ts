@@ -8,7 +8,7 @@ import {
 } from '../../../sql/binder/fired-triggers.ts'
 import { type BoundTriggerCondition, bindTriggerCondition } from '../../../sql/binder/trigger-condition.ts'
 import type { WrittenCell } from '../../../sql/binder/write-operation.ts'
-import { isSameEnvironment, type SqlEnvironment } from '../../../sql/environment.ts'
+import { isSameEnvironment, type SqlEnvironment, type TransitionScope } from '../../../sql/environment.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { compile } from '../../../sql/expression/compile.ts'
 import type { StatementContext } from '../../../sql/expression/expression.ts'
@@ -48,6 +48,8 @@ export interface BoundTrigger {
   readonly mayUseTables: boolean
   /** That in which the condition was bound. */
   readonly environment: SqlEnvironment
+  /** F40: by the order of magnitude of the rows. Plans are cached by the identity of a scope. */
+  readonly scopes: TransitionScope[]
 }
 
 interface TableTriggers extends Pick<TriggerData, 'table' | 'rowType'> {
@@ -65,19 +67,28 @@ export interface EventTriggers extends Omit<TableTriggers, 'bound'>, Pick<Trigge
   readonly beforeRow: readonly BoundTrigger[]
   readonly afterRow: readonly BoundTrigger[]
   readonly afterStatement: readonly BoundTrigger[]
+  /** F40: whether a trigger has a transition table with the old rows, and one with the new. */
+  readonly keepsOld: boolean
+  readonly keepsNew: boolean
+  /** The changed rows must be passed to TriggerRun.afterRow(). */
+  readonly needsRows: boolean
 }
 
 const OPERATIONS = { insert: 'INSERT', update: 'UPDATE', delete: 'DELETE', truncate: 'TRUNCATE' } as const
 
 const cache = new WeakMap<Definitions, WeakMap<TableDefinition, TableTriggers>>()
 
-/** Throws SqlFailure. */
-export function eventTriggers(call: TransactionCall, change: TableEvent): EventTriggers {
+/** The settings of the session do not skip a trigger whose event `isQueued` already. Throws SqlFailure. */
+export function eventTriggers(call: TransactionCall, change: TableEvent, isQueued = false): EventTriggers {
   const definitions = call.transaction.schema.newest
   const { environment } = call
   const known = tableTriggers(definitions, change.table)
   const { table, rowType, columns, cells, bound } = known
-  const all = unlessSkipped(call, change).map((trigger) => {
+  // F40: the row triggers of a partitioned table fire as the copies in its partitions.
+  const fired = (isQueued ? firedTriggers(change) : unlessSkipped(call, change)).filter(
+    ({ level }) => level === 'statement' || !change.table.partitioning,
+  )
+  const all = fired.map((trigger) => {
     const last = bound.get(trigger)
     if (last && (last.condition === null || isSameEnvironment(last.environment, environment))) return last
     const found = bindTrigger({ definitions, environment }, known, trigger)
@@ -86,17 +97,23 @@ export function eventTriggers(call: TransactionCall, change: TableEvent): EventT
   })
   const select = (timing: TriggerDefinition['timing'], level: TriggerDefinition['level']): BoundTrigger[] =>
     all.filter(({ definition }) => definition.timing === timing && definition.level === level)
+  const afterRow = select('after', 'row')
+  const keepsOld = all.some(({ definition }) => definition.oldTable !== undefined)
+  const keepsNew = all.some(({ definition }) => definition.newTable !== undefined)
   return {
     table,
     rowType,
     columns,
     cells,
+    keepsOld,
+    keepsNew,
+    needsRows: afterRow.length > 0 || keepsOld || keepsNew,
     operation: OPERATIONS[change.event],
     assigned: change.assigned,
     key: `${table.oid} ${change.event}`,
     beforeStatement: select('before', 'statement'),
     beforeRow: select('before', 'row'),
-    afterRow: select('after', 'row'),
+    afterRow,
     afterStatement: select('after', 'statement'),
   }
 }
@@ -151,6 +168,7 @@ function bindTrigger(
         ...(condition?.inputs.uses.routines ?? []),
       ]),
     environment,
+    scopes: bound.get(trigger)?.scopes ?? [],
   }
 }
 

@@ -69,6 +69,7 @@ export function triggerEndedBy(
   const { host, snapshot, state } = transaction
   // The replicas of a shard cannot draw sequence values (M16).
   if (host !== host.hosts.meta || snapshot !== null || !state.draft.isEmpty) return null
+  if (state.deferred !== null) return null
   if (state.writeSet.privateIds.length > 0 || transaction.commitRefusal() !== null) return null
   if (state.writeSet.total('changedBytes', false) + inputBytes() > MAX_BYTES) return null
   return isFinalStatement(last.routine, parsed.statement) ? last : null

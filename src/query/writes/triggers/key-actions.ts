@@ -18,11 +18,13 @@ import { SqlFailure } from '../../../sql/errors/failure.ts'
 import type { RowWriter } from '../../../sql/executor/operators/row-writer.ts'
 import type { Pauses, Waiter } from '../../../sql/expression/suspension.ts'
 import type { TableDefinition } from '../../../sql/schema/definition.ts'
+import { parentOf } from '../../../sql/schema/partitions.ts'
 import { withoutValues } from '../../privileges/hidden-values.ts'
 import { thrownError } from '../../runtime/outcome.ts'
 import type { RunControl } from '../../runtime/run-control.ts'
 import { isTooMuchForRun, rowsPerRun, withinRunCost } from '../batch-size.ts'
 import { keyBatches } from '../in-place-batches.ts'
+import { withoutStatementTriggers } from '../partition-writer.ts'
 import { noteChanges, type PendingChanges, type StoredChange } from '../pending-changes.ts'
 import type { PlanWork } from '../plan-batches.ts'
 import { cascadesToTriggers, type TransactionWriter } from '../transaction-writer.ts'
@@ -194,7 +196,7 @@ class KeyActions {
     })
   }
 
-  *#write({ table, assignments, children }: DueAction, mayContinue: boolean): Pauses {
+  *#write({ table, key, assignments, children }: DueAction, mayContinue: boolean): Pauses {
     const store = this.#store
     const writer = this.#writer
     store.isLarge ||= mayContinue
@@ -204,9 +206,10 @@ class KeyActions {
           column,
           index: value && index,
         }))
+        const parent = key.inheritedFrom === undefined ? null : parentOf(store.definitions, table)
         const write: RowOperation = {
           verb: assignments ? 'update' : 'delete',
-          table,
+          ...(parent === null ? { table } : { table: withoutStatementTriggers(table), parent }),
           forms: [cells],
           conflict: null,
         }
@@ -217,7 +220,7 @@ class KeyActions {
       const [cells = []] = write.forms
       for (let at = 0; at < children.length; ) {
         const count = isOneByOne ? 1 : store.mayBatch && store.isLarge ? store.batchRows : children.length
-        const rows = children.slice(at, at + count).map(({ key, values }) => ({ key, values, cells }))
+        const rows = children.slice(at, at + count).map((child) => ({ ...child, cells }))
         yield* writer.change(write, rows)
         at += count
         if (store.mayBatch && store.isLarge && (!isOneByOne || at === children.length))

@@ -1,13 +1,18 @@
 /** TriggerRun (F7): fires the BEFORE triggers of one statement, and queues its AFTER events until it ends. */
 
+import { must } from '../../../lib/assert.ts'
 import type { TableEvent } from '../../../sql/binder/fired-triggers.ts'
 import { inSlices } from '../../../sql/expression/long-calls.ts'
-import { routinesOf } from '../../../sql/expression/routine-access.ts'
+import { routinesOf, type TransitionTables } from '../../../sql/expression/routine-access.ts'
 import { type Pauses, RowCalls, type Waiter } from '../../../sql/expression/suspension.ts'
+import { hasTransitionTables } from '../../../sql/schema/definition.ts'
 import type { Tuple, Value } from '../../../sql/types/value.ts'
 import type { TransactionCall } from '../../call.ts'
+import { isDeferredIn } from '../../transactions/constraint-modes.ts'
+import { EventDeferral } from '../../transactions/deferred-events.ts'
 import { fireBuiltIn } from './built-in-functions.ts'
 import { type BoundTrigger, type EventTriggers, eventTriggers, type RowFields } from './event-triggers.ts'
+import { TransitionTable } from './transition-table.ts'
 import { type QueuedEvent, TriggerQueue } from './trigger-queue.ts'
 import { waiterOfAuthor } from './trigger-waiter.ts'
 
@@ -18,6 +23,8 @@ export class TriggerRun {
   #hasReservations = false
   /** Statement triggers fire once for each table and operation, however many writes and actions have both. */
   readonly #statements = new Map<string, QueuedEvent | null>()
+  /** F40: they are shared in the same way. */
+  readonly #transitions = new Map<string, Record<'old' | 'new', TransitionTable | null>>()
 
   constructor(call: TransactionCall, waiter: Waiter) {
     this.#call = call
@@ -30,8 +37,13 @@ export class TriggerRun {
     const event = eventTriggers(this.#call, change)
     if (this.#statements.has(event.key)) return event
     this.#statements.set(event.key, null)
+    if (event.keepsOld || event.keepsNew) {
+      const tableIf = (isKept: boolean): TransitionTable | null =>
+        isKept ? new TransitionTable(this.#call) : null
+      this.#transitions.set(event.key, { old: tableIf(event.keepsOld), new: tableIf(event.keepsNew) })
+    }
     for (const trigger of event.beforeStatement)
-      if (yield* this.#holds(trigger, null, null)) yield* this.#fire(event, trigger, null, null)
+      if (yield* this.#holds(trigger, null, null)) yield* this.fire(event, trigger, null, null)
     return event
   }
 
@@ -43,7 +55,7 @@ export class TriggerRun {
       after && columns.map(({ id, generated }) => (generated ? null : after.at(id)))
     for (const trigger of event.beforeRow) {
       if (!(yield* this.#holds(trigger, oldRow, newRow))) continue
-      const returned = (yield* this.#fire(event, trigger, oldRow, newRow)) as RowFields | null
+      const returned = (yield* this.fire(event, trigger, oldRow, newRow)) as RowFields | null
       if (returned === null) return null
       newRow &&= returned
     }
@@ -66,6 +78,9 @@ export class TriggerRun {
     if (!this.#waiter.slice.shouldContinue()) yield 'again'
     const oldRow = before && event.columns.map(({ id }) => before.at(id))
     const newRow = after && event.columns.map(({ id }) => after.at(id))
+    const kept = this.#transitions.get(event.key)
+    if (kept?.old && oldRow) yield* kept.old.add(oldRow)
+    if (kept?.new && newRow) yield* kept.new.add(newRow)
     const triggers = yield* this.#matching(event.afterRow, oldRow, newRow)
     if (triggers.length === 0) return
     this.#queue.fill(reserved ?? this.#queue.add(event), triggers, oldRow, newRow)
@@ -82,15 +97,38 @@ export class TriggerRun {
     this.#statements.set(event.key, queued)
   }
 
+  /** F40: the events of deferred triggers pass to the transaction, in their order among those of nested statements. */
   *fireQueued(): Pauses {
+    const { transaction } = this.#call
+    const deferred = new EventDeferral(transaction)
     while (!this.#queue.isEmpty)
       for (const { event, triggers, oldRow, newRow } of yield* this.#queue.take())
-        for (const trigger of triggers) yield* this.#fire(event, trigger, oldRow, newRow)
+        for (const trigger of triggers) {
+          const { oid = 0, constraintTiming: timing } = trigger.definition
+          if (timing && isDeferredIn(transaction.state.constraints, { oid, timing })) {
+            if (!this.#waiter.slice.shouldContinue()) yield 'again'
+            yield* deferred.add([event.table.oid ?? 0, oid, event.operation, oldRow, newRow])
+            continue
+          }
+          if (!deferred.isEmpty) yield* deferred.flush()
+          yield* this.fire(event, trigger, oldRow, newRow)
+        }
+    if (!deferred.isEmpty) yield* deferred.flush()
     this.close()
   }
 
   close(): void {
     this.#queue.close()
+    for (const kept of this.#transitions.values()) for (const table of [kept.old, kept.new]) table?.close()
+    this.#transitions.clear()
+  }
+
+  #transitionsOf({ key, rowType }: EventTriggers, { definition, scopes }: BoundTrigger): TransitionTables {
+    const kept = must(this.#transitions.get(key), 'transition tables')
+    const digits = Math.ceil(Math.log10(Math.max(1, (kept.old ?? kept.new)?.count ?? 0)))
+    const { oldTable, newTable } = definition
+    scopes[digits] ??= { oldTable, newTable, rowType, rows: 10 ** digits }
+    return { ...kept, scope: scopes[digits] }
   }
 
   *#matching(
@@ -121,24 +159,40 @@ export class TriggerRun {
     })
   }
 
-  *#fire(
+  *fire(
     event: EventTriggers,
-    { definition, routine }: BoundTrigger,
+    trigger: BoundTrigger,
     oldRow: RowFields | null,
     newRow: RowFields | null,
   ): Pauses<Value> {
     if (!this.#waiter.slice.shouldContinue()) yield 'again'
+    const { definition, routine } = trigger
     const { context } = this.#waiter.frame
     if (routine === null) {
       context.beginSlice?.(this.#waiter.slice)
       context.beginRow?.()
-      return yield* inSlices(this.#waiter, (meter) => fireBuiltIn(definition, event, oldRow, newRow, meter))
+      return yield* inSlices(this.#waiter, (meter) =>
+        fireBuiltIn(definition, event, oldRow, newRow, this.#call, meter),
+      )
     }
     const { operation, table, rowType } = event
     const { name, args, author } = definition
     const timing = definition.timing === 'before' ? 'BEFORE' : 'AFTER'
     const level = definition.level === 'row' ? 'ROW' : 'STATEMENT'
-    const data = { name, timing, level, operation, table, args, author, rowType, oldRow, newRow } as const
+    const transitions = hasTransitionTables(definition) ? this.#transitionsOf(event, trigger) : undefined
+    const data = {
+      name,
+      timing,
+      level,
+      operation,
+      table,
+      args,
+      author,
+      rowType,
+      oldRow,
+      newRow,
+      transitions,
+    } as const
     const { triggers } = this.#call.control.statement
     const depth = triggers.depth++
     try {

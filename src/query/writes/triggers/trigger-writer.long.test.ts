@@ -1,10 +1,11 @@
 /** Triggers on the routes and at the limits that PostgreSQL lacks. trigger-firing.sql has the other cases. */
+
 import assert from 'node:assert/strict'
 import { after, type TestContext, test } from 'node:test'
-import { LAYERS_LEVEL } from '../../../protocol/cluster-versions.ts'
+import { LAYERS_LEVEL, TRIGGER_KINDS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { extendedTest } from '../../../testing/extended.ts'
-import { lowerRowLimit } from '../../../testing/node-sim/transactions/row-limit.ts'
+import { lowerLimits, lowerRowLimit } from '../../../testing/node-sim/transactions/row-limit.ts'
 import { patch } from '../../../testing/patch.ts'
 import { LocalSession, RecordedOutput } from '../../../testing/postgres/local-session.ts'
 import { COPY_DONE, copyData, exchange, query } from '../../../testing/postgres/messages.ts'
@@ -12,6 +13,7 @@ import { postgresFixtureFor } from '../../../testing/postgres/port-fixture.ts'
 import { fieldsOf, type WireClient } from '../../../testing/postgres/wire-client.ts'
 import { TestAccount } from '../../../testing/queries/accounts.ts'
 import { SqlNode } from '../../../testing/queries/sql-node.ts'
+import { SpilledList } from '../../transactions/spilled-list.ts'
 
 after(lowerRowLimit())
 
@@ -387,4 +389,95 @@ extendedTest('F8: a write takes the actions of all foreign keys that can referen
   for (let table = 0; table < limits.sqlReferences / keysPerTable; table++)
     assert.equal(await run(session, `CREATE TABLE child${table} (${columns.join(', ')})`), '')
   assert.equal(await run(session, logging('a', 'AFTER DELETE ON child0'), 'DELETE FROM t', LOGGED), 'a,1,0,0')
+})
+
+test('F40: transition tables and deferred events spill, and a savepoint restores the events', async (t) => {
+  const session = await sessionWith(
+    trigger(
+      'a',
+      'AFTER UPDATE ON t REFERENCING OLD TABLE o NEW TABLE n',
+      "INSERT INTO log SELECT 'a', sum(n.n - o.n) FROM o JOIN n USING (id)",
+    ),
+    trigger(
+      'b',
+      'AFTER UPDATE ON t DEFERRABLE INITIALLY DEFERRED FOR EACH ROW',
+      "IF NEW.id % 10 = 0 THEN INSERT INTO log VALUES ('b', NEW.n); END IF",
+    ).replace('OR REPLACE TRIGGER', 'CONSTRAINT TRIGGER'),
+    `INSERT INTO t SELECT n, 0 FROM generate_series(1, ${MANY}) n`,
+  )
+  t.after(lowerLimits({ sqlWriteSetBytes: 4_000 }))
+  let reads = 0
+  const { read } = SpilledList.prototype
+  t.mock.method(SpilledList.prototype, 'read', function (this: SpilledList, part: number) {
+    reads++
+    return read.call(this, part)
+  })
+  const update = 'UPDATE t SET n = n + 2'
+  assert.equal(
+    await run(
+      session,
+      'BEGIN',
+      update,
+      'SAVEPOINT s',
+      'SET CONSTRAINTS b IMMEDIATE',
+      'ROLLBACK TO s',
+      LOGGED,
+    ),
+    `a,1,${2 * MANY},${2 * MANY}`,
+  )
+  assert.equal(
+    await run(session, 'COMMIT', LOGGED),
+    `a,1,${2 * MANY},${2 * MANY};b,${Math.floor(MANY / 10)},2,2`,
+  )
+  assert.ok(reads > 0)
+  assert.equal(session.node.executor.hosts.meta.transactionMemory.bytes, 0)
+})
+
+test('F40: a request fires its deferred triggers, and no final insert commits before them', async () => {
+  const session = await sessionWith(
+    trigger('a', 'AFTER INSERT ON t INITIALLY DEFERRED FOR EACH ROW', 'PERFORM 1 / NEW.n').replace(
+      'OR REPLACE TRIGGER',
+      'CONSTRAINT TRIGGER',
+    ),
+    trigger('b', 'AFTER INSERT ON t FOR EACH ROW', "INSERT INTO log VALUES ('b', NEW.n)"),
+  )
+  assert.equal(await run(session, 'INSERT INTO t VALUES (1, 0)'), '22012')
+  for (const text of ['INSERT INTO t VALUES (1, 0)', 'BEGIN; INSERT INTO t VALUES (1, 0); COMMIT'])
+    await assert.rejects(session.node.rows(text), /ivision by zero/)
+  assert.equal(await run(session, 'INSERT INTO t VALUES (1, 1)', LOGGED), 'b,1,1,1')
+})
+
+test('F40: a role reads transition tables without privileges, but no table of the same name', async () => {
+  const session = await sessionWith(
+    'CREATE TABLE secret (id int); INSERT INTO secret VALUES (42); CREATE ROLE writer',
+    'GRANT CONNECT ON DATABASE kvorum TO writer',
+    'GRANT INSERT ON t, log TO writer; CREATE TABLE commands (command text); GRANT INSERT ON commands TO writer',
+    trigger(
+      'a',
+      'AFTER INSERT ON t REFERENCING NEW TABLE secret',
+      "INSERT INTO log SELECT 'a', id FROM secret",
+    ),
+    trigger(
+      'b',
+      'AFTER INSERT ON commands REFERENCING NEW TABLE secret',
+      'EXECUTE (SELECT command FROM secret)',
+    ),
+    'SET ROLE writer',
+  )
+  const command = (text: string): ReturnType<typeof run> =>
+    run(session, `INSERT INTO commands VALUES ('${text}')`)
+  assert.equal(await command('SELECT * FROM secret'), '')
+  assert.equal(await command('SELECT * FROM public.secret'), '42501')
+  assert.equal(await command('DELETE FROM secret'), '0A000')
+  assert.equal(await run(session, 'INSERT INTO t VALUES (7, 0)', 'RESET ROLE', LOGGED), 'a,1,7,7')
+})
+
+test('F40: the new kinds of triggers need their cluster version', async () => {
+  const session = new LocalSession(new SqlNode({ engineLevel: TRIGGER_KINDS_LEVEL - 1 }))
+  assert.equal(await run(session, TABLES, logging('a', 'AFTER INSERT ON t')), '')
+  assert.equal(
+    await run(session, 'CREATE CONSTRAINT TRIGGER b AFTER INSERT ON t FOR EACH ROW EXECUTE FUNCTION a()'),
+    '57P03',
+  )
+  assert.equal(await run(session, logging('b', 'AFTER INSERT ON t REFERENCING NEW TABLE n')), '57P03')
 })

@@ -9,11 +9,13 @@ import { limits } from '../../../protocol/limits.ts'
 import type { RowMark } from '../../../sql/binder/bound-query.ts'
 import { dueExpressions } from '../../../sql/binder/due-expressions.ts'
 import {
+  asEventOfParent,
   eventsOfOperation,
   firedTriggers,
   isBeforeRow,
   withTriggerAssignments,
 } from '../../../sql/binder/fired-triggers.ts'
+import { columnMapping, PartitionRow } from '../../../sql/binder/partition-columns.ts'
 import type { RowOperation } from '../../../sql/binder/write-operation.ts'
 import {
   isConflict,
@@ -57,6 +59,8 @@ export class TriggerWriter implements RowWriter {
   #triggers: TriggerRun | null = null
   /** Those of the writes that are in progress on such tables. The last one of an upsert is its update. */
   readonly #events = new Map<RowOperation, readonly EventCode[]>()
+  /** F40: those of the partitioned table that a write is on, or that a foreign key action on a partition stands for. */
+  readonly #parentEvents = new Map<RowOperation, readonly EventTriggers[]>()
   /** An upsert updates its conflicts after its inserts, but their events must be in the order of the input. */
   readonly #reserved = new Map<ByteString, QueuedEvent>()
   /** O17: whether the statement should start again on a copy, rather than become a large commit. */
@@ -134,6 +138,9 @@ export class TriggerWriter implements RowWriter {
 
   *beginWrite(write: RowOperation, waiter: Waiter): Pauses<boolean> {
     this.store.beginWrite(write)
+    const parent = write.table.partitioning ? write.table : write.parent
+    if (parent?.triggers?.some(({ level }) => level === 'statement'))
+      yield* this.#beginParent(write, parent, waiter)
     if (write.table.partitioning) return this.#partitions.beginWrite(write, waiter)
     const { triggers = [] } = write.table
     const hasChecks =
@@ -169,6 +176,17 @@ export class TriggerWriter implements RowWriter {
     return alternates || usesTables
   }
 
+  *#beginParent(write: RowOperation, parent: TableDefinition, waiter: Waiter): Pauses {
+    this.appended = null
+    yield* this.store.lockTable(parent)
+    this.#triggers ??= new TriggerRun(this.#call, waiter)
+    const events: EventTriggers[] = []
+    for (const change of eventsOfOperation(write))
+      events.push(yield* this.#run.begin(asEventOfParent(change, parent)))
+    this.#parentEvents.set(write, events)
+    this.store.returnsRows ||= events.some(({ needsRows }) => needsRows)
+  }
+
   *endWrite(write: RowOperation): Pauses {
     // Only a poll that finds no rows may end without its table lock.
     if (this.store.runs.tableLocks !== null && !this.store.isPoll) yield* this.store.lockTable(write.table)
@@ -176,6 +194,8 @@ export class TriggerWriter implements RowWriter {
     else if (this.store.isLarge) yield* this.store.endWrite(write)
     for (const event of this.#events.get(write)?.toReversed() ?? []) yield* this.#run.end(event)
     this.#events.delete(write)
+    for (const event of this.#parentEvents.get(write)?.toReversed() ?? []) yield* this.#run.end(event)
+    this.#parentEvents.delete(write)
   }
 
   insert(
@@ -183,7 +203,11 @@ export class TriggerWriter implements RowWriter {
     rows: readonly NewRowValues[],
     check?: RowCheck,
   ): Pauses<readonly (Tuple | RowConflict)[]> {
-    if (write.table.partitioning) return this.#partitions.insert(write, rows, check)
+    if (write.table.partitioning) {
+      const [own] = this.#parentEvents.get(write) ?? []
+      const inserting = this.#partitions.insert(write, rows, check)
+      return own?.needsRows ? this.#keepInserted(own, inserting) : inserting
+    }
     const [event, update] = this.#events.get(write) ?? []
     return event === undefined
       ? (this.appended ?? this.store).insert(write, rows)
@@ -194,6 +218,55 @@ export class TriggerWriter implements RowWriter {
     write: RowOperation,
     rows: readonly TargetRow[],
     check?: RowCheck,
+  ): Pauses<readonly (Tuple | null)[]> {
+    const event = this.#parentEvents.get(write)?.at(-1)
+    return event?.needsRows
+      ? this.#keepChanged(write, rows, event, check)
+      : this.#changeRows(write, rows, check)
+  }
+
+  *#keepInserted(
+    event: EventTriggers,
+    inserting: ReturnType<RowWriter['insert']>,
+  ): ReturnType<RowWriter['insert']> {
+    const outcomes = yield* inserting
+    for (const outcome of outcomes) if (!isConflict(outcome)) yield* this.#run.afterRow(event, null, outcome)
+    return outcomes
+  }
+
+  /** Fills the transition tables of a partitioned table, whichever partitions its rows leave or enter. */
+  *#keepChanged(
+    write: RowOperation,
+    rows: readonly TargetRow[],
+    event: EventTriggers,
+    check: RowCheck | undefined,
+  ): Pauses<readonly (Tuple | null)[]> {
+    const { table, verb } = write
+    const idOf = table.partitioning ? null : columnMapping(event.table, table)
+    const inParent = (row: Tuple | null | undefined): Tuple | null =>
+      row && idOf ? new PartitionRow(table, idOf, row) : (row ?? null)
+    const keys = verb === 'delete' || !event.keepsOld ? [] : [...new Set(rows.map(({ key }) => key))]
+    const locker = table.partitioning ? this.#partitions : this.store
+    const locked =
+      keys.length === 0
+        ? []
+        : yield* locker.lock({ table, strength: 'no key update', wait: 'wait' }, keys, keys.length)
+    const oldRows = new Map(keys.map((key, at) => [key, locked[at]]))
+    const outcomes = yield* this.#changeRows(write, rows, check)
+    for (const [at, { key }] of rows.entries()) {
+      const row = inParent(outcomes[at])
+      if (row === null) continue
+      yield* verb === 'delete'
+        ? this.#run.afterRow(event, row, null)
+        : this.#run.afterRow(event, inParent(oldRows.get(key)), row)
+    }
+    return outcomes
+  }
+
+  #changeRows(
+    write: RowOperation,
+    rows: readonly TargetRow[],
+    check: RowCheck | undefined,
   ): Pauses<readonly (Tuple | null)[]> {
     if (write.table.partitioning) return this.#partitions.change(write, rows, check)
     const event = this.#events.get(write)?.at(-1)
@@ -229,7 +302,7 @@ export class TriggerWriter implements RowWriter {
     this.current = []
     for (const outcome of outcomes) {
       if (!isConflict(outcome)) {
-        if (event.afterRow.length > 0) yield* this.#run.afterRow(event, null, outcome)
+        if (event.needsRows) yield* this.#run.afterRow(event, null, outcome)
       } else if (update !== undefined && update.afterRow.length > 0)
         this.#reserved.set(outcome.existing.at(ROW_KEY_COLUMN) as ByteString, this.#run.reserve(update))
     }
@@ -244,7 +317,7 @@ export class TriggerWriter implements RowWriter {
   ): Pauses<readonly (Tuple | null)[]> {
     const rows = yield* this.#beforeRows(write, given, event, check)
     yield* this.#partitions.removeLeaving(write)
-    const oldRows = event.afterRow.length > 0 ? new Map<ByteString, Tuple>() : undefined
+    const oldRows = event.needsRows ? new Map<ByteString, Tuple>() : undefined
     const outcomes = yield* this.store.change(write, rows, oldRows)
     const written = new Map(rows.map(({ key }, i) => [key, outcomes[i] ?? null]))
     for (const [key, before] of oldRows ?? []) {

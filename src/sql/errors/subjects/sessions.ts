@@ -27,6 +27,17 @@ export const sessionErrors = {
   CONNECTION_LIMIT: { number: 1453, state: '54000', text: 'a connection may have at most {0} (limit {1})' },
   IDLE_SESSION: { number: 1456, state: '57P05', text: 'terminating connection due to idle-session timeout' },
   UNKNOWN_CURSOR: { number: 1457, state: '34000', text: 'cursor "{0}" does not exist' },
+  CURSOR_IN_LOOP: { number: 5410, state: '24000', text: 'cannot drop pinned portal "{0}"' },
+  NOT_A_CURSOR_QUERY: {
+    number: 5411,
+    state: '42P11',
+    text: 'cannot open a statement that returns no rows as a cursor',
+  },
+  CURSOR_HAS_MOVED: {
+    number: 5412,
+    state: '40001',
+    text: 'the statement has to start again, but one of its functions has moved or closed a cursor',
+  },
   CURSOR_FORWARD_ONLY: { number: 1458, state: '55000', text: 'cursor can only scan forward' },
   INVALID_NOTIFICATION: { number: 1460, state: '22023', text: '{0}' },
   NOTIFICATIONS_TOO_LARGE: {

@@ -3,6 +3,13 @@
 import type { SqlErrorSpecs } from '../error-spec.ts'
 
 export const textSearchErrors = {
+  /** PostgreSQL reports these two as violations of the keys of its catalogs. */
+  MAPPING_EXISTS: { number: 5420, state: '23505', text: 'mapping for token type "{0}" already exists' },
+  SEARCH_CONFIG_EXISTS: {
+    number: 5421,
+    state: '23505',
+    text: 'text search configuration "{0}" already exists',
+  },
   UNKNOWN_SEARCH_OBJECT: {
     number: 3130,
     state: '42704',

@@ -13,7 +13,7 @@ import type { CallExpression, StatementContext } from '../../expression/expressi
 import { NAME_BYTES } from '../../names/name-match.ts'
 import { mapList } from '../../types/array-shape.ts'
 import { decimalText, powerOfTen } from '../../types/decimal.ts'
-import { regVariant, withNamesForOids } from '../../types/postgres/builtin-types.ts'
+import { namedVariant, withNamesForOids } from '../../types/postgres/builtin-types.ts'
 import { isHiddenFromProbes } from '../../types/postgres/missing-types.ts'
 import { readPostgresText } from '../../types/postgres/text-form.ts'
 import type { SqlType, TypeVariant } from '../../types/sql-type.ts'
@@ -70,11 +70,11 @@ function oidsNamed(lookup: CatalogLookup, variant: TypeVariant, value: Value): V
 
 /** The input function of a reg type, or of an array of one. It is charged like a cast. Throws SqlFailure. */
 export function readObjectNames(context: StatementContext, text: string, type: SqlType): Value {
-  const names = readPostgresText(text, withNamesForOids(type), 'UTC', {
+  const names = readPostgresText(text, withNamesForOids(type, namedVariant), 'UTC', {
     clusterVersion: context.clusterVersion,
   })
   context.spend?.(STEPS.call * (Array.isArray(names) ? names.length : 1))
-  return oidsNamed(lookupOf(context), regVariant(type) as TypeVariant, names)
+  return oidsNamed(lookupOf(context), namedVariant(type) as TypeVariant, names)
 }
 
 /** Errors about a missing relation, schema, type, role or function, and about an overloaded name. */
@@ -190,7 +190,7 @@ export const catalogSet: FunctionSet = {
       FUNCTION.nameToOid,
       'cast',
       'any -> oid',
-      (lookup, [value], { type }) => oidsNamed(lookup, regVariant(type) as TypeVariant, value),
+      (lookup, [value], { type }) => oidsNamed(lookup, namedVariant(type) as TypeVariant, value),
       true,
     ),
     catalogFunction<[Value]>(

@@ -67,7 +67,7 @@ function* decodedRules(): Generator<[number, string]> {
   for (const [first, last] of MARKS) for (let point: number = first; point <= last; point++) yield [point, '']
 }
 
-function unaccent(text: string): string {
+export function unaccent(text: string): string {
   table ??= new Map(decodedRules())
   const parts: string[] = []
   let from = 0

@@ -80,8 +80,7 @@ export function callTerm(printer: TermPrinter, syntax: CallSyntax): PrintedTerm 
       argumentList(printer, syntax, terms),
       ')',
     ],
-    syntax.filter === null ? '' : [' FILTER (WHERE ', printer.typed(syntax.filter, BOOLEAN).text, ')'],
-    syntax.window === null ? '' : [' OVER ', windowText(printer, syntax.window)],
+    aggregateClauses(printer, syntax),
   )
 }
 
@@ -103,7 +102,22 @@ export function routineCallText(printer: TermPrinter, syntax: CallSyntax): TextL
       text,
     ]
   })
-  return [build.style.routine(found.definition), '(', separated(texts), ')']
+  if (found.definition.aggregate === undefined)
+    return [build.style.routine(found.definition), '(', separated(texts), ')']
+  return [
+    build.style.routine(found.definition),
+    '(',
+    argumentList(printer, syntax, terms),
+    ')',
+    aggregateClauses(printer, syntax),
+  ]
+}
+
+function aggregateClauses(printer: TermPrinter, { filter, window }: CallSyntax): TextLayout {
+  return [
+    filter === null ? '' : [' FILTER (WHERE ', printer.typed(filter, BOOLEAN).text, ')'],
+    window === null ? '' : [' OVER ', windowText(printer, window)],
+  ]
 }
 
 /** For WITHIN GROUP, the sorted expressions come first. */

@@ -1,6 +1,6 @@
 /** Descriptors of character strings, byte strings and JSON. */
 
-import { EXTENDED_TYPES_LEVEL } from '../../../protocol/cluster-versions.ts'
+import { EXTENDED_TYPES_LEVEL, REFCURSOR_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import type { TypeDescriptor } from '../descriptor.ts'
@@ -55,6 +55,14 @@ export const text: TypeDescriptor<string, PlainType> = {
       arrayOid: 4073,
       category: 'U',
       level: EXTENDED_TYPES_LEVEL,
+    },
+    {
+      name: 'refcursor',
+      variant: 'refcursor',
+      oid: 1790,
+      arrayOid: 2201,
+      category: 'U',
+      level: REFCURSOR_LEVEL,
     },
   ],
   classic: {

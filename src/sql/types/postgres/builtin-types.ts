@@ -170,13 +170,19 @@ export function regVariant(type: SqlType): TypeVariant | null {
   return type.kind === 'oid' && type.variant !== 'regconfig' ? (type.variant ?? null) : null
 }
 
+/** Like regVariant(), but includes regconfig, because only the catalogs know the schema's configurations (F43). */
+export function namedVariant(type: SqlType): TypeVariant | null {
+  if (type.kind === 'array') return namedVariant(type.element)
+  return type.kind === 'oid' ? (type.variant ?? null) : null
+}
+
 /** The type in which each part of a reg type is text, also within records. It is `type` itself if there is none. */
-export function withNamesForOids(type: SqlType): SqlType {
+export function withNamesForOids(type: SqlType, variantOf = regVariant): SqlType {
   if (type.kind === 'array') {
-    const element = withNamesForOids(type.element)
+    const element = withNamesForOids(type.element, variantOf)
     return element === type.element ? type : { kind: 'array', element }
   }
-  if (type.kind !== 'record') return regVariant(type) === null ? type : plain('text')
-  const fields = type.fields.map((field) => ({ ...field, type: withNamesForOids(field.type) }))
+  if (type.kind !== 'record') return variantOf(type) === null ? type : plain('text')
+  const fields = type.fields.map((field) => ({ ...field, type: withNamesForOids(field.type, variantOf) }))
   return fields.every((field, at) => field.type === type.fields[at]?.type) ? type : { ...type, fields }
 }

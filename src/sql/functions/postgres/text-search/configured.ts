@@ -7,12 +7,12 @@ import { type LongWork, longCall } from '../../../expression/long-calls.ts'
 import type { Value } from '../../../types/value.ts'
 import { type CompileCall, define, type SqlFunction } from '../../function.ts'
 import { CONFIG_SETTING, DEFAULT_CONFIG, type TextSearchConfig } from './configurations.ts'
-import { searchObject } from './search-objects.ts'
+import { configWithOid, findConfig } from './find-config.ts'
 
 /** A live query has no session, and gets the initial value. */
 export function defaultConfig({ gateway }: StatementContext): TextSearchConfig {
-  const name = (gateway as GatewayState | undefined)?.session.setting(CONFIG_SETTING)
-  return searchObject('configuration', name ?? DEFAULT_CONFIG)
+  const state = gateway as GatewayState | undefined
+  return findConfig(state, state?.session.setting(CONFIG_SETTING) ?? DEFAULT_CONFIG)
 }
 
 /** The steps for each character limit a text to 4 Mi characters (checkArgumentLength). */
@@ -54,7 +54,7 @@ export function defineOnDocument<Args extends Arguments>(
 
 function withConfig<Args extends Arguments, Result>(isGiven: boolean, evaluate: Configured<Args, Result>) {
   return (values: Arguments, meter: Meter | undefined, context: StatementContext): Result => {
-    const config = isGiven ? searchObject('configuration', values[0] as number) : defaultConfig(context)
+    const config = isGiven ? configWithOid(context, values[0] as number) : defaultConfig(context)
     return evaluate(config, (isGiven ? values.slice(1) : values) as Args, meter)
   }
 }

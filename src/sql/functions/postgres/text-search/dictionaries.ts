@@ -3,6 +3,7 @@
 import type { Meter } from '../../../../protocol/cost-meter.ts'
 import { lowerCase } from '../../case-mapping.ts'
 import { detachedText } from '../../characters.ts'
+import { unaccent } from '../unaccent.ts'
 import { loadStemmer, type Stemmer } from './stemmers.ts'
 import { STOP_WORDS } from './stop-words.ts'
 
@@ -11,6 +12,8 @@ export interface TextDictionary {
   readonly name: string
   /** Null for `simple`, which only converts to lower case. */
   readonly language: string | null
+  /** F43: its tokens first pass through the dictionary `unaccent`. */
+  readonly followsUnaccent?: boolean
 }
 
 interface LoadedLanguage {
@@ -28,6 +31,7 @@ const CACHED_TOKENS = 30_000
 const CACHED_LENGTH = 24
 /** Units of the cost meter, for a token and for each of its characters. */
 const LOOKUP_COST = { token: 150, character: 15 }
+const UNACCENT_COST = 60
 const ENGLISH_COST = { token: 2000, character: 100 }
 const SNOWBALL_COST = { token: 15_000, character: 2000 }
 
@@ -43,7 +47,14 @@ function loadLanguage(language: string): LoadedLanguage {
 }
 
 /** Returns null for a stop word. */
-export function lexize({ language }: TextDictionary, token: string, meter: Meter | undefined): string | null {
+export function lexize(
+  { language, followsUnaccent }: TextDictionary,
+  given: string,
+  meter: Meter | undefined,
+): string | null {
+  if (followsUnaccent) meter?.charge(UNACCENT_COST * given.length)
+  const token = followsUnaccent ? unaccent(given) : given
+  if (followsUnaccent && token === '') return null
   meter?.charge(LOOKUP_COST.token + LOOKUP_COST.character * token.length)
   if (language === null) return lowerCase(token)
   const loaded = languages.get(language) ?? loadLanguage(language)

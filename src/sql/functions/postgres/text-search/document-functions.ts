@@ -1,11 +1,14 @@
 /** The text search functions that read documents or name configurations. None of them is frozen (F22). */
 
 import type { Meter } from '../../../../protocol/cost-meter.ts'
+import { gatewayOf } from '../../../expression/gateway-state.ts'
 import type { LongWork } from '../../../expression/long-calls.ts'
+import { FIRST_OID } from '../../../schema/oids.ts'
 import type { TsQuery } from '../../../types/text-search/tsquery.ts'
 import type { Value } from '../../../types/value.ts'
-import { type CompileCall, define, type SqlFunction, strict } from '../../function.ts'
+import { type CompileCall, define, type SqlFunction } from '../../function.ts'
 import { FUNCTION } from '../../function-numbers.ts'
+import { quoteName } from '../../quotes.ts'
 import type { FunctionSet } from '../function-set.ts'
 import type { JsonValue } from '../json-values.ts'
 import { UNACCENT_DICTIONARY, unaccentLexemes } from '../unaccent.ts'
@@ -13,6 +16,7 @@ import type { TextSearchConfig } from './configurations.ts'
 import { defaultConfig, defineOnDocument } from './configured.ts'
 import { lexize } from './dictionaries.ts'
 import { vectorOf, vectorOfParts } from './documents.ts'
+import { storedConfigNamed } from './find-config.ts'
 import { Headline } from './headline.ts'
 import { readHeadlineOptions } from './headline-options.ts'
 import { inspectionFunctions } from './inspection.ts'
@@ -58,7 +62,18 @@ const tokenLexemes: CompileCall = (_call, args) => (row, frame) => {
 }
 
 function isVisible(number: number, catalog: string, kind: SearchObjectKind): SqlFunction {
-  const compile = strict((oid: number) => findSearchObject(kind, oid) !== undefined || null)
+  const compile: CompileCall =
+    (_call, [arg]) =>
+    (row, frame) => {
+      const oid = arg?.(row, frame) as number | null
+      if (oid === null || oid < FIRST_OID || kind !== 'configuration')
+        return (oid !== null && findSearchObject(kind, oid) !== undefined) || null
+      const scope = gatewayOf(frame.context, `${catalog}_is_visible`)
+      const found = scope.definitions.objectByOid(oid)
+      return found?.kind === 'search config'
+        ? storedConfigNamed(scope, quoteName(found.name)) === found
+        : null
+    }
   return define(number, `${catalog}_is_visible`, 'oid -> boolean', compile, STABLE)
 }
 

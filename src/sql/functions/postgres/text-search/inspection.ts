@@ -1,12 +1,15 @@
 /** Set-returning functions that show how a text is parsed: ts_debug(), ts_parse() and ts_token_type(). */
 
 import type { StatementContext } from '../../../expression/expression.ts'
+import type { Value } from '../../../types/value.ts'
 import { detachedText } from '../../characters.ts'
 import { declaredType, signature } from '../../function.ts'
 import { defineSet, type SetFunction, type SetRows } from '../../set-function.ts'
-import { dictionaryFor } from './configurations.ts'
+import { UNACCENT_DICTIONARY, unaccentLexemes } from '../unaccent.ts'
+import { dictionariesFor } from './configurations.ts'
 import { defaultConfig } from './configured.ts'
 import { lexize } from './dictionaries.ts'
+import { configWithOid } from './find-config.ts'
 import { searchObject } from './search-objects.ts'
 import { TextParser } from './text-parser.ts'
 import { TOKEN_DESCRIPTIONS, TOKEN_TYPES, tokenNumber } from './token-types.ts'
@@ -39,16 +42,23 @@ function* tokenRows([name, text]: [number | string, string], { meter }: Statemen
 }
 
 function* debugRows(args: [string] | [number, string], context: StatementContext): SetRows {
-  const config = args.length === 1 ? defaultConfig(context) : searchObject('configuration', args[0])
+  const config = args.length === 1 ? defaultConfig(context) : configWithOid(context, args[0])
   for (const parser = new TextParser(args.at(-1) as string, context.meter); parser.next(); ) {
     const token = detachedText(parser.token)
     const described = [parser.type, TOKEN_DESCRIPTIONS[parser.type], token]
-    const dictionary = dictionaryFor(config, parser.type)
-    if (dictionary === null) yield [...described, [], null, null]
-    else {
-      const lexeme = lexize(dictionary, token, context.meter)
-      yield [...described, [dictionary.oid], dictionary.oid, lexeme === null ? [] : [lexeme]]
+    const dictionaries = dictionariesFor(config, parser.type)
+    // As in PostgreSQL, it shows the first dictionary that recognizes the token, even if that is a filter.
+    let found: Value[] = [null, null]
+    for (const dictionary of dictionaries) {
+      const lexemes =
+        dictionary === UNACCENT_DICTIONARY
+          ? unaccentLexemes(token, context)
+          : [lexize(dictionary, token, context.meter) ?? []].flat()
+      if (lexemes === null) continue
+      found = [dictionary.oid, lexemes]
+      break
     }
+    yield [...described, dictionaries.map(({ oid }) => oid), ...found]
   }
 }
 

@@ -1,4 +1,4 @@
-/** Lookup of text search objects by name or OID. No result depends on the schema. */
+/** Lookup of the built-in text search objects by name or OID. No result depends on the schema. */
 
 import { SqlFailure } from '../../../errors/failure.ts'
 import { parseObjectName } from '../../../names/object-name.ts'

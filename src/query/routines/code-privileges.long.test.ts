@@ -1,0 +1,47 @@
+/** Cursors, aggregates and text search configurations in the hands of a role, and during an upgrade. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { USER_AGGREGATES_LEVEL } from '../../protocol/cluster-versions.ts'
+import { LocalSession } from '../../testing/postgres/local-session.ts'
+import { SqlNode } from '../../testing/queries/sql-node.ts'
+
+const OPEN = 'DO $$ DECLARE c CURSOR FOR SELECT 1; BEGIN OPEN c; END $$'
+
+test("F41: the code of a role cannot read a cursor that has its caller's privileges", async () => {
+  const session = new LocalSession()
+  await session.query(`CREATE ROLE app; GRANT CONNECT ON DATABASE kvorum TO app;
+    GRANT CREATE ON SCHEMA public TO app; SET ROLE app;
+    CREATE FUNCTION peek(c refcursor, OUT n int) LANGUAGE plpgsql AS 'BEGIN FETCH c INTO n; END'; RESET ROLE`)
+  const answer = await session.query(`${OPEN}; SELECT peek('c')`)
+  assert.equal('error' in answer && answer.error.C, '42501')
+})
+
+test('F42, F43: an aggregate has no more privileges than its author, and a role owns its configuration', async () => {
+  const session = new LocalSession()
+  const stateOf = async (text: string): Promise<string | undefined> => {
+    const answer = await session.query(text)
+    return 'error' in answer ? answer.error.C : answer.rows.join()
+  }
+  const setUp = `CREATE TABLE secret (n int); CREATE ROLE app; GRANT CONNECT ON DATABASE kvorum TO app;
+    GRANT CREATE ON SCHEMA public TO app;
+    CREATE FUNCTION peek(bigint, int) RETURNS bigint LANGUAGE sql AS 'SELECT count(*) FROM secret';
+    CREATE AGGREGATE of_root(int) (SFUNC = peek, STYPE = bigint); SET ROLE app;
+    CREATE AGGREGATE of_app(int) (SFUNC = peek, STYPE = bigint);
+    CREATE TEXT SEARCH CONFIGURATION c (COPY = simple); ALTER TEXT SEARCH CONFIGURATION c RENAME TO d; RESET ROLE`
+  assert.equal(await stateOf(setUp), '')
+  assert.equal(await stateOf('SELECT of_root(1)'), '0')
+  assert.equal(await stateOf('SELECT public.of_app(1)'), '42501')
+  assert.equal(await stateOf("SELECT cfgowner::regrole FROM pg_ts_config WHERE cfgname = 'd'"), 'app')
+})
+
+test('F41 to F43: refcursor, aggregates and text search configurations need their cluster version', async () => {
+  const session = new LocalSession(new SqlNode({ engineLevel: USER_AGGREGATES_LEVEL - 1 }))
+  for (const text of [
+    'CREATE TABLE t (c refcursor)',
+    'CREATE AGGREGATE a(int) (SFUNC = array_append, STYPE = int[])',
+    'CREATE TEXT SEARCH CONFIGURATION c (COPY = simple)',
+  ]) {
+    const answer = await session.query(text)
+    assert.match(('error' in answer && answer.error.C) || '', /0A000|57P03/, text)
+  }
+})
