@@ -87,6 +87,11 @@ const MLFLOW = {
   folder: join(ROOT, '.tmp', 'mlflow'),
   program: 'mlflow',
 }
+const PGVECTOR = {
+  package: 'postgresql=18 pgvector=0.8.1',
+  folder: join(ROOT, '.tmp', 'pgvector'),
+  program: 'initdb',
+}
 const NODE_22 = { package: 'nodejs=22', folder: join(ROOT, '.tmp', 'node-22'), program: 'node' }
 const APPS_FROM_DEBIAN = [
   // Without this package, installing Redmine would create a database in the machine's own PostgreSQL.
@@ -100,7 +105,11 @@ const APPS_FROM_DEBIAN = [
 const SETS = {
   gate: { debian: WANTED, conda: FROM_CONDA, npm: ['programs'] },
   kubernetes: { debian: [], conda: [KUBERNETES], npm: [] },
-  apps: { debian: [...APPS_FROM_DEBIAN, POSTGRES], conda: [GITEA, MLFLOW, NODE_22], npm: ['programs/apps'] },
+  apps: {
+    debian: [...APPS_FROM_DEBIAN, POSTGRES],
+    conda: [GITEA, MLFLOW, NODE_22, PGVECTOR],
+    npm: ['programs/apps'],
+  },
   programs: {
     debian: PROGRAMS_FROM_DEBIAN,
     conda: [PYTHON_QUEUES, PSYCOPG, PYTHON_ORMS],

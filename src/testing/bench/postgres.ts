@@ -40,16 +40,18 @@ export interface PostgresServer {
 
 /**
  * Starts a server with `settings` (`name=value`). Its data is temporary, unless `kept` names a directory for it, which
- * may be left from an earlier run. With `primary` it is a standby of that server. Returns null if PostgreSQL is not
+ * may be left from an earlier run. With `primary` it is a standby of that server. `installation` has its programs.
+ * Returns null if PostgreSQL is not
  * installed.
  */
 export async function startPostgres(
   settings: readonly string[],
   kept = '',
   primary: PostgresServer | null = null,
+  installation = process.env.POSTGRES_BIN,
 ): Promise<PostgresServer | null> {
   const newest = existsSync(VERSIONS) ? readdirSync(VERSIONS).sort().at(-1) : undefined
-  const programs = process.env.POSTGRES_BIN ?? join(VERSIONS, newest ?? '', 'bin')
+  const programs = installation ?? join(VERSIONS, newest ?? '', 'bin')
   if (!existsSync(join(programs, 'pgbench'))) return null
   const folder = kept === '' ? mkdtempSync(join(tmpdir(), 'kvorum-postgres-')) : kept
   mkdirSync(folder, { recursive: true })

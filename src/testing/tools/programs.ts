@@ -25,11 +25,11 @@ import {
 } from '../programs/applications.ts'
 import { CLUSTER_PROGRAMS } from '../programs/cluster-programs.ts'
 import { runFailover } from '../programs/failover.ts'
-import { APPS, GUIDES, runApp, runAppOnKvorum } from '../programs/postgres/apps.ts'
+import { APPS, CONTROLS, GUIDES, runApp, runAppOnKvorum } from '../programs/postgres/apps.ts'
 import { DRIVERS, runDriversOnKvorum, runDriversOnPostgres } from '../programs/postgres/drivers.ts'
 import { checkIsolation } from '../programs/postgres/isolation.ts'
 import { ORMS, runOrm } from '../programs/postgres/orms.ts'
-import { withKvorum, withPostgres } from '../programs/postgres/servers.ts'
+import { type TestEndpoint, withKvorum, withPostgres } from '../programs/postgres/servers.ts'
 import type { StepResults } from '../programs/postgres/step-runner.ts'
 import {
   LEADER_FAULTS,
@@ -127,7 +127,12 @@ async function runPrograms(programs: readonly Application[]): Promise<boolean> {
       for (const program of programs) {
         console.log(`--- ${program.name}`)
         const isOrm = ORMS.includes(program)
-        const control = await (isOrm ? runOrm : runApp)(program, postgres)
+        const runControl = (server: TestEndpoint): Promise<StepResults> =>
+          (isOrm ? runOrm : runApp)(program, server)
+        const installation = CONTROLS[program.name]
+        const control = await (installation === undefined
+          ? runControl(postgres)
+          : withPostgres(runControl, installation))
         const follower = await endpoint(1)
         const result = await (isOrm
           ? runOrm(program, follower)

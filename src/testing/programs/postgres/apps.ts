@@ -31,10 +31,11 @@ export const APPS: readonly Application[] = [
   app('mikro-orm', `${MODULES}@mikro-orm/postgresql`, NODE_22),
   app('better-auth', `${MODULES}better-auth`, NODE_22),
   app('graphile-worker', `${MODULES}graphile-worker`, NODE_22),
+  app('langgraph', `${MODULES}@langchain/langgraph-checkpoint-postgres`, NODE_22),
   app('pg-boss', `${MODULES}pg-boss`, NODE_22),
 ]
-/** These count connections, list accounts, or disable foreign keys for fixtures. */
-const ADMINISTRATORS = ['postgres-exporter', 'pgcli', 'active-record']
+/** These count connections, list accounts, disable foreign keys for fixtures, or install pgvector. */
+const ADMINISTRATORS = ['postgres-exporter', 'pgcli', 'active-record', 'langgraph']
 /** The statements are those of each application's installation guide, with our password. */
 export const GUIDES: Readonly<Record<string, GuideSetup>> = {
   redmine: {
@@ -57,6 +58,8 @@ export const GUIDES: Readonly<Record<string, GuideSetup>> = {
     ],
   },
 }
+/** The programs of another PostgreSQL, where the control needs an extension. */
+export const CONTROLS: Readonly<Record<string, string>> = { langgraph: `${ROOT}.tmp/pgvector/bin` }
 /** How often the leader is killed, if more than once. */
 const KILLS: Readonly<Record<string, number>> = { 'graphile-worker': 5, 'pg-boss': 5 }
 

@@ -39,12 +39,15 @@ async function endpointOf(cluster: TestCluster, afterLeader: number): Promise<Te
   return { port: postgresPortOf(cluster.node((leader + afterLeader) % 3)), admin: 'root' }
 }
 
-export async function withPostgres(use: (endpoint: TestEndpoint) => Promise<void>): Promise<void> {
-  const server = await startPostgres(['fsync=off', 'timezone=UTC'])
+export async function withPostgres<Result>(
+  use: (endpoint: TestEndpoint) => Promise<Result>,
+  installation?: string,
+): Promise<Result> {
+  const server = await startPostgres(['fsync=off', 'timezone=UTC'], '', null, installation)
   assert.ok(server !== null, 'PostgreSQL is not installed')
   try {
     server.sql('CREATE ROLE app SUPERUSER LOGIN')
-    await use({ port: server.port, admin: 'postgres' })
+    return await use({ port: server.port, admin: 'postgres' })
   } finally {
     server.stop()
   }
