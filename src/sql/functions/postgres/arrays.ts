@@ -97,6 +97,7 @@ function position(items: ValueList, [sought = null, start]: ValueList, lower: nu
 
 function fill([value = null, lengths, given]: ValueList, source: ShapeSource): ValueList {
   const lowers = given === undefined ? [] : given
+  for (const list of [lengths, lowers]) checkFlat((list ?? []) as ValueList)
   if (
     lengths === null ||
     lowers === null ||
@@ -104,8 +105,6 @@ function fill([value = null, lengths, given]: ValueList, source: ShapeSource): V
   )
     throw new SqlFailure('NULL_NOT_ALLOWED', ['a dimension or lower bound'])
   const [shape, firsts] = [lengths, lowers] as [ArrayShape, ArrayShape]
-  checkFlat(shape)
-  checkFlat(firsts)
   if (shape.length > 1) {
     checkShapesAllowed(source)
     checkDimensionCount(shape.length)
