@@ -73,6 +73,27 @@ for (const format of ['csv', 'jsonl', 'parquet']) {
   })
 }
 
+test('P4: arrays keep their dimensions in every format but Parquet, which refuses them', async () => {
+  const [table, all] = ['public.grids', 'SELECT * FROM public.grids']
+  const create = `CREATE TABLE ${table} (t text[], n bigint[], j jsonb[], b bytea[], d date[])`
+  await source.run(
+    `${create}; INSERT INTO ${table} VALUES
+    ('{{"a,b"},{NULL}}', '{{1,2},{3,4}}', '{{"[1]"},{2}}', '{{"",a},{NULL,b}}', '{{{2024-01-31}}}')`,
+    POSTGRES,
+  )
+  for (const name of ['grids.sql', 'grids.csv', 'grids.jsonl']) {
+    await source.files.export(name, { table })
+    const isDump = name.endsWith('.sql')
+    if (!isDump) await target.run(`DELETE FROM ${table}`, POSTGRES)
+    assert.deepEqual(
+      errorsOf(await target.files.import(source.files.path(name), isDump ? {} : { table })),
+      [],
+    )
+    assert.deepEqual(await target.run(all, POSTGRES), await source.run(all, POSTGRES), name)
+  }
+  await assert.rejects(source.files.export('grids.parquet', { table }), /several dimensions/)
+})
+
 test('the dump of one table has what that table needs, and nothing else', async () => {
   await source.files.export('one.sql', { table: 'app.kinds' })
   const created = source.files.read('one.sql').match(/^CREATE (?:DATABASE|TYPE|SEQUENCE|TABLE|VIEW) \S+/gm)

@@ -39,8 +39,7 @@ const CREATE = `CREATE SCHEMA app;
       4000000000, 'it''s fine', 'ä "x"', 'ab', '2024-02-29 12:00:00.123+01', '{"a,b",NULL,"NULL","","q\\"\\\\"}',
       '{9223372036854775807,-1}', '{sad,"so so"}', '{"{\\"a\\": 1}","\\"s\\""}', '{"\\\\x00ff"}', '{2024-01-31}'),
     ('NaN', -1e40, 0, 'null', 'null', '::1', '0', 0, 'so so', '', '', NULL, '{}', '{NULL}', '{}', '{}', '{}', '{}');
-  INSERT INTO app.kinds (at, texts, ints, moods, docs, blobs, days) VALUES ('infinity', '{{"a,b"},{NULL}}',
-    '{{1,2},{3,4}}', '{{sad}}', '{{"[1]"},{"[2]"}}', '{{"",a},{NULL,b}}', '{{{2024-01-31}}}');
+  INSERT INTO app.kinds (at) VALUES ('infinity');
   INSERT INTO app."Kinds" (id, "_a b") VALUES ('upper', 1), ('lower', 2);
   INSERT INTO "../a/b" (line) VALUES ('same'), ('same');
   CREATE DATABASE "ledger.2024"`

@@ -1,8 +1,12 @@
 /** The Parquet writer: one row group per page, with the same types as the files of FLUSH TABLE. */
+
 import type { DecodedArray } from 'hyparquet'
 import { ByteWriter, ParquetWriter } from 'hyparquet-writer'
 import { fileColumnOf, schemaOf } from '../../../parquet/writer/columns.ts'
+import { shapeOfList } from '../../../sql/types/array-shape.ts'
 import type { SqlType } from '../../../sql/types/sql-type.ts'
+import { isList, type Value } from '../../../sql/types/value.ts'
+import { CliError, exitCodes } from '../../exit.ts'
 import type { ExportContent } from '../files/output.ts'
 import { valueOfText } from './cell-reader.ts'
 import { TABLE_METADATA_KEY } from './parquet-types.ts'
@@ -34,7 +38,9 @@ export async function* rowsAsParquet({ columns, primaryKey, pages }: ExportRows)
   for await (const rows of pages) {
     if (rows.length === 0) continue
     const columnData = fileColumns.map(({ name, physical }, at) => {
-      const data = rows.map((row) => physical(valueOfText(row[at] ?? null, types[at] as SqlType)))
+      const data = rows.map((row) =>
+        physical(checkedValue(name, valueOfText(row[at] ?? null, types[at] as SqlType))),
+      )
       return { name, data: data as DecodedArray }
     })
     parquet.write({ columnData, rowGroupSize: rows.length })
@@ -42,4 +48,11 @@ export async function* rowsAsParquet({ columns, primaryKey, pages }: ExportRows)
   }
   parquet.finish()
   yield written()
+}
+
+/** A Parquet column has one depth of lists, so an import could not restore the dimensions of an array. */
+function checkedValue(column: string, value: Value): Value {
+  if (!isList(value) || shapeOfList(value) === undefined) return value
+  const problem = `Column ${column} has an array with several dimensions, which Parquet cannot hold`
+  throw new CliError(exitCodes.failed, problem, 'use another format, or cast the column to text with --query')
 }
