@@ -458,7 +458,7 @@ describe('documents', () => {
 
 describe('docs/internals/spec.md', () => {
   const spec = readFileSync(join(root, 'docs/internals/spec.md'), 'utf8')
-  const sections = [...spec.matchAll(/^##+ ([CFGLMPQR]\d+) \S.*\n([\s\S]*?)(?=^##+ |(?![\s\S]))/gm)]
+  const sections = [...spec.matchAll(/^##+ ([CDFGLMPQR]\d+) \S.*\n([\s\S]*?)(?=^##+ |(?![\s\S]))/gm)]
   const rules = sections.map(([, rule = '', text = '']) => ({ rule, files: namedSources(text) }))
   const cites = (text: string, rule: string): boolean => new RegExp(`\\b${rule}\\b`).test(text)
 

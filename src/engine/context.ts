@@ -6,7 +6,7 @@
 
 import { readBigEndian32 } from '../lib/big-endian.ts'
 import type { ByteString } from '../lib/bytes.ts'
-import { COST_METER_LEVEL, FIRST_LEVEL } from '../protocol/cluster-versions.ts'
+import { COST_METER_LEVEL, FIRST_LEVEL, TRANSACTION_IDS_LEVEL } from '../protocol/cluster-versions.ts'
 import type { CommandSpec, DecodedCommand } from '../protocol/commands.ts'
 import { CostMeter } from '../protocol/cost-meter.ts'
 import type { NotificationClass } from '../protocol/notification-classes.ts'
@@ -147,6 +147,8 @@ export class CommandContext {
   /** The revision that this command's changes carry. */
   #revision = 0
   #changed = false
+  /** 0 until the command needs one. */
+  #transactionId = 0
   /** Bytes that commands wrote, or scanned beyond their arguments and replies. Scripts are charged for them. */
   scannedBytes = 0
   readonly scripts = new ScriptWork()
@@ -248,6 +250,17 @@ export class CommandContext {
   /** Whether the cost meter limits commands. Below its cluster version, separate limits on rows and steps do. */
   get isMetered(): boolean {
     return this.engineLevel >= COST_METER_LEVEL
+  }
+
+  /** D21: only the meta group has shared tables, and counts transactions. */
+  get hasTransactionIds(): boolean {
+    return this.engineLevel >= TRANSACTION_IDS_LEVEL && !this.sharding.isShard
+  }
+
+  /** D21: that of the holder that the command runs as. Any other command is a transaction of its own. */
+  transactionId(): number {
+    this.#transactionId ||= this.locks.holder?.transactionId || this.tables.takeTransactionId()
+    return this.#transactionId
   }
 
   /** The bytes of the records that this command read, counted on every read. */
@@ -366,6 +379,7 @@ export class CommandContext {
     this.account = ''
     this.scripts.begin(options.isOwn)
     this.#changed = false
+    this.#transactionId = 0
     this.needsTick = false
     this.keyspaceStats.begin()
     this.locks.begin()

@@ -14,6 +14,7 @@ import {
   LAYERS_LEVEL,
   POSTGRES_LEVEL,
   SQL_LEVEL,
+  TRANSACTION_IDS_LEVEL,
 } from '../protocol/cluster-versions.ts'
 import type { Command, DecodedCommand } from '../protocol/commands.ts'
 import { CostLimitExceeded } from '../protocol/cost-meter.ts'
@@ -226,6 +227,7 @@ export class KvEngine implements Engine {
       this.engineLevel >= ACCOUNTS_LEVEL ? nowMs : null,
       keepsExports,
     )
+    if (this.engineLevel >= TRANSACTION_IDS_LEVEL) this.#context.tables.skipTransactionIds(lastMs)
   }
 
   /** M23: an unsafe recovery makes the groups agree by changing this state without commands. */

@@ -36,7 +36,8 @@ import { tooNew } from './too-new.ts'
 /**
  * Version 1 had no idempotency keys or settings, 2 tracked flushes only for all databases together, 3 had no creations,
  * 4 no wall time, 5 no collections, 6 no tables, 7 no origin of `_seq` after a restore, 8 no schema objects,
- * 9 no lock table, 10 no function libraries, 11 no busy period or rules epoch, and 12 no layers.
+ * 9 no lock table, 10 no function libraries, 11 no busy period or rules epoch, and 12 no layers or
+ * transaction ids.
  */
 const STATE_VERSION = 13
 const WITHOUT_CREATIONS = 3
@@ -80,7 +81,7 @@ export function saveState(
   context.settings.save(writer)
   if (version > WITHOUT_COLLECTIONS) context.collections.save(writer)
   if (version > WITHOUT_TABLES) context.tables.save(writer, tablesFormat(version))
-  if (version > WITHOUT_LOCKS) context.lockTable.store.save(writer)
+  if (version > WITHOUT_LOCKS) context.lockTable.store.save(writer, version > WITHOUT_LAYERS)
   if (version > WITHOUT_LIBRARIES) context.libraries.save(writer)
   if (version > WITHOUT_BUSY_PERIOD) writer.u64(context.lockTable.busy.untilMs)
   if (version > WITHOUT_LAYERS) context.layers.save(writer)
@@ -118,7 +119,7 @@ export function loadState(
   context.settings.load(version === 1 ? null : reader)
   context.collections.load(version > WITHOUT_COLLECTIONS ? reader : null)
   context.tables.load(version > WITHOUT_TABLES ? reader : null, tablesFormat(version))
-  context.lockTable.store.load(version > WITHOUT_LOCKS ? reader : null)
+  context.lockTable.store.load(version > WITHOUT_LOCKS ? reader : null, version > WITHOUT_LAYERS)
   context.libraries.load(version > WITHOUT_LIBRARIES ? reader : null)
   context.lockTable.busy.untilMs = version > WITHOUT_BUSY_PERIOD ? reader.u64() : 0
   context.layers.load(version > WITHOUT_LAYERS ? reader : null)
@@ -133,6 +134,7 @@ function tablesFormat(version: number): TablesFormat {
     hasSeqOrigin: version > WITHOUT_SEQ_ORIGIN,
     hasObjects: version > WITHOUT_OBJECTS,
     hasRulesEpoch: version > WITHOUT_BUSY_PERIOD,
+    hasTransactionIds: version > WITHOUT_LAYERS,
   }
 }
 

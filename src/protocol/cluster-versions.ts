@@ -187,6 +187,8 @@ export const HASH_PARTITIONS_LEVEL = 18
 export const TRAILERS_LEVEL = 18
 /** Grants on columns, and members of pg_read_all_data and pg_write_all_data (F24). */
 export const COLUMN_GRANTS_LEVEL = 18
+/** Transactions have ids, which the rows of shared tables store (D21, D22), and the types of such ids exist. */
+export const TRANSACTION_IDS_LEVEL = 18
 /**
  * - clock_timestamp() in a write plan or a default is the time of the write, instead of that of its transaction.
  * - The error of nextval() for an OID that is no sequence does not name the object.

@@ -12,6 +12,8 @@ const KNOWN: readonly (readonly [type: RegExp, form: RegExp, found: RegExp])[] =
   [/^time$/, /AT TIME ZONE/, /^error 0A000/],
   [/^reg|^relation$/, /^row from text$/, /^error 0A000/],
   [/^ts/, /^index$/, /^error 0A000/],
+  // PostgreSQL compares rows only if their types have an order.
+  [/^xid$/, /^\(a, 1\) = /, /^t\|N\|N$/],
   // PostgreSQL refuses to store a constant of this type.
   [/^regrole$/, /^(DEFAULT|view)$/, /^(\$\|)+N\|\$$/],
   // A parameter, argument or result loses its padding.
@@ -46,7 +48,8 @@ test('every type that a column can have has a value in that test', () => {
   )
   assert.deepEqual(
     untested.map(({ name }) => name),
-    // PostgreSQL has no operators for these. plpgsql-cursors.sql passes a refcursor in the usual ways.
-    ['pg_node_tree', 'refcursor'],
+    // A tid has no literal here, and PostgreSQL has no operators for the others.
+    // plpgsql-cursors.sql passes a refcursor in the usual ways.
+    ['tid', 'pg_node_tree', 'refcursor'],
   )
 })

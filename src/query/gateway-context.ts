@@ -6,6 +6,7 @@ import { bindStored } from '../sql/binder/gateway-expression.ts'
 import { notSupported } from '../sql/errors/failure.ts'
 import type { CatalogLookup } from '../sql/expression/catalog-lookup.ts'
 import type { CryptoAccess, Evaluate, StatementContext } from '../sql/expression/expression.ts'
+import type { IdSnapshot, TransactionAccess } from '../sql/expression/lock-access.ts'
 import type { RoutineAccess } from '../sql/expression/routine-access.ts'
 import { QueryMeter } from '../sql/expression-binder/query-meter.ts'
 import { STEP_COST } from '../sql/functions/costs.ts'
@@ -20,6 +21,7 @@ import { CatalogObjects } from './catalogs/objects.ts'
 import { actorOfCode } from './code-actor.ts'
 import type { QueryHost } from './host.ts'
 import type { NodeIds } from './runtime/node-ids.ts'
+import { idSnapshotOf } from './scans/id-snapshot.ts'
 import type { ReadDeps } from './scans/reads.ts'
 import { ShardFacts } from './shards/shard-facts.ts'
 
@@ -30,8 +32,12 @@ export class GatewayContext implements StatementContext {
   accounts: AccountDirectory | undefined
   /** Set once the shards of other nodes have been asked. */
   shards: ShardFacts | undefined
-  /** What the query's constants were computed from, if they may depend on those shards. */
+  /** What the query's constants were computed from, if they may depend on those shards or on its snapshot. */
   inputs: readonly Value[] | undefined
+  /** Set for a query that has taken an id outside a transaction. */
+  takenId = 0
+  /** Set once a query that shows it has its snapshot. */
+  pinnedIds: IdSnapshot | undefined
 
   #call: StatementCall | undefined
   #host: QueryHost
@@ -143,6 +149,24 @@ export class GatewayContext implements StatementContext {
 
   get crypto(): CryptoAccess | undefined {
     return this.gateway && this.#host.crypto.accessOf(this.gateway.options.principal)
+  }
+
+  get transactions(): TransactionAccess {
+    return {
+      assignedId: this.#assignedId,
+      idSnapshot: this.pinnedIds ?? this.#call?.transaction?.snapshot?.ids ?? idSnapshotOf(this.#host),
+    }
+  }
+
+  /** A query write may have opened a transaction of its own since its call was made. */
+  get #assignedId(): number {
+    return this.#call?.transaction?.id || this.takenId || (this.#call?.session.holder?.transactionId ?? 0)
+  }
+
+  transactionId(): number {
+    const id = this.#assignedId
+    if (id !== 0) return id
+    throw notSupported('a new transaction id at this point', 'call the function in a SELECT of its own first')
   }
 
   compileStored(stored: StoredExpression): Evaluate {

@@ -83,6 +83,10 @@ export function* unlessBusy(request: Pauses): Pauses<boolean> {
 }
 
 /** Releases the transaction locks that were taken after the holder's command number `command`. */
+export function takeTransactionId(holder: Holder, caller: LockCaller): Pauses {
+  return succeed((done) => holder.takeTransactionId(caller, done))
+}
+
 export function releaseLocks(holder: Holder, command: number): Pauses {
   return wait((done) => holder.release(command, done))
 }

@@ -16,6 +16,7 @@ import {
   type LockOrder,
   NO_ROOM_FOR_HOLDER,
 } from './lock-codec.ts'
+import { LOCK_KINDS } from './lock-request.ts'
 import type { StoredHolder } from './lock-store.ts'
 
 /** Meter charge for decoding requests. */
@@ -40,11 +41,21 @@ const takeLocks = internalCommand(62, 'internal|lock', {
       holder = lockTable.create({ session: sender.id, number: order.holder }, sender.peerId, order.client)
       if (holder === null) return NO_ROOM_FOR_HOLDER
     }
+    if (holder.transactionId === 0 && context.hasTransactionIds && needsTransactionId(order))
+      lockTable.store.setTransactionId(holder, context.tables.takeTransactionId())
     if (draws !== undefined) return lockAndDraw(context, holder, order, decodeDraws(draws))
     lockTable.lock(holder, order, context.stampMs)
     return OK_REPLY
   },
 })
+
+/**
+ * D21: an order without requests asks only for the id. Advisory locks take none, because they may be held for as long
+ * as an application runs, and the oldest id holds back whoever reads an outbox.
+ */
+function needsTransactionId({ scope, requests: [first] }: LockOrder): boolean {
+  return scope === 'transaction' && first?.name[0] !== LOCK_KINDS.advisory
+}
 
 /**
  * O15: the order begins with the shared locks of tables and sequences, and values are drawn only under those. The other

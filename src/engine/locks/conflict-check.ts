@@ -10,11 +10,11 @@ import type { ByteString } from '../../lib/bytes.ts'
 import { conflictsReply, ENCODED_REQUEST_BYTES, KEPT_CONFLICTS_BYTES } from './lock-codec.ts'
 import { type LockCheck, type LockRequest, modeCovers, ownerLockOf } from './lock-request.ts'
 import type { LockTable } from './lock-table.ts'
-import type { HolderId } from './lock-view.ts'
+import type { HolderRecord } from './lock-view.ts'
 
 export class ConflictCheck implements LockCheck {
   /** The holder that the command runs as. */
-  holder: HolderId | null = null
+  holder: HolderRecord | null = null
   readonly #table: LockTable
   /** The strongest conflicting request for each name, in the order in which they were met. */
   readonly #conflicts = new Map<ByteString, LockRequest>()

@@ -33,7 +33,7 @@ export interface LockOrder extends HolderStep {
 
 /** Every kind also leaves the queue. */
 export type LockRelease =
-  /** The transaction's grants that were requested by the command `from` or a later one. */
+  /** The transaction's grants that were requested by the command `from` or a later one. 0 also ends its id (D21). */
   | { readonly kind: 'transaction'; readonly from: number }
   /** The grants with these names and modes: session locks if `listed`, and transaction locks if `unneeded`. */
   | { readonly kind: 'listed' | 'unneeded'; readonly requests: readonly LockRequest[] }

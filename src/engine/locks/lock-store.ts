@@ -51,6 +51,7 @@ export interface StoredLock {
 
 export interface StoredHolder extends HolderRecord {
   result: LockResult
+  transactionId: number
   grants: StoredClaim[]
   waiting: StoredClaim | null
   waitingSinceMs: number
@@ -72,6 +73,7 @@ export class LockStore {
   /** Of limited accounts only. */
   readonly #accountBytes = new Map<string, number>()
   readonly totals = { holders: 0, claims: 0, waiters: 0, bytes: 0, limitedBytes: 0 }
+  readonly transactionIds = new Set<number>()
   /** It never decreases, not even in a rollback. */
   exclusiveObjectGrants = 0
   /** Reverts the changes since commit(), oldest first. */
@@ -114,6 +116,7 @@ export class LockStore {
       peerId,
       client,
       result: NO_RESULT,
+      transactionId: 0,
       grants: [],
       waiting: null,
       waitingSinceMs: 0,
@@ -129,6 +132,7 @@ export class LockStore {
   /** The holder must have no claims left. */
   removeHolder(holder: StoredHolder): void {
     const holders = this.#sessions.get(holder.session) as SessionHolders
+    this.setTransactionId(holder, 0)
     this.#leave(holders, holder)
     this.#undo.push(() => this.#enter(holders, holder))
   }
@@ -139,6 +143,20 @@ export class LockStore {
     this.#undo.push(() => {
       holder.result = before
     })
+  }
+
+  /** 0 ends the holder's transaction. */
+  setTransactionId(holder: StoredHolder, id: number): void {
+    const before = holder.transactionId
+    if (id === before) return
+    this.#replaceTransactionId(holder, id)
+    this.#undo.push(() => this.#replaceTransactionId(holder, before))
+  }
+
+  #replaceTransactionId(holder: StoredHolder, id: number): void {
+    this.transactionIds.delete(holder.transactionId)
+    holder.transactionId = id
+    if (id !== 0) this.transactionIds.add(id)
   }
 
   /** `known` is what lock() returns for the request. */
@@ -209,29 +227,30 @@ export class LockStore {
     for (let undo = this.#undo.pop(); undo !== undefined; undo = this.#undo.pop()) undo()
   }
 
-  save(writer: ByteWriter): void {
+  save(writer: ByteWriter, hasTransactionIds = true): void {
     writer.list(this.leases(), ({ session, renewedMs }) => {
       writer.u64(session)
       writer.u64(renewedMs)
-      writer.list(this.holders(session), (holder) => saveHolder(writer, holder))
+      writer.list(this.holders(session), (holder) => saveHolder(writer, holder, hasTransactionIds))
     })
   }
 
   /** `reader` is null if the saved state predates the lock table. */
-  load(reader: ByteReader | null): void {
-    for (const map of [this.#locks, this.#sessions, this.#accountBytes]) map.clear()
+  load(reader: ByteReader | null, hasTransactionIds = true): void {
+    for (const map of [this.#locks, this.#sessions, this.#accountBytes, this.transactionIds]) map.clear()
     Object.assign(this.totals, { holders: 0, claims: 0, waiters: 0, bytes: 0, limitedBytes: 0 })
     reader?.list(() => {
       const [session, renewedMs] = [reader.u64(), reader.u64()]
-      reader.list(() => this.#loadHolder(reader, session))
+      reader.list(() => this.#loadHolder(reader, session, hasTransactionIds))
       this.renew(session, renewedMs)
     })
     for (const { queue } of this.#locks.values()) queue.sort((a, b) => a.rank - b.rank)
     this.commit()
   }
 
-  #loadHolder(reader: ByteReader, session: number): void {
+  #loadHolder(reader: ByteReader, session: number, hasTransactionId: boolean): void {
     const holder = this.addHolder({ session, number: reader.u64() }, reader.u64(), readClient(reader))
+    if (hasTransactionId) this.setTransactionId(holder, reader.u64())
     holder.result = {
       command: reader.u64(),
       status: LOCK_STATUSES[reader.u8()] as LockStatus,
@@ -386,11 +405,12 @@ function isWaiting(claim: StoredClaim): boolean {
   return claim.holder.waiting === claim
 }
 
-function saveHolder(writer: ByteWriter, holder: StoredHolder): void {
+function saveHolder(writer: ByteWriter, holder: StoredHolder, hasTransactionId: boolean): void {
   const { result, waiting } = holder
   writer.u64(holder.number)
   writer.u64(holder.peerId)
   writeClient(writer, holder.client)
+  if (hasTransactionId) writer.u64(holder.transactionId)
   writer.u64(result.command)
   writer.u8(LOCK_STATUSES.indexOf(result.status))
   writer.u32(result.index)

@@ -100,6 +100,10 @@ export class LockTable implements LocksView {
     return this.store.exclusiveObjectGrants
   }
 
+  get transactionIds(): ReadonlySet<number> {
+    return this.store.transactionIds
+  }
+
   holder(session: number, number: number): StoredHolder | null {
     return this.store.holder(session, number)
   }
@@ -166,6 +170,7 @@ export class LockTable implements LocksView {
   release(holder: StoredHolder, command: number, release: LockRelease): void {
     if (release.kind === 'end') return this.end([holder])
     this.#free([holder], releasedBy(release))
+    if (release.kind === 'transaction' && release.from === 0) this.store.setTransactionId(holder, 0)
     this.complete(holder, command)
   }
 

@@ -56,6 +56,8 @@ export interface HolderRecord extends HolderId {
   readonly peerId: number
   readonly client: HolderClient
   readonly result: LockResult
+  /** D21: the id of its transaction; 0 while that has none. */
+  readonly transactionId: number
   /** In the order in which they were granted. */
   readonly grants: readonly LockClaim[]
   readonly waiting: LockClaim | null
@@ -88,6 +90,8 @@ export interface LocksView {
   readonly hasOwnerLocks: boolean
   /** How often this replica has granted the exclusive lock of a schema object. It is not replicated. */
   readonly exclusiveObjectGrants: number
+  /** D21: the ids of the holders' transactions, in no particular order. */
+  readonly transactionIds: ReadonlySet<number>
   readonly busy: Pick<BusyPeriod, 'extensionMs'>
   holder(session: number, number: number): HolderRecord | null
   /** The holders of one node session, or all of them, sorted by id. */

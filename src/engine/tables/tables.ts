@@ -1,6 +1,6 @@
 /**
- * In-memory state of SQL tables: the schema, row counts, and the last `_seq` and row id issued. It is replicated state.
- * Changes since commit() can be rolled back (R2).
+ * In-memory state of SQL tables: the schema, row counts, and the last `_seq`, row id and transaction id issued. It is
+ * replicated state. Changes since commit() can be rolled back (R2).
  */
 
 import { assert } from '../../lib/assert.ts'
@@ -31,6 +31,8 @@ const EPOCH_MS = 1_704_067_200_000
 const PER_MS = 4_096
 /** While `_seq` is ahead of the time, it grows more slowly until the time has caught up. */
 const AHEAD_PER_MS = PER_MS / 2
+
+const FIRST_XID = 3
 
 const DEFAULT_NAMESPACE: NamespaceDefinition = {
   name: 'default',
@@ -67,13 +69,21 @@ export interface TablesFormat {
   readonly hasSeqOrigin: boolean
   readonly hasObjects: boolean
   readonly hasRulesEpoch: boolean
+  readonly hasTransactionIds: boolean
 }
 
 /** The read-only part of Tables, for code outside the engine. */
 export interface TablesView
   extends Pick<
     Tables,
-    'definitions' | 'lastSeq' | 'rowsOf' | 'changesOf' | 'seqAt' | 'timeOf' | 'expiredSeq'
+    | 'definitions'
+    | 'lastSeq'
+    | 'nextTransactionId'
+    | 'rowsOf'
+    | 'changesOf'
+    | 'seqAt'
+    | 'timeOf'
+    | 'expiredSeq'
   > {
   readonly sequences: Pick<SequenceCounters, 'counterOf'>
   readonly maintenance: Pick<
@@ -118,6 +128,8 @@ export class Tables {
   #committedSeq = 0
   #lastId = 0
   #committedId = 0
+  #lastTransactionId = 0
+  #committedTransactionId = 0
   #seqOrigin = NO_SEQ_ORIGIN
   #committedSeqOrigin = NO_SEQ_ORIGIN
   hasTime = true
@@ -238,6 +250,23 @@ export class Tables {
     return first
   }
 
+  /** D21: PostgreSQL gives a special meaning to the ids whose low 32 bits are 0, 1 or 2. */
+  get nextTransactionId(): number {
+    const next = this.#lastTransactionId + 1
+    return next + Math.max(0, FIRST_XID - (next >>> 0))
+  }
+
+  takeTransactionId(): number {
+    this.#lastTransactionId = this.nextTransactionId
+    return this.#lastTransactionId
+  }
+
+  /** After a restore: the counter is slower than `_seq`, so no id that was issued before `lastMs` is issued again. */
+  skipTransactionIds(lastMs: number): void {
+    this.#lastTransactionId = Math.max(this.#lastTransactionId, this.seqAt(lastMs))
+    this.commit()
+  }
+
   /** Reserves `count` consecutive OIDs, and returns the first. */
   takeOids(count: number): number {
     this.#schema = this.#schema.withReservedOids(count)
@@ -286,6 +315,7 @@ export class Tables {
     if (this.#undo.length > 0) this.#undo = []
     this.#committedSeq = this.#lastSeq
     this.#committedId = this.#lastId
+    this.#committedTransactionId = this.#lastTransactionId
     this.#committedSeqOrigin = this.#seqOrigin
     this.sequences.commit()
     if (this.#committedSchema !== this.#schema) this.#adopt()
@@ -300,6 +330,7 @@ export class Tables {
     this.#undo = []
     this.#lastSeq = this.#committedSeq
     this.#lastId = this.#committedId
+    this.#lastTransactionId = this.#committedTransactionId
     this.#seqOrigin = this.#committedSeqOrigin
     this.#schema = this.#committedSchema
     for (const id of this.#created) this.#counters.delete(id)
@@ -309,9 +340,13 @@ export class Tables {
     this.maintenance.rollBack()
   }
 
-  save(writer: ByteWriter, { hasSeqOrigin, hasObjects, hasRulesEpoch }: TablesFormat): void {
+  save(
+    writer: ByteWriter,
+    { hasSeqOrigin, hasObjects, hasRulesEpoch, hasTransactionIds }: TablesFormat,
+  ): void {
     writer.u64(this.#lastSeq)
     writer.u64(this.#lastId)
+    if (hasTransactionIds) writer.u64(this.#lastTransactionId)
     writer.u64(this.#schema.epoch)
     const { namespaces } = this.#schema
     writer.u32(namespaces.length)
@@ -335,9 +370,13 @@ export class Tables {
   }
 
   /** `reader` is null if the saved state predates tables. */
-  load(reader: ByteReader | null, { hasSeqOrigin, hasObjects, hasRulesEpoch }: TablesFormat): void {
+  load(
+    reader: ByteReader | null,
+    { hasSeqOrigin, hasObjects, hasRulesEpoch, hasTransactionIds }: TablesFormat,
+  ): void {
     this.#lastSeq = reader?.u64() ?? 0
     this.#lastId = reader?.u64() ?? 0
+    this.#lastTransactionId = hasTransactionIds ? (reader?.u64() ?? 0) : 0
     const epoch = reader?.u64() ?? 0
     this.#counters.clear()
     const namespaces = [DEFAULT_NAMESPACE]

@@ -10,7 +10,7 @@ import type { SqlFailure } from '../../sql/errors/failure.ts'
 import { mapRows } from '../../sql/errors/rows.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
 import { encodeKey } from '../../sql/rows/key-codec.ts'
-import { assembleRow } from '../../sql/rows/row-codec.ts'
+import { assembleRow, countedSize } from '../../sql/rows/row-codec.ts'
 import { kinds, SHARED_START, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { primaryKeyName } from '../../sql/schema/definition.ts'
 import type { Tuple } from '../../sql/types/value.ts'
@@ -25,6 +25,7 @@ import type { PrivateContext } from './private-context.ts'
 import { StageWriter } from './stage.ts'
 import type { IndexShape, TableShape } from './table-shape.ts'
 import { keyNames, uniqueViolation } from './violations.ts'
+import { xminIn } from './write-context.ts'
 
 /** By the id of a unique index, or 0 for the primary key. One that is absent has no entries. */
 export type HighestKeys = ReadonlyMap<number, ByteString>
@@ -88,8 +89,14 @@ export function encodeAppended(
   if (options.checksReferences) checkReferences(context, shape, rows)
   mapRows(rows, (row, at) => {
     const key = keys[at] as ByteString
-    const { bytes, end } = assembleRow(table, chargedColumns(row, context, budget), 0, 0)
-    budget.takeBytes(key.length + end)
+    const { bytes, end } = assembleRow(
+      table,
+      chargedColumns(row, context, budget),
+      0,
+      0,
+      xminIn(context, table),
+    )
+    budget.takeBytes(key.length + countedSize(bytes, end))
     writer.add(kinds.row, key, bytes, 0, end)
   })
   if (shape.gins.length > 0)

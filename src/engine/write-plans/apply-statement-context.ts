@@ -9,6 +9,7 @@ import type { WritePlanHeader } from '../../sql/write-format/codec.ts'
 import type { CommandContext } from '../context.ts'
 import type { WriteBudget } from './budget.ts'
 import { WritePlanSequences } from './draw.ts'
+import { currentTransactionId } from './write-context.ts'
 
 export class ApplyStatementContext implements StatementContext {
   readonly #context: CommandContext
@@ -37,6 +38,10 @@ export class ApplyStatementContext implements StatementContext {
   get clockMicros(): number {
     const { wallTime, stampMs } = this.#context
     return Math.max(this.nowMicros, wallTime.toWall(stampMs) * 1000)
+  }
+
+  transactionId(): number {
+    return currentTransactionId(this.#context)
   }
 
   snowflakeId(): Integer {

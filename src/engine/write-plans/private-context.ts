@@ -10,7 +10,7 @@ import { limits } from '../../protocol/limits.ts'
 import { OK_REPLY } from '../../protocol/reply.ts'
 import { encodeKey } from '../../sql/rows/key-codec.ts'
 import { keyTypesOf } from '../../sql/rows/layout.ts'
-import { seqOf } from '../../sql/rows/row-codec.ts'
+import { countedSize, fillXmin, seqOf } from '../../sql/rows/row-codec.ts'
 import { keySuffix, kindAt, kinds, type TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
 import type { Tuple } from '../../sql/types/value.ts'
@@ -53,6 +53,8 @@ export interface PrivateState extends Pick<WriteContext, 'snapshot' | 'isDeferre
   readonly writeSet: WriteSet
   readonly definitions: Definitions
   readonly hasChangedSchema: boolean
+  /** D21: 0 until the transaction has taken its first lock. */
+  readonly transactionId: number
   /** Whether an enclosing statement writes or locks the table. */
   readonly isOuterTarget?: ((table: TableDefinition) => boolean) | undefined
   /** Returns the next provisional number. */
@@ -75,6 +77,11 @@ export class PrivateContext implements WriteContext {
   readonly replicated = null
   readonly entries: WrittenEntries[] = []
   readonly forecast: CommitForecast | null
+  readonly hasTransactionIds: boolean
+  /** The run has needed the id of its transaction, which has none yet. */
+  lacksTransactionId = false
+  readonly #transactionId: number
+  readonly #withoutXmin: Buffer[] = []
   readonly #store: LayeredStore
   readonly #writeSet: WriteSet
   readonly #hasChangedSchema: boolean
@@ -96,12 +103,15 @@ export class PrivateContext implements WriteContext {
       hasChangedSchema,
       isOuterTarget,
       takeNumber,
+      transactionId,
     }: PrivateState,
     locks: LockCheck,
   ) {
     this.#store = new LayeredStore(base.rows, writeSet, base.meter)
     this.rows = new Rows(this.#store, base.work, base.meter)
     this.rows.begin(true)
+    this.hasTransactionIds = base.hasTransactionIds
+    this.#transactionId = transactionId
     this.#writeSet = writeSet
     this.#hasChangedSchema = hasChangedSchema
     this.#isOuterTarget = isOuterTarget
@@ -134,6 +144,23 @@ export class PrivateContext implements WriteContext {
       base.engineLevel >= LARGE_COMMITS_LEVEL
         ? new CommitForecast(base.meter, this.tables, this.#writeSet)
         : null
+  }
+
+  transactionId(): number {
+    this.lacksTransactionId = this.#transactionId === 0
+    return this.#transactionId
+  }
+
+  noteWithoutXmin(row: Buffer): void {
+    this.#withoutXmin.push(row)
+  }
+
+  /** O15: completes the rows of a finished run with the id that the transaction has got since. */
+  fillXmin(transactionId: number): void {
+    for (const row of this.#withoutXmin) fillXmin(row, transactionId)
+    for (const [key, { bytes }] of this.#store.written)
+      if (bytes !== null && kindAt(key) === kinds.row) fillXmin(bytes, transactionId)
+    this.lacksTransactionId = false
   }
 
   /** The keys that were read from the applied state; null if a range was. */
@@ -307,7 +334,7 @@ class LayeredStore implements EngineStore {
     const replaced = this.stored.get(key)
     const replacedSeq = replaced ? seqOf(replaced) : 0
     if (this.forecast === null) return { bytes, replacedSeq }
-    const replacedBytes = replaced?.length ?? 0
+    const replacedBytes = replaced ? countedSize(replaced) : 0
     const { sharePerRow, newSharePerRow } = this.forecast
     const earlier = replaced === undefined ? this.#writeSet.get(key)?.commitShare : undefined
     const grown = earlier === undefined ? 0 : earlier + newSharePerRow

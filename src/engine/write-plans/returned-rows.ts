@@ -19,6 +19,8 @@ export interface RowChange {
   readonly after: Tuple | null
   /** L2: the hidden key of an inserted row that an update has taken out, in a table without a primary key. */
   readonly hiddenKey?: ByteString
+  /** D22: that of a row which is only copied, and so is no new version. */
+  readonly xmin?: number
 }
 
 export type Returned = {

@@ -10,7 +10,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import { mapRows } from '../../sql/errors/rows.ts'
 import { encodeChange, readTombstone, tombstoneOf } from '../../sql/rows/changes.ts'
 import { encodeKey } from '../../sql/rows/key-codec.ts'
-import { bornOf, encodeRow, StoredRow, seqOf } from '../../sql/rows/row-codec.ts'
+import { bornOf, countedSize, encodeRow, StoredRow, seqOf } from '../../sql/rows/row-codec.ts'
 import { stripTablePrefix, type TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { isOwned, primaryKeyName } from '../../sql/schema/definition.ts'
 import { printValue } from '../../sql/types/print.ts'
@@ -40,7 +40,7 @@ import type { ReturnedRow, RowChange } from './returned-rows.ts'
 import { FIRST_ROWS, sampleOf } from './sample.ts'
 import type { IndexShape, TableShape } from './table-shape.ts'
 import { keyNames, uniqueViolation } from './violations.ts'
-import type { WriteContext } from './write-context.ts'
+import { type WriteContext, xminIn } from './write-context.ts'
 
 export interface KeyedChange extends RowChange {
   /** The primary key of `after`. */
@@ -201,7 +201,10 @@ export class TableRows {
     const { rows } = this.#context
     const storageKeys = keys.map((key) => this.keyspace.row(key))
     if (keys.length > 1) rows.need(storageKeys)
-    return storageKeys.reduce((sum, key) => sum + (rows.get(key)?.length ?? 0), 0)
+    return storageKeys.reduce((sum, key) => {
+      const bytes = rows.get(key)
+      return bytes === null ? sum : sum + countedSize(bytes)
+    }, 0)
   }
 
   /**
@@ -267,7 +270,12 @@ export class TableRows {
       )
       if (this.shape.table.kind === 'user') this.#countChanges(replicated, changes)
     }
-    const changed = mapRows(steps, (step, at) => this.#writeNew(step) ?? (deleted[at] as ChangedRow))
+    const xmin = steps.length > 0 ? xminIn(this.#context, this.shape.table) : null
+    const changed = mapRows(
+      steps,
+      (step, at) =>
+        this.#writeNew(step, (changes[at] as RowChange).xmin ?? xmin) ?? (deleted[at] as ChangedRow),
+    )
     // This comes after all reads of the rows, so that a miss does not repeat the extraction.
     if (this.shape.gins.length > 0) this.#ginWriter().change(steps, this.clearedIndexes)
     if (this.shape.hasFiles) this.#changeFiles(changes)
@@ -289,9 +297,21 @@ export class TableRows {
     return mapRows(changes, ({ before, after }, at) => {
       const { seq } = removed[at] as ChangedRow
       const row = must(after, 'updated row')
-      const bytes = encodeRow(this.shape.table, chargedColumns(row, this.#context, this.#budget), seq, seq)
+      const bytes = this.#encode(row, seq, seq, xminIn(this.#context, this.shape.table))
       return { key: this.#newKeyOf(before, row, 0), bytes, seq }
     })
+  }
+
+  #encode(row: Tuple, seq: number, born: number, xmin: number | null): Buffer {
+    const bytes = encodeRow(
+      this.shape.table,
+      chargedColumns(row, this.#context, this.#budget),
+      seq,
+      born,
+      xmin,
+    )
+    if (xmin === 0) this.#context.noteWithoutXmin?.(bytes)
+    return bytes
   }
 
   #changeFiles(changes: readonly RowChange[]): void {
@@ -460,7 +480,7 @@ export class TableRows {
     }
     replicated?.rows.putIndex(this.keyspace.change(seqOf(before.bytes)), null)
     if (after !== null && key === before.key) return null
-    this.#budget.takeBytes(before.key.length + before.bytes.length)
+    this.#budget.takeBytes(before.key.length + countedSize(before.bytes))
     const seq = tables.takeSeq(stampMs)
     rows.put(this.keyspace.row(before.key), null)
     replicated?.rows.putIndex(
@@ -473,7 +493,7 @@ export class TableRows {
     return { ...before, seq }
   }
 
-  #writeNew({ before, after, key, seq: given, entered }: Step): ChangedRow | null {
+  #writeNew({ before, after, key, seq: given, entered }: Step, xmin: number | null): ChangedRow | null {
     if (after === null) return null
     const { rows, tables, stampMs, replicated } = this.#context
     for (const entry of entered) {
@@ -492,8 +512,8 @@ export class TableRows {
     const stays = before?.key === key
     const seq = given || tables.takeSeq(stampMs)
     const born = stays && before !== null ? bornOf(before.bytes) : this.#bornOf(key, after, seq)
-    const bytes = encodeRow(this.shape.table, chargedColumns(after, this.#context, this.#budget), seq, born)
-    this.#budget.takeBytes(key.length + bytes.length)
+    const bytes = this.#encode(after, seq, born, xmin)
+    this.#budget.takeBytes(key.length + countedSize(bytes))
     rows.put(this.keyspace.row(key), bytes)
     replicated?.rows.putIndex(this.keyspace.change(seq), encodeChange(false, key))
     this.#emitRowEvent(key, stays && before !== null ? before.bytes : null, bytes, seq)

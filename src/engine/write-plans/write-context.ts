@@ -1,8 +1,9 @@
 /** WriteContext: the state that a write plan runs on, at apply or privately in a transaction (P11). */
 
 import type { ByteString } from '../../lib/bytes.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { TableKeyspace } from '../../sql/rows/storage-keys.ts'
-import type { TableDefinition } from '../../sql/schema/definition.ts'
+import { isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
 import type { DeferrableConstraint } from '../../sql/schema/definition-parts.ts'
 import type { Tuple } from '../../sql/types/value.ts'
 import type { CommandContext } from '../context.ts'
@@ -14,7 +15,10 @@ import type { IndexShape } from './table-shape.ts'
 import type { WrittenEntries } from './write-set.ts'
 
 export interface WriteContext
-  extends Pick<CommandContext, 'rows' | 'meter' | 'work' | 'stampMs' | 'isMetered'> {
+  extends Pick<
+    CommandContext,
+    'rows' | 'meter' | 'work' | 'stampMs' | 'isMetered' | 'hasTransactionIds' | 'transactionId'
+  > {
   readonly tables: Pick<
     Tables,
     'definitions' | 'rowsOf' | 'changesOf' | 'count' | 'expiredSeq' | 'takeSeq' | 'takeIds'
@@ -24,6 +28,8 @@ export interface WriteContext
   readonly isDeferred?: ((key: DeferrableConstraint) => boolean) | undefined
   /** F7: every foreign key acts like NO ACTION. */
   readonly skipsActions?: boolean | undefined
+  /** D22: is told each row that was encoded with the transaction id 0, which stands for one that is not known yet. */
+  noteWithoutXmin?(row: Buffer): void
   /** P12: is told each parent row whose loss of a key awaits a deferred check. */
   noteLost?(keyspace: TableKeyspace, row: ReturnedRow): void
   /** F19: is told the GIN tokens of the old and the new version of a row, which the commit will extract again. */
@@ -56,4 +62,15 @@ export interface SnapshotCheck {
   suits(newest: TableDefinition, plannedVersion?: number): boolean
   /** Is told each row that the statement relies on, and throws SqlFailure if the snapshot has another version. */
   observe(storageKey: ByteString, row: Buffer | null): void
+}
+
+/** D22: the transaction id that new rows of the table store; null if they store none. */
+export function xminIn(context: WriteContext, table: TableDefinition): number | null {
+  return context.hasTransactionIds && !isOwned(table) ? context.transactionId() : null
+}
+
+/** For the functions that return it. Throws SqlFailure in a shard. */
+export function currentTransactionId(context: WriteContext): number {
+  if (context.hasTransactionIds) return context.transactionId()
+  throw new SqlFailure('NOT_SUPPORTED', ['a transaction id in a write to a sharded table', ''])
 }

@@ -8,6 +8,7 @@ import type { ByteString } from '../../lib/bytes.ts'
 import { type MapEntry, PersistentMap } from '../../lib/persistent-map.ts'
 import { type CostMeter, RECORD_TOKENS } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
+import { countedSize } from '../../sql/rows/row-codec.ts'
 import { indexAt, keySuffix, kindAt, kinds, tableAt } from '../../sql/rows/storage-keys.ts'
 import { NO_VALUE } from './gin-entries.ts'
 
@@ -347,7 +348,7 @@ function countRow(
 /** A deleted row counts with the size that it had. */
 function rowBytesOf(key: ByteString, { bytes, replacedBytes }: WrittenRecord): number {
   if (bytes === null && replacedBytes) return keySuffix(key).length + replacedBytes
-  return key.length + (bytes?.length ?? 0)
+  return key.length + (bytes === null ? 0 : countedSize(bytes))
 }
 
 function heldBytesOf(key: ByteString, record: WrittenRecord): number {

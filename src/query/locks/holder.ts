@@ -21,7 +21,6 @@ import {
   readConflicts,
 } from '../../engine/locks/lock-codec.ts'
 import { type LockRequest, OVERDRAFT_LOCK } from '../../engine/locks/lock-request.ts'
-import { releasedBy } from '../../engine/locks/lock-table.ts'
 import type { HolderRecord, LockScope } from '../../engine/locks/lock-view.ts'
 import { must } from '../../lib/assert.ts'
 import type { Scheduler } from '../../lib/scheduler.ts'
@@ -40,6 +39,7 @@ import { LockEscalation, type Locking, mayOverdraw } from './escalation.ts'
 import type { HolderRegistry, RegisteredHolder } from './holder-registry.ts'
 import { failureOfResult, isDeadlock, sqlError, tooManyHolders } from './lock-failures.ts'
 import { withParentLocks, withTableLocks } from './lock-order.ts'
+import { neededRelease } from './needed-release.ts'
 
 /** After these errors a command was certainly not applied, and the next attempt may succeed. */
 const TRANSIENT: ReadonlySet<ErrorCode> = new Set(['NO_LEADER', 'NO_QUORUM', 'NOT_READY', 'OVERLOADED'])
@@ -83,6 +83,8 @@ export class Holder implements RegisteredHolder {
   /** How often the session has taken each session lock, by countKey(). The lock table has each of them once. */
   readonly sessionLocks = new Map<string, number>()
   readonly escalation: LockEscalation = new LockEscalation(this)
+  /** D21: a transaction relies on its id, which must therefore outlast the release of all its locks. */
+  keepsTransactionId = false
   readonly #registry: HolderRegistry
   readonly #owner: HolderOwner
   /** 0 while there is no record and none is being created. */
@@ -140,6 +142,11 @@ export class Holder implements RegisteredHolder {
     return this.#lastCommand
   }
 
+  /** D21: 0 if it has none, or if a release that is not resolved may end it. */
+  get transactionId(): number {
+    return this.#pendingReleases > 0 && !this.keepsTransactionId ? 0 : (this.#record?.transactionId ?? 0)
+  }
+
   get lockCount(): number {
     return this.#record?.grants.length ?? 0
   }
@@ -182,6 +189,11 @@ export class Holder implements RegisteredHolder {
         return this.escalation.lock(call, this.#record, requests, policy === 'wait', take)
       }),
     )
+  }
+
+  /** D21: gets an id for a transaction that may have taken no lock yet. */
+  takeTransactionId(call: LockCaller, done: LockDone): void {
+    this.#enqueue(done, () => this.#take(call, [], 'wait', 'transaction', undefined, true))
   }
 
   /** O15: like lock() with `nowait`, in a command that also draws. It may succeed without granting all requests. */
@@ -341,17 +353,17 @@ export class Holder implements RegisteredHolder {
     policy: LockWait,
     scope: LockScope,
     draws?: LockDraws,
+    needsId = false,
   ): Locking {
     const { group } = this
     for (let requests = given; ; ) {
       const interruption = this.#interruption(call)
-      if (interruption !== null || requests.length === 0) return interruption
+      if (interruption !== null || (requests.length === 0 && !needsId)) return interruption
       const isLimited = !isAtLeast(actorOf(call.options.principal)?.role ?? 'user', 'service')
       const result = yield* this.#sendLock(call, requests, policy, scope, draws)
       const record = this.#record
-      const error = result.reply.equals(NO_ROOM_FOR_HOLDER)
-        ? sqlError(tooManyHolders())
-        : errorOfResult(result)
+      const hasNoRoom = result.reply.equals(NO_ROOM_FOR_HOLDER)
+      const error = hasNoRoom ? sqlError(tooManyHolders()) : errorOfResult(result)
       if (record === null && (this.#isCreated || error === null)) this.#onRecordGone()
       if (this.#ended !== null) return this.#ended
       if (record === null) this.#forget()
@@ -466,14 +478,12 @@ export class Holder implements RegisteredHolder {
     }
   }
 
-  *#release(release: LockRelease): Pauses {
+  *#release(given: LockRelease): Pauses {
     const record = this.#record
     if (record === null && this.#isCreated) this.#onRecordGone()
-    if (record === null) return
-    const isReleased = releasedBy(release)
-    if (record.grants.every(isReleased))
-      return yield* wait((done) => this.#registry.end(this.#forget(), done))
-    if (record.waiting === null && !record.grants.some(isReleased)) return
+    const release = record && neededRelease(record, given, this.keepsTransactionId)
+    if (release === null) return
+    if (release.kind === 'end') return yield* wait((done) => this.#registry.end(this.#forget(), done))
     const order = releaseCommand({ ...release, holder: this.#number, command: ++this.#lastCommand })
     const result = yield* this.#send(null, (onResult) => this.group.submit(order, onResult, true))
     // A lock that could not be released must not be mistaken for one that a later statement has taken.
@@ -483,6 +493,7 @@ export class Holder implements RegisteredHolder {
 
   *#writeAndRelease(call: LockCaller, command: Command, conflicts?: readonly LockRequest[]): Writing {
     const result = yield* this.#write(call, command, 'release', conflicts)
+    this.keepsTransactionId = false
     // After a success, the write itself has released them.
     yield* this.#release({ kind: 'transaction', from: 0 })
     return result

@@ -68,7 +68,7 @@ SELECT 1 ignore, 2 AS system_user FROM "user" system_user;
 --> 1 | 2
 
 -- System columns and empty select lists.
-SELECT xmin FROM "user";
+SELECT cmin FROM "user";
 --> refused
 CREATE TABLE t (ctid int);
 --> error 42701

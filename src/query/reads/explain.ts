@@ -64,7 +64,7 @@ export function* analyze(
   const { kind, count } = yield* runQuery({
     ...call,
     resultType: undefined,
-    rows: () => ({ add: () => 0 }),
+    rows: () => ({ add: () => 0, isInternal: true }),
     onRun,
   })
   const { plan, frame, counts, peakBytes } = must(last, 'run of the explained statement')

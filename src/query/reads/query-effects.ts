@@ -1,4 +1,4 @@
-/** Query effects: gives a query its sequences and advisory locks (F4), and cleans up after them when it ends. */
+/** Query effects: gives a query its sequences, advisory locks (F4) and transaction id, and cleans up when it ends. */
 
 import { StatementFailure } from '../../api/command-error.ts'
 import type { StatementResult } from '../../api/sql.ts'
@@ -10,6 +10,7 @@ import { canonicalDatabase, databaseOid } from '../../sql/schema/namespace-names
 import { ROOT_AUTHOR } from '../../sql/schema/objects.ts'
 import type { StatementCall } from '../call.ts'
 import { actorOfCode } from '../code-actor.ts'
+import { GatewayContext } from '../gateway-context.ts'
 import type { QueryHost } from '../host.ts'
 import { AdvisoryCalls } from '../locks/advisory-calls.ts'
 import { advisoryName } from '../locks/advisory-names.ts'
@@ -20,7 +21,7 @@ import { Restart, thrownError, thrownFailure } from '../runtime/outcome.ts'
 import { NO_QUERY, QueryRequests, type WaitingQuery } from '../runtime/query-requests.ts'
 import { QuerySequences } from '../sequences/query-sequences.ts'
 import { holderOf } from '../session/session-holder.ts'
-import { readBarrier } from '../waits.ts'
+import { readBarrier, takeTransactionId } from '../waits.ts'
 
 /** P6: how often a query may find that the counter which it is about to set has changed. */
 const SETVAL_ATTEMPTS = 20
@@ -42,9 +43,11 @@ export function* runWithEffects(
   const sequences = new QuerySequences(call, requests, plan)
   const locks = plan.uses.advisoryLocks && advisoryCalls(host, call, requests)
   // A write plan is applied after its queries have ended, and with them their transaction locks.
-  if (locks && transaction === null && (session.isInCommand || parsed.statement.kind !== 'select')) {
-    const hint = 'call it in a SELECT of its own'
-    throw new StatementFailure(notSupported('an advisory lock function at this point', hint))
+  const { takesTransactionId } = plan.uses
+  const isPart = transaction === null && (session.isInCommand || parsed.statement.kind !== 'select')
+  if (isPart && (locks || takesTransactionId)) {
+    const what = locks ? 'an advisory lock function' : 'a new transaction id'
+    throw new StatementFailure(notSupported(`${what} at this point`, 'call it in a SELECT of its own'))
   }
   const onAttempt = (attempt: WaitingQuery): void => {
     if (locks?.hasUnlocked) throw new SqlFailure('SNAPSHOT_TOO_OLD')
@@ -55,6 +58,11 @@ export function* runWithEffects(
   }
   control.onDrop = () => releaseLocks(call, () => {})
   try {
+    if (takesTransactionId && !transaction?.id) {
+      const holder = holderOf(host, session)
+      yield* takeTransactionId(holder, call)
+      if (context instanceof GatewayContext) context.takenId = transaction?.id ?? holder.transactionId
+    }
     for (let attempt = 1; ; attempt++) {
       try {
         return yield* query(onAttempt)

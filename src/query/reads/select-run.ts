@@ -16,6 +16,8 @@ import type { EvalFrame } from '../../sql/expression/expression.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { QueryPlan, TableQuery } from '../../sql/planner/plan.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
+import { refuseRowId } from '../../sql/types/kinds/transaction-ids.ts'
+import { hasKind } from '../../sql/types/sql-type.ts'
 import { extentOf, type Tuple } from '../../sql/types/value.ts'
 import type { StatementCall } from '../call.ts'
 import { withDumpChecks } from '../catalogs/portability.ts'
@@ -200,6 +202,8 @@ export class SelectRun {
     this.counts?.clear()
     const sink = this.call.rows(columns)
     if (sink.isOver === true) throw new SqlFailure('QUERY_TOO_LARGE', ['The result', `${limits.queryBytes}`])
+    // D24: a write must fail before it commits, and not when its rows are printed.
+    if (!sink.isInternal && columns.some(({ type }) => hasKind(type, 'tid'))) refuseRowId('printing')
     const isStreaming = sink.isStreaming === true
     const checked = withDumpChecks(withObjectNames(sink, columns, this.call), columns, this.call)
     const named = withoutProvisionalSeq(checked, columns, this.call)

@@ -22,6 +22,7 @@ import { estimatesFor, type QueryHost } from '../host.ts'
 import { type BoundPlan, PlanCache, type PlannedCall } from '../plan-cache.ts'
 import { isAdministrator } from '../privileges/holders.ts'
 import { Restart } from '../runtime/outcome.ts'
+import { idSnapshotOf } from '../scans/id-snapshot.ts'
 import type { QueryExecution } from '../scans/query-task.ts'
 import { isCurrent, type SqlReads } from '../scans/reads.ts'
 import { SharedSnapshot } from '../scans/shared-snapshot.ts'
@@ -95,7 +96,8 @@ export function withValues(
   { plan: prepared, inputs }: BoundPlan<CompiledPlan>,
   context: GatewayContext,
 ): PreparedQuery {
-  if (prepared.plan.uses.rowCounts) context.inputs = inputs.values
+  const { rowCounts, idSnapshot } = prepared.plan.uses
+  if (rowCounts ?? idSnapshot) context.inputs = inputs.values
   const values = evaluateHoisted(prepared.plan.taken, { values: inputs.values, context })
   return { prepared, frame: { values, context } }
 }
@@ -118,11 +120,11 @@ export function runSelect(
     return run.complete(() => executeSelect(reads, run))
   }
   const { plan } = prepared
-  const { sequences, advisoryLocks, changesSettings } = plan.uses
+  const { sequences, advisoryLocks, changesSettings, transactionIds, takesTransactionId } = plan.uses
   // F4: a cursor WITH HOLD must have no effects after its transaction, so it runs to its end and its rows wait.
-  if ((sequences ?? advisoryLocks ?? changesSettings) && call.control.output?.isHoldable)
+  if ((sequences ?? advisoryLocks ?? changesSettings ?? transactionIds) && call.control.output?.isHoldable)
     call.control.output = null
-  if (!sequences && !advisoryLocks) return attempt(undefined)
+  if (!sequences && !advisoryLocks && !takesTransactionId) return attempt(undefined)
   return runWithEffects(host, call, plan, frame.context, attempt)
 }
 
@@ -169,7 +171,13 @@ function* fetchAndRead(reads: SqlReads, run: SelectRun): Pauses {
 function readSource(reads: SqlReads, run: SelectRun): Pauses {
   const { tableQuery, views, uses } = run.plan
   if (views.length > 0) return readViews(reads, run)
-  if (tableQuery === null || uses.routines || run.onAttempt || run.call.executor.routine?.snapshot)
+  if (
+    tableQuery === null ||
+    uses.routines ||
+    uses.idSnapshot ||
+    run.onAttempt ||
+    run.call.executor.routine?.snapshot
+  )
     return readTables(reads, run)
   return readOneTable(reads, run, tableQuery)
 }
@@ -188,10 +196,23 @@ function* gatherShards(run: SelectRun): Pauses {
   context.shards = shards
   yield* shards.gather(facts, call)
   // The constants have been computed without the shards' row counts.
-  if (context.inputs)
-    Object.assign(frame.values, evaluateHoisted(plan.taken, { values: context.inputs, context }))
+  updateConstants(run, context)
   run.storedBytes += shards.bytes
   run.holdPlan(true)
+}
+
+/** D21: pg_current_snapshot() must describe the state that the query is about to read. */
+function pinIds(run: SelectRun): void {
+  const { context } = run.frame
+  if (!(context instanceof GatewayContext)) return
+  const { transaction, executor, host } = run.call
+  context.pinnedIds = transaction?.snapshot?.ids ?? executor.routine?.snapshot?.ids ?? idSnapshotOf(host)
+  updateConstants(run, context)
+}
+
+function updateConstants({ plan, frame }: SelectRun, context: GatewayContext): void {
+  if (context.inputs)
+    Object.assign(frame.values, evaluateHoisted(plan.taken, { values: context.inputs, context }))
 }
 
 function shardsOf({ call, frame: { context } }: SelectRun): ShardFacts {
@@ -238,6 +259,7 @@ function* readSnapshot(reads: SqlReads, run: SelectRun): Pauses {
     releaseSnapshot: (() => void) | null = null,
   ): QueryExecution => {
     const query = { releaseSnapshot, heldBytes: () => run.heldBytes }
+    if (run.plan.uses.idSnapshot) pinIds(run)
     run.onAttempt?.(query)
     const writer = run.openWriter?.(query)
     const sources = new Map(tables.map((table) => [table, sourceOf(table)]))
@@ -259,14 +281,15 @@ function* readSnapshot(reads: SqlReads, run: SelectRun): Pauses {
     const needed = transaction?.snapshot ? stored : tables
     return yield* reads.pinnedTables(call, needed, begin, own ?? executor.routine?.snapshot)
   }
-  if (isStarted) own?.fix(call.tables, transaction?.state.writeSet)
+  if (isStarted) own?.fix(call.host, call.tables, transaction?.state.writeSet)
   // The functions that only the gateway has may read the schema.
   const readsSchema = run.schema !== null && (run.plan.uses.userTypes || !run.plan.taken.every(isFrozen))
   // P28: a new routine may overload a function, and a parameter may have a type of the schema.
   const isUnconfirmed =
     executor.step.some(({ isOutdated }) => isOutdated !== undefined) &&
     (call.parameters.length > 0 || run.plan.taken.some(({ kind }) => kind === 'call'))
-  if (tables.length > 0 || readsSchema || isUnconfirmed || run.plan.uses.routines !== undefined) {
+  const { routines, idSnapshot } = run.plan.uses
+  if (tables.length > 0 || readsSchema || isUnconfirmed || routines !== undefined || idSnapshot) {
     yield* reads.confirm(reads.optionsOf(call, []))
     control.statement.isFresh ||= call.options.consistency === 'linearizable'
   }

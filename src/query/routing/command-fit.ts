@@ -59,6 +59,7 @@ export class CommandFit {
   addQuery(plan: QueryPlan, statement: StatementSyntax): SqlFailure | null {
     const { tableQuery, uses, columns } = plan
     this.#usesRowVersions ||= uses.rowVersions === true
+    if (uses.systemColumns) return noWritePlan('select')
     const misfit = tableQuery === null ? this.#earlyMisfit(plan, statement) : applyMisfit(tableQuery)
     // Without write sets, the remaining cases fail only when they are reached.
     if (misfit !== null || !this.#hasWriteSets) return misfit
@@ -92,8 +93,8 @@ export function noWritePlan(kind: string): SqlFailure {
 
 /** These effects must happen in the order of the statements, and last until the commit. */
 export function usesSession(uses: StatementUses): boolean {
-  const { notifications, advisoryLocks, changesSettings, routines } = uses
-  return notifications ?? advisoryLocks ?? changesSettings ?? routines !== undefined
+  const { notifications, advisoryLocks, changesSettings, transactionIds, routines } = uses
+  return notifications ?? advisoryLocks ?? changesSettings ?? transactionIds ?? routines !== undefined
 }
 
 /** Such values stay drawn if the write plan fails, so a connection could not run the statement again unnoticed. */

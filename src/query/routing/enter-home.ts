@@ -20,6 +20,7 @@ import {
   checkSameGroup,
   crossGroup,
   homeOf,
+  metaFunctionOf,
   SCHEMA_CHANGE,
   type StatementHome,
 } from './home.ts'
@@ -52,7 +53,7 @@ export function* enterHome(deps: ReadDeps, given: StatementCall, uses: Statement
     usesShard && given.options.minRevision ? { ...given, options: linearizableInShard(given.options) } : given
   const isolation = isolationOf(call, home)
   const keepsSnapshot = isolation !== 'read committed'
-  if (uses.advisoryLocks) checkSameGroup(transaction?.anchor ?? null, ADVISORY_LOCK)
+  checkSameGroup(transaction?.anchor ?? null, metaFunctionOf(uses))
   if (keepsSnapshot) checkSameGroup(anchor, foreign, true)
   if (usesShard && !isInShard(transaction?.anchor ?? null)) checkNotDeparting(deps, call)
   if (usesShard && isShardBehind(deps, call, uses)) {
@@ -60,7 +61,8 @@ export function* enterHome(deps: ReadDeps, given: StatementCall, uses: Statement
     throw new Restart('schema')
   }
   // The catalogs must come from the snapshot too. A query without tables leaves the choice to a later statement.
-  const read = keepsSnapshot ? uses.relations.map(({ relation }) => relation).find(isTable) : undefined
+  const firstRead = uses.idSnapshot ? anchor : uses.relations.map(({ relation }) => relation).find(isTable)
+  const read = keepsSnapshot ? firstRead : undefined
   if (anchor !== null && (home.isLocking || read)) fixHome(deps, call, anchor, !home.isLocking)
   else if (read && transaction?.anchor === null) fixHome(deps, call, read, true)
   if (transaction?.isStarted === false && (read || !keepsSnapshot)) {

@@ -20,6 +20,7 @@ export interface StatementHome {
 }
 
 export const ADVISORY_LOCK = 'an advisory lock'
+const TRANSACTION_ID = 'a function of transaction ids'
 export const SCHEMA_CHANGE = 'a schema change'
 
 /** Throws SqlFailure if the statement writes or locks in both groups. */
@@ -36,8 +37,9 @@ export function homeOf(uses: StatementUses): StatementHome {
     locked ??= table
     checkSameGroup(locked, table)
   }
-  if (uses.advisoryLocks) checkSameGroup(locked, ADVISORY_LOCK)
-  const anchor = locked ?? (uses.advisoryLocks ? ADVISORY_LOCK : (sharded ?? shared))
+  const inMeta = metaFunctionOf(uses)
+  checkSameGroup(locked, inMeta)
+  const anchor = locked ?? inMeta ?? sharded ?? shared
   // A routine that moved the transaction would replace the holder with which the query takes its session locks.
   const keepsHolder = uses.advisoryLocks === true && uses.volatileRoutines === true
   return {
@@ -45,6 +47,11 @@ export function homeOf(uses: StatementUses): StatementHome {
     isLocking: locked !== null || uses.transactionLocks === true || keepsHolder,
     foreign: isInShard(anchor) ? shared : sharded,
   }
+}
+
+/** What the statement calls that only the meta group has; null if there is nothing. */
+export function metaFunctionOf({ advisoryLocks, transactionIds }: StatementUses): string | null {
+  return advisoryLocks ? ADVISORY_LOCK : transactionIds ? TRANSACTION_ID : null
 }
 
 /** Throws SqlFailure if the two are in different groups. `isRead` says that one snapshot would have to cover both. */

@@ -374,7 +374,7 @@ export class SqlReads {
   #begin(read: PinnedRead, snapshots: QuerySnapshots, ready: () => void): QueryExecution {
     const { caller, tables, shared, isStep } = read
     const { transaction, control } = caller
-    shared?.fix(transaction?.tables ?? this.#host.hosts.tables, transaction?.state.writeSet)
+    shared?.fix(this.#host, transaction?.tables ?? this.#host.hosts.tables, transaction?.state.writeSet)
     const seen = shared?.tables ?? transaction?.tables
     if (!isStep && hasOutdatedGrants(caller.actor, this.#host.hosts.tables.definitions))
       throw new Restart('privileges')

@@ -5,10 +5,12 @@
 
 import type { Group } from '../../api/group.ts'
 import type { WriteSet } from '../../engine/write-plans/write-set.ts'
+import type { IdSnapshot } from '../../sql/expression/lock-access.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
-import type { CatalogView } from '../host.ts'
+import type { CatalogView, QueryHost } from '../host.ts'
 import { cached } from '../runtime/cached.ts'
 import type { QuerySnapshots } from './group-snapshots.ts'
+import { idSnapshotOf } from './id-snapshot.ts'
 
 /** By table id. Statements share this map, because building one costs much more than filling an array. */
 const positionsOf = cached(({ tables }: Definitions) => new Map(tables.map(({ id }, at) => [id, at])))
@@ -16,6 +18,7 @@ const positionsOf = cached(({ tables }: Definitions) => new Map(tables.map(({ id
 export class SharedSnapshot {
   /** Null until the first read. */
   tables: CatalogView | null = null
+  ids: IdSnapshot | null = null
   readonly writeSet: WriteSet | undefined
   isReleased = false
   readonly pins = new Map<Group, QuerySnapshots>()
@@ -25,8 +28,9 @@ export class SharedSnapshot {
   }
 
   /** Keeps what the first reader sees. Its row counts include `current`, which may be a later write set. */
-  fix(tables: CatalogView, current: WriteSet | undefined): void {
+  fix(host: QueryHost, tables: CatalogView, current: WriteSet | undefined): void {
     if (this.tables !== null) return
+    this.ids = idSnapshotOf(host)
     const { definitions, sequences, maintenance } = tables
     const positions = positionsOf(definitions)
     const counts = definitions.tables.map(({ id }) => tables.rowsOf(id))

@@ -6,7 +6,7 @@ import { writePlanCommands } from '../../engine/write-plans/commands.ts'
 import { encodeFill, type RowFill } from '../../engine/write-plans/fill-hidden.ts'
 import { must } from '../../lib/assert.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
-import { StoredRow, schemaVersionAt } from '../../sql/rows/row-codec.ts'
+import { countedSize, StoredRow, schemaVersionAt } from '../../sql/rows/row-codec.ts'
 import { encodeTrailer, withTrailer } from '../../sql/rows/row-trailer.ts'
 import type { ColumnDefinition, TableDefinition } from '../../sql/schema/definition.ts'
 import type { StoredExpression } from '../../sql/schema/definition-parts.ts'
@@ -107,7 +107,7 @@ function* computeChunk(
         yield* completer.computeHidden(row, values)
         const entries = encodeTrailer(columns, values)
         // The row must remain small enough to be updated.
-        new WriteBudget().expectBytes(bytes.length + entries.length)
+        new WriteBudget().expectBytes(countedSize(bytes) + entries.length)
         fills.push({ storageKey, start: stored.trailerStart, entries })
         size += entries.length
         if (size >= CHUNK_BYTES) break

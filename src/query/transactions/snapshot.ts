@@ -13,6 +13,7 @@ import { limits } from '../../protocol/limits.ts'
 import { isSameTable } from '../../sql/ddl/create-table.ts'
 import type { SchemaDraft } from '../../sql/ddl/schema-draft.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { IdSnapshot } from '../../sql/expression/lock-access.ts'
 import { seqOf } from '../../sql/rows/row-codec.ts'
 import { tableAt } from '../../sql/rows/storage-keys.ts'
 import type { Definitions, IndexDefinition, TableDefinition } from '../../sql/schema/definition.ts'
@@ -21,6 +22,7 @@ import { isGateway } from '../../sql/schema/gateway-expressions.ts'
 import { parentOf } from '../../sql/schema/partitions.ts'
 import type { PinnedState } from '../../storage/lsm/types.ts'
 import type { PausedQueries, PausedQuery } from '../runtime/paused-queries.ts'
+import { idSnapshotOf } from '../scans/id-snapshot.ts'
 import type { ReadDeps } from '../scans/reads.ts'
 import { ReadLog } from './read-log.ts'
 
@@ -29,6 +31,7 @@ export class TransactionSnapshot implements PausedQuery {
   readonly heldBytes = 0
   readonly definitions: Definitions
   readonly lastSeq: number
+  readonly ids: IdSnapshot
   readonly rowCounts: ReadonlyMap<number, number>
   /** Null under repeatable read. */
   readonly reads: ReadLog | null
@@ -45,6 +48,7 @@ export class TransactionSnapshot implements PausedQuery {
     const { tables } = host.hosts
     this.definitions = tables.definitions
     this.lastSeq = host.group.state.tables.lastSeq
+    this.ids = idSnapshotOf(host)
     this.rowCounts = new Map(tables.definitions.tables.map(({ id }) => [id, tables.rowsOf(id)]))
     this.reads = isSerializable ? new ReadLog() : null
     this.#state = state

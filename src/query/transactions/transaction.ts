@@ -125,6 +125,9 @@ export class Transaction implements ReadingTransaction {
   #lastNumber = PROVISIONAL_SEQ
   /** F7: it has written under session_replication_role = replica. */
   #defersForeignKeys = false
+  /** The holder whose id the transaction has used. */
+  #idHolder: Holder | null = null
+  #id = 0
 
   constructor(host: QueryHost, reads: SqlReads, session: TransactionOwner) {
     session.forgetAbortedHolder()
@@ -154,6 +157,16 @@ export class Transaction implements ReadingTransaction {
   fixHome(home: ReadDeps, anchor: HomeAnchor): void {
     this.#home = home
     this.#anchor = anchor
+  }
+
+  /** D21: 0 until its holder has got an id. Once it has been read, it lasts until the transaction ends. */
+  get id(): number {
+    const { holder } = this.#session
+    if (this.#id !== 0 || this.#isEnded || holder === null || holder.transactionId === 0) return this.#id
+    this.#id = holder.transactionId
+    this.#idHolder = holder
+    holder.keepsTransactionId = true
+    return this.#id
   }
 
   get state(): TransactionState {
@@ -325,6 +338,7 @@ export class Transaction implements ReadingTransaction {
       // M8: a shard's definitions count in its own `_seq`, and its transactions have no draft.
       definitions: sharding.isShard ? tables.definitions : this.schema.newest,
       hasChangedSchema: !draft.isEmpty,
+      transactionId: this.id,
       snapshot: this.#snapshot?.checkFor(writeSet, this.tables.definitions) ?? null,
       isDeferred: (key) => this.isDeferred(key),
       skipsActions: isReplica,
@@ -438,6 +452,8 @@ export class Transaction implements ReadingTransaction {
     if (!this.#isEnded) this.#file?.release()
     if (this.#session.writeProgress === this.progress) this.#session.writeProgress = undefined
     this.#isEnded = true
+    if (this.#idHolder !== null) this.#idHolder.keepsTransactionId = false
+    this.#idHolder = null
     this.schema.end(null)
     this.#state = INITIAL
     this.#savepoints.clear()

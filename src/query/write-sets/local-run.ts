@@ -12,7 +12,7 @@ import { readConflicts } from '../../engine/locks/lock-codec.ts'
 import type { LockRequest } from '../../engine/locks/lock-request.ts'
 import { CommandAborted } from '../../engine/state/abort.ts'
 import { LOCAL_RUN, PrivateContext } from '../../engine/write-plans/private-context.ts'
-import type { WriteContext } from '../../engine/write-plans/write-context.ts'
+import { currentTransactionId, type WriteContext } from '../../engine/write-plans/write-context.ts'
 import type { WrittenRecords } from '../../engine/write-plans/write-set.ts'
 import { must } from '../../lib/assert.ts'
 import { TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
@@ -45,7 +45,7 @@ import { pendingDrawsOf } from '../sequences/pending-draws.ts'
 import { type Reservation, TentativeSequences } from '../sequences/tentative-sequences.ts'
 import { holderOf } from '../session/session-holder.ts'
 import type { TransactionState } from '../transactions/transaction.ts'
-import { execute, lock, unlessBusy } from '../waits.ts'
+import { execute, lock, takeTransactionId, unlessBusy } from '../waits.ts'
 import { NeededLocks } from './needed-locks.ts'
 
 /** O15: the memory of an attempt that is kept, which is too little to be counted. */
@@ -127,6 +127,8 @@ export class LocalRun<T> {
   #reserved: ReadonlyMap<number, Reservation> = NOT_RESERVED
   #draws: readonly SequenceDraw[] = []
   #hasPredicted = false
+  /** An expression of the last attempt has evaluated to the transaction's id. */
+  #hasShownId = false
   #kept: LocalAttempt<T> | null = null
   /** Each attempt gets the same generated values, because keys that it has locked may consist of them. */
   readonly #ids: number[] = []
@@ -201,6 +203,10 @@ export class LocalRun<T> {
     this.#kept = null
     if (kept?.state !== call.transaction.state || kept.catalog !== host.hosts.tables.definitions) return null
     if (!kept.sequences.isCoveredBy(this.#reserved) || !kept.context.hasCurrentReads(base)) return null
+    if (kept.context.lacksTransactionId) {
+      if (this.#hasShownId || call.transaction.id === 0) return null
+      kept.context.fillXmin(call.transaction.id)
+    }
     kept.locks.removeGranted()
     return kept
   }
@@ -221,6 +227,7 @@ export class LocalRun<T> {
         pendingDrawsOf(host).predict(sequence, call.tables.sequences.counterOf(sequence)),
     )
     let outcome: LocalOutcome<T>
+    this.#hasShownId = false
     try {
       outcome = { kind: 'done', value: work(context, this.#statementContext(context, sequences)) }
     } catch (thrown) {
@@ -238,8 +245,9 @@ export class LocalRun<T> {
     return { outcome, context, locks, sequences, state: call.transaction.state, catalog, records }
   }
 
-  #statementContext({ meter }: WriteContext, sequences: TentativeSequences): StatementContext {
+  #statementContext(context: WriteContext, sequences: TentativeSequences): StatementContext {
     const { reads, call } = this.options
+    const { meter } = context
     return {
       nowMicros: this.#nowMicros,
       clockMicros: this.#clockMicros,
@@ -249,15 +257,21 @@ export class LocalRun<T> {
       clusterVersion: call.environment.clusterVersion,
       meter,
       sequences,
+      transactionId: () => {
+        this.#hasShownId = true
+        return currentTransactionId(context)
+      },
       snowflakeId: replaying(this.#ids, () => reads.ids.take()),
       uniqueBytes: replaying(this.#uniqueBytes, () => reads.ids.uniqueBytes()),
       spend: (steps) => meter.charge(STEP_COST * steps),
     }
   }
 
-  /** The wait, not yet started, for the sequence values or locks that the attempt has lacked; null if it had all. */
-  #acquisitionFor({ locks, sequences }: LocalAttempt<T>): Pauses | null {
+  /** The wait, not yet started, for the id, sequence values or locks that the attempt has lacked, or else null. */
+  #acquisitionFor({ context, locks, sequences }: LocalAttempt<T>): Pauses | null {
     const { call } = this.options
+    // The keys that it would lock may consist of the id.
+    if (context.lacksTransactionId && this.#hasShownId) return takeTransactionId(this.#holder, call)
     const { draws } = sequences
     const drawLocks = draws.length > 0 && keepsSequenceLocks(call) ? sequenceLocks(call, draws) : []
     for (const request of drawLocks) locks.require(request)
@@ -272,7 +286,8 @@ export class LocalRun<T> {
       return this.#drawWithLocks(sequences.predictedDraws, objectsFirst(missing))
     }
     if (objects.length > 0 && drawLocks.length > 0) return this.#lockAfterDraw(objects, missing)
-    return missing.length > 0 ? this.#lock(missing) : null
+    if (missing.length > 0) return this.#lock(missing)
+    return context.lacksTransactionId ? takeTransactionId(this.#holder, call) : null
   }
 
   *#draw(draws: readonly SequenceDraw[]): Pauses {

@@ -295,7 +295,8 @@ function* copyTable(run: TransactionWork, table: TableDefinition, id: number): P
     locally(run, (context) => {
       const changes = batch.map(({ storageKey, bytes }) => {
         snapshot?.checkUnchanged(bytes)
-        return { before: null, after: new StoredRow(context.meter).set(table, storageKey, bytes) }
+        const after = new StoredRow(context.meter).set(table, storageKey, bytes)
+        return { before: null, after, ...(context.hasTransactionIds && { xmin: after.xmin }) }
       })
       const rows = new TableRows(context, shapeOf(copy), TableKeyspace.of(copy, ''), new WriteBudget(), true)
       rows.change(changes)

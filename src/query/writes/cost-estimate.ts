@@ -176,12 +176,14 @@ function trialState(
     writeSet: WriteSet.EMPTY,
     definitions: base.tables.definitions,
     hasChangedSchema: false,
+    transactionId: 0,
   }
   const own = new PrivateContext(base, { ...state, snapshot: null, takeNumber }, NO_LOCKS)
   return {
     tables: planTables(own, call),
     context: {
       nowMicros: 1000 * base.wallTime.toWall(base.stampMs),
+      transactionId: takeNumber,
       user: call.actor.user,
       version: '',
       isReplicated: true,

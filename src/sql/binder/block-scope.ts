@@ -8,10 +8,11 @@ import type { NameScope, WholeRow } from '../expression-binder/scope.ts'
 import type { Aggregate } from '../functions/aggregate.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { aggregateArguments } from './bound-query.ts'
-import { relationOf } from './column-numbers.ts'
+import { columnAt, columnNumber, relationOf } from './column-numbers.ts'
 import { type SourceNames, sourceNamed } from './source-names.ts'
 import type { Environment, StatementBinding } from './statement.ts'
 import { bindSubquery } from './subqueries.ts'
+import { VERSION_COLUMNS } from './table-columns.ts'
 
 /** Units of the cost meter for looking up a name in one relation. */
 const LOOKUP_COST = 30
@@ -64,6 +65,17 @@ export function blockScope(environment: Environment, options: BlockScopeOptions)
         return qualified === undefined ? (askOuter()?.column(table, name, at) ?? null) : null
       if (found.expression.kind === 'call') chargeNodes(inputs, nodesOf(found.expression))
       return found.expression
+    },
+    systemColumn: (table, name, at) => {
+      const qualified = table === '' ? undefined : sourceNamed(names, table, dialect)
+      const [relation, other] = (table === '' ? names : qualified)?.sharedTables ?? []
+      const found = VERSION_COLUMNS.find((column) => column.name === name)
+      if (found === undefined) return null
+      if (other !== undefined) throw new SqlFailure('AMBIGUOUS_NAME', ['column reference', name], at)
+      if (relation !== undefined) return columnAt(found.type, columnNumber(relation, found.column))
+      // In PostgreSQL, the name would mean the column of a table that lacks it here, and not an outer one.
+      const isHidden = qualified !== undefined || (table === '' && names.find('_seq', dialect).length > 0)
+      return isHidden ? null : (askOuter()?.systemColumn?.(table, name, at) ?? null)
     },
     row: (name) => {
       const table = sourceNamed(names, name, dialect)

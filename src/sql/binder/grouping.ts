@@ -24,6 +24,7 @@ import { mapWindow } from './bound-window.ts'
 import { columnAt, columnNumber, indexOf, relationOf } from './column-numbers.ts'
 import { expandGroupingSets, KEY_BYTES } from './grouping-sets.ts'
 import type { StatementBinding } from './statement.ts'
+import { versionColumnName } from './table-columns.ts'
 
 /** Whether a query computes two of its expressions only once. */
 export type IsRepeated = (a: Expression, b: Expression) => boolean
@@ -233,6 +234,8 @@ function nameOf(column: number, { labels }: StatementBinding): string {
   const columns = labels.get(relationOf(column))?.columns ?? []
   return (
     columns.find(({ expression }) => expression.kind === 'column' && expression.column === column)?.shown
-      .name ?? ''
+      .name ??
+    versionColumnName(indexOf(column)) ??
+    ''
   )
 }

@@ -38,6 +38,8 @@ export interface SourceNames {
   readonly tables: ReadonlyMap<string, SourceNames>
   /** For a table or view without an alias: its namespace. */
   readonly namespace?: string
+  /** The relations that are shared tables, whose VERSION_COLUMNS can therefore be named. */
+  readonly sharedTables?: readonly number[]
   /** For a function: the columns that it has today, of which a view may know only some. */
   readonly returned?: readonly NamedColumn[]
 }
@@ -136,7 +138,9 @@ export function tableNames(
     (column) => named(column, false),
   )
   if (table.namespace === PG_CATALOG || table.partitioning) system.push(named(TABLE_OID_COLUMN, false))
-  return referencedNames(table, reference, isPlain ? own : [...own, ...system], isPlain ? system : [])
+  const names = referencedNames(table, reference, isPlain ? own : [...own, ...system], isPlain ? system : [])
+  // The object is also the entry of its own `tables`.
+  return Object.assign(names, { sharedTables: table.kind === 'shared' ? [relation] : [] })
 }
 
 /** A dropped column keeps its position, which a list of aliases relies on. The view does not use its values. */
@@ -204,6 +208,7 @@ export function joinNames(
     own.find(shown.name, isCaseless === true ? 'classic' : dialect).length === 0
   return {
     tables,
+    sharedTables: [...(left.sharedTables ?? []), ...(right.sharedTables ?? [])],
     columns: () => {
       const both = left.columns().concat(right.columns())
       return merged.length === 0 ? both : merged.concat(both.filter(isShown))

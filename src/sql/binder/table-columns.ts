@@ -3,12 +3,15 @@
 import type { SqlEnvironment } from '../environment.ts'
 import {
   type ColumnDefinition,
+  CTID_COLUMN,
   columnType,
   DELETED_COLUMN,
   type Definitions,
   liveColumns,
   SEQ_COLUMN,
   type TableDefinition,
+  XMAX_COLUMN,
+  XMIN_COLUMN,
 } from '../schema/definition.ts'
 import { aliasMode } from '../schema/namespace-names.ts'
 import type { OutputColumn } from './bound-query.ts'
@@ -77,3 +80,14 @@ export const SYSTEM_COLUMNS: readonly VisibleColumn[] = [
   { column: SEQ_COLUMN, name: '_seq', type: { kind: 'bigint' }, ...COMPUTED },
   { column: DELETED_COLUMN, name: '_deleted', type: { kind: 'boolean' }, ...COMPUTED },
 ]
+
+/** The system columns that only shared tables have, in the `postgres` dialect. */
+export const VERSION_COLUMNS: readonly VisibleColumn[] = [
+  { column: XMIN_COLUMN, name: 'xmin', type: { kind: 'xid' }, ...COMPUTED },
+  { column: XMAX_COLUMN, name: 'xmax', type: { kind: 'xid' }, ...COMPUTED },
+  { column: CTID_COLUMN, name: 'ctid', type: { kind: 'tid' }, ...COMPUTED },
+]
+
+export function versionColumnName(id: number): string | undefined {
+  return VERSION_COLUMNS.find(({ column }) => column === id)?.name
+}

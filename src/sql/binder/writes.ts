@@ -469,6 +469,8 @@ class WriteBinder {
     const scope = this.#rowScope(existing, { ...existing.names, tables })
     return {
       ...scope,
+      systemColumn: (table, name, at) =>
+        table.toLowerCase() === 'excluded' ? null : (scope.systemColumn?.(table, name, at) ?? null),
       column: (table, name, at) => {
         if (table.toLowerCase() === 'excluded') return inRow(excluded, scope.column('', name))
         const found = scope.column(table, name, at)

@@ -14,6 +14,7 @@ import type { ColumnSyntax, WrittenExpression } from '../parser/syntax.ts'
 import { type ColumnDefinition, isLiveColumn, type TableDefinition } from '../schema/definition.ts'
 import type { StoredExpression } from '../schema/definition-parts.ts'
 import { descriptors } from '../types/descriptors.ts'
+import { refuseRowId } from '../types/kinds/transaction-ids.ts'
 import { postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { typeText } from '../types/print.ts'
 import {
@@ -197,6 +198,7 @@ export function declaredType(name: Name, syntax: ColumnSyntax['type'], scope: Ty
     throw new SqlFailure('INVALID_COLUMN_TYPE', [name.text, type.kind.toUpperCase(), why], syntax.at)
   }
   if (isPseudoType(type)) refuse('it is a pseudo-type')
+  if (elementOf(type).kind === 'tid') refuseRowId('storing', syntax.at)
   if (isComposite(elementOf(type)))
     throw new SqlFailure(
       'NOT_SUPPORTED',

@@ -15,8 +15,9 @@ import { PG_CATALOG } from '../schema/namespace-names.ts'
 import type { DomainCheck, DomainDefinition } from '../schema/objects.ts'
 import type { NameResolution } from '../schema/resolver.ts'
 import { currentType, DEEPEST_TYPE, domainChain, typeIdentity, typeReference } from '../schema/user-types.ts'
+import { refuseRowId } from '../types/kinds/transaction-ids.ts'
 import { asPostgresType } from '../types/postgres/builtin-types.ts'
-import { withoutDomain } from '../types/sql-type.ts'
+import { hasKind, withoutDomain } from '../types/sql-type.ts'
 import { tooManyFields } from '../types/type-weight.ts'
 import { isPseudoType } from './columns.ts'
 import { defaultName } from './default-names.ts'
@@ -37,6 +38,7 @@ export function newDomain(
   const base = namedType(declaration.type, resolution)
   if (isPseudoType(base) || asPostgresType(base) !== base)
     throw new SqlFailure('INVALID_BASE_TYPE', [declaration.type.name], declaration.type.at)
+  if (hasKind(base, 'tid')) refuseRowId('a domain over', declaration.type.at)
   const chain = domainChain(definitions, base.domain?.oid)
   if (chain.length >= DEEPEST_TYPE) throw tooManyFields(name.at)
   let domain: DomainDefinition = {

@@ -21,7 +21,7 @@ const RESERVED_NAMESPACES = new Set(
   ),
 )
 
-/** The system columns of PostgreSQL, which tables here do not have. */
+/** The system columns of PostgreSQL, including those that tables here do not have. */
 export const POSTGRES_SYSTEM_COLUMNS: ReadonlySet<string> = new Set([
   'tableoid',
   'xmin',

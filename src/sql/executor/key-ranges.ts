@@ -5,7 +5,7 @@ import { limits } from '../../protocol/limits.ts'
 import type { EvalFrame, Expression } from '../expression/expression.ts'
 import { likePrefix } from '../functions/like.ts'
 import { IS_NULL, type RangeBound } from '../planner/constraints.ts'
-import type { IndexRanges } from '../planner/index-ranges.ts'
+import { type IndexRanges, isByRowId, isUniqueRanges } from '../planner/index-ranges.ts'
 import { directed, encodeDirected } from '../rows/directed-key.ts'
 import {
   encodeIndexTextPrefix,
@@ -14,6 +14,7 @@ import {
   encodeUncheckedKey,
 } from '../rows/key-codec.ts'
 import { columnOf } from '../rows/layout.ts'
+import { keyOfRowId } from '../rows/row-ids.ts'
 import { endOfPrefix } from '../rows/storage-keys.ts'
 import type { IndexDefinition, TableDefinition } from '../schema/definition.ts'
 import { indexTypes } from '../schema/index-keys.ts'
@@ -32,8 +33,8 @@ const PRESENT = '\x01'
 const NULLS = '\x02'
 
 /** Whether each range is one whole primary key. */
-export function isPointLookup(table: TableDefinition, { index, points }: IndexRanges): boolean {
-  return index === null && points.length === table.primaryKey.length && points.length > 0
+export function isPointLookup(table: TableDefinition, ranges: IndexRanges): boolean {
+  return ranges.index === null && isUniqueRanges(table, ranges)
 }
 
 /** Returns the ranges in key order, without duplicates. Index ranges omit the leading index number. */
@@ -48,6 +49,7 @@ export function keyRanges(
     const [keys = []] = pointValues(points, [], frame, constantOf)
     return keys.map((key) => ({ from: `${key}`, to: null }))
   }
+  if (isByRowId(access)) return rangesOfRowIds(table, access, frame)
   const coder = coderOf(table, index)
   const ends =
     index?.keys?.[points.length]?.isDescending === true ? { ...access, low: high, high: low } : access
@@ -61,6 +63,13 @@ export function keyRanges(
   return ranges
     .sort((a, b) => (a.from < b.from ? -1 : a.from > b.from ? 1 : 0))
     .filter(({ from }, at) => at === 0 || from !== ranges[at - 1]?.from)
+}
+
+function rangesOfRowIds(table: TableDefinition, { points }: IndexRanges, frame: EvalFrame): AccessRange[] {
+  const [ids = []] = pointValues(points, [], frame, constantOf)
+  chargeKey(frame, ids)
+  const keys = new Set(ids.flatMap((id) => keyOfRowId(table, id as ByteString) ?? []))
+  return [...keys].sort().map((from) => ({ from, to: `${from}\0` }))
 }
 
 function boundValues({ low, high }: IndexRanges, frame: EvalFrame): Value[] {

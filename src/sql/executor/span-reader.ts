@@ -5,7 +5,7 @@
 
 import { type RowSpan, SPAN_ROWS, SpanRow } from '../../lib/row-span.ts'
 import { type ColumnSlot, FORM, layoutOf, type RowLayout } from '../rows/layout.ts'
-import { FORMAT, StoredRow, schemaVersionAt } from '../rows/row-codec.ts'
+import { isRowFormat, StoredRow, schemaVersionAt } from '../rows/row-codec.ts'
 import { readText } from '../rows/short-texts.ts'
 import { suffixStartIn } from '../rows/storage-keys.ts'
 import type { TableDefinition } from '../schema/definition.ts'
@@ -43,12 +43,12 @@ export class SpanReader {
   constructor(table: TableDefinition, span: RowSpan) {
     const { bytes, starts } = span
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
-    // The first four bytes of a row are its format and version.
+    // The first four bytes of a row are its format and version. All formats have their columns at the same offsets.
     const header = view.getInt32(starts[0] as number, true)
     const version = schemaVersionAt(bytes, starts[0] as number)
-    const offered = (header & 0xff) === FORMAT ? span.count : 0
+    const offered = isRowFormat(header & 0xff) ? span.count : 0
     let count = 0
-    for (; count < offered && view.getInt32(starts[count] as number, true) === header; count++)
+    for (; count < offered && view.getInt32(starts[count] as number, true) >>> 8 === header >>> 8; count++)
       selected[count] = count
     this.count = count
     this.#table = table

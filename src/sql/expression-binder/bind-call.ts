@@ -14,6 +14,7 @@ import { ADVISORY_FUNCTIONS, BACKEND_FUNCTIONS, RESET_STATEMENTS } from '../func
 import { CHANGED_SETTING, SESSION_USER } from '../functions/postgres/session.ts'
 import { variadicForms } from '../functions/postgres/strings.ts'
 import { WRITE_TIMESTAMP } from '../functions/postgres/times.ts'
+import { SHOWS_ID, SHOWS_SNAPSHOT, TAKES_ID } from '../functions/postgres/transaction-ids.ts'
 import { isSetReturning } from '../functions/set-returning.ts'
 import { plainCall } from '../parser/calls.ts'
 import type { ExpressionSyntax, OrderSyntax, WindowSyntax } from '../parser/query-syntax.ts'
@@ -170,6 +171,7 @@ export function bindBuiltInCall(
   if (COMPARING.has(name) && call.kind === 'call' && call.type.kind === 'json') return byValue(call, inputs)
   noteCall(name, inputs.uses)
   if (call.kind !== 'call') return call
+  Object.assign(inputs.uses, ID_USES.get(call.function))
   if (!asksAboutOtherRole(syntax)) return adaptedToContext(name, call, inputs)
   inputs.uses.otherAccounts = true
   return inputs.environment.isAdministrator ? { ...call, readsAccounts: true } : call
@@ -234,6 +236,19 @@ const WITH_SIDE_EFFECTS: ReadonlySet<string> = new Set([
   ...ADVISORY_FUNCTIONS,
   ...PRIVILEGED_EFFECTS,
 ])
+
+/** By function number. */
+const ID_USES = new Map(
+  (
+    [
+      [TAKES_ID, { takesTransactionId: true, transactionLocks: true }],
+      [SHOWS_ID, {}],
+      [SHOWS_SNAPSHOT, { idSnapshot: true }],
+    ] as const
+  ).flatMap(([functions, uses]) =>
+    functions.map(({ number }): [number, ExpressionUses] => [number, { transactionIds: true, ...uses }]),
+  ),
+)
 
 const SIZE_FUNCTION = /^pg_(?:table|indexes|relation|total_relation|database)_size$/
 

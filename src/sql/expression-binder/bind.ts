@@ -5,6 +5,7 @@
 
 import { must } from '../../lib/assert.ts'
 import { nearestWord } from '../../lib/suggest.ts'
+import { TRANSACTION_IDS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { POSTGRES_SYSTEM_COLUMNS } from '../ddl/names.ts'
 import { SqlFailure } from '../errors/failure.ts'
@@ -286,13 +287,25 @@ class ExpressionBinder implements Binder {
     }
     const call = isPostgres && table !== '' && bindAsAttribute(this, name, { ...syntax, kind: 'star' }, at)
     if (call) return call
-    if (isPostgres && POSTGRES_SYSTEM_COLUMNS.has(name))
-      throw new SqlFailure('NOT_SUPPORTED', [`the system column ${name}`, 'use the primary key or _seq'], at)
+    if (isPostgres && POSTGRES_SYSTEM_COLUMNS.has(name)) return this.#systemColumn(syntax)
     const shown = table === '' ? name : `${table}.${name}`
     const near = nearestWord(name, this.scope.columnNames())
     const hints = near === null ? [] : [`did you mean ${near}?`]
     if (isQuoted) hints.push(`string literals use single quotes: '${name}'`)
     throw new SqlFailure('UNKNOWN_COLUMN', [shown, hints.join(' '), '', table], at)
+  }
+
+  /** Released queries may use these names otherwise, so a system column is the last meaning of a name. */
+  #systemColumn(syntax: Of<'column'>): Expression {
+    const { name, at } = syntax
+    const { environment, uses } = this.scope.inputs
+    const found = this.scope.systemColumn?.(qualifierOf(this.scope, syntax), name, at) ?? null
+    if (found === null || environment.clusterVersion < TRANSACTION_IDS_LEVEL) {
+      const hint = found === null ? 'use the primary key or _seq' : 'finish the upgrade of the cluster'
+      throw new SqlFailure('NOT_SUPPORTED', [`the system column ${name}`, hint], at)
+    }
+    uses.systemColumns = true
+    return found
   }
 
   /** Select list items may contain aggregates, so the arguments of an aggregate cannot refer to them. */

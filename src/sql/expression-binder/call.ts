@@ -364,8 +364,10 @@ export function coerceForComparison(
   inputs: StatementInputs,
 ): Expression[] {
   if (dialectOf(args, inputs) === 'postgres') {
+    // An xid wraps around, so it has no order.
+    const isUnordered = /^[<>]=?$/.test(what) && args.some(({ type }) => type.kind === 'xid')
     return (
-      comparedOperands(args, at, inputs) ??
+      (isUnordered ? null : comparedOperands(args, at, inputs)) ??
       refuseOperator(/^[a-z]/i.test(what) ? '=' : what, args.slice(0, 2), at, inputs)
     )
   }

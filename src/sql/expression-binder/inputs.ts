@@ -82,8 +82,16 @@ export interface ExpressionUses {
   /** The OIDs of the sequences in calls of nextval(); null stands for a computed one. */
   drawsFrom?: Set<number | null>
   advisoryLocks?: true
-  /** One of the advisory locks lasts until the end of the transaction. */
+  /** One of the advisory locks, or an id, lasts until the end of the transaction. */
   transactionLocks?: true
+  /** D21: it calls a function of the current transaction ids. */
+  transactionIds?: true
+  /** Its own transaction needs an id before it runs. */
+  takesTransactionId?: true
+  /** It shows which transactions its snapshot includes. */
+  idSnapshot?: true
+  /** It names `xmin`, `xmax` or `ctid`. */
+  systemColumns?: true
   notifications?: true
   /** F3: one of its writes can fire a trigger, or evaluates a gateway expression (F15). */
   triggers?: true

@@ -1,6 +1,7 @@
 /** Operand types of comparisons in the `postgres` dialect, as PostgreSQL's operators would take them. */
 
 import type { Expression } from '../expression/expression.ts'
+import { FUNCTION } from '../functions/function-numbers.ts'
 import { isSameType } from '../types/compatibility.ts'
 import { decimalText } from '../types/decimal.ts'
 import { asPostgresType, postgresTypeText } from '../types/postgres/builtin-types.ts'
@@ -13,7 +14,7 @@ import {
 } from '../types/postgres/cast-rules.ts'
 import { type SqlType, TEXT } from '../types/sql-type.ts'
 import type { Decimal, Value } from '../types/value.ts'
-import { coerce, type DecimalType } from './coerce.ts'
+import { castTo, coerce, type DecimalType } from './coerce.ts'
 import { assume, type StatementInputs } from './inputs.ts'
 
 /** Null if no operator takes the arguments. A column gets no needless cast, so that its indexes stay usable. */
@@ -22,6 +23,9 @@ export function comparedOperands(
   at: number,
   inputs: StatementInputs,
 ): Expression[] | null {
+  // PostgreSQL can compare an xid with an integer, although it has no cast between them.
+  if (args[0]?.type.kind === 'xid' && args.slice(1).every(({ type }) => XID_OPERANDS.includes(type.kind)))
+    return args.map((arg, i) => (i === 0 ? arg : castTo(arg, { kind: 'xid' }, at, FUNCTION.explicitCast)))
   const type = operandType(args.map((arg) => arg.type))
   if (type === null) return null
   const fixed = args.find((arg) => arg.kind === 'column' && arg.type.kind === 'decimal')?.type as
@@ -89,6 +93,7 @@ export function operandType(types: readonly SqlType[]): SqlType | null {
   return isUniform && type.variant !== 'varchar' ? type : TEXT
 }
 
+const XID_OPERANDS = ['smallint', 'int']
 const INTERVAL: SqlType = { kind: 'interval' }
 const INTEGERS = ['smallint', 'int', 'bigint']
 

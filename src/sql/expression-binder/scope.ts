@@ -21,6 +21,8 @@ import type { StatementInputs } from './inputs.ts'
 export interface NameScope {
   /** `table` is '' for an unqualified name. Returns null if there is no such column. */
   column(table: string, name: string, at?: number): Expression | null
+  /** Resolves `xmin`, `xmax` and `ctid`. It is tried only if the name has no other meaning. */
+  systemColumn?(table: string, name: string, at: number): Expression | null
   /** For HAVING: resolves a select list alias. It is tried only if no column has the name. */
   item?(name: string): Expression | null
   /** The columns that `table.*` stands for in a list, without system columns. Null if there is no such table. */

@@ -10,7 +10,7 @@ import type { SessionClock } from '../types/postgres/text-settings.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Integer, Tuple, Value } from '../types/value.ts'
 import type { CatalogLookup } from './catalog-lookup.ts'
-import type { AdvisoryAccess, BackendAccess } from './lock-access.ts'
+import type { AdvisoryAccess, BackendAccess, TransactionAccess } from './lock-access.ts'
 import type { Pauses } from './pauses.ts'
 import type { SequenceAccess, WaitingSequences } from './sequence-access.ts'
 
@@ -98,6 +98,8 @@ export interface StatementContext {
   readonly routines?: object | undefined
   /** Likewise. */
   readonly crypto?: CryptoAccess | undefined
+  /** Likewise. */
+  readonly transactions?: TransactionAccess | undefined
   /** Likewise. Compiles a StoredExpression, once for each statement. */
   compileStored?(stored: object): Evaluate
   /** Present only while a query that calls their functions runs. */
@@ -106,6 +108,8 @@ export interface StatementContext {
   backends?: BackendAccess | undefined
   /** For has_table_privilege() and its kin. Its type belongs to a higher layer. */
   accounts?: object | undefined
+  /** D21: the id of the statement's transaction. Throws SqlFailure where that can have none. */
+  transactionId?(): number
   /** Returns the next id for SNOWFLAKE_ID(). */
   snowflakeId(): Integer
   /**

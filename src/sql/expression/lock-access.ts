@@ -1,4 +1,4 @@
-/** How functions reach the advisory locks of their session (P13), and the other connections of the cluster. */
+/** How functions reach the advisory locks of their session (P13), and the other connections and transactions. */
 
 import type { Pauses } from './pauses.ts'
 export interface AdvisoryKey {
@@ -18,6 +18,19 @@ export interface AdvisoryAccess {
   /** Returns whether the lock was taken or released. Throws SqlFailure. */
   call(call: AdvisoryCall, key: AdvisoryKey, author?: number): Pauses<boolean>
   unlockAll(author?: number): Pauses
+}
+
+/** D21: a state has the changes of the committed transactions whose ids are below `nextId` and are not `running`. */
+export interface IdSnapshot {
+  readonly nextId: number
+  readonly running: readonly number[]
+}
+
+export interface TransactionAccess {
+  /** 0 if the statement's transaction has none yet. */
+  readonly assignedId: number
+  /** That of the state which the statement reads. */
+  readonly idSnapshot: IdSnapshot
 }
 
 export interface BackendAccess {

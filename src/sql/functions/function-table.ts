@@ -33,6 +33,7 @@ import { documentSet } from './postgres/text-search/document-functions.ts'
 import { searchQuerySet } from './postgres/text-search/query-functions.ts'
 import { searchValueSet } from './postgres/text-search/value-functions.ts'
 import { timeSet } from './postgres/times.ts'
+import { transactionIdSet } from './postgres/transaction-ids.ts'
 import { unaccentSet } from './postgres/unaccent.ts'
 import { uuidSet } from './postgres/uuids.ts'
 import { vectorSet } from './postgres/vectors.ts'
@@ -76,6 +77,7 @@ export const postgresSets: readonly FunctionSet[] = [
   serverSet,
   advisorySet,
   backendSet,
+  transactionIdSet,
   sequenceSet,
   catalogSet,
   citextSet,

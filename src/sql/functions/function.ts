@@ -1,6 +1,7 @@
 /** Function definitions: the entries of the function table, and helpers for declaring them. */
 
 import { must } from '../../lib/assert.ts'
+import { SqlFailure } from '../errors/failure.ts'
 import type { CallExpression, Evaluate, Expression, StatementContext } from '../expression/expression.ts'
 import type { ExtensionName } from '../schema/extensions.ts'
 import { arrayOfArrays } from '../types/postgres/array-text.ts'
@@ -213,6 +214,17 @@ export function define(
 
 export function ofExtension(extension: ExtensionName, functions: readonly SqlFunction[]): SqlFunction[] {
   return functions.map((each) => ({ ...each, extension }))
+}
+
+/** A node below the cluster version `level` could not evaluate a write plan or a default that calls the function. */
+export function afterUpgrade(level: number): (callee: SqlFunction) => SqlFunction {
+  return (callee) => ({
+    ...callee,
+    bindsAs: (_pattern, clusterVersion) => {
+      if (clusterVersion >= level) return callee.number
+      throw new SqlFailure('NOT_SUPPORTED', [`${callee.name}()`, 'finish the upgrade of the cluster'])
+    },
+  })
 }
 
 /** Marks a function that only special syntax can produce. */

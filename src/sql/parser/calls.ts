@@ -137,6 +137,8 @@ export function parseCall(reader: TokenReader, schema = ''): ExpressionSyntax {
   // PostgreSQL's function "position" takes the operands of POSITION(part IN text) in the other order.
   const args = name === 'position' && reader.dialect === 'postgres' ? given.args.toReversed() : given.args
   reader.expect(')')
+  const uuid = name === 'uuid_in' && reader.dialect === 'postgres' ? uuidInput(args) : null
+  if (uuid !== null) return uuid
   const isWithin = !isDistinct && given.order.length === 0 && reader.takeAll('within group')
   const order = isWithin ? parseWithin(reader) : given.order
   let filter: ExpressionSyntax | null = null
@@ -156,6 +158,14 @@ export function parseCall(reader: TokenReader, schema = ''): ExpressionSyntax {
     filter,
     window: parseOver(reader),
   }
+}
+
+/** uuid_in(x::cstring) is an old way to write x::text::uuid, and the only use of `cstring` that applications have. */
+function uuidInput([cast, other]: readonly ExpressionSyntax[]): ExpressionSyntax | null {
+  if (cast?.kind !== 'cast' || cast.type.name !== 'cstring' || cast.type.isArray || other !== undefined)
+    return null
+  const text = { ...cast, type: { ...cast.type, name: 'text' } }
+  return { ...cast, operand: text, type: { ...cast.type, name: 'uuid' } }
 }
 
 /** TREAT and the functions of SQL/XML have keywords between their arguments, so they would not reach the binder. */

@@ -23,6 +23,7 @@ import { directionOf } from './index-order.ts'
 import {
   boundsWithTies,
   type IndexRanges,
+  isByRowId,
   isUniqueRanges,
   MAX_RANGES,
   rangeCount,
@@ -411,7 +412,7 @@ class PathSearch {
     const { tableRows } = this.#request
     const estimator = this.#estimator
     const isUnique = isUniqueRanges(this.#table, ranges)
-    if (isUnique && (rangeCount(points) === 1 || estimator.hasStatistics))
+    if (isUnique && (rangeCount(points) === 1 || isByRowId(ranges) || estimator.hasStatistics))
       return { rows: Math.min(tableRows, rangeCount(points)), isTentative: false }
     let share = used.length === 0 && index?.predicate === undefined ? 1 : estimator.ofRanges(ranges)
     if (ranges.skipsNulls && index?.predicate === undefined)

@@ -42,6 +42,9 @@ const PLAIN_KINDS: ReadonlySet<TypeKind> = new Set([
   'timestamp',
   'datetime',
   'enum',
+  'tid',
+  'xid',
+  'xid8',
 ])
 
 /** Whether a hoisted condition only compares columns with values. */

@@ -11,7 +11,7 @@ import {
   relationOf,
   renumbered,
 } from '../binder/column-numbers.ts'
-import { TABLE_OID_COLUMN } from '../binder/table-columns.ts'
+import { TABLE_OID_COLUMN, versionColumnName } from '../binder/table-columns.ts'
 import type { WriteOperation } from '../binder/write-operation.ts'
 import type { NodeCounts } from '../executor/operators/operator-run.ts'
 import type { CallExpression, Expression, SortKey } from '../expression/expression.ts'
@@ -22,13 +22,14 @@ import { eachArgument } from '../functions/set-returning.ts'
 import { printName } from '../names/print-name.ts'
 import { Placeholder, type PrintedValue, printAggregate, printOver } from '../printer/expression.ts'
 import {
+  CTID_COLUMN,
   DELETED_COLUMN,
   type IndexDefinition,
   SEQ_COLUMN,
   type TableDefinition,
 } from '../schema/definition.ts'
 import { IS_NULL, type RangeBound } from './constraints.ts'
-import type { IndexRanges } from './index-ranges.ts'
+import { type IndexRanges, isByRowId } from './index-ranges.ts'
 import {
   type AggregateNode,
   type AppendNode,
@@ -424,11 +425,14 @@ export function nameOf(table: TableDefinition, column: number): string {
   if (column === SEQ_COLUMN) return '_seq'
   if (column === DELETED_COLUMN) return '_deleted'
   if (column === TABLE_OID_COLUMN.column) return TABLE_OID_COLUMN.name
-  return printName(
-    must(
-      table.columns.find(({ id }) => id === column),
-      'column',
-    ).name,
+  return (
+    versionColumnName(column) ??
+    printName(
+      must(
+        table.columns.find(({ id }) => id === column),
+        'column',
+      ).name,
+    )
   )
 }
 
@@ -487,7 +491,7 @@ export function rowsText(count: number): string {
 /** The conditions that determine the scanned ranges. `print` takes columns by id. */
 export function accessTexts(table: TableDefinition, access: IndexRanges, print: Print): string[] {
   if (access.tokens !== undefined) return access.tokens.map(({ condition }) => print(condition))
-  const columns = [...(access.index?.columns ?? []), ...table.primaryKey]
+  const columns = isByRowId(access) ? [CTID_COLUMN] : [...(access.index?.columns ?? []), ...table.primaryKey]
   const keyText = (at: number): string =>
     access.index?.keys?.[at]?.expression?.source ?? nameOf(table, columns[at] as number)
   const texts = access.points.map((points, at) => {

@@ -1,7 +1,8 @@
 /** Index ranges: the part of the primary key or of one index to which constraints confine a scan. */
 
 import type { Expression } from '../expression/expression.ts'
-import type { IndexDefinition, TableDefinition } from '../schema/definition.ts'
+import { CTID_COLUMN, type IndexDefinition, type TableDefinition } from '../schema/definition.ts'
+import { elementOf } from '../types/sql-type.ts'
 import {
   type ColumnConstraints,
   constraintsOf,
@@ -42,6 +43,9 @@ export function rangesOf(
   constraints: ColumnConstraints,
   { allows, joinKeys }: ValueKnowledge & { readonly joinKeys?: readonly Expression[] },
 ): { readonly ranges: IndexRanges; readonly used: readonly number[] } {
+  const ofRowId = index === null ? constraints.get(CTID_COLUMN) : undefined
+  if (ofRowId?.points && ofRowId.points.length <= MAX_RANGES && !ofRowId.points.includes(IS_NULL))
+    return { ranges: { ...WHOLE_TABLE, points: [ofRowId.points] }, used: [ofRowId.pointsFrom] }
   const columns = rangeColumns(table, index)
   const points: (readonly Expression[])[] = []
   const used: number[] = []
@@ -92,9 +96,17 @@ export function rangeCount(points: IndexRanges['points']): number {
   return points.reduce((product, { length }) => product * length, 1)
 }
 
+/** D24: whether the points are values of `ctid`, in place of the columns of the primary key. */
+export function isByRowId({ points }: Pick<IndexRanges, 'points'>): boolean {
+  const type = points[0]?.[0]?.type
+  return type !== undefined && elementOf(type).kind === 'tid'
+}
+
 /** Whether each range has at most one row. Any number of rows may be NULL in a unique index. */
-export function isUniqueRanges(table: TableDefinition, { index, points }: IndexRanges): boolean {
-  if (index === null) return points.length > 0 && points.length === table.primaryKey.length
+export function isUniqueRanges(table: TableDefinition, ranges: IndexRanges): boolean {
+  const { index, points } = ranges
+  if (index === null)
+    return points.length > 0 && (points.length === table.primaryKey.length || isByRowId(ranges))
   return (
     index.isUnique && points.length === index.columns.length && !points.some((all) => all.includes(IS_NULL))
   )

@@ -3,6 +3,7 @@
 import { columnNumber, indexOf, relationOf } from '../binder/column-numbers.ts'
 import { columnsOf, type Expression } from '../expression/expression.ts'
 import { branchesOf, conjunctsOf, isOr } from '../expression-binder/conditions.ts'
+import { CTID_COLUMN } from '../schema/definition.ts'
 import { isGinIndex, uniqueKeysOf } from '../schema/index-keys.ts'
 import { type JoinConditions, relationsIn } from './conjuncts.ts'
 import { inputsOf, type JoinKey, type JoinNode, type PlanNode, type ScanNode } from './plan.ts'
@@ -113,7 +114,7 @@ export function distinctKeys(keys: readonly JoinKey[], planning: Planning): numb
   const left = new Set<JoinKey | undefined>(keys)
   let distinct = 1
   for (const relation of relations) {
-    const covered = uniqueKeysOf(sizes.get(relation)?.table ?? null)
+    const covered = [...uniqueKeysOf(sizes.get(relation)?.table ?? null), [CTID_COLUMN]]
       .map((ids) => ids.map((id) => keyOf.get(columnNumber(relation, id))))
       .find((unique) => unique.length > 0 && unique.every((key) => left.has(key)))
     if (covered === undefined) continue

@@ -1,11 +1,12 @@
 /**
  * Row codec. Rows are read in place: a reader decodes only the columns that it needs.
  *
- *   format u8 = 1 | schema version u8, u16 | seq u56 | born u56 | NULLs, a bit each | slots | texts | trailer
+ *   format u8 | schema version u8, u16 | seq u56 | born u56 | NULLs, a bit each | slots | texts | [xmin u32] | trailer
  *
  * All numbers are little-endian. The slot of a variable-length value holds its end offset; it starts where the previous
  * one ends. Columns of the primary key are read from the key. `born` is the seq at which the key was inserted.
- * The version's highest byte comes first, and is 0 below cluster version 17.
+ * The version's highest byte comes first, and is 0 below cluster version 17. Only format 2 has `xmin` (D22), which
+ * the rows of shared tables get from cluster version 18 on.
  */
 
 import { assert } from '../../lib/assert.ts'
@@ -23,11 +24,14 @@ import {
 } from '../../lib/bytes.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
 import {
+  CTID_COLUMN,
   DELETED_COLUMN,
   isOwned,
   ROW_KEY_COLUMN,
   SEQ_COLUMN,
   type TableDefinition,
+  XMAX_COLUMN,
+  XMIN_COLUMN,
 } from '../schema/definition.ts'
 import { rescale } from '../types/decimal.ts'
 import { readI128, readUuid, writeI128, writeUuid } from '../types/int128-codec.ts'
@@ -36,11 +40,16 @@ import { readValue, writeValue } from '../types/value-codec.ts'
 import { widen } from '../types/widening.ts'
 import { decodeInteger, decodeKey, readKeyInteger } from './key-codec.ts'
 import { type ColumnSlot, FORM, HEADER_SIZE, layoutOf, type RowLayout } from './layout.ts'
+import { rowIdOf } from './row-ids.ts'
 import { ENTRY_HEAD_SIZE, entryEnd, findEntry } from './row-trailer.ts'
 import { readText } from './short-texts.ts'
 import { SHARED_START, suffixStart, suffixStartIn } from './storage-keys.ts'
 
-export const FORMAT = 1
+const FORMAT = 1
+const XMIN_FORMAT = 2
+const XMIN_SIZE = 4
+/** The `xmin` of a row in format 1. In PostgreSQL, this id stands for a transaction that is older than all others. */
+const FROZEN_XMIN = 2
 const HIGH = 2 ** 32
 /** Longer strings use Node's native encoder, which has a higher fixed cost. */
 const SHORT_TEXT = 40
@@ -49,14 +58,30 @@ const SCRATCH_SIZE = 64 * 1024
 
 const scratch = Buffer.allocUnsafeSlow(SCRATCH_SIZE)
 
-/** `values` supplies the columns that are not in the primary key. */
+export function isRowFormat(format: number | undefined): boolean {
+  return format === FORMAT || format === XMIN_FORMAT
+}
+
+/** D22: the size of an encoded row, as limits count it. */
+export function countedSize(row: Buffer, size = row.length): number {
+  return row[0] === XMIN_FORMAT ? size - XMIN_SIZE : size
+}
+
+/** Gives its `xmin` to a row that was encoded with the transaction id 0. The row must have no trailer. */
+export function fillXmin(row: Buffer, transactionId: number): void {
+  const at = row.length - XMIN_SIZE
+  if (row[0] === XMIN_FORMAT && readU32(row, at) === 0) writeU32(row, at, transactionId >>> 0)
+}
+
+/** `values` supplies the columns that are not in the primary key. Without `transactionId`, the row has no `xmin`. */
 export function encodeRow(
   table: TableDefinition,
   values: (column: number) => Value,
   seq: number,
   born: number,
+  transactionId: number | null = null,
 ): Buffer {
-  const { bytes, end } = assembleRow(table, values, seq, born)
+  const { bytes, end } = assembleRow(table, values, seq, born, transactionId)
   const row = Buffer.allocUnsafe(end)
   copyRange(row, 0, bytes, 0, end)
   return row
@@ -73,10 +98,11 @@ export function assembleRow(
   values: (column: number) => Value,
   seq: number,
   born: number,
+  transactionId: number | null,
 ): { readonly bytes: Buffer; readonly end: number } {
   const { stored, textsAt } = layoutOf(table, table.version)
   let row: Buffer = textsAt > SCRATCH_SIZE ? Buffer.allocUnsafe(textsAt) : scratch
-  row[0] = FORMAT
+  row[0] = transactionId === null ? FORMAT : XMIN_FORMAT
   row[1] = table.version >>> 16
   writeU16(row, 2, table.version)
   writeU56(row, 4, seq)
@@ -101,7 +127,10 @@ export function assembleRow(
     }
     if (slot.form >= FORM.text) writeU32(row, slot.at, end)
   }
-  return { bytes: row, end }
+  if (transactionId === null) return { bytes: row, end }
+  if (end + XMIN_SIZE > row.length) row = Buffer.concat([row], end + XMIN_SIZE)
+  writeU32(row, end, transactionId >>> 0)
+  return { bytes: row, end: end + XMIN_SIZE }
 }
 
 /** `row`, or a larger copy of its first `end` bytes that has room for `value`. */
@@ -284,7 +313,7 @@ export class StoredRow implements Tuple {
   }
 
   #setLayout(table: TableDefinition, version: number, format: number | undefined): void {
-    assert(format === FORMAT, () => `Unknown row format ${format}`)
+    assert(isRowFormat(format), () => `Unknown row format ${format}`)
     // The layout of an older version may have been evicted from the cache.
     if (version !== table.version) this.#meter?.charge(READ.layoutColumn * table.columns.length)
     this.#table = table
@@ -314,6 +343,19 @@ export class StoredRow implements Tuple {
 
   /** The offset in the row at which its trailer begins. Most rows end there. */
   get trailerStart(): number {
+    return this.#textsEnd + (this.#hasXmin ? XMIN_SIZE : 0)
+  }
+
+  /** The low 32 bits of the id of the transaction that wrote the row. */
+  get xmin(): number {
+    return this.#hasXmin ? readU32(this.#bytes, this.#start + this.#textsEnd) : FROZEN_XMIN
+  }
+
+  get #hasXmin(): boolean {
+    return this.#bytes[this.#start] === XMIN_FORMAT
+  }
+
+  get #textsEnd(): number {
     const { lastEndAt, textsAt } = this.#layout as RowLayout
     return lastEndAt === 0 ? textsAt : readU32(this.#bytes, this.#start + lastEndAt)
   }
@@ -329,9 +371,25 @@ export class StoredRow implements Tuple {
   }
 
   at(column: number): Value {
-    if (column >= SEQ_COLUMN)
-      return column === DELETED_COLUMN ? false : column === ROW_KEY_COLUMN ? this.#row.key : this.seq
+    if (column >= SEQ_COLUMN) return this.#systemValue(column)
     return this.#read((this.#layout as RowLayout).slots[column] as ColumnSlot)
+  }
+
+  #systemValue(column: number): Value {
+    switch (column) {
+      case DELETED_COLUMN:
+        return false
+      case ROW_KEY_COLUMN:
+        return this.#row.key
+      case XMIN_COLUMN:
+        return this.xmin
+      case XMAX_COLUMN:
+        return 0
+      case CTID_COLUMN:
+        return rowIdOf(this.#table as TableDefinition, this.#row.key.slice(SHARED_START), this.xmin)
+      default:
+        return this.seq
+    }
   }
 
   /** The bytes of a variable-length value that this row stores for a column; 0 for any other value. */

@@ -325,6 +325,10 @@ export const SEQ_COLUMN = 65_534
 export const DELETED_COLUMN = 65_535
 /** A row's storage key, by which a plan locks and changes it. No statement can name this column. */
 export const ROW_KEY_COLUMN = 2 ** 17
+/** PostgreSQL's system columns, which only shared tables have (D22 to D24). No write plan reads them. */
+export const XMIN_COLUMN = ROW_KEY_COLUMN + 1
+export const XMAX_COLUMN = ROW_KEY_COLUMN + 2
+export const CTID_COLUMN = ROW_KEY_COLUMN + 3
 
 export interface NamedIndex {
   readonly table: TableDefinition

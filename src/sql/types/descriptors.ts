@@ -19,6 +19,7 @@ import {
 import { bytes, file, json, jsonb, text, unknown, voidType } from './kinds/strings.ts'
 import { tsquery, tsvector } from './kinds/text-search.ts'
 import { date, datetime, interval, time, timestamp } from './kinds/times.ts'
+import { snapshot, tid, xid, xid8 } from './kinds/transaction-ids.ts'
 import { embedding, vector } from './kinds/vectors.ts'
 import type { SqlType, TypeKind } from './sql-type.ts'
 
@@ -52,10 +53,12 @@ export const descriptors: {
   jsonb,
   numeric,
   oid,
+  pg_snapshot: snapshot,
   real,
   record: { ...CONTAINER, number: 28 },
   smallint,
   text,
+  tid,
   time,
   timestamp,
   tsquery,
@@ -65,6 +68,8 @@ export const descriptors: {
   varbit,
   vector,
   void: voidType,
+  xid,
+  xid8,
 }
 
 export const TYPE_KINDS = Object.keys(descriptors) as readonly TypeKind[]

@@ -34,6 +34,11 @@ export type PlainKind =
   | 'tsquery'
   | 'bit'
   | 'varbit'
+  // From cluster version 18 on.
+  | 'tid'
+  | 'xid'
+  | 'xid8'
+  | 'pg_snapshot'
 
 /** PostgreSQL types whose values are those of another kind: the first seven are text, and the others are OIDs. */
 export type TypeVariant =
@@ -52,6 +57,8 @@ export type TypeVariant =
   | 'regrole'
   | 'regconfig'
   | 'regdictionary'
+  // The older name of pg_snapshot.
+  | 'txid_snapshot'
 
 /** F10: what identifies a composite type, the row type of a table or view, or a domain. */
 export interface TypeIdentity {

@@ -81,7 +81,8 @@ function writePlanOf(
 ): PreparedWrite | MissingFeature {
   if (write.hasQueryExpressions) return 'query expressions'
   const { inputs } = statement.context
-  if (inputs.uses.routines !== undefined) return 'gateway functions'
+  const { routines, transactionIds, systemColumns } = inputs.uses
+  if (routines ?? transactionIds ?? systemColumns) return 'gateway functions'
   const taken: Expression[] = []
   const parts =
     write.verb === 'insert' ? planInsert(write, statement, taken) : planChange(write, statement, taken)

@@ -11,7 +11,7 @@ import type { ConflictUpdate, NewValues, WriteOperation, WrittenCell } from '../
 import { SqlFailure } from '../../errors/failure.ts'
 import type { EvalFrame } from '../../expression/expression.ts'
 import type { WriteNode } from '../../planner/plan.ts'
-import { ROW_KEY_COLUMN } from '../../schema/definition.ts'
+import { ROW_KEY_COLUMN, XMAX_COLUMN, XMIN_COLUMN } from '../../schema/definition.ts'
 import type { Tuple, Value } from '../../types/value.ts'
 import { sizeOfValues } from '../pipeline/retained-values.ts'
 import { BatchBuilder, ROW_BY_ROW } from './batch.ts'
@@ -75,7 +75,9 @@ export function compileWrite(
     const targets = yield* resolve(operator, outcomes.filter(isConflict), checks)
     const updated = yield* writer.change(write, [...targets.values()], checkUpdated?.(operator))
     for (const { values } of targets.values()) operator.take(-sizeOfValues(values), WRITE_OPERATOR)
-    const byConflict = new Map([...targets.keys()].map((conflict, i) => [conflict, updated[i] ?? null]))
+    const byConflict = new Map(
+      [...targets.keys()].map((conflict, i) => [conflict, asUpserted(updated[i] ?? null)]),
+    )
     return outcomes.map((outcome) => (isConflict(outcome) ? (byConflict.get(outcome) ?? null) : outcome))
   }
 
@@ -114,6 +116,11 @@ export function compileWrite(
   }
 
   return { node, columns: [...kept.columns, ...own], run }
+}
+
+/** D23: by its `xmax`, applications tell a row that an upsert has updated from one that it has inserted. */
+function asUpserted(row: Tuple | null): Tuple | null {
+  return row && { at: (column) => row.at(column === XMAX_COLUMN ? XMIN_COLUMN : column) }
 }
 
 /** The result yields all input rows as one list, unless the writer needs them in batches or one by one. */

@@ -230,7 +230,7 @@ export interface ResolvedCall<Kind> {
   readonly signature: FunctionSignature
 }
 
-const LATER_KINDS: ReadonlySet<string | undefined> = new Set(['tsvector', 'tsquery', 'bit', 'varbit'])
+const LATER_KINDS: ReadonlySet<string | undefined> = new Set(['tsvector', 'tsquery', 'bit', 'varbit', 'xid'])
 
 /** The overloads for these types must not make a call ambiguous that an earlier release accepted. */
 export function isLaterKind(kind: ParameterType | undefined): boolean {

@@ -2,11 +2,10 @@
 
 import { md5Hex, sha1Hex } from '../../../lib/digests.ts'
 import { UUID_FUNCTIONS_LEVEL } from '../../../protocol/cluster-versions.ts'
-import { SqlFailure } from '../../errors/failure.ts'
 import type { StatementContext } from '../../expression/expression.ts'
 import { writeUuid } from '../../types/int128-codec.ts'
 import { pseudoRandomBytes, uuidOf } from '../context-functions.ts'
-import { define, type SqlFunction, strict, strictInContext } from '../function.ts'
+import { afterUpgrade, define, type SqlFunction, strict, strictInContext } from '../function.ts'
 import type { FunctionSet } from './function-set.ts'
 
 /** The intervals of 100 ns from the start of the Gregorian calendar to 1970. */
@@ -42,17 +41,6 @@ function constant(number: number, name: string, uuid: string): SqlFunction {
   return define(number, name, '-> uuid', () => () => uuid)
 }
 
-/** A node of an earlier release could not evaluate a write plan or a default that calls it. */
-function afterUpgrade(callee: SqlFunction): SqlFunction {
-  return {
-    ...callee,
-    bindsAs: (_pattern, clusterVersion) => {
-      if (clusterVersion >= UUID_FUNCTIONS_LEVEL) return callee.number
-      throw new SqlFailure('NOT_SUPPORTED', [`${callee.name}()`, 'finish the upgrade of the cluster'])
-    },
-  }
-}
-
 export const uuidSet: FunctionSet = {
   title: 'UUIDs',
   functions: [
@@ -67,7 +55,7 @@ export const uuidSet: FunctionSet = {
     }),
     nameBased(3906, 3, md5Hex),
     nameBased(3907, 5, sha1Hex),
-  ].map(afterUpgrade),
+  ].map(afterUpgrade(UUID_FUNCTIONS_LEVEL)),
   hides: [],
 }
 

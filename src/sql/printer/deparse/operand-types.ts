@@ -44,6 +44,7 @@ export function operatorTypes(
   inputs: StatementInputs,
 ): readonly SqlType[] {
   if (comparisonNumbers.has(symbol)) {
+    if (types[0]?.kind === 'xid' && types.slice(1).every(isIntegerType)) return types
     const common = operandType(types) ?? TEXT
     const family = FAMILIES.find((names) => names.includes(nameOf(common)))
     return types.map((type) => (family?.includes(nameOf(type)) === true ? type : common))

@@ -60,6 +60,7 @@ function contextOf(from: SqlType, to: SqlType): CastContext | null {
   if (from.kind === 'record' && isAnyRecord(to)) return 'implicit'
   if (from.kind === 'record')
     return to.kind === 'text' ? 'assignment' : hasSameFields(from, to) ? 'implicit' : null
+  if (from.kind === 'pg_snapshot' && to.kind === from.kind && from.variant !== to.variant) return null
   if (from.kind === to.kind) return 'implicit'
   const [source, target] = [NUMBERS.indexOf(from.kind), NUMBERS.indexOf(to.kind)]
   if (source !== -1 && target !== -1) return source < target ? 'implicit' : 'assignment'
@@ -170,5 +171,5 @@ export function isComparable(given: SqlType): boolean {
   if (type.kind === 'record') return type.fields.every((field) => isComparable(field.type))
   return type.kind === 'array'
     ? isComparable(type.element)
-    : type.kind !== 'json' && type.kind !== 'void' && !isJsonPath(type)
+    : type.kind !== 'json' && type.kind !== 'void' && type.kind !== 'pg_snapshot' && !isJsonPath(type)
 }

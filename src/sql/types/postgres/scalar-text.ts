@@ -8,7 +8,7 @@ import type { EnumType, TypeVariant } from '../sql-type.ts'
 import { type Integer, LONGEST_SHORT_TEXT, shortened } from '../value.ts'
 import { readJsonPath } from './jsonpath/canonical.ts'
 
-function invalid(type: string, text: string): SqlFailure {
+export function invalid(type: string, text: string): SqlFailure {
   return new SqlFailure('INVALID_TEXT', [type, shortened(text)])
 }
 
@@ -19,7 +19,7 @@ const BOUNDS: Readonly<Record<IntegerKind, bigint>> = {
   bigint: 1n << 63n,
 }
 
-function readBetween(text: string, type: string, least: bigint, bound: bigint): Integer {
+export function readBetween(text: string, type: string, least: bigint, bound: bigint): Integer {
   const digits = text.length > LONGEST_SHORT_TEXT ? undefined : INTEGER.exec(text)?.[1]
   if (digits === undefined) throw invalid(type, text)
   const value = BigInt(digits)
