@@ -98,6 +98,7 @@ const APPS_FROM_DEBIAN = [
   'dbconfig-no-thanks',
   ...['redmine', 'redmine-pgsql', 'ruby-webrick', 'git', 'pgcli', 'prometheus-postgres-exporter'],
   ...['pdns-server', 'pdns-backend-pgsql', 'bind9-dnsutils', 'default-jre-headless'],
+  'redis-server',
   ...['php-cli', 'php-pgsql', 'php-laravel-framework', 'golang-go', 'golang-github-jackc-pgx-v4-dev'],
 ].map((name) => ({ package: name, file: `/usr/share/doc/${name}` }))
 
@@ -108,7 +109,7 @@ const SETS = {
   apps: {
     debian: [...APPS_FROM_DEBIAN, POSTGRES],
     conda: [GITEA, MLFLOW, NODE_22, PGVECTOR],
-    npm: ['programs/apps'],
+    npm: ['programs/apps', 'programs/services'],
   },
   programs: {
     debian: PROGRAMS_FROM_DEBIAN,
@@ -133,7 +134,8 @@ function installNodePackages(folder) {
   if (existsSync(done) && readFileSync(done, 'utf8') === readFileSync(wanted, 'utf8')) return
   say(`installing ${folder} for tests...`)
   mkdirSync(to, { recursive: true })
-  for (const name of ['package.json', 'package-lock.json']) cpSync(join(from, name), join(to, name))
+  for (const name of ['package.json', 'package-lock.json', '.npmrc'])
+    if (existsSync(join(from, name))) cpSync(join(from, name), join(to, name))
   const args = ['ci', '--ignore-scripts', '--no-audit', '--no-fund']
   if (run('npm', args, { cwd: to }) === 0) cpSync(wanted, done)
   else say('the installation failed: some tests will be skipped')

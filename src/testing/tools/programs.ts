@@ -25,7 +25,7 @@ import {
 } from '../programs/applications.ts'
 import { CLUSTER_PROGRAMS } from '../programs/cluster-programs.ts'
 import { runFailover } from '../programs/failover.ts'
-import { APPS, CONTROLS, GUIDES, runApp, runAppOnKvorum } from '../programs/postgres/apps.ts'
+import { APPS, CONTROLS, GUIDES, runAppOnKvorum, runAppOnPostgres } from '../programs/postgres/apps.ts'
 import { DRIVERS, runDriversOnKvorum, runDriversOnPostgres } from '../programs/postgres/drivers.ts'
 import { checkIsolation } from '../programs/postgres/isolation.ts'
 import { ORMS, runOrm } from '../programs/postgres/orms.ts'
@@ -128,7 +128,7 @@ async function runPrograms(programs: readonly Application[]): Promise<boolean> {
         console.log(`--- ${program.name}`)
         const isOrm = ORMS.includes(program)
         const runControl = (server: TestEndpoint): Promise<StepResults> =>
-          (isOrm ? runOrm : runApp)(program, server)
+          (isOrm ? runOrm : runAppOnPostgres)(program, server)
         const installation = CONTROLS[program.name]
         const control = await (installation === undefined
           ? runControl(postgres)

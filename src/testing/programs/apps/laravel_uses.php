@@ -59,6 +59,14 @@ check(User::withCount('posts')->orderBy('id')->pluck('posts_count')->all(), [2, 
 DB::schema()->table('posts', fn ($table) => $table->boolean('draft')->default(true));
 check([DB::schema()->hasColumn('posts', 'draft'), Post::first()->draft], [true, true]);
 check(DB::table('posts')->where('title', 'p1')->delete(), 1);
+// Laravel finds the rows of a write with a join or a limit by their ctid.
+$ann->posts()->createMany([['title' => 'p3'], ['title' => 'p4']]);
+$ofPlan = fn ($plan) => DB::table('posts')->join('users', 'users.id', '=', 'posts.user_id')->where('plan', $plan);
+check([$ofPlan('free')->update(['draft' => false]), $ofPlan('paid')->update(['draft' => false])], [0, 3]);
+check(DB::table('posts')->orderBy('title')->limit(2)->update(['draft' => true]), 2);
+check(DB::table('posts')->orderBy('title')->limit(1)->delete(), 1);
+check($ofPlan('paid')->where('draft', true)->delete(), 1);
+check(Post::pluck('title')->all(), ['p4']);
 
 $queue = new Illuminate\Queue\DatabaseQueue(DB::connection(), 'jobs');
 $queue->setContainer($db->getContainer());

@@ -1,20 +1,25 @@
 /**
  * Runner of the programs in ../apps/, each of which sets up an unmodified application and uses it as a user would.
  *
- * A program may listen on PORT and on the next port. While it sends requests without a pause, it creates the file
+ * A program may listen on PORT and on the next two ports. While it sends requests without a pause, it creates the file
  * `serving`. The runner then kills the leader, and creates `failed-over` once there is a new one.
  */
+
 import { existsSync, writeFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { freePorts } from '../../free-ports.ts'
 import type { TestCluster } from '../../processes/cluster.ts'
+import { postgresPortOf } from '../../processes/shared-cluster.ts'
 import { until } from '../../processes/wait.ts'
+import { findRedisServer, startRedisServer } from '../../redis-server.ts'
 import { type Application, ROOT, runApplication } from '../applications.ts'
 import { type GuideSetup, PASSWORD, type TestEndpoint } from './servers.ts'
 import { runSteps, type StepResults } from './step-runner.ts'
 
 const MODULES = `${ROOT}.tmp/programs/apps/node_modules/`
-/** MikroORM and better-auth do not run on Node.js 20. */
+/** These have thousands of dependencies, and so a list of their own. */
+const SERVICES = `${ROOT}.tmp/programs/services/node_modules/`
+/** MikroORM, better-auth, n8n and Unleash do not run on Node.js 20. */
 const NODE_22 = `${ROOT}.tmp/node-22/bin/node`
 
 export const APPS: readonly Application[] = [
@@ -33,7 +38,12 @@ export const APPS: readonly Application[] = [
   app('graphile-worker', `${MODULES}graphile-worker`, NODE_22),
   app('langgraph', `${MODULES}@langchain/langgraph-checkpoint-postgres`, NODE_22),
   app('pg-boss', `${MODULES}pg-boss`, NODE_22),
+  app('unleash', `${SERVICES}unleash-server`, NODE_22),
+  app('n8n', `${SERVICES}n8n`, NODE_22),
+  { ...app('n8n', `${SERVICES}n8n`, NODE_22), name: 'n8n-queue' },
 ]
+/** These also get REDIS_URL: the Redis port of their node, or a redis-server next to PostgreSQL. */
+const WITH_REDIS = ['n8n-queue']
 /** These count connections, list accounts, disable foreign keys for fixtures, or install pgvector. */
 const ADMINISTRATORS = ['postgres-exporter', 'pgcli', 'active-record', 'langgraph']
 /** The statements are those of each application's installation guide, with our password. */
@@ -63,13 +73,28 @@ export const CONTROLS: Readonly<Record<string, string>> = { langgraph: `${ROOT}.
 /** How often the leader is killed, if more than once. */
 const KILLS: Readonly<Record<string, number>> = { 'graphile-worker': 5, 'pg-boss': 5 }
 
-export function runApp(
+export async function runAppOnPostgres(program: Application, server: TestEndpoint): Promise<StepResults> {
+  const redis = WITH_REDIS.includes(program.name) ? await startRedisServer(findRedisServer()) : undefined
+  try {
+    return await runApp(program, server, redis?.port)
+  } finally {
+    await redis?.stop()
+  }
+}
+
+function runApp(
   program: Application,
   server: TestEndpoint,
+  redisPort: number | undefined,
   failOver = async () => {},
 ): Promise<StepResults> {
   return runSteps('apps', server, async ({ cwd, newEnvironment, print }) => {
-    const own = { HOME: cwd, PORT: `${await freePorts(2)}`, INSTALLED: program.needs }
+    const own = {
+      HOME: cwd,
+      PORT: `${await freePorts(3)}`,
+      INSTALLED: program.needs,
+      REDIS_URL: WITH_REDIS.includes(program.name) ? `redis://127.0.0.1:${redisPort}` : '',
+    }
     const environment = await newEnvironment(ADMINISTRATORS.includes(program.name), GUIDES[program.name])
     const ended = runApplication({ ...program, cwd }, { ...environment, ...own }, print)
     // A program that ends without a failover has failed.
@@ -109,7 +134,8 @@ export async function runAppOnKvorum(
     isKilled = true
     await cluster.leader(cluster.running, leader)
   }
-  const result = await runApp(program, follower, async () => {
+  const own = cluster.nodes.find((node) => postgresPortOf(node) === follower.port)
+  const result = await runApp(program, follower, own?.options.redisPort, async () => {
     for (let left = KILLS[program.name] ?? 1; left > 0; left--) await killLeader()
   })
   if (isKilled) leader.start()
