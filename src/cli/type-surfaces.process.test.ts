@@ -213,3 +213,21 @@ test('F20: live queries follow search conditions on a table with GIN indexes', a
     assert.deepEqual(seen, [[1], 'id,body,tags,facts,words', 2, 2], condition)
   }
 })
+
+test('P4: the client keeps the dimensions of arrays, and a flush of them completes', async () => {
+  const row = {
+    id: 1,
+    n: [
+      [1, 2],
+      [3, null],
+    ],
+    t: [['a,b'], [null]],
+    j: [[[1]], [{ a: 1 }]],
+    b: [[Uint8Array.of()], [Uint8Array.of(1)]],
+  }
+  await db.query('CREATE TABLE grids (id int PRIMARY KEY, n int[], t text[], j jsonb[], b bytea[])')
+  const text = String.raw`INSERT INTO grids VALUES (1, $1, $2, '{{[1]},{"{\"a\": 1}"}}',
+    '{{""},{"\\x01"}}') RETURNING *`
+  assert.deepEqual(await db.query({ text, params: [row.n, row.t] }), [row])
+  await flushed('grids')
+})

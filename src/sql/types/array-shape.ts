@@ -98,9 +98,8 @@ export interface ShapeSource {
 }
 
 /**
- * Whatever can create the first such array must call this. The expressions of indexes, checks and generated columns
- * have no cluster version, because their results must never change, so they always refuse. Log entries depend on the
- * values of the error.
+ * Whatever can create the first such array must call this. An index expression has no cluster version, because its
+ * results must never change, so it always refuses. Log entries depend on the values of the error.
  */
 export function checkShapesAllowed({ clusterVersion, isReplicated }: ShapeSource = {}, at = -1): void {
   if (clusterVersion === undefined ? isReplicated : clusterVersion < ARRAY_DIMENSIONS_LEVEL)
