@@ -175,7 +175,7 @@ export const POLICY_PLANS_LEVEL = 18
 export const LAYERS_LEVEL = 18
 /** An index is built from sorted batches of entries, and a schema job records its progress (Q22). */
 export const BULK_BUILD_LEVEL = 18
-/** Views keep their options as written, and can have a check option and defaults (F35). */
+/** Views keep their options as written, and can have a check option, defaults and triggers (F35). */
 export const WRITTEN_VIEWS_LEVEL = 18
 /** A unique index can stand for an exclusion constraint, and its violations then have their own error (F36). */
 export const EXCLUSION_LEVEL = 18

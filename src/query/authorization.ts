@@ -5,7 +5,7 @@ import { isAtLeast } from '../engine/accounts/account.ts'
 import { TABLE_HISTORY_LEVEL } from '../protocol/cluster-versions.ts'
 import { findRelation } from '../sql/binder/find-table.ts'
 import type { RelationUse, StatementUses } from '../sql/binder/uses.ts'
-import { foldViews } from '../sql/binder/view-inputs.ts'
+import { foldViews, showsAdministratorsMore } from '../sql/binder/view-inputs.ts'
 import { findColumn } from '../sql/ddl/columns.ts'
 import { requestedKind } from '../sql/ddl/options.ts'
 import {
@@ -368,10 +368,6 @@ const SESSION_CATALOGS: ReadonlySet<string> = new Set([
 ])
 
 const showsSessions = readsAny(({ kind, name }) => kind === 'system' && SESSION_CATALOGS.has(name))
-
-const showsAdministratorsMore = readsAny(
-  ({ kind, options }) => kind !== 'shared' || options.accessLevel === 'dba',
-)
 
 /** As in PostgreSQL, a query fails under `row_security = off` if it would silently miss rows. pg_dump sets that. */
 export function checkRowSecurity(session: GatewaySession, tables: Iterable<TableDefinition>): void {

@@ -1,7 +1,7 @@
 /** The comments of a schema object and of its parts, as pg_description lists them. */
 
 import type { CatalogName } from '../../sql/schema/catalog-columns.ts'
-import { isTable, type NamespaceMember, triggersOf } from '../../sql/schema/definition.ts'
+import { isTable, type NamespaceMember } from '../../sql/schema/definition.ts'
 import { PUBLIC_SCHEMA } from '../../sql/schema/namespace-names.ts'
 import { isUserType } from '../../sql/schema/objects.ts'
 import { policiesOf } from '../../sql/schema/policies.ts'
@@ -48,7 +48,8 @@ export const descriptionsOf = cached((object: NamespaceMember): readonly ObjectD
       add('pg_class', relationsOf(object)[0]?.oid, comment, id)
     for (const { oid, comment } of constraintsOf(object)) add('pg_constraint', oid, comment)
   }
-  if (isTable(object)) for (const { oid, comment } of triggersOf(object)) add('pg_trigger', oid, comment)
+  if ('triggers' in object)
+    for (const { oid, comment } of object.triggers ?? []) add('pg_trigger', oid, comment)
   if (isTable(object)) for (const { oid, comment } of policiesOf(object)) add('pg_policy', oid, comment)
   return found
 })

@@ -19,6 +19,7 @@ import { columnOf } from '../../sql/rows/layout.ts'
 import { PRIVILEGES, PUBLIC_ROLE } from '../../sql/schema/access.ts'
 import type { INFORMATION_SCHEMA_COLUMNS } from '../../sql/schema/catalog-columns.ts'
 import { isTable, liveColumns, type TableDefinition, triggersOf } from '../../sql/schema/definition.ts'
+import { TRIGGER_TIMINGS, type TriggerEvent } from '../../sql/schema/definition-parts.ts'
 import type { EmptyCatalogName } from '../../sql/schema/empty-catalogs.ts'
 import { extensionOfOid, extensionOfType } from '../../sql/schema/extensions.ts'
 import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
@@ -28,13 +29,13 @@ import { FIRST_OID } from '../../sql/schema/oids.ts'
 import { isInput, isOutput } from '../../sql/schema/routines.ts'
 import { isTemporaryNamespace } from '../../sql/schema/temporary.ts'
 import { domainChain, typeByOid, typeOwnerOf } from '../../sql/schema/user-types.ts'
-import { tableOfView } from '../../sql/schema/view-table.ts'
+import { hasInsteadTrigger, tableOfView } from '../../sql/schema/view-table.ts'
 import { builtinOf, declaredOid, postgresTypeText } from '../../sql/types/postgres/builtin-types.ts'
 import { withoutModifiers } from '../../sql/types/postgres/cast-rules.ts'
 import { missingTypeText } from '../../sql/types/postgres/missing-types.ts'
 import { elementOf, type SqlType, type TypeKind } from '../../sql/types/sql-type.ts'
 import { hasPrivilegesOf } from '../privileges/holders.ts'
-import { maySee, mayWrite } from '../privileges/object-access.ts'
+import { maySee, mayUse } from '../privileges/object-access.ts'
 import { BITS, timingColumns } from '../system/information-schema.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import type { PlacedName } from './lookup.ts'
@@ -128,7 +129,7 @@ export const informationSchemaRows: Readonly<
           identity_generation: identity?.toUpperCase() ?? null,
           is_generated: generated === undefined ? 'NEVER' : 'ALWAYS',
           generation_expression: generated === undefined ? null : text,
-          is_updatable: yesOrNo(kind === 'r' || lookup.isColumnUpdatable(relation.oid, column.id)),
+          is_updatable: yesOrNo(kind === 'r' || lookup.isColumnUpdatable(relation.oid, column.id, false)),
         }
         yield [
           named(objects, 'table', relation),
@@ -281,7 +282,7 @@ export const informationSchemaRows: Readonly<
         named(objects, 'table', relation),
         {
           table_type,
-          is_insertable_into: yesOrNo((lookup.possibleWrites(relation.oid) & WRITE_BITS.insert) !== 0),
+          is_insertable_into: yesOrNo((lookup.possibleWrites(relation.oid, false) & WRITE_BITS.insert) !== 0),
           is_typed: 'NO',
         },
       ]
@@ -291,9 +292,9 @@ export const informationSchemaRows: Readonly<
   /** It has a row for each event except TRUNCATE, and shows only the tables that the account may write. */
   *triggers(objects, lookup) {
     const { definitions, actor } = objects.reader
-    for (const table of objects.tables())
+    for (const table of objects.tablesAndViews())
       for (const trigger of triggersOf(table)) {
-        if (!mayWrite(actor, definitions, table)) continue
+        if (!mayUse(actor, definitions, objects.owner(table.oid ?? 0) ?? table, { use: 'write to' })) continue
         const { name, level, timing } = trigger
         const { routine, condition } = lookup.triggerParts(trigger, table, false)
         const peers = triggersOf(table).filter((peer) => peer.level === level && peer.timing === timing)
@@ -308,7 +309,7 @@ export const informationSchemaRows: Readonly<
             action_reference_old_table: trigger.oldTable ?? null,
             action_reference_new_table: trigger.newTable ?? null,
             action_orientation: level.toUpperCase(),
-            action_timing: timing.toUpperCase(),
+            action_timing: TRIGGER_TIMINGS[timing],
           }
           yield [own, named(objects, 'event_object', table), facts]
         }
@@ -329,21 +330,21 @@ export const informationSchemaRows: Readonly<
   },
 
   *views(objects, lookup) {
-    const byTriggers = {
-      is_trigger_updatable: 'NO',
-      is_trigger_deletable: 'NO',
-      is_trigger_insertable_into: 'NO',
-    }
     for (const view of objects.relations('v')) {
       const { oid, member } = view
-      const writes = lookup.possibleWrites(oid)
+      const writes = lookup.possibleWrites(oid, false)
+      const hasTrigger = (event: TriggerEvent): string =>
+        yesOrNo(member.kind === 'view' && hasInsteadTrigger(member, event))
       const facts = {
         view_definition: lookup.viewText(oid, false),
         check_option: (member.kind === 'view' && checkOptionOf(member)?.toUpperCase()) || 'NONE',
         is_updatable: yesOrNo((writes & WRITE_BITS.update) !== 0 && (writes & WRITE_BITS.delete) !== 0),
         is_insertable_into: yesOrNo((writes & WRITE_BITS.insert) !== 0),
+        is_trigger_updatable: hasTrigger('update'),
+        is_trigger_deletable: hasTrigger('delete'),
+        is_trigger_insertable_into: hasTrigger('insert'),
       }
-      yield [named(objects, 'table', view), facts, byTriggers]
+      yield [named(objects, 'table', view), facts]
     }
   },
 }

@@ -484,7 +484,8 @@ export class SchemaLookup implements CatalogLookup {
   }
 
   triggerText(oid: number, isPretty: boolean): string | null {
-    const table = this.#objects.owner(oid)
+    const owner = this.#objects.owner(oid)
+    const table = owner?.kind === 'view' ? tableOfView(owner) : owner
     if (table === null || !isTable(table)) return null
     const trigger = triggersOf(table).find((each) => each.oid === oid)
     if (trigger === undefined) return null
@@ -519,7 +520,7 @@ export class SchemaLookup implements CatalogLookup {
     return this.#inquiry.answer(question, this.#accounts?.())
   }
 
-  possibleWrites(oid: number, column?: number): number {
+  possibleWrites(oid: number, withTriggers: boolean, column?: number): number {
     const { reader, meter } = this.#objects
     const found = this.#objects.relation(oid)
     if (found?.kind !== 'r' && found?.kind !== 'v') return 0
@@ -528,13 +529,14 @@ export class SchemaLookup implements CatalogLookup {
     return possibleWrites(
       found.member,
       { definitions, environment, meter, bindQuery },
+      withTriggers,
       column === undefined ? undefined : [column],
     )
   }
 
-  isColumnUpdatable(oid: number, column: number): boolean {
+  isColumnUpdatable(oid: number, column: number, withTriggers: boolean): boolean {
     const needed = WRITE_BITS.update | WRITE_BITS.delete
-    return column > 0 && (this.possibleWrites(oid, column) & needed) === needed
+    return column > 0 && (this.possibleWrites(oid, withTriggers, column) & needed) === needed
   }
 
   hasActivePolicies(oid: number): boolean {
@@ -547,7 +549,7 @@ export class SchemaLookup implements CatalogLookup {
     const owner = this.#objects.owner(oid)
     const view = owner?.oid === oid && isMaterialized(owner) ? queryView(owner) : owner
     const { reader, meter } = this.#objects
-    if (view?.kind !== 'view') return null
+    if (view?.kind !== 'view' || view.oid !== oid) return null
     const text = `${printView(view, reader, meter, this.#style(isPretty))};`
     return this.#marksAuthors ? withViewMark(text, reader.definitions, view) : text
   }

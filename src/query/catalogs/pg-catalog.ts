@@ -223,7 +223,10 @@ export const pgCatalogRows: Readonly<
         relnatts: table?.columns.length ?? columnsOf(relation).length,
         relchecks: table === null ? 0 : ownChecks(table).length,
         relhasrules: kind === 'v' || kind === 'm',
-        relhastriggers: table !== null && objects.hasTriggers(table),
+        relhastriggers:
+          member.kind === 'view'
+            ? member.triggers !== undefined
+            : table !== null && objects.hasTriggers(table),
         relrowsecurity: table?.rowSecurity?.isEnabled === true,
         relforcerowsecurity: table?.rowSecurity?.isForced === true,
         relispopulated: table?.materialized?.isPopulated ?? true,

@@ -58,6 +58,7 @@ const TYPE_BITS = {
   row: 1,
   after: 0,
   before: 2,
+  instead: 64,
   insert: 4,
   delete: 8,
   update: 16,
@@ -66,7 +67,7 @@ const TYPE_BITS = {
 
 /** Foreign keys have no internal triggers here. */
 export function* triggerRows(objects: CatalogObjects): Generator<SystemRow> {
-  for (const table of objects.tables())
+  for (const table of objects.tablesAndViews())
     for (const trigger of triggersOf(table)) {
       const { oid = 0, level, timing, events, args, constraintTiming = 'immediate' } = trigger
       yield {

@@ -23,6 +23,7 @@ import type {
   SchemaChange,
   TableReplacement,
 } from '../../sql/schema/schema-change.ts'
+import { tableOfView } from '../../sql/schema/view-table.ts'
 import { type DeniedRole, databaseDenial, deniedRole, objectDenial, schemaDenial } from './denials.ts'
 import { actingRole, allows, isAdministrator, isService } from './holders.ts'
 import { authorizeExecution } from './object-access.ts'
@@ -40,7 +41,7 @@ export function authorizeChangeByGrants(
 ): void {
   const { namespaces = [], tables = [], objects = [] } = change
   const check = new GrantedChange(actor, change, definitions, at)
-  for (const replacement of objects) check.object(replacement)
+  for (const replacement of objects) check.object(replacement, onTables)
   for (const replacement of namespaces) check.namespace(replacement)
   for (const replacement of tables) check.table(replacement, onTables)
 }
@@ -80,7 +81,7 @@ class GrantedChange {
     else this.#requireOnSchema(before, OWNERSHIP)
   }
 
-  object({ oid, after }: ObjectReplacement): void {
+  object({ oid, after }: ObjectReplacement, onTables: number): void {
     const before = this.#definitions.objectByOid(oid)
     const object = before ?? after
     if (object === null) return
@@ -92,7 +93,9 @@ class GrantedChange {
     if (this.#wholeDatabases.has(database)) return
     if (object.kind === 'extension')
       return this.#requireOnDatabase(database, before === null ? CREATE : OWNERSHIP)
-    this.#member(before, after, 0)
+    const keepsView = before?.kind === 'view' && after?.kind === 'view'
+    this.#member(before, after, keepsView ? onTables : 0)
+    if (keepsView) this.#triggers(tableOfView(before), tableOfView(after), database)
     if (after?.kind === 'routine') authorizeOverload(this.#definitions, after, this.#at)
     if (after !== null && 'author' in after)
       this.#author(before && 'author' in before ? before.author : undefined, after.author, database)
@@ -128,9 +131,13 @@ class GrantedChange {
     if (hasStorageOptions(before, after) && !isService(this.#actor.role))
       throw new SqlFailure('NOT_PERMITTED', ['set the storage options or the access level of a table'], at)
     authorizeDefaults(this.#actor, this.#definitions, before, after, at)
-    for (const trigger of before === null ? [] : changedTriggers(before, after)) {
+    if (before !== null) this.#triggers(before, after, database)
+  }
+
+  #triggers(before: TableDefinition, after: TableDefinition, database: string): void {
+    for (const trigger of changedTriggers(before, after)) {
       if (!after.triggers?.includes(trigger)) continue
-      const old = before?.triggers?.find(({ oid }) => oid === trigger.oid)
+      const old = before.triggers?.find(({ oid }) => oid === trigger.oid)
       this.#author(old?.author, trigger.author, database)
       const routine = old?.routine === trigger.routine ? null : routineOf(this.#definitions, trigger.routine)
       if (routine !== null) authorizeExecution(this.#actor, routine)

@@ -16,6 +16,7 @@ import { gatewayExpressionsOf, routinesUsedBy } from '../../sql/schema/gateway-e
 import { ROOT_AUTHOR, type RoutineDefinition, SERVICE_AUTHOR } from '../../sql/schema/objects.ts'
 import { routineOf } from '../../sql/schema/routines.ts'
 import type { SchemaChange } from '../../sql/schema/schema-change.ts'
+import { tableOfView } from '../../sql/schema/view-table.ts'
 import { isAdministrator, isService, withoutGrants } from './holders.ts'
 import { authorizeAccess, mayDrawFrom, mayExecute, mayWrite } from './object-access.ts'
 import { authorizeTemporaryRename } from './temporary-access.ts'
@@ -39,6 +40,8 @@ export function authorizeChangeByRole(
     if (old?.kind === 'routine' && (old.author !== SERVICE_AUTHOR || !isService(role)))
       throw new SqlFailure('NOT_OWNER', [`${old.isProcedure ? 'procedure' : 'function'} ${old.name}`], at)
     if (after?.kind === 'routine') authorizeOverload(definitions, after, at)
+    if (old?.kind === 'view' && after?.kind === 'view')
+      authorizeTriggers(actor, definitions, tableOfView(old), tableOfView(after), at)
     authorizeTemporaryRename(old, after, at)
   }
   for (const { id, after } of tables) {

@@ -5,7 +5,7 @@
 
 import { clusterError, type StatementError } from '../../api/sql.ts'
 import { LAYERS_LEVEL, TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
-import type { StatementUses } from '../../sql/binder/uses.ts'
+import { locksRows, type StatementUses } from '../../sql/binder/uses.ts'
 import type { Dialect } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QueryPlan } from '../../sql/planner/plan.ts'
@@ -188,6 +188,8 @@ function firstRoute(statement: RoutedStatement, state: RoutingState): ChosenRout
   }
   if (statement.kind === 'write plan' || statement.plan.locked.length > 0)
     return insertsInBatches(statement, state) ? 'batched insert' : queryWrite(state)
+  // F35: INSTEAD OF triggers decide what is written, and so in which group.
+  if (uses.relations.some(locksRows)) return mayOpenTransaction(state) ? 'transaction' : queryWrite(state)
   // F3: a volatile routine may write, unless one that is not volatile has called it.
   if (uses.volatileRoutines && !state.isReadOnlyRoutine && mayOpenTransaction(state)) return 'transaction'
   const keepsLocks = uses.transactionLocks && state.transaction === 'unopened'

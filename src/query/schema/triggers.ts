@@ -1,17 +1,24 @@
 /** CREATE, ALTER and DROP TRIGGER. */
 
 import type { StatementResult } from '../../api/sql.ts'
-import { ROUTINES_LEVEL, TRIGGER_KINDS_LEVEL } from '../../protocol/cluster-versions.ts'
+import { ROUTINES_LEVEL, TRIGGER_KINDS_LEVEL, WRITTEN_VIEWS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { findRelation } from '../../sql/binder/find-table.ts'
 import { withPartitionDependents } from '../../sql/ddl/partition-dependencies.ts'
 import { findTrigger, triggerNamed, withCreatedTrigger, withTrigger } from '../../sql/ddl/triggers.ts'
 import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { markedAuthor } from '../../sql/printer/author-marks.ts'
-import { hasTransitionTables, isTable, type TableDefinition } from '../../sql/schema/definition.ts'
+import {
+  hasTransitionTables,
+  isTable,
+  type TableDefinition,
+  triggersOf,
+  withTriggers,
+} from '../../sql/schema/definition.ts'
 import { SERVICE_AUTHOR } from '../../sql/schema/objects.ts'
 import { partitionsOf } from '../../sql/schema/partitions.ts'
 import { lookUpRelation } from '../../sql/schema/resolver.ts'
+import { tableOfView, withTriggersOf } from '../../sql/schema/view-table.ts'
 import { authorOf } from '../authorize-change.ts'
 import { type RunnerOf, type StatementCall, type SyntaxOf, tableOf } from '../call.ts'
 import { message, refusal } from '../runtime/outcome.ts'
@@ -43,7 +50,8 @@ export const alterTrigger: RunnerOf<'alter trigger'> = (call, statement) =>
 export const dropTrigger: RunnerOf<'drop trigger'> = (call, statement) => {
   const { name, table: wanted, ifExists } = statement
   const found = lookUpRelation(call, wanted)
-  if (ifExists && (found === null || !isTable(found) || findTrigger(found, name) === undefined)) {
+  const table = found?.kind === 'view' ? tableOfView(found) : found
+  if (ifExists && (table === null || !isTable(table) || findTrigger(table, name) === undefined)) {
     const missing = `${found === null ? '' : `trigger "${name.text}" for `}relation "${wanted.name}"`
     return confirmUnchanged(call, `${missing} does not exist, skipping`)
   }
@@ -62,11 +70,19 @@ function* changeTriggers(
 ): Pauses<StatementResult> {
   const { name, table: wanted } = statement
   const found = findRelation(call, wanted)
+  const answer = message(`Trigger ${name.text} on ${found.namespace}.${found.name} ${verb}`)
+  if (found.kind === 'view') {
+    if (call.environment.clusterVersion < WRITTEN_VIEWS_LEVEL) throw refusal('UPGRADING')
+    const changed = change(tableOfView(found))
+    const numbered = triggersOf(changed).map((each) =>
+      each.oid ? each : { ...each, oid: call.definitions.nextOid },
+    )
+    const after = withTriggersOf(found, withTriggers(changed, numbered))
+    return yield* changeSchema(call, { objects: [{ oid: found.oid, after }] }, answer)
+  }
   if (!isTable(found)) {
     if (statement.kind !== 'create trigger')
       throw new SqlFailure('UNKNOWN_TRIGGER', [name.text, found.name], name.at)
-    if (found.kind === 'view' && statement.level === 'statement' && !statement.events.includes('truncate'))
-      throw notSupported('a trigger on a view', 'views are read-only', wanted.at)
     throw new SqlFailure('WRONG_OBJECT_KIND', [found.name, 'a table', ''], wanted.at)
   }
   const table = tableOf(call, wanted)
@@ -74,7 +90,6 @@ function* changeTriggers(
     statement.kind === 'create trigger' &&
     (table.partitioning || statement.constraintTiming || hasTransitionTables(statement))
   if (isNewKind && call.environment.clusterVersion < TRIGGER_KINDS_LEVEL) throw refusal('UPGRADING')
-  const answer = message(`Trigger ${name.text} on ${table.namespace}.${table.name} ${verb}`)
   yield* requireIdle(call, partitionsOf(call.definitions, table))
   const tables = withPartitionDependents(call.definitions, yield* nextVersions(call, [table], change))
   return yield* changeSchema(call, { tables }, answer)

@@ -10,6 +10,7 @@ import { type BlockWrite, operationsOf } from '../../sql/binder/write-operation.
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { type Pauses, withoutPauses } from '../../sql/expression/pauses.ts'
 import { isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
+import { isViewTable, tableOfView } from '../../sql/schema/view-table.ts'
 import type { StatementCall, TransactionCall } from '../call.ts'
 import { withNewestGrants } from '../newest-grants.ts'
 import { type PreparedQuery, prepare, runSelect } from '../reads/select.ts'
@@ -61,7 +62,8 @@ export function runQueryWrite(
   obstacle?: StatementError,
 ): Pauses<StatementResult> {
   const own = checkResult(call, query) ? call : { ...call, rows: () => ({ add: () => 0 }) }
-  const [anchor = null] = query.prepared.plan.locked
+  const { locked, views } = query.prepared.plan
+  const [anchor = null] = locked.length > 0 ? locked : views.map(tableOfView)
   return inTransaction(deps, own, anchor, (inner) => runAtAnySize(deps, inner, query, obstacle))
 }
 
@@ -101,7 +103,7 @@ function* runAtAnySize(
   } catch (thrown) {
     const { write } = plan
     const error = thrownError(thrown)
-    if (error === undefined) throw thrown
+    if (error === undefined || (write !== null && isViewTable(write.table))) throw thrown
     const copies = copiesOf(workOf(call))
     const cascades = write && (copies?.cascadesOf(write) ?? null)
     const mayCopy =

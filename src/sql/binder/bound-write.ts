@@ -40,6 +40,8 @@ export interface InsertClauses {
 export interface ChangeClauses {
   readonly verb: 'update' | 'delete'
   readonly target: TableSource
+  /** F35: it is read in place of the target if that is a view with an INSTEAD OF trigger. */
+  readonly viewRows?: Source
   /** FROM or USING. */
   readonly joined: Source | null
   readonly where: Expression | null

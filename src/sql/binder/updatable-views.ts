@@ -9,6 +9,7 @@ import type { QuerySyntax } from '../parser/query-syntax.ts'
 import { type Definitions, isTable, type NamespaceMember } from '../schema/definition.ts'
 import { isMaterialized } from '../schema/materialized-views.ts'
 import type { ViewDefinition, ViewSource } from '../schema/objects.ts'
+import { hasInsteadTrigger } from '../schema/view-table.ts'
 import type { BoundQuery } from './bound-query.ts'
 import { indexOf } from './column-numbers.ts'
 import { StatementBinding } from './statement.ts'
@@ -105,6 +106,7 @@ const ALL_WRITES = WRITE_BITS.update | WRITE_BITS.insert | WRITE_BITS.delete
 export function possibleWrites(
   relation: NamespaceMember | null,
   around: ViewSurroundings,
+  withTriggers: boolean,
   columns?: readonly number[],
 ): number {
   if (relation?.kind !== 'view')
@@ -112,9 +114,17 @@ export function possibleWrites(
   const found = known.get(relation) ?? analyze(relation, around)
   // A view that no longer binds must not make the catalogs unreadable.
   if (found instanceof SqlFailure) return 0
+  const events = withTriggers ? (['update', 'insert', 'delete'] as const) : []
+  const byTriggers = events.reduce(
+    (bits, each) => bits | (hasInsteadTrigger(relation, each) ? WRITE_BITS[each] : 0),
+    0,
+  )
   known.set(relation, found)
-  if (typeof found === 'string') return 0
+  if (typeof found === 'string') return byTriggers
   const assignable = found.columns.filter((id, at) => id !== 0 && (columns?.includes(at + 1) ?? true))
   const own = assignable.length > 0 ? ALL_WRITES : WRITE_BITS.delete
-  return own & possibleWrites(inputOf(around.definitions, found.source), around, assignable)
+  return (
+    byTriggers |
+    (own & possibleWrites(inputOf(around.definitions, found.source), around, withTriggers, assignable))
+  )
 }

@@ -60,6 +60,12 @@ export function foldViews<T>(
   return fold
 }
 
+/** F26: whether a view can show an administrator rows that a service would not get. */
+export const showsAdministratorsMore = foldViews(
+  ({ kind, options }) => kind !== 'shared' || options.accessLevel === 'dba',
+  (inputs) => inputs.includes(true),
+)
+
 /** Whether the view can be read: no view that it uses, directly or not, has been dropped. */
 export const isIntact = foldViews(
   () => true,

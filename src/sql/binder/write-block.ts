@@ -44,20 +44,23 @@ function changeBlock({
   table,
   relation,
   target,
+  viewRows,
   joined,
   where,
   assignments,
 }: BoundChange): WritingBlock {
-  const from: Source =
-    joined === null ? target : { kind: 'join', type: 'inner', left: target, right: joined, on: [] }
+  const left = viewRows ?? target
+  const from: Source = joined === null ? left : { kind: 'join', type: 'inner', left, right: joined, on: [] }
+  const block = { ...blockOver(from, []), where: where === null ? [] : conjunctsOf(where) }
+  const write = { verb, table, relation, ...assigned(assignments), conflict: null }
+  if (viewRows !== undefined) {
+    // No row is locked, so the old one follows the new values.
+    const oldRow = table.columns.map(({ id, type }) => columnAt(type, columnNumber(target.relation, id)))
+    return { ...block, write: { ...write, values: [...write.values, ...oldRow] } }
+  }
   // The engine takes the stronger lock if the update turns out to change a key.
   const mark = rowMarkOf(target, { strength: verb === 'update' ? 'no key update' : 'update', wait: 'wait' })
-  return {
-    ...blockOver(from, []),
-    where: where === null ? [] : conjunctsOf(where),
-    marks: [{ ...mark, isWritten: true }],
-    write: { verb, table, relation, ...assigned(assignments), conflict: null },
-  }
+  return { ...block, marks: [{ ...mark, isWritten: true }], write }
 }
 
 export function assigned(assignments: readonly BoundAssignment[]): NewValues {

@@ -1,6 +1,7 @@
 /**
  * WrittenView (F35): a view that a statement writes, opened down to its table. The statement becomes a write of that
  * table, in which the names of the view's columns stand for their expressions. It can name nothing else of a row.
+ * A view with an INSTEAD OF trigger is not opened, and takes the place of the table.
  */
 
 import { must } from '../../lib/assert.ts'
@@ -15,24 +16,31 @@ import { parseViewQuery } from '../parser/parse.ts'
 import type { NamedTable, SelectItem, SelectSyntax, SourceSyntax } from '../parser/query-syntax.ts'
 import { DdlPrinter } from '../printer/expression-ddl.ts'
 import { columnOf } from '../rows/layout.ts'
-import type { ColumnDefinition, TableDefinition } from '../schema/definition.ts'
+import {
+  type ColumnDefinition,
+  columnType,
+  type Definitions,
+  type TableDefinition,
+} from '../schema/definition.ts'
 import { databaseOf } from '../schema/namespace-names.ts'
 import { checkOptionOf, ROOT_AUTHOR, type ViewDefinition } from '../schema/objects.ts'
-import { tableOfView } from '../schema/view-table.ts'
+import { currentType } from '../schema/user-types.ts'
+import { hasInsteadTrigger, tableOfView } from '../schema/view-table.ts'
 import { BOOLEAN } from '../types/sql-type.ts'
 import type { PolicyCheck } from '../write-format/write-plan.ts'
 import { refuseGenerated } from './assigned-columns.ts'
 import { blockScope } from './block-scope.ts'
+import { blockOver, type Source } from './bound-query.ts'
 import type { BoundWrite, InsertClauses, InsertedCell } from './bound-write.ts'
 import { tableReference, viewNames } from './from-clause.ts'
 import { secureWrite } from './policies.ts'
 import { rowTypeOf, tableFields } from './row-types.ts'
-import { planItems } from './select-list.ts'
+import { outputColumns, planItems } from './select-list.ts'
 import { type NamedColumn, NO_NAMES, type SourceNames, tableNames } from './source-names.ts'
 import type { PlanContext, StatementBinding } from './statement.ts'
 import { NO_UPDATABLE_COLUMNS, updatabilityOf } from './updatable-views.ts'
-import { inputOf, type ViewInput } from './view-inputs.ts'
-import { CHARACTER_COST, openQuery, openView, ownEnvironment } from './views.ts'
+import { inputOf, showsAdministratorsMore, type ViewInput } from './view-inputs.ts'
+import { bindView, CHARACTER_COST, openQuery, openView, ownEnvironment } from './views.ts'
 
 type Verb = BoundWrite['verb']
 type TableSyntax = Extract<SourceSyntax, { readonly kind: 'table' }>
@@ -69,6 +77,10 @@ export class WrittenView {
   readonly #at: number
   /** The innermost first. */
   readonly #levels: readonly ViewLevel[]
+  /** The view whose triggers take the rows. */
+  readonly #instead: ViewDefinition | null
+  /** That in which the table is named. */
+  readonly #context: PlanContext
   readonly #rows = new Map<number, ViewedRow>()
 
   /** `at` is where the statement names the view. Throws SqlFailure if it is not updatable. */
@@ -82,7 +94,7 @@ export class WrittenView {
     statement.isSimple = false
     let levels: ViewLevel[] = []
     let [input, { context }]: [ViewInput, StatementBinding] = [view, statement]
-    while (input.kind === 'view') {
+    while (input.kind === 'view' && !hasInsteadTrigger(input, verb)) {
       const found = updatabilityOf(input, { ...inputs, definitions, bindQuery: statement.bindQuery })
       if (typeof found === 'string' || (verb !== 'delete' && !found.columns.some(Boolean))) {
         const reason = typeof found === 'string' ? found : NO_UPDATABLE_COLUMNS
@@ -98,8 +110,10 @@ export class WrittenView {
       if (next === null) throw new SqlFailure('NO_SUCH_RELATION', [found.source.name], at)
       input = next
     }
-    const table = input
-    const { ids } = must(levels.at(-1), 'written view')
+    const table = input.kind === 'view' ? triggerTarget(input, definitions) : input
+    const ids = levels.at(-1)?.ids ?? table.columns.map(({ id }) => id)
+    this.#instead = input.kind === 'view' ? input : null
+    this.#context = context
     const columns = tableOfView(view).columns.map((own, position): ColumnDefinition => {
       const { id, name } = own
       const shown = ids[position] ? columnOf(table, ids[position]) : { ...own, id: -id }
@@ -114,13 +128,9 @@ export class WrittenView {
     }
   }
 
-  get #innermost(): ViewLevel {
-    return must(this.#levels[0], 'written view')
-  }
-
   /** Whether the view reads its table with ONLY. */
   get isOnly(): boolean | undefined {
-    return (this.#innermost.select.from as TableSyntax).table.isOnly
+    return (this.#levels[0]?.select.from as TableSyntax | undefined)?.table.isOnly
   }
 
   /** F26: whoever a view stands for needs the same privileges on the relation that it reads. */
@@ -128,7 +138,7 @@ export class WrittenView {
     const statement = this.#statement
     statement.use(this.#view, 'write to', this.#at, needs)
     for (const [depth, { context }] of [...this.#levels.entries()].reverse()) {
-      const input = this.#levels[depth - 1]?.view ?? this.table
+      const input = this.#levels[depth - 1]?.view ?? this.#instead ?? this.table
       statement.within(context, () => statement.use(input, 'write to', this.#at, needs))
     }
   }
@@ -170,16 +180,16 @@ export class WrittenView {
     const { table } = this
     const statement = this.#statement
     const environment = ownEnvironment(statement)
-    let outputs: readonly NamedColumn[] = []
+    let outputs = this.#instead === null ? [] : this.tableNames(relation).columns()
     const conditions = this.#levels.map(({ select, context }, depth) =>
       statement.within(context, () => {
         const from = select.from as TableSyntax
-        const inner = this.#levels[depth - 1]?.view
+        const inner = this.#levels[depth - 1]?.view ?? this.#instead
         const former = from.stored?.().columns
         const names = inner
           ? viewNames(inner, outputs, from, environment, former)
           : tableNames(table, relation, true, tableReference(table, from, statement), former)
-        if (inner === undefined)
+        if (inner === null)
           statement.rowTypes.set(
             names,
             rowTypeOf(from, table, () => tableFields(table, relation), environment),
@@ -231,7 +241,8 @@ export class WrittenView {
         ? listed.has(id)
         : source.rows.every(({ cells }) => cells.some(({ column }) => column === id))
     const defaults = new Map<number, InsertedCell>()
-    for (const { view, ids } of this.#levels.toReversed())
+    const last = this.#instead ? [{ view: this.#instead, ids: this.table.columns.map(({ id }) => id) }] : []
+    for (const { view, ids } of [...this.#levels.toReversed(), ...last])
       for (const [position, { name, default: stored }] of view.columns.entries()) {
         const id = ids[position] ?? 0
         if (stored === undefined || defaults.has(id) || isGiven(id)) continue
@@ -284,7 +295,7 @@ export class WrittenView {
   /** Adds the policies of the table, and the conditions and the check options of the views. */
   secure(write: BoundWrite): BoundWrite {
     const statement = this.#statement
-    const checks = statement.within(this.#innermost.context, () => secureWrite(write, statement, this.#at))
+    const checks = statement.within(this.#context, () => secureWrite(write, statement, this.#at))
     const isUpsert = write.verb === 'insert' && write.conflict?.update != null
     const viewChecks = {
       written: write.verb === 'delete' ? [] : this.#checks(write.relation, this.#checkedLevels()),
@@ -296,7 +307,31 @@ export class WrittenView {
       ...this.#restrict(write.target.relation),
       ...(write.where ? [write.where] : []),
     ])
-    return { ...write, checks, viewChecks, where }
+    if (this.#instead === null) return { ...write, checks, viewChecks, where }
+    // Only the scan of a table has policies, so here the barriers guard all other conditions.
+    const { relation } = write.target
+    const guard = conjunction(statement.secured.get(relation)?.conditions ?? [])
+    const guarded = guard && where ? condition(FUNCTION.case, [guard, where, FALSE]) : (guard ?? where)
+    return { ...write, viewChecks, where: guarded, viewRows: this.#rowsOf(this.#instead, relation) }
+  }
+
+  /** The rows of a view, whose columns are numbered from 1 like those of a table. */
+  #rowsOf(view: ViewDefinition, relation: number): Source {
+    const statement = this.#statement
+    const first = statement.relations
+    const { query, items } = statement.within(this.#context, () =>
+      bindView(view, ownEnvironment(statement), this.#at),
+    )
+    const own = { kind: 'query', relation: statement.newRelation(), query } as const
+    const columns = outputColumns(items, own.relation).map(({ shown, expression }) => ({
+      name: shown.name,
+      expression,
+    }))
+    const block = blockOver(view.isBarrier ? { ...own, isBarrier: true } : own, [
+      { name: '', expression: FALSE },
+      ...columns,
+    ])
+    return { kind: 'query', relation, query: statement.complete(block, first, this.#at) }
   }
 
   /** The views that have a check option, or lie within one whose option is CASCADED. */
@@ -334,6 +369,20 @@ export class WrittenView {
     }
     return open
   }
+}
+
+/**
+ * No stored row enforces the domains, so the casts must.
+ * F26: the access level keeps rows from the code of a service.
+ */
+function triggerTarget(view: ViewDefinition, definitions: Definitions): TableDefinition {
+  const table = tableOfView(view)
+  const columns = table.columns.map((column) => ({
+    ...column,
+    type: currentType(columnType(column), definitions),
+  }))
+  const accessLevel = showsAdministratorsMore(definitions, view) ? 'dba' : 'private'
+  return { ...table, columns, options: { ...table.options, accessLevel } }
 }
 
 function depthOf(expression: Expression): number {

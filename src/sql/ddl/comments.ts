@@ -30,6 +30,7 @@ import {
   type NameResolution,
 } from '../schema/resolver.ts'
 import { systemNamespaces } from '../schema/system-tables.ts'
+import { tableOfView, withTriggersOf } from '../schema/view-table.ts'
 import { withChangedCheck } from './domains.ts'
 import { policyNamed, withPolicy } from './policies.ts'
 import { findRoutine } from './routine-names.ts'
@@ -69,11 +70,13 @@ export function withComment(resolution: NameResolution, target: ObjectName, text
       return withColumnComment(resolution, type ?? relationNamed(resolution, target.name), target.part, text)
     }
     case 'trigger': {
-      const table = relationNamed(resolution, target.name)
+      const found = relationNamed(resolution, target.name)
+      const table = found.kind === 'view' ? tableOfView(found) : found
       if (!isTable(table))
         throw new SqlFailure('UNKNOWN_TRIGGER', [target.part.text, table.name], target.part.at)
       const trigger = triggerNamed(table, target.part)
-      return withTrigger(table, trigger, noted(trigger, 'comment', text))
+      const after = withTrigger(table, trigger, noted(trigger, 'comment', text))
+      return found.kind === 'view' ? withTriggersOf(found, after) : after
     }
     case 'policy': {
       const table = relationNamed(resolution, target.name)

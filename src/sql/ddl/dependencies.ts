@@ -81,9 +81,11 @@ function withObjectDependents(
   throw new SqlFailure('HAS_DEPENDENTS', [what, cascade.reasons.slice(0, LISTED_DEPENDENTS).join('\n')])
 }
 
-/** The views that use a table, view, sequence or enum. */
+/** The views whose queries use a table, view, sequence or enum. */
 export function viewsUsing(definitions: Definitions, oid: number): readonly ViewDefinition[] {
-  return usersOf(definitions, oid).filter((user) => user.kind === 'view')
+  return usersOf(definitions, oid)
+    .filter((user) => user.kind === 'view')
+    .filter(({ dependsOn }) => includes(dependsOn, { oid, column: 0 }))
 }
 
 /** The queries of the materialized views that use it. */
@@ -222,7 +224,11 @@ class Cascade {
       this.#blame(`default value for column ${column.name} of view ${view.name}`, gone)
       return rest
     })
-    this.#objects.set(view.oid, { oid: view.oid, after: { ...view, columns } })
+    const lost = view.triggers?.filter((trigger) => includes(triggerDependencies(trigger, view), gone)) ?? []
+    for (const { name } of lost) this.#blame(`trigger ${name} on view ${view.name}`, gone)
+    const kept = view.triggers?.filter((trigger) => !lost.includes(trigger))
+    const triggers = kept?.length === 0 ? undefined : kept
+    this.#objects.set(view.oid, { oid: view.oid, after: { ...view, columns, triggers } })
   }
 
   #dropAttributes(type: CompositeDefinition, gone: Dependency): void {

@@ -21,6 +21,7 @@ import { PG_CATALOG } from '../schema/namespace-names.ts'
 import type { NameResolution } from '../schema/resolver.ts'
 import { PSEUDO_TYPES } from '../schema/routine-signature.ts'
 import { inputKey, lookUpRoutines } from '../schema/routines.ts'
+import { isViewTable } from '../schema/view-table.ts'
 import { columnOfRelation } from './columns.ts'
 import type { TableDdlContext } from './constraints.ts'
 import { isConstraintName } from './default-names.ts'
@@ -64,6 +65,7 @@ export function withCreatedTrigger(
   ddl: TableDdlContext,
 ): TableDefinition {
   const { name, timing, level, events, args, condition: written, at } = statement
+  checkRelationKind(statement, table)
   if (level === 'row' && events.includes('truncate'))
     throw new SqlFailure('NOT_SUPPORTED', ['a TRUNCATE trigger FOR EACH ROW', 'use FOR EACH STATEMENT'], at)
   checkTransitionTables(statement, table)
@@ -107,6 +109,21 @@ export function withCreatedTrigger(
     constraintTiming,
   }
   return withTrigger(table, old, { ...kept, ...own, ...(condition && { condition }), mode: 'origin' })
+}
+
+function checkRelationKind(statement: CreateTriggerSyntax, table: TableDefinition): void {
+  const { timing, level, events, columns, condition, at } = statement
+  const isView = isViewTable(table)
+  const needsTable =
+    (level === 'row' && timing !== 'instead') || events.includes('truncate') || hasTransitionTables(statement)
+  if (isView ? needsTable : timing === 'instead')
+    throw new SqlFailure(
+      'WRONG_OBJECT_KIND',
+      [table.name, isView ? 'a table' : 'a view', ''],
+      statement.table.at,
+    )
+  if (timing === 'instead' && (level !== 'row' || condition !== null || columns.length > 0))
+    throw notSupported('an INSTEAD OF trigger with WHEN or columns, or without FOR EACH ROW', '', at)
 }
 
 function checkTransitionTables(statement: CreateTriggerSyntax, table: TableDefinition): void {

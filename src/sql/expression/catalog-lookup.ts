@@ -30,8 +30,8 @@ export interface CatalogLookup {
   /** Null unless the table or index is partitioned, or is a partition. */
   partitionTree(oid: number): PartitionTree | null
   /** F35: the bits of the writes that a relation takes. */
-  possibleWrites(oid: number): number
-  isColumnUpdatable(oid: number, column: number): boolean
+  possibleWrites(oid: number, withTriggers: boolean): number
+  isColumnUpdatable(oid: number, column: number, withTriggers: boolean): boolean
   /** An estimate in bytes. */
   size(oid: number, part: SizePart): number | null
   /** The same for a database, which is given by its name or its OID. */

@@ -32,7 +32,7 @@ export interface ResolvedRoutine {
 /** Why a trigger function is called. The rows have the fields of `rowType`. */
 export interface TriggerData {
   readonly name: string
-  readonly timing: 'BEFORE' | 'AFTER'
+  readonly timing: 'BEFORE' | 'AFTER' | 'INSTEAD OF'
   readonly level: 'ROW' | 'STATEMENT'
   readonly operation: 'INSERT' | 'UPDATE' | 'DELETE' | 'TRUNCATE'
   readonly table: TableDefinition

@@ -196,7 +196,7 @@ export interface CreateTriggerSyntax extends Positioned {
   readonly marks: string
   readonly name: Name
   readonly table: QualifiedName
-  readonly timing: 'before' | 'after'
+  readonly timing: 'before' | 'after' | 'instead'
   readonly level: 'row' | 'statement'
   readonly events: readonly TriggerEvent[]
   /** UPDATE OF. */

@@ -72,8 +72,9 @@ function parseCreateTrigger(
 ): CreateTriggerSyntax {
   const name = reader.name('a trigger name')
   if (isConstraint && !reader.is('after')) reader.fail('AFTER is expected')
-  if (reader.is('instead')) reader.unsupported('an INSTEAD OF trigger', 'write to the tables of the view')
-  const timing = reader.expectOne(['before', 'after']) as 'before' | 'after'
+  const timing = reader.takeAll('instead of')
+    ? 'instead'
+    : (reader.expectOne(['before', 'after']) as 'before' | 'after')
   const events = parseEvents(reader)
   reader.expect('on')
   const table = reader.qualified()

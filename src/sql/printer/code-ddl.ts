@@ -23,6 +23,7 @@ import { inheritedFrom } from '../schema/partitions.ts'
 import { pseudoTypeOf } from '../schema/routine-signature.ts'
 import { isInput, routineOf } from '../schema/routines.ts'
 import { typeByOid } from '../schema/user-types.ts'
+import { tableOfView } from '../schema/view-table.ts'
 import { roleText } from './access-ddl.ts'
 import { qualifyCalls, qualifyCallsInStatements } from './built-in-calls.ts'
 import { withCurrentNames } from './current-names.ts'
@@ -188,7 +189,8 @@ export function atomically(statements: readonly string[]): string {
 export function triggersToCreate(
   definitions: Definitions,
 ): readonly (readonly [TableDefinition, TriggerDefinition])[] {
-  const all = definitions.tables.flatMap((table) =>
+  const views = definitions.objects.flatMap((each) => (each.kind === 'view' ? tableOfView(each) : []))
+  const all = [...definitions.tables, ...views].flatMap((table) =>
     triggersOf(table).map((trigger) => [table, trigger] as const),
   )
   return [

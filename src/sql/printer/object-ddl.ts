@@ -386,7 +386,8 @@ export class SchemaDdl {
     objects: readonly (ViewDefinition | RoutineDefinition | CompositeDefinition | DomainDefinition)[],
   ): Generator<ObjectDdl> {
     const missing = new Set(objects.map(({ oid }) => oid))
-    for (const object of inDependencyOrder(objects)) {
+    // The triggers of a view come last, since their functions may use it.
+    for (const object of inDependencyOrder(objects.map((each) => ({ ...each, triggers: undefined })))) {
       const created =
         object.kind === 'view'
           ? this.#view(object)

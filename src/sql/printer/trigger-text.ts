@@ -8,6 +8,7 @@ import {
   type TableDefinition,
   type TriggerDefinition,
 } from '../schema/definition.ts'
+import { TRIGGER_TIMINGS } from '../schema/definition-parts.ts'
 import { ROOT_AUTHOR } from '../schema/objects.ts'
 import { authorMark } from './author-marks.ts'
 import { printText } from './expression.ts'
@@ -38,7 +39,7 @@ export function triggerText(
   )
   const { constraintTiming, oldTable, newTable } = trigger
   return [
-    `CREATE ${constraintTiming ? 'CONSTRAINT ' : ''}TRIGGER ${quoteIdentifier(trigger.name)} ${trigger.timing.toUpperCase()} ${events.join(' OR ')}`,
+    `CREATE ${constraintTiming ? 'CONSTRAINT ' : ''}TRIGGER ${quoteIdentifier(trigger.name)} ${TRIGGER_TIMINGS[trigger.timing]} ${events.join(' OR ')}`,
     `ON ${parts.table}`,
     ...(constraintTiming ? [CONSTRAINT_CLAUSES[constraintTiming]] : []),
     ...(hasTransitionTables(trigger) ? ['REFERENCING'] : []),

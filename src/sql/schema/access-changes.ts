@@ -65,6 +65,11 @@ export function authorsIn(definition: AnyDefinition): readonly number[] {
     return [definition.default, ...definition.checks.map(({ condition }) => condition)].flatMap(
       (stored) => stored?.gateway?.author ?? [],
     )
+  if (definition.kind === 'view') {
+    const { columns, triggers = [] } = definition
+    const code = [definition, ...triggers, ...columns.map((column) => column.default?.gateway)]
+    return code.flatMap((each) => each?.author ?? [])
+  }
   if (!isTable(definition))
     return 'author' in definition && definition.author !== undefined ? [definition.author] : []
   const versions = definition.pending === undefined ? [definition] : [definition, definition.pending]

@@ -159,11 +159,11 @@ const GATEWAY_EXPRESSION = recordOf<GatewayExpression>({
   dependsOn: [2, listOf(DEPENDENCY)],
   references: [3, listOf(REFERENCE)],
 })
-const TRIGGER = recordOf<TriggerDefinition>({
+export const TRIGGER = recordOf<TriggerDefinition>({
   comment: NUMBERED.comment,
   oid: NUMBERED.oid,
   name: [8, STRING],
-  timing: [9, oneOf(['before', 'after'])],
+  timing: [9, oneOf(['before', 'after', 'instead'])],
   level: [10, oneOf(['row', 'statement'])],
   events: [11, listOf(oneOf(TRIGGER_EVENTS))],
   columns: [12, listOf(U32)],

@@ -141,3 +141,37 @@ export interface ColumnTuning {
   readonly storage?: (typeof COLUMN_STORAGES)[number] | undefined
   readonly compression?: (typeof COLUMN_COMPRESSIONS)[number] | undefined
 }
+
+/** F1. Replicas store it, and only the gateway node fires it. From cluster version 17 on. */
+export interface TriggerDefinition {
+  /** If it is absent from a change of a table, it is assigned at apply. */
+  readonly oid?: number
+  readonly comment?: string
+  /** Unique in its table. */
+  readonly name: string
+  /** Only a view has `instead`, from cluster version 18 on. */
+  readonly timing: 'before' | 'after' | 'instead'
+  readonly level: 'row' | 'statement'
+  /** In the order of TRIGGER_EVENTS. */
+  readonly events: readonly TriggerEvent[]
+  /** The column ids of UPDATE OF. If empty, every update fires it. */
+  readonly columns: readonly number[]
+  /** WHEN. */
+  readonly condition?: GatewayExpression | undefined
+  /** The OID of its function. */
+  readonly routine: number
+  readonly args: readonly string[]
+  readonly mode: TriggerMode
+  /** F26: who created it. */
+  readonly author: number
+  /** F40: the names of its transition tables. These and the following fields exist from cluster version 18 on. */
+  readonly oldTable?: string | undefined
+  readonly newTable?: string | undefined
+  /** Set for a constraint trigger, whose constraint has its name and its OID. */
+  readonly constraintTiming?: KeyTiming | undefined
+  /** It is a partition's copy of the row trigger that has this name in the parent. */
+  readonly isInherited?: boolean
+}
+
+/** As SQL writes them. */
+export const TRIGGER_TIMINGS = { before: 'BEFORE', after: 'AFTER', instead: 'INSTEAD OF' } as const

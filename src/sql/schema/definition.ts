@@ -14,7 +14,6 @@ import type { Access } from './access.ts'
 import type {
   ColumnTuning,
   Dependency,
-  GatewayExpression,
   IndexTuning,
   KeyAction,
   KeyTiming,
@@ -24,8 +23,7 @@ import type {
   StoredExpression,
   TableTuning,
   TokenExtractor,
-  TriggerEvent,
-  TriggerMode,
+  TriggerDefinition,
   VectorMetric,
 } from './definition-parts.ts'
 import type {
@@ -40,7 +38,7 @@ import type {
 import type { PolicyCondition, RowSecurity } from './policies.ts'
 import type { SchemaUsage } from './schema-usage.ts'
 
-export type { SourceReference, StoredExpression }
+export type { SourceReference, StoredExpression, TriggerDefinition }
 
 interface Described extends Named {
   readonly comment?: string
@@ -205,33 +203,6 @@ export interface ForeignKeyDefinition extends Numbered {
   readonly state: 'checking' | 'ready' | 'not valid'
   /** F23: the OID of the partitioned table's key that it belongs to. From cluster version 17 on. */
   readonly inheritedFrom?: number
-}
-
-/** F1. Replicas store it, and only the gateway node fires it. From cluster version 17 on. */
-export interface TriggerDefinition extends Omit<Numbered, 'dialect'> {
-  /** Unique in its table. */
-  readonly name: string
-  readonly timing: 'before' | 'after'
-  readonly level: 'row' | 'statement'
-  /** In the order of TRIGGER_EVENTS. */
-  readonly events: readonly TriggerEvent[]
-  /** The column ids of UPDATE OF. If empty, every update fires it. */
-  readonly columns: readonly number[]
-  /** WHEN. */
-  readonly condition?: GatewayExpression | undefined
-  /** The OID of its function. */
-  readonly routine: number
-  readonly args: readonly string[]
-  readonly mode: TriggerMode
-  /** F26: who created it. */
-  readonly author: number
-  /** F40: the names of its transition tables. These and the following fields exist from cluster version 18 on. */
-  readonly oldTable?: string | undefined
-  readonly newTable?: string | undefined
-  /** Set for a constraint trigger, whose constraint has its name and its OID. */
-  readonly constraintTiming?: KeyTiming | undefined
-  /** It is a partition's copy of the row trigger that has this name in the parent. */
-  readonly isInherited?: boolean
 }
 
 /** Indexes into this list are stored, so its order must never change. */

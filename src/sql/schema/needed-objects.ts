@@ -29,7 +29,7 @@ export function expressionsOf({
 /** Its function, the columns of UPDATE OF, and what its condition uses. */
 export function triggerDependencies(
   { routine, columns, condition }: TriggerDefinition,
-  { oid = 0 }: TableDefinition,
+  { oid = 0 }: Pick<TableDefinition, 'oid'>,
 ): readonly Dependency[] {
   return [
     ...(builtInTriggerName(routine) === undefined ? [{ oid: routine, column: 0 }] : []),

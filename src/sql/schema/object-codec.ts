@@ -4,7 +4,7 @@ import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import { unpooledCopy } from '../../lib/bytes.ts'
 import { ACCESS_KINDS, type DefaultPrivileges, type RoleMembership } from './access.ts'
-import { ACCESS, GRANT, SETTING, SETTINGS, STORED } from './definition-codec.ts'
+import { ACCESS, GRANT, SETTING, SETTINGS, STORED, TRIGGER } from './definition-codec.ts'
 import {
   BIGINT,
   BOOLEAN,
@@ -179,6 +179,7 @@ const CODECS: { readonly [K in Kind]: FieldCodec<Fields<K>> } = {
     isInvoker: [27, BOOLEAN],
     isBarrier: [28, BOOLEAN],
     options: [31, listOf(STRING)],
+    triggers: [32, listOf(TRIGGER)],
   }),
   sequence: recordOf<Fields<'sequence'>>({
     ...COMMON,

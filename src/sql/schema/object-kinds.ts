@@ -4,7 +4,7 @@ import { columnsOf } from '../expression/expression.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Definitions } from './definition.ts'
 import { EXTENSIONS } from './extensions.ts'
-import { typeDependency } from './needed-objects.ts'
+import { triggerDependencies, typeDependency } from './needed-objects.ts'
 import type { Dependency, SchemaObject, TopicSource } from './objects.ts'
 import { COMPOSITE_OIDS, consecutive } from './oids.ts'
 
@@ -26,9 +26,13 @@ const KINDS: { readonly [K in SchemaObject['kind']]: ObjectKind<Extract<SchemaOb
   role: { noun: 'role' },
   view: {
     noun: 'view',
-    needs: ({ dependsOn, columns }) => [
+    oids: ({ oid, triggers = [] }) => [oid, ...triggers.flatMap((trigger) => trigger.oid ?? [])],
+    needs: ({ oid: own, dependsOn, columns, triggers = [] }) => [
       ...dependsOn,
-      ...columns.flatMap((column) => column.default?.dependsOn ?? []),
+      ...[
+        ...columns.flatMap((column) => column.default?.dependsOn ?? []),
+        ...triggers.flatMap((trigger) => triggerDependencies(trigger, { oid: own })),
+      ].filter(({ oid }) => oid !== own),
     ],
   },
   routine: { noun: 'function', needs: ({ dependsOn }) => dependsOn },

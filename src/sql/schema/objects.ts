@@ -7,7 +7,7 @@ import type { Dialect } from '../environment.ts'
 import type { Named } from '../names/name-match.ts'
 import type { EnumType, SqlType } from '../types/sql-type.ts'
 import type { Access, DefaultPrivileges, RoleMembership } from './access.ts'
-import type { Dependency, StoredExpression } from './definition-parts.ts'
+import type { Dependency, StoredExpression, TriggerDefinition } from './definition-parts.ts'
 
 export type { Dependency }
 
@@ -153,6 +153,8 @@ export interface ViewDefinition extends ObjectBase, StoredNames {
   readonly isBarrier?: boolean | undefined
   /** The `name=value` pairs of WITH, from cluster version 18 on. Read them with viewOptions(). */
   readonly options?: readonly string[] | undefined
+  /** F35: sorted by name, and absent if there are none. From cluster version 18 on. */
+  readonly triggers?: readonly TriggerDefinition[] | undefined
 }
 
 /** P6. Its counter is not part of the schema. */

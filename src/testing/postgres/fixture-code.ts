@@ -95,6 +95,11 @@ export const FIXTURE_CODE = `CREATE SCHEMA code;
   CREATE TABLE notes (body text, words tsvector GENERATED ALWAYS AS (to_tsvector('plain', body)) STORED);
   CREATE INDEX ON notes USING gin (to_tsvector('plain', body));
   INSERT INTO notes VALUES ('tasks');
+  CREATE VIEW newest AS SELECT max(line) AS line FROM history;
+  CREATE FUNCTION add_line() RETURNS trigger LANGUAGE plpgsql AS $$ DECLARE added code.newest := NEW;
+    BEGIN INSERT INTO code.history VALUES (added.line); RETURN NEW; END $$;
+  CREATE TRIGGER adds INSTEAD OF INSERT ON newest FOR EACH ROW EXECUTE FUNCTION add_line();
+  COMMENT ON TRIGGER adds ON newest IS 'a trigger on a view';
   RESET search_path`
 
 /** It uses every object, and can run once. Its answer also shows that loading the rows has fired no trigger. */

@@ -25,6 +25,7 @@ import {
 } from '../../../sql/schema/definition.ts'
 import { routineOf } from '../../../sql/schema/routines.ts'
 import { rowTypeOfRelation } from '../../../sql/schema/user-types.ts'
+import { isViewTable } from '../../../sql/schema/view-table.ts'
 import type { Value } from '../../../sql/types/value.ts'
 import { EXCLUDED_COLUMNS } from '../../../sql/write-format/write-plan.ts'
 import type { TransactionCall } from '../../call.ts'
@@ -112,7 +113,7 @@ export function eventTriggers(call: TransactionCall, change: TableEvent, isQueue
     assigned: change.assigned,
     key: `${table.oid} ${change.event}`,
     beforeStatement: select('before', 'statement'),
-    beforeRow: select('before', 'row'),
+    beforeRow: select(isViewTable(table) ? 'instead' : 'before', 'row'),
     afterRow,
     afterStatement: select('after', 'statement'),
   }
@@ -133,9 +134,10 @@ function tableTriggers(definitions: Definitions, table: TableDefinition): TableT
   if (known !== undefined) return known
   const columns = liveColumns(table)
   const cells = columns.flatMap(({ id, generated }, index) => (generated ? [] : { column: id, index }))
+  const view = isViewTable(table) ? definitions.objectByOid(table.oid ?? 0) : null
   const made = {
     table,
-    rowType: rowTypeOfRelation(table, definitions),
+    rowType: rowTypeOfRelation(view?.kind === 'view' ? view : table, definitions),
     columns,
     cells,
     bound: new Map(),

@@ -6,6 +6,7 @@ import { inSlices } from '../../../sql/expression/long-calls.ts'
 import { routinesOf, type TransitionTables } from '../../../sql/expression/routine-access.ts'
 import { type Pauses, RowCalls, type Waiter } from '../../../sql/expression/suspension.ts'
 import { hasTransitionTables } from '../../../sql/schema/definition.ts'
+import { TRIGGER_TIMINGS } from '../../../sql/schema/definition-parts.ts'
 import type { Tuple, Value } from '../../../sql/types/value.ts'
 import type { TransactionCall } from '../../call.ts'
 import { isDeferredIn } from '../../transactions/constraint-modes.ts'
@@ -177,7 +178,7 @@ export class TriggerRun {
     }
     const { operation, table, rowType } = event
     const { name, args, author } = definition
-    const timing = definition.timing === 'before' ? 'BEFORE' : 'AFTER'
+    const timing = TRIGGER_TIMINGS[definition.timing]
     const level = definition.level === 'row' ? 'ROW' : 'STATEMENT'
     const transitions = hasTransitionTables(definition) ? this.#transitionsOf(event, trigger) : undefined
     const data = {

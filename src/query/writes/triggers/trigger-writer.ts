@@ -30,6 +30,7 @@ import type { ExpressionUses } from '../../../sql/expression-binder/inputs.ts'
 import { mayUseTables } from '../../../sql/plpgsql/table-use.ts'
 import { ROW_KEY_COLUMN, type TableDefinition } from '../../../sql/schema/definition.ts'
 import { gatewayExpressionsOf } from '../../../sql/schema/gateway-expressions.ts'
+import { isViewTable } from '../../../sql/schema/view-table.ts'
 import type { Tuple, Value } from '../../../sql/types/value.ts'
 import { rowLimitOf, tooManyRows } from '../../../sql/write-format/row-limit.ts'
 import type { TransactionCall } from '../../call.ts'
@@ -39,6 +40,7 @@ import { PartitionWriter } from '../partition-writer.ts'
 import { RowCompleter, rowTuple } from '../row-completer.ts'
 import type { TransactionWriter } from '../transaction-writer.ts'
 import type { EventTriggers } from './event-triggers.ts'
+import { fireInstead } from './instead-rows.ts'
 import { enforceKeys } from './key-actions.ts'
 import type { QueuedEvent } from './trigger-queue.ts'
 import { TriggerRun } from './trigger-run.ts'
@@ -93,7 +95,7 @@ export class TriggerWriter implements RowWriter {
 
   admit(write: RowOperation, count: number, bytes: number): void {
     const isWide = bytes > limits.sqlChangedBytes
-    if (count <= limits.sqlChangedRows && !isWide) return
+    if ((count <= limits.sqlChangedRows && !isWide) || isViewTable(write.table)) return
     const { store } = this
     const mayBatch = store.mayBatch && write.table.kind !== 'stream'
     const rowLimit = rowLimitOf(this.#call.environment)
@@ -137,6 +139,7 @@ export class TriggerWriter implements RowWriter {
   }
 
   *beginWrite(write: RowOperation, waiter: Waiter): Pauses<boolean> {
+    if (isViewTable(write.table)) return yield* this.#beginView(write, waiter)
     this.store.beginWrite(write)
     const parent = write.table.partitioning ? write.table : write.parent
     if (parent?.triggers?.some(({ level }) => level === 'statement'))
@@ -176,6 +179,30 @@ export class TriggerWriter implements RowWriter {
     return alternates || usesTables
   }
 
+  *#beginView(write: RowOperation, waiter: Waiter): Pauses<boolean> {
+    this.isRowByRow = true
+    this.store.isObserved = true
+    this.#triggers ??= new TriggerRun(this.#call, waiter)
+    const event = yield* this.#run.begin(must(eventsOfOperation(write)[0], 'event of a write'))
+    this.#events.set(write, [{ ...event, completer: null }])
+    return true
+  }
+
+  *#writeView(write: RowOperation, rows: readonly NewRowValues[]): Pauses<readonly (Tuple | null)[]> {
+    const outcomes = yield* fireInstead(
+      this.#run,
+      must(this.#events.get(write)?.[0], 'triggers of a view'),
+      write,
+      rows,
+    )
+    this.store.count(write, outcomes.filter((row) => row !== null).length)
+    return outcomes
+  }
+
+  *#insertIntoView(write: RowOperation, rows: readonly NewRowValues[]): Pauses<readonly Tuple[]> {
+    return (yield* this.#writeView(write, rows)).filter((row) => row !== null)
+  }
+
   *#beginParent(write: RowOperation, parent: TableDefinition, waiter: Waiter): Pauses {
     this.appended = null
     yield* this.store.lockTable(parent)
@@ -189,7 +216,8 @@ export class TriggerWriter implements RowWriter {
 
   *endWrite(write: RowOperation): Pauses {
     // Only a poll that finds no rows may end without its table lock.
-    if (this.store.runs.tableLocks !== null && !this.store.isPoll) yield* this.store.lockTable(write.table)
+    const needsLock = this.store.runs.tableLocks !== null && !this.store.isPoll && !isViewTable(write.table)
+    if (needsLock) yield* this.store.lockTable(write.table)
     if (write.table.partitioning) yield* this.#partitions.endWrite(write)
     else if (this.store.isLarge) yield* this.store.endWrite(write)
     for (const event of this.#events.get(write)?.toReversed() ?? []) yield* this.#run.end(event)
@@ -203,6 +231,7 @@ export class TriggerWriter implements RowWriter {
     rows: readonly NewRowValues[],
     check?: RowCheck,
   ): Pauses<readonly (Tuple | RowConflict)[]> {
+    if (isViewTable(write.table)) return this.#insertIntoView(write, rows)
     if (write.table.partitioning) {
       const [own] = this.#parentEvents.get(write) ?? []
       const inserting = this.#partitions.insert(write, rows, check)
@@ -219,6 +248,7 @@ export class TriggerWriter implements RowWriter {
     rows: readonly TargetRow[],
     check?: RowCheck,
   ): Pauses<readonly (Tuple | null)[]> {
+    if (isViewTable(write.table)) return this.#writeView(write, rows)
     const event = this.#parentEvents.get(write)?.at(-1)
     return event?.needsRows
       ? this.#keepChanged(write, rows, event, check)

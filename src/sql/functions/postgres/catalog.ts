@@ -322,13 +322,13 @@ export const catalogSet: FunctionSet = {
       5500,
       'pg_relation_is_updatable',
       'regclass boolean -> int',
-      (lookup, [oid]) => lookup.possibleWrites(oid),
+      (lookup, args) => lookup.possibleWrites(...args),
     ),
     catalogFunction<[number, number, boolean]>(
       5501,
       'pg_column_is_updatable',
       'regclass smallint boolean -> boolean',
-      (lookup, [oid, column]) => lookup.isColumnUpdatable(oid, column),
+      (lookup, args) => lookup.isColumnUpdatable(...args),
     ),
     catalogFunction<[number]>(3021, 'pg_operator_is_visible', 'oid -> boolean', (lookup, [oid]) =>
       lookup.isVisible('regoperator', oid),
