@@ -41,7 +41,8 @@ const SHOP_ROWS = `SELECT * FROM shop."User" ORDER BY id; SELECT * FROM shop.ord
 const FILMS = `
 CREATE DOMAIN year AS int CHECK (VALUE > 1900);
 CREATE FUNCTION next(n int) RETURNS int LANGUAGE sql BEGIN ATOMIC SELECT 1; SELECT CASE WHEN n > 0 THEN n END; END;
-CREATE FUNCTION touch() RETURNS trigger LANGUAGE plpgsql AS $$ DECLARE c CURSOR FOR SELECT 1; BEGIN RETURN new; END; $$;
+CREATE FUNCTION touch() RETURNS trigger LANGUAGE plpgsql AS $$
+  BEGIN RETURN new; EXCEPTION WHEN query_canceled THEN RETURN old; END; $$;
 CREATE TABLE film (id int PRIMARY KEY DEFAULT lastval(), made year, words xml,
   title text CHECK (pg_try_advisory_xact_lock(length(title))));
 CREATE INDEX film_words_idx ON film USING spgist (title); CREATE VIEW sequels AS SELECT next(id) FROM film;

@@ -25,11 +25,16 @@ const ALTER_TABLE = `^ALTER TABLE (?:ONLY )?(${DUMPED_NAME})\\s+`
 const PRIMARY_KEY = new RegExp(`${ALTER_TABLE}ADD (CONSTRAINT ${DUMPED_NAME} PRIMARY KEY \\([^()\\n]+\\))$`)
 const ATTACH = new RegExp(`${ALTER_TABLE}ATTACH PARTITION (${DUMPED_NAME})`)
 const ATTACH_INDEX = new RegExp(`^ALTER INDEX (${DUMPED_NAME}) ATTACH PARTITION (${DUMPED_NAME})`)
-const PLAIN_KEY = new RegExp(`^\\s*PARTITION BY (?:LIST|RANGE) \\(${DUMPED_NAME}(?:, ${DUMPED_NAME})*\\)`)
-/** The table that a foreign key references, or that a trigger is on. */
-const KEY_OR_TRIGGER = new RegExp(
-  `^(?:ALTER TABLE [^]* FOREIGN KEY .* REFERENCES|CREATE (?:CONSTRAINT )?TRIGGER .*? ON) (${DUMPED_NAME})`,
+const PLAIN_KEY = new RegExp(
+  `^\\s*PARTITION BY (LIST|RANGE|HASH) \\((${DUMPED_NAME}(?:, ${DUMPED_NAME})*)\\)`,
 )
+/** The types that the key of hash partitions can have (F23), as pg_dump writes them. */
+const HASHED_TYPE = new RegExp(
+  '^(?:smallint|integer|bigint|numeric|real|double|text|character|bytea|boolean|uuid|' +
+    'date|time(?!.* with )|timestamp)\\b[^[]*$',
+)
+/** The table that a foreign key references. */
+const REFERENCED = new RegExp(`^ALTER TABLE [^]* FOREIGN KEY .* REFERENCES (${DUMPED_NAME})`)
 const INDEX_OR_CONSTRAINT = new RegExp(
   `^(?:CREATE (?:UNIQUE )?INDEX|ALTER TABLE (?:ONLY )?${DUMPED_NAME}\\s+ADD CONSTRAINT) (${DUMPED_NAME})`,
 )
@@ -76,10 +81,10 @@ export class PostgresSurvey {
       const elements = this.#sourcesOf(statement, context)?.elements ?? []
       const { end } = firstList(statement.tokens)
       const isPartitioned = statement.tokens[end]?.word === 'partition'
-      const isFlattened = !PLAIN_KEY.test(text.slice(endOf(statement.tokens.slice(0, end))))
+      const isFlattened = !isSupportedKey(text.slice(endOf(statement.tokens.slice(0, end))), elements)
       this.#tables.set(objectKey(name, context), { name, elements, isPartitioned, isFlattened })
     }
-    const used = this.#find(KEY_OR_TRIGGER.exec(text)?.[1], context)
+    const used = this.#find(REFERENCED.exec(text)?.[1], context)
     if (used !== undefined) used.isFlattened = true
     const indexed = this.#find(TABLE_OF.exec(text)?.[1], context)
     if (indexed?.isPartitioned) this.#indexed.set(indexKey(indexed, text, context), indexed)
@@ -209,6 +214,15 @@ export class PostgresSurvey {
 function indexKey({ name }: SurveyedTable, text: string, context: FileContext): string {
   const schema = /^(?:"[^"]*"|[^".])+\./.exec(name)?.[0] ?? ''
   return objectKey(`${schema}${INDEX_OR_CONSTRAINT.exec(text)?.[1]}`, context)
+}
+
+function isSupportedKey(clause: string, elements: readonly TableElement[]): boolean {
+  const [, method, list = ''] = PLAIN_KEY.exec(clause) ?? []
+  if (method !== 'HASH') return method !== undefined
+  const keys = new Set(list.match(EACH_NAME))
+  return elements.every(
+    ({ name, clauses }) => !clauses || !keys.has(name) || HASHED_TYPE.test(clauses.get('')?.trim() ?? ''),
+  )
 }
 
 function isFlattened(table: SurveyedTable): boolean {
