@@ -18,7 +18,7 @@ export function viewStatements(definitions: Definitions, view: ViewDefinition): 
   const names = columns.map((column) => printName(column.name)).join(', ')
   const set = viewOptions(view).map((pair) => pair.replace(/=true$/, ''))
   const options = set.length > 0 ? ` WITH (${set.join(', ')})` : ''
-  const query = withViewMark(exportedQuery(definitions, view), definitions, view)
+  const query = withViewMark(exportedQuery(definitions, view).trimStart(), definitions, view)
   const create = `CREATE VIEW ${name} (${names})${options} AS ${query}`
   const printer = new DdlPrinter(definitions, 'postgres', databaseOf(view.namespace))
   const defaults = columns.flatMap(({ name: column, default: stored }) =>
