@@ -24,6 +24,8 @@ export interface SqlConnectionOptions {
   readonly database: string
   /** The settings of the startup message, with those in its `options`. RESET returns to them. */
   readonly settings: ReadonlyMap<string, string>
+  /** The node's default for postgres_version, which stored settings and `settings` override. */
+  readonly postgresVersion?: string
   /** The client's address without the port. */
   readonly address: string
   readonly socket?: SessionSocket

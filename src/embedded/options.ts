@@ -81,6 +81,7 @@ export interface StartSettings {
   slowlogMaxLen: number
   /** In milliseconds. */
   logMinDurationStatement: number
+  postgresVersion: 15 | 16 | 17 | 18
   /** In milliseconds. */
   latencyMonitorThreshold: number
   /** The flag `--sql-timeout`. */

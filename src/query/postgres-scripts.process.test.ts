@@ -6,14 +6,14 @@ import { EVERY_TYPE, recordedAnswers } from '../testing/postgres/every-type.ts'
 import { LocalSession } from '../testing/postgres/local-session.ts'
 import { RandomCalls } from '../testing/postgres/random-calls.ts'
 import { startReferenceServer } from '../testing/postgres/reference-server.ts'
-import { ctypeOf, scriptDifferences, scriptsFor } from '../testing/postgres/scripts.ts'
+import { ctypeOf, scriptDifferences, scriptNames, scriptsFor } from '../testing/postgres/scripts.ts'
 
 test('PostgreSQL gives the recorded answers', async (t) => {
   const server = await startReferenceServer()
   if (server === null) return t.skip('PostgreSQL is not installed')
   t.after(() => server.stop())
   const differences: string[] = []
-  for (const name of await server.withDatabase(scriptsFor)) {
+  for (const name of await server.withDatabase((client) => scriptsFor(client))) {
     const found = await server.withDatabase(
       (client) => scriptDifferences(name, client, 'postgres'),
       ctypeOf(name),
@@ -38,4 +38,14 @@ test('PostgreSQL gives the recorded answers', async (t) => {
       }
     }),
   )
+})
+
+test('PostgreSQL 18 gives the recorded answers', async (t) => {
+  const server = await startReferenceServer(18)
+  if (server === null) return t.skip('PostgreSQL 18 is not installed')
+  t.after(() => server.stop())
+  for (const name of scriptNames(18)) {
+    const found = await server.withDatabase((client) => scriptDifferences(name, client, 'postgres'))
+    server.assertNoDifference(found.map((difference) => `${name}: ${difference}`).join('\n'))
+  }
 })

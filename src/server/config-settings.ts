@@ -5,6 +5,7 @@
 
 import { OutputLimits } from '../frontends/connection/output-limits.ts'
 import { limits } from '../protocol/limits.ts'
+import { DEFAULT_POSTGRES_VERSION, POSTGRES_VERSIONS } from '../protocol/postgres-versions.ts'
 import { DEFAULT_REPLICAS, REPLICAS_MAX, SHARDS_MAX } from '../protocol/shards.ts'
 import { DEFAULT_TIMING } from '../replica/timing.ts'
 import type { ValueKind } from './config-values.ts'
@@ -54,6 +55,12 @@ export const settings = {
     values.optionalPort,
     null,
     'Port for PostgreSQL clients, usually 5432.',
+  ),
+  postgresVersion: visible(
+    'postgres-version',
+    values.choice(POSTGRES_VERSIONS.map(String)),
+    `${DEFAULT_POSTGRES_VERSION}`,
+    'Version reported to PostgreSQL clients, unless their connection, role or database sets postgres_version.',
   ),
   sentinelPort: visible(
     'sentinel-port',

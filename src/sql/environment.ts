@@ -1,6 +1,7 @@
 /** The SQL environment: what the meaning of a statement depends on, apart from the schema and its parameters. */
 
 import { BULK_LOAD_LEVEL, POSTGRES_LEVEL } from '../protocol/cluster-versions.ts'
+import type { PostgresVersion } from '../protocol/postgres-versions.ts'
 
 /** P1: `classic` is KalamDB's SQL with our extensions. `postgres` gives PostgreSQL's answer, or refuses. */
 export const DIALECTS = ['classic', 'postgres'] as const
@@ -21,6 +22,8 @@ export interface SqlEnvironment {
   /** The session's TimeZone setting. */
   readonly timeZone: string
   readonly intervalStyle: IntervalStyle
+  /** P29: the session's postgres_version. It is absent for the default. */
+  readonly postgresVersion?: PostgresVersion | undefined
   /** Within a SECURITY DEFINER routine, current_user may differ from session_user. */
   readonly hasOtherUser?: true
   /** F26: the statement has the privileges of an administrator. It is set only in `postgres`. */
@@ -80,6 +83,7 @@ export function isSameEnvironment(a: SqlEnvironment, b: SqlEnvironment): boolean
     (a.dialect === b.dialect &&
       a.clusterVersion === b.clusterVersion &&
       a.database === b.database &&
+      a.postgresVersion === b.postgresVersion &&
       a.temporaryRoutines === b.temporaryRoutines &&
       a.temporary?.namespace === b.temporary?.namespace &&
       a.temporary?.owner === b.temporary?.owner &&

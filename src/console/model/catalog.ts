@@ -232,8 +232,8 @@ function columnOf(row: readonly CellValue[]): RelationColumn {
     name: `${name}`,
     type: `${type}`,
     isNullable: isNotNull !== 'true',
-    initial: IDENTITIES[`${identity}`] ?? (generated === 's' ? `generated as ${expression}` : expression),
-    isGenerated: identity === 'a' || generated === 's',
+    initial: IDENTITIES[`${identity}`] ?? (generated ? `generated as ${expression}` : expression),
+    isGenerated: identity === 'a' || Boolean(generated),
     comment,
     choices: type === 'boolean' ? ['true', 'false'] : JSON.parse(labels ?? 'null'),
   }

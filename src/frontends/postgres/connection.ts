@@ -163,6 +163,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
       principal: this.principal,
       database,
       settings,
+      postgresVersion: this.#frontend.config.postgresVersion,
       address: hostOf(this.peer),
       socket: {
         client: this.peer,

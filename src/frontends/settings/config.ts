@@ -21,6 +21,8 @@ export interface FrontendConfig {
   readonly httpPort: number
   /** Null = not opened. It is a separate port even with `onePort`. */
   readonly postgresPort: number | null
+  /** The default of the setting postgres_version. */
+  readonly postgresVersion: string
   /** Like `postgresPort`. */
   readonly sentinelPort: number | null
   /** The port of the first shard; null = off. */
@@ -119,6 +121,7 @@ export const defaultFrontendConfig: FrontendConfig = {
   redisPort: 6379,
   httpPort: 8080,
   postgresPort: null,
+  postgresVersion: '15',
   sentinelPort: null,
   redisClusterPort: null,
   advertiseRedisCluster: '',

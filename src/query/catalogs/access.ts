@@ -1,6 +1,7 @@
 /** The owners and grants that the catalogs show (F29): the ACL columns and pg_default_acl. */
 
-import { aclItem } from '../../sql/functions/postgres/acl-items.ts'
+import { isServedAs } from '../../protocol/postgres-versions.ts'
+import { aclItem, MAINTAIN } from '../../sql/functions/postgres/acl-items.ts'
 import { roleName } from '../../sql/privileges/role-names.ts'
 import {
   grantsOnColumn,
@@ -56,6 +57,20 @@ export function shownGrants(
   return grants.filter(({ grantee }) => grantee === owner || hasPrivilegesOf(actor, grantee, database))
 }
 
+/** Otherwise a dump of version 17 or later would revoke MAINTAIN from the owner. */
+function withMaintain(
+  { environment }: CatalogReader,
+  { kind, owner }: Pick<Securable, 'kind' | 'owner'>,
+  grants: readonly Grant[],
+): readonly Grant[] {
+  if (kind !== 'table' || !isServedAs(environment, 17)) return grants
+  return grants.map((grant) =>
+    grant.grantee === owner && grant.grantor === owner
+      ? { ...grant, privileges: grant.privileges | MAINTAIN }
+      : grant,
+  )
+}
+
 /** The value of an ACL column. `lacksPublic` says that PostgreSQL's default gives PUBLIC more than ours (F25). */
 export function aclOf(reader: CatalogReader, target: Securable, lacksPublic = false): string[] | null {
   const { definitions, environment } = reader
@@ -64,7 +79,7 @@ export function aclOf(reader: CatalogReader, target: Securable, lacksPublic = fa
   if (target.isDefault && !isForDump) return null
   const nameOf = (role: number): string => roleName(definitions, role)
   // pg_dump omits an item whose text is that of the default. With other quotes, it writes both REVOKE and GRANT.
-  return shownGrants(reader, target).map((grant) =>
+  return withMaintain(reader, target, shownGrants(reader, target)).map((grant) =>
     aclItem(grant, nameOf, isForDump && grant.grantee === PUBLIC_ROLE),
   )
 }
@@ -101,6 +116,8 @@ export function defaultAclRows(objects: CatalogObjects): SystemRow[] {
     defaclnamespace: namespace,
     defaclobjtype: DEFAULT_KINDS[kind] ?? '',
     // PostgreSQL sorts these lists.
-    defaclacl: grants.toSorted((a, b) => a.grantee - b.grantee).map((grant) => aclItem(grant, nameOf)),
+    defaclacl: (namespace === 0 ? withMaintain(objects.reader, { kind, owner: role }, grants) : grants)
+      .toSorted((a, b) => a.grantee - b.grantee)
+      .map((grant) => aclItem(grant, nameOf)),
   }))
 }

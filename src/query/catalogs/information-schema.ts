@@ -1,7 +1,9 @@
 /** The rows of information_schema in the `postgres` dialect. They cover one database, with PostgreSQL's names. */
 
 import { must } from '../../lib/assert.ts'
+import { isServedAs } from '../../protocol/postgres-versions.ts'
 import { WRITE_BITS } from '../../sql/binder/updatable-views.ts'
+import { notNullNames } from '../../sql/ddl/not-null-names.ts'
 import { signatureTypeText } from '../../sql/ddl/routine-names.ts'
 import { NAME_BYTES } from '../../sql/names/name-match.ts'
 import type { ListedRoutine } from '../../sql/printer/routine-text.ts'
@@ -18,7 +20,7 @@ import {
 import { columnOf } from '../../sql/rows/layout.ts'
 import { PRIVILEGES, PUBLIC_ROLE } from '../../sql/schema/access.ts'
 import type { INFORMATION_SCHEMA_COLUMNS } from '../../sql/schema/catalog-columns.ts'
-import { isTable, liveColumns, type TableDefinition, triggersOf } from '../../sql/schema/definition.ts'
+import { isTable, type TableDefinition, triggersOf } from '../../sql/schema/definition.ts'
 import { TRIGGER_TIMINGS, type TriggerEvent } from '../../sql/schema/definition-parts.ts'
 import type { EmptyCatalogName } from '../../sql/schema/empty-catalogs.ts'
 import { extensionOfOid, extensionOfType } from '../../sql/schema/extensions.ts'
@@ -26,6 +28,7 @@ import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
 import { isIdentitySequence } from '../../sql/schema/object-users.ts'
 import { checkOptionOf } from '../../sql/schema/objects.ts'
 import { FIRST_OID } from '../../sql/schema/oids.ts'
+import { parentOf } from '../../sql/schema/partitions.ts'
 import { isInput, isOutput } from '../../sql/schema/routines.ts'
 import { isTemporaryNamespace } from '../../sql/schema/temporary.ts'
 import { domainChain, typeByOid, typeOwnerOf } from '../../sql/schema/user-types.ts'
@@ -479,10 +482,11 @@ function* standardConstraints(objects: CatalogObjects): Generator<StandardConstr
 function* notNullChecks(
   objects: CatalogObjects,
 ): Generator<{ name: string; table: TableDefinition; clause: string }> {
+  const hasNames = isServedAs(objects.reader.environment, 18)
   for (const table of objects.tables()) {
     const prefix = `${objects.namespaceOid(table.namespace)}_${table.oid}`
-    for (const { id, name, isNullable } of liveColumns(table))
-      if (!isNullable) yield { name: `${prefix}_${id}_not_null`, table, clause: `${name} IS NOT NULL` }
+    for (const [ownName, { id, name }] of notNullNames(table, parentOf(objects.reader.definitions, table)))
+      yield { name: hasNames ? ownName : `${prefix}_${id}_not_null`, table, clause: `${name} IS NOT NULL` }
   }
 }
 

@@ -28,6 +28,8 @@ import { VECTOR_METHOD_OIDS } from './operator-classes.ts'
 const OF_PARENT = /^(pg_constraint\.(confrelid|conindid)|constraint_(column|table)_usage\.table_name)$/
 /** The name of a NOT NULL constraint contains the OID of its table. */
 const NOT_NULL = /^\d+_(\d+)_\d+_not_null$/
+/** From version 18 on it does not, and no index has such names. */
+const NAMED_NOT_NULL = /_not_null\d*$/
 
 /** The result may contain members that the user must not see. It is undefined if any member may match. */
 export function candidatesFor(
@@ -38,9 +40,11 @@ export function candidatesFor(
 ): CatalogCandidates | undefined {
   // 0 stands for no object, and is in many rows. The OID of a default does not lead to its table, nor that of
   // an object to those that depend on it.
+  const isOfColumns = name === 'objid' || (catalog === 'pg_constraint' && name === 'oid')
   const isOpen = (key: string): boolean =>
-    key === '0' || name === 'refobjid' || (name === 'objid' && Number(key) >= FIRST_DEFAULT_OID)
-  if (type.kind === 'oid' && keys.some(isOpen)) return undefined
+    key === '0' || name === 'refobjid' || (isOfColumns && Number(key) >= FIRST_DEFAULT_OID)
+  if (keys.some(type.kind === 'oid' ? isOpen : (key) => NAMED_NOT_NULL.test(key) && !NOT_NULL.test(key)))
+    return undefined
   const found = new Set<CatalogOwner>()
   const builtIns = new Set<BuiltInRoutine>()
   const addOwner = (oid: number): void => {

@@ -64,6 +64,7 @@ import { routineOf } from '../../sql/schema/routines.ts'
 import { printedSchema } from '../../sql/schema/temporary.ts'
 import { typeOwnerOf } from '../../sql/schema/user-types.ts'
 import { tableOfView } from '../../sql/schema/view-table.ts'
+import { integerOf } from '../../sql/types/integer.ts'
 import {
   builtinTypes,
   declaredOid,
@@ -76,7 +77,9 @@ import { missingTypeOid, missingTypeText } from '../../sql/types/postgres/missin
 import { catalogName } from '../../sql/types/postgres/type-names.ts'
 import type { SqlType, TypeVariant } from '../../sql/types/sql-type.ts'
 import type { TypeSyntax } from '../../sql/types/type-syntax.ts'
+import type { Value } from '../../sql/types/value.ts'
 import { authorizeTypeName } from '../authorization.ts'
+import { mayUseSequence, SEQUENCE_USES } from '../privileges/object-access.ts'
 import { isUnderPolicies } from '../privileges/row-security.ts'
 import { unlessFailed } from '../runtime/outcome.ts'
 import type { SystemRow } from '../system/system-row.ts'
@@ -85,6 +88,7 @@ import { catalogOfType, listedType } from './catalog-types.ts'
 import { databaseComment, descriptionsOf, schemaDescriptions } from './descriptions.ts'
 import { extensionDescriptions, extensionNamespace } from './extensions.ts'
 import { indexKeyProperty } from './index-properties.ts'
+import { notNullText } from './not-null-rows.ts'
 import { type CatalogIndex, CatalogObjects, indexesOf, nodeTree, relationsOf } from './objects.ts'
 import { isOperatorVisible } from './operator-rows.ts'
 import { partitionTreeOf } from './partition-rows.ts'
@@ -455,6 +459,19 @@ export class SchemaLookup implements CatalogLookup {
     return index === undefined ? null : indexKeyProperty(index, key, property.toLowerCase())
   }
 
+  get postgresVersion(): CatalogLookup['postgresVersion'] {
+    return this.#objects.reader.environment.postgresVersion
+  }
+
+  sequenceData(oid: number): readonly Value[] {
+    const { actor, definitions, tables } = this.#objects.reader
+    const sequence = this.#objects.owner(oid)
+    if (sequence?.kind !== 'sequence' || !mayUseSequence(actor, definitions, sequence, SEQUENCE_USES.currval))
+      return [null, null]
+    const { value, isCalled } = tables.sequences.counterOf(sequence)
+    return [integerOf(value), isCalled]
+  }
+
   constraintText(oid: number, isPretty: boolean): string | null {
     const owner = this.#objects.owner(oid)
     const check = owner?.kind === 'domain' ? owner.checks.find((each) => each.oid === oid) : undefined
@@ -465,7 +482,7 @@ export class SchemaLookup implements CatalogLookup {
     if (trigger?.constraintTiming) return `TRIGGER${TIMINGS[trigger.constraintTiming]}`
     const found =
       owner === null ? undefined : this.#objects.constraintsOf(owner).find((each) => each.oid === oid)
-    if (found === undefined) return null
+    if (found === undefined) return notNullText(this.#objects, oid)
     if (found.kind === 'c') {
       const { condition, state } = found.check
       return `CHECK (${this.storedText(condition, found.table, isPretty)})${state === 'ready' ? '' : ' NOT VALID'}`

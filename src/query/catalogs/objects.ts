@@ -59,7 +59,7 @@ import { schemasOf } from '../../sql/schema/resolver.ts'
 import { reverseIndex } from '../../sql/schema/reverse-index.ts'
 import { routineOf, routinesIn } from '../../sql/schema/routines.ts'
 import { searchConfigsOf } from '../../sql/schema/search-configs.ts'
-import { systemNamespaces } from '../../sql/schema/system-tables.ts'
+import { inPostgresVersion, systemNamespaces } from '../../sql/schema/system-tables.ts'
 import { isOtherTemporary } from '../../sql/schema/temporary.ts'
 import { tableOfView } from '../../sql/schema/view-table.ts'
 import { asPostgresType } from '../../sql/types/postgres/builtin-types.ts'
@@ -195,13 +195,15 @@ export class CatalogObjects {
   }
 
   *members(): Generator<NamespaceMember> {
-    const { definitions } = this.reader
+    const { definitions, environment } = this.reader
     const lists =
       this.#candidates === undefined
         ? Array.from(this.namespaces(), (name) => definitions.membersOf(name))
         : [this.#candidates.owners]
     for (const members of lists)
-      for (const member of members) if (isMember(member) && this.maySee(member)) yield member
+      for (const member of members)
+        if (isMember(member) && this.maySee(member))
+          yield inPostgresVersion(member, environment.postgresVersion)
   }
 
   /** Whether a list needs a row that belongs to no member, and that a lookup can find by one of these keys. */
@@ -282,9 +284,10 @@ export class CatalogObjects {
 
   /** The table, view, sequence or enum that has this OID, or of which a part has it. */
   owner(oid: number): NamespaceMember | null {
-    const { definitions } = this.reader
+    const { definitions, environment } = this.reader
     const found = CATALOGS.get(oid) ?? definitions.tableByOid(oid) ?? definitions.objectByOid(oid)
-    return found !== null && isMember(found) && this.maySee(found) ? found : null
+    if (found === null || !isMember(found) || !this.maySee(found)) return null
+    return inPostgresVersion(found, environment.postgresVersion)
   }
 
   /** Those of all kinds, unless some are given. */
@@ -326,6 +329,20 @@ export class CatalogObjects {
       column,
     )
     return FIRST_DEFAULT_OID + position * DEFAULT_GROUPS + group
+  }
+
+  /** The reverse of defaultOid(). */
+  columnOfDefaultOid(oid: number): ColumnDefinition | undefined {
+    let position = Math.floor((oid - FIRST_DEFAULT_OID) / DEFAULT_GROUPS)
+    const group = tablesInGroup(this.reader.definitions, (oid - FIRST_DEFAULT_OID) % DEFAULT_GROUPS)
+    for (const table of group.toSorted((a, b) => (a.oid ?? 0) - (b.oid ?? 0))) {
+      if (position <= table.columns.length)
+        return isTable(table) && this.maySee(table)
+          ? liveColumns(table).find(({ id }) => id === position)
+          : undefined
+      position -= table.columns.length
+    }
+    return undefined
   }
 
   /** The unique index that a foreign key refers to. */

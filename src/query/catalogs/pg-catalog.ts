@@ -1,5 +1,6 @@
 /** The rows of the tables in pg_catalog (P25). A column that a row omits is false, 0 or NULL, according to its type. */
 
+import { isServedAs } from '../../protocol/postgres-versions.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
 import { securableDatabase } from '../../sql/privileges/securable.ts'
 import { CATALOG_OIDS, type PG_CATALOG_COLUMNS } from '../../sql/schema/catalog-columns.ts'
@@ -35,6 +36,7 @@ import {
 } from './descriptions.ts'
 import { availableExtensionRows, extensionDescriptions, extensionRows } from './extensions.ts'
 import type { SchemaLookup } from './lookup.ts'
+import { notNullRows } from './not-null-rows.ts'
 import {
   type CatalogColumn,
   type CatalogConstraint,
@@ -162,16 +164,20 @@ export const pgCatalogRows: Readonly<
   },
 
   *pg_attribute(objects) {
+    // An older pg_dump would take the expression of a virtual column for a default.
+    const showsVirtual = isServedAs(objects.reader.environment, 18)
+    const hasNullTarget = isServedAs(objects.reader.environment, 17)
     for (const relation of objects.relations()) {
       const isInherited = relation.kind === 'r' && 'partitionOf' in relation.member
       for (const column of withDropped(relation)) {
         const { id, name, type, isNullable, identity, generated, droppedIn = 0, tuning = {} } = column
+        const noTarget = hasNullTarget ? null : droppedIn === 0 ? -1 : 0
         const { length, isByValue, alignment, storage } = storageOf(type)
         yield {
           attrelid: relation.oid,
           attname: name,
           atttypid: droppedIn === 0 ? declaredOid(type) : 0,
-          attstattarget: droppedIn === 0 ? (tuning.statistics ?? -1) : 0,
+          attstattarget: (droppedIn === 0 ? tuning.statistics : undefined) ?? noTarget,
           attlen: length,
           attnum: id,
           attndims: type.kind === 'array' && !type.domain ? 1 : 0,
@@ -185,7 +191,7 @@ export const pgCatalogRows: Readonly<
           attnotnull: isNullable === false,
           atthasdef: hasDefault(column),
           attidentity: identity === undefined ? '' : identity === 'always' ? 'a' : 'd',
-          attgenerated: generated === undefined ? '' : 's',
+          attgenerated: generated === undefined ? '' : column.isVirtual && showsVirtual ? 'v' : 's',
           attisdropped: droppedIn !== 0,
           attislocal: !isInherited,
           attinhcount: isInherited ? 1 : 0,
@@ -249,7 +255,14 @@ export const pgCatalogRows: Readonly<
   },
 
   *pg_constraint(objects) {
-    const common = { confupdtype: ' ', confdeltype: ' ', confmatchtype: ' ', conislocal: true }
+    const common = {
+      confupdtype: ' ',
+      confdeltype: ' ',
+      confmatchtype: ' ',
+      conislocal: true,
+      conenforced: true,
+    }
+    for (const row of notNullRows(objects)) yield [common, row]
     for (const { domain, oid, namespace, name, isValid } of domainChecks(objects)) {
       const names = {
         oid,
@@ -449,6 +462,7 @@ export const pgCatalogRows: Readonly<
       confl_snapshot: 0,
       confl_bufferpin: 0,
       confl_deadlock: 0,
+      confl_active_logicalslot: 0,
     }
     for (const { oid, name } of databasesOf(reader)) yield { datid: oid, datname: name, ...none }
   },

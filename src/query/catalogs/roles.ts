@@ -12,6 +12,7 @@ import {
   nameAt,
   ownerOf,
 } from '../../engine/accounts/account.ts'
+import { isServedAs } from '../../protocol/postgres-versions.ts'
 import { roleName } from '../../sql/privileges/role-names.ts'
 import { roleByOid } from '../../sql/privileges/role-privileges.ts'
 import { DATABASE_OWNER_ROLE, securableDatabase } from '../../sql/privileges/securable.ts'
@@ -20,7 +21,7 @@ import { canonicalDatabase } from '../../sql/schema/namespace-names.ts'
 import { ROOT_AUTHOR, type RoutineSetting } from '../../sql/schema/objects.ts'
 import { allows, hasPrivilegesOf, isAdministrator, sharesDatabase } from '../privileges/holders.ts'
 import type { StoredSystemTable, SystemRow } from '../system/system-row.ts'
-import type { CatalogObjects, CatalogReader } from './objects.ts'
+import { type CatalogObjects, type CatalogReader, FIRST_DEFAULT_OID } from './objects.ts'
 import { accountOid, RoleDirectory } from './role-directory.ts'
 
 /** The catalogs that list accounts, which are in the store. */
@@ -107,9 +108,20 @@ export function* storedSettingRows({ reader: { definitions, actor } }: CatalogOb
 }
 
 export function memberRows({ reader }: CatalogObjects): SystemRow[] {
-  return new RoleDirectory(reader)
-    .memberships()
-    .map(({ role, member, grantor, isAdmin }) => ({ roleid: role, member, grantor, admin_option: isAdmin }))
+  const administersDirectly = (member: number, role: number): boolean =>
+    roleByOid(reader.definitions, member)?.memberships.some((one) => one.role === role && one.isAdmin) ===
+    true
+  return new RoleDirectory(reader).memberships().map(({ role, member, grantor, isAdmin }, at) => ({
+    oid: FIRST_DEFAULT_OID + at,
+    roleid: role,
+    member,
+    // From version 16 on, pg_dumpall requires any grantor but root to have the admin option itself.
+    grantor:
+      isServedAs(reader.environment, 16) && !administersDirectly(grantor, role) ? ROOT_AUTHOR : grantor,
+    admin_option: isAdmin,
+    inherit_option: roleByOid(reader.definitions, member)?.inherits ?? true,
+    set_option: true,
+  }))
 }
 
 export function groupRows({ reader }: CatalogObjects): SystemRow[] {

@@ -6,6 +6,7 @@ import { effectOfError, type SqlRequest } from '../../api/sql.ts'
 import type { RunOutput, SqlConnectionOptions } from '../../api/sql-connection.ts'
 import { must } from '../../lib/assert.ts'
 import { TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
+import { DEFAULT_POSTGRES_VERSION } from '../../protocol/postgres-versions.ts'
 import type { SqlEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
@@ -28,6 +29,7 @@ import { ChannelListener } from '../session/channel-listener.ts'
 import type { NotificationHub } from '../session/notification-hub.ts'
 import type { OpenTransactions } from '../session/open-transactions.ts'
 import { SessionState } from '../session/session-state.ts'
+import { POSTGRES_VERSION } from '../session/setting-table.ts'
 import { TransactionBlock } from '../session/transaction-block.ts'
 import { COMMIT } from '../session-statements/transaction-control.ts'
 import type { Describer } from '../statements/describe.ts'
@@ -118,6 +120,8 @@ export class ConnectionState {
       channels: () => [...this.listener.channels],
       portals: () => this.block.portals,
     })
+    if (client.postgresVersion !== undefined && client.postgresVersion !== `${DEFAULT_POSTGRES_VERSION}`)
+      session.set(POSTGRES_VERSION, client.postgresVersion, false)
     applyStoredSettings(session, host.hosts.tables.definitions, client.database, protocol === 'postgres')
     for (const [name, value] of client.settings) session.set(name, value, false)
     session.keepAsDefaults()

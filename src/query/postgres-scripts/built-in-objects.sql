@@ -14,12 +14,12 @@ FROM unnest(ARRAY['text', 'character varying(80)', 'character(2)', 'name', 'inte
 --> text | t
 --> uuid | f
 SELECT proname, provolatile, proisstrict, prokind, lanname FROM pg_proc JOIN pg_language l ON l.oid = prolang
-WHERE proname IN ('initcap', 'now', 'random', 'row_number', 'string_agg', 'concat');
+WHERE proname IN ('initcap', 'now', 'clock_timestamp', 'row_number', 'string_agg', 'concat');
 --> proname name | provolatile "char" | proisstrict boolean | prokind "char" | lanname name
+--> clock_timestamp | v | t | f | internal
 --> concat | s | f | f | internal
 --> initcap | i | t | f | internal
 --> now | s | t | f | internal
---> random | v | t | f | internal
 --> row_number | i | f | w | internal
 --> string_agg | i | f | a | internal
 --> string_agg | i | f | a | internal

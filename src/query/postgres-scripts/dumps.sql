@@ -34,8 +34,6 @@ CREATE RULE r AS ON INSERT TO cache DO (SELECT 1; SELECT 2);
 --> refused
 CREATE FUNCTION f(n integer) RETURNS integer BEGIN ATOMIC SELECT 1; SELECT CASE WHEN n > 0 THEN n END; END;
 -- These are written by pg_dump 18.
-CREATE TABLE computed (a integer, b integer GENERATED ALWAYS AS ((a * 2)));
---> refused
 ALTER TABLE cache ADD CONSTRAINT c CHECK (id > 0) NOT ENFORCED;
 --> refused
 ALTER TABLE cache ADD CONSTRAINT c FOREIGN KEY (id) REFERENCES cache(id) NOT ENFORCED;

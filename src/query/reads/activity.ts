@@ -17,6 +17,7 @@ import { InMemoryRows, type RowSource } from '../../sql/executor/operators/row-s
 import type { BackendAccess } from '../../sql/expression/lock-access.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { PG_CATALOG_COLUMNS } from '../../sql/schema/catalog-columns.ts'
+import { CATALOG_CHANGES } from '../../sql/schema/catalog-versions.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { databaseOf, databaseOid } from '../../sql/schema/namespace-names.ts'
 import { readInet } from '../../sql/types/inet.ts'
@@ -56,7 +57,10 @@ const LOCK_TYPES: Readonly<Record<string, string>> = {
 }
 
 /** The counters of PostgreSQL's buffers, temporary files and compiler, and those that it tracks only on request. */
-const ZERO_COUNTERS = zeros(PG_CATALOG_COLUMNS.pg_stat_statements, /\w*(?:plan|blk|jit)\w*/g)
+const ZERO_COUNTERS = zeros(
+  `${PG_CATALOG_COLUMNS.pg_stat_statements}, ${CATALOG_CHANGES[17].pg_stat_statements}`,
+  /\w*(?:plan|blk|jit)\w*/g,
+)
 /** There are no shared buffers, and so nothing that writes them. */
 const NO_BUFFER_WRITES = zeros(PG_CATALOG_COLUMNS.pg_stat_bgwriter, /(?:checkpoint|buffers|maxwritten)\w*/g)
 const NO_BUILD_COUNTS = zeros(PG_CATALOG_COLUMNS.pg_stat_progress_create_index, /\w+_(?:total|done|pid)/g)

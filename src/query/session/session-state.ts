@@ -10,6 +10,7 @@ import { isAtLeast } from '../../engine/accounts/account.ts'
 import { must } from '../../lib/assert.ts'
 import { splitHostPort } from '../../lib/host-port.ts'
 import type { KvIdempotency } from '../../protocol/kv.ts'
+import { serverVersion, serverVersionNumber } from '../../protocol/postgres-versions.ts'
 import {
   DEFAULT_DATABASE,
   type Dialect,
@@ -18,7 +19,7 @@ import {
   type SqlEnvironment,
 } from '../../sql/environment.ts'
 import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
-import type { GatewaySession, ListedSetting, SessionSocket } from '../../sql/expression/gateway-state.ts'
+import type { GatewaySession, ListedSetting } from '../../sql/expression/gateway-state.ts'
 import { detachedText } from '../../sql/functions/characters.ts'
 import { quoteName } from '../../sql/functions/quotes.ts'
 import { readNameList } from '../../sql/names/object-name.ts'
@@ -30,7 +31,7 @@ import type { Holder } from '../locks/holder.ts'
 import { roleToSet } from '../privileges/holders.ts'
 import type { Isolation, Transaction } from '../transactions/transaction.ts'
 import { missingSetting, setsPrivileged, unreadableSetting } from './missing-settings.ts'
-import type { Portals } from './portals.ts'
+import { NO_CONNECTION, type SessionConnection } from './session-connection.ts'
 import type { SettingSpec } from './setting-kinds.ts'
 import {
   type CommonSettings,
@@ -49,33 +50,13 @@ import {
   IDLE_IN_TRANSACTION_MS,
   isCustomSetting,
   LOG_MIN_DURATION,
+  POSTGRES_VERSION,
   REPLICATION_ROLE,
   readSetting,
   SETTINGS,
 } from './setting-table.ts'
 import { quantityText } from './setting-values.ts'
 import type { TemporarySchema } from './temporary-schema.ts'
-
-/** What a session has only if it belongs to a connection. */
-export interface SessionConnection {
-  readonly processId: number
-  readonly socket?: SessionSocket | undefined
-  readonly terminate: (reason: string) => void
-  readonly onLockWait: () => void
-  /** Null stands for all statements. Returns false if there is no such statement. */
-  readonly deallocate: (name: string | null) => boolean
-  /** For DISCARD ALL: forgets the prepared statements, cursors and channels. */
-  readonly discard: () => void
-  /** Sends a notice or warning, unless client_min_messages hides it. */
-  readonly notice: (report: ErrorReport) => void
-  /** Sends one that was held back. */
-  readonly sendNotice: (report: ErrorReport) => void
-  /** Counts settings of this total length. Throws SqlFailure. */
-  readonly holdSettings: (length: number) => void
-  readonly channels: () => readonly string[]
-  /** Null for a request, which has none. */
-  readonly portals: () => Portals | null
-}
 
 /** The defaults that an operator can change while sessions are open. */
 interface NodeDefaults {
@@ -91,18 +72,6 @@ export interface SavedSettings {
 
 const NO_VALUES: SettingValues = new Map()
 const DEFAULT_COMMON = commonSettings(NO_VALUES, NO_VALUES)
-export const NO_CONNECTION: SessionConnection = {
-  processId: 0,
-  deallocate: (name) => name === null,
-  terminate: () => {},
-  onLockWait: () => {},
-  discard: () => {},
-  notice: () => {},
-  sendNotice: () => {},
-  holdSettings: () => {},
-  channels: () => [],
-  portals: () => null,
-}
 /** What a fork reads and changes in the session that it was made from. */
 const SHARED_WITH_FORKS = [
   'sequenceValues',
@@ -170,6 +139,8 @@ export class SessionState implements GatewaySession {
   #afterCommit = NO_VALUES
   #afterRollback = NO_VALUES
   #afterReset = NO_VALUES
+  /** P29: the client has been told the version, and has chosen its queries by it. */
+  #isLoggedIn = false
   /** What popSettings() returns to, innermost last. */
   readonly #pushed: SavedSettings[] = []
   /** The last result of environment(), and what it was made from. */
@@ -225,6 +196,7 @@ export class SessionState implements GatewaySession {
     fork.#afterCommit = this.#afterCommit
     fork.#afterRollback = this.#afterRollback
     fork.#afterReset = this.#afterReset
+    fork.#isLoggedIn = this.#isLoggedIn
     for (const key of SHARED_WITH_FORKS)
       Object.defineProperty(fork, key, {
         get: () => this[key],
@@ -354,12 +326,13 @@ export class SessionState implements GatewaySession {
         values.get('search_path') ?? (namespace === 'default' ? DEFAULT_PATH : quoteName(namespace))
       const user = currentUser ?? actorOf(this.principal)?.user ?? ''
       const searchPath = (readNameList(path) ?? []).map((name) => (name === '$user' ? user : name))
-      const { timeZone, intervalStyle } = this
+      const { timeZone, intervalStyle, postgresVersion } = this.#common()
       environment = {
         ...environment,
         searchPath,
         timeZone,
         intervalStyle,
+        postgresVersion,
         temporaryRoutines,
         temporary: temporarySchema?.scopeOf(environment.database, user, role),
         isAdministrator: isAtLeast(role, 'dba'),
@@ -433,6 +406,8 @@ export class SessionState implements GatewaySession {
     let canonical: string | undefined
     if (value === null) canonical = this.#afterReset.get(key) ?? (spec === undefined ? '' : undefined)
     else canonical = spec === undefined ? value : readSetting(spec, value, this.#valueOf(key, spec))
+    if (key === POSTGRES_VERSION && this.#isLoggedIn && value !== null && canonical !== this.setting(key))
+      throw new SqlFailure('SETTING_OF_LOGIN', [key])
     if (spec !== undefined && isTransactionMode(key))
       this.#checkMode(key, canonical ?? this.#afterRollback.get(`default_${key}`) ?? spec.initial)
     // A substring would keep its whole message in memory. The maps share one copy, because it is counted once.
@@ -460,6 +435,7 @@ export class SessionState implements GatewaySession {
   keepAsDefaults(): void {
     this.endTransaction(true)
     this.#afterReset = this.#values
+    this.#isLoggedIn = true
   }
 
   resetAll(): void {
@@ -584,6 +560,8 @@ export class SessionState implements GatewaySession {
 
   #defaultOf(key: string, { initial }: SettingSpec): string {
     if (key === LOG_MIN_DURATION) return `${this.#node.logFromMs}`
+    if (key === 'server_version') return serverVersion(this.#common().postgresVersion)
+    if (key === 'server_version_num') return `${serverVersionNumber(this.#common().postgresVersion)}`
     const { socket } = this.connection
     if (key === 'port' && socket !== undefined) return `${splitHostPort(socket.server).port}`
     if (key === 'max_connections' && socket !== undefined) return `${socket.maxConnections()}`

@@ -2,11 +2,12 @@
 
 import type { Consistency } from '../../api/execute.ts'
 import { limits } from '../../protocol/limits.ts'
+import { DEFAULT_POSTGRES_VERSION, type PostgresVersion } from '../../protocol/postgres-versions.ts'
 import type { IntervalStyle } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { detachedText } from '../../sql/functions/characters.ts'
 import type { Isolation } from '../transactions/transaction.ts'
-import { LOG_MIN_DURATION, SETTINGS } from './setting-table.ts'
+import { LOG_MIN_DURATION, POSTGRES_VERSION, SETTINGS } from './setting-table.ts'
 
 /** The settings that differ from their defaults, by name in lower case. */
 export type SettingValues = ReadonlyMap<string, string>
@@ -20,6 +21,8 @@ export interface CommonSettings {
   readonly logFromMs: number | undefined
   readonly timeZone: string
   readonly intervalStyle: IntervalStyle
+  /** Undefined for the default, so that all such sessions share their plans. */
+  readonly postgresVersion: PostgresVersion | undefined
   readonly statementTimeoutMs: number
   readonly idleSessionTimeoutMs: number
   readonly isReadOnly: boolean
@@ -32,9 +35,11 @@ const ENTRY_LENGTH = 64
 
 export function commonSettings(values: SettingValues, defaults: SettingValues): CommonSettings {
   const isolation = transactionMode(values, defaults, 'transaction_isolation')
+  const version = Number(values.get(POSTGRES_VERSION) ?? DEFAULT_POSTGRES_VERSION) as PostgresVersion
   return {
     values,
     defaults,
+    postgresVersion: version === DEFAULT_POSTGRES_VERSION ? undefined : version,
     role: values.get('role'),
     applicationName: values.get('application_name') ?? '',
     logFromMs: values.has(LOG_MIN_DURATION) ? Number(values.get(LOG_MIN_DURATION)) : undefined,

@@ -3,8 +3,8 @@
  * change a result here. A value that would need an effect that we lack is refused.
  */
 
+import { POSTGRES_VERSIONS, serverVersion, serverVersionNumber } from '../../protocol/postgres-versions.ts'
 import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
-import { SERVER_VERSION } from '../../sql/expression/gateway-state.ts'
 import { THRESHOLDS } from '../../sql/functions/postgres/similarity.ts'
 import { CONFIG_SETTING, DEFAULT_CONFIG } from '../../sql/functions/postgres/text-search/configurations.ts'
 import { findSearchObject } from '../../sql/functions/postgres/text-search/search-objects.ts'
@@ -30,6 +30,7 @@ export const DEFAULT_PATH = '"$user", public'
 export const WIDE_STATEMENTS = 'wide_statements'
 export const LOG_MIN_DURATION = 'log_min_duration_statement'
 export const REPLICATION_ROLE = 'session_replication_role'
+export const POSTGRES_VERSION = 'postgres_version'
 export const IDLE_IN_TRANSACTION_MS = 600_000
 const ISOLATION = ['read committed', 'read uncommitted', 'repeatable read', 'serializable']
 const MESSAGE_LEVELS = 'notice debug5 debug4 debug3 debug2 debug1 debug log info warning error'.split(' ')
@@ -127,6 +128,11 @@ const ROWS: readonly (readonly [name: string, kind: SettingKind, description: st
       [name, real(initial, 0, 1), `The least similarity for ${operators}.`] as const,
   ),
   ['port', fixed('', 'integer'), 'The port of this connection on the server.'],
+  [
+    POSTGRES_VERSION,
+    oneOf(...POSTGRES_VERSIONS.map(String)),
+    'The version of PostgreSQL to report, from login on.',
+  ],
   ['read_consistency', oneOf('linearizable', 'leader', 'stale'), 'How recent the data of a read must be.'],
   ['role', text('none'), 'The current role, which SET ROLE changes.'],
   ['row_security', flag('on'), 'If off, queries fail where rows would be hidden.'],
@@ -138,8 +144,8 @@ const ROWS: readonly (readonly [name: string, kind: SettingKind, description: st
     'The schemas in which unqualified names are looked up.',
   ],
   ['server_encoding', reported(fixed('UTF8')), "The server's character set."],
-  ['server_version', reported(fixed(SERVER_VERSION)), 'The version of PostgreSQL whose dialect this is.'],
-  ['server_version_num', fixed(SERVER_VERSION.replace('.', '00'), 'integer'), 'The same as a number.'],
+  ['server_version', reported(fixed(serverVersion())), 'The version of PostgreSQL whose dialect this is.'],
+  ['server_version_num', fixed(`${serverVersionNumber()}`, 'integer'), 'The same as a number.'],
   ['session_authorization', reported(only(text(''))), 'The user who logged in.'],
   [
     REPLICATION_ROLE,

@@ -59,8 +59,8 @@ export function bindQuery(syntax: QuerySyntax | WriteSyntax, around: Environment
     const first = statement.relations
     const { environment, tables } = bindWith(syntax, around)
     if (syntax.kind === 'merge') {
-      const block = { ...mergeBlock(syntax, environment, first), with: tables }
-      return { query: statement.complete(block, first, syntax.at), items: [] }
+      const { block, items } = mergeBlock(syntax, environment, first)
+      return { query: statement.complete({ ...block, with: tables }, first, syntax.at), items }
     }
     if (syntax.kind !== 'query') {
       const write = bindWrite(syntax, environment, first, 'query')

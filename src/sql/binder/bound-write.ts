@@ -9,7 +9,7 @@ import type { ColumnDefinition, TableDefinition } from '../schema/definition.ts'
 import type { Source, TableSource } from './bound-query.ts'
 import type { PlannedItem } from './select-list.ts'
 import type { BoundSelect } from './statement.ts'
-import type { ViewChecks, WriteChecks } from './write-operation.ts'
+import type { RowVersionRelations, ViewChecks, WriteChecks } from './write-operation.ts'
 
 export type BoundWrite = BoundInsert | BoundChange
 
@@ -18,7 +18,8 @@ interface WrittenTable {
   /** The written row, for RETURNING. */
   readonly relation: number
   readonly returning: readonly PlannedItem[]
-  /** It has a subquery or a whole row of `classic`, apart from those in the query of INSERT … SELECT. */
+  readonly versions?: RowVersionRelations | undefined
+  /** It has a subquery, OLD, NEW or a whole row of `classic`, apart from those in the query of INSERT … SELECT. */
   readonly hasQueryExpressions: boolean
   /** F24: it uses values of its table's rows, which needs the privilege SELECT. */
   readonly readsRows: boolean

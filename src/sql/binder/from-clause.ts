@@ -18,6 +18,7 @@ import { isTable, SEQ_COLUMN } from '../schema/definition.ts'
 import { isMaterialized, queryView } from '../schema/materialized-views.ts'
 import { DEFAULT_NAMESPACE, PUBLIC_SCHEMA, schemaName } from '../schema/namespace-names.ts'
 import type { SourceColumn, ViewDefinition } from '../schema/objects.ts'
+import { withCatalogColumns } from '../schema/system-tables.ts'
 import { blockScope } from './block-scope.ts'
 import { leavesOf, queriesOf, type Source } from './bound-query.ts'
 import type { ColumnNeeds } from './column-needs.ts'
@@ -67,6 +68,20 @@ export function bindFrom(syntax: SourceSyntax, environment: Environment, first: 
   return new FromBinder(environment, first).bind(syntax, NO_NAMES)
 }
 
+/** Notes that an outer join can fill the columns of `source` with NULLs. Returns the markers of its relations. */
+export function markNullable(source: Source, { markers }: Environment['statement']): readonly Expression[] {
+  return leavesOf(source).map((leaf) => {
+    // A scan that supplies its own marker can be the inner side of a lookup join.
+    const hasSeq = leaf.kind === 'table' && (leaf.table.kind !== 'system' || leaf.table.indexes.length > 0)
+    const marker = columnAt(
+      { kind: 'bigint' },
+      columnNumber(leaf.relation, hasSeq ? SEQ_COLUMN : MARKER_INDEX),
+    )
+    markers.set(leaf.relation, marker)
+    return marker
+  })
+}
+
 class FromBinder {
   readonly #environment: Environment
   readonly #first: number
@@ -110,13 +125,14 @@ class FromBinder {
     const version = former === undefined ? transitionNamed(inputs.environment, syntax.table) : null
     if (version !== null) return this.#transitionTable(version, syntax)
     // The statement of a routine must read the table that authorization has found for the name.
-    const table =
+    const found =
       former === undefined || !context.isInView
         ? findRelation(
             { definitions, namespace: context.namespace, environment: inputs.environment },
             syntax.table,
           )
         : inputOf(definitions, former)
+    const table = found && former?.oid === 0 ? withCatalogColumns(found, former.columns) : found
     if (table === null || (former?.oid === 0 && table.namespace !== former.namespace))
       throw new SqlFailure(
         'TABLE_NOT_FOUND',
@@ -268,17 +284,6 @@ class FromBinder {
     )
   }
 
-  /** Notes that an outer join can fill the columns of `source` with NULLs. */
-  #mark(source: Source): void {
-    for (const leaf of leavesOf(source)) {
-      // A scan that supplies its own marker can be the inner side of a lookup join.
-      const hasSeq = leaf.kind === 'table' && (leaf.table.kind !== 'system' || leaf.table.indexes.length > 0)
-      const index = hasSeq ? SEQ_COLUMN : MARKER_INDEX
-      const marker = columnAt({ kind: 'bigint' }, columnNumber(leaf.relation, index))
-      this.#environment.statement.markers.set(leaf.relation, marker)
-    }
-  }
-
   #labeled(
     source: Exclude<Source, { readonly kind: 'join' }>,
     name: string,
@@ -319,7 +324,7 @@ class FromBinder {
     const [first, second] = join === 'right' ? [right, left] : [left, right]
     const type = join === 'cross' ? 'inner' : join === 'right' ? 'left' : join
     const source = { kind: 'join', type, left: first.source, right: second.source, on } as const
-    if (type !== 'inner') this.#mark(type === 'full' ? source : source.right)
+    if (type !== 'inner') markNullable(type === 'full' ? source : source.right, this.#environment.statement)
     if (syntax.alias === '') return { source, names }
     const columns = names.columns()
     scope.inputs.meter.charge(COLUMN_COST * columns.length)

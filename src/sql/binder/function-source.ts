@@ -17,6 +17,7 @@ import { bindSetCall, declaredColumn, valuesCall } from '../expression-binder/bi
 import { resolveUnknown } from '../expression-binder/coerce.ts'
 import { chargeNodes } from '../expression-binder/plan-size.ts'
 import type { Binder, NameScope, SubquerySyntax, WholeRow } from '../expression-binder/scope.ts'
+import { bindJsonTable } from '../expression-binder/sql-json-queries.ts'
 import type { SetCall, SetColumn } from '../functions/set-function.ts'
 import { setFunctionsNamed } from '../functions/set-returning.ts'
 import type { SourceCallSyntax, SourceSyntax } from '../parser/query-syntax.ts'
@@ -123,6 +124,10 @@ function callsOf(syntax: SourceCallSyntax, scope: NameScope): readonly SourceCal
   const { call: written } = syntax
   const { name, args, at } = written
   const binder = binderOf(written.isProcedure === true ? { ...scope, subquery: refuseSubquery } : scope)
+  if (written.json?.tableColumns !== undefined) {
+    definedColumns(syntax, false, scope)
+    return [{ call: bindJsonTable(binder, written), outputName: '' }]
+  }
   const found = bindRoutineCall(binder, written)
   if (found.routine !== null) return [routineSource(found, syntax, scope)]
   let calls: readonly SetCall[]

@@ -3,39 +3,51 @@
  * are one write to triggers, policies and foreign keys.
  */
 
-import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { type Expression, readsColumn } from '../expression/expression.ts'
 import { bindCondition, binderOf } from '../expression-binder/bind.ts'
 import { bindList } from '../expression-binder/bind-containers.ts'
-import { coerce } from '../expression-binder/coerce.ts'
+import { coerce, condition as test } from '../expression-binder/coerce.ts'
 import { conjunction, conjunctsOf } from '../expression-binder/conditions.ts'
 import { chargeCopies } from '../expression-binder/plan-size.ts'
-import type { NameScope } from '../expression-binder/scope.ts'
-import type { ExpressionSyntax, MergeAction, MergeSyntax } from '../parser/query-syntax.ts'
+import { MERGE_ACTION, type NameScope } from '../expression-binder/scope.ts'
+import { requireNewerSql } from '../expression-binder/sql-json.ts'
+import { FUNCTION } from '../functions/function-numbers.ts'
+import type { ExpressionSyntax, MergeAction, MergeClauseSyntax, MergeSyntax } from '../parser/query-syntax.ts'
 import { isExpanded, valuesOf } from '../parser/walk.ts'
 import { maskOf } from '../privileges/securable.ts'
 import { columnOf } from '../rows/layout.ts'
 import type { ColumnDefinition, TableDefinition } from '../schema/definition.ts'
+import { BOOLEAN, TEXT } from '../types/sql-type.ts'
 import { refuseGenerated } from './assigned-columns.ts'
 import { blockScope } from './block-scope.ts'
-import { blockOver, type QueryBlock } from './bound-query.ts'
+import { blockOver, type QueryBlock, type Source } from './bound-query.ts'
 import { type BoundAssignment, withDefaults } from './bound-write.ts'
 import { columnAt, columnNumber, relationOf } from './column-numbers.ts'
 import { eventsOfOperation, noteTriggers } from './fired-triggers.ts'
-import { bindFrom } from './from-clause.ts'
+import { bindFrom, markNullable } from './from-clause.ts'
 import { bindListedRows, checkValueCount } from './inserted-values.ts'
 import { secureMerge } from './policies.ts'
 import { rowMarkOf } from './row-marks.ts'
-import { joinNames, type SourceNames } from './source-names.ts'
+import type { PlannedItem } from './select-list.ts'
+import { joinNames, relationNames, type SourceNames } from './source-names.ts'
 import type { Environment } from './statement.ts'
+import { COMPUTED } from './table-columns.ts'
 import { assigned } from './write-block.ts'
-import type { MergeClause, MergeOperation, WriteOperation, WrittenCell } from './write-operation.ts'
+import type {
+  MergeClause,
+  MergeOperation,
+  MergeResult,
+  WriteOperation,
+  WrittenCell,
+} from './write-operation.ts'
 import { bindMergeTarget, type MergeTarget } from './writes.ts'
 import { zonedDefaults } from './zoned-defaults.ts'
 
 /** The order in which PostgreSQL fires the BEFORE statement triggers. */
 const VERBS = ['insert', 'update', 'delete'] as const
+
+const TRUE: Expression = { kind: 'constant', type: BOOLEAN, value: true }
 
 interface BoundClause extends Omit<MergeClause, 'action'> {
   /** Null for DO NOTHING. */
@@ -44,7 +56,11 @@ interface BoundClause extends Omit<MergeClause, 'action'> {
 }
 
 /** `environment` has the statement's WITH queries, and `first` is the number of its first relation. */
-export function mergeBlock(syntax: MergeSyntax, environment: Environment, first: number): QueryBlock {
+export function mergeBlock(
+  syntax: MergeSyntax,
+  environment: Environment,
+  first: number,
+): { readonly block: QueryBlock; readonly items: readonly PlannedItem[] } {
   const { statement } = environment
   const { definitions, inputs } = statement.context
   const target = bindMergeTarget(syntax, environment, first)
@@ -61,22 +77,25 @@ export function mergeBlock(syntax: MergeSyntax, environment: Environment, first:
   const matched = scopeOf(joinNames(target.names, source.names, [], syntax.at, statement.dialect))
   const unmatched = scopeOf(source.names)
   const on = bindCondition(syntax.on, matched, 'JOIN/ON')
-  const bound = syntax.clauses.map(({ isMatched, condition, action, at }): BoundClause => {
-    const scope = isMatched ? matched : unmatched
-    const head = { isMatched, condition: condition && bindCondition(condition, scope, 'WHEN') }
-    // An action can get a cell for each column, however short its text is.
-    chargeCopies(inputs, table.columns.length)
-    if (action === null) return { ...head, verb: null, assignments: [] }
-    const { verb } = action
-    if (verb === 'insert') return { ...head, verb, assignments: insertedValues(action, target, scope, at) }
-    if (verb === 'delete') return { ...head, verb, assignments: [] }
-    if (table.kind === 'stream') throw new SqlFailure('STREAM_CHANGE', ['UPDATE'], at)
-    return { ...head, verb, assignments: target.assignments(action.assignments, scope) }
-  })
+  const keepsTargets = syntax.clauses.some(({ lacksSource }) => lacksSource)
+  if (keepsTargets || syntax.returning.length > 0) requireNewerSql('this form of MERGE', inputs, syntax.at)
+  const ofTarget = scopeOf(target.names)
+  const bound = syntax.clauses.map((clause) =>
+    bindClause(clause, target, clause.lacksSource ? ofTarget : clause.isMatched ? matched : unmatched),
+  )
 
-  const readsRows = bound.some(({ verb }) => verb === null) || usesRelation(relation, on, bound)
+  const hasSource = keepsTargets ? sourceTest(source.source, environment) : TRUE
+  const { items, returned, returnsRows } = bindResult(syntax, target, source.names, environment)
+  const readsRows =
+    returnsRows || bound.some(({ verb }) => verb === null) || usesRelation(relation, on, bound)
   if (readsRows) needs.push(maskOf('select'))
-  const { visible, checksOf } = secureMerge(table, relation, readsRows, statement, syntax.table.at)
+  const { visible, checksOf } = secureMerge(
+    table,
+    relation,
+    { readsRows, returnsRows },
+    statement,
+    syntax.table.at,
+  )
   const clauses = withSameColumns(bound, table, relation)
   const writes = verbs.map((verb): WriteOperation => {
     const forms = [summaryOf(clauses, verb)]
@@ -86,14 +105,90 @@ export function mergeBlock(syntax: MergeSyntax, environment: Environment, first:
 
   const scan = { kind: 'table', relation, table, isDeleted: false, isOnly: syntax.table.isOnly } as const
   const { key, seq } = rowMarkOf(scan, { strength: 'update', wait: 'wait' })
-  const type = verbs.includes('insert') ? 'left' : 'inner'
-  if (type === 'left') statement.markers.set(relation, seq)
-  const recheck = must(conjunction([...visible, on]), 'join condition')
-  const write: MergeOperation = { verb: 'merge', table, relation, key, seq, recheck, clauses, writes }
-  return {
-    ...blockOver({ kind: 'join', type, left: source.source, right: scan, on: conjunctsOf(on) }, []),
-    write,
+  const keepsSources = verbs.includes('insert')
+  if (keepsSources) statement.markers.set(relation, seq)
+  const tests = { visible: conjunction(visible) ?? TRUE, recheck: on, hasSource }
+  const write: MergeOperation = {
+    verb: 'merge',
+    table,
+    relation,
+    key,
+    seq,
+    ...tests,
+    returned,
+    clauses,
+    writes,
   }
+  const from = joinOf(source.source, scan, conjunctsOf(on), { keepsSources, keepsTargets })
+  const [columns, values] = [items.map(({ shown }) => shown), items.map(({ expression }) => expression)]
+  return { block: { ...blockOver(from, []), write, columns, items: values }, items }
+}
+
+/** It keeps the unmatched rows of a side if an action can apply to them. */
+function joinOf(
+  source: Source,
+  target: Source,
+  on: readonly Expression[],
+  { keepsSources, keepsTargets }: { readonly keepsSources: boolean; readonly keepsTargets: boolean },
+): Source {
+  if (keepsTargets && !keepsSources) return { kind: 'join', type: 'left', left: target, right: source, on }
+  return {
+    kind: 'join',
+    type: keepsTargets ? 'full' : keepsSources ? 'left' : 'inner',
+    left: source,
+    right: target,
+    on,
+  }
+}
+
+/** Whether a row of the join has any relation of the source. */
+function sourceTest(source: Source, { statement }: Environment): Expression {
+  const absences = markNullable(source, statement).map((marker) => test(FUNCTION.isNull, [marker]))
+  return test(FUNCTION.not, [conjunction(absences) ?? TRUE])
+}
+
+function bindClause(
+  { isMatched, lacksSource, condition, action, at }: MergeClauseSyntax,
+  target: MergeTarget,
+  scope: NameScope,
+): BoundClause {
+  const head = { isMatched, lacksSource, condition: condition && bindCondition(condition, scope, 'WHEN') }
+  // An action can get a cell for each column, however short its text is.
+  chargeCopies(scope.inputs, target.table.columns.length)
+  if (action === null) return { ...head, verb: null, assignments: [] }
+  const { verb } = action
+  if (verb === 'insert') return { ...head, verb, assignments: insertedValues(action, target, scope, at) }
+  if (verb === 'delete') return { ...head, verb, assignments: [] }
+  if (target.table.kind === 'stream') throw new SqlFailure('STREAM_CHANGE', ['UPDATE'], at)
+  return { ...head, verb, assignments: target.assignments(action.assignments, scope) }
+}
+
+/** Binds RETURNING. `returnsRows` says whether it uses values of the target. */
+function bindResult(
+  syntax: MergeSyntax,
+  target: MergeTarget,
+  source: SourceNames,
+  { statement }: Environment,
+): {
+  readonly items: readonly PlannedItem[]
+  readonly returned: MergeResult | null
+  readonly returnsRows: boolean
+} {
+  if (syntax.returning.length === 0) return { items: [], returned: null, returnsRows: false }
+  const action = columnAt(TEXT, columnNumber(statement.newRelation(), 0))
+  const relation = statement.newRelation()
+  const shown = { name: MERGE_ACTION, type: TEXT, ...COMPUTED }
+  const hidden = relationNames('', [], [{ shown, expression: action, isSystem: false }])
+  const joined = (left: SourceNames, right: SourceNames): SourceNames =>
+    joinNames(left, right, [], syntax.at, statement.dialect)
+  const firstSubquery = statement.subqueries.length
+  const { items, versions } = target.returning(relation, (row) => joined(joined(source, row.names), hidden))
+  const outer = statement.subqueries.slice(firstSubquery).flatMap(({ query }) => query.outer)
+  const rows = [relation, versions?.old, versions?.new]
+  const returnsRows = [...items.map(({ untyped }) => untyped), ...outer].some((expression) =>
+    readsColumn(expression, (column) => rows.includes(relationOf(column))),
+  )
+  return { items, returned: { relation, versions, action: action.column }, returnsRows }
 }
 
 function insertedValues(

@@ -77,7 +77,7 @@ export function secureWrite(
 export function secureMerge(
   table: TableDefinition,
   relation: number,
-  readsRows: boolean,
+  { readsRows, returnsRows }: { readonly readsRows: boolean; readonly returnsRows: boolean },
   statement: StatementBinding,
   at: number,
 ): {
@@ -94,7 +94,7 @@ export function secureMerge(
   return {
     visible: readsRows ? policies.require('select') : [],
     checksOf: (verb) => ({
-      inserted: checks(verb === 'insert' ? [verb] : [], 'check'),
+      inserted: checks(verb !== 'insert' ? [] : returnsRows ? [verb, 'select'] : [verb], 'check'),
       updated: checks(verb !== 'update' ? [] : readsRows ? [verb, 'select'] : [verb], 'check'),
       conflicting: checks(verb === 'insert' ? [] : [verb], 'using'),
     }),

@@ -179,8 +179,9 @@ export function nameOf(syntax: ExpressionSyntax, dialect: Dialect, isInner = fal
   const isIgnored = isInner && dialect === 'postgres'
   switch (syntax.kind) {
     case 'column':
-    case 'call':
       return syntax.name
+    case 'call':
+      return syntax.json && syntax.name === 'is json' ? null : syntax.name
     case 'parameter':
       return syntax.variable?.name ?? null
     case 'star':

@@ -10,6 +10,7 @@ import { walkSyntax } from '../parser/walk.ts'
 import { type Definitions, isTable, liveColumns, type TableDefinition } from '../schema/definition.ts'
 import { schemaName } from '../schema/namespace-names.ts'
 import type { NameReference, SourceColumn, ViewDefinition, ViewSource } from '../schema/objects.ts'
+import { withCatalogColumns } from '../schema/system-tables.ts'
 import { numberedFields } from '../schema/user-types.ts'
 import { qualifiedRelation } from './relation-literals.ts'
 import { withCurrentConstants } from './stored-constants.ts'
@@ -18,8 +19,12 @@ import { recordStars } from './view-stars.ts'
 export type ViewInput = TableDefinition | ViewDefinition
 
 /** The table or view that a source refers to; null if it is a view that `classic` has dropped without CASCADE. */
-export function inputOf(definitions: Definitions, { oid, namespace, name }: ViewSource): ViewInput | null {
-  if (oid === 0) return definitions.table(namespace, name)
+export function inputOf(
+  definitions: Definitions,
+  { oid, namespace, name, columns }: ViewSource,
+): ViewInput | null {
+  const system = oid === 0 ? definitions.table(namespace, name) : null
+  if (oid === 0) return system && withCatalogColumns(system, columns)
   const object = definitions.objectByOid(oid)
   return object?.kind === 'view' ? object : definitions.tableByOid(oid)
 }

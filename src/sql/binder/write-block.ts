@@ -33,7 +33,7 @@ export function writeBlock(write: BoundWrite, statement: StatementBinding): Quer
   const block = write.verb === 'insert' ? insertBlock(write, statement) : changeBlock(write)
   return {
     ...block,
-    write: { ...block.write, checks: write.checks, viewChecks: write.viewChecks },
+    write: { ...block.write, checks: write.checks, viewChecks: write.viewChecks, versions: write.versions },
     columns: write.returning.map(({ shown }) => shown),
     items: write.returning.map(({ expression }) => expression),
   }

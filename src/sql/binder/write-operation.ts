@@ -26,6 +26,7 @@ export interface WriteOperation extends NewValues {
   readonly table: TableDefinition
   /** The written row, for RETURNING. The row before an UPDATE or DELETE is the one that the block's mark locks. */
   readonly relation: number
+  readonly versions?: RowVersionRelations | undefined
   readonly conflict: ConflictOperation | null
   /** Present if the table's policies apply. */
   readonly checks?: WriteChecks | undefined
@@ -39,6 +40,12 @@ export interface ViewChecks {
   readonly written: readonly PolicyCheck[]
   /** Whether the view shows the existing row of ON CONFLICT DO UPDATE. */
   readonly conflicting: readonly PolicyCheck[]
+}
+
+/** The relations of OLD and NEW in RETURNING. The old row of an UPDATE is that of its block's mark. */
+export interface RowVersionRelations {
+  readonly old: number
+  readonly new: number
 }
 
 /** F28: a row that fails one is an error. Their columns are those of the write's `relation`. */
@@ -74,15 +81,29 @@ export interface MergeOperation extends Pick<WriteOperation, 'table' | 'relation
   /** The storage key and the `_seq` of the target. They are NULL if there is none. */
   readonly key: Expression
   readonly seq: Expression
-  /** Whether a newer version of the target is still visible, and joins the row of the source. */
+  /** Whether a newer version of the target is still visible, and whether it joins the row of the source. */
+  readonly visible: Expression
   readonly recheck: Expression
+  /** It is false for a target that no row of the source joins. */
+  readonly hasSource: Expression
+  /** Null without RETURNING. */
+  readonly returned: MergeResult | null
   readonly clauses: readonly MergeClause[]
   /** One for each verb that its actions have. The values are those of the actions. */
   readonly writes: readonly WriteOperation[]
 }
 
+export interface MergeResult {
+  /** The written row, which after a DELETE is the old one. */
+  readonly relation: number
+  readonly versions: RowVersionRelations | undefined
+  /** The column of merge_action(). */
+  readonly action: number
+}
+
 export interface MergeClause {
   readonly isMatched: boolean
+  readonly lacksSource: boolean
   readonly condition: Expression | null
   /** Null for DO NOTHING. */
   readonly action:
@@ -102,9 +123,11 @@ export function mapWrite(write: BlockWrite, other: (expression: Expression) => E
     ...write,
     key: other(write.key),
     seq: other(write.seq),
+    visible: other(write.visible),
     recheck: other(write.recheck),
-    clauses: write.clauses.map(({ isMatched, condition, action }) => ({
-      isMatched,
+    hasSource: other(write.hasSource),
+    clauses: write.clauses.map(({ condition, action, ...rows }) => ({
+      ...rows,
       condition: condition && other(condition),
       action: action && { ...action, values: action.values.map(other) },
     })),

@@ -39,16 +39,17 @@ import { bindFrom } from './from-clause.ts'
 import { bindListedRows, checkValueCount } from './inserted-values.ts'
 import { secureWrite } from './policies.ts'
 import { rowTypeOf, tableFields } from './row-types.ts'
+import { withRowVersions } from './row-versions.ts'
 import { type PlannedItem, planItems } from './select-list.ts'
 import { checkTargetCount, withAssignedTypes } from './selected-subscripts.ts'
 import { formerColumns, joinNames, NO_NAMES, type SourceNames, tableNames } from './source-names.ts'
 import type { Environment } from './statement.ts'
 import { bindFields } from './subqueries.ts'
 import { isPostgresCompatible, TABLE_OID_COLUMN } from './table-columns.ts'
+import type { RowVersionRelations } from './write-operation.ts'
 import { noteWrittenColumns } from './written-columns.ts'
 import { writableRelation } from './written-table.ts'
 import { WrittenView } from './written-view.ts'
-
 import { zonedDefault, zonedDefaults } from './zoned-defaults.ts'
 
 /** What the bound write is to become. A write plan happens at one instant, and its rows can share their casts. */
@@ -59,6 +60,13 @@ interface TableRow {
   readonly relation: number
   readonly names: SourceNames
 }
+
+interface BoundReturning {
+  readonly items: readonly PlannedItem[]
+  readonly versions?: RowVersionRelations | undefined
+}
+
+const NOTHING_RETURNED: BoundReturning = { items: [] }
 
 /** `environment` has the statement's WITH queries, and `first` is the number of its first relation. */
 export function bindWrite(
@@ -76,6 +84,8 @@ export interface MergeTarget extends TableRow {
   assignments(list: readonly Assignment[], scope: NameScope): readonly BoundAssignment[]
   insertedColumns(names: InsertSyntax['columns']): readonly ColumnDefinition[]
   depend(columns: readonly ColumnDefinition[]): void
+  /** Binds RETURNING with the written row as `relation`. `namesWith` adds the names of the source. */
+  returning(relation: number, namesWith: (row: TableRow) => SourceNames): BoundReturning
 }
 
 export function bindMergeTarget(syntax: MergeSyntax, environment: Environment, first: number): MergeTarget {
@@ -145,6 +155,7 @@ class WriteBinder {
       assignments: (list, scope) => this.#assignments(list, row, scope),
       insertedColumns: (names) => this.#insertedColumns(names),
       depend: (columns) => this.#depend(columns),
+      returning: (relation, namesWith) => this.#returning(relation, namesWith),
     }
   }
 
@@ -158,13 +169,17 @@ class WriteBinder {
     const clauses = syntax.kind === 'insert' ? this.#insert(syntax) : this.#change(syntax)
     const relation = statement.newRelation(this.#isQuery)
     statement.context.observer?.source(syntax.table, table, relation)
-    const returning = syntax.returning.length === 0 ? [] : this.#returning(relation)
-    const hasQueryExpressions = this.#queryExpressions > this.#foreignExpressions
+    const updated = clauses.verb === 'update' ? clauses.target.relation : undefined
+    const { items: returning, versions } =
+      syntax.returning.length === 0
+        ? NOTHING_RETURNED
+        : this.#returning(relation, (row) => this.#withJoined(row), updated)
+    const hasQueryExpressions = versions !== undefined || this.#queryExpressions > this.#foreignExpressions
     const expressions = this.#expressionsOf(clauses, returning, firstSubquery)
     const readsRows = this.#readsRows(clauses, expressions)
     if (clauses.verb === 'insert' && clauses.conflict?.update) needs.push(maskOf('update'))
     if (readsRows) needs.push(maskOf('select'))
-    const write = { table, relation, returning, hasQueryExpressions, readsRows, ...clauses }
+    const write = { table, relation, returning, versions, hasQueryExpressions, readsRows, ...clauses }
     if (columns) noteWrittenColumns(columns, write, expressions, this.#rows)
     return this.#view?.secure(write) ?? { ...write, checks: secureWrite(write, statement, syntax.table.at) }
   }
@@ -254,10 +269,22 @@ class WriteBinder {
     }
   }
 
-  #returning(relation: number): readonly PlannedItem[] {
-    const row = this.#row(this.#syntax.alias, relation)
-    const source = { names: this.#withJoined(row), isPlain: this.#isPlain, omitsSystemColumns: false }
-    return planItems(this.#syntax.returning, source, this.#rowScope(row))
+  #returning(relation: number, namesWith: (row: TableRow) => SourceNames, updated?: number): BoundReturning {
+    const syntax = this.#syntax
+    const row = this.#row(syntax.alias, relation)
+    const rowOf = (alias: string, version: number): SourceNames => this.#row(alias, version).names
+    const { names, versions } = withRowVersions(
+      syntax,
+      namesWith(row),
+      this.#environment.statement,
+      rowOf,
+      updated,
+    )
+    const scope = syntax.kind === 'merge' ? this.#scope(names) : this.#rowScope(row, names)
+    return {
+      items: planItems(syntax.returning, { names, isPlain: this.#isPlain, omitsSystemColumns: false }, scope),
+      versions,
+    }
   }
 
   #change(syntax: UpdateSyntax | DeleteSyntax): ChangeClauses {

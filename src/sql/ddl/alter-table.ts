@@ -71,6 +71,7 @@ import { movedRelation } from './set-schema.ts'
 import { valueForExistingRows } from './stored-expression.ts'
 import { withTriggerMode } from './triggers.ts'
 import { withoutTuning, withTuningAction, withTuningOptions } from './tuning.ts'
+import { checkVirtualColumns } from './virtual-columns.ts'
 
 const SOME_LOST = 'some values might not fit'
 
@@ -104,6 +105,7 @@ export function alteredTable(
     altered = step.table
     said.set(change, step.said)
   }
+  checkVirtualColumns(altered)
   const retyping = changes.find(({ kind }) => kind === 'column type')
   if (retyping !== undefined) altered = withNewMutability(table, altered, ddl, retyping.at)
   if (ddl.hasRows && !ddl.effects.isRewritten) altered = withNotNullChecks(table, altered, ddl)

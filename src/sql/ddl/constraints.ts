@@ -31,6 +31,7 @@ import { withKeyParameters, withMethod, withStorageParameters } from './index-me
 import { checkName } from './names.ts'
 import type { DdlSideEffects } from './side-effects.ts'
 import { type DdlContext, storedCheck, storedComputation } from './stored-expression.ts'
+import { checkVirtualColumns } from './virtual-columns.ts'
 
 /** The context for changing a table definition. */
 export interface TableDdlContext extends DdlContext {
@@ -232,7 +233,7 @@ export function withIndex(
   const index = isOrdered
     ? withStorageParameters(keyed, syntax.parameters ?? [], ddl.inputs.environment)
     : withMethod(table, keyed, method, syntax, ddl.inputs)
-  return withStoredIndex(table, index, ddl, at)
+  return checkVirtualColumns(withStoredIndex(table, index, ddl, at))
 }
 
 function deferrableFields(

@@ -33,6 +33,7 @@ import { withPartitionKey } from './partition-bounds.ts'
 import { checkPartitioned, checkPersistence, inheritedColumns } from './partition-inheritance.ts'
 import { onCommitOf } from './temporary-rules.ts'
 import { withoutTuning, withTuningOptions } from './tuning.ts'
+import { checkVirtualColumns } from './virtual-columns.ts'
 
 /**
  * Throws SqlFailure. `id` is that of an existing table of this name, for comparison. A new table passes 0, and gets its
@@ -100,6 +101,7 @@ export function newTable(
   // A foreign key may reference any unique constraint of its own table.
   for (const key of all.filter(isForeignKey)) definition = withConstraint(definition, key, ddl)
   if (statement.partitionBy) checkPartitioned(definition)
+  checkVirtualColumns(definition)
   return withKeyIndexes(withDomainCopies(definition, ddl.definitions, 'none'), null, false)
 }
 

@@ -1,7 +1,8 @@
-/** Generated columns of the `postgres` dialect: SERIAL, IDENTITY and GENERATED ALWAYS AS (…) STORED. */
+/** Generated columns of the `postgres` dialect: SERIAL, IDENTITY and GENERATED ALWAYS AS (…). */
 
-import { SqlFailure } from '../errors/failure.ts'
+import { notSupported, SqlFailure } from '../errors/failure.ts'
 import { columnsOf } from '../expression/expression.ts'
+import { requireNewerSql } from '../expression-binder/sql-json.ts'
 import type { SequenceOptions } from '../parser/object-syntax.ts'
 import type { ColumnSyntax, TableChange } from '../parser/syntax.ts'
 import { type ColumnDefinition, liveColumns, type TableDefinition } from '../schema/definition.ts'
@@ -35,7 +36,11 @@ export function withGeneration(
     return withSequence(table, column, kind, identity ?? {}, ddl)
   }
   const generated = storedComputation(computed, table, ddl, 'generation expression', column.type)
-  return checkedComputations(withColumn(table, column.id, { generated }), at)
+  if (syntax.isVirtual) requireNewerSql('a virtual generated column', ddl.inputs, at)
+  return checkedComputations(
+    withColumn(table, column.id, { generated, ...(syntax.isVirtual && { isVirtual: true }) }),
+    at,
+  )
 }
 
 /** The context in which expressions can name the sequences that their statement has created so far. */
@@ -147,6 +152,7 @@ export function dropGeneration(
     const state = field === 'identity' ? 'is not an identity column' : 'is not a stored generated column'
     throw new SqlFailure('COLUMN_STATE', [column.name, table.name, state], change.at)
   }
+  if (column.isVirtual) throw notSupported('DROP EXPRESSION for a virtual generated column', '', change.at)
   const sequence = identitySequence(column, ddl)
   if (sequence !== null) ddl.effects.replace(sequence.oid, null)
   const plain = { ...withoutField(column, field), default: null, isAlwaysGenerated: false }

@@ -102,6 +102,8 @@ export function checkAttachable(table: TableDefinition, parent: TableDefinition)
       refuse(`child table "${table.name}" has different type for column "${name}"`)
     if (own.isNullable && !isNullable) refuse(`column "${name}" in child table must be marked NOT NULL`)
     if (generated && !own.generated) refuse(`column "${name}" in child table must be a generated column`)
+    if (own.isVirtual !== column.isVirtual)
+      refuse(`column "${name}" inherits from generated column of different kind`)
     if (meaningOf(own.generated) !== meaningOf(generated && translated(generated, idOf)))
       refuse(`column "${name}" in child table has a conflicting generation expression`)
   }

@@ -126,19 +126,21 @@ function namesIn(
   const found: SourceReference[] = []
   walkSyntax(root, null, (node) => {
     const syntax = node as ExpressionSyntax
+    const written =
+      syntax.kind === 'cast' ? syntax.type : syntax.kind === 'call' ? syntax.json?.type : undefined
     if (syntax.kind === 'column') {
       const column = ids.get(syntax.name) ?? matchName(columns, syntax.name, 'postgres')?.id
       ids.set(syntax.name, column)
       if (column !== undefined) found.push({ at: syntax.at, column })
-    } else if (syntax.kind === 'cast') {
-      const named = namedType(syntax.type, inputs)
+    } else if (written !== undefined) {
+      const named = namedType(written, inputs)
       const type = named.domain === undefined ? elementOf(named) : named
       const owner =
         definitions && installedExtension(definitions, environment.database, extensionOfType(type))
       const oid = type.domain?.oid ?? (type.kind === 'enum' ? type.oid : owner?.oid)
       // The name of an array type, such as _mood, refers to the next OID.
-      const offset = type !== named && !syntax.type.isArray && owner === null ? 1 : 0
-      if (oid !== undefined) found.push({ at: syntax.type.at, oid: oid + offset })
+      const offset = type !== named && !written.isArray && owner === null ? 1 : 0
+      if (oid !== undefined) found.push({ at: written.at, oid: oid + offset })
     } else if (syntax.kind === 'call' && syntax.name === 'nextval' && definitions !== null) {
       let [name] = syntax.args
       while (name?.kind === 'cast') name = name.operand

@@ -53,7 +53,9 @@ import { checkTypeVersion, lookUpType } from './named-type.ts'
 import { resolve } from './overloads.ts'
 import { nullIfType } from './postgres-comparison.ts'
 import { chooseRoutine, routinesNamed } from './routine-choice.ts'
-import type { Binder, CallSyntax } from './scope.ts'
+import { type Binder, type CallSyntax, MERGE_ACTION } from './scope.ts'
+import { bindJsonAggregate, bindJsonConstructor, isSqlJson, requireNewerSql } from './sql-json.ts'
+import { bindJsonQuery } from './sql-json-queries.ts'
 import { refuseUnsupportedFunction } from './unsupported.ts'
 import { bindArgument } from './whole-row.ts'
 
@@ -119,8 +121,13 @@ export function bindBuiltInCall(
   known?: readonly Expression[],
 ): Expression {
   const { name, args, schema = PG_CATALOG, at } = syntax
-  if (syntax.window !== null) return bindWindowCall(binder, syntax, syntax.window)
   const { dialect } = binder.scope.inputs.environment
+  if (dialect === 'postgres' && isSqlJson(syntax)) return bindSqlJson(binder, syntax, known)
+  if (dialect === 'postgres' && name === 'merge_action' && args.length === 0)
+    return bindMergeAction(binder, at)
+  if (dialect === 'postgres' && /^jsonb?_\w*agg_(?:strict|unique)/.test(name))
+    requireNewerSql(`${name}()`, binder.scope.inputs, at)
+  if (syntax.window !== null) return bindWindowCall(binder, syntax, syntax.window)
   const aggregates = aggregatesNamed(name, dialect)
   if (aggregates.length > 0) return bindAggregate(binder, aggregates, syntax)
   if (windowFunctionsNamed(name).length > 0 && !syntax.isWithinGroup)
@@ -175,6 +182,27 @@ export function bindBuiltInCall(
   if (!asksAboutOtherRole(syntax)) return adaptedToContext(name, call, inputs)
   inputs.uses.otherAccounts = true
   return inputs.environment.isAdministrator ? { ...call, readsAccounts: true } : call
+}
+
+function bindMergeAction({ scope }: Binder, at: number): Expression {
+  const action = scope.column('', MERGE_ACTION, at)
+  if (action !== null) return action
+  throw new SqlFailure(
+    'CALL_SYNTAX',
+    ['MERGE_ACTION() can only be used in the RETURNING list of a MERGE command'],
+    at,
+  )
+}
+
+function bindSqlJson(binder: Binder, syntax: CallSyntax, known?: readonly Expression[]): Expression {
+  const { name, at } = syntax
+  requireNewerSql(name.toUpperCase(), binder.scope.inputs, at)
+  if (name.endsWith('agg'))
+    return bindJsonAggregate(binder, syntax, (plain) => bindBuiltInCall(binder, plain))
+  if (name === 'json_table') throw new SqlFailure('CALL_SYNTAX', ['JSON_TABLE is allowed only in FROM'], at)
+  if (syntax.window !== null) throw new SqlFailure('NOT_A_WINDOW_FUNCTION', [name], at)
+  refuseAggregateClauses(syntax)
+  return (/_(?:exists|query|value)$/.test(name) ? bindJsonQuery : bindJsonConstructor)(binder, syntax, known)
 }
 
 /** Some calls depend on the statement or view that contains them. */

@@ -41,7 +41,7 @@ export function withText(result: Expression, original: SqlType): Expression {
   return isWrapped ? castTo(result, JSON_TYPE, -1, FUNCTION.explicitCast) : result
 }
 
-const PRINTING = /^(?:\w*to_jsonb?|jsonb?_build_\w+|jsonb?_(?:object_)?agg|array_to_string)$/
+const PRINTING = /^(?:\w*to_jsonb?|jsonb?_build_\w+|jsonb?_(?:object_)?agg.*|array_to_string)$/
 
 /** The functions that turn their arguments into JSON or text write UTC, so other zones are applied before. */
 export function withSessionTimes(name: string, arg: Expression, inputs: StatementInputs): Expression {

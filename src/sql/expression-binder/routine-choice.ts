@@ -45,13 +45,16 @@ export interface RoutineChoice {
 /** Units of the cost meter for matching one parameter of one overload. */
 const PARAMETER_COST = 2_000
 
-/** The built-in functions that PostgreSQL's pg_catalog lacks. An application may define its own under these names. */
+/** The built-in functions that PostgreSQL 15 lacks. An application may define its own under these names. */
 const OWN_NAMES: ReadonlySet<string> = new Set(
   `any_value approx_distinct approx_median approx_percentile_cont cosine_distance cosine_score covar ends_with
   ifnull inner_product instr json_as_text json_contains json_get json_get_bool json_get_float json_get_int
   json_get_json json_get_str json_length l1_distance l2_distance l2_normalize l2_score log2 mean median nvl
   pg_sequence_counter pg_stat_statements_reset quantile_cont snowflake_id subvector to_timestamp_millis today
-  trim ulid uuid uuid_v7 uuidv4 uuidv7 var var_population var_sample vector_dims vector_norm`
+  trim ulid uuid uuid_v7 uuidv4 uuidv7 var var_population var_sample vector_dims vector_norm
+  json_agg_strict json_object_agg_strict json_object_agg_unique json_object_agg_unique_strict jsonb_agg_strict
+  jsonb_object_agg_strict jsonb_object_agg_unique jsonb_object_agg_unique_strict to_bin to_oct uuid_extract_timestamp
+  uuid_extract_version`
     .split(/\s+/)
     .concat(UUID_FUNCTIONS),
 )
@@ -94,7 +97,8 @@ export function chooseRoutine(
   // Only an exact match tells a domain from its base type.
   const own = byTypes.get(keyOf(types)) ?? [...byTypes.values()].flat()
   if (own.length === 0) return null
-  const rivals = OWN_NAMES.has(syntax.name) ? [] : builtInOverloads(syntax)
+  const isOwnName = OWN_NAMES.has(syntax.name) || (syntax.name === 'random' && types.length > 0)
+  const rivals = isOwnName ? [] : builtInOverloads(syntax)
   const added = extensionOverloads(syntax, inputs)
   const best = bestCandidates([...own, ...rivals.map((signature) => ({ signature })), ...added], types)
   if (best !== 'ambiguous') {

@@ -61,6 +61,9 @@ export interface NameScope {
   readonly rowType?: (() => RelationRowType) | undefined
 }
 
+/** The hidden column that merge_action() reads. No statement can write this name. */
+export const MERGE_ACTION = '\0merge action'
+
 export interface WholeRow {
   readonly fields: readonly { readonly name: string; readonly expression: Expression }[]
   /** It is NULL where an outer join has no row for this side. Null if there always is a row. */

@@ -1,5 +1,6 @@
 /** CatalogLookup: what the catalog functions ask about the schema. It knows only what the caller may see. */
 
+import type { PostgresVersion } from '../../protocol/postgres-versions.ts'
 import { mapList } from '../types/array-shape.ts'
 import { namedVariant } from '../types/postgres/builtin-types.ts'
 import type { ArrayType, SqlType, TypeVariant } from '../types/sql-type.ts'
@@ -7,6 +8,9 @@ import type { Value } from '../types/value.ts'
 
 /** The methods that take an OID return null if there is no such object. */
 export interface CatalogLookup {
+  readonly postgresVersion: PostgresVersion | undefined
+  /** last_value and is_called. Both are null unless it is a sequence that the reader may select from. */
+  sequenceData(oid: number): readonly Value[]
   /** The input function of a reg type. Throws SqlFailure if there is no such object. */
   oidNamed(variant: TypeVariant, text: string): number
   /** The output function of a reg type. It qualifies a name that the search path would not find. */

@@ -6,9 +6,6 @@ import type { Definitions } from '../schema/definition.ts'
 import type { Integer } from '../types/value.ts'
 import type { StatementContext } from './expression.ts'
 
-/** P25: the version of PostgreSQL that clients are told. */
-export const SERVER_VERSION = '15.18'
-
 export interface GatewayState {
   readonly environment: SqlEnvironment
   readonly definitions: Definitions

@@ -22,6 +22,7 @@ import { connectionSet } from './postgres/connection.ts'
 import type { FunctionSet } from './postgres/function-set.ts'
 import { jsonSet } from './postgres/json.ts'
 import { advisorySet, backendSet } from './postgres/locks.ts'
+import { newerSet } from './postgres/newer.ts'
 import { numberSet } from './postgres/numbers.ts'
 import { pgcryptoSet } from './postgres/pgcrypto.ts'
 import { sequenceSet } from './postgres/sequences.ts'
@@ -90,6 +91,7 @@ export const postgresSets: readonly FunctionSet[] = [
   pgcryptoSet,
   unaccentSet,
   uuidSet,
+  newerSet,
 ]
 
 export const postgresFunctions = postgresSets.flatMap(({ functions }) => functions)
@@ -167,6 +169,6 @@ export function callableNames(dialect: Dialect = 'classic'): readonly string[] {
 /** The names and operator symbols of `postgres`, including those of extensions. */
 export function postgresNames(): readonly string[] {
   return [byName.postgres, ofExtensionsByName, aggregatesByName.postgres, windowFunctionsByName].flatMap(
-    (groups) => [...groups.keys()],
+    (groups) => [...groups.keys()].filter((name) => !name.includes(' ')),
   )
 }

@@ -12,6 +12,7 @@ import {
   parseCompression,
   parseConstraint,
   parseIdentity,
+  parseNotNull,
   parseWhenGenerated,
   parseWrittenDefault,
 } from './columns.ts'
@@ -170,8 +171,8 @@ function parseNullable(reader: TokenReader): boolean | null {
 }
 
 function parseAdd(reader: TokenReader, at: number): TableChange {
-  if (reader.dialect === 'postgres' && reader.takeAll('not null'))
-    reader.unsupported('ADD NOT NULL', 'use ALTER COLUMN … SET NOT NULL')
+  const column = parseNotNull(reader)
+  if (column !== null) return { kind: 'nullable', column, isNullable: false, at }
   if (isConstraintNext(reader)) {
     const constraint = parseConstraint(reader)
     if (reader.takeAll('not valid')) reader.unsupported('NOT VALID')

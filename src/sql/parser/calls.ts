@@ -11,6 +11,7 @@ import type {
   WindowFrame,
   WindowSyntax,
 } from './query-syntax.ts'
+import { JsonCallReader } from './sql-json.ts'
 import type { TokenReader } from './token-reader.ts'
 
 type Call = Extract<ExpressionSyntax, { readonly kind: 'call' }>
@@ -96,6 +97,7 @@ export function parseCallSchema(reader: TokenReader): string {
 
 /** Parses name(…) after its schema, without aggregate or window clauses. */
 export function parsePlainCall(reader: TokenReader, schema: string, mayBeBuiltIn = true): Call {
+  const json = mayBeBuiltIn ? JsonCallReader.at(reader, schema) : null
   const callee = parseCallee(reader, schema)
   const parameters = mayBeBuiltIn ? namedParameters(reader, schema, callee.name) : null
   const given =
@@ -103,9 +105,20 @@ export function parsePlainCall(reader: TokenReader, schema: string, mayBeBuiltIn
       ? parseNamedArguments(reader, parameters)
       : reader.word === ')'
         ? { args: [] }
-        : parseArgumentList(reader)
+        : parseArgumentList(reader, json)
+  const call = withJsonClauses(reader, { ...callee, ...given }, json)
   reader.expect(')')
-  return { ...callee, ...given }
+  return call
+}
+
+/** A call with a keyword of SQL/JSON cannot mean a routine. */
+function withJsonClauses(reader: TokenReader, call: Call, json: JsonCallReader | null): Call {
+  const found = json?.finish(call.args)
+  if (!found) return call
+  if (call.isDistinct || call.isVariadic || call.argumentNames)
+    reader.fail(`${call.name.toUpperCase()} takes no DISTINCT, VARIADIC or named arguments`)
+  const { schema: _schema, ...builtIn } = call
+  return { ...builtIn, ...found }
 }
 
 function parseCallee(reader: TokenReader, schema: string): Call {
@@ -129,13 +142,15 @@ export function parseCall(reader: TokenReader, schema = ''): ExpressionSyntax {
       reader.fail(`use CAST(… AS ${word.toUpperCase()}) to convert a value to ${word.toUpperCase()}`)
     reader.name('a function name')
   }
+  const json = JsonCallReader.at(reader, schema)
   const callee = parseCallee(reader, schema)
   const name = mayBeBuiltIn ? callee.name : ''
   const parameters = namedParameters(reader, schema, name)
-  const given = parameters === null ? parseArguments(reader) : parseNamedArguments(reader, parameters)
+  const given = parameters === null ? parseArguments(reader, json) : parseNamedArguments(reader, parameters)
   const { isDistinct } = given
   // PostgreSQL's function "position" takes the operands of POSITION(part IN text) in the other order.
   const args = name === 'position' && reader.dialect === 'postgres' ? given.args.toReversed() : given.args
+  const call = withJsonClauses(reader, { ...callee, ...given, args }, json)
   reader.expect(')')
   const uuid = name === 'uuid_in' && reader.dialect === 'postgres' ? uuidInput(args) : null
   if (uuid !== null) return uuid
@@ -150,9 +165,7 @@ export function parseCall(reader: TokenReader, schema = ''): ExpressionSyntax {
     reader.expect(')')
   }
   return {
-    ...callee,
-    ...given,
-    args,
+    ...call,
     order,
     isWithinGroup: isWithin,
     filter,
@@ -182,20 +195,25 @@ function parseWithin(reader: TokenReader): readonly OrderSyntax[] {
   return order
 }
 
-function parseArguments(reader: TokenReader): Arguments & Pick<Call, 'isDistinct' | 'order'> {
+function parseArguments(
+  reader: TokenReader,
+  json: JsonCallReader | null,
+): Arguments & Pick<Call, 'isDistinct' | 'order'> {
   const { at } = reader
   if (reader.word === ')') return { args: [], isDistinct: false, order: [] }
   if (reader.take('*')) return { args: [{ kind: 'star', table: '', at }], isDistinct: false, order: [] }
   const isDistinct = reader.take('distinct')
   if (!isDistinct) reader.take('all')
   return {
-    ...parseArgumentList(reader),
+    ...parseArgumentList(reader, json),
     isDistinct,
     order: reader.word === 'order' ? reader.grammar.order(reader, false) : [],
   }
 }
 
-function parseArgumentList(reader: TokenReader): Arguments {
+function parseArgumentList(reader: TokenReader, json: JsonCallReader | null): Arguments {
+  const unlisted = json?.withoutList()
+  if (unlisted) return { args: unlisted }
   const args: ExpressionSyntax[] = []
   const names = new Set<string>()
   let isVariadic = false
@@ -212,6 +230,7 @@ function parseArgumentList(reader: TokenReader): Arguments {
     } else if (names.size > 0)
       throw new SqlFailure('CALL_SYNTAX', ['positional argument cannot follow named argument'], reader.at)
     args.push(reader.expression())
+    json?.afterItem(args)
   } while (!isVariadic && reader.take(','))
   return { args, ...(names.size > 0 && { argumentNames: [...names] }), ...(isVariadic && { isVariadic }) }
 }

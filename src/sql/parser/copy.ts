@@ -47,8 +47,7 @@ export function parseCopy(reader: TokenReader): CopyAction {
 function parseQueryText(reader: TokenReader): string {
   reader.expect('(')
   const { at } = reader
-  if (reader.is('merge')) reader.unsupported('MERGE in COPY')
-  if (!reader.isQueryNext()) reader.expectOne(['select', 'insert', 'update', 'delete'])
+  if (!reader.isQueryNext()) reader.expectOne(['select', 'insert', 'update', 'delete', 'merge'])
   for (let depth = 0; depth > 0 || !reader.is(')'); reader.advance()) {
     if (reader.isEnd()) reader.fail()
     depth += Number(reader.is('(')) - Number(reader.is(')'))

@@ -5,15 +5,9 @@ import { parseAssignments, parseTargets, withWholeColumns } from './assignments.
 import { parseSources } from './from-clause.ts'
 import { parseIndexKeys } from './indexes.ts'
 import { parseMerge } from './merge.ts'
-import { NO_TABLES, parseItems } from './queries.ts'
-import type {
-  ConflictSyntax,
-  QuerySyntax,
-  SelectItem,
-  UpdateSyntax,
-  WithClause,
-  WriteSyntax,
-} from './query-syntax.ts'
+import { NO_TABLES } from './queries.ts'
+import type { ConflictSyntax, QuerySyntax, UpdateSyntax, WithClause, WriteSyntax } from './query-syntax.ts'
+import { parseReturning } from './returning.ts'
 import { parseActor } from './sessions.ts'
 import type { StatementSyntax } from './syntax.ts'
 import { parseTableTarget } from './table-target.ts'
@@ -30,8 +24,8 @@ export function parseWrite(reader: TokenReader, tables: WithClause = NO_TABLES):
 export function parseInnerWrite(reader: TokenReader, tables: WithClause): WriteSyntax {
   const statement = parseWrite(reader, tables)
   const { kind, at } = statement
-  if (kind === 'insert' || kind === 'update' || kind === 'delete') return statement
-  return reader.unsupported(`${kind === 'merge' ? 'MERGE' : 'this statement'} within WITH`, '', at)
+  if (kind === 'insert' || kind === 'update' || kind === 'delete' || kind === 'merge') return statement
+  return reader.unsupported('this statement within WITH', '', at)
 }
 
 function parseInsert(reader: TokenReader, tables: WithClause): StatementSyntax {
@@ -56,7 +50,7 @@ function parseInsert(reader: TokenReader, tables: WithClause): StatementSyntax {
     ...rows,
     isOverriding,
     conflict,
-    returning,
+    ...returning,
     at,
   } as const
   return actingAs(user ?? parseUser(reader), parts)
@@ -74,10 +68,6 @@ function parseUser(reader: TokenReader): number | null {
 
 function actingAs(user: number | null, statement: WriteSyntax): StatementSyntax {
   return user === null ? statement : { kind: 'execute as', user, statement, at: statement.at }
-}
-
-function parseReturning(reader: TokenReader): SelectItem[] {
-  return reader.take('returning') ? parseItems(reader) : []
 }
 
 function parseConflict(reader: TokenReader): ConflictSyntax {
@@ -129,7 +119,17 @@ function parseUpdate(reader: TokenReader, tables: WithClause): StatementSyntax {
   const where = parseWhere(reader)
   const user = parseUser(reader)
   const returning = parseReturning(reader)
-  return actingAs(user, { kind: 'update', ...tables, table, alias, assignments, from, where, returning, at })
+  return actingAs(user, {
+    kind: 'update',
+    ...tables,
+    table,
+    alias,
+    assignments,
+    from,
+    where,
+    ...returning,
+    at,
+  })
 }
 
 function parseDelete(reader: TokenReader, tables: WithClause): StatementSyntax {
@@ -148,7 +148,7 @@ function parseDelete(reader: TokenReader, tables: WithClause): StatementSyntax {
     alias,
     using,
     where,
-    returning: parseReturning(reader),
+    ...parseReturning(reader),
     at,
   })
 }

@@ -10,6 +10,7 @@ import { LIST, SYMBOL } from './lexer.ts'
 import { arrayOfList } from './long-lists.ts'
 import { parseGroup, parseOperand } from './operands.ts'
 import type { ExpressionSyntax } from './query-syntax.ts'
+import { parseJsonPredicate } from './sql-json.ts'
 import type { TokenReader } from './token-reader.ts'
 import { parseCollation } from './types.ts'
 
@@ -306,6 +307,10 @@ function parseIs(reader: TokenReader, operand: ExpressionSyntax, isRestricted: b
       at,
     )
     reader.expect('normalized')
+    return isNegated ? { kind: 'unary', operator: 'not', operand: test, at } : test
+  }
+  if (reader.dialect === 'postgres' && reader.take('json')) {
+    const test = { ...plainCall('is json', [operand], at), json: parseJsonPredicate(reader) }
     return isNegated ? { kind: 'unary', operator: 'not', operand: test, at } : test
   }
   if (word === 'document' || word === 'json') reader.unsupported(`IS ${word.toUpperCase()}`)

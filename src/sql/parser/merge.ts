@@ -1,4 +1,4 @@
-/** Grammar of MERGE, as in PostgreSQL 15. */
+/** Grammar of MERGE. */
 
 import { SqlFailure } from '../errors/failure.ts'
 import { parseAssignments, parseTargets, withWholeColumns } from './assignments.ts'
@@ -11,6 +11,7 @@ import type {
   MergeSyntax,
   WithClause,
 } from './query-syntax.ts'
+import { parseReturning } from './returning.ts'
 import { parseTableTarget } from './table-target.ts'
 import type { TokenReader } from './token-reader.ts'
 
@@ -30,26 +31,27 @@ export function parseMerge(reader: TokenReader, tables: WithClause): MergeSyntax
   const on = reader.expression()
   const clauses: MergeClauseSyntax[] = []
   /** The kinds of rows for which a clause without a condition has been seen. */
-  const exhausted = new Set<boolean>()
+  const exhausted = new Set<string>()
   do {
     const clause = parseClause(reader)
-    if (exhausted.has(clause.isMatched)) throw new SqlFailure('UNREACHABLE_WHEN', [], clause.at)
-    if (clause.condition === null) exhausted.add(clause.isMatched)
+    const rows = `${clause.isMatched} ${clause.lacksSource}`
+    if (exhausted.has(rows)) throw new SqlFailure('UNREACHABLE_WHEN', [], clause.at)
+    if (clause.condition === null) exhausted.add(rows)
     clauses.push(clause)
   } while (reader.is('when'))
-  if (reader.is('returning')) reader.fail('MERGE has no RETURNING clause')
-  return { kind: 'merge', ...tables, table, alias, source, on, clauses, returning: [], at }
+  return { kind: 'merge', ...tables, table, alias, source, on, clauses, ...parseReturning(reader), at }
 }
 
 function parseClause(reader: TokenReader): MergeClauseSyntax {
   const { at } = reader
   reader.expect('when')
-  const isMatched = !reader.take('not')
+  const isNegated = reader.take('not')
   reader.expect('matched')
-  if (!isMatched && reader.is('by')) reader.unsupported('WHEN NOT MATCHED BY SOURCE or BY TARGET')
+  const lacksSource = isNegated && reader.take('by') && reader.expectOne(['source', 'target']) === 'source'
+  const isMatched = !isNegated || lacksSource
   const condition = reader.take('and') ? reader.expression() : null
   reader.expect('then')
-  return { isMatched, condition, action: parseAction(reader, isMatched), at }
+  return { isMatched, lacksSource, condition, action: parseAction(reader, isMatched), at }
 }
 
 function parseAction(reader: TokenReader, isMatched: boolean): MergeAction | null {

@@ -146,6 +146,8 @@ export type ExpressionSyntax = Positioned &
         readonly isWithinGroup: boolean
         readonly filter: ExpressionSyntax | null
         readonly window: WindowSyntax | null
+        /** It is absent from a call without keywords, which can also mean a routine. */
+        readonly json?: JsonClauses
       }
     | {
         readonly kind: 'array' | 'row'
@@ -191,6 +193,47 @@ export type ExpressionSyntax = Positioned &
     /** DEFAULT in a SET list or in VALUES. */
     | { readonly kind: 'default' }
   )
+
+/** The clauses of an SQL/JSON function or of IS JSON. The arguments of JSON_OBJECT are keys and values in turn. */
+export interface JsonClauses {
+  /** That of RETURNING, or of a column of JSON_TABLE. */
+  readonly type?: TypeSyntax
+  /** FORMAT JSON follows that type. */
+  readonly isFormatted?: boolean
+  /** The indexes of the arguments that FORMAT JSON follows. */
+  readonly formatted?: readonly number[]
+  /** JSON_ARRAY(SELECT …). Its argument is ARRAY(SELECT …). */
+  readonly isQuery?: boolean
+  readonly onNull?: 'null' | 'absent'
+  readonly hasUniqueKeys?: boolean
+  /** What IS JSON asks for. */
+  readonly item?: 'object' | 'array' | 'scalar'
+  /** The names of the last arguments, which follow PASSING. */
+  readonly passing?: readonly string[]
+  readonly wrapper?: 'none' | 'conditional' | 'unconditional'
+  readonly quotes?: 'keep' | 'omit'
+  readonly onEmpty?: JsonBehavior
+  readonly onError?: JsonBehavior
+  /** The name after a path of JSON_TABLE. */
+  readonly pathName?: Name
+  readonly tableColumns?: readonly JsonTableColumn[]
+}
+
+export type JsonBehavior = Positioned &
+  (
+    | { readonly action: 'error' | 'null' | 'true' | 'false' | 'unknown' | 'empty array' | 'empty object' }
+    | { readonly action: 'default'; readonly value: ExpressionSyntax }
+  )
+
+export type JsonTableColumn =
+  | { readonly form: 'ordinality'; readonly name: Name }
+  | {
+      readonly form: 'value' | 'exists'
+      readonly name: Name
+      readonly path: string
+      readonly json: JsonClauses
+    }
+  | { readonly form: 'nested'; readonly path: string; readonly json: JsonClauses }
 
 /** Only a slice may lack `from`, and only a slice may have `to`. */
 export interface SubscriptSyntax {
@@ -398,7 +441,13 @@ export interface Assignment {
   readonly field?: number
 }
 
-export interface InsertSyntax extends Positioned, WithClause, NamedTable {
+export interface ReturningClause {
+  readonly returning: readonly SelectItem[]
+  /** RETURNING WITH (OLD AS o, NEW AS n) */
+  readonly versionNames?: { readonly old?: Name; readonly new?: Name }
+}
+
+export interface InsertSyntax extends Positioned, WithClause, NamedTable, ReturningClause {
   readonly kind: 'insert'
   /** Empty means all columns, in table order. */
   readonly columns: readonly Name[]
@@ -409,7 +458,6 @@ export interface InsertSyntax extends Positioned, WithClause, NamedTable {
   /** OVERRIDING SYSTEM VALUE */
   readonly isOverriding: boolean
   readonly conflict: ConflictSyntax | null
-  readonly returning: readonly SelectItem[]
 }
 
 export interface ConflictSyntax extends Positioned {
@@ -426,31 +474,30 @@ export interface ConflictSyntax extends Positioned {
   readonly where: ExpressionSyntax | null
 }
 
-export interface UpdateSyntax extends Positioned, WithClause, NamedTable {
+export interface UpdateSyntax extends Positioned, WithClause, NamedTable, ReturningClause {
   readonly kind: 'update'
   readonly assignments: readonly Assignment[]
   readonly from: SourceSyntax | null
   readonly where: ExpressionSyntax | null
-  readonly returning: readonly SelectItem[]
 }
 
-export interface DeleteSyntax extends Positioned, WithClause, NamedTable {
+export interface DeleteSyntax extends Positioned, WithClause, NamedTable, ReturningClause {
   readonly kind: 'delete'
   readonly using: SourceSyntax | null
   readonly where: ExpressionSyntax | null
-  readonly returning: readonly SelectItem[]
 }
 
-export interface MergeSyntax extends Positioned, WithClause, NamedTable {
+export interface MergeSyntax extends Positioned, WithClause, NamedTable, ReturningClause {
   readonly kind: 'merge'
   readonly source: SourceSyntax
   readonly on: ExpressionSyntax
   readonly clauses: readonly MergeClauseSyntax[]
-  readonly returning: readonly []
 }
 
 export interface MergeClauseSyntax extends Positioned {
+  /** It applies to a row of the target. With `lacksSource`, it is WHEN NOT MATCHED BY SOURCE. */
   readonly isMatched: boolean
+  readonly lacksSource: boolean
   readonly condition: ExpressionSyntax | null
   /** Null for DO NOTHING. */
   readonly action: MergeAction | null

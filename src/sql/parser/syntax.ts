@@ -88,8 +88,10 @@ export interface ColumnSyntax extends Positioned {
   readonly uniqueKeys: readonly ConstraintSyntax[]
   /** The options of GENERATED … AS IDENTITY; null for other columns. */
   readonly identity: SequenceOptions | null
-  /** GENERATED ALWAYS AS (…) STORED. */
+  /** GENERATED ALWAYS AS (…). */
   readonly computed: WrittenExpression | null
+  /** STORED does not follow that. */
+  readonly isVirtual?: boolean
   /** AUTO_INCREMENT, SERIAL, GENERATED … AS IDENTITY. */
   readonly isGenerated: boolean
   /** GENERATED ALWAYS: the column accepts no explicit values. */

@@ -1,10 +1,11 @@
 /** Grammar of table and index statements. */
 
+import { SqlFailure } from '../errors/failure.ts'
 import type { QualifiedName } from '../names/object-name.ts'
-import { isConstraintNext, parseColumn, parseConstraint } from './columns.ts'
+import { isConstraintNext, parseColumn, parseConstraint, parseNotNull } from './columns.ts'
 import { parseLegacyClause, parseTableSettings, takeTablespace } from './options.ts'
 import { parsePartitionKey, parsePartitionOf } from './partitions.ts'
-import type { QueryBody, QuerySyntax } from './query-syntax.ts'
+import type { Name, QueryBody, QuerySyntax } from './query-syntax.ts'
 import type {
   ColumnSyntax,
   ConstraintSyntax,
@@ -50,14 +51,18 @@ export function parseCreateTable(reader: TokenReader, at: number, isTemporary = 
     reader.fail('a column list in parentheses is expected, such as (id BIGINT PRIMARY KEY, …)')
   reader.advance()
   const likes: LikeSyntax[] = []
+  const required: Name[] = []
   if (!reader.take(')')) {
     do {
-      if (reader.dialect === 'postgres' && reader.is('like')) likes.push(parseLike(reader, at))
+      const notNull = parseNotNull(reader)
+      if (notNull !== null) required.push(notNull)
+      else if (reader.dialect === 'postgres' && reader.is('like')) likes.push(parseLike(reader, at))
       else if (isConstraintNext(reader)) constraints.push(parseConstraint(reader))
       else columns.push(parseColumn(reader))
     } while (reader.take(','))
     reader.expect(')')
   }
+  requireColumns(reader, columns, required, likes.length > 0)
   const adopting = constraints.find((constraint) => 'index' in constraint)
   if (adopting !== undefined)
     reader.unsupported('USING INDEX in CREATE TABLE', 'name the columns instead', adopting.at)
@@ -74,6 +79,27 @@ export function parseCreateTable(reader: TokenReader, at: number, isTemporary = 
     ...(likes.length > 0 && { likes }),
     ...(partitionBy && { partitionBy }),
     at,
+  }
+}
+
+/** Applies the table constraints NOT NULL to their columns. */
+function requireColumns(
+  reader: TokenReader,
+  columns: ColumnSyntax[],
+  names: readonly Name[],
+  hasLike: boolean,
+): void {
+  const positions = new Map(
+    names.length === 0 ? [] : columns.map(({ name }, position) => [name.text, position]),
+  )
+  for (const { text, at } of names) {
+    const position = positions.get(text) ?? -1
+    const column = columns[position]
+    if (column === undefined && hasLike)
+      reader.unsupported('NOT NULL for a column of LIKE', 'use ALTER TABLE', at)
+    if (column === undefined) throw new SqlFailure('UNKNOWN_COLUMN', [text, '', '', ''], at)
+    if (column.isNullable) reader.fail('a column cannot be both NULL and NOT NULL')
+    columns[position] = { ...column, isNullable: false }
   }
 }
 

@@ -12,7 +12,7 @@ import {
   renumbered,
 } from '../binder/column-numbers.ts'
 import { TABLE_OID_COLUMN, versionColumnName } from '../binder/table-columns.ts'
-import type { WriteOperation } from '../binder/write-operation.ts'
+import type { BlockWrite } from '../binder/write-operation.ts'
 import type { NodeCounts } from '../executor/operators/operator-run.ts'
 import type { CallExpression, Expression, SortKey } from '../expression/expression.ts'
 import { rewriteExpression } from '../expression-binder/hoist.ts'
@@ -126,7 +126,7 @@ class Explainer {
       for (const [i, column] of node.table.columns.entries())
         this.#columns.set(columnNumber(node.relation, i), () => this.#print(column))
     }
-    if (node.kind === 'write' && node.write.verb !== 'merge') this.#defineWritten(node.write)
+    if (node.kind === 'write') this.#defineWritten(node.write)
     if (node.kind === 'lateral')
       for (const { slot, expression } of node.parameters) this.#slots.set(slot, expression)
     if (node.kind === 'count') for (const column of node.columns) this.#columns.set(column, () => 'COUNT(*)')
@@ -147,9 +147,15 @@ class Explainer {
     for (const input of inputsOf(node)) this.define(input)
   }
 
-  #defineWritten({ table, relation, conflict }: WriteOperation): void {
-    const update = conflict?.update
-    for (const written of update ? [relation, update.existing, update.excluded] : [relation]) {
+  #defineWritten(write: BlockWrite): void {
+    const { table } = write
+    const returned = write.verb === 'merge' ? write.returned : write
+    const update = write.verb === 'merge' ? null : write.conflict?.update
+    if (returned === null) return
+    if ('action' in returned) this.#columns.set(returned.action, () => 'MERGE_ACTION()')
+    const { relation, versions } = returned
+    for (const written of [relation, update?.existing, update?.excluded, versions?.old, versions?.new]) {
+      if (written === undefined || this.#tables.has(written)) continue
       for (const { id } of table.columns)
         this.#columns.set(columnNumber(written, id), () => nameOf(table, id))
     }

@@ -49,8 +49,10 @@ export function defaultText(
   table: TableDefinition,
   definitions?: Definitions,
 ): string | null {
-  if (column.generated !== undefined)
-    return `${GENERATED_PREFIX}${storedText(column.generated, table, definitions)}) STORED`
+  if (column.generated !== undefined) {
+    const kind = column.isVirtual ? 'VIRTUAL' : 'STORED'
+    return `${GENERATED_PREFIX}${storedText(column.generated, table, definitions)}) ${kind}`
+  }
   if (column.identity !== undefined) return `GENERATED ${column.identity.toUpperCase()} AS IDENTITY`
   return column.default === null
     ? null

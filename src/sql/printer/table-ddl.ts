@@ -190,7 +190,8 @@ export class TableDdl {
     const { name, maxLength, isNullable, generated, identity } = column
     const typeName = maxLength === 0 ? this.#printer.type(columnType(column)) : columnTypeText(column)
     const head = `${printName(name)} ${typeName}${isNullable ? '' : ' NOT NULL'}`
-    if (generated !== undefined) return `${head} GENERATED ALWAYS AS (${this.#expression(generated)}) STORED`
+    if (generated !== undefined)
+      return `${head} GENERATED ALWAYS AS (${this.#expression(generated)}) ${column.isVirtual ? 'VIRTUAL' : 'STORED'}`
     const sequence = this.#sequences.find(({ oid }) => isIdentitySequence(oid, column))
     if (identity !== undefined && sequence !== undefined) {
       const options = `SEQUENCE NAME ${this.#printer.qualified(sequence)} ${sequenceOptionsText(sequence)}`

@@ -228,6 +228,7 @@ const COLUMN_FIELDS: TaggedFields<ColumnDefinition> = {
   hasDomainDefault: [12, BOOLEAN],
   isHidden: [13, BOOLEAN],
   trailerId: [14, U32],
+  isVirtual: [15, BOOLEAN],
   tuning: [20, COLUMN_TUNING],
 }
 const INDEX_FIELDS: TaggedFields<IndexDefinition> = {

@@ -89,6 +89,8 @@ export interface ColumnDefinition extends Described {
   readonly droppedIn: number
   /** GENERATED ALWAYS AS (…) STORED. It refers to other columns by id. */
   readonly generated?: StoredExpression
+  /** P30: it was declared VIRTUAL, which only the catalogs show. From cluster version 18 on. */
+  readonly isVirtual?: boolean
   readonly identity?: 'always' | 'by default'
   /** How vector_search() scores this embedding; the default is the cosine. From cluster version 16 on. */
   readonly metric?: VectorMetric

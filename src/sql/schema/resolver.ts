@@ -25,7 +25,7 @@ import {
   schemaName,
 } from './namespace-names.ts'
 import { isTypeObject, ROOT_AUTHOR, SERVICE_AUTHOR, SERVICE_ROLE } from './objects.ts'
-import { systemNamespaces } from './system-tables.ts'
+import { inPostgresVersion, systemNamespaces } from './system-tables.ts'
 import { isOtherTemporary, isTemporaryNamespace, ownTemporary, PG_TEMP } from './temporary.ts'
 
 export interface NameResolution {
@@ -114,8 +114,9 @@ export function lookUp(
   let first: NamespaceMember | null = null
   let foreign: NamespaceMember | null = null
   for (const namespace of searchedFor(resolution, name)) {
-    const member = definitions.member(namespace.name, name.name, environment.dialect)
-    if (member === null || !accepts(member)) continue
+    const named = definitions.member(namespace.name, name.name, environment.dialect)
+    if (named === null || !accepts(named)) continue
+    const member = inPostgresVersion(named, environment.postgresVersion)
     // F26: preferring either one could let a statement read or drop another table than its author meant.
     if (foreign !== null)
       throw new SqlFailure('TEMPORARY_SHADOWS', [name.name, schemaName(definitions, namespace.name)], name.at)

@@ -5,6 +5,7 @@
 
 import { must } from '../../lib/assert.ts'
 import { SharedMap } from '../../lib/shared-map.ts'
+import { POSTGRES_VERSIONS, type PostgresVersion } from '../../protocol/postgres-versions.ts'
 import { classicType } from '../types/classic-type.ts'
 import { builtinTypes } from '../types/postgres/builtin-types.ts'
 import {
@@ -14,7 +15,14 @@ import {
   INFORMATION_SCHEMA_COLUMNS,
   PG_CATALOG_COLUMNS,
 } from './catalog-columns.ts'
-import type { ColumnDefinition, NamespaceDefinition, TableDefinition } from './definition.ts'
+import { CATALOG_CHANGES } from './catalog-versions.ts'
+import {
+  type ColumnDefinition,
+  isLiveColumn,
+  type NamespaceDefinition,
+  type NamespaceMember,
+  type TableDefinition,
+} from './definition.ts'
 import { PG_CATALOG, POSTGRES_INFORMATION_SCHEMA } from './namespace-names.ts'
 
 /** KalamDB has used two names for this table. */
@@ -108,6 +116,52 @@ export const systemNamespaces: ReadonlyMap<string, SystemNamespace> = new Map([
     INFORMATION_SCHEMA_OID,
   ),
 ])
+
+/** For each catalog that has been asked for, its definitions in the order of POSTGRES_VERSIONS. */
+const catalogVersions = new Map<string, readonly TableDefinition[]>()
+
+function versionsOf(member: NamespaceMember): readonly TableDefinition[] {
+  if (member.kind !== 'system' || member.namespace !== PG_CATALOG) return []
+  const { name } = member
+  const known = catalogVersions.get(name)
+  if (known !== undefined) return known
+  let table = must(systemNamespaces.get(PG_CATALOG)?.tables.get(name), 'catalog')
+  const all = POSTGRES_VERSIONS.map((version) => {
+    const changes = CATALOG_CHANGES[version][name as CatalogName]?.split(/,\s*/)
+    if (changes === undefined) return table
+    const added = changes.filter((text) => !text.startsWith('-')).map((text) => catalogColumn(text, 'oid'))
+    const columns = [
+      ...table.columns.map((old) => (changes.includes(`-${old.name}`) ? { ...old, droppedIn: 1 } : old)),
+      ...systemTable(PG_CATALOG, name, added).columns.map((one) => ({
+        ...one,
+        id: table.columns.length + one.id,
+      })),
+    ]
+    table = { ...table, columns }
+    return table
+  })
+  catalogVersions.set(name, all)
+  return all
+}
+
+/** P29: a catalog as it is in a version of PostgreSQL. Any other member is returned as it is. */
+export function inPostgresVersion<Member extends NamespaceMember>(
+  member: Member,
+  version: PostgresVersion | undefined,
+): Member | TableDefinition {
+  return version === undefined ? member : (versionsOf(member)[POSTGRES_VERSIONS.indexOf(version)] ?? member)
+}
+
+/** The version of a catalog that has these columns, with which stored text was written. */
+export function withCatalogColumns<Member extends NamespaceMember>(
+  member: Member,
+  columns: readonly { readonly id: number }[],
+): Member | TableDefinition {
+  const idsOf = (list: typeof columns): string => list.map(({ id }) => id).join()
+  return (
+    versionsOf(member).find((table) => idsOf(table.columns.filter(isLiveColumn)) === idsOf(columns)) ?? member
+  )
+}
 
 type DeclaredColumn = Pick<ColumnDefinition, 'name' | 'type' | 'isNullable'>
 

@@ -9,7 +9,9 @@ import { chownSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSyn
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
+import { fileURLToPath } from 'node:url'
 import { must } from '../../lib/assert.ts'
+import { DEFAULT_POSTGRES_VERSION } from '../../protocol/postgres-versions.ts'
 import { freePorts } from '../free-ports.ts'
 import { SlowLink } from '../processes/slow-link.ts'
 import { cpuUs, exitedChildrenUs } from '../processes/statistics.ts'
@@ -38,20 +40,25 @@ export interface PostgresServer {
   stop(): void
 }
 
+/** The directory of a version's programs. scripts/install-test-packages.mjs installs 17 and 18. */
+export function postgresPrograms(version = DEFAULT_POSTGRES_VERSION): string {
+  if (version !== DEFAULT_POSTGRES_VERSION)
+    return fileURLToPath(new URL(`../../../.tmp/postgres-${version}/bin`, import.meta.url))
+  const newest = existsSync(VERSIONS) ? readdirSync(VERSIONS).sort().at(-1) : undefined
+  return process.env.POSTGRES_BIN ?? join(VERSIONS, newest ?? '', 'bin')
+}
+
 /**
  * Starts a server with `settings` (`name=value`). Its data is temporary, unless `kept` names a directory for it, which
- * may be left from an earlier run. With `primary` it is a standby of that server. `installation` has its programs.
- * Returns null if PostgreSQL is not
- * installed.
+ * may be left from an earlier run. With `primary` it is a standby of that server. Returns null if PostgreSQL is not
+ * installed in `programs`.
  */
 export async function startPostgres(
   settings: readonly string[],
   kept = '',
   primary: PostgresServer | null = null,
-  installation = process.env.POSTGRES_BIN,
+  programs = postgresPrograms(),
 ): Promise<PostgresServer | null> {
-  const newest = existsSync(VERSIONS) ? readdirSync(VERSIONS).sort().at(-1) : undefined
-  const programs = installation ?? join(VERSIONS, newest ?? '', 'bin')
   if (!existsSync(join(programs, 'pgbench'))) return null
   const folder = kept === '' ? mkdtempSync(join(tmpdir(), 'kvorum-postgres-')) : kept
   mkdirSync(folder, { recursive: true })

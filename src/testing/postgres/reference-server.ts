@@ -1,8 +1,8 @@
 /** The reference server: a real PostgreSQL, in which each test gets an empty database. */
 
 import assert from 'node:assert/strict'
-import { SERVER_VERSION } from '../../sql/expression/gateway-state.ts'
-import { startPostgres } from '../bench/postgres.ts'
+import { type PostgresVersion, serverVersion } from '../../protocol/postgres-versions.ts'
+import { postgresPrograms, startPostgres } from '../bench/postgres.ts'
 import { versionOf } from './scripts.ts'
 import { WireClient } from './wire-client.ts'
 
@@ -21,16 +21,20 @@ export interface ReferenceServer {
  * Starts a server, unless REFERENCE_POSTGRES names the Unix socket of one that may be used freely. Returns null if
  * PostgreSQL is not installed.
  */
-export async function startReferenceServer(): Promise<ReferenceServer | null> {
-  const path = process.env.REFERENCE_POSTGRES
-  const server = path === undefined ? await startPostgres(['fsync=off', 'timezone=UTC']) : undefined
+export async function startReferenceServer(major?: PostgresVersion): Promise<ReferenceServer | null> {
+  const path = major === undefined ? process.env.REFERENCE_POSTGRES : undefined
+  const server =
+    path === undefined
+      ? await startPostgres(['fsync=off', 'timezone=UTC'], '', null, postgresPrograms(major))
+      : undefined
   if (server === null) return null
   const to = server === undefined ? { path: path as string } : { host: '127.0.0.1', port: server.port }
   const admin = await WireClient.open(to, { user: 'postgres', database: 'postgres' })
   await admin.query('CREATE ROLE root SUPERUSER LOGIN')
   const version = await versionOf(admin)
   return {
-    assertNoDifference: (difference) => assert.ok(!difference, difference + versionNoteOf(version)),
+    assertNoDifference: (difference) =>
+      assert.ok(!difference, difference + versionNoteOf(version, serverVersion(major))),
     withDatabase: async (use, ctype) => {
       await admin.query('DROP DATABASE IF EXISTS kvorum WITH (FORCE)')
       const locale = ctype === undefined ? '' : `TEMPLATE template0 LC_CTYPE '${ctype}'`
@@ -51,10 +55,10 @@ export async function startReferenceServer(): Promise<ReferenceServer | null> {
   }
 }
 
-function versionNoteOf(version: string): string {
-  if (version === SERVER_VERSION) return ''
+function versionNoteOf(version: string, wanted: string): string {
+  if (version === wanted) return ''
   return (
-    `\nThis server is PostgreSQL ${version}, whereas Kvorum follows ${SERVER_VERSION}. The difference may come from ` +
-    `that alone: set POSTGRES_BIN to the programs of ${SERVER_VERSION} to find out.`
+    `\nThis server is PostgreSQL ${version}, whereas Kvorum follows ${wanted}. The difference may come from ` +
+    `that alone: set POSTGRES_BIN to the programs of ${wanted} to find out.`
   )
 }

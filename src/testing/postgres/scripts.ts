@@ -7,13 +7,15 @@
  * the statement has ORDER BY. An answer that starts with `--> refused` is written by hand, and says that we refuse the
  * statement with 0A000. It is not sent to PostgreSQL.
  *
+ * A script whose first line is `-- PostgreSQL 18` runs with that postgres_version, and has that server's answers.
+ *
  * A statement after a comment that starts with `-- Newer minor versions` has the answer of the version that we report.
  * Another server runs it, but its answer is neither compared nor recorded, so no other statement may depend on it.
  */
 
 import { readdirSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import { SERVER_VERSION } from '../../sql/expression/gateway-state.ts'
+import { type PostgresVersion, serverVersion } from '../../protocol/postgres-versions.ts'
 import { extensionOfType } from '../../sql/schema/extensions.ts'
 import { postgresTypeText, typeOfOid, withModifier } from '../../sql/types/postgres/builtin-types.ts'
 import type { WireAnswer, WireClient, WireColumn } from './wire-client.ts'
@@ -33,8 +35,15 @@ export interface ScriptStatement {
   readonly answer: readonly string[]
 }
 
-export function scriptNames(): string[] {
-  return readdirSync(SCRIPTS).filter((name) => name.endsWith('.sql'))
+/** The versions that have scripts. Undefined stands for the default. */
+export const SCRIPT_VERSIONS = [undefined, 18] as const
+
+export function scriptNames(version?: PostgresVersion): string[] {
+  const versionOfScript = (name: string): string | undefined =>
+    /^-- PostgreSQL (\d+)\n/.exec(readFileSync(SCRIPTS + name, 'utf8'))?.[1]
+  return readdirSync(SCRIPTS).filter(
+    (name) => name.endsWith('.sql') && versionOfScript(name) === version?.toString(),
+  )
 }
 
 /** A script's first line can name the locale in which PostgreSQL must classify its characters. */
@@ -43,10 +52,10 @@ export function ctypeOf(name: string): string | undefined {
 }
 
 /** The scripts that a real server can run. Those of vectors need pgvector. */
-export async function scriptsFor(session: ScriptSession): Promise<string[]> {
+export async function scriptsFor(session: ScriptSession, version?: PostgresVersion): Promise<string[]> {
   const answer = await session.query("SELECT FROM pg_available_extensions WHERE name = 'vector'")
   const hasVectors = 'rows' in answer && answer.rows.length > 0
-  return scriptNames().filter((name) => hasVectors || !name.startsWith('vector'))
+  return scriptNames(version).filter((name) => hasVectors || !name.startsWith('vector'))
 }
 
 export function readScript(name: string): ScriptStatement[] {
@@ -94,7 +103,7 @@ export async function versionOf(session: ScriptSession): Promise<string> {
 }
 
 async function mayDiffer({ text }: ScriptStatement, session: ScriptSession): Promise<boolean> {
-  return DIFFERS_IN_NEWER.test(text) && (await versionOf(session)) !== SERVER_VERSION
+  return DIFFERS_IN_NEWER.test(text) && (await versionOf(session)) !== serverVersion()
 }
 
 /** Runs a script, and describes each answer that differs. */

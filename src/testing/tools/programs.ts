@@ -28,7 +28,7 @@ import { runFailover } from '../programs/failover.ts'
 import { APPS, CONTROLS, GUIDES, runAppOnKvorum, runAppOnPostgres } from '../programs/postgres/apps.ts'
 import { DRIVERS, runDriversOnKvorum, runDriversOnPostgres } from '../programs/postgres/drivers.ts'
 import { checkIsolation } from '../programs/postgres/isolation.ts'
-import { ORMS, runOrm } from '../programs/postgres/orms.ts'
+import { ORMS, type Orm, runOrm } from '../programs/postgres/orms.ts'
 import { type TestEndpoint, withKvorum, withPostgres } from '../programs/postgres/servers.ts'
 import type { StepResults } from '../programs/postgres/step-runner.ts'
 import {
@@ -113,7 +113,7 @@ async function runPostgresClients(names: readonly string[]): Promise<number> {
 }
 
 /** Prints the output of each program that fails, and then a table of the results. Returns whether all passed. */
-async function runPrograms(programs: readonly Application[]): Promise<boolean> {
+async function runPrograms(programs: readonly Orm[]): Promise<boolean> {
   const rows = ['| Program | PostgreSQL | Kvorum |', '|---|---|---|']
   let haveAllPassed = true
   const cell = ({ hasPassed, steps, failedSteps, output }: StepResults): string => {
@@ -130,9 +130,9 @@ async function runPrograms(programs: readonly Application[]): Promise<boolean> {
         const runControl = (server: TestEndpoint): Promise<StepResults> =>
           (isOrm ? runOrm : runAppOnPostgres)(program, server)
         const installation = CONTROLS[program.name]
-        const control = await (installation === undefined
+        const control = await (installation === undefined && program.version === undefined
           ? runControl(postgres)
-          : withPostgres(runControl, installation))
+          : withPostgres(runControl, program.version, installation))
         const follower = await endpoint(1)
         const result = await (isOrm
           ? runOrm(program, follower)

@@ -18,7 +18,7 @@ const WEAKER_FORMS: readonly (readonly [feature: RegExp, words: RegExp, by: stri
     [/^INCLUDE /, /\binclude\s*\([^)]*\)/, '', 'is created without INCLUDE'],
     [/ in a primary key$/, /\bprimary\s+key\b/, 'UNIQUE', 'becomes a unique constraint'],
     [/^COLLATE /, /\bcollate\s+[\w."]+/, '', 'compares text by its bytes'],
-    [/^a virtual generated column$/, /(?<=\))(?=[^)]*$)/, ' STORED', 'is stored'],
+    [/\ba virtual generated column$/, /(?<=\))(?=[^)]*$)/, ' STORED', 'is stored'],
     [/ CREATEROLE$/, /(?<= with .*)\bcreaterole\b/, '', 'is made without CREATEROLE'],
     [/ REPLICATION$/, /(?<= with .*)\breplication\b/, '', 'is made without REPLICATION'],
     [/^a connection limit /, /\bconnection limit \S+/, '', 'is made without CONNECTION LIMIT'],

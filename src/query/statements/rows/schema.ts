@@ -16,6 +16,7 @@ import { comment } from '../../schema/comments.ts'
 import { createDatabase, dropDatabase } from '../../schema/databases.ts'
 import { alterExtension, createExtension, dropExtension } from '../../schema/extensions.ts'
 import { alterNamespace, createNamespace, dropNamespace, renameNamespace } from '../../schema/namespaces.ts'
+import { withNotNullNames } from '../../schema/not-null-constraints.ts'
 import { dropObjects } from '../../schema/objects.ts'
 import { repeatedOnPartitions } from '../../schema/partitioned-ddl.ts'
 import { attachIndex, attachPartition, detachPartition } from '../../schema/partitions.ts'
@@ -134,7 +135,7 @@ export const SCHEMA_ROWS = {
           .join(', '),
     },
     uses: alterTableUses,
-    run: repeatedOnPartitions<'alter table'>(alterTableKeepingOwner),
+    run: withNotNullNames(repeatedOnPartitions<'alter table'>(alterTableKeepingOwner)),
   },
   'attach partition': { ...PARTITION, run: attachPartition },
   'detach partition': { ...PARTITION, run: detachPartition },

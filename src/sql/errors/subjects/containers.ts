@@ -79,4 +79,21 @@ export const containerErrors = {
     state: '2203C',
     text: 'jsonpath {0} can only be applied to an object',
   },
+  DUPLICATE_JSON_KEY: { number: 5101, state: '22030', text: 'duplicate JSON object key value' },
+  SEVERAL_JSON_ITEMS: {
+    number: 5102,
+    state: '22034',
+    text: 'JSON path expression must return single item when no wrapper is requested',
+  },
+  NO_JSON_ITEM: { number: 5103, state: '22035', text: 'no SQL/JSON item found for specified path' },
+  JSON_SCALAR_REQUIRED: {
+    number: 5104,
+    state: '2203F',
+    text: 'JSON path expression must return single scalar item',
+  },
+  DUPLICATE_JSON_NAME: {
+    number: 5105,
+    state: '42712',
+    text: 'duplicate JSON_TABLE column or path name: {0}',
+  },
 } as const satisfies SqlErrorSpecs

@@ -17,6 +17,11 @@ export const sessionErrors = {
     hint: '{2}',
   },
   FIXED_SETTING: { number: 1052, state: '55P02', text: 'parameter "{0}" cannot be changed' },
+  SETTING_OF_LOGIN: {
+    number: 5100,
+    state: '55P02',
+    text: 'parameter "{0}" cannot be set after connection start; use the connection option -c, or ALTER ROLE … SET',
+  },
   SETTING_TAKES_ONE: { number: 1053, state: '22023', text: 'SET {0} takes only one argument' },
   SETTINGS_TOO_LARGE: {
     number: 1054,

@@ -159,7 +159,7 @@ function compileNode(
       return compileLock(node, needed, compile)
     case 'write':
       return node.write.verb === 'merge'
-        ? compileMerge(node, node.write, compile)
+        ? compileMerge(node, node.write, needed, compile)
         : compileWrite(node as WriteNode<WriteOperation>, needed, compile)
     case 'join':
       return compileJoin(node, needed, compile)

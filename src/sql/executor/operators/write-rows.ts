@@ -25,6 +25,7 @@ import {
   type Steps,
 } from './operator-run.ts'
 import { compileChecks, compileViewChecks } from './policy-checks.ts'
+import { ReturnedColumns } from './returned-columns.ts'
 import {
   isConflict,
   type NewRowValues,
@@ -42,7 +43,7 @@ export const BATCH_BYTES = 2 * 1024 * 1024
 type InputRow = TargetRow & { readonly kept: readonly Value[] }
 type Written = readonly (Tuple | null)[]
 
-const NOTHING_KEPT: readonly Value[] = []
+export const NOTHING_KEPT: readonly Value[] = []
 
 export function compileWrite(
   node: WriteNode<WriteOperation>,
@@ -53,7 +54,7 @@ export function compileWrite(
   const input = compile(node.input, withColumnsOf([key, write.form, ...write.values], needed))
   const layout = new Layout(input.columns)
   const kept = layout.keep(needed)
-  const own = [...needed].filter((column) => relationOf(column) === write.relation)
+  const { columns, output } = compileOutput(write, needed, kept.columns)
   const collect = compileInput(node, input, layout, kept.positions)
   const update = write.conflict?.update ?? null
   const resolve = update && compileConflicts(update)
@@ -63,7 +64,13 @@ export function compileWrite(
   const checkOption = compileViewChecks(write, 'written')
   const checkShown = compileViewChecks(write, 'conflicting')
 
-  function* apply(operator: OperatorRun, writer: RowWriter, rows: readonly InputRow[]): Pauses<Written> {
+  /** `replaced` receives the rows that an upsert has updated, at the positions of their outcomes. */
+  function* apply(
+    operator: OperatorRun,
+    writer: RowWriter,
+    rows: readonly InputRow[],
+    replaced: Tuple[],
+  ): Pauses<Written> {
     if (write.verb !== 'insert') return yield* writer.change(write, rows, checkUpdated?.(operator))
     const outcomes = yield* writer.insert(write, rows, checkInserted?.(operator))
     if (resolve === null) return outcomes as Written
@@ -75,6 +82,7 @@ export function compileWrite(
     const targets = yield* resolve(operator, outcomes.filter(isConflict), checks)
     const updated = yield* writer.change(write, [...targets.values()], checkUpdated?.(operator))
     for (const { values } of targets.values()) operator.take(-sizeOfValues(values), WRITE_OPERATOR)
+    for (const [at, outcome] of outcomes.entries()) if (isConflict(outcome)) replaced[at] = outcome.existing
     const byConflict = new Map(
       [...targets.keys()].map((conflict, i) => [conflict, asUpserted(updated[i] ?? null)]),
     )
@@ -91,31 +99,57 @@ export function compileWrite(
         continue
       }
       for (const part of isOneByOne ? rows.map((row) => [row]) : [rows]) {
-        const written = yield* apply(operator, writer, part)
+        const replaced: Tuple[] = []
+        const written = yield* apply(operator, writer, part, replaced)
         const check = checkOption?.(operator)
         if (check !== undefined) for (const row of written) if (row !== null) yield* check(row)
-        if (node.isReturning) yield* output(operator, part, written)
+        if (node.isReturning) yield* output(operator, part, written, replaced)
       }
       if (writer.isLarge) yield* writer.endBatch(execution)
     }
     yield* writer.endWrite(write)
   }
 
-  function* output(operator: OperatorRun, rows: readonly InputRow[], written: Written): Steps {
-    const out = new BatchBuilder(kept.columns.length + own.length, operator.wanted)
+  return { node, columns, run }
+}
+
+/** `kept` are the columns that RETURNING takes from the input. */
+function compileOutput(
+  write: WriteOperation,
+  needed: Needed,
+  kept: readonly number[],
+): {
+  readonly columns: readonly number[]
+  output(operator: OperatorRun, rows: readonly InputRow[], written: Written, replaced: Written): Steps
+} {
+  const own = new ReturnedColumns(
+    [...needed].filter((column) => !kept.includes(column)),
+    write.relation,
+    write.versions,
+  )
+  const columns = [...kept, ...own.columns]
+  function* output(
+    operator: OperatorRun,
+    rows: readonly InputRow[],
+    written: Written,
+    replaced: Written,
+  ): Steps {
+    const out = new BatchBuilder(columns.length, operator.wanted)
     let at = 0
     yield* operator.drive(out, () => {
       const row = written[at] ?? null
       if (row !== null) {
-        const values = [...(rows[at] as InputRow).kept, ...own.map((column) => row.at(indexOf(column)))]
+        const values = [
+          ...(rows[at] as InputRow).kept,
+          ...own.values(row, write.verb === 'delete', replaced[at] ?? null),
+        ]
         for (const [position, value] of values.entries()) out.set(position, value)
         out.endRow()
       }
       return ++at < written.length
     })
   }
-
-  return { node, columns: [...kept.columns, ...own], run }
+  return { columns, output }
 }
 
 /** D23: by its `xmax`, applications tell a row that an upsert has updated from one that it has inserted. */

@@ -7,8 +7,11 @@ import { shapeOfList } from '../../types/array-shape.ts'
 import type { Value } from '../../types/value.ts'
 import { alwaysQuoted } from '../quotes.ts'
 
-/** In the order of PRIVILEGES. */
-const LETTERS = 'arwdDxtXUCTc'
+/** In the order of SHOWN_PRIVILEGES. */
+const LETTERS = 'arwdDxtXUCTcm'
+/** P29: no grant stores MAINTAIN. From version 17 on, the owner of a table is shown to have it. */
+const SHOWN_PRIVILEGES = [...PRIVILEGES, 'maintain']
+export const MAINTAIN = 1 << PRIVILEGES.length
 const NAME = '\\w*|"(?:[^"]|"")*"'
 const ITEM = new RegExp(`^(${NAME})=((?:[${LETTERS}]\\*?)*)/(${NAME})$`)
 
@@ -45,8 +48,8 @@ export function aclItem(grant: Grant, nameOf: (role: number) => string, quotesGr
 }
 
 /** acldefault(). These are PostgreSQL's defaults, because pg_dump compares with them. */
-export function defaultAcl(kind: string, ownerName: string): string[] {
-  const privileges = DEFAULT_PRIVILEGES.get(kind)
+export function defaultAcl(kind: string, ownerName: string, hasMaintain: boolean): string[] {
+  const privileges = kind === 'r' && hasMaintain ? ['arwdDxtm'] : DEFAULT_PRIVILEGES.get(kind)
   if (privileges === undefined)
     throw new SqlFailure('INVALID_ARGUMENT', [`unrecognized objtype abbreviation: ${kind}`])
   const owner = nameText(ownerName)
@@ -63,7 +66,7 @@ export function* explodedAcl(items: readonly (string | null)[], lookup: CatalogL
     const [, grantee, letters = '', grantor = ''] = ITEM.exec(item ?? '') ?? []
     if (grantee === undefined) throw new SqlFailure('INVALID_ARGUMENT', [`invalid ACL item: "${item}"`])
     const roles = [oidOf(grantor), oidOf(grantee)]
-    for (const [at, privilege] of PRIVILEGES.entries())
+    for (const [at, privilege] of SHOWN_PRIVILEGES.entries())
       if (letters.includes(LETTERS.charAt(at)))
         yield [...roles, privilege.toUpperCase(), letters.includes(`${LETTERS[at]}*`)]
   }

@@ -1,5 +1,6 @@
 /** PostgreSQL's catalog functions, and the casts between names and reg types. They run on the gateway node (P5). */
 
+import { isServedAs } from '../../../protocol/postgres-versions.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import {
   type CatalogLookup,
@@ -182,6 +183,11 @@ function exportSnapshot(): never {
   ])
 }
 
+const SEQUENCE_FIELDS = [
+  { name: 'last_value', type: { kind: 'bigint' } },
+  { name: 'is_called', type: { kind: 'boolean' } },
+] as const
+
 export const catalogSet: FunctionSet = {
   title: 'Catalogs',
   hides: [],
@@ -338,7 +344,7 @@ export const catalogSet: FunctionSet = {
       isSpecialForm: true,
     }),
     catalogFunction<[string, number]>(3022, 'acldefault', 'char oid -> text[]', (lookup, [kind, owner]) =>
-      defaultAcl(kind, lookup.roleName(owner) ?? `${owner}`),
+      defaultAcl(kind, lookup.roleName(owner) ?? `${owner}`, isServedAs(lookup, 17)),
     ),
     catalogFunction(3023, 'pg_export_snapshot', '-> text', exportSnapshot),
     catalogFunction<[string | number]>(
@@ -404,6 +410,12 @@ export const catalogSet: FunctionSet = {
       [signature('text[] -> record', () => ({ kind: 'record', fields: ACL_FIELDS }))],
       ([items]: [(string | null)[]], _call, _spend, context) => explodedAcl(items, lookupOf(context)),
       { columns: Object.keys(ACL_COLUMNS) },
+    ),
+    defineSet(
+      'pg_get_sequence_data',
+      [signature('regclass -> record', () => ({ kind: 'record', fields: SEQUENCE_FIELDS }))],
+      ([oid]: [number], _call, _spend, context) => [lookupOf(context).sequenceData(oid)],
+      { columns: SEQUENCE_FIELDS.map(({ name }) => name) },
     ),
     defineSet('pg_options_to_table', 'text[] -> text', optionRows, {
       columns: ['option_name', 'option_value'],

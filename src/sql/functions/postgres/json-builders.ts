@@ -36,7 +36,7 @@ import { printedPartFunctions } from './printed-parts.ts'
 
 type Member = readonly [key: string, json: string]
 
-function objectOf(kind: JsonKind, members: readonly Member[]): JsonValue {
+export function objectOf(kind: JsonKind, members: readonly Member[]): JsonValue {
   if (kind === 'jsonb') return new Jsonb(canonicalObject(new Map(members)))
   return `{${members.map(([key, json]) => `${JSON.stringify(key)} : ${json}`).join(', ')}}`
 }
@@ -146,7 +146,7 @@ function objectOfTexts(kind: JsonKind): CompileCall {
 }
 
 /** Converting json to jsonb parses it, which is the slowest case. */
-const WRITING = {
+export const WRITING = {
   json: { steps: { call: 3_000, character: 20 } },
   jsonb: { steps: { call: 4_000, character: 40 } },
 }

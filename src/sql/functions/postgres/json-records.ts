@@ -23,7 +23,7 @@ import { visitJsonArray } from './json-arrays.ts'
 import { membersIn } from './json-sets.ts'
 import { type JsonKind, type JsonValue, sqlTextOf, textOfJson } from './json-values.ts'
 
-interface Conversion extends Pick<SetCall, 'name' | 'timeZone' | 'intervalStyle'> {
+export interface JsonConversion extends Pick<SetCall, 'name' | 'timeZone' | 'intervalStyle'> {
   readonly text: string
   readonly context: StatementContext
   readonly spend: Spend
@@ -34,7 +34,7 @@ const FIELD_STEPS = 40
 
 /** Picks the members that are named like the fields, and takes the others from `base`. The last of equal keys wins. */
 function recordOf(
-  conversion: Conversion,
+  conversion: JsonConversion,
   part: JsonSpan,
   fields: RowType['fields'],
   base: Value,
@@ -50,7 +50,8 @@ function recordOf(
   })
 }
 
-function fieldValue(conversion: Conversion, part: JsonSpan, type: SqlType, base: Value): Value {
+/** Converts a part of a document as json_populate_record() does. `base` has the fields that an object lacks. */
+export function fieldValue(conversion: JsonConversion, part: JsonSpan, type: SqlType, base: Value): Value {
   const { text, timeZone = 'UTC', intervalStyle, context } = conversion
   const kind = jsonKind(text, part)
   if (kind === 'null') return null

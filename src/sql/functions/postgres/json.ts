@@ -29,6 +29,9 @@ import {
 } from './json-values.ts'
 import { jsonbChanges } from './jsonb-changes.ts'
 import { pathFunctions, pathQuery } from './jsonpath/functions.ts'
+import { filteredJsonAggregates } from './sql-json/aggregates.ts'
+import { constructorFunctions } from './sql-json/constructors.ts'
+import { queryFunctions } from './sql-json/queries.ts'
 
 type ReadPart = (text: string, part: JsonSpan | null) => Value
 
@@ -205,12 +208,14 @@ export const jsonSet: FunctionSet = {
     ...jsonbChanges,
     ...pathFunctions,
     ...jsonBuilderFunctions,
+    ...constructorFunctions,
+    ...queryFunctions,
   ],
   // KalamDB's own functions stay, such as JSON_GET_INT.
   hides: jsonFunctions
     .map(({ number }) => number)
     .filter((number) => number !== 302 && (number < 306 || number > 310)),
-  aggregates: jsonAggregates,
+  aggregates: [...jsonAggregates, ...filteredJsonAggregates],
   setFunctions: [
     ...jsonSetFunctions('json'),
     ...jsonSetFunctions('jsonb'),

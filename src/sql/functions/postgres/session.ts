@@ -1,8 +1,9 @@
 /** Functions of the `postgres` dialect that read or change the session. They run only on the gateway node (P5). */
 
+import { serverVersion } from '../../../protocol/postgres-versions.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import type { StatementContext } from '../../expression/expression.ts'
-import { type GatewayState, gatewayOf, SERVER_VERSION } from '../../expression/gateway-state.ts'
+import { type GatewayState, gatewayOf } from '../../expression/gateway-state.ts'
 import { PG_CATALOG, schemaName } from '../../schema/namespace-names.ts'
 import { isTemporaryTarget, pathNamespaces } from '../../schema/resolver.ts'
 import { ownTemporary, PG_TEMP } from '../../schema/temporary.ts'
@@ -98,7 +99,8 @@ export const sessionSet: FunctionSet = {
       'version',
       '-> text',
       'statement',
-      (_gateway, _args, { version }) => `PostgreSQL ${SERVER_VERSION} (Kvorum ${version})`,
+      ({ environment }, _args, { version }) =>
+        `PostgreSQL ${serverVersion(environment.postgresVersion)} (Kvorum ${version})`,
     ),
     onGateway(
       1901,

@@ -9,7 +9,7 @@ import { afterUpgrade, define, type SqlFunction, strict, strictInContext } from 
 import type { FunctionSet } from './function-set.ts'
 
 /** The intervals of 100 ns from the start of the Gregorian calendar to 1970. */
-const GREGORIAN_OFFSET = 122_192_928_000_000_000n
+export const GREGORIAN_OFFSET = 122_192_928_000_000_000n
 const UUID_BYTES = 16
 
 /**

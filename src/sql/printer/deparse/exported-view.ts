@@ -1,6 +1,6 @@
 /** The query of a view in the statements that `kvorum export` and `restore --missing` create it with. */
 
-import { VIEW_ROWS_LEVEL } from '../../../protocol/cluster-versions.ts'
+import { NEWER_SQL_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { isUnchanged, viewText } from '../../binder/view-inputs.ts'
 import { viewEnvironment } from '../../binder/views.ts'
@@ -49,7 +49,8 @@ function printedQuery(definitions: Definitions, view: ViewDefinition): string {
   return printView(view, reader, new QueryMeter(), exportStyle(definitions, view.namespace))
 }
 
-export const EXPORT_ENVIRONMENT = { ...POSTGRES, clusterVersion: VIEW_ROWS_LEVEL }
+/** It must accept whatever a stored definition can contain. */
+export const EXPORT_ENVIRONMENT = { ...POSTGRES, clusterVersion: NEWER_SQL_LEVEL }
 
 /** It qualifies every name. `namespace` is that of the printed object. */
 export function exportStyle(definitions: Definitions, namespace: string): ViewStyle {

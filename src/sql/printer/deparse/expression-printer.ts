@@ -7,6 +7,7 @@
 import { selectedFields } from '../../expression-binder/bind-containers.ts'
 import { isRowIndependent } from '../../expression-binder/call.ts'
 import { commonType } from '../../expression-binder/coerce.ts'
+import { isSqlJson } from '../../expression-binder/sql-json.ts'
 import { quoteIdentifier } from '../../functions/postgres/strings.ts'
 import type { ExpressionSyntax, QuerySyntax, SubscriptSyntax } from '../../parser/query-syntax.ts'
 import { canCast, withoutModifiers } from '../../types/postgres/cast-rules.ts'
@@ -23,6 +24,7 @@ import {
 import { type BoundText, unprintable } from './bound-text.ts'
 import { callTerm, type TermPrinter } from './calls.ts'
 import { HALF_STEP, lineBreak, type TextLayout } from './layout.ts'
+import { sqlJsonTerm } from './sql-json.ts'
 import type { NamedTerm, PrintedTerm } from './term.ts'
 import { list, type PrintStyle, TermBuilder } from './term-builder.ts'
 
@@ -134,7 +136,9 @@ export class ExpressionPrinter implements TermPrinter {
       case 'distinct':
         return syntax.isNegated ? build.not(this.#distinct(syntax)) : this.#distinct(syntax)
       case 'call':
-        return callTerm(this, syntax)
+        return isSqlJson(syntax) && !this.source.routines.has(syntax)
+          ? sqlJsonTerm(this, syntax)
+          : callTerm(this, syntax)
       default:
         return this.#construct(syntax)
     }

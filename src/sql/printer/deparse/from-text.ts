@@ -4,6 +4,7 @@ import type { ViewInput } from '../../binder/view-inputs.ts'
 import type { Expression } from '../../expression/expression.ts'
 import { isRowIndependent } from '../../expression-binder/call.ts'
 import { namedType } from '../../expression-binder/named-type.ts'
+import { isSqlJson } from '../../expression-binder/sql-json.ts'
 import { quoteIdentifier } from '../../functions/postgres/strings.ts'
 import type {
   ExpressionSyntax,
@@ -17,6 +18,7 @@ import { argumentsOf, routineCallText, type TermPrinter } from './calls.ts'
 import type { FromNames } from './from-names.ts'
 import { clause, HALF_STEP, separated, type TextLayout } from './layout.ts'
 import { extensionOfCall } from './operand-types.ts'
+import { jsonCallText } from './sql-json.ts'
 import type { NamedTerm, PrintedTerm } from './term.ts'
 import { list } from './term-builder.ts'
 
@@ -29,6 +31,8 @@ interface InputPrinter {
 }
 
 export class FromPrinter {
+  /** P29: the query that is being printed has one source, whose label is left out. */
+  omitsLabels = false
   readonly #names: FromNames
   readonly #printer: TermPrinter
   readonly #inputs: InputPrinter
@@ -76,7 +80,8 @@ export class FromPrinter {
   }
 
   #qualified(source: SourceSyntax | undefined, name: string, type: SqlType): PrintedTerm {
-    const label = source === undefined ? '' : `${quoteIdentifier(this.#names.labelOf(source))}.`
+    const label =
+      source === undefined || this.omitsLabels ? '' : `${quoteIdentifier(this.#names.labelOf(source))}.`
     return { kind: 'column', type, text: label + quoteIdentifier(name), columnName: name }
   }
 
@@ -178,6 +183,7 @@ export class FromPrinter {
   }
 
   #builtInCall(call: SourceCallSyntax['call']): TextLayout {
+    if (isSqlJson(call)) return jsonCallText(this.#printer, call)
     const terms = argumentsOf(this.#printer, call)
     return [
       this.#printer.build.style.function(call.name, extensionOfCall(call.name, terms)),

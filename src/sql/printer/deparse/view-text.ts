@@ -2,6 +2,7 @@
 
 import type { Meter } from '../../../protocol/cost-meter.ts'
 import { limits } from '../../../protocol/limits.ts'
+import { isServedAs } from '../../../protocol/postgres-versions.ts'
 import { bindStatement } from '../../binder/bind-query.ts'
 import { outputName } from '../../binder/select-list.ts'
 import type { SourceNames } from '../../binder/source-names.ts'
@@ -95,6 +96,8 @@ interface Output {
 interface Item extends NamedTerm {
   /** As a key, its text could refer to another item, so its position is printed. */
   readonly isShadowed: boolean
+  /** Its name in the printed text. */
+  readonly label: string
 }
 
 const UNNAMED = '?column?'
@@ -222,14 +225,27 @@ export class StatementPrinter {
   #queryText(query: QuerySyntax, output: Output): PrintedQuery {
     const { body } = query
     const from = body.kind === 'select' && body.from !== null ? [body.from] : []
+    const isOutermost = query === this.#query && this.#owner.kind === 'view'
+    const omitsLabels = isOutermost && from[0] !== undefined && from[0].kind !== 'join'
     return this.#hidingTables(query, () =>
-      this.#names.labeling(from, () => {
-        const tables = this.#with(query)
-        const sorted = this.#sorted(query, output)
-        const locking = this.#names.seeing(from, () => this.#locking(query))
-        return { ...sorted, text: { scope: [tables, sorted.text, this.#limit(query), locking] } }
-      }),
+      this.#names.labeling(from, () =>
+        this.#omittingLabels(omitsLabels, () => {
+          const tables = this.#with(query)
+          const sorted = this.#sorted(query, output)
+          const locking = this.#names.seeing(from, () => this.#locking(query))
+          return { ...sorted, text: { scope: [tables, sorted.text, this.#limit(query), locking] } }
+        }),
+      ),
     )
+  }
+
+  /** From version 16 on, PostgreSQL does not qualify the columns of a view that has only one source. */
+  #omittingLabels<Result>(isOmitted: boolean, print: () => Result): Result {
+    const outer = this.#from.omitsLabels
+    this.#from.omitsLabels = isOmitted && isServedAs(this.#source.inputs.environment, 16)
+    const printed = print()
+    this.#from.omitsLabels = outer
+    return printed
   }
 
   #locking({ locking = [] }: QuerySyntax): TextLayout {
@@ -387,11 +403,12 @@ export class StatementPrinter {
     const casts = groupingSets === null ? [] : group.filter(({ kind }) => kind === 'cast')
     const keys = new Set<string | undefined>(this.#printer.terms(casts).map(textOf))
     return all.map(({ term, name }, at) => {
+      const label = quoteIdentifier(names?.[at] ?? name)
       // With a type, this literal would become a key.
       if (term.literal !== undefined && keys.has(texts[at]))
-        return { name, term: { ...term, type: (typed[at] as PrintedTerm).type }, isShadowed: true }
+        return { name, label, term: { ...term, type: (typed[at] as PrintedTerm).type }, isShadowed: true }
       const isShadowed = (counts.get(texts[at]) ?? 0) > 1 || (positions.get(term.text) ?? at) !== at
-      return { name, term: typed[at] as PrintedTerm, isShadowed }
+      return { name, label, term: typed[at] as PrintedTerm, isShadowed }
     })
   }
 
@@ -454,7 +471,14 @@ export class StatementPrinter {
         ? items[syntax.number - 1]
         : items.find(({ name }) => isItem && name === syntax.name)
     if (item?.isShadowed) return `${items.indexOf(item) + 1}`
-    return keyText(this.#printer, item?.term ?? this.#printer.term(syntax))
+    const term = item?.term ?? this.#printer.term(syntax)
+    // A bare name would refer to the item that has it, instead of to the column.
+    const isHidden =
+      item === undefined && items.some((each) => each.label === term.text && each.term.text !== term.text)
+    return keyText(
+      this.#printer,
+      isHidden ? this.#omittingLabels(false, () => this.#printer.term(syntax)) : term,
+    )
   }
 }
 

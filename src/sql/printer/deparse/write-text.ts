@@ -69,6 +69,7 @@ export class WritePrinter {
     const joined = joinedSource(write)
     const excluded = (write.kind === 'insert' && this.#rows[1]) || null
     const others = joined === null ? [] : [joined]
+    const returned = this.#rows.slice(-1)
     return names.labeling([excluded, this.#target, joined], () => {
       const label = names.labelOf(this.#target)
       for (const row of this.#rows) if (row !== excluded) names.setLabel(row, label)
@@ -84,7 +85,16 @@ export class WritePrinter {
             : this.#change(write, table, others),
         write.returning.length === 0
           ? ''
-          : clause([' RETURNING ', returning(write.returning, [...this.#rows.slice(-1), ...others])], 1),
+          : clause(
+              [
+                ' RETURNING ',
+                returning(
+                  write.returning,
+                  write.kind === 'merge' ? [...others, ...returned] : [...returned, ...others],
+                ),
+              ],
+              1,
+            ),
       ]
     })
   }
@@ -106,14 +116,18 @@ export class WritePrinter {
 
   #merge({ source, on, clauses }: MergeSyntax, table: string): TextLayout {
     const { names, from, printer } = this.#parts
-    const both = [...this.#rows, source]
+    const target = this.#rows.slice(0, 1)
+    const both = [...target, source]
     return [
       [' MERGE INTO ', table],
       clause([' USING ', from.text(source)], 2),
       names.seeing(both, () => clause([' ON ', printer.typed(on, BOOLEAN).text], 2)),
-      clauses.map(({ isMatched, condition, action }) =>
-        names.seeing(isMatched ? both : [source], () => [
-          clause(isMatched ? ' WHEN MATCHED' : ' WHEN NOT MATCHED', 2),
+      clauses.map(({ isMatched, lacksSource, condition, action }) =>
+        names.seeing(lacksSource ? target : isMatched ? both : [source], () => [
+          clause(
+            lacksSource ? ' WHEN NOT MATCHED BY SOURCE' : isMatched ? ' WHEN MATCHED' : ' WHEN NOT MATCHED',
+            2,
+          ),
           condition === null ? '' : clause([' AND ', printer.typed(condition, BOOLEAN).text], 3),
           clause([' THEN ', this.#action(action)], 3),
         ]),

@@ -4,42 +4,37 @@ import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import type { TestContext } from 'node:test'
-import { must } from '../../../lib/assert.ts'
 import { OWN_FUNCTIONS } from '../../../query/catalogs/portability.ts'
 import { callableNames } from '../../../sql/functions/function-table.ts'
 import { extendedTest as test } from '../../extended.ts'
 import { FIXTURE_CODE } from '../../postgres/fixture-code.ts'
 import { withSharedCluster } from '../../processes/shared-cluster.ts'
-import { PROGRAMS, runApplication, skipWithoutApplication } from '../applications.ts'
-import { DRIVERS } from './drivers.ts'
-import { prepareKvorum, runOnce, type TestEndpoint, withPostgres } from './servers.ts'
-
-const skip = skipWithoutApplication(
-  must(
-    DRIVERS.find(({ name }) => name === 'psql'),
-    'psql',
-  ),
-)
+import { PROGRAMS } from '../applications.ts'
+import {
+  prepareKvorum,
+  runOnce,
+  runTool,
+  skipWithoutTools,
+  type TestEndpoint,
+  TOOL_VERSIONS,
+  withPostgres,
+} from './servers.ts'
 
 /** PostgreSQL has these as syntax or in uuid-ossp, so they are not in its pg_proc. */
 const NOT_LISTED =
   /^(coalesce|current_\w+|greatest|least|localtime(stamp)?|nullif|trim|user|uuid_(generate_|nil|ns_)\w*)$/
 
-async function run(command: string, { port }: TestEndpoint, ...args: readonly string[]): Promise<string> {
-  const server = { PGHOST: '127.0.0.1', PGPORT: `${port}`, PGUSER: 'root' }
-  const { hasPassed, output } = await runApplication({ command, args }, server)
-  assert.ok(hasPassed, output)
-  return output
-}
-
 function runFile(server: TestEndpoint, database: string, file: string): Promise<string> {
-  return run('psql', server, '-Xq', '-v', 'ON_ERROR_STOP=1', '-f', file, database)
+  return runTool('psql', server, '-Xq', '-v', 'ON_ERROR_STOP=1', '-f', file, database)
 }
 
-/** The statements of a dump, without its random key. */
+/** The statements of a dump, without its random key, and without the names of NOT NULL, which we do not store. */
 async function dump(server: TestEndpoint, ...args: readonly string[]): Promise<string> {
-  const text = await run('pg_dump', server, ...args)
-  return text.replace(/^(--|\\(un)?restrict).*$/gm, '').replace(/\n+/g, '\n')
+  const text = await runTool('pg_dump', server, ...args)
+  return text
+    .replace(/^(--|\\(un)?restrict).*$/gm, '')
+    .replace(/\n+/g, '\n')
+    .replace(/CONSTRAINT \w+_not_null (?=NOT NULL)/g, '')
 }
 
 async function compare(t: TestContext, kvorum: TestEndpoint, postgres: TestEndpoint): Promise<void> {
@@ -48,7 +43,7 @@ async function compare(t: TestContext, kvorum: TestEndpoint, postgres: TestEndpo
   for (const server of [kvorum, postgres]) {
     await runOnce({ ...server, admin: 'root' }, 'postgres', 'CREATE DATABASE shop')
     await runFile(server, 'shop', `${PROGRAMS}postgres/pg-dump.sql`)
-    await run('psql', server, '-Xq', '-c', FIXTURE_CODE, 'shop')
+    await runTool('psql', server, '-Xq', '-c', FIXTURE_CODE, 'shop')
   }
 
   for (const options of [
@@ -65,13 +60,13 @@ async function compare(t: TestContext, kvorum: TestEndpoint, postgres: TestEndpo
   await t.test('psql describes routines and triggers alike', async () => {
     const commands = ['\\df+ code.*', '\\sf code.ranking', '\\sf code.days(integer)', '\\d code.tasks']
     const args = ['-X', ...commands.flatMap((command) => ['-c', command]), 'shop']
-    assert.equal(await run('psql', kvorum, ...args), await run('psql', postgres, ...args))
+    assert.equal(await runTool('psql', kvorum, ...args), await runTool('psql', postgres, ...args))
   })
 
   await t.test('a parallel restore into PostgreSQL has the same schema and rows', async () => {
-    await run('pg_dump', kvorum, '-Fc', '-f', `${directory}/shop.dump`, 'shop')
+    await runTool('pg_dump', kvorum, '-Fc', '-f', `${directory}/shop.dump`, 'shop')
     await runOnce({ ...postgres, admin: 'root' }, 'postgres', 'CREATE DATABASE restored')
-    await run(
+    await runTool(
       'pg_restore',
       postgres,
       '--exit-on-error',
@@ -84,6 +79,27 @@ async function compare(t: TestContext, kvorum: TestEndpoint, postgres: TestEndpo
     assert.equal(await dump(postgres, 'restored'), await dump(postgres, 'shop'))
   })
 
+  if (postgres.version === 18)
+    await t.test('P30: the SQL of version 18 restores in both directions', async () => {
+      const create = async (server: TestEndpoint, database: string, file: string): Promise<void> => {
+        await runOnce({ ...server, admin: 'root' }, 'postgres', `CREATE DATABASE ${database}`)
+        await runFile(server, database, file)
+      }
+      const rows = (server: TestEndpoint, database: string): Promise<string> =>
+        runTool('psql', server, '-X', '-c', 'SELECT * FROM events, items, documents', database)
+      for (const server of [kvorum, postgres])
+        await create(server, 'newer', `${PROGRAMS}postgres/pg-dump-18.sql`)
+      await runTool('pg_dump', kvorum, '-f', `${directory}/ours.sql`, 'newer')
+      await runTool('pg_dump', postgres, '-f', `${directory}/theirs.sql`, 'newer')
+      await create(postgres, 'ours', `${directory}/ours.sql`)
+      assert.equal(await dump(postgres, 'ours'), await dump(postgres, 'newer'))
+      for (const name of ['ours', 'theirs']) {
+        await create(kvorum, name, `${directory}/${name}.sql`)
+        assert.equal(await rows(kvorum, name), await rows(postgres, 'newer'))
+      }
+    })
+
+  if (postgres.version !== 15) return
   await t.test('a default that PostgreSQL lacks is a statement of its own', async () => {
     await runOnce(kvorum, 'postgres', 'CREATE TABLE events (id bigint DEFAULT snowflake_id())')
     assert.match(await dump(kvorum, '--create', 'postgres'), /ALTER COLUMN id SET DEFAULT snowflake_id\(\);/)
@@ -94,9 +110,15 @@ async function compare(t: TestContext, kvorum: TestEndpoint, postgres: TestEndpo
   })
 }
 
-test('P25: pg_dump writes what it writes for PostgreSQL', { skip }, (t) =>
-  withPostgres(async (postgres) => {
-    await runOnce(postgres, 'postgres', 'CREATE ROLE root SUPERUSER LOGIN')
-    await withSharedCluster(3, async (cluster) => compare(t, await prepareKvorum(cluster), postgres))
-  }),
-)
+for (const version of TOOL_VERSIONS)
+  test(
+    `P25, P29: pg_dump ${version} writes what it writes for PostgreSQL`,
+    { skip: skipWithoutTools(version) },
+    (t) =>
+      withPostgres(async (postgres) => {
+        await runOnce(postgres, 'postgres', 'CREATE ROLE root SUPERUSER LOGIN')
+        await withSharedCluster(3, async (cluster) =>
+          compare(t, { ...(await prepareKvorum(cluster)), version }, postgres),
+        )
+      }, version),
+  )

@@ -1,10 +1,13 @@
 /** The servers that drivers and ORMs are tested on: Kvorum and PostgreSQL, each with the account `app`. */
+
 import assert from 'node:assert/strict'
-import { startPostgres } from '../../bench/postgres.ts'
+import { DEFAULT_POSTGRES_VERSION, type PostgresVersion } from '../../../protocol/postgres-versions.ts'
+import { postgresPrograms, startPostgres } from '../../bench/postgres.ts'
 import { freePorts } from '../../free-ports.ts'
 import { WireClient } from '../../postgres/wire-client.ts'
 import { type TestCluster, withCluster } from '../../processes/cluster.ts'
 import { postgresPortOf } from '../../processes/shared-cluster.ts'
+import { runApplication, skipWithoutApplication } from '../applications.ts'
 
 const HOST = '127.0.0.1'
 export const PASSWORD = 'a-password-for-tests'
@@ -13,6 +16,8 @@ export interface TestEndpoint {
   readonly port: number
   /** An account that needs no password. */
   readonly admin: string
+  /** The version that PostgreSQL has, or that Kvorum is asked to report. */
+  readonly version?: PostgresVersion | undefined
 }
 
 /** Starts three nodes. `endpoint(0)` is the current leader, and `endpoint(1)` is a follower. */
@@ -39,18 +44,44 @@ async function endpointOf(cluster: TestCluster, afterLeader: number): Promise<Te
   return { port: postgresPortOf(cluster.node((leader + afterLeader) % 3)), admin: 'root' }
 }
 
-export async function withPostgres<Result>(
-  use: (endpoint: TestEndpoint) => Promise<Result>,
+export async function withPostgres<T>(
+  use: (endpoint: TestEndpoint) => Promise<T>,
+  version?: PostgresVersion,
   installation?: string,
-): Promise<Result> {
-  const server = await startPostgres(['fsync=off', 'timezone=UTC'], '', null, installation)
+): Promise<T> {
+  const programs = installation ?? postgresPrograms(version)
+  const server = await startPostgres(['fsync=off', 'timezone=UTC'], '', null, programs)
   assert.ok(server !== null, 'PostgreSQL is not installed')
   try {
     server.sql('CREATE ROLE app SUPERUSER LOGIN')
-    return await use({ port: server.port, admin: 'postgres' })
+    return await use({ port: server.port, admin: 'postgres', version })
   } finally {
     server.stop()
   }
+}
+
+/** The versions whose own psql and pg_dump are tested. */
+export const TOOL_VERSIONS: readonly PostgresVersion[] = [15, 17, 18]
+
+export function skipWithoutTools(version: PostgresVersion): string | false {
+  const needs = `${postgresPrograms(version)}/psql`
+  return skipWithoutApplication({ name: `PostgreSQL ${version}`, needs, command: needs, args: [] })
+}
+
+/** Runs psql, pg_dump or another program of a version as root, and returns what it has printed. */
+export async function runTool(
+  name: string,
+  { port, admin, version = DEFAULT_POSTGRES_VERSION }: TestEndpoint,
+  ...args: readonly string[]
+): Promise<string> {
+  const options = admin === 'root' ? `-c postgres_version=${version}` : ''
+  const server = { PGHOST: HOST, PGPORT: `${port}`, PGUSER: 'root', PGOPTIONS: options }
+  const { hasPassed, output } = await runApplication(
+    { command: `${postgresPrograms(version)}/${name}`, args },
+    server,
+  )
+  assert.ok(hasPassed, output)
+  return output
 }
 
 let databases = 0
@@ -67,6 +98,8 @@ export async function createOwnedDatabase(server: TestEndpoint): Promise<string>
   const name = `app_${++databases}`
   await runOnce(server, 'postgres', `CREATE ROLE ${name} LOGIN CREATEDB PASSWORD '${PASSWORD}'`)
   await runOnce(server, 'postgres', `CREATE DATABASE ${name} OWNER ${name}`)
+  if (server.version !== undefined && server.admin === 'root')
+    await runOnce(server, 'postgres', `ALTER ROLE ${name} SET postgres_version = ${server.version}`)
   return name
 }
 

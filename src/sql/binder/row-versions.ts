@@ -1,0 +1,65 @@
+/**
+ * OLD and NEW in RETURNING (P30). Triggers and routines have variables with these names, and so can tables and columns.
+ * A statement gets them only if it names one that means nothing else.
+ */
+
+import { notSupported, SqlFailure } from '../errors/failure.ts'
+import { requireNewerSql } from '../expression-binder/sql-json.ts'
+import type { ExpressionSyntax, WriteSyntax } from '../parser/query-syntax.ts'
+import { walkSyntax } from '../parser/walk.ts'
+import { columnAt, columnNumber, MARKER_INDEX } from './column-numbers.ts'
+import type { SourceNames } from './source-names.ts'
+import type { StatementBinding } from './statement.ts'
+import type { RowVersionRelations } from './write-operation.ts'
+
+export interface ReturningNames {
+  readonly names: SourceNames
+  /** Undefined if RETURNING has neither OLD nor NEW. */
+  readonly versions?: RowVersionRelations
+}
+
+const VERSIONS = ['old', 'new'] as const
+
+/** `rowOf` gives a row of the target an alias. `updated` is the relation that has the old row of an UPDATE already. */
+export function withRowVersions(
+  syntax: WriteSyntax,
+  names: SourceNames,
+  statement: StatementBinding,
+  rowOf: (alias: string, relation: number) => SourceNames,
+  updated?: number,
+): ReturningNames {
+  const { versionNames: given = {}, at } = syntax
+  if (statement.dialect === 'classic' || (syntax.versionNames === undefined && !namesVersion(syntax, names)))
+    return { names }
+  const { inputs, observer } = statement.context
+  requireNewerSql('OLD or NEW in RETURNING', inputs, at)
+  if (observer !== undefined)
+    throw notSupported('OLD or NEW in the RETURNING of an unquoted body', 'quote the body', at)
+  const versions = { old: updated ?? statement.newRelation(), new: statement.newRelation() }
+  const tables = new Map(names.tables)
+  // An alias of WITH hides the default name of the other version.
+  for (const version of VERSIONS.toSorted((a, b) => Number(!given[a]) - Number(!given[b]))) {
+    const { text: alias, at: aliasAt } = given[version] ?? { text: version, at }
+    const relation = versions[version]
+    if (tables.has(alias) && given[version]) throw new SqlFailure('DUPLICATE_ALIAS', [alias], aliasAt)
+    if (tables.has(alias)) continue
+    tables.set(alias, rowOf(alias, relation))
+    if (relation !== updated)
+      statement.markers.set(relation, columnAt({ kind: 'bigint' }, columnNumber(relation, MARKER_INDEX)))
+  }
+  return { names: { ...names, tables }, versions }
+}
+
+function namesVersion({ returning }: WriteSyntax, names: SourceNames): boolean {
+  const isFree = (name: string): boolean => (name === 'old' || name === 'new') && !names.tables.has(name)
+  let isFound = false
+  walkSyntax(returning, null, (node) => {
+    const syntax = node as ExpressionSyntax
+    if (syntax.kind === 'star') isFound ||= isFree(syntax.table)
+    if (syntax.kind !== 'column' || syntax.rowParameter !== undefined) return null
+    const { table, name } = syntax
+    isFound ||= table === '' ? isFree(name) && names.find(name, 'postgres').length === 0 : isFree(table)
+    return null
+  })
+  return isFound
+}
