@@ -209,7 +209,7 @@ export const limits = {
   sqlTokens: 250_000,
   /** Values in such a list. */
   sqlListValues: 500_000,
-  /** Quotes and backslashes within the strings of one SQL request, and characters in its very long names and numbers. */
+  /** Quotes and backslashes in the strings of one SQL request, and characters in its long names and numbers. */
   sqlEscapes: 1_048_576,
   /** Nesting depth of SQL expressions and queries. */
   sqlNesting: 500,
