@@ -233,7 +233,7 @@ test('P26: what is not supported is refused by name', async () => {
   const session = new LocalSession()
   await rowsOf(session, 'CREATE TABLE t (id integer PRIMARY KEY, tags text[])')
   for (const [text, name] of [
-    ['CREATE CONSTRAINT TRIGGER x AFTER INSERT ON t EXECUTE FUNCTION f()', /trigger/i],
+    ['CREATE EVENT TRIGGER x ON ddl_command_end EXECUTE FUNCTION f()', /trigger/i],
     ['CREATE INDEX ON t USING spgist (tags)', /spgist/i],
     ["SELECT 'a'::xml", /xml/],
     ['CREATE TABLE r (during int4range)', /int4range/],

@@ -17,6 +17,10 @@ SELECT alias, token, dictionaries, dictionary, lexemes FROM ts_debug('plain', 'c
 --> uint | 1 | {simple} | simple | {1}
 --> word | cafés | {unaccent,english_stem} | unaccent | {cafes}
 --> word | straß | {unaccent,english_stem} | unaccent | {strass}
+PREPARE words AS SELECT to_tsvector($1, $2), to_tsvector($3::regconfig, $2);
+EXECUTE words('english', 'cafés', 'plain');
+--> to_tsvector tsvector | to_tsvector tsvector
+--> ''café':1' | ''cafe':1'
 CREATE TEXT SEARCH CONFIGURATION sparse (PARSER = default);
 SELECT to_tsvector('sparse', 'cats 12');
 --> to_tsvector tsvector

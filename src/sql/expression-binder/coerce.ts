@@ -321,7 +321,9 @@ function castOfName(
   }
   const config = storedConfigIn(expression, type, inputs)
   if (config !== null) return config
-  const variantOf = needsConfigLookup(expression, type, inputs) ? namedVariant : regVariant
+  // No function takes text in place of a regconfig, so such an argument must not be described as text.
+  const isOpenArgument = from instanceof OpenType && how === 'implicit'
+  const variantOf = !isOpenArgument && needsConfigLookup(expression, type, inputs) ? namedVariant : regVariant
   const toReg = variantOf(type) !== null
   // A parameter for a reg type is described as text, so it must be assignable from that.
   const context = toReg && how === 'assignment' && expression.kind === 'value' ? 'explicit' : how

@@ -75,7 +75,7 @@ export const FIXTURE_CODE = `CREATE SCHEMA code;
   CREATE INDEX drafts_by_body ON drafts (body) WITH (deduplicate_items = off);
   ALTER TABLE drafts CLUSTER ON drafts_by_body, REPLICA IDENTITY USING INDEX drafts_pkey,
     ALTER body SET STATISTICS 5, ALTER body SET STORAGE EXTERNAL, ALTER body SET (n_distinct = -1);
-  CREATE TABLE blobs (name text, size bigint) PARTITION BY HASH (name, size);
+  CREATE TABLE blobs (name text, size bigint, PRIMARY KEY (name, size)) PARTITION BY HASH (name, size);
   CREATE TABLE blobs_0 PARTITION OF blobs FOR VALUES WITH (MODULUS 2, REMAINDER 0);
   CREATE TABLE blobs_1 PARTITION OF blobs FOR VALUES WITH (MODULUS 2, REMAINDER 1);
   INSERT INTO blobs SELECT 'blob ' || n, n FROM generate_series(1, 9) n;
@@ -92,7 +92,7 @@ export const FIXTURE_CODE = `CREATE SCHEMA code;
   CREATE TEXT SEARCH CONFIGURATION plain (COPY = english);
   ALTER TEXT SEARCH CONFIGURATION plain ALTER MAPPING FOR word WITH unaccent, simple;
   COMMENT ON TEXT SEARCH CONFIGURATION plain IS 'a configuration';
-  CREATE TABLE notes (body text, words tsvector GENERATED ALWAYS AS (to_tsvector('plain', body)) STORED);
+  CREATE TABLE notes (body text PRIMARY KEY, words tsvector GENERATED ALWAYS AS (to_tsvector('plain', body)) STORED);
   CREATE INDEX ON notes USING gin (to_tsvector('plain', body));
   INSERT INTO notes VALUES ('tasks');
   CREATE VIEW newest AS SELECT max(line) AS line FROM history;
