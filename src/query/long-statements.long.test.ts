@@ -46,3 +46,12 @@ test('a query or write can have 16 MiB, and any other statement 1 MiB', async ()
   for (const token of [`'${"''".repeat(limits.sqlEscapes + 1)}'`, `0x${'f'.repeat(limits.sqlEscapes)}`])
     assert.match(await ask(`SELECT ${token}`), /^54001 .*sqlEscapes/)
 })
+
+test('a literal with more jsonb than one value can have is refused before it is parsed', async () => {
+  const ask = await withItems()
+  const half = `[${'1,'.repeat(600_000)}1]`
+  // Only parsing finds that these are malformed.
+  for (const literal of [`'${half}${half}'::jsonb`, `'{"[","${half}","${half}"}'::jsonb[]`])
+    assert.match(await ask(`SELECT ${literal} IS NULL`), /^54000 JSONB accepts/)
+  assert.equal(await ask(`SELECT TRY_CAST('{"${half}","${half}"}' AS jsonb[]) IS NULL`), 't')
+})

@@ -4,12 +4,23 @@ import { must } from '../../../lib/assert.ts'
 import type { IntervalStyle } from '../../environment.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import { checkRange, type IntegerKind } from '../../types/integer.ts'
+import { checkParsedLength } from '../../types/json-tree.ts'
 import { declaredOid } from '../../types/postgres/builtin-types.ts'
 import { postgresCast } from '../../types/postgres/cast-value.ts'
+import { hasPart, type SqlType } from '../../types/sql-type.ts'
 import type { Integer } from '../../types/value.ts'
 import { type CompileCall, define, isIntegerType, type SqlFunction } from '../function.ts'
 import { FUNCTION } from '../function-numbers.ts'
 import { domainCheck, waitingDomainCheck } from './domains.ts'
+
+/** A literal is not limited by the steps of its cast, and reading jsonb cannot pause. */
+function conversionOf(from: SqlType, to: SqlType): typeof postgresCast {
+  if (from.kind !== 'unknown' || !hasPart(to, ({ kind }) => kind === 'jsonb')) return postgresCast
+  return (value, ...rest) => {
+    if (typeof value === 'string') checkParsedLength(value.length)
+    return postgresCast(value, ...rest)
+  }
+}
 
 function cast(isExplicit: boolean): CompileCall {
   return (call, [first, zone, style]) => {
@@ -22,11 +33,12 @@ function cast(isExplicit: boolean): CompileCall {
         return value === null ? null : checkRange(value as Integer, kind)
       }
     }
+    const convert = conversionOf(from, call.type)
     return (row, frame) => {
       const timeZone = (zone?.(row, frame) ?? 'UTC') as string
       const intervalStyle = style?.(row, frame) as IntervalStyle | undefined
       const { isReplicated, clusterVersion, clock } = frame.context
-      return postgresCast(operand(row, frame), from, call.type, {
+      return convert(operand(row, frame), from, call.type, {
         timeZone,
         intervalStyle,
         isExplicit,
@@ -42,13 +54,14 @@ function cast(isExplicit: boolean): CompileCall {
 const tryCast: CompileCall = (call, [first, zone, style]) => {
   const operand = must(first, 'operand')
   const from = must(call.args[0], 'operand').type
+  const convert = conversionOf(from, call.type)
   return (row, frame) => {
     const value = operand(row, frame)
     const timeZone = (zone?.(row, frame) ?? 'UTC') as string
     const intervalStyle = style?.(row, frame) as IntervalStyle | undefined
     const { isReplicated, clusterVersion, clock } = frame.context
     try {
-      return postgresCast(value, from, call.type, {
+      return convert(value, from, call.type, {
         timeZone,
         intervalStyle,
         isExplicit: true,
