@@ -2,8 +2,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { USER_AGGREGATES_LEVEL } from '../../protocol/cluster-versions.ts'
+import { limits } from '../../protocol/limits.ts'
+import { realClock } from '../../testing/frontends/real-clock.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
+import { reportOf } from '../runtime/reports.ts'
 
 const OPEN = 'DO $$ DECLARE c CURSOR FOR SELECT 1; BEGIN OPEN c; END $$'
 
@@ -38,10 +41,48 @@ test('F41 to F43: refcursor, aggregates and text search configurations need thei
   const session = new LocalSession(new SqlNode({ engineLevel: USER_AGGREGATES_LEVEL - 1 }))
   for (const text of [
     'CREATE TABLE t (c refcursor)',
+    "CREATE FUNCTION f(refcursor) RETURNS int LANGUAGE sql AS 'SELECT 1'",
     'CREATE AGGREGATE a(int) (SFUNC = array_append, STYPE = int[])',
     'CREATE TEXT SEARCH CONFIGURATION c (COPY = simple)',
   ]) {
     const answer = await session.query(text)
     assert.match(('error' in answer && answer.error.C) || '', /0A000|57P03/, text)
   }
+})
+
+test('F40: a deferred trigger has no more privileges than the code that caused its event', async () => {
+  const session = new LocalSession()
+  const stateOf = async (text: string): Promise<string | undefined> => {
+    const answer = await session.query(text)
+    return 'error' in answer ? answer.error.C : answer.rows.join()
+  }
+  const add = (name: string, options = ''): string =>
+    `CREATE FUNCTION ${name}() RETURNS void LANGUAGE sql ${options} AS 'INSERT INTO public.t VALUES (1)';`
+  const setUp = `CREATE TABLE secret (n int); CREATE TABLE t (n int); CREATE ROLE app;
+    GRANT CONNECT ON DATABASE kvorum TO app; GRANT CREATE ON SCHEMA public TO app; GRANT INSERT ON t TO app;
+    CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO secret VALUES (1); RETURN NULL; END';
+    CREATE CONSTRAINT TRIGGER noted AFTER INSERT ON t INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION note();
+    ${add('of_root')} SET ROLE app; ${add('of_app')} ${add('as_app', 'SECURITY DEFINER')} RESET ROLE`
+  assert.equal(await stateOf(setUp), '')
+  assert.equal(await stateOf('SELECT public.of_app()'), '42501')
+  assert.equal(await stateOf('SELECT public.as_app()'), '42501')
+  await stateOf('SELECT of_root()')
+  await stateOf('GRANT INSERT ON secret TO app')
+  await stateOf('SELECT public.of_app(), public.as_app()')
+  assert.equal(await stateOf('SELECT count(*) FROM secret'), '3')
+})
+
+test('F41: the cursors of a request count as its memory until they are closed', async () => {
+  const node = new SqlNode({ clock: realClock })
+  const stateOf = async (text: string): Promise<string> => {
+    const { error } = await node.answer(text, [], {}, { dialect: 'postgres' })
+    return error === null ? 'ok' : reportOf(error).code
+  }
+  const wide = `SELECT repeat('x', 100000) FROM generate_series(1, ${Math.ceil(limits.queryBytes / 1_000_000)})`
+  await stateOf(`CREATE FUNCTION opened() RETURNS refcursor LANGUAGE plpgsql
+    AS $$ DECLARE c refcursor; BEGIN OPEN c FOR ${wide}; RETURN c; END $$`)
+  const loop = (end: string): string =>
+    `DO $$ DECLARE c refcursor; BEGIN FOR i IN 1..12 LOOP c := opened(); ${end} END LOOP; END $$`
+  assert.equal(await stateOf(loop('CLOSE c;')), 'ok')
+  assert.match(await stateOf(loop('')), /^5[34]/)
 })

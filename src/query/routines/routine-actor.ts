@@ -31,7 +31,8 @@ export function actorInRoutine(
 ): Actor {
   const { author, isSecurityDefiner } = definition
   const { session, executor } = call
-  const caller = actorOfCode(call, ...(trigger ? [trigger.author] : (callerAuthors ?? [])))
+  const authors = trigger ? [...(trigger.causingAuthors ?? []), trigger.author] : (callerAuthors ?? [])
+  const caller = actorOfCode(call, ...authors)
   if (isTemporary(definition))
     return limitedByAccount(caller, actorOf(session.principal), executor.newestDefinitions)
   // The function of a trigger was authorized when the trigger was created.

@@ -94,7 +94,7 @@ export function* runRoutine<T>(
 ): Pauses<T> {
   const { session, control } = executor
   const outer = control.statement.routines
-  const outerBytes = outer === null ? 0 : outer.memory.bytes - outer.noticeBytes
+  const outerBytes = outer === null ? 0 : outer.memory.bytes - outer.keptBytes
   const shared = outer ?? openRoutineMemory(deps.reads, session)
   const run = new RoutineRun(deps, executor, shared)
   control.statement.routines = shared
@@ -106,7 +106,7 @@ export function* runRoutine<T>(
   } finally {
     control.statement.routines = outer
     if (outer === null) shared.memory.release()
-    else shared.memory.resize(outerBytes + shared.noticeBytes, '')
+    else shared.memory.resize(outerBytes + shared.keptBytes, '')
   }
 }
 
@@ -133,7 +133,7 @@ export function runForStatement<T>(
 }
 
 export function openRoutineMemory(reads: SqlReads, session: SessionState): RoutineMemory {
-  return { memory: reads.memory.open(session.principal), noticeBytes: 0, callStack: [], records: null }
+  return { memory: reads.memory.open(session.principal), keptBytes: 0, callStack: [], records: null }
 }
 
 const requestPortals = new WeakMap<RoutineMemory, Portals>()
@@ -371,7 +371,7 @@ export class RoutineRun {
     if (!this.session.wants(report.severity)) return
     const bytes = bytesOfReport(report)
     this.memory.take(bytes, 'The list of notices')
-    this.shared.noticeBytes += bytes
+    this.shared.keptBytes += bytes
     this.session.connection.notice(report)
   }
 

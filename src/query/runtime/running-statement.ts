@@ -13,8 +13,8 @@ import type { QueryMemory } from './query-memory.ts'
 /** Q11: a routine and all that are nested in it have one memory limit. */
 export interface RoutineMemory {
   readonly memory: QueryMemory
-  /** The part that notices take. They are kept until the outermost routine ends. */
-  noticeBytes: number
+  /** The part that notices and the cursors of a request take. They outlast the routine that has made them. */
+  keptBytes: number
   /** The calls of PL/pgSQL that are running, the innermost one last. */
   readonly callStack: RunningCall[]
   /** Collects the untyped records that are returned to the innermost nested statement, if its rows are needed. */

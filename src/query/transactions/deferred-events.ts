@@ -18,6 +18,7 @@ export type DeferredEvent = readonly [
   operation: TriggerData['operation'],
   oldRow: TriggerData['oldRow'],
   newRow: TriggerData['newRow'],
+  causingAuthors: readonly number[],
 ]
 
 /** The newest events, and a link to the earlier ones. */
@@ -59,13 +60,14 @@ export class EventDeferral {
     return this.#events.length === 0
   }
 
-  add([table, trigger, operation, oldRow, newRow]: DeferredEvent): Pauses {
+  add([table, trigger, operation, oldRow, newRow, authors]: DeferredEvent): Pauses {
     this.#events.push([
       table,
       trigger,
       operation,
       oldRow?.map(detached) ?? null,
       newRow?.map(detached) ?? null,
+      authors,
     ])
     this.#bytes += EVENT_BYTES + sizeOfValues(oldRow ?? []) + sizeOfValues(newRow ?? [])
     return this.#bytes < CHUNK_BYTES ? NO_PAUSE : this.flush()

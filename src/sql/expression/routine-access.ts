@@ -39,6 +39,8 @@ export interface TriggerData {
   readonly args: readonly string[]
   /** F26: the author of the trigger, who need not be that of its function. */
   readonly author: RoutineDefinition['author']
+  /** F40: for a deferred event, the authors of the code that caused it. That code has returned by now. */
+  readonly causingAuthors?: readonly number[] | undefined
   readonly rowType: RowType
   readonly oldRow: readonly Value[] | null
   readonly newRow: readonly Value[] | null

@@ -56,11 +56,15 @@ export function* openCursor(
   return { name, cursor, bytes }
 }
 
-/** Returns the function that releases the memory. On a connection, the rows outlast the routine. */
-function hold({ session, host, memory: own }: RoutineRun, bytes: number): () => void {
+/** Returns the function that releases the memory. The rows outlast the routine. */
+function hold({ session, host, memory: own, shared }: RoutineRun, bytes: number): () => void {
   if (session.connection.portals() === null) {
     own.take(bytes, 'The cursor')
-    return () => own.resize(Math.max(0, own.bytes - bytes), '')
+    shared.keptBytes += bytes
+    return () => {
+      shared.keptBytes -= bytes
+      own.resize(Math.max(0, own.bytes - bytes), '')
+    }
   }
   const memory = host.transactionMemory.open(session.principal)
   memory.take(bytes, 'The cursor')

@@ -47,7 +47,7 @@ function* fireEvents(call: TransactionCall, list: DeferredEvents, modes: Constra
       for (const each of yield* eventsOf(chunk, transaction)) {
         if (!waiter.slice.shouldContinue()) yield 'again'
         if (control.failure !== null) throw control.failure
-        const [table, oid, operation, oldRow, newRow] = each
+        const [table, oid, operation, oldRow, newRow, authors] = each
         const key = `${table} ${operation}`
         const event = known.get(key) ?? triggersFor(table, operation)
         known.set(key, event)
@@ -58,7 +58,7 @@ function* fireEvents(call: TransactionCall, list: DeferredEvents, modes: Constra
         if (modes !== null && isDeferredIn(modes, { oid, timing })) yield* kept.add(each)
         else {
           yield* kept.flush()
-          yield* run.fire(event, trigger, oldRow, newRow)
+          yield* run.fire(event, trigger, oldRow, newRow, authors)
         }
       }
     yield* kept.flush()

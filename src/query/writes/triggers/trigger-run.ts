@@ -9,6 +9,7 @@ import { hasTransitionTables } from '../../../sql/schema/definition.ts'
 import { TRIGGER_TIMINGS } from '../../../sql/schema/definition-parts.ts'
 import type { Tuple, Value } from '../../../sql/types/value.ts'
 import type { TransactionCall } from '../../call.ts'
+import { authorsLimiting } from '../../privileges/holders.ts'
 import { isDeferredIn } from '../../transactions/constraint-modes.ts'
 import { EventDeferral } from '../../transactions/deferred-events.ts'
 import { fireBuiltIn } from './built-in-functions.ts'
@@ -100,15 +101,17 @@ export class TriggerRun {
 
   /** F40: the events of deferred triggers pass to the transaction, in their order among those of nested statements. */
   *fireQueued(): Pauses {
-    const { transaction } = this.#call
+    const { transaction, actor } = this.#call
     const deferred = new EventDeferral(transaction)
+    let authors: readonly number[] | undefined
     while (!this.#queue.isEmpty)
       for (const { event, triggers, oldRow, newRow } of yield* this.#queue.take())
         for (const trigger of triggers) {
           const { oid = 0, constraintTiming: timing } = trigger.definition
           if (timing && isDeferredIn(transaction.state.constraints, { oid, timing })) {
             if (!this.#waiter.slice.shouldContinue()) yield 'again'
-            yield* deferred.add([event.table.oid ?? 0, oid, event.operation, oldRow, newRow])
+            authors ??= authorsLimiting(actor)
+            yield* deferred.add([event.table.oid ?? 0, oid, event.operation, oldRow, newRow, authors])
             continue
           }
           if (!deferred.isEmpty) yield* deferred.flush()
@@ -165,6 +168,7 @@ export class TriggerRun {
     trigger: BoundTrigger,
     oldRow: RowFields | null,
     newRow: RowFields | null,
+    causingAuthors?: readonly number[],
   ): Pauses<Value> {
     if (!this.#waiter.slice.shouldContinue()) yield 'again'
     const { definition, routine } = trigger
@@ -189,6 +193,7 @@ export class TriggerRun {
       table,
       args,
       author,
+      causingAuthors,
       rowType,
       oldRow,
       newRow,
