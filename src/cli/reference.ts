@@ -241,7 +241,14 @@ function aggregateTable(): string {
 function postgresFunctionTable(): string {
   const rows = postgresSets.map(({ title, functions, aggregates = [], setFunctions = [] }) => {
     const names = [...functions, ...aggregates, ...setFunctions].flatMap((each) => each.names)
-    return [title, [...new Set(names)].sort().map(code).join(' ')]
+    return [
+      title,
+      [...new Set(names)]
+        .filter((name) => !name.includes(' or '))
+        .sort()
+        .map(code)
+        .join(' '),
+    ]
   })
   return table(['Topic', 'Functions and operators'], rows)
 }

@@ -260,3 +260,12 @@ CREATE TABLE keyed (a int, b int GENERATED ALWAYS AS (a) PRIMARY KEY);
 CREATE FUNCTION same(int) RETURNS int LANGUAGE sql IMMUTABLE RETURN $1;
 ALTER TABLE boxes ADD other int GENERATED ALWAYS AS (same(w));
 --> error 0A000
+-- A version that does not exist is NULL in the computed columns of a view too.
+CREATE TABLE tallies (id int PRIMARY KEY, n int);
+CREATE VIEW shown_tallies AS SELECT id, coalesce(n, 0) AS n, 7 AS seven FROM tallies;
+INSERT INTO shown_tallies (id) VALUES (1) RETURNING old.*, new.*;
+--> id integer | n integer | seven integer | id integer | n integer | seven integer
+--> NULL | NULL | NULL | 1 | 0 | 7
+DELETE FROM shown_tallies RETURNING old.n, new.n, new.seven, new IS NULL AS gone;
+--> n integer | n integer | seven integer | gone boolean
+--> 0 | NULL | NULL | t

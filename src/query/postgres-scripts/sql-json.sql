@@ -71,6 +71,9 @@ SELECT JSON_ARRAY(SELECT name FROM docs ORDER BY id), JSON_ARRAY(SELECT body FRO
   JSON_ARRAY(VALUES (1), (2) RETURNING jsonb), JSON_ARRAY(SELECT 1 WHERE false);
 --> json_array json | json_array jsonb | json_array jsonb | json_array json
 --> ["a", "b", "d"] | [{"n": "7", "list": []}, 3] | [1, 2] | NULL
+SELECT JSON_ARRAY(SELECT ARRAY[1, 2]), JSON_ARRAY(VALUES (ARRAY[1]), (NULL), (ARRAY[2, 3]) RETURNING jsonb);
+--> json_array json | json_array jsonb
+--> [[1,2]] | [[1], [2, 3]]
 SELECT JSON_ARRAY(SELECT id, name FROM docs);
 --> error 42601
 SELECT JSON('{"a": 1, "b": 1}' WITH UNIQUE KEYS), JSON_SCALAR(1.50), JSON_SCALAR('x'), JSON_SCALAR(NULL::int), JSON_SCALAR(DATE '2026-01-02');

@@ -91,3 +91,20 @@ test('P30: the newer SQL is refused until the cluster is upgraded', async () => 
   ])
     assert.equal(await last(session, text), 'error 0A000', text)
 })
+
+test('P30: a subquery of RETURNING keeps its own old and new where the versions are refused', async () => {
+  const update = 'UPDATE t SET a = 1 RETURNING (SELECT old.new + new FROM audit old)'
+  for (const engineLevel of [NEWER_SQL_LEVEL - 1, NEWER_SQL_LEVEL]) {
+    const session = new LocalSession(new SqlNode({ engineLevel }))
+    await session.query('CREATE TABLE t AS SELECT 0 AS a; CREATE TABLE audit AS SELECT 2 AS new')
+    assert.equal(await last(session, update), '4')
+    await session.query(`CREATE FUNCTION f() RETURNS int BEGIN ATOMIC ${update}; END`)
+    assert.equal(await last(session, 'SELECT f()'), '4')
+    for (const item of ['old.a', 'old.*', 'old', 'old.xmin', '(SELECT new.a)'])
+      assert.equal(
+        await last(session, `CREATE PROCEDURE p() BEGIN ATOMIC UPDATE t SET a = 1 RETURNING ${item}; END`),
+        'error 0A000',
+        item,
+      )
+  }
+})

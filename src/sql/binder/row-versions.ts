@@ -3,12 +3,13 @@
  * A statement gets them only if it names one that means nothing else.
  */
 
+import { NEWER_SQL_LEVEL } from '../../protocol/cluster-versions.ts'
 import { notSupported, SqlFailure } from '../errors/failure.ts'
 import { requireNewerSql } from '../expression-binder/sql-json.ts'
 import type { ExpressionSyntax, WriteSyntax } from '../parser/query-syntax.ts'
 import { walkSyntax } from '../parser/walk.ts'
 import { columnAt, columnNumber, MARKER_INDEX } from './column-numbers.ts'
-import type { SourceNames } from './source-names.ts'
+import { NO_NAMES, type SourceNames } from './source-names.ts'
 import type { StatementBinding } from './statement.ts'
 import type { RowVersionRelations } from './write-operation.ts'
 
@@ -32,9 +33,14 @@ export function withRowVersions(
   if (statement.dialect === 'classic' || (syntax.versionNames === undefined && !namesVersion(syntax, names)))
     return { names }
   const { inputs, observer } = statement.context
-  requireNewerSql('OLD or NEW in RETURNING', inputs, at)
-  if (observer !== undefined)
-    throw notSupported('OLD or NEW in the RETURNING of an unquoted body', 'quote the body', at)
+  const check = (): void => {
+    requireNewerSql('OLD or NEW in RETURNING', inputs, at)
+    if (observer !== undefined)
+      throw notSupported('OLD or NEW in the RETURNING of an unquoted body', 'quote the body', at)
+  }
+  if (syntax.versionNames !== undefined) check()
+  if (observer !== undefined || inputs.environment.clusterVersion < NEWER_SQL_LEVEL)
+    return { names: withRefusedVersions(names, check) }
   const versions = { old: updated ?? statement.newRelation(), new: statement.newRelation() }
   const tables = new Map(names.tables)
   // An alias of WITH hides the default name of the other version.
@@ -43,11 +49,21 @@ export function withRowVersions(
     const relation = versions[version]
     if (tables.has(alias) && given[version]) throw new SqlFailure('DUPLICATE_ALIAS', [alias], aliasAt)
     if (tables.has(alias)) continue
-    tables.set(alias, rowOf(alias, relation))
     if (relation !== updated)
       statement.markers.set(relation, columnAt({ kind: 'bigint' }, columnNumber(relation, MARKER_INDEX)))
+    tables.set(alias, rowOf(alias, relation))
   }
   return { names: { ...names, tables }, versions }
+}
+
+/** A subquery may have its own table or column of such a name, so `refuse` is called only if a version is reached. */
+function withRefusedVersions(names: SourceNames, refuse: () => void): SourceNames {
+  const refused = (): [] => {
+    refuse()
+    return []
+  }
+  const row = { ...NO_NAMES, columns: refused, find: refused }
+  return { ...names, tables: new Map([...VERSIONS.map((name) => [name, row] as const), ...names.tables]) }
 }
 
 function namesVersion({ returning }: WriteSyntax, names: SourceNames): boolean {

@@ -7,8 +7,11 @@ import { negated } from '../expression-binder/bind-comparison.ts'
 import { bindList, checkSubarray } from '../expression-binder/bind-containers.ts'
 import { coerceForComparison } from '../expression-binder/call.ts'
 import { coerce } from '../expression-binder/coerce.ts'
+import type { StatementInputs } from '../expression-binder/inputs.ts'
 import { chargeNodes } from '../expression-binder/plan-size.ts'
 import type { Binder, SubquerySyntax } from '../expression-binder/scope.ts'
+import { jsonArrayAggregate } from '../expression-binder/sql-json.ts'
+import type { Aggregate } from '../functions/aggregate.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { aggregatesNamed, functionOf } from '../functions/function-table.ts'
 import { arrayOfItems } from '../functions/postgres/arrays.ts'
@@ -98,32 +101,51 @@ export function bindFields(
   return callOf(statement, subquery, [], UNKNOWN, { kind: 'scalar', query: syntax, at })
 }
 
-/** ARRAY (SELECT x …) is ARRAY_AGG(x) over the query's rows in their order, but it is empty if there are none. */
-function bindArray(syntax: SubquerySyntax, environment: Environment): Expression {
-  const { at } = syntax
+function arrayAggregate(
+  item: Expression,
+  at: number,
+  inputs: StatementInputs,
+): Pick<Aggregate, 'aggregate' | 'type' | 'args'> {
+  const { dialect } = inputs.environment
+  const type: SqlType = dialect === 'postgres' ? arrayOfItems(item.type) : { kind: 'json' }
+  if (dialect === 'postgres') checkSubarray(item, inputs, at)
+  return { aggregate: must(aggregatesNamed('array_agg', dialect)[0], 'ARRAY_AGG'), type, args: [item] }
+}
+
+/**
+ * ARRAY (SELECT x …) is ARRAY_AGG(x) over the query's rows in their order, but it is empty if there are none.
+ * JSON_ARRAY (SELECT x …) is NULL then.
+ */
+function bindArray(
+  syntax: Extract<SubquerySyntax, { readonly kind: 'array' }>,
+  environment: Environment,
+): Expression {
+  const { asJson, at } = syntax
   const { statement } = environment
   const first = statement.relations
   const { query } = statement.bindQuery(syntax.query, environment)
   const [column, other] = query.columns
   if (column === undefined || other !== undefined) throw new SqlFailure('SUBQUERY_NOT_SCALAR', [], at)
   const source = { kind: 'query', relation: statement.newRelation(), query } as const
-  const { dialect } = statement.context.inputs.environment
-  const type: SqlType = dialect === 'postgres' ? arrayOfItems(column.type) : { kind: 'json' }
-  const aggregate = must(aggregatesNamed('array_agg', dialect)[0], 'ARRAY_AGG')
-  const args = [columnAt(column.type, columnNumber(source.relation, 0))]
-  if (dialect === 'postgres') checkSubarray(args[0] as Expression, statement.context.inputs, at)
-  const aggregates = [{ aggregate, type, args, isDistinct: false, filter: null, order: [] }]
+  const { inputs } = statement.context
+  const item = columnAt(column.type, columnNumber(source.relation, 0))
+  const collected = asJson
+    ? jsonArrayAggregate(item, asJson.kind, at, inputs)
+    : arrayAggregate(item, at, inputs)
+  const { type } = collected
+  const aggregates = [{ ...collected, isDistinct: false, filter: null, order: [] }]
+  const empty = inputs.environment.dialect === 'postgres' ? [] : '[]'
   const relation = statement.newRelation()
   const results = [
     columnAt(type, columnNumber(relation, 0)),
-    { kind: 'constant', type, value: dialect === 'postgres' ? [] : '[]' } as const,
+    { kind: 'constant', type, value: asJson ? null : empty } as const,
   ]
   const expression = { kind: 'call', type, function: FUNCTION.coalesce, args: results } as const
   const grouping = { keys: [], relation, aggregates, having: [], expansions: [], sets: null }
   const block = { ...blockOver(source, [{ name: 'array', expression }]), grouping }
   statement.labels.set(source.relation, {
     name: '',
-    columns: [{ shown: column, expression: args[0] as Expression, isSystem: false }],
+    columns: [{ shown: column, expression: item, isSystem: false }],
   })
   const subquery = {
     kind: 'scalar',

@@ -146,9 +146,10 @@ export class WrittenView {
   /** The columns of the view for a row of the table. */
   names(relation: number, syntax: NamedTable): SourceNames {
     const reference = { ...syntax, kind: 'table', columns: [], at: this.#at } as const
+    const marker = this.#statement.markers.get(relation)
     const own = viewNames(
       this.#view,
-      this.#rowOf(relation).outputs,
+      this.#rowOf(relation).outputs.map((column) => (marker ? nullWithout(marker, column) : column)),
       reference,
       ownEnvironment(this.#statement),
     )
@@ -383,6 +384,19 @@ function triggerTarget(view: ViewDefinition, definitions: Definitions): TableDef
   }))
   const accessLevel = showsAdministratorsMore(definitions, view) ? 'dba' : 'private'
   return { ...table, columns, options: { ...table.options, accessLevel } }
+}
+
+/** P30: if OLD or NEW does not exist, its `marker` is NULL, and so must the computed columns be. */
+function nullWithout(marker: Expression, column: NamedColumn): NamedColumn {
+  const { expression } = column
+  if (expression.kind === 'column') return column
+  const { type } = expression
+  const args = [
+    condition(FUNCTION.isNull, [marker]),
+    { kind: 'constant', type, value: null } as const,
+    expression,
+  ]
+  return { ...column, expression: { kind: 'call', type, function: FUNCTION.case, args } }
 }
 
 function depthOf(expression: Expression): number {

@@ -86,7 +86,9 @@ export type CallSyntax = Extract<ExpressionSyntax, { readonly kind: 'call' }>
 
 /** A subquery and its use. `row` compares a row with the only row of the query: (a, b) = (SELECT …). */
 export type SubquerySyntax = { readonly query: QuerySyntax; readonly at: number } & (
-  | { readonly kind: 'scalar' | 'exists' | 'array' }
+  | { readonly kind: 'scalar' | 'exists' }
+  /** With `asJson`, it is JSON_ARRAY(SELECT …), whose kind follows from its column unless it is given. */
+  | { readonly kind: 'array'; readonly asJson?: { readonly kind: 'json' | 'jsonb' | undefined } }
   | { readonly kind: 'any' | 'all' | 'row'; readonly operand: ExpressionSyntax; readonly comparison: number }
 )
 

@@ -4,13 +4,14 @@ import { must } from '../../lib/assert.ts'
 import { NEWER_SQL_LEVEL } from '../../protocol/cluster-versions.ts'
 import { notSupported, SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
-import { functionsNamed } from '../functions/function-table.ts'
+import type { Aggregate } from '../functions/aggregate.ts'
+import { aggregatesNamed, functionsNamed } from '../functions/function-table.ts'
 import type { JsonKind } from '../functions/postgres/json-values.ts'
 import { jsonAggregateName } from '../functions/postgres/sql-json/aggregates.ts'
 import { SQL_JSON } from '../functions/postgres/sql-json/constructors.ts'
 import type { ExpressionSyntax, JsonClauses } from '../parser/query-syntax.ts'
 import { postgresTypeText } from '../types/postgres/builtin-types.ts'
-import { BOOLEAN, elementOf, type SqlType, TEXT, withoutDomain } from '../types/sql-type.ts'
+import { BOOLEAN, type SqlType, TEXT, withoutDomain } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import { callOf, refuseCall } from './call.ts'
 import { coerce, resolveUnknown, withObjectNames } from './coerce.ts'
@@ -127,8 +128,13 @@ export function bindJsonConstructor(
 ): Expression {
   const { name, json = {}, at } = syntax
   const { inputs } = binder.scope
-  const args = bindJsonArguments(binder, syntax, known)
   const returned = returnedJsonType(json, inputs)
+  const [rows] = syntax.args
+  if (json.isQuery && rows?.kind === 'array query') {
+    const asJson = { kind: returned && builtKind(returned) }
+    return asReturned(binder.subquery({ ...rows, kind: 'array', asJson }), returned, at, inputs)
+  }
+  const args = bindJsonArguments(binder, syntax, known)
   const call = (number: number, type: SqlType, ...all: Expression[]): Expression => ({
     kind: 'call',
     type,
@@ -138,7 +144,7 @@ export function bindJsonConstructor(
   })
   const isUnique = constantOf(BOOLEAN, json.hasUniqueKeys === true)
   if (name === 'json_object' || name === 'json_array') {
-    const hasJsonb = args.some(({ type }) => (json.isQuery ? elementOf(type) : type).kind === 'jsonb')
+    const hasJsonb = args.some(({ type }) => type.kind === 'jsonb')
     const type = { kind: returned ? builtKind(returned) : hasJsonb ? 'jsonb' : 'json' } as const
     const converted = (arg: Expression, i: number): Expression =>
       name === 'json_object' && i % 2 === 0
@@ -148,9 +154,8 @@ export function bindJsonConstructor(
       BOOLEAN,
       (json.onNull ?? (name === 'json_array' ? 'absent' : 'null')) === 'absent',
     )
-    const built = json.isQuery
-      ? call(SQL_JSON.arrayOfQuery, type, ...printable(args, at, inputs))
-      : name === 'json_array'
+    const built =
+      name === 'json_array'
         ? { ...call(SQL_JSON.array, type), args: [isAbsent, ...args.map(converted)] }
         : { ...call(SQL_JSON.object, type), args: [isAbsent, isUnique, ...args.map(converted)] }
     return asReturned(built, returned, at, inputs)
@@ -168,10 +173,21 @@ export function bindJsonConstructor(
   return asReturned(parsed, returned ?? TEXT, at, inputs)
 }
 
-/** Applies the session's zone and interval style, as the arguments of to_json() get them. */
-function printable(args: readonly Expression[], at: number, inputs: StatementInputs): readonly Expression[] {
-  const zoned = args.map((arg) => withObjectNames(withSessionTimes('to_json', arg, inputs), at))
-  return styledArguments('to_json', zoned, inputs.environment.intervalStyle)
+/** The aggregate of JSON_ARRAY(SELECT item …). An SQL array could not hold items that are arrays themselves. */
+export function jsonArrayAggregate(
+  item: Expression,
+  given: JsonKind | undefined,
+  at: number,
+  inputs: StatementInputs,
+): Pick<Aggregate, 'aggregate' | 'type' | 'args'> {
+  const kind = given ?? builtKind(item.type)
+  const name = jsonAggregateName({ kind, isObject: false, isStrict: true, isUnique: false })
+  const zoned = withObjectNames(withSessionTimes('to_json', item, inputs), at)
+  return {
+    aggregate: must(aggregatesNamed(name, 'postgres')[0], name),
+    type: { kind },
+    args: styledArguments('to_json', [zoned], inputs.environment.intervalStyle),
+  }
 }
 
 function asKey(key: Expression, at: number, inputs: StatementInputs): Expression {

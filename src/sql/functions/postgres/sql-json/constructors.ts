@@ -3,7 +3,6 @@
 import { SqlFailure } from '../../../errors/failure.ts'
 import { checkDepth, endOfString, isJson } from '../../../types/json.ts'
 import { checkParsedLength, unquote } from '../../../types/json-tree.ts'
-import { elementOf } from '../../../types/sql-type.ts'
 import type { Value } from '../../../types/value.ts'
 import { define, nonStrict, type SqlFunction, strict } from '../../function.ts'
 import { objectOf, WRITING } from '../json-builders.ts'
@@ -12,10 +11,8 @@ import {
   invalidArgument,
   type JsonKind,
   type JsonValue,
-  JsonWriter,
   jsonValue,
   textOfJson,
-  typeAt,
 } from '../json-values.ts'
 
 export const SQL_JSON = {
@@ -26,7 +23,6 @@ export const SQL_JSON = {
   query: 5134,
   /** The same, for a result type whose input depends on the session or the schema. */
   stableQuery: 5135,
-  arrayOfQuery: 5136,
 } as const
 
 /** `text` must be valid JSON. */
@@ -91,24 +87,12 @@ function withUniqueKeys(text: string): string {
   throw new SqlFailure('DUPLICATE_JSON_KEY')
 }
 
-/** Like JSON_ARRAYAGG of the query's rows. */
-const arrayOfQuery = nonStrict(([list], call) => {
-  const items = list as readonly Value[] | null
-  if (items === null || items.length === 0) return null
-  const kind = call.type.kind as JsonKind
-  const type = elementOf(typeAt(call, 0))
-  const writer = new JsonWriter(kind)
-  const texts = items.filter((item) => item !== null).map((item) => writer.write(item, type))
-  return jsonValue(kind, `[${texts.join(kind === 'json' && type.kind === 'record' ? ', \n ' : ', ')}]`)
-})
-
 const ON_GATEWAY = { isSpecialForm: true, isFrozen: false }
 const PARSING = { ...ON_GATEWAY, steps: { call: 5_000, character: 60 } }
 
 export const constructorFunctions: readonly SqlFunction[] = [
   define(SQL_JSON.object, 'json_object', [], object, { ...ON_GATEWAY, ...WRITING.jsonb }),
   define(SQL_JSON.array, 'json_array', [], array, { ...ON_GATEWAY, ...WRITING.json }),
-  define(SQL_JSON.arrayOfQuery, 'json_array', [], arrayOfQuery, { ...ON_GATEWAY, ...WRITING.jsonb }),
   define(SQL_JSON.isJson, 'is json', [], strict(testJson), PARSING),
   define(SQL_JSON.withUniqueKeys, 'json', [], strict(withUniqueKeys), PARSING),
 ]
