@@ -7,7 +7,9 @@ import { CLASSIC } from '../../sql/environment.ts'
 import { NO_ROW } from '../../sql/expression/compile.ts'
 import type { EvalFrame, Expression } from '../../sql/expression/expression.ts'
 import { postgresFunctions } from '../../sql/functions/function-table.ts'
+import { partitionHashFunctions } from '../../sql/functions/postgres/partition-hash.ts'
 import { sequenceSet } from '../../sql/functions/postgres/sequences.ts'
+import { TAKES_ID } from '../../sql/functions/postgres/transaction-ids.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { readValue, writeValue } from '../../sql/types/value-codec.ts'
@@ -24,9 +26,14 @@ export const GOLDEN_CALLS = 'src/testing/sql/golden-calls.txt'
 /** The same for the `postgres` dialect. `npm run postgres:golden` adds lines on which PostgreSQL agrees. */
 export const GOLDEN_POSTGRES_CALLS = 'src/testing/sql/golden-postgres-calls.txt'
 
-/** The functions of sequences read and change replicated state, so the tests of write plans cover them instead. */
+/**
+ * The functions of sequences and transaction ids use replicated state, so the tests of write plans cover them instead.
+ * No text can call those of hash partitions, whose results are fixed by the rows that PostgreSQL puts in each.
+ */
+const COVERED_ELSEWHERE = [...sequenceSet.functions, ...TAKES_ID, ...partitionHashFunctions]
+
 export const goldenPostgresFunctions = postgresFunctions.filter(
-  (callee) => !sequenceSet.functions.includes(callee),
+  (callee) => !COVERED_ELSEWHERE.includes(callee),
 )
 
 export interface GoldenCall {
