@@ -87,6 +87,9 @@ test('P30: the newer SQL is refused until the cluster is upgraded', async () => 
     'SELECT json_agg_strict(1)',
     'UPDATE t SET a = 1 RETURNING old.a',
     'MERGE INTO t USING t s ON true WHEN NOT MATCHED BY SOURCE THEN DELETE',
+    'MERGE INTO t USING t s ON true WHEN NOT MATCHED BY TARGET THEN DO NOTHING',
+    'WITH m AS (MERGE INTO t USING t s ON true WHEN MATCHED THEN DELETE) SELECT 1',
+    "CREATE VIEW v AS SELECT * FROM txid_snapshot_xip('1:5:2')",
     'ALTER TABLE t ADD b int GENERATED ALWAYS AS (a)',
   ])
     assert.equal(await last(session, text), 'error 0A000', text)

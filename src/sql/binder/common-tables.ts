@@ -4,6 +4,7 @@
  */
 
 import { SqlFailure } from '../errors/failure.ts'
+import { requireNewerSql } from '../expression-binder/sql-json.ts'
 import { localName } from '../names/name-match.ts'
 import type { CommonTableSyntax, QuerySyntax, WithClause } from '../parser/query-syntax.ts'
 import { isSameType } from '../types/compatibility.ts'
@@ -53,6 +54,7 @@ export function bindWith(query: WithClause, around: Environment): BoundWith {
     if (bound === 'in progress')
       throw new SqlFailure('NOT_SUPPORTED', ['mutual recursion between WITH queries', ''], at)
     if (bound !== null) return bound
+    if (syntax.query.kind === 'merge') requireNewerSql('MERGE within WITH', statement.context.inputs, at)
     definition.bound = 'in progress'
     const commonTable = seeing(query.isRecursive ? query.with.length : position)
     const environment = { ...around, commonTable, omitsSystemColumns: false }

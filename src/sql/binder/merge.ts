@@ -78,7 +78,8 @@ export function mergeBlock(
   const unmatched = scopeOf(source.names)
   const on = bindCondition(syntax.on, matched, 'JOIN/ON')
   const keepsTargets = syntax.clauses.some(({ lacksSource }) => lacksSource)
-  if (keepsTargets || syntax.returning.length > 0) requireNewerSql('this form of MERGE', inputs, syntax.at)
+  if (syntax.clauses.some(({ namesSide }) => namesSide) || syntax.returning.length > 0)
+    requireNewerSql('this form of MERGE', inputs, syntax.at)
   const ofTarget = scopeOf(target.names)
   const bound = syntax.clauses.map((clause) =>
     bindClause(clause, target, clause.lacksSource ? ofTarget : clause.isMatched ? matched : unmatched),

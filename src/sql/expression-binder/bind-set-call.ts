@@ -53,6 +53,7 @@ export function bindSetCall(
   if (found === null) return refuseCall(name, bound, at, inputs)
   const { callee, signature } = found
   const cast = castArguments(signature, bound, name, at, inputs)
+  for (const { type } of cast) if (type.kind === 'pg_snapshot') checkTypeVersion(type, inputs.environment)
   const result = resultOf(signature, cast, inputs)
   const fields = result.kind === 'record' && callee.columns.length > 1 ? result.fields : []
   for (const { type } of fields) if (type.kind === 'oid') checkTypeVersion(type, inputs.environment)

@@ -498,6 +498,8 @@ export interface MergeClauseSyntax extends Positioned {
   /** It applies to a row of the target. With `lacksSource`, it is WHEN NOT MATCHED BY SOURCE. */
   readonly isMatched: boolean
   readonly lacksSource: boolean
+  /** It has BY SOURCE or BY TARGET, which earlier releases cannot parse. */
+  readonly namesSide: boolean
   readonly condition: ExpressionSyntax | null
   /** Null for DO NOTHING. */
   readonly action: MergeAction | null
