@@ -146,6 +146,8 @@ export class PartitionWriter {
     if (moves === undefined || moves.leaving.size === 0) return
     const leaving = [...moves.leaving]
     moves.leaving.clear()
+    // A writer that waited for one of these rows would take it for deleted. This makes it wait before its snapshot.
+    yield* this.#writer.store.excludeWriters(moves.removal.table)
     const deleted = yield* this.change(
       moves.removal,
       leaving.map(([key]) => ({ key, cells: [], values: [] })),

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { LOCAL_RUN } from '../../engine/write-plans/private-context.ts'
 import { limits } from '../../protocol/limits.ts'
+import { eventually } from '../../testing/frontends/frontend-fixture.ts'
 import { realClock } from '../../testing/frontends/real-clock.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
@@ -248,3 +249,16 @@ for (const change of [
     assert.deepEqual(await cells(admin, ROW_LOCKS), ['1'])
   })
 }
+
+test('F23: a write that waits for a row finds it after it has moved to another partition', async () => {
+  const mover = new LocalSession()
+  const waiter = new LocalSession(mover.node, { processId: 2 })
+  await mover.query(`CREATE TABLE p (id int, part int, n int) PARTITION BY LIST (part);
+    CREATE TABLE p1 PARTITION OF p FOR VALUES IN (1); CREATE TABLE p2 PARTITION OF p FOR VALUES IN (2);
+    INSERT INTO p VALUES (1, 1, 0)`)
+  await mover.query('BEGIN; UPDATE p SET part = 2')
+  const waiting = cells(waiter, 'UPDATE p SET n = n + 1 WHERE id = 1 RETURNING part, n')
+  await eventually(() => mover.node.executor.engine.locks.stats.waiters === 1)
+  await mover.query('COMMIT')
+  assert.deepEqual(await waiting, ['2', '1'])
+})
