@@ -230,14 +230,14 @@ function parseLoop(parser: ProgramParser, label: PlLabel, at: string): PlStateme
       return loop('FOREACH over array', { kind: 'foreach', targets, slice, array, label, body: body() })
     }
     reader.expect('for')
+    const range = parseRange(parser)
+    if (range !== null) return loop('FOR with integer loop variable', { ...range, label, body: body() })
     const over = parseCursorLoop(parser)
     if (over !== null) {
       const { declarations, opening, variable } = over
       const action = { kind: 'for cursor', ...opening, variable, label, body: body() } as const
       return [...declarations, action].map((each) => loop('FOR over cursor', each))
     }
-    const range = parseRange(parser)
-    if (range !== null) return loop('FOR with integer loop variable', { ...range, label, body: body() })
     const targets = parser.targets()
     reader.expect('in')
     const query = parseQuery(parser, 'loop')
