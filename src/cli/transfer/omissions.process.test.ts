@@ -86,7 +86,7 @@ test('an omission hides no later one, except those that belong to its object', a
       listed.map(({ line }) => line),
       [3, 4, 8, 9, 10, 11, 12],
     )
-  assert.match(`${left_out[3]?.message}`, /GRANT SELECT\(a\) ON TABLE public\.card TO crew is left out$/)
+  assert.match(`${left_out[3]?.message}`, /GRANT USAGE ON LANGUAGE sql TO crew is left out$/)
   assert.equal(await sql('SELECT defaclrole::regrole::text FROM pg_default_acl'), 'crew')
 })
 

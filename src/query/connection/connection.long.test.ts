@@ -397,5 +397,5 @@ test('P20: a write is canceled only before it is sent', async () => {
 
 test('preparing an unsupported statement fails with its own error', async () => {
   const connection = await new LocalSession(new SqlNode()).connection()
-  assert.equal((await tryPrepare(connection, '', 'GRANT SELECT (id) ON t TO ann'))?.code, '0A000')
+  assert.equal((await tryPrepare(connection, '', 'GRANT USAGE ON LANGUAGE sql TO ann'))?.code, '0A000')
 })

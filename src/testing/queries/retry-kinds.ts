@@ -110,6 +110,10 @@ const SCHEMA: readonly KindStep[] = [
   { text: "CREATE TYPE e AS ENUM ('a'); ALTER TYPE e ADD VALUE 'b'; DROP TYPE e" },
   { text: 'CREATE DOMAIN d AS int; ALTER DOMAIN d ADD CHECK (VALUE > 0); DROP DOMAIN d' },
   {
+    text: `CREATE TEXT SEARCH CONFIGURATION c (COPY = simple);
+      ALTER TEXT SEARCH CONFIGURATION c DROP MAPPING FOR word; DROP TEXT SEARCH CONFIGURATION c`,
+  },
+  {
     setUp: 'CREATE SCHEMA app',
     text: 'CREATE EXTENSION pgcrypto; ALTER EXTENSION pgcrypto SET SCHEMA app; DROP EXTENSION pgcrypto',
   },
