@@ -97,10 +97,13 @@ test('D21, D22: an upgrade brings ids, also to an open transaction, and older ro
   assert.equal(await run(other, 'COMMIT', 'SELECT xmin, n, note FROM t'), '3,2,a 2,0, 4,1,c')
 })
 
-test('D21: the saved state has the counter and the open ids, and a restore skips ahead', async () => {
+test('D21: the saved state has the counter and the open ids, and a restore skips ahead', async (t) => {
   const node = new SqlNode({ clock: realClock })
   const { engine } = node.executor
-  const id = Number(await run(await open(node), 'BEGIN', 'SELECT txid_current()'))
+  const session = await open(node)
+  // An open transaction renews its lease, which would keep the process alive.
+  t.after(() => run(session, 'ROLLBACK'))
+  const id = Number(await run(session, 'BEGIN', 'SELECT txid_current()'))
   const copy = new KvEngine(new MapStore())
   copy.load(engine.save())
   assert.deepEqual([[...copy.locks.transactionIds], copy.tables.nextTransactionId], [[id], id + 1])
