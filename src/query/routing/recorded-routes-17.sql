@@ -145,43 +145,43 @@ UPDATE p SET n = 0 WHERE id = 1
 --> postgres 17   | 1 | lock held b8375184
 --> connection 17 | UPDATE 1 | lock held 24580a82
 UPDATE p SET id = 150 WHERE id = 2
---> postgres 17   | 1 | lock lock lock held 6ad02857
---> connection 17 | UPDATE 1 | lock lock lock held 35dd90e7
+--> postgres 17   | 1 | lock lock lock lock held 7309a24b
+--> connection 17 | UPDATE 1 | lock lock lock lock held 9538af1d
 UPDATE p SET n = n + 1
 --> postgres 17   | 63 | lock lock held 76264ca2
---> connection 17 | UPDATE 63 | lock lock held c890c1c8
+--> connection 17 | UPDATE 63 | lock lock held 5b15772a
 DELETE FROM p WHERE id > 125
 --> postgres 17   | 6 | lock held 2c1d5166
---> connection 17 | DELETE 6 | lock held 72f763a4
+--> connection 17 | DELETE 6 | lock held 45a7a7b4
 BEGIN; CREATE INDEX ON p (n); COMMIT
---> postgres 17   | 0,0,0 | lock lock lock held held lock held held held a36c985e
---> connection 17 | BEGIN,CREATE INDEX,COMMIT | lock lock lock held held lock held held held 3ec9ed6d
+--> postgres 17   | 0,0,0 | lock lock lock held held lock held held held f7c8109b
+--> connection 17 | BEGIN,CREATE INDEX,COMMIT | lock lock lock held held lock held held held 29313f65
 ALTER TABLE p DETACH PARTITION high
---> postgres 17   | 0 | lock held 78206278
---> connection 17 | ALTER TABLE | lock held 9f4954ea
+--> postgres 17   | 0 | lock held 6afc2766
+--> connection 17 | ALTER TABLE | lock held 60c53aec
 BEGIN; ALTER TABLE p ATTACH PARTITION high FOR VALUES FROM (100) TO (200); COMMIT
---> postgres 17   | 0,0,0 | lock held c59b4f78
---> connection 17 | BEGIN,ALTER TABLE,COMMIT | lock held 6ede8ef8
+--> postgres 17   | 0,0,0 | lock held 5d991b66
+--> connection 17 | BEGIN,ALTER TABLE,COMMIT | lock held e78a2a44
 
 -- Schema changes that read or rewrite rows.
 BEGIN; CREATE UNIQUE INDEX child_both ON child (parent, id); ALTER TABLE child ADD CHECK (id > 0); COMMIT
---> postgres 17   | 0,0,0,0 | lock held held held e64b9357
---> connection 17 | BEGIN,CREATE INDEX,ALTER TABLE,COMMIT | lock held held held 0abd6b17
+--> postgres 17   | 0,0,0,0 | lock held held held 11f6bdd4
+--> connection 17 | BEGIN,CREATE INDEX,ALTER TABLE,COMMIT | lock held held held 590f37a3
 BEGIN; ALTER TABLE t ALTER n TYPE TEXT; COMMIT
---> postgres 17   | 0,0,0 | lock lock reserveschemaids lock held held held 091d7dc2
---> connection 17 | BEGIN,ALTER TABLE,COMMIT | lock lock reserveschemaids lock held held held fbb662df
+--> postgres 17   | 0,0,0 | lock lock reserveschemaids lock held held held e300fb15
+--> connection 17 | BEGIN,ALTER TABLE,COMMIT | lock lock reserveschemaids lock held held held 98b4dea5
 CREATE TABLE copied AS SELECT * FROM t
---> postgres 17   | 28 | lock lock held held held c0a2b176
---> connection 17 | SELECT 28 | lock lock held held held 86cdeaee
+--> postgres 17   | 28 | lock lock held held held 7087f6e4
+--> connection 17 | SELECT 28 | lock lock held held held b6ca470f
 CREATE MATERIALIZED VIEW counted AS SELECT parent, count(*) FROM child GROUP BY parent
---> postgres 17   | 1 | lock held 33458bb0
---> connection 17 | SELECT 1 | lock held ddf1185b
+--> postgres 17   | 1 | lock held 979c18c1
+--> connection 17 | SELECT 1 | lock held a794fd98
 REFRESH MATERIALIZED VIEW counted
---> postgres 17   | 1 | lock held e42d7d45
---> connection 17 | REFRESH MATERIALIZED VIEW | lock held e1f13147
+--> postgres 17   | 1 | lock held 1eb9d26f
+--> connection 17 | REFRESH MATERIALIZED VIEW | lock held 83b48d56
 BEGIN; TRUNCATE copied; INSERT INTO copied (id) VALUES (1); COMMIT
---> postgres 17   | 0,0,1,0 | lock held bc970a6e
---> connection 17 | BEGIN,TRUNCATE TABLE,INSERT 0 1,COMMIT | lock held c2547818
+--> postgres 17   | 0,0,1,0 | lock held dd5f0ff3
+--> connection 17 | BEGIN,TRUNCATE TABLE,INSERT 0 1,COMMIT | lock held f2c783f9
 
 -- Policies.
 CREATE TABLE notes (id INT PRIMARY KEY, tenant INT)
@@ -189,31 +189,31 @@ CREATE TABLE notes (id INT PRIMARY KEY, tenant INT)
 --> connection 17 | CREATE TABLE | schema 41eaf2e1
 INSERT INTO notes SELECT g, g % 2 FROM generate_series(1, 60) g
 --> postgres 17   | 60 | lock lock lock lock lock lock lock lock lock lock lock lock lock lock lock lock held f2f51055
---> connection 17 | INSERT 0 60 | lock lock lock held held held held 630b53c9
+--> connection 17 | INSERT 0 60 | lock lock lock held held held held 11f1632f
 CREATE ROLE reader
 --> postgres 17   | 0 | schema 9522a5f0
 --> connection 17 | CREATE ROLE | schema 3682c822
 GRANT ALL ON notes TO reader; GRANT USAGE ON SCHEMA public TO reader; GRANT CONNECT ON DATABASE kvorum TO reader
---> postgres 17   | 0,0,0 | schema schema schema cee2aa0d
---> connection 17 | GRANT,GRANT,GRANT | lock lock held 720087c4
+--> postgres 17   | 0,0,0 | schema schema schema a67d82c6
+--> connection 17 | GRANT,GRANT,GRANT | lock lock held ff347d9f
 ALTER TABLE notes ENABLE ROW LEVEL SECURITY
---> postgres 17   | 0 | schema 7f087362
---> connection 17 | ALTER TABLE | schema 8e983c96
+--> postgres 17   | 0 | schema 5e0b44a1
+--> connection 17 | ALTER TABLE | schema e749e715
 CREATE POLICY own ON notes USING (tenant = 1)
---> postgres 17   | 0 | schema 3d91efcb
---> connection 17 | CREATE POLICY | schema 058ce8bc
+--> postgres 17   | 0 | schema 0af5f5b7
+--> connection 17 | CREATE POLICY | schema 8059601d
 SET ROLE reader; INSERT INTO notes VALUES (100, 1)
 --> postgres 17   | 0,1 | lock lock held adb1e4ec
---> connection 17 | SET,INSERT 0 1 | lock lock held e9c56ac9
+--> connection 17 | SET,INSERT 0 1 | lock lock held a5de0ac8
 SET ROLE reader; INSERT INTO notes VALUES (101, 0)
 --> postgres 17   | POLICY_VIOLATION | lock 365b16a0
---> connection 17 | 42501 | lock e6e42c3b
+--> connection 17 | 42501 | lock ff96696e
 SET ROLE reader; UPDATE notes SET tenant = 1 WHERE id = 1
 --> postgres 17   | 0,1 | lock held 281ed41f
---> connection 17 | SET,UPDATE 1 | lock held b7031808
+--> connection 17 | SET,UPDATE 1 | lock held ddc78844
 SET ROLE reader; UPDATE notes SET id = id + 1000
 --> postgres 17   | 0,31 | lock lock lock lock lock lock lock lock lock held 085bb524
---> connection 17 | SET,UPDATE 31 | lock lock lock lock lock lock lock lock lock held 05ce6acb
+--> connection 17 | SET,UPDATE 31 | lock lock lock lock lock lock lock lock lock held 22165780
 SET ROLE reader; DELETE FROM notes WHERE id < 1010
 --> postgres 17   | 0,5 | lock held 02401ffe
---> connection 17 | SET,DELETE 5 | lock held 5a7cfdf0
+--> connection 17 | SET,DELETE 5 | lock held 9213a721

@@ -42,6 +42,7 @@ import { thrownError } from '../runtime/outcome.ts'
 import { RowCompleter } from './row-completer.ts'
 import type { LockTarget } from './row-locker.ts'
 import type { TransactionWriter } from './transaction-writer.ts'
+import { escalate } from './transaction-writer.ts'
 
 /** The writer of ordinary tables. */
 interface TableWriter extends RowWriter {
@@ -147,7 +148,8 @@ export class PartitionWriter {
     const leaving = [...moves.leaving]
     moves.leaving.clear()
     // A writer that waited for one of these rows would take it for deleted. This makes it wait before its snapshot.
-    yield* this.#writer.store.excludeWriters(moves.removal.table)
+    const { runs } = this.#writer.store
+    yield* runs.request(escalate(runs.call, moves.removal.table, 'update'))
     const deleted = yield* this.change(
       moves.removal,
       leaving.map(([key]) => ({ key, cells: [], values: [] })),

@@ -176,11 +176,6 @@ export class TransactionWriter {
     this.#escalated.set(table.id, null)
   }
 
-  /** Keeps other transactions from writing the table or locking its rows. */
-  excludeWriters(table: TableDefinition): Pauses {
-    return this.runs.request(escalate(this.#call, table, 'update'))
-  }
-
   countOf(write: RowOperation): number {
     return this.#counts.get(write) ?? 0
   }

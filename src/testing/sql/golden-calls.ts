@@ -32,8 +32,8 @@ export const GOLDEN_POSTGRES_CALLS = 'src/testing/sql/golden-postgres-calls.txt'
  */
 const COVERED_ELSEWHERE = [...sequenceSet.functions, ...TAKES_ID, ...partitionHashFunctions]
 
-export const goldenPostgresFunctions = postgresFunctions.filter(
-  (callee) => !COVERED_ELSEWHERE.includes(callee),
+export const goldenPostgresFunctions = postgresFunctions.filter((callee) =>
+  COVERED_ELSEWHERE.every(({ number }) => number !== callee.number),
 )
 
 export interface GoldenCall {
