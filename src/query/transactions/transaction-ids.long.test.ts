@@ -6,20 +6,9 @@ import { KvEngine } from '../../engine/engine.ts'
 import { TRANSACTION_IDS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { realClock } from '../../testing/frontends/real-clock.ts'
 import { lowerLimits, lowerRowLimit } from '../../testing/node-sim/transactions/row-limit.ts'
-import { LocalSession } from '../../testing/postgres/local-session.ts'
+import { LocalSession, runAll } from '../../testing/postgres/local-session.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 import { MapStore } from '../../testing/storage/map-store.ts'
-
-/** The rows of the last result, or the SQLSTATE of the first error. */
-async function run(session: LocalSession, ...statements: string[]): Promise<string> {
-  let cells = ''
-  for (const sql of statements) {
-    const answer = await session.query(sql)
-    if ('error' in answer) return `${answer.error.C}`
-    cells = answer.rows.map((row) => row.join()).join(' ')
-  }
-  return cells
-}
 
 async function open(node = new SqlNode({ clock: realClock })): Promise<LocalSession> {
   const session = new LocalSession(node.withBackfill())
@@ -28,7 +17,7 @@ async function open(node = new SqlNode({ clock: realClock })): Promise<LocalSess
     CREATE TABLE child (id int REFERENCES t ON UPDATE CASCADE, n int)`
   const rows =
     "INSERT INTO t VALUES (1, 0, 'a'), (2, 0, NULL), (3, 0, 'c'); INSERT INTO child VALUES (1, 0), (2, 0)"
-  assert.equal(await run(session, tables, rows), '')
+  assert.equal(await runAll(session, tables, rows), '')
   return session
 }
 
@@ -59,19 +48,20 @@ for (const [name, lower] of Object.entries(LIMITS)) {
       for (const isInBlock of [true, false]) {
         if (!isInBlock && writes.length > 1) continue
         const session = await open()
-        const before = Number(await run(session, 'SELECT txid_current()'))
+        const before = Number(await runAll(session, 'SELECT txid_current()'))
         const id = isInBlock
-          ? await run(session, 'BEGIN', ...writes, 'SELECT txid_current_if_assigned()')
+          ? await runAll(session, 'BEGIN', ...writes, 'SELECT txid_current_if_assigned()')
           : null
         const wrong = `SELECT count(*) FROM ${ROWS} WHERE n = 1 AND xmin <> ${id}`
-        if (isInBlock) assert.equal(await run(session, wrong), '0', `${writes}`)
-        assert.equal(await run(session, ...(isInBlock ? ['COMMIT'] : writes)), '')
-        const ids = await run(session, `SELECT DISTINCT xmin::text FROM ${ROWS} WHERE n = 1`)
+        if (isInBlock) assert.equal(await runAll(session, wrong), '0', `${writes}`)
+        assert.equal(await runAll(session, ...(isInBlock ? ['COMMIT'] : writes)), '')
+        const ids = await runAll(session, `SELECT DISTINCT xmin::text FROM ${ROWS} WHERE n = 1`)
         assert.ok(Number(ids) > before && ids === (id ?? ids), `${writes}: ${ids} after ${before}`)
         const others = `SELECT count(*) FROM ${ROWS} WHERE n = 0 AND xmin::text::int NOT BETWEEN 3 AND ${before}`
-        if (!writes.includes('UPDATE t SET n = 0')) assert.equal(await run(session, others), '0', `${writes}`)
-        const next = Number(await run(session, 'SELECT txid_current()')) + 1
-        assert.equal(await run(session, 'SELECT pg_current_snapshot()'), `${next}:${next}:`)
+        if (!writes.includes('UPDATE t SET n = 0'))
+          assert.equal(await runAll(session, others), '0', `${writes}`)
+        const next = Number(await runAll(session, 'SELECT txid_current()')) + 1
+        assert.equal(await runAll(session, 'SELECT pg_current_snapshot()'), `${next}:${next}:`)
       }
     }
   })
@@ -79,22 +69,28 @@ for (const [name, lower] of Object.entries(LIMITS)) {
 
 test('D22: a trailer follows xmin, and both stay readable', async () => {
   const session = await open()
-  const before = await run(session, 'SELECT xmin FROM t')
+  const before = await runAll(session, 'SELECT xmin FROM t')
   const search = "SELECT id FROM t WHERE to_tsvector('simple', note) @@ 'c'"
-  assert.equal(await run(session, "CREATE INDEX ON t USING gin (to_tsvector('simple', note))", search), '3')
-  assert.equal(await run(session, 'SELECT xmin FROM t'), before)
+  assert.equal(
+    await runAll(session, "CREATE INDEX ON t USING gin (to_tsvector('simple', note))", search),
+    '3',
+  )
+  assert.equal(await runAll(session, 'SELECT xmin FROM t'), before)
 })
 
 test('D21, D22: an upgrade brings ids, also to an open transaction, and older rows report 2', async () => {
   const node = new SqlNode({ clock: realClock, engineLevel: TRANSACTION_IDS_LEVEL - 1 })
   const [session, other] = [await open(node), new LocalSession(node)]
   for (const item of ['xmin', 'min(ctid) IS NULL', 'txid_current()', "'3'::xid8", 'pg_current_snapshot()'])
-    assert.equal(await run(session, `SELECT ${item} FROM t`), '0A000', item)
-  assert.equal(await run(other, 'BEGIN', 'UPDATE t SET n = 1 WHERE id = 1'), '')
+    assert.equal(await runAll(session, `SELECT ${item} FROM t`), '0A000', item)
+  assert.equal(await runAll(other, 'BEGIN', 'UPDATE t SET n = 1 WHERE id = 1'), '')
   node.executor.engine.raiseLevel(TRANSACTION_IDS_LEVEL)
-  assert.equal(await run(other, 'UPDATE t SET n = 2 WHERE id = 1', 'SELECT xmin FROM t WHERE id = 1'), '3')
-  assert.equal(await run(session, 'UPDATE t SET n = 1 WHERE id = 3', 'SELECT pg_current_snapshot()'), '3:5:3')
-  assert.equal(await run(other, 'COMMIT', 'SELECT xmin, n, note FROM t'), '3,2,a 2,0, 4,1,c')
+  assert.equal(await runAll(other, 'UPDATE t SET n = 2 WHERE id = 1', 'SELECT xmin FROM t WHERE id = 1'), '3')
+  assert.equal(
+    await runAll(session, 'UPDATE t SET n = 1 WHERE id = 3', 'SELECT pg_current_snapshot()'),
+    '3:5:3',
+  )
+  assert.equal(await runAll(other, 'COMMIT', 'SELECT xmin, n, note FROM t'), '3,2,a 2,0, 4,1,c')
 })
 
 test('D21: the saved state has the counter and the open ids, and a restore skips ahead', async (t) => {
@@ -102,8 +98,8 @@ test('D21: the saved state has the counter and the open ids, and a restore skips
   const { engine } = node.executor
   const session = await open(node)
   // An open transaction renews its lease, which would keep the process alive.
-  t.after(() => run(session, 'ROLLBACK'))
-  const id = Number(await run(session, 'BEGIN', 'SELECT txid_current()'))
+  t.after(() => runAll(session, 'ROLLBACK'))
+  const id = Number(await runAll(session, 'BEGIN', 'SELECT txid_current()'))
   const copy = new KvEngine(new MapStore())
   copy.load(engine.save())
   assert.deepEqual([[...copy.locks.transactionIds], copy.tables.nextTransactionId], [[id], id + 1])
@@ -126,11 +122,11 @@ test('D23: xmax tells an update from an insert, also with triggers and partition
     CREATE TABLE rest PARTITION OF parted DEFAULT; INSERT INTO parted VALUES (1, 0);
     CREATE FUNCTION pass() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';
     CREATE TRIGGER pass BEFORE INSERT OR UPDATE ON t FOR EACH ROW EXECUTE FUNCTION pass()`
-  assert.equal(await run(session, setup), '')
+  assert.equal(await runAll(session, setup), '')
   for (const table of ['t', 'parted']) {
     const upsert = `INSERT INTO ${table} VALUES (1), (9) ON CONFLICT (id) DO UPDATE SET n = 1`
     assert.equal(
-      await run(session, `${upsert} RETURNING xmax = 0, xmin = pg_current_xact_id()::xid`),
+      await runAll(session, `${upsert} RETURNING xmax = 0, xmin = pg_current_xact_id()::xid`),
       'f,t t,t',
     )
   }
@@ -140,15 +136,15 @@ test('D24: rows are looked up by their ctid, and those of another table never ma
   const session = await open()
   const rows =
     'INSERT INTO t SELECT generate_series(10, 2000); INSERT INTO child SELECT generate_series(10, 2000)'
-  assert.equal(await run(session, rows), '')
+  assert.equal(await runAll(session, rows), '')
   for (const table of ['t', 'child']) {
     const chosen = `SELECT ctid FROM ${table} LIMIT 1`
     for (const test of [`IN (${chosen})`, `= (${chosen})`, `= ANY (ARRAY(${chosen}))`]) {
-      const plan = await run(session, `EXPLAIN ANALYZE UPDATE ${table} SET n = 1 WHERE ctid ${test}`)
+      const plan = await runAll(session, `EXPLAIN ANALYZE UPDATE ${table} SET n = 1 WHERE ctid ${test}`)
       assert.match(plan, /Changed 1 row, read 2 rows/)
     }
   }
   const twins =
     'CREATE TABLE twin (id int PRIMARY KEY); INSERT INTO twin VALUES (5); INSERT INTO t VALUES (5)'
-  assert.equal(await run(session, twins, 'SELECT id FROM t WHERE ctid IN (SELECT ctid FROM twin)'), '')
+  assert.equal(await runAll(session, twins, 'SELECT id FROM t WHERE ctid IN (SELECT ctid FROM twin)'), '')
 })

@@ -25,6 +25,17 @@ import {
 } from './definition.ts'
 import { PG_CATALOG, POSTGRES_INFORMATION_SCHEMA } from './namespace-names.ts'
 
+/** The options of a relation that stores no rows. */
+export const NO_OPTIONS = {
+  storage: '',
+  flushRows: 0,
+  flushSeconds: 0,
+  deletedRetentionHours: 0,
+  accessLevel: 'private',
+  compression: '',
+  ttlSeconds: 0,
+} as const
+
 /** KalamDB has used two names for this table. */
 const LIVE = `live_id, connection_id, subscription_id, namespace_id?, table_name?, user_id, query, options JSON?,
   status, created_at TIMESTAMP, last_update TIMESTAMP?, changes BIGINT, node`
@@ -204,15 +215,7 @@ function systemTable(namespace: string, name: string, columns: readonly Declared
     primaryKey: [],
     indexes: [],
     checks: [],
-    options: {
-      storage: '',
-      flushRows: 0,
-      flushSeconds: 0,
-      deletedRetentionHours: 0,
-      accessLevel: 'private',
-      compression: '',
-      ttlSeconds: 0,
-    },
+    options: NO_OPTIONS,
     floorSeq: 0,
     expiredSeq: 0,
     createdMs: 0,

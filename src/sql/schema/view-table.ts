@@ -3,18 +3,9 @@
 import type { ColumnDefinition, TableDefinition } from './definition.ts'
 import type { TriggerEvent } from './definition-parts.ts'
 import type { ViewDefinition } from './objects.ts'
+import { NO_OPTIONS } from './system-tables.ts'
 
 const tables = new WeakMap<ViewDefinition, TableDefinition>()
-
-const NO_OPTIONS = {
-  storage: '',
-  flushRows: 0,
-  flushSeconds: 0,
-  deletedRetentionHours: 0,
-  accessLevel: 'private',
-  compression: '',
-  ttlSeconds: 0,
-} as const
 
 /** Its id is 0, and its columns are numbered from 1. */
 export function tableOfView(view: ViewDefinition): TableDefinition {

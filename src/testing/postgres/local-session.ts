@@ -139,3 +139,14 @@ function fieldsOf({
     Object.entries(fields).filter((field): field is [string, string] => field[1] !== undefined),
   )
 }
+
+/** The rows of the last result, or the SQLSTATE of the first error. */
+export async function runAll(session: LocalSession, ...statements: string[]): Promise<string> {
+  let cells = ''
+  for (const sql of statements) {
+    const answer = await session.query(sql)
+    if ('error' in answer) return `${answer.error.C}`
+    cells = answer.rows.map((row) => row.join()).join(' ')
+  }
+  return cells
+}

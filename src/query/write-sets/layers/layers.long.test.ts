@@ -11,22 +11,11 @@ import type { PinnedState, Row, ScanRange } from '../../../storage/lsm/types.ts'
 import { eventually } from '../../../testing/frontends/frontend-fixture.ts'
 import { realClock } from '../../../testing/frontends/real-clock.ts'
 import { lowerLimits } from '../../../testing/node-sim/transactions/row-limit.ts'
-import { LocalSession } from '../../../testing/postgres/local-session.ts'
+import { LocalSession, runAll } from '../../../testing/postgres/local-session.ts'
 import { SqlNode } from '../../../testing/queries/sql-node.ts'
 
 const LAYERED = { sqlLayerCost: 0, sqlLayerBlockBytes: 60 }
 const PLAIN = { sqlLayerCost: limits.sqlLayerCost }
-
-/** The rows of the last result, or the SQLSTATE of the first error. */
-async function run(session: LocalSession, ...statements: string[]): Promise<string> {
-  let cells = ''
-  for (const sql of statements) {
-    const answer = await session.query(sql)
-    if ('error' in answer) return `${answer.error.C}`
-    cells = answer.rows.map((row) => row.join()).join(' ')
-  }
-  return cells
-}
 
 class LayeredNode {
   readonly node = new SqlNode({ clock: realClock }).withBackfill()
@@ -38,16 +27,16 @@ class LayeredNode {
   }
 
   run(...statements: string[]): Promise<string> {
-    return run(this.session, ...statements)
+    return runAll(this.session, ...statements)
   }
 
   /** Returns once the statements are committed, with their layer unmerged. `answer` is that of COMMIT. */
   async commit(...statements: string[]): Promise<{ answer: Promise<string> }> {
     const session = this.connect()
     this.executor.holdsMerges = true
-    assert.equal(await run(session, 'BEGIN', ...statements), '')
+    assert.equal(await runAll(session, 'BEGIN', ...statements), '')
     const before = this.executor.engine.layers.merging.length
-    const answer = run(session, 'COMMIT')
+    const answer = runAll(session, 'COMMIT')
     await eventually(() => this.executor.engine.layers.merging.length > before)
     return { answer }
   }
@@ -207,9 +196,9 @@ test('L7, L8: during the merge, readers see the whole transaction, and writers o
   const restore = lowerLimits(PLAIN)
   assert.equal(await node.run('INSERT INTO other VALUES (1)'), '')
   const writes = [
-    run(node.connect(), 'UPDATE t SET k = k + 1 WHERE id = 50'),
-    run(node.connect(), 'BEGIN', 'UPDATE t SET k = k + 2 WHERE id = 49', 'COMMIT'),
-    run(node.connect(), 'INSERT INTO t VALUES (99, 99, 100)'),
+    runAll(node.connect(), 'UPDATE t SET k = k + 1 WHERE id = 50'),
+    runAll(node.connect(), 'BEGIN', 'UPDATE t SET k = k + 2 WHERE id = 49', 'COMMIT'),
+    runAll(node.connect(), 'INSERT INTO t VALUES (99, 99, 100)'),
   ]
   await node.untilWaiting(3)
   node.merge()
@@ -275,7 +264,7 @@ test('L6: a commit that fails leaves nothing of its layer', async (t) => {
     await node.run('BEGIN ISOLATION LEVEL SERIALIZABLE', 'SELECT count(id) FROM c', 'UPDATE t SET k = 0'),
     '',
   )
-  assert.equal(await run(node.connect(), 'INSERT INTO c VALUES (1, NULL)'), '')
+  assert.equal(await runAll(node.connect(), 'INSERT INTO c VALUES (1, NULL)'), '')
   node.executor.isRecording = true
   assert.equal(await node.run('COMMIT'), '40001')
   assert.ok(node.executor.seen.length > 3, 'the layer was staged')
