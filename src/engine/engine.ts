@@ -209,6 +209,8 @@ export class KvEngine implements Engine {
     if (before < SQL_LEVEL && level >= SQL_LEVEL) this.#context.tables.begin(this.#stampMs)
     if (before < POSTGRES_LEVEL && level >= POSTGRES_LEVEL) this.#context.tables.assignOids()
     if (before < LAYERS_LEVEL && level >= LAYERS_LEVEL) this.#context.lockTable.addOwnerLocks()
+    if (before < TRANSACTION_IDS_LEVEL && level >= TRANSACTION_IDS_LEVEL)
+      this.#context.tables.beginTransactionIds()
   }
 
   /**

@@ -261,6 +261,15 @@ export class Tables {
     return this.#lastTransactionId
   }
 
+  /**
+   * Called when the cluster reaches the version that has ids. It may have been restored from a backup of a cluster that
+   * was upgraded later and issued ids. The origin of `_seq` is where that restore would have set the counter.
+   */
+  beginTransactionIds(): void {
+    this.#lastTransactionId = this.#seqOrigin.seq
+    this.commit()
+  }
+
   /** After a restore: the counter is slower than `_seq`, so no id that was issued before `lastMs` is issued again. */
   skipTransactionIds(lastMs: number): void {
     this.#lastTransactionId = Math.max(this.#lastTransactionId, this.seqAt(lastMs))

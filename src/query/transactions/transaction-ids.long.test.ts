@@ -107,6 +107,18 @@ test('D21: the saved state has the counter and the open ids, and a restore skips
   assert.deepEqual([copy.locks.transactionIds.size, copy.tables.nextTransactionId > 2 ** 40], [0, true])
 })
 
+test('D21: ids skip ahead at the upgrade of a cluster that was restored before it had any', () => {
+  const { engine } = new SqlNode({ clock: realClock, engineLevel: TRANSACTION_IDS_LEVEL - 1 }).executor
+  const nowMs = Date.now()
+  const issuedBefore = engine.tables.seqAt(nowMs)
+  engine.beginAfterRestore(nowMs, nowMs)
+  const restarted = new KvEngine(new MapStore())
+  restarted.load(engine.save())
+  for (const each of [engine, restarted]) each.raiseLevel(TRANSACTION_IDS_LEVEL)
+  assert.ok(engine.tables.nextTransactionId > issuedBefore)
+  assert.equal(restarted.tables.nextTransactionId, engine.tables.nextTransactionId)
+})
+
 test('D21: no id has the low bits of a special one', () => {
   const { tables } = new KvEngine(new MapStore())
   assert.equal(tables.takeTransactionId(), 3)
