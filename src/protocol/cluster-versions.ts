@@ -163,6 +163,8 @@ export const KEYED_DRAWS_LEVEL = 18
 export const INCOMPLETE_STEPS_LEVEL = 18
 /** The functions of uuid-ossp other than uuid_generate_v4(). */
 export const UUID_FUNCTIONS_LEVEL = 18
+/** More functions about the session and the catalogs, such as current_query() and pg_get_sequence_data(). */
+export const SYSTEM_FUNCTIONS_LEVEL = 18
 /** The settings of ALTER ROLE ALL (F27). */
 export const CLUSTER_SETTINGS_LEVEL = 18
 /** A write plan can require that the schema has not changed at all since its planning (F2). */

@@ -20,7 +20,7 @@ import { resolve } from '../expression-binder/overloads.ts'
 import { chargeNodes } from '../expression-binder/plan-size.ts'
 import type { BoundCallee, CallSyntax, NameScope } from '../expression-binder/scope.ts'
 import { bindArgument } from '../expression-binder/whole-row.ts'
-import { signature } from '../functions/function.ts'
+import { checkFunctionVersion, signature } from '../functions/function.ts'
 import { aggregatesNamed, functionsNamed, windowFunctionsNamed } from '../functions/function-table.ts'
 import { isSetReturning } from '../functions/set-returning.ts'
 import type {
@@ -231,6 +231,7 @@ function bindCallee(
   if (found === null || (name === 'count' && syntax.args.length === 0))
     return refuseCall(name, bound, at, scope.inputs)
   const { callee } = found
+  checkFunctionVersion(callee, scope.inputs.environment.clusterVersion, at)
   if (name === 'array_agg') checkSubarray(bound[0] as Expression, scope.inputs, at)
   const args = castArguments(found.signature, bound, name, at, scope.inputs, unifyColumn)
   if ('isOrderedSet' in callee && callee.isOrderedSet && !args.slice(1).every(isRowIndependent)) {

@@ -7,6 +7,7 @@ import type { CallExpression, Expression } from '../expression/expression.ts'
 import { RECORD_TEXT } from '../expression/routine-access.ts'
 import type { Aggregate, AggregateFunction, AggregateOrder } from '../functions/aggregate.ts'
 import { groupingFunction } from '../functions/aggregates.ts'
+import { checkFunctionVersion } from '../functions/function.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { aggregatesNamed, functionsNamed, windowFunctionsNamed } from '../functions/function-table.ts'
 import { catalogSet } from '../functions/postgres/catalog.ts'
@@ -125,8 +126,6 @@ export function bindBuiltInCall(
   if (dialect === 'postgres' && isSqlJson(syntax)) return bindSqlJson(binder, syntax, known)
   if (dialect === 'postgres' && name === 'merge_action' && args.length === 0)
     return bindMergeAction(binder, at)
-  if (dialect === 'postgres' && /^jsonb?_\w*agg_(?:strict|unique)/.test(name))
-    requireNewerSql(`${name}()`, binder.scope.inputs, at)
   if (syntax.window !== null) return bindWindowCall(binder, syntax, syntax.window)
   const aggregates = aggregatesNamed(name, dialect)
   if (aggregates.length > 0) return bindAggregate(binder, aggregates, syntax)
@@ -389,6 +388,7 @@ function bindAggregate(binder: Binder, named: readonly AggregateFunction[], synt
   )
   if (found === null || (name === 'count' && args.length === 0))
     return refuseCall(name, bound, at, scope.inputs)
+  checkFunctionVersion(found.callee, scope.inputs.environment.clusterVersion, at)
   if (name === 'array_agg') checkSubarray(must(bound[0], 'argument'), scope.inputs, at)
   const typed = castArguments(found.signature, bound, name, at, scope.inputs)
   const cast = typed.map((arg, i) =>

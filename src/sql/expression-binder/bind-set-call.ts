@@ -2,7 +2,7 @@
 
 import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
-import { isIntegerType } from '../functions/function.ts'
+import { checkFunctionVersion, isIntegerType } from '../functions/function.ts'
 import type { SetCall, SetColumn } from '../functions/set-function.ts'
 import { eachArgument, setFunctionsNamed, unnestJson, unnestText } from '../functions/set-returning.ts'
 import type { ExpressionSyntax } from '../parser/query-syntax.ts'
@@ -52,8 +52,8 @@ export function bindSetCall(
   )
   if (found === null) return refuseCall(name, bound, at, inputs)
   const { callee, signature } = found
+  checkFunctionVersion(callee, inputs.environment.clusterVersion, at)
   const cast = castArguments(signature, bound, name, at, inputs)
-  for (const { type } of cast) if (type.kind === 'pg_snapshot') checkTypeVersion(type, inputs.environment)
   const result = resultOf(signature, cast, inputs)
   const fields = result.kind === 'record' && callee.columns.length > 1 ? result.fields : []
   for (const { type } of fields) if (type.kind === 'oid') checkTypeVersion(type, inputs.environment)

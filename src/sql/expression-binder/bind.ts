@@ -49,6 +49,7 @@ import { namedType } from './named-type.ts'
 import { chargeCopies, chargeNodes } from './plan-size.ts'
 import { isSourceName, qualifierOf } from './qualifier.ts'
 import type { Binder, NameScope, SubquerySyntax } from './scope.ts'
+import { requireNewerSql } from './sql-json.ts'
 import { textLength } from './text-length.ts'
 import { unsupportedExpression } from './unsupported.ts'
 import { bindRowIsNull, bindRowName, recordIsNull } from './whole-row.ts'
@@ -417,8 +418,9 @@ class ExpressionBinder implements Binder {
     return bindCall(this, syntax, recordAs)
   }
 
-  #cast({ operand, type, isTry, at }: Of<'cast'>): Expression {
+  #cast({ operand, type, isTry, isUuidInput, at }: Of<'cast'>): Expression {
     const { inputs } = this.scope
+    if (isUuidInput) requireNewerSql('uuid_in()', inputs, at)
     if (type.name === 'text' && !type.isArray) this.#conversion = { operand, type: TEXT }
     const array = operand.kind === 'array' && this.#isPostgres ? namedType(type, inputs) : null
     if (operand.kind === 'array' && array?.kind === 'array' && array.variant === undefined) {

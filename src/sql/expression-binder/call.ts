@@ -7,6 +7,7 @@ import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
 import {
+  checkFunctionVersion,
   type FunctionSignature,
   isIntegerType,
   type ParameterType,
@@ -191,6 +192,7 @@ export function callOf(
   const { callee, signature } = found
   const cast = castArguments(signature, args, callee.name, at, inputs)
   const type = resultOf(signature, cast, inputs)
+  checkFunctionVersion(callee, inputs.environment.clusterVersion, at)
   const call = { kind: 'call', type, function: numberFor(callee, cast, inputs), args: cast, at } as const
   return (
     asElapsedTime(call, inputs) ??

@@ -4,7 +4,7 @@ import type { Slice } from '../../lib/slice.ts'
 import type { EvalFrame, Expression } from '../expression/expression.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Tuple, Value } from '../types/value.ts'
-import type { FunctionSignature } from './function.ts'
+import type { NamedFunction } from './function.ts'
 
 export interface AggregateOrder {
   readonly expression: Expression
@@ -41,10 +41,7 @@ export interface Collector {
   readonly heldBytes: number
 }
 
-export interface AggregateFunction {
-  /** The name and its aliases. */
-  readonly names: readonly string[]
-  readonly signatures: readonly FunctionSignature[]
+export interface AggregateFunction extends NamedFunction {
   /** Whether rows whose first argument is NULL are included. */
   readonly takesNulls: boolean
   /** Whether the result depends on the order of the rows. */

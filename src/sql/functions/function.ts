@@ -56,14 +56,13 @@ export type CompileCall = (
   compile?: (expression: Expression) => Evaluate,
 ) => Evaluate
 
-export interface SqlFunction {
+export interface SqlFunction extends NamedFunction {
   /** Must never change: write plans in the log carry it. A function with a different result needs a new number. */
   readonly number: number
   /** The name in lower case, or the symbol of an operator. */
   readonly name: string
   /** The name and its aliases. Empty for special forms such as CASE, which cannot be called by name. */
   readonly names: readonly string[]
-  readonly signatures: readonly FunctionSignature[]
   /** Q2: the result is identical on every Node version, so the function may appear in a write plan. */
   readonly isFrozen: boolean
   readonly stability: Stability
@@ -216,15 +215,27 @@ export function ofExtension(extension: ExtensionName, functions: readonly SqlFun
   return functions.map((each) => ({ ...each, extension }))
 }
 
-/** A node below the cluster version `level` could not evaluate a write plan or a default that calls the function. */
-export function afterUpgrade(level: number): (callee: SqlFunction) => SqlFunction {
-  return (callee) => ({
-    ...callee,
-    bindsAs: (_pattern, clusterVersion) => {
-      if (clusterVersion >= level) return callee.number
-      throw new SqlFailure('NOT_SUPPORTED', [`${callee.name}()`, 'finish the upgrade of the cluster'])
-    },
-  })
+/** What scalar, aggregate, window and set-returning functions have in common. */
+export interface NamedFunction {
+  /** The name and its aliases. */
+  readonly names: readonly string[]
+  readonly signatures: readonly FunctionSignature[]
+  /** The cluster version below which calls are refused. Only the functions of version 17 have none. */
+  readonly level?: number
+}
+
+/** A node below the cluster version `level` could not evaluate a write plan or a view that calls the function. */
+export function afterUpgrade(level: number): <Callee extends NamedFunction>(callee: Callee) => Callee {
+  return (callee) => ({ ...callee, level })
+}
+
+export function checkFunctionVersion(
+  { names, level = 0 }: NamedFunction,
+  clusterVersion: number,
+  at: number,
+): void {
+  if (clusterVersion < level)
+    throw new SqlFailure('NOT_SUPPORTED', [`${names[0]}()`, 'finish the upgrade of the cluster'], at)
 }
 
 /** Marks a function that only special syntax can produce. */

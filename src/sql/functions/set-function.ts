@@ -8,16 +8,14 @@ import type { Expression, StatementContext } from '../expression/expression.ts'
 import type { Pauses, Waiter } from '../expression/suspension.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
-import { type FunctionSignature, signature } from './function.ts'
+import { type FunctionSignature, type NamedFunction, signature } from './function.ts'
 
 export type SetRows = Iterable<readonly Value[]>
 
 /** Is charged for steps (costs.ts). */
 export type Spend = (steps: number) => void
 
-export interface SetFunction {
-  /** The name and its aliases. */
-  readonly names: readonly string[]
+export interface SetFunction extends NamedFunction {
   /**
    * For several columns, the result type of a signature is a record of them. Otherwise it is the type of the last
    * column, and any columns before that are text.

@@ -2,7 +2,7 @@
 
 import { SqlFailure } from '../errors/failure.ts'
 import type { Value } from '../types/value.ts'
-import { type FunctionSignature, signature } from './function.ts'
+import { type NamedFunction, signature } from './function.ts'
 
 /** Where the current row is in its partition. Rows and peer groups are numbered from 0. */
 export interface WindowPosition {
@@ -25,9 +25,7 @@ export interface WindowArguments {
   frameRow(index: number): number
 }
 
-export interface WindowFunction {
-  readonly names: readonly string[]
-  readonly signatures: readonly FunctionSignature[]
+export interface WindowFunction extends NamedFunction {
   /** The rows that a result depends on. With `earlier rows`, only `row`, `group` and `firstPeer` are valid. */
   readonly needs: 'earlier rows' | 'partition' | 'frame'
   /** Starts a partition. The returned function is called once for each row, in order. */

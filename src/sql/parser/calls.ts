@@ -178,7 +178,7 @@ function uuidInput([cast, other]: readonly ExpressionSyntax[]): ExpressionSyntax
   if (cast?.kind !== 'cast' || cast.type.name !== 'cstring' || cast.type.isArray || other !== undefined)
     return null
   const text = { ...cast, type: { ...cast.type, name: 'text' } }
-  return { ...cast, operand: text, type: { ...cast.type, name: 'uuid' } }
+  return { ...cast, operand: text, type: { ...cast.type, name: 'uuid' }, isUuidInput: true }
 }
 
 /** TREAT and the functions of SQL/XML have keywords between their arguments, so they would not reach the binder. */

@@ -119,6 +119,8 @@ export type ExpressionSyntax = Positioned &
         readonly operand: ExpressionSyntax
         readonly type: TypeSyntax
         readonly isTry: boolean
+        /** It was written as a call of uuid_in(), which earlier releases lack. */
+        readonly isUuidInput?: true
       }
     /** INTERVAL '1 hour', INTERVAL '1' HOUR, INTERVAL 5 DAY. `unit` is '' if the string contains the unit. */
     | { readonly kind: 'interval'; readonly text: string; readonly unit: string }

@@ -45,6 +45,8 @@ interface Kinds {
   readonly backup: StoredBackups
   /** The same, encrypted. */
   readonly encrypted: StoredBackups
+  /** The dialect, name and signature of each function. Only version 17 has it: later functions state their version. */
+  readonly signatures: { readonly signatures: readonly string[] }
   readonly 'sharded-folder': Kinds['folder']
   readonly 'sharded-backup': StoredBackups
 }

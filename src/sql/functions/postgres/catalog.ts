@@ -1,5 +1,6 @@
 /** PostgreSQL's catalog functions, and the casts between names and reg types. They run on the gateway node (P5). */
 
+import { SYSTEM_FUNCTIONS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { isServedAs } from '../../../protocol/postgres-versions.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import {
@@ -19,7 +20,7 @@ import { isHiddenFromProbes } from '../../types/postgres/missing-types.ts'
 import { readPostgresText } from '../../types/postgres/text-form.ts'
 import type { SqlType, TypeVariant } from '../../types/sql-type.ts'
 import type { Decimal, Integer, Value } from '../../types/value.ts'
-import { declaredType, define, type SqlFunction, signature, strict } from '../function.ts'
+import { afterUpgrade, declaredType, define, type SqlFunction, signature, strict } from '../function.ts'
 import { FUNCTION } from '../function-numbers.ts'
 import { defineSet } from '../set-function.ts'
 import { defaultAcl, explodedAcl } from './acl-items.ts'
@@ -248,12 +249,6 @@ export const catalogSet: FunctionSet = {
       'oid -> text, oid int boolean -> text',
       (lookup, [oid, key = 0, isPretty = false]) => lookup.indexText(oid, key, isPretty),
     ),
-    catalogFunction<[number, number, string]>(
-      5301,
-      'pg_index_column_has_property',
-      'regclass int text -> boolean',
-      (lookup, [oid, key, property]) => lookup.indexKeyProperty(oid, key, property),
-    ),
     catalogFunction<[number, boolean?]>(
       1963,
       'pg_get_constraintdef',
@@ -324,18 +319,6 @@ export const catalogSet: FunctionSet = {
       const tree = lookup.partitionTree(oid)
       return tree && (tree.parent ?? oid)
     }),
-    catalogFunction<[number, boolean]>(
-      5500,
-      'pg_relation_is_updatable',
-      'regclass boolean -> int',
-      (lookup, args) => lookup.possibleWrites(...args),
-    ),
-    catalogFunction<[number, number, boolean]>(
-      5501,
-      'pg_column_is_updatable',
-      'regclass smallint boolean -> boolean',
-      (lookup, args) => lookup.isColumnUpdatable(...args),
-    ),
     catalogFunction<[number]>(3021, 'pg_operator_is_visible', 'oid -> boolean', (lookup, [oid]) =>
       lookup.isVisible('regoperator', oid),
     ),
@@ -357,12 +340,7 @@ export const catalogSet: FunctionSet = {
       lookup.isVisible('regproc', oid),
     ),
     // Nothing can create a collation or an operator class outside pg_catalog.
-    catalogFunction(
-      2204,
-      'pg_collation_is_visible,pg_opclass_is_visible,pg_opfamily_is_visible',
-      'oid -> boolean',
-      () => true,
-    ),
+    catalogFunction(2204, 'pg_collation_is_visible,pg_opclass_is_visible', 'oid -> boolean', () => true),
     catalogFunction(2205, 'pg_tablespace_location', 'oid -> text', () => ''),
     catalogFunction<[number, string]>(
       2206,
@@ -401,21 +379,44 @@ export const catalogSet: FunctionSet = {
       }),
       { isFrozen: false },
     ),
+    ...[
+      catalogFunction<[number, number, string]>(
+        5301,
+        'pg_index_column_has_property',
+        'regclass int text -> boolean',
+        (lookup, [oid, key, property]) => lookup.indexKeyProperty(oid, key, property),
+      ),
+      catalogFunction<[number, boolean]>(
+        5500,
+        'pg_relation_is_updatable',
+        'regclass boolean -> int',
+        (lookup, args) => lookup.possibleWrites(...args),
+      ),
+      catalogFunction<[number, number, boolean]>(
+        5501,
+        'pg_column_is_updatable',
+        'regclass smallint boolean -> boolean',
+        (lookup, args) => lookup.isColumnUpdatable(...args),
+      ),
+      catalogFunction(5910, 'pg_opfamily_is_visible', 'oid -> boolean', () => true),
+    ].map(afterUpgrade(SYSTEM_FUNCTIONS_LEVEL)),
   ],
   setFunctions: [
     keywordList,
-    temporaryFiles,
+    ...[
+      temporaryFiles,
+      defineSet(
+        'pg_get_sequence_data',
+        [signature('regclass -> record', () => ({ kind: 'record', fields: SEQUENCE_FIELDS }))],
+        ([oid]: [number], _call, _spend, context) => [lookupOf(context).sequenceData(oid)],
+        { columns: SEQUENCE_FIELDS.map(({ name }) => name) },
+      ),
+    ].map(afterUpgrade(SYSTEM_FUNCTIONS_LEVEL)),
     defineSet(
       'aclexplode',
       [signature('text[] -> record', () => ({ kind: 'record', fields: ACL_FIELDS }))],
       ([items]: [(string | null)[]], _call, _spend, context) => explodedAcl(items, lookupOf(context)),
       { columns: Object.keys(ACL_COLUMNS) },
-    ),
-    defineSet(
-      'pg_get_sequence_data',
-      [signature('regclass -> record', () => ({ kind: 'record', fields: SEQUENCE_FIELDS }))],
-      ([oid]: [number], _call, _spend, context) => [lookupOf(context).sequenceData(oid)],
-      { columns: SEQUENCE_FIELDS.map(({ name }) => name) },
     ),
     defineSet('pg_options_to_table', 'text[] -> text', optionRows, {
       columns: ['option_name', 'option_value'],

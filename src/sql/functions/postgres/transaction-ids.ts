@@ -117,5 +117,5 @@ export const transactionIdSet: FunctionSet = {
         return snapshotParts(snapshot).running.map((running) => [running])
       },
     ),
-  ),
+  ).map(afterUpgrade(TRANSACTION_IDS_LEVEL)),
 }
