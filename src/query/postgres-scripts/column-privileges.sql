@@ -256,6 +256,93 @@ SELECT count(*) FROM pg_attribute WHERE attrelid = 'staff'::regclass AND attacl 
 --> count bigint
 --> 0
 
+-- MERGE needs the columns that its actions assign, and those that it reads of either side.
+CREATE TABLE pay (id int PRIMARY KEY, note text, amount int);
+CREATE TABLE bonus (id int, amount int);
+INSERT INTO pay VALUES (1, 'a', 10);
+--> INSERT 0 1
+INSERT INTO bonus VALUES (1, 5), (2, 6);
+--> INSERT 0 2
+GRANT CONNECT ON DATABASE kvorum TO cp_clerk;
+GRANT SELECT (id), INSERT (id, note), UPDATE (note) ON pay TO cp_clerk;
+GRANT SELECT (id) ON bonus TO cp_clerk;
+SET ROLE cp_clerk;
+MERGE INTO pay p USING bonus b ON p.id = b.id WHEN MATCHED THEN UPDATE SET note = 'b' WHEN NOT MATCHED THEN INSERT VALUES (b.id, 'c');
+--> MERGE 2
+MERGE INTO pay p USING bonus b ON p.id = b.id WHEN MATCHED THEN UPDATE SET amount = DEFAULT;
+--> error 42501
+MERGE INTO pay p USING bonus b ON p.id = b.id WHEN MATCHED THEN UPDATE SET note = (SELECT p.amount);
+--> error 42501
+MERGE INTO pay p USING bonus b ON p.id = b.id WHEN MATCHED THEN UPDATE SET note = b.amount;
+--> error 42501
+MERGE INTO pay p USING bonus b ON p.id = b.id WHEN MATCHED AND p IS NULL THEN DO NOTHING;
+--> error 42501
+MERGE INTO pay p USING bonus b ON p.id = b.id AND p.xmin IS NULL WHEN MATCHED THEN DO NOTHING;
+--> error 42501
+MERGE INTO pay p USING bonus b ON p.id = b.id WHEN NOT MATCHED THEN INSERT VALUES (b.id, 'c', DEFAULT);
+--> error 42501
+MERGE INTO pay p USING bonus b ON p.id = b.id WHEN MATCHED THEN DELETE;
+--> error 42501
+INSERT INTO pay VALUES (3, 'd', DEFAULT);
+--> error 42501
+GRANT SELECT ON pay TO cp_owner;
+--> error 42501
+
+-- A write through a view needs the view's columns, and its owner needs those of the table.
+RESET ROLE;
+CREATE VIEW slip AS SELECT note AS remark, id, amount FROM pay WHERE id > 0;
+CREATE VIEW stub AS SELECT id, remark FROM slip;
+ALTER VIEW slip OWNER TO cp_owner;
+GRANT SELECT (id, note), INSERT (id), UPDATE (note) ON pay TO cp_owner;
+GRANT SELECT (id), INSERT (id, remark), UPDATE (remark, amount) ON slip TO cp_clerk;
+SET ROLE cp_clerk;
+UPDATE slip SET remark = 'e';
+--> UPDATE 2
+UPDATE slip SET id = 9;
+--> error 42501
+UPDATE slip SET amount = 9;
+--> error 42501
+INSERT INTO slip (id) VALUES (4);
+--> INSERT 0 1
+INSERT INTO slip (id, remark) VALUES (5, DEFAULT);
+--> error 42501
+-- To read the view, its owner needs every column that it uses.
+UPDATE slip SET remark = 'f' WHERE id = 1;
+--> error 42501
+RESET ROLE;
+GRANT SELECT (amount) ON pay TO cp_owner;
+GRANT SELECT (id), UPDATE (remark) ON stub TO cp_clerk;
+SET ROLE cp_clerk;
+UPDATE slip SET remark = 'f' WHERE id = 1 RETURNING id;
+--> id integer
+--> 1
+UPDATE slip SET remark = 'f' WHERE id = 1 RETURNING *;
+--> error 42501
+UPDATE slip SET remark = (SELECT amount);
+--> error 42501
+UPDATE slip s SET remark = s::text;
+--> error 42501
+INSERT INTO slip (id) VALUES (1) ON CONFLICT (id) DO UPDATE SET remark = 'g';
+--> INSERT 0 1
+INSERT INTO slip (id) VALUES (1) ON CONFLICT (id) DO UPDATE SET remark = excluded.remark;
+--> error 42501
+UPDATE stub SET remark = 'h' WHERE id = 2;
+--> UPDATE 1
+UPDATE stub SET remark = remark;
+--> error 42501
+RESET ROLE;
+ALTER VIEW slip SET (security_invoker);
+SET ROLE cp_clerk;
+UPDATE slip SET remark = 'i' WHERE id = 1;
+--> error 42501
+RESET ROLE;
+SELECT * FROM pay ORDER BY id;
+--> id integer | note text | amount integer
+--> 1 | g | 10
+--> 2 | h | NULL
+--> 4 | NULL | NULL
+DROP VIEW stub;
+
 -- All data
 CREATE SCHEMA vault;
 CREATE TABLE vault.gold (n int);

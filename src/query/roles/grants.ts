@@ -46,7 +46,9 @@ export const grantOrRevoke: RunnerOf<'grant' | 'revoke'> = function* (call, { ki
   if (target.kind !== 'database') checkConnected(call)
   const objects = [...new Set(objectsOf(call, target))]
   const own = ownRole(call)
-  const unreachable = own && objects.find((object) => privilegesOn(own.privileges, object) === 0)
+  // As in PostgreSQL, privileges on columns count only for a statement that names columns.
+  const counted = action.onColumns.length > 0 ? ~0 : OWNERSHIP | (OWNERSHIP - 1)
+  const unreachable = own && objects.find((object) => (privilegesOn(own.privileges, object) & counted) === 0)
   if (own && unreachable) throw denialOn(own, unreachable)
   const roles = yield* findRoles(call, action.grantees)
   const found = action.grantees.map((name) => roles.get(name, true))

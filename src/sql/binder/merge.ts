@@ -21,7 +21,7 @@ import type { ColumnDefinition, TableDefinition } from '../schema/definition.ts'
 import { BOOLEAN, TEXT } from '../types/sql-type.ts'
 import { refuseGenerated } from './assigned-columns.ts'
 import { blockScope } from './block-scope.ts'
-import { blockOver, type QueryBlock, type Source } from './bound-query.ts'
+import { blockOver, type QueryBlock, type Source, type Subquery } from './bound-query.ts'
 import { type BoundAssignment, withDefaults } from './bound-write.ts'
 import { columnAt, columnNumber, relationOf } from './column-numbers.ts'
 import { eventsOfOperation, noteTriggers } from './fired-triggers.ts'
@@ -67,7 +67,7 @@ export function mergeBlock(
   const { table, relation } = target
   const verbs = VERBS.filter((verb) => syntax.clauses.some(({ action }) => action?.verb === verb))
   const needs = verbs.map((verb) => maskOf(verb))
-  statement.use(table, 'write to', syntax.table.at, needs)
+  const columnNeeds = statement.use(table, 'write to', syntax.table.at, needs)
   statement.isSimple = false
   statement.labels.set(relation, { name: syntax.alias || syntax.table.name, columns: target.names.columns() })
 
@@ -76,6 +76,7 @@ export function mergeBlock(
     blockScope(environment, { names, first, aggregate: null })
   const matched = scopeOf(joinNames(target.names, source.names, [], syntax.at, statement.dialect))
   const unmatched = scopeOf(source.names)
+  const firstSubquery = statement.subqueries.length
   const on = bindCondition(syntax.on, matched, 'JOIN/ON')
   const keepsTargets = syntax.clauses.some(({ lacksSource }) => lacksSource)
   if (syntax.clauses.some(({ namesSide }) => namesSide) || syntax.returning.length > 0)
@@ -87,16 +88,12 @@ export function mergeBlock(
 
   const hasSource = keepsTargets ? sourceTest(source.source, environment) : TRUE
   const { items, returned, returnsRows } = bindResult(syntax, target, source.names, environment)
-  const readsRows =
-    returnsRows || bound.some(({ verb }) => verb === null) || usesRelation(relation, on, bound)
+  const used = [on, ...expressionsOf(bound, items, statement.subqueries.slice(firstSubquery))]
+  const readsRows = returnsRows || bound.some(({ verb }) => verb === null) || usesRelation(relation, used)
+  if (columnNeeds) target.noteColumns(columnNeeds, used)
   if (readsRows) needs.push(maskOf('select'))
-  const { visible, checksOf } = secureMerge(
-    table,
-    relation,
-    { readsRows, returnsRows },
-    statement,
-    syntax.table.at,
-  )
+  const reads = { readsRows, returnsRows }
+  const { visible, checksOf } = secureMerge(table, relation, reads, statement, syntax.table.at)
   const clauses = withSameColumns(bound, table, relation)
   const writes = verbs.map((verb): WriteOperation => {
     const forms = [summaryOf(clauses, verb)]
@@ -229,12 +226,21 @@ function insertedValues(
   return withDefaults<BoundAssignment>(cells, defaults)
 }
 
-function usesRelation(relation: number, on: Expression, clauses: readonly BoundClause[]): boolean {
-  const own = clauses.flatMap(({ condition, assignments }) => [
-    condition,
-    ...assignments.map(({ value }) => value),
-  ])
-  return [on, ...own].some((one) => one && readsColumn(one, (id) => relationOf(id) === relation))
+/** Those that can refer to a row of the target. */
+function expressionsOf(
+  clauses: readonly BoundClause[],
+  returning: readonly PlannedItem[],
+  subqueries: readonly Subquery[],
+): readonly Expression[] {
+  return [
+    ...clauses.flatMap(({ condition, assignments }) => [condition, ...assignments.map(({ value }) => value)]),
+    ...returning.map(({ untyped }) => untyped),
+    ...subqueries.flatMap(({ query }) => query.outer),
+  ].filter((one) => one !== null)
+}
+
+function usesRelation(relation: number, expressions: readonly Expression[]): boolean {
+  return expressions.some((one) => readsColumn(one, (id) => relationOf(id) === relation))
 }
 
 /**

@@ -6,6 +6,7 @@ import { SqlFailure } from '../errors/failure.ts'
 import { inputsOf } from '../expression-binder/inputs.ts'
 import { parseViewQuery } from '../parser/parse.ts'
 import type { QuerySyntax } from '../parser/query-syntax.ts'
+import { maskOf } from '../privileges/securable.ts'
 import { type Definitions, isTable, type NamespaceMember } from '../schema/definition.ts'
 import { isMaterialized } from '../schema/materialized-views.ts'
 import type { ViewDefinition, ViewSource } from '../schema/objects.ts'
@@ -13,6 +14,7 @@ import { hasInsteadTrigger } from '../schema/view-table.ts'
 import type { BoundQuery } from './bound-query.ts'
 import { indexOf } from './column-numbers.ts'
 import { StatementBinding } from './statement.ts'
+import type { RelationUse } from './uses.ts'
 import { inputOf } from './view-inputs.ts'
 import { parseStoredView } from './view-stars.ts'
 import { CHARACTER_COST, ownEnvironment, viewEnvironment } from './views.ts'
@@ -54,7 +56,7 @@ function analyze(view: ViewDefinition, around: ViewSurroundings): UpdatableView 
   if (!source || !input || input.kind === 'system' || isMaterialized(input)) return NOT_ONE_SOURCE
   const bound = bindAlone(view, around)
   if (bound instanceof SqlFailure) return bound
-  const { grouping, windows, expansions, items, from } = bound
+  const { grouping, windows, expansions, items, from } = bound.query
   if (grouping !== null) return 'that return aggregate functions'
   if (windows.length > 0) return 'that return window functions'
   if (expansions.length > 0) return 'that return set-returning functions'
@@ -66,11 +68,24 @@ function analyze(view: ViewDefinition, around: ViewSurroundings): UpdatableView 
   return { source, columns }
 }
 
+/** F24: the ids of the columns that an updatable view reads, if its source has grants on columns. Throws SqlFailure. */
+export function columnsReadBy(
+  view: ViewDefinition,
+  around: ViewSurroundings,
+): ReadonlySet<number> | undefined {
+  around.meter?.charge(CHARACTER_COST * view.text.length)
+  // It cannot be cached, because a whole row gains the columns that are added to its table.
+  const bound = bindAlone(view, around)
+  if (bound instanceof SqlFailure) throw bound
+  // Such a view has no WITH, so its FROM is bound first.
+  return bound.used[0]?.columns?.get(maskOf('select'))
+}
+
 /** It is no part of any statement, so it leaves no uses. Throws SqlFailure only if the meter runs out. */
 function bindAlone(
   view: ViewDefinition,
   { definitions, environment, meter, bindQuery }: ViewSurroundings,
-): BoundQuery | SqlFailure {
+): { readonly query: BoundQuery; readonly used: readonly RelationUse[] } | SqlFailure {
   const { namespace } = view
   try {
     const { query, literals } = parseStoredView(view, definitions, meter)
@@ -79,7 +94,8 @@ function bindAlone(
       namespace,
     }
     const context = { definitions, namespace, inputs, rowsOf: () => 0, isInView: true }
-    return bindQuery(query, ownEnvironment(new StatementBinding(context, bindQuery))).query
+    const statement = new StatementBinding(context, bindQuery)
+    return { query: bindQuery(query, ownEnvironment(statement)).query, used: statement.used }
   } catch (error) {
     if (!(error instanceof SqlFailure) || ['CPU_LIMIT', 'MEMORY_LIMIT'].includes(error.code)) throw error
     return error

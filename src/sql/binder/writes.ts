@@ -34,6 +34,7 @@ import type {
   InsertClauses,
   SelectedRows,
 } from './bound-write.ts'
+import type { ColumnNeeds } from './column-needs.ts'
 import { columnAt, columnNumber, indexOf, relationOf, renumbered } from './column-numbers.ts'
 import { bindFrom } from './from-clause.ts'
 import { bindListedRows, checkValueCount } from './inserted-values.ts'
@@ -47,7 +48,7 @@ import type { Environment } from './statement.ts'
 import { bindFields } from './subqueries.ts'
 import { isPostgresCompatible, TABLE_OID_COLUMN } from './table-columns.ts'
 import type { RowVersionRelations } from './write-operation.ts'
-import { noteWrittenColumns } from './written-columns.ts'
+import { arbiterColumns, mapAssigned, noteWrittenColumns, selectedColumns } from './written-columns.ts'
 import { writableRelation } from './written-table.ts'
 import { WrittenView } from './written-view.ts'
 import { zonedDefault, zonedDefaults } from './zoned-defaults.ts'
@@ -84,6 +85,8 @@ export interface MergeTarget extends TableRow {
   assignments(list: readonly Assignment[], scope: NameScope): readonly BoundAssignment[]
   insertedColumns(names: InsertSyntax['columns']): readonly ColumnDefinition[]
   depend(columns: readonly ColumnDefinition[]): void
+  /** Records the columns that have been assigned, and those that the expressions read. */
+  noteColumns(needs: ColumnNeeds, expressions: readonly Expression[]): void
   /** Binds RETURNING with the written row as `relation`. `namesWith` adds the names of the source. */
   returning(relation: number, namesWith: (row: TableRow) => SourceNames): BoundReturning
 }
@@ -105,6 +108,7 @@ class WriteBinder {
   readonly #isPlain: boolean
   /** The relations that stand for a row of the target. */
   readonly #rows = new Set<number>()
+  readonly #assigned = { insert: [] as ColumnDefinition[], update: [] as ColumnDefinition[] }
   /** The names of FROM or USING. */
   #joined = NO_NAMES
   /** The number of query expressions that are not the write's own. */
@@ -155,6 +159,7 @@ class WriteBinder {
       assignments: (list, scope) => this.#assignments(list, row, scope),
       insertedColumns: (names) => this.#insertedColumns(names),
       depend: (columns) => this.#depend(columns),
+      noteColumns: (needs, expressions) => this.#noteColumns(needs, expressions, []),
       returning: (relation, namesWith) => this.#returning(relation, namesWith),
     }
   }
@@ -180,8 +185,14 @@ class WriteBinder {
     if (clauses.verb === 'insert' && clauses.conflict?.update) needs.push(maskOf('update'))
     if (readsRows) needs.push(maskOf('select'))
     const write = { table, relation, returning, versions, hasQueryExpressions, readsRows, ...clauses }
-    if (columns) noteWrittenColumns(columns, write, expressions, this.#rows)
+    if (columns) this.#noteColumns(columns, expressions, arbiterColumns(write))
+    this.#view?.noteColumns(this.#assigned, write)
     return this.#view?.secure(write) ?? { ...write, checks: secureWrite(write, statement, syntax.table.at) }
+  }
+
+  #noteColumns(needs: ColumnNeeds, expressions: readonly Expression[], arbiter: readonly number[]): void {
+    const assigned = mapAssigned(this.#assigned, ({ id }) => id)
+    noteWrittenColumns(needs, assigned, [...selectedColumns(expressions, this.#rows), ...arbiter])
   }
 
   /** Those that can refer to a row of the target. */
@@ -240,6 +251,7 @@ class WriteBinder {
   /** Notes the columns that get values. Stored text needs them too, although no expression names them. */
   #depend(columns: readonly ColumnDefinition[], verb: 'insert' | 'update' = 'insert'): void {
     this.#view?.checkAssigned(columns, verb)
+    this.#assigned[verb].push(...columns)
     const { observer } = this.#environment.statement.context
     if (observer !== undefined) for (const { id } of columns) observer.depend(this.#table.oid, id)
   }

@@ -32,15 +32,23 @@ import { refuseGenerated } from './assigned-columns.ts'
 import { blockScope } from './block-scope.ts'
 import { blockOver, type Source } from './bound-query.ts'
 import type { BoundWrite, InsertClauses, InsertedCell } from './bound-write.ts'
+import type { ColumnNeeds } from './column-needs.ts'
 import { tableReference, viewNames } from './from-clause.ts'
 import { secureWrite } from './policies.ts'
 import { rowTypeOf, tableFields } from './row-types.ts'
 import { outputColumns, planItems } from './select-list.ts'
 import { type NamedColumn, NO_NAMES, type SourceNames, tableNames } from './source-names.ts'
 import type { PlanContext, StatementBinding } from './statement.ts'
-import { NO_UPDATABLE_COLUMNS, updatabilityOf } from './updatable-views.ts'
+import { columnsReadBy, NO_UPDATABLE_COLUMNS, updatabilityOf } from './updatable-views.ts'
 import { inputOf, showsAdministratorsMore, type ViewInput } from './view-inputs.ts'
 import { bindView, CHARACTER_COST, openQuery, openView, ownEnvironment } from './views.ts'
+import {
+  type AssignedColumns,
+  arbiterColumns,
+  mapAssigned,
+  noteWrittenColumns,
+  WHOLE_RELATION,
+} from './written-columns.ts'
 
 type Verb = BoundWrite['verb']
 type TableSyntax = Extract<SourceSyntax, { readonly kind: 'table' }>
@@ -53,6 +61,8 @@ interface ViewLevel {
   readonly context: PlanContext
   /** For each column, the id of the table's column that it shows, or 0 if it is computed. */
   readonly ids: readonly number[]
+  /** The same for the relation in its FROM. */
+  readonly inputIds: readonly number[]
 }
 
 /** The views over one row of the table. */
@@ -70,8 +80,6 @@ export class WrittenView {
   readonly table: TableDefinition
   /** The table with the name and the columns of the view. A computed column has a negative id. */
   readonly shape: TableDefinition
-  /** Whether the statement has used a column of the view, which needs the privilege SELECT. */
-  isRead = false
   readonly #view: ViewDefinition
   readonly #statement: StatementBinding
   readonly #at: number
@@ -82,6 +90,10 @@ export class WrittenView {
   /** That in which the table is named. */
   readonly #context: PlanContext
   readonly #rows = new Map<number, ViewedRow>()
+  /** The ids of the view's columns that the statement has used. */
+  readonly #read = new Set<number>()
+  /** Those of the relation that each level reads, and then those of the outermost view. */
+  readonly #columnNeeds: (ColumnNeeds | undefined)[] = []
 
   /** `at` is where the statement names the view. Throws SqlFailure if it is not updatable. */
   constructor(view: ViewDefinition, verb: Verb, statement: StatementBinding, at: number) {
@@ -103,7 +115,13 @@ export class WrittenView {
       const opened = openView(input, context, at)
       context = { ...opened.context, views: [...(context.views ?? []), input] }
       levels = [
-        { view: input, select: opened.query.body as SelectSyntax, context, ids: found.columns },
+        {
+          view: input,
+          select: opened.query.body as SelectSyntax,
+          context,
+          ids: found.columns,
+          inputIds: found.columns,
+        },
         ...levels.map((outer) => ({ ...outer, ids: outer.ids.map((id) => found.columns[id - 1] ?? 0) })),
       ]
       const next: ViewInput | null = inputOf(definitions, found.source)
@@ -133,13 +151,49 @@ export class WrittenView {
     return (this.#levels[0]?.select.from as TableSyntax | undefined)?.table.isOnly
   }
 
+  /** Whether the statement has used a column of the view, which needs the privilege SELECT. */
+  get isRead(): boolean {
+    return this.#read.size > 0
+  }
+
   /** F26: whoever a view stands for needs the same privileges on the relation that it reads. */
   use(needs: readonly number[]): void {
     const statement = this.#statement
-    statement.use(this.#view, 'write to', this.#at, needs)
+    this.#columnNeeds[this.#levels.length] = statement.use(this.#view, 'write to', this.#at, needs)
     for (const [depth, { context }] of [...this.#levels.entries()].reverse()) {
       const input = this.#levels[depth - 1]?.view ?? this.#instead ?? this.table
-      statement.within(context, () => statement.use(input, 'write to', this.#at, needs))
+      this.#columnNeeds[depth] = statement.within(context, () =>
+        statement.use(input, 'write to', this.#at, needs),
+      )
+    }
+  }
+
+  /**
+   * F24: records the columns that each use needs. `columns` are those of `shape`. As in PostgreSQL, a statement that
+   * reads the view needs SELECT on every column that a view reads of the relation below it.
+   */
+  noteColumns(columns: AssignedColumns<ColumnDefinition>, write: BoundWrite): void {
+    if (!this.#columnNeeds.some(Boolean)) return
+    const { context, bindQuery } = this.#statement
+    const around = { ...context.inputs, definitions: context.definitions, bindQuery }
+    const ids = new Map(this.#view.columns.map(({ name }, position) => [name, position + 1]))
+    const idOf = ({ name }: ColumnDefinition): number => ids.get(name) ?? WHOLE_RELATION
+    const arbiter = arbiterColumns(write).flatMap((id) => {
+      const shown = this.shape.columns.filter((column) => column.id === id)
+      return shown.length > 0 ? shown.map(idOf) : WHOLE_RELATION
+    })
+    let assigned = mapAssigned(columns, idOf)
+    const outermost = this.#columnNeeds.at(-1)
+    if (outermost) noteWrittenColumns(outermost, assigned, [...this.#read, ...arbiter])
+    for (const [depth, { view, inputIds }] of [...this.#levels.entries()].reverse()) {
+      assigned = mapAssigned(assigned, (id) => inputIds[id - 1] ?? WHOLE_RELATION)
+      const needs = this.#columnNeeds[depth]
+      if (needs)
+        noteWrittenColumns(
+          needs,
+          assigned,
+          (write.readsRows && columnsReadBy(view, around)) || [WHOLE_RELATION],
+        )
     }
   }
 
@@ -153,8 +207,9 @@ export class WrittenView {
       reference,
       ownEnvironment(this.#statement),
     )
+    const ids = new Map(own.columns().map((column, position) => [column, position + 1]))
     const noted = (found: readonly NamedColumn[]): readonly NamedColumn[] => {
-      this.isRead ||= found.length > 0
+      for (const column of found) this.#read.add(ids.get(column) ?? WHOLE_RELATION)
       return found
     }
     const tables = new Map<string, SourceNames>()
