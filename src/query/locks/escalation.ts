@@ -62,11 +62,15 @@ export class LockEscalation {
     return table !== null && this.#holder.holds(keyspaceLock(table, ownerAt(request.name.slice(1))))
   }
 
-  /** L2: the requests that replace all row locks in the table, if any can. lock() takes them as an escalation. */
-  requestsFor(actor: Actor, planned: TableDefinition): readonly LockRequest[] {
+  /**
+   * L2: the requests that replace all row locks in the table, if any can. lock() takes them as an escalation.
+   * `isRequired` means that an authorized write would be incorrect without the lock of a shared table.
+   */
+  requestsFor(actor: Actor, planned: TableDefinition, isRequired: boolean): readonly LockRequest[] {
     const { group } = this.#holder
     const table = group.state.tables.definitions.tableById(planned.id)
-    if (table === null || !mayEscalate(actor, group, table)) return []
+    if (table === null || !((isRequired && table.kind === 'shared') || mayEscalate(actor, group, table)))
+      return []
     const first = table.kind === 'shared' ? [] : [tableLock(table, 'shared')]
     this.#wanted = [...first, keyspaceLock(table, actor.owner)].filter(
       (request) => !this.#holder.holds(request),

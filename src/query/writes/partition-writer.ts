@@ -149,7 +149,7 @@ export class PartitionWriter {
     moves.leaving.clear()
     // A writer that waited for one of these rows would take it for deleted. This makes it wait before its snapshot.
     const { runs } = this.#writer.store
-    yield* runs.request(escalate(runs.call, moves.removal.table, 'update'))
+    yield* runs.request(escalate(runs.call, moves.removal.table, 'move'))
     const deleted = yield* this.change(
       moves.removal,
       leaving.map(([key]) => ({ key, cells: [], values: [] })),

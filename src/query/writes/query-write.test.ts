@@ -250,15 +250,41 @@ for (const change of [
   })
 }
 
+const PARTITIONED = `CREATE TABLE p (id int, part int, n int) PARTITION BY LIST (part);
+  CREATE TABLE p1 PARTITION OF p FOR VALUES IN (1); CREATE TABLE p2 PARTITION OF p FOR VALUES IN (2);
+  INSERT INTO p VALUES (1, 1, 0)`
+
 test('F23: a write that waits for a row finds it after it has moved to another partition', async () => {
   const mover = new LocalSession()
   const waiter = new LocalSession(mover.node, { processId: 2 })
-  await mover.query(`CREATE TABLE p (id int, part int, n int) PARTITION BY LIST (part);
-    CREATE TABLE p1 PARTITION OF p FOR VALUES IN (1); CREATE TABLE p2 PARTITION OF p FOR VALUES IN (2);
-    INSERT INTO p VALUES (1, 1, 0)`)
+  await mover.query(PARTITIONED)
   await mover.query('BEGIN; UPDATE p SET part = 2')
   const waiting = cells(waiter, 'UPDATE p SET n = n + 1 WHERE id = 1 RETURNING part, n')
   await eventually(() => mover.node.executor.engine.locks.stats.waiters === 1)
   await mover.query('COMMIT')
   assert.deepEqual(await waiting, ['2', '1'])
+})
+
+test('F23: a waiting write also finds a row that is moved by a role with privileges only on a view', async () => {
+  const mover = new LocalSession()
+  const waiter = new LocalSession(mover.node, { processId: 2 })
+  await mover.query(`${PARTITIONED}; CREATE VIEW v AS SELECT * FROM p; CREATE ROLE app;
+    GRANT CONNECT ON DATABASE kvorum TO app; GRANT UPDATE ON v TO app`)
+  await mover.query('SET ROLE app; BEGIN; UPDATE v SET part = 2')
+  const waiting = cells(waiter, 'UPDATE p SET n = n + 1 WHERE id = 1 RETURNING part, n')
+  await eventually(() => mover.node.executor.engine.locks.stats.waiters === 1)
+  await mover.query('COMMIT')
+  assert.deepEqual(await waiting, ['2', '1'])
+})
+
+test('F23: concurrent statements that move different rows all succeed', async () => {
+  const first = new LocalSession()
+  await first.query(`${PARTITIONED}; INSERT INTO p VALUES (2, 1, 0), (3, 1, 0), (4, 1, 0)`)
+  const moves = [1, 2, 3, 4].map((id) =>
+    cells(
+      new LocalSession(first.node, { processId: 1 + id }),
+      `UPDATE p SET part = 2 WHERE id = ${id} RETURNING id`,
+    ),
+  )
+  assert.deepEqual((await Promise.all(moves)).flat(), ['1', '2', '3', '4'])
 })

@@ -80,7 +80,7 @@ export function* escalate(call: TransactionCall, table: TableDefinition, verb: s
   if (verb === 'insert' && table.primaryKey.length === 0 && !table.indexes.some(({ isUnique }) => isUnique))
     return
   const holder = holderOf(call.transaction.host, call.session)
-  const requests = holder.escalation.requestsFor(call.actor, table)
+  const requests = holder.escalation.requestsFor(call.actor, table, verb === 'move')
   if (requests.length > 0) yield* lock(holder, call, requests)
 }
 
