@@ -121,8 +121,10 @@ export function limitedByAuthor(
 /** F26: the authors of the enclosing code that limit `actor`, in the form that limitedByAuthor() takes. */
 export function authorsLimiting({ role, holders = [], isConfined }: Actor): readonly number[] {
   const authors = holders.flatMap(({ privileges }) => (privileges.isAuthor ? privileges.oid : []))
-  // A service that limits an administrator only lowers the role.
-  return isConfined && (holders[0]?.role ?? role) === 'service' ? [SERVICE_AUTHOR, ...authors] : authors
+  const [current] = holders
+  // A service that limits an actor without holders only lowers the role, in the session of any account.
+  const mayBeLowered = isConfined || current === undefined || current.privileges.oid === NO_ROLE
+  return mayBeLowered && (current?.role ?? role) === 'service' ? [SERVICE_AUTHOR, ...authors] : authors
 }
 
 /** The author of a temporary routine is the session's account, whatever role its caller has. */

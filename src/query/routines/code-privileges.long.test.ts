@@ -5,6 +5,7 @@ import { USER_AGGREGATES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { realClock } from '../../testing/frontends/real-clock.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
+import { RoleNode } from '../../testing/queries/role-node.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 import { reportOf } from '../runtime/reports.ts'
 
@@ -85,4 +86,29 @@ test('F41: the cursors of a request count as its memory until they are closed', 
     `DO $$ DECLARE c refcursor; BEGIN FOR i IN 1..12 LOOP c := opened(); ${end} END LOOP; END $$`
   assert.equal(await stateOf(loop('CLOSE c;')), 'ok')
   assert.match(await stateOf(loop('')), /^5[34]/)
+})
+
+test('F40: the code of a service limits a deferred trigger in the session of any account', async () => {
+  const roles = await new RoleNode().run(
+    'root',
+    "CREATE USER svc PASSWORD 'a long enough password' ROLE service",
+    "CREATE ROLE ann LOGIN PASSWORD 'a long enough password'",
+    `GRANT CONNECT ON DATABASE kvorum TO ann; CREATE TABLE t (n int); CREATE TABLE secret (n int);
+    CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO secret VALUES (1); RETURN NULL; END';
+    CREATE CONSTRAINT TRIGGER noted AFTER INSERT ON t INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION note()`,
+    "ALTER TABLE secret SET (access_level = 'dba')",
+  )
+  await roles.run(
+    'svc',
+    "CREATE FUNCTION add() RETURNS void LANGUAGE sql AS 'INSERT INTO public.t VALUES (1)'",
+  )
+  await roles.run(
+    'root',
+    `CREATE FUNCTION as_root() RETURNS void LANGUAGE plpgsql SECURITY DEFINER
+      AS 'BEGIN PERFORM public.add(); SET CONSTRAINTS ALL IMMEDIATE; END'`,
+    'GRANT EXECUTE ON FUNCTION as_root TO ann',
+  )
+  assert.match(await roles.ask('ann', 'SELECT as_root()'), /^ERROR 42501 .*secret/)
+  await roles.run('root', "ALTER TABLE secret SET (access_level = 'private')")
+  await roles.run('ann', 'SELECT as_root()')
 })
