@@ -321,3 +321,16 @@ CREATE TRIGGER again AFTER INSERT ON log FOR EACH ROW EXECUTE FUNCTION trace();
 DROP FUNCTION trace CASCADE;
 EXECUTE copies;
 --> pg_get_triggerdef text | tgenabled "char" | tgrelid regclass
+
+-- OR REPLACE on the parent also replaces a partition's own trigger of that name.
+CREATE FUNCTION pass() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';
+CREATE TRIGGER own BEFORE UPDATE ON log1 FOR EACH STATEMENT EXECUTE FUNCTION pass();
+CREATE TRIGGER own AFTER INSERT ON log FOR EACH ROW EXECUTE FUNCTION pass();
+--> error 42710
+CREATE OR REPLACE TRIGGER own AFTER INSERT ON log FOR EACH ROW EXECUTE FUNCTION pass();
+EXECUTE copies;
+--> pg_get_triggerdef text | tgenabled "char" | tgrelid regclass
+--> CREATE TRIGGER own AFTER INSERT ON public.log1 FOR EACH ROW EXECUTE FUNCTION pass() | O | log
+--> CREATE TRIGGER own AFTER INSERT ON public.log3 FOR EACH ROW EXECUTE FUNCTION pass() | O | log
+DROP TRIGGER own ON log1;
+--> error 2BP01

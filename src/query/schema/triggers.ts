@@ -90,7 +90,16 @@ function* changeTriggers(
     statement.kind === 'create trigger' &&
     (table.partitioning || statement.constraintTiming || hasTransitionTables(statement))
   if (isNewKind && call.environment.clusterVersion < TRIGGER_KINDS_LEVEL) throw refusal('UPGRADING')
-  yield* requireIdle(call, partitionsOf(call.definitions, table))
-  const tables = withPartitionDependents(call.definitions, yield* nextVersions(call, [table], change))
-  return yield* changeSchema(call, { tables }, answer)
+  const partitions = partitionsOf(call.definitions, table)
+  yield* requireIdle(call, partitions)
+  // With OR REPLACE, the copy of a row trigger takes the place of a partition's own trigger of that name.
+  const isReplace = statement.kind === 'create trigger' && statement.isReplace && statement.level === 'row'
+  const yielding = partitions.filter((partition) => {
+    const own = isReplace ? findTrigger(partition, name) : undefined
+    return own !== undefined && !own.isInherited && !own.constraintTiming
+  })
+  const changes = yield* nextVersions(call, [table, ...yielding], (each) =>
+    each.id === table.id ? change(each) : withTrigger(each, triggerNamed(each, name)),
+  )
+  return yield* changeSchema(call, { tables: withPartitionDependents(call.definitions, changes) }, answer)
 }
