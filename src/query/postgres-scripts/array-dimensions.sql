@@ -347,3 +347,16 @@ DO $$ DECLARE a int[] := '{{1}}'; BEGIN a := a || 2; END $$;
 --> error 22000
 DO $$ DECLARE a int[]; BEGIN FOREACH a SLICE 3 IN ARRAY '{{1}}'::int[] LOOP END LOOP; END $$;
 --> error 2202E
+
+-- A slice without elements leaves an empty array empty, whatever its bounds.
+CREATE TABLE unfilled (cells int[]);
+INSERT INTO unfilled VALUES (NULL), ('{}');
+--> INSERT 0 2
+UPDATE unfilled SET cells[0:1][3:2] = ARRAY[[1], [2]] RETURNING *;
+--> cells integer[]
+--> {}
+--> {}
+UPDATE unfilled SET cells[2:1] = ARRAY[1] RETURNING *;
+--> cells integer[]
+--> {}
+--> {}

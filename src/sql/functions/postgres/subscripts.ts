@@ -121,11 +121,14 @@ export function withSlice([given = null, source = null, ...bounds]: Items): Valu
   const ranges = shape.map((length, at): OffsetRange => {
     const [from = 1, to = length, hasFrom, hasTo] = bounds.slice(4 * at) as readonly number[]
     const [start, end] = [hasFrom ? from - 1 : 0, hasTo ? to : length]
-    if (end <= start) throw subscriptFailure('upper bound cannot be less than lower bound')
+    // Only an empty array can be given a slice without elements.
+    if (end < start || (end === start && items.length > 0))
+      throw subscriptFailure('upper bound cannot be less than lower bound')
     if (shapeOfList(items) !== undefined && (start < 0 || end > length)) throw subscriptFailure(OUT_OF_RANGE)
     return [start, end]
   })
   const needed = countOfShape(lengthsOf(ranges))
+  if (needed === 0) return []
   if (values.length < needed) throw subscriptFailure('source array too small')
   if (ranges.some(([start]) => start < 0 || (start > 0 && items.length === 0))) throw otherLowerBound()
   if (items.length === 0) return withShape(values.slice(0, needed), lengthsOf(ranges))
