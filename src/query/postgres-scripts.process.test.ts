@@ -48,4 +48,14 @@ test('PostgreSQL 18 gives the recorded answers', async (t) => {
     const found = await server.withDatabase((client) => scriptDifferences(name, client, 'postgres'))
     server.assertNoDifference(found.map((difference) => `${name}: ${difference}`).join('\n'))
   }
+
+  await t.test('and the same answers as ours to random expressions of SQL/JSON', () =>
+    server.withDatabase(async (client) => {
+      const calls = new RandomCalls(new SeededRandom(1), client, new LocalSession())
+      for (let left = 500; left > 0; left--) {
+        const { difference } = await calls.next(/^sql\/json/)
+        server.assertNoDifference(difference?.kind === 'result' ? difference.text : null)
+      }
+    }),
+  )
 })

@@ -8,9 +8,11 @@ import { must } from '../../lib/assert.ts'
 import type { Random } from '../../lib/random.ts'
 import { aggregatesNamed, functionsNamed } from '../../sql/functions/function-table.ts'
 import { postgresTypeText, typeOfOid } from '../../sql/types/postgres/builtin-types.ts'
+import { SeededChoices } from '../random-choice.ts'
 import { pick } from '../sql/random-values.ts'
+import { RandomArrays, RandomJson, type TopicExpression } from './random-forms.ts'
 import { MODIFIED_TYPES, SAMPLES } from './sample-values.ts'
-import { answerLines, type ScriptSession } from './scripts.ts'
+import { answerLines, majorVersionOf, type ScriptSession } from './scripts.ts'
 import type { WireAnswer } from './wire-client.ts'
 
 interface CatalogSignature {
@@ -62,6 +64,7 @@ export class RandomCalls {
   /** Earlier expressions on which both sides agree, by type. */
   readonly #earlier = new Map<string, string[]>()
   #signatures: readonly CatalogSignature[] | null = null
+  #version = 0
 
   constructor(random: Random, reference: ScriptSession, session: ScriptSession) {
     this.#random = random
@@ -72,6 +75,7 @@ export class RandomCalls {
   /** Generates an expression whose topic matches, and compares the answers. */
   async next(topics = /./): Promise<CallComparison> {
     this.#signatures ??= await signaturesOf(this.#reference)
+    this.#version ||= await majorVersionOf(this.#reference)
     let [topic, expression] = this.#expression(this.#signatures)
     while (!topics.test(topic)) [topic, expression] = this.#expression(this.#signatures)
     const text = `SELECT ${expression}`
@@ -99,15 +103,21 @@ export class RandomCalls {
     this.#earlier.set(name, [...(this.#earlier.get(name) ?? []).slice(-50), `(${expression})`])
   }
 
-  #expression(signatures: readonly CatalogSignature[]): readonly [topic: string, text: string] {
+  #expression(signatures: readonly CatalogSignature[]): TopicExpression {
     const random = this.#random
-    const form = random.below(10)
+    const form = random.below(12)
     if (form === 0)
       return [
         'cast',
         `CAST(${this.#value(pick(random, TYPES))} AS ${pick(random, [...TYPES, ...MODIFIED_TYPES])})`,
       ]
     if (form === 1) return this.#specialForm()
+    if (form < 4) {
+      const choices = new SeededChoices(random.below(2 ** 30))
+      return (
+        form === 3 && this.#version >= 18 ? new RandomJson(choices) : new RandomArrays(choices)
+      ).expression()
+    }
     const { kind, name, parameters } = pick(random, signatures)
     const element = pick(random, parameters.some((type) => /array$/.test(type)) ? ELEMENTS : TYPES)
     const types = parameters.map((type) => {
@@ -128,7 +138,7 @@ export class RandomCalls {
   }
 
   /** The forms that choose a common type for their operands. */
-  #specialForm(): readonly [topic: string, text: string] {
+  #specialForm(): TopicExpression {
     const random = this.#random
     const first = random.below(TYPES.length)
     // Neighbors in the list mostly belong to one category.
@@ -192,6 +202,12 @@ const KNOWN: readonly RegExp[] = [
   /"(?:right|overlay)"\(.*21474836|"radians"\(.*e-324|inet - .*-9223372036854775808/,
   // PostgreSQL checks the bounds of an empty array, and shortens the overflow marks of a real.
   /"array_fill"\(.*\[\].*\[\]|"to_char"\(.*::real/,
+  // PostgreSQL 18 can cast an integer to bytea.
+  /bytea.*DEFAULT 7/,
+  // With ABSENT ON NULL, PostgreSQL omits a json null from a jsonb object, and ignores the key of an omitted member.
+  /JSON_OBJECT\(.*(?:'null'::json\b|\(NULL).*ABSENT ON NULL/,
+  // PostgreSQL compares these types as text, and gives the result that type.
+  /^NULLIF\('\w'::"char", .*::name/,
   // The type timetz is missing.
   /"timezone"\(.*time without/,
 ]

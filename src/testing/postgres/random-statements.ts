@@ -14,6 +14,9 @@ export interface DigitTable {
   readonly name: string
   readonly columns: readonly DigitColumn[]
   readonly isTemporary?: boolean
+  readonly isView?: boolean
+  /** It is partitioned. */
+  readonly isParent?: boolean
   /** The definitions of its indexes. */
   readonly indexes?: string
 }
@@ -37,25 +40,28 @@ const ACTIONS = ['NO ACTION', 'RESTRICT', 'CASCADE', 'CASCADE', 'SET NULL', 'SET
 export class RandomStatements {
   readonly #random: SeededChoices
   readonly #tables: readonly DigitTable[]
+  readonly views: readonly DigitTable[]
   /** Some conditions are those that a GIN index serves. */
   readonly #usesTokens: boolean
 
-  constructor(random: SeededChoices, tables: readonly DigitTable[], usesTokens: boolean) {
+  constructor(random: SeededChoices, relations: readonly DigitTable[], usesTokens: boolean) {
+    const tables = relations.filter(({ isView }) => !isView)
+    this.views = relations.filter(({ isView }) => isView)
     this.#usesTokens = usesTokens
     this.#random = random
     this.#tables = tables.length > 0 ? tables : [{ name: 'p', columns: [{ name: 'id', type: 'int' }] }]
   }
 
-  write(): string {
+  /** The target has the alias `t`. */
+  write(t = this.table(), returning = this.#random.pick(['', ' RETURNING t.*'])): string {
     const random = this.#random
-    const [t, o] = [this.table(), this.table()]
+    const o = this.table()
     const [own, other] = [this.column(t), this.column(o)]
     const where = this.condition(t, 't')
-    const set = `SET ${random.some(t.columns, 2).map((column) => `${column.name} = ${this.value(column, t, 't')}`)}`
+    const set = this.assignments(t)
     const joined = `${number('t', own)} = ${number('o', other)}`
-    const returning = random.pick(['', ' RETURNING t.*'])
     const insert = `INSERT INTO ${t.name} AS t`
-    const values = `VALUES ${[this.#row(t), ...random.times(1, () => this.#row(t))]}`
+    const values = `VALUES ${[this.row(t), ...random.times(1, () => this.row(t))]}`
     const copied = (from: string): string =>
       `SELECT ${t.columns.map((column) => this.value(column, o, 'o').replace('DEFAULT', 'NULL'))} FROM ${from} o`
     const update = `UPDATE ${t.name} t`
@@ -188,7 +194,11 @@ export class RandomStatements {
     )
   }
 
-  #row({ columns }: DigitTable): string {
+  assignments(t: DigitTable): string {
+    return `SET ${this.#random.some(t.columns, 2).map((column) => `${column.name} = ${this.value(column, t, 't')}`)}`
+  }
+
+  row({ columns }: DigitTable): string {
     const random = this.#random
     return `(${columns.map(() => random.pick([...DIGITS, ...DIGITS.slice(0, 5), 'NULL', 'DEFAULT']))})`
   }

@@ -10,7 +10,14 @@ import { forceSpilling } from '../queries/spill-disk.ts'
 import { SqlNode } from '../queries/sql-node.ts'
 import { SeededChoices } from '../random-choice.ts'
 import { LocalSession } from './local-session.ts'
-import { FEATURES, PARTITION_NAMES, POLICY_ROLE, type SessionFeature } from './random-features.ts'
+import {
+  chooseFeatures,
+  FEATURE_RELATIONS,
+  FEATURES,
+  hasTriggers,
+  POLICY_ROLE,
+  type SessionFeature,
+} from './random-features.ts'
 import {
   DIGIT_SCHEMA,
   DIGITS,
@@ -20,7 +27,7 @@ import {
   tokenConditions,
 } from './random-statements.ts'
 import type { ReferenceServer } from './reference-server.ts'
-import { answerLines, type ScriptSession } from './scripts.ts'
+import { answerLines, majorVersionOf, type ScriptSession } from './scripts.ts'
 import type { WireAnswer } from './wire-client.ts'
 
 const TRANSACTIONS = 8
@@ -33,8 +40,11 @@ const LOOKUPS = [`IN (${DIGITS})`, "BETWEEN '0' AND '9'", 'IS NULL']
 const STRICTER_RULES =
   /^(cannot alter inherited column|cannot add NOT VALID|infinite recursion|function to_tsvector)/
 const LIST_TABLES = `
-  SELECT relname, relpersistence, array(SELECT pg_get_indexdef(indexrelid) FROM pg_index WHERE indrelid = oid)
-  FROM unnest('{${TABLE_NAMES},${PARTITION_NAMES}}'::text[]) name JOIN pg_class ON oid = to_regclass(name) ORDER BY 1`
+  SELECT relname, relpersistence, relkind, array(SELECT pg_get_indexdef(indexrelid) FROM pg_index WHERE indrelid = oid)
+  FROM unnest('{${TABLE_NAMES},${FEATURE_RELATIONS}}'::text[]) name JOIN pg_class ON oid = to_regclass(name) ORDER BY 1`
+
+/** Counts the generated statements of this process whose answers were compared, and those of them that succeeded. */
+export const statementCounts = { compared: 0, succeeded: 0 }
 
 class AnswersDiffer extends Error {}
 
@@ -51,7 +61,7 @@ function failsOnlyInPostgres(sql: string, answer: WireAnswer): boolean {
     codeOf(answer) === '55006' ||
     isUnsupported(answer) ||
     ('error' in answer && STRICTER_RULES.test(answer.error.M ?? '')) ||
-    (codeOf(answer) === '23505' && /(^|; )(UPDATE|WITH|MERGE)/.test(sql))
+    (/23505|23P01/.test(codeOf(answer)) && /(^|; )(UPDATE|WITH|MERGE)/.test(sql))
   )
 }
 
@@ -62,10 +72,12 @@ function isUnsupported(answer: WireAnswer): boolean {
 
 /** A statement that has several faults may report any of them. */
 function hasSeveralFaults(sql: string, codes: readonly string[]): boolean {
+  // A slice that ends before it starts is also too large for PostgreSQL, if the array is empty.
+  if (sql.includes('UPDATE grid') && codes.join() === '54000,2202E') return true
   const isCompound =
     /^(ALTER|CREATE) TABLE .*(,[A-Z]|REFERENCES|PARTITION)/.test(sql) ||
     codes.some((code) => /42P1[67]|42809/.test(code))
-  return codes.every((code) => (isCompound ? /^([24]|55000)/ : /^(2[13]|42501)/).test(code))
+  return codes.every((code) => (isCompound ? /^([24]|55000)/ : /^(2[13]|42501|44000)/).test(code))
 }
 
 class TransactionComparison {
@@ -82,10 +94,10 @@ class TransactionComparison {
   #isInBlock = false
   #versionsAtBegin = ''
 
-  constructor(seed: number, ours: LocalSession, theirs: ScriptSession, count: string) {
+  constructor(seed: number, ours: LocalSession, theirs: ScriptSession, count: string, version: number) {
     this.#count = count
     this.#random = new SeededChoices(seed)
-    this.#features = (Object.keys(FEATURES) as SessionFeature[]).filter(() => this.#random.chance(40))
+    this.#features = chooseFeatures(this.#random, version)
     this.#ours = ours
     this.#theirs = theirs
   }
@@ -106,7 +118,8 @@ class TransactionComparison {
   async #setUp(): Promise<void> {
     const features = this.#features.map((name) => FEATURES[name])
     await this.#theirs.query(`DROP ROLE IF EXISTS ${POLICY_ROLE}`)
-    for (const sql of [...DIGIT_SCHEMA, ...features.flatMap(({ setUp = [] }) => setUp)]) await this.#both(sql)
+    for (const sql of new Set([...DIGIT_SCHEMA, ...features.flatMap(({ setUp = [] }) => setUp)]))
+      await this.#both(sql)
     await this.#readSchema()
     for (const { schemaChange } of [...features, ...features, ...features])
       if (schemaChange && (await this.#attempt(schemaChange(this.#random, this.#statements()))))
@@ -173,19 +186,19 @@ class TransactionComparison {
     if (!hasSucceeded) return
     if (kind === 'schemaChange') await this.#readSchema()
     else this.#repeatable.push(sql)
-    if (this.#features.includes('triggers')) await this.#both('SELECT * FROM log', false)
+    if (hasTriggers(this.#features)) await this.#both('SELECT * FROM log', false)
   }
 
   #statements(): RandomStatements {
-    // The partitioned table stands for several, so it is chosen more often.
-    const tables = this.#tables.flatMap((table) => (table.name === 'r' ? [table, table, table] : table))
+    // A partitioned table stands for several, so it is chosen more often.
+    const tables = this.#tables.flatMap((table) => (table.isParent ? [table, table, table] : table))
     return new RandomStatements(this.#random, tables, this.#features.includes('gin'))
   }
 
   #generate(kind: (typeof KINDS)[number]): string {
     const [random, statements] = [this.#random, this.#statements()]
     const optional = this.#features.flatMap((name) => FEATURES[name][kind] ?? [])
-    return optional.length > 0 && random.chance(40)
+    return optional.length > 0 && random.chance(60)
       ? random.pick(optional)(random, statements)
       : statements[kind]()
   }
@@ -237,7 +250,11 @@ class TransactionComparison {
       (codeOf(found) === '40001' && this.#versions() !== this.#versionsAtBegin)
     // A repeated statement can disagree with the newer schema in several ways.
     const isOutdated = this.#repeatable.includes(statement) && codes.every((code) => code.startsWith('42'))
-    if (!isRefused && !isOutdated && !hasSeveralFaults(statement, codes)) this.#compare(sql, expected, found)
+    if (!isRefused && !isOutdated && !hasSeveralFaults(statement, codes) && found !== expected) {
+      this.#compare(sql, expected, found)
+      statementCounts.compared++
+      if (!hasFailed) statementCounts.succeeded++
+    }
     if (isInBlock) await this.#both(`${hasFailed ? 'ROLLBACK TO attempt; ' : ''}RELEASE attempt`, false)
     else await theirs.query(hasFailed ? 'ROLLBACK' : 'COMMIT')
     // A failed write draws no values here.
@@ -259,7 +276,9 @@ class TransactionComparison {
   }
 
   #compare(sql: string, ...answers: readonly WireAnswer[]): void {
-    const [expected, found] = answers.map((answer) => answerLines(sql, answer).join('\n'))
+    // An ORDER BY in parentheses does not sort the result.
+    const lastClauses = sql.slice(sql.lastIndexOf(')') + 1)
+    const [expected, found] = answers.map((answer) => answerLines(lastClauses, answer).join('\n'))
     if (expected === found) return
     const [theirs, ours] = answers.map((answer) => ('error' in answer ? answer.error.M : ''))
     throw new AnswersDiffer([sql, expected, theirs, 'but found:', found, ours].filter(Boolean).join('\n'))
@@ -271,13 +290,14 @@ class TransactionComparison {
     await this.#theirs.query('DISCARD PLANS')
     const found = await this.#theirs.query(LIST_TABLES)
     if ('error' in found) throw new Error(found.error.M)
-    for (const [name, persistence, indexes] of found.rows as [string, string, string][]) {
+    for (const [name, persistence, kind, indexes] of found.rows as [string, string, string, string][]) {
       const answer = await this.#both(`SELECT * FROM ${name}`, false)
       const columns = ('error' in answer ? [] : (answer.columns ?? [])).map(({ name, oid }) => {
         const type = typeOfOid(oid)
         return { name, type: type === null ? 'digit' : postgresTypeText(type) }
       })
-      if (columns.length > 0) tables.push({ name, columns, isTemporary: persistence === 't', indexes })
+      const traits = { isTemporary: persistence === 't', isView: kind === 'v', isParent: kind === 'p' }
+      if (columns.length > 0) tables.push({ name, columns, indexes, ...traits })
     }
     this.#tables = tables
   }
@@ -320,11 +340,18 @@ function overstateRowCounts({ executor: { engine } }: SqlNode): void {
 /** Returns a description of the first difference, or null. */
 export function transactionDifference(server: ReferenceServer, seed: number): Promise<string | null> {
   return server.withDatabase(async (theirs) => {
-    const ours = new LocalSession()
+    const version = await majorVersionOf(theirs)
+    const ours = new LocalSession(undefined, version >= 18 ? { postgresVersion: '18' } : {})
     const replica = replicaOf(ours.node)
     const usesIndexes = seed % 3 > 0
     if (usesIndexes) for (const node of [ours.node, replica]) overstateRowCounts(node)
-    const comparison = new TransactionComparison(seed, ours, theirs, usesIndexes ? 'sum(1)' : 'count(*)')
+    const comparison = new TransactionComparison(
+      seed,
+      ours,
+      theirs,
+      usesIndexes ? 'sum(1)' : 'count(*)',
+      version,
+    )
     try {
       await comparison.run(replica)
       return null

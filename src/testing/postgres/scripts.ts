@@ -102,6 +102,10 @@ export async function versionOf(session: ScriptSession): Promise<string> {
   return 'rows' in answer ? String(answer.rows[0]).replace(/ .*/, '') : 'unknown'
 }
 
+export async function majorVersionOf(session: ScriptSession): Promise<number> {
+  return Number.parseInt(await versionOf(session), 10)
+}
+
 async function mayDiffer({ text }: ScriptStatement, session: ScriptSession): Promise<boolean> {
   return DIFFERS_IN_NEWER.test(text) && (await versionOf(session)) !== serverVersion()
 }

@@ -2,7 +2,7 @@
 
 import { must } from '../../lib/assert.ts'
 import { privilegeDifference } from '../postgres/random-privileges.ts'
-import { transactionDifference } from '../postgres/random-transactions.ts'
+import { statementCounts, transactionDifference } from '../postgres/random-transactions.ts'
 import { startReferenceServer } from '../postgres/reference-server.ts'
 
 const differenceOf = process.argv[2] === 'privileges' ? privilegeDifference : transactionDifference
@@ -25,5 +25,8 @@ try {
 } finally {
   server.stop()
 }
+const { compared, succeeded } = statementCounts
+if (compared > 0)
+  process.stdout.write(`${compared} statements were compared, of which ${succeeded} succeeded\n`)
 process.stdout.write(`${differing} of ${count} seeds differ\n`)
 process.exit(differing === 0 ? 0 : 1)
