@@ -62,6 +62,20 @@ test('P29: sessions of two versions share no plans or catalog rows, and read the
   }
 })
 
+test('P29: stored text cannot read a catalog with newer columns until the cluster is upgraded', async () => {
+  const node = new SqlNode({ engineLevel: NEWER_SQL_LEVEL - 1 })
+  const [old, newest] = [new LocalSession(node), new LocalSession(node, asking('18'))]
+  await old.query('CREATE TABLE t (a int); CREATE VIEW a AS SELECT relname FROM pg_class')
+  for (const text of [
+    'CREATE VIEW b AS SELECT relname FROM pg_class',
+    'CREATE POLICY p ON t USING (EXISTS (SELECT FROM pg_class))',
+    'CREATE FUNCTION f() RETURNS bigint RETURN (SELECT count(*) FROM pg_class)',
+  ])
+    assert.equal(await last(newest, text), 'error 0A000', text)
+  assert.equal(await last(newest, 'CREATE VIEW c AS SELECT relname FROM a, pg_namespace'), undefined)
+  assert.equal(await last(newest, 'SELECT max(relallfrozen) FROM pg_class JOIN c USING (relname)'), '0')
+})
+
 test('P30: routines keep the names that later versions have taken', async () => {
   const session = new LocalSession()
   for (const [name, parameters, args] of [

@@ -10,6 +10,7 @@ import type { Expression } from '../expression/expression.ts'
 import { extensionDependency } from '../expression-binder/extension-calls.ts'
 import type { StatementInputs } from '../expression-binder/inputs.ts'
 import { lookUpType } from '../expression-binder/named-type.ts'
+import { requireNewerSql } from '../expression-binder/sql-json.ts'
 import { CASTS } from '../functions/function-numbers.ts'
 import { CONTAINER } from '../functions/postgres/container-numbers.ts'
 import type { QualifiedName } from '../names/object-name.ts'
@@ -19,6 +20,7 @@ import { SEQ_COLUMN, type TableDefinition } from '../schema/definition.ts'
 import { typeDependency } from '../schema/needed-objects.ts'
 import type { Dependency, FunctionRow, NameReference, StoredNames, ViewSource } from '../schema/objects.ts'
 import type { NameResolution } from '../schema/resolver.ts'
+import { inPostgresVersion } from '../schema/system-tables.ts'
 import { numberedFields } from '../schema/user-types.ts'
 import { postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { builtinNamed } from '../types/postgres/type-names.ts'
@@ -150,6 +152,9 @@ export class NameRecorder implements BindingObserver {
   source({ at }: QualifiedName, input: ViewInput, relation: number): void {
     const oid = input.kind === 'system' ? 0 : (input.oid ?? 0)
     const { namespace, name } = input
+    // A source lists all columns, and a node of an earlier release knows only those of PostgreSQL 15.
+    if (input.columns !== inPostgresVersion(input, 15).columns)
+      requireNewerSql(`a definition that reads the newer columns of ${name}`, this.#resolution, at)
     const source = { at, oid, namespace, name, columns: sourceColumns(input) }
     this.#sources.set(at, source)
     if (input.kind !== 'view') this.#tables.set(relation, source)

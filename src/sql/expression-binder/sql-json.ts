@@ -30,7 +30,11 @@ export function isSqlJson({ name, args, json }: CallSyntax): boolean {
 }
 
 /** A node of an earlier release could not read it in a view or a forwarded statement. */
-export function requireNewerSql(what: string, { environment }: StatementInputs, at: number): void {
+export function requireNewerSql(
+  what: string,
+  { environment }: Pick<StatementInputs, 'environment'>,
+  at: number,
+): void {
   if (environment.clusterVersion < NEWER_SQL_LEVEL)
     throw notSupported(what, 'finish the upgrade of the cluster', at)
 }
