@@ -207,8 +207,10 @@ export const limits = {
   sqlStatements: 10_000,
   /** Tokens in one SQL request. In `postgres`, a long `IN` list of integers or strings counts as one. */
   sqlTokens: 250_000,
-  /** Values in such a list. */
+  /** Values in such a list. It is an array, so each value also counts as 32 characters toward `sqlTextLength`. */
   sqlListValues: 500_000,
+  /** Characters in a literal of `tsvector`, a vector, `FILE`, or a composite type with these, JSON or arrays. */
+  sqlSlowLiteralLength: 1_048_576,
   /** Quotes and backslashes in the strings of one SQL request, and characters in its long names and numbers. */
   sqlEscapes: 1_048_576,
   /** Nesting depth of SQL expressions and queries. */

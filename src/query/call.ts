@@ -9,7 +9,7 @@ import { refuseMaterializedView } from '../sql/ddl/materialized-views.ts'
 import type { SqlEnvironment } from '../sql/environment.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import type { Execution } from '../sql/executor/operators/operator-run.ts'
-import type { EvalFrame, KnownCalls } from '../sql/expression/expression.ts'
+import type { EvalFrame, KnownCalls, KnownCasts } from '../sql/expression/expression.ts'
 import type { MayPause, Pauses } from '../sql/expression/pauses.ts'
 import type { RoutineAccess, TransitionTables } from '../sql/expression/routine-access.ts'
 import type { QualifiedName } from '../sql/names/object-name.ts'
@@ -83,6 +83,7 @@ export interface PlanHints {
   mustRewrite: boolean
   /** F22: those of the current statement. */
   longConstants: KnownCalls | undefined
+  knownCasts: KnownCasts | undefined
 }
 
 export function noHints(): PlanHints {
@@ -93,6 +94,7 @@ export function noHints(): PlanHints {
     expensiveWrite: null,
     mustRewrite: false,
     longConstants: undefined,
+    knownCasts: undefined,
   }
 }
 

@@ -77,6 +77,11 @@ export class GatewayContext implements StatementContext {
   }
 
   #readTime(): number {
+    const shownMs = this.knownCasts?.nowMs
+    if (shownMs !== undefined) {
+      this.hasShownTime = true
+      return shownMs
+    }
     const transactionMs = this.gateway?.session.transactionMs ?? null
     const routine = this.gateway?.executor.routine
     if (routine && routine.transaction !== undefined) return routine.nowMs
@@ -145,6 +150,10 @@ export class GatewayContext implements StatementContext {
 
   get longConstants(): StatementContext['longConstants'] {
     return this.gateway?.hints.longConstants
+  }
+
+  get knownCasts(): StatementContext['knownCasts'] {
+    return this.#call?.hints.knownCasts
   }
 
   get crypto(): CryptoAccess | undefined {

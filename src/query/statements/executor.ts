@@ -82,6 +82,7 @@ import { propertyOf } from './spec.ts'
 import { checkDatabase, checkRole, endsTransaction, specOf } from './table.ts'
 
 const NOBODY: ImpersonatedUsers = new Map()
+const LONG_TEXT = 256 * 1024
 const NO_STEP: readonly ExecutableStatement[] = []
 
 export class StatementExecutor implements SessionExecutor {
@@ -337,6 +338,17 @@ export class StatementExecutor implements SessionExecutor {
 
   /** Runs the current step. A transaction is sent as one command. */
   runStep(): Pauses<ResultList> {
+    const { text } = this.step[0] as ExecutableStatement
+    return this.#outer === null && text.length > LONG_TEXT ? this.#pauseAndRunStep() : this.#runStep()
+  }
+
+  /** Neither parsing nor planning can pause, so other clients are served between them. */
+  *#pauseAndRunStep(): Pauses<ResultList> {
+    yield 'again'
+    return yield* this.#runStep()
+  }
+
+  #runStep(): Pauses<ResultList> {
     const { step, session } = this
     const first = step[0] as ExecutableStatement
     if (step.length === 1) return this.run(first)
@@ -449,6 +461,7 @@ export class StatementExecutor implements SessionExecutor {
     this.#mark = null
     this.#settings = null
     this.hints.longConstants = undefined
+    this.hints.knownCasts = undefined
     this.control.statement.endQuery()
     return mark?.end()
   }

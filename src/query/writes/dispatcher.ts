@@ -50,6 +50,7 @@ import { sendCommand, sendTransaction } from './command.ts'
 import { runExplain } from './explain.ts'
 import { runLocalWrite } from './local-write.ts'
 import { computeLongConstants, hasLongConstants } from './long-constants.ts'
+import { type BoundInputs, castLongLiterals, hasLongLiterals, SHORT_LITERALS } from './long-literals.ts'
 import { planAsQuery, runQueryWrite } from './query-write.ts'
 import { selectPart } from './select-part.ts'
 import type { RoutedWrite, StatementPart, WriteDeps, WriteStep } from './statement-part.ts'
@@ -81,6 +82,8 @@ export class SqlDispatcher {
     const planned = this.#writePlan(given, context, true)
     if (planned === null) return yield* this.#writeAsQuery(given)
     const { plan, inputs } = planned
+    if (hasLongLiterals(given, plan.uses, inputs.values))
+      yield* castLongLiterals(this.#deps, given, [{ uses: plan.uses, inputs }])
     if (hasLongConstants(this.#deps, given, plan.uses, inputs.values))
       yield* computeLongConstants(this.#deps, given, plan.uses, inputs.values)
     const deps: HomeDeps = host.hosts.hasShards ? yield* this.#enter(given, plan.uses, context) : this.#deps
@@ -114,7 +117,11 @@ export class SqlDispatcher {
     const { host, reads, selects } = this.#deps
     const context = new GatewayContext(host, call, reads.ids)
     const bound = selects.get(call, context.meter)
-    const hasLong = hasLongConstants(this.#deps, call, bound.plan.plan.uses, bound.inputs.values)
+    const { inputs } = bound
+    const { uses } = bound.plan.plan
+    if (hasLongLiterals(call, uses, inputs.values))
+      return castLongLiterals(this.#deps, call, [{ uses, inputs }])
+    const hasLong = hasLongConstants(this.#deps, call, uses, inputs.values)
     if (hasLong || host.hosts.hasShards) return this.#prepareQuery(call, bound, context, hasLong)
     return routeQuery(this.#deps, call, withValues(bound, context))
   }
@@ -183,6 +190,8 @@ export class SqlDispatcher {
     const messages = transactionMessages(host, isKept)
     const [first] = calls
     if (first === undefined) return messages
+    if (first.hints.knownCasts === undefined && lengthOfLiterals(calls) > SHORT_LITERALS)
+      yield* castLongLiterals(this.#deps, first, this.#boundAhead(calls))
     const context = new GatewayContext(host, first)
     const deps = host.hosts.hasShards
       ? yield* this.#enter(first, this.#usesOfCommand(calls), context)
@@ -201,6 +210,24 @@ export class SqlDispatcher {
         error &&
         chooseRoute({ kind: 'command', misfit: null }, routingStateOf(first), { route: 'command', error })
       throw route === 'transaction' ? new NeedsTransaction() : thrown
+    }
+  }
+
+  /** It ends at a statement that cannot be bound, which fails in its turn or needs a transaction. */
+  *#boundAhead(calls: readonly StatementCall[]): Iterable<BoundInputs> {
+    const meter = new QueryMeter()
+    try {
+      for (const call of calls) {
+        const write = writeOf(call.parsed) === null ? null : this.#plans.get(call, meter)
+        if (write !== null) yield { uses: write.plan.uses, inputs: write.inputs }
+        else if (call.parsed.statement.kind !== 'select') return
+        else {
+          const { plan, inputs } = this.#deps.selects.get(call, meter)
+          yield { uses: plan.plan.uses, inputs }
+        }
+      }
+    } catch (error) {
+      if (!(error instanceof SqlFailure)) throw error
     }
   }
 
@@ -256,6 +283,13 @@ export class SqlDispatcher {
       return noWritePlan(statement.kind)
     return fit.addWrite(planned.plan) ?? writePart({ deps, call, planned, context })
   }
+}
+
+function lengthOfLiterals(calls: readonly StatementCall[]): number {
+  let length = 0
+  for (const { parsed } of calls)
+    for (const literal of parsed.literals) if (literal.kind === 'text') length += literal.text.length
+  return length
 }
 
 /** Throws if the statement cannot go on where it is. */

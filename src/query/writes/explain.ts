@@ -14,18 +14,20 @@ import type { StatementCall, SyntaxOf } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { estimatesFor } from '../host.ts'
 import { analyze, linesResult, planResult } from '../reads/explain.ts'
-import { prepare } from '../reads/select.ts'
+import { prepare, withValues } from '../reads/select.ts'
 import { Restart } from '../runtime/outcome.ts'
 import { explainGeneric } from './explain-generic.ts'
+import { castLongLiterals, hasLongLiterals } from './long-literals.ts'
 import type { WriteDeps } from './statement-part.ts'
 import type { WritePlans } from './write-plans.ts'
 
 export function* runExplain(
-  { host, reads, selects }: WriteDeps,
+  deps: WriteDeps,
   plans: WritePlans,
   runQuery: (call: StatementCall) => Pauses<StatementResult>,
   given: StatementCall,
 ): Pauses<StatementResult> {
+  const { host, reads, selects } = deps
   const options = given.parsed.statement as SyntaxOf<'explain'>
   const callOf = (statement: StatementSyntax): StatementCall => ({
     ...given,
@@ -48,10 +50,17 @@ export function* runExplain(
   }
   const planned = options.statement.kind === 'select' || options.format === 'json' ? null : plans.get(call)
   if (planned === null) {
-    const { prepared, frame } = prepare(host, reads, selects, call)
+    const context = new GatewayContext(host, call, reads.ids)
+    const bound = selects.get(call, context.meter)
+    const { uses } = bound.plan.plan
+    if (hasLongLiterals(call, uses, bound.inputs.values))
+      yield* castLongLiterals(deps, call, [{ uses, inputs: bound.inputs }])
+    const { prepared, frame } = withValues(bound, context)
     return planResult(call, options, prepared.plan, frame.values)
   }
   const { plan, inputs } = planned
+  if (hasLongLiterals(call, plan.uses, inputs.values))
+    yield* castLongLiterals(deps, call, [{ uses: plan.uses, inputs }])
   const context = new GatewayContext(host, call)
   const source = plan.computed && prepare(host, reads, selects, callOf(plan.computed.select))
   const query = source === null ? [] : explainSelect(source.prepared.plan, source.frame.values)

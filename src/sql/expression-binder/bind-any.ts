@@ -39,6 +39,7 @@ export function bindAny(binder: Binder, syntax: Quantified, list: Expression): E
   const [left, right] = test.args as [Expression, Expression]
   const items = coerce(list, arrayOf(elementType(right, list)), 'implicit', at, inputs)
   if (isMembership) {
+    inputs.uses.searchesArrays = true
     const elements = expectedLength(list, inputs)
     return signed({ kind: 'call', type: BOOLEAN, function: CONTAINER.inArray, args: [left, items], elements })
   }

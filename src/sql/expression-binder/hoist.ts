@@ -4,13 +4,14 @@
  * yield equal plans.
  */
 
-import { evaluateOnce } from '../expression/compile.ts'
+import { evaluateOnce, inputOfCast } from '../expression/compile.ts'
 import { type CallExpression, columnsOf, type EvalFrame, type Expression } from '../expression/expression.ts'
 import { CASTS, FUNCTION } from '../functions/function-numbers.ts'
 import { functionOf } from '../functions/function-table.ts'
 import { canCast } from '../types/postgres/cast-rules.ts'
 import type { Value } from '../types/value.ts'
 import { condition } from './coerce.ts'
+import type { ExpressionUses } from './inputs.ts'
 
 /** Functions that may skip arguments after the first. Those could fail, so they must not be computed early. */
 const LAZY = new Set<number>([FUNCTION.case, FUNCTION.switch, FUNCTION.coalesce])
@@ -174,10 +175,19 @@ export function hasLongCall(expression: Expression): boolean {
   return hasCall(expression, ({ function: number }) => functionOf(number).isLong)
 }
 
-/** F22: adds the long calls of a hoisted expression to `uses`, each after those in its arguments. */
-export function noteLongConstants(expression: Expression, uses: { longConstants?: CallExpression[] }): void {
+/**
+ * F22: adds the long calls of a hoisted expression to `uses`, each after those in its arguments, and the casts of its
+ * inputs. `shared` is the input of an expression that many inputs share.
+ */
+export function noteLongConstants(expression: Expression, uses: ExpressionUses, shared?: number): void {
   if (expression.kind !== 'call') return
-  for (const arg of expression.args) noteLongConstants(arg, uses)
+  const input = inputOfCast(expression)
+  if (input !== -1) {
+    uses.inputCasts ??= []
+    uses.inputCasts.push({ cast: expression, input: shared ?? input })
+    return
+  }
+  for (const arg of expression.args) noteLongConstants(arg, uses, shared)
   if (!functionOf(expression.function).isLong || isVolatile(expression) || columnsOf(expression).size > 0)
     return
   uses.longConstants ??= []

@@ -127,6 +127,10 @@ export interface ExpressionUses {
   volatileRoutines?: true
   /** F22: the long calls among its hoisted expressions. */
   longConstants?: CallExpression[]
+  /** F22: the casts of its inputs that may take long, each with the index of its input. */
+  inputCasts?: { readonly cast: CallExpression; readonly input: number }[]
+  /** It has = ANY or <> ALL with an array. */
+  searchesArrays?: true
 }
 
 interface Assumption {

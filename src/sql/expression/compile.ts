@@ -15,7 +15,7 @@ import {
   lengthSurcharge,
   outputCost,
 } from '../functions/costs.ts'
-import { FUNCTION } from '../functions/function-numbers.ts'
+import { CASTS, FUNCTION } from '../functions/function-numbers.ts'
 import { functionOf } from '../functions/function-table.ts'
 import { mapList } from '../types/array-shape.ts'
 import { isBinaryCoercible } from '../types/compatibility.ts'
@@ -79,10 +79,38 @@ function compileCall(call: CallExpression, around: CallWrapper | null): Evaluate
     return LONG_KINDS.has(kind) ? charged(arg, call, at) : arg
   })
   const callee = functionOf(call.function)
-  const compiled = skipsEffects(call) ? withAllArguments(call, given) : callee.compile(call, given, compile)
+  const compiled = skipsEffects(call)
+    ? withAllArguments(call, given)
+    : inputOfCast(call) === -1
+      ? callee.compile(call, given, compile)
+      : withKnownResult(call, given)
   const evaluate = callee.stability === 'always' || callee.waits ? compiled : kept(compiled)
   if (LONG_KINDS.has(call.type.kind)) return withLongResult(evaluate, call.type)
   return call.args.some(({ type }) => LONG_KINDS.has(type.kind)) ? withShortResult(evaluate) : evaluate
+}
+
+/** F22: the index of the value that a cast, or a chain of casts, converts if that may take long. Otherwise -1. */
+export function inputOfCast({ function: number, args }: CallExpression): number {
+  const [operand] = args
+  if (!CASTS.has(number) || args.some(({ kind }, at) => at > 0 && kind !== 'constant')) return -1
+  if (operand?.kind === 'call') return inputOfCast(operand)
+  if (operand?.kind !== 'value') return -1
+  return operand.type.kind === 'unknown' || LONG_KINDS.has(operand.type.kind) ? operand.index : -1
+}
+
+/** The operand is evaluated once, before the cast reads it, so it is charged whether or not the result is known. */
+function withKnownResult(call: CallExpression, [first, ...settings]: readonly Evaluate[]): Evaluate {
+  const operand = must(first, 'operand')
+  let value: Value = null
+  const cast = functionOf(call.function).compile(call, [() => value, ...settings], compile)
+  return (row, frame) => {
+    value = operand(row, frame)
+    try {
+      return frame.context.knownCasts?.resultOf(call, value) ?? cast(row, frame)
+    } finally {
+      value = null
+    }
+  }
 }
 
 const CONDITIONALS = new Set<number>([

@@ -128,6 +128,7 @@ export interface StatementContext {
   /** Sets the time slice in which rows are now processed, so that it is charged for function calls. */
   beginSlice?(slice: Slice): void
   readonly longConstants?: KnownCalls | undefined
+  readonly knownCasts?: KnownCasts | undefined
 }
 
 /** What pgcrypto needs of its node. */
@@ -163,6 +164,14 @@ export interface Waiter {
 export interface KnownCalls {
   /** Returns undefined for any other call, and throws the SqlFailure of one that has failed. */
   resultOf(call: CallExpression, args: readonly Value[]): Value | undefined
+}
+
+/** F22: the casts of long literals that were computed before their statement began. */
+export interface KnownCasts {
+  /** Set if a literal such as 'now' has read the clock. The statement must then keep that time. */
+  readonly nowMs: number | undefined
+  /** Returns undefined for any other cast, and throws the SqlFailure of one that has failed. */
+  resultOf(call: CallExpression, operand: Value): Value | undefined
 }
 
 /** The work of one call site. Its identity is the key of the site's results, so each site needs its own function. */

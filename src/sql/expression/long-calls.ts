@@ -3,14 +3,14 @@
  * a call that waits, such a call can also run to its end at once, so it is planned, hoisted and indexed like any other.
  */
 
+import { atOnce, type LongWork } from '../../lib/long-work.ts'
 import { CostMeter, type Meter } from '../../protocol/cost-meter.ts'
 import { asSqlFailure } from '../errors/cost-limit.ts'
 import type { Value } from '../types/value.ts'
 import type { CallExpression, Evaluate, StatementContext } from './expression.ts'
 import type { Pauses, RowCalls, Waiter, WaitingCall } from './suspension.ts'
 
-/** It yields wherever it can be interrupted, which should be at least every few milliseconds. */
-export type LongWork<Result> = Generator<void, Result, void>
+export { atOnce, type LongWork }
 
 /** Enough to make a time slice check the clock. */
 const STEP_BYTES = 32 * 1024
@@ -20,13 +20,6 @@ const SHORT_TEXT = 1024
 /** Preparing for a pause would slow a call with only such arguments. A tsquery can make even a short text expensive. */
 function isShort(value: Value): boolean {
   return typeof value === 'string' ? value.length < SHORT_TEXT : typeof value === 'number'
-}
-
-export function atOnce<Result>(work: LongWork<Result>): Result {
-  for (;;) {
-    const step = work.next()
-    if (step.done === true) return step.value
-  }
 }
 
 /** The work has a meter of its own, because that of the statement starts again with each slice. */

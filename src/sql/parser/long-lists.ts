@@ -11,6 +11,10 @@ const STRING = "'[^']*(?:''[^']*){0,16}'"
 /** The casts that psycopg writes after each value. */
 const CASTS = ['uuid', 'date', 'timestamptz', 'timestamp', 'text', 'varchar']
 
+const QUOTE = 0x27
+const DOUBLE_QUOTE = 0x22
+const BACKSLASH = 0x5c
+
 /** All values of a list have the same form. */
 interface ListForm {
   readonly type: string | undefined
@@ -62,7 +66,21 @@ export function endOfLongList(text: string, from: number): number {
 export function arrayOfList(list: string): { readonly text: string; readonly type: string | undefined } {
   const type = formAt(list, 0)?.type
   if (type === 'int8') return { text: `{${list}}`, type }
-  const strings = new RegExp(`'([^']*(?:''[^']*)*)'${type === undefined ? '' : `::${type}`}`, 'g')
-  const quoted = list.replace(/["\\]/g, '\\$&').replace(strings, '"$1"')
-  return { text: `{${quoted.replaceAll("''", "'")}}`, type }
+  // replace() would take several times as long.
+  const bytes = Buffer.from(list)
+  const array = Buffer.allocUnsafe(2 * bytes.length)
+  const castLength = type === undefined ? 0 : `::${type}`.length
+  let length = 0
+  for (let at = 0, isInString = false; at < bytes.length; at++) {
+    let byte = bytes[at] as number
+    if (byte === DOUBLE_QUOTE || byte === BACKSLASH) array[length++] = BACKSLASH
+    else if (byte === QUOTE && isInString && bytes[at + 1] === QUOTE) at++
+    else if (byte === QUOTE) {
+      if (isInString) at += castLength
+      isInString = !isInString
+      byte = DOUBLE_QUOTE
+    }
+    array[length++] = byte
+  }
+  return { text: `{${array.toString('utf8', 0, length)}}`, type }
 }

@@ -105,13 +105,22 @@ const GROWTH = 256 * 1024
 
 /** Converts text that is known to be valid JSON. */
 export function jsonbOf(json: string): Jsonb {
+  return jsonbOfTree(parseTree(json, canonicalScalars(json)))
+}
+
+/** Returns the function that converts the scalars and keys of `json`. */
+export function canonicalScalars(json: string): (written: string) => string {
   let room = Math.min(GROWTH + json.length, limits.sqlTextLength)
-  const tree = parseTree(json, (written) => {
+  return (written) => {
     const scalar = canonicalScalar(written)
     room -= scalar.length - written.length
     if (room < 0) throw new SqlFailure('NOT_SUPPORTED', ['a jsonb value with so many large exponents', ''])
     return scalar
-  })
+  }
+}
+
+/** Its scalars must be canonical. */
+export function jsonbOfTree(tree: JsonTree): Jsonb {
   return new Jsonb(flat(treeText(tree), 'utf8'))
 }
 

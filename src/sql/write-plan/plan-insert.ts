@@ -79,10 +79,8 @@ export function planListedRows(
   const types = new Map(listed.columns.map(({ id, type }) => [id, type]))
   const casts = new Map<Expression, Evaluate>()
   const planCell = ({ column, value, at, input }: InsertedCell, values: Evaluate[]): Expression => {
-    if (input === undefined) {
-      noteLongConstants(value, uses)
-      return hoistedCell(value, values, at)
-    }
+    noteLongConstants(value, uses, input)
+    if (input === undefined) return hoistedCell(value, values, at)
     let cast = casts.get(value)
     if (cast === undefined) {
       cast = compileOutput(value)

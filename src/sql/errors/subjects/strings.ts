@@ -26,6 +26,11 @@ export const stringErrors = {
     state: '54000',
     text: '{0} accepts strings of at most {1} characters, but got {2} (limit sqlCallSteps)',
   },
+  LITERAL_TOO_LONG: {
+    number: 5890,
+    state: '54000',
+    text: 'a literal of type {0} may have {1} characters, but has {2} (limit sqlSlowLiteralLength); pass it as a parameter',
+  },
   INVALID_REGEX: { number: 910, state: '2201B', text: 'invalid regular expression: {0}' },
   REGEX_TOO_SLOW: {
     number: 911,

@@ -1,6 +1,7 @@
 /** Special forms on arrays and records: constructors, subscripts, fields, ANY and ALL. The binder gives them types. */
 
 import { must } from '../../../lib/assert.ts'
+import type { LongWork } from '../../../lib/long-work.ts'
 import { type HashKey, setKeyOf } from '../../executor/pipeline/hash-key.ts'
 import type { Evaluate, Expression } from '../../expression/expression.ts'
 import { shapeOfList, stacked } from '../../types/array-shape.ts'
@@ -43,6 +44,19 @@ function sharedKeysOf(items: ValueList): ReadonlySet<HashKey> {
   return keys
 }
 
+const STEP_KEYS = 1_024
+
+/** Hashes a long array before a statement searches it. */
+export function* shareKeys(items: ValueList): LongWork<void> {
+  if (items.length < STEP_KEYS || sharedKeys.has(items)) return
+  const keys = new Set<HashKey>()
+  for (let at = 0; at < items.length; at++) {
+    keys.add(setKeyOf(items[at] as Value))
+    if (at % STEP_KEYS === 0) yield
+  }
+  sharedKeys.set(items, keys)
+}
+
 /** Steps for each unit of the extent of an array that is hashed. */
 export const HASHING = { character: 8 }
 
@@ -59,7 +73,7 @@ const inArray: CompileCall = (call, args) => {
     const value = operand(row, frame)
     if (items === null) return null
     if (value === null) return items.length === 0 ? false : null
-    const keys = index === -1 ? keysOf(items) : sharedKeysOf(items)
+    const keys = index === -1 ? (sharedKeys.get(items) ?? keysOf(items)) : sharedKeysOf(items)
     return keys.has(setKeyOf(value)) || (keys.has(null) ? null : false)
   }
 }

@@ -1,5 +1,6 @@
 /** PostgreSQL's text forms of arrays and records, such as {1,NULL,"a b"} and (1,,"a b"). */
 
+import { atOnce, type LongWork } from '../../../lib/long-work.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import {
@@ -39,6 +40,33 @@ export function mapElements<Item>(items: readonly Item[], convert: (item: Item) 
     checkExtent(extent)
     return value
   })
+}
+
+/** The extent of the elements between two pauses. */
+const STEP_EXTENT = 32 * 1024
+const STEP_ELEMENTS = STEP_EXTENT / ELEMENT_EXTENT
+
+/** Like mapElements(). `convertLong` returns the work for an element that needs pauses itself, and null for others. */
+export function* mapElementsInSteps<Item extends Value>(
+  items: readonly Item[],
+  convert: (item: Item) => Value,
+  convertLong?: (item: Item) => LongWork<Value> | null,
+): LongWork<readonly Value[]> {
+  const values: Value[] = []
+  let extent = 0
+  let sincePause = 0
+  for (const item of items) {
+    const work = convertLong?.(item) ?? null
+    const value = work === null ? convert(item) : yield* work
+    values.push(value)
+    extent += ELEMENT_EXTENT + extentOf(value)
+    checkExtent(extent)
+    sincePause += ELEMENT_EXTENT + extentOf(item)
+    if (sincePause < STEP_EXTENT) continue
+    sincePause = 0
+    yield
+  }
+  return withShape(values, shapeOfList(items))
 }
 
 /** The elements of an array cannot be arrays themselves, as those of a domain or of int2vector would be. */
@@ -164,9 +192,17 @@ export function readArray(
 /** The texts of the elements, with the shape of the array. */
 export function splitArrayText(
   text: string,
-  { variant }: ArrayType,
+  type: ArrayType,
   source?: ShapeSource,
 ): readonly (string | null)[] {
+  return atOnce(splitArrayInSteps(text, type, source))
+}
+
+export function* splitArrayInSteps(
+  text: string,
+  { variant }: ArrayType,
+  source?: ShapeSource,
+): LongWork<readonly (string | null)[]> {
   if (variant !== undefined) return text.match(/\S+/g) ?? []
   const declared: number[] = []
   let at = 0
@@ -179,7 +215,7 @@ export function splitArrayText(
     found = after === '' ? BOUNDS.exec(text.slice(at)) : null
   }
   const reader = new ArrayReader(text, at, source)
-  const items = reader.items()
+  const items = yield* reader.items()
   if (declared.length > 0 && compareShapes(declared, shapeOfList(items) ?? [items.length]) !== 0)
     throw reader.malformed()
   return items
@@ -200,31 +236,32 @@ class ArrayReader {
     this.#at = at
   }
 
-  items(): (string | null)[] {
+  *items(): LongWork<(string | null)[]> {
     const items: (string | null)[] = []
     if (!this.#take('{')) throw this.malformed()
-    const shape = this.#list(items, 1)
+    const shape = yield* this.#list(items, 1)
     this.#skipSpace()
     if (this.#at < this.#text.length) throw this.malformed()
     return withShape(items, shape)
   }
 
   /** Reads what follows an opening brace, adds its elements to `items`, and returns its shape. */
-  #list(items: (string | null)[], depth: number): ArrayShape {
+  *#list(items: (string | null)[], depth: number): LongWork<ArrayShape> {
     if (depth === 1 && this.#take('}')) return [0]
     let length = 0
     let inner: ArrayShape = []
     if (this.#take('{')) {
       checkShapesAllowed(this.#source)
       checkDimensionCount(depth + 1)
-      inner = this.#list(items, depth + 1)
+      inner = yield* this.#list(items, depth + 1)
       for (length = 1; this.#take(','); checkElements(++length))
-        if (!this.#take('{') || compareShapes(this.#list(items, depth + 1), inner) !== 0)
+        if (!this.#take('{') || compareShapes(yield* this.#list(items, depth + 1), inner) !== 0)
           throw this.malformed()
     } else {
       do {
         checkElements(items.push(this.#take('"') ? this.#quoted() : this.#bare()))
         length++
+        if (items.length % STEP_ELEMENTS === 0) yield
       } while (this.#take(','))
     }
     if (!this.#take('}')) throw this.malformed()
@@ -273,5 +310,10 @@ class ArrayReader {
 }
 
 function unescaped(text: string): string {
-  return text.includes('\\') ? text.replace(/\\(.)/gs, '$1') : text
+  if (!text.includes('\\')) return text
+  const bytes = Buffer.from(text)
+  let length = 0
+  for (let at = 0; at < bytes.length; at++)
+    bytes[length++] = bytes[bytes[at] === BACKSLASH ? ++at : at] as number
+  return bytes.toString('utf8', 0, length)
 }

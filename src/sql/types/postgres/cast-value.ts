@@ -194,7 +194,7 @@ function toOid(value: Integer, from: SqlType): number {
 }
 
 /** Makes a value fit the length, precision or scale of its type. */
-function withModifiers(value: Value, type: SqlType, settings: CastSettings): Value {
+export function withModifiers(value: Value, type: SqlType, settings: CastSettings): Value {
   if (value === null) return null
   if (isComposite(elementOf(type))) return withFittedFields(value, type, settings.timeZone)
   if (type.kind === 'decimal') return fitNumeric(value as Decimal, type.precision, type.scale)

@@ -1,5 +1,6 @@
 /** The input functions of tsvector and tsquery. to_tsquery() has the same grammar, but normalizes each operand. */
 
+import { atOnce, type LongWork } from '../../../lib/long-work.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import { checkNoNul } from '../postgres/bytes-input.ts'
 import { shortened } from '../value.ts'
@@ -17,7 +18,7 @@ import {
   MAX_POSITION,
   type TsEntry,
   type TsVector,
-  tsVectorOf,
+  tsVectorInSteps,
   WEIGHT_LETTERS,
   WEIGHT_SHIFT,
 } from './tsvector.ts'
@@ -99,7 +100,11 @@ export function weightOf(letter: string): number {
 }
 
 export function readTsVector(text: string): TsVector {
-  return tsVectorOf(readEntries(new SearchScanner(text, 'tsvector')))
+  return atOnce(readTsVectorInSteps(text))
+}
+
+export function readTsVectorInSteps(text: string): LongWork<TsVector> {
+  return tsVectorInSteps(readEntries(new SearchScanner(text, 'tsvector')))
 }
 
 function* readEntries(scanner: SearchScanner): Iterable<TsEntry> {

@@ -10,6 +10,7 @@
  */
 
 import type { ByteWriter } from '../../../lib/byte-writer.ts'
+import { atOnce, type LongWork } from '../../../lib/long-work.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import { compareTexts } from '../compare.ts'
 import type { ObjectValue } from '../object-value.ts'
@@ -223,9 +224,18 @@ function putU32(bytes: Buffer, at: number, value: number): number {
 
 /** Builds a vector from entries in any order. It merges equal lexemes, and sorts their positions. */
 export function tsVectorOf(entries: Iterable<TsEntry>): TsVector {
+  return atOnce(tsVectorInSteps(entries))
+}
+
+const STEP_ENTRIES = 1_024
+
+/** It cannot pause while it sorts the lexemes. */
+export function* tsVectorInSteps(entries: Iterable<TsEntry>): LongWork<TsVector> {
+  let count = 0
   const merged = new Map<string, number[]>()
   let characters = 0
   for (const { lexeme, positions } of entries) {
+    if (++count % STEP_ENTRIES === 0) yield
     const known = merged.get(lexeme)
     if (known === undefined) characters += lexeme.length
     checkContentLength('tsvector', characters)
@@ -233,6 +243,7 @@ export function tsVectorOf(entries: Iterable<TsEntry>): TsVector {
     else for (const position of positions) known.push(position)
   }
   for (const [lexeme, positions] of merged) merged.set(lexeme, distinctPositions(positions))
+  yield
   return tsVectorOfLexemes(merged)
 }
 
