@@ -7,6 +7,7 @@
 
 import type { LayersView } from '../engine/layers/layers.ts'
 import type { LocksView } from '../engine/locks/lock-view.ts'
+import type { ReplicationView } from '../engine/replication/replication-log.ts'
 import type { Row } from '../engine/state/store.ts'
 import type { TablesView } from '../engine/tables/tables.ts'
 import type { Engine } from '../engine/types.ts'
@@ -112,6 +113,7 @@ export interface AppliedState
   readonly tables: TablesView
   readonly locks: LocksView
   readonly layers: LayersView
+  readonly replication: ReplicationView
 }
 
 /** The group's members and progress as this node knows them now. */

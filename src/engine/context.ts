@@ -37,6 +37,7 @@ import { Layers } from './layers/layers.ts'
 import { ConflictCheck } from './locks/conflict-check.ts'
 import { LOCK_KINDS } from './locks/lock-request.ts'
 import { LockTable } from './locks/lock-table.ts'
+import { ReplicationLog } from './replication/replication-log.ts'
 import { ScriptWork } from './scripts/script-work.ts'
 import type { NodeSession } from './sessions/session.ts'
 import { RecordDraft } from './shards/record-draft.ts'
@@ -97,11 +98,12 @@ export class CommandContext {
   readonly meter = new CostMeter()
   readonly work = new Work(this.meter)
   readonly layers = new Layers()
+  readonly replication = new ReplicationLog(this)
   readonly lockTable = new LockTable(
     this.meter,
     this.effects,
     () => this.engineLevel,
-    (name) => this.#dropStaged(name),
+    (name) => this.#endWithLock(name),
   )
   /** P14: is told the locks that a write needs. */
   readonly locks = new ConflictCheck(this.lockTable)
@@ -399,6 +401,7 @@ export class CommandContext {
     this.libraries.commit()
     this.lockTable.commit()
     this.layers.commit()
+    this.replication.commit()
     if (!this.needsTick) this.keyspaceStats.commit()
     return this.#changed
   }
@@ -417,6 +420,7 @@ export class CommandContext {
     this.libraries.rollBack()
     this.lockTable.rollBack()
     this.layers.rollBack()
+    this.replication.rollBack()
     this.effects.clear()
   }
 
@@ -427,9 +431,16 @@ export class CommandContext {
 
   // --- Private ---
 
-  /** P23, L5: the records of a private table or a layer go with its lock, unless they have been committed. */
-  #dropStaged(lockName: ByteString): void {
-    if (lockName[0] === LOCK_KINDS.privateTable) {
+  /**
+   * P23, L5: the records of a private table or a layer go with its lock, unless they have been committed. D6: so does a
+   * slot that is temporary or unfinished.
+   */
+  #endWithLock(lockName: ByteString): void {
+    if (lockName[0] === LOCK_KINDS.slot) {
+      this.replication.changeSlots((slot) =>
+        slot.name === lockName.slice(1) && (slot.isTemporary || slot.state === 'unfinished') ? null : slot,
+      )
+    } else if (lockName[0] === LOCK_KINDS.privateTable) {
       const table = readBigEndian32(lockName, 1)
       if (this.tables.definitions.tableById(table) === null) this.rows.drop(table)
     } else if (this.layers.stagedBlocks(lockName.slice(1)) > 0) {

@@ -13,6 +13,7 @@ import {
   CREATIONS_LEVEL,
   LAYERS_LEVEL,
   POSTGRES_LEVEL,
+  REPLICATION_LEVEL,
   SQL_LEVEL,
   TRANSACTION_IDS_LEVEL,
 } from '../protocol/cluster-versions.ts'
@@ -39,6 +40,7 @@ import type { LayersView } from './layers/layers.ts'
 import { errorAtLevel } from './legacy-errors.ts'
 import { draftOf, ENGINE_LEVEL } from './level.ts'
 import type { LocksView } from './locks/lock-view.ts'
+import type { ReplicationView } from './replication/replication-log.ts'
 import { revisionAfterRestore } from './restore-revision.ts'
 import { checkRoomInEntry, execute, liftMeterIfExempt, runInner } from './run-command.ts'
 import { loadState, saveState } from './saved-state.ts'
@@ -140,6 +142,10 @@ export class KvEngine implements Engine {
     return this.#context.layers
   }
 
+  get replication(): ReplicationView {
+    return this.#context.replication
+  }
+
   get engineLevel(): number {
     return this.#context.engineLevel
   }
@@ -230,6 +236,8 @@ export class KvEngine implements Engine {
       keepsExports,
     )
     if (this.engineLevel >= TRANSACTION_IDS_LEVEL) this.#context.tables.skipTransactionIds(lastMs)
+    if (this.engineLevel >= REPLICATION_LEVEL)
+      this.#context.replication.beginAfterRestore(this.tables.seqAt(lastMs))
   }
 
   /** M23: an unsafe recovery makes the groups agree by changing this state without commands. */
@@ -403,12 +411,13 @@ export class KvEngine implements Engine {
 
   /** P18: no lock outlives the process that held it. No command runs, so the meter must not refuse the work. */
   #endHoldersOfClosedSessions(): void {
-    const { lockTable, layers, meter, rows } = this.#context
+    const { lockTable, layers, replication, meter, rows } = this.#context
     meter.begin(false)
     rows.begin(true)
     const closed = lockTable.leases().filter(({ session }) => this.#sessions.get(session) === null)
     lockTable.end(closed.flatMap(({ session }) => lockTable.holders(session)))
     layers.commit()
+    replication.commit()
     rows.commit()
     lockTable.commit()
     this.#emitEffects()
@@ -456,6 +465,7 @@ export class KvEngine implements Engine {
             ? execute(context, row, command.args)
             : runWithAuthStamp(context, command.authStamp, execute, row, command.args)
       if (context.locks.hasConflicts) throw new CommandAborted(context.locks.reply())
+      if (writable) context.replication.endTransaction()
       if (writable && context.sharding.count > 0) recordCatalogChanges(context)
       if (writable && context.isTaking) context.rows.wrote(context.sender.claimRoom(reply))
       if (writable) checkRoomInEntry(context)

@@ -15,6 +15,7 @@ import type { LongRead } from './keyspace/collections/long-read.ts'
 import type { WallTime } from './keyspace/wall-time.ts'
 import type { LayersView } from './layers/layers.ts'
 import type { LocksView } from './locks/lock-view.ts'
+import type { ReplicationView } from './replication/replication-log.ts'
 import type { ScriptCallListener } from './scripts/script-work.ts'
 import type { ShardingView } from './shards/sharding.ts'
 import type { KeyspaceStats } from './state/keyspace-stats.ts'
@@ -48,6 +49,7 @@ export interface Engine {
   raiseLevel(level: number, salt: Buffer, draft: number): void
 
   readonly sharding: ShardingView
+  readonly replication: ReplicationView
   /** Makes this a group of a sharded cluster, before it applies a command. A saved state remembers its group. */
   assignGroup(identity: GroupIdentity): void
   /** Names the entry whose commands follow, for the digests of catalog records (M7). */

@@ -17,6 +17,11 @@ export class ByteReader {
     this.#end = end
   }
 
+  /** That of the next byte, in the buffer that it reads. */
+  get offset(): number {
+    return this.#at
+  }
+
   get isAtEnd(): boolean {
     return this.#at === this.#end
   }

@@ -211,3 +211,5 @@ export const USER_AGGREGATES_LEVEL = 18
 export const SEARCH_CONFIGS_LEVEL = 18
 /** Stored text can have the SQL of PostgreSQL 16 to 18, such as SQL/JSON, and a column can be virtual (P30). */
 export const NEWER_SQL_LEVEL = 18
+/** Logical replication: publications, slots, the replication log and exported snapshots (D1 to D7). */
+export const REPLICATION_LEVEL = 18

@@ -86,6 +86,8 @@ export const internalLimits = {
   sqlMergeBlocks: 16, // L9
   /** Merged blocks of a layer after which their disk space is freed, without waiting for a compaction. */
   sqlFreedBlocks: 4_096, // L12
+  /** The replication log is trimmed once this much of it is confirmed by all slots. */
+  replicationTrimBytes: 16 * 1024 * 1024, // D5
   /** Rows that one command indexes or validates. The leader scans a larger table on its own. */
   sqlBackfillRows: 1_000, // Q22
   /** Size at which a batch of a new index's entries ends. Storing it takes about 10 ms. */

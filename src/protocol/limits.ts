@@ -357,6 +357,10 @@ export const limits = {
   sqlGrants: 500, // F24
 
   // # Topics
+  /** Replication slots in the cluster. */
+  replicationSlots: 64,
+  /** How far a replication slot may be behind while disks are full. Beyond that, it is lost. */
+  replicationFullDiskBytes: 64 * MiB,
   /** Partitions of a topic. */
   topicPartitions: 256,
   /** Topics that one table feeds with one kind of change. Each gets its own copy of a changed row. */

@@ -361,6 +361,7 @@ const CODES: Readonly<Record<number, Readonly<Record<string, number>>>> = {
     'internal|mergelayer': 87,
     'internal|storeentries': 74,
     'internal|fillhidden': 75,
+    'internal|replication': 18,
   },
 }
 

@@ -23,7 +23,7 @@
  *
  *     62-64  takes and releases SQL locks, ends a node's holders   65  runs a write as a holder   66  ends a backfill
  *
- *     75  fills hidden columns
+ *     75  fills hidden columns  18  changes replication slots and trims their log
  *
  *     71  trims a topic         90, 94-98  the catalog log, reports and outboxes of shards
  *
@@ -52,6 +52,7 @@ import { leaseCommands } from '../leases/commands.ts'
 import { joinLock } from '../leases/lock.ts'
 import { lockCommands } from '../locks/commands.ts'
 import { sweep } from '../owners/sweep.ts'
+import { replicate } from '../replication/commands.ts'
 import { scriptCommands } from '../scripts/commands.ts'
 import { shardCommands } from '../shards/commands.ts'
 import { setPlacement } from '../shards/set-placement.ts'
@@ -99,6 +100,7 @@ export const internalCommands = {
   killLive,
   sweep,
   trimTopic,
+  replicate,
 }
 
 const { kv, kvPut, kvLeased, kvRead, changeRows, deleteRows } = internalCommands

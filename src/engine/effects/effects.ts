@@ -108,6 +108,8 @@ export interface Effects {
   readonly settingsChanged: boolean
   /** The definition of a table or namespace changed. */
   readonly schemaChanged: boolean
+  /** More of the replication log can be read, or a slot has changed. */
+  readonly replicationChanged: boolean
   /** The name of a live query to end; '' if none. */
   readonly killed: string
 }
@@ -161,6 +163,7 @@ export class EffectsStage {
     notified: NOTHING,
     settingsChanged: false,
     schemaChanged: false,
+    replicationChanged: false,
     killed: '',
   }
   #notices: KeyspaceNotification[] = []
@@ -173,6 +176,7 @@ export class EffectsStage {
   #notified: CommittedNotifications[] = []
   #settingsChanged = false
   #schemaChanged = false
+  #replicationChanged = false
   #killed = ''
   #isEmpty = true
   /** Once a key is changed twice: the position of each key's last change since the last flush or swap. */
@@ -305,6 +309,12 @@ export class EffectsStage {
     this.#schemaChanged = true
   }
 
+  replication(): void {
+    if (!this.isOn) return
+    this.#isEmpty = false
+    this.#replicationChanged = true
+  }
+
   kill(liveQuery: string): void {
     if (!this.isOn) return
     this.#isEmpty = false
@@ -327,6 +337,7 @@ export class EffectsStage {
     emitted.notified = this.#notified.length === 0 ? NOTHING : this.#notified
     emitted.settingsChanged = this.#settingsChanged
     emitted.schemaChanged = this.#schemaChanged
+    emitted.replicationChanged = this.#replicationChanged
     emitted.killed = this.#killed
     listener(emitted)
     this.clear()
@@ -349,6 +360,7 @@ export class EffectsStage {
     if (this.#notified.length > 0) this.#notified = []
     this.#settingsChanged = false
     this.#schemaChanged = false
+    this.#replicationChanged = false
     this.#killed = ''
     this.#isEmpty = true
     this.#positions = null

@@ -14,7 +14,7 @@ import type { CommandContext } from '../context.ts'
 import { layerLock } from '../locks/lock-request.ts'
 import { LAYERS_SESSION } from '../locks/lock-view.ts'
 import type { BulkWrite } from '../state/rows.ts'
-import { blockKey, blocksOf, finalBlock, MESSAGE_KEYS } from './layer-format.ts'
+import { blockKey, blocksOf, finalBlock, LOG_KEYS, MESSAGE_KEYS } from './layer-format.ts'
 import { mergeMessages } from './layer-messages.ts'
 import type { CommittedLayer } from './layers.ts'
 
@@ -67,7 +67,8 @@ function mergeStep(context: CommandContext, layer: CommittedLayer): void {
     const isLarge = value.length >= LARGE_BLOCK_BYTES
     const block = isLarge ? must(rows.get(key), 'block of a layer') : value
     const lastKey: ByteString = key.slice(from.length)
-    if (lastKey >= MESSAGE_KEYS) mergeMessages(context, layer, block)
+    if (lastKey >= LOG_KEYS) context.replication.fill(layer.id, block)
+    else if (lastKey >= MESSAGE_KEYS) mergeMessages(context, layer, block)
     // M8: in a shard, the table may have been dropped despite the layer's lock.
     else if (tables.definitions.tableById(tableAt(lastKey)) !== null) merged.push(finalBlock(layer, block))
     rows.put(key, null)

@@ -14,6 +14,7 @@ import type { CommandContext } from '../context.ts'
 import { layerLock, tableLock } from '../locks/lock-request.ts'
 import { LAYERS_SESSION } from '../locks/lock-view.ts'
 import { retentionMs, scheduleSweep } from '../owners/retention-queue.ts'
+import { newlyLogged } from '../replication/logged-schema.ts'
 import { countChanges } from '../tables/maintenance/owner-records.ts'
 import type { TableRows } from '../write-plans/table-rows.ts'
 import type { WritePlanTables } from '../write-plans/targets.ts'
@@ -23,7 +24,7 @@ import { routesChecksum } from './layer-messages.ts'
 /** Must follow all reads of the command, which would otherwise find their keyspace merging. Throws SqlFailure. */
 export function commitLayer(context: CommandContext, planTables: WritePlanTables, staged: StagedLayer): void {
   const { layers, locks, lockTable, tables, effects, stampMs } = context
-  const { id, blocks, seqCount } = staged
+  const { id, blocks, seqCount, logBytes } = staged
   const lock = layerLock(id, 'exclusive')
   if (!locks.holds(lock) || layers.stagedBlocks(id) !== blocks)
     throw new SqlFailure('COMMIT_OUTDATED', ['a layer'])
@@ -31,6 +32,7 @@ export function commitLayer(context: CommandContext, planTables: WritePlanTables
   // It is also the number of the layer's holder, so it must be unique even if all rows were deleted again.
   const firstSeq = tables.takeSeq(stampMs, Math.max(1, seqCount))
   const routes = opened.flatMap(({ shape }) => routesOf(tables.definitions, shape.table))
+  if (logBytes > 0) context.replication.reserve(id, logBytes)
   layers.setStagedBlocks(id, 0)
   layers.setMerging([
     ...layers.merging,
@@ -74,6 +76,8 @@ function countTable(context: CommandContext, planTables: WritePlanTables, change
     throw new SqlFailure('COMMIT_OUTDATED', [table.name])
   if (changes.routesChecksum !== routesChecksum(tables.definitions, table))
     throw new SqlFailure('CONCURRENT_UPDATE', ['change of a topic'])
+  if (opened.log !== null && !changes.isLogged) throw newlyLogged()
+  opened.log?.describe()
   tables.count(table.id, insertedRows - deletedRows, changedRows)
   if (isOwned(table)) {
     if (deletedRows > 0) scheduleSweep(rows, keyspace, stampMs + retentionMs(table))

@@ -28,6 +28,8 @@ import {
 export const PROVISIONAL_SEQ = 2 ** 53 - 2 ** 32
 /** The keys of topic messages begin with this, and so follow those of all tables. */
 export const MESSAGE_KEYS: ByteString = bigEndian32(2 ** 32 - 1)
+/** L14: the chunks for the replication log follow those. Each is a whole block, and no record block. */
+export const LOG_KEYS: ByteString = `${MESSAGE_KEYS}\xfe`
 const BLOCKS = `${bigEndian32(0)}\x60`
 
 /** The `_seq` values that a commit has given to its layer. */
@@ -43,6 +45,11 @@ export function layerId(nodeSession: number, number: number): ByteString {
 
 export function blockKey(layer: ByteString, lastKey: ByteString): ByteString {
   return BLOCKS + layer + lastKey
+}
+
+/** The merge logs one stream after the other. */
+export function logBlockKey(stream: number, number: number): ByteString {
+  return LOG_KEYS + bigEndian32(stream) + bigEndian64(number)
 }
 
 export function blocksOf(layer: ByteString): StorageKeyRange {

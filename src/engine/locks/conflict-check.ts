@@ -10,7 +10,7 @@ import type { ByteString } from '../../lib/bytes.ts'
 import { conflictsReply, ENCODED_REQUEST_BYTES, KEPT_CONFLICTS_BYTES } from './lock-codec.ts'
 import { type LockCheck, type LockRequest, modeCovers, ownerLockOf } from './lock-request.ts'
 import type { LockTable } from './lock-table.ts'
-import type { HolderRecord } from './lock-view.ts'
+import type { HolderRecord, LockScope } from './lock-view.ts'
 
 export class ConflictCheck implements LockCheck {
   /** The holder that the command runs as. */
@@ -34,8 +34,8 @@ export class ConflictCheck implements LockCheck {
   }
 
   /** Whether the command runs as a holder that has this lock. */
-  holds(request: LockRequest): boolean {
-    return this.holder !== null && this.#table.holds(this.holder, request)
+  holds(request: LockRequest, scope?: LockScope): boolean {
+    return this.holder !== null && this.#table.holds(this.holder, request, scope)
   }
 
   /** What a command that has met conflicts replies instead of being applied. */

@@ -43,6 +43,7 @@ export const LOCK_KINDS = {
   overdraft: 'v',
   layer: 'l',
   owner: 'u',
+  slot: 's',
 } as const
 
 /** `storageKey` is that of a row or of a unique index entry. */
@@ -81,6 +82,11 @@ export function privateTableLock(id: number): LockRequest {
 /** L6: a transaction has it while it stages the layer, and then the layer itself until it is merged. */
 export function layerLock(id: ByteString, mode: ObjectLockMode): LockRequest {
   return { name: LOCK_KINDS.layer + id, mode }
+}
+
+/** D5: a session has it while it uses the replication slot. The name is ASCII. */
+export function slotLock(name: string): LockRequest {
+  return { name: LOCK_KINDS.slot + name, mode: 'exclusive' }
 }
 
 /** L3: on one owner's rows in a USER table. `prefix` is that of their storage keys. */

@@ -58,6 +58,8 @@ const REPORTED_HOLDERS = 16
 
 type Outcome = Pick<LockResult, 'status' | 'cycle'>
 
+/** The kinds of locks whose release can end what they are named after. */
+const OWNING_KINDS: readonly unknown[] = [LOCK_KINDS.privateTable, LOCK_KINDS.layer, LOCK_KINDS.slot]
 const NO_CLAIMS: readonly StoredClaim[] = []
 const DONE: Outcome = { status: 'done', cycle: [] }
 
@@ -68,7 +70,7 @@ export class LockTable implements LocksView {
   readonly #clusterVersion: () => number
   readonly #limits: LockLimits
   readonly #effects: Pick<EffectsStage, 'holder'>
-  readonly #onStagingReleased: ((name: ByteString) => void) | undefined
+  readonly #onOwnerReleased: ((name: ByteString) => void) | undefined
   #deadlocks = 0
   #committedDeadlocks = 0
 
@@ -76,10 +78,10 @@ export class LockTable implements LocksView {
     meter: Meter,
     effects: Pick<EffectsStage, 'holder'>,
     clusterVersion: () => number,
-    onStagingReleased?: (name: ByteString) => void,
+    onOwnerReleased?: (name: ByteString) => void,
   ) {
     this.#limits = new LockLimits(this.store, () => clusterVersion() >= LARGE_COMMITS_LEVEL)
-    this.#onStagingReleased = onStagingReleased
+    this.#onOwnerReleased = onOwnerReleased
     this.#meter = meter
     this.#clusterVersion = clusterVersion
     this.#effects = effects
@@ -325,8 +327,7 @@ export class LockTable implements LocksView {
     for (const lock of this.store.remove(holders, isReleased, this.#meter)) {
       this.#meter.charge(CLAIM_COST + sizeOf(lock) * STEP_COST)
       if (lock.queue.length > 0) this.grantWaiters(lock)
-      if (lock.name[0] === LOCK_KINDS.privateTable || lock.name[0] === LOCK_KINDS.layer)
-        this.#onStagingReleased?.(lock.name)
+      if (OWNING_KINDS.includes(lock.name[0])) this.#onOwnerReleased?.(lock.name)
     }
   }
 }

@@ -94,6 +94,9 @@ const SYSTEM_RULES: Readonly<Record<string, KeyRule>> = {
   '\x60': (_it, { key }) => {
     throw codedError('CORRUPT', `a block of a layer is left: ${fromByteString(key).toString('hex')}`)
   },
+  // The replication log.
+  '\x61': staysInMetaGroup,
+  '\x62': staysInMetaGroup,
 }
 const SYSTEM_KINDS = Object.entries(SYSTEM_RULES).map(([kind, rule]) => ({ prefix: SYSTEM + kind, rule }))
 

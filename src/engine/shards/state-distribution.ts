@@ -47,6 +47,9 @@ const STATE_RULES: Readonly<Record<string, StateRule>> = {
   // Both are empty, because the restore has closed all sessions and merged all layers.
   layers: copied,
   'lockTable.store': copied,
+  replication({ replication }, { group }) {
+    if (group !== META_GROUP) replication.load(null)
+  },
   databases({ databases, sharding }, { group, counts }) {
     if (group === META_GROUP) return
     for (let database = 0; database < DATABASE_COUNT; database++) {

@@ -15,6 +15,7 @@ import type { CommandContext } from '../context.ts'
 import { scheduleLinkSweep } from '../files/file-links.ts'
 import type { ObjectLockMode } from '../locks/lock-request.ts'
 import { locksOfSchemaChange } from '../locks/schema-locks.ts'
+import { logSchemaChange } from '../replication/logged-schema.ts'
 import { isInShards, scheduleTableTasks } from '../shards/task-scheduling.ts'
 import { clearPartitions } from '../topics/partitions.ts'
 import { topicRange } from '../topics/topic-keys.ts'
@@ -113,6 +114,7 @@ export function replaceDefinitions(
     else if (after.clears !== topic.clears) clearPartitions(context.rows, topic)
   }
   for (const { id } of change.tables) scheduleTableTasks(context, definitions.tableById(id))
+  logSchemaChange(context, change, definitions)
   context.touch()
   // F11: no live query or topic can depend on a temporary object.
   if (!isTemporaryChange(change, definitions)) context.effects.schema()

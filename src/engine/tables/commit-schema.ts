@@ -11,14 +11,16 @@ import type { CommandContext } from '../context.ts'
 import { replyToRepeat } from '../kv/once.ts'
 import { privateTableLock } from '../locks/lock-request.ts'
 import { locksOfSchemaChange } from '../locks/schema-locks.ts'
+import { checkNewIds } from '../replication/logged-schema.ts'
 import { DEFINITION_BYTE_COST, replaceDefinitions } from './change-schema.ts'
 
 /** What `internal|schema` stores under an idempotency key. */
 const CHANGED = integerReply(1)
 
-/** Throws SqlFailure. */
-export function commitSchema(context: CommandContext, section: Buffer): void {
+/** Returns the ids of the tables whose rows in this commit are only copies (D4). Throws SqlFailure. */
+export function commitSchema(context: CommandContext, section: Buffer): ReadonlySet<number> {
   const { tables, locks, meter } = context
+  const earlier = tables.definitions
   meter.charge(section.length * DEFINITION_BYTE_COST)
   const { change: drafted, counters, notes, idempotency } = decodeSchemaCommit(section)
   // Another copy of the request has committed first. A retry gets its answer.
@@ -35,7 +37,9 @@ export function commitSchema(context: CommandContext, section: Buffer): void {
   const refusal = replaceDefinitions(context, change, ({ id }) => id)
   if (refusal !== null)
     throw refusal === 'again' ? new SqlFailure('SCHEMA_CONFLICT') : limitFailure(refusal, tables.definitions)
+  checkNewIds(context, change, earlier)
   for (const [oid, counter] of counters) tables.sequences.put(sequenceOf(tables.definitions, oid), counter)
   for (const note of notes) writeAuditRecord(context, note)
   if (idempotency !== null) context.idempotency.remember(context, idempotency, CHANGED, CHANGED)
+  return new Set(change.tables.flatMap(({ rewrite, after }) => (rewrite && after ? after.id : [])))
 }

@@ -17,6 +17,7 @@ import {
   readCommittedTable,
   readFinalInsert,
   readLayer,
+  readMessages,
   readPrivateTable,
   readTableReads,
   SECTIONS,
@@ -29,6 +30,7 @@ import type { CommandContext } from '../context.ts'
 import { replyToRepeat } from '../kv/once.ts'
 import { commitLayer } from '../layers/commit-layer.ts'
 import { privateTableLock } from '../locks/lock-request.ts'
+import { logMessage } from '../replication/commands.ts'
 import { addToOutbox, OutboxKind } from '../shards/outbox.ts'
 import { CommandAborted } from '../state/abort.ts'
 import { commitSchema } from '../tables/commit-schema.ts'
@@ -63,7 +65,7 @@ export function commitTransaction(context: CommandContext, [header, ...sections]
           checkReads(context, head.owner, readTableReads(reader))
           break
         case SECTIONS.schema:
-          commitSchema(context, section)
+          tables.copied = commitSchema(context, section)
           break
         case SECTIONS.privateTable: {
           const { table, rows } = readPrivateTable(reader)
@@ -86,6 +88,9 @@ export function commitTransaction(context: CommandContext, [header, ...sections]
           else context.effects.notified(notified)
           break
         }
+        case SECTIONS.messages:
+          for (const message of readMessages(reader)) logMessage(context, message, true)
+          break
         case SECTIONS.answer: {
           const { idempotency, reply } = readAnswer(reader)
           if (replyToRepeat(context, idempotency) !== null) throw new SqlFailure('ALREADY_ANSWERED')
@@ -115,7 +120,7 @@ export function commitTransaction(context: CommandContext, [header, ...sections]
 function storeRows(
   context: CommandContext,
   tables: WritePlanTables,
-  { table: id, rows, lost }: CommittedTable,
+  { table: id, rows, lost, discarded = [] }: CommittedTable,
   statement: StatementContext,
   earlier: Definitions,
 ): void {
@@ -130,6 +135,8 @@ function storeRows(
   // The statements have enforced each NOT VALID check, except on rows that were rewritten or written before it.
   const rules = { shape: shapeForOldRows(stored.shape), isPostgres: stored.isPostgres }
   const changes: RowChange[] = []
+  /** The provisional `_seq` of each change, or 0 for a deletion. */
+  const written: number[] = []
   for (const { key, replacedSeq, bytes } of rows) {
     const old = replacedSeq === 0 ? null : stored.get(key)
     const hasExpired = old === null && table.kind === 'stream'
@@ -137,9 +144,13 @@ function storeRows(
       throw new SqlFailure('COMMIT_OUTDATED', [table.name])
     const after = bytes && new StoredRow(meter).set(table, stored.keyspace.row(key), bytes)
     if (after !== null) checkRow(after, rules, statement)
-    if (old !== null || after !== null) changes.push({ before: old && { key, bytes: old }, after })
+    if (old === null && after === null) continue
+    changes.push({ before: old && { key, bytes: old }, after })
+    if (stored.log !== null) written.push(bytes === null ? 0 : seqOf(bytes))
   }
   stored.onChange?.(lost.map((before) => ({ key: '', before, after: null })))
   clearBuiltEntries(context, stored, earlier.tableById(id), changes)
-  if (stored.change(changes).length > 0) context.touch()
+  stored.log?.addDiscarded(discarded)
+  const order = [...written.keys()].sort((a, b) => (written[a] as number) - (written[b] as number))
+  if (stored.change(changes, order).length > 0) context.touch()
 }

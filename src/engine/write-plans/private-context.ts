@@ -67,6 +67,7 @@ export class PrivateContext implements WriteContext {
   readonly work: WriteContext['work']
   readonly tables: WriteContext['tables']
   readonly locks: LockCheck
+  readonly replication: WriteContext['replication']
   readonly snapshot: SnapshotCheck | null
   readonly isDeferred: WriteContext['isDeferred']
   readonly skipsActions: WriteContext['skipsActions']
@@ -120,6 +121,11 @@ export class PrivateContext implements WriteContext {
     this.meter = base.meter
     this.work = base.work
     this.locks = locks
+    // D4: the commit fails if a private table is logged, unless its rows are copies.
+    this.replication = {
+      logged: (schema, table) =>
+        writeSet.isPrivate(table.id) ? null : base.replication.logged(schema, table),
+    }
     this.snapshot = snapshot
     this.isDeferred = isDeferred
     this.skipsActions = skipsActions

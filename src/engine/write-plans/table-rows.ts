@@ -20,6 +20,7 @@ import type { CommandContext } from '../context.ts'
 import { changedReferences, relinkFiles } from '../files/file-links.ts'
 import { type RowLockMode, rowLock, tableLock } from '../locks/lock-request.ts'
 import { removalMs, retentionMs, scheduleSweep } from '../owners/retention-queue.ts'
+import type { TableLog } from '../replication/table-log.ts'
 import { countChanges } from '../tables/maintenance/owner-records.ts'
 import type { TableFeed } from '../topics/table-feed.ts'
 import { COST, OBJECT_BYTES, type WriteBudget } from './budget.ts'
@@ -96,6 +97,8 @@ export class TableRows {
   onChange: ((changes: readonly KeyedChange[]) => void) | null = null
   /** Q20: set if the table is a source of topics. */
   feed: TableFeed | null = null
+  /** D1: set if the table is logged. */
+  log: TableLog | null = null
 
   constructor(
     context: WriteContext,
@@ -252,9 +255,9 @@ export class TableRows {
 
   /**
    * Changes rows as a set. Keys that some rows vacate are free for the others, so constraints are checked at the end of
-   * the statement and not between its rows. Throws SqlFailure.
+   * the statement and not between its rows. `order` has their positions in the order of writing. Throws SqlFailure.
    */
-  change(changes: readonly RowChange[]): readonly ChangedRow[] {
+  change(changes: readonly RowChange[], order?: readonly number[]): readonly ChangedRow[] {
     this.expectRows(changes.length)
     this.#budget.takeRows(changes.length)
     this.meter.charge(COST.changedRow * changes.length)
@@ -280,6 +283,7 @@ export class TableRows {
     if (this.shape.gins.length > 0) this.#ginWriter().change(steps, this.clearedIndexes)
     if (this.shape.hasFiles) this.#changeFiles(changes)
     this.feed?.flush()
+    this.log?.add(steps, changed, order)
     this.#context.forecast?.add(this.shape.table, steps)
     this.onChange?.(steps)
     return changed
@@ -290,10 +294,10 @@ export class TableRows {
    * rows, and returns the new ones for the second pass. Foreign keys are left to the caller. Throws SqlFailure.
    */
   takeOut(changes: readonly RowChange[]): readonly ChangedRow[] {
-    const { onChange } = this
-    this.onChange = null
+    const { onChange, log } = this
+    this.onChange = this.log = null
     const removed = this.change(changes.map(({ before }) => ({ before, after: null })))
-    this.onChange = onChange
+    Object.assign(this, { onChange, log })
     return mapRows(changes, ({ before, after }, at) => {
       const { seq } = removed[at] as ChangedRow
       const row = must(after, 'updated row')

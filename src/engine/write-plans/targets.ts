@@ -20,6 +20,7 @@ import type { WritePlanHeader } from '../../sql/write-format/codec.ts'
 import { PLAN_AGAIN, SEARCH_AGAIN } from '../../sql/write-format/outcome.ts'
 import type { ReadBasis, SearchSnapshot, WriteInputs } from '../../sql/write-format/write-plan.ts'
 import { accountKey, accountOf, isActiveIncarnation } from '../accounts/account.ts'
+import { TableLog } from '../replication/table-log.ts'
 import { checkOwnRows } from '../shards/own-rows.ts'
 import { CommandAborted } from '../state/abort.ts'
 import { TableFeed } from '../topics/table-feed.ts'
@@ -36,6 +37,8 @@ import type { WriteContext } from './write-context.ts'
 /** The tables that a write plan uses, by id. */
 export class WritePlanTables {
   readonly budget: WriteBudget
+  /** D4: the ids of the tables whose rows a commit only copies, and which are therefore not logged. */
+  copied: ReadonlySet<number> | null = null
   readonly #context: WriteContext
   readonly #owner: string
   readonly #user: string
@@ -114,6 +117,9 @@ export class WritePlanTables {
       const user = isOwned(table) ? accountOf(this.#owner).name : this.#user
       rows.feed = new TableFeed(this.#context, rows.shape, routes, user)
     }
+    const logged = this.#context.replication.logged(tables.definitions, table)
+    if (logged !== null && !this.copied?.has(id))
+      rows.log = new TableLog(this.#context, rows.shape, rows.keyspace, logged)
     this.#rows.set(id, rows)
     this.#changes.set(id, tables.changesOf(id))
     return rows

@@ -8,6 +8,8 @@ import type { DeferrableConstraint } from '../../sql/schema/definition-parts.ts'
 import type { Tuple } from '../../sql/types/value.ts'
 import type { CommandContext } from '../context.ts'
 import type { LockCheck } from '../locks/lock-request.ts'
+import type { ReplicationView } from '../replication/replication-log.ts'
+import type { Rows } from '../state/rows.ts'
 import type { Tables } from '../tables/tables.ts'
 import type { CommitForecast } from './commit-forecast.ts'
 import type { ReturnedRow } from './returned-rows.ts'
@@ -24,6 +26,9 @@ export interface WriteContext
     'definitions' | 'rowsOf' | 'changesOf' | 'count' | 'expiredSeq' | 'takeSeq' | 'takeIds'
   >
   readonly locks: LockCheck
+  readonly replication: Pick<ReplicationView, 'logged'>
+  /** In a local run: the committed rows, without the write set. */
+  readonly committed?: Pick<Rows, 'get'>
   /** P12: the choice of SET CONSTRAINTS. If absent, each key has the timing that it was declared with. */
   readonly isDeferred?: ((key: DeferrableConstraint) => boolean) | undefined
   /** F7: every foreign key acts like NO ACTION. */

@@ -221,6 +221,8 @@ export class WriteSet {
           writes.commitCost += addedCost(old, record)
         } else if (old === undefined) writes.changedBytes += key.length
         if (kind === kinds.change) writes.hasReplaced = true
+        // D3: a row that was inserted and deleted again.
+        if (kind === kinds.facts) writes.changedBytes += record.bytes?.length ?? 0
         meter.progress(RECORD_TOKENS)
         return record
       })

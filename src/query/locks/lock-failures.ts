@@ -63,6 +63,7 @@ function targetText(request: LockRequest, definitions: Definitions): string {
   if (request.name[0] === LOCK_KINDS.advisory) return 'an advisory key'
   if (request.name[0] === LOCK_KINDS.overdraft) return 'the overdraft of the full lock table'
   if (request.name[0] === LOCK_KINDS.layer) return 'the merge of a large transaction'
+  if (request.name[0] === LOCK_KINDS.slot) return `replication slot "${request.name.slice(1)}"`
   const object = lockedObject(request, definitions)
   if (object === null) return 'a schema object'
   return `${request.name[0] === LOCK_KINDS.row ? 'row in ' : ''}relation "${object.name}"`

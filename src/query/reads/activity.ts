@@ -53,6 +53,7 @@ const LOCK_TYPES: Readonly<Record<string, string>> = {
   [LOCK_KINDS.privateTable]: 'extend',
   [LOCK_KINDS.overdraft]: 'overdraft',
   [LOCK_KINDS.layer]: 'layer',
+  [LOCK_KINDS.slot]: 'replication slot',
   [LOCK_KINDS.owner]: 'relation',
 }
 

@@ -29,6 +29,7 @@ import { type TransactionCall, withNewestSchema } from '../call.ts'
 import { leadingLocks } from '../locks/lock-order.ts'
 import { asFinal, Restart, thrownFailure } from '../runtime/outcome.ts'
 import { holderOf } from '../session/session-holder.ts'
+import { keepsCommittedRows, nextRewrite } from '../transactions/rewrites.ts'
 import { lock, unlessBusy } from '../waits.ts'
 import { checkDeferred } from '../write-sets/deferred-checks.ts'
 import { validateKey } from '../write-sets/existing-rows.ts'
@@ -84,7 +85,14 @@ export function* draftChange(given: TransactionCall, planned: PlannedChange): Pa
     if (!isNumbered) yield* requireLocks(call, locksOf(call, change, draft.over(applied.definitions)))
     transaction.mayUseLayer ||= allowsLayers(call)
     yield* settleKeys(run, change)
+    const rewritten = tables.flatMap(({ id, isEmptied }) => {
+      const table = isEmptied ? call.definitions.tableById(id) : null
+      if (table?.oid === undefined || !keepsCommittedRows(draft, run.host, table)) return []
+      return [[table.oid, nextRewrite(state.rewrites.get(table.oid), state.writeSet, id)] as const]
+    })
     for (const step of adopt(run, planned, draft)) yield* step
+    if (rewritten.length > 0)
+      transaction.update({ rewrites: new Map([...transaction.state.rewrites, ...rewritten]) })
     yield* makeRoom(run)
   } catch (thrown) {
     if (thrown instanceof Restart) throw thrown

@@ -29,9 +29,10 @@ import { sizeOfValue } from '../../sql/types/value-codec.ts'
 import type { BorrowedRow } from '../../storage/lsm/types.ts'
 import type { TransactionCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
+import { keepsCommittedRows } from '../transactions/rewrites.ts'
 import { blamingRows } from '../write-sets/existing-rows.ts'
 import { inHalves } from '../write-sets/halves.ts'
-import { makePrivate, makeRoom, mayBeLarge, mayBePrivate } from '../write-sets/private-tables.ts'
+import { isLogged, makePrivate, makeRoom, mayBeLarge, mayBePrivate } from '../write-sets/private-tables.ts'
 import { hasTooManyTokens } from '../write-sets/size-errors.ts'
 import { type MakeRow, TableAppender } from '../write-sets/table-appender.ts'
 import { TableWalk, type WalkedRow, walkedRow } from '../write-sets/table-walk.ts'
@@ -128,7 +129,10 @@ export function rewriteRows(
   })
   // A table that is private from its first row on can be appended to without lookups.
   const isLarge = call.transaction.newestTables.rowsOf(table.id) > limits.sqlChangedRows
-  const beginsPrivate = isLarge && mayBePrivate(run, after)
+  // D4: rows that the transaction has inserted into a new or truncated table must be logged.
+  const hasNewRows =
+    isLogged(run, after) && !keepsCommittedRows(call.transaction.state.draft, run.host, table)
+  const beginsPrivate = isLarge && !hasNewRows && mayBePrivate(run, after)
   function* rewriteAll(): Pauses {
     if (beginsPrivate) yield* makePrivate(run, after)
     yield* reads.ids.prepare(call.options)

@@ -2,7 +2,12 @@
 
 import { StatementFailure } from '../../api/command-error.ts'
 import type { StatementResult } from '../../api/sql.ts'
-import { ACCOUNTS_LEVEL, ATOMIC_SCHEMA_LEVEL, EXTENDED_DDL_LEVEL } from '../../protocol/cluster-versions.ts'
+import {
+  ACCOUNTS_LEVEL,
+  ATOMIC_SCHEMA_LEVEL,
+  EXTENDED_DDL_LEVEL,
+  REPLICATION_LEVEL,
+} from '../../protocol/cluster-versions.ts'
 import { findRelation } from '../../sql/binder/find-table.ts'
 import { isSameTable, newTable } from '../../sql/ddl/create-table.ts'
 import { isRelationName } from '../../sql/ddl/default-names.ts'
@@ -27,6 +32,7 @@ import {
   searchedName,
 } from '../../sql/schema/resolver.ts'
 import type { TableReplacement } from '../../sql/schema/schema-change.ts'
+import { TRUNCATION } from '../../sql/schema/schema-change.ts'
 import { newTableKind } from '../authorization.ts'
 import { type RunnerOf, type StatementCall, type SyntaxOf, tableOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
@@ -150,9 +156,13 @@ export function* truncate(call: StatementCall, statement: SyntaxOf<'truncate'>):
     throw new SqlFailure('WRONG_PARTITION_OBJECT', ['cannot truncate only a partitioned table'], statement.at)
   const tables = [...truncatedWith(call.definitions, named, statement.isCascade)]
   yield* requireIdle(call, tables)
+  const truncation =
+    (statement.isCascade ? TRUNCATION.cascade : 0) |
+    (statement.restartsIdentity ? TRUNCATION.restartIdentity : 0)
+  const marks = call.environment.clusterVersion >= REPLICATION_LEVEL && { truncation }
   const changes = tables.map((table) => {
     const after = emptied(nextVersion(withRestartedVersions(table)))
-    return { ...replaced(table, after), isEmptied: true }
+    return { ...replaced(table, after), isEmptied: true, ...marks }
   })
   const names = tables.map(({ namespace, name }) => `${namespace}.${name}`)
   const answer = message(`Table ${names.join(', ')} truncated successfully`)

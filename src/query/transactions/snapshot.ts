@@ -31,6 +31,8 @@ export class TransactionSnapshot implements PausedQuery {
   readonly heldBytes = 0
   readonly definitions: Definitions
   readonly lastSeq: number
+  /** D6: it has exactly the transactions of the replication log that end by this position. */
+  readonly logEnd: number
   readonly ids: IdSnapshot
   readonly rowCounts: ReadonlyMap<number, number>
   /** Null under repeatable read. */
@@ -48,6 +50,7 @@ export class TransactionSnapshot implements PausedQuery {
     const { tables } = host.hosts
     this.definitions = tables.definitions
     this.lastSeq = host.group.state.tables.lastSeq
+    this.logEnd = host.group.state.replication.end
     this.ids = idSnapshotOf(host)
     this.rowCounts = new Map(tables.definitions.tables.map(({ id }) => [id, tables.rowsOf(id)]))
     this.reads = isSerializable ? new ReadLog() : null

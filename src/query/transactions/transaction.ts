@@ -16,10 +16,11 @@ import { type RelationUse, reachesTable } from '../../sql/binder/uses.ts'
 import { SchemaDraft } from '../../sql/ddl/schema-draft.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
-import { tableAt } from '../../sql/rows/storage-keys.ts'
+import { kindAt, kinds, tableAt } from '../../sql/rows/storage-keys.ts'
 import { type Definitions, isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
 import type { DeferrableConstraint } from '../../sql/schema/definition-parts.ts'
 import { withPartitions } from '../../sql/schema/partitions.ts'
+import type { RewriteKind } from '../../sql/schema/schema-change.ts'
 import type { SchemaCommit } from '../../sql/schema/schema-commit.ts'
 import type { StagedLayer, TableReads } from '../../sql/write-format/commit-request.ts'
 import { isLargeCommit, type RowLimitName, tooExpensive } from '../../sql/write-format/row-limit.ts'
@@ -33,6 +34,7 @@ import { type ConstraintModes, DECLARED_MODES, isDeferredIn } from './constraint
 import type { DeferredEvents } from './deferred-events.ts'
 import { withWriteSet } from './merged-state.ts'
 import { PendingNotifications } from './notifications.ts'
+import { NO_REWRITES, type Rewrites, withRewrites, withWrittenRows } from './rewrites.ts'
 import { type SavedState, Savepoints } from './savepoints.ts'
 import { TransactionSnapshot } from './snapshot.ts'
 import { spilledOf, spillVersions } from './spill-versions.ts'
@@ -59,6 +61,7 @@ export interface TransactionState {
   readonly draft: SchemaDraft
   readonly notifications: PendingNotifications
   readonly deferred: DeferredEvents | null
+  readonly rewrites: Rewrites
 }
 
 export type TransactionSavepoint = Readonly<SavedState<TransactionState>>
@@ -84,6 +87,7 @@ const INITIAL: TransactionState = {
   draft: SchemaDraft.EMPTY,
   notifications: PendingNotifications.NONE,
   deferred: null,
+  rewrites: NO_REWRITES,
 }
 
 export class Transaction implements ReadingTransaction {
@@ -374,7 +378,13 @@ export class Transaction implements ReadingTransaction {
       meter.progress(each.keys.length)
     }
     try {
-      this.update({ writeSet, unbuilt: withUnbuilt(this.#state.unbuilt, writeSet, definitions) })
+      const { unbuilt, rewrites } = this.#state
+      const rows = rewrites.size === 0 ? [] : records.filter(([key]) => kindAt(key) === kinds.row)
+      this.update({
+        writeSet,
+        unbuilt: withUnbuilt(unbuilt, writeSet, definitions),
+        rewrites: withWrittenRows(rewrites, definitions, new Set(rows.map(([key]) => tableAt(key)))),
+      })
       this.#showProgress()
     } catch (error) {
       if (this.#isEnded) throw error
@@ -388,6 +398,12 @@ export class Transaction implements ReadingTransaction {
       const rows = writeSet.total('changedRows', false)
       throw isLargeCommit(this.rowLimit, rows) ? tooExpensive(rows) : error
     }
+  }
+
+  /** D4: set if the transaction has copied committed rows of the table, and has not truncated it since. */
+  rewriteOf({ oid = 0 }: TableDefinition): RewriteKind | undefined {
+    const { draft, rewrites } = this.#state
+    return draft.replacementOf(oid)?.truncation === undefined ? rewrites.get(oid) : undefined
   }
 
   /** It keeps its version of the state in memory until it is released. */
@@ -437,7 +453,8 @@ export class Transaction implements ReadingTransaction {
     // Tables that the transaction has created are not in its snapshot.
     const reads = logged.filter(({ table }) => snapshot?.definitions.tableById(table) !== null)
     snapshot?.evict()
-    const schema = this.schema.toCommit()
+    const drafted = this.schema.toCommit()
+    const schema = drafted && withRewrites(drafted, this.#state.rewrites)
     this.schema.end(this.#state.draft)
     return { state: this.#state, reads, schema, tables: this.tables, layer }
   }

@@ -132,8 +132,13 @@ export function isCopyCheap(run: TransactionWork, table: TableDefinition): boole
 }
 
 function isCopyPossible(run: TransactionWork, table: TableDefinition): boolean {
-  if (!mayBePrivate(run, table) || fileColumnsOf(table).length > 0) return false
+  if (!mayBePrivate(run, table) || fileColumnsOf(table).length > 0 || isLogged(run, table)) return false
   return (sourceRefusal(run, table) ?? copiesOf(run)?.refusal(table) ?? null) === null
+}
+
+/** D4: the rows of a private table would bypass the replication log. */
+export function isLogged({ host, call }: TransactionWork, table: TableDefinition): boolean {
+  return host.group.state.replication.logged(call.transaction.schema.newest, table) !== null
 }
 
 /** O17: a table to copy although the write set fits into a commit. Either its copy is cheap, or memory is short. */

@@ -4,6 +4,7 @@ import { StatementFailure } from '../../api/command-error.ts'
 import type { ExecuteResult } from '../../api/execute.ts'
 import { clusterError, type StatementError } from '../../api/sql.ts'
 import { localRead } from '../../engine/commands/local-read.ts'
+import { discardedKey, discardedRange } from '../../engine/replication/table-log.ts'
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
 import { LOCAL_RUN, lostRows } from '../../engine/write-plans/private-context.ts'
 import type { Command } from '../../protocol/commands.ts'
@@ -122,7 +123,7 @@ export function outcomeOfCommit(
   return error
 }
 
-/** The net changes of the tables that are not private: a row that was inserted and deleted again is left out. */
+/** The net changes of the tables that are not private: a row that was inserted and deleted again is left out, unless it is logged. */
 export function committedTables(
   { state: { writeSet, draft }, tables }: Pick<CommitContent, 'state' | 'tables'>,
   owner: string,
@@ -146,7 +147,12 @@ export function committedTables(
       if (bytes !== null || replacedSeq > 0) rows.push({ key: keySuffix(key), replacedSeq, bytes })
     }
     const lost = draft.isEmpty ? [] : lostRows(writeSet, keyspace)
-    if (rows.length + lost.length > 0) committed.push({ table: id, rows, lost })
+    const range = discardedRange(keyspace)
+    const discarded = [...writeSet.range(range.from, range.to)].map(({ key, value }) => ({
+      key: discardedKey(keyspace, key),
+      bytes: value.bytes as Buffer,
+    }))
+    if (rows.length + lost.length + discarded.length > 0) committed.push({ table: id, rows, lost, discarded })
   }
   return committed
 }

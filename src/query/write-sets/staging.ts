@@ -6,6 +6,7 @@ import { encodeStages } from '../../engine/write-plans/stage.ts'
 import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
+import { withWrittenRows } from '../transactions/rewrites.ts'
 import type { Transaction } from '../transactions/transaction.ts'
 import { highestKeysIn, noteHighestKeys } from './highest-keys.ts'
 import { spillIfDue } from './spill.ts'
@@ -64,7 +65,8 @@ export function* stageNewRows(
   const stagings = must(writes.stagings, 'stagings of a private table') + 1
   const next = { ...writes, addedRows: writes.addedRows + rows, stagings }
   const { state } = transaction
-  transaction.restore({ ...state, writeSet: state.writeSet.withWrites(table, next) })
+  const rewrites = withWrittenRows(state.rewrites, transaction.schema.newest, [table])
+  transaction.restore({ ...state, rewrites, writeSet: state.writeSet.withWrites(table, next) })
   yield* sendStages(run, commands)
 }
 

@@ -8,6 +8,7 @@ import { holderExpiry } from './holder-expiry.ts'
 import { IndexBackfill } from './index-backfill.ts'
 import { indexGc } from './index-gc.ts'
 import { layerMerge } from './layer-merge.ts'
+import { replicationTrim } from './replication-trim.ts'
 import { temporaryGc } from './temporary-gc.ts'
 import { TombstoneGc } from './tombstone-gc.ts'
 import { topicRetention } from './topic-retention.ts'
@@ -29,5 +30,6 @@ export function leaderJobs(state: AppliedState, startScan?: StartScan): LeaderJo
     layerMerge(state),
     ...inMetaGroup(temporaryGc(state)),
     ...inMetaGroup(indexGc(state)),
+    ...inMetaGroup(replicationTrim(state)),
   ]
 }

@@ -115,6 +115,11 @@ export class SchemaDraft {
     }
   }
 
+  /** The net change of the table with this OID. */
+  replacementOf(oid: number): TableReplacement | undefined {
+    return this.#tables.get(oid)
+  }
+
   replacesObject(oid: number): boolean {
     return this.#objects.get(oid) !== undefined
   }
@@ -254,9 +259,19 @@ export class SchemaDraft {
     for (const replacement of tables) {
       const { after } = replacement
       const oid = must((after ?? current.tableById(replacement.id))?.oid, 'OID of a table')
-      const { id, before } = this.#tables.get(oid) ?? replacement
+      const earlier = this.#tables.get(oid)
+      const { id, before } = earlier ?? replacement
       const isEmptied = id !== 0 && after !== null && after.id !== id
-      const net = id === 0 && after === null ? null : { id, before, after, isEmptied, isEmpty: false }
+      const truncation = isEmptied ? (replacement.truncation ?? earlier?.truncation) : undefined
+      const merged = {
+        id,
+        before,
+        after,
+        isEmptied,
+        isEmpty: false,
+        ...(truncation !== undefined && { truncation }),
+      }
+      const net = id === 0 && after === null ? null : merged
       this.#put(this.#tables, oid, net, (each) => (each.after ? encodeTable(each.after).length : 0))
     }
     for (const { oid, after } of objects) {

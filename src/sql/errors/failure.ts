@@ -28,6 +28,7 @@ import { partitionErrors } from './subjects/partitions.ts'
 import { policyErrors } from './subjects/policies.ts'
 import { protocolErrors } from './subjects/protocols.ts'
 import { queryErrors } from './subjects/queries.ts'
+import { replicationErrors } from './subjects/replication.ts'
 import { roleErrors } from './subjects/roles.ts'
 import { routineCallErrors } from './subjects/routine-calls.ts'
 import { routineErrors } from './subjects/routines.ts'
@@ -67,6 +68,7 @@ const forms = {
   ...executionErrors,
   ...writeErrors,
   ...mergeErrors,
+  ...replicationErrors,
   ...constraintErrors,
   ...foreignKeyErrors,
   ...tableErrors,

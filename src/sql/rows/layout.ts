@@ -86,7 +86,7 @@ function formOf(type: SqlType): number {
 }
 
 /** P4: equal values have one key, as 1.0 and 1.00 do. The row then stores the column too, even in a primary key. */
-function isLostInKeys({ kind }: SqlType): boolean {
+export function isLostInKeys({ kind }: SqlType): boolean {
   return descriptors[kind].row === 'tagged'
 }
 

@@ -209,7 +209,8 @@ export class DefinitionIndex {
       const isFree = others.every((other) => inputKey(other) !== inputKey(definition))
       return isFree && this.namespaces.get(definition.namespace, 'postgres') !== null
     }
-    // Its change is never independent, so the gateway node has found its name free in this very schema.
+    // Their changes are never independent, so the gateway node has found the name free in this very schema.
+    if (definition.kind === 'publication') return true
     if (definition.kind === 'search config')
       return this.namespaces.get(definition.namespace, 'postgres') !== null
     const members = this.#mutableMembers(definition.namespace)
@@ -227,7 +228,7 @@ export class DefinitionIndex {
       const others = (this.routines.get(routineKey(definition)) ?? []).filter((each) => each !== definition)
       if (others.length > 0) this.routines.set(routineKey(definition), others)
       else this.routines.delete(routineKey(definition))
-    } else if (definition.kind !== 'search config')
+    } else if (definition.kind !== 'search config' && definition.kind !== 'publication')
       this.#mutableMembers(definition.namespace)?.delete(definition.name)
   }
 

@@ -28,6 +28,7 @@ import type {
 } from './definition-parts.ts'
 import type {
   DatabaseDefinition,
+  PublicationDefinition,
   RoleDefinition,
   RoutineDefinition,
   RoutineSetting,
@@ -313,7 +314,12 @@ export type NamespaceMember =
   | TableDefinition
   | Exclude<
       SchemaObject,
-      DatabaseDefinition | TopicDefinition | RoutineDefinition | RoleDefinition | SearchConfigDefinition
+      | DatabaseDefinition
+      | TopicDefinition
+      | RoutineDefinition
+      | RoleDefinition
+      | SearchConfigDefinition
+      | PublicationDefinition
     >
 
 export function isMember(definition: TableDefinition | SchemaObject): definition is NamespaceMember {
@@ -323,7 +329,8 @@ export function isMember(definition: TableDefinition | SchemaObject): definition
     kind !== 'topic' &&
     kind !== 'routine' &&
     kind !== 'role' &&
-    kind !== 'search config'
+    kind !== 'search config' &&
+    kind !== 'publication'
   )
 }
 

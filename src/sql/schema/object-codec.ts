@@ -56,6 +56,7 @@ export const OBJECT_KINDS = [
   'domain',
   'role',
   'search config',
+  'publication',
 ] as const
 const KIND = oneOf<Kind>(OBJECT_KINDS)
 
@@ -210,6 +211,14 @@ const CODECS: { readonly [K in Kind]: FieldCodec<Fields<K>> } = {
   'search config': recordOf<Fields<'search config'>>({
     ...COMMON,
     mappings: [16, listOf(recordOf<SearchMapping>({ token: [1, U32], dictionaries: [2, listOf(U32)] }))],
+  }),
+  publication: recordOf<Fields<'publication'>>({
+    ...COMMON,
+    database: [16, U32],
+    tables: [17, listOf(U32)],
+    namespaces: [18, listOf(U32)],
+    isAllTables: [19, BOOLEAN],
+    operations: [20, U32],
   }),
   extension: recordOf<Fields<'extension'>>(COMMON),
   topic: recordOf<Fields<'topic'>>({

@@ -64,6 +64,7 @@ const KINDS: { readonly [K in SchemaObject['kind']]: ObjectKind<Extract<SchemaOb
         ? [{ oid: EXTENSIONS.unaccent.oid, column: 0 }]
         : [],
   },
+  publication: { noun: 'publication' },
   topic: {
     noun: 'topic',
     needs: ({ sources }) => sources.flatMap(sourceDependencies),

@@ -372,7 +372,20 @@ export interface SearchConfigDefinition extends ObjectBase {
   readonly mappings: readonly SearchMapping[]
 }
 
+/** D1. From cluster version 18 on. It belongs to a database and to no namespace. */
+export interface PublicationDefinition extends ObjectBase {
+  readonly kind: 'publication'
+  /** These three are OIDs. */
+  readonly database: number
+  readonly tables: readonly number[]
+  readonly namespaces: readonly number[]
+  readonly isAllTables: boolean
+  /** The bits of PUBLISHED (publications.ts). */
+  readonly operations: number
+}
+
 export type SchemaObject =
+  | PublicationDefinition
   | SearchConfigDefinition
   | RoleDefinition
   | RoutineDefinition

@@ -31,7 +31,18 @@ export interface TableReplacement {
   readonly isEmptied: boolean
   /** A precondition: the table must have no rows. */
   readonly isEmpty: boolean
+  /** D1: set by TRUNCATE, to the bits of TRUNCATION. From cluster version 18 on. */
+  readonly truncation?: number
+  /** D4: set in a commit that has copied the table's rows to its new id. From cluster version 18 on. */
+  readonly rewrite?: RewriteKind
 }
+
+/** The options of TRUNCATE, as pgoutput numbers them. */
+export const TRUNCATION = { cascade: 1, restartIdentity: 2 } as const
+
+/** Whether the transaction has also changed rows of the table. Indexes into this list are stored. */
+const REWRITE_KINDS = [undefined, 'alone', 'with writes'] as const
+export type RewriteKind = NonNullable<(typeof REWRITE_KINDS)[number]>
 
 /** Whether it creates a table whose query or policies can use other tables, whose versions do not show that. */
 export function isNewWithQueries({ id, after }: TableReplacement): boolean {
@@ -98,10 +109,11 @@ export function encodeSchemaChange({ namespaces, tables, objects = [], epoch }: 
     writer.u32(before)
     writer.bytes(after === null ? NOTHING : encodeNamespace(after))
   })
-  writer.list(tables, ({ id, before, after, isEmptied, isEmpty }) => {
+  writer.list(tables, ({ id, before, after, isEmptied, isEmpty, truncation, rewrite }) => {
     writer.u32(id)
     writer.u32(before)
-    writer.u8((isEmptied ? 1 : 0) | (isEmpty ? 2 : 0))
+    const truncated = truncation === undefined ? 0 : 4 | (truncation << 3)
+    writer.u8((isEmptied ? 1 : 0) | (isEmpty ? 2 : 0) | truncated | (REWRITE_KINDS.indexOf(rewrite) << 5))
     writer.bytes(after === null ? NOTHING : encodeTable(after))
   })
   if (epoch === undefined) return writer.finish()
@@ -122,12 +134,15 @@ export function decodeSchemaChange(bytes: Buffer): SchemaChange {
   const tables = reader.list(() => {
     const [id, before, flags, after] = [reader.u32(), reader.u32(), reader.u8(), reader.bytes()]
     const isEmptied = (flags & 1) !== 0
+    const rewrite = REWRITE_KINDS[flags >> 5]
     return {
       id,
       before,
       after: after.length === 0 ? null : decodeTable(after),
       isEmptied,
       isEmpty: (flags & 2) !== 0,
+      ...((flags & 4) !== 0 && { truncation: (flags >> 3) & 3 }),
+      ...(rewrite && { rewrite }),
     }
   })
   const rest = reader.rest()

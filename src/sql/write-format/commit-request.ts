@@ -21,6 +21,7 @@ export const SECTIONS = {
   privateTable: 6,
   finalInsert: 7,
   layer: 8,
+  messages: 9,
 } as const
 
 export interface CommittedRow {
@@ -36,7 +37,22 @@ export interface CommittedTable {
   readonly table: number
   readonly rows: readonly CommittedRow[]
   /** P12: uncommitted versions of rows that have lost a key, to which committed rows may still refer. */
-  readonly lost: readonly { readonly key: ByteString; readonly bytes: Buffer }[]
+  readonly lost: readonly KeyedRow[]
+  /** D3: the rows of a logged table that were inserted and deleted again. From cluster version 18 on. */
+  readonly discarded?: readonly KeyedRow[]
+}
+
+interface KeyedRow {
+  readonly key: ByteString
+  readonly bytes: Buffer
+}
+
+/** D1: a message of pg_logical_emit_message(). */
+export interface LogicalMessage {
+  /** The OID of the database whose slots get it. */
+  readonly database: number
+  readonly prefix: string
+  readonly content: Buffer
 }
 
 /** P23: a table whose rows were all staged. The schema section gives it its definition. */
@@ -56,6 +72,8 @@ export interface LayeredTable {
   readonly replaced: { readonly key: ByteString; readonly seq: number } | null
   /** Of the sources of topics that its messages were built for. */
   readonly routesChecksum: number
+  /** L14: the layer has its entries for the replication log. */
+  readonly isLogged: boolean
 }
 
 export interface StagedLayer {
@@ -63,6 +81,8 @@ export interface StagedLayer {
   readonly blocks: number
   /** How many provisional `_seq` values its records use. */
   readonly seqCount: number
+  /** L14: the size of its chunks for the replication log. */
+  readonly logBytes: number
   readonly tables: readonly LayeredTable[]
 }
 
@@ -101,7 +121,10 @@ export function sectionReader(section: Buffer): ByteReader {
 /** The lengths and the `_seq` of a row. The head of its section takes less. */
 const FRAMING_BYTES = 16
 
-export function encodeCommittedTable({ table, rows, lost }: CommittedTable, meter?: Meter): Buffer {
+export function encodeCommittedTable(
+  { table, rows, lost, discarded = [] }: CommittedTable,
+  meter?: Meter,
+): Buffer {
   // A buffer that grows would copy the rows of a large commit several times.
   const size = rows.reduce(
     (sum, { key, bytes }) => sum + FRAMING_BYTES + key.length + (bytes?.length ?? 0),
@@ -115,11 +138,11 @@ export function encodeCommittedTable({ table, rows, lost }: CommittedTable, mete
       writer.bytes(bytes ?? NOTHING)
       meter?.progress?.(RECORD_TOKENS)
     })
-    if (lost.length === 0) return
-    writer.list(lost, ({ key, bytes }) => {
-      writer.byteString(key)
-      writer.bytes(bytes)
-    })
+    for (const list of discarded.length > 0 ? [lost, discarded] : lost.length > 0 ? [lost] : [])
+      writer.list(list, ({ key, bytes }) => {
+        writer.byteString(key)
+        writer.bytes(bytes)
+      })
   }
   return encodeSection('rows', write, Buffer.allocUnsafe(size))
 }
@@ -130,8 +153,10 @@ export function readCommittedTable(reader: ByteReader): CommittedTable {
     const [key, replacedSeq, bytes] = [reader.byteString(), reader.u64(), reader.bytes()]
     return { key, replacedSeq, bytes: bytes.length === 0 ? null : bytes }
   })
-  const lost = reader.isAtEnd ? [] : reader.list(() => ({ key: reader.byteString(), bytes: reader.bytes() }))
-  return { table, rows, lost }
+  const optionalRows = (): KeyedRow[] =>
+    reader.isAtEnd ? [] : reader.list(() => ({ key: reader.byteString(), bytes: reader.bytes() }))
+  const [lost, discarded] = [optionalRows(), optionalRows()]
+  return { table, rows, lost, ...(discarded.length > 0 && { discarded }) }
 }
 
 export function encodePrivateTable({ table, rows }: CommittedPrivateTable): Buffer {
@@ -146,20 +171,25 @@ export function readPrivateTable(reader: ByteReader): CommittedPrivateTable {
 }
 
 /** This section must follow all that read or change tables. */
-export function encodeLayer({ id, blocks, seqCount, tables }: StagedLayer): Buffer {
+export function encodeLayer({ id, blocks, seqCount, logBytes, tables }: StagedLayer): Buffer {
   return encodeSection('layer', (writer) => {
     writer.byteString(id)
     writer.u64(blocks)
     writer.u64(seqCount)
-    writer.list(tables, ({ table, insertedRows, deletedRows, changedRows, replaced, routesChecksum }) => {
-      writer.u32(table)
-      writer.u32(routesChecksum)
-      for (const count of [insertedRows, deletedRows, changedRows]) writer.u64(count)
-      writer.u8(Number(replaced !== null))
-      if (replaced === null) return
-      writer.byteString(replaced.key)
-      writer.u64(replaced.seq)
-    })
+    writer.u64(logBytes)
+    writer.list(
+      tables,
+      ({ table, insertedRows, deletedRows, changedRows, replaced, routesChecksum, isLogged }) => {
+        writer.u32(table)
+        writer.u32(routesChecksum)
+        writer.u8(Number(isLogged))
+        for (const count of [insertedRows, deletedRows, changedRows]) writer.u64(count)
+        writer.u8(Number(replaced !== null))
+        if (replaced === null) return
+        writer.byteString(replaced.key)
+        writer.u64(replaced.seq)
+      },
+    )
   })
 }
 
@@ -168,15 +198,31 @@ export function readLayer(reader: ByteReader): StagedLayer {
     id: reader.byteString(),
     blocks: reader.u64(),
     seqCount: reader.u64(),
+    logBytes: reader.u64(),
     tables: reader.list(() => ({
       table: reader.u32(),
       routesChecksum: reader.u32(),
+      isLogged: reader.u8() === 1,
       insertedRows: reader.u64(),
       deletedRows: reader.u64(),
       changedRows: reader.u64(),
       replaced: reader.u8() === 0 ? null : { key: reader.byteString(), seq: reader.u64() },
     })),
   }
+}
+
+export function encodeMessages(messages: readonly LogicalMessage[]): Buffer {
+  return encodeSection('messages', (writer) =>
+    writer.list(messages, ({ database, prefix, content }) => {
+      writer.u32(database)
+      writer.text(prefix)
+      writer.bytes(content)
+    }),
+  )
+}
+
+export function readMessages(reader: ByteReader): readonly LogicalMessage[] {
+  return reader.list(() => ({ database: reader.u32(), prefix: reader.text(), content: reader.bytes() }))
 }
 
 export function encodeTableReads({ table, seq, ranges }: TableReads): Buffer {

@@ -85,7 +85,8 @@ export function* stageLayer(run: TransactionWork, tables: readonly TableDefiniti
   const { state } = transaction
   const writeSet = tables.reduce((rest, { id }) => rest.withWrites(id, null), state.writeSet)
   transaction.restore({ ...state, writeSet })
-  return { id: stager.id, blocks: stager.blocks, seqCount: stager.seqCount, tables: staged }
+  const { id, blocks, seqCount, logBytes } = stager
+  return { id, blocks, seqCount, logBytes, tables: staged }
 }
 
 /** L6: paces a client that commits one layer after another. It cannot fail, because the transaction is committed. */

@@ -40,6 +40,8 @@ export class LayerStager {
   blocks = 0
   seqCount = 0
   messageCount = 0
+  logStreams = 0
+  logBytes = 0
   /** The last key and the contents of each block that has not been sent. */
   #unsent: Buffer[] = []
   #unsentBytes = 0
@@ -51,11 +53,13 @@ export class LayerStager {
   }
 
   openStream(): RecordStream {
-    return new RecordStream((lastKey, block) => {
-      this.#unsent.push(fromByteString(lastKey), block)
-      this.#unsentBytes += block.length
-      this.blocks++
-    })
+    return new RecordStream((lastKey, block) => this.addBlock(lastKey, block))
+  }
+
+  addBlock(lastKey: ByteString, block: Buffer): void {
+    this.#unsent.push(fromByteString(lastKey), block)
+    this.#unsentBytes += block.length
+    this.blocks++
   }
 
   takeSeq(): number {

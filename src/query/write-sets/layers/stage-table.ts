@@ -1,11 +1,13 @@
 /**
  * The staging of one table (L5). The write set has its finished rows and index entries. This adds the records that a
- * local run leaves to the commit, exactly as TableRows would write them: the change log, tombstones and topic messages.
+ * local run leaves to the commit, exactly as TableRows would write them: the change log, tombstones, topic messages
+ * and the entries of the replication log.
  */
 
 import { changedReferences } from '../../../engine/files/file-links.ts'
 import { PROVISIONAL_SEQ } from '../../../engine/layers/layer-format.ts'
 import { messageKey, messageRecord, routesChecksum } from '../../../engine/layers/layer-messages.ts'
+import { discardedKey, discardedRange } from '../../../engine/replication/table-log.ts'
 import type { AddressedMessage } from '../../../engine/topics/partitions.ts'
 import { WriteBudget } from '../../../engine/write-plans/budget.ts'
 import type { PrivateContext } from '../../../engine/write-plans/private-context.ts'
@@ -28,6 +30,7 @@ import { spillIfDue } from '../spill.ts'
 import { locally } from '../work.ts'
 import { HiddenKeys } from './hidden-keys.ts'
 import type { LayerStager, RecordStream } from './layer-stager.ts'
+import { type LoggedRow, LogStaging } from './stage-log.ts'
 
 /** A batch ends at either size. Its rows are read in one local run, which also builds their messages. */
 const [BATCH_RECORDS, BATCH_BYTES] = [500, 256 * 1024]
@@ -36,14 +39,8 @@ const NO_METER = { progress: () => {} }
 type Written = MapEntry<WrittenRecord>
 
 /** The net change of a row, with its provisional `_seq` in the layer. */
-interface StagedRow {
-  /** The primary key. */
-  readonly key: ByteString
+interface StagedRow extends LoggedRow {
   readonly seq: number
-  readonly replacedSeq: number
-  /** Null if the row is deleted. */
-  readonly bytes: Buffer | null
-  /** The row that it replaces, if that is needed. */
   before: Buffer | null
   /** The `_seq` of the tombstone that it replaces; 0 if there is none. */
   deletedSeq: number
@@ -58,6 +55,7 @@ export class TableStaging {
   /** The old version of every row is needed, for its messages or its files. */
   readonly #comparesRows: boolean
   readonly #streams: Readonly<Record<'rows' | 'changes' | 'tombstones' | 'messages', RecordStream>>
+  readonly #log: LogStaging | null
   #hiddenKeys: HiddenKeys | null = null
   #hasTombstones = false
   readonly #counts = { insertedRows: 0, deletedRows: 0, changedRows: 0 }
@@ -71,6 +69,9 @@ export class TableStaging {
     this.#keyspace = TableKeyspace.visibleTo(actor.owner, table)
     this.#routesChecksum = routesChecksum(definitions, table)
     this.#comparesRows = routesOf(definitions, table).length + fileColumnsOf(table).length > 0
+    const isLogged = stager.run.host.group.state.replication.logged(definitions, table) !== null
+    const isCopied = transaction.rewriteOf(table) !== undefined
+    this.#log = isLogged && !isCopied ? new LogStaging(stager, table, this.#keyspace) : null
     this.#streams = {
       rows: stager.openStream(),
       changes: stager.openStream(),
@@ -89,6 +90,7 @@ export class TableStaging {
     else this.#hiddenKeys = yield* HiddenKeys.reserve(run)
     for (const batch of this.#batches(keyspace.range(kinds.row))) yield* this.#stageRows(batch)
     for (const stream of Object.values(this.#streams)) stream.endBlock()
+    if (this.#log !== null) yield* this.#finishLog(this.#log)
     yield* this.#copy(keyspace.changes(0, PROVISIONAL_SEQ - 1), (stream, { key }) => stream.add(key, null))
     // The write set can also have entries of indexes that are gone.
     for (const index of indexes) {
@@ -105,7 +107,17 @@ export class TableStaging {
       ...this.#counts,
       replaced: this.#replaced,
       routesChecksum: this.#routesChecksum,
+      isLogged: this.#log !== null,
     }
+  }
+
+  *#finishLog(log: LogStaging): Pauses {
+    for (const batch of this.#batches(discardedRange(this.#keyspace))) {
+      for (const { key, value } of batch)
+        log.addDiscarded({ key: discardedKey(this.#keyspace, key), bytes: value.bytes as Buffer })
+      yield* this.#stager.endBatch()
+    }
+    log.end()
   }
 
   *#batches({ from, to }: StorageKeyRange): Generator<Written[], undefined> {
@@ -138,6 +150,8 @@ export class TableStaging {
       .map((record) => this.#rowOf(record))
     const incomplete = rows.filter((row) => this.#comparesRows || this.#storedKeyOf(row) !== null)
     if (incomplete.length > 0) yield* locally(run, (context) => this.#complete(context, incomplete))
+    const log = this.#log
+    if (log?.mayHaveDebtors) yield* locally(run, (context) => log.findDebtors(context, rows))
     for (const row of rows) this.#add(row)
     // The outdated entries of the change log are in no order, so the write set sorts them.
     const outdated = rows
@@ -154,14 +168,14 @@ export class TableStaging {
     const bytes = written && Buffer.from(written)
     if (bytes !== null) setSeq(bytes, 0, seq, bornOf(bytes) < PROVISIONAL_SEQ ? bornOf(bytes) : seq)
     const key = this.#hiddenKeys?.final(keySuffix(storageKey)) ?? keySuffix(storageKey)
-    return { key, seq, replacedSeq, bytes, before: null, deletedSeq: 0, messages: [] }
+    return { key, seq, replacedSeq, bytes, before: null, deletedSeq: 0, messages: [], isDebtor: false }
   }
 
   /** The stored row or tombstone that the records of a row depend on; null if there is none. */
   #storedKeyOf({ key, replacedSeq, bytes }: StagedRow): ByteString | null {
     if (replacedSeq === 0) return this.#hasTombstones ? this.#keyspace.deleted(key) : null
     const isPlainUpdate = bytes !== null && bornOf(bytes) < PROVISIONAL_SEQ
-    return isPlainUpdate && !this.#comparesRows ? null : this.#keyspace.row(key)
+    return isPlainUpdate && !this.#comparesRows && !this.#log?.needsOldRows ? null : this.#keyspace.row(key)
   }
 
   /** The transaction's locks keep what this reads from changing. It may run several times. */
@@ -208,7 +222,8 @@ export class TableStaging {
     }
   }
 
-  #add({ key, seq, replacedSeq, bytes, before, deletedSeq, messages }: StagedRow): void {
+  #add(row: StagedRow): void {
+    const { key, seq, replacedSeq, bytes, before, deletedSeq, messages } = row
     const keyspace = this.#keyspace
     const streams = this.#streams
     streams.rows.add(keyspace.row(key), bytes)
@@ -220,6 +235,7 @@ export class TableStaging {
     } else if (deletedSeq > 0) streams.tombstones.add(keyspace.deleted(key), null)
     for (const message of messages)
       streams.messages.add(messageKey(this.#stager.messageCount++), messageRecord(message))
+    this.#log?.add(row)
     this.#counts.changedRows++
     if (replacedSeq === 0) this.#counts.insertedRows++
     else this.#replaced ??= { key, seq: replacedSeq }

@@ -1,0 +1,97 @@
+/**
+ * The replication log entries of one table of a layer (L14), in the order of D3. The rows are staged in key order, so
+ * each part of that order is a stream of its own.
+ */
+
+import { logBlockKey } from '../../../engine/layers/layer-format.ts'
+import { ChunkWriter, type RowEntry } from '../../../engine/replication/log-format.ts'
+import { discardEntries, logsOldRows, uniqueKeysOf } from '../../../engine/replication/table-log.ts'
+import type { PrivateContext } from '../../../engine/write-plans/private-context.ts'
+import type { ReturnedRow } from '../../../engine/write-plans/returned-rows.ts'
+import { shapeOf } from '../../../engine/write-plans/table-shape.ts'
+import { type ByteString, toByteString } from '../../../lib/bytes.ts'
+import type { TableKeyspace } from '../../../sql/rows/storage-keys.ts'
+import type { TableDefinition } from '../../../sql/schema/definition.ts'
+import type { LayerStager } from './layer-stager.ts'
+
+export interface LoggedRow {
+  /** The primary key. */
+  readonly key: ByteString
+  readonly replacedSeq: number
+  /** Null if the row is deleted. */
+  readonly bytes: Buffer | null
+  /** The row that it replaces, if that is needed. */
+  readonly before: Buffer | null
+  /** It takes a unique value that a later row still holds. */
+  isDebtor: boolean
+}
+
+export class LogStaging {
+  readonly needsOldRows: boolean
+  /** Whether findDebtors() must see every row. */
+  readonly mayHaveDebtors: boolean
+  readonly #stager: LayerStager
+  readonly #table: TableDefinition
+  readonly #keyspace: TableKeyspace
+  readonly #streams: Readonly<Record<'discarded' | 'deleted' | 'kept' | 'debtors', ChunkWriter>>
+
+  constructor(stager: LayerStager, table: TableDefinition, keyspace: TableKeyspace) {
+    const { hasReplaced } = stager.run.call.transaction.state.writeSet.writesOf(table.id)
+    this.#stager = stager
+    this.#table = table
+    this.#keyspace = keyspace
+    this.needsOldRows = logsOldRows(table)
+    this.mayHaveDebtors = hasReplaced && shapeOf(table).btrees.some(({ definition }) => definition.isUnique)
+    const open = (): ChunkWriter => {
+      const stream = stager.logStreams++
+      return new ChunkWriter((chunk) => {
+        stager.addBlock(logBlockKey(stream, stager.blocks), chunk)
+        stager.logBytes += chunk.length
+      })
+    }
+    this.#streams = { discarded: open(), deleted: open(), kept: open(), debtors: open() }
+  }
+
+  addDiscarded(row: ReturnedRow): void {
+    for (const entry of discardEntries(this.#table, row)) this.#streams.discarded.add(entry)
+  }
+
+  /** It runs in a local run, and so maybe several times. */
+  findDebtors(context: PrivateContext, rows: readonly LoggedRow[]): void {
+    const keyspace = this.#keyspace
+    const { writeSet } = this.#stager.run.call.transaction.state
+    const shape = shapeOf(this.#table)
+    context.rows.needEach(rows, (row) => {
+      const { key, bytes } = row
+      if (bytes === null) return
+      row.isDebtor = uniqueKeysOf(context, shape, keyspace, { key, bytes }).some((unique) => {
+        const stored = context.committed.get(unique)
+        const holder = stored === null ? key : toByteString(stored)
+        return holder > key && writeSet.get(keyspace.row(holder))?.bytes !== null
+      })
+    })
+  }
+
+  add({ key, replacedSeq, bytes, before: old, isDebtor }: LoggedRow): void {
+    const { deleted, kept, debtors } = this.#streams
+    const entry = (kind: RowEntry['kind'], before: Buffer | null, after: Buffer | null): RowEntry => ({
+      kind,
+      table: this.#table.id,
+      key,
+      before: this.needsOldRows ? before : null,
+      after,
+    })
+    if (bytes === null) deleted.add(entry('delete', old, null))
+    else if (replacedSeq === 0) (isDebtor ? debtors : kept).add(entry('insert', null, bytes))
+    else if (!isDebtor) kept.add(entry('update', old, bytes))
+    else {
+      kept.add(entry('vacate', old, null))
+      debtors.add(entry('reinsert', null, bytes))
+    }
+  }
+
+  /** Must follow the last row. */
+  end(): void {
+    for (const stream of Object.values(this.#streams)) stream.endChunk()
+  }
+}

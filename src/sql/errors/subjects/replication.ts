@@ -1,0 +1,43 @@
+/** Errors of logical replication. */
+
+import type { SqlErrorSpecs } from '../error-spec.ts'
+
+export const replicationErrors = {
+  SLOT_EXISTS: { number: 6000, state: '42710', text: 'replication slot "{0}" already exists' },
+  UNKNOWN_SLOT: { number: 6001, state: '42704', text: 'replication slot "{0}" does not exist' },
+  SLOT_ACTIVE: { number: 6002, state: '55006', text: 'replication slot "{0}" is active for PID {1}' },
+  TOO_MANY_SLOTS: {
+    number: 6003,
+    state: '53400',
+    text: 'all replication slots are in use',
+    hint: 'a cluster has at most {0}; drop one with pg_drop_replication_slot()',
+  },
+  SLOT_LOST: {
+    number: 6004,
+    state: '55000',
+    text: 'can no longer get changes from replication slot "{0}"',
+    hint: 'it fell too far behind, or the cluster was restored; drop it, and copy the data again with a new slot',
+  },
+  SLOT_OF_OTHER_DATABASE: {
+    number: 6005,
+    state: '55000',
+    text: 'replication slot "{0}" was not created in this database',
+  },
+  INVALID_SLOT_NAME: {
+    number: 6006,
+    state: '42602',
+    text: 'replication slot name "{0}" {1}',
+    hint: 'a name has 1 to 63 lower case letters, numbers and underscores',
+  },
+  REWRITE_OF_LOGGED_TABLE: {
+    number: 6007,
+    state: '0A000',
+    text: 'a transaction cannot both rewrite table "{0}" and change its rows, because a replication slot reads it',
+    hint: 'commit between ALTER TABLE and the other statements',
+  },
+  REPLICATION_LOG_UNREADABLE: {
+    number: 6008,
+    state: '58030',
+    text: 'could not read the replication log: {0}',
+  },
+} as const satisfies SqlErrorSpecs

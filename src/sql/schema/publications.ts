@@ -1,0 +1,53 @@
+/** Publications (D1): which of them have a table. Replicas store the answer in the replication log, so it is frozen. */
+
+import type { Definitions, TableDefinition } from './definition.ts'
+import { databaseOf, databaseOid, schemaName } from './namespace-names.ts'
+import type { PublicationDefinition } from './objects.ts'
+import { parentOf } from './partitions.ts'
+import { reverseIndex } from './reverse-index.ts'
+import { isTemporaryObject } from './temporary.ts'
+
+/** The bits of `PublicationDefinition.operations`. They are stored. */
+export const PUBLISHED = { insert: 1, update: 2, delete: 4, truncate: 8 } as const
+
+/** What a stream needs to know to send the changes of a table. */
+export interface PublishedTable {
+  readonly table: TableDefinition
+  /** The OID of its database. */
+  readonly database: number
+  readonly schema: string
+  /** It is never empty. */
+  readonly publications: readonly Pick<PublicationDefinition, 'name' | 'operations'>[]
+}
+
+/** By the OID of a table, a namespace or, for FOR ALL TABLES, a database. */
+const naming = reverseIndex(
+  (object): object is PublicationDefinition => object.kind === 'publication',
+  ({ isAllTables, database, tables, namespaces }) => (isAllTables ? [database] : [...tables, ...namespaces]),
+)
+
+const known = new WeakMap<Definitions, WeakMap<TableDefinition, PublishedTable | null>>()
+
+export function isPublishable(table: TableDefinition): boolean {
+  const { kind, materialized, tuning } = table
+  return kind === 'shared' && materialized === undefined && !tuning?.isUnlogged && !isTemporaryObject(table)
+}
+
+/** Null if no publication has the table. A partitioned table has no rows, and is published as its partitions. */
+export function publishedTable(definitions: Definitions, table: TableDefinition): PublishedTable | null {
+  const tables = known.get(definitions) ?? new WeakMap<TableDefinition, PublishedTable | null>()
+  if (!tables.has(table)) known.set(definitions, tables.set(table, findPublished(definitions, table)))
+  return tables.get(table) ?? null
+}
+
+function findPublished(definitions: Definitions, table: TableDefinition): PublishedTable | null {
+  if (!isPublishable(table) || table.partitioning !== undefined) return null
+  const database = databaseOid(definitions, databaseOf(table.namespace))
+  const oids = [table, parentOf(definitions, table) ?? table].flatMap(({ oid, namespace }) => [
+    oid,
+    definitions.namespace(namespace, 'postgres')?.oid,
+  ])
+  const publications = [...new Set([database, ...oids].flatMap((oid) => naming(definitions, oid ?? 0)))]
+  if (publications.length === 0) return null
+  return { table, database, schema: schemaName(definitions, table.namespace), publications }
+}
