@@ -81,7 +81,6 @@ const FROZEN_SQL = [
 /** These lie beside their frozen relatives, although no replica uses them. */
 const NOT_FROZEN_SQL = [
   'functions/set-returning.ts',
-  'schema/partitions.ts',
   'schema/routine-signature.ts',
   'schema/view-table.ts',
   'expression/routine-access.ts',
@@ -104,7 +103,7 @@ const QUERY_LAYERS: readonly (readonly string[])[] = [
   ['plan-cache.ts', 'system'],
   ['catalogs'],
   ['gateway-context.ts', 'results'],
-  ['backfill', 'sequences', 'table-copies'],
+  ['backfill', 'replication', 'sequences', 'table-copies'],
   ['reads', 'write-sets', 'live'],
   ['routing'],
   ['writes'],

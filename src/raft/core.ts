@@ -387,12 +387,12 @@ export class RaftCore {
     progress.probeSent = true
   }
 
-  /** Leader: LogReader.snapshot() was null and no longer is. */
+  /** Leader: RaftLogReader.snapshot() was null and no longer is. */
   snapshotReady(): void {
     this.#state.sendDue = this.#state.isLeader
   }
 
-  /** Leader: LogReader.entries() was 'pending' and the entries are in memory now. */
+  /** Leader: RaftLogReader.entries() was 'pending' and the entries are in memory now. */
   entriesFetched(): void {
     this.#state.sendDue = this.#state.isLeader
   }

@@ -6,7 +6,7 @@ import { type Entry, EntryKind, encodeEntry } from '../protocol/entry.ts'
 import { LogImage } from '../testing/core-sim/log-image.ts'
 import { Persistence } from './persistence.ts'
 import { RaftLog } from './raft-log.ts'
-import type { LogReader } from './types.ts'
+import type { RaftLogReader } from './types.ts'
 
 fc.configureGlobal({ seed: 20_268 })
 
@@ -24,7 +24,7 @@ class Fixture {
   constructor(durable: readonly Entry[] = [], commitIndex = 0) {
     this.disk.append(durable)
     const { disk } = this
-    const reader: LogReader = {
+    const reader: RaftLogReader = {
       firstIndex: () => disk.base.index + 1,
       lastIndex: () => disk.lastIndex,
       term: (index) => disk.term(index),

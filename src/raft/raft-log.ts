@@ -1,5 +1,5 @@
 /**
- * Raft log as the core sees it: the durable part, read through a LogReader, followed by an unstable tail in memory.
+ * Raft log as the core sees it: the durable part, read through a RaftLogReader, followed by an unstable tail in memory.
  *
  *     durable (reader)            in memory
  *   ... stableIndex | stableIndex + 1 ... takenIndex | ... lastIndex
@@ -12,12 +12,12 @@
 import { assert, must } from '../lib/assert.ts'
 import type { Entry } from '../protocol/entry.ts'
 import { EntryKind } from '../protocol/entry.ts'
-import type { Index, LogReader, SnapshotMeta, Term } from './types.ts'
+import type { Index, RaftLogReader, SnapshotMeta, Term } from './types.ts'
 
 const NO_ENTRIES: readonly Entry[] = []
 
 export class RaftLog {
-  readonly #reader: LogReader
+  readonly #reader: RaftLogReader
   #stableIndex: Index
   #tail: Entry[] = []
   #takenIndex: Index
@@ -35,7 +35,7 @@ export class RaftLog {
   readonly #onTruncate: (index: Index) => void
 
   constructor(
-    reader: LogReader,
+    reader: RaftLogReader,
     start: { commitIndex: Index; appliedIndex: Index },
     onTruncate: (index: Index) => void,
   ) {

@@ -12,7 +12,14 @@ import { RaftLog } from './raft-log.ts'
 import { ReadIndexRounds } from './read-index.ts'
 import { ProgressTracker } from './tracker.ts'
 import type { SnapshotMeta, Term } from './types.ts'
-import { type ConfState, type HardState, type Index, type LogReader, NO_PEER, type Role } from './types.ts'
+import {
+  type ConfState,
+  type HardState,
+  type Index,
+  NO_PEER,
+  type RaftLogReader,
+  type Role,
+} from './types.ts'
 import { UncommittedBytes } from './uncommitted.ts'
 
 export interface CoreLimits {
@@ -30,7 +37,7 @@ export interface CoreLimits {
 export interface CoreOptions {
   readonly group: number
   readonly peerId: PeerId
-  readonly log: LogReader
+  readonly log: RaftLogReader
   readonly random: Random
   /** As it was last persisted. */
   readonly hardState: HardState

@@ -55,7 +55,7 @@ export interface SnapshotMeta {
 /**
  * The durable log of one group as the core reads it; never blocks. Entries above lastIndex are in the core's memory.
  */
-export interface LogReader {
+export interface RaftLogReader {
   /** The first index that entries() can give; snapshot or compaction point + 1. */
   firstIndex(): Index
   lastIndex(): Index

@@ -9,7 +9,9 @@ import type { ByteWriter } from '../../lib/byte-writer.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
 import { type PublishedTable, publishedTable } from '../../sql/schema/publications.ts'
-import type { CommandContext } from '../context.ts'
+import type { EffectsStage } from '../effects/effects.ts'
+import type { WallTime } from '../keyspace/wall-time.ts'
+import type { Rows } from '../state/rows.ts'
 import {
   CHUNK_HEADER_SIZE,
   ChunkWriter,
@@ -62,6 +64,16 @@ interface OpenTransaction {
   reserved: Omit<Reservation, 'transaction'> | null
 }
 
+/** What it uses of the running command. */
+interface LogContext {
+  readonly rows: Rows
+  readonly tables: { readonly definitions: Definitions }
+  readonly effects: Pick<EffectsStage, 'replication'>
+  readonly wallTime: WallTime
+  readonly stampMs: number
+  transactionId(): number
+}
+
 export type ReplicationView = Pick<
   ReplicationLog,
   'slots' | 'slot' | 'start' | 'end' | 'readableEnd' | 'neededFrom' | 'hasSlotIn' | 'logged'
@@ -74,7 +86,7 @@ const RESTORE_GAP = 2 ** 40
 const EMPTY: LogState = { slots: [], reservations: [], start: FIRST_POSITION, startEpoch: 0 }
 
 export class ReplicationLog {
-  readonly #context: CommandContext
+  readonly #context: LogContext
   readonly #writer = new ChunkWriter((chunk) => this.#append(chunk))
   #state = EMPTY
   #committed = EMPTY
@@ -85,7 +97,7 @@ export class ReplicationLog {
   #newlyDescribed: Set<number> | null = null
   #open: OpenTransaction | null = null
 
-  constructor(context: CommandContext) {
+  constructor(context: LogContext) {
     this.#context = context
   }
 

@@ -10,18 +10,11 @@ import { kinds, type StorageKeyRange, seqBytes, type TableKeyspace } from '../..
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { PublishedTable } from '../../sql/schema/publications.ts'
 import { PROVISIONAL_SEQ } from '../layers/layer-format.ts'
-import { entriesOf, type IndexEntry } from '../write-plans/index-entries.ts'
-import type { ReturnedRow, RowChange } from '../write-plans/returned-rows.ts'
+import { entriesOf, type IndexedChange } from '../write-plans/index-entries.ts'
+import type { ReturnedRow } from '../write-plans/returned-rows.ts'
 import type { TableShape } from '../write-plans/table-shape.ts'
 import type { WriteContext } from '../write-plans/write-context.ts'
 import type { RowEntry } from './log-format.ts'
-
-/** A change with the new primary key, and the B-tree entries that it removes and adds. */
-interface IndexedChange extends RowChange {
-  readonly key: ByteString
-  readonly left: readonly IndexEntry[]
-  readonly entered: readonly IndexEntry[]
-}
 
 /** The charge for an entry, whose bytes are charged with their chunk. */
 const ENTRY_COST = 500

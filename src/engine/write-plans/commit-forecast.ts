@@ -9,20 +9,13 @@ import { limits } from '../../protocol/limits.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { isDeferrable } from '../../sql/schema/index-keys.ts'
 import type { Tables } from '../tables/tables.ts'
-import type { IndexEntry } from './index-entries.ts'
+import type { IndexedChange } from './index-entries.ts'
 import { hasLinks, linksOf } from './key-link.ts'
-import type { RowChange } from './returned-rows.ts'
 import type { WriteSet } from './write-set.ts'
 
 interface Charges {
   cost: number
   bytes: number
-}
-
-interface IndexedChange extends RowChange {
-  readonly key: ByteString
-  readonly left: readonly IndexEntry[]
-  readonly entered: readonly IndexEntry[]
 }
 
 type KnownTables = Pick<Tables, 'definitions' | 'rowsOf'>

@@ -12,6 +12,7 @@ import { extentOf, type Tuple, type Value } from '../../sql/types/value.ts'
 import type { Rows } from '../state/rows.ts'
 import { COST } from './budget.ts'
 import { checkedTokens } from './gin-entries.ts'
+import type { RowChange } from './returned-rows.ts'
 import { type IndexShape, isSelected } from './table-shape.ts'
 
 /** `holder` is the row's key if the entry must be unique; otherwise null. */
@@ -21,6 +22,13 @@ export interface IndexEntry {
   readonly holder: ByteString | null
   /** The row's key, unless it can be decoded from the end of `key`. */
   readonly value: ByteString
+}
+
+/** A change with the primary key of `after`, and the B-tree entries that it removes (`left`) and adds (`entered`). */
+export interface IndexedChange extends RowChange {
+  readonly key: ByteString
+  readonly left: readonly IndexEntry[]
+  readonly entered: readonly IndexEntry[]
 }
 
 /**

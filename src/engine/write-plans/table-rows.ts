@@ -31,6 +31,7 @@ import {
   entryValuesOf,
   entryWithValues,
   type IndexEntry,
+  type IndexedChange,
   indexValuesOf,
   isHeld,
   isShared,
@@ -61,12 +62,9 @@ export interface StatementEffect {
   readonly replaced?: readonly ReturnedRow[]
 }
 
-/** A change with the B-tree entries that it removes (`left`) and adds (`entered`). */
-interface Step extends KeyedChange {
+interface Step extends IndexedChange {
   /** The `_seq` of a row that uses it as its key; otherwise 0. */
   readonly seq: number
-  readonly left: readonly IndexEntry[]
-  readonly entered: readonly IndexEntry[]
 }
 
 const NO_INDEXES: readonly IndexShape[] = []
@@ -210,10 +208,7 @@ export class TableRows {
     }, 0)
   }
 
-  /**
-   * Loads everything that inserting these rows will read, including conflicting rows. With `readsOthers`, it also loads
-   * the rows that unique indexes point to.
-   */
+  /** Loads all that inserting these rows reads. With `readsOthers`, that includes the holders of unique values. */
   needInserted(inserted: readonly Tuple[], readsOthers: boolean): void {
     const { rows } = this.#context
     const unique = this.shape.indexes.filter(({ definition }) => definition.isUnique)

@@ -123,7 +123,7 @@ export function outcomeOfCommit(
   return error
 }
 
-/** The net changes of the tables that are not private: a row that was inserted and deleted again is left out, unless it is logged. */
+/** The net changes of the tables that are not private. */
 export function committedTables(
   { state: { writeSet, draft }, tables }: Pick<CommitContent, 'state' | 'tables'>,
   owner: string,

@@ -1,4 +1,4 @@
-/** Replication trim (D5): a leader job that gives up the slots that are too far behind, and frees what no slot needs. */
+/** Replication trim (D5): a leader job that gives up slots that are too far behind, and frees what no slot needs. */
 
 import type { AppliedState, LeaderJob } from '../../api/group.ts'
 import { isTooFarBehind, replicate, replicationArguments } from '../../engine/replication/commands.ts'

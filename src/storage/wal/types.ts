@@ -6,7 +6,7 @@ import type { Clock } from '../../lib/clock.ts'
 import type { Histogram } from '../../lib/histogram.ts'
 import type { Random } from '../../lib/random.ts'
 import type { Entry } from '../../protocol/entry.ts'
-import type { HardState, Index, LogReader, SnapshotMeta, Term } from '../../raft/types.ts'
+import type { HardState, Index, RaftLogReader, SnapshotMeta, Term } from '../../raft/types.ts'
 import type { OnDamage } from '../damage.ts'
 import type { Callback, Disk } from '../disk.ts'
 import type { Jobs } from '../jobs.ts'
@@ -25,7 +25,7 @@ export interface ReplicaRecord {
   readonly isDeleted: boolean
 }
 
-export interface LogGroup extends LogReader {
+export interface LogGroup extends RaftLogReader {
   /** Entries [low, high) read back from disk when they are not in memory; at least one, at most maxBytes. */
   read(low: Index, high: Index, maxBytes: number, done: Callback<readonly Entry[]>): void
   /**
@@ -43,7 +43,7 @@ export interface LogGroup extends LogReader {
   install(record: InstallRecord, hardState: HardState, done: () => void): void
   /** R10 after step 3: the record is obsolete once the manifest is durable. */
   installed(index: Index): void
-  /** Supplies LogReader.snapshot(); without a provider there is none. */
+  /** Supplies RaftLogReader.snapshot(); without a provider there is none. */
   setSnapshotProvider(provider: () => SnapshotMeta | null): void
   /**
    * The handler is called asynchronously when entries for which entries() returned 'pending' can be requested again.

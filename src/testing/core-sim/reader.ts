@@ -1,13 +1,13 @@
 /**
- * LogReader of a simulated node. It randomly returns 'pending' or null and then, as the contract requires, calls
+ * RaftLogReader of a simulated node. It randomly returns 'pending' or null and then, as the contract requires, calls
  * entriesFetched() or snapshotReady() a little later.
  */
 import type { Random } from '../../lib/random.ts'
-import type { LogReader, SnapshotMeta } from '../../raft/types.ts'
+import type { RaftLogReader, SnapshotMeta } from '../../raft/types.ts'
 import type { LogImage } from './log-image.ts'
 import type { RaftSimNode, RaftSimWorld } from './node.ts'
 
-export function simReader(node: RaftSimNode, world: RaftSimWorld, random: Random): LogReader {
+export function simReader(node: RaftSimNode, world: RaftSimWorld, random: Random): RaftLogReader {
   const { visibleAtOnce, notInMemory } = world.params
   const log: LogImage = visibleAtOnce ? node.disk.visible : node.disk.durable
   const misses = (): boolean => notInMemory > 0 && random.float() < notInMemory

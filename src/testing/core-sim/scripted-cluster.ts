@@ -10,7 +10,7 @@ import { RaftCore } from '../../raft/core.ts'
 import { confOfVoters } from '../../raft/membership.ts'
 import type { Message } from '../../raft/messages.ts'
 import type { CoreLimits } from '../../raft/state.ts'
-import type { ConfState, LogReader, ReadState, Ready, SnapshotMeta } from '../../raft/types.ts'
+import type { ConfState, RaftLogReader, ReadState, Ready, SnapshotMeta } from '../../raft/types.ts'
 import { RaftSimDisk } from './disk.ts'
 
 export interface ScriptedClusterOptions {
@@ -64,7 +64,7 @@ export class ScriptedNode {
     })
   }
 
-  #reader(): LogReader {
+  #reader(): RaftLogReader {
     const log = this.disk.durable
     return {
       firstIndex: () => log.base.index + 1,

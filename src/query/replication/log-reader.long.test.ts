@@ -1,0 +1,336 @@
+/** The replication log as its readers see it (D1 to D5), for plain commits and for layers. */
+
+import assert from 'node:assert/strict'
+import { describe, type TestContext, test } from 'node:test'
+import { internalCommands } from '../../engine/commands/command-table.ts'
+import { replicate, replicationArguments } from '../../engine/replication/commands.ts'
+import { chunkRange, descriptionKey } from '../../engine/replication/log-format.ts'
+import type { ReplicationLog } from '../../engine/replication/replication-log.ts'
+import { must } from '../../lib/assert.ts'
+import { liveColumns } from '../../sql/schema/definition.ts'
+import { databaseOid } from '../../sql/schema/namespace-names.ts'
+import { encodeSchemaChange } from '../../sql/schema/schema-change.ts'
+import type { Tuple } from '../../sql/types/value.ts'
+import { eventually } from '../../testing/frontends/frontend-fixture.ts'
+import { realClock } from '../../testing/frontends/real-clock.ts'
+import { lowerLimits } from '../../testing/node-sim/transactions/row-limit.ts'
+import { LocalSession, runAll } from '../../testing/postgres/local-session.ts'
+import { SqlNode } from '../../testing/queries/sql-node.ts'
+import { drive } from '../runtime/driver.ts'
+import { LogReader, type StreamEvent } from './log-reader.ts'
+
+const LAYERED = { sqlLayerCost: 0, sqlLayerBlockBytes: 60, sqlWriteSetBytes: 1 }
+
+class Publisher {
+  readonly node = new SqlNode({ clock: realClock }).withBackfill()
+  readonly executor = this.node.executor
+  readonly log = this.executor.engine.replication
+  readonly session = new LocalSession(this.node)
+  #reader: LogReader | null = null
+
+  static async with(t: TestContext, ...setUp: string[]): Promise<Publisher> {
+    const publisher = new Publisher()
+    t.after(() => publisher.run('ROLLBACK'))
+    await publisher.do(...setUp)
+    await publisher.publish('everything')
+    await publisher.createSlot('main')
+    return publisher
+  }
+
+  run(...statements: string[]): Promise<string> {
+    return runAll(this.session, ...statements)
+  }
+
+  async do(...statements: string[]): Promise<void> {
+    for (const sql of statements) {
+      const answer = await this.session.query(sql)
+      assert.equal('error' in answer ? answer.error.M : null, null, sql)
+    }
+  }
+
+  async publish(name: string, operations = 15): Promise<void> {
+    const { definitions } = this.executor.engine.tables
+    const oid = definitions.nextOid
+    const database = databaseOid(definitions, 'postgres')
+    const after = {
+      kind: 'publication',
+      oid,
+      namespace: '',
+      name,
+      dialect: 'postgres',
+      database,
+      tables: [],
+      namespaces: [],
+      isAllTables: true,
+      operations,
+    } as const
+    const args = [
+      encodeSchemaChange({ namespaces: [], tables: [], objects: [{ oid, after }], epoch: definitions.epoch }),
+    ]
+    await new Promise((done) =>
+      this.executor.group.submit({ code: internalCommands.changeSchema.code, args }, done),
+    )
+  }
+
+  async createSlot(name: string): Promise<void> {
+    const log = this.log as ReplicationLog
+    const database = databaseOid(this.executor.engine.tables.definitions, 'postgres')
+    log.changeSlots((slot) => slot, {
+      name,
+      database,
+      state: 'ready',
+      isTemporary: false,
+      confirmed: log.end,
+    })
+    log.commit()
+  }
+
+  async confirm(position: number): Promise<void> {
+    const log = this.log as ReplicationLog
+    log.changeSlots((slot) => ({ ...slot, confirmed: position }))
+    log.commit()
+  }
+
+  trim(keptBytes = -1): Promise<unknown> {
+    const args = replicationArguments('trim', keptBytes)
+    return new Promise((done) => this.executor.group.submit({ code: replicate.code, args }, done))
+  }
+
+  reader(from = 0, publications = ['everything']): LogReader {
+    return new LogReader(this.executor.group, must(this.log.slot('main'), 'slot'), from, {
+      publications,
+      hasMessages: true,
+    })
+  }
+
+  async events(reader: LogReader): Promise<StreamEvent[]> {
+    const events: StreamEvent[] = []
+    do {
+      const { scheduler } = this.executor
+      events.push(
+        ...(await new Promise<readonly StreamEvent[]>((done, fail) =>
+          drive(scheduler, reader.read(), done, fail),
+        )),
+      )
+    } while (reader.hasMore)
+    return events
+  }
+
+  /** What the stream has got since the last call. */
+  async next(reader?: LogReader): Promise<string> {
+    this.#reader ??= this.reader()
+    return (await this.events(reader ?? this.#reader)).map(textOf).join(' ')
+  }
+
+  transaction(...statements: string[]): Promise<string> {
+    return this.do('BEGIN', ...statements, 'COMMIT').then(() => this.next())
+  }
+}
+
+function textOf(event: StreamEvent): string {
+  if (event.kind === 'truncate')
+    return `truncate:${event.relations.map(({ table }) => table.name)}:${event.options}`
+  if (!('relation' in event)) return event.kind === 'begin' ? '[' : ']'
+  const { table } = event.relation
+  const cells = (row: Tuple | null): string =>
+    row === null ? '' : `(${liveColumns(table).map(({ id }) => row.at(id))})`
+  const sign = { insert: '+', update: '~', delete: '-' }[event.kind]
+  return sign + table.name + cells(event.before) + cells(event.after)
+}
+
+const USERS = [
+  'CREATE TABLE u (id int PRIMARY KEY, mail text UNIQUE)',
+  `INSERT INTO u VALUES (1, 'a'), (2, 'b'), (3, 'c')`,
+]
+
+for (const isLayered of [false, true]) {
+  describe(isLayered ? 'in a layer' : 'in one command', () => {
+    const start = async (t: TestContext, ...setUp: string[]): Promise<Publisher> => {
+      const publisher = await Publisher.with(t, ...setUp)
+      if (isLayered) t.after(lowerLimits(LAYERED))
+      return publisher
+    }
+
+    test('D3: deletes come first, and a swap of unique values can be replayed row by row', async (t) => {
+      const publisher = await start(t, ...USERS)
+      assert.equal(
+        await publisher.transaction(
+          `UPDATE u SET mail = CASE id WHEN 1 THEN 'b' ELSE 'a' END WHERE id < 3`,
+          'DELETE FROM u WHERE id = 3',
+          `INSERT INTO u VALUES (4, 'c')`,
+        ),
+        '[ -u(3,) -u(1,) ~u(2,)(2,a) +u(4,c) +u(1,b) ]',
+      )
+    })
+
+    test('D3: a row that is inserted and deleted again is sent, unless it conflicts or was rolled back', async (t) => {
+      const publisher = await start(t, ...USERS)
+      assert.equal(
+        await publisher.transaction(
+          `INSERT INTO u VALUES (9, 'event')`,
+          'DELETE FROM u WHERE id IN (1, 2, 9)',
+          `INSERT INTO u VALUES (1, 'x'), (7, 'b')`,
+          'DELETE FROM u WHERE id IN (1, 7)',
+          'SAVEPOINT s',
+          `INSERT INTO u VALUES (8, 'undone')`,
+          'DELETE FROM u WHERE id = 8',
+          'ROLLBACK TO s',
+        ),
+        '[ +u(9,event) -u(9,) -u(1,) -u(2,) ]',
+      )
+      assert.equal(
+        await publisher.transaction(`INSERT INTO u VALUES (9, 'alone')`, 'DELETE FROM u WHERE id = 9'),
+        '[ +u(9,alone) -u(9,) ]',
+      )
+    })
+
+    test('D1: old rows are sent whole for another replica identity, in the columns of their commit', async (t) => {
+      const publisher = await start(
+        t,
+        'CREATE TABLE n (v int)',
+        'ALTER TABLE n REPLICA IDENTITY FULL',
+        'INSERT INTO n VALUES (1), (2)',
+      )
+      await publisher.do('BEGIN', 'UPDATE n SET v = 3 WHERE v = 1', 'COMMIT')
+      await publisher.do('BEGIN', 'ALTER TABLE n ADD w int DEFAULT 7', 'DELETE FROM n WHERE v = 2', 'COMMIT')
+      await publisher.do('DROP TABLE n')
+      assert.equal(await publisher.next(), '[ ~n(1)(3) ] [ -n(2,7) ]')
+    })
+
+    test('D1: TRUNCATE names all its tables, and replaces their earlier changes', async (t) => {
+      const publisher = await start(t, ...USERS, 'CREATE TABLE c (u int REFERENCES u)')
+      assert.equal(
+        await publisher.transaction(
+          `INSERT INTO u VALUES (4, 'd')`,
+          'TRUNCATE u CASCADE',
+          `INSERT INTO u VALUES (1, 'e')`,
+        ),
+        '[ truncate:u,c:1 +u(1,e) ]',
+      )
+      await publisher.do('TRUNCATE c RESTART IDENTITY')
+      assert.equal(await publisher.next(), '[ truncate:c:2 ]')
+    })
+
+    test('D4: a rewrite logs no rows, so its transaction cannot change them', async (t) => {
+      const publisher = await start(t, ...USERS)
+      const rewrite = (by: number): string => `ALTER TABLE u ALTER id TYPE int USING id + ${by}`
+      assert.equal(await publisher.transaction(rewrite(0), rewrite(0), 'CREATE INDEX ON u (mail, id)'), '')
+      assert.equal(await publisher.run('BEGIN', rewrite(0), 'DELETE FROM u WHERE id = 1', 'COMMIT'), '0A000')
+      assert.equal(await publisher.run('BEGIN', 'DELETE FROM u WHERE id = 1', rewrite(0), 'COMMIT'), '0A000')
+      assert.equal(await publisher.run('SELECT count(*) FROM u'), '3')
+      assert.equal(
+        await publisher.transaction(rewrite(0), 'TRUNCATE u', `INSERT INTO u VALUES (1, 'a')`, rewrite(5)),
+        '[ truncate:u:0 +u(6,a) ]',
+      )
+    })
+  })
+}
+
+test('D3: a commit logs the rows of a table in the order of writing, and a statement its cascades', async (t) => {
+  const publisher = await Publisher.with(
+    t,
+    ...USERS,
+    'CREATE TABLE c (id int PRIMARY KEY, u int REFERENCES u ON DELETE CASCADE)',
+  )
+  assert.equal(
+    await publisher.transaction('INSERT INTO c VALUES (2, 1)', 'INSERT INTO c VALUES (1, 1)'),
+    '[ +c(2,1) +c(1,1) ]',
+  )
+  await publisher.do('DELETE FROM u WHERE id = 1', 'UPDATE u SET id = id + 1')
+  assert.equal(await publisher.next(), '[ -u(1,) -c(1,) -c(2,) ] [ -u(2,) -u(3,) +u(3,b) +u(4,c) ]')
+})
+
+test('D5: a publication gets both halves of an update or neither, and nothing of another database', async (t) => {
+  const publisher = await Publisher.with(t, ...USERS, 'CREATE DATABASE other')
+  await publisher.publish('updates', 2)
+  await publisher.publish('others', 13)
+  const other = new LocalSession(publisher.node, { database: 'other' })
+  assert.equal(await runAll(other, ...USERS), '')
+  await publisher.do('UPDATE u SET id = 9 WHERE id = 1', 'DELETE FROM u WHERE id = 2')
+  assert.equal(await publisher.next(publisher.reader(0, ['updates'])), '[ -u(1,) +u(9,a) ]')
+  assert.equal(await publisher.next(publisher.reader(0, ['others'])), '[ -u(2,) ]')
+})
+
+test('D4: loads into new and empty tables do not bypass the log', async (t) => {
+  const publisher = await Publisher.with(t, 'CREATE TABLE e (id int PRIMARY KEY)')
+  const rows = 21_000
+  await publisher.do(
+    `INSERT INTO e SELECT generate_series(1, ${rows})`,
+    `CREATE TABLE f AS SELECT generate_series(1, ${rows}) AS id`,
+    'ALTER TABLE f ALTER id TYPE text',
+    'BEGIN',
+    'TRUNCATE e',
+    `INSERT INTO e SELECT generate_series(1, 6000)`,
+    'ALTER TABLE e ALTER id TYPE text',
+    'COMMIT',
+  )
+  const events = await publisher.events(publisher.reader())
+  assert.equal(events.filter(({ kind }) => kind === 'insert').length, 2 * rows + 6_000)
+  assert.equal(events.filter(({ kind }) => kind === 'commit').length, 3)
+  assert.ok(events.every(({ lsn }, at) => lsn >= (events[at - 1]?.lsn ?? 0)))
+})
+
+test('D4: a load that began before the table was logged fails with 40001', async (t) => {
+  const publisher = new Publisher()
+  t.after(() => publisher.run('ROLLBACK'))
+  await publisher.do('CREATE TABLE e (id int PRIMARY KEY)')
+  await publisher.publish('everything')
+  await publisher.do('BEGIN', 'INSERT INTO e SELECT generate_series(1, 21000)')
+  await publisher.createSlot('main')
+  assert.equal(await publisher.run('COMMIT'), '40001')
+})
+
+test('L14: streams wait for a merge, and its place in the log survives a restart', async (t) => {
+  const publisher = await Publisher.with(t, ...USERS, 'CREATE TABLE o (id int PRIMARY KEY)')
+  const { executor } = publisher
+  const restore = lowerLimits(LAYERED)
+  executor.holdsMerges = true
+  const commit = runAll(
+    new LocalSession(publisher.node),
+    'BEGIN',
+    `UPDATE u SET mail = mail || '!'`,
+    'COMMIT',
+  )
+  await eventually(() => executor.engine.layers.merging.length > 0)
+  restore()
+  await publisher.do('INSERT INTO o VALUES (1)')
+  await publisher.trim()
+  assert.equal(await publisher.next(), '')
+  executor.engine.load(executor.engine.save())
+  executor.holdsMerges = false
+  while (executor.mergeStep());
+  await commit
+  assert.equal(await publisher.next(), '[ ~u(1,)(1,a!) ~u(2,)(2,b!) ~u(3,)(3,c!) ] [ +o(1) ]')
+})
+
+test('D2: a stream starts with a whole transaction, and the trim keeps that one with its description', async (t) => {
+  t.after(lowerLimits({ sqlLayerBlockBytes: 1 }))
+  const publisher = await Publisher.with(t, ...USERS)
+  const { log, executor } = publisher
+  await publisher.do('DELETE FROM u WHERE id = 3', 'ALTER TABLE u ADD x int', 'DELETE FROM u', 'DROP TABLE u')
+  const [, , first, , , last, second] = await publisher.events(publisher.reader())
+  const stored = ({ from, to }: { from: string; to: string }): number =>
+    executor.store.range(from, to, 100).length
+  const descriptions = { from: descriptionKey(0, 0), to: descriptionKey(2 ** 40, 0) }
+  assert.equal(
+    await publisher.next(publisher.reader(must(first, 'commit').lsn - 1)),
+    '[ -u(3,) ] [ -u(1,,) -u(2,,) ]',
+  )
+  await publisher.confirm(must(last, 'change').lsn)
+  await publisher.trim()
+  assert.deepEqual([stored(chunkRange(0, log.end)), stored(descriptions)], [2, 1])
+  assert.equal(await publisher.next(publisher.reader()), '[ -u(1,,) -u(2,,) ]')
+  assert.equal(await publisher.next(publisher.reader(must(second, 'commit').lsn)), '')
+  await publisher.trim(1)
+  assert.deepEqual([stored(chunkRange(0, log.end)), stored(descriptions)], [0, 0])
+  await assert.rejects(publisher.next(publisher.reader()), /can no longer get changes/)
+})
+
+test('D1: nothing is logged without a slot', async () => {
+  const publisher = new Publisher()
+  await publisher.do(...USERS)
+  await publisher.publish('everything')
+  const { end } = publisher.log
+  await publisher.do('DELETE FROM u', 'TRUNCATE u')
+  assert.equal(publisher.log.end, end)
+})
