@@ -29,6 +29,7 @@ import { policyErrors } from './subjects/policies.ts'
 import { protocolErrors } from './subjects/protocols.ts'
 import { queryErrors } from './subjects/queries.ts'
 import { replicationErrors } from './subjects/replication.ts'
+import { replicationProtocolErrors } from './subjects/replication-protocol.ts'
 import { roleErrors } from './subjects/roles.ts'
 import { routineCallErrors } from './subjects/routine-calls.ts'
 import { routineErrors } from './subjects/routines.ts'
@@ -69,6 +70,7 @@ const forms = {
   ...writeErrors,
   ...mergeErrors,
   ...replicationErrors,
+  ...replicationProtocolErrors,
   ...constraintErrors,
   ...foreignKeyErrors,
   ...tableErrors,
