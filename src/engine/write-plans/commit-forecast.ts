@@ -3,7 +3,6 @@
  * the run's own charges are the basis. It adds the work that only the commit does, and errs on the high side.
  */
 
-import type { ByteString } from '../../lib/bytes.ts'
 import type { CostMeter } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
