@@ -58,6 +58,11 @@ export interface Group {
    */
   snapshot(options: SnapshotOptions, done: (snapshot: PinnedState | ErrorCode) => void): void
   /**
+   * D6: for a listener of effects. Pins the state at the end of the entry that is being applied, for as long as memory
+   * allows. `done` is called as in snapshot(), or with null if this node never has that state.
+   */
+  pinAfterEntry(done: (snapshot: PinnedState | null) => void): void
+  /**
    * Reads up to `limit` rows of the applied state, with no barrier. Values may be cut to `valueBytes`. It fails with
    * MERGING if a layer has yet to merge records of the range (L7).
    */

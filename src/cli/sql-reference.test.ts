@@ -72,6 +72,7 @@ const EXAMPLES: Readonly<Record<Exclude<StatementSyntax['kind'], 'unsupported' |
   notify: 'NOTIFY c',
   'set parameter': 'SET a TO 1',
   'set offset': "SET TIME ZONE interval '1'",
+  'set snapshot': "SET TRANSACTION SNAPSHOT 's'",
   'reset parameter': 'RESET a',
   'reset all': 'RESET ALL',
   'show parameter': 'SHOW a',

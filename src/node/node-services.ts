@@ -126,7 +126,8 @@ export class NodeServices {
     serveShardCalls(host, this.sql.reads)
     this.topics = new TopicService(host)
     this.waiting = new BlockedByGroup(blockingClock)
-    for (const listener of [this.watches, this.accounts, this.live]) meta.listen(listener)
+    for (const listener of [this.watches, this.accounts, this.live, this.sql.reads.exported])
+      meta.listen(listener)
     this.#serve(host)
   }
 

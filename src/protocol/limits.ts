@@ -271,6 +271,8 @@ export const limits = {
   sqlAllPreparedBytes: 256 * MiB,
   /** How long a query may keep its snapshot while it waits for its client. */
   sqlPausedMs: 600_000,
+  /** Exported snapshots in the cluster. The second half is reserved for administrators and replication slots. */
+  exportedSnapshots: 64,
   /** Characters in the names and values of the settings of one SQL session. */
   sqlSettingsLength: 64 * KiB,
   /** The total length of the temporary functions of a connection. */

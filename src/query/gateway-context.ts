@@ -38,6 +38,8 @@ export class GatewayContext implements StatementContext {
   takenId = 0
   /** Set once a query that shows it has its snapshot. */
   pinnedIds: IdSnapshot | undefined
+  /** Set once a query has exported its snapshot. */
+  exportedSnapshot: string | undefined
 
   #call: StatementCall | undefined
   #host: QueryHost
@@ -163,6 +165,7 @@ export class GatewayContext implements StatementContext {
   get transactions(): TransactionAccess {
     return {
       assignedId: this.#assignedId,
+      exportedSnapshot: this.exportedSnapshot,
       idSnapshot: this.pinnedIds ?? this.#call?.transaction?.snapshot?.ids ?? idSnapshotOf(this.#host),
     }
   }

@@ -80,6 +80,10 @@ class LayeredState implements PinnedState {
     return this.#below.sample(...request)
   }
 
+  get isReleased(): boolean {
+    return this.#below.isReleased
+  }
+
   release(): void {
     this.#below.release()
   }

@@ -44,7 +44,7 @@ import { limits } from '../protocol/limits.ts'
 import type { Member, PeerId } from '../protocol/members.ts'
 import { errorCodeReply } from '../protocol/reply.ts'
 import type { Callback } from '../storage/disk.ts'
-import type { PinnedState } from '../storage/lsm/types.ts'
+import type { PinnedState, PinRank } from '../storage/lsm/types.ts'
 import { FrameType, type GroupTransport, type Lane, type PeerInfo } from '../transport/types.ts'
 import { EarlyCommands } from './clients/early-commands.ts'
 import { newSession, sessionIn } from './clients/pending.ts'
@@ -261,7 +261,8 @@ export class RaftGroup implements Group {
         deadlineMs,
         (inTime) => {
           if (!inTime) done('BEHIND')
-          else if (!isProtected || options.hasRoom || store.hasPinRoom) done(this.pin(isProtected))
+          else if (!isProtected || options.hasRoom || store.hasPinRoom)
+            done(this.pin(isProtected ? 'protected' : 'plain'))
           else if (options.makeRoom?.() === true)
             clock.defer(() => (this.#isStopped ? done('SHUTTING_DOWN') : pinWhenRoom()))
           else if (options.session.closed || clock.monotonicMs() >= options.deadlineMs) done('OVERLOADED')
@@ -272,10 +273,21 @@ export class RaftGroup implements Group {
     this.execute(barrier, options, ({ error }) => (error === null ? pinWhenRoom() : done(error)))
   }
 
+  pinAfterEntry(done: (snapshot: PinnedState | null) => void): void {
+    const { applier, clients } = this.#started.replica
+    const index = applier.index + 1
+    clients.waiters.wait(
+      () => applier.index >= index,
+      Number.POSITIVE_INFINITY,
+      // A Raft snapshot may have replaced the state in the middle of the entry.
+      (inTime) => done(inTime && applier.index === index ? this.pin('lasting') : null),
+    )
+  }
+
   /** Like snapshot(), without a barrier. It must not be called inside an entry. */
-  pin(isProtected = false): PinnedState {
+  pin(rank: PinRank = 'plain'): PinnedState {
     const { store, scheduler } = this.#options
-    return withLayers(store.pin(isProtected), this.state.layers.merging, scheduler)
+    return withLayers(store.pin(rank), this.state.layers.merging, scheduler)
   }
 
   readRange({ from, to }: RowBounds, limit: number, done: Callback<Row[]>, valueBytes?: number): void {

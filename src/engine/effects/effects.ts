@@ -110,6 +110,8 @@ export interface Effects {
   readonly schemaChanged: boolean
   /** More of the replication log can be read, or a slot has changed. */
   readonly replicationChanged: boolean
+  /** D6: the name of a snapshot that every node must pin at the end of this entry; '' if none. */
+  readonly exportedSnapshot: string
   /** The name of a live query to end; '' if none. */
   readonly killed: string
 }
@@ -164,6 +166,7 @@ export class EffectsStage {
     settingsChanged: false,
     schemaChanged: false,
     replicationChanged: false,
+    exportedSnapshot: '',
     killed: '',
   }
   #notices: KeyspaceNotification[] = []
@@ -177,6 +180,7 @@ export class EffectsStage {
   #settingsChanged = false
   #schemaChanged = false
   #replicationChanged = false
+  #exportedSnapshot = ''
   #killed = ''
   #isEmpty = true
   /** Once a key is changed twice: the position of each key's last change since the last flush or swap. */
@@ -315,6 +319,12 @@ export class EffectsStage {
     this.#replicationChanged = true
   }
 
+  exported(snapshot: string): void {
+    if (!this.isOn) return
+    this.#isEmpty = false
+    this.#exportedSnapshot = snapshot
+  }
+
   kill(liveQuery: string): void {
     if (!this.isOn) return
     this.#isEmpty = false
@@ -338,6 +348,7 @@ export class EffectsStage {
     emitted.settingsChanged = this.#settingsChanged
     emitted.schemaChanged = this.#schemaChanged
     emitted.replicationChanged = this.#replicationChanged
+    emitted.exportedSnapshot = this.#exportedSnapshot
     emitted.killed = this.#killed
     listener(emitted)
     this.clear()
@@ -361,6 +372,7 @@ export class EffectsStage {
     this.#settingsChanged = false
     this.#schemaChanged = false
     this.#replicationChanged = false
+    this.#exportedSnapshot = ''
     this.#killed = ''
     this.#isEmpty = true
     this.#positions = null

@@ -45,16 +45,20 @@ const takeLocks = internalCommand(62, 'internal|lock', {
       lockTable.store.setTransactionId(holder, context.tables.takeTransactionId())
     if (draws !== undefined) return lockAndDraw(context, holder, order, decodeDraws(draws))
     lockTable.lock(holder, order, context.stampMs)
+    const name = order.requests[0]?.name
+    if (name?.[0] === LOCK_KINDS.snapshot && holder.result.status === 'done')
+      context.effects.exported(name.slice(1))
     return OK_REPLY
   },
 })
 
 /**
- * D21: an order without requests asks only for the id. Advisory locks take none, because they may be held for as long
- * as an application runs, and the oldest id holds back whoever reads an outbox.
+ * D21: an order without requests asks only for the id. Advisory locks and exported snapshots take none, because they
+ * may be held for hours, and the oldest id holds back whoever reads an outbox.
  */
 function needsTransactionId({ scope, requests: [first] }: LockOrder): boolean {
-  return scope === 'transaction' && first?.name[0] !== LOCK_KINDS.advisory
+  const kind = first?.name[0]
+  return scope === 'transaction' && kind !== LOCK_KINDS.advisory && kind !== LOCK_KINDS.snapshot
 }
 
 /**

@@ -44,6 +44,7 @@ export const LOCK_KINDS = {
   layer: 'l',
   owner: 'u',
   slot: 's',
+  snapshot: 'x',
 } as const
 
 /** `storageKey` is that of a row or of a unique index entry. */
@@ -87,6 +88,11 @@ export function layerLock(id: ByteString, mode: ObjectLockMode): LockRequest {
 /** D5: a session has it while it uses the replication slot. The name is ASCII. */
 export function slotLock(name: string): LockRequest {
   return { name: LOCK_KINDS.slot + name, mode: 'exclusive' }
+}
+
+/** D6: a transaction has it for as long as others may import its snapshot. The name is ASCII. */
+export function snapshotLock(name: string): LockRequest {
+  return { name: LOCK_KINDS.snapshot + name, mode: 'exclusive' }
 }
 
 /** L3: on one owner's rows in a USER table. `prefix` is that of their storage keys. */

@@ -116,6 +116,7 @@ const ATTEMPTS: Readonly<Record<StatementKind, string | null>> = {
   'set constraints': NOT_TRIED,
   'use namespace': NOT_TRIED,
   'set offset': NOT_TRIED,
+  'set snapshot': NOT_TRIED,
   'reset parameter': NOT_TRIED,
   'reset all': NOT_TRIED,
   'show parameter': NOT_TRIED,

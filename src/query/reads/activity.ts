@@ -54,6 +54,7 @@ const LOCK_TYPES: Readonly<Record<string, string>> = {
   [LOCK_KINDS.overdraft]: 'overdraft',
   [LOCK_KINDS.layer]: 'layer',
   [LOCK_KINDS.slot]: 'replication slot',
+  [LOCK_KINDS.snapshot]: 'exported snapshot',
   [LOCK_KINDS.owner]: 'relation',
 }
 

@@ -1,4 +1,4 @@
-/** Query effects: gives a query its sequences, advisory locks (F4) and transaction id, and cleans up when it ends. */
+/** Query effects: gives a query its sequences, advisory locks (F4), transaction id and exported snapshot. */
 
 import { StatementFailure } from '../../api/command-error.ts'
 import type { StatementResult } from '../../api/sql.ts'
@@ -15,6 +15,7 @@ import type { QueryHost } from '../host.ts'
 import { AdvisoryCalls } from '../locks/advisory-calls.ts'
 import { advisoryName } from '../locks/advisory-names.ts'
 import { refreshed, sharesByGrants, sharesDatabase } from '../privileges/holders.ts'
+import { exportForQuery } from '../replication/export-snapshot.ts'
 import { refuseRestart } from '../runtime/attempt-loop.ts'
 import { wait } from '../runtime/driver.ts'
 import { Restart, thrownError, thrownFailure } from '../runtime/outcome.ts'
@@ -43,10 +44,11 @@ export function* runWithEffects(
   const sequences = new QuerySequences(call, requests, plan)
   const locks = plan.uses.advisoryLocks && advisoryCalls(host, call, requests)
   // A write plan is applied after its queries have ended, and with them their transaction locks.
-  const { takesTransactionId } = plan.uses
+  const { takesTransactionId, exportsSnapshot } = plan.uses
   const isPart = transaction === null && (session.isInCommand || parsed.statement.kind !== 'select')
-  if (isPart && (locks || takesTransactionId)) {
-    const what = locks ? 'an advisory lock function' : 'a new transaction id'
+  if (isPart && (locks || takesTransactionId || exportsSnapshot)) {
+    const other = exportsSnapshot ? 'pg_export_snapshot()' : 'a new transaction id'
+    const what = locks ? 'an advisory lock function' : other
     throw new StatementFailure(notSupported(`${what} at this point`, 'call it in a SELECT of its own'))
   }
   const onAttempt = (attempt: WaitingQuery): void => {
@@ -58,6 +60,8 @@ export function* runWithEffects(
   }
   control.onDrop = () => releaseLocks(call, () => {})
   try {
+    if (exportsSnapshot && context instanceof GatewayContext)
+      context.exportedSnapshot = yield* exportForQuery(call)
     if (takesTransactionId && !transaction?.id) {
       const holder = holderOf(host, session)
       yield* takeTransactionId(holder, call)

@@ -124,7 +124,8 @@ export function runSelect(
   // F4: a cursor WITH HOLD must have no effects after its transaction, so it runs to its end and its rows wait.
   if ((sequences ?? advisoryLocks ?? changesSettings ?? transactionIds) && call.control.output?.isHoldable)
     call.control.output = null
-  if (!sequences && !advisoryLocks && !takesTransactionId) return attempt(undefined)
+  if (!sequences && !advisoryLocks && !takesTransactionId && !plan.uses.exportsSnapshot)
+    return attempt(undefined)
   return runWithEffects(host, call, plan, frame.context, attempt)
 }
 

@@ -20,6 +20,8 @@ const SNAPSHOTS_MAX = 1_000
 
 export interface PausedQuery {
   readonly hasSnapshot: boolean
+  /** D6: its snapshot is exported, so ending the query would not free it. */
+  readonly sharesSnapshot?: boolean
   readonly heldBytes: number
   /** The total time of its pauses up to `nowMs`. By default, that is the time since it was added. */
   pausedMs?(nowMs: number): number
@@ -69,7 +71,8 @@ export class PausedQueries {
   }
 
   /** Ends a query that has a snapshot. Returns false if there is none. */
-  readonly freeSnapshot = (): boolean => this.#endFirst(this.#withSnapshot.keys())
+  readonly freeSnapshot = (): boolean =>
+    this.#endFirst([...this.#withSnapshot.keys()].filter((query) => !query.sharesSnapshot))
 
   /** An account that opens too many snapshots loses its own, and not those of others. */
   #ofLargestAccount(): readonly PausedQuery[] {

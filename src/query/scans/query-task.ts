@@ -64,6 +64,7 @@ const PAUSE_CHECK_MS = 1_000
 
 export class QueryTask implements PausedQuery {
   readonly hasSnapshot: boolean
+  readonly sharesSnapshot: boolean
   readonly #host: Pick<QueryHost, 'scheduler' | 'clock'>
   readonly #paused: PausedQueries
   readonly #caller: QueryCaller
@@ -81,7 +82,9 @@ export class QueryTask implements PausedQuery {
     paused: PausedQueries,
     caller: QueryCaller,
     hasSnapshot: boolean,
+    sharesSnapshot = false,
   ) {
+    this.sharesSnapshot = sharesSnapshot
     this.hasSnapshot = hasSnapshot
     this.#host = host
     this.#paused = paused
@@ -158,7 +161,7 @@ export class QueryTask implements PausedQuery {
     const { deadlineMs, principal } = this.#caller.options
     this.#execution.memory?.holdPlan(true)
     this.#pausedAtMs ??= nowMs
-    if (this.hasSnapshot && nowMs - this.#pausedAtMs >= limits.sqlPausedMs)
+    if (this.hasSnapshot && !this.sharesSnapshot && nowMs - this.#pausedAtMs >= limits.sqlPausedMs)
       throw new SqlFailure('SNAPSHOT_TOO_OLD')
     control.pause(ready)
     const untilMs = Math.min(nowMs < this.#sleepsUntilMs ? this.#sleepsUntilMs : Infinity, deadlineMs)

@@ -38,6 +38,7 @@ import { queryMemoryPool, type SqlMemoryPool } from '../runtime/query-memory.ts'
 import type { RunControl } from '../runtime/run-control.ts'
 import type { RunningStatement } from '../runtime/running-statement.ts'
 import { readBarrier } from '../waits.ts'
+import { ExportedSnapshots } from './exported-snapshots.ts'
 import { expiredSeqs, pin, pinGroups, type QuerySnapshots } from './group-snapshots.ts'
 import type { ReadableState } from './keyspace-guard.ts'
 import { finished, metered, type QueryCaller, type QueryExecution, QueryTask } from './query-task.ts'
@@ -77,6 +78,7 @@ export interface ReadDeps {
 export class SqlReads {
   readonly memory: SqlMemoryPool
   readonly paused: PausedQueries
+  readonly exported: ExportedSnapshots
   /** For queries that generate ids. */
   readonly ids: NodeIds
   readonly schemaIds: SchemaIdPool
@@ -88,6 +90,7 @@ export class SqlReads {
     this.#host = host
     this.#ofGroups = (sibling === undefined ? new WeakMap() : sibling.#ofGroups).set(host, this)
     this.paused = sibling?.paused ?? new PausedQueries(host.clock)
+    this.exported = sibling?.exported ?? new ExportedSnapshots(host)
     this.memory = sibling?.memory ?? queryMemoryPool(host.clientBytes, this.paused)
     this.ids = new NodeIds(host.group)
     this.schemaIds = sibling?.schemaIds ?? new SchemaIdPool(host.group)
@@ -295,7 +298,8 @@ export class SqlReads {
       const releaseOuter = control?.statement.releaseSnapshot ?? null
       const file = transaction?.retainFile()
       try {
-        const task = new QueryTask(this.#host, this.paused, read.caller, true)
+        const isExported = transaction?.snapshot?.exportedName !== undefined
+        const task = new QueryTask(this.#host, this.paused, read.caller, true, isExported)
         return yield* task.run((ready) => this.#begin(read, snapshots, ready))
       } catch (thrown) {
         if (errorCode(thrown) !== 'GONE' || wasEvicted || control?.statement.wasEvicted)
@@ -440,7 +444,12 @@ export interface ReadingTransaction {
   readonly host: QueryHost
   readonly tables: CatalogView
   readonly state: { readonly writeSet: WriteSet }
-  readonly snapshot: { readonly isSerializable: boolean; open(): ReadableState | null; close(): void } | null
+  readonly snapshot: {
+    readonly isSerializable: boolean
+    readonly exportedName: string | undefined
+    open(): ReadableState | null
+    close(): void
+  } | null
   viewOf(table: number, state: ReadableState, writeSet?: WriteSet): ReadableState
   /** L1: keeps the spilled records readable until release(), also after the commit. Null if there are none. */
   retainFile(): { release(): void } | null

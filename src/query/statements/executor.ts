@@ -396,7 +396,10 @@ export class StatementExecutor implements SessionExecutor {
   }
 
   #attempts(parsed: ExecutableStatement, transaction: Transaction | null): Pauses<ResultList> {
-    if (takesSnapshot(parsed)) this.#settings = this.session.saveSettings()
+    if (takesSnapshot(parsed)) {
+      this.#settings = this.session.saveSettings()
+      if (transaction !== null) transaction.statements++
+    }
     const onEnd = parsed.isInternal ? undefined : this.#startTiming([parsed])
     return runAttempts(
       new StatementAttempts(this, (actor) => this.#runOnce(parsed, actor, transaction), onEnd),

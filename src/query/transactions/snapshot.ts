@@ -1,6 +1,7 @@
 /**
  * TransactionSnapshot (P17): the state that all statements of a repeatable read or serializable transaction see.
- * Between statements it counts as a paused query, so it is released when another query needs the room.
+ * Between statements it counts as a paused query, so it is released when another query needs the room. An
+ * exported one is not (D6).
  */
 
 import type { Principal } from '../../api/execute.ts'
@@ -22,8 +23,8 @@ import { isGateway } from '../../sql/schema/gateway-expressions.ts'
 import { parentOf } from '../../sql/schema/partitions.ts'
 import type { PinnedState } from '../../storage/lsm/types.ts'
 import type { PausedQueries, PausedQuery } from '../runtime/paused-queries.ts'
-import { idSnapshotOf } from '../scans/id-snapshot.ts'
 import type { ReadDeps } from '../scans/reads.ts'
+import type { SnapshotSource } from '../scans/snapshot-source.ts'
 import { ReadLog } from './read-log.ts'
 
 export class TransactionSnapshot implements PausedQuery {
@@ -35,26 +36,32 @@ export class TransactionSnapshot implements PausedQuery {
   readonly logEnd: number
   readonly ids: IdSnapshot
   readonly rowCounts: ReadonlyMap<number, number>
+  /** D6: set if the transaction has exported or imported it. */
+  readonly exportedName: string | undefined
   /** Null under repeatable read. */
   readonly reads: ReadLog | null
   /** Null once it is released. */
-  #state: PinnedState | null
+  #source: SnapshotSource | null
   readonly #paused: PausedQueries
   readonly #clock: Clock
   readonly #principal: Principal
   #readers = 0
   #timer: Timer | null = null
 
-  /** `state` must be the one that the group of `host` has applied. */
-  constructor({ host, reads }: ReadDeps, state: PinnedState, principal: Principal, isSerializable: boolean) {
-    const { tables } = host.hosts
-    this.definitions = tables.definitions
-    this.lastSeq = host.group.state.tables.lastSeq
-    this.logEnd = host.group.state.replication.end
-    this.ids = idSnapshotOf(host)
-    this.rowCounts = new Map(tables.definitions.tables.map(({ id }) => [id, tables.rowsOf(id)]))
+  constructor(
+    { host, reads }: ReadDeps,
+    source: SnapshotSource,
+    principal: Principal,
+    isSerializable: boolean,
+  ) {
+    this.definitions = source.definitions
+    this.lastSeq = source.lastSeq
+    this.logEnd = source.logEnd
+    this.ids = source.ids
+    this.rowCounts = source.rowCounts
+    this.exportedName = source.exportedName
     this.reads = isSerializable ? new ReadLog() : null
-    this.#state = state
+    this.#source = source
     this.#paused = reads.paused
     this.#clock = host.clock
     this.#principal = principal
@@ -67,13 +74,13 @@ export class TransactionSnapshot implements PausedQuery {
 
   /** Lends the state to one query, which must call close(). Null if it has been released. */
   open(): PinnedState | null {
-    if (this.#state === null) return null
+    if (this.#source === null) return null
     if (this.#readers++ === 0) this.#resume()
-    return this.#state
+    return this.#source.state
   }
 
   close(): void {
-    if (--this.#readers === 0 && this.#state !== null) this.#pause()
+    if (--this.#readers === 0 && this.#source !== null) this.#pause()
   }
 
   /** Throws SqlFailure unless `row`, the newest version, is the transaction's own or is in the snapshot. */
@@ -132,11 +139,12 @@ export class TransactionSnapshot implements PausedQuery {
 
   evict(): void {
     this.#resume()
-    this.#state?.release()
-    this.#state = null
+    this.#source?.release()
+    this.#source = null
   }
 
   #pause(): void {
+    if (this.exportedName !== undefined) return
     this.#timer = this.#clock.setTimer(limits.sqlPausedMs, () => this.evict())
     this.#paused.add(this, this.#principal)
   }

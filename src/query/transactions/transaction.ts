@@ -29,6 +29,7 @@ import type { Holder } from '../locks/holder.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import type { ReadableState } from '../scans/keyspace-guard.ts'
 import type { ReadDeps, ReadingTransaction, SqlReads } from '../scans/reads.ts'
+import { type SnapshotSource, snapshotSourceOf } from '../scans/snapshot-source.ts'
 import { excessOf } from './commit-limits.ts'
 import { type ConstraintModes, DECLARED_MODES, isDeferredIn } from './constraint-modes.ts'
 import type { DeferredEvents } from './deferred-events.ts'
@@ -106,6 +107,8 @@ export class Transaction implements ReadingTransaction {
   }
   #home: ReadDeps
   #anchor: HomeAnchor | null = null
+  /** How many statements that use a snapshot have begun in it, including nested ones. */
+  statements = 0
   /** M9: it has run a catalog statement, if only a no-op, so its commit waits for the shards. */
   hasCatalogStatement = false
   /** All its rows are staged, and are those of one snapshot, so its commit has no deferred keys to check. */
@@ -221,11 +224,27 @@ export class Transaction implements ReadingTransaction {
         state.release()
         return this.start(isolation, options, done)
       }
-      this.#isStarted = true
-      this.#snapshot = new TransactionSnapshot(home, state, options.principal, isolation === 'serializable')
-      if (this.#isEnded) this.#snapshot.evict()
+      this.useSnapshot(
+        snapshotSourceOf(home.host, state),
+        options.principal,
+        isolation === 'serializable',
+        home,
+      )
       done(null)
     })
+  }
+
+  /** Starts it with this snapshot of `home`. One that it already has must not have been read. */
+  useSnapshot(
+    source: SnapshotSource,
+    principal: Principal,
+    isSerializable: boolean,
+    home = this.#home,
+  ): void {
+    this.#isStarted = true
+    this.#snapshot?.evict()
+    this.#snapshot = new TransactionSnapshot(home, source, principal, isSerializable)
+    if (this.#isEnded) this.#snapshot.evict()
   }
 
   /** Replaces parts of the state. Throws SqlFailure if it would exceed a limit, and then changes nothing. */

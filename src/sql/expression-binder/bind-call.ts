@@ -15,7 +15,12 @@ import { ADVISORY_FUNCTIONS, BACKEND_FUNCTIONS, RESET_STATEMENTS } from '../func
 import { CHANGED_SETTING, SESSION_USER } from '../functions/postgres/session.ts'
 import { variadicForms } from '../functions/postgres/strings.ts'
 import { WRITE_TIMESTAMP } from '../functions/postgres/times.ts'
-import { SHOWS_ID, SHOWS_SNAPSHOT, TAKES_ID } from '../functions/postgres/transaction-ids.ts'
+import {
+  EXPORTS_SNAPSHOT,
+  SHOWS_ID,
+  SHOWS_SNAPSHOT,
+  TAKES_ID,
+} from '../functions/postgres/transaction-ids.ts'
 import { isSetReturning } from '../functions/set-returning.ts'
 import { plainCall } from '../parser/calls.ts'
 import type { ExpressionSyntax, OrderSyntax, WindowSyntax } from '../parser/query-syntax.ts'
@@ -270,6 +275,7 @@ const ID_USES = new Map(
     [
       [TAKES_ID, { takesTransactionId: true, transactionLocks: true }],
       [SHOWS_ID, {}],
+      [EXPORTS_SNAPSHOT, { exportsSnapshot: true, idSnapshot: true, transactionLocks: true }],
       [SHOWS_SNAPSHOT, { idSnapshot: true }],
     ] as const
   ).flatMap(([functions, uses]) =>

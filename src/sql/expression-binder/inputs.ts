@@ -90,6 +90,8 @@ export interface ExpressionUses {
   takesTransactionId?: true
   /** It shows which transactions its snapshot includes. */
   idSnapshot?: true
+  /** D6: it exports its snapshot before it runs. */
+  exportsSnapshot?: true
   /** It names `xmin`, `xmax` or `ctid`. */
   systemColumns?: true
   notifications?: true

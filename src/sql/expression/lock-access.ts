@@ -31,6 +31,8 @@ export interface TransactionAccess {
   readonly assignedId: number
   /** That of the state which the statement reads. */
   readonly idSnapshot: IdSnapshot
+  /** D6: the name under which the statement has exported that state, if it has. */
+  readonly exportedSnapshot?: string | undefined
 }
 
 export interface BackendAccess {

@@ -90,7 +90,11 @@ function parseSet(reader: TokenReader): SessionAction {
   })
   if (reader.takeAll('session characteristics as transaction'))
     return { kind: 'set parameter', changes: parseModes(reader, 'default_', isLocal) }
-  if (reader.takeAll('transaction snapshot')) reader.unsupported('SET TRANSACTION SNAPSHOT')
+  if (reader.takeAll('transaction snapshot')) {
+    if (isLocal) reader.unsupported('SET LOCAL TRANSACTION SNAPSHOT')
+    if (reader.kind !== TEXT) reader.fail('write the name of the snapshot in single quotes')
+    return { kind: 'set snapshot', name: reader.quoted() }
+  }
   if (reader.take('transaction')) return { kind: 'set parameter', changes: parseModes(reader, '', true) }
   if (reader.takeAll('time zone')) {
     if (reader.take('interval')) return parseOffset(reader, isLocal)

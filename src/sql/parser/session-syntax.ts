@@ -77,6 +77,8 @@ export type SessionAction =
       readonly unit: string
       readonly isLocal: boolean
     }
+  /** SET TRANSACTION SNAPSHOT */
+  | { readonly kind: 'set snapshot'; readonly name: string }
   | { readonly kind: 'show parameter'; readonly name: string }
   /** A null name stands for ALL. */
   | { readonly kind: 'deallocate'; readonly name: string | null }

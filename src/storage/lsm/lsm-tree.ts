@@ -39,6 +39,7 @@ import {
   MISS,
   type Pin,
   type PinnedState,
+  type PinRank,
   type Row,
   type RowRange,
   type SamplePoint,
@@ -312,9 +313,9 @@ class LsmTree implements Store {
     return this.#resources.pins.hasRoom
   }
 
-  pin(isProtected = false): PinnedState {
+  pin(rank: PinRank = 'plain'): PinnedState {
     assert(!this.#inEntry, 'Cannot pin inside an entry')
-    return this.#statePins.pin(this.#index, isProtected)
+    return this.#statePins.pin(this.#index, rank)
   }
 
   shouldSeal(logBytes: number, appliedMs = 0): boolean {

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { errorCode } from '../../lib/coded-error.ts'
 import { StoreFixture } from '../../testing/storage/store-fixture.ts'
 import type { StatePin } from './pinned-state.ts'
-import type { PinnedState, Row } from './types.ts'
+import type { PinnedState, PinRank, Row } from './types.ts'
 
 const META = Buffer.from('meta')
 const EVERYTHING = { from: '', to: null, reverse: false }
@@ -165,11 +165,30 @@ test('later pins are evicted before a protected one', () => {
   const pins: PinnedState[] = []
   for (let i = 0; i < 6; i++) {
     world.put(`k${i}`, 'v'.repeat(900_000))
-    pins.push(world.fixture.store.pin(i === 0))
+    pins.push(world.fixture.store.pin(i === 0 ? 'protected' : 'plain'))
     world.flush()
   }
   const isEvicted = pins.map((pin) => world.rowsOf(pin) === 'GONE')
   assert.deepEqual([isEvicted[0], isEvicted[1], isEvicted[5]], [false, true, false])
+})
+
+test('D6: lasting pins outlive all others, and the newest end when they would leave no room for queries', () => {
+  const world = new World({ pinnedBytes: 3.5 * 1024 * 1024 })
+  const { store } = world.fixture
+  const pinAndFlush = (rank: PinRank): PinnedState => {
+    world.put('k', 'v'.repeat(900_000))
+    const pin = store.pin(rank)
+    world.flush()
+    return pin
+  }
+  const lasting = Array.from({ length: 4 }, () => pinAndFlush('lasting'))
+  assert(store.hasPinRoom)
+  const queries = Array.from({ length: 4 }, () => pinAndFlush('protected'))
+  assert.equal(world.rowsOf(queries[0] as PinnedState), 'GONE')
+  assert.deepEqual(
+    lasting.map((pin) => world.rowsOf(pin).slice(0, 4)),
+    ['k=vv', 'k=vv', 'GONE', 'GONE'],
+  )
 })
 
 test('there is room for a pin until it could end an older one', () => {

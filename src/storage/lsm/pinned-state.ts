@@ -21,6 +21,7 @@ import type { LsmState } from './state.ts'
 import type { TombstoneGaps } from './tombstone-gaps.ts'
 import type {
   PinnedState,
+  PinRank,
   RangeSample,
   ScanRange,
   SlicedRead,
@@ -67,6 +68,10 @@ export class StatePin implements PinnedState {
   /** Oldest first; empty once the pin has ended. */
   get memtables(): readonly Memtable[] {
     return this.#memtables
+  }
+
+  get isReleased(): boolean {
+    return this.#hasEnded
   }
 
   /** Valid only until the pin ends. */
@@ -129,21 +134,21 @@ export class StatePin implements PinnedState {
 export class PinBudget {
   readonly #memtables: MemtableBudget
   readonly #limit: number
-  /** Oldest first, with whether each is protected. */
-  readonly open = new Map<StatePin, boolean>()
+  /** Oldest first. */
+  readonly open = new Map<StatePin, PinRank>()
 
   constructor(memtables: MemtableBudget, limit: number) {
     this.#memtables = memtables
     this.#limit = limit
   }
 
-  /** Memory of memtables that only `pins` still hold, in bytes. */
-  bytesOf(pins: Iterable<StatePin>): number {
+  /** Memory of memtables that only `pins` still hold, in bytes. `afterFlushes` includes the sealed ones. */
+  bytesOf(pins: Iterable<StatePin>, afterFlushes = false): number {
     const held = new Set<Memtable>()
     for (const { memtables } of pins) for (const memtable of memtables) held.add(memtable)
     for (const { state } of this.#memtables.shares) {
       held.delete(state.active)
-      for (const { memtable } of state.sealed) held.delete(memtable)
+      if (!afterFlushes) for (const { memtable } of state.sealed) held.delete(memtable)
     }
     let bytes = 0
     for (const memtable of held) bytes += memtable.bytes
@@ -157,17 +162,31 @@ export class PinBudget {
   get hasRoom(): boolean {
     if (this.open.size === 0) return true
     const { activeBytes, sealedBytes, limit } = this.#memtables
-    return this.bytesOf(this.open.keys()) + Math.max(activeBytes, limit.bytes) + sealedBytes <= this.#limit
+    if (this.bytesOf(this.open.keys()) + Math.max(activeBytes, limit.bytes) + sealedBytes <= this.#limit)
+      return true
+    // A query must not wait for a pin that may last for hours.
+    return [...this.open.values()].every((rank) => rank === 'lasting')
   }
 
   /** Evicts pins until what they hold is within the limit: the oldest first, but protected ones last. */
   trim(): void {
-    for (const evictsProtected of [false, true]) {
-      for (const [pin, isProtected] of this.open) {
+    this.trimLasting()
+    for (const evicted of ['plain', 'protected']) {
+      for (const [pin, rank] of this.open) {
         if (this.bytesOf(this.open.keys()) <= this.#limit) return
         // Evicting the pin of a quiet store would free nothing.
-        if (isProtected === evictsProtected && this.bytesOf([pin]) > 0) pin.release()
+        if (rank === evicted && this.bytesOf([pin]) > 0) pin.release()
       }
+    }
+  }
+
+  /** Lasting pins must leave room for one more memtable. The newest go first, because their readers lose the least. */
+  trimLasting(): void {
+    const room = this.#limit - this.#memtables.limit.bytes
+    const lasting = [...this.open.keys()].filter((pin) => this.open.get(pin) === 'lasting')
+    for (const pin of lasting.toReversed()) {
+      if (this.bytesOf(lasting, true) <= room) return
+      if (this.bytesOf([pin], true) > 0) pin.release()
     }
   }
 }
@@ -196,13 +215,14 @@ export class StatePins {
     return this.#budget.bytesOf(this.#open)
   }
 
-  pin(index: number, isProtected: boolean): StatePin {
+  pin(index: number, rank: PinRank): StatePin {
     const pin = new StatePin(this.#state, index, this.#scheduler, this.#findGaps, (ended) => {
       this.#open.delete(ended)
       this.#budget.open.delete(ended)
     })
     this.#open.add(pin)
-    this.#budget.open.set(pin, isProtected)
+    this.#budget.open.set(pin, rank)
+    if (rank === 'lasting') this.#budget.trimLasting()
     return pin
   }
 

@@ -117,8 +117,16 @@ export interface RangeSample {
   readonly ranges: Iterable<ScanRange>
 }
 
+/**
+ * When pins hold too much memory, plain ones are evicted before protected ones. Lasting ones are never evicted for
+ * another pin's sake, as long as they leave room for a query (D6).
+ */
+export type PinRank = 'plain' | 'protected' | 'lasting'
+
 /** A read snapshot as of one entry. It is evicted when the state is replaced or pins hold too much memory. */
 export interface PinnedState {
+  /** Also true once the store has ended it. */
+  readonly isReleased: boolean
   walk(range: ScanRange, visit: VisitBorrowedRow, ready: () => void): SlicedRead
   /** Reads the values of `keys`, in the given order. */
   get(keys: readonly ByteString[], visit: VisitValue, ready: () => void): SlicedRead
@@ -240,11 +248,8 @@ export interface Store extends StateView {
    */
   seek(from: ByteString, to: ByteString, fraction: number): SamplePoint | null
 
-  /**
-   * Pins the state as of the last completed entry. Must not be called inside an entry. When pins hold too much memory,
-   * a protected one is evicted only after all others.
-   */
-  pin(isProtected?: boolean): PinnedState
+  /** Pins the state as of the last completed entry. Must not be called inside an entry. */
+  pin(rank?: PinRank): PinnedState
   /** False inside an entry. */
   readonly canPin: boolean
   /** If false, another pin may evict an older one. If true, there is room for one in each store of the node (M15). */

@@ -199,6 +199,8 @@ export class FakeExecutor implements Executor {
         this.execute(options.barrier ?? stateCommand(0), options, ({ error }) =>
           done(error ?? withLayers(store.pin(), engine.layers.merging, this.scheduler)),
         ),
+      pinAfterEntry: (done) =>
+        queueMicrotask(() => done(withLayers(store.pin(), engine.layers.merging, this.scheduler))),
       readRange: ({ from, to }, limit, done) => done(null, store.range(from, to, limit)),
       checkpoint: (done) => done(null),
       retainLog: () => {

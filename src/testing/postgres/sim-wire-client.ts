@@ -6,6 +6,7 @@ import { ClientMessage, MessageReader } from '../../frontends/postgres/message-r
 import { MessageWriter, ServerMessage } from '../../frontends/postgres/message-writer.ts'
 import { QueryProtocol } from '../../frontends/postgres/query-protocol.ts'
 import { must } from '../../lib/assert.ts'
+import { DEFAULT_DATABASE } from '../../sql/environment.ts'
 import type { Machine } from '../node-sim/machine.ts'
 import type { SmallCluster } from '../node-sim/small-cluster.ts'
 import { connectionOptions } from './local-session.ts'
@@ -21,11 +22,16 @@ export class SimWireClient {
   #received: WireMessage[] = []
   #isClosed = false
 
-  constructor(cluster: SmallCluster, machine: Machine, principal: Principal = ROOT) {
+  constructor(
+    cluster: SmallCluster,
+    machine: Machine,
+    principal: Principal = ROOT,
+    database = DEFAULT_DATABASE,
+  ) {
     this.#cluster = cluster
     this.#machine = machine
     const sql = cluster.ask<SqlConnection>(machine, (node, answer) =>
-      node.sql.connect(connectionOptions(node.openSession(), principal), (opened) =>
+      node.sql.connect({ ...connectionOptions(node.openSession(), principal), database }, (opened) =>
         answer(must(opened, 'connection')),
       ),
     )

@@ -180,6 +180,9 @@ export class MapStore implements EngineStore, StateView {
         keys.every((key, index) => visit(find(key), index))
         done(null)
       },
+      get isReleased() {
+        return isGone
+      },
       release: () => {
         isGone = true
       },

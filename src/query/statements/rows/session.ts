@@ -14,6 +14,7 @@ import { deallocate, discardAll } from '../../session-statements/discard.ts'
 import { lockTable } from '../../session-statements/lock-table.ts'
 import { setOffset, setParameters, showAll, showParameter } from '../../session-statements/parameters.ts'
 import { setConstraints } from '../../session-statements/set-constraints.ts'
+import { setSnapshot } from '../../session-statements/set-snapshot.ts'
 import { commit, unpairedBegin, unpairedRollback } from '../../session-statements/transaction-control.ts'
 import { useNamespace } from '../../session-statements/use-namespace.ts'
 import type { StatementRows, StatementSpec } from '../spec.ts'
@@ -108,6 +109,13 @@ export const SESSION_ROWS = {
   },
   'set parameter': { ...NESTABLE, ...immediate('SET', setParameters) },
   'set offset': { ...NESTABLE, ...immediate('SET', setOffset) },
+  'set snapshot': {
+    ...UTILITY,
+    tag: 'SET',
+    transaction: 'required',
+    refusedIn: [...UTILITY.refusedIn, 'request'],
+    run: setSnapshot,
+  },
   'reset parameter': { ...NESTABLE, ...immediate('RESET', setParameters) },
   'reset all': { ...NESTABLE, ...immediate('RESET', ({ session }) => session.resetAll()) },
   'show parameter': { ...NESTABLE, tag: 'SHOW', columns: 'run', run: showParameter },

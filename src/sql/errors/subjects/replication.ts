@@ -40,4 +40,28 @@ export const replicationErrors = {
     state: '58030',
     text: 'could not read the replication log: {0}',
   },
+  UNKNOWN_SNAPSHOT: {
+    number: 6170,
+    state: '22023',
+    text: 'invalid snapshot identifier: "{0}"',
+    hint: 'a snapshot can be imported only while the transaction that exported it is open',
+  },
+  SNAPSHOT_NOT_IMPORTABLE: { number: 6171, state: '0A000', text: '{0}' },
+  SNAPSHOT_NOT_PINNED: {
+    number: 6172,
+    state: '72000',
+    text: 'snapshot too old: this node does not have the exported snapshot',
+    hint: 'the node has restarted, fallen behind or run short of memory or disk space; try another node, or export a new snapshot',
+  },
+  EXPORT_IN_SUBTRANSACTION: {
+    number: 6173,
+    state: '25001',
+    text: 'cannot export a snapshot from a subtransaction',
+  },
+  TOO_MANY_EXPORTED_SNAPSHOTS: {
+    number: 6174,
+    state: '53400',
+    text: 'there are already {0} exported snapshots',
+    hint: 'end a transaction that has exported or imported one (limit exportedSnapshots)',
+  },
 } as const satisfies SqlErrorSpecs

@@ -177,13 +177,6 @@ function optionRows([options]: [readonly (string | null)[]]): Value[][] {
   })
 }
 
-function exportSnapshot(): never {
-  throw new SqlFailure('NOT_SUPPORTED', [
-    'sharing a snapshot between connections',
-    'run pg_dump without --jobs',
-  ])
-}
-
 const SEQUENCE_FIELDS = [
   { name: 'last_value', type: { kind: 'bigint' } },
   { name: 'is_called', type: { kind: 'boolean' } },
@@ -329,7 +322,6 @@ export const catalogSet: FunctionSet = {
     catalogFunction<[string, number]>(3022, 'acldefault', 'char oid -> text[]', (lookup, [kind, owner]) =>
       defaultAcl(kind, lookup.roleName(owner) ?? `${owner}`, isServedAs(lookup, 17)),
     ),
-    catalogFunction(3023, 'pg_export_snapshot', '-> text', exportSnapshot),
     catalogFunction<[string | number]>(
       3024,
       'pg_database_size',

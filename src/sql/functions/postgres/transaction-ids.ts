@@ -82,6 +82,17 @@ export const SHOWS_SNAPSHOT = [
   onGateway(5020, 'age', 'xid -> int', 'statement', ageOf),
 ]
 
+/** D6: the statement exports its snapshot before it runs. */
+export const EXPORTS_SNAPSHOT = [
+  onGateway(3023, 'pg_export_snapshot', '-> text', 'never', ({ exportedSnapshot }) => {
+    if (exportedSnapshot !== undefined) return exportedSnapshot
+    throw new SqlFailure('NOT_SUPPORTED', [
+      'pg_export_snapshot() at this point',
+      'call it in a SELECT of its own',
+    ])
+  }),
+]
+
 export const transactionIdSet: FunctionSet = {
   title: 'Transaction ids',
   hides: [],
@@ -107,7 +118,9 @@ export const transactionIdSet: FunctionSet = {
         PARSES,
       ),
     ]),
-  ].map(afterUpgrade(TRANSACTION_IDS_LEVEL)),
+  ]
+    .map(afterUpgrade(TRANSACTION_IDS_LEVEL))
+    .concat(EXPORTS_SNAPSHOT),
   setFunctions: TWINS.map(({ prefix, id }) =>
     defineSet(
       `${prefix}_snapshot_xip`,

@@ -1,14 +1,17 @@
 /** Test of pg_dump, which must write the same for Kvorum as for PostgreSQL. */
 
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
+import { type AddressInfo, connect, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
+import { pipeline } from 'node:stream'
 import type { TestContext } from 'node:test'
 import { OWN_FUNCTIONS } from '../../../query/catalogs/portability.ts'
 import { callableNames } from '../../../sql/functions/function-table.ts'
 import { extendedTest as test } from '../../extended.ts'
 import { FIXTURE_CODE } from '../../postgres/fixture-code.ts'
-import { withSharedCluster } from '../../processes/shared-cluster.ts'
+import { postgresPortOf, withSharedCluster } from '../../processes/shared-cluster.ts'
 import { PROGRAMS } from '../applications.ts'
 import {
   prepareKvorum,
@@ -37,7 +40,23 @@ async function dump(server: TestEndpoint, ...args: readonly string[]): Promise<s
     .replace(/CONSTRAINT \w+_not_null (?=NOT NULL)/g, '')
 }
 
-async function compare(t: TestContext, kvorum: TestEndpoint, postgres: TestEndpoint): Promise<void> {
+/** Starts a load balancer that sends each connection to the next of the ports, and returns its own. */
+async function balanced(t: TestContext, ports: readonly number[]): Promise<number> {
+  let connections = 0
+  const server = createServer((client) =>
+    pipeline(client, connect(ports[connections++ % ports.length] as number, '127.0.0.1'), client, () => {}),
+  )
+  t.after(() => server.close())
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  return (server.address() as AddressInfo).port
+}
+
+async function compare(
+  t: TestContext,
+  kvorum: TestEndpoint,
+  postgres: TestEndpoint,
+  ports: readonly number[],
+): Promise<void> {
   const directory = mkdtempSync(`${tmpdir()}/pg-dump-`)
   t.after(() => rmSync(directory, { recursive: true }))
   for (const server of [kvorum, postgres]) {
@@ -63,8 +82,9 @@ async function compare(t: TestContext, kvorum: TestEndpoint, postgres: TestEndpo
     assert.equal(await runTool('psql', kvorum, ...args), await runTool('psql', postgres, ...args))
   })
 
-  await t.test('a parallel restore into PostgreSQL has the same schema and rows', async () => {
-    await runTool('pg_dump', kvorum, '-Fc', '-f', `${directory}/shop.dump`, 'shop')
+  await t.test('D6: a parallel dump through all nodes restores in PostgreSQL', async () => {
+    const port = await balanced(t, ports)
+    await runTool('pg_dump', { ...kvorum, port }, '-Fd', '-j', '3', '-f', `${directory}/shop.dump`, 'shop')
     await runOnce({ ...postgres, admin: 'root' }, 'postgres', 'CREATE DATABASE restored')
     await runTool(
       'pg_restore',
@@ -118,7 +138,12 @@ for (const version of TOOL_VERSIONS)
       withPostgres(async (postgres) => {
         await runOnce(postgres, 'postgres', 'CREATE ROLE root SUPERUSER LOGIN')
         await withSharedCluster(3, async (cluster) =>
-          compare(t, { ...(await prepareKvorum(cluster)), version }, postgres),
+          compare(
+            t,
+            { ...(await prepareKvorum(cluster)), version },
+            postgres,
+            cluster.nodes.map(postgresPortOf),
+          ),
         )
       }, version),
   )
