@@ -211,6 +211,8 @@ function authorizeComment(
     !usesGrantsIn(actor, resolution.environment)
   )
     throw new SqlFailure('ADMIN_ONLY', ['namespace operations'], at)
+  if (target.kind === 'publication' && !usesGrantsIn(actor, resolution.environment))
+    throw new SqlFailure('ADMIN_ONLY', ['changing publications'], at)
   if (target.kind === 'index') authorizeIndexChange(actor, resolution, target.name)
 }
 

@@ -95,5 +95,8 @@ function tableFootprint(table: TableDefinition): Footprint {
 
 function objectFootprint(object: SchemaObject): Footprint {
   const { namespace, name } = object
+  // A publication outlives its members, but they must not change while they are being added.
+  if (object.kind === 'publication')
+    return { namespace, names: [name], needs: [object.database, ...object.tables, ...object.namespaces] }
   return { namespace, names: [name], needs: dependenciesOf(object).map(({ oid }) => oid) }
 }

@@ -41,11 +41,17 @@ export function rolesTable(reader: CatalogReader, table: string): StoredSystemTa
       inherits = true,
       createsDatabases,
       bypassesRowSecurity = false,
+      replicates = false,
     } = roleByOid(definitions, oid) ?? {}
     const config = maySeeSettings(actor, oid) ? configOf(settingsIn(roleByOid(definitions, oid), 0)) : null
     const createdb = isAdmin || createsDatabases === true
     if (isOfLogins) {
-      const attributes = { usecreatedb: createdb, usesuper: isAdmin, usebypassrls: bypassesRowSecurity }
+      const attributes = {
+        usecreatedb: createdb,
+        usesuper: isAdmin,
+        userepl: isAdmin || replicates,
+        usebypassrls: bypassesRowSecurity,
+      }
       return mayLogIn
         ? { usename: name, usesysid: oid, ...attributes, passwd: password, useconfig: config }
         : null
@@ -58,6 +64,7 @@ export function rolesTable(reader: CatalogReader, table: string): StoredSystemTa
       rolcreatedb: createdb,
       rolinherit: inherits,
       rolcanlogin: mayLogIn,
+      rolreplication: isAdmin || replicates,
       rolbypassrls: bypassesRowSecurity,
       rolconnlimit: -1,
       rolpassword: password,

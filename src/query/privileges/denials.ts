@@ -69,6 +69,8 @@ export function objectDenial(
 ): SqlFailure {
   const { privileges } = role
   const { namespace, name } = object
+  if (object.kind === 'publication')
+    return denial(object.kind, name, `PUBLICATION ${quoteName(name)}`, needed, role.name, at)
   if (!privileges.mayUseSchema(namespace)) return schemaDenial(role, { name: namespace }, maskOf('usage'), at)
   const isProcedure = object.kind === 'routine' && object.isProcedure
   const noun = isTable(object) ? 'table' : isProcedure ? 'procedure' : objectKindOf(object).noun

@@ -91,6 +91,7 @@ class GrantedChange {
       return before === null ? this.#requireCreatedb() : this.#requireOnDatabase(object.name, OWNERSHIP)
     const database = databaseOf(object.namespace)
     if (this.#wholeDatabases.has(database)) return
+    if (object.kind === 'publication' && before === null) return this.#requireOnDatabase(database, CREATE)
     if (object.kind === 'extension')
       return this.#requireOnDatabase(database, before === null ? CREATE : OWNERSHIP)
     const keepsView = before?.kind === 'view' && after?.kind === 'view'

@@ -37,6 +37,8 @@ export function authorizeChangeByRole(
   // F25: services change only their own routines, also through CASCADE.
   for (const { oid, after } of objects) {
     const old = definitions.objectByOid(oid)
+    if ((old ?? after)?.kind === 'publication')
+      throw new SqlFailure('ADMIN_ONLY', ['changing publications'], at)
     if (old?.kind === 'routine' && (old.author !== SERVICE_AUTHOR || !isService(role)))
       throw new SqlFailure('NOT_OWNER', [`${old.isProcedure ? 'procedure' : 'function'} ${old.name}`], at)
     if (after?.kind === 'routine') authorizeOverload(definitions, after, at)

@@ -8,7 +8,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 /** Patterns for the subject of NOT_SUPPORTED. */
 const FEATURES = `
   ALTER SYSTEM, CHECKPOINT, LOAD, SET SESSION AUTHORIZATION, the language (c|internal),
-  COPY with a file or program on the server, the role option (CREATEROLE|REPLICATION|SUPERUSER),
+  COPY with a file or program on the server, the role option (CREATEROLE|SUPERUSER),
   CREATE (ACCESS METHOD|EVENT TRIGGER|FOREIGN DATA WRAPPER|SUBSCRIPTION|TABLESPACE|(\\w+ )*LANGUAGE),
   the extension (adminpack|amcheck|bloom|dblink|earthdistance|file_fdw|pageinspect),
   the extension pg_(buffercache|cron|prewarm|visibility),

@@ -6,6 +6,7 @@ import { findRelation } from '../../sql/binder/find-table.ts'
 import { schemaNamed } from '../../sql/ddl/comments.ts'
 import { withDependents } from '../../sql/ddl/dependencies.ts'
 import { checkNotOfExtension } from '../../sql/ddl/extension-names.ts'
+import { listedSchemas, publicationNamed, publicationsOf } from '../../sql/ddl/publications.ts'
 import { findRoutine } from '../../sql/ddl/routine-names.ts'
 import { searchConfigNamed } from '../../sql/ddl/search-configs.ts'
 import { userTypeNamed } from '../../sql/ddl/type-names.ts'
@@ -82,6 +83,7 @@ function transfer(definitions: Definitions, change: AccessChange, target: OwnedO
 function ownedObject(call: StatementCall, target: ObjectName, ifExists: boolean): OwnedObject | null {
   if (target.kind === 'routine') return findRoutine(call, target)
   if (target.kind === 'search config') return searchConfigNamed(call, target.name)
+  if (target.kind === 'publication') return publicationNamed(call, target.name)
   if (!('namespace' in target.name))
     return target.kind === 'schema' ? schemaNamed(call, target.name) : ownedDatabase(call, target.name)
   const { kind, name } = target
@@ -103,10 +105,13 @@ function checkNewOwner(call: StatementCall, own: DeniedRole, target: OwnedObject
     'kind' in target
       ? [
           { name: to.name, privileges: RolePrivileges.of(definitions, to.oid) },
-          definitions.namespace(target.namespace, 'postgres') as NamespaceDefinition,
+          definitions.namespace(target.namespace, 'postgres') ?? databaseOf(target.namespace),
         ]
       : [own, databaseOf(target.name)]
   if ((privilegesOn(role.privileges, container) & CREATE) === 0) throw denialOn(role, container, CREATE)
+  const isPublication = 'kind' in target && target.kind === 'publication'
+  if (isPublication && (target.isAllTables || listedSchemas(definitions, target).length > 0))
+    throw new SqlFailure('PUBLICATION_OWNER', [target.name])
 }
 
 /** The OID under which `role` owns `target`; null if it cannot. What an account role allows belongs to no account. */
@@ -172,7 +177,12 @@ function allObjects(call: StatementCall): readonly OwnedObject[] {
   const hasOwner = (object: (typeof members)[number]): boolean =>
     !('kind' in object) ||
     (object.kind !== 'topic' && object.kind !== 'extension' && !(isTable(object) && isOwned(object)))
-  return [DEFAULT_DATABASE, ...databases, ...members.filter(hasOwner)]
+  return [
+    DEFAULT_DATABASE,
+    ...databases,
+    ...members.filter(hasOwner),
+    ...publicationsOf(definitions, call.environment.database),
+  ]
 }
 
 interface OldOwners {

@@ -11,6 +11,7 @@ import { decodeOnceReply, encodeIdempotency } from '../../protocol/once.ts'
 import { integerReply } from '../../protocol/reply.ts'
 import type { TableDdlContext } from '../../sql/ddl/constraints.ts'
 import { isRetyped } from '../../sql/ddl/dependencies.ts'
+import { withPublications } from '../../sql/ddl/publications.ts'
 import { DdlSideEffects } from '../../sql/ddl/side-effects.ts'
 import { checkTemporaryRules } from '../../sql/ddl/temporary-rules.ts'
 import { checkTypeUsers } from '../../sql/ddl/type-users.ts'
@@ -86,6 +87,7 @@ export function* proposeChange(
   let change: Partial<PlannedChange>
   try {
     change = authorizedChange(call, planned, transaction && host.group.state.tables.definitions)
+    change = withPublications(definitions, change)
     checkVersions(call, change)
     assertSameLayouts(definitions, change)
     checkTypeUsers(call, change)

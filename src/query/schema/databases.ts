@@ -1,8 +1,9 @@
 /** CREATE and DROP DATABASE (P3). A database is a name and the namespaces that record it. */
 
 import type { StatementResult } from '../../api/sql.ts'
-import { EXTENDED_DDL_LEVEL } from '../../protocol/cluster-versions.ts'
+import { EXTENDED_DDL_LEVEL, REPLICATION_LEVEL } from '../../protocol/cluster-versions.ts'
 import { namespaceOptions } from '../../sql/ddl/options.ts'
+import { publicationsOf } from '../../sql/ddl/publications.ts'
 import { DEFAULT_DATABASE } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
@@ -18,10 +19,13 @@ import {
   PUBLIC_SCHEMA,
 } from '../../sql/schema/namespace-names.ts'
 import type { DatabaseDefinition } from '../../sql/schema/objects.ts'
+import { authorizedChange } from '../authorize-change.ts'
 import type { RunnerOf, StatementCall, SyntaxOf } from '../call.ts'
 import { isAdministrator } from '../privileges/holders.ts'
+import { userOfSlot } from '../replication/slots.ts'
 import { message, refusal } from '../runtime/outcome.ts'
 import { warning } from '../runtime/reports.ts'
+import { readBarrier } from '../waits.ts'
 import { changeSchema, confirmSchema, newNamespace } from './change-schema.ts'
 import { copyDatabase } from './copy-database.ts'
 import { namespaceDrops } from './namespaces.ts'
@@ -84,7 +88,10 @@ function checkHarmlessName(definitions: Definitions, name: string, at: number): 
 }
 
 /** Connections of other sessions stay open, and find no schemas from then on. */
-export const dropDatabase: RunnerOf<'drop database'> = (call, { name: { text: name, at }, ifExists }) => {
+export const dropDatabase: RunnerOf<'drop database'> = function* (
+  call,
+  { name: { text: name, at }, ifExists },
+) {
   const { definitions, environment } = call
   if (canonicalDatabase(name) === canonicalDatabase(environment.database))
     throw new SqlFailure('DATABASE_IN_USE', ['the currently open database'], at)
@@ -99,9 +106,25 @@ export const dropDatabase: RunnerOf<'drop database'> = (call, { name: { text: na
         at,
       )
     const missing = message(`Database '${name}' does not exist (skipped)`)
-    return confirmSchema(call, ({ definitions }) => definitions.database(name), missing)
+    return yield* confirmSchema(call, ({ definitions }) => definitions.database(name), missing)
   }
   const namespaces = definitions.namespaces.filter((namespace) => databaseOf(namespace.name) === name)
   const dropped = message(`Database '${name}' dropped successfully`)
-  return changeSchema(call, namespaceDrops(call, namespaces, [database]), dropped)
+  const change = namespaceDrops(call, namespaces, [database, ...publicationsOf(definitions, name)])
+  const slot = yield* activeSlotOf(call, database)
+  if (slot === undefined) return yield* changeSchema(call, change, dropped)
+  // Only a role that could drop the database is told of its slots.
+  authorizedChange(call, change, null)
+  throw new SqlFailure('DATABASE_HAS_ACTIVE_SLOT', [name, slot], at)
+}
+
+/** D5: the other slots are dropped with their database. */
+function* activeSlotOf(
+  { host, options, environment }: StatementCall,
+  { oid }: DatabaseDefinition,
+): Pauses<string | undefined> {
+  if (environment.clusterVersion < REPLICATION_LEVEL) return undefined
+  yield* readBarrier(host.group, options)
+  const { replication, locks } = host.group.state
+  return replication.slots.find(({ name, database }) => database === oid && userOfSlot(locks, name))?.name
 }

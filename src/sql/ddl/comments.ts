@@ -33,6 +33,7 @@ import { systemNamespaces } from '../schema/system-tables.ts'
 import { tableOfView, withTriggersOf } from '../schema/view-table.ts'
 import { withChangedCheck } from './domains.ts'
 import { policyNamed, withPolicy } from './policies.ts'
+import { publicationNamed } from './publications.ts'
 import { findRoutine } from './routine-names.ts'
 import { searchConfigNamed } from './search-configs.ts'
 import { triggerNamed, withTrigger } from './triggers.ts'
@@ -61,6 +62,8 @@ export function withComment(resolution: NameResolution, target: ObjectName, text
       return noted(findRoutine(resolution, target), 'comment', text)
     case 'search config':
       return noted(searchConfigNamed(resolution, target.name), 'comment', text)
+    case 'publication':
+      return noted(publicationNamed(resolution, target.name), 'comment', text)
     case 'index':
       return withIndexComment(resolution, target.name, text)
     case 'column': {

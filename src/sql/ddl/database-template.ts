@@ -126,14 +126,21 @@ export class DatabaseTemplate {
         return { ...rest, ...own, dialect: 'postgres', options: kept }
       },
     )
+    const databaseOid = firstOid + this.#ranks.size
     const objects = this.objects.map(copied).map((object): SchemaObject => {
+      if (object.kind === 'publication') {
+        const members = (oids: readonly number[]): number[] =>
+          oids.filter((oid) => this.#ranks.has(oid)).map((oid) => this.oidInCopy(oid, firstOid))
+        const { tables, namespaces } = object
+        return { ...object, database: databaseOid, tables: members(tables), namespaces: members(namespaces) }
+      }
       if (object.kind !== 'view') return object
       const sources = object.sources.map((source) =>
         systemNamespaces.has(source.namespace) ? source : { ...source, namespace: moved(source.namespace) },
       )
       return { ...object, sources }
     })
-    objects.push({ ...created, oid: firstOid + this.#ranks.size })
+    objects.push({ ...created, oid: databaseOid })
     return {
       namespaces: namespaces.map((after) => ({ name: after.name, before: 0, after })),
       tables: this.tables.map((table) => ({

@@ -27,6 +27,7 @@ import { parameterErrors } from './subjects/parameters.ts'
 import { partitionErrors } from './subjects/partitions.ts'
 import { policyErrors } from './subjects/policies.ts'
 import { protocolErrors } from './subjects/protocols.ts'
+import { publicationErrors } from './subjects/publications.ts'
 import { queryErrors } from './subjects/queries.ts'
 import { replicationErrors } from './subjects/replication.ts'
 import { replicationProtocolErrors } from './subjects/replication-protocol.ts'
@@ -71,6 +72,7 @@ const forms = {
   ...mergeErrors,
   ...replicationErrors,
   ...replicationProtocolErrors,
+  ...publicationErrors,
   ...constraintErrors,
   ...foreignKeyErrors,
   ...tableErrors,

@@ -31,7 +31,7 @@ const DATABASE_OPTIONS: ReadonlyMap<string, RegExp> = new Map([
 /** These name a locale. A database with another one is still created, with a warning, so that dumps restore. */
 const LOCALE_OPTION = /^(lc_collate|lc_ctype|locale_provider|(icu_|builtin_)?locale)$/
 /** No such object can exist, so DROP … IF EXISTS has nothing to do. */
-const ABSENT_KINDS = ['rule', 'aggregate', 'statistics', 'publication']
+const ABSENT_KINDS = ['rule', 'aggregate', 'statistics']
 
 /** Returns null if another statement follows. */
 export function parseDatabaseStatement(reader: TokenReader): StatementSyntax | null {
@@ -121,6 +121,8 @@ function parseObjectName(reader: TokenReader): ObjectName {
     case 'database':
     case 'extension':
       return { kind, name: reader.namespace() }
+    case 'publication':
+      return { kind, name: reader.name('a publication name') }
     case 'function':
     case 'procedure':
     case 'routine':

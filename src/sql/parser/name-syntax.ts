@@ -18,7 +18,7 @@ export type ObjectName =
       readonly name: QualifiedName
       readonly part: Name
     }
-  | { readonly kind: 'schema' | 'database' | 'extension'; readonly name: Name }
+  | { readonly kind: 'schema' | 'database' | 'extension' | 'publication'; readonly name: Name }
 
 /** An option of a table, namespace or storage: its name in lower case, and its value as text. */
 export interface OptionSyntax extends Positioned {

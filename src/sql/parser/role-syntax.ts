@@ -19,6 +19,7 @@ export interface RoleOptions {
   readonly inherits?: boolean
   readonly createsDatabases?: boolean
   readonly bypassesRowSecurity?: boolean
+  readonly replicates?: boolean
   readonly isNoSuperuser?: true
   /** IN ROLE, ROLE and ADMIN. */
   readonly memberOf?: readonly RoleName[]

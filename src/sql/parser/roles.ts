@@ -20,11 +20,11 @@ const FLAGS = {
   inherit: 'inherits',
   createdb: 'createsDatabases',
   bypassrls: 'bypassesRowSecurity',
+  replication: 'replicates',
 } as const
 const REFUSED: Readonly<Record<string, string>> = {
   superuser: "run CREATE USER … PASSWORD '…' ROLE dba, or ALTER USER … SET ROLE dba",
   createrole: "only administrators create roles; run CREATE USER … PASSWORD '…' ROLE dba",
-  replication: 'every node replicates by itself; omit the option',
 }
 /** With one of these words, CREATE USER and ALTER USER are about a role too. */
 const ROLE_OPTION =

@@ -18,6 +18,7 @@ import { parseAlterNamespace, parseCreateNamespace, parseDropNamespace } from '.
 import { parseOptions, UNLOGGED } from './options.ts'
 import { parsePolicyStatement } from './policies.ts'
 import { parseSessionStatement } from './postgres-sessions.ts'
+import { parsePublicationStatement } from './publications.ts'
 import { isWriteNext, parseOrder, parseQuery, parseQueryAfter, parseQueryRest, parseWith } from './queries.ts'
 import { parseRoleStatement } from './roles.ts'
 import { parseRoutineStatement } from './routine-statements.ts'
@@ -113,6 +114,7 @@ export function parseStatement(reader: TokenReader): StatementSyntax {
         parsePrivilegeStatement(reader) ??
         unlessForeign(reader, () => inSessionIfTemporary(parseRoutineStatement(reader))) ??
         parseSearchConfigStatement(reader) ??
+        parsePublicationStatement(reader) ??
         parseMaterializedViewStatement(reader) ??
         parseObjectStatement(reader) ??
         parseTypeStatement(reader))

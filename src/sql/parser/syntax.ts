@@ -20,6 +20,7 @@ import type { ConsumerSyntax } from './consumers.ts'
 import type { ReferenceSyntax, SetConstraintsSyntax } from './foreign-keys.ts'
 import type { NameStatementSyntax, OptionSyntax, ViewSyntax } from './name-syntax.ts'
 import type { ObjectStatementSyntax, SequenceOptions, TypeNameChange } from './object-syntax.ts'
+import type { PublicationSyntax } from './publication-syntax.ts'
 import type {
   ExpressionSyntax,
   Literal,
@@ -344,6 +345,7 @@ export type StatementSyntax = Positioned &
     | PolicyStatementSyntax
     | CreateTriggerSyntax
     | SearchConfigSyntax
+    | PublicationSyntax
     | {
         readonly kind: 'alter trigger'
         readonly name: Name

@@ -66,7 +66,7 @@ const OBJECTS: Hints = {
   language: '',
   large: '',
   operator: '',
-  publication: '',
+  publication: 'use the postgres dialect',
   server: FOREIGN,
   subscription: '',
   system: '',

@@ -30,12 +30,13 @@ export function roleText(definitions: Definitions, oid: number): string {
 
 /** The role cannot log in, because a dump has no passwords. An account of that name takes its place. */
 export function roleStatements(definition: RoleDefinition): string[] {
-  const { name, inherits, createsDatabases, bypassesRowSecurity } = definition
+  const { name, inherits, createsDatabases, bypassesRowSecurity, replicates } = definition
   const role = `ROLE ${quoteIdentifier(name)}`
   const options = [
     ...(inherits ? [] : ['NOINHERIT']),
     ...(createsDatabases ? ['CREATEDB'] : []),
     ...(bypassesRowSecurity ? ['BYPASSRLS'] : []),
+    ...(replicates ? ['REPLICATION'] : []),
   ]
   return [
     `DO ${printText(`BEGIN CREATE ${role}; EXCEPTION WHEN duplicate_object THEN NULL; END`)}`,

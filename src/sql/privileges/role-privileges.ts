@@ -192,7 +192,7 @@ export class RolePrivileges {
   onNamed(object: TableDefinition | SchemaObject): number {
     let mask = this.#namedMasks.get(object)
     if (mask === undefined) {
-      mask = this.mayUseSchema(object.namespace) ? this.on(object) : 0
+      mask = object.kind === 'publication' || this.mayUseSchema(object.namespace) ? this.on(object) : 0
       this.#namedMasks.set(object, mask)
     }
     return mask

@@ -139,6 +139,7 @@ const CODECS: { readonly [K in Kind]: FieldCodec<Fields<K>> } = {
     bypassesRowSecurity: [20, BOOLEAN],
     defaults: [21, listOf(DEFAULT_PRIVILEGES)],
     settings: [22, listOf(recordOf<RoleSetting>({ ...SETTING, database: [3, U32] }))],
+    replicates: [23, BOOLEAN],
   }),
   routine: recordOf<Fields<'routine'>>({
     ...COMMON,

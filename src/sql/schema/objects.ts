@@ -355,6 +355,8 @@ export interface RoleDefinition extends ObjectBase {
   readonly inherits: boolean
   readonly createsDatabases: boolean
   readonly bypassesRowSecurity: boolean
+  /** D5: the attribute REPLICATION. It is true or absent. From cluster version 18 on. */
+  readonly replicates?: boolean | undefined
   readonly defaults: readonly DefaultPrivileges[]
   readonly settings?: readonly RoleSetting[]
 }
@@ -372,10 +374,10 @@ export interface SearchConfigDefinition extends ObjectBase {
   readonly mappings: readonly SearchMapping[]
 }
 
-/** D1. From cluster version 18 on. It belongs to a database and to no namespace. */
+/** D1. From cluster version 18 on. Its `namespace` is only the prefix of its database, and names no schema. */
 export interface PublicationDefinition extends ObjectBase {
   readonly kind: 'publication'
-  /** These three are OIDs. */
+  /** These three are OIDs. The lists may still have tables and namespaces that were dropped. */
   readonly database: number
   readonly tables: readonly number[]
   readonly namespaces: readonly number[]

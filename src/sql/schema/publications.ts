@@ -21,7 +21,7 @@ export interface PublishedTable {
 }
 
 /** By the OID of a table, a namespace or, for FOR ALL TABLES, a database. */
-const naming = reverseIndex(
+export const publicationsNaming = reverseIndex(
   (object): object is PublicationDefinition => object.kind === 'publication',
   ({ isAllTables, database, tables, namespaces }) => (isAllTables ? [database] : [...tables, ...namespaces]),
 )
@@ -47,7 +47,9 @@ function findPublished(definitions: Definitions, table: TableDefinition): Publis
     oid,
     definitions.namespace(namespace, 'postgres')?.oid,
   ])
-  const publications = [...new Set([database, ...oids].flatMap((oid) => naming(definitions, oid ?? 0)))]
+  const publications = [
+    ...new Set([database, ...oids].flatMap((oid) => publicationsNaming(definitions, oid ?? 0))),
+  ]
   if (publications.length === 0) return null
   return { table, database, schema: schemaName(definitions, table.namespace), publications }
 }

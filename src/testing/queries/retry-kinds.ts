@@ -143,6 +143,7 @@ const SKIPPED: readonly KindStep[] = [
 
 const ROLES: readonly KindStep[] = [
   { text: 'CREATE ROLE a; ALTER ROLE a CREATEDB; DROP ROLE a' },
+  { text: 'CREATE PUBLICATION p; ALTER PUBLICATION p RENAME TO q; DROP PUBLICATION q' },
   { text: "CREATE ROLE a LOGIN PASSWORD 'long enough'; ALTER ROLE a PASSWORD 'even longer'; DROP ROLE a" },
   {
     setUp: 'CREATE ROLE a; CREATE ROLE b',

@@ -20,6 +20,7 @@ import { withNotNullNames } from '../../schema/not-null-constraints.ts'
 import { dropObjects } from '../../schema/objects.ts'
 import { repeatedOnPartitions } from '../../schema/partitioned-ddl.ts'
 import { attachIndex, attachPartition, detachPartition } from '../../schema/partitions.ts'
+import { alterPublication, createPublication, dropPublication } from '../../schema/publications.ts'
 import { alterSearchConfig, createSearchConfig, dropSearchConfig } from '../../schema/search-configs.ts'
 import { alterSequence, createSequence } from '../../schema/sequences.ts'
 import { describe, show } from '../../schema/show.ts'
@@ -71,6 +72,7 @@ const DROP_OBJECTS = {
   audit: { targets: ({ names }: SyntaxOf<'drop type' | 'drop domain' | 'drop sequence'>) => names },
   run: dropObjects,
 }
+const PUBLICATION = { ...OBJECT, role: ['dba', 'changing publications'], audit: BY_NAME } as const
 const TOPIC = { changes: 'schema', audit: { ...BY_NAME, of: 'topic' } } as const
 
 const PARTITION: Omit<StatementSpec<'attach partition' | 'detach partition'>, 'run'> = {
@@ -280,6 +282,10 @@ export const SCHEMA_ROWS = {
     audit: { targets: ({ names }) => names },
     run: dropSearchConfig,
   },
+
+  'create publication': { ...PUBLICATION, run: createPublication },
+  'alter publication': { ...PUBLICATION, run: alterPublication },
+  'drop publication': { ...PUBLICATION, audit: { targets: ({ names }) => names }, run: dropPublication },
 
   'create routine': {
     ...NEW_OBJECT,
