@@ -107,6 +107,7 @@ export interface StartSettings {
   segmentBytes: Size
   trailingLogBytes: Size
   watchHistoryBytes: Size
+  maxSlotWalKeepSize: Size
   entryCacheBytes: Size
   blockCacheBytes: Size
   lowSpaceBytes: Size

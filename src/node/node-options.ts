@@ -78,6 +78,8 @@ export interface NodeSettings {
   readonly trailingLogBytes: number
   /** Recent changes kept for watches. */
   readonly watchHistoryBytes: number
+  /** D5: how far a replication slot may be behind; 0 or absent for no limit. */
+  readonly slotKeepBytes?: number
   /** The memory that only pinned read snapshots hold; default: protocol/limits.ts. */
   readonly snapshotMemoryBytes?: number
   /** The memory that the node holds for its clients; default: protocol/limits.ts. */

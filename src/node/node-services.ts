@@ -53,6 +53,8 @@ export interface NodeServicesOptions extends Pick<TunnelServiceOptions, 'shardMa
   readonly passwordWork: PasswordHasher
   readonly cryptJobs: Jobs
   readonly watchHistoryBytes: number
+  /** 0 or absent for no limit. */
+  readonly slotKeepBytes?: number | undefined
   readonly clientBytes?: number | undefined
   readonly temporaryFiles: TemporaryFilesOptions
   readonly backends: Backends
@@ -110,6 +112,7 @@ export class NodeServices {
       status,
       files: () => files(meta.id),
       backupRoot,
+      slotKeepBytes: options.slotKeepBytes || -1,
       live: () => this.live.list(),
       onBug,
     })
@@ -186,6 +189,6 @@ export class NodeServices {
     this.waiting.add(group)
     group.listen(holders)
     const startScan = backgroundScans({ host, reads: this.sql.reads.of(host) })
-    for (const job of leaderJobs(group.state, startScan)) group.addLeaderJob(job)
+    for (const job of leaderJobs(group.state, startScan, host.slotKeepBytes)) group.addLeaderJob(job)
   }
 }

@@ -169,6 +169,7 @@ export class Node implements Executor {
       passwordWork: seams.passwordWork,
       cryptJobs: seams.cryptJobs ?? seams.jobs,
       watchHistoryBytes: settings.watchHistoryBytes,
+      slotKeepBytes: settings.slotKeepBytes,
       clientBytes: settings.clientBytes,
       // R6: queries stop well before the node would report low space, which refuses writes.
       temporaryFiles: {

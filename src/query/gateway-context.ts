@@ -2,12 +2,14 @@
 
 import { must } from '../lib/assert.ts'
 import type { Slice } from '../lib/slice.ts'
+import type { ErrorCode } from '../protocol/errors.ts'
 import { bindStored } from '../sql/binder/gateway-expression.ts'
 import { notSupported } from '../sql/errors/failure.ts'
 import type { CatalogLookup } from '../sql/expression/catalog-lookup.ts'
 import type { CryptoAccess, Evaluate, StatementContext } from '../sql/expression/expression.ts'
 import type { IdSnapshot, TransactionAccess } from '../sql/expression/lock-access.ts'
 import type { RoutineAccess } from '../sql/expression/routine-access.ts'
+import { awaited, type Pauses, type Waiter } from '../sql/expression/suspension.ts'
 import { QueryMeter } from '../sql/expression-binder/query-meter.ts'
 import { STEP_COST } from '../sql/functions/costs.ts'
 import type { StoredExpression } from '../sql/schema/definition-parts.ts'
@@ -21,6 +23,7 @@ import { CatalogObjects } from './catalogs/objects.ts'
 import { actorOfCode } from './code-actor.ts'
 import type { QueryHost } from './host.ts'
 import type { NodeIds } from './runtime/node-ids.ts'
+import { refusal } from './runtime/outcome.ts'
 import { idSnapshotOf } from './scans/id-snapshot.ts'
 import type { ReadDeps } from './scans/reads.ts'
 import { ShardFacts } from './shards/shard-facts.ts'
@@ -47,6 +50,7 @@ export class GatewayContext implements StatementContext {
   #catalogs: CatalogLookup | undefined
   #routines: RoutineAccess | undefined
   #compiled: Map<StoredExpression, Evaluate> | undefined
+  #isLogCurrent = false
   /** Whether statement_timestamp() or 'now' has been evaluated here. */
   hasShownTime = false
 
@@ -179,6 +183,17 @@ export class GatewayContext implements StatementContext {
     const id = this.#assignedId
     if (id !== 0) return id
     throw notSupported('a new transaction id at this point', 'call the function in a SELECT of its own first')
+  }
+
+  *logEnd(waiter: Waiter): Pauses<number> {
+    const { group } = this.#host.hosts.meta
+    if (!this.#isLogCurrent) {
+      const { options } = must(this.gateway, 'statement of an expression')
+      const code = yield* awaited<ErrorCode | null>(waiter, (done) => group.readBarrier(options, done))
+      if (code !== null) throw refusal(code)
+      this.#isLogCurrent = true
+    }
+    return group.state.replication.end
   }
 
   compileStored(stored: StoredExpression): Evaluate {

@@ -52,6 +52,8 @@ export interface QueryHost extends TopicHost {
   readonly files: () => ParquetExport | null
   /** The directory below which BACKUP DATABASE may write; null if there is none. */
   readonly backupRoot: () => string | null
+  /** D5: max_slot_wal_keep_size in bytes, or -1 for no limit. That of the leader counts. */
+  readonly slotKeepBytes: number
   /** The live queries on this node. */
   readonly live: () => readonly LiveQueryStatus[]
   /** The database checks that are running on this node. */
@@ -97,6 +99,8 @@ export class GroupHosts {
   readonly tables: CatalogView
   readonly statistics: StatisticsCache
   readonly estimates: EstimateSource
+  /** What a new session takes from its node. */
+  readonly sessionDefaults: { readonly logFromMs: number; readonly slotKeepBytes: number }
   /** When this node started, by its wall clock. */
   readonly startedMs: number
   readonly #all: QueryHost[]
@@ -107,6 +111,12 @@ export class GroupHosts {
   constructor(meta: Omit<QueryHost, 'hosts'>) {
     this.meta = { ...meta, hosts: this }
     this.startedMs = Math.floor(meta.clock.wallMs())
+    this.sessionDefaults = {
+      get logFromMs(): number {
+        return meta.backends.statements.logFromMs
+      },
+      slotKeepBytes: meta.slotKeepBytes,
+    }
     this.#all = [this.meta]
     this.tables = new ClusterTables(meta.group, this.#all)
     this.statistics = new StatisticsCache(meta)

@@ -420,6 +420,13 @@ export const settings = {
     limits.watchHistoryBytes,
     'Memory for the history of recent changes, which determines how far back a watch can resume.',
   ),
+  maxSlotWalKeepSize: visible(
+    'max-slot-wal-keep-size',
+    values.bytes(0, TiB),
+    0,
+    'How far a replication slot may fall behind before it is lost and its changes are freed. With 0, there is no ' +
+      'limit. Use the same value on every node.',
+  ),
   entryCacheBytes: hidden(
     'entry-cache-bytes',
     values.bytes(64 * KiB, TiB),

@@ -360,6 +360,7 @@ export function nodeSettings(config: NodeConfig): NodeSettings {
     peerAddress: ownPeerAddress(config),
     redisAddress: config.advertiseRedis,
     httpAddress: config.advertiseHttp,
+    slotKeepBytes: config.maxSlotWalKeepSize,
     timing: timingOf(config),
   }
 }

@@ -97,7 +97,7 @@ const STORAGE_LETTERS = { plain: 'p', external: 'e', extended: 'x', main: 'm' } 
 type OtherCatalogName =
   | `pg_stat_${'activity' | 'bgwriter' | 'database' | 'statements'}`
   | `pg_stat_progress_${'copy' | 'create_index' | 'write'}`
-  | `pg_${'locks' | 'roles' | 'authid' | 'shadow' | 'user'}`
+  | `pg_${'locks' | 'replication_slots' | 'roles' | 'authid' | 'shadow' | 'user'}`
 
 export const pgCatalogRows: Readonly<
   Record<Exclude<keyof typeof PG_CATALOG_COLUMNS, OtherCatalogName | EmptyCatalogName>, CatalogRows>

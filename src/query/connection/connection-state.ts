@@ -107,7 +107,7 @@ export class ConnectionState {
     this.unnamed = unnamed
     this.options = executeOptionsOf(client)
     this.statements = new PreparedStatements(prepared, client.principal)
-    const session = new SessionState(client.principal, host.backends.statements, host.hosts.tables, {
+    const session = new SessionState(client.principal, host.hosts.sessionDefaults, host.hosts.tables, {
       processId: client.processId,
       socket: client.socket,
       terminate: client.terminate,

@@ -21,7 +21,7 @@ export function openStepSession(
     if (session.heldNotices === null) sendNotice(report)
     else session.heldNotices.push(report)
   }
-  const session = new SessionState(principal, host.backends.statements, host.hosts.tables, {
+  const session = new SessionState(principal, host.hosts.sessionDefaults, host.hosts.tables, {
     ...NO_CONNECTION,
     notice,
     sendNotice,

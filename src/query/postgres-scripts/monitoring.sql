@@ -42,10 +42,6 @@ SELECT relname, indexrelname FROM pg_statio_user_indexes JOIN pg_stat_all_tables
 --> part | part_pkey
 SELECT slot_name, pg_wal_lsn_diff(pg_current_wal_lsn(), pg_lsn('0/0')), pg_wal_lsn_diff(pg_current_wal_lsn(), restart_lsn) FROM pg_replication_slots;
 --> slot_name name | pg_wal_lsn_diff numeric | pg_wal_lsn_diff numeric
-SELECT pg_current_wal_lsn();
---> refused
-SELECT pg_current_wal_lsn() - '0/0';
---> refused
 SELECT name, default_version, installed_version FROM pg_available_extensions WHERE name IN ('plpgsql', 'uuid-ossp');
 --> name name | default_version text | installed_version text
 --> plpgsql | 1.0 | 1.0

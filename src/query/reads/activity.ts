@@ -28,6 +28,7 @@ import { accountOid } from '../catalogs/role-directory.ts'
 import { catalogTuple } from '../catalogs/rows.ts'
 import { advisoryColumns } from '../locks/advisory-names.ts'
 import { lockedObject } from '../locks/lock-failures.ts'
+import { slotRows } from '../replication/slot-rows.ts'
 import { wait } from '../runtime/driver.ts'
 import type { FailedOutcome } from '../runtime/outcome.ts'
 import type { ShardFacts } from '../shards/shard-facts.ts'
@@ -115,6 +116,7 @@ export function activitySource(
   const activity = (): ClusterActivity => frame.context.backends as ClusterActivity
   const views: Readonly<Record<string, () => Iterable<SystemRow>>> = {
     pg_locks: () => lockRows(shards, call),
+    pg_replication_slots: () => slotRows(call),
     pg_stat_activity: () => activity().rows(),
     pg_stat_bgwriter: () => [{ ...NO_BUFFER_WRITES, stats_reset: micros(call.host.hosts.startedMs) }],
     pg_stat_database: () => activity().databaseRows(databasesOf(call)),

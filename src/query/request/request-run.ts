@@ -91,7 +91,7 @@ export class RequestRun {
   ) {
     const session = reply?.step
       ? openStepSession(services.host, options.principal, reply.step, reply)
-      : new SessionState(options.principal, services.host.backends.statements, services.host.hosts.tables)
+      : new SessionState(options.principal, services.host.hosts.sessionDefaults, services.host.hosts.tables)
     session.skipsInsertTriggers = request.skipsInsertTriggers === true
     const scope = { services, session, client: request, options, isRequest: true }
     this.#host = services.host

@@ -58,9 +58,11 @@ import {
 import { quantityText } from './setting-values.ts'
 import type { TemporarySchema } from './temporary-schema.ts'
 
-/** The defaults that an operator can change while sessions are open. */
+/** The values that the operator has chosen. */
 interface NodeDefaults {
+  /** It can change while sessions are open. */
   readonly logFromMs: number
+  readonly slotKeepBytes?: number
 }
 
 /** The settings at a savepoint. */
@@ -560,6 +562,8 @@ export class SessionState implements GatewaySession {
 
   #defaultOf(key: string, { initial }: SettingSpec): string {
     if (key === LOG_MIN_DURATION) return `${this.#node.logFromMs}`
+    const { slotKeepBytes = -1 } = this.#node
+    if (key === 'max_slot_wal_keep_size' && slotKeepBytes >= 0) return `${Math.ceil(slotKeepBytes / 2 ** 20)}`
     if (key === 'server_version') return serverVersion(this.#common().postgresVersion)
     if (key === 'server_version_num') return `${serverVersionNumber(this.#common().postgresVersion)}`
     const { socket } = this.connection

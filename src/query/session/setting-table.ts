@@ -3,6 +3,7 @@
  * change a result here. A value that would need an effect that we lack is refused.
  */
 
+import { limits } from '../../protocol/limits.ts'
 import { POSTGRES_VERSIONS, serverVersion, serverVersionNumber } from '../../protocol/postgres-versions.ts'
 import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import { THRESHOLDS } from '../../sql/functions/postgres/similarity.ts'
@@ -81,6 +82,7 @@ const ROWS: readonly (readonly [name: string, kind: SettingKind, description: st
   ['client_encoding', reported(only(text('UTF8', readEncoding), 'SQL_ASCII')), "The client's character set."],
   ['client_min_messages', oneOf(...MESSAGE_LEVELS), 'The lowest level of the messages that the client gets.'],
   ['data_directory', fixed(''), "This node's data directory. Only administrators see it."],
+  ['data_directory_mode', fixed('0700', 'integer'), 'The permissions that pg_recvlogical gives its files.'],
   ['DateStyle', reported(only(text('ISO, MDY', readDateStyle))), 'The format of dates and times.'],
   [
     CONFIG_SETTING,
@@ -121,6 +123,17 @@ const ROWS: readonly (readonly [name: string, kind: SettingKind, description: st
   ['max_index_keys', fixed('32', 'integer'), "The most columns in one of PostgreSQL's indexes."],
   ['max_logical_replication_workers', fixed('0', 'integer'), NO_WORKERS],
   ['max_prepared_transactions', fixed('0', 'integer'), 'Two-phase commit is not supported.'],
+  ['max_replication_slots', fixed(`${limits.replicationSlots}`, 'integer'), 'The most slots in the cluster.'],
+  [
+    'max_slot_wal_keep_size',
+    { ...fixed('-1', 'integer'), unit: 'MB' },
+    'How far a replication slot may be behind; -1 means no limit.',
+  ],
+  [
+    'max_wal_senders',
+    fixed(`${limits.replicationSlots}`, 'integer'),
+    'Every replication slot can have a stream.',
+  ],
   ['max_worker_processes', fixed('0', 'integer'), NO_WORKERS],
   ['password_encryption', only(oneOf('scram-sha-256', 'md5')), 'How passwords are stored.'],
   ...THRESHOLDS.map(
@@ -171,6 +184,17 @@ const ROWS: readonly (readonly [name: string, kind: SettingKind, description: st
   ['transaction_isolation', oneOf(...ISOLATION), 'The isolation level of the current transaction.'],
   ['transaction_read_only', flag('off'), 'Whether the current transaction is read-only.'],
   ['transaction_timeout', only(timeout), 'A setting of PostgreSQL 17, which its dumps turn off.'],
+  ['wal_level', fixed('logical', 'enum'), 'Logical replication is always available.'],
+  [
+    'wal_segment_size',
+    { ...fixed(`${2 ** 24}`, 'integer'), unit: 'B' },
+    "The size of PostgreSQL's WAL files.",
+  ],
+  [
+    'wal_sender_timeout',
+    integer(60_000, 0, INT_MAX, 'ms'),
+    'The longest that the client of a replication stream may be silent; 0 means no limit.',
+  ],
   [WIDE_STATEMENTS, oneOf('refuse', 'batches'), 'What happens to an UPDATE or DELETE that is too large.'],
 ]
 

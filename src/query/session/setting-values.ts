@@ -5,6 +5,8 @@ import { LONGEST_SHORT_TEXT } from '../../sql/types/value.ts'
 /** For each base unit, the units that a value may have, from the largest to the smallest. */
 export const UNITS = {
   ms: { d: 86_400_000, h: 3_600_000, min: 60_000, s: 1000, ms: 1, us: 0.001 },
+  B: { TB: 2 ** 40, GB: 1 << 30, MB: 1 << 20, kB: 1 << 10, B: 1 },
+  MB: { TB: 1 << 20, GB: 1 << 10, MB: 1, kB: 1 / 1024, B: 1 / 2 ** 20 },
   kB: { TB: 1 << 30, GB: 1 << 20, MB: 1 << 10, kB: 1, B: 1 / 1024 },
   '8kB': { TB: 1 << 27, GB: 1 << 17, MB: 1 << 7, kB: 1 / 8, B: 1 / 8192 },
   s: { d: 86_400, h: 3600, min: 60, s: 1, ms: 0.001, us: 0.000_001 },

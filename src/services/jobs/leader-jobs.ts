@@ -15,7 +15,7 @@ import { topicRetention } from './topic-retention.ts'
 import { leaseExpiry, ttlExpiryJobs } from './ttl-expiry.ts'
 import { userPurge } from './user-purge.ts'
 
-export function leaderJobs(state: AppliedState, startScan?: StartScan): LeaderJob[] {
+export function leaderJobs(state: AppliedState, startScan?: StartScan, slotKeepBytes?: number): LeaderJob[] {
   const inMetaGroup = (job: LeaderJob): LeaderJob[] => (state.sharding.isShard ? [] : [job])
   return [
     ...ttlExpiryJobs(state),
@@ -30,6 +30,6 @@ export function leaderJobs(state: AppliedState, startScan?: StartScan): LeaderJo
     layerMerge(state),
     ...inMetaGroup(temporaryGc(state)),
     ...inMetaGroup(indexGc(state)),
-    ...inMetaGroup(replicationTrim(state)),
+    ...inMetaGroup(replicationTrim(state, slotKeepBytes)),
   ]
 }

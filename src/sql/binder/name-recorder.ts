@@ -152,8 +152,9 @@ export class NameRecorder implements BindingObserver {
   source({ at }: QualifiedName, input: ViewInput, relation: number): void {
     const oid = input.kind === 'system' ? 0 : (input.oid ?? 0)
     const { namespace, name } = input
-    // A source lists all columns, and a node of an earlier release knows only those of PostgreSQL 15.
-    if (input.columns !== inPostgresVersion(input, 15).columns)
+    // A source lists all columns, and a node of an earlier release knows only those of PostgreSQL 15, without pg_lsn.
+    const hasLsn = input.kind === 'system' && input.columns.some(({ type }) => type.kind === 'pg_lsn')
+    if (hasLsn || input.columns !== inPostgresVersion(input, 15).columns)
       requireNewerSql(`a definition that reads the newer columns of ${name}`, this.#resolution, at)
     const source = { at, oid, namespace, name, columns: sourceColumns(input) }
     this.#sources.set(at, source)

@@ -2,7 +2,7 @@
 
 import { findRelation } from '../binder/find-table.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import { namedType } from '../expression-binder/named-type.ts'
+import { checkTypeVersion, namedType } from '../expression-binder/named-type.ts'
 import { matchName } from '../names/name-match.ts'
 import { printName } from '../names/print-name.ts'
 import { ofRelation } from '../names/qualifiers.ts'
@@ -31,6 +31,7 @@ export function signatureTypeOid(resolution: NameResolution, syntax: SignatureTy
     const column = matchName<Omit<ViewColumn, 'default'>>(columns, syntax.column.text, 'postgres')
     if (column === null)
       throw new SqlFailure('COLUMN_NOT_FOUND', [syntax.column.text, ofRelation(relation)], syntax.column.at)
+    checkTypeVersion(column.type, resolution.environment)
     return declaredOid(columnType(column))
   }
   const { name, namespace = PG_CATALOG, isArray, at } = syntax

@@ -12,6 +12,7 @@ import { FUNCTION } from '../functions/function-numbers.ts'
 import { aggregatesNamed, functionsNamed, windowFunctionsNamed } from '../functions/function-table.ts'
 import { catalogSet } from '../functions/postgres/catalog.ts'
 import { ADVISORY_FUNCTIONS, BACKEND_FUNCTIONS, RESET_STATEMENTS } from '../functions/postgres/locks.ts'
+import { CURRENT_POSITIONS } from '../functions/postgres/log-positions.ts'
 import { CHANGED_SETTING, SESSION_USER } from '../functions/postgres/session.ts'
 import { variadicForms } from '../functions/postgres/strings.ts'
 import { WRITE_TIMESTAMP } from '../functions/postgres/times.ts'
@@ -173,8 +174,9 @@ export function bindBuiltInCall(
   if (name === 'nullif' && dialect === 'postgres' && bound.length === 2) return bindNullIf(bound, at, inputs)
   // As a cast, date('today') is fixed when a definition is created.
   const isDateLiteral = name === 'date' && args[0]?.kind === 'literal'
+  const isLsnInput = name === 'pg_lsn' && bound[0]?.type.kind === 'unknown'
   const call =
-    (isDateLiteral ? castByName(name, bound, at, inputs) : null) ??
+    (isDateLiteral || isLsnInput ? castByName(name, bound, at, inputs) : null) ??
     callOf(visibleFunctions(inputs, name, schema, dialectOf(bound, inputs)), bound, at, inputs) ??
     fieldByName(name, bound) ??
     castByName(name, bound, at, inputs) ??
@@ -293,7 +295,7 @@ function noteCall(name: string, uses: ExpressionUses): void {
   else if (SIZE_FUNCTION.test(name)) uses.rowCounts = true
   else if (name === 'pg_notify') uses.notifications = true
   else if (name === 'set_config' || name === 'set_limit') uses.changesSettings = true
-  else if (name === 'crypt') uses.routines ??= new Set()
+  else if (name === 'crypt' || CURRENT_POSITIONS.includes(name)) uses.routines ??= new Set()
   if (name === RESET_STATEMENTS) uses.statementStatistics = true
 }
 

@@ -23,7 +23,6 @@ import {
   windowFunctionsNamed,
 } from '../functions/function-table.ts'
 import { isLaterKind, targetTypes } from '../functions/postgres/resolve.ts'
-import { noWalPositions, WAL_POSITIONS } from '../functions/postgres/server.ts'
 import { setFunctions, setFunctionsNamed } from '../functions/set-returning.ts'
 import { readDecimal } from '../types/decimal.ts'
 import { asPostgresType, postgresTypeText } from '../types/postgres/builtin-types.ts'
@@ -130,8 +129,6 @@ function refuseOperator(
   inputs: StatementInputs,
 ): never {
   if (inputs.environment.dialect === 'classic') refuseUnsupportedFunction(name, at)
-  if (args.some((arg) => arg.kind === 'call' && WAL_POSITIONS.includes(functionOf(arg.function))))
-    throw noWalPositions(at)
   const [left = '', right] = typeNames(args, inputs)
   const shown = right === undefined ? `${name} ${left}` : `${left} ${name} ${right}`
   refuseMissingOverload(name, args, `the operator ${shown}`, at, inputs)

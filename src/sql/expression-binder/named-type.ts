@@ -24,7 +24,11 @@ export interface TypeScope {
 
 /** Without a scope, the dialect is classic. Throws SqlFailure when there is no such type. */
 export function namedType(syntax: TypeSyntax, scope?: TypeScope): SqlType {
-  if (syntax.resolved !== undefined) return syntax.resolved
+  if (syntax.resolved !== undefined) {
+    // It may be the type of a catalog's column, which no statement has named.
+    if (scope !== undefined) checkTypeVersion(syntax.resolved, scope.environment, syntax.at)
+    return syntax.resolved
+  }
   if (scope?.environment.dialect !== 'postgres') return classicType(syntax)
   const type = builtinNamed(syntax) ?? userType(syntax, scope) ?? ownType(syntax)
   checkTypeVersion(type, scope.environment, syntax.at)

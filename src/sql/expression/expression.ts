@@ -102,6 +102,8 @@ export interface StatementContext {
   readonly transactions?: TransactionAccess | undefined
   /** Likewise. Compiles a StoredExpression, once for each statement. */
   compileStored?(stored: object): Evaluate
+  /** Likewise. D2: the end of the replication log, after a read barrier. */
+  logEnd?(waiter: Waiter): Pauses<number>
   /** Present only while a query that calls their functions runs. */
   advisoryLocks?: AdvisoryAccess | undefined
   waitingSequences?: WaitingSequences | undefined

@@ -22,6 +22,7 @@ import { connectionSet } from './postgres/connection.ts'
 import type { FunctionSet } from './postgres/function-set.ts'
 import { jsonSet } from './postgres/json.ts'
 import { advisorySet, backendSet } from './postgres/locks.ts'
+import { logPositionSet } from './postgres/log-positions.ts'
 import { newerSet } from './postgres/newer.ts'
 import { numberSet } from './postgres/numbers.ts'
 import { pgcryptoSet } from './postgres/pgcrypto.ts'
@@ -79,6 +80,7 @@ export const postgresSets: readonly FunctionSet[] = [
   advisorySet,
   backendSet,
   transactionIdSet,
+  logPositionSet,
   sequenceSet,
   catalogSet,
   citextSet,

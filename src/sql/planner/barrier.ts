@@ -45,6 +45,7 @@ const PLAIN_KINDS: ReadonlySet<TypeKind> = new Set([
   'tid',
   'xid',
   'xid8',
+  'pg_lsn',
 ])
 
 /** Whether a hoisted condition only compares columns with values. */

@@ -1,6 +1,6 @@
 /**
  * The columns of PostgreSQL's catalogs (P25), in its order, with the names of their types in pg_type. Privilege lists
- * are text[] here, transaction ids are OIDs, and WAL positions are text.
+ * are text[] here, and transaction ids are OIDs.
  */
 
 import { EMPTY_CATALOG_COLUMNS, EMPTY_CATALOG_OIDS, EMPTY_INFORMATION_COLUMNS } from './empty-catalogs.ts'
@@ -100,6 +100,9 @@ export const PG_CATALOG_COLUMNS = {
     provolatile char, proparallel char, pronargs int2, pronargdefaults int2, prorettype, proargtypes oidvector,
     proallargtypes _oid, proargmodes _char, proargnames _text, proargdefaults pg_node_tree, protrftypes _oid,
     prosrc text, probin text, prosqlbody pg_node_tree, proconfig _text, proacl _text`,
+  pg_replication_slots: `slot_name name, plugin name, slot_type text, datoid, database name, temporary bool,
+    active bool, active_pid int4, xmin xid, catalog_xmin xid, restart_lsn pg_lsn, confirmed_flush_lsn pg_lsn,
+    wal_status text, safe_wal_size int8, two_phase bool`,
   pg_rewrite: `oid, rulename name, ev_class, ev_type char, ev_enabled char, is_instead bool, ev_qual pg_node_tree,
     ev_action pg_node_tree`,
   pg_roles: `rolname name, rolsuper bool, rolinherit bool, rolcreaterole bool, rolcreatedb bool, rolcanlogin bool,
@@ -383,6 +386,7 @@ export const CATALOG_OIDS: Readonly<Record<CatalogName, number>> = {
   pg_policies: 12018,
   pg_policy: 3256,
   pg_proc: 1255,
+  pg_replication_slots: 12257,
   pg_rewrite: 2618,
   pg_roles: 12000,
   pg_sequence: 2224,

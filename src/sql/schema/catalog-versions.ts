@@ -49,7 +49,7 @@ export const CATALOG_CHANGES: Readonly<Record<PostgresVersion, CatalogChanges>> 
     pg_class: 'relallfrozen int4',
     pg_constraint: 'conenforced bool, conperiod bool',
     pg_publication: 'pubgencols char',
-    pg_replication_slots: 'two_phase_at text',
+    pg_replication_slots: 'two_phase_at pg_lsn',
     pg_stat_all_tables: VACUUM_TIMES,
     pg_stat_database: 'parallel_workers_to_launch int8, parallel_workers_launched int8',
     pg_stat_progress_vacuum: 'delay_time float8',

@@ -4,6 +4,7 @@ import type { TypeDescriptor, TypeTraits } from './descriptor.ts'
 import { bit, varbit } from './kinds/bits.ts'
 import { citext } from './kinds/citext.ts'
 import { enumType, inet, uuid } from './kinds/identifiers.ts'
+import { lsn } from './kinds/lsn.ts'
 import {
   bigint,
   boolean,
@@ -53,6 +54,7 @@ export const descriptors: {
   jsonb,
   numeric,
   oid,
+  pg_lsn: lsn,
   pg_snapshot: snapshot,
   real,
   record: { ...CONTAINER, number: 28 },

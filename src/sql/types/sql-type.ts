@@ -39,6 +39,7 @@ export type PlainKind =
   | 'xid'
   | 'xid8'
   | 'pg_snapshot'
+  | 'pg_lsn'
 
 /** PostgreSQL types whose values are those of another kind: the first seven are text, and the others are OIDs. */
 export type TypeVariant =

@@ -64,4 +64,5 @@ export const replicationErrors = {
     text: 'there are already {0} exported snapshots',
     hint: 'end a transaction that has exported or imported one (limit exportedSnapshots)',
   },
+  LSN_OUT_OF_RANGE: { number: 6100, state: '22023', text: 'pg_lsn out of range' },
 } as const satisfies SqlErrorSpecs

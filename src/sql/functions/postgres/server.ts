@@ -1,7 +1,6 @@
 /** Functions of the `postgres` dialect that describe the server, for monitoring and administration tools. */
 
 import { plainHost, splitHostPort } from '../../../lib/host-port.ts'
-import { SqlFailure } from '../../errors/failure.ts'
 import { isOtherTemporary, ownTemporary } from '../../schema/temporary.ts'
 import { readInet } from '../../types/inet.ts'
 import type { Value } from '../../types/value.ts'
@@ -31,28 +30,6 @@ function socketFunction(number: number, end: 'client' | 'server', part: 'addr' |
   })
 }
 
-export function noWalPositions(at = -1): SqlFailure {
-  return new SqlFailure(
-    'NOT_SUPPORTED',
-    ['a WAL position (pg_lsn)', 'system.cluster shows the replication lag'],
-    at,
-  )
-}
-
-/** Monitoring tools call these for each replication slot or standby. There are none, so only evaluating one fails. */
-function walFunction(number: number, names: string, signatures: string): SqlFunction {
-  return onGateway(number, names, signatures, 'never', () => {
-    throw noWalPositions()
-  })
-}
-
-/** These return text in place of pg_lsn. */
-export const WAL_POSITIONS: readonly SqlFunction[] = [
-  walFunction(3410, 'pg_current_wal_lsn', '-> text'),
-  walFunction(3411, 'pg_lsn', 'any -> text'),
-  constant(3412, 'pg_last_wal_receive_lsn,pg_last_wal_replay_lsn', '-> text', null),
-]
-
 export const serverSet: FunctionSet = {
   title: 'Server',
   hides: [],
@@ -70,8 +47,6 @@ export const serverSet: FunctionSet = {
     socketFunction(3406, 'server', 'port'),
     constant(3407, 'getdatabaseencoding', '-> name', 'UTF8'),
     columnSize,
-    ...WAL_POSITIONS,
-    walFunction(3413, 'pg_wal_lsn_diff', 'text text -> numeric'),
     // No node is a standby, and there is no compiler.
     constant(3414, 'pg_last_xact_replay_timestamp', '-> datetime', null),
     onGateway(3415, 'pg_my_temp_schema', '-> oid', 'statement', (gateway) => ownTemporary(gateway)?.oid ?? 0),
