@@ -32,6 +32,17 @@ export interface IndexProgress extends Omit<BackfillProgress, 'phase'> {
   readonly phase: BackfillProgress['phase'] | 'building'
 }
 
+/** For pg_stat_replication. The last three positions are those that the client has reported, or 0. */
+export interface SenderProgress {
+  state: 'startup' | 'catchup' | 'streaming'
+  sent: number
+  written: number
+  flushed: number
+  applied: number
+  /** The time in the client's last report. */
+  replyMs: number | null
+}
+
 /** What a connection is doing, for pg_stat_activity. Times are those of its node's wall clock, in ms. */
 export interface BackendActivity {
   readonly database: string
@@ -49,6 +60,8 @@ export interface BackendActivity {
   readonly copy?: CopyProgress | undefined
   readonly write?: WriteProgress | undefined
   readonly index?: IndexProgress | undefined
+  /** Present for a replication connection. */
+  readonly stream?: SenderProgress | undefined
 }
 
 export interface ListedBackend extends BackendActivity {

@@ -12,7 +12,7 @@ import type { ErrorReport } from '../sql/printer/error-report.ts'
 import type { TextSettings } from '../sql/types/postgres/text-settings.ts'
 import type { SqlType } from '../sql/types/sql-type.ts'
 import type { Value } from '../sql/types/value.ts'
-import type { IndexProgress, WriteProgress } from './backends.ts'
+import type { IndexProgress, SenderProgress, WriteProgress } from './backends.ts'
 import type { Principal, Session } from './execute.ts'
 
 export type DescribedColumn = Pick<OutputColumn, 'name' | 'type' | 'origin'>
@@ -24,6 +24,8 @@ export interface SqlConnectionOptions {
   readonly database: string
   /** The settings of the startup message, with those in its `options`. RESET returns to them. */
   readonly settings: ReadonlyMap<string, string>
+  /** D7: the connection also accepts replication commands. */
+  readonly isReplication?: boolean | undefined
   /** The node's default for postgres_version, which stored settings and `settings` override. */
   readonly postgresVersion?: string
   /** The client's address without the port. */
@@ -109,7 +111,20 @@ export interface CopyReceiver {
   end(failure: SqlFailure | null): void
 }
 
-/** Both modes end with the statement. `tableOid` is 0 for a query. */
+/** The sender of a replication stream, which takes the client's messages at any time. `data` may throw SqlFailure. */
+export interface StreamReceiver extends Pick<CopyReceiver, 'data' | 'end'> {
+  readonly progress: SenderProgress
+}
+
+export interface CopyStream {
+  /** The client is not reading. StatementRun.resume() is called when that changes. */
+  readonly isFull: boolean
+  /** Writes one CopyData message. */
+  write(...parts: readonly Buffer[]): void
+  flush(): void
+}
+
+/** All modes end with the statement. `tableOid` is 0 for a query. */
 export interface CopyChannel {
   /** Asks the client for the input of COPY FROM. */
   receive(format: CopyFormat, tableOid: number, width: number, receiver: CopyReceiver): void
@@ -117,6 +132,8 @@ export interface CopyChannel {
   resume(): void
   /** Makes the next result that of a COPY TO. */
   send(format: CopyFormat, tableOid: number): void
+  /** D7: starts a copy in both directions. */
+  stream?(receiver: StreamReceiver): CopyStream
 }
 
 /** Receives the results of a run in order. `index` counts its statements from 0. */

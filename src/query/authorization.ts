@@ -366,6 +366,7 @@ const SESSION_CATALOGS: ReadonlySet<string> = new Set([
   'pg_stat_progress_copy',
   'pg_stat_progress_create_index',
   'pg_stat_progress_write',
+  'pg_stat_replication',
   'pg_stat_statements',
 ])
 

@@ -8,7 +8,12 @@ import { errorOf } from '../api/command-error.ts'
 import type { ExecuteOptions } from '../api/execute.ts'
 import { failedRequest, type SqlExecutor, type SqlRequest, type SqlRunResult } from '../api/sql.ts'
 import type { ConnectDone, SqlConnectionOptions } from '../api/sql-connection.ts'
-import { POSTGRES_LEVEL, SQL_LEVEL, TRANSACTIONS_LEVEL } from '../protocol/cluster-versions.ts'
+import {
+  POSTGRES_LEVEL,
+  REPLICATION_LEVEL,
+  SQL_LEVEL,
+  TRANSACTIONS_LEVEL,
+} from '../protocol/cluster-versions.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import type { Pauses } from '../sql/expression/pauses.ts'
 import { canonicalDatabase, hasDatabase } from '../sql/schema/namespace-names.ts'
@@ -26,6 +31,7 @@ import type { ReplyStream } from './forwarding/reply-stream.ts'
 import type { QueryHost } from './host.ts'
 import { withGrants } from './privileges/holders.ts'
 import { roleMayEnter } from './privileges/object-access.ts'
+import { requireReplication } from './replication/access.ts'
 import { InteractiveTransactions } from './request/interactive-transactions.ts'
 import { parseRequest } from './request/parse-request.ts'
 import { isRepeatable, RequestRun } from './request/request-run.ts'
@@ -118,18 +124,19 @@ export class QueryService implements SqlExecutor {
 
   *#connect(client: SqlConnectionOptions): Pauses<ConnectionSession> {
     const { state } = this.#host.group
-    const { database, principal, settings } = client
+    const { database, principal, settings, isReplication } = client
     const hasItsDatabase = (): boolean => hasDatabase(state.tables.definitions, database)
     // A denial is final only after a read barrier, and so is an unknown role in the startup packet.
     const needsGrants =
       !roleMayEnter(roleOf(principal), state.tables.definitions, canonicalDatabase(database)) ||
       settings.has('role')
-    if (state.engineLevel < POSTGRES_LEVEL || !hasItsDatabase() || needsGrants)
-      yield* this.#catchUp(POSTGRES_LEVEL, executeOptionsOf(client))
+    if (state.engineLevel < POSTGRES_LEVEL || !hasItsDatabase() || needsGrants || isReplication)
+      yield* this.#catchUp(isReplication ? REPLICATION_LEVEL : POSTGRES_LEVEL, executeOptionsOf(client))
     if (!hasItsDatabase()) throw new SqlFailure('UNKNOWN_DATABASE', [database])
     const { definitions } = state.tables
     const account = actorOf(principal)
     if (account !== null) authorizeDatabase(withGrants(account, definitions), definitions, database)
+    if (account !== null && isReplication) requireReplication({ actor: withGrants(account, definitions) })
     return new ConnectionSession(this.#connections, client)
   }
 

@@ -1,18 +1,28 @@
 /** ActivityTracker: the last statement of a connection and its times, for pg_stat_activity. */
 
-import type { BackendActivity, CopyProgress } from '../../api/backends.ts'
+import type { BackendActivity, SenderProgress } from '../../api/backends.ts'
 import type { SqlConnection } from '../../api/sql-connection.ts'
 import type { Clock } from '../../lib/clock.ts'
 import { redactSql } from '../../sql/parser/redact.ts'
+import type { CopyProtocol } from './copy-protocol.ts'
 
 /** PostgreSQL's default of track_activity_query_size. */
 const QUERY_LENGTH = 1_024
 /** Statements on users and storages, whose literals must not be shown. */
 const SECRETS = /password|credential|secret|access_key/i
+const NO_STREAM: SenderProgress = {
+  state: 'startup',
+  sent: 0,
+  written: 0,
+  flushed: 0,
+  applied: 0,
+  replyMs: null,
+}
 
 export class ActivityTracker {
   readonly #database: string
   readonly #peer: string
+  readonly #isReplication: boolean
   /** Converts monotonic times, which the connection has at hand, to wall times. */
   readonly #wallOffsetMs: number
   readonly #connectedMs: number
@@ -22,7 +32,8 @@ export class ActivityTracker {
   #query = ''
   #isActive = false
 
-  constructor(clock: Clock, database: string, peer: string) {
+  constructor(clock: Clock, database: string, peer: string, isReplication = false) {
+    this.#isReplication = isReplication
     this.#database = database
     this.#peer = peer
     this.#connectedMs = clock.monotonicMs()
@@ -46,7 +57,7 @@ export class ActivityTracker {
 
   describe(
     { status, applicationName, writeProgress, indexProgress }: SqlConnection,
-    copy: CopyProgress | undefined,
+    copy: CopyProtocol | undefined,
   ): BackendActivity {
     const wall = (monotonicMs: number): number => monotonicMs + this.#wallOffsetMs
     const state = this.#isActive ? 'active' : idleState(status)
@@ -60,7 +71,8 @@ export class ActivityTracker {
       transactionMs: state === 'active' || state === 'idle in transaction' ? wall(this.#transactionMs) : null,
       queryMs: this.#queryMs === null ? null : wall(this.#queryMs),
       stateMs: wall(this.#stateMs),
-      copy,
+      copy: copy?.progress,
+      stream: this.#isReplication ? { ...(copy?.streamProgress ?? NO_STREAM) } : undefined,
       write: writeProgress && { ...writeProgress },
       index: indexProgress,
     }

@@ -38,6 +38,7 @@ const FREE_BYTES = 32 * 1024
 /** How long a pipeline of messages may run before other work does. */
 const SLICE_MS = 10
 const SYNC_BYTES = 5
+const SHUTTING_DOWN = 'because the node is shutting down'
 const SHARD_ELSEWHERE = "because another node now serves the account's shard; connect again"
 const MESSAGE_TYPES: ReadonlySet<number> = new Set(
   Object.values(ClientMessage).filter((type) => type !== ClientMessage.password),
@@ -88,6 +89,8 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
   /** When the running statement was received, or -1. */
   #startedAtMs = -1
   #isWrite = false
+  /** The running statement is a replication stream, whose duration says nothing about latency. */
+  #isStream = false
   readonly #idleTimer: LazyTimer
   /** Limits how long the role `user` can keep a session without a socket. */
   #orphanTimer: Timer | null = null
@@ -106,7 +109,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
     this.local = login.origin.local
     this.connectedAtMs = frontend.clock.monotonicMs()
     this.lastActiveMs = this.connectedAtMs
-    this.#activity = new ActivityTracker(frontend.clock, login.database, this.peer)
+    this.#activity = new ActivityTracker(frontend.clock, login.database, this.peer, login.isReplication)
     this.#idleTimer = new LazyTimer(frontend.clock)
     this.#session = frontend.executor.openSession()
     this.#key = frontend.executor.backends.add(this)
@@ -156,13 +159,14 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
   }
 
   /** Opens the SQL session, and then serves the client. */
-  open({ database, settings, origin }: LoggedIn, isOverLimit: boolean): void {
+  open({ database, settings, origin, isReplication }: LoggedIn, isOverLimit: boolean): void {
     const { executor } = this.#frontend
     const options = {
       session: this.#session,
       principal: this.principal,
       database,
       settings,
+      isReplication,
       postgresVersion: this.#frontend.config.postgresVersion,
       address: hostOf(this.peer),
       socket: {
@@ -199,7 +203,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
   }
 
   activity(): BackendActivity | null {
-    return this.#sql && this.#activity.describe(this.#sql, this.#protocol?.copy.progress)
+    return this.#sql && this.#activity.describe(this.#sql, this.#protocol?.copy)
   }
 
   signal(action: BackendSignal): void {
@@ -282,7 +286,8 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
       const seconds = (nowMs - this.#startedAtMs) / 1000
       this.#activity.end(nowMs)
       this.#waitingBytes = 0
-      commands.durations.of(this.#isWrite ? 'write' : 'read').record(seconds)
+      if (!this.#isStream) commands.durations.of(this.#isWrite ? 'write' : 'read').record(seconds)
+      this.#isStream = false
       this.#startedAtMs = -1
       this.#leaveFlight()
     }
@@ -290,6 +295,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
   }
 
   awaitInput(): void {
+    this.#isStream ||= this.#protocol?.copy.isStreaming === true
     this.#onLockWait()
     this.scheduleFlush()
   }
@@ -357,7 +363,8 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
 
   /** The protocol allows a ParameterStatus at any time, but not every driver expects one during COPY. */
   #sendProbe(): void {
-    if (this.#output.isFull || (this.#protocol?.copy.progress !== undefined && this.#socket.readable)) return
+    const isCopying = this.#isStream || this.#protocol?.copy.progress !== undefined
+    if (this.#output.isFull || (isCopying && this.#socket.readable)) return
     this.out.message(ServerMessage.parameterStatus, 'server_encoding', 'UTF8')
     this.#output.send()
   }
@@ -403,7 +410,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
     }
     protocol.isFlushDue = false
     this.#backpressure.regulate(
-      !protocol.wantsInput || this.#isYielding || this.#output.isFull,
+      !protocol.wantsInput || this.#isYielding || (this.#output.isFull && !protocol.copy.isStreaming),
       this.#pumpIfInput,
     )
   }
@@ -425,9 +432,10 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
       const type = input.nextType
       if (type >= 0 && !MESSAGE_TYPES.has(type))
         throw protocolViolation(`invalid frontend message type ${type}`)
+      if (type === ClientMessage.terminate && protocol.copy.isStreaming) return this.#endStream(protocol)
       if (!input.next()) {
-        if (this.#backpressure.hasEnded) return this.#inputEnded()
-        break
+        if (!this.#backpressure.hasEnded) break
+        return protocol.copy.isStreaming ? this.#endStream(protocol) : this.#inputEnded()
       }
       if (type === ClientMessage.terminate) return this.#closeAfterOutput()
       this.#idleTimer.stop()
@@ -441,6 +449,12 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
     if (protocol.wantsInput && input.pendingBytes > FREE_BYTES && !this.hasRoom(0))
       throw new SqlFailure('NO_INPUT_MEMORY')
     this.#charge()
+  }
+
+  /** D7: the connection closes only after the stream has stored its last confirmation. */
+  #endStream({ copy }: QueryProtocol): void {
+    const reason = this.#frontend.isClosing ? SHUTTING_DOWN : 'because the client has closed it'
+    copy.endInput(new SqlFailure('CONNECTION_TERMINATED', [reason]))
   }
 
   /** M26: the session uses a shard that this node does not keep, and which a new connection would reach. */
@@ -467,6 +481,8 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
   }
 
   #mayHandle(type: number): boolean {
+    // A status update adds no output, and shows that a client which is behind is still alive.
+    if (this.#protocol?.copy.isStreaming === true) return true
     // A Sync that only confirms finished statements adds no load, and its client has a right to their results.
     if (type === ClientMessage.sync && this.pendingCommands === 0) return !this.#output.isFull
     return !this.#output.isFull && !this.#backpressure.isCongested
@@ -503,12 +519,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
 
   #inputEnded(): void {
     if (!this.#frontend.isClosing && !this.#tunneled?.isProxyClosing) return this.#closeAfterOutput()
-    this.report(
-      fatalReport(
-        this.#frontend,
-        new SqlFailure('CONNECTION_TERMINATED', ['because the node is shutting down']),
-      ),
-    )
+    this.report(fatalReport(this.#frontend, new SqlFailure('CONNECTION_TERMINATED', [SHUTTING_DOWN])))
   }
 
   /** R16: the error must not suggest that a write in progress has failed. */

@@ -1,7 +1,16 @@
-/** The COPY subprotocol (P24): passes a client's data to its statement, and writes the rows of COPY TO. */
+/**
+ * The COPY subprotocol (P24): passes a client's data to its statement, writes the rows of COPY TO, and carries
+ * replication streams in both directions (D7).
+ */
 
-import type { CopyProgress } from '../../api/backends.ts'
-import type { CopyChannel, CopyReceiver, DescribedColumn } from '../../api/sql-connection.ts'
+import type { CopyProgress, SenderProgress } from '../../api/backends.ts'
+import type {
+  CopyChannel,
+  CopyReceiver,
+  CopyStream,
+  DescribedColumn,
+  StreamReceiver,
+} from '../../api/sql-connection.ts'
 import { limits } from '../../protocol/limits.ts'
 import { BINARY_SIGNATURE, type CopyFormat, fieldPrinter, forcedColumns } from '../../sql/copy/copy-format.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -18,10 +27,19 @@ const ALL_BINARY = [1]
 const BINARY_HEADER = Buffer.concat([BINARY_SIGNATURE, Buffer.alloc(8)])
 const BINARY_TRAILER = Buffer.of(0xff, 0xff)
 
+/** The connection, as a copy sees it. */
+interface CopyHost {
+  readonly out: MessageWriter
+  readonly isFull: boolean
+  wrote(): void
+}
+
 export class CopyProtocol implements CopyChannel {
+  readonly #host: CopyHost
   readonly #out: MessageWriter
   readonly #awaitInput: () => void
   #receiver: CopyReceiver | null = null
+  #sender: StreamReceiver | null = null
   /** The client has sent all its data, but the statement still runs. */
   #hasEnded = false
   #tableOid = 0
@@ -32,17 +50,27 @@ export class CopyProtocol implements CopyChannel {
   /** What must precede the first binary row in its message, which is where clients look for it. */
   #header: Buffer | null = null
 
-  constructor(out: MessageWriter, awaitInput: () => void) {
-    this.#out = out
+  constructor(host: CopyHost, awaitInput: () => void) {
+    this.#host = host
+    this.#out = host.out
     this.#awaitInput = awaitInput
   }
 
   get isReceiving(): boolean {
-    return this.#receiver !== null && !this.#hasEnded
+    return (this.#receiver ?? this.#sender) !== null && !this.#hasEnded
+  }
+
+  /** A replication stream takes the client's messages. */
+  get isStreaming(): boolean {
+    return this.#sender !== null && !this.#hasEnded
+  }
+
+  get streamProgress(): SenderProgress | undefined {
+    return this.#sender?.progress
   }
 
   get wantsInput(): boolean {
-    return this.isReceiving && this.#receiver?.isFull === false
+    return this.isReceiving && this.#receiver?.isFull !== true
   }
 
   get progress(): CopyProgress | undefined {
@@ -70,21 +98,49 @@ export class CopyProtocol implements CopyChannel {
     this.#tableOid = tableOid
   }
 
+  stream(sender: StreamReceiver): CopyStream {
+    const host = this.#host
+    const out = this.#out
+    this.reset()
+    this.#sender = sender
+    this.#announce(ServerMessage.copyBoth, { kind: 'text' }, 0)
+    this.#awaitInput()
+    return {
+      get isFull() {
+        return host.isFull
+      },
+      write: (...parts) => {
+        const at = out.begin(ServerMessage.copyData)
+        for (const part of parts) out.raw(part)
+        out.end(at)
+        host.wrote()
+      },
+      flush: () => {
+        if (out.length > 0) this.#awaitInput()
+      },
+    }
+  }
+
+  /** Ends the client's data. `failure` is null if the client has sent CopyDone. */
+  endInput(failure: SqlFailure | null): void {
+    this.#hasEnded = true
+    ;(this.#receiver ?? this.#sender)?.end(failure)
+  }
+
   /** Handles a message while `wantsInput`. Throws SqlFailure if it has no place here, which ends the connection. */
   handle(input: MessageReader): void {
-    const receiver = this.#receiver
     const { type } = input
     // A client of the extended protocol sends these before it knows that the statement is a COPY.
     if (type === ClientMessage.flush || type === ClientMessage.sync) return
     if (type === ClientMessage.copyData) return this.#pass(input)
     if (type !== ClientMessage.copyDone && type !== ClientMessage.copyFail)
       throw protocolViolation(`unexpected message type 0x${type.toString(16)} during COPY from stdin`)
-    this.#hasEnded = true
-    receiver?.end(type === ClientMessage.copyFail ? new SqlFailure('COPY_FAILED', [input.string()]) : null)
+    this.endInput(type === ClientMessage.copyFail ? new SqlFailure('COPY_FAILED', [input.string()]) : null)
   }
 
   /** Many clients send a message for each row, so this takes all that have arrived. */
   #pass(input: MessageReader): void {
+    if (this.#sender !== null) return this.#sender.data(input.bytes())
     do {
       const bytes = input.bytes()
       this.#bytes += bytes.length
@@ -113,6 +169,11 @@ export class CopyProtocol implements CopyChannel {
   complete(tag: string): string {
     const out = this.#out
     this.#receiver = null
+    if (this.#sender !== null) {
+      // As in PostgreSQL, the copy and its command each have a tag.
+      out.message(ServerMessage.copyDone)
+      out.message(ServerMessage.commandComplete, 'COPY 0')
+    }
     if (this.#format === null) return tag
     if (this.#format.kind === 'binary') {
       const at = this.#beginBinary()
@@ -127,13 +188,14 @@ export class CopyProtocol implements CopyChannel {
   /** The run has ended, perhaps with an error in the middle of a COPY. */
   reset(): void {
     this.#receiver = null
+    this.#sender = null
     this.#format = null
     this.#hasEnded = false
     this.#bytes = 0
     this.#sentRows = 0
   }
 
-  #announce(type: number, { kind }: CopyFormat, width: number): void {
+  #announce(type: number, { kind }: Pick<CopyFormat, 'kind'>, width: number): void {
     const out = this.#out
     const code = Number(kind === 'binary')
     const at = out.begin(type)

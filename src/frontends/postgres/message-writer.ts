@@ -21,6 +21,7 @@ export const ServerMessage = {
   authentication: 0x52,
   parameterStatus: 0x53,
   rowDescription: 0x54,
+  copyBoth: 0x57,
   ready: 0x5a,
   copyDone: 0x63,
   copyData: 0x64,

@@ -95,7 +95,7 @@ export class QueryProtocol implements ResultHost {
     this.#input = input
     this.#provisional = new ProvisionalParses(input, sql)
     this.out = host.out
-    this.copy = new CopyProtocol(host.out, () => {
+    this.copy = new CopyProtocol(host, () => {
       this.isFlushDue = true
       host.awaitInput()
     })

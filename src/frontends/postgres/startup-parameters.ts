@@ -1,5 +1,6 @@
 /** The parameters of a startup message: the user, the database, and the settings of the session. */
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import { physicalReplication } from '../../sql/parser/replication-commands.ts'
 import { type MessageReader, protocolViolation } from './message-reader.ts'
 
 /** A word of `options`, in which a backslash escapes the next character. */
@@ -11,6 +12,8 @@ export interface StartupParameters {
   readonly user: string
   readonly database: string
   readonly settings: ReadonlyMap<string, string>
+  /** D7: the client has asked for `replication=database`. */
+  readonly isReplication?: boolean
   /** The protocol extensions that the client asked for. None is supported. */
   readonly extensions: readonly string[]
 }
@@ -29,12 +32,13 @@ export function readStartupParameters(input: MessageReader): StartupParameters {
   if (user === '')
     throw new SqlFailure('LOGIN_REFUSED', ['no PostgreSQL user name specified in startup packet'])
   const database = take('database') || user
-  if (!IS_FALSE.test(take('replication') || 'false'))
-    throw new SqlFailure('NOT_SUPPORTED', ['the replication protocol', ''])
+  const replication = take('replication') || 'false'
+  const isReplication = replication === 'database'
+  if (!isReplication && !IS_FALSE.test(replication)) throw physicalReplication()
   const extensions = [...given.keys()].filter((name) => name.startsWith('_pq_.'))
   for (const name of extensions) given.delete(name)
   const options = settingsIn(take('options'))
-  return { user, database, settings: new Map([...options, ...given]), extensions }
+  return { user, database, isReplication, settings: new Map([...options, ...given]), extensions }
 }
 
 /** Parses `-c name=value` and `--name=value`. */

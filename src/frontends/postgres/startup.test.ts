@@ -56,7 +56,7 @@ test('the startup message sets parameters, also through options', async (t) => {
   assert.equal(await refused({ ...ROOT, options: '-x' }), 'E(08P01)')
   assert.equal(await refused({ ...ROOT, no_such_setting: '1' }), 'E(42704)')
   assert.equal(await refused({ ...ROOT, database: 'missing' }), 'E(3D000)')
-  assert.equal(await refused({ ...ROOT, replication: 'database' }), 'E(0A000)')
+  assert.equal(await refused({ ...ROOT, replication: 'true' }), 'E(0A000)')
   assert.equal(await refused({ database: 'postgres' }), 'E(28000)')
 })
 

@@ -30,7 +30,7 @@ const GSSENC_REQUEST = 80_877_104
 const MAJOR_VERSION = 3
 const Authentication = { ok: 0, sasl: 10, saslContinue: 11, saslFinal: 12 } as const
 
-export interface LoggedIn extends Pick<StartupParameters, 'database' | 'settings'> {
+export interface LoggedIn extends Pick<StartupParameters, 'database' | 'settings' | 'isReplication'> {
   /** What the node that has authenticated the client knows about its connection. */
   readonly origin: {
     readonly peer: string

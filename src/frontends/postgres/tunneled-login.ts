@@ -26,11 +26,12 @@ export function groupOfAccount({ shardCount }: Executor, principal: Principal): 
 /** `done` gets null if this node serves the account's shard, or if no other accepts. `isFull` says why none has. */
 export function openLoginTunnel(
   { executor, clock }: FrontendContext,
-  { identity: { principal }, database, origin, settings }: LoggedIn,
+  { identity: { principal }, database, origin, settings, isReplication }: LoggedIn,
   done: (tunnel: Tunnel | null, isFull?: boolean) => void,
 ): void {
   const shard = groupOfAccount(executor, principal)
-  if (executor.shardMap.localState(shard) === 'serving') return done(null)
+  // Slots and published tables are in the meta group, which every node has.
+  if (isReplication || executor.shardMap.localState(shard) === 'serving') return done(null)
   const login: LoginPayload = { database, origin, settings: [...settings] }
   const session = executor.openSession()
   const releaseAccount = principal.account?.hold(() => {})

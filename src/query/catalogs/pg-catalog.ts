@@ -95,7 +95,7 @@ const STORAGE_LETTERS = { plain: 'p', external: 'e', extended: 'x', main: 'm' } 
 
 /** These come from the activity of all nodes (reads/activity.ts), or from the stored accounts (roles.ts). */
 type OtherCatalogName =
-  | `pg_stat_${'activity' | 'bgwriter' | 'database' | 'statements'}`
+  | `pg_stat_${'activity' | 'bgwriter' | 'database' | 'replication' | 'statements'}`
   | `pg_stat_progress_${'copy' | 'create_index' | 'write'}`
   | `pg_${'locks' | 'replication_slots' | 'roles' | 'authid' | 'shadow' | 'user'}`
 

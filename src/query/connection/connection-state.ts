@@ -37,6 +37,7 @@ import { StatementExecutor } from '../statements/executor.ts'
 import type { ExecutionScope, StatementServices } from '../statements/services.ts'
 import { specOf } from '../statements/table.ts'
 import { scopeOf } from '../transactions/notifications.ts'
+import type { Transaction } from '../transactions/transaction.ts'
 import { type PreparedPools, PreparedStatements } from './prepared-statements.ts'
 import type { UnnamedCache } from './unnamed-cache.ts'
 
@@ -87,6 +88,8 @@ export class ConnectionState {
   readonly runs: OpenRun[] = []
   /** The output of the message that is being answered, for notices. */
   output: Pick<RunOutput, 'notice' | 'copy'> | null = null
+  /** D6: it holds the snapshot that a new slot has exported, until the connection's next statement. */
+  exporter: Transaction | null = null
   isClosed = false
   /** It is null while the settings of the startup message are made, which are short. */
   #memory: QueryMemory | null = null
@@ -179,6 +182,12 @@ export class ConnectionState {
   close(): void {
     this.isClosed = true
     this.#memory?.release()
+  }
+
+  /** The holder releases the snapshot before it takes any lock of a later statement. */
+  endExport(): void {
+    this.exporter?.rollBack(() => {})
+    this.exporter = null
   }
 
   notice(report: ErrorReport): void {

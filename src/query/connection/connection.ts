@@ -16,6 +16,7 @@ import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import { isPauses, type MayPause } from '../../sql/expression/pauses.ts'
+import { parseReplicationCommand } from '../../sql/parser/replication-commands.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import { parseMessage } from '../parse-message.ts'
 import { isPrivileged } from '../privileges/superuser-features.ts'
@@ -29,6 +30,7 @@ import { ConnectionRun } from './connection-run.ts'
 import { type ConnectionDeps, ConnectionState, type ConnectionStatement } from './connection-state.ts'
 import { prepare, validate } from './preparation.ts'
 import type { Prepared } from './prepared-statements.ts'
+import { ReplicationRun } from './replication-run.ts'
 
 const REPORTED = [...SETTINGS.values()].filter(({ isReported }) => isReported).map(({ name }) => name)
 const ENDED: StatementRun = { resume: () => {}, drop: () => {} }
@@ -38,6 +40,7 @@ export class ConnectionSession implements SqlConnection {
   readonly portals: PortalTable
   readonly textSettings: SqlConnection['textSettings']
   readonly #state: ConnectionState
+  readonly #isReplication: boolean
   /** The values of REPORTED that the client knows, and the version of the settings that they were taken from. */
   #reported: readonly string[] = []
   #reportedVersion: object | null = null
@@ -45,6 +48,7 @@ export class ConnectionSession implements SqlConnection {
   /** Throws SqlFailure if a setting is invalid. */
   constructor(deps: ConnectionDeps, client: SqlConnectionOptions) {
     this.#state = new ConnectionState(deps, client, 'postgres')
+    this.#isReplication = client.isReplication === true
     this.textSettings = new SessionTextSettings(this.#state)
     this.portals = this.#state.block.portals
   }
@@ -105,7 +109,10 @@ export class ConnectionSession implements SqlConnection {
     let statements: ConnectionStatement[]
     state.statements.remove('')
     this.portals.close('')
+    state.endExport()
     try {
+      const command = this.#isReplication ? parseReplicationCommand(text) : null
+      if (command !== null) return new ReplicationRun(state, output).start(command)
       statements = parseMessage(text).map(({ statement, text: own, literals, parameters }) => {
         if (parameters > 0) throw new SqlFailure('NO_PARAMETER', [`$${parameters}`])
         // An earlier statement may set the role, which decides the error for a privileged feature.
@@ -202,6 +209,7 @@ export class ConnectionSession implements SqlConnection {
       const { statement, text, literals, parameters } = must(parsed, 'statement to execute')
       return { statement, text, literals, parameters, values, resultType, source, isOutdated }
     })
+    this.#state.endExport()
     const kind = isLast ? 'sync' : isContinued ? 'pipeline' : 'open'
     return new ConnectionRun(this.#state, statements, kind, output).start()
   }
@@ -230,6 +238,7 @@ export class ConnectionSession implements SqlConnection {
     state.close()
     state.session.holder?.close()
     while (state.runs.length > 0) state.runs.at(-1)?.drop()
+    state.endExport()
     state.block.end(false)
     state.session.temporarySchema?.drop()
     state.block.portals.closeSince(0)

@@ -21,6 +21,7 @@ import { CATALOG_CHANGES } from '../../sql/schema/catalog-versions.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { databaseOf, databaseOid } from '../../sql/schema/namespace-names.ts'
 import { readInet } from '../../sql/types/inet.ts'
+import { lsnOf } from '../../sql/types/kinds/lsn.ts'
 import { hostOf } from '../../transport/address.ts'
 import type { StatementCall } from '../call.ts'
 import { databasesOf, seesSession } from '../catalogs/objects.ts'
@@ -123,6 +124,7 @@ export function activitySource(
     pg_stat_progress_copy: () => activity().copyRows(),
     pg_stat_progress_create_index: () => activity().indexRows(),
     pg_stat_progress_write: () => activity().writeRows(),
+    pg_stat_replication: () => activity().senderRows(),
     pg_stat_statements: () => activity().statementRows(),
   }
   const rows = views[table.name]
@@ -373,6 +375,38 @@ export class ClusterActivity implements BackendAccess {
     }
   }
 
+  *senderRows(): Generator<SystemRow> {
+    const position = (lsn: number): SystemRow[string] => (lsn === 0 ? null : lsnOf(lsn))
+    for (const backend of this.#visible()) {
+      const { stream } = backend
+      if (stream === undefined) continue
+      yield {
+        ...this.#clientColumns(backend),
+        state: stream.state,
+        sent_lsn: position(stream.sent),
+        write_lsn: position(stream.written),
+        flush_lsn: position(stream.flushed),
+        replay_lsn: position(stream.applied),
+        sync_priority: 0,
+        sync_state: 'async',
+        reply_time: micros(stream.replyMs),
+        backend_xmin: null,
+      }
+    }
+  }
+
+  #clientColumns({ processId, user, application, peer, connectedMs }: ListedBackend): SystemRow {
+    return {
+      pid: processId,
+      usesysid: accountOid(this.#reader.definitions, user),
+      usename: user,
+      application_name: application,
+      client_addr: readInet(hostOf(peer)),
+      client_port: Number(peer.slice(peer.lastIndexOf(':') + 1)),
+      backend_start: micros(connectedMs),
+    }
+  }
+
   *rows(): Generator<SystemRow> {
     const { definitions } = this.#reader
     for (const backend of this.#visible()) {
@@ -388,13 +422,7 @@ export class ClusterActivity implements BackendAccess {
       yield {
         datid: databaseOid(definitions, backend.database),
         datname: backend.database,
-        pid: backend.processId,
-        usesysid: accountOid(definitions, backend.user),
-        usename: backend.user,
-        application_name: backend.application,
-        client_addr: readInet(hostOf(backend.peer)),
-        client_port: Number(backend.peer.slice(backend.peer.lastIndexOf(':') + 1)),
-        backend_start: micros(backend.connectedMs),
+        ...this.#clientColumns(backend),
         xact_start: micros(backend.transactionMs),
         query_start: micros(backend.queryMs),
         state_change: micros(backend.stateMs),
@@ -402,7 +430,7 @@ export class ClusterActivity implements BackendAccess {
         wait_event,
         state: backend.state,
         query: backend.query,
-        backend_type: 'client backend',
+        backend_type: backend.stream === undefined ? 'client backend' : 'walsender',
         node: backend.node,
         ...{ leader_pid: null, backend_xid: null, backend_xmin: null },
       }

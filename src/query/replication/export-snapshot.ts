@@ -37,7 +37,7 @@ export function exporterOf(name: string): SnapshotExporter | null {
 }
 
 /**
- * Gives the transaction an exported snapshot, and returns its name. The transaction must be the session's, and must
+ * Gives the transaction an exported snapshot, and returns its name. It must be the session's only one, and must
  * have read and written nothing. The caller checks that the role may make every node hold a pin.
  */
 export function* startWithExportedSnapshot(caller: HolderCaller, transaction: Transaction): Pauses<string> {

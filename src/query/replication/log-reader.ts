@@ -55,7 +55,7 @@ export interface StreamFilter {
 }
 
 /** A read ends with the first chunk that reaches this size. */
-const READ_BYTES = 128 * 1024
+export const READ_BYTES = 128 * 1024
 
 const NEEDED_OPERATION: Readonly<Record<RowEntry['kind'], number>> = {
   ...PUBLISHED,

@@ -2,11 +2,9 @@
 
 import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import { readNameList } from '../../sql/names/object-name.ts'
+import type { ReplicationOption } from '../../sql/parser/replication-commands.ts'
 import { flag } from '../session/setting-kinds.ts'
 import type { StreamFilter } from './log-reader.ts'
-
-/** An option without a value is true. */
-export type StreamOption = readonly [name: string, value: string | null]
 
 const NAMES = ['proto_version', 'publication_names', 'messages', 'binary', 'streaming', 'two_phase', 'origin']
 const NEWEST_VERSION = 4
@@ -17,7 +15,7 @@ function invalid(message: string): SqlFailure {
 
 /** Throws SqlFailure if an option is repeated, or is not among `names`. `what` names it in that error. */
 export function optionsByName(
-  options: readonly StreamOption[],
+  options: readonly ReplicationOption[],
   names: readonly string[],
   what: string,
 ): ReadonlyMap<string, string> {
@@ -35,7 +33,7 @@ export function isOptionOn(given: ReadonlyMap<string, string>, name: string): bo
 }
 
 /** Throws SqlFailure. `streaming` only permits messages that we never send, and no change has an origin. */
-export function readPgOutputOptions(options: readonly StreamOption[]): StreamFilter {
+export function readPgOutputOptions(options: readonly ReplicationOption[]): StreamFilter {
   const given = optionsByName(options, NAMES, 'pgoutput option')
   const required = (name: string): string => {
     const value = given.get(name)

@@ -6,6 +6,7 @@
 import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { objectNames } from '../../sql/expression/catalog-lookup.ts'
+import type { ReplicationOption } from '../../sql/parser/replication-commands.ts'
 import {
   type ColumnDefinition,
   columnType,
@@ -30,7 +31,7 @@ import type { StatementCall } from '../call.ts'
 import { declaredModifier } from '../catalogs/type-rows.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import type { StreamEvent, StreamFilter } from './log-reader.ts'
-import { readPgOutputOptions, type StreamOption } from './pgoutput-options.ts'
+import { readPgOutputOptions } from './pgoutput-options.ts'
 import { ProtocolWriter } from './protocol-writer.ts'
 
 type RowEvent = StreamEvent & { readonly kind: 'insert' | 'update' | 'delete' }
@@ -56,7 +57,7 @@ export class PgOutput {
   #checkedEpoch = -1
 
   /** Throws SqlFailure if the options are invalid. */
-  constructor(call: StatementCall, options: readonly StreamOption[]) {
+  constructor(call: StatementCall, options: readonly ReplicationOption[]) {
     this.#call = call
     this.filter = readPgOutputOptions(options)
   }
@@ -99,8 +100,7 @@ export class PgOutput {
           .time(committedMs)
       case 'message': {
         const out = new ProtocolWriter('M').int8(Number(event.isTransactional)).int64(event.lsn)
-        out.string(event.prefix).int32(event.content.length).raw(event.content)
-        return out
+        return out.string(event.prefix).sizedBytes(event.content)
       }
       case 'truncate': {
         const out = new ProtocolWriter('T').int32(event.relations.length).int8(event.options)

@@ -5,19 +5,19 @@ import { ByteWriter } from '../../lib/byte-writer.ts'
 /** The protocol counts microseconds from the year 2000. */
 export const PROTOCOL_EPOCH_MS = 946_684_800_000
 
-export class ProtocolWriter extends ByteWriter {
+export class ProtocolWriter {
+  readonly #writer = new ByteWriter()
+
   constructor(type: string) {
-    super()
     this.letter(type)
   }
 
   letter(letter: string): this {
-    this.u8(letter.charCodeAt(0))
-    return this
+    return this.int8(letter.charCodeAt(0))
   }
 
   int8(value: number): this {
-    this.u8(value)
+    this.#writer.u8(value)
     return this
   }
 
@@ -39,15 +39,25 @@ export class ProtocolWriter extends ByteWriter {
 
   /** Writes text with a terminator. A zero byte in it would end it early. */
   string(text: string): this {
-    this.raw(Buffer.from(text.replaceAll('\0', '\ufffd')))
+    this.#writer.raw(Buffer.from(text.replaceAll('\0', '\ufffd')))
     return this.int8(0)
   }
 
   /** Writes text after its length in bytes. */
   sizedText(text: string): this {
-    const at = this.size
-    this.text(text)
-    this.memory.writeUInt32BE(this.size - at - 4, at)
+    const writer = this.#writer
+    const at = writer.size
+    writer.text(text)
+    writer.memory.writeUInt32BE(writer.size - at - 4, at)
     return this
+  }
+
+  sizedBytes(bytes: Buffer): this {
+    this.int32(bytes.length).#writer.raw(bytes)
+    return this
+  }
+
+  finish(): Buffer {
+    return this.#writer.finish()
   }
 }

@@ -53,6 +53,7 @@ import {
   POSTGRES_VERSION,
   REPLICATION_ROLE,
   readSetting,
+  SENDER_TIMEOUT_MS,
   SETTINGS,
 } from './setting-table.ts'
 import { quantityText } from './setting-values.ts'
@@ -252,6 +253,11 @@ export class SessionState implements GatewaySession {
   /** 0 if there is none. */
   get lockTimeoutMs(): number {
     return Number(this.#values.get('lock_timeout') ?? 0)
+  }
+
+  /** wal_sender_timeout; 0 means no limit. */
+  get senderTimeoutMs(): number {
+    return Number(this.#values.get('wal_sender_timeout') ?? SENDER_TIMEOUT_MS)
   }
 
   /** log_min_duration_statement; -1 if nothing is logged. */

@@ -33,6 +33,7 @@ export const LOG_MIN_DURATION = 'log_min_duration_statement'
 export const REPLICATION_ROLE = 'session_replication_role'
 export const POSTGRES_VERSION = 'postgres_version'
 export const IDLE_IN_TRANSACTION_MS = 600_000
+export const SENDER_TIMEOUT_MS = 60_000
 const ISOLATION = ['read committed', 'read uncommitted', 'repeatable read', 'serializable']
 const MESSAGE_LEVELS = 'notice debug5 debug4 debug3 debug2 debug1 debug log info warning error'.split(' ')
 
@@ -192,7 +193,7 @@ const ROWS: readonly (readonly [name: string, kind: SettingKind, description: st
   ],
   [
     'wal_sender_timeout',
-    integer(60_000, 0, INT_MAX, 'ms'),
+    integer(SENDER_TIMEOUT_MS, 0, INT_MAX, 'ms'),
     'The longest that the client of a replication stream may be silent; 0 means no limit.',
   ],
   [WIDE_STATEMENTS, oneOf('refuse', 'batches'), 'What happens to an UPDATE or DELETE that is too large.'],

@@ -124,6 +124,7 @@ const BACKEND_VIEWS = [
   'pg_stat_progress_copy',
   'pg_stat_progress_create_index',
   'pg_stat_progress_write',
+  'pg_stat_replication',
   'pg_stat_statements',
 ]
 

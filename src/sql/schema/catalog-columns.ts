@@ -146,6 +146,10 @@ export const PG_CATALOG_COLUMNS = {
   // PostgreSQL has no such view.
   pg_stat_progress_write: `pid int4, datid, datname name, phase text, tuples_changed int8, tuples_staged int8,
     blocks_staged int8, blocks_merged int8`,
+  pg_stat_replication: `pid int4, usesysid, usename name, application_name text, client_addr inet,
+    client_hostname text, client_port int4, backend_start timestamptz, backend_xmin, state text, sent_lsn pg_lsn,
+    write_lsn pg_lsn, flush_lsn pg_lsn, replay_lsn pg_lsn, write_lag interval, flush_lag interval, replay_lag interval,
+    sync_priority int4, sync_state text, reply_time timestamptz`,
   pg_stat_statements: `userid, dbid, toplevel bool, queryid int8, query text, plans int8, total_plan_time float8,
     min_plan_time float8, max_plan_time float8, mean_plan_time float8, stddev_plan_time float8, calls int8,
     total_exec_time float8, min_exec_time float8, max_exec_time float8, mean_exec_time float8,
@@ -405,6 +409,7 @@ export const CATALOG_OIDS: Readonly<Record<CatalogName, number>> = {
   pg_stat_progress_copy: 12322,
   pg_stat_progress_create_index: 12312,
   pg_stat_progress_write: 12410,
+  pg_stat_replication: 12227,
   pg_stat_statements: 12400,
   pg_stat_user_indexes: 12192,
   pg_stat_user_tables: 12161,

@@ -19,7 +19,7 @@ export class SimWireClient {
   readonly #input = new MessageReader()
   readonly #protocol: QueryProtocol
   /** The messages that the node has sent since the last exchange. */
-  #received: WireMessage[] = []
+  readonly #received: WireMessage[] = []
   #isClosed = false
 
   constructor(
@@ -27,12 +27,14 @@ export class SimWireClient {
     machine: Machine,
     principal: Principal = ROOT,
     database = DEFAULT_DATABASE,
+    isReplication = false,
   ) {
     this.#cluster = cluster
     this.#machine = machine
     const sql = cluster.ask<SqlConnection>(machine, (node, answer) =>
-      node.sql.connect({ ...connectionOptions(node.openSession(), principal), database }, (opened) =>
-        answer(must(opened, 'connection')),
+      node.sql.connect(
+        { ...connectionOptions(node.openSession(), principal), database, isReplication },
+        (opened) => answer(must(opened, 'connection')),
       ),
     )
     sql.takeChangedSettings()
@@ -83,10 +85,12 @@ export class SimWireClient {
 
   /** Returns the transcript so far, and begins a new one. */
   take(): string {
+    return transcript(this.takeMessages())
+  }
+
+  takeMessages(): WireMessage[] {
     this.#read()
-    const { received } = this
-    this.#received = []
-    return received
+    return this.#received.splice(0)
   }
 
   /** Throws if the statements fail. */
