@@ -361,6 +361,8 @@ export const limits = {
   // # Topics
   /** Replication slots in the cluster. */
   replicationSlots: 64,
+  /** The logical messages of one transaction, or one outside it, with 32 bytes for each in addition to its text. */
+  replicationMessageBytes: 1 * MiB,
   /** How far a replication slot may be behind while disks are full. Beyond that, it is lost. */
   replicationFullDiskBytes: 64 * MiB,
   /** Partitions of a topic. */

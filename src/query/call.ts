@@ -203,6 +203,8 @@ export interface SessionExecutor
   fireDeferred(call: TransactionCall): Pauses
   /** F6: undoes what the statement and its routines have done to the session. Returns why it cannot, or null. */
   restartRoutines(): SqlFailure | null
+  /** D5: the statement has an effect that nothing undoes, so neither it nor an enclosing one may start again. */
+  forbidRestart(): void
   /** An authorized call of a statement, which is not run. Throws SqlFailure. */
   callOf(parsed: ExecutableStatement): StatementCall
   /** Runs one statement, or all from BEGIN to the end of their transaction as one command. */

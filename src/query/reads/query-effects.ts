@@ -1,4 +1,4 @@
-/** Query effects: gives a query its sequences, advisory locks (F4), transaction id and exported snapshot. */
+/** Query effects: gives a query its sequences, advisory locks (F4), slots, transaction id and exported snapshot. */
 
 import { StatementFailure } from '../../api/command-error.ts'
 import type { StatementResult } from '../../api/sql.ts'
@@ -16,6 +16,7 @@ import { AdvisoryCalls } from '../locks/advisory-calls.ts'
 import { advisoryName } from '../locks/advisory-names.ts'
 import { refreshed, sharesByGrants, sharesDatabase } from '../privileges/holders.ts'
 import { exportForQuery } from '../replication/export-snapshot.ts'
+import { ReplicationCalls } from '../replication/replication-calls.ts'
 import { refuseRestart } from '../runtime/attempt-loop.ts'
 import { wait } from '../runtime/driver.ts'
 import { Restart, thrownError, thrownFailure } from '../runtime/outcome.ts'
@@ -43,17 +44,20 @@ export function* runWithEffects(
   const requests = new QueryRequests(call.reads.paused, call, currentAttempt)
   const sequences = new QuerySequences(call, requests, plan)
   const locks = plan.uses.advisoryLocks && advisoryCalls(host, call, requests)
+  const replication = plan.uses.replication && new ReplicationCalls(call, requests)
   // A write plan is applied after its queries have ended, and with them their transaction locks.
   const { takesTransactionId, exportsSnapshot } = plan.uses
   const isPart = transaction === null && (session.isInCommand || parsed.statement.kind !== 'select')
   if (isPart && (locks || takesTransactionId || exportsSnapshot)) {
     const other = exportsSnapshot ? 'pg_export_snapshot()' : 'a new transaction id'
-    const what = locks ? 'an advisory lock function' : other
+    const what = replication ? 'a replication function' : locks ? 'an advisory lock function' : other
     throw new StatementFailure(notSupported(`${what} at this point`, 'call it in a SELECT of its own'))
   }
   const onAttempt = (attempt: WaitingQuery): void => {
     if (locks?.hasUnlocked) throw new SqlFailure('SNAPSHOT_TOO_OLD')
     locks?.undo()
+    replication?.beginAttempt()
+    context.replication = replication
     Object.assign(currentAttempt, attempt)
     context.waitingSequences = sequences
     context.advisoryLocks = locks
@@ -69,7 +73,9 @@ export function* runWithEffects(
     }
     for (let attempt = 1; ; attempt++) {
       try {
-        return yield* query(onAttempt)
+        const result = yield* query(onAttempt)
+        if (replication !== undefined) yield* replication.consume()
+        return result
       } catch (thrown) {
         if (thrownFailure(thrown)?.code !== 'SEQUENCE_CONTENDED' || attempt >= SETVAL_ATTEMPTS) throw thrown
         // F6: only the statement as a whole can undo what its routines have done.
@@ -86,6 +92,8 @@ export function* runWithEffects(
     control.onDrop = null
     context.waitingSequences = undefined
     context.advisoryLocks = undefined
+    context.replication = undefined
+    if (replication !== undefined) yield* replication.close()
     if (locks !== undefined) yield* locks.close()
     // P13: by now, the locks of a dropped query's session are those of later statements.
     if (!control.isDropped) yield* wait((done) => releaseLocks(call, done))

@@ -94,6 +94,11 @@ export class LogReader {
     return this.#sentUpTo
   }
 
+  /** How far it has read. */
+  get position(): number {
+    return this.#position
+  }
+
   get hasMore(): boolean {
     return this.#position < this.#group.state.replication.readableEnd
   }

@@ -19,6 +19,7 @@ import { INCOMPLETE_STEPS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
+import { EMIT_MESSAGE } from '../../sql/functions/postgres/replication.ts'
 import { quoteName } from '../../sql/functions/quotes.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
 import { callsFunction } from '../../sql/parser/walk.ts'
@@ -451,7 +452,7 @@ function usesKey(parsed: ParsedStatement): boolean {
     movesConsumerGroup(parsed) ||
     needsTransaction(parsed) ||
     changesSequences(parsed) ||
-    callsFunction(parsed.statement, ['pg_notify'])
+    callsFunction(parsed.statement, ['pg_notify', EMIT_MESSAGE])
   )
 }
 

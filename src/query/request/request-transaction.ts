@@ -168,8 +168,9 @@ export class RequestTransaction {
     if (!isKept) return results
     this.#noteReads(transaction)
     const hasRoutineChanges = hasRunRoutines && transaction.hasChanged()
-    if (hasRoutineChanges && session.isRepeatable) throw new SqlFailure('WRITE_NEEDS_KEY')
-    this.hasHiddenChanges = hasRoutineChanges || transaction.state.notifications.bytes > 0
+    const hasCallChanges = hasRoutineChanges || transaction.state.messages !== null
+    if (hasCallChanges && session.isRepeatable) throw new SqlFailure('WRITE_NEEDS_KEY')
+    this.hasHiddenChanges = hasCallChanges || transaction.state.notifications.bytes > 0
     const answer = record && {
       idempotency: record.idempotency,
       reply: storedAnswerOf(results, record.changes.encode(this.hasHiddenChanges)),

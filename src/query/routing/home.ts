@@ -50,7 +50,8 @@ export function homeOf(uses: StatementUses): StatementHome {
 }
 
 /** What the statement calls that only the meta group has; null if there is nothing. */
-export function metaFunctionOf({ advisoryLocks, transactionIds }: StatementUses): string | null {
+export function metaFunctionOf({ advisoryLocks, transactionIds, replication }: StatementUses): string | null {
+  if (replication) return 'a replication function'
   return advisoryLocks ? ADVISORY_LOCK : transactionIds ? TRANSACTION_ID : null
 }
 

@@ -124,6 +124,7 @@ export class StatementExecutor implements SessionExecutor {
   #mark: SessionMark | null = null
   /** F6: those before the current query or write, which may call set_config() without any routine. */
   #settings: SavedSettings | null = null
+  #mayRestart = true
   /** The current step has run a catalog statement, at any depth. */
   #hasCatalogStatement = false
 
@@ -177,10 +178,7 @@ export class StatementExecutor implements SessionExecutor {
     // The query may compute a row ahead, and the routine would then overlap the session's next statement.
     this.keepSettings()
     this.hasRunRoutines = true
-    const own = this.step[0]?.statement
-    // Neither a body nor a statement that consists of others ever starts again.
-    if (own !== undefined && specOf(own).changes !== 'nested')
-      this.#mark ??= new SessionMark(this.services.reads, this.session, this.control)
+    if (this.#hasAttempts) this.#mark ??= new SessionMark(this.services.reads, this.session, this.control)
     const inner = this.#inner(this.control, this.#rows, routine)
     // F1: the namespace of a classic request is no search path.
     if (this.#scope.client.dialect !== 'postgres') inner.namespace = 'default'
@@ -198,7 +196,19 @@ export class StatementExecutor implements SessionExecutor {
     return inner
   }
 
+  forbidRestart(): void {
+    if (this.#hasAttempts) this.#mayRestart = false
+    this.#outer?.forbidRestart()
+  }
+
+  /** Neither a body nor a statement that consists of others ever starts again. */
+  get #hasAttempts(): boolean {
+    const own = this.step[0]?.statement
+    return own !== undefined && specOf(own).changes !== 'nested'
+  }
+
   restartRoutines(): SqlFailure | null {
+    if (!this.#mayRestart) return new SqlFailure('REPLICATION_CALL_MADE')
     const obstacle = this.#mark?.restart() ?? null
     if (obstacle === null && this.#settings !== null && !this.control.mayPause)
       this.session.restoreSettings(this.#settings)
@@ -463,6 +473,7 @@ export class StatementExecutor implements SessionExecutor {
     const mark = this.#mark
     this.#mark = null
     this.#settings = null
+    this.#mayRestart = true
     this.hints.longConstants = undefined
     this.hints.knownCasts = undefined
     this.control.statement.endQuery()

@@ -33,6 +33,7 @@ import { type SnapshotSource, snapshotSourceOf } from '../scans/snapshot-source.
 import { excessOf } from './commit-limits.ts'
 import { type ConstraintModes, DECLARED_MODES, isDeferredIn } from './constraint-modes.ts'
 import type { DeferredEvents } from './deferred-events.ts'
+import type { PendingMessages } from './logical-messages.ts'
 import { withWriteSet } from './merged-state.ts'
 import { PendingNotifications } from './notifications.ts'
 import { NO_REWRITES, type Rewrites, withRewrites, withWrittenRows } from './rewrites.ts'
@@ -61,6 +62,7 @@ export interface TransactionState {
   readonly constraints: ConstraintModes
   readonly draft: SchemaDraft
   readonly notifications: PendingNotifications
+  readonly messages: PendingMessages | null
   readonly deferred: DeferredEvents | null
   readonly rewrites: Rewrites
 }
@@ -87,6 +89,7 @@ const INITIAL: TransactionState = {
   constraints: DECLARED_MODES,
   draft: SchemaDraft.EMPTY,
   notifications: PendingNotifications.NONE,
+  messages: null,
   deferred: null,
   rewrites: NO_REWRITES,
 }
@@ -444,8 +447,9 @@ export class Transaction implements ReadingTransaction {
 
   /** Whether it has more to commit than it had in the state `before`. */
   hasChanged(before = INITIAL): boolean {
-    const { writeSet, draft, notifications } = this.#state
-    return writeSet !== before.writeSet || draft !== before.draft || notifications !== before.notifications
+    const { writeSet, draft, notifications, messages } = this.#state
+    if (notifications !== before.notifications || messages !== before.messages) return true
+    return writeSet !== before.writeSet || draft !== before.draft
   }
 
   /** Why it has too many changes for its commit; null if it has not. L4: a layer can take all but those of streams. */
@@ -511,6 +515,7 @@ export class Transaction implements ReadingTransaction {
   #heldBytes(state: TransactionState): number {
     return (
       NOTIFICATION_FACTOR * state.notifications.bytes +
+      (state.messages?.heldBytes ?? 0) +
       state.writeSet.heldBytes +
       state.draft.heldBytes +
       (state.deferred?.heldBytes ?? 0) +

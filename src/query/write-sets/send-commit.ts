@@ -22,6 +22,7 @@ import {
   encodeAnswer,
   encodeCommittedTable,
   encodeLayer,
+  encodeMessages,
   encodePrivateTable,
   encodeTableReads,
 } from '../../sql/write-format/commit-request.ts'
@@ -31,6 +32,7 @@ import type { QueryHost } from '../host.ts'
 import { changeQuotaFailure } from '../privileges/schema-quota.ts'
 import { errorOfReply } from '../runtime/write-errors.ts'
 import { type HolderCaller, sendWrite } from '../session/session-holder.ts'
+import { listMessages } from '../transactions/logical-messages.ts'
 import { scopeOf } from '../transactions/notifications.ts'
 import type { CommitContent } from '../transactions/transaction.ts'
 import { execute } from '../waits.ts'
@@ -98,6 +100,8 @@ export function commitCommand(
     const scope = scopeOf(environment.database, actor)
     changes.push(encodeNotifications({ scope, processId: caller.session.processId, messages }))
   }
+  // L14: the positions that a layer reserves must be the last of their transaction.
+  if (content.state.messages) changes.push(encodeMessages(listMessages(content.state.messages)))
   if (content.layer) changes.push(encodeLayer(content.layer))
   if (content.schema !== null) changes.unshift(encodeSchemaCommit(content.schema))
   // A transaction that only reads is serializable at its snapshot.

@@ -18,6 +18,7 @@ import { resolveUnknown } from '../expression-binder/coerce.ts'
 import { chargeNodes } from '../expression-binder/plan-size.ts'
 import type { Binder, NameScope, SubquerySyntax, WholeRow } from '../expression-binder/scope.ts'
 import { bindJsonTable } from '../expression-binder/sql-json-queries.ts'
+import { REPLICATION_FUNCTIONS } from '../functions/postgres/replication.ts'
 import type { SetCall, SetColumn } from '../functions/set-function.ts'
 import { setFunctionsNamed } from '../functions/set-returning.ts'
 import type { SourceCallSyntax, SourceSyntax } from '../parser/query-syntax.ts'
@@ -134,7 +135,11 @@ function callsOf(syntax: SourceCallSyntax, scope: NameScope): readonly SourceCal
   if (setFunctionsNamed(name, scope.inputs.environment.dialect).length === 0) {
     const value = bindBuiltInCall(binder, written, found.args)
     scope.inputs.onBound?.(written, value)
-    calls = [valuesCall(name, [resolveUnknown(value)], at)]
+    const call = valuesCall(name, [resolveUnknown(value)], at)
+    // These have output parameters, so their records need no column definition list.
+    if (REPLICATION_FUNCTIONS.has(name) && definedColumns(syntax, false, scope).length === 0)
+      return [{ call, outputName: '' }]
+    calls = [call]
   } else if (name === 'unnest' && args.length > 1)
     calls = args.map((arg, i) => bindSetCall(binder, { name, args: [arg], at }, found.args?.slice(i, i + 1)))
   else calls = [bindSetCall(binder, written, found.args)]

@@ -267,7 +267,7 @@ export class StatementBinding {
     }
     mapExpressions(block, (expression) => add(expression))
     for (const { calls } of [...block.expansions, ...(block.grouping?.expansions ?? [])])
-      isVolatile ||= calls.some(({ routine }) => routine?.isVolatile)
+      isVolatile ||= calls.some(({ routine, callee }) => routine?.isVolatile ?? callee.run !== undefined)
     const leaves = leavesOf(block.from)
     for (const leaf of leaves) {
       if (leaf.kind === 'work table') addColumn(leaf.iteration)

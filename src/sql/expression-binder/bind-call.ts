@@ -59,6 +59,7 @@ import { comparable, withSessionTimes, withText } from './json-operands.ts'
 import { checkTypeVersion, lookUpType } from './named-type.ts'
 import { resolve } from './overloads.ts'
 import { nullIfType } from './postgres-comparison.ts'
+import { noteReplicationCall } from './replication-calls.ts'
 import { chooseRoutine, routinesNamed } from './routine-choice.ts'
 import { type Binder, type CallSyntax, MERGE_ACTION } from './scope.ts'
 import { bindJsonAggregate, bindJsonConstructor, isSqlJson, requireNewerSql } from './sql-json.ts'
@@ -183,6 +184,7 @@ export function bindBuiltInCall(
     refuseCall(name, bound, at, inputs)
   if (COMPARING.has(name) && call.kind === 'call' && call.type.kind === 'json') return byValue(call, inputs)
   noteCall(name, inputs.uses)
+  noteReplicationCall(name, inputs)
   if (call.kind !== 'call') return call
   Object.assign(inputs.uses, ID_USES.get(call.function))
   if (!asksAboutOtherRole(syntax)) return adaptedToContext(name, call, inputs)

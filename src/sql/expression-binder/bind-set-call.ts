@@ -15,6 +15,7 @@ import { withDomainChecks } from './domain-check.ts'
 import { assume, type StatementInputs } from './inputs.ts'
 import { checkTypeVersion, namedType } from './named-type.ts'
 import { resolve } from './overloads.ts'
+import { noteReplicationCall } from './replication-calls.ts'
 import type { Binder } from './scope.ts'
 import { textLength } from './text-length.ts'
 
@@ -53,6 +54,7 @@ export function bindSetCall(
   if (found === null) return refuseCall(name, bound, at, inputs)
   const { callee, signature } = found
   checkFunctionVersion(callee, inputs.environment.clusterVersion, at)
+  noteReplicationCall(name, inputs)
   const cast = castArguments(signature, bound, name, at, inputs)
   const result = resultOf(signature, cast, inputs)
   const fields = result.kind === 'record' && callee.columns.length > 1 ? result.fields : []

@@ -82,6 +82,8 @@ export interface ExpressionUses {
   /** The OIDs of the sequences in calls of nextval(); null stands for a computed one. */
   drawsFrom?: Set<number | null>
   advisoryLocks?: true
+  /** D5: it calls a function of replication slots or of logical messages. This implies `advisoryLocks`. */
+  replication?: true
   /** One of the advisory locks, or an id, lasts until the end of the transaction. */
   transactionLocks?: true
   /** D21: it calls a function of the current transaction ids. */

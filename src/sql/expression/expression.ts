@@ -12,6 +12,7 @@ import type { Integer, Tuple, Value } from '../types/value.ts'
 import type { CatalogLookup } from './catalog-lookup.ts'
 import type { AdvisoryAccess, BackendAccess, TransactionAccess } from './lock-access.ts'
 import type { Pauses } from './pauses.ts'
+import type { ReplicationAccess } from './replication-access.ts'
 import type { SequenceAccess, WaitingSequences } from './sequence-access.ts'
 
 export type Expression =
@@ -106,6 +107,7 @@ export interface StatementContext {
   logEnd?(waiter: Waiter): Pauses<number>
   /** Present only while a query that calls their functions runs. */
   advisoryLocks?: AdvisoryAccess | undefined
+  replication?: ReplicationAccess | undefined
   waitingSequences?: WaitingSequences | undefined
   backends?: BackendAccess | undefined
   /** For has_table_privilege() and its kin. Its type belongs to a higher layer. */

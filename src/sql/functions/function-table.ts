@@ -26,6 +26,7 @@ import { logPositionSet } from './postgres/log-positions.ts'
 import { newerSet } from './postgres/newer.ts'
 import { numberSet } from './postgres/numbers.ts'
 import { pgcryptoSet } from './postgres/pgcrypto.ts'
+import { replicationSet } from './postgres/replication.ts'
 import { sequenceSet } from './postgres/sequences.ts'
 import { serverSet } from './postgres/server.ts'
 import { sessionSet } from './postgres/session.ts'
@@ -81,6 +82,7 @@ export const postgresSets: readonly FunctionSet[] = [
   backendSet,
   transactionIdSet,
   logPositionSet,
+  replicationSet,
   sequenceSet,
   catalogSet,
   citextSet,

@@ -33,7 +33,10 @@ export interface SetFunction extends NamedFunction {
     context: StatementContext,
     keep: (bytes: number) => void,
   ) => SetRows
-  /** F4: a routine has this in place of `rows`. It computes all its rows first, and reports their memory to `keep`. */
+  /**
+   * F4: a function that waits has this in place of `rows`, and reports the memory of its rows to `keep`. A routine
+   * computes them all first. To wait for more, the iterator throws Suspension, and is then asked again.
+   */
   readonly run?: (waiter: Waiter, args: readonly Value[], keep: (bytes: number) => void) => Pauses<SetRows>
 }
 

@@ -64,5 +64,22 @@ export const replicationErrors = {
     text: 'there are already {0} exported snapshots',
     hint: 'end a transaction that has exported or imported one (limit exportedSnapshots)',
   },
+  NULL_SLOT_NAME: { number: 6101, state: '22004', text: 'slot name must not be null' },
+  SLOT_IS_AHEAD: {
+    number: 6102,
+    state: '55000',
+    text: 'cannot advance replication slot to {0}, minimum is {1}',
+  },
+  REPLICATION_CALL_MADE: {
+    number: 6103,
+    state: '40001',
+    text: 'the statement has to start again, but it has changed a replication slot or emitted a message',
+    hint: 'that change stays in effect',
+  },
+  MESSAGES_TOO_LARGE: {
+    number: 6104,
+    state: '54000',
+    text: 'the logical messages of a transaction may total at most {0} bytes (limit replicationMessageBytes)',
+  },
   LSN_OUT_OF_RANGE: { number: 6100, state: '22023', text: 'pg_lsn out of range' },
 } as const satisfies SqlErrorSpecs
