@@ -402,6 +402,50 @@ tests:
               summary: 'The disk of n1:8080 is predicted to fill up within a day.'
               description: 'At the rate of the last six hours, free space will run out within 24 hours.'
               runbook: docs/runbooks/KvorumDiskFillsUp.md
+  - name: KvorumSlotBehind
+    interval: 1m
+    input_series:
+      - series: 'kvorum_replication_slot_lag_bytes{job="kvorum",instance="n1:8080",slot="search",database="kvorum"}'
+        values: '0+100000000x120'
+      - series: 'kvorum_replication_slot_lag_bytes{job="kvorum",instance="n1:8080",slot="audit",database="kvorum"}'
+        values: '0x120'
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: KvorumSlotBehind
+        exp_alerts: []
+      - eval_time: 30m
+        alertname: KvorumSlotBehind
+        exp_alerts:
+          - exp_labels:
+              severity: warning
+              job: 'kvorum'
+              slot: 'search'
+            exp_annotations:
+              summary: 'The replication slot search is far behind.'
+              description: 'Every node keeps the changes that its client has not confirmed. They take more than 1 GiB.'
+              runbook: docs/runbooks/KvorumSlotBehind.md
+  - name: KvorumSlotLost
+    interval: 1m
+    input_series:
+      - series: 'kvorum_replication_slot_lost{job="kvorum",instance="n1:8080",slot="search",database="kvorum"}'
+        values: '0x10 1x110'
+      - series: 'kvorum_replication_slot_lost{job="kvorum",instance="n1:8080",slot="audit",database="kvorum"}'
+        values: '0x120'
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: KvorumSlotLost
+        exp_alerts: []
+      - eval_time: 20m
+        alertname: KvorumSlotLost
+        exp_alerts:
+          - exp_labels:
+              severity: warning
+              job: 'kvorum'
+              slot: 'search'
+            exp_annotations:
+              summary: 'The replication slot search is lost.'
+              description: 'Its client gets no more changes, and must copy the data again with a new slot.'
+              runbook: docs/runbooks/KvorumSlotLost.md
   - name: KvorumMemoryHigh
     interval: 1m
     input_series:

@@ -162,6 +162,23 @@ groups:
           summary: 'The disk of {{ $labels.instance }} is predicted to fill up within a day.'
           description: 'At the rate of the last six hours, free space will run out within 24 hours.'
           runbook: docs/runbooks/KvorumDiskFillsUp.md
+      - alert: KvorumSlotBehind
+        expr: 'max by (job, slot) (kvorum_replication_slot_lag_bytes{job="kvorum"}) > 2^30'
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The replication slot {{ $labels.slot }} is far behind.'
+          description: 'Every node keeps the changes that its client has not confirmed. They take more than 1 GiB.'
+          runbook: docs/runbooks/KvorumSlotBehind.md
+      - alert: KvorumSlotLost
+        expr: 'max by (job, slot) (kvorum_replication_slot_lost{job="kvorum"}) == 1'
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The replication slot {{ $labels.slot }} is lost.'
+          description: 'Its client gets no more changes, and must copy the data again with a new slot.'
+          runbook: docs/runbooks/KvorumSlotLost.md
       - alert: KvorumMemoryHigh
         expr: 'process_resident_memory_bytes{job="kvorum"} / redis_total_system_memory_bytes{job="kvorum"} > 0.9'
         for: 5m

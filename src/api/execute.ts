@@ -213,8 +213,18 @@ export interface NodeMetrics extends GroupMetrics {
   readonly peers: readonly PeerMetrics[]
   readonly watches: WatchMetrics
   readonly spills: SpillMetrics
+  readonly slots: readonly SlotMetrics[]
   /** Scheduled backups. */
   readonly backups: BackupMetrics
+}
+
+/** D5: a replication slot, as this node has applied it. */
+export interface SlotMetrics {
+  readonly name: string
+  readonly database: string
+  /** The log that its client has not confirmed; null if the slot is lost. */
+  readonly lagBytes: number | null
+  readonly isActive: boolean
 }
 
 /** The temporary files of queries. `files` and `writtenBytes` count since this process started. */

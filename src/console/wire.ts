@@ -101,6 +101,8 @@ export interface ConsoleMetrics {
   readonly clients: number
   /** Counts since the node started, by the buckets of lib/histogram.ts. */
   readonly durations: Readonly<Record<Timed, readonly number[]>>
+  /** Older versions omit it. */
+  readonly slots?: readonly ConsoleSlotMetrics[]
   /** As in api/backup-metrics.ts. */
   readonly backups: {
     readonly everyMs: number
@@ -130,4 +132,12 @@ export interface BackupListReply {
   readonly log: boolean
   readonly backups: readonly ListedBackup[]
   readonly unreadable: readonly string[]
+}
+
+/** As SlotMetrics in api/execute.ts. */
+export interface ConsoleSlotMetrics {
+  readonly name: string
+  readonly database: string
+  readonly lagBytes: number | null
+  readonly isActive: boolean
 }

@@ -42,6 +42,7 @@ import type { Command } from '../protocol/commands.ts'
 import type { Member } from '../protocol/members.ts'
 import { errorCodeReply } from '../protocol/reply.ts'
 import { META_GROUP } from '../protocol/shards.ts'
+import { lostSlotLog, slotMetrics } from '../query/replication/slot-metrics.ts'
 import type { RaftGroup } from '../replica/raft-group.ts'
 import { BackendRegistry } from '../services/backend-registry.ts'
 import { sharded, writeIdentity } from '../storage/data-directory.ts'
@@ -141,6 +142,7 @@ export class Node implements Executor {
       send: (to, lane, chunks) => this.#transport.send(to, lane, FrameType.backends, META_GROUP, chunks),
     })
     this.#services = this.#makeServices()
+    this.group.listen(lostSlotLog(this.group, options.logger))
     this.tunnels = this.#services.tunnels
     this.sql = this.#services.sql
     this.fileStore = this.#services.fileStore
@@ -370,6 +372,7 @@ export class Node implements Executor {
           return { name: info.name, rttMs, connections, framesDropped, bytesIn, bytesOut }
         }),
       watches: { open: size, historyBytes: history.bytes, oldestRevision: history.oldestRevision },
+      slots: slotMetrics(this.group.state),
       spills: this.#services.hosts.meta.temporaryFiles.metrics,
       backups: this.#schedule?.metrics ?? NO_BACKUPS,
     }

@@ -111,6 +111,16 @@ test('each trouble is found by its check and no other, with a remedy', () => {
     ['warn engine level', { engineLevel: ENGINE_LEVEL - 1 }],
     ['warn backups', { metrics: { kvorum_backup_last_success_timestamp_seconds: NOW - 8_000 } }],
     ['warn backups', { metrics: { kvorum_backup_log_timestamp_seconds: NOW - 700 } }],
+    ['warn slots', { metrics: { 'kvorum_replication_slot_lost{slot="a"}': 1 } }],
+    [
+      'warn slots',
+      {
+        metrics: {
+          'kvorum_replication_slot_lost{slot="a"}': 0,
+          'kvorum_replication_slot_lag_bytes{slot="a"}': 2e9,
+        },
+      },
+    ],
     ['fail nodes', { metrics: { kvorum_damaged_places: 1 } }],
     ['fail disk space', { status: { space: 'full' } }],
     ['warn fsync', { metrics: histogram(SYNCS, { '0.5': 90, '1.0': 100, '+Inf': 100 }) }],

@@ -20,6 +20,7 @@ import {
 import { isMaxClientsError, lagOf, leaderOf, UNKNOWN_ADDRESS } from './observer.ts'
 import { placementCheck, reportedPlacement } from './placement-check.ts'
 import { shardCheck } from './shard-check.ts'
+import { slotCheck } from './slot-check.ts'
 
 const DAY_SECONDS = 86_400
 /** Maximum backup age for a cluster without scheduled backups. */
@@ -288,4 +289,5 @@ export const clusterChecks: Readonly<Record<string, DoctorCheck>> = {
   versions,
   'engine level': level,
   backups,
+  slots: slotCheck,
 }

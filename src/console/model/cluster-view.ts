@@ -1,11 +1,12 @@
 /** The cluster's state as last polled by this browser, and a health summary of it. */
 
 import type { Rates } from '../cluster/rates.ts'
-import { counted } from '../text/format.ts'
+import { counted, size } from '../text/format.ts'
 import type { ConsoleGroupMetrics, ConsoleMetrics, PollResponse } from '../wire.ts'
 
 /** As in /readyz: a member that lags by more entries is not ready. */
 const LAG_MAX = 10_000
+const SLOT_LAG_MAX = 2 ** 30
 
 export interface MemberSample extends PollResponse {
   /** The origin that responded; '' is the page's own address. */
@@ -124,11 +125,15 @@ function healthWithoutMetrics({ own, state }: PolledCluster): HealthSummary {
   return state === 'ready' ? say('good', `${own} is serving`, text) : say('bad', `${own} is not ready`, text)
 }
 
-function warningsOf({ members }: PolledCluster, { peers, backups }: ConsoleMetrics): string[] {
+function warningsOf({ members }: PolledCluster, { peers, backups, slots = [] }: ConsoleMetrics): string[] {
   const lagging = peers.filter(({ isUp, lag }) => isUp && (lag ?? 0) > LAG_MAX)
   return [
     ...members.flatMap(({ node, figures }) => figures?.reasons.map((reason) => `${node}: ${reason}`) ?? []),
     ...lagging.map(({ name, lag }) => `${name} is ${counted(lag ?? 0, 'entry', 'entries')} behind`),
+    ...slots.flatMap(({ name, lagBytes }) => {
+      if (lagBytes === null) return `The replication slot ${name} is lost`
+      return lagBytes > SLOT_LAG_MAX ? `The replication slot ${name} is ${size(lagBytes)} behind` : []
+    }),
     ...(backups.isFailing ? ["The last backup failed. See the leader's log for the cause"] : []),
     ...(backups.damaged > 0 ? [`The backups have ${counted(backups.damaged, 'damaged file')}`] : []),
   ]

@@ -8,8 +8,8 @@ import { compact, count, latency, NONE, size } from '../text/format.ts'
 import { Chart, type ChartSeries } from '../ui/chart.tsx'
 import { Text, Tiles } from '../ui/parts.tsx'
 import { useObservable } from '../ui/store.ts'
-import { Table } from '../ui/table.tsx'
-import type { ConsoleMetrics } from '../wire.ts'
+import { Table, type TableColumn } from '../ui/table.tsx'
+import type { ConsoleMetrics, ConsoleSlotMetrics } from '../wire.ts'
 import { Connect } from './connect.tsx'
 import { MEMBER_COLUMNS, type MemberRow, memberRows } from './member-rows.tsx'
 
@@ -21,6 +21,20 @@ const RATES: readonly ChartSeries[] = [
 const LATENCIES = RATES.map(({ name, label }) => ({ name: name.replace('rate', 'p99'), label }))
 const WHOLE = Array.from({ length: 10 }, (_, power) => [1, 2, 5].map((step) => step * 10 ** power)).flat()
 const BINARY = Array.from({ length: 45 }, (_, power) => 2 ** power)
+const SLOT_COLUMNS: readonly TableColumn<ConsoleSlotMetrics>[] = [
+  { title: 'Replication slot', kind: 'code', cell: ({ name }) => name },
+  { title: 'Database', cell: ({ database }) => <Text of={database} /> },
+  {
+    title: 'State',
+    kind: 'wide',
+    cell: ({ lagBytes, isActive }) => {
+      const [tone, text] =
+        lagBytes === null ? ['bad', 'lost'] : isActive ? ['good', 'active'] : ['plain', 'inactive']
+      return <span class={`dot ${tone}`}>{text}</span>
+    },
+  },
+  { title: 'Lag', kind: 'number', cell: ({ lagBytes }) => (lagBytes === null ? NONE : size(lagBytes)) },
+]
 
 export function Overview() {
   const now = useObservable(view)
@@ -111,6 +125,11 @@ function Dashboard({
       <div class="card">
         <Table label="Members" columns={MEMBER_COLUMNS} rows={rows} />
       </div>
+      {best.slots !== undefined && best.slots.length > 0 && (
+        <div class="card">
+          <Table label="Replication slots" columns={SLOT_COLUMNS} rows={best.slots} />
+        </div>
+      )}
       <div class="charts">
         <Chart
           title="Disk sync"

@@ -11,7 +11,7 @@ const NOTHING_YET = new Histogram()
 export function consoleMetricsOf(frontend: FrontendContext, status: NodeStatus): ConsoleMetrics {
   const { bootId, version, role, term, leader, quorum, appliedIndex, space, reasons, keyspace, counters } =
     status
-  const { backups, logSync, peers } = frontend.executor.measurements()
+  const { backups, logSync, peers, slots } = frontend.executor.measurements()
   const { read, write } = frontend.commands.durations
   const sql =
     [...frontend.stats.http.durations()].find(([[route]]) => route === SQL_ROUTE)?.[1] ?? NOTHING_YET
@@ -20,6 +20,7 @@ export function consoleMetricsOf(frontend: FrontendContext, status: NodeStatus):
     ...{ bootId, version, role, term, leader, quorum, appliedIndex, space, reasons, keyspace, backups },
     uptimeMs: frontend.clock.monotonicMs() - frontend.startedAtMs,
     peers: peersOf(status, new Map(peers.map(({ name, rttMs }) => [name, rttMs]))),
+    slots,
     groups: groupsOf(status),
     placement: frontend.executor.shardMap.report(),
     shardKeys: frontend.redisClusterPorts.map(

@@ -42,6 +42,7 @@ import { type Command, type CommandSpec, decodeCommand } from '../../protocol/co
 import { limits } from '../../protocol/limits.ts'
 import type { LiveService } from '../../query/live/live-service.ts'
 import type { QueryService } from '../../query/query-service.ts'
+import { slotMetrics } from '../../query/replication/slot-metrics.ts'
 import { encodeWrite, reportingAccountChange } from '../../replica/authorization-stamps.ts'
 import { EffectsHub } from '../../replica/effects-hub.ts'
 import { withLayers } from '../../replica/layered-state.ts'
@@ -359,6 +360,7 @@ export class FakeExecutor implements Executor {
     const watches = { open: 0, historyBytes: 0, oldestRevision: 0 }
     return {
       stages,
+      slots: slotMetrics(this.hosts.meta.group.state),
       spills: this.hosts.meta.temporaryFiles.metrics,
       logSync: new Histogram(),
       peers: [],

@@ -348,6 +348,7 @@ export class Machine {
       blockCacheBytes: this.#blockCacheBytes,
       trailingLogBytes: params.trailingLogBytes,
       watchHistoryBytes: params.watchHistoryBytes,
+      slotKeepBytes: params.slotKeepBytes ?? 0,
       lowSpaceBytes: params.lowSpaceBytes ?? LOW_SPACE_BYTES,
       timing: { ...(this.#options.timing ?? DEFAULT_TIMING), departureMs: params.departureMs },
       confirmOutageUntil: this.confirmOutageUntil,

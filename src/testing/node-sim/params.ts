@@ -59,6 +59,7 @@ export interface NodeSimParams {
   readonly cacheBytes: number
   /** Default: LOW_SPACE_BYTES. */
   readonly lowSpaceBytes?: number
+  readonly slotKeepBytes?: number
 
   readonly latencyMs: number
   readonly syncMs: number

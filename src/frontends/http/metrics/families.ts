@@ -8,6 +8,7 @@ import { jobFamilies } from './job-families.ts'
 import { raftFamilies } from './raft-families.ts'
 import { redisFamilies } from './redis-families.ts'
 import { runtimeFamilies } from './runtime-families.ts'
+import { slotFamilies } from './slot-families.ts'
 import { storageFamilies } from './storage-families.ts'
 
 export interface FamilyGroup {
@@ -21,6 +22,7 @@ export const familyGroups: readonly FamilyGroup[] = [
   { title: 'Write-ahead log, storage and keyspace', families: storageFamilies },
   { title: 'Leader jobs', families: jobFamilies },
   { title: 'Backups', families: backupFamilies },
+  { title: 'Replication slots', families: slotFamilies },
   { title: 'Clients and requests', families: frontendFamilies },
   { title: 'Process', families: runtimeFamilies },
   { title: 'Metrics compatible with redis_exporter', families: redisFamilies },
