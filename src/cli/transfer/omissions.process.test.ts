@@ -68,7 +68,7 @@ test('the roles of PostgreSQL 18 keep their memberships, and a dump with policie
 
 test('an omission hides no later one, except those that belong to its object', async () => {
   const dump = `CREATE ROLE crew; CREATE ROLE kim;
-    CREATE PUBLICATION crew;
+    CREATE PUBLICATION crew WITH (publish_via_partition_root = true);
     CREATE FUNCTION public.fast(xml) RETURNS integer LANGUAGE c AS 'fast';
     ALTER FUNCTION public.fast(xml) OWNER TO kim;
     GRANT ALL ON FUNCTION public.fast(xml) TO crew;
@@ -97,13 +97,14 @@ test('a role loses only the attributes that are unsupported, and the dry run nam
     ALTER ROLE aged WITH NOINHERIT LOGIN PASSWORD 'md5${'0a'.repeat(16)}';
     CREATE ROLE "two words";
     ALTER ROLE "two words" WITH LOGIN;`
-  const lines = [3, 3, 3, 5, 7]
+  const lines = [3, 3, 5, 7]
   const dry = await restore(dump, { dryRun: true })
   const { left_out = [], errors } = await restore(dump, { skipUnsupported: true })
   assert.deepEqual([dry.errors.map(({ line }) => line), left_out.map(({ line }) => line)], [lines, lines])
   assert.doesNotMatch(JSON.stringify([dry, left_out]), /0a0a/)
-  const roles = "SELECT rolinherit, rolcreatedb FROM pg_roles WHERE rolname IN ('ops', 'aged') ORDER BY 2"
-  assert.deepEqual([errors, await sql(roles)], [[], 'false|false,false|true'])
+  const roles =
+    "SELECT rolinherit, rolcreatedb, rolreplication FROM pg_roles WHERE rolname IN ('ops', 'aged') ORDER BY 2"
+  assert.deepEqual([errors, await sql(roles)], [[], 'false|false|false,false|true|true'])
 })
 
 test('a role that loses its login stays NOINHERIT, and a policy that also names a superuser stays', async () => {

@@ -6,6 +6,7 @@ import { mapRows } from '../../sql/errors/rows.ts'
 import { NO_ROW } from '../../sql/expression/compile.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
+import { checkReplicaIdentity } from '../../sql/schema/publications.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
 import {
   ANY_CONSTRAINT,
@@ -27,6 +28,7 @@ export function insertRows(
   frame: EvalFrame,
 ): StatementEffect {
   const rows = tables.open(plan.table, plan.version)
+  if (plan.conflict?.assignments) checkReplicaIdentity(tables.definitions, rows.shape.table, 'update')
   rows.lockTable()
   rows.expectRows(inputs.rows.length + inputs.keys.length)
   if (plan.basis !== null) tables.checkUnchanged(plan.basis, inputs)

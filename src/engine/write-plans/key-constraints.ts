@@ -15,6 +15,7 @@ import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { ForeignKeyDefinition, TableDefinition } from '../../sql/schema/definition.ts'
 import type { DeferrableConstraint, KeyAction } from '../../sql/schema/definition-parts.ts'
+import { checkReplicaIdentity } from '../../sql/schema/publications.ts'
 import { postgresCast } from '../../sql/types/postgres/cast-value.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
@@ -403,6 +404,10 @@ export class KeyConstraints {
   }
 
   #cascade(link: KeyLink, action: KeyAction, lost: readonly LostKey[], context: StatementContext): void {
+    for (const { after } of lost) {
+      const operation = action === 'cascade' && after === null ? 'delete' : 'update'
+      checkReplicaIdentity(this.#context.tables.definitions, link.table, operation)
+    }
     const found = this.#affected(link, lost)
     if (found.size === 0) return
     const rows = this.#open(link.table)

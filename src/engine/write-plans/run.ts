@@ -8,6 +8,7 @@ import { asSqlFailure } from '../../sql/errors/cost-limit.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
+import { checkReplicaIdentity } from '../../sql/schema/publications.ts'
 import { hasOutdatedRules } from '../../sql/schema/rules-epoch.ts'
 import { decodeHeader, decodeInputs } from '../../sql/write-format/codec.ts'
 import { doneReply, failedReply, PLAN_AGAIN, type StatementChanges } from '../../sql/write-format/outcome.ts'
@@ -113,6 +114,7 @@ export function changeRows(
   const { target } = plan
   if (plan.kind === 'select') return { changed: [], returned: tables.find(target, inputs, frame) }
   const rows = tables.open(target.table, target.version)
+  checkReplicaIdentity(tables.definitions, rows.shape.table, plan.kind === 'update' ? plan.kind : 'delete')
   rows.lockTable()
   rows.expectRows(inputs.keys.length)
   const found = tables.find(target, inputs, frame)

@@ -56,6 +56,7 @@ import {
 import { operatorClassesOf, VECTOR_METHOD_OIDS } from './operator-classes.ts'
 import { parentConstraintOf, parentRelationOf } from './partition-rows.ts'
 import { isPortable } from './portability.ts'
+import { publicationMembers, shownPublications } from './publication-rows.ts'
 
 type Address = readonly [catalog: CatalogName, oid: number, column?: number]
 
@@ -78,6 +79,7 @@ export function* dependencyRows(objects: CatalogObjects): Generator<SystemRow> {
   for (const routine of objects.routines()) yield* ofRoutine(objects, routine)
   for (const { oid, namespace } of objects.searchConfigs())
     yield dependency(['pg_ts_config', oid], ['pg_namespace', objects.namespaceOid(namespace)])
+  yield* ofPublications(objects)
   for (const member of objects.members()) {
     if (member.kind === 'system') continue
     const { oid = 0, namespace } = member
@@ -120,6 +122,19 @@ function* ofExtensionMembers(objects: CatalogObjects): Generator<SystemRow> {
       if (installed) yield dependency([catalog as CatalogName, oid], ['pg_extension', installed.oid], 'e')
     }
   }
+}
+
+function* ofPublications(objects: CatalogObjects): Generator<SystemRow> {
+  // A lookup that could find these rows has no candidates.
+  if (!objects.isWanted(FIRST_DEFAULT_OID)) return
+  for (const [kind, catalog, ofMember] of [
+    ['table', 'pg_publication_rel', 'pg_class'],
+    ['schema', 'pg_publication_namespace', 'pg_namespace'],
+  ] as const)
+    for (const { oid, publication, member } of publicationMembers(objects, kind)) {
+      yield dependency([catalog, oid], ['pg_publication', publication], 'a')
+      yield dependency([catalog, oid], [ofMember, member], 'a')
+    }
 }
 
 function* ofType(objects: CatalogObjects, member: TypeOwner): Generator<SystemRow> {
@@ -326,6 +341,8 @@ export function* roleDependencyRows(objects: CatalogObjects): Generator<SystemRo
     const schema = schemaSecurable(objects, name)
     if (schema !== null) yield* ofSecurable('pg_namespace', objects.namespaceOid(name), schema)
   }
+  for (const publication of shownPublications(objects))
+    yield* rows('pg_publication', publication.oid, [securableOf(publication).owner], 'o')
   for (const routine of objects.routines()) yield* ofSecurable('pg_proc', routine.oid, securableOf(routine))
   for (const member of objects.members()) {
     const { oid = 0 } = member

@@ -93,6 +93,12 @@ import { type CatalogIndex, CatalogObjects, indexesOf, nodeTree, relationsOf } f
 import { isOperatorVisible } from './operator-rows.ts'
 import { partitionTreeOf } from './partition-rows.ts'
 import { PrivilegeInquiry } from './privileges.ts'
+import {
+  identityIndexOid,
+  isPublishableRelation,
+  publicationTableRows,
+  shownPublications,
+} from './publication-rows.ts'
 import { RoleDirectory } from './role-directory.ts'
 import { RoutineLookup } from './routine-lookup.ts'
 import { databaseSize, estimatedSize } from './sizes.ts'
@@ -286,13 +292,16 @@ export class SchemaLookup implements CatalogLookup {
     if (catalog === 'pg_database') return databaseComment(objects, oid)
     if (catalog === 'pg_extension')
       return extensionDescriptions(objects).find((each) => each.oid === oid)?.text ?? null
-    const config = objects.searchConfigs().find((each) => each.oid === oid)
-    if (config !== undefined)
-      return column === 0 && (catalog ?? 'pg_ts_config') === 'pg_ts_config' ? (config.comment ?? null) : null
+    const others = { pg_ts_config: objects.searchConfigs(), pg_publication: shownPublications(objects) }
+    for (const [name, list] of Object.entries(others)) {
+      const found = list.find((each) => each.oid === oid)
+      if (found !== undefined)
+        return column === 0 && (catalog ?? name) === name ? (found.comment ?? null) : null
+    }
     const owner = objects.owner(oid)
     const schema = owner === null ? objects.namespaceByOid(oid) : undefined
-    const others = schema === undefined ? textSearchDescriptions : schemaDescriptions(objects, schema)
-    const described = owner === null ? others : descriptionsOf(owner)
+    const unowned = schema === undefined ? textSearchDescriptions : schemaDescriptions(objects, schema)
+    const described = owner === null ? unowned : descriptionsOf(owner)
     const found = described.find(
       (each) => each.oid === oid && each.column === column && (catalog ?? each.catalog) === each.catalog,
     )
@@ -365,6 +374,18 @@ export class SchemaLookup implements CatalogLookup {
       (text, name) => text.replace(`(NOT (${name} IS NULL))`, () => `(${name} IS NOT NULL)`),
       this.storedText(check.condition, table, false),
     )
+  }
+
+  publicationTables(name: string): readonly (readonly Value[])[] {
+    return publicationTableRows(this.#objects, name)
+  }
+
+  isPublishable(oid: number): boolean | null {
+    return isPublishableRelation(this.#objects, oid)
+  }
+
+  identityIndex(oid: number): number | null {
+    return identityIndexOid(this.#objects, oid)
   }
 
   partitionTree(oid: number): PartitionTree | null {

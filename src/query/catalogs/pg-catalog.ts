@@ -66,6 +66,7 @@ import {
   partitionedTableRows,
 } from './partition-rows.ts'
 import { checkSchemaName } from './portability.ts'
+import { PUBLICATION_ROWS, shownPublications } from './publication-rows.ts'
 import { groupRows, memberRows, storedSettingRows } from './roles.ts'
 import { aggregateRows, languageRows, routineRows } from './routine-rows.ts'
 import { policyRows, policyViewRows, triggerConstraintRows, triggerRows } from './table-part-rows.ts'
@@ -131,6 +132,7 @@ export const pgCatalogRows: Readonly<
   pg_policies: policyViewRows,
   pg_policy: policyRows,
   pg_proc: routineRows,
+  ...PUBLICATION_ROWS,
   pg_shdepend: roleDependencyRows,
   pg_stat_all_indexes: indexStatistics,
   pg_stat_all_tables: tableStatistics,
@@ -309,6 +311,8 @@ export const pgCatalogRows: Readonly<
     for (const member of objects.members()) yield* descriptionsOf(member).map(rowOf)
     for (const { oid, comment } of objects.searchConfigs())
       if (comment !== undefined) yield rowOf({ catalog: 'pg_ts_config', oid, column: 0, text: comment })
+    for (const { oid, comment } of shownPublications(objects))
+      if (comment !== undefined) yield rowOf({ catalog: 'pg_publication', oid, column: 0, text: comment })
     for (const { oid, comment } of objects.routines())
       if (comment !== undefined) yield { objoid: oid, classoid: CATALOG_OIDS.pg_proc, description: comment }
   },

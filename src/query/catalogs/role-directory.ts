@@ -20,6 +20,7 @@ import { ROOT_AUTHOR, type RoleDefinition, SERVICE_AUTHOR } from '../../sql/sche
 import { allows, isAdministrator } from '../privileges/holders.ts'
 import { schemaSecurable, shownDefaults, shownGrants } from './access.ts'
 import { CatalogObjects, type CatalogReader, databasesOf } from './objects.ts'
+import { shownPublications } from './publication-rows.ts'
 
 export interface ShownMembership extends RoleMembership {
   readonly member: number
@@ -122,6 +123,7 @@ export class RoleDirectory {
       ...[...objects.namespaces()].flatMap((name) => schemaSecurable(objects, name) ?? []),
       ...[...objects.members()].flatMap((one) => (one.access === undefined ? [] : securableOf(one))),
       ...Array.from(objects.routines(), securableOf),
+      ...shownPublications(objects).map(securableOf),
     ]
     const defaults = shownDefaults(objects)
     const grants = [

@@ -45,6 +45,7 @@ CREATE FUNCTION native(int, int) RETURNS int LANGUAGE internal AS 'int4pl';
 --> error 42501
 CREATE EVENT TRIGGER watch ON ddl_command_end EXECUTE FUNCTION quiet();
 --> error 42501
+DROP EVENT TRIGGER IF EXISTS watch;
 CREATE EXTENSION dblink;
 --> error 42501
 CREATE FOREIGN DATA WRAPPER other;

@@ -9,7 +9,8 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 const FEATURES = `
   ALTER SYSTEM, CHECKPOINT, LOAD, SET SESSION AUTHORIZATION, the language (c|internal),
   COPY with a file or program on the server, the role option (CREATEROLE|SUPERUSER),
-  CREATE (ACCESS METHOD|EVENT TRIGGER|FOREIGN DATA WRAPPER|SUBSCRIPTION|TABLESPACE|(\\w+ )*LANGUAGE),
+  CREATE (ACCESS METHOD|FOREIGN DATA WRAPPER|SUBSCRIPTION|TABLESPACE|(\\w+ )*LANGUAGE),
+  (CREATE|ALTER|DROP) EVENT TRIGGER, the type event_trigger, PG_EVENT_TRIGGER.*,
   the extension (adminpack|amcheck|bloom|dblink|earthdistance|file_fdw|pageinspect),
   the extension pg_(buffercache|cron|prewarm|visibility),
   the extension (pgrowlocks|pgstattuple|plpython3u|postgis|postgres_fdw|sslinfo|xml2),

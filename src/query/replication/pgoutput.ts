@@ -16,7 +16,7 @@ import {
 } from '../../sql/schema/definition.ts'
 import { extensionOfType, installedExtension } from '../../sql/schema/extensions.ts'
 import { databaseOid, schemaName } from '../../sql/schema/namespace-names.ts'
-import type { PublishedTable } from '../../sql/schema/publications.ts'
+import { identityIndexOf, type PublishedTable } from '../../sql/schema/publications.ts'
 import {
   asPostgresType,
   builtinOf,
@@ -195,9 +195,8 @@ export class PgOutput {
 }
 
 /** The ids of the columns of the replica identity, unless that is FULL. */
-function identityIds({ tuning, primaryKey, indexes }: TableDefinition): readonly number[] {
-  if (tuning?.replicaIdentity === undefined || tuning.primaryKey?.isReplicaIdentity) return primaryKey
-  return indexes.find(({ isReplicaIdentity, state }) => isReplicaIdentity && state === 'ready')?.columns ?? []
+function identityIds(table: TableDefinition): readonly number[] {
+  return identityIndexOf(table)?.columns ?? []
 }
 
 function sentColumns(table: TableDefinition): SentColumn[] {

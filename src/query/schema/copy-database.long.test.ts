@@ -63,6 +63,12 @@ const KINDS: Record<string, readonly [create: string, query?: string, answer?: s
     "INSERT INTO t VALUES ('cats') RETURNING b::text || c::text",
     "'cat':1c",
   ],
+  publication: [
+    `CREATE SCHEMA s; CREATE TABLE s.a (n int); CREATE TABLE b (n int); CREATE TABLE gone (n int); CREATE TABLE c (n int);
+      CREATE PUBLICATION p FOR TABLE b, gone, TABLES IN SCHEMA s; DROP TABLE gone`,
+    'SELECT tablename FROM pg_publication_tables ORDER BY 1',
+    'a b',
+  ],
   routine: [FIXTURE_CODE, FIXTURE_CODE_USE, FIXTURE_CODE_ANSWER],
   composite: ['CREATE TABLE t (n int); CREATE TYPE c AS (l t[])', 'SELECT pg_typeof((NULL::c).l)', 't[]'],
   domain: [

@@ -13,7 +13,7 @@ const IN_CATALOG = new WordList(`pg_available_extension_versions pg_backend_memo
   pg_stat_replication_slots pg_stat_slru pg_stat_ssl pg_stat_subscription_stats pg_stat_sys_indexes
   pg_stat_sys_tables pg_stat_wal pg_stat_xact_all_tables pg_stat_xact_sys_tables pg_stat_xact_user_functions
   pg_stat_xact_user_tables pg_statio_all_sequences pg_statio_sys_indexes pg_statio_sys_sequences pg_statio_sys_tables
-  pg_statio_user_sequences pg_statistic pg_statistic_ext_data pg_stats_ext pg_stats_ext_exprs pg_subscription_rel
+  pg_statio_user_sequences pg_statistic pg_statistic_ext_data pg_stats_ext pg_stats_ext_exprs
   pg_aios pg_shmem_allocations_numa pg_stat_checkpointer pg_stat_io pg_wait_events`)
 
 const CATALOG_INDEX = /^pg_\w+_index$/

@@ -29,6 +29,7 @@ import { droppedIndex, indexedColumns } from '../schema/index-keys.ts'
 import { allowsPlainTables } from '../schema/namespace-names.ts'
 import { ownedSequences } from '../schema/object-users.ts'
 import { notNullName } from '../schema/pending-change.ts'
+import { identityIndexOf } from '../schema/publications.ts'
 import { castValue } from '../types/cast.ts'
 import { storedFileIn } from '../types/file-ref.ts'
 import { typeText } from '../types/print.ts'
@@ -461,6 +462,8 @@ function changeNullable(table: TableDefinition, name: Name, isNullable: boolean,
     if (dialect === 'postgres') throw new SqlFailure('COLUMN_IN_KEY', [column.name], name.at)
     throw new SqlFailure('COLUMN_IN_USE', ['alter', column.name, 'it is part of the primary key'], name.at)
   }
+  if (isNullable && identityIndexOf(table)?.columns.includes(column.id))
+    throw new SqlFailure('COLUMN_IN_IDENTITY', [column.name], name.at)
   return { table: withColumn(table, column.id, { isNullable }), said }
 }
 

@@ -52,9 +52,13 @@ export function lookUpPublication(
 }
 
 /** Throws SqlFailure. */
-export function publicationNamed(resolution: NameResolution, { text, at }: Name): PublicationDefinition {
-  const found = lookUpPublication(resolution, text)
-  if (found === null) throw new SqlFailure('UNKNOWN_OBJECT', ['publication', text], at)
+export function publicationNamed(
+  { definitions, environment }: Pick<NameResolution, 'definitions' | 'environment'>,
+  { text, at }: Name,
+  among = publicationsOf(definitions, environment.database),
+): PublicationDefinition {
+  const found = among.find(({ name }) => name === text)
+  if (found === undefined) throw new SqlFailure('UNKNOWN_OBJECT', ['publication', text], at)
   return found
 }
 

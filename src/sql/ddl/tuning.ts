@@ -1,6 +1,6 @@
 /**
- * Tuning (P26): the settings of PostgreSQL's storage for tables and columns. They have no effect, but migration tools
- * compare them, so they are kept from cluster version 18 on.
+ * Tuning (P26): the settings of PostgreSQL's storage for tables and columns. Only the replica identity has an effect,
+ * but migration tools compare them all, so they are kept from cluster version 18 on.
  */
 
 import { STORAGE_SETTINGS_LEVEL } from '../../protocol/cluster-versions.ts'
@@ -11,8 +11,10 @@ import { ofRelation } from '../names/qualifiers.ts'
 import { UNLOGGED } from '../parser/options.ts'
 import type { Name } from '../parser/query-syntax.ts'
 import type { OptionSyntax, TuningSyntax } from '../parser/syntax.ts'
-import { isPrimaryKeyName, type TableDefinition } from '../schema/definition.ts'
+import { type IndexDefinition, isPrimaryKeyName, type TableDefinition } from '../schema/definition.ts'
 import type { ColumnTuning, TableTuning } from '../schema/definition-parts.ts'
+import { declaredIndex } from '../schema/gateway-expressions.ts'
+import { isDeclaredUnique, isDeferrable } from '../schema/index-keys.ts'
 import { columnNamed } from './columns.ts'
 import { between, type KnownParameters, SWITCH, withParameters } from './relation-parameters.ts'
 
@@ -152,11 +154,27 @@ function withMarkedIndex(
   const index = name && matchName(table.indexes, name.text, 'postgres')
   if (name !== null && !isKey && index === null)
     throw new SqlFailure('UNKNOWN_OBJECT', ['index', name.text], name.at)
-  if (mark === 'isReplicaIdentity' && index !== null && (!index.isUnique || index.isExclusion))
-    throw new SqlFailure('WRONG_OBJECT_KIND', [index.name, 'a unique index', ''], name?.at)
+  if (mark === 'isReplicaIdentity' && index !== null) checkIdentityIndex(table, index, name?.at)
   if (table.partitioning !== undefined) return table
   const indexes = table.indexes.map((each) =>
     each === index || each[mark] ? { ...each, [mark]: each === index || undefined } : each,
   )
   return withKeyTuning({ ...table, indexes }, { [mark]: isKey })
+}
+
+/** D1: its columns must identify every row at all times. Throws SqlFailure. */
+function checkIdentityIndex(table: TableDefinition, stored: IndexDefinition, at?: number): void {
+  const index = declaredIndex(table, stored)
+  const { name, keys = [], predicate, state } = index
+  const refuse = (kind: string): never => {
+    throw new SqlFailure('UNFIT_IDENTITY_INDEX', [kind, name], at)
+  }
+  if (!isDeclaredUnique(index) || index.isExclusion)
+    throw new SqlFailure('WRONG_OBJECT_KIND', [name, 'a unique index', ''], at)
+  if (isDeferrable(stored)) refuse('non-immediate')
+  if (keys.some(({ expression }) => expression !== undefined)) refuse('expression')
+  if (predicate !== undefined) refuse('partial')
+  if (state === 'failed') refuse('invalid')
+  const nullable = table.columns.find(({ id, isNullable }) => isNullable && index.columns.includes(id))
+  if (nullable !== undefined) throw new SqlFailure('NULLABLE_IDENTITY', [name, nullable.name], at)
 }

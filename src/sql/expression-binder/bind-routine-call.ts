@@ -9,6 +9,7 @@ import { FUNCTION } from '../functions/function-numbers.ts'
 import { aggregatesNamed, windowFunctionsNamed } from '../functions/function-table.ts'
 import { arrayOf } from '../functions/postgres/arrays.ts'
 import { CONTAINER } from '../functions/postgres/container-numbers.ts'
+import { PUBLICATION_TABLES } from '../functions/postgres/publication-sets.ts'
 import { type OverloadParameter, targetTypes } from '../functions/postgres/resolve.ts'
 import { variadicForms } from '../functions/postgres/strings.ts'
 import { defineSet, type SetCall, type SetFunction, type SetRows } from '../functions/set-function.ts'
@@ -70,7 +71,7 @@ export function bindRoutineCall(
   const { schema, name, isProcedure = false, at } = syntax
   const { inputs } = binder.scope
   const routines = routinesNamed(syntax, inputs)
-  const hasForm = syntax.isVariadic !== true || variadicForms(name).length > 0
+  const hasForm = syntax.isVariadic !== true || variadicForms(name).length > 0 || name === PUBLICATION_TABLES
   const isPlain = syntax.argumentNames === undefined && hasForm && !isProcedure
   const mayBeBuiltIn =
     isPlain &&

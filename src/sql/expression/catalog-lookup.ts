@@ -33,6 +33,11 @@ export interface CatalogLookup {
   partitionText(oid: number, part: 'key' | 'constraint'): string | null
   /** Null unless the table or index is partitioned, or is a partition. */
   partitionTree(oid: number): PartitionTree | null
+  /** The rows of pg_get_publication_tables(). Throws SqlFailure if there is no such publication. */
+  publicationTables(name: string): readonly (readonly Value[])[]
+  isPublishable(oid: number): boolean | null
+  /** The OID of the index that is the table's replica identity. */
+  identityIndex(oid: number): number | null
   /** F35: the bits of the writes that a relation takes. */
   possibleWrites(oid: number, withTriggers: boolean): number
   isColumnUpdatable(oid: number, column: number, withTriggers: boolean): boolean

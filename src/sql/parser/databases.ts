@@ -31,7 +31,7 @@ const DATABASE_OPTIONS: ReadonlyMap<string, RegExp> = new Map([
 /** These name a locale. A database with another one is still created, with a warning, so that dumps restore. */
 const LOCALE_OPTION = /^(lc_collate|lc_ctype|locale_provider|(icu_|builtin_)?locale)$/
 /** No such object can exist, so DROP … IF EXISTS has nothing to do. */
-const ABSENT_KINDS = ['rule', 'aggregate', 'statistics']
+const ABSENT_KINDS = ['rule', 'aggregate', 'statistics', 'event trigger']
 
 /** Returns null if another statement follows. */
 export function parseDatabaseStatement(reader: TokenReader): StatementSyntax | null {
@@ -40,10 +40,10 @@ export function parseDatabaseStatement(reader: TokenReader): StatementSyntax | n
   if (reader.takeAll('create database')) return parseCreateDatabase(reader, at)
   if (reader.peek() === 'extension' && /^(?:create|alter|drop)$/.test(reader.word))
     return parseExtensionStatement(reader)
-  if (reader.is('drop') && ABSENT_KINDS.includes(reader.peek()) && reader.peek(2) === 'if') {
-    const tag = `DROP ${reader.peek().toUpperCase()}`
+  const absent = reader.is('drop') && ABSENT_KINDS.find((kind) => reader.takeAll(`drop ${kind} if`))
+  if (absent) {
     while (!reader.isEnd()) reader.advance()
-    return withoutEffect(tag, at)
+    return withoutEffect(`DROP ${absent.toUpperCase()}`, at)
   }
   if (reader.takeAll('comment on')) {
     const target = parseObjectName(reader)

@@ -19,7 +19,7 @@ export interface ObjectDdl {
   readonly kind: SchemaObject['kind'] | 'namespace' | 'table' | 'membership' | (typeof AFTER_ROWS)[number]
   /** 0 in a schema from before cluster version 12. */
   readonly oid: number
-  /** '' for a database or a namespace. */
+  /** '' for a database or a namespace. A publication has the name of its database here. */
   readonly namespace: string
   readonly name: string
   /** The statements must run in this dialect and database. */
@@ -47,14 +47,15 @@ export function isTableCode({ kind }: Pick<ObjectDdl, 'kind'>): boolean {
   return kind === 'trigger' || kind === 'row security'
 }
 
-/** The views and routines that follow the tables in `all`, and the objects that need one of those or a table. */
+/** The views, routines and publications that follow the tables in `all`, and whatever needs one of those or a table. */
 export function createdAfterTables(all: readonly ObjectDdl[]): ReadonlySet<ObjectDdl> {
   const late = new Set<ObjectDdl>()
   const oids = new Set(all.flatMap(({ kind, oid }) => (kind === 'table' ? oid : [])))
   for (const object of all.slice(all.findIndex(({ kind }) => kind === 'table') + 1)) {
     const { kind, oid, dependsOn } = object
     if (kind === 'table' || isAddedAfterRows(object)) continue
-    if (kind !== 'view' && kind !== 'routine' && !dependsOn.some((needed) => oids.has(needed))) continue
+    const isLate = kind === 'view' || kind === 'routine' || kind === 'publication'
+    if (!isLate && !dependsOn.some((needed) => oids.has(needed))) continue
     late.add(object)
     oids.add(oid)
   }

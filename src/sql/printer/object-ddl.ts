@@ -54,6 +54,7 @@ import { indexedQueryView, materializedViewStatements, refreshStatement } from '
 import { type DefaultGrantee, ObjectAccessDdl } from './object-access-ddl.ts'
 import { boundText } from './partition-text.ts'
 import { rowSecurityDdl, rowSecuritySwitches } from './policy-ddl.ts'
+import { publicationDdl } from './publication-ddl.ts'
 import { searchConfigDdl } from './search-config-ddl.ts'
 import { commentOn, expressionsOf, liveIndexes, sequenceOptionsText, TableDdl } from './table-ddl.ts'
 import { compositeStatements, domainStatements, notValidStatements } from './type-ddl.ts'
@@ -189,6 +190,10 @@ export class SchemaDdl {
     for (const table of tables) yield* this.attachment(table)
     const late = [...members.filter((object) => !isEarly(object)), ...queries]
     yield* this.#ordered(late)
+    for (const publication of this.#all('publication')) {
+      const ddl = this.#member(publication, ...publicationDdl(this.#definitions, publication))
+      yield { ...ddl, namespace: ddl.database }
+    }
     for (const domain of domains) yield* this.#notValidDomainChecks(domain)
     for (const table of tables) if (table.rowSecurity) yield rowSecurityDdl(this.#definitions, table)
     if (this.#access.isNeeded) yield* this.#classicPrivileges()

@@ -115,7 +115,7 @@ export interface PartitionLink {
   readonly inheritsKey?: boolean
 }
 
-/** P26: storage settings have no effect. Only catalogs and dumps show them. From cluster version 18 on. */
+/** P26: settings that only catalogs, dumps and logical replication use. From cluster version 18 on. */
 export interface TableTuning {
   /** `name=value` pairs. */
   readonly parameters?: readonly string[] | undefined

@@ -1,6 +1,7 @@
 /** Publications (D1): which of them have a table. Replicas store the answer in the replication log, so it is frozen. */
 
-import type { Definitions, TableDefinition } from './definition.ts'
+import { SqlFailure } from '../errors/failure.ts'
+import type { Definitions, IndexDefinition, TableDefinition } from './definition.ts'
 import { databaseOf, databaseOid, schemaName } from './namespace-names.ts'
 import type { PublicationDefinition } from './objects.ts'
 import { parentOf } from './partitions.ts'
@@ -52,4 +53,31 @@ function findPublished(definitions: Definitions, table: TableDefinition): Publis
   ]
   if (publications.length === 0) return null
   return { table, database, schema: schemaName(definitions, table.namespace), publications }
+}
+
+/** The index whose columns identify a row to subscribers. The primary key has the id 0. FULL uses no index. */
+export function identityIndexOf({
+  tuning,
+  primaryKey,
+  indexes,
+}: TableDefinition): Pick<IndexDefinition, 'id' | 'columns'> | undefined {
+  if (tuning?.replicaIdentity !== undefined && !tuning.primaryKey?.isReplicaIdentity)
+    return indexes.find(({ isReplicaIdentity, state }) => isReplicaIdentity && state === 'ready')
+  return primaryKey.length === 0 ? undefined : { id: 0, columns: primaryKey }
+}
+
+/** Throws SqlFailure if subscribers would be sent such a change, but could not tell which row it is about. */
+export function checkReplicaIdentity(
+  definitions: Definitions,
+  table: TableDefinition,
+  operation: 'update' | 'delete',
+): void {
+  if (table.tuning?.replicaIdentity === 'full' || identityIndexOf(table) !== undefined) return
+  const { publications = [] } = publishedTable(definitions, table) ?? {}
+  if (publications.some(({ operations }) => (operations & PUBLISHED[operation]) !== 0))
+    throw new SqlFailure('NO_REPLICA_IDENTITY', [
+      operation === 'delete' ? 'delete from' : operation,
+      table.name,
+      operation,
+    ])
 }

@@ -100,6 +100,8 @@ export const FIXTURE_CODE = `CREATE SCHEMA code;
     BEGIN INSERT INTO code.history VALUES (added.line); RETURN NEW; END $$;
   CREATE TRIGGER adds INSTEAD OF INSERT ON newest FOR EACH ROW EXECUTE FUNCTION add_line();
   COMMENT ON TRIGGER adds ON newest IS 'a trigger on a view';
+  CREATE PUBLICATION "Some" FOR TABLE notes, shifts, TABLES IN SCHEMA extensions WITH (publish = 'insert, truncate');
+  COMMENT ON PUBLICATION "Some" IS 'a publication';
   RESET search_path`
 
 /** It uses every object, and can run once. Its answer also shows that loading the rows has fired no trigger. */

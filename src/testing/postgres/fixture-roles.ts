@@ -3,7 +3,7 @@
 /** A dump of one database does not have these. */
 export const FIXTURE_ROLES = [
   'CREATE ROLE app CREATEDB',
-  'CREATE ROLE readers',
+  'CREATE ROLE readers REPLICATION',
   `CREATE ROLE "o'dd */ one" NOINHERIT`,
   `GRANT readers TO "o'dd */ one" WITH ADMIN OPTION`,
   'GRANT pg_write_all_data TO app',
@@ -43,6 +43,7 @@ export const FIXTURE_GRANTS = `
   GRANT SELECT (decoy) ON sales.doubled TO "o'dd */ one" WITH GRANT OPTION;
   GRANT USAGE ON SEQUENCE sales.items_id_seq TO readers;
   REVOKE TRUNCATE ON sales.items FROM app;
+  CREATE PUBLICATION sold FOR TABLE sales.items WITH (publish = 'update');
   SET ROLE "o'dd */ one";
   CREATE TRIGGER pass BEFORE INSERT ON ledger FOR EACH ROW EXECUTE FUNCTION sales.pass();
   RESET ROLE`
@@ -62,4 +63,7 @@ export const FIXTURE_PRIVILEGES = `WITH objects (name, owner, acl) AS (
   UNION ALL SELECT concat_ws(' ', roleid::regrole, member::regrole, admin_option) FROM pg_auth_members
     WHERE member >= 16384
   UNION ALL SELECT concat_ws(' ', setrole::regrole, setdatabase = 0, setconfig) FROM pg_db_role_setting
-  UNION ALL SELECT concat_ws(' ', rolname, rolinherit, rolcreatedb) FROM pg_roles WHERE oid >= 16384 AND NOT rolsuper`
+  UNION ALL SELECT concat_ws(' ', pubname, pubowner::regrole, pubinsert, pubupdate, tablename)
+    FROM pg_publication JOIN pg_publication_tables USING (pubname)
+  UNION ALL SELECT concat_ws(' ', rolname, rolinherit, rolcreatedb, rolreplication) FROM pg_roles
+    WHERE oid >= 16384 AND NOT rolsuper`

@@ -20,7 +20,6 @@ const WEAKER_FORMS: readonly (readonly [feature: RegExp, words: RegExp, by: stri
     [/^COLLATE /, /\bcollate\s+[\w."]+/, '', 'compares text by its bytes'],
     [/\ba virtual generated column$/, /(?<=\))(?=[^)]*$)/, ' STORED', 'is stored'],
     [/ CREATEROLE$/, /(?<= with .*)\bcreaterole\b/, '', 'is made without CREATEROLE'],
-    [/ REPLICATION$/, /(?<= with .*)\breplication\b/, '', 'is made without REPLICATION'],
     [/^a connection limit /, /\bconnection limit \S+/, '', 'is made without CONNECTION LIMIT'],
     // The rest of the statement must run, or a role with NOINHERIT would get the privileges of its roles.
     [/^a password that expires/, /(?:\bpassword "+\s+)?\bvalid until "+/, '', 'is made without a password'],

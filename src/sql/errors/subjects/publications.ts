@@ -48,4 +48,25 @@ export const publicationErrors = {
     text: 'database "{0}" is used by an active logical replication slot',
     hint: 'stop the consumer of the slot "{1}" first',
   },
+  NO_REPLICA_IDENTITY: {
+    number: 6081,
+    state: '55000',
+    text: 'cannot {0} table "{1}" because it does not have a replica identity and publishes {2}s',
+    hint: 'add a primary key, or run ALTER TABLE … REPLICA IDENTITY FULL',
+  },
+  UNFIT_IDENTITY_INDEX: {
+    number: 6082,
+    state: '0A000',
+    text: 'cannot use {0} index "{1}" as replica identity',
+  },
+  NULLABLE_IDENTITY: {
+    number: 6083,
+    state: '42809',
+    text: 'index "{0}" cannot be used as replica identity because column "{1}" is nullable',
+  },
+  COLUMN_IN_IDENTITY: {
+    number: 6084,
+    state: '42P16',
+    text: 'column "{0}" is in index used as replica identity',
+  },
 } as const satisfies SqlErrorSpecs

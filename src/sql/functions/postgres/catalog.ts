@@ -1,6 +1,6 @@
 /** PostgreSQL's catalog functions, and the casts between names and reg types. They run on the gateway node (P5). */
 
-import { SYSTEM_FUNCTIONS_LEVEL } from '../../../protocol/cluster-versions.ts'
+import { REPLICATION_LEVEL, SYSTEM_FUNCTIONS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { isServedAs } from '../../../protocol/postgres-versions.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import {
@@ -27,6 +27,7 @@ import { defaultAcl, explodedAcl } from './acl-items.ts'
 import type { FunctionSet } from './function-set.ts'
 import { keywordList } from './keyword-list.ts'
 import { partitionSets } from './partition-sets.ts'
+import { publicationTables } from './publication-sets.ts'
 import { temporaryFiles } from './session.ts'
 
 const UTF8 = 6
@@ -280,10 +281,18 @@ export const catalogSet: FunctionSet = {
       (lookup, [view, isPretty = false]) =>
         lookup.viewText(typeof view === 'string' ? lookup.oidNamed('regclass', view) : view, isPretty),
     ),
-    // Clients ask for these, although there are no publications or statistics objects.
     catalogFunction<[number]>(1965, 'pg_relation_is_publishable', 'regclass -> boolean', (lookup, [oid]) =>
-      lookup.nameOf('regclass', oid) === null ? null : false,
+      lookup.isPublishable(oid),
     ),
+    afterUpgrade(REPLICATION_LEVEL)(
+      catalogFunction<[number]>(
+        6070,
+        'pg_get_replica_identity_index',
+        'regclass -> regclass',
+        (lookup, [oid]) => lookup.identityIndex(oid),
+      ),
+    ),
+    // Clients ask for this, although there are no statistics objects.
     absent(1966, 'pg_get_statisticsobjdef_columns', 'oid -> text'),
     routineText(2201, 'pg_get_functiondef', 'definition'),
     routineText(3710, 'pg_get_function_result', 'result'),
@@ -414,5 +423,6 @@ export const catalogSet: FunctionSet = {
       columns: ['option_name', 'option_value'],
     }),
     ...partitionSets(lookupOf),
+    publicationTables(lookupOf),
   ],
 }

@@ -28,7 +28,7 @@ for (const version of TOOL_VERSIONS)
         await runOnce(
           postgres,
           'postgres',
-          'CREATE ROLE root SUPERUSER LOGIN; ALTER ROLE app CREATEROLE CREATEDB',
+          'CREATE ROLE root SUPERUSER LOGIN; ALTER ROLE app CREATEROLE CREATEDB REPLICATION',
         )
         const expected = await describeOn(postgres)
         await withSharedCluster(3, async (cluster) =>

@@ -76,3 +76,12 @@ ALTER TABLE shop.orders RENAME price TO net;
 SET search_path = shop, public;
 \d
 \d orders
+CREATE PUBLICATION listed FOR TABLE orders, public.people WITH (publish = 'insert, delete');
+CREATE PUBLICATION by_schema FOR TABLES IN SCHEMA shop;
+CREATE PUBLICATION everything FOR ALL TABLES;
+ALTER TABLE orders REPLICA IDENTITY FULL;
+\dRp
+\dRp+
+\d+ orders
+\d people
+\dn shop
