@@ -1,13 +1,13 @@
 /** The rows of pg_publication and the catalogs of its members (D1), and the answers of their functions. */
 
 import { isServedAs } from '../../protocol/postgres-versions.ts'
-import { listedSchemas, listedTables, publicationNamed, publicationsOf } from '../../sql/ddl/publications.ts'
+import { listedSchemas, listedTables, publicationNamed } from '../../sql/ddl/publications.ts'
 import { securableOf } from '../../sql/privileges/securable.ts'
 import { isTable, type TableDefinition } from '../../sql/schema/definition.ts'
 import { canonicalDatabase } from '../../sql/schema/namespace-names.ts'
 import type { PublicationDefinition } from '../../sql/schema/objects.ts'
 import { withPartitions } from '../../sql/schema/partitions.ts'
-import { identityIndexOf, isPublishable, PUBLISHED } from '../../sql/schema/publications.ts'
+import { identityIndexOf, isPublishable, PUBLISHED, publicationsOf } from '../../sql/schema/publications.ts'
 import { schemasOf } from '../../sql/schema/resolver.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { sharesDatabase } from '../privileges/holders.ts'

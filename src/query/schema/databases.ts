@@ -3,7 +3,6 @@
 import type { StatementResult } from '../../api/sql.ts'
 import { EXTENDED_DDL_LEVEL, REPLICATION_LEVEL } from '../../protocol/cluster-versions.ts'
 import { namespaceOptions } from '../../sql/ddl/options.ts'
-import { publicationsOf } from '../../sql/ddl/publications.ts'
 import { DEFAULT_DATABASE } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
@@ -19,6 +18,7 @@ import {
   PUBLIC_SCHEMA,
 } from '../../sql/schema/namespace-names.ts'
 import type { DatabaseDefinition } from '../../sql/schema/objects.ts'
+import { publicationsOf } from '../../sql/schema/publications.ts'
 import { authorizedChange } from '../authorize-change.ts'
 import type { RunnerOf, StatementCall, SyntaxOf } from '../call.ts'
 import { isAdministrator } from '../privileges/holders.ts'

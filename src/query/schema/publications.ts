@@ -148,7 +148,7 @@ function withoutMembers(
 }
 
 function oidsOf(members: readonly { readonly oid?: number }[]): number[] {
-  return [...new Set(members.flatMap(({ oid }) => oid ?? []))]
+  return [...new Set(members.flatMap(({ oid }) => oid ?? []))].sort((a, b) => a - b)
 }
 
 function checkNameFree(call: StatementCall, { text, at }: Name): void {

@@ -4,6 +4,7 @@
  */
 
 import { findRelation } from '../binder/find-table.ts'
+import { DEFAULT_DATABASE } from '../environment.ts'
 import { notSupported, SqlFailure } from '../errors/failure.ts'
 import type { QualifiedName } from '../names/object-name.ts'
 import type { Name } from '../parser/query-syntax.ts'
@@ -16,12 +17,11 @@ import {
   type NamespaceMember,
   type TableDefinition,
 } from '../schema/definition.ts'
-import { canonicalDatabase, databasePrefix } from '../schema/namespace-names.ts'
+import { canonicalDatabase, databaseOf, databasePrefix } from '../schema/namespace-names.ts'
 import type { PublicationDefinition } from '../schema/objects.ts'
 import { DEFAULT_NAMESPACE_OID } from '../schema/oids.ts'
-import { isPublishable, PUBLISHED, publicationsNaming } from '../schema/publications.ts'
+import { isPublishable, listsOid, PUBLISHED, publicationsOf } from '../schema/publications.ts'
 import { lookUpNamespace, type NameResolution, pathNamespaces } from '../schema/resolver.ts'
-import { reverseIndex } from '../schema/reverse-index.ts'
 import type { SchemaChange } from '../schema/schema-change.ts'
 import { systemNamespaces } from '../schema/system-tables.ts'
 import { isTemporaryNamespace, isTemporaryObject } from '../schema/temporary.ts'
@@ -29,19 +29,9 @@ import { isTrue, SWITCH } from './relation-parameters.ts'
 
 export const ALL_OPERATIONS = PUBLISHED.insert | PUBLISHED.update | PUBLISHED.delete | PUBLISHED.truncate
 
-const byNamespace = reverseIndex(
-  (object): object is PublicationDefinition => object.kind === 'publication',
-  ({ namespace }) => [namespace],
-)
-
 /** What the publications of a database have in place of a namespace. */
 export function publicationNamespace(database: string): string {
   return databasePrefix(canonicalDatabase(database))
-}
-
-/** Sorted by OID. */
-export function publicationsOf(definitions: Definitions, database: string): readonly PublicationDefinition[] {
-  return byNamespace(definitions, publicationNamespace(database))
 }
 
 export function lookUpPublication(
@@ -149,12 +139,15 @@ export function withPublications<Change extends Partial<SchemaChange>>(
   const { namespaces = [], tables = [], objects = [] } = change
   for (const { after } of tables) {
     const table = after?.pending ?? after
-    if (table?.tuning?.isUnlogged && publicationsNaming(definitions, after?.oid ?? 0).length > 0)
+    if (!table?.tuning?.isUnlogged) continue
+    if (
+      publicationsOf(definitions, databaseOf(table.namespace)).some((one) => listsOid(one.tables, after?.oid))
+    )
       throw new SqlFailure('PUBLISHED_TABLE_UNLOGGED', [table.name])
   }
   if (!namespaces.some(({ after }) => after?.isDropped)) return change
-  const losing = publicationsNaming(definitions, DEFAULT_NAMESPACE_OID).filter(({ oid }) =>
-    objects.every((other) => other.oid !== oid),
+  const losing = publicationsOf(definitions, DEFAULT_DATABASE).filter(
+    (one) => listsOid(one.namespaces, DEFAULT_NAMESPACE_OID) && objects.every(({ oid }) => oid !== one.oid),
   )
   if (losing.length === 0) return change
   if (namespaces.some(({ before }) => before === 0))

@@ -377,7 +377,7 @@ export interface SearchConfigDefinition extends ObjectBase {
 /** D1. From cluster version 18 on. Its `namespace` is only the prefix of its database, and names no schema. */
 export interface PublicationDefinition extends ObjectBase {
   readonly kind: 'publication'
-  /** These three are OIDs. The lists may still have tables and namespaces that were dropped. */
+  /** These three are OIDs. The lists are sorted, and may still have tables and namespaces that were dropped. */
   readonly database: number
   readonly tables: readonly number[]
   readonly namespaces: readonly number[]

@@ -21,11 +21,27 @@ export interface PublishedTable {
   readonly publications: readonly Pick<PublicationDefinition, 'name' | 'operations'>[]
 }
 
-/** By the OID of a table, a namespace or, for FOR ALL TABLES, a database. */
-export const publicationsNaming = reverseIndex(
+/** An index of their members would have to be derived at apply, at a cost that no command pays. */
+const byDatabase = reverseIndex(
   (object): object is PublicationDefinition => object.kind === 'publication',
-  ({ isAllTables, database, tables, namespaces }) => (isAllTables ? [database] : [...tables, ...namespaces]),
+  ({ database }) => [database],
 )
+
+/** Sorted by OID. */
+export function publicationsOf(definitions: Definitions, database: string): readonly PublicationDefinition[] {
+  return byDatabase(definitions, databaseOid(definitions, database))
+}
+
+/** Whether a list of members has the OID. */
+export function listsOid(sorted: readonly number[], oid = 0): boolean {
+  let [low, high] = [0, sorted.length]
+  while (low < high) {
+    const middle = (low + high) >> 1
+    if ((sorted[middle] as number) < oid) low = middle + 1
+    else high = middle
+  }
+  return sorted[low] === oid
+}
 
 const known = new WeakMap<Definitions, WeakMap<TableDefinition, PublishedTable | null>>()
 
@@ -44,13 +60,14 @@ export function publishedTable(definitions: Definitions, table: TableDefinition)
 function findPublished(definitions: Definitions, table: TableDefinition): PublishedTable | null {
   if (!isPublishable(table) || table.partitioning !== undefined) return null
   const database = databaseOid(definitions, databaseOf(table.namespace))
-  const oids = [table, parentOf(definitions, table) ?? table].flatMap(({ oid, namespace }) => [
+  const named = [table, parentOf(definitions, table) ?? table].map(({ oid, namespace }) => ({
     oid,
-    definitions.namespace(namespace, 'postgres')?.oid,
-  ])
-  const publications = [
-    ...new Set([database, ...oids].flatMap((oid) => publicationsNaming(definitions, oid ?? 0))),
-  ]
+    schema: definitions.namespace(namespace, 'postgres')?.oid,
+  }))
+  const publications = byDatabase(definitions, database).filter(
+    ({ isAllTables, tables, namespaces }) =>
+      isAllTables || named.some(({ oid, schema }) => listsOid(tables, oid) || listsOid(namespaces, schema)),
+  )
   if (publications.length === 0) return null
   return { table, database, schema: schemaName(definitions, table.namespace), publications }
 }
