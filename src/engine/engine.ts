@@ -217,6 +217,9 @@ export class KvEngine implements Engine {
     if (before < LAYERS_LEVEL && level >= LAYERS_LEVEL) this.#context.lockTable.addOwnerLocks()
     if (before < TRANSACTION_IDS_LEVEL && level >= TRANSACTION_IDS_LEVEL)
       this.#context.tables.beginTransactionIds()
+    const { newCounterFloor } = this.#context.tables
+    if (before < REPLICATION_LEVEL && level >= REPLICATION_LEVEL && newCounterFloor > 0)
+      this.#context.replication.beginAfterRestore(newCounterFloor)
   }
 
   /**

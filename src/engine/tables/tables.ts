@@ -262,11 +262,16 @@ export class Tables {
   }
 
   /**
-   * Called when the cluster reaches the version that has ids. It may have been restored from a backup of a cluster that
-   * was upgraded later and issued ids. The origin of `_seq` is where that restore would have set the counter.
+   * Where a counter starts that the cluster gets with an upgrade. The cluster may have been restored from a backup of
+   * one that was upgraded later and used that counter. The origin of `_seq` is where that restore would have set it.
    */
+  get newCounterFloor(): number {
+    return this.#seqOrigin.seq
+  }
+
+  /** Called when the cluster reaches the version that has ids. */
   beginTransactionIds(): void {
-    this.#lastTransactionId = this.#seqOrigin.seq
+    this.#lastTransactionId = this.newCounterFloor
     this.commit()
   }
 
