@@ -85,25 +85,19 @@ import { unlessFailed } from '../runtime/outcome.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import type { AccountDirectory } from './account-directory.ts'
 import { catalogOfType, listedType } from './catalog-types.ts'
-import { databaseComment, descriptionsOf, schemaDescriptions } from './descriptions.ts'
-import { extensionDescriptions, extensionNamespace } from './extensions.ts'
+import { descriptionOf } from './description-lookup.ts'
+import { extensionNamespace } from './extensions.ts'
 import { indexKeyProperty } from './index-properties.ts'
 import { notNullText } from './not-null-rows.ts'
 import { type CatalogIndex, CatalogObjects, indexesOf, nodeTree, relationsOf } from './objects.ts'
 import { isOperatorVisible } from './operator-rows.ts'
 import { partitionTreeOf } from './partition-rows.ts'
 import { PrivilegeInquiry } from './privileges.ts'
-import {
-  identityIndexOid,
-  isPublishableRelation,
-  publicationTableRows,
-  shownPublications,
-} from './publication-rows.ts'
+import { identityIndexOid, isPublishableRelation, publicationTableRows } from './publication-rows.ts'
 import { RoleDirectory } from './role-directory.ts'
 import { RoutineLookup } from './routine-lookup.ts'
 import { databaseSize, estimatedSize } from './sizes.ts'
 import { printStored, printTriggerCondition } from './stored-text.ts'
-import { textSearchDescriptions } from './text-search-rows.ts'
 
 export type PlacedName = Pick<NamespaceMember, 'namespace' | 'name'>
 
@@ -286,26 +280,7 @@ export class SchemaLookup implements CatalogLookup {
   }
 
   description(oid: number, catalog: string | null, column: number): string | null {
-    const objects = this.#objects
-    const routine = (catalog ?? 'pg_proc') === 'pg_proc' ? objects.routine(oid) : null
-    if (routine !== null) return routine.comment ?? null
-    if (catalog === 'pg_database') return databaseComment(objects, oid)
-    if (catalog === 'pg_extension')
-      return extensionDescriptions(objects).find((each) => each.oid === oid)?.text ?? null
-    const others = { pg_ts_config: objects.searchConfigs(), pg_publication: shownPublications(objects) }
-    for (const [name, list] of Object.entries(others)) {
-      const found = list.find((each) => each.oid === oid)
-      if (found !== undefined)
-        return column === 0 && (catalog ?? name) === name ? (found.comment ?? null) : null
-    }
-    const owner = objects.owner(oid)
-    const schema = owner === null ? objects.namespaceByOid(oid) : undefined
-    const unowned = schema === undefined ? textSearchDescriptions : schemaDescriptions(objects, schema)
-    const described = owner === null ? unowned : descriptionsOf(owner)
-    const found = described.find(
-      (each) => each.oid === oid && each.column === column && (catalog ?? each.catalog) === each.catalog,
-    )
-    return found?.text ?? null
+    return descriptionOf(this.#objects, oid, catalog, column)
   }
 
   /** The columns of pg_type for the default of a domain. */

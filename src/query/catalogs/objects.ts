@@ -66,10 +66,9 @@ import { tableOfView } from '../../sql/schema/view-table.ts'
 import { asPostgresType } from '../../sql/types/postgres/builtin-types.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { StatementCall } from '../call.ts'
-import { allows, isAdministrator, isService, privilegeKey } from '../privileges/holders.ts'
+import { allows, hasReplication, isAdministrator, isService, privilegeKey } from '../privileges/holders.ts'
 import { mayExecute, maySee, mayUseType } from '../privileges/object-access.ts'
 import { isUnderPolicies } from '../privileges/row-security.ts'
-import { mayReplicate } from '../replication/access.ts'
 import { cached } from '../runtime/cached.ts'
 import { type BuiltInRoutine, builtInObjects, builtInRoutine } from './built-in-objects.ts'
 
@@ -186,11 +185,6 @@ export class CatalogObjects {
     return [...this.namespaces()].find((name) => this.namespaceOid(name) === oid)
   }
 
-  get replicates(): boolean {
-    const { actor, definitions } = this.reader
-    return mayReplicate(actor, actor.holders?.[0]?.privileges.definitions ?? definitions)
-  }
-
   maySee(member: NamespaceMember): boolean {
     const { definitions, environment, actor } = this.reader
     if (member.kind === 'system') return SYSTEM_SCHEMAS.includes(member.namespace)
@@ -198,7 +192,12 @@ export class CatalogObjects {
     if (isOtherTemporary(environment, member.namespace)) return false
     if (isTypeObject(member)) return mayUseType(actor, definitions, member)
     // D5: a subscriber would silently skip a table that it cannot see. Its stream has the columns anyway.
-    if (isTable(member) && actor.holders && this.replicates && publishedTable(definitions, member) !== null)
+    if (
+      isTable(member) &&
+      actor.holders &&
+      hasReplication(actor) &&
+      publishedTable(definitions, member) !== null
+    )
       return true
     const table = member.kind === 'sequence' ? definitions.tableByOid(member.owner?.oid ?? 0) : null
     return maySee(actor, definitions, member) || (table !== null && maySee(actor, definitions, table))

@@ -10,7 +10,7 @@ import { withPartitions } from '../../sql/schema/partitions.ts'
 import { identityIndexOf, isPublishable, PUBLISHED, publicationsOf } from '../../sql/schema/publications.ts'
 import { schemasOf } from '../../sql/schema/resolver.ts'
 import type { Value } from '../../sql/types/value.ts'
-import { sharesDatabase } from '../privileges/holders.ts'
+import { hasReplication, sharesDatabase } from '../privileges/holders.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import {
   type CatalogColumn,
@@ -28,9 +28,9 @@ interface PublicationMember {
   readonly member: number
 }
 
-export function shownPublications({ reader, replicates }: CatalogObjects): readonly PublicationDefinition[] {
+export function shownPublications({ reader }: CatalogObjects): readonly PublicationDefinition[] {
   const database = canonicalDatabase(reader.environment.database)
-  return replicates || sharesDatabase(reader.actor, database)
+  return hasReplication(reader.actor) || sharesDatabase(reader.actor, database)
     ? publicationsOf(reader.definitions, database)
     : []
 }

@@ -171,6 +171,11 @@ export function sharesByGrants({ role, holders }: Actor): boolean {
   return holders !== undefined && !isService(role)
 }
 
+/** D5: the attribute is not inherited, and stored code has it only if its author does. */
+export function hasReplication(actor: Actor): boolean {
+  return allows(actor, isAdministrator, ({ definition }) => definition?.replicates === true)
+}
+
 /** F27: whether it may block others, as migrations and large transactions do. */
 export function hasServiceLimits(actor: Actor): boolean {
   return allows(actor, isService, ({ hasDatabase }) => hasDatabase)

@@ -116,6 +116,23 @@ test('D1: each database has its own publications, and its owner can drop them wi
   assert.deepEqual([await roles.ask('root', count), await roles.ask('root@shop', count)], ['1', '0'])
 })
 
+test('D5: a database is dropped with its slots, unless one is active', async () => {
+  const roles = await new RoleNode().run('root', 'CREATE DATABASE shop', 'CREATE ROLE guest LOGIN')
+  await roles.run(
+    'root@shop',
+    "SELECT pg_create_logical_replication_slot('idle', 'pgoutput')",
+    "SELECT pg_create_logical_replication_slot('held', 'pgoutput', true)",
+  )
+  assert.match(
+    await roles.ask('root', 'DROP DATABASE shop'),
+    /^ERROR 55006 .* active logical replication slot/,
+  )
+  assert.match(await roles.ask('guest', 'DROP DATABASE shop'), DENIED)
+  await roles.run('root@shop', "SELECT pg_drop_replication_slot('held')")
+  await roles.run('root', 'DROP DATABASE shop')
+  assert.equal(await roles.ask('root', 'SELECT count(*) FROM pg_replication_slots'), '0')
+})
+
 test('D1: of two transactions that create one name, the second waits and fails', async () => {
   const roles = await new RoleNode().run('root', 'BEGIN', 'CREATE PUBLICATION p')
   await roles.run('root@postgres', 'BEGIN')

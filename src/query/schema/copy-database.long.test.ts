@@ -64,8 +64,8 @@ const KINDS: Record<string, readonly [create: string, query?: string, answer?: s
     "'cat':1c",
   ],
   publication: [
-    `CREATE SCHEMA s; CREATE TABLE s.a (n int); CREATE TABLE b (n int); CREATE TABLE gone (n int); CREATE TABLE c (n int);
-      CREATE PUBLICATION p FOR TABLE b, gone, TABLES IN SCHEMA s; DROP TABLE gone`,
+    `CREATE SCHEMA s; CREATE TABLE s.a (n int); CREATE TABLE b (n int); CREATE TABLE gone (n int);
+      CREATE TABLE c (n int); CREATE PUBLICATION p FOR TABLE b, gone, TABLES IN SCHEMA s; DROP TABLE gone`,
     'SELECT tablename FROM pg_publication_tables ORDER BY 1',
     'a b',
   ],

@@ -1,5 +1,6 @@
 /** Changes of existing constraints and indexes: DROP, RENAME and VALIDATE CONSTRAINT, and USING INDEX. */
 
+import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { matchName, type Named } from '../names/name-match.ts'
 import { forRelation, forTable, ofRelation } from '../names/qualifiers.ts'
@@ -7,6 +8,7 @@ import type { Name } from '../parser/query-syntax.ts'
 import type { ConstraintSyntax } from '../parser/syntax.ts'
 import { columnOf } from '../rows/layout.ts'
 import {
+  type ColumnDefinition,
   foreignKeysOf,
   type IndexDefinition,
   isPrimaryKeyName,
@@ -16,6 +18,7 @@ import {
 } from '../schema/definition.ts'
 import { declaredIndex, withoutHiddenColumns } from '../schema/gateway-expressions.ts'
 import { droppedIndex, isDeclaredUnique, isPlainIndex } from '../schema/index-keys.ts'
+import { identityIndexOf } from '../schema/publications.ts'
 import { renamed } from './columns.ts'
 import { indexName, type TableDdlContext, withConstraint } from './constraints.ts'
 import { isConstraintName, isRelationName } from './default-names.ts'
@@ -189,4 +192,18 @@ function indexForConstraint(
   if (new Set(index.columns).size < index.columns.length)
     throw new SqlFailure('NOT_SUPPORTED', ['a constraint that lists a column twice', ''], at)
   return index
+}
+
+/** The columns of the primary key and of the replica identity must stay NOT NULL. Throws SqlFailure. */
+export function checkNotInKey(
+  table: TableDefinition,
+  { id, name }: ColumnDefinition,
+  dialect: Dialect,
+  at: number,
+): void {
+  if (table.primaryKey.includes(id)) {
+    if (dialect === 'postgres') throw new SqlFailure('COLUMN_IN_KEY', [name], at)
+    throw new SqlFailure('COLUMN_IN_USE', ['alter', name, 'it is part of the primary key'], at)
+  }
+  if (identityIndexOf(table)?.columns.includes(id)) throw new SqlFailure('COLUMN_IN_IDENTITY', [name], at)
 }

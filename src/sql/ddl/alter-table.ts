@@ -29,13 +29,13 @@ import { droppedIndex, indexedColumns } from '../schema/index-keys.ts'
 import { allowsPlainTables } from '../schema/namespace-names.ts'
 import { ownedSequences } from '../schema/object-users.ts'
 import { notNullName } from '../schema/pending-change.ts'
-import { identityIndexOf } from '../schema/publications.ts'
 import { castValue } from '../types/cast.ts'
 import { storedFileIn } from '../types/file-ref.ts'
 import { typeText } from '../types/print.ts'
 import { type SqlType, TEXT } from '../types/sql-type.ts'
 import { isSameInKeys, isWidening } from '../types/widening.ts'
 import {
+  checkNotInKey,
   dropConstraint,
   renameConstraint,
   validateConstraint,
@@ -458,12 +458,7 @@ function changeNullable(table: TableDefinition, name: Name, isNullable: boolean,
   const column = columnOfRelation(table, name, dialect)
   if (isNullable && column.identity !== undefined) refuseGenerated(table, column, name.at)
   const said = `ALTER COLUMN ${column.name} ${isNullable ? 'DROP' : 'SET'} NOT NULL`
-  if (isNullable && table.primaryKey.includes(column.id)) {
-    if (dialect === 'postgres') throw new SqlFailure('COLUMN_IN_KEY', [column.name], name.at)
-    throw new SqlFailure('COLUMN_IN_USE', ['alter', column.name, 'it is part of the primary key'], name.at)
-  }
-  if (isNullable && identityIndexOf(table)?.columns.includes(column.id))
-    throw new SqlFailure('COLUMN_IN_IDENTITY', [column.name], name.at)
+  if (isNullable) checkNotInKey(table, column, dialect, name.at)
   return { table: withColumn(table, column.id, { isNullable }), said }
 }
 
