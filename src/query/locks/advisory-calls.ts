@@ -13,6 +13,7 @@ import type { QueryRequests } from '../runtime/query-requests.ts'
 import { warning } from '../runtime/reports.ts'
 import type { Holder, LockCaller } from './holder.ts'
 import { countKey, isConfinedKey, isCounted } from './session-locks.ts'
+import { unlockAdvisory } from './unlock-advisory.ts'
 
 /** Each call can add a command to the log, or a warning to the client's output. */
 const CALLS_MAX = 100_000
@@ -73,7 +74,7 @@ export class AdvisoryCalls implements AdvisoryAccess {
     if (isConfined(author) && ![...holder.sessionLocks.keys()].every(isConfinedKey)) throw releaseDenied()
     this.hasUnlocked ||= holder.sessionLocks.size > 0
     this.#requested.clear()
-    yield* requests.send((done) => holder.unlockAll(done))
+    yield* requests.send((done) => unlockAdvisory(holder, done))
   }
 
   /** Stops counting the session locks that the query took. They stay granted until close(), for its next attempt. */

@@ -29,6 +29,9 @@ import { PgOutput } from './pgoutput.ts'
 import { PagedChanges } from './slot-changes.ts'
 import { SessionSlots } from './slots.ts'
 
+/** The queries of a session that use each slot. A cursor's query may still be open, or closing, while the next runs. */
+const usersBySession = new WeakMap<object, Map<string, number>>()
+
 export class ReplicationCalls implements ReplicationAccess {
   readonly #call: StatementCall
   readonly #host: QueryHost
@@ -128,7 +131,17 @@ export class ReplicationCalls implements ReplicationAccess {
   }
 
   *close(): Pauses {
-    for (const name of this.#acquired) yield* this.#slots.release(name)
+    for (const name of this.#acquired) if (this.#countUsers(name, -1) === 0) yield* this.#slots.release(name)
+  }
+
+  #countUsers(name: string, change: number): number {
+    const { session } = this.#call.options
+    const users = usersBySession.get(session) ?? new Map<string, number>()
+    usersBySession.set(session, users)
+    const count = (users.get(name) ?? 0) + change
+    if (count === 0) users.delete(name)
+    else users.set(name, count)
+    return count
   }
 
   *#create(name: string, plugin: string, isTemporary: boolean): Pauses<number> {
@@ -164,8 +177,9 @@ export class ReplicationCalls implements ReplicationAccess {
 
   *#acquire(name: string): Pauses<ReplicationSlot> {
     yield* this.#authorize()
-    const slot = yield* this.#slots.acquire(name)
+    if (!this.#acquired.has(name)) this.#countUsers(name, 1)
     this.#acquired.add(name)
+    const slot = yield* this.#slots.acquire(name)
     if (slot.database !== this.#database) throw new SqlFailure('SLOT_OF_OTHER_DATABASE', [name])
     if (slot.state === 'lost') throw new SqlFailure('SLOT_LOST', [name])
     return slot

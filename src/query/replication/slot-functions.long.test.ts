@@ -2,8 +2,10 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'
+import { eventually } from '../../testing/frontends/frontend-fixture.ts'
 import { lowerLimits } from '../../testing/node-sim/transactions/row-limit.ts'
 import { RoleNode } from '../../testing/queries/role-node.ts'
+import { userOfSlot } from './slots.ts'
 
 const create = (name: string, more = ''): string =>
   `SELECT slot_name FROM pg_create_logical_replication_slot('${name}', 'pgoutput'${more})`
@@ -22,7 +24,7 @@ async function setUp(t: TestContext) {
   const run = (...texts: string[]) => roles.run('root', ...texts)
   const ask = (text: string) => roles.ask('root', text)
   const stateOf = async (text: string, who = 'root') => (await roles.ask(who, text)).slice(6, 11)
-  t.after(() => ask('ROLLBACK; DISCARD ALL'))
+  t.after(() => ask('ROLLBACK; SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots'))
   await run('CREATE TABLE t (id int PRIMARY KEY, note text)', 'CREATE PUBLICATION p FOR TABLE t', create('s'))
   return { roles, run, ask, stateOf }
 }
@@ -55,6 +57,8 @@ test('D5: a slot is created, listed, advanced and dropped', async (t) => {
     ['22023', "SELECT pg_logical_slot_peek_binary_changes('s', NULL, NULL, 'proto_version')"],
   ] as const)
     assert.equal(await stateOf(text), state, text)
+  await run('SELECT pg_advisory_lock(1), pg_advisory_unlock_all()', 'DISCARD ALL')
+  assert.equal(await ask('SELECT locktype FROM pg_locks'), 'replication slot')
   assert.equal(await ask('SELECT slot_name, active FROM pg_replication_slots'), 's|f, brief|t')
   await run('SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots')
   assert.equal(await ask('SELECT count(*) FROM pg_replication_slots'), '0')
@@ -82,6 +86,19 @@ test('D5: changes are read in whole transactions, and are consumed only by a que
     await ask('SELECT active, confirmed_flush_lsn = pg_current_wal_lsn() FROM pg_replication_slots'),
     'f|t',
   )
+})
+
+test('D5: a cursor keeps its slot until it ends, and consumes nothing if it is closed early', async (t) => {
+  const { roles, run, ask } = await setUp(t)
+  const declare = `DECLARE c CURSOR FOR SELECT FROM ${changes('get')}`
+  const active = 'SELECT active FROM pg_replication_slots'
+  await run('INSERT INTO t SELECT generate_series(1, 3000)', 'BEGIN', declare, 'FETCH 1 FROM c', 'COMMIT')
+  await eventually(() => userOfSlot(roles.node.executor.group.state.locks, 's') === undefined)
+  await run('BEGIN', declare, 'FETCH 1 FROM c')
+  assert.equal(await ask(`SELECT count(*) FROM ${changes('peek')}`), '3003')
+  assert.equal(await ask(active), 't')
+  await run('MOVE ALL IN c', 'COMMIT')
+  assert.equal(await ask(letters('peek')), '')
 })
 
 test('D5: a transaction that is larger than the memory of a query can be read', async (t) => {

@@ -2,6 +2,7 @@
 
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { RunnerOf, StatementCall, SyntaxOf } from '../call.ts'
+import { unlockAdvisory } from '../locks/unlock-advisory.ts'
 import { wait } from '../runtime/driver.ts'
 import { message } from '../runtime/outcome.ts'
 
@@ -12,7 +13,7 @@ export const discardAll: RunnerOf<'discard all'> = function* ({ session }) {
   session.connection.discard()
   const { holder, temporarySchema } = session
   session.temporarySchema = null
-  if (holder !== null) yield* wait((done) => holder.unlockAll(done))
+  if (holder !== null) yield* wait((done) => unlockAdvisory(holder, done))
   if (temporarySchema !== null) yield* wait((done) => temporarySchema.drop(done))
   return message('DISCARD ALL')
 }
