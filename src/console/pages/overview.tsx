@@ -26,7 +26,6 @@ const SLOT_COLUMNS: readonly TableColumn<ConsoleSlotMetrics>[] = [
   { title: 'Database', cell: ({ database }) => <Text of={database} /> },
   {
     title: 'State',
-    kind: 'wide',
     cell: ({ lagBytes, isActive }) => {
       const [tone, text] =
         lagBytes === null ? ['bad', 'lost'] : isActive ? ['good', 'active'] : ['plain', 'inactive']

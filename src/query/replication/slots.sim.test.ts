@@ -77,6 +77,18 @@ test('D5: a statement that would have to start again fails, if it has had a last
   }
 })
 
+test('M14: with shards, a message is committed in the meta group, or not at all', () => {
+  const { a } = setUp({ names: ['n1'], params: { shards: 2 } })
+  const emit = "SELECT pg_logical_emit_message(true, 'p', 'x') > '0/0'"
+  a.run('CREATE USER TABLE own (id int PRIMARY KEY)')
+  for (const order of [`${emit}; INSERT INTO own VALUES (1)`, `INSERT INTO own VALUES (1); ${emit}`])
+    assert.equal(a.run(order), 'ERROR 0A000')
+  assert.equal(a.run(emit), 't')
+  assert.equal(a.run(PEEK), '3')
+  a.run('INSERT INTO own VALUES (1)')
+  assert.equal(a.run('SELECT pg_current_wal_lsn() FROM own'), a.run('SELECT pg_current_wal_lsn()'))
+})
+
 test('D5: a slot that exceeds max_slot_wal_keep_size is lost, and the others go on', () => {
   const { cluster, a, b, far, write } = setUp({ params: { slotKeepBytes: 20_000 } })
   assert.equal(b.run('SHOW max_slot_wal_keep_size'), '1MB')

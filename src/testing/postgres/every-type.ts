@@ -56,6 +56,7 @@ export const TYPED_VALUES: Readonly<Record<string, string>> = {
   xid8: '23',
   pg_snapshot: '3:9:4',
   txid_snapshot: '3:9:4',
+  pg_lsn: '16/B374D848',
   oid: '23',
   regclass: 'item',
   regtype: 'mood',

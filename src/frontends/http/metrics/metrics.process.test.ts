@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { NodeStatus, PeerStatus } from '../../../api/execute.ts'
+import type { ReplicationLog } from '../../../engine/replication/replication-log.ts'
 import { parseMetrics } from '../../../testing/clients/metrics-text.ts'
 import { FakeExecutor } from '../../../testing/frontends/fake-executor.ts'
 import { type FrontendFixture, openFixture } from '../../../testing/frontends/frontend-fixture.ts'
@@ -110,6 +111,16 @@ describe('the text of /metrics', () => {
     for (const leader of ['node1', 'node2']) {
       const role = leader === 'node1' ? 'leader' : 'follower'
       await withFrontends({ peers: PEERS, role, leader }, async (fixture) => {
+        const log = fixture.executor.engine.replication as ReplicationLog
+        const slot = {
+          name: 's',
+          database: 0,
+          state: 'ready',
+          isTemporary: false,
+          confirmed: log.end,
+        } as const
+        log.changeSlots((other) => other, slot)
+        log.commit()
         const client = await fixture.client()
         client.command('NOTHING')
         await client.takeUntil('\r\n')
