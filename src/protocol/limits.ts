@@ -265,8 +265,8 @@ export const limits = {
   postgresPortals: 256,
   /** Memory for the portals of one PostgreSQL connection, and for its statements that wait for a Sync. */
   postgresPortalBytes: 64 * MiB,
-  /** Memory for the prepared statements of one PostgreSQL connection. */
-  sqlPreparedBytes: 16 * MiB,
+  /** Memory for the prepared statements of one PostgreSQL connection. A text counts twice its length. */
+  sqlPreparedBytes: 48 * MiB,
   /** Memory for the named prepared statements of all connections of one node. */
   sqlAllPreparedBytes: 256 * MiB,
   /** How long a query may keep its snapshot while it waits for its client. */

@@ -181,6 +181,11 @@ test('prepared statements are bounded, and DEALLOCATE frees them', async () => {
   assert.equal(await tryPrepare(connection, 's0', text), null)
 })
 
+test('a prepared statement can be nearly as long as a message', async () => {
+  const { connection } = await open()
+  assert.equal(await tryPrepare(connection, '', `SELECT 1 -- ${'x'.repeat(15 * 1024 * 1024)}`), null)
+})
+
 test('Q11: long texts that connections keep are bounded for the node', async () => {
   const node = new SqlNode({ clock: realClock })
   const text = `SELECT generate_series(1, 1000000) -- ${'x'.repeat(1_000_000)}`
