@@ -2,14 +2,10 @@
 
 import assert from 'node:assert/strict'
 import { describe, type TestContext, test } from 'node:test'
-import { internalCommands } from '../../engine/commands/command-table.ts'
 import { replicate, replicationArguments } from '../../engine/replication/commands.ts'
 import { chunkRange, descriptionKey } from '../../engine/replication/log-format.ts'
-import type { ReplicationLog } from '../../engine/replication/replication-log.ts'
 import { must } from '../../lib/assert.ts'
 import { liveColumns } from '../../sql/schema/definition.ts'
-import { databaseOid } from '../../sql/schema/namespace-names.ts'
-import { encodeSchemaChange } from '../../sql/schema/schema-change.ts'
 import type { Tuple } from '../../sql/types/value.ts'
 import { eventually } from '../../testing/frontends/frontend-fixture.ts'
 import { realClock } from '../../testing/frontends/real-clock.ts'
@@ -48,47 +44,17 @@ class Publisher {
     }
   }
 
-  async publish(name: string, operations = 15): Promise<void> {
-    const { definitions } = this.executor.engine.tables
-    const oid = definitions.nextOid
-    const database = databaseOid(definitions, 'postgres')
-    const after = {
-      kind: 'publication',
-      oid,
-      namespace: '',
-      name,
-      dialect: 'postgres',
-      database,
-      tables: [],
-      namespaces: [],
-      isAllTables: true,
-      operations,
-    } as const
-    const args = [
-      encodeSchemaChange({ namespaces: [], tables: [], objects: [{ oid, after }], epoch: definitions.epoch }),
-    ]
-    await new Promise((done) =>
-      this.executor.group.submit({ code: internalCommands.changeSchema.code, args }, done),
-    )
+  publish(name: string, operations = 'insert, update, delete, truncate'): Promise<void> {
+    return this.do(`CREATE PUBLICATION ${name} FOR ALL TABLES WITH (publish = '${operations}')`)
   }
 
   async createSlot(name: string): Promise<void> {
-    const log = this.log as ReplicationLog
-    const database = databaseOid(this.executor.engine.tables.definitions, 'postgres')
-    log.changeSlots((slot) => slot, {
-      name,
-      database,
-      state: 'ready',
-      isTemporary: false,
-      confirmed: log.end,
-    })
-    log.commit()
+    const create = `SELECT slot_name FROM pg_create_logical_replication_slot('${name}', 'pgoutput')`
+    assert.equal(await runAll(new LocalSession(this.node), create), name)
   }
 
-  async confirm(position: number): Promise<void> {
-    const log = this.log as ReplicationLog
-    log.changeSlots((slot) => ({ ...slot, confirmed: position }))
-    log.commit()
+  confirm(position: number): Promise<void> {
+    return this.do(`SELECT pg_replication_slot_advance('main', '0/0'::pg_lsn + ${position})`)
   }
 
   trim(keptBytes = -1): Promise<unknown> {
@@ -242,10 +208,11 @@ test('D3: a commit logs the rows of a table in the order of writing, and a state
 
 test('D5: a publication gets both halves of an update or neither, and nothing of another database', async (t) => {
   const publisher = await Publisher.with(t, ...USERS, 'CREATE DATABASE other')
-  await publisher.publish('updates', 2)
-  await publisher.publish('others', 13)
+  await publisher.publish('updates', 'update')
+  await publisher.publish('others', 'insert, delete')
   const other = new LocalSession(publisher.node, { database: 'other' })
-  assert.equal(await runAll(other, ...USERS), '')
+  const slot = `SELECT 1 FROM pg_create_logical_replication_slot('other', 'pgoutput')`
+  assert.equal(await runAll(other, 'CREATE PUBLICATION others FOR ALL TABLES', slot, ...USERS), '')
   await publisher.do('UPDATE u SET id = 9 WHERE id = 1', 'DELETE FROM u WHERE id = 2')
   assert.equal(await publisher.next(publisher.reader(0, ['updates'])), '[ -u(1,) +u(9,a) ]')
   assert.equal(await publisher.next(publisher.reader(0, ['others'])), '[ -u(2,) ]')
