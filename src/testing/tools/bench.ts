@@ -17,6 +17,7 @@
  *   npm run bench -- --pgbench          the PostgreSQL port, compared with PostgreSQL (pgbench-bench.ts)
  *   npm run bench -- --tpcb             pgbench's TPC-B, compared with PostgreSQL and its standby (tpcb-bench.ts)
  *   npm run bench -- --routines         triggers and a PL/pgSQL loop, compared with PostgreSQL (routines-bench.ts)
+ *   npm run bench -- --replication      writes to a published table, and a slot that is far behind (replication-bench.ts)
  *   npm run bench -- --grants           point statements through a grant and a policy, against root's (grants-bench.ts)
  *   npm run bench -- --ddl              schema changes among 250 tables, compared with PostgreSQL (ddl-bench.ts)
  *   npm run bench -- --changes          commits of 4,000 to 20,000 rows on three nodes (changes-bench.ts)
@@ -55,7 +56,7 @@
  * are load,json,fk,fk-indexed,check,not-null,index,text,unique,concurrently,index-block,fk-block,gin. Its servers have
  * default settings, unless --cached gives both a cache that holds the table and turns off PostgreSQL's parallel
  * workers.
- * --redis-cluster, --scale-out, --changes and --grants take --rounds N.
+ * --redis-cluster, --scale-out, --changes, --replication and --grants take --rounds N.
  */
 
 import assert from 'node:assert/strict'
@@ -85,6 +86,7 @@ import { liveBench } from '../bench/live-bench.ts'
 import { migrationsBench } from '../bench/migrations-bench.ts'
 import { pgbenchBench } from '../bench/pgbench-bench.ts'
 import { redisClusterBench } from '../bench/redis-cluster-bench.ts'
+import { replicationBench } from '../bench/replication-bench.ts'
 import { restoreBench } from '../bench/restore-bench.ts'
 import { routinesBench } from '../bench/routines-bench.ts'
 import { scaleOutBench } from '../bench/scale-out-bench.ts'
@@ -121,6 +123,7 @@ const { values } = parseArgs({
     files: { type: 'boolean', default: false },
     sql: { type: 'boolean', default: false },
     pgbench: { type: 'boolean', default: false },
+    replication: { type: 'boolean', default: false },
     grants: { type: 'boolean', default: false },
     routines: { type: 'boolean', default: false },
     ddl: { type: 'boolean', default: false },
@@ -196,6 +199,7 @@ function bench(): Promise<readonly object[]> {
       ? largeBench({ ...options, memory: values.memory ?? '512mb' }, print)
       : migrationsBench({ ...options, memory: values.memory ?? '0', isCached: values.cached }, print)
   }
+  if (values.replication) return replicationBench(rounds, print)
   if (values.grants) return grantsBench(rounds, print)
   if (values.routines) return routinesBench({ other: turns[0], rounds: rounds * seconds, seconds: 1 }, print)
   if (values.ddl) {
