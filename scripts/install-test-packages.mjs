@@ -125,8 +125,8 @@ const SETS = {
   },
   programs: {
     debian: PROGRAMS_FROM_DEBIAN,
-    conda: [PYTHON_QUEUES, PSYCOPG, PYTHON_ORMS, NEWEST_DJANGO, POSTGRES_18],
-    npm: ['programs', 'programs/orms'],
+    conda: [PYTHON_QUEUES, PSYCOPG, PYTHON_ORMS, NEWEST_DJANGO, POSTGRES_18, NODE_22],
+    npm: ['programs', 'programs/orms', 'programs/replication'],
   },
 }
 const { debian, conda, npm } = SETS[process.argv[2]] ?? {

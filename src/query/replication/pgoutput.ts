@@ -44,7 +44,7 @@ interface SentColumn {
   readonly printedType: SqlType
 }
 
-/** Clients know the types with lower OIDs. */
+/** Clients know the types with lower OIDs, except those of extensions. */
 const FIRST_ANNOUNCED_OID = 10_000
 
 export class PgOutput {
@@ -156,7 +156,7 @@ export class PgOutput {
       const type = columnType(definition)
       const typeOid = declaredOid(type)
       out.int8(Number(isKey)).string(definition.name).int32(typeOid).int32(declaredModifier(type))
-      if (typeOid < FIRST_ANNOUNCED_OID) continue
+      if (typeOid < FIRST_ANNOUNCED_OID && extensionOfType(type) === undefined) continue
       const [schema, typeName] = this.#nameOf(definition.type, relation)
       added.push(new ProtocolWriter('Y').int32(typeOid).string(schema).string(typeName).finish())
     }

@@ -35,6 +35,7 @@ export const PAGE_SETUPS: Readonly<Record<string, PageRunOptions>> = {
   'docs/operations/scale-out.md': {},
   'docs/guides/embedded.md': {},
   'docs/guides/redis-cluster.md': {},
+  'docs/guides/replication.md': { before: `${LOCAL_CLUSTER}\n${subscriber()}` },
   'docs/guides/sentinel.md': {},
   'docs/operations/deployment.md': { before: `${LOCAL_CLUSTER}; mkdir -p /etc/kvorum` },
   'docs/operations/docker.md': { before: `${LOCAL_CLUSTER} --compat s2; cd deploy/docker` },
@@ -135,6 +136,13 @@ GRANT ALL ON orders, orders_id_seq TO web;
 ALTER TABLE orders ENABLE ROW LEVEL SECURITY;
 CREATE POLICY own_rows ON orders USING (tenant = current_setting('app.tenant')::int);
 END`
+}
+
+/** An empty PostgreSQL server on port 6432. */
+function subscriber(): string {
+  const control = 'unshare --map-user=nobody /usr/lib/postgresql/15/bin/pg_ctl -s -D /var/lib/subscriber'
+  return `${control} init -o '-U postgres --auth=trust --encoding=UTF8 --locale=C --no-sync'
+${control} start -l /run/subscriber.log -o '-p 6432 -k /run -c dynamic_shared_memory_type=mmap'`
 }
 
 /** A Redis server with two keys in two databases. One of the keys has a TTL. */

@@ -33,6 +33,7 @@ const EXECUTABLES = [
 /** These start many clusters, so their tests are extended. */
 export const SLOW_PAGES: readonly string[] = [
   'docs/guides/embedded.md',
+  'docs/guides/replication.md',
   'docs/operations/backup.md',
   'docs/operations/scale-out.md',
   'docs/operations/security.md',

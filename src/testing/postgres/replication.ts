@@ -5,8 +5,6 @@ import { ByteReader } from '../../lib/byte-reader.ts'
 import { copyData, query, transcript } from './messages.ts'
 import type { WireClient, WireMessage } from './wire-client.ts'
 
-const FIRST_OWN_OID = 10_000
-
 export function startReplication(slot: string, from = '0/0', publication = 'everything'): Buffer {
   const options = `proto_version '1', publication_names '${publication}', messages`
   return query(`START_REPLICATION SLOT ${slot} LOGICAL ${from} (${options})`)
@@ -49,7 +47,7 @@ export class StreamDecoder {
     const string = (): string =>
       `${reader.raw(bytes.indexOf(0, reader.offset) - reader.offset + 1)}`.slice(0, -1)
     const many = (count: number, read: () => string): string => Array.from({ length: count }, read).join(', ')
-    const nameOf = (oid: number): string => (oid < FIRST_OWN_OID ? `${oid}` : `${this.#names.get(oid)}`)
+    const nameOf = (oid: number): string => this.#names.get(oid) ?? `${oid}`
     const kind = letter()
     if (kind === 'B') return 'BEGIN'
     if (kind === 'C') {

@@ -31,6 +31,7 @@ import { checkIsolation } from '../programs/postgres/isolation.ts'
 import { ORMS, type Orm, runOrm } from '../programs/postgres/orms.ts'
 import { type TestEndpoint, withKvorum, withPostgres } from '../programs/postgres/servers.ts'
 import type { StepResults } from '../programs/postgres/step-runner.ts'
+import { runStreamReaders, STREAM_READERS } from '../programs/postgres/stream-readers.ts'
 import {
   LEADER_FAULTS,
   runSentinelFailover,
@@ -103,12 +104,18 @@ async function runSentinelClients(names: readonly string[]): Promise<number> {
 }
 
 async function runPostgresClients(names: readonly string[]): Promise<number> {
-  const unknown = names.find((wanted) => ![...DRIVERS, ...ORMS, ...APPS].some(({ name }) => name === wanted))
+  const known = [...DRIVERS, ...STREAM_READERS, ...ORMS, ...APPS]
+  const unknown = names.find((wanted) => !known.some(({ name }) => name === wanted))
   if (unknown !== undefined) throw new Error(`There is no program ${unknown}`)
   const isNamed = ({ name }: Application): boolean => names.length === 0 || names.includes(name)
   const [drivers, programs] = [DRIVERS.filter(isNamed), [...ORMS, ...APPS].filter(isNamed)]
-  if (!areInstalled([...drivers, ...programs])) return 2
+  const readers = STREAM_READERS.filter(isNamed)
+  if (!areInstalled([...drivers, ...readers, ...programs])) return 2
   if (drivers.length > 0) await runDrivers(drivers)
+  if (readers.length > 0) {
+    await runStreamReaders(readers)
+    console.log(`Passed on PostgreSQL and on Kvorum: ${readers.map(({ name }) => name).join(', ')}`)
+  }
   return programs.length === 0 || (await runPrograms(programs)) ? 0 : 1
 }
 

@@ -19,7 +19,7 @@ import {
 } from './servers.ts'
 
 const PYTHON = `${ROOT}.tmp/psycopg/bin/python`
-const JDBC = '/usr/share/java/postgresql.jar'
+export const JDBC = '/usr/share/java/postgresql.jar'
 /** The rows that a program must insert before the leader is killed, and again afterward. */
 const ROWS = 20
 

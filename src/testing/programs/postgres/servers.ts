@@ -50,7 +50,7 @@ export async function withPostgres<T>(
   installation?: string,
 ): Promise<T> {
   const programs = installation ?? postgresPrograms(version)
-  const server = await startPostgres(['fsync=off', 'timezone=UTC'], '', null, programs)
+  const server = await startPostgres(['fsync=off', 'timezone=UTC', 'wal_level=logical'], '', null, programs)
   assert.ok(server !== null, 'PostgreSQL is not installed')
   try {
     server.sql('CREATE ROLE app SUPERUSER LOGIN')
