@@ -249,7 +249,7 @@ function* aggregates(name: string): Generator<BuiltInRoutine> {
     const isExtreme = name === 'min' || name === 'max'
     const overloads = isExtreme
       ? comparedTypes()
-          .filter((type) => type !== oidOfWord('jsonb'))
+          .filter((type) => type !== oidOfWord('jsonb') && type !== oidOfWord('xid'))
           .map((type) => ({ ...overloadOf('', 'any'), inputs: [type], result: type }))
       : listedOverloads(signatures)
     for (const overload of overloads) {
@@ -296,7 +296,11 @@ function* operators(): Generator<BuiltInOperator> {
       types.flatMap((left) => types.map((right) => [left, right])),
     ),
   ]
-  for (const name of COMPARISONS) for (const pair of pairs) yield operator(name, pair, oidOfWord('boolean'))
+  // Transaction ids wrap around, so they have no order.
+  const xid = oidOfWord('xid')
+  for (const name of COMPARISONS)
+    for (const pair of [...pairs, [xid, oidOfWord('int')]])
+      if (pair[0] !== xid || name === '=' || name === '<>') yield operator(name, pair, oidOfWord('boolean'))
   for (const name of PATTERN_OPERATORS)
     for (const words of ['text text', 'name text', 'bpchar text', 'citext citext', 'citext text'])
       yield operator(name, words.split(' ').map(oidOfWord), oidOfWord('boolean'))

@@ -239,6 +239,6 @@ const NAMES = new WordList(`aclcontains aclinsert aclitemeq aclitemin aclitemout
   varcharout varcharrecv varcharsend varchartypmodin varchartypmodout void_in void_out void_recv void_send
   width win1250_to_latin2 win1250_to_mic win1251_to_iso win1251_to_koi8r win1251_to_mic
   win1251_to_win866 win866_to_iso win866_to_koi8r win866_to_mic win866_to_win1251 win_to_utf8
-  window_dense_rank_support window_rank_support window_row_number_support xid xid8_larger xid8_smaller xid8cmp xid8eq
+  window_dense_rank_support window_rank_support window_row_number_support xid8_larger xid8_smaller xid8cmp xid8eq
   xid8ge xid8gt xid8in xid8le xid8lt xid8ne xid8out xid8recv xid8send xideq xideqint4 xidin xidneq xidneqint4 xidout
   xidrecv xidsend xpath xpath_exists`)
