@@ -175,7 +175,7 @@ export function bindBuiltInCall(
   if (name === 'nullif' && dialect === 'postgres' && bound.length === 2) return bindNullIf(bound, at, inputs)
   // As a cast, date('today') is fixed when a definition is created.
   const isDateLiteral = name === 'date' && args[0]?.kind === 'literal'
-  const isLsnInput = name === 'pg_lsn' && bound[0]?.type.kind === 'unknown'
+  const isLsnInput = name === 'pg_lsn' && bound[0]?.type.kind === 'unknown' && callees[0]?.level !== undefined
   const call =
     (isDateLiteral || isLsnInput ? castByName(name, bound, at, inputs) : null) ??
     callOf(visibleFunctions(inputs, name, schema, dialectOf(bound, inputs)), bound, at, inputs) ??

@@ -53,31 +53,60 @@ function currentPosition(name: string): CompileCall {
     })
 }
 
+const unknownPosition: CompileCall = () => () => {
+  throw notSupported('a WAL position (pg_lsn)', 'finish the upgrade of the cluster')
+}
+
+/**
+ * Monitoring tools call these for each slot or standby. Until the upgrade there are none, and no write plan may have the
+ * type pg_lsn, so these overloads stand in, as in the previous release.
+ */
+export const POSITIONS_BEFORE_UPGRADE: ReadonlyMap<string, SqlFunction> = new Map([
+  standIn(3410, 'pg_current_wal_lsn', '-> text', unknownPosition),
+  standIn(3411, 'pg_lsn', 'any -> text', unknownPosition),
+  standIn(3412, 'pg_last_wal_receive_lsn', '-> text', () => () => null),
+  standIn(3413, 'pg_wal_lsn_diff', 'any any -> numeric', unknownPosition),
+  standIn(6010, 'pg_last_wal_replay_lsn', '-> text', () => () => null),
+])
+
+function standIn(
+  number: number,
+  name: string,
+  signature: string,
+  compile: CompileCall,
+): [string, SqlFunction] {
+  const stability = compile === unknownPosition ? 'never' : 'statement'
+  return [name, define(number, name, signature, compile, { isSpecialForm: true, isFrozen: false, stability })]
+}
+
 export const logPositionSet: FunctionSet = {
   title: 'Log positions',
   hides: [],
   functions: [
-    arithmetic(6100, '-', 'pg_lsn pg_lsn -> numeric', distance),
-    arithmetic(6101, 'pg_wal_lsn_diff', 'pg_lsn pg_lsn -> numeric', distance),
-    arithmetic(6102, '+', 'pg_lsn numeric -> pg_lsn', moved),
-    arithmetic(6103, '+', 'numeric pg_lsn -> pg_lsn', (bytes: Decimal, start: Integer) =>
-      moved(start, bytes),
-    ),
-    arithmetic(6104, '-', 'pg_lsn numeric -> pg_lsn', (start: Integer, bytes: Decimal) =>
-      moved(start, negatedNumeric(bytes)),
-    ),
-    arithmetic(6105, 'pg_lsn', 'numeric -> pg_lsn', fromNumeric),
-    // No node is a standby.
-    define(6106, 'pg_last_wal_receive_lsn,pg_last_wal_replay_lsn', '-> pg_lsn', () => () => null, {
-      isFrozen: false,
-      stability: 'statement',
-    }),
-    ...CURRENT_POSITIONS.map((name, at) =>
-      define(6107 + at, name, '-> pg_lsn', currentPosition(name), {
+    ...POSITIONS_BEFORE_UPGRADE.values(),
+    ...[
+      arithmetic(6100, '-', 'pg_lsn pg_lsn -> numeric', distance),
+      arithmetic(6101, 'pg_wal_lsn_diff', 'pg_lsn pg_lsn -> numeric', distance),
+      arithmetic(6102, '+', 'pg_lsn numeric -> pg_lsn', moved),
+      arithmetic(6103, '+', 'numeric pg_lsn -> pg_lsn', (bytes: Decimal, start: Integer) =>
+        moved(start, bytes),
+      ),
+      arithmetic(6104, '-', 'pg_lsn numeric -> pg_lsn', (start: Integer, bytes: Decimal) =>
+        moved(start, negatedNumeric(bytes)),
+      ),
+      arithmetic(6105, 'pg_lsn', 'numeric -> pg_lsn', fromNumeric),
+      // No node is a standby.
+      define(6106, 'pg_last_wal_receive_lsn,pg_last_wal_replay_lsn', '-> pg_lsn', () => () => null, {
         isFrozen: false,
-        stability: 'never',
-        waits: true,
+        stability: 'statement',
       }),
-    ),
-  ].map(afterUpgrade(REPLICATION_LEVEL)),
+      ...CURRENT_POSITIONS.map((name, at) =>
+        define(6107 + at, name, '-> pg_lsn', currentPosition(name), {
+          isFrozen: false,
+          stability: 'never',
+          waits: true,
+        }),
+      ),
+    ].map(afterUpgrade(REPLICATION_LEVEL)),
+  ],
 }
