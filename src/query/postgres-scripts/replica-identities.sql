@@ -155,3 +155,35 @@ DELETE FROM scratch;
 --> DELETE 1
 CREATE MATERIALIZED VIEW m AS SELECT 1 AS n;
 REFRESH MATERIALIZED VIEW m;
+-- The identity stays with its index.
+CREATE TABLE kept (a int NOT NULL, b text NOT NULL);
+INSERT INTO kept VALUES (1, '1');
+--> INSERT 0 1
+CREATE UNIQUE INDEX kept_index ON kept (a, b);
+ALTER TABLE kept REPLICA IDENTITY USING INDEX kept_index;
+ALTER TABLE kept ALTER b TYPE int USING b::int;
+SELECT pg_get_replica_identity_index('kept');
+--> pg_get_replica_identity_index regclass
+--> kept_index
+REINDEX INDEX kept_index;
+TRUNCATE kept;
+ALTER INDEX kept_index RENAME TO renamed_index;
+SELECT pg_get_replica_identity_index('kept');
+--> pg_get_replica_identity_index regclass
+--> renamed_index
+CREATE TABLE alike (LIKE kept INCLUDING ALL);
+SELECT count(*) FROM pg_index WHERE indrelid = 'alike'::regclass AND indisreplident;
+--> count bigint
+--> 0
+SELECT pg_get_replica_identity_index('alike');
+--> pg_get_replica_identity_index regclass
+--> NULL
+ALTER TABLE kept ADD PRIMARY KEY USING INDEX renamed_index;
+SELECT pg_get_replica_identity_index('kept');
+--> pg_get_replica_identity_index regclass
+--> renamed_index
+ALTER TABLE kept DROP CONSTRAINT renamed_index;
+ALTER TABLE kept ADD PRIMARY KEY (a);
+SELECT pg_get_replica_identity_index('kept');
+--> pg_get_replica_identity_index regclass
+--> NULL

@@ -161,8 +161,10 @@ export function withIndexAsConstraint(
     })
   }
   ddl.effects.adoptedIndexes.set(index.id, 0)
+  const keyed = withConstraint(without, { ...key, kind: 'primary key' }, ddl)
+  const { isClustered, isReplicaIdentity } = index
   return {
-    ...withConstraint(without, { ...key, kind: 'primary key' }, ddl),
+    ...withKeyTuning(keyed, { isClustered, isReplicaIdentity }),
     ...(index.comment !== undefined && { primaryKeyIndexComment: index.comment }),
   }
 }

@@ -76,6 +76,8 @@ ALTER TABLE shop.orders RENAME price TO net;
 SET search_path = shop, public;
 \d
 \d orders
+-- PostgreSQL warns of its wal_level.
+SET client_min_messages = error;
 CREATE PUBLICATION listed FOR TABLE orders, public.people WITH (publish = 'insert, delete');
 CREATE PUBLICATION by_schema FOR TABLES IN SCHEMA shop;
 CREATE PUBLICATION everything FOR ALL TABLES;
