@@ -27,10 +27,11 @@ export function publicationDdl(
   const printer = new DdlPrinter(definitions, 'postgres')
   const target = `PUBLICATION ${printName(name)}`
   const [tables, schemas] = [listedTables(definitions, publication), listedSchemas(definitions, publication)]
+  // The order of the OIDs differs after an import.
   const members = [
     ...tables.map((table) => `TABLE ${printer.qualified(table)}`),
     ...schemas.map((schema) => `TABLES IN SCHEMA ${printName(schemaName(definitions, schema.name))}`),
-  ]
+  ].sort()
   const scope = isAllTables ? ' FOR ALL TABLES' : members.length === 0 ? '' : ` FOR ${members.join(', ')}`
   const published = Object.entries(PUBLISHED).flatMap(([word, bit]) => ((operations & bit) === 0 ? [] : word))
   const options = operations === ALL_OPERATIONS ? '' : ` WITH (publish = '${published.join(', ')}')`
