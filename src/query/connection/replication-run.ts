@@ -1,5 +1,6 @@
 /** ReplicationRun (D7): executes one command of a replication connection. */
 
+import { actorOf, missingActorCode } from '../../api/actor.ts'
 import { effectOfError } from '../../api/sql.ts'
 import type { RunOutput, StatementRun } from '../../api/sql-connection.ts'
 import { must } from '../../lib/assert.ts'
@@ -19,7 +20,7 @@ import { isOptionOn, optionsByName } from '../replication/pgoutput-options.ts'
 import { ReplicationSender } from '../replication/sender.ts'
 import { SessionSlots } from '../replication/slots.ts'
 import { drive } from '../runtime/driver.ts'
-import { outcomeOfThrown } from '../runtime/outcome.ts'
+import { outcomeOfThrown, refusal } from '../runtime/outcome.ts'
 import { reportOfWrite } from '../runtime/reports.ts'
 import { RunControl } from '../runtime/run-control.ts'
 import { type ColumnSpec, columnsOf } from '../system/small-answer.ts'
@@ -104,6 +105,9 @@ export class ReplicationRun implements StatementRun, OpenRun {
 
   /** Throws SqlFailure. */
   #authorize(control = new RunControl()): StatementCall {
+    const { principal } = this.#state.options
+    // A Raft snapshot makes the node forget its accounts. The client must then retry, and not take it for a denial.
+    if (actorOf(principal) === null) throw refusal(missingActorCode(principal))
     const call = this.#state.executor(control).callOf(this.#statement)
     requireReplication(call)
     return call
