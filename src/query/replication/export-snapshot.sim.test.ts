@@ -59,6 +59,13 @@ test('D6: every node shows the rows, definitions and ids of the export, also aft
   assert.deepEqual(cluster.machines.map(pinsOf), [0, 0, 0])
 })
 
+test('D6: with shards, it covers the shared tables', () => {
+  const { cluster, connect, writer } = setUp({ params: { shards: 1 } })
+  const name = exportFrom(connect())
+  writer.run('DELETE FROM t')
+  assert.match(connect(cluster.follower).run(`${importing(name)}; ${CONTENTS}`), /\(1,0\)\(2,0\)/)
+})
+
 test('D6: a node that has not applied the export yet waits for it', () => {
   const { cluster, connect, writer } = setUp()
   const importer = connect(cluster.follower)

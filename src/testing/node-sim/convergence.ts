@@ -83,6 +83,7 @@ export class Convergence {
     this.#simulation.transactions?.finish(this.#members())
     this.#simulation.owners?.finish(this.#members())
     this.#simulation.triggers?.finish(this.#members())
+    this.#simulation.replication?.finish(this.#members())
     const finals = this.#readEverything()
     this.#checkQueueJobs()
     this.#checkScriptCache()

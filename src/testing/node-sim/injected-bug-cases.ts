@@ -156,6 +156,12 @@ const STALE_PLANS: Partial<NodeSimParams> = {
   groupStallMs: 200,
   triggerMix: 'functions',
 }
+const SUBSCRIBERS: Partial<NodeSimParams> = {
+  ...NO_FAULTS,
+  ...{ subscribers: 3, nodes: 1, clients: 0, groupStallMs: 0, slowSync: 0, usesLayers: false },
+  ...{ faultyMs: 2_500, transactorThinkMs: 15, latencyMs: 0.5, syncMs: 4 },
+  ...{ memtableBytes: 256 * 1024, memtableLogBytes: 1024 * 1024 },
+}
 const UNAUDITED = /With the trigger on, the changes .*null/
 
 export const INJECTED_BUG_CASES: readonly InjectedBugCase[] = [
@@ -348,6 +354,24 @@ export const INJECTED_BUG_CASES: readonly InjectedBugCase[] = [
     routinesNotRebound: /in a query ran the replaced function/,
     inlinedWithoutEpoch: /in orders ran the replaced function/,
   }),
+  ...inNodes(SUBSCRIBERS, {
+    swapWithoutDebts: /Duplicate key/,
+    outboxRowForgotten: /Lost: slot/,
+    slotStartsAtCreation: /Lost or altered|Repeated/,
+    trimmedTooFar: /Trimmed too far/,
+    databaseMistaken: /Another database/,
+  }),
+  ...inNodes(
+    { ...SUBSCRIBERS, nodes: 3 },
+    { snapshotPinnedLate: /Different rows|Missing row|Duplicate key|Lost|Repeated/ },
+  ),
+  ...inNodes(
+    { ...SUBSCRIBERS, usesLayers: true },
+    {
+      layerWithoutDebts: /Duplicate key/,
+      readerPassesReservation: /Different rows|Missing row|Lost|LogReader.read/,
+    },
+  ),
   ...inMigrations('indexes', {
     unbuiltEntriesKept: /Wrong result|Unexpected error 23505/,
   }),

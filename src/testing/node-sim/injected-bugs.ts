@@ -45,6 +45,7 @@ import { collectionBugs } from './injected-collection-bugs.ts'
 import { layerBugs } from './injected-layer-bugs.ts'
 import { liveBugs } from './injected-live-bugs.ts'
 import { lockBugs } from './injected-lock-bugs.ts'
+import { replicationBugs } from './injected-replication-bugs.ts'
 import { shardBugs } from './injected-shard-bugs.ts'
 import { triggerBugs } from './injected-trigger-bugs.ts'
 import { userBugs } from './injected-user-bugs.ts'
@@ -211,6 +212,7 @@ const BUGS = {
   ...layerBugs,
   ...shardBugs,
   ...triggerBugs,
+  ...replicationBugs,
   ...migrationBugs,
   /** R15, R16: a forwarded write with an unknown outcome is reported as not applied. */
   unknownCalledNone: () => {

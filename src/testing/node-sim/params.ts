@@ -115,6 +115,8 @@ export interface NodeSimParams {
   readonly transactors: number
   /** Such clients that fire triggers. 0 unless requested. */
   readonly triggerWriters: number
+  /** Clients of replication slots, and as many writers. 0 unless requested. */
+  readonly subscribers: number
   /** Except in `all`, a connection has one statement, so that lagging nodes get many. */
   readonly triggerMix: 'all' | 'cascades' | 'functions'
   /** The longest pause between the statements of such a client, ms. */
@@ -213,6 +215,7 @@ export function drawNodeParams(random: Random, given: Partial<NodeSimParams> = {
   if (params.movesReplicas) return { ...params, ...drawForPlacement(random, params), ...given }
   if (params.owners > 0) return { ...params, ...drawForOwners(random, params), ...given }
   if (params.triggerWriters > 0) return { ...params, ...drawForTriggers(random, params), ...given }
+  if (params.subscribers > 0) return { ...params, ...drawForReplication(random, params), ...given }
   const hasLayers = params.usesLayers && params.tellers + params.mirrors + params.migrators > 0
   const paced = hasLayers ? { ...params, ...withGentlerFaults(params, 4), ...given } : params
   // The backup checks assume that all table rows are bank accounts.
@@ -262,9 +265,7 @@ function drawAll(random: Random): NodeSimParams {
     watchers: pick(0, 1, 2),
     watchHistoryBytes: pick(64, 256, 4096) * KiB,
     idempotentWriters: pick(0, 1),
-    messengers: 0,
-    transactors: 0,
-    triggerWriters: 0,
+    ...{ messengers: 0, transactors: 0, triggerWriters: 0, subscribers: 0 },
     triggerMix: 'all',
     transactorThinkMs: 0,
     transactionMix: 'all',
@@ -412,6 +413,23 @@ function drawForTriggers(random: Random, drawn: NodeSimParams): Partial<NodeSimP
   }
 }
 
+/** Followers lag, and must catch up to use a slot or a snapshot. Long outages are rare, because they cost much. */
+function drawForReplication(random: Random, drawn: NodeSimParams): Partial<NodeSimParams> {
+  const { between, sometimes, pick } = drawing(random)
+  const nodes = pick(1, 3, 3)
+  const outageMs = random.below(20) === 0 ? between(4_000, 12_000) : 0
+  return {
+    ...drawForTransactions(random, drawn),
+    ...{ nodes, outageMs, faultyMs: between(1_200, 2_400) + outageMs },
+    ...{ groupStallMs: sometimes(0.5, 100, 600), laggingGroup: pick(null, 0) },
+    ...{
+      thinkMs: outageMs > 0 ? 600 : 200,
+      transactorThinkMs: pick(30, 80) * (outageMs > 0 ? 6 : nodes === 1 ? 2 : 1),
+    },
+    transactionMix: 'all',
+  }
+}
+
 function drawing(random: Random) {
   const between = (low: number, high: number): number => low + random.below(high - low + 1)
   return {
@@ -463,6 +481,11 @@ export const TRANSACTORS: Partial<NodeSimParams> = { transactors: 6 }
 
 /** Selects the trigger workload, on zero to two shards. */
 export const TRIGGER_WRITERS: Partial<NodeSimParams> = { triggerWriters: 5 }
+
+/** Selects the replication workload. Every second seed commits through layers. */
+export function subscribersOf(seed: number): Partial<NodeSimParams> {
+  return { subscribers: 3, usesLayers: seed % 2 === 1 }
+}
 
 const LAYERED_CLIENTS = { ...WITHOUT_OTHER_CLIENTS, clients: 1, usesLayers: true }
 

@@ -7,6 +7,7 @@ import { AssertionError, must } from '../../lib/assert.ts'
 import { isBug } from '../../lib/coded-error.ts'
 import { type Random, SeededRandom } from '../../lib/random.ts'
 import { FIRST_LEVEL, LAYERS_LEVEL } from '../../protocol/cluster-versions.ts'
+import { undoAll } from '../patch.ts'
 import { SimNetwork } from '../sim/network.ts'
 import { SimWorld } from '../sim/world.ts'
 import { BackupWorkload } from './backup-workload.ts'
@@ -37,6 +38,7 @@ import { MessageOrder, SimPublisher } from './publisher.ts'
 import { QueueOracle, QueueWorker } from './queue-worker.ts'
 import { QuorumChecker } from './quorum-checker.ts'
 import { HistoryRecorder } from './recorder.ts'
+import { lowerReplicationLimits, ReplicationWorkload } from './replication/workload.ts'
 import { ScriptClient, ScriptRegistry } from './script-client.ts'
 import { eachGroup } from './shard-helpers.ts'
 import { Topology } from './topology.ts'
@@ -135,6 +137,8 @@ class NodeSimulation {
   readonly transactions: TransactionWorkload | null
   /** Null in seeds without triggers. */
   readonly triggers: TriggerWorkload | null
+  /** Null in seeds without subscribers. */
+  readonly replication: ReplicationWorkload | null
   /** Not forked from the world's generator, so its draws do not shift other events. */
   readonly #workloadRandom: Random
   /** The initial members, which every node gets with --cluster. */
@@ -176,6 +180,10 @@ class NodeSimulation {
     this.backups = hasBackups ? new BackupWorkload(this, new SeededRandom(seed).fork('backups')) : null
     this.transactions = this.params.transactors > 0 ? new TransactionWorkload(this) : null
     this.triggers = this.params.triggerWriters > 0 ? new TriggerWorkload(this) : null
+    this.replication =
+      this.params.subscribers > 0
+        ? new ReplicationWorkload(this, new SeededRandom(seed).fork('subscribers'))
+        : null
     this.founders = Array.from({ length: nodes }, (_, i) => `n${i + 1}`)
   }
 
@@ -184,6 +192,7 @@ class NodeSimulation {
     for (let i = 0; i < params.nodes; i++) this.#addMachine().start()
     this.owners?.begin(this.#workloadRandom.fork('owners'))
     this.triggers?.begin(this.#workloadRandom.fork('triggers'))
+    this.replication?.begin()
     for (let i = 0; i < params.clients; i++)
       this.clients.push(new KeyValueClient(shared, i, world.random.fork(`client ${i}`)))
     this.#addWatchers(shared)
@@ -319,7 +328,10 @@ class NodeSimulation {
         if (text.includes('Installed a snapshot')) this.snapshots++
         if (text.includes('replica_deleted')) this.deletedReplicas++
         // A node survives an exception in a statement, which may also be a client's violation.
-        if ((this.owners ?? this.triggers) !== null && text.includes('sql_internal_error'))
+        if (
+          (this.owners ?? this.triggers ?? this.replication) !== null &&
+          text.includes('sql_internal_error')
+        )
           this.world.schedule(0, 'fail', () => check(false, () => text))
         this.world.note(text)
       },
@@ -336,10 +348,7 @@ export type { NodeSimulation }
 export function runNodeSeed(seed: number, options: NodeSimOptions = {}): NodeSimReport {
   const simulation = new NodeSimulation(seed, options)
   const { world, recorder, invariants, faults, membership } = simulation
-  const { transactionMix, nodes } = simulation.params
-  const lower = transactionMix === 'loads' && nodes > 1 && seed % 2 === 1 ? lowerLockLimits : lowerRowLimit
-  const restoreLimit = TRANSACTION_MIXES[transactionMix].loads > 0 ? lower() : null
-  const restoreLayerLimits = simulation.params.usesLayers ? lowerLayerLimits(seed) : null
+  const restoreLimits = lowerLimitsFor(seed, simulation.params)
   let violation: string | null = null
   try {
     simulation.run()
@@ -347,8 +356,7 @@ export function runNodeSeed(seed: number, options: NodeSimOptions = {}): NodeSim
     if (!(error instanceof Violation) && !(error instanceof AssertionError) && !isBug(error)) throw error
     violation = (error as Error).stack ?? String(error)
   } finally {
-    restoreLayerLimits?.()
-    restoreLimit?.()
+    restoreLimits()
   }
   return {
     seed,
@@ -393,11 +401,26 @@ export function runNodeSeed(seed: number, options: NodeSimOptions = {}): NodeSim
             deletedUnderFaults: simulation.deletedUnderFaults,
           }),
       ...simulation.triggers?.oracle.attempts.counts,
+      ...simulation.replication?.oracle.attempts.counts,
       ...simulation.transactions?.oracle.counts,
     },
     violation,
     lines: violation === null && options.trace !== true ? [] : trace(simulation),
   }
+}
+
+/** Returns a function that restores the limits. */
+function lowerLimitsFor(
+  seed: number,
+  { transactionMix, nodes, usesLayers, subscribers }: NodeSimParams,
+): () => void {
+  const lowerForLoads =
+    transactionMix === 'loads' && nodes > 1 && seed % 2 === 1 ? lowerLockLimits : lowerRowLimit
+  return undoAll(
+    ...(TRANSACTION_MIXES[transactionMix].loads > 0 ? [lowerForLoads()] : []),
+    ...(usesLayers ? [lowerLayerLimits(seed)] : []),
+    ...(subscribers > 0 ? [lowerReplicationLimits(seed)] : []),
+  )
 }
 
 /** L15: some seeds with transactions stay below the cluster version of layers, where large ones copy their tables. */

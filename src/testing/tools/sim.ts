@@ -1,14 +1,21 @@
 /**
  * Simulation runner (`npm run sim -- [--seeds N] [--seed S] [--core | --nodes | --transactions | --migrations |
- * --shards | --placement | --triggers | --layers | --clocks] [--from S]`): deterministic simulation of the Raft core,
- * and of whole nodes with each workload or with wrong clocks. It prints progress, every failing seed with its
- * last events, and a summary, and exits with status 1 if a seed failed. `--seed S` replays exactly one seed.
+ * --shards | --placement | --triggers | --layers | --replication | --clocks] [--from S]`): deterministic simulation of
+ * the Raft core, and of whole nodes with each workload or with wrong clocks. It prints progress, every failing seed
+ * with its last events, and a summary, and exits with status 1 if a seed failed. `--seed S` replays exactly one seed.
  */
 import { parseArgs } from 'node:util'
 import { runClockHistories, runClockHistory } from '../clock-sim/simulation.ts'
 import { runCoreSeed, runCoreSeeds } from '../core-sim/simulation.ts'
 import { runMigrationSeed } from '../migration-sim/simulation.ts'
-import { layeredWorkloadOf, MOVING_OWNERS, OWNERS, TRANSACTORS, TRIGGER_WRITERS } from '../node-sim/params.ts'
+import {
+  layeredWorkloadOf,
+  MOVING_OWNERS,
+  OWNERS,
+  subscribersOf,
+  TRANSACTORS,
+  TRIGGER_WRITERS,
+} from '../node-sim/params.ts'
 import { runNodeSeeds } from '../node-sim/seeds.ts'
 import { runNodeSeed } from '../node-sim/simulation.ts'
 
@@ -21,6 +28,7 @@ const DEFAULT_SEEDS = {
   placement: 50,
   triggers: 50,
   layers: 50,
+  replication: 50,
   migrations: 200,
   clocks: 50,
 }
@@ -31,8 +39,17 @@ const NODE_PARAMS = {
   placement: MOVING_OWNERS,
   triggers: TRIGGER_WRITERS,
   layers: layeredWorkloadOf,
+  replication: subscribersOf,
 }
-const NODE_KINDS = ['nodes', 'transactions', 'shards', 'placement', 'triggers', 'layers'] as const
+const NODE_KINDS = [
+  'nodes',
+  'transactions',
+  'shards',
+  'placement',
+  'triggers',
+  'layers',
+  'replication',
+] as const
 const PROGRESS_MS = 2_000
 const TRACE_LINES = 400
 
@@ -58,6 +75,7 @@ function main(): number {
       placement: { type: 'boolean', default: false },
       triggers: { type: 'boolean', default: false },
       layers: { type: 'boolean', default: false },
+      replication: { type: 'boolean', default: false },
       migrations: { type: 'boolean', default: false },
       clocks: { type: 'boolean', default: false },
     },
@@ -71,6 +89,7 @@ function main(): number {
     placement: all || values.placement,
     triggers: all || values.triggers,
     layers: all || values.layers,
+    replication: all || values.replication,
     migrations: all || values.migrations,
     clocks: all || values.clocks,
   }

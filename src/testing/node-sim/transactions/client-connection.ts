@@ -4,7 +4,13 @@
  */
 
 import { type ExecuteOptions, ROOT, type Session } from '../../../api/execute.ts'
-import type { SqlConnection } from '../../../api/sql-connection.ts'
+import type {
+  CopyChannel,
+  SqlConnection,
+  SqlConnectionOptions,
+  StatementRun,
+  StreamReceiver,
+} from '../../../api/sql-connection.ts'
 import { must } from '../../../lib/assert.ts'
 import type { Node } from '../../../node/node.ts'
 import type { KvIdempotency } from '../../../protocol/kv.ts'
@@ -29,6 +35,17 @@ export interface RequestChoices extends Partial<Pick<ExecuteOptions, 'consistenc
   readonly idempotency?: KvIdempotency
 }
 
+/** The messages of a replication stream that the client has yet to read. The sender waits while there are too many. */
+export interface StreamInbox {
+  readonly frames: Buffer[]
+  readonly capacity: number
+}
+
+interface RunningStream {
+  run: StatementRun | null
+  receiver: StreamReceiver | null
+}
+
 type OnAnswer = (answer: ClientAnswer) => void
 
 const HTTP_TIMEOUT_MS = 10_000
@@ -48,6 +65,7 @@ export class ClientConnection {
   /** Set while a statement is in progress. */
   #onAnswer: OnAnswer | null = null
   #isHttp = false
+  #stream: RunningStream | null = null
 
   constructor(machine: Machine, node: Node, processId: number) {
     this.processId = processId
@@ -75,9 +93,14 @@ export class ClientConnection {
     )
   }
 
-  open(settings: ReadonlyMap<string, string>, done: OnAnswer): void {
+  open(
+    settings: ReadonlyMap<string, string>,
+    done: OnAnswer,
+    given: Partial<Pick<SqlConnectionOptions, 'database' | 'isReplication'>> = {},
+  ): void {
     const options = {
       ...connectionOptions(this.#session, this.principal),
+      ...given,
       processId: this.processId,
       settings,
       terminate: (reason: string) => {
@@ -99,6 +122,54 @@ export class ClientConnection {
       const output = this.#output((error) => this.#ready(output, error))
       this.#sql.query(text, output)
     })
+  }
+
+  /** Sends START_REPLICATION, which is answered when the stream ends. */
+  stream(text: string, inbox: StreamInbox, done: OnAnswer): void {
+    this.#send(text, done, () => {
+      const unused = (): never => {
+        throw new Error('A replication stream has no rows to copy')
+      }
+      const copy: CopyChannel = {
+        ...{ receive: unused, resume: unused, send: unused },
+        stream: (receiver) => {
+          must(this.#stream, 'stream').receiver = receiver
+          return {
+            get isFull() {
+              return inbox.frames.length >= inbox.capacity
+            },
+            write: (...parts) => void (this.isClosed || inbox.frames.push(Buffer.concat(parts))),
+            flush() {},
+          }
+        },
+      }
+      const output = this.#output((error) => {
+        this.#stream = null
+        this.#ready(output, error)
+      })
+      const stream: RunningStream = { run: null, receiver: null }
+      this.#stream = stream
+      stream.run = this.#sql.query(text, Object.assign(output, { copy }))
+    })
+  }
+
+  /** Sends CopyData, or CopyDone for null. It is dropped unless the stream is running. */
+  sendToStream(frame: Buffer | null): void {
+    this.#duringStream('message', () => {
+      const receiver = this.#stream?.receiver
+      if (frame === null) receiver?.end(null)
+      else receiver?.data(frame)
+    })
+  }
+
+  /** The client has taken messages from its inbox. */
+  resumeStream(): void {
+    this.#duringStream('room', () => this.#stream?.run?.resume())
+  }
+
+  #duringStream(what: string, act: () => void): void {
+    if (!this.isClosed)
+      this.#process.schedule(0, `connection ${this.processId}: ${what}`, () => this.isClosed || act())
   }
 
   /** Sends Parse, Execute and Sync. Unless `isSyncNext`, the statement runs before the node knows that it is alone. */

@@ -4,6 +4,7 @@
  */
 
 import type { Random } from '../../../lib/random.ts'
+import { DEFAULT_DATABASE } from '../../../sql/environment.ts'
 import type { ErrorReport } from '../../../sql/printer/error-report.ts'
 import { pick } from '../../random-choice.ts'
 import { PASSWORD } from '../user-oracle.ts'
@@ -36,10 +37,10 @@ export type ClientScript<Result = void> = Generator<ClientStatement, Result, Cli
 export class StatementFailed extends Error {}
 
 /** No leader or quorum, a closed connection, an overloaded node, a full disk, and a snapshot that was released. */
-const FAULTS = ['57P03', '57P01', OUTCOME_UNKNOWN, '53000', '53100', '72000']
+export const FAULTS = ['57P03', '57P01', OUTCOME_UNKNOWN, '53000', '53100', '72000']
 const LOCK_TIMEOUT = '55P03'
 const SERIALIZATION = '40001'
-const DATA_CORRUPTED = 'XX001'
+export const DATA_CORRUPTED = 'XX001'
 const RECONNECT_MS = 100
 /** What one client sends in a run, at most and roughly. */
 const STATEMENTS = 400
@@ -52,6 +53,7 @@ export class TransactionClient {
   readonly #random: Random
   /** Null for root. */
   readonly #user: string | null
+  readonly #database: string
   readonly #scriptOf: (connection: ClientConnection) => ClientScript
   /** The errors that the settings of the connection allow. */
   #timeouts: readonly string[] = []
@@ -63,7 +65,9 @@ export class TransactionClient {
     random: Random,
     scriptOf: (connection: ClientConnection) => ClientScript,
     user: string | null = null,
+    database = DEFAULT_DATABASE,
   ) {
+    this.#database = database
     this.#user = user
     this.#shared = shared
     this.#oracle = oracle
@@ -99,11 +103,12 @@ export class TransactionClient {
     const timeout = pick(random, ['', '', '', 'lock_timeout', 'statement_timeout'])
     this.#timeouts = timeout === '' ? [] : [timeout === 'lock_timeout' ? LOCK_TIMEOUT : CANCELED]
     const settings = new Map(timeout === '' ? [] : [[timeout, `${pick(random, [5, 50, 500])}`]])
-    connection.open(settings, ({ error }) => {
+    const onOpen = ({ error }: ClientAnswer): void => {
       if (error !== null) return this.#leave(connection)
       const script = this.#scriptOf(connection)
       this.#resume(connection, script, () => script.next())
-    })
+    }
+    connection.open(settings, onOpen, { database: this.#database })
   }
 
   #leave(connection: ClientConnection): void {
