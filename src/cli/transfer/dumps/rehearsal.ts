@@ -57,6 +57,7 @@ export class Rehearsal implements DumpSession {
     if (kind === 'create database') return this.#createDatabase(statement.name.text)
     if (kind === 'comment' || kind === 'owner' || kind === 'grant' || kind === 'revoke')
       if (statement.target.kind === 'database') return ACCEPTED
+    if (kind === 'set default' && this.#newDatabases.has(statement.database?.text ?? '')) return ACCEPTED
     if (kind === 'alter role') return this.#alterRole(statement.name.text, statement.options, context)
     this.#hasStaleRows ||= /^(?:update|delete|merge|truncate)$/.test(kind)
     if (ONLY_PARSED.test(kind)) return ACCEPTED
