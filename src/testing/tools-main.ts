@@ -16,6 +16,11 @@ const TOOLS: Readonly<Record<string, readonly DevelopmentTool[]>> = {
       () => import('./tools/bench-cost.ts'),
     ],
     ['bench-import', 'The rate of an import into three nodes', () => import('./tools/bench-import.ts')],
+    [
+      'bench-follow',
+      'The rate at which an import follows PostgreSQL',
+      () => import('./tools/bench-follow.ts'),
+    ],
     ['bench-store', 'The LSM store on the real disk', () => import('./tools/bench-store.ts')],
   ],
   'Simulations and generated inputs': [

@@ -22,7 +22,7 @@ function addImportCommand(program: Command): void {
   const command = program
     .command('import <source>')
     .description(
-      "Import keys or rows from a CSV, JSON, RDB, SQL or Parquet file ('-' is standard input), or migrate a running Redis server.",
+      "Import keys or rows from a CSV, JSON, RDB, SQL or Parquet file ('-' is standard input), or migrate a running Redis or PostgreSQL server.",
     )
     .action(async (source: string, options: ImportOptions, given: Command) => {
       const { importCommand } = await import('./console.ts')
@@ -71,7 +71,11 @@ function addImportCommand(program: Command): void {
     .option('--value-column <name>', 'Column that contains the values. Default: value.')
     .option('--key-prefix <text>', 'Add this prefix to every key.')
   withTextFileOptions(command)
-  withRedisSourceOptions(command)
+  withServerSourceOptions(command)
+  withImportExamples(command)
+}
+
+function withImportExamples(command: Command): void {
   withExamples(command, [
     'kvorum import keys.csv                                  columns: key, value, ttl (optional)',
     'kvorum import items.csv --table shop.items --dry-run    list every error with its line number',
@@ -79,6 +83,7 @@ function addImportCommand(program: Command): void {
     'kvorum import dump.sql --dry-run                        the output of pg_dump or sqlite3 .dump',
     'kvorum import dump.rdb',
     'kvorum import redis://old:6379 --follow                 password in KVORUM_SOURCE_PASSWORD',
+    'kvorum import postgres://postgres@old/shop --follow     then --compare and --cut-over',
   ])
 }
 
@@ -112,9 +117,15 @@ function withTextFileOptions(command: Command): Command {
     )
 }
 
-function withRedisSourceOptions(command: Command): Command {
+function withServerSourceOptions(command: Command): Command {
   return command
-    .option('--follow', 'Redis: after the initial copy, keep applying changes until Ctrl-C.')
+    .option(
+      '--follow',
+      'After the initial copy, keep applying changes: until Ctrl-C for Redis, and until --cut-over for PostgreSQL.',
+    )
+    .option('--into <database>', "PostgreSQL: name of the new database. Default: the source's.")
+    .option('--compare', 'PostgreSQL: compare the rows of the source with those of its copy.')
+    .option('--cut-over', 'PostgreSQL: end an import with --follow, after the last write to the source.')
     .option('--scan', 'Redis: read the keys with SCAN instead of requesting a snapshot.')
     .option('--source-cacert <FILE>', 'Redis: CA certificate for verifying the source (PEM).')
     .option('--source-cert <FILE>', 'Redis: client certificate to present to the source (PEM).')

@@ -6,7 +6,9 @@ import type { TargetOptions } from '../target.ts'
 import type { BadInput } from './bad-input.ts'
 import { runExport } from './export.ts'
 import { runImport } from './import.ts'
-import type { ExportOptions, ImportOptions } from './options.ts'
+import { checkFlags, type ExportOptions, type ImportOptions, transferKindOf } from './options.ts'
+import { continueMigration } from './postgres/postgres-commands.ts'
+import { isPostgresUrl } from './postgres/source-url.ts'
 import { exportText, importText } from './summary.ts'
 import type { TransferContext, TransferReporter } from './task.ts'
 
@@ -22,6 +24,12 @@ export async function importCommand(
   target: TargetOptions,
 ): Promise<void> {
   const isJson = options.json === true
+  if (isPostgresUrl(source) && (options.compare === true || options.cutOver === true)) {
+    checkFlags(transferKindOf('postgres', options.table !== undefined), options)
+    const result = await withConsole(isJson, (context) => continueMigration(source, options, target, context))
+    process.exitCode = result.exitStatus
+    return print(isJson ? JSON.stringify(result.json) : visibleLines(result.text))
+  }
   const summary = await withConsole(isJson, (context) => runImport(source, options, target, context))
   process.exitCode = summary.exit_status
   if (isJson) return print(JSON.stringify(summary))

@@ -20,6 +20,8 @@ import {
   type TransferKind,
   transferKindOf,
 } from './options.ts'
+import { importPostgres } from './postgres/import-postgres.ts'
+import { isPostgresUrl, postgresUrl } from './postgres/source-url.ts'
 import { importRedis } from './redis/import-redis.ts'
 import { sourceName } from './redis/redis-source.ts'
 import { type ImportSummary, type PositionUnit, positionText } from './summary.ts'
@@ -37,11 +39,13 @@ export async function runImport(
   context: TransferContext,
 ): Promise<ImportSummary> {
   const isRedis = /^rediss?:\/\//i.test(source)
-  const work = transferKindOf(isRedis ? 'redis' : fileFormat(source, given), given.table !== undefined)
+  const server = isRedis ? 'redis' : isPostgresUrl(source) ? 'postgres' : null
+  const serverName = server && (isRedis ? sourceName(source) : postgresUrl(source).name)
+  const work = transferKindOf(server ?? fileFormat(source, given), given.table !== undefined)
   checkFlags(work, given)
   const options = { ...defaultsOf(source, work, target), ...given }
-  const input = isRedis ? null : await ImportInput.open(source)
-  const name = input?.name ?? sourceName(source)
+  const input = server === null ? await ImportInput.open(source) : null
+  const name = input?.name ?? serverName ?? ''
   const link = await ClusterLink.open(target, context).catch(async (error) => {
     await input?.close()
     throw error
@@ -49,7 +53,7 @@ export async function runImport(
   const task = { ...context, link, tally: new TransferStats(), isDryRun: given.dryRun === true }
   try {
     return await summarized(task, { name, work, input }, options, (loader) => {
-      if (input === null) return importRedis(task, loader, source, options)
+      if (input === null) return (isRedis ? importRedis : importPostgres)(task, loader, source, options)
       if (work === 'sql rows') return importSql(task, loader, input, options)
       return (work.endsWith('keys') ? importKeyFile : importRows)(task, loader, input, work, options)
     })
@@ -105,7 +109,8 @@ async function summarized(
       listener.error(hasPosition ? positionText(name, positionUnit, position) : name, error)
     },
     onProgress: () => {
-      if (input !== null) listener.progress(isDryRun ? 'Checking' : 'Importing', input.position, input.size)
+      const shown = input ?? tally.dumpInput
+      if (shown !== null) listener.progress(isDryRun ? 'Checking' : 'Importing', shown.position, shown.size)
     },
   })
   const failure = await run(loader).then(
@@ -116,11 +121,13 @@ async function summarized(
     tally.warn(`Found nothing to import in ${name}`)
   }
   const { written, skipped, expired, changes, warnings } = tally
-  const positionUnit = positionUnitOf(work, input)
+  // Only a file can be resumed at a position.
+  const positionUnit = input && positionUnitOf(work, input)
   const seconds = (performance.now() - sinceMs) / 1000
   return {
     source: name,
-    unit: work === 'sql rows' ? 'statement' : work.endsWith('keys') ? 'key' : 'row',
+    unit:
+      work === 'sql rows' || work === 'postgres rows' ? 'statement' : work.endsWith('keys') ? 'key' : 'row',
     dry_run: isDryRun,
     ...{ written, skipped, expired, changes },
     ...(tally.isDump && tally.dump),

@@ -48,6 +48,10 @@ export interface ImportOptions extends SharedOptions {
   /** Years with two digits are among the 100 years that start with this one. */
   readonly firstYear?: number
   readonly follow?: boolean
+  /** The database that a PostgreSQL server's is copied into. */
+  readonly into?: string
+  readonly compare?: boolean
+  readonly cutOver?: boolean
   readonly scan?: boolean
   readonly sourceCacert?: string
   readonly sourceCert?: string
@@ -72,7 +76,7 @@ export function formatOf(path: string, { format }: SharedOptions): TransferForma
   // The message omits the URL, because it may contain a password.
   if (/^[\w+.-]{2,}:\//.test(path)) {
     throw usageError(
-      'Only redis:// and rediss:// URLs can be imported, and exporting to a URL is not supported',
+      'Only redis://, rediss:// and postgres:// URLs can be imported, and exporting to a URL is not supported',
       "use a pipe, with '-' as the file name and --format; to choose the cluster, use -u",
     )
   }
@@ -92,9 +96,17 @@ export function extensionOf(path: string): string {
 /** The file format, and whether it holds keys or rows. */
 export type TransferKind =
   | `${'csv' | 'jsonl' | 'rdb' | 'redis'} keys`
-  | `${'csv' | 'jsonl' | 'parquet' | 'sql'} rows`
+  | `${'csv' | 'jsonl' | 'parquet' | 'sql' | 'postgres'} rows`
 
-export function transferKindOf(format: TransferFormat | 'redis', hasRows: boolean): TransferKind {
+export function transferKindOf(
+  format: TransferFormat | 'redis' | 'postgres',
+  hasRows: boolean,
+): TransferKind {
+  if (format === 'postgres') {
+    if (hasRows)
+      throw usageError('--table cannot be used with a PostgreSQL server, whose whole database is copied')
+    return 'postgres rows'
+  }
   if (format === 'sql') return 'sql rows'
   if (format === 'rdb' || format === 'redis') {
     if (hasRows) throw usageError('Redis and RDB files contain only keys, not table rows')
@@ -119,14 +131,13 @@ const FLAG_SCOPES: readonly (readonly [readonly Flag[], RegExp, string])[] = [
   [['delimiter', 'headerLine', 'quotes', 'escapeFormulas'], /csv/, 'CSV'],
   [['null'], /csv rows/, 'CSV with --table'],
   [['encoding'], /csv|jsonl|sql/, 'text files'],
-  [['dialect', 'skipUnsupported'], /sql/, 'SQL files'],
-  [['onConflict'], /^(?!sql)/, 'formats other than SQL; in a SQL file, use ON CONFLICT'],
-  [['resumeAt', 'format'], /^(?!redis)/, 'files'],
-  [
-    ['follow', 'scan', 'sourceCacert', 'sourceCert', 'sourceKey'],
-    /redis/,
-    'imports from a running Redis server',
-  ],
+  [['dialect'], /sql/, 'SQL files'],
+  [['skipUnsupported'], /sql|postgres/, 'SQL files and PostgreSQL servers'],
+  [['onConflict'], /^(?!sql|postgres)/, 'formats other than SQL; in a SQL file, use ON CONFLICT'],
+  [['resumeAt', 'format'], /^(?!redis|postgres)/, 'files'],
+  [['follow'], /redis|postgres/, 'imports from a running Redis or PostgreSQL server'],
+  [['into', 'compare', 'cutOver'], /postgres/, 'imports from a running PostgreSQL server'],
+  [['scan', 'sourceCacert', 'sourceCert', 'sourceKey'], /redis/, 'imports from a running Redis server'],
 ]
 
 export function checkFlags(work: TransferKind, options: ImportOptions & ExportOptions): void {
@@ -138,6 +149,11 @@ export function checkFlags(work: TransferKind, options: ImportOptions & ExportOp
       '--follow cannot be combined with --redis-cluster',
       'stop all writes to the source and import without --follow',
     )
+  const [step, other] = (['compare', 'cutOver', 'follow', 'dryRun', 'skipUnsupported'] as const).filter(
+    (flag) => options[flag],
+  )
+  if ((step === 'compare' || step === 'cutOver') && other !== undefined)
+    throw usageError(`${flagText(step)} cannot be combined with ${flagText(other)}`)
   for (const [flags, pattern, what] of FLAG_SCOPES) {
     const given = flags.find((flag) => options[flag] !== undefined)
     if (given !== undefined && !pattern.test(work))

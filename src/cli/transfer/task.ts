@@ -55,11 +55,13 @@ export class TransferStats {
   skipped = 0
   /** Keys that expired before they were imported. */
   expired = 0
-  /** Commands applied from a Redis replication stream. */
+  /** Commands applied from a replication stream. */
   changes = 0
   /** What a dump has besides its statements: its rows, and what --skip-unsupported has left out. */
   readonly dump = { rows: 0, left_out: [] as { readonly line: number; readonly message: string }[] }
   isDump = false
+  /** How far the dump has been read that an import from a server has made. */
+  dumpInput: { readonly position: number; readonly size: number } | null = null
   readonly #warnings = new Map<string, { first: string; count: number }>()
 
   /** Records that something was not transferred faithfully. Only the first `example` is reported. */

@@ -123,7 +123,7 @@ function oldPostgres(): string {
   return `echo '10.0.0.2 old' >> /etc/hosts
 ${control} init -o '-U postgres --auth=trust --encoding=UTF8 --locale=C --no-sync'
 echo 'host all all 10.0.0.0/24 trust' >> /var/lib/old/pg_hba.conf
-${control} start -l /run/old.log -o '-h old -k /run -c dynamic_shared_memory_type=mmap'
+${control} start -l /run/old.log -o '-h old -k /run -c dynamic_shared_memory_type=mmap -c wal_level=logical'
 psql -q -h old -U postgres -v ON_ERROR_STOP=1 <<'END'
 CREATE ROLE shop LOGIN;
 CREATE ROLE web LOGIN;
@@ -132,6 +132,7 @@ CREATE DATABASE shop OWNER shop;
 CREATE TABLE orders (id serial PRIMARY KEY, tenant int, details jsonb);
 CREATE INDEX orders_details ON orders USING spgist ((details ->> 'gift'));
 INSERT INTO orders (tenant, details) VALUES (7, '{}'), (8, '{"gift": true}');
+CREATE TABLE visits (page text);
 GRANT ALL ON orders, orders_id_seq TO web;
 ALTER TABLE orders ENABLE ROW LEVEL SECURITY;
 CREATE POLICY own_rows ON orders USING (tenant = current_setting('app.tenant')::int);

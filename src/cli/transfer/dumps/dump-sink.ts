@@ -221,7 +221,7 @@ function rejectionOf(refusal: SqlRefusal | null | undefined): RecordRejection | 
 }
 
 /** An index or constraint on a large table can take longer than a request. Its job continues, and is awaited. */
-async function runToEnd(
+export async function runToEnd(
   { link, stop }: TransferTask,
   sql: string,
   context: FileContext,

@@ -15,10 +15,16 @@ import { withBulkLoads } from '../tables/bulk-load.ts'
 import { importStatements } from '../tables/import-statements.ts'
 import { TransferStats, type TransferTask, unlessStopped } from '../task.ts'
 import { DumpLexer, type DumpSystem } from './dump-lexer.ts'
-import { type DumpReader, type DumpRecord, recordsOf } from './dump-records.ts'
+import { type DumpFormat, type DumpReader, type DumpRecord, recordsOf } from './dump-records.ts'
 import { DumpSink } from './dump-sink.ts'
 import { plannedStatements } from './planned-statements.ts'
-import { DUMP_HEADER, EMPTY_SEARCH_PATH, isCopyFromStdin, postgresDump } from './postgres-dump.ts'
+import {
+  DUMP_HEADER,
+  type DumpDestination,
+  EMPTY_SEARCH_PATH,
+  isCopyFromStdin,
+  postgresDump,
+} from './postgres-dump.ts'
 import { Rehearsal } from './rehearsal.ts'
 import { definesObject, type Omission, OmittedObjects, SchemaRestorer } from './schema-restorer.ts'
 import { sqliteDump } from './sqlite-dump.ts'
@@ -43,6 +49,7 @@ export async function importSql(
   loader: Loader,
   input: ImportInput,
   options: ImportOptions,
+  destination?: DumpDestination,
 ): Promise<void> {
   const stream = input.chunks()
   const { value: head = Buffer.alloc(0) } = await unlessStopped(stream.next(), task.stop)
@@ -54,10 +61,12 @@ export async function importSql(
       '--skip-unsupported applies only to dumps of PostgreSQL and SQLite',
       'use --max-errors',
     )
+  const formatOf = (from: DumpSystem): DumpFormat =>
+    from === 'SQLite' ? sqliteDump(task.tally) : postgresDump(task.tally, destination)
   const load = (chunks: Chunks): Promise<void> =>
     system === null
       ? importStatements(task, loader, chunks, options)
-      : restore(task, loader, input, system, chunks, { ...encodingIn(start), ...options })
+      : restore(task, loader, input, formatOf(system), chunks, { ...encodingIn(start), ...options })
   if (input.size > 0 || (system === null && !task.isDryRun)) {
     // The first pass continues the stream that has been opened, because a pipe can be read only once.
     const opened = [prepend(head, stream)]
@@ -72,6 +81,7 @@ export async function importSql(
       }
     }
     await unlessStopped(fill(), task.stop)
+    input.size = copy.size
     const chunks: Chunks = async function* () {
       for (let at = 0; at < copy.size; at += SPOOL_READ_BYTES) {
         input.position = at
@@ -109,13 +119,12 @@ async function restore(
   task: TransferTask,
   loader: Loader,
   input: ImportInput,
-  system: DumpSystem,
+  format: DumpFormat,
   chunks: Chunks,
   { encoding, skipUnsupported = false, maxErrors, resumeAt }: ImportOptions,
 ): Promise<void> {
   const { tally, listener, stop, isDryRun } = task
   tally.isDump = true
-  const format = system === 'SQLite' ? sqliteDump(tally) : postgresDump(tally)
   const read = (reader: DumpReader): RecordBatches<DumpRecord> =>
     recordsOf(linesOf(textOf(chunks(), encoding)), reader)
   for await (const _ of read(format.survey)) {

@@ -2,6 +2,7 @@
 import { type CopyFormat, END_MARKER, fieldText, TEXT_FORMAT } from '../../../sql/copy/copy-format.ts'
 import { DEFAULT_DATABASE } from '../../../sql/environment.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
+import { alwaysQuoted } from '../../../sql/functions/quotes.ts'
 import { unquote, unquoteName } from '../../../sql/parser/literals.ts'
 import { parse } from '../../../sql/parser/parse.ts'
 import { BadInput } from '../bad-input.ts'
@@ -10,7 +11,14 @@ import type { SqlText } from '../tables/sql-requests.ts'
 import { BYPASSED_POLICIES, type FileContext, ROW_SECURITY } from '../tables/statement-file.ts'
 import type { TransferStats } from '../task.ts'
 import { DumpLexer, type DumpToken, type LexedStatement, listAt, spanText, tokensOf } from './dump-lexer.ts'
-import type { DumpFormat, DumpReader, DumpRecords, DumpRow, RowTarget } from './dump-records.ts'
+import type {
+  DumpFormat,
+  DumpReader,
+  DumpRecords,
+  DumpRow,
+  DumpStatement,
+  RowTarget,
+} from './dump-records.ts'
 import { DUMPED_NAME, PostgresSurvey, SUPERUSER } from './postgres-survey.ts'
 
 export const DUMP_HEADER = /^-- PostgreSQL database (?:cluster )?dump\r?$/m
@@ -21,6 +29,10 @@ const CLEANUP = new RegExp(
 )
 /** These resolve their calls when they are created. A routine with a quoted body does so when it runs. */
 const STORES_CALLS = /^CREATE (?:OR REPLACE )?(?:VIEW |TRIGGER |(?:FUNCTION|PROCEDURE) (?!.*\n {4}AS [$']))/s
+/** Captures what precedes the name of the database that a statement is about. */
+const ABOUT_DATABASE = new RegExp(
+  `^((?:CREATE|ALTER|(?:COMMENT|GRANT [A-Z,]+|REVOKE [A-Z,]+) ON|ALTER ROLE ${DUMPED_NAME} IN) DATABASE )${DUMPED_NAME}`,
+)
 const TRUNCATED = 'the file is truncated: create the dump again'
 /** Statements about the session, owners, transactions and the planner. An import has none of these. */
 const WITHOUT_EFFECT = [
@@ -46,9 +58,19 @@ const CAVEATS: readonly (readonly [statement: RegExp, warning: string])[] = [
   ],
 ]
 
-export function postgresDump(tally: TransferStats): DumpFormat {
+/** Where a dump of one database, made with --create, goes instead. */
+export interface DumpDestination {
+  readonly database: string
+  /** They run in the database as soon as it exists. */
+  readonly firstStatements: readonly string[]
+}
+
+export function postgresDump(tally: TransferStats, destination?: DumpDestination): DumpFormat {
   const survey = new PostgresSurvey()
-  return { survey: new PostgresDumpReader(survey, tally), reader: () => new PostgresDumpReader(survey, null) }
+  return {
+    survey: new PostgresDumpReader(survey, tally, destination),
+    reader: () => new PostgresDumpReader(survey, null, destination),
+  }
 }
 
 export function isCopyFromStdin({ tokens }: LexedStatement): boolean {
@@ -63,6 +85,7 @@ class PostgresDumpReader implements DumpReader {
   readonly #survey: PostgresSurvey
   /** Only the first pass has it. */
   readonly #tally: TransferStats | null
+  readonly #destination: DumpDestination | undefined
   #context: FileContext = { namespace: 'default', dialect: 'postgres', database: DEFAULT_DATABASE }
   /** The open COPY block. Without a target, its lines are skipped. */
   #copy: {
@@ -77,7 +100,8 @@ class PostgresDumpReader implements DumpReader {
   /** pg_dumpall visits template1, which cannot be changed here. The default database stands in for it. */
   #isInTemplate = false
 
-  constructor(survey: PostgresSurvey, tally: TransferStats | null) {
+  constructor(survey: PostgresSurvey, tally: TransferStats | null, destination: DumpDestination | undefined) {
+    this.#destination = destination
     this.#survey = survey
     this.#tally = tally
   }
@@ -116,7 +140,7 @@ class PostgresDumpReader implements DumpReader {
       )
     if (name === 'connect' || name === 'c') {
       this.#hasEmptyPath = false
-      const named = connectedDatabase(argument)
+      const named = this.#destination?.database ?? connectedDatabase(argument)
       this.#isInTemplate = named === 'template1'
       const database = this.#isInTemplate ? DEFAULT_DATABASE : named
       this.#context = { ...this.#context, namespace: 'default', database }
@@ -134,6 +158,8 @@ class PostgresDumpReader implements DumpReader {
     if (text.startsWith('\\')) this.#command(text, line)
     else if (isCopyFromStdin(statement)) this.#beginCopy(statement, records)
     else if (this.#tally !== null) this.#note(statement, this.#tally)
+    else if (this.#destination !== undefined && ABOUT_DATABASE.test(text))
+      records.push(...redirected(record, this.#destination))
     else if (tokens[0]?.word === 'insert')
       for (const row of this.#insertedRows(statement) ?? [record]) records.push(row)
     else if (EMPTY_SEARCH_PATH.test(text)) this.#hasEmptyPath = true
@@ -219,6 +245,16 @@ class PostgresDumpReader implements DumpReader {
     const { target } = this.#insert
     return rows.map((row) => ({ ...row, target }))
   }
+}
+
+function redirected(
+  statement: DumpStatement,
+  { database, firstStatements }: DumpDestination,
+): DumpStatement[] {
+  const text = statement.text.replace(ABOUT_DATABASE, (_, head) => head + alwaysQuoted(database))
+  const context = { ...statement.context, database }
+  const added = text.startsWith('CREATE') ? firstStatements : []
+  return [{ ...statement, text }, ...added.map((first) => ({ ...statement, text: first, context }))]
 }
 
 function copiedRow(

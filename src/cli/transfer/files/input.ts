@@ -20,13 +20,14 @@ const UNSUPPORTED_CONTAINERS: readonly (readonly [RegExp, string, string])[] = [
 
 export class ImportInput {
   readonly name: string
-  /** The stored size in bytes, or 0 for a stream, which can only be read once. */
-  readonly size: number
+  /** The stored size in bytes, or 0 for a stream, which can only be read once. A reader that keeps a copy sets it. */
+  size: number
   position = 0
   /** Set once the content turns out to be a JSON array, whose records are counted as rows instead of lines. */
   isArray = false
-  /** Null for standard input. */
+  /** Null for standard input, and for the output of a program. */
   readonly file: FileHandle | null
+  readonly #output: AsyncIterable<Buffer> | null
   #isRead = false
 
   static async open(path: string): Promise<ImportInput> {
@@ -42,7 +43,17 @@ export class ImportInput {
     }
   }
 
-  private constructor(name: string, size: number, file: FileHandle | null) {
+  static of(name: string, output: AsyncIterable<Buffer>): ImportInput {
+    return new ImportInput(name, 0, null, output)
+  }
+
+  private constructor(
+    name: string,
+    size: number,
+    file: FileHandle | null,
+    output: AsyncIterable<Buffer> | null = null,
+  ) {
+    this.#output = output
     this.name = name
     this.size = size
     this.file = file
@@ -65,7 +76,7 @@ export class ImportInput {
   }
 
   async close(): Promise<void> {
-    if (this.file === null && this.#isRead) process.stdin.destroy()
+    if (this.file === null && this.#output === null && this.#isRead) process.stdin.destroy()
     const closed = this.file?.close().catch(() => {})
     // Closing a named pipe blocks until its writer sends more.
     if (this.size > 0) await closed
@@ -75,7 +86,9 @@ export class ImportInput {
     let position = 0
     this.position = 0
     this.#isRead = true
-    for await (const chunk of this.file === null ? process.stdin : this.#pieces(this.file)) {
+    for await (const chunk of this.file === null
+      ? (this.#output ?? process.stdin)
+      : this.#pieces(this.file)) {
       position += chunk.length
       this.position = position
       yield chunk

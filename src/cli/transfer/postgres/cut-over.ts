@@ -1,0 +1,119 @@
+/** `kvorum import postgres://… --cut-over` (D10). Each step can be repeated, so running it again completes it. */
+import { quoteLiteral } from '../../../sql/functions/quotes.ts'
+import { readPosition } from '../../../sql/types/kinds/lsn.ts'
+import { CliError, exitCodes } from '../../exit.ts'
+import { interruptedError } from '../task.ts'
+import { textArray } from './batch-statements.ts'
+import { ChangeApplier } from './change-applier.ts'
+import type { ImportPlan } from './import-target.ts'
+import { checkSameSchema, type PostgresMigration, requirePlan } from './migration.ts'
+import type { SourceConnection } from './source-connection.ts'
+import { dropSlot, lock, slotWarning } from './source-slot.ts'
+import { IS_DUMPED } from './source-tables.ts'
+
+const SEQUENCES_PER_QUERY = 500
+/** Its commit flushes the log, including commits that did not wait for that. */
+const EMIT_MESSAGE = "SELECT pg_logical_emit_message(true, 'kvorum_import', 'cut-over')"
+/** Autovacuum has no user. */
+const OPEN_WRITERS = `SELECT 'process ' || pid FROM pg_stat_activity
+  WHERE datname = current_database() AND backend_xid IS NOT NULL AND usesysid IS NOT NULL
+  UNION ALL SELECT 'the prepared transaction ' || quote_literal(gid)
+  FROM pg_prepared_xacts WHERE database = current_database()`
+const STOP_WRITES = 'stop all writes to the source, and run the cut-over again'
+
+export interface CutOverSummary {
+  readonly database: string
+  /** The changes that were still to be applied. */
+  readonly changes: number
+  /** How long it took until the application could write. */
+  readonly ready_seconds: number
+}
+
+export async function cutOver(
+  migration: PostgresMigration,
+  source: SourceConnection,
+): Promise<CutOverSummary> {
+  const { task, target } = migration
+  const sinceMs = performance.now()
+  const { slot } = (await requirePlan(migration, source)).plan
+  let plan: ImportPlan
+  let readyMs: number
+  try {
+    await lock(source, slot)
+    const state = await requirePlan(migration, source)
+    plan = state.plan
+    if (!state.isCutOver) await applyLastWrites(migration, source, plan)
+    await runAll(migration, 'Adding triggers and constraints', plan.activation)
+    readyMs = performance.now() - sinceMs
+    task.listener.note(
+      `The database ${target.database} is ready for writes. Start the application on Kvorum now.`,
+    )
+    await dropSlot(migration, slot)
+  } catch (error) {
+    task.tally.warn(slotWarning(slot))
+    throw error
+  }
+  await runAll(migration, 'Validating foreign keys and refreshing views', plan.validation)
+  await target.removeState()
+  return { database: target.database, changes: task.tally.changes, ready_seconds: Math.round(readyMs) / 1000 }
+}
+
+/** Until its last step, the import can continue to follow if this fails. */
+async function applyLastWrites(
+  migration: PostgresMigration,
+  source: SourceConnection,
+  plan: ImportPlan,
+): Promise<void> {
+  const { task, target } = migration
+  const applier = await ChangeApplier.open(migration, source, plan)
+  const catchUp = async (): Promise<number> => {
+    await applier.applyBefore(readPosition(await source.value(EMIT_MESSAGE)) as bigint)
+    return task.tally.changes
+  }
+  try {
+    const applied = await catchUp()
+    await checkSameSchema(migration, plan)
+    await copySequences(migration, source)
+    // A transaction that has written is either still open here, or commits before the second message.
+    const writer = await source.value(OPEN_WRITERS)
+    if (writer !== '')
+      throw new CliError(exitCodes.failed, `The source is still being written to, by ${writer}`, STOP_WRITES)
+    if ((await catchUp()) > applied)
+      throw new CliError(exitCodes.failed, 'The source is still being written to', STOP_WRITES)
+    await target.markCutOver()
+  } finally {
+    applier.close()
+  }
+}
+
+/** The stream does not carry sequences. Those that the copy has left out are skipped. */
+async function copySequences({ target }: PostgresMigration, source: SourceConnection): Promise<void> {
+  const names = await source.rows(
+    `SELECT c.oid::regclass::text FROM pg_class c, pg_namespace n WHERE ${IS_DUMPED} AND c.relkind = 'S'`,
+  )
+  const existing = await target.rows(
+    `SELECT name FROM unnest(${quoteLiteral(textArray(names.flat()))}::text[]) name WHERE to_regclass(name) IS NOT NULL`,
+  )
+  for (let at = 0; at < existing.length; at += SEQUENCES_PER_QUERY) {
+    const reads = existing
+      .slice(at, at + SEQUENCES_PER_QUERY)
+      .map(([name]) => `SELECT ${quoteLiteral(name as string)}, last_value, is_called FROM ${name}`)
+    const calls = (await source.rows(reads.join(' UNION ALL '))).map(
+      ([name, value, isCalled]) =>
+        `setval(${quoteLiteral(name as string)}, ${BigInt(value as string)}, ${isCalled === 't'})`,
+    )
+    await target.rows(`SELECT ${calls}`)
+  }
+}
+
+async function runAll(
+  { task, target }: PostgresMigration,
+  label: string,
+  statements: readonly string[],
+): Promise<void> {
+  for (const [done, statement] of statements.entries()) {
+    if (task.stop.aborted) throw interruptedError()
+    task.listener.progress(label, done, statements.length, (count) => `${Math.round(count)}`)
+    await target.alter(statement)
+  }
+}

@@ -1,0 +1,179 @@
+/** SourceConnection: a connection to the PostgreSQL server of an import. It is the only user of the package `pg`. */
+import type { EventEmitter } from 'node:events'
+import { createRequire } from 'node:module'
+import type { Socket } from 'node:net'
+import { CliError, exitCodes } from '../../exit.ts'
+import { RetryableError } from '../../retry-policy.ts'
+import type { SqlText } from '../tables/sql-requests.ts'
+import { interruptedError } from '../task.ts'
+import type { PostgresUrl } from './source-url.ts'
+
+export type SqlTextRows = readonly (readonly SqlText[])[]
+
+/** The parts of `pg` that are used here. */
+interface PgClient extends EventEmitter {
+  readonly connection: EventEmitter & { readonly stream: Socket; sendCopyFromChunk(bytes: Buffer): void }
+  connect(): Promise<unknown>
+  query(query: object): Promise<{ readonly rows: SqlTextRows }>
+  end(): Promise<void>
+}
+
+const CONNECT_MS = 10_000
+/** A lost connection, a server that is restarting or full, and a slot that an ended process still holds. */
+const TRANSIENT_STATES = /^(?:08(?!P01)|57P0[123]|53300|55006)/
+const TLS_VARIABLES = ['sslmode', 'sslrootcert', 'sslcert', 'sslkey']
+/**
+ * Values get the text forms of pg_dump, whatever the role's settings are. The keepalives release the lock and the slot
+ * of an importer whose machine has died.
+ */
+const SETTINGS = {
+  search_path: '',
+  client_encoding: 'UTF8',
+  standard_conforming_strings: 'on',
+  DateStyle: 'ISO',
+  IntervalStyle: 'postgres',
+  TimeZone: 'UTC',
+  extra_float_digits: '3',
+  bytea_output: 'hex',
+  quote_all_identifiers: 'off',
+  synchronous_commit: 'local',
+  default_transaction_read_only: 'off',
+  default_transaction_isolation: 'read committed',
+  statement_timeout: '0',
+  lock_timeout: '0',
+  transaction_timeout: '0',
+  idle_session_timeout: '0',
+  idle_in_transaction_session_timeout: '0',
+  tcp_keepalives_idle: '15',
+  tcp_keepalives_interval: '5',
+  tcp_keepalives_count: '6',
+}
+/** It skips the settings that the server's version lacks. */
+const APPLY_SETTINGS = `SELECT pg_catalog.set_config(name, wanted, false) FROM pg_catalog.pg_settings
+  JOIN (VALUES ${Object.entries(SETTINGS).map(([name, value]) => `('${name}', '${value}')`)})
+  s (name, wanted) USING (name)`
+
+/** Its methods throw RetryableError if a later attempt may succeed, and otherwise CliError. */
+export class SourceConnection {
+  readonly #client: PgClient
+  readonly #name: string
+  readonly #stop: AbortSignal
+  readonly #onStop = (): void => this.close()
+
+  /** `stop` closes it. A replication connection takes no parameters in its queries. */
+  static async open(url: PostgresUrl, stop: AbortSignal, isReplication = false): Promise<SourceConnection> {
+    const full = new URL(url.text)
+    const query = full.searchParams
+    for (const name of TLS_VARIABLES) {
+      const value = process.env[`PG${name.toUpperCase()}`]
+      if (value && !query.has(name)) query.set(name, value)
+    }
+    query.set('uselibpqcompat', 'true')
+    if (url.password !== '') query.set('password', url.password)
+    if (isReplication) query.set('replication', 'database')
+    const mode = query.get('sslmode') ?? 'prefer'
+    const modes = mode === 'prefer' || mode === 'allow' ? ['prefer', 'disable'] : [mode]
+    for (;;) {
+      if (stop.aborted) throw interruptedError()
+      query.set('sslmode', modes.shift() as string)
+      const connection = new SourceConnection(full.href, url.name, stop)
+      try {
+        await connection.#client.connect()
+        await connection.#client.query({ text: APPLY_SETTINGS })
+        return connection
+      } catch (error) {
+        connection.close()
+        // Unlike libpq, `pg` does not continue without TLS by itself.
+        const refusesTls = /does not support SSL|pg_hba\.conf/.test((error as Error).message)
+        if (modes.length === 0 || !refusesTls) throw connection.#failureOf(error)
+      }
+    }
+  }
+
+  private constructor(connectionString: string, name: string, stop: AbortSignal) {
+    const { Client } = createRequire(import.meta.url)('pg') as { Client: new (config: object) => PgClient }
+    this.#client = new Client({
+      connectionString,
+      fallback_application_name: 'kvorum import',
+      connectionTimeoutMillis: CONNECT_MS,
+      keepAlive: true,
+      keepAliveInitialDelayMillis: CONNECT_MS,
+      types: { getTypeParser: () => (text: string) => text },
+    })
+    // The current or the next query fails too.
+    this.#client.on('error', () => {})
+    this.#name = name
+    this.#stop = stop
+    stop.addEventListener('abort', this.#onStop)
+  }
+
+  async rows(text: string, ...values: readonly SqlText[]): Promise<SqlTextRows> {
+    try {
+      return (await this.#client.query({ text, values, rowMode: 'array' })).rows
+    } catch (error) {
+      throw this.#failureOf(error)
+    }
+  }
+
+  /** The first value of the first row, or '' if there is none. */
+  async value(text: string, ...values: readonly SqlText[]): Promise<string> {
+    return (await this.rows(text, ...values))[0]?.[0] ?? ''
+  }
+
+  /** Runs START_REPLICATION, and resolves when the stream has begun. `onFrame` must not keep its buffer. */
+  stream(command: string, onFrame: (bytes: Buffer) => void, onEnd: (error: Error) => void): Promise<void> {
+    const { connection } = this.#client
+    connection.on('copyData', ({ chunk }: { chunk: Buffer }) => onFrame(chunk))
+    return new Promise((resolve, reject) => {
+      const end = (error: Error): void => {
+        reject(error)
+        onEnd(error)
+      }
+      connection.once('replicationStart', resolve)
+      this.rows(command).then(() => end(this.#failureOf(new Error('the stream has ended'))), end)
+    })
+  }
+
+  sendFrame(bytes: Buffer): void {
+    this.#client.connection.sendCopyFromChunk(bytes)
+  }
+
+  get socket(): Pick<Socket, 'pause' | 'resume'> {
+    return this.#client.connection.stream
+  }
+
+  close(): void {
+    this.#stop.removeEventListener('abort', this.#onStop)
+    void this.#client.end()
+    // An unresponsive server must not keep the process alive.
+    this.#client.connection.stream.unref()
+  }
+
+  #failureOf(error: unknown): Error {
+    if (this.#stop.aborted) return interruptedError()
+    const { message, code = '', severity, hint = '' } = error as Record<string, string | undefined>
+    const text = `${this.#name}: ${message || code}`
+    if (code === '28P01' || /password must be a/.test(text)) {
+      const reason = code === '' ? `${this.#name} requires a password` : text
+      return new CliError(
+        exitCodes.forbidden,
+        reason,
+        'set KVORUM_SOURCE_PASSWORD to the password of the source',
+      )
+    }
+    if (severity === undefined || TRANSIENT_STATES.test(code)) return new RetryableError(text, false)
+    return new CliError(/^(?:28|42501)/.test(code) ? exitCodes.forbidden : exitCodes.failed, text, hint)
+  }
+}
+
+export async function withConnection<T>(
+  opened: Promise<SourceConnection>,
+  use: (connection: SourceConnection) => Promise<T>,
+): Promise<T> {
+  const connection = await opened
+  try {
+    return await use(connection)
+  } finally {
+    connection.close()
+  }
+}
