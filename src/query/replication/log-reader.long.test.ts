@@ -247,6 +247,18 @@ test('D4: a load that began before the table was logged fails with 40001', async
   assert.equal(await publisher.run('COMMIT'), '40001')
 })
 
+test('D4: a transaction can load a table and then publish it', async (t) => {
+  const publisher = await Publisher.with(t)
+  const load = [
+    'CREATE UNLOGGED TABLE e (id int PRIMARY KEY)',
+    'INSERT INTO e SELECT generate_series(1, 6000)',
+  ]
+  await publisher.do('BEGIN', ...load, 'ALTER TABLE e SET LOGGED', 'COMMIT', 'DROP TABLE e')
+  await publisher.do([...load, 'ALTER TABLE e ALTER id TYPE text', 'ALTER TABLE e SET LOGGED'].join(';'))
+  const events = await publisher.events(publisher.reader())
+  assert.equal(events.filter(({ kind }) => kind === 'insert').length, 12_000)
+})
+
 test('L14: streams wait for a merge, and its place in the log survives a restart', async (t) => {
   const publisher = await Publisher.with(t, ...USERS, 'CREATE TABLE o (id int PRIMARY KEY)')
   const { executor } = publisher

@@ -24,8 +24,10 @@ import { type Definitions, emptied, type TableDefinition } from '../../sql/schem
 import type { DeferrableConstraint } from '../../sql/schema/definition-parts.ts'
 import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
 import { isDeferrable } from '../../sql/schema/index-keys.ts'
+import { databaseOf, databaseOid } from '../../sql/schema/namespace-names.ts'
 import { partitionsOf, withPartitions } from '../../sql/schema/partitions.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
+import { isTemporaryObject } from '../../sql/schema/temporary.ts'
 import { topicRefusal } from '../../sql/schema/topics.ts'
 import { isLargeCommit, rowLimitOf } from '../../sql/write-format/row-limit.ts'
 import type { StatementCall } from '../call.ts'
@@ -132,13 +134,22 @@ export function isCopyCheap(run: TransactionWork, table: TableDefinition): boole
 }
 
 function isCopyPossible(run: TransactionWork, table: TableDefinition): boolean {
-  if (!mayBePrivate(run, table) || fileColumnsOf(table).length > 0 || isLogged(run, table)) return false
+  if (!mayBePrivate(run, table) || fileColumnsOf(table).length > 0 || mayBeLogged(run, table)) return false
   return (sourceRefusal(run, table) ?? copiesOf(run)?.refusal(table) ?? null) === null
 }
 
-/** D4: the rows of a private table would bypass the replication log. */
-export function isLogged({ host, call }: TransactionWork, table: TableDefinition): boolean {
-  return host.group.state.replication.logged(call.transaction.schema.newest, table) !== null
+/**
+ * D4: the rows of a private table would bypass the replication log. A later statement of the transaction may still
+ * publish the table, and every attempt to commit it would then fail.
+ */
+export function mayBeLogged({ host, call }: TransactionWork, table: TableDefinition): boolean {
+  const { replication } = host.group.state
+  const { transaction, executor } = call
+  const { newest } = transaction.schema
+  const isAlone = !executor.isInBlock && transaction.statements <= 1 && transaction.state.draft.isEmpty
+  if (isAlone || isTemporaryObject(table) || table.materialized !== undefined)
+    return replication.logged(newest, table) !== null
+  return replication.hasSlotIn(databaseOid(newest, databaseOf(table.namespace)))
 }
 
 /** O17: a table to copy although the write set fits into a commit. Either its copy is cheap, or memory is short. */
