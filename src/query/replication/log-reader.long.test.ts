@@ -177,6 +177,19 @@ for (const isLayered of [false, true]) {
       assert.equal(await publisher.next(), '[ truncate:c:2 ]')
     })
 
+    test('D4: a transaction can delete all rows of a table and then alter it', async (t) => {
+      const publisher = await start(t, ...USERS)
+      assert.equal(
+        await publisher.transaction(
+          'DELETE FROM u',
+          'ALTER TABLE u ADD n int NOT NULL CHECK (n > 0)',
+          'CREATE UNIQUE INDEX ON u (n)',
+          `INSERT INTO u VALUES (4, 'a', 7)`,
+        ),
+        '[ -u(1,,) -u(2,,) -u(3,,) +u(4,a,7) ]',
+      )
+    })
+
     test('D4: a rewrite logs no rows, so its transaction cannot change them', async (t) => {
       const publisher = await start(t, ...USERS)
       const rewrite = (by: number): string => `ALTER TABLE u ALTER id TYPE int USING id + ${by}`

@@ -262,11 +262,19 @@ export function ddlContext(
     context,
     // P17: the transaction will read the rows of its snapshot with the new definition.
     hasRows:
-      rows > 0 || (table !== null && (assumedRows ?? call.transaction?.tables.rowsOf(table.id) ?? 0) > 0),
+      rows > 0 ||
+      (table !== null &&
+        ((assumedRows ?? call.transaction?.tables.rowsOf(table.id) ?? 0) > 0 || hasLoggedRows(call, table))),
     effects,
     author: () => authorOf(call),
     counterOf: (sequence) => sequences.counterOf(sequence),
   }
+}
+
+/** D4: a table that is taken for empty gets a new id, which would hide the deletion of its committed rows. */
+function hasLoggedRows({ host, definitions }: StatementCall, table: TableDefinition): boolean {
+  const { replication, tables } = host.group.state
+  return replication.logged(definitions, table) !== null && tables.rowsOf(table.id) > 0
 }
 
 /** F16: no gateway node can reach sharded rows, and an ordinary user must not enlarge the rows of other users. */
