@@ -50,6 +50,11 @@ export function discardEntries(table: TableDefinition, { key, bytes }: ReturnedR
   ]
 }
 
+/** Whether a row of a write set was inserted by its transaction, even if a committed row had its key. */
+export function isInserted(bytes: Buffer): boolean {
+  return bornOf(bytes) >= PROVISIONAL_SEQ
+}
+
 /** The storage keys of the entries that a row must not share with another. */
 export function uniqueKeysOf(
   { meter }: Pick<WriteContext, 'meter'>,
@@ -65,6 +70,8 @@ export function uniqueKeysOf(
 }
 
 export class TableLog {
+  /** The keys that the committing transaction has deleted and inserted again. Each is logged as both. */
+  readonly reusedKeys = new Set<ByteString>()
   readonly #context: WriteContext
   readonly #shape: TableShape
   readonly #keyspace: TableKeyspace
@@ -87,11 +94,13 @@ export class TableLog {
       const change = changes[at] as IndexedChange
       const { before, after, key } = change
       if (before !== null && after === null) this.#noteIfDiscarded(before)
-      if (before !== null && (after === null || key !== before.key))
-        this.#write(after === null ? 'delete' : 'vacate', before.key, before, null)
+      const isDeleted = after === null || this.reusedKeys.has(key)
+      if (before !== null && (isDeleted || key !== before.key))
+        this.#write(isDeleted ? 'delete' : 'vacate', before.key, before, null)
       if (after === null) continue
-      kept.push(change)
-      newRows.set(change, (stored[at] as ReturnedRow).bytes)
+      const rest = isDeleted ? { ...change, before: null } : change
+      kept.push(rest)
+      newRows.set(rest, (stored[at] as ReturnedRow).bytes)
     }
     const debtors = kept.length > 1 ? debtorsAmong(kept) : NO_DEBTORS
     const insert = (change: IndexedChange): void =>
@@ -145,7 +154,7 @@ export class TableLog {
   #noteIfDiscarded(row: ReturnedRow): void {
     const { committed, rows } = this.#context
     const keyspace = this.#keyspace
-    if (committed === undefined || bornOf(row.bytes) < PROVISIONAL_SEQ) return
+    if (committed === undefined || !isInserted(row.bytes)) return
     const keys = [keyspace.row(row.key), ...uniqueKeysOf(this.#context, this.#shape, keyspace, row)]
     if (keys.every((key) => committed.get(key) === null))
       rows.putIndex(keyspace.metadataKey + seqBytes(seqOf(row.bytes)) + row.key, row.bytes)

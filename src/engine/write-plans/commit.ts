@@ -31,6 +31,7 @@ import { replyToRepeat } from '../kv/once.ts'
 import { commitLayer } from '../layers/commit-layer.ts'
 import { privateTableLock } from '../locks/lock-request.ts'
 import { logMessage } from '../replication/commands.ts'
+import { isInserted } from '../replication/table-log.ts'
 import { addToOutbox, OutboxKind } from '../shards/outbox.ts'
 import { CommandAborted } from '../state/abort.ts'
 import { commitSchema } from '../tables/commit-schema.ts'
@@ -146,7 +147,9 @@ function storeRows(
     if (after !== null) checkRow(after, rules, statement)
     if (old === null && after === null) continue
     changes.push({ before: old && { key, bytes: old }, after })
-    if (stored.log !== null) written.push(bytes === null ? 0 : seqOf(bytes))
+    if (stored.log === null) continue
+    written.push(bytes === null ? 0 : seqOf(bytes))
+    if (old !== null && bytes !== null && isInserted(bytes)) stored.log.reusedKeys.add(key)
   }
   stored.onChange?.(lost.map((before) => ({ key: '', before, after: null })))
   clearBuiltEntries(context, stored, earlier.tableById(id), changes)

@@ -150,6 +150,22 @@ for (const isLayered of [false, true]) {
       )
     })
 
+    test('D3: a key that is deleted and inserted again is sent as both', async (t) => {
+      const publisher = await start(t, ...USERS)
+      await publisher.publish('inserts', 'insert')
+      assert.equal(
+        await publisher
+          .transaction(
+            'DELETE FROM u WHERE id < 3',
+            `UPDATE u SET mail = 'a' WHERE id = 3`,
+            `INSERT INTO u VALUES (1, 'c'), (2, 'b')`,
+          )
+          .then((text) => text.replace('+u(2,b) ', '')),
+        '[ -u(1,) -u(2,) ~u(3,)(3,a) +u(1,c) ]',
+      )
+      assert.match(await publisher.next(publisher.reader(0, ['inserts'])), /^\[( \+u\((1,c|2,b)\)){2} ]$/)
+    })
+
     test('D1: old rows are sent whole for another replica identity, in the columns of their commit', async (t) => {
       const publisher = await start(
         t,

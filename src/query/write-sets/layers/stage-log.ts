@@ -22,6 +22,8 @@ export interface LoggedRow {
   readonly bytes: Buffer | null
   /** The row that it replaces, if that is needed. */
   readonly before: Buffer | null
+  /** The transaction has inserted it, perhaps after deleting a row with its key. */
+  readonly isNew: boolean
   /** It takes a unique value that a later row still holds. */
   isDebtor: boolean
 }
@@ -72,7 +74,7 @@ export class LogStaging {
     })
   }
 
-  add({ key, replacedSeq, bytes, before: old, isDebtor }: LoggedRow): void {
+  add({ key, replacedSeq, bytes, before: old, isNew, isDebtor }: LoggedRow): void {
     const { deleted, kept, debtors } = this.#streams
     const entry = (kind: RowEntry['kind'], before: Buffer | null, after: Buffer | null): RowEntry => ({
       kind,
@@ -81,8 +83,9 @@ export class LogStaging {
       before: this.needsOldRows ? before : null,
       after,
     })
-    if (bytes === null) deleted.add(entry('delete', old, null))
-    else if (replacedSeq === 0) (isDebtor ? debtors : kept).add(entry('insert', null, bytes))
+    if (replacedSeq > 0 && (bytes === null || isNew)) deleted.add(entry('delete', old, null))
+    if (bytes === null) return
+    if (replacedSeq === 0 || isNew) (isDebtor ? debtors : kept).add(entry('insert', null, bytes))
     else if (!isDebtor) kept.add(entry('update', old, bytes))
     else {
       kept.add(entry('vacate', old, null))

@@ -7,7 +7,7 @@
 import { changedReferences } from '../../../engine/files/file-links.ts'
 import { PROVISIONAL_SEQ } from '../../../engine/layers/layer-format.ts'
 import { messageKey, messageRecord, routesChecksum } from '../../../engine/layers/layer-messages.ts'
-import { discardedKey, discardedRange } from '../../../engine/replication/table-log.ts'
+import { discardedKey, discardedRange, isInserted } from '../../../engine/replication/table-log.ts'
 import type { AddressedMessage } from '../../../engine/topics/partitions.ts'
 import { WriteBudget } from '../../../engine/write-plans/budget.ts'
 import type { PrivateContext } from '../../../engine/write-plans/private-context.ts'
@@ -166,9 +166,10 @@ export class TableStaging {
   #rowOf({ key: storageKey, value: { bytes: written, replacedSeq } }: Written): StagedRow {
     const seq = this.#stager.takeSeq()
     const bytes = written && Buffer.from(written)
-    if (bytes !== null) setSeq(bytes, 0, seq, bornOf(bytes) < PROVISIONAL_SEQ ? bornOf(bytes) : seq)
+    const isNew = bytes !== null && isInserted(bytes)
+    if (bytes !== null) setSeq(bytes, 0, seq, isNew ? seq : bornOf(bytes))
     const key = this.#hiddenKeys?.final(keySuffix(storageKey)) ?? keySuffix(storageKey)
-    return { key, seq, replacedSeq, bytes, before: null, deletedSeq: 0, messages: [], isDebtor: false }
+    return { key, seq, replacedSeq, bytes, before: null, deletedSeq: 0, messages: [], isNew, isDebtor: false }
   }
 
   /** The stored row or tombstone that the records of a row depend on; null if there is none. */
