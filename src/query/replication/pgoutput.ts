@@ -52,6 +52,7 @@ export class PgOutput {
   readonly filter: StreamFilter
   readonly #call: StatementCall
   readonly #columns = new WeakMap<PublishedTable, readonly SentColumn[]>()
+  readonly #asFull = new WeakMap<PublishedTable, PublishedTable>()
   /** By OID: the Type and Relation messages that the client has got last. */
   readonly #announced = new Map<number, Buffer>()
   #checkedEpoch = -1
@@ -81,10 +82,10 @@ export class PgOutput {
   encode(event: StreamEvent): Buffer[] {
     const messages: Buffer[] = []
     const own = this.#encode(event, messages)
-    return own === null ? messages : [...messages, own.finish()]
+    return [...messages, own.finish()]
   }
 
-  #encode(event: StreamEvent, earlier: Buffer[]): ProtocolWriter | null {
+  #encode(event: StreamEvent, earlier: Buffer[]): ProtocolWriter {
     const { end, committedMs, xid } = event.transaction
     switch (event.kind) {
       case 'begin':
@@ -115,11 +116,24 @@ export class PgOutput {
     }
   }
 
-  #encodeRow({ kind, relation, before, after }: RowEvent, earlier: Buffer[]): ProtocolWriter | null {
+  /**
+   * A table can have lost its replica identity, or have been published, between an update or a delete and its commit.
+   * The log has the whole old row then, so the table is sent as FULL for the rest of that epoch.
+   */
+  #identified({ kind, relation }: RowEvent): PublishedTable {
+    const { table } = relation
+    if (kind !== 'insert' && identityIds(table).length === 0 && !this.#asFull.has(relation))
+      this.#asFull.set(relation, {
+        ...relation,
+        table: { ...table, tuning: { ...table.tuning, replicaIdentity: 'full' } },
+      })
+    return this.#asFull.get(relation) ?? relation
+  }
+
+  #encodeRow(event: RowEvent, earlier: Buffer[]): ProtocolWriter {
+    const { kind, before, after } = event
+    const relation = this.#identified(event)
     const { oid = 0, tuning } = relation.table
-    // As in PostgreSQL, nothing can be said of a deleted row that has no identity.
-    if (kind === 'delete' && tuning?.replicaIdentity !== 'full' && identityIds(relation.table).length === 0)
-      return null
     const columns = this.#describe(relation, earlier)
     const out = new ProtocolWriter(kind.toUpperCase()).int32(oid)
     const newTexts = after && columns.map((column) => this.#print(column, after))

@@ -4,6 +4,7 @@ import { type TestContext, test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'
 import { eventually } from '../../testing/frontends/frontend-fixture.ts'
 import { lowerLimits } from '../../testing/node-sim/transactions/row-limit.ts'
+import { StreamDecoder } from '../../testing/postgres/replication.ts'
 import { RoleNode } from '../../testing/queries/role-node.ts'
 import { userOfSlot } from './slots.ts'
 
@@ -28,6 +29,27 @@ async function setUp(t: TestContext) {
   await run('CREATE TABLE t (id int PRIMARY KEY, note text)', 'CREATE PUBLICATION p FOR TABLE t', create('s'))
   return { roles, run, ask, stateOf }
 }
+
+test('D7: changes of a table that has lost its replica identity by the commit are sent with whole rows', async (t) => {
+  const { run, ask } = await setUp(t)
+  await run(
+    'CREATE TABLE n (v text); INSERT INTO n VALUES (1), (2)',
+    'ALTER PUBLICATION p ADD TABLE n',
+    `ALTER TABLE n REPLICA IDENTITY FULL; DELETE FROM n WHERE v = '1'; INSERT INTO n VALUES (3);
+      UPDATE n SET v = 4 WHERE v = '2'; ALTER TABLE n REPLICA IDENTITY DEFAULT`,
+  )
+  const decoder = new StreamDecoder()
+  const header = Buffer.alloc(25, 'w')
+  const texts = (await ask(`SELECT string_agg(encode(data, 'hex'), ' ') FROM ${changes('get')}`))
+    .split(' ')
+    .map((hex) => decoder.decode({ type: 'd', body: Buffer.concat([header, Buffer.from(hex, 'hex')]) }))
+  assert.deepEqual(texts.slice(1, -1), [
+    'R public.n f *v 25 -1',
+    "D public.n O('1')",
+    "I public.n N('3')",
+    "U public.n O('2') N('4')",
+  ])
+})
 
 test('D5: a slot is created, listed, advanced and dropped', async (t) => {
   const { run, ask, stateOf } = await setUp(t)
