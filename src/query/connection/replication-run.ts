@@ -131,7 +131,7 @@ export class ReplicationRun implements StatementRun, OpenRun {
         return yield* this.#create(command, call, slots, database)
       case 'DROP_REPLICATION_SLOT':
         this.isWriting = true
-        return yield* slots.drop(command.slot, command.waits ? 'wait' : 'nowait')
+        return yield* slots.drop(call.actor, command.slot, command.waits ? 'wait' : 'nowait')
       case 'START_REPLICATION':
         return yield* this.#stream(command, call, slots, database)
     }

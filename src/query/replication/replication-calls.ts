@@ -162,7 +162,7 @@ export class ReplicationCalls implements ReplicationAccess {
   *#drop(name: string): Pauses {
     yield* this.#authorize()
     this.#noteEffect()
-    yield* this.#slots.drop(name)
+    yield* this.#slots.drop(this.#call.actor, name)
     this.#consumed.delete(name)
   }
 

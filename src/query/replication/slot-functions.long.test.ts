@@ -192,6 +192,9 @@ test('D5: slots need REPLICATION, messages need CONNECT, and neither reaches ano
   for (const text of ['SELECT * FROM v', 'SELECT g()']) assert.equal(await stateOf(text), '42501', text)
   await run('ALTER ROLE ann REPLICATION')
   assert.equal(await roles.ask('ann', letters('peek')), 'BMcC')
+  assert.equal(await stateOf("SELECT pg_drop_replication_slot('theirs')", 'ann'), '55000')
+  await run('GRANT CONNECT ON DATABASE other TO ann')
+  await roles.run('ann', "SELECT pg_drop_replication_slot('theirs')")
   assert.equal(await ask(letters('peek')), 'BMcC')
 })
 

@@ -3,6 +3,7 @@
  * brings this node up to date. The caller checks that the role may use slots.
  */
 
+import type { Actor } from '../../api/actor.ts'
 import { errorOfAnyResult, StatementFailure } from '../../api/command-error.ts'
 import { slotLock } from '../../engine/locks/lock-request.ts'
 import type { HolderRecord, LocksView } from '../../engine/locks/lock-view.ts'
@@ -16,6 +17,7 @@ import { countKey } from '../locks/session-locks.ts'
 import { wait } from '../runtime/driver.ts'
 import { type HolderCaller, holderOf } from '../session/session-holder.ts'
 import { lock, unlessBusy, writeKeepingLocks } from '../waits.ts'
+import { sharesSlot } from './access.ts'
 
 const NAME_BYTES = 63
 
@@ -73,9 +75,11 @@ export class SessionSlots {
     if (!slot?.isTemporary || slot.state === 'unfinished') yield* this.#unlock(name)
   }
 
-  *drop(name: string, policy: 'wait' | 'nowait' = 'nowait'): Pauses {
-    yield* this.acquire(name, policy)
+  *drop(actor: Actor, name: string, policy: 'wait' | 'nowait' = 'nowait'): Pauses {
+    const slot = yield* this.acquire(name, policy)
     try {
+      if (!sharesSlot(actor, this.#host.group.state.tables.definitions, slot))
+        throw new SqlFailure('SLOT_OF_OTHER_DATABASE', [name])
       yield* this.#send(replicationArguments('drop', name))
     } finally {
       yield* this.release(name)
