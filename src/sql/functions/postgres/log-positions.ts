@@ -58,8 +58,8 @@ const unknownPosition: CompileCall = () => () => {
 }
 
 /**
- * Monitoring tools call these for each slot or standby. Until the upgrade there are none, and no write plan may have the
- * type pg_lsn, so these overloads stand in, as in the previous release.
+ * Monitoring tools call these for each slot or standby. Until the upgrade there are none, and no write plan may
+ * have the type pg_lsn, so these overloads stand in, as in the previous release.
  */
 export const POSITIONS_BEFORE_UPGRADE: ReadonlyMap<string, SqlFunction> = new Map([
   standIn(3410, 'pg_current_wal_lsn', '-> text', unknownPosition),
