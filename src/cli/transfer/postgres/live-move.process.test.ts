@@ -125,7 +125,8 @@ async function moveLive(t: TestContext, version: PostgresVersion, isFull: boolea
   await until('the last commits', async () => (await move.psql(url, sessions)) === '0')
   const cutOver = move.import(url, ['--cut-over'])
   await cutOver.printed(/ready for writes/)
-  const order = await move.psql(move.targetUrl('shop'), NEXT_ORDER)
+  // It uses no sequence, because a write that the validation of a key restarts would skip a value.
+  await move.psql(move.targetUrl('shop'), 'UPDATE pgbench_tellers SET tbalance = tbalance')
   const seconds = (performance.now() - sinceMs) / 1000
   await cutOver.exits(0)
   await follower.exits(0)
@@ -133,7 +134,7 @@ async function moveLive(t: TestContext, version: PostgresVersion, isFull: boolea
   const left = 'SELECT slot_name FROM pg_replication_slots UNION ALL SELECT pubname FROM pg_publication'
   assert.equal(await move.psql(url, left), '')
   // The same write has the same ids and fires the same triggers on both sides.
-  assert.equal(order, await move.psql(url, NEXT_ORDER))
+  assert.equal(await move.psql(move.targetUrl('shop'), NEXT_ORDER), await move.psql(url, NEXT_ORDER))
   await move.assertEqual('shop')
   const firedOnce = "SELECT fired = (SELECT count(*) FROM audit) FROM counters WHERE name = 'audit_rows'"
   assert.equal(await move.psql(move.targetUrl('shop'), firedOnce), 't')
