@@ -116,8 +116,11 @@ export class QuorumChecker {
     const term = Math.max(core.term, log.term(index) ?? 0)
     const leader = this.#leaders.get(term)?.core
     if (leader === undefined || index <= leader.commitIndex || leader.term !== term) return
+    // A leader can commit an entry of its own term, and learn of the next term in the same event.
+    const entryTerm = log.term(index) ?? term
+    const wasLeader = this.#leaders.get(entryTerm)?.core === core
     check(
-      this.#isOnQuorum(leader.confState, index, term),
+      this.#isOnQuorum(leader.confState, index, wasLeader ? entryTerm : term),
       () => `${name} committed entry ${index} before its leader: ${this.#describe(leader.confState, index)}`,
     )
   }
