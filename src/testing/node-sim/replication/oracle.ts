@@ -24,13 +24,20 @@ export interface PublishedWrite {
   acknowledgedAt: number
 }
 
+interface KnownSnapshot extends CopiedContents {
+  readonly database: string
+  /** It was taken between these times. */
+  readonly beganAt: number
+  readonly endedAt: number
+}
+
 export class ReplicationOracle {
   readonly attempts = new TransactionOracle()
   /** When the role `former` was known to have lost its attribute. */
   revokedAt = Number.POSITIVE_INFINITY
   readonly #writes = new Map<number, PublishedWrite>()
   readonly #subscriptions: SlotReplay[] = []
-  readonly #snapshots: (CopiedContents & { readonly database: string })[] = []
+  readonly #snapshots: KnownSnapshot[] = []
 
   /** A clock that advances with every call. */
   now(): number {
@@ -44,13 +51,13 @@ export class ReplicationOracle {
     return write
   }
 
-  addSubscription(subscription: SlotReplay): void {
+  addSubscription(subscription: SlotReplay, beganAt: number): void {
     this.#subscriptions.push(subscription)
-    this.addSnapshot(subscription.start.database, must(subscription.history[0], 'copy'))
+    this.addSnapshot(subscription.start.database, must(subscription.history[0], 'copy'), beganAt)
   }
 
-  addSnapshot(database: string, contents: CopiedContents): void {
-    this.#snapshots.push({ ...contents, database })
+  addSnapshot(database: string, contents: CopiedContents, beganAt: number): void {
+    this.#snapshots.push({ ...contents, database, beganAt, endedAt: this.now() })
   }
 
   /** For a transaction that the role `former` has just got. */
@@ -66,9 +73,12 @@ export class ReplicationOracle {
     }
   }
 
-  #checkContents({ start, history, position: reached }: SlotReplay): void {
-    for (const { database, position, tables } of this.#snapshots) {
-      if (database !== start.database || position < start.position || position > reached) continue
+  #checkContents({ start, history, position: reached, existedAt }: SlotReplay): void {
+    for (const { database, position, tables, beganAt, endedAt } of this.#snapshots) {
+      // Before and after the slot's lifetime, its tables can change while the log stays at one position.
+      const isAfterStart = position > start.position || beganAt > start.createdAt
+      const isBeforeEnd = position < reached || (position === reached && endedAt < existedAt)
+      if (database !== start.database || !isAfterStart || !isBeforeEnd) continue
       this.attempts.count('compared snapshots')
       for (const [name, expected] of tables) {
         const copy = history.findLast((each) => each.position <= position && each.tables.has(name))

@@ -45,6 +45,8 @@ export class SlotReplay {
   position: number
   /** It has reached the end of the log after the last write. */
   isComplete = false
+  /** By the oracle's clock: the slot is known to have lasted until then. */
+  existedAt = 0
   /** By position. */
   readonly #applied = new Map<number, string>()
   readonly #relations = new Map<number, SentRelation>()

@@ -104,6 +104,7 @@ export class Subscriber {
       yield* !isTemporary && choices.chance(15)
         ? this.#peek(connection, subscription)
         : this.#stream(connection, subscription)
+      if (!isTemporary || subscription.isComplete) subscription.existedAt = this.#oracle.now()
       if (isTemporary || subscription.isComplete || (!this.#shared.isStopped && choices.chance(20))) break
       yield* this.connector.pause(choices.pick([50, 50, 500]))
     }
@@ -129,6 +130,7 @@ export class Subscriber {
   ): ClientSteps<SlotReplay | null> {
     const { connector, database } = this
     if (!isExported && (yield* connector.query(connection, BEGIN)).error !== null) return null
+    const beganAt = this.#oracle.now()
     const options = `${isTemporary ? 'TEMPORARY ' : ''}LOGICAL pgoutput (SNAPSHOT '${isExported ? 'export' : 'use'}')`
     const created = yield* connector.query(
       connection,
@@ -151,7 +153,7 @@ export class Subscriber {
     const ids = `${rows.find(([table]) => table === '')?.[1]}`
     const start = { slot, database, position, tables: subscribedTables(tables, rows), ids, createdAt }
     const subscription = new SlotReplay(start)
-    this.#oracle.addSubscription(subscription)
+    this.#oracle.addSubscription(subscription, beganAt)
     this.#oracle.attempts.count(
       copier.machine === connection.machine ? 'copies' : 'copies through another node',
     )
@@ -179,7 +181,7 @@ export class Subscriber {
         connection.resumeStream()
         yield* connector.pause(1)
       }
-      subscription.isComplete = subscription.position >= this.finalPosition
+      subscription.isComplete = answers.length === 0 && subscription.position >= this.finalPosition
       if (choices.chance(confirms)) {
         this.#reported = subscription.position
         connection.sendToStream(
@@ -242,6 +244,7 @@ export class Subscriber {
   }
 }
 
+/** A command fails with 40001 if the account changes meanwhile, or a Raft snapshot makes the node forget it. */
 function denialsOf({ principal }: ClientConnection): readonly string[] {
-  return principal.name === ROLES.former ? [DENIED, ...CONFLICTS] : []
+  return principal.name === ROLES.former ? [DENIED, '40001'] : ['40001']
 }

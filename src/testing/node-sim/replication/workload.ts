@@ -144,6 +144,7 @@ export class ReplicationWorkload {
     for (const database of DATABASES) {
       for (let isRead = false; !isRead; ) {
         const connection = yield* connector.connect({ database })
+        const beganAt = this.oracle.now()
         const position = connection.node.engine.replication.end
         const { rows, error } = yield* connector.query(connection, contentsOf(ALL_TABLES))
         connection.disconnect()
@@ -152,7 +153,7 @@ export class ReplicationWorkload {
         const tables = new Map(
           [...subscribedTables(ALL_TABLES, rows)].map(([name, { text }]) => [name, text]),
         )
-        this.oracle.addSnapshot(database, { position, tables })
+        this.oracle.addSnapshot(database, { position, tables }, beganAt)
         for (const each of this.#subscribers) if (each.database === database) each.finalPosition = position
       }
     }
