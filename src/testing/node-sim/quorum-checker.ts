@@ -29,6 +29,8 @@ interface ReplicaView {
   /** The term of the entry at `stableIndex`. */
   stableTerm: Term
   conf: ConfState
+  /** The term that it led after the previous event; otherwise 0. */
+  ledTerm: Term
   /** Its node has deleted it, so `log` is empty or belongs to a later replica. */
   isDeleted: boolean
 }
@@ -70,6 +72,7 @@ export class QuorumChecker {
         stableIndex: 0,
         stableTerm: 0,
         conf: confState,
+        ledTerm: 0,
         isDeleted: false,
       }
       this.#copies.set(core.peerId, copy)
@@ -85,6 +88,7 @@ export class QuorumChecker {
     else if (core.commitIndex !== copy.commitIndex) this.#checkEarlyCommit(copy)
     copy.commitIndex = core.commitIndex
     copy.conf = core.confState
+    copy.ledTerm = core.role === 'leader' ? core.term : 0
     if (applier.index <= (this.#newest?.index ?? -1)) return
     if (this.#newest !== null && this.#newest.conf !== copy.conf)
       this.#onVoters(this.#newest.conf.voters, copy.conf.voters)
@@ -110,17 +114,16 @@ export class QuorumChecker {
   }
 
   /** R22: a follower may know of a commit before its leader, under the leader's configuration. */
-  #checkEarlyCommit({ name, core, log }: ReplicaView): void {
+  #checkEarlyCommit({ name, core, log, ledTerm }: ReplicaView): void {
     const index = core.commitIndex
     // A snapshot from another follower may be of a term that this node has not heard of yet.
     const term = Math.max(core.term, log.term(index) ?? 0)
     const leader = this.#leaders.get(term)?.core
     if (leader === undefined || index <= leader.commitIndex || leader.term !== term) return
     // A leader can commit an entry of its own term, and learn of the next term in the same event.
-    const entryTerm = log.term(index) ?? term
-    const wasLeader = this.#leaders.get(entryTerm)?.core === core
+    const isOwnEntry = ledTerm !== 0 && log.term(index) === ledTerm
     check(
-      this.#isOnQuorum(leader.confState, index, wasLeader ? entryTerm : term),
+      this.#isOnQuorum(leader.confState, index, isOwnEntry ? ledTerm : term),
       () => `${name} committed entry ${index} before its leader: ${this.#describe(leader.confState, index)}`,
     )
   }
