@@ -185,6 +185,7 @@ const REFUSED = [
   'PREPARE q AS TABLE log',
   'EXECUTE q',
   'LISTEN channel',
+  "SET TRANSACTION SNAPSHOT '1'",
   'COPY log FROM STDIN',
   'COPY log TO STDOUT',
   'CREATE FUNCTION pg_temp.f() RETURNS int RETURN 1',
