@@ -66,7 +66,7 @@ export async function compare(
 async function align(migration: PostgresMigration, source: SourceConnection): Promise<void> {
   await lock(source, (await requirePlan(migration, source)).plan.slot)
   const { plan } = await requirePlan(migration, source)
-  await checkSameSchema(migration, plan)
+  await checkSameSchema(migration, source, plan)
   const slot = { name: `kvorum_compare_${randomBytes(6).toString('hex')}`, isTemporary: true }
   const lsn = await withNewSlot(migration, source, slot, async (start) => start)
   const applier = await ChangeApplier.open(migration, source, plan)
@@ -99,7 +99,9 @@ class TableComparer {
     this.#parts = parts
     const { columns, generated, key } = parts[0] as FollowedTable
     const names = columns.map((column) => column.name)
-    this.#hash = `md5(${rowText([...names, ...generated.map(alwaysQuoted)].map((column) => `t.${column}`))})`
+    const row = rowText([...names, ...generated.map(alwaysQuoted)].map((column) => `t.${column}`))
+    // The hash of a text would depend on the encoding of the database.
+    this.#hash = `md5(convert_to(${row}, 'UTF8'))`
     this.#shown = key?.map((at) => names[at] as string) ?? names.slice(0, 8)
   }
 

@@ -72,7 +72,7 @@ async function applyLastWrites(
   }
   try {
     const applied = await catchUp()
-    await checkSameSchema(migration, plan)
+    await checkSameSchema(migration, source, plan)
     await copySequences(migration, source)
     // A transaction that has written is either still open here, or commits before the second message.
     const writer = await source.value(OPEN_WRITERS)

@@ -287,3 +287,37 @@ test('D9: partitions and types that the copy has replaced are followed', { skip 
   await move.psql(url, 'TRUNCATE odd')
   assert.match(await follower.exits(1), /A partition of public.t was truncated/)
 })
+
+test('D10: the cut-over refuses changes that neither the stream nor a dump of the schema shows', {
+  skip,
+}, async () => {
+  const table = (name: string): string => `CREATE TABLE ${name} (id int PRIMARY KEY, v int)`
+  const url = await created('unseen', ...['kept', 'recreated', 'renewed', 'unpublished'].map(table))
+  const follower = await move.follow(url)
+  const publication = await move.psql(url, 'SELECT pubname FROM pg_publication')
+  await move.psql(
+    url,
+    'TRUNCATE kept; ALTER TABLE kept ADD w int; ALTER TABLE kept DROP w',
+    'VACUUM FULL kept',
+    `DROP TABLE recreated; ${table('recreated')}; INSERT INTO recreated VALUES (1)`,
+    'ALTER TABLE renewed DROP v, ADD v int',
+    `ALTER PUBLICATION ${publication} DROP TABLE unpublished; INSERT INTO unpublished VALUES (1)`,
+    `ALTER PUBLICATION ${publication} ADD TABLE unpublished`,
+    "SELECT lo_from_bytea(0, 'a')",
+  )
+  assert.match(
+    await move.import(url, ['--cut-over']).exits(1),
+    /missed changes of public.recreated, public.renewed, public.unpublished, large objects\b/,
+  )
+  await follower.kill()
+})
+
+test('D10: a comparison does not depend on the encoding of the source', { skip }, async () => {
+  move.server.sql("CREATE DATABASE latin ENCODING 'LATIN1' LOCALE 'C' TEMPLATE template0")
+  const url = move.sourceUrl('latin')
+  await move.psql(url, 'CREATE TABLE t (v text PRIMARY KEY); INSERT INTO t VALUES (chr(233))')
+  const follower = await move.follow(url, ['--skip-unsupported'])
+  await move.psql(url, 'INSERT INTO t VALUES (chr(241))')
+  assert.match(await move.import(url, ['--compare']).exits(0), /^Equal: 2 rows/)
+  await follower.kill()
+})

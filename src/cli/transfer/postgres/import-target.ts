@@ -41,6 +41,8 @@ export interface ImportPlan {
   readonly sourceId: string
   readonly slot: string
   readonly schema: SchemaDigests
+  /** The result of contentIds() at the time of the copy. */
+  readonly contents: SchemaDigests
   readonly tables: readonly FollowedTable[]
   /** The statements that the cut-over runs before the application may write, and those that it runs afterward. */
   readonly activation: readonly string[]

@@ -12,7 +12,7 @@ import type { FollowedTable } from './net-changes.ts'
 import { dumpOf, schemaDigests } from './pg-dump.ts'
 import type { SourceConnection } from './source-connection.ts'
 import { createPublication, withNewSlot } from './source-slot.ts'
-import { type SourceTable, sourceTables } from './source-tables.ts'
+import { contentIds, type SourceTable, sourceTables } from './source-tables.ts'
 import { signatureOf } from './stream-entries.ts'
 import { suspendSchema } from './suspended-schema.ts'
 
@@ -42,6 +42,7 @@ export async function copyForFollowing(
   await createPublication(source, slot, published)
   return withNewSlot(migration, source, { name: slot, isTemporary: false }, async (lsn, snapshot) => {
     const isUnchanged = JSON.stringify(await sourceTables(source)) === JSON.stringify(published)
+    const contents = await contentIds(source, slot)
     await source.rows('COMMIT')
     if (!isUnchanged)
       throw new CliError(
@@ -52,7 +53,7 @@ export async function copyForFollowing(
     const schema = await schemaDigests(url, [`--snapshot=${snapshot}`], task.stop)
     await copyDatabase(migration, loader, options, snapshot)
     const tables = await followedTables(target, published)
-    const plan = { sourceId, slot, schema, tables, ...(await suspendSchema(target)) }
+    const plan = { sourceId, slot, schema, contents, tables, ...(await suspendSchema(target)) }
     await target.store(plan, lsn)
     return plan
   })

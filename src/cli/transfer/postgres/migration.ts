@@ -9,6 +9,7 @@ import type { TransferTask } from '../task.ts'
 import { type ImportPlan, ImportTarget } from './import-target.ts'
 import { changedObjects, schemaDigests } from './pg-dump.ts'
 import { SourceConnection, withConnection } from './source-connection.ts'
+import { contentIds } from './source-tables.ts'
 import { type PostgresUrl, postgresUrl } from './source-url.ts'
 
 const SHOWN_OBJECTS = 5
@@ -71,15 +72,31 @@ export async function checkSameSource(
 }
 
 /** The stream carries no schema changes (D10). */
-export async function checkSameSchema(migration: PostgresMigration, plan: ImportPlan): Promise<void> {
+export async function checkSameSchema(
+  migration: PostgresMigration,
+  source: SourceConnection,
+  plan: ImportPlan,
+): Promise<void> {
   const changed = changedObjects(plan.schema, await schemaDigests(migration.url, [], migration.task.stop))
-  if (changed.length === 0) return
-  const more = changed.length > SHOWN_OBJECTS ? ` and ${changed.length - SHOWN_OBJECTS} more` : ''
-  throw new CliError(
-    exitCodes.failed,
-    `The schema of the source has changed since the copy: ${changed.slice(0, SHOWN_OBJECTS).join(', ')}${more}`,
-    `undo the change; or, ${startOver(migration)}`,
-  )
+  if (changed.length > 0)
+    throw new CliError(
+      exitCodes.failed,
+      `The schema of the source has changed since the copy: ${listOf(changed)}`,
+      `undo the change; or, ${startOver(migration)}`,
+    )
+  const missed = changedObjects(plan.contents, await contentIds(source, plan.slot))
+  if (missed.length > 0)
+    throw new CliError(
+      exitCodes.failed,
+      `The import has missed changes of ${listOf(missed)}. It cannot follow large objects, or a table that was ` +
+        'replaced, lost a column or left the publication',
+      startOver(migration),
+    )
+}
+
+function listOf(names: readonly string[]): string {
+  const more = names.length > SHOWN_OBJECTS ? ` and ${names.length - SHOWN_OBJECTS} more` : ''
+  return `${names.slice(0, SHOWN_OBJECTS).join(', ')}${more}`
 }
 
 /** The plan of the import that --compare and --cut-over continue. */

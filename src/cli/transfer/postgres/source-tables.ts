@@ -51,3 +51,16 @@ export async function sourceTables(source: SourceConnection): Promise<SourceTabl
     return isUsable ? table : { ...table, key: null }
   })
 }
+
+const CONTENT_IDS = `(SELECT prrelid::regclass::text, r.oid::text || ARRAY(
+      SELECT attnum FROM pg_attribute WHERE attrelid = prrelid AND attnum > 0 AND NOT attisdropped ORDER BY 1)::text
+    FROM pg_publication_rel r JOIN pg_publication p ON p.oid = prpubid WHERE pubname = $1 ORDER BY 1)
+  UNION ALL (SELECT 'large objects', '' FROM pg_largeobject_metadata LIMIT 1)`
+
+/**
+ * Identifies what the stream follows. A table or a column that is dropped and created again has the same definition,
+ * but other contents, and the stream does not report that. Nor does it report the first large object.
+ */
+export async function contentIds(source: SourceConnection, slot: string): Promise<Record<string, string>> {
+  return Object.fromEntries(await source.rows(CONTENT_IDS, slot))
+}
