@@ -19,6 +19,9 @@ const OPEN_WRITERS = `SELECT 'process ' || pid FROM pg_stat_activity
   WHERE datname = current_database() AND backend_xid IS NOT NULL AND usesysid IS NOT NULL
   UNION ALL SELECT 'the prepared transaction ' || quote_literal(gid)
   FROM pg_prepared_xacts WHERE database = current_database()`
+/** A view is created after those that it reads. */
+const VIEWS =
+  "SELECT oid::regclass::text, relispopulated::text FROM pg_class WHERE relkind = 'm' ORDER BY oid"
 const STOP_WRITES = 'stop all writes to the source, and run the cut-over again'
 
 export interface CutOverSummary {
@@ -38,11 +41,13 @@ export async function cutOver(
   const { slot } = (await requirePlan(migration, source)).plan
   let plan: ImportPlan
   let readyMs: number
+  let refreshes: string[]
   try {
     await lock(source, slot)
     const state = await requirePlan(migration, source)
     plan = state.plan
     if (!state.isCutOver) await applyLastWrites(migration, source, plan)
+    refreshes = await viewRefreshes(migration, source)
     await runAll(migration, 'Adding triggers and constraints', plan.activation)
     readyMs = performance.now() - sinceMs
     task.listener.note(
@@ -53,7 +58,7 @@ export async function cutOver(
     task.tally.warn(slotWarning(slot))
     throw error
   }
-  await runAll(migration, 'Validating foreign keys and refreshing views', plan.validation)
+  await runAll(migration, 'Validating foreign keys and refreshing views', [...plan.validation, ...refreshes])
   await target.removeState()
   return { database: target.database, changes: task.tally.changes, ready_seconds: Math.round(readyMs) / 1000 }
 }
@@ -104,6 +109,15 @@ async function copySequences({ target }: PostgresMigration, source: SourceConnec
     )
     await target.rows(`SELECT ${calls}`)
   }
+}
+
+/** The source may have filled a materialized view for the first time since the copy. */
+async function viewRefreshes({ target }: PostgresMigration, source: SourceConnection): Promise<string[]> {
+  const filled = (await source.rows(VIEWS)).filter(([, isFilled]) => isFilled === 'true')
+  const names = new Set(filled.map(([name]) => name))
+  return (await target.rows(VIEWS))
+    .filter(([name, isFilled]) => isFilled === 'true' || names.has(name))
+    .map(([name]) => `REFRESH MATERIALIZED VIEW ${name}`)
 }
 
 async function runAll(

@@ -321,3 +321,33 @@ test('D10: a comparison does not depend on the encoding of the source', { skip }
   assert.match(await move.import(url, ['--compare']).exits(0), /^Equal: 2 rows/)
   await follower.kill()
 })
+
+test('D10: the cut-over fills a materialized view that was first refreshed after the copy', {
+  skip,
+}, async () => {
+  const url = await created(
+    'viewed',
+    'CREATE MATERIALIZED VIEW late AS SELECT 7 AS n WITH NO DATA',
+    'CREATE MATERIALIZED VIEW never AS SELECT 8 AS n WITH NO DATA',
+  )
+  const follower = await move.follow(url)
+  await move.psql(url, 'REFRESH MATERIALIZED VIEW late')
+  await move.import(url, ['--cut-over']).exits(0)
+  await follower.exits(0)
+  assert.equal(await move.psql(move.targetUrl('viewed'), 'TABLE late'), '7')
+  await assert.rejects(move.psql(move.targetUrl('viewed'), 'TABLE never'), /not been populated/)
+})
+
+test('D8: an import does not become a synchronous standby of the source', { skip }, async () => {
+  const url = await created('waiting', 'SELECT')
+  const setStandbys = async (names: string): Promise<void> => {
+    await move.psql(url, `ALTER SYSTEM SET synchronous_standby_names = '${names}'`, 'SELECT pg_reload_conf()')
+    await until('the setting', async () => (await move.psql(url, 'SHOW synchronous_standby_names')) === names)
+  }
+  try {
+    await setStandbys('ANY 1 (*)')
+    assert.match(await move.import(url, ['--follow', '--dry-run']).exits(1), /synchronous_standby_names/)
+  } finally {
+    await setStandbys('')
+  }
+})

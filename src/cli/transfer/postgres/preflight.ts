@@ -61,6 +61,7 @@ async function serverProblems(source: SourceConnection, slot: string, user: stri
       current_setting('max_wal_senders'), (SELECT count(*) FROM pg_stat_replication)`,
     slot,
   )
+  const standbys = await source.value('SHOW synchronous_standby_names')
   const shortage = (setting: string, max: number, used: number): BadInput | false =>
     max - used < NEEDED_SLOTS &&
     new BadInput(
@@ -71,6 +72,11 @@ async function serverProblems(source: SourceConnection, slot: string, user: stri
     isStandby === 't' && new BadInput('the source is a standby', 'use the URL of its primary'),
     level !== 'logical' &&
       new BadInput(`wal_level is ${level}`, `ALTER SYSTEM SET wal_level = logical; ${RESTART}`),
+    standbys.includes('*') &&
+      new BadInput(
+        'synchronous_standby_names matches any name, so the source would take the import for a synchronous standby',
+        "list the standbys by name: ALTER SYSTEM SET synchronous_standby_names = '…'; SELECT pg_reload_conf();",
+      ),
     shortage('max_replication_slots', Number(counts[0]), Number(counts[1])),
     shortage('max_wal_senders', Number(counts[2]), Number(counts[3])),
     mayReplicate === 'f' && new BadInput(`${user} may not replicate`, `ALTER ROLE ${user} REPLICATION;`),

@@ -15,8 +15,6 @@ const TRIGGERS = `SELECT t.tgrelid::regclass::text, quote_ident(t.tgname), t.tge
   FROM pg_trigger t JOIN pg_class c ON c.oid = t.tgrelid LEFT JOIN pg_trigger p ON p.oid = t.tgparentid
   WHERE NOT t.tgisinternal AND c.relkind IN ('r', 'p') AND t.tgenabled::text <> coalesce(p.tgenabled::text, 'D')
   ORDER BY t.tgparentid <> 0`
-/** A view is created after those that it reads. */
-const VIEWS = "SELECT oid::regclass::text FROM pg_class WHERE relkind = 'm' AND relispopulated ORDER BY oid"
 const TRIGGER_MODES: Readonly<Record<string, string>> = {
   O: 'ENABLE',
   A: 'ENABLE ALWAYS',
@@ -46,7 +44,6 @@ export async function suspendSchema(
     suspension.push(`ALTER TABLE ${table} DISABLE TRIGGER ${name}`)
     activation.push(`ALTER TABLE ${table} ${TRIGGER_MODES[mode as string]} TRIGGER ${name}`)
   }
-  for (const [view] of await target.rows(VIEWS)) validation.push(`REFRESH MATERIALIZED VIEW ${view}`)
   for (const statement of suspension) await target.alter(statement)
   return { activation, validation }
 }
