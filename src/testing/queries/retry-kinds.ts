@@ -185,7 +185,6 @@ const REFUSED = [
   'PREPARE q AS TABLE log',
   'EXECUTE q',
   'LISTEN channel',
-  "SET TRANSACTION SNAPSHOT '1'",
   'COPY log FROM STDIN',
   'COPY log TO STDOUT',
   'CREATE FUNCTION pg_temp.f() RETURNS int RETURN 1',
@@ -199,4 +198,5 @@ export const KIND_STEPS: readonly KindStep[] = [
   ...ROLES,
   ...ADMINISTRATION,
   ...REFUSED.map((text) => ({ text, refusal: '0A000' })),
+  { text: "SET TRANSACTION SNAPSHOT '1'", refusal: '25P01' },
 ]
