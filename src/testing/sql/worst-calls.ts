@@ -118,6 +118,12 @@ function textOf([first, repeated, last]: Shape, length: number): string {
   return first + parts.join('') + last
 }
 
+/** A valid snapshot of about this length, with as many running transactions as fit. */
+function snapshotOf(length: number): string {
+  const count = Math.ceil(length / 7)
+  return `1:${count + 1}:${Array.from({ length: count }, (_none, at) => at + 1).join()}`
+}
+
 /** A flat copy that shares nothing with `value`. */
 function copyOf(value: Value): Value {
   if (value instanceof TsQuery) return new TsQuery(value.bytes)
@@ -198,6 +204,7 @@ export class WorstCalls {
       return TSQUERY_SHAPES.map((shape) => (length) => readTsQuery(textOf(shape, Math.min(length, 8_000))))
     if (kind === 'text' && this.#types === SEARCH_TYPES)
       return [...TSVECTOR_SHAPES, ...TSQUERY_SHAPES].map(shaped)
+    if (kind === 'pg_snapshot') return [snapshotOf]
     if (kind === 'json') return JSON_SHAPES.map(shaped)
     if (kind === 'jsonb')
       return JSON_SHAPES.map((shape) => (length) => readJsonb(shaped(shape)(length) as string))
@@ -225,6 +232,7 @@ export class WorstCalls {
     if (type.kind === 'text') value = SHORT_TEXTS[random.below(SHORT_TEXTS.length)] as string
     else if (type.kind === 'embedding')
       value = Float32Array.from({ length: type.dimensions }, () => random.float())
+    else if (type.kind === 'pg_snapshot') value = snapshotOf(12)
     else if (type.kind === 'vector') value = this.#vector(12)
     else if (type.kind === 'array' && type.element.kind === 'vector') value = [this.#vector(12)]
     else value = randomValue(random, type)
