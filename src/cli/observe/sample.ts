@@ -81,7 +81,8 @@ function stateOf(snapshot: MemberSnapshot, leader: MemberSnapshot | undefined) {
     address: peer.redisAddress,
     role: status?.role ?? (refuses ? 'refuses' : 'down'),
     problem: failure || status?.reasons.join('; ') || null,
-    lag_entries: lagOf(snapshot, leader),
+    // The leader's figure for a member that is down stays 0 until something is written.
+    lag_entries: status === null && !peer.reachable ? null : lagOf(snapshot, leader),
     memory_bytes: gauge('process_resident_memory_bytes'),
     clients: gauge('kvorum_connections'),
     data_bytes: metrics === null ? null : stored.reduce<number>((sum, bytes) => sum + (bytes ?? 0), 0),
