@@ -192,6 +192,18 @@ test('R20: what clients keep has a joint limit while the node exceeds --memory, 
   await eventually(() => memoryCeiling.used === 0)
 })
 
+test('R20: the keys on which one account blocks leave the others their part of the joint limit', async (t) => {
+  let isOver = false
+  const { redis, executor } = await setUp(t, { memoryCeiling: new MemoryCeiling(MB / 2, () => isOver) })
+  const [app, root] = [await redis('app'), await redis()]
+  const blocked = app.text('BLPOP', ...Array.from({ length: 1_000 }, (_, at) => `${at}`), '0')
+  await eventually(() => executor.waiting.count === 1)
+  isOver = true
+  assert.equal(await root.text('BLPOP', 'a', '0.001'), '*-1\r\n')
+  await root.command('RPUSH', '0', 'x')
+  await blocked
+})
+
 test('R20: live queries, watches, waiting consumers and listings have shares', async (t) => {
   lower(t, { liveQueries: 10, watchers: 10, openSnapshots: 10, topicPolls: 10 })
   const node = new LiveNode()

@@ -77,9 +77,10 @@ export class BlockedMemory {
     this.waiters = new AccountPool({ node: limits.waitingBytes }, ceiling)
   }
 
-  /** The queues are shared, so they take room from every account. */
+  /** The queues are shared, so they lower this pool's limit for every account, but not its share of the ceiling. */
   roomFor(principal: Principal): number {
-    return this.queues.reduce((room, { bytes }) => room - bytes, this.waiters.roomFor(principal))
+    const limit = this.queues.reduce((left, { bytes }) => left - bytes, this.waiters.limits.node)
+    return this.waiters.roomFor(principal, limit)
   }
 }
 
