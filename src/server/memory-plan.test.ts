@@ -3,7 +3,9 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
+import { AUDIENCE_BYTES, OVERHEAD_BYTES } from '../frontends/push/pubsub/subscriptions.ts'
 import { limits } from '../protocol/limits.ts'
+import { LIVE_QUERY_BYTES } from '../query/live/live-memory.ts'
 import { queryMemoryPool } from '../query/runtime/query-memory.ts'
 import { transactionMemoryPool } from '../query/runtime/transaction-memory.ts'
 import {
@@ -110,14 +112,16 @@ test('docs/operations/sizing.md adds up the pools outside the budget', () => {
     const queued = Math.max(clientBytes, 4 * limits.multiBytes)
     const kept =
       sqlAllPreparedBytes + liveTextsBytes + livePlansBytes + subscriptionBytes + waitingBytes + queued
+    const objects =
+      (subscriptionBytes / OVERHEAD_BYTES) * AUDIENCE_BYTES + limits.liveQueries * LIVE_QUERY_BYTES
     const pools = [
       queryMemoryPool(clientBytes).maxBytes,
       transactionMemoryPool(clientBytes).maxBytes,
-      Math.min(kept, bytes - RESTING_BYTES),
+      Math.min(kept + objects, bytes - RESTING_BYTES),
     ]
     assert.deepEqual(
       column.slice(0, pools.length),
-      pools.map((pool) => pool / MiB),
+      pools.map((pool) => Math.round(pool / MiB)),
     )
     assert.equal(
       column.at(-1),

@@ -4,7 +4,10 @@
  */
 
 import assert from 'node:assert/strict'
+import { connect } from 'node:net'
 import type { TestContext } from 'node:test'
+import type { LiveSubscription } from '../api/live.ts'
+import { MemoryCeiling } from '../api/memory-ceiling.ts'
 import { SeededRandom } from '../lib/random.ts'
 import type { QueryService } from '../query/query-service.ts'
 import { PausedQueries } from '../query/runtime/paused-queries.ts'
@@ -13,7 +16,8 @@ import { RespTestClient } from './clients/resp-client.ts'
 import { extendedTest as test } from './extended.ts'
 import { eventually } from './frontends/frontend-fixture.ts'
 import { liveBytes } from './garbage.ts'
-import { LiveNode } from './live/live-node.ts'
+import { LiveNode, until } from './live/live-node.ts'
+import { LiveQueryMirror } from './live/mirror.ts'
 import { patch } from './patch.ts'
 import { bind, execute, parse, query, SYNC } from './postgres/messages.ts'
 import { postgresFixtureFor } from './postgres/port-fixture.ts'
@@ -259,6 +263,22 @@ test('R20: the plan cache is bounded although plans keep the parameters with whi
   assert.ok(liveBytes() - before < 32 * 1024 * 1024)
 })
 
+test('R20: the joint limit covers many small live queries', async (t) => {
+  const memoryCeiling = new MemoryCeiling(0, () => false)
+  const node = new LiveNode({ memoryCeiling })
+  await node.rows('CREATE TABLE t (id INT PRIMARY KEY)')
+  const before = liveBytes()
+  const subscriptions: LiveSubscription[] = []
+  for (let id = 0; id < 3_000; id++) {
+    const mirror = new LiveQueryMirror()
+    subscriptions.push(node.subscribe(`SELECT id FROM t WHERE id = ${id}`, mirror))
+    await until(() => mirror.isComplete)
+  }
+  assertCounted(t, liveBytes() - before, memoryCeiling.used)
+  for (const subscription of subscriptions) subscription.close()
+  await eventually(() => memoryCeiling.used === 0)
+})
+
 test('R20: counted memory covers the plans and constants of live queries', async (t) => {
   const random = new SeededRandom(SEED)
   const node = new LiveNode()
@@ -289,4 +309,34 @@ test('R20: counted memory covers the watched keys and queued commands of a Redis
   assertCounted(t, liveBytes() - before, queued.used)
   client.close()
   await eventually(() => queued.used === 0)
+})
+
+test('R20: counted memory covers many short watched keys', async (t) => {
+  const { frontends } = await postgresFixtureFor(t)
+  const { queued } = frontends.frontend.gate
+  const clients = await Promise.all(
+    Array.from({ length: 30 }, () => RespTestClient.connect(frontends.redisPort)),
+  )
+  t.after(() => clients.map((client) => client.close()))
+  const before = liveBytes()
+  for (const client of clients) await client.command('WATCH', ...list(1_000, String, ',').split(','))
+  assertCounted(t, liveBytes() - before, queued.used)
+  for (const client of clients) await client.command('UNWATCH')
+  assert.equal(queued.used, 0)
+})
+
+test('R20: the joint limit covers many short subscriptions', async (t) => {
+  const memoryCeiling = new MemoryCeiling(0, () => false)
+  const { frontends } = await postgresFixtureFor(t, { memoryCeiling })
+  const { subscriptions } = frontends.frontend.pushes.pubsub
+  const socket = connect(frontends.redisPort, '127.0.0.1').resume()
+  t.after(() => socket.destroy())
+  const before = liveBytes()
+  for (let at = 0; at < 30; at++) socket.write(`SUBSCRIBE ${list(1_000, (i) => `${at}:${i}`, ' ')}\r\n`)
+  await eventually(() => subscriptions.totalOf('channel') === 30_000)
+  assertCounted(t, liveBytes() - before, memoryCeiling.used)
+  socket.write('UNSUBSCRIBE 0:0\r\n')
+  await eventually(() => subscriptions.totalOf('channel') < 30_000)
+  socket.destroy()
+  await eventually(() => memoryCeiling.used === 0)
 })

@@ -33,6 +33,8 @@ import { afterOwnWrites, subscriptionCommands } from './subscribe.ts'
 const subscribing = new Set(subscriptionCommands.map(({ spec }) => spec))
 const FLAGS = ['noscript', 'loading', 'stale', 'fast', 'allow_busy']
 const ABORTED = errorReply('EXECABORT Transaction discarded because of previous errors.')
+/** The memory of a watched key, apart from its name. */
+const WATCH_BYTES = 256
 
 const row = {
   flags: FLAGS,
@@ -95,7 +97,7 @@ export const watch = localCommand('watch', {
     const command = watchCommand(database, keys)
     // A key is kept twice: as a buffer and in its id.
     const bytes = keys.reduce(
-      (sum, key) => sum + (watched.has(watchId(database, key)) ? 0 : 2 * key.length),
+      (sum, key) => sum + (watched.has(watchId(database, key)) ? 0 : WATCH_BYTES + 2 * key.length),
       0,
     )
     const refusal = checkCommand(command) ?? multiOf(client).hold(gate.queued, bytes)

@@ -10,7 +10,12 @@ import { bytesOfConstants } from '../runtime/kept-values.ts'
 import { scaledLimit } from '../runtime/query-memory.ts'
 import type { LivePlan, LiveTemplate } from './live-plan.ts'
 
+/** The memory of a live query's own objects. Only the ceiling counts it, because their number has a limit of its own. */
+export const LIVE_QUERY_BYTES = 3 * 1024
+
 interface LiveClaims {
+  /** Absent without --memory. */
+  readonly objects: PoolClaim | undefined
   readonly count: PoolClaim
   readonly text: PoolClaim
   readonly constants: PoolClaim
@@ -42,7 +47,11 @@ export class LiveMemory {
   admit(subscription: LiveSubscription, principal: Principal, textBytes: number): boolean {
     const count = this.#count.open(principal)
     const text = this.#texts.open(principal)
-    this.#claims.set(subscription, { count, text, constants: this.#plans.open(principal), template: null })
+    const objects = this.#texts.outer?.open(principal)
+    const constants = this.#plans.open(principal)
+    this.#claims.set(subscription, { objects, count, text, constants, template: null })
+    // The claim of the text then fails if the ceiling has no room for both.
+    objects?.add(LIVE_QUERY_BYTES)
     return text.tryAdd(textBytes) && count.tryAdd(1)
   }
 
@@ -73,6 +82,7 @@ export class LiveMemory {
     const claims = this.#claims.get(subscription)
     if (claims === undefined) return
     this.#claims.delete(subscription)
+    claims.objects?.release()
     claims.count.release()
     claims.text.release()
     this.#releasePlan(claims)

@@ -14,7 +14,12 @@ import type { RedisClient } from '../../connection/client.ts'
 export type SubscriptionKind = 'channel' | 'pattern' | 'shard'
 
 /** The approximate cost of a subscription besides its name. */
-const OVERHEAD_BYTES = 64
+export const OVERHEAD_BYTES = 64
+/**
+ * The memory of an Audience, of which each subscription may have its own. Only the ceiling counts it, so that it refuses
+ * nothing on a node that has room.
+ */
+export const AUDIENCE_BYTES = 512
 
 /** The subscriptions of one client. */
 export class ClientSubscriptions {
@@ -22,9 +27,12 @@ export class ClientSubscriptions {
   readonly pattern = new Set<ByteString>()
   readonly shard = new Set<ByteString>()
   readonly memory: PoolClaim
+  /** Absent without --memory. */
+  readonly audiences: PoolClaim | undefined
 
-  constructor(memory: PoolClaim) {
+  constructor(memory: PoolClaim, audiences: PoolClaim | undefined) {
     this.memory = memory
+    this.audiences = audiences
   }
 
   get size(): number {
@@ -104,15 +112,18 @@ export class SubscriptionRegistry {
     let bytes = 0
     for (const name of names) bytes += name.length + OVERHEAD_BYTES
     const own = this.of(client)
-    const room = this.#memory.roomFor(own?.memory.principal ?? client.principal)
-    return (own?.size ?? 0) + names.length > limits.subscriptions || bytes > room
+    if ((own?.size ?? 0) + names.length > limits.subscriptions) return true
+    const principal = own?.memory.principal ?? client.principal
+    const jointRoom = this.#memory.outer?.roomFor(principal) ?? Number.POSITIVE_INFINITY
+    return bytes > this.#memory.roomFor(principal) || bytes + names.length * AUDIENCE_BYTES > jointRoom
   }
 
   /** Returns the count for the confirmation. Subscribing to the same name again changes nothing. */
   add(client: RedisClient, kind: SubscriptionKind, name: Buffer): number {
     let own = this.of(client)
     if (own === null) {
-      own = new ClientSubscriptions(this.#memory.open(client.principal))
+      const { principal } = client
+      own = new ClientSubscriptions(this.#memory.open(principal), this.#memory.outer?.open(principal))
       this.#clients.set(client, own)
       client.review()
     }
@@ -121,6 +132,7 @@ export class SubscriptionRegistry {
       own[kind].add(text)
       this.#totals[kind]++
       own.memory.add(text.length + OVERHEAD_BYTES)
+      own.audiences?.add(AUDIENCE_BYTES)
       const audience = this[kind].get(text) ?? {
         name: Buffer.from(name),
         clients: new Set(),
@@ -166,7 +178,9 @@ export class SubscriptionRegistry {
 
   #forget(client: RedisClient, kind: SubscriptionKind, text: ByteString): void {
     this.#totals[kind]--
-    this.of(client)?.memory.add(-text.length - OVERHEAD_BYTES)
+    const own = this.of(client)
+    own?.memory.add(-text.length - OVERHEAD_BYTES)
+    own?.audiences?.add(-AUDIENCE_BYTES)
     const audience = must(this[kind].get(text), 'audience')
     audience.clients.delete(client)
     count(audience, client, -1)
