@@ -10,7 +10,7 @@ import { bytesOfConstants } from '../runtime/kept-values.ts'
 import { scaledLimit } from '../runtime/query-memory.ts'
 import type { LivePlan, LiveTemplate } from './live-plan.ts'
 
-/** The memory of a live query's own objects. Only the ceiling counts it, because their number has a limit of its own. */
+/** The memory of a live query's own objects. Only the ceiling counts it, because their number is limited. */
 export const LIVE_QUERY_BYTES = 3 * 1024
 
 interface LiveClaims {

@@ -16,8 +16,8 @@ export type SubscriptionKind = 'channel' | 'pattern' | 'shard'
 /** The approximate cost of a subscription besides its name. */
 export const OVERHEAD_BYTES = 64
 /**
- * The memory of an Audience, of which each subscription may have its own. Only the ceiling counts it, so that it refuses
- * nothing on a node that has room.
+ * The memory of an Audience, of which each subscription may have its own. Only the ceiling counts it, so that it
+ * refuses nothing on a node that has room.
  */
 export const AUDIENCE_BYTES = 512
 
