@@ -37,8 +37,6 @@ export const limits = {
   sqlChangedRows: 5_000,
   /** Total size of the rows that one SQL statement or transaction may change, including keys. */
   sqlChangedBytes: 16 * MiB,
-  /** Rows of a table that a large transaction copies without `LOCK TABLE`, before cluster version 18. */
-  sqlCopiedRows: 100_000, // P23
   /** Memory of a transaction's changes above which they move to a temporary file, in the `postgres` dialect. */
   sqlWriteSetBytes: 8 * MiB, // L1
   /** Memory of one query. Sorts, groupings and joins spill to disk to stay within it. */
@@ -289,6 +287,8 @@ export const limits = {
   sqlUserTransactionsBytes: 32 * MiB,
   /** Savepoints of one transaction that have not been released. */
   sqlSavepoints: 10_000,
+  /** Rows of a table that a large transaction copies without `LOCK TABLE`, before cluster version 18. */
+  sqlCopiedRows: 100_000, // P23
   /** Tokens of one row in all GIN indexes of its table. Every 32 bytes of an indexed value count as one more. */
   sqlRowTokens: 100_000, // F19
   /** GIN tokens of the old and new rows of one SQL statement or transaction, unless it becomes a large transaction. */
