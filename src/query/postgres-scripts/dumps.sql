@@ -36,6 +36,8 @@ CREATE FUNCTION f(n integer) RETURNS integer BEGIN ATOMIC SELECT 1; SELECT CASE 
 -- These are written by pg_dump 18.
 ALTER TABLE cache ADD CONSTRAINT c CHECK (id > 0) NOT ENFORCED;
 --> refused
+CREATE TABLE unchecked (n integer CHECK (n > 0) NOT ENFORCED);
+--> refused
 ALTER TABLE cache ADD CONSTRAINT c FOREIGN KEY (id) REFERENCES cache(id) NOT ENFORCED;
 --> refused
 ALTER TABLE cache ADD CONSTRAINT c UNIQUE (id, day WITHOUT OVERLAPS);

@@ -77,6 +77,7 @@ function parseColumnPart(
 ): boolean {
   const { at } = reader
   const name = reader.take('constraint') ? reader.name('a constraint name').text : ''
+  if (reader.takeAll('not enforced')) reader.unsupported('NOT ENFORCED', '', at)
   const { word } = reader
   switch (word) {
     case 'not':

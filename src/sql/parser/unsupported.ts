@@ -82,7 +82,7 @@ const STATEMENTS: Hints = {
   'reset session authorization': 'use RESET ROLE in the postgres dialect',
   refresh: '',
   call: 'use the dialect postgres',
-  do: CODE,
+  do: '',
   'show consumer': 'query system.topic_offsets',
   listen: CHANNELS,
   notify: CHANNELS,
@@ -117,6 +117,8 @@ const STATEMENTS: Hints = {
 /** What only `postgres` has. There, the forms that remain unsupported need no substitute from `classic`. */
 const IN_POSTGRES: ReadonlySet<string> = new Set([
   'type',
+  'domain',
+  'do',
   'sequence',
   'database',
   'comment',
