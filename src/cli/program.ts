@@ -31,7 +31,7 @@ const CONNECTION_HELP = `Connecting:
 
 export function buildProgram(): Command {
   const program = new Command('kvorum')
-    .description('A durable, replicated key-value database.')
+    .description("A replicated, durable database that speaks Redis, HTTP and PostgreSQL's protocol.")
     .version(packageVersion(), '-V, --version', 'Print the version.')
     .helpOption('-h, --help', 'Print help.')
     .helpCommand('help [command]', 'Print help for a command.')

@@ -19,9 +19,9 @@ export interface SqlClient {
   /** Runs a statement with options, or a string of one or more statements. */
   query<Row = Record<string, unknown>>(statement: Query, options?: QueryOptions): Promise<Rows<Row>>
   /**
-   * Runs statements as one transaction and returns the result of each. Every item is one `SELECT`, `INSERT`, `UPDATE`
-   * or `DELETE`, and sees the changes of the earlier ones. If one fails, nothing is changed, and the error's
-   * `details.statement_index` is its index.
+   * Runs statements as one transaction and returns the result of each. Every item is one `SELECT`, `INSERT`, `UPDATE`,
+   * `DELETE`, `MERGE`, `CALL` or `DO`, and sees the changes of the earlier ones. If one fails, nothing is changed, and
+   * the error's `details.statement_index` is its index.
    */
   batch<RowTypes extends readonly unknown[]>(
     statements: readonly [...{ [At in keyof RowTypes]: Query }],

@@ -37,7 +37,7 @@ export function openApiOf(routes: readonly ApiRoute[], version: string): Record<
     info: {
       title: 'Kvorum',
       version,
-      description: 'A durable, replicated key-value database. You can send any request to any node.',
+      description: 'A replicated, durable database. You can send any request to any node.',
       license: { name: 'Apache-2.0', identifier: 'Apache-2.0' },
     },
     servers: [{ url: '/', description: 'This node.' }],
