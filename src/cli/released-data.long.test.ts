@@ -7,6 +7,7 @@ import { ROOT } from '../api/execute.ts'
 import { Connection } from '../client/connection.ts'
 import { openFrontends } from '../frontends/frontends.ts'
 import { defaultFrontendConfig } from '../frontends/settings/config.ts'
+import { must } from '../lib/assert.ts'
 import { silentLogger } from '../lib/logger.ts'
 import type { Node } from '../node/node.ts'
 import type { NodeSeams } from '../node/node-options.ts'
@@ -65,9 +66,9 @@ function seamsAt(aheadMs: number): NodeSeams {
 async function withLocalNode(
   data: string,
   seams: NodeSeams,
-  use: (endpoint: NodeEndpoint, node: Node) => Promise<void>,
+  use: (endpoint: NodeEndpoint, postgresPort: number, node: Node) => Promise<void>,
 ): Promise<void> {
-  const ports = { 'redis-port': '0', 'http-port': '0', 'peer-port': '0' }
+  const ports = { 'redis-port': '0', 'http-port': '0', 'postgres-port': '0', 'peer-port': '0' }
   const flags = { data, 'node-id': 'n1', 'hold-ms': `${TIMEOUT_MS}`, ...ports }
   const { config } = resolveConfig({ flags, env: {}, readFile: (path) => readFileSync(path) })
   const onExit = (cause?: unknown): never => {
@@ -95,7 +96,7 @@ async function withLocalNode(
       connect: () => Connection.open(server, { connectTimeoutMs: TIMEOUT_MS, commandTimeoutMs: TIMEOUT_MS }),
       status: async () => node.status(),
     }
-    await use(endpoint, node)
+    await use(endpoint, must(frontends.postgresPort, 'PostgreSQL port'), node)
   } finally {
     await new Promise<void>((resolve) => frontends.close(() => node.close(resolve)))
   }
@@ -137,17 +138,17 @@ const inProcess: FixtureRunner = {
 /** Restores to four shards, backs that cluster up, and restores the new backup to eight. */
 const throughShards: FixtureRunner = {
   withNode: (data, aheadMs, use) =>
-    withLocalNode(data, seamsAt(aheadMs), async (endpoint, node) => {
+    withLocalNode(data, seamsAt(aheadMs), async (endpoint, postgresPort, node) => {
       assert.equal(node.shardCount, 8)
       for (const key of CLUSTER_KEYS) assert.equal(await onClusterKey(node, 'hstrlen', key, 'f'), ':5000\r\n')
       if (node.engine.tables.definitions.tableCount > 0)
         assert.deepEqual(await rowsOf(endpoint, 'CHECK DATABASE'), [])
-      await use(endpoint)
+      await use(endpoint, postgresPort)
     }),
   async restore(backup, keyFile, folder, aheadMs) {
     const [four, backups, seams] = [`${folder}-4`, `${folder}-backups`, seamsAt(aheadMs)]
     await restore({ backup, keyFile, untilMs: null, shards: 4 }, four, aheadMs)
-    await withLocalNode(four, seams, async (_endpoint, node) => {
+    await withLocalNode(four, seams, async (_endpoint, _postgresPort, node) => {
       await Promise.all(CLUSTER_KEYS.map((key) => onClusterKey(node, 'hset', key, 'f', 'v'.repeat(5_000))))
       await backUp(node, backups, seams)
     })

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import {
   LEASES_LEVEL,
   ORDERS_LEVEL,
+  REPLICATION_LEVEL,
   ROUTINES_LEVEL,
   SLOTS_LEVEL,
   SQL_LEVEL,
@@ -25,6 +26,7 @@ import { fillOrderedCollections } from './ordered-collections.ts'
 import { fillFeatures } from './schema-features.ts'
 import { fillShards, shardFlags } from './shards.ts'
 import { fillSlotsAndLocks } from './slots-and-locks.ts'
+import { fillState } from './state-18.ts'
 import { type NodeContents, readNodeContents } from './stored-data.ts'
 import { fillTables } from './tables.ts'
 import { fillTopicsAndFiles } from './topics-and-files.ts'
@@ -37,9 +39,10 @@ export async function makeBackup(
   { entry, level, writtenBy }: FixtureWriter,
 ): Promise<Fixture<'backup'>> {
   const isSharded = kind === 'sharded-backup'
+  const port = await freePorts(1)
   const flags = {
     ...SMALL_FILES,
-    ...(level >= TEMPORARY_LEVEL && { 'postgres-port': await freePorts(1) }),
+    ...(level >= TEMPORARY_LEVEL && { 'postgres-port': port }),
     ...(isSharded && (await shardFlags())),
   }
   return withTemporaryFolder('backups', async (folder) => {
@@ -64,7 +67,8 @@ export async function makeBackup(
       if (level >= SQL_LEVEL) await fillTables(cluster.node(0), level)
       if (level >= TRANSACTIONS_LEVEL) await fillTransactions(cluster.node(0), 'early', level)
       if (level >= TOPICS_LEVEL) await fillTopicsAndFiles(cluster.node(0), 'early')
-      if (level >= ROUTINES_LEVEL) await fillFeatures(cluster.node(0), 'early')
+      if (level >= ROUTINES_LEVEL) await fillFeatures(cluster.node(0), 'early', level)
+      if (level >= REPLICATION_LEVEL) await fillState(cluster.node(0), port, 'early')
       if (isSharded) await fillShards(cluster.node(0), 'early')
     })
     const held = await withCluster({ ...node, flags: { ...flags, ...backups } }, (cluster) =>
@@ -81,6 +85,7 @@ async function awaitBackupAndLog(
   destination: string,
   isSharded: boolean,
 ): Promise<NodeContents> {
+  const port = Number(node.options.flags['postgres-port'])
   await until('a backup', async () => (await filesIn(destination)).some((name) => name.endsWith('.backup')))
   await fillPart(node, level, 'later')
   if (level >= ORDERS_LEVEL) await fillOrderedCollections(node, level, 'later', 'table')
@@ -88,10 +93,10 @@ async function awaitBackupAndLog(
   if (level >= SLOTS_LEVEL) await fillSlotsAndLocks(node, 'later')
   if (level >= TRANSACTIONS_LEVEL) await fillTransactions(node, 'late', level)
   if (level >= TOPICS_LEVEL) await fillTopicsAndFiles(node, 'late')
-  if (level >= ROUTINES_LEVEL) await fillFeatures(node, 'late')
+  if (level >= ROUTINES_LEVEL) await fillFeatures(node, 'late', level)
+  if (level >= REPLICATION_LEVEL) await fillState(node, port, 'late')
   if (isSharded) await fillShards(node, 'late')
   // A restore must end this session, with its locks and its temporary table.
-  const port = Number(node.options.flags['postgres-port'])
   const holder = level >= TEMPORARY_LEVEL ? await holdLocks(port, level) : null
   const writtenMs = Date.now()
   await until('the log to be archived', async () => {

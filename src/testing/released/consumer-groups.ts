@@ -1,4 +1,5 @@
 /** Consumer group fixtures, for the data directories, backups and reply sessions from cluster version 15 on. */
+import { REFERENCE_POLICIES_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { TestArgument } from '../engine/engine-client.ts'
 import { GroupGenerator } from '../engine/group-generator.ts'
 
@@ -46,7 +47,7 @@ export function changeGroupCommands(part: string): Words[] {
 
 /** It leaves no keys behind. */
 export function consumerGroupSession(level: number): TestArgument[][] {
-  const script = new GroupGenerator(level)
+  const script = new GroupGenerator(level, level >= REFERENCE_POLICIES_LEVEL)
   const random = Array.from({ length: RANDOM_COMMANDS }, () => script.command())
   return [...consumerGroupCommands('forms'), ...changeGroupCommands('forms'), ...random, ['FLUSHALL']]
 }

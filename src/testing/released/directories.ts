@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import {
   LEASES_LEVEL,
   ORDERS_LEVEL,
+  REPLICATION_LEVEL,
   ROUTINES_LEVEL,
   SLOTS_LEVEL,
   TOPICS_LEVEL,
@@ -18,13 +19,14 @@ import { fillOrderedCollections } from './ordered-collections.ts'
 import { fillFeatures } from './schema-features.ts'
 import { fillShards, moveShard, shardFlags } from './shards.ts'
 import { fillSlotsAndLocks } from './slots-and-locks.ts'
+import { fillState } from './state-18.ts'
 import { readNodeContents } from './stored-data.ts'
 import { fillTables } from './tables.ts'
 import { fillTopicsAndFiles } from './topics-and-files.ts'
 import { fillTransactions, holdLocks } from './transactions.ts'
 
 /** The memtable is large enough for everything that must stay in the log. */
-const FOLDER_FLAGS = { ...SMALL_FILES, 'memtable-bytes': 2 ** 21, 'memtable-log-bytes': 2 ** 21 }
+const FOLDER_FLAGS = { ...SMALL_FILES, 'memtable-bytes': 2 ** 22, 'memtable-log-bytes': 2 ** 22 }
 
 /** A stored fixture must keep its second part in the log. `mayFlush` accepts a background flush on a slow machine. */
 export async function makeDirectory(
@@ -51,7 +53,8 @@ export async function makeDirectory(
     if (level >= SLOTS_LEVEL) await fillSlotsAndLocks(node, 'table')
     if (hasTransactions) await fillTransactions(node, 'early', level)
     if (level >= TOPICS_LEVEL) await fillTopicsAndFiles(node, 'early')
-    if (level >= ROUTINES_LEVEL) await fillFeatures(node, 'early')
+    if (level >= ROUTINES_LEVEL) await fillFeatures(node, 'early', level)
+    if (level >= REPLICATION_LEVEL) await fillState(node, port, 'early')
     if (isSharded) {
       await moveShard(node, cluster.node(1))
       await fillShards(node, 'early')
@@ -62,7 +65,8 @@ export async function makeDirectory(
     const { flushes } = (await node.status()).counters
     if (hasTransactions) await fillTransactions(node, 'late', level)
     if (level >= TOPICS_LEVEL) await fillTopicsAndFiles(node, 'late')
-    if (level >= ROUTINES_LEVEL) await fillFeatures(node, 'late')
+    if (level >= ROUTINES_LEVEL) await fillFeatures(node, 'late', level)
+    if (level >= REPLICATION_LEVEL) await fillState(node, port, 'late')
     if (isSharded) await fillShards(node, 'late')
     await fillTables(node, level)
     if (level >= ORDERS_LEVEL) await fillOrderedCollections(node, level, 'log', 'table')

@@ -38,6 +38,8 @@ interface Kinds {
   readonly programs: RecordedSqlSession & {
     /** Locks and commits, from the cluster version that introduced them. */
     readonly transactions?: RecordedSqlSession
+    /** Large transactions, likewise. */
+    readonly layers?: RecordedSqlSession
     /** The groups of a sharded cluster, likewise. */
     readonly groups?: readonly RecordedSqlSession[]
   }

@@ -9,7 +9,9 @@ import { commandTable, internalCommands } from '../../engine/commands/command-ta
 import { toByteString } from '../../lib/bytes.ts'
 import {
   ACCOUNTS_LEVEL,
+  CONDITIONAL_WRITES_LEVEL,
   CONSUMER_GROUPS_LEVEL,
+  EVICTION_LEVEL,
   FIRST_LEVEL,
   FUNCTIONS_LEVEL,
   HYPERLOGLOG_LEVEL,
@@ -18,6 +20,7 @@ import {
   SLOTS_LEVEL,
 } from '../../protocol/cluster-versions.ts'
 import { CommandGenerator } from '../engine/command-generator.ts'
+import { ComparisonGenerator } from '../engine/comparison-generator.ts'
 import { EngineClient, type TestArgument } from '../engine/engine-client.ts'
 import { functionCases } from '../engine/function-cases.ts'
 import { HashGenerator } from '../engine/hash-generator.ts'
@@ -25,6 +28,7 @@ import { HyperLogLogGenerator } from '../engine/hyperloglog-generator.ts'
 import { LuaGenerator } from '../engine/lua-generator.ts'
 import { SetGenerator } from '../engine/set-generator.ts'
 import { StringGenerator } from '../engine/string-generator.ts'
+import { cacheSession } from './cache-replies.ts'
 import { consumerGroupSession } from './consumer-groups.ts'
 import { leaseSession } from './leases.ts'
 import { ORDER_OPTIONS, orderedSession } from './ordered-replies.ts'
@@ -59,11 +63,17 @@ export function play(client: EngineClient, level: number): RecordedSession {
   const orders = level >= ORDERS_LEVEL ? orderedSession(level).map((words) => words.map(textOf)) : []
   const groups = level >= CONSUMER_GROUPS_LEVEL ? consumerGroupSession(level) : []
   const leases = level >= LEASES_LEVEL ? leaseSession() : []
-  const slots = level >= SLOTS_LEVEL ? slotAndLockSession(runnerAfter(leases)) : []
+  // Later commands name leases and keys by their revisions, which a second engine finds out.
+  const preview = new EngineClient()
+  run(preview, leases)
+  const slots =
+    level >= SLOTS_LEVEL ? slotAndLockSession((words) => run(preview, [words]).replies.join()) : []
+  const cache = level >= EVICTION_LEVEL ? cacheSession(preview.engine.revision) : []
   const functions = level >= FUNCTIONS_LEVEL ? functionCases : []
   const commands = [
     ...leases,
     ...slots,
+    ...cache,
     ...orders,
     ...groups,
     ...optionCommands(level),
@@ -71,15 +81,6 @@ export function play(client: EngineClient, level: number): RecordedSession {
     ...functions,
   ]
   return { level, commands, ...run(client, commands) }
-}
-
-/** Runs single commands on a new engine that has executed `earlier`. */
-function runnerAfter(
-  earlier: readonly (readonly TestArgument[])[],
-): (words: readonly TestArgument[]) => string {
-  const client = new EngineClient()
-  run(client, earlier)
-  return (words) => run(client, [words]).replies.join()
 }
 
 export function run(
@@ -134,6 +135,8 @@ function randomCommands(level: number): TestArgument[][] {
   // The commands of released cluster versions are already fixed in their files.
   if (level >= ACCOUNTS_LEVEL) sources.push(new HashGenerator(level), new SetGenerator(level))
   if (level >= HYPERLOGLOG_LEVEL) sources.push(new HyperLogLogGenerator(level))
+  if (level >= CONDITIONAL_WRITES_LEVEL)
+    sources.push(new ComparisonGenerator(level), new ComparisonGenerator(level, 'valkey'))
   const scripts = new LuaGenerator(level)
   return Array.from({ length: RANDOM_COMMANDS }, (_, i) => {
     if (level > FIRST_LEVEL && i % 5 === 0) return scripts.command()

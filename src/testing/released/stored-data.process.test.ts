@@ -1,6 +1,7 @@
 /** Tests of released data directories and backups on real processes. cli/released-data.long.test.ts has them all. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { fileURLToPath } from 'node:url'
 import { ENGINE_LEVEL } from '../../engine/level.ts'
 import {
   FIRST_LEVEL,
@@ -11,9 +12,10 @@ import {
 } from '../../protocol/cluster-versions.ts'
 import { httpRequest } from '../clients/http-client.ts'
 import { extendedTest, sized } from '../extended.ts'
+import { freePorts } from '../free-ports.ts'
 import { withCluster } from '../processes/cluster.ts'
 import { runOrThrow } from '../processes/executables.ts'
-import { ENTRY, type NodeProcess, WRONG_CLOCK_ENTRY } from '../processes/node-process.ts'
+import { type NodeProcess, WRONG_CLOCK_ENTRY } from '../processes/node-process.ts'
 import { until } from '../processes/wait.ts'
 import { makeBackup } from './backups.ts'
 import { FAR_MS, plain } from './contents.ts'
@@ -22,13 +24,19 @@ import { BACKUP_LEVEL, LAST_STORED_LEVEL, readFixture } from './fixtures.ts'
 import { leasedKeys, leasesOf } from './leases.ts'
 import { EARLY_RELEASE } from './released-build.ts'
 import { shardFlags, verifyShards } from './shards.ts'
-import { type FixtureRunner, verifyBackup, verifyDirectory, withUnpacked } from './stored-data.ts'
+import {
+  type FixtureRunner,
+  type UseNode,
+  verifyBackup,
+  verifyDirectory,
+  withUnpacked,
+} from './stored-data.ts'
 
+const WRITER_ENTRY = fileURLToPath(new URL('./writer-main.js', import.meta.url))
 const DAY_MS = 86_400_000
 /** These changed the stored format of the clock and of table definitions. */
 const FORMAT_CHANGES = [WALL_TIME_LEVEL, POSTGRES_LEVEL]
-/** The newest version has the sharded tests below. */
-const LEVELS = [...FORMAT_CHANGES, ENGINE_LEVEL - 1]
+const LEVELS = [...FORMAT_CHANGES, LAST_STORED_LEVEL]
 
 const processes: FixtureRunner = {
   withNode,
@@ -41,13 +49,18 @@ const processes: FixtureRunner = {
 const sharded: FixtureRunner = {
   ...processes,
   withNode: async (data, aheadMs, use) =>
-    withNode(data, aheadMs, (node) => verifyShards(node).then(() => use(node)), await shardFlags()),
+    withNode(
+      data,
+      aheadMs,
+      (node, port) => verifyShards(node).then(() => use(node, port)),
+      await shardFlags(),
+    ),
 }
 
 // An open version has no stored fixtures, so this build writes them. Sharded ones have all the contents of the others.
 for (let level = SHARDS_LEVEL; level <= sized(LAST_STORED_LEVEL, ENGINE_LEVEL); level++) {
   const isOpen = level > LAST_STORED_LEVEL
-  const writer = { entry: ENTRY, level, writtenBy: 'this build' }
+  const writer = { entry: WRITER_ENTRY, level, writtenBy: 'this build' }
   test(`R7: a sharded data directory of cluster version ${level} opens whole, and again after a kill`, async () => {
     const fixture = isOpen
       ? makeDirectory('sharded-folder', writer, { mayFlush: true })
@@ -119,13 +132,16 @@ async function withDirectory(
   )
 }
 
-function withNode(
+async function withNode(
   data: string,
   aheadMs: number,
-  use: (node: NodeProcess) => Promise<void>,
+  use: UseNode<NodeProcess>,
   flags: Readonly<Record<string, string | number>> = {},
 ): Promise<void> {
   const host = { host: '127.0.0.1', prefix: ['env', `CLOCK_AHEAD_MS=${aheadMs}`] }
-  const options = { size: 1, dataFolders: [data], hosts: [host], entry: WRONG_CLOCK_ENTRY, flags }
-  return withCluster(options, (cluster) => use(cluster.node(0)))
+  const port = await freePorts(1)
+  const options = { size: 1, dataFolders: [data], hosts: [host], entry: WRONG_CLOCK_ENTRY }
+  return withCluster({ ...options, flags: { ...flags, 'postgres-port': port } }, (cluster) =>
+    use(cluster.node(0), port),
+  )
 }

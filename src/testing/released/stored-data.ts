@@ -10,6 +10,7 @@ import {
   FUNCTIONS_LEVEL,
   LEASES_LEVEL,
   ORDERS_LEVEL,
+  REPLICATION_LEVEL,
   ROUTINES_LEVEL,
   SLOTS_LEVEL,
   SQL_LEVEL,
@@ -26,6 +27,7 @@ import { leasesOf, renewAndRevoke } from './leases.ts'
 import { orderedCollectionsOf } from './ordered-collections.ts'
 import { featuresOf, useFeatures } from './schema-features.ts'
 import { useSlotsAndLocks } from './slots-and-locks.ts'
+import { useState } from './state-18.ts'
 import { tablesOf } from './tables.ts'
 import { hasExport, topicsAndFilesOf, useTopicsAndFiles } from './topics-and-files.ts'
 import { transactionsOf, useTransactions } from './transactions.ts'
@@ -33,10 +35,12 @@ import { verifyReturningUser } from './users.ts'
 
 const HOUR_MS = 3_600_000
 
+export type UseNode<Node> = (node: Node, postgresPort: number) => Promise<void>
+
 /** Runs this build, in this process or in others, with a wall clock that is ahead by `aheadMs`. */
 export interface FixtureRunner {
   /** The node must stop without flushing its memtable. */
-  withNode(data: string, aheadMs: number, use: (node: NodeEndpoint) => Promise<void>): Promise<void>
+  withNode(data: string, aheadMs: number, use: UseNode<NodeEndpoint>): Promise<void>
   restore(backup: string, keyFile: string | null, data: string, aheadMs: number): Promise<unknown>
 }
 
@@ -60,10 +64,10 @@ export async function verifyDirectory(
   await withUnpacked(fixture, HOUR_MS, async (data, aheadMs) => {
     await runner.withNode(data, aheadMs, verify)
     // Reopen what this version has made of it, with its own state and SSTables.
-    await runner.withNode(data, aheadMs, async (node) => {
+    await runner.withNode(data, aheadMs, async (node, postgresPort) => {
       await verify(node)
       if (level >= TOPICS_LEVEL) assert.ok(await hasExport(node))
-      await useContents(node, level, fixture, 'log')
+      await useContents(node, postgresPort, level, fixture, 'log')
     })
   })
 }
@@ -79,9 +83,9 @@ export async function verifyBackup(
       const [data, keyFile] = [join(folder, 'data'), join(folder, 'key')]
       await writeFile(keyFile, fixture.key)
       await runner.restore(backup, fixture.key === '' ? null : keyFile, data, aheadMs)
-      await runner.withNode(data, aheadMs, async (node) => {
+      await runner.withNode(data, aheadMs, async (node, postgresPort) => {
         await assertContents(node, level, fixture)
-        await useContents(node, level, fixture, 'later')
+        await useContents(node, postgresPort, level, fixture, 'later')
       })
     }),
   )
@@ -115,6 +119,7 @@ async function assertContents(
 /** `logPart` names the part of the fixture that is only in its log. */
 async function useContents(
   node: NodeEndpoint,
+  postgresPort: number,
   level: number,
   { leases = {} }: Fixture<'folder' | 'backup'>,
   logPart: string,
@@ -124,7 +129,8 @@ async function useContents(
   if (level >= SLOTS_LEVEL) await useSlotsAndLocks(node, ['table', logPart])
   if (level >= TRANSACTIONS_LEVEL) await useTransactions(node, level)
   if (level >= TOPICS_LEVEL) await useTopicsAndFiles(node)
-  if (level >= ROUTINES_LEVEL) await useFeatures(node)
+  if (level >= REPLICATION_LEVEL) await useState(node, postgresPort, logPart === 'later')
+  if (level >= ROUTINES_LEVEL) await useFeatures(node, level)
 }
 
 export async function readNodeContents(node: NodeEndpoint, level: number): Promise<NodeContents> {
@@ -134,7 +140,7 @@ export async function readNodeContents(node: NodeEndpoint, level: number): Promi
       ...(level >= SQL_LEVEL && (await tablesOf(node, level))),
       ...(level >= TRANSACTIONS_LEVEL && (await transactionsOf(node, level))),
       ...(level >= TOPICS_LEVEL && (await topicsAndFilesOf(node))),
-      ...(level >= ROUTINES_LEVEL && (await featuresOf(node))),
+      ...(level >= ROUTINES_LEVEL && (await featuresOf(node, level))),
     },
     orders: level >= ORDERS_LEVEL ? await orderedCollectionsOf(node) : {},
     leases: await leasesOf(node),

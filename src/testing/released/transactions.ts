@@ -117,17 +117,11 @@ export async function playTransactions(
   level: number,
 ): Promise<RecordedSqlSession> {
   const session = open()
-  const { engine } = session.node.executor
-  const commands: RecordedSqlSession['commands'][number][] = []
-  const execute = engine.executeWrite.bind(engine)
-  engine.executeWrite = (command, ...rest) => {
-    const args = command.args.map((arg) => arg.toString('latin1'))
-    commands.push({ code: command.code, args, stampMs: engine.stampMs })
-    return execute(command, ...rest)
-  }
+  const commands = recordCommands(session.node.executor)
   for (const sql of transactions('early', level)) await succeed(session, sql)
   if (level >= TOPICS_LEVEL) for (const sql of topicStatements('early')) await succeed(session, sql)
-  if (level >= ROUTINES_LEVEL) for (const sql of featureStatements('early')) await succeed(session, sql)
+  if (level >= ROUTINES_LEVEL)
+    for (const sql of featureStatements('early', level)) await succeed(session, sql)
   if (level >= JOB_CAUSE_LEVEL) {
     await succeed(
       session,
@@ -149,7 +143,19 @@ export async function playTransactions(
   return { commands, ...replayTransactions(open().node.executor, commands) }
 }
 
-/** The digest after each command covers the saved lock table. */
+/** Returns a list that grows by each write of the executor. */
+export function recordCommands({ engine }: FakeExecutor): RecordedSqlSession['commands'] {
+  const commands: RecordedSqlSession['commands'][number][] = []
+  const execute = engine.executeWrite.bind(engine)
+  engine.executeWrite = (command, ...rest) => {
+    const args = command.args.map((arg) => arg.toString('latin1'))
+    commands.push({ code: command.code, args, stampMs: engine.stampMs })
+    return execute(command, ...rest)
+  }
+  return commands
+}
+
+/** The engine loads its saved state after each command, so the digests cover writing and reading the lock table. */
 export function replayTransactions(
   executor: FakeExecutor,
   commands: RecordedSqlSession['commands'],
@@ -160,6 +166,7 @@ export function replayTransactions(
     const command: DecodedCommand = { code, database: 0, args: args.map((arg) => Buffer.from(arg, 'latin1')) }
     engine.beginEntry(stampMs)
     const reply = engine.executeWrite(command, 1, at + 1)
+    engine.load(engine.save())
     digests.push(digestOf(executor))
     return reply.toString('latin1')
   })

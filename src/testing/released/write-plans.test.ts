@@ -7,7 +7,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ENGINE_LEVEL } from '../../engine/level.ts'
 import { must } from '../../lib/assert.ts'
-import { SHARDS_LEVEL, SQL_LEVEL, TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
+import { LAYERS_LEVEL, SHARDS_LEVEL, SQL_LEVEL, TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { SqlEngine } from '../engine/sql-engine.ts'
 import { FakeExecutor } from '../frontends/fake-executor.ts'
 import { LAST_STORED_LEVEL, readFixture } from './fixtures.ts'
@@ -27,6 +27,13 @@ for (let level = SQL_LEVEL; level <= LAST_STORED_LEVEL; level++) {
 for (let level = TRANSACTIONS_LEVEL; level <= LAST_STORED_LEVEL; level++) {
   test(`R7: locks and commits do at engine level ${level} what they did when it was released`, async () => {
     const { commands, ...then } = must((await readFixture('programs', level)).transactions, 'transactions')
+    assert.deepEqual(replayTransactions(new FakeExecutor({ engineLevel: level }), commands), then)
+  })
+}
+
+for (let level = LAYERS_LEVEL; level <= LAST_STORED_LEVEL; level++) {
+  test(`R7: layers are staged, committed and merged at cluster version ${level} as when it was released`, async () => {
+    const { commands, ...then } = must((await readFixture('programs', level)).layers, 'layers')
     assert.deepEqual(replayTransactions(new FakeExecutor({ engineLevel: level }), commands), then)
   })
 }

@@ -21,8 +21,10 @@ import { SqlLoad } from '../processes/sql-load.ts'
 import { throttled } from '../processes/throttle.ts'
 import { until } from '../processes/wait.ts'
 import { type KeyWriter, writeAll } from '../processes/writer.ts'
+import { TABLE_FEATURES_17 } from '../released/features-17.ts'
+import { TABLE_FEATURES_18 } from '../released/features-18.ts'
 import { type Release, releasedEntry } from '../released/released-build.ts'
-import { inSchema, readFeature, TABLE_FEATURES, useFeature } from '../released/schema-features.ts'
+import { inSchema, readFeature, useFeature } from '../released/schema-feature.ts'
 import { LargeUpgrade, type LargeUpgradeOptions } from './large-upgrade.ts'
 import { type AroundRestart, withOpenTransactions } from './open-transactions.ts'
 import { withPostgresCluster } from './transactions.ts'
@@ -231,7 +233,7 @@ class Traffic {
     if (node === undefined) return
     const schema = `features_${this.#seed}`
     await runSql(node, `CREATE NAMESPACE ${schema}`)
-    for (const [name, feature] of Object.entries(TABLE_FEATURES)) {
+    for (const [name, feature] of Object.entries({ ...TABLE_FEATURES_17, ...TABLE_FEATURES_18 })) {
       const { error } = await askSql(node, inSchema(schema, feature.create), { dialect: 'postgres' })
       if (isMixed) this.mixedFeatures[name] = error?.message ?? 'works'
       if (isMixed && SQL_UPGRADING.test(error?.message ?? '')) continue

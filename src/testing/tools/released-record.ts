@@ -15,7 +15,12 @@ import assert from 'node:assert/strict'
 import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type * as levels from '../../engine/level.ts'
-import { DRAFTS_LEVEL, SHARDS_LEVEL, TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
+import {
+  DRAFTS_LEVEL,
+  LAYERS_LEVEL,
+  SHARDS_LEVEL,
+  TRANSACTIONS_LEVEL,
+} from '../../protocol/cluster-versions.ts'
 import type * as clients from '../engine/engine-client.ts'
 import type * as engines from '../engine/sql-engine.ts'
 import type * as sessions from '../postgres/local-session.ts'
@@ -23,16 +28,22 @@ import { makeBackup } from '../released/backups.ts'
 import { makeDirectory } from '../released/directories.ts'
 import { writeFixture } from '../released/fixtures.ts'
 import type * as groupLogs from '../released/group-logs.ts'
+import type * as layerLogs from '../released/layer-logs.ts'
 import { play } from '../released/replies.ts'
 import { playTransactions } from '../released/transactions.ts'
 import { playSql, type RecordedSqlSession } from '../released/write-plans.ts'
 
 const [dist = '', writtenBy = '', levelText = '', ...selected] = process.argv.slice(2)
 const level = Number(levelText)
-const writer = { entry: resolve(dist, 'testing/processes/node-main.js'), level, writtenBy }
+const entry = level >= LAYERS_LEVEL ? 'testing/released/writer-main.js' : 'testing/processes/node-main.js'
+const writer = { entry: resolve(dist, entry), level, writtenBy }
+
+function importFromBuild<Module>(path: string): Promise<Module> {
+  return import(pathToFileURL(resolve(dist, path)).href)
+}
 
 if (level >= DRAFTS_LEVEL) {
-  const { draftOf }: typeof levels = await import(pathToFileURL(resolve(dist, 'engine/level.js')).href)
+  const { draftOf } = await importFromBuild<typeof levels>('engine/level.js')
   assert.equal(
     draftOf(level),
     0,
@@ -49,35 +60,33 @@ async function storeBackup(kind: Parameters<typeof makeBackup>[0]): Promise<void
 }
 
 async function recordTransactions(): Promise<RecordedSqlSession> {
-  const { LocalSession }: typeof sessions = await import(
-    pathToFileURL(resolve(dist, 'testing/postgres/local-session.js')).href
-  )
+  const { LocalSession } = await importFromBuild<typeof sessions>('testing/postgres/local-session.js')
   return playTransactions((other) => new LocalSession(other?.node), level)
 }
 
 async function recordGroups(): Promise<RecordedSqlSession[]> {
-  const { playGroups }: typeof groupLogs = await import(
-    pathToFileURL(resolve(dist, 'testing/released/group-logs.js')).href
-  )
+  const { playGroups } = await importFromBuild<typeof groupLogs>('testing/released/group-logs.js')
   return playGroups()
+}
+
+async function recordLayers(): Promise<RecordedSqlSession> {
+  const { playLayers } = await importFromBuild<typeof layerLogs>('testing/released/layer-logs.js')
+  return playLayers()
 }
 
 const kinds: Readonly<Record<string, () => Promise<void>>> = {
   replies: async () => {
-    const { EngineClient }: typeof clients = await import(
-      pathToFileURL(resolve(dist, 'testing/engine/engine-client.js')).href
-    )
+    const { EngineClient } = await importFromBuild<typeof clients>('testing/engine/engine-client.js')
     const session = play(new EngineClient(undefined, undefined, level), level)
     await writeFixture('replies', level, { writtenBy, ...session })
   },
   programs: async () => {
-    const { SqlEngine }: typeof engines = await import(
-      pathToFileURL(resolve(dist, 'testing/engine/sql-engine.js')).href
-    )
+    const { SqlEngine } = await importFromBuild<typeof engines>('testing/engine/sql-engine.js')
     const session = playSql(() => new SqlEngine(undefined, level))
     const later = level >= TRANSACTIONS_LEVEL && { transactions: await recordTransactions() }
     const sharded = level >= SHARDS_LEVEL && { groups: await recordGroups() }
-    await writeFixture('programs', level, { writtenBy, ...session, ...later, ...sharded })
+    const large = level >= LAYERS_LEVEL && { layers: await recordLayers() }
+    await writeFixture('programs', level, { writtenBy, ...session, ...later, ...sharded, ...large })
   },
   folder: () => storeDirectory('folder'),
   backup: () => storeBackup('backup'),
