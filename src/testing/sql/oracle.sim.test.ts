@@ -94,9 +94,10 @@ describe('PostgreSQL as judge', () => {
       const { reports, compared, withRows, refused, turnedOff, events } = comparison.totals
       assert.equal(reports.join('\n\n'), '')
       assert.deepEqual([...missing], [])
+      // Vector indexes give approximate results, which their own tests compare with exact ones.
       assert.deepEqual(
         REWRITES.filter((name) => !turnedOff.has(name)),
-        [],
+        ['vector indexes'],
       )
       assert.deepEqual(
         Object.keys(RUN_EVENTS).filter((name) => !events.has(name)),
