@@ -18,6 +18,7 @@ export interface SqlReply {
   readonly error: {
     readonly code: string
     readonly message: string
+    readonly hint?: string
     readonly sqlstate?: string
     readonly effect?: RequestEffect
   } | null

@@ -65,7 +65,7 @@ const DATABASE = 5
 const FAR_REACHING = /^(flushall|swapdb)$/i
 /** The error for a command that an older node does not support (docs/operations/upgrade.md). */
 const UPGRADING = /^TRYAGAIN a node of the cluster .* was not applied/
-const SQL_UPGRADING = /runs an older version .* was not applied|before cluster version/
+const SQL_UPGRADING = /runs an older version .* was not applied|before cluster version|finish the upgrade/
 
 /** Returns null if the released binary is unavailable. */
 export async function upgrade(release: Release, options: UpgradeOptions): Promise<UpgradeReport | null> {
@@ -236,7 +236,7 @@ class Traffic {
     for (const [name, feature] of Object.entries({ ...TABLE_FEATURES_17, ...TABLE_FEATURES_18 })) {
       const { error } = await askSql(node, inSchema(schema, feature.create), { dialect: 'postgres' })
       if (isMixed) this.mixedFeatures[name] = error?.message ?? 'works'
-      if (isMixed && SQL_UPGRADING.test(error?.message ?? '')) continue
+      if (isMixed && SQL_UPGRADING.test(`${error?.message} ${error?.hint}`)) continue
       assert.equal(error, null, `${name} at ${node.name}: ${JSON.stringify(error)}`)
       await useFeature(node, schema, feature)
       for (const reader of nodes) assert.equal(await readFeature(reader, schema, feature), feature.answer)
