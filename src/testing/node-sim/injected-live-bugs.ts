@@ -97,13 +97,14 @@ export const liveBugs = {
       intercept(SetWatches.prototype, 'reset', ({ original }) => {
         const current = [...leases].filter(([, lease]) => lease.isCurrent)
         original()
-        for (const [request, lease] of current) if (!lease.isCurrent) stale.add(request)
+        for (const [session, lease] of current) if (!lease.isCurrent) stale.add(session)
       }),
       intercept(LiveFilters.prototype, 'resolve', function* ({ original }, request, options, lease) {
+        const { session } = options
         const condition = yield* original(request, options, lease)
-        if (!stale.delete(request) || !filters.has(request)) filters.set(request, condition)
-        leases.set(request, lease)
-        return filters.get(request) ?? condition
+        if (!stale.delete(session) || !filters.has(session)) filters.set(session, condition)
+        leases.set(session, lease)
+        return filters.get(session) ?? condition
       }),
     )
   },
