@@ -82,6 +82,8 @@ export class Load {
   readonly #kills = new Map<NodeProcess, number>()
   readonly #cluster: PostgresCluster
   readonly #clients: Promise<void>[]
+  /** A client may reconnect to this node while it still shuts down, and lose that connection too. */
+  #restarting: NodeProcess | null = null
   #failure: unknown = null
   #isStopping = false
 
@@ -115,7 +117,9 @@ export class Load {
   async through(node: NodeProcess, restart: () => Promise<void>): Promise<void> {
     await this.#progress(this.#cluster.nodes.running)
     this.noteStop(node)
+    this.#restarting = node
     await restart()
+    this.#restarting = null
     await this.#progress(this.#cluster.nodes.running)
   }
 
@@ -149,7 +153,8 @@ export class Load {
           await pace()
         }
       } catch (error) {
-        if (!(error instanceof Disconnected) || this.#kills.get(node) === kills) throw error
+        const wasStopped = this.#kills.get(node) !== kills || this.#restarting === node
+        if (!(error instanceof Disconnected && wasStopped)) throw error
       } finally {
         client?.close()
       }
