@@ -52,6 +52,7 @@ const LISTS: Readonly<Record<string, NameList>> = {
         generate_series(pronargs - pronargdefaults, pronargs::int) AS n,
         LATERAL (SELECT CASE WHEN aggkind <> 'n' THEN aggnumdirectargs ELSE n END AS direct,
           ARRAY(SELECT CASE WHEN at = 1 AND proname ~ 'populate_record' THEN 'NULL::pg_am'
+              WHEN proname = 'pg_collation_for' THEN 'NULL::text'
               ELSE sample(CASE WHEN at = pronargs AND provariadic <> 0 THEN provariadic ELSE type END) END
             FROM unnest(proargtypes) WITH ORDINALITY AS a (type, at)) AS args) AS call
       WHERE oid < 16384 AND (proname !~ 'build_object' OR n % 2 = 0)`,
