@@ -9,6 +9,7 @@ import { buildProgram } from './program.ts'
 import { withCallSubcommand } from './redis/call-command.ts'
 import { startFlagNames, startNode } from './start-command.ts'
 import { withTwoDashes } from './start-flags.ts'
+import { withoutListedArguments } from './subcommand.ts'
 
 /** Sets process.exitCode and returns when the subcommand is done. A started node keeps running. */
 export async function runCli(argv: readonly string[]): Promise<void> {
@@ -43,7 +44,9 @@ async function runKvorum(argv: readonly string[]): Promise<void> {
 }
 
 function usageMessage({ code, message }: CommanderError): string {
-  return code === 'commander.help' ? 'A subcommand is required' : message.replace(/^error: /, '')
+  return code === 'commander.help'
+    ? 'A subcommand is required'
+    : withoutListedArguments(message).replace(/^error: /, '')
 }
 
 async function runKalam(argv: readonly string[]): Promise<void> {

@@ -22,7 +22,7 @@ import { addRestoreCommand } from './restore/restore-command.ts'
 import { addShardCommands } from './shards/shard-commands.ts'
 import { addSqlCommand } from './sql/sql-command.ts'
 import { addStartCommand } from './start-command.ts'
-import { wholeNumber, withExamples } from './subcommand.ts'
+import { wholeNumber, withExamples, withoutListedArguments } from './subcommand.ts'
 import { addTransferCommands } from './transfer/commands.ts'
 
 const CONNECTION_HELP = `Connecting:
@@ -54,7 +54,9 @@ export function buildProgram(): Command {
     .option('--json', 'Print JSON. Errors are printed as JSON on standard error.')
     .exitOverride()
     .configureHelp({ sortSubcommands: false })
-    .configureOutput({ outputError: (text) => (isJsonOutput() ? undefined : note(text.trimEnd())) })
+    .configureOutput({
+      outputError: (text) => (isJsonOutput() ? undefined : note(withoutListedArguments(text))),
+    })
     .hook('preAction', forwardGlobalOptions)
   withExamples(program, [
     'kvorum cluster start            start three local nodes on ports 6379, 6380 and 6381',

@@ -2,6 +2,11 @@
 import { type Command, InvalidArgumentError } from 'commander'
 import type { TargetOptions } from './target.ts'
 
+/** Commander's error about too many arguments lists them all, and one of them may contain a password. */
+export function withoutListedArguments(error: string): string {
+  return error.trimEnd().replace(/^(error: too many arguments.*? but got \d+): .*/s, '$1.')
+}
+
 /** Adds examples at the top of a command's help. */
 export function withExamples(command: Command, examples: readonly string[]): Command {
   return command.addHelpText('before', `Examples:\n${examples.map((line) => `  ${line}`).join('\n')}\n`)

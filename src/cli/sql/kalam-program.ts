@@ -2,7 +2,7 @@
 
 import { Command, Option } from 'commander'
 import { note, usageError } from '../exit.ts'
-import { wholeNumber, withExamples } from '../subcommand.ts'
+import { wholeNumber, withExamples, withoutListedArguments } from '../subcommand.ts'
 import { clientPassword } from '../target.ts'
 import type { ConsumeFlags } from './consume.ts'
 import { type KalamConfig, readKalamConfig } from './kalam-config.ts'
@@ -56,6 +56,7 @@ export function buildKalamProgram(version: string): Command {
     .helpOption('-h, --help', 'Print help.')
     .option('-u, --url <url>', 'Server URL, as http://host:port.')
     .exitOverride()
+    .configureOutput({ outputError: (text) => note(withoutListedArguments(text)) })
     .action((options: KalamOptions) => runKalam(options))
   withSqlOptions(program)
     .option('-v, --verbose', 'Print the server and the duration of each request to standard error.')

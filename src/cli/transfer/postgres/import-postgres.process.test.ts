@@ -366,10 +366,11 @@ test('D8: a connection string that is not a URL is refused without being shown',
     move.import(strings[0] as string, ['--format', 'sql', '--json']),
     move.import(strings[0] as string, ['--cut-over']),
     move.import('host=127.0.0.1', ['password=s3cret']),
+    move.import('host=127.0.0.1', ['password=s3cret', '--json']),
   ]
   for (const run of runs) await run.ended
   assert.doesNotMatch(runs.map(({ output }) => output).join(), /s3cret/)
-  for (const run of runs.slice(0, -1)) assert.match(await run.exits(2), /postgres:\/\/user@host/)
+  for (const run of runs.slice(0, -2)) assert.match(await run.exits(2), /postgres:\/\/user@host/)
   writeFileSync(join(move.cluster.folder, 'host=a.csv'), 'key,value\nk,v\n')
   await move.import('host=a.csv', ['--dry-run']).exits(0)
 })
