@@ -113,7 +113,7 @@ async function interactive(port: string): Promise<void> {
     prompt: /> /,
     enough: /GET\]/,
   })
-  assert.match(text, /value.*\[NX\|XX\].*\[GET\]/s)
+  assert.match(text, /value.*\[NX\|XX\|IFEQ .*\[GET\]/s)
 }
 
 async function refused(cli: Cli, folder: string, port: string): Promise<void> {
