@@ -78,6 +78,13 @@ export class AccountPool {
     return this.outer === undefined ? room : Math.min(room, this.outer.roomFor(principal))
   }
 
+  /** Whether the account may take `amount`, with an `overhead` that only the outer pool counts. */
+  hasRoomFor(principal: Principal, amount: number, overhead = 0): boolean {
+    if (amount > 0 && amount > this.#ownRoomFor(principal, this.limits.node)) return false
+    const total = amount + overhead
+    return total <= 0 || this.outer === undefined || total <= this.outer.roomFor(principal)
+  }
+
   #ownRoomFor(principal: Principal, node: number): number {
     const { users, user } = this.limits
     const own = this.shareOf(principal).used
@@ -131,14 +138,18 @@ export class PoolClaim {
   }
 
   /** Returns false, and changes nothing, if there is no room. A negative amount is a release, and always succeeds. */
-  tryAdd(amount: number): boolean {
-    if (amount > 0 && amount > this.#pool.roomFor(this.principal)) return false
-    this.add(amount)
+  tryAdd(amount: number, overhead = 0): boolean {
+    if (!this.#pool.hasRoomFor(this.principal, amount, overhead)) return false
+    this.add(amount, overhead)
     return true
   }
 
-  /** Adds whether there is room or not. */
-  add(amount: number): void {
+  /**
+   * Adds whether there is room or not. `overhead` is the memory of the objects around what the pool limits. Only the
+   * outer pool counts it, so that it refuses nothing on a node that has room.
+   */
+  add(amount: number, overhead = 0): void {
+    this.#outer?.add(amount + overhead)
     if (amount === 0) return
     const pool = this.#pool
     if (this.#share === null) {
@@ -148,13 +159,13 @@ export class PoolClaim {
     this.#amount += amount
     this.#share.used += amount
     pool.used += amount
-    this.#outer?.add(amount)
     if (this.#isUser) pool.usedByUsers += amount
     if (this.#amount === 0) this.#share = null
   }
 
   release(): void {
     this.add(-this.#amount)
+    this.#outer?.release()
   }
 }
 

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
+import { WATCH_BYTES } from '../frontends/commands/transaction.ts'
 import { AUDIENCE_BYTES, OVERHEAD_BYTES } from '../frontends/push/pubsub/subscriptions.ts'
 import { limits } from '../protocol/limits.ts'
 import { LIVE_QUERY_BYTES } from '../query/live/live-memory.ts'
@@ -113,7 +114,9 @@ test('docs/operations/sizing.md adds up the pools outside the budget', () => {
     const kept =
       sqlAllPreparedBytes + liveTextsBytes + livePlansBytes + subscriptionBytes + waitingBytes + queued
     const objects =
-      (subscriptionBytes / OVERHEAD_BYTES) * AUDIENCE_BYTES + limits.liveQueries * LIVE_QUERY_BYTES
+      (subscriptionBytes / OVERHEAD_BYTES) * AUDIENCE_BYTES +
+      limits.liveQueries * LIVE_QUERY_BYTES +
+      limits.clientConnections * limits.watchedKeys * WATCH_BYTES
     const pools = [
       queryMemoryPool(clientBytes).maxBytes,
       transactionMemoryPool(clientBytes).maxBytes,

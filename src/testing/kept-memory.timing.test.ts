@@ -8,6 +8,7 @@ import { connect } from 'node:net'
 import type { TestContext } from 'node:test'
 import type { LiveSubscription } from '../api/live.ts'
 import { MemoryCeiling } from '../api/memory-ceiling.ts'
+import { WATCH_BYTES } from '../frontends/commands/transaction.ts'
 import { SeededRandom } from '../lib/random.ts'
 import type { QueryService } from '../query/query-service.ts'
 import { PausedQueries } from '../query/runtime/paused-queries.ts'
@@ -323,6 +324,17 @@ test('R20: counted memory covers many short watched keys', async (t) => {
   assertCounted(t, liveBytes() - before, queued.used)
   for (const client of clients) await client.command('UNWATCH')
   assert.equal(queued.used, 0)
+})
+
+test('R20: with --memory, only the joint limit counts the objects of watched keys', async (t) => {
+  const memoryCeiling = new MemoryCeiling(0, () => false)
+  const { frontends } = await postgresFixtureFor(t, { memoryCeiling })
+  const client = await RespTestClient.connect(frontends.redisPort)
+  t.after(() => client.close())
+  await client.command('WATCH', 'a', 'bc', '')
+  assert.deepEqual([frontends.frontend.gate.queued.used, memoryCeiling.used], [6, 6 + 3 * WATCH_BYTES])
+  await client.command('UNWATCH')
+  assert.equal(memoryCeiling.used, 0)
 })
 
 test('R20: the joint limit covers many short subscriptions', async (t) => {

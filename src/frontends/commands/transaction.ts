@@ -34,7 +34,7 @@ const subscribing = new Set(subscriptionCommands.map(({ spec }) => spec))
 const FLAGS = ['noscript', 'loading', 'stale', 'fast', 'allow_busy']
 const ABORTED = errorReply('EXECABORT Transaction discarded because of previous errors.')
 /** The memory of a watched key, apart from its name. */
-const WATCH_BYTES = 256
+export const WATCH_BYTES = 256
 
 const row = {
   flags: FLAGS,
@@ -95,12 +95,11 @@ export const watch = localCommand('watch', {
     const keys = args.map((key) => Buffer.from(key))
     const database = client.database
     const command = watchCommand(database, keys)
+    const added = keys.filter((key) => !watched.has(watchId(database, key)))
     // A key is kept twice: as a buffer and in its id.
-    const bytes = keys.reduce(
-      (sum, key) => sum + (watched.has(watchId(database, key)) ? 0 : WATCH_BYTES + 2 * key.length),
-      0,
-    )
-    const refusal = checkCommand(command) ?? multiOf(client).hold(gate.queued, bytes)
+    const bytes = added.reduce((sum, key) => sum + 2 * key.length, 0)
+    const refusal =
+      checkCommand(command) ?? multiOf(client).hold(gate.queued, bytes, added.length * WATCH_BYTES)
     if (refusal !== null) return refusal
     // EXEC must not start before the revisions that it compares are known.
     const answer = blockUntilReply(client)

@@ -29,9 +29,12 @@ export class Multi {
   }
 
   /** Counts `bytes` more until end(). Returns the error reply if the account has no room for them. */
-  hold(pool: AccountPool, bytes: number): Buffer | null {
+  hold(pool: AccountPool, bytes: number, overhead = 0): Buffer | null {
     this.#memory ??= pool.open(this.#client.principal)
-    return this.#memory.tryAdd(bytes) ? null : NO_ROOM
+    // Without --memory there is no outer pool, and nothing else would bound the overhead.
+    const fits =
+      pool.outer === undefined ? this.#memory.tryAdd(bytes + overhead) : this.#memory.tryAdd(bytes, overhead)
+    return fits ? null : NO_ROOM
   }
 
   release(): void {

@@ -14,8 +14,6 @@ import type { LivePlan, LiveTemplate } from './live-plan.ts'
 export const LIVE_QUERY_BYTES = 3 * 1024
 
 interface LiveClaims {
-  /** Absent without --memory. */
-  readonly objects: PoolClaim | undefined
   readonly count: PoolClaim
   readonly text: PoolClaim
   readonly constants: PoolClaim
@@ -47,12 +45,9 @@ export class LiveMemory {
   admit(subscription: LiveSubscription, principal: Principal, textBytes: number): boolean {
     const count = this.#count.open(principal)
     const text = this.#texts.open(principal)
-    const objects = this.#texts.outer?.open(principal)
     const constants = this.#plans.open(principal)
-    this.#claims.set(subscription, { objects, count, text, constants, template: null })
-    // The claim of the text then fails if the ceiling has no room for both.
-    objects?.add(LIVE_QUERY_BYTES)
-    return text.tryAdd(textBytes) && count.tryAdd(1)
+    this.#claims.set(subscription, { count, text, constants, template: null })
+    return text.tryAdd(textBytes, LIVE_QUERY_BYTES) && count.tryAdd(1)
   }
 
   /** Counts `plan` in place of the subscription's last one. Returns false if there is no room. */
@@ -82,7 +77,6 @@ export class LiveMemory {
     const claims = this.#claims.get(subscription)
     if (claims === undefined) return
     this.#claims.delete(subscription)
-    claims.objects?.release()
     claims.count.release()
     claims.text.release()
     this.#releasePlan(claims)

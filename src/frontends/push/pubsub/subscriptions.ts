@@ -15,10 +15,7 @@ export type SubscriptionKind = 'channel' | 'pattern' | 'shard'
 
 /** The approximate cost of a subscription besides its name. */
 export const OVERHEAD_BYTES = 64
-/**
- * The memory of an Audience, of which each subscription may have its own. Only the ceiling counts it, so that it
- * refuses nothing on a node that has room.
- */
+/** The memory of an Audience, of which each subscription may have its own. Only the ceiling counts it. */
 export const AUDIENCE_BYTES = 512
 
 /** The subscriptions of one client. */
@@ -27,12 +24,9 @@ export class ClientSubscriptions {
   readonly pattern = new Set<ByteString>()
   readonly shard = new Set<ByteString>()
   readonly memory: PoolClaim
-  /** Absent without --memory. */
-  readonly audiences: PoolClaim | undefined
 
-  constructor(memory: PoolClaim, audiences: PoolClaim | undefined) {
+  constructor(memory: PoolClaim) {
     this.memory = memory
-    this.audiences = audiences
   }
 
   get size(): number {
@@ -114,16 +108,14 @@ export class SubscriptionRegistry {
     const own = this.of(client)
     if ((own?.size ?? 0) + names.length > limits.subscriptions) return true
     const principal = own?.memory.principal ?? client.principal
-    const jointRoom = this.#memory.outer?.roomFor(principal) ?? Number.POSITIVE_INFINITY
-    return bytes > this.#memory.roomFor(principal) || bytes + names.length * AUDIENCE_BYTES > jointRoom
+    return !this.#memory.hasRoomFor(principal, bytes, names.length * AUDIENCE_BYTES)
   }
 
   /** Returns the count for the confirmation. Subscribing to the same name again changes nothing. */
   add(client: RedisClient, kind: SubscriptionKind, name: Buffer): number {
     let own = this.of(client)
     if (own === null) {
-      const { principal } = client
-      own = new ClientSubscriptions(this.#memory.open(principal), this.#memory.outer?.open(principal))
+      own = new ClientSubscriptions(this.#memory.open(client.principal))
       this.#clients.set(client, own)
       client.review()
     }
@@ -131,8 +123,7 @@ export class SubscriptionRegistry {
     if (!own[kind].has(text)) {
       own[kind].add(text)
       this.#totals[kind]++
-      own.memory.add(text.length + OVERHEAD_BYTES)
-      own.audiences?.add(AUDIENCE_BYTES)
+      own.memory.add(text.length + OVERHEAD_BYTES, AUDIENCE_BYTES)
       const audience = this[kind].get(text) ?? {
         name: Buffer.from(name),
         clients: new Set(),
@@ -179,8 +170,7 @@ export class SubscriptionRegistry {
   #forget(client: RedisClient, kind: SubscriptionKind, text: ByteString): void {
     this.#totals[kind]--
     const own = this.of(client)
-    own?.memory.add(-text.length - OVERHEAD_BYTES)
-    own?.audiences?.add(-AUDIENCE_BYTES)
+    own?.memory.add(-text.length - OVERHEAD_BYTES, -AUDIENCE_BYTES)
     const audience = must(this[kind].get(text), 'audience')
     audience.clients.delete(client)
     count(audience, client, -1)
