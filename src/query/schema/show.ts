@@ -6,7 +6,13 @@ import { findRelation, findTable } from '../../sql/binder/find-table.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import { columnTypeText, defaultText, indexKeysText } from '../../sql/printer/describe.ts'
-import { type Definitions, isOwned, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
+import {
+  type Definitions,
+  isOwned,
+  listedIndexes,
+  liveColumns,
+  type TableDefinition,
+} from '../../sql/schema/definition.ts'
 import { isDeclaredUnique } from '../../sql/schema/index-keys.ts'
 import { aliasMode, DEFAULT_NAMESPACE, PUBLIC_SCHEMA } from '../../sql/schema/namespace-names.ts'
 import type { ViewDefinition } from '../../sql/schema/objects.ts'
@@ -153,18 +159,16 @@ function viewColumns({ columns }: ViewDefinition): Value[][] {
 /** The indexes of a pending change are listed as `filling`. */
 function describedIndexes(table: TableDefinition): Value[][] {
   const indexes = [...table.indexes, ...(table.pending?.indexes.filter(isUnvalidated) ?? [])]
-  return indexes
-    .filter(({ state, isHidden }) => state !== 'dropped' && isHidden !== true)
-    .map((index) => {
-      const names = indexKeysText(index, table.pending ?? table)
-      return [
-        index.name,
-        names,
-        isDeclaredUnique(index),
-        index.state,
-        index.problem === '' ? null : index.problem,
-      ]
-    })
+  return listedIndexes({ indexes }).map((index) => {
+    const names = indexKeysText(index, table.pending ?? table)
+    return [
+      index.name,
+      names,
+      isDeclaredUnique(index),
+      index.state,
+      index.problem === '' ? null : index.problem,
+    ]
+  })
 }
 
 function currentTable(

@@ -8,6 +8,7 @@ import { SqlFailure } from '../errors/failure.ts'
 import {
   type Definitions,
   foreignKeysOf,
+  listedIndexes,
   liveColumns,
   ownChecks,
   primaryKeyName,
@@ -20,7 +21,7 @@ import type { TableReplacement } from '../schema/schema-change.ts'
 import { withoutIndex } from './alter-table.ts'
 import { withTriggerChanges } from './inherited-triggers.ts'
 import { invalidChange, withBound } from './partition-bounds.ts'
-import { checkPartitioned, hasSameType, partitionedIndexes } from './partition-inheritance.ts'
+import { checkPartitioned, hasSameType } from './partition-inheritance.ts'
 
 /** The parent after a partition was attached, detached or dropped. */
 export function withNextRevision(parent: TableDefinition): TableDefinition {
@@ -82,7 +83,7 @@ export function withPartitionDependents(
 
 /** Returns `partition` itself if its parent still has all that it has inherited. */
 function withoutOrphans(partition: TableDefinition, parent: TableDefinition): TableDefinition {
-  const indexes = new Set<number | undefined>([undefined, ...partitionedIndexes(parent).map(({ id }) => id)])
+  const indexes = new Set<number | undefined>([undefined, ...listedIndexes(parent).map(({ id }) => id)])
   const keys = new Set([undefined, ...foreignKeysOf(parent).map(({ oid }) => oid)])
   const table = partition.indexes
     .filter(({ parentIndex }) => !indexes.has(parentIndex))
@@ -155,7 +156,7 @@ function checkInheritedConstraints(
     `${after.primaryKey}` === `${before.primaryKey}` || after.partitionOf !== before.partitionOf
   if (before.partitionOf?.inheritsKey && parent.primaryKey.length > 0 && !keepsKey)
     refuse(primaryKeyName(before))
-  for (const { id, name } of partitionedIndexes(parent)) {
+  for (const { id, name } of listedIndexes(parent)) {
     const [old, own] = [before, after].map(({ indexes }) =>
       indexes.find(({ parentIndex }) => parentIndex === id),
     )

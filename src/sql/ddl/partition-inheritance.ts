@@ -16,6 +16,7 @@ import {
   type ForeignKeyDefinition,
   foreignKeysOf,
   type IndexDefinition,
+  listedIndexes,
   liveColumns,
   ownChecks,
   type StoredExpression,
@@ -132,15 +133,10 @@ export function withInherited(
   const idOf = columnMapping(parent, partition)
   let table = withInheritedChecks(partition, parent, idOf, ddl, isNew)
   if (isNew || !parent.partitioning?.isKeyInvalid) table = withInheritedKey(table, parent, idOf, ddl)
-  for (const index of partitionedIndexes(parent))
+  for (const index of listedIndexes(parent))
     if (isNew || index.state === 'ready') table = withInheritedIndex(table, parent, index, ddl)
   for (const key of foreignKeysOf(parent)) table = withInheritedForeignKey(table, key, idOf, ddl)
   return isNew ? withParentTriggers(table, parent) : table
-}
-
-/** The indexes of a parent that each partition must have. */
-export function partitionedIndexes({ indexes }: TableDefinition): readonly IndexDefinition[] {
-  return indexes.filter(({ state, isHidden }) => state !== 'dropped' && !isHidden)
 }
 
 function withInheritedChecks(
@@ -362,7 +358,7 @@ export function withValidity(
   const { partitioning, primaryKey } = parent
   const isKeyInvalid =
     primaryKey.length > 0 && partitions.some(({ partitionOf }) => !partitionOf?.inheritsKey)
-  const declared = partitionedIndexes(parent)
+  const declared = listedIndexes(parent)
   const indexes = parent.indexes.map((index): IndexDefinition => {
     const isValid = partitions.every((each) =>
       each.indexes.some(({ parentIndex }) => parentIndex === index.id),
@@ -390,7 +386,7 @@ export function checkPartitioned(table: TableDefinition, before = table): void {
         `cannot ${verb} column "${column.name}" because it is part of the partition key of relation "${table.name}"`,
       )
   }
-  const unique = partitionedIndexes(table).flatMap(({ isUnique, columns }) => (isUnique ? [columns] : []))
+  const unique = listedIndexes(table).flatMap(({ isUnique, columns }) => (isUnique ? [columns] : []))
   for (const columns of table.primaryKey.length > 0 ? [table.primaryKey, ...unique] : unique) {
     const missing = keys.find(({ id }) => !columns.includes(id))
     if (missing !== undefined)

@@ -562,6 +562,6 @@ export function changedTriggers(before: TableDefinition, after: TableDefinition)
 }
 
 /** The indexes that users see, without that of the primary key. */
-export function listedIndexes({ indexes }: TableDefinition): IndexDefinition[] {
+export function listedIndexes({ indexes }: Pick<TableDefinition, 'indexes'>): IndexDefinition[] {
   return indexes.filter(({ state, isHidden }) => state !== 'dropped' && isHidden !== true)
 }
