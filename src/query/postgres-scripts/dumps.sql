@@ -33,10 +33,10 @@ COMMENT ON CONSTRAINT positive ON DOMAIN public.year IS 'c';
 CREATE RULE r AS ON INSERT TO cache DO (SELECT 1; SELECT 2);
 --> refused
 CREATE FUNCTION f(n integer) RETURNS integer BEGIN ATOMIC SELECT 1; SELECT CASE WHEN n > 0 THEN n END; END;
+CREATE TABLE unchecked (n integer CHECK (n > 0) NOT ENFORCED);
+--> refused
 -- These are written by pg_dump 18.
 ALTER TABLE cache ADD CONSTRAINT c CHECK (id > 0) NOT ENFORCED;
---> refused
-CREATE TABLE unchecked (n integer CHECK (n > 0) NOT ENFORCED);
 --> refused
 ALTER TABLE cache ADD CONSTRAINT c FOREIGN KEY (id) REFERENCES cache(id) NOT ENFORCED;
 --> refused
