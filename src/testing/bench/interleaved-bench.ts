@@ -192,12 +192,12 @@ function report(rows: readonly InterleavedRow[], print: Print): void {
     "CPU us (leader's main thread)",
     'commands per entry',
   ]
-  const atLeader = rows.find(({ work, connections }) => work === 'SET' && connections === 64)?.perSecond ?? 0
   const ratiosOf = (row: InterleavedRow): string => {
     const ratios = [row.rateRatio, row.p99Ratio, row.cpuRatio].map((ratio) => `× ${ratio.toFixed(2)}`)
     if (row.target !== OURS) return ratios.join(', ')
-    return row.work === 'SET at a follower'
-      ? `${(row.perSecond / atLeader).toFixed(2)} of the leader's rate`
+    const atLeader = rows.find(({ work, connections }) => work === 'SET' && connections === row.connections)
+    return row.work === 'SET at a follower' && atLeader !== undefined
+      ? `${(row.perSecond / atLeader.perSecond).toFixed(2)} of the leader's rate`
       : ''
   }
   const cells = rows.map((row) => [

@@ -7,7 +7,7 @@ import assert from 'node:assert/strict'
 import { WireClient } from '../postgres/wire-client.ts'
 import { interleave } from './interleave.ts'
 import { type Print, printTable, withCommas } from './markdown-table.ts'
-import { runPgbench } from './pgbench.ts'
+import { type PgbenchReport, runPgbench } from './pgbench.ts'
 import { HOST, type PortTarget, withPortTargets } from './port-targets.ts'
 
 export interface PgbenchOptions {
@@ -18,6 +18,8 @@ export interface PgbenchOptions {
 /** pgbench's scale 1. */
 const ACCOUNTS = 100_000
 const ROWS_PER_INSERT = 2_500
+/** V8 needs about 20,000 transactions to optimize their code, which is more than the rounds of one connection run. */
+const WARM_UP = ['-c', '64', '-t', '400']
 
 const SCHEMA = [
   'CREATE TABLE pgbench_branches (bid integer PRIMARY KEY, bbalance integer, filler char(88))',
@@ -71,18 +73,16 @@ async function compare(
   const results: object[] = []
   const rows: string[][] = []
   for (const [statement, script] of Object.entries(SCRIPTS)) {
+    const run = (target: PortTarget, load: readonly string[]): Promise<PgbenchReport> =>
+      runPgbench(
+        target,
+        ['-M', 'prepared', ...load, ...(script === null ? ['-S'] : [])],
+        script && VARIABLES + script,
+      )
+    for (const target of targets) await run(target, WARM_UP)
     for (const connections of [1, 64]) {
-      const args = [
-        '-M',
-        'prepared',
-        '-c',
-        `${connections}`,
-        '-T',
-        `${seconds}`,
-        ...(script === null ? ['-S'] : []),
-      ]
       const measured = await interleave(rounds, targets, async (target) => {
-        const { perSecond, serverCpuUs } = await runPgbench(target, args, script && VARIABLES + script)
+        const { perSecond, serverCpuUs } = await run(target, ['-c', `${connections}`, '-T', `${seconds}`])
         return { perSecond, serverCpuUs }
       })
       const base = measured[0]?.[1].perSecond ?? 1
