@@ -170,15 +170,15 @@ export function unpooledCopy(source: Buffer, start = 0, end = source.length): Bu
 }
 
 /** Small copies share slabs of this size. A slab stays alive while any part of it is referenced. */
-const SLAB_BYTES = 8 * 1024
+export const SLAB_BYTES = 8 * 1024
 /** Longer copies get their own buffer, because they would waste much of a slab. */
 const SHARED_BYTES = 2 * 1024
 let slab: Buffer = Buffer.alloc(0)
 let slabOffset = 0
 
 /**
- * Copies bytes [start, end) of `source` for long-term use. The copy retains less than 8 KiB of other memory, whereas
- * the size of Node's own buffer pool depends on its version.
+ * Copies bytes [start, end) of `source` for long-term use. The copy retains less than 8 KiB of other memory, and
+ * none of the short-lived buffers that fill Node's own pool.
  */
 export function copyToKeep(source: Buffer, start: number, end: number): Buffer {
   const length = end - start

@@ -35,8 +35,12 @@ export const RECORD_TOKENS = 8
 const PROGRESS_COST = 2_000_000
 /** The first step is longer, so that ordinary commands send no heartbeats. */
 const FIRST_PROGRESS_COST = 5_000_000
+/** About the price of copying the largest value. */
+const LONG_COMMAND_COST = 16_000_000
 
 export class CostMeter {
+  /** Called during every long command of the process, because no timer runs then. It must not use the engine. */
+  static onLongCommand: (() => void) | null = null
   /** F19, O16: called during a long write, so that the node can send heartbeats. It must not use the engine. */
   onProgress: (() => void) | null = null
   /** The limit that has ended the command, if any. */
@@ -47,7 +51,8 @@ export class CostMeter {
   #progress = 0
   #heldBytes = 0
   #costLimit = Number.POSITIVE_INFINITY
-  /** The cost above which charge() must report progress or end the command. */
+  #nextProgress = Number.POSITIVE_INFINITY
+  /** The cost above which charge() must call a listener or end the command. */
   #nextStop = Number.POSITIVE_INFINITY
   #memoryLimit = Number.POSITIVE_INFINITY
 
@@ -59,7 +64,8 @@ export class CostMeter {
     this.#progress = 0
     this.#heldBytes = 0
     this.#costLimit = isEnforced ? costLimit : Number.POSITIVE_INFINITY
-    this.#nextStop = this.#costLimit
+    this.#nextProgress = Number.POSITIVE_INFINITY
+    this.#nextStop = Math.min(this.#costLimit, LONG_COMMAND_COST)
     this.#memoryLimit = isEnforced ? limits.commandMemoryBytes : Number.POSITIVE_INFINITY
   }
 
@@ -80,7 +86,8 @@ export class CostMeter {
 
   /** From now on, the command's charges count as progress. */
   reportCharges(): void {
-    this.#nextStop = Math.min(this.#nextStop, this.#cost + FIRST_PROGRESS_COST)
+    this.#nextProgress = Math.min(this.#nextProgress, this.#cost + FIRST_PROGRESS_COST)
+    this.#nextStop = Math.min(this.#nextStop, this.#nextProgress)
   }
 
   /** Ends the command now if it cannot afford `units`, which it is certain to be charged later. */
@@ -113,8 +120,11 @@ export class CostMeter {
 
   #stop(): void {
     if (this.#cost > this.#costLimit) this.#exceed('cpu')
-    this.#nextStop = Math.min(this.#costLimit, this.#cost + PROGRESS_COST)
-    this.onProgress?.()
+    const isProgress = this.#cost > this.#nextProgress
+    if (isProgress) this.#nextProgress = this.#cost + PROGRESS_COST
+    this.#nextStop = Math.min(this.#costLimit, this.#nextProgress, this.#cost + LONG_COMMAND_COST)
+    CostMeter.onLongCommand?.()
+    if (isProgress) this.onProgress?.()
   }
 
   #exceed(resource: Resource): never {

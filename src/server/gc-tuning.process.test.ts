@@ -67,6 +67,37 @@ test('with little memory, the young generation grows, but not beyond 32 MiB', ()
   assert.ok(peak > 4 && peak <= 32, `${peak} MiB`)
 })
 
+for (const [what, first, copy] of [
+  ['buffers', 'Buffer.alloc(2 ** 24, 1)', 'Buffer.from(value)'],
+  ['strings', "'x'.repeat(2 ** 24)", 'at % 2 === 0 ? value.toUpperCase() : value.toLowerCase()'],
+]) {
+  test(`near the limit, large ${what} are collected during a long command, although no timer runs`, () => {
+    const script = `
+      const { collectWithin } = await import(${JSON.stringify(new URL('./gc-tuning.js', import.meta.url).href)})
+      const { CostMeter } = await import(${JSON.stringify(new URL('../protocol/cost-meter.js', import.meta.url).href)})
+      const { constants } = await import('node:perf_hooks')
+      const forcedAt = []
+      new PerformanceObserver((list) => {
+        for (const { detail, startTime } of list.getEntries())
+          if (detail.flags & constants.NODE_PERFORMANCE_GC_FLAGS_FORCED) forcedAt.push(startTime)
+      }).observe({ type: 'gc' })
+      collectWithin(${128 * MiB})
+      const meter = new CostMeter()
+      meter.begin(true)
+      const values = [${first}]
+      for (let at = 0; at < 12; at++) {
+        const value = values[at]
+        meter.charge(value.length)
+        values.push(${copy})
+      }
+      const endMs = performance.now()
+      process.on('exit', () => console.log(forcedAt.some((ms) => ms < endMs)))
+      setImmediate(() => setImmediate(() => {}))`
+    const flags = ['--input-type=module', '--eval', script]
+    assert.equal(execFileSync(process.execPath, flags, { encoding: 'utf8' }).trim(), 'true')
+  })
+}
+
 test('only data in use puts a process over its budget, and garbage or freed memory does not', () => {
   const script = `
     const { budgetCheck } = await import(${JSON.stringify(new URL('./gc-tuning.js', import.meta.url).href)})
@@ -107,6 +138,6 @@ test('a process that has grown smaller may grow again', () => {
 })
 
 test('the next collection waits for as long as the last one took', () => {
-  assert.deepEqual([waitMs(300 * MiB, 0), waitMs(-MiB, 0)], [300, 10])
+  assert.deepEqual([waitMs(300 * MiB, 0), waitMs(-MiB, 0)], [150, 10])
   assert.deepEqual([waitMs(-MiB, 4), waitMs(-MiB, 250)], [10, 250])
 })

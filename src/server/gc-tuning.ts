@@ -4,13 +4,15 @@
  * counts buffers that outlive a few event-loop iterations; the newest log entries use that up within 1.5 s of writes.
  *
  * With --memory, an extra GC is forced when the process nears its limit. V8 starts collecting at 64 MiB of new buffers,
- * and only in the time between commands, so under heavy load another 100 MiB can be allocated before it finishes. A
+ * and works in the background, so a command that copies large values can allocate another 700 MiB before it finishes. A
  * large heap takes long to collect, and data that clients wait for is not garbage, so the next forced GC waits for as
  * long as the last one took.
  */
 import { PerformanceObserver } from 'node:perf_hooks'
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
+import { SLAB_BYTES } from '../lib/bytes.ts'
+import { CostMeter } from '../protocol/cost-meter.ts'
 import { RESTING_BYTES } from './memory-plan.ts'
 
 const MiB = 1024 * 1024
@@ -28,12 +30,20 @@ const SEMI_SPACE_BYTES = 16 * MiB
 const NEAR_BYTES = 96 * MiB
 /** A forced GC is only worthwhile if at least this much may be garbage. */
 const GARBAGE_BYTES = 32 * MiB
-/** No workload makes the process grow faster than this. */
-const GROWTH_PER_MS = MiB
+/** Only a long command makes the process grow faster than this. */
+const GROWTH_PER_MS = 2 * MiB
 const POLL_MS_MIN = 10
 const POLL_MS_MAX = 1_000
 /** A check of the budget holds for this multiple of its duration. Refused clients may retry without end. */
 const CHECK_HOLDS = { over: 30, within: 2 }
+
+/**
+ * A small buffer keeps its whole slab of Node's pool in memory. With the default of 64 KiB, a command that keeps a few
+ * of many short-lived buffers holds hundreds of MiB that no limit counts. Applies to the calling thread.
+ */
+export function useSmallSlabs(): void {
+  Buffer.poolSize = SLAB_BYTES
+}
 
 /** Applies to all threads. V8 reads the flag at the end of each full GC. */
 export function letHeapGrow(): void {
@@ -64,26 +74,42 @@ function limitYoungGeneration(): void {
   }).observe({ type: 'gc' })
 }
 
+/** Long strings and arrays become garbage as fast as buffers do, so they count as buffers. */
+function largeObjectBytes(): number {
+  return getHeapSpaceStatistics()
+    .filter((space) => space.space_name.endsWith('large_object_space'))
+    .reduce((sum, space) => sum + space.space_used_size, 0)
+}
+
 /** Forces a GC whenever the process nears its limit of `memory` bytes. */
 export function collectWithin(memory: number): void {
   if (memory < SMALL_MEMORY_BYTES) {
     setFlagsFromString(`--heap-growing-percent=${SMALL_GROWTH_PERCENT}`)
+    // V8 would keep up to 32 MiB of dead strings and arrays for reuse.
+    setFlagsFromString('--no-large-page-pool')
     limitYoungGeneration()
   }
   const need = new GcTrigger(memory)
   let collect: (() => void) | null = null
-  const poll = (): void => {
+  let nextCheckMs = 0
+  /** Returns the delay until the next poll. */
+  const check = (): number => {
     const { rss, external } = process.memoryUsage()
     let tookMs = 0
-    if (need.isDue(rss, external)) {
+    if (need.isDue(rss, external + largeObjectBytes())) {
       collect ??= exposeGc()
       const beganMs = performance.now()
       collect()
       tookMs = performance.now() - beganMs
-      need.collected(process.memoryUsage().external)
+      need.collected(process.memoryUsage().external + largeObjectBytes())
     }
-    setTimeout(poll, waitMs(need.headroom(rss), tookMs)).unref()
+    nextCheckMs = performance.now() + waitMs(0, tookMs)
+    return waitMs(need.headroom(rss), tookMs)
   }
+  CostMeter.onLongCommand = () => {
+    if (performance.now() >= nextCheckMs) check()
+  }
+  const poll = (): void => void setTimeout(poll, check()).unref()
   poll()
 }
 

@@ -31,7 +31,7 @@ import { ConfigFile, type FileValues } from './config-rewrite.ts'
 import { fileKey, settings } from './config-settings.ts'
 import { dnsNameIn } from './config-values.ts'
 import { writeContainerPorts } from './container-ports.ts'
-import { allocateYoung, budgetCheck, collectWithin, letHeapGrow } from './gc-tuning.ts'
+import { allocateYoung, budgetCheck, collectWithin, letHeapGrow, useSmallSlabs } from './gc-tuning.ts'
 import { optimizeSmallFunctions } from './jit-tuning.ts'
 import { fileJobCatalogModule, jobCatalogModule } from './job-catalog.ts'
 import { LiveConfig, type LiveParts } from './live-config.ts'
@@ -147,6 +147,7 @@ class NodeProcess {
 
   start(): RunningNode {
     process.title = `kvorum ${this.#config.nodeId}`.trim()
+    useSmallSlabs()
     // With --memory, accept more frequent garbage collections to use less memory.
     const { memory } = this.#config
     if (memory !== 0) {
