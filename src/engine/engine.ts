@@ -365,7 +365,8 @@ export class KvEngine implements Engine {
     this.#context.allowsSlicing = allowsSlicing && !row.runsCommands
     this.#begin.rules = rules
     this.#begin.noTouch = noTouch
-    if (isTrial) this.#begin.costLimit = limits.commandCost * TRIAL_SHARE
+    // Unless the limit is an integer in the interpreter too, V8 deoptimizes this method without end.
+    if (isTrial) this.#begin.costLimit = Math.floor(limits.commandCost * TRIAL_SHARE)
     let reply: Buffer
     try {
       reply = this.#run(row, { code, database, args }, now, false, true)
