@@ -26,3 +26,30 @@ test('small functions are inlined, however many a request calls', () => {
   assert.ok(inlinedCalls('') < CALLS)
   assert.equal(inlinedCalls('optimizeSmallFunctions()'), CALLS)
 })
+
+function shrinksWhenIdle(setUp: string, ms: number): boolean {
+  const script = `
+    const { keepCodeThroughPauses } = await import(${JSON.stringify(new URL('./jit-tuning.js', import.meta.url).href)})
+    const { getHeapStatistics } = await import('node:v8')
+    ${setUp}
+    let kept = Array.from({ length: 2_000_000 }, (_, at) => ({ at }))
+    gc()
+    const full = getHeapStatistics().used_heap_size
+    kept = null
+    setInterval(() => getHeapStatistics().used_heap_size < full / 2 && process.exit(0), 20)
+    setTimeout(() => process.exit(2), ${ms})`
+  const soon = [
+    '--memory-reducer-delay-ms=100',
+    '--gc-memory-reducer-start-delay-ms=100',
+    '--optimize-for-size',
+  ]
+  const flags = [...soon, '--expose-gc', '--input-type=module', '--eval', script]
+  const { status, stderr } = spawnSync(process.execPath, flags, { encoding: 'utf8' })
+  assert.equal(stderr, '')
+  return status === 0
+}
+
+test('a short pause does not make V8 shrink the heap', () => {
+  assert.ok(shrinksWhenIdle('', 20_000))
+  assert.ok(!shrinksWhenIdle('keepCodeThroughPauses()', 2_000))
+})

@@ -32,7 +32,7 @@ import { fileKey, settings } from './config-settings.ts'
 import { dnsNameIn } from './config-values.ts'
 import { writeContainerPorts } from './container-ports.ts'
 import { allocateYoung, budgetCheck, collectWithin, letHeapGrow, useSmallSlabs } from './gc-tuning.ts'
-import { optimizeSmallFunctions } from './jit-tuning.ts'
+import { keepCodeThroughPauses, optimizeSmallFunctions } from './jit-tuning.ts'
 import { fileJobCatalogModule, jobCatalogModule } from './job-catalog.ts'
 import { LiveConfig, type LiveParts } from './live-config.ts'
 import { type NodeLog, type NodeLogLevel, openLog } from './logging.ts'
@@ -307,6 +307,7 @@ class NodeProcess {
   #tuneRuntime(): void {
     allocateYoung()
     optimizeSmallFunctions()
+    keepCodeThroughPauses()
     if (this.#config.memory === 0) letHeapGrow()
   }
 
