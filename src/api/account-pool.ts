@@ -146,7 +146,7 @@ export class PoolClaim {
 
   /**
    * Adds whether there is room or not. `overhead` is the memory of the objects around what the pool limits. Only the
-   * outer pool counts it, so that it refuses nothing on a node that has room.
+   * outer pool counts it, so a node with free memory never refuses a claim because of its overhead.
    */
   add(amount: number, overhead = 0): void {
     this.#outer?.add(amount + overhead)

@@ -39,7 +39,7 @@ const FIRST_PROGRESS_COST = 5_000_000
 const LONG_COMMAND_COST = 16_000_000
 
 export class CostMeter {
-  /** Called during every long command of the process, because no timer runs then. It must not use the engine. */
+  /** Called during long commands, in which no timer runs. It must not throw or use the engine. */
   static onLongCommand: (() => void) | null = null
   /** F19, O16: called during a long write, so that the node can send heartbeats. It must not use the engine. */
   onProgress: (() => void) | null = null

@@ -71,7 +71,7 @@ for (const [what, first, copy] of [
   ['buffers', 'Buffer.alloc(2 ** 24, 1)', 'Buffer.from(value)'],
   ['strings', "'x'.repeat(2 ** 24)", 'at % 2 === 0 ? value.toUpperCase() : value.toLowerCase()'],
 ]) {
-  test(`near the limit, large ${what} are collected during a long command, although no timer runs`, () => {
+  test(`near the limit, large ${what} force a collection during a long command, although no timer runs`, () => {
     const script = `
       const { collectWithin } = await import(${JSON.stringify(new URL('./gc-tuning.js', import.meta.url).href)})
       const { CostMeter } = await import(${JSON.stringify(new URL('../protocol/cost-meter.js', import.meta.url).href)})
@@ -97,6 +97,39 @@ for (const [what, first, copy] of [
     assert.equal(execFileSync(process.execPath, flags, { encoding: 'utf8' }).trim(), 'true')
   })
 }
+
+test('a command does not fail because the process has no file descriptor to measure its memory', () => {
+  const script = `
+    const { budgetCheck, collectWithin } = await import(${JSON.stringify(new URL('./gc-tuning.js', import.meta.url).href)})
+    const { CostMeter } = await import(${JSON.stringify(new URL('../protocol/cost-meter.js', import.meta.url).href)})
+    const { openSync } = await import('node:fs')
+    const { stdout } = process
+    collectWithin(${128 * MiB})
+    try {
+      for (;;) openSync('/dev/null')
+    } catch {}
+    const meter = new CostMeter()
+    for (const endMs = performance.now() + 30; performance.now() < endMs; meter.charge(20_000_000)) meter.begin(true)
+    setTimeout(() => stdout.write(String(budgetCheck(${MEMORY})())), 50)`
+  const words = ['-c', 'ulimit -n 64 && exec "$0" --input-type=module --eval "$1"', process.execPath, script]
+  assert.equal(execFileSync('sh', words, { encoding: 'utf8' }), 'false')
+})
+
+test('a heap that is nearly full counts as over the budget', () => {
+  const script = `
+    const { budgetCheck } = await import(${JSON.stringify(new URL('./gc-tuning.js', import.meta.url).href)})
+    console.log(budgetCheck(${MEMORY})())
+    globalThis.kept = Array.from({ length: 1_000 }, () => new Array(10_000).fill(0))
+    console.log(budgetCheck(${MEMORY})())`
+  const flags = [
+    '--max-old-space-size=100',
+    '--max-semi-space-size=1',
+    '--input-type=module',
+    '--eval',
+    script,
+  ]
+  assert.equal(execFileSync(process.execPath, flags, { encoding: 'utf8' }), 'false\ntrue\n')
+})
 
 test('only data in use puts a process over its budget, and garbage or freed memory does not', () => {
   const script = `

@@ -9,7 +9,7 @@
  * long as the last one took.
  */
 import { PerformanceObserver } from 'node:perf_hooks'
-import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
+import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { SLAB_BYTES } from '../lib/bytes.ts'
 import { CostMeter } from '../protocol/cost-meter.ts'
@@ -30,10 +30,12 @@ const SEMI_SPACE_BYTES = 16 * MiB
 const NEAR_BYTES = 96 * MiB
 /** A forced GC is only worthwhile if at least this much may be garbage. */
 const GARBAGE_BYTES = 32 * MiB
-/** Only a long command makes the process grow faster than this. */
+/** No workload makes the process grow faster than this, except a long command, which checks by itself. */
 const GROWTH_PER_MS = 2 * MiB
 const POLL_MS_MIN = 10
 const POLL_MS_MAX = 1_000
+/** A process whose heap is full crashes, however large its budget is. */
+const FULL_HEAP_SHARE = 2 / 3
 /** A check of the budget holds for this multiple of its duration. Refused clients may retry without end. */
 const CHECK_HOLDS = { over: 30, within: 2 }
 
@@ -74,6 +76,15 @@ function limitYoungGeneration(): void {
   }).observe({ type: 'gc' })
 }
 
+/** Reading the resident size needs a file descriptor, and may find none. That must not fail a command on one replica. */
+function unlessFailing<T>(measure: () => T, fallback: T): T {
+  try {
+    return measure()
+  } catch {
+    return fallback
+  }
+}
+
 /** Long strings and arrays become garbage as fast as buffers do, so they count as buffers. */
 function largeObjectBytes(): number {
   return getHeapSpaceStatistics()
@@ -107,20 +118,22 @@ export function collectWithin(memory: number): void {
     return waitMs(need.headroom(rss), tookMs)
   }
   CostMeter.onLongCommand = () => {
-    if (performance.now() >= nextCheckMs) check()
+    if (performance.now() >= nextCheckMs) unlessFailing(check, POLL_MS_MIN)
   }
-  const poll = (): void => void setTimeout(poll, check()).unref()
+  const poll = (): void => void setTimeout(poll, unlessFailing(check, POLL_MS_MIN)).unref()
   poll()
 }
 
 /**
- * Returns a function that says whether the process needs more than `memory` bytes. The resident size alone would also
- * count garbage, and freed memory that the allocator has kept, so the data that survives a GC must not fit either.
+ * Returns a function that says whether the process needs more than `memory` bytes, or most of V8's heap. The resident
+ * size alone would also count garbage, and freed memory that the allocator has kept, so the data that survives a GC
+ * must not fit either.
  */
 export function budgetCheck(memory: number): () => boolean {
+  const fullHeap = FULL_HEAP_SHARE * getHeapStatistics().heap_size_limit
   const exceeds = (): boolean => {
     const { rss, heapUsed, external } = process.memoryUsage()
-    return rss > memory && RESTING_BYTES + heapUsed + external > memory
+    return heapUsed > fullHeap || (rss > memory && RESTING_BYTES + heapUsed + external > memory)
   }
   let collect: NodeJS.GCFunction | null = null
   let isOver = false
@@ -128,13 +141,13 @@ export function budgetCheck(memory: number): () => boolean {
   return () => {
     const beganMs = performance.now()
     if (beganMs < validUntilMs) return isOver
-    isOver = exceeds()
+    isOver = unlessFailing(exceeds, isOver)
     if (isOver) {
       collect ??= exposeGc()
       collect()
       // Another thread frees dead buffers, and they count until the next GC has waited for it.
       collect({ type: 'minor' })
-      isOver = exceeds()
+      isOver = unlessFailing(exceeds, isOver)
     }
     const endedMs = performance.now()
     const factor = isOver ? CHECK_HOLDS.over : CHECK_HOLDS.within

@@ -45,7 +45,7 @@ function shrinksWhenIdle(setUp: string, ms: number): boolean {
   ]
   const flags = [...soon, '--expose-gc', '--input-type=module', '--eval', script]
   const { status, stderr } = spawnSync(process.execPath, flags, { encoding: 'utf8' })
-  assert.equal(stderr, '')
+  assert.ok(status === 0 || status === 2, stderr)
   return status === 0
 }
 

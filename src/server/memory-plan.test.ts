@@ -3,10 +3,7 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
-import { WATCH_BYTES } from '../frontends/commands/transaction.ts'
-import { AUDIENCE_BYTES, OVERHEAD_BYTES } from '../frontends/push/pubsub/subscriptions.ts'
 import { limits } from '../protocol/limits.ts'
-import { LIVE_QUERY_BYTES } from '../query/live/live-memory.ts'
 import { queryMemoryPool } from '../query/runtime/query-memory.ts'
 import { transactionMemoryPool } from '../query/runtime/transaction-memory.ts'
 import {
@@ -109,18 +106,10 @@ test('docs/operations/sizing.md adds up the pools outside the budget', () => {
   for (const [at, bytes] of [GiB / 2, GiB, 2 * GiB].entries()) {
     const column = rows.map((row) => Number(row.split('|')[at + 2]?.replace(',', '')))
     const { clientBytes } = planOf(bytes)
-    const { sqlAllPreparedBytes, liveTextsBytes, livePlansBytes, subscriptionBytes, waitingBytes } = limits
-    const queued = Math.max(clientBytes, 4 * limits.multiBytes)
-    const kept =
-      sqlAllPreparedBytes + liveTextsBytes + livePlansBytes + subscriptionBytes + waitingBytes + queued
-    const objects =
-      (subscriptionBytes / OVERHEAD_BYTES) * AUDIENCE_BYTES +
-      limits.liveQueries * LIVE_QUERY_BYTES +
-      limits.clientConnections * limits.watchedKeys * WATCH_BYTES
     const pools = [
       queryMemoryPool(clientBytes).maxBytes,
       transactionMemoryPool(clientBytes).maxBytes,
-      Math.min(kept + objects, bytes - RESTING_BYTES),
+      bytes - RESTING_BYTES,
     ]
     assert.deepEqual(
       column.slice(0, pools.length),

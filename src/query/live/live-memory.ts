@@ -11,7 +11,7 @@ import { scaledLimit } from '../runtime/query-memory.ts'
 import type { LivePlan, LiveTemplate } from './live-plan.ts'
 
 /** The memory of a live query's own objects. Only the ceiling counts it, because their number is limited. */
-export const LIVE_QUERY_BYTES = 3 * 1024
+const LIVE_QUERY_BYTES = 3 * 1024
 
 interface LiveClaims {
   readonly count: PoolClaim

@@ -16,7 +16,7 @@ export type SubscriptionKind = 'channel' | 'pattern' | 'shard'
 /** The approximate cost of a subscription besides its name. */
 export const OVERHEAD_BYTES = 64
 /** The memory of an Audience, of which each subscription may have its own. Only the ceiling counts it. */
-export const AUDIENCE_BYTES = 512
+const AUDIENCE_BYTES = 512
 
 /** The subscriptions of one client. */
 export class ClientSubscriptions {
