@@ -4,12 +4,15 @@ import { execFileSync } from 'node:child_process'
 import { test } from 'node:test'
 import { GcTrigger, waitMs } from './gc-tuning.ts'
 
+const TUNING = JSON.stringify(new URL('./gc-tuning.js', import.meta.url).href)
+const METER = JSON.stringify(new URL('../protocol/cost-meter.js', import.meta.url).href)
+
 /** V8 adds the size of the young generation to the limit. */
 const YOUNG_KB = 16 * 1024
 
 test('the heap may grow to three times its size before the next full collection', () => {
   const script = `
-    const { letHeapGrow } = await import(${JSON.stringify(new URL('./gc-tuning.js', import.meta.url).href)})
+    const { letHeapGrow } = await import(${TUNING})
     letHeapGrow()
     const kept = Array.from({ length: 500_000 }, (_, i) => ({ i }))
     gc()
@@ -24,7 +27,7 @@ test('the heap may grow to three times its size before the next full collection'
 test('objects are allocated in the young generation, however many of their kind have survived', () => {
   const isYoungAfter = (setUp: string): string => {
     const script = `
-      const { allocateYoung } = await import(${JSON.stringify(new URL('./gc-tuning.js', import.meta.url).href)})
+      const { allocateYoung } = await import(${TUNING})
       ${setUp}
       const kept = []
       const add = (i) => kept.push({ i })
@@ -50,7 +53,7 @@ const MEMORY = 1024 * MiB
 
 test('with little memory, the young generation grows, but not beyond 32 MiB', () => {
   const script = `
-    const tuning = await import(${JSON.stringify(new URL('./gc-tuning.js', import.meta.url).href)})
+    const tuning = await import(${TUNING})
     const { getHeapSpaceStatistics } = await import('node:v8')
     tuning.allocateYoung()
     tuning.collectWithin(${MEMORY / 2})
@@ -73,8 +76,8 @@ for (const [what, first, copy] of [
 ]) {
   test(`near the limit, large ${what} force a collection during a long command, although no timer runs`, () => {
     const script = `
-      const { collectWithin } = await import(${JSON.stringify(new URL('./gc-tuning.js', import.meta.url).href)})
-      const { CostMeter } = await import(${JSON.stringify(new URL('../protocol/cost-meter.js', import.meta.url).href)})
+      const { collectWithin } = await import(${TUNING})
+      const { CostMeter } = await import(${METER})
       const { constants } = await import('node:perf_hooks')
       const forcedAt = []
       new PerformanceObserver((list) => {
@@ -100,8 +103,8 @@ for (const [what, first, copy] of [
 
 test('a command does not fail because the process has no file descriptor to measure its memory', () => {
   const script = `
-    const { budgetCheck, collectWithin } = await import(${JSON.stringify(new URL('./gc-tuning.js', import.meta.url).href)})
-    const { CostMeter } = await import(${JSON.stringify(new URL('../protocol/cost-meter.js', import.meta.url).href)})
+    const { budgetCheck, collectWithin } = await import(${TUNING})
+    const { CostMeter } = await import(${METER})
     const { openSync } = await import('node:fs')
     const { stdout } = process
     collectWithin(${128 * MiB})
@@ -117,7 +120,7 @@ test('a command does not fail because the process has no file descriptor to meas
 
 test('a heap that is nearly full counts as over the budget', () => {
   const script = `
-    const { budgetCheck } = await import(${JSON.stringify(new URL('./gc-tuning.js', import.meta.url).href)})
+    const { budgetCheck } = await import(${TUNING})
     console.log(budgetCheck(${MEMORY})())
     globalThis.kept = Array.from({ length: 1_000 }, () => new Array(10_000).fill(0))
     console.log(budgetCheck(${MEMORY})())`
@@ -133,7 +136,7 @@ test('a heap that is nearly full counts as over the budget', () => {
 
 test('only data in use puts a process over its budget, and garbage or freed memory does not', () => {
   const script = `
-    const { budgetCheck } = await import(${JSON.stringify(new URL('./gc-tuning.js', import.meta.url).href)})
+    const { budgetCheck } = await import(${TUNING})
     const memory = ${192 * MiB}
     const report = () => console.log(process.memoryUsage.rss() > memory, budgetCheck(memory)())
     report()

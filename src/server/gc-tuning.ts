@@ -76,7 +76,7 @@ function limitYoungGeneration(): void {
   }).observe({ type: 'gc' })
 }
 
-/** Reading the resident size needs a file descriptor, and may find none. That must not fail a command on one replica. */
+/** Reading the resident size fails without a free file descriptor. That must not fail a command on one replica. */
 function unlessFailing<T>(measure: () => T, fallback: T): T {
   try {
     return measure()
