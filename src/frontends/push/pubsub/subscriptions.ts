@@ -14,7 +14,7 @@ import type { RedisClient } from '../../connection/client.ts'
 export type SubscriptionKind = 'channel' | 'pattern' | 'shard'
 
 /** The approximate cost of a subscription besides its name. */
-export const OVERHEAD_BYTES = 64
+const OVERHEAD_BYTES = 64
 /** The memory of an Audience, of which each subscription may have its own. Only the ceiling counts it. */
 const AUDIENCE_BYTES = 512
 
