@@ -13,13 +13,21 @@ import type { RunGroup } from './manifest-edits.ts'
 const FAN_OUT = 4
 /** Everything is merged into the oldest run when the newer runs reach this multiple of its size. */
 const SPACE_RATIO = 1
-/** With this many runs, flushes wait for compactions, so that reads cannot get arbitrarily slow. */
-export const RUNS_MAX = 32
+/** From this many runs on, flushes wait for compaction steps. */
+const BACKLOG_RUNS = 32
 
 export interface RunSize {
   readonly bytes: number
   readonly id: number
   readonly mergeInto: number
+}
+
+/**
+ * The compaction steps that must run between two flushes. Their number rises with the runs until compaction keeps up,
+ * so reads cannot get arbitrarily slow. Waiting for fewer runs instead would stop all writes for a whole compaction.
+ */
+export function stepsPerFlush(runs: number): number {
+  return runs < BACKLOG_RUNS ? 0 : 1 + Math.floor((runs - BACKLOG_RUNS) / FAN_OUT)
 }
 
 /**

@@ -1,8 +1,8 @@
 /**
  * Flush and compaction runner: does the LSM tree's background work one step at a time. It flushes the oldest sealed
- * memtable if there is one, and otherwise compacts. A step runs a job and then commits: it opens the new SSTables,
- * makes the manifest durable and switches to it. The old state stays intact until then, so a failure or crash loses
- * only that step, whose files are removed before it is retried.
+ * memtable if there is one and compaction is not behind, and otherwise compacts. A step runs a job and then commits: it
+ * opens the new SSTables, makes the manifest durable and switches to it. The old state stays intact until then, so a
+ * failure or crash loses only that step, whose files are removed before it is retried.
  */
 
 import { assert } from '../../lib/assert.ts'
@@ -20,7 +20,7 @@ import {
   flushSpec,
   planCompaction,
 } from './compaction-plan.ts'
-import { RUNS_MAX } from './compaction-policy.ts'
+import { stepsPerFlush } from './compaction-policy.ts'
 import { CorruptError } from './errors.ts'
 import { sstableName } from './file-names.ts'
 import type { KeyPins } from './key-pins.ts'
@@ -94,6 +94,7 @@ export class CompactionRunner {
   #paused = false
   #failures: Record<JobKind, number> = { flush: 0, compact: 0 }
   #retry: Record<JobKind, Timer | null> = { flush: null, compact: null }
+  #stepsSinceFlush = 0
   #reclaiming = false
   /** compactAll() was called, and that compaction has not begun. */
   #isFullCompactionDue = false
@@ -116,7 +117,7 @@ export class CompactionRunner {
     const isEager = this.#reclaiming || this.#isFullCompactionDue
     const plan = this.#retry.compact === null ? planCompaction(version, this.#options, isEager) : null
     if (plan === null) this.#isFullCompactionDue = false
-    const mustCompact = plan !== null && version.runs.length >= RUNS_MAX
+    const mustCompact = plan !== null && this.#stepsSinceFlush < stepsPerFlush(version.runs.length)
     if (oldest !== undefined && !mustCompact && this.#retry.flush === null) this.#flush(oldest)
     else if (plan !== null && this.#options.slot.take(this)) this.#compact(plan)
   }
@@ -187,6 +188,7 @@ export class CompactionRunner {
     this.#commit(manifest, (error, version) => {
       if (version === null) return this.#discarded('flush', error, tables)
       this.flushes++
+      this.#stepsSinceFlush = 0
       this.bytesFlushed += totalSize(tables)
       this.#failures.flush = 0
       pins.retire(sealed.memtable)
@@ -214,6 +216,7 @@ export class CompactionRunner {
       this.#commit({ ...edited, nextFile: this.#nextFile }, (commitError, version) => {
         if (version === null) return this.#discarded('compact', commitError, tables)
         this.compactions++
+        this.#stepsSinceFlush++
         this.bytesCompacted += totalSize(tables)
         this.#failures.compact = 0
         this.#switch(version)

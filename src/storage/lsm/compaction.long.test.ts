@@ -104,6 +104,25 @@ for (const { what, key, space, writes } of workloads) {
   })
 }
 
+for (const { what, key } of workloads) {
+  test(`a writer that outpaces the flushes never waits for a whole compaction: ${what}`, () => {
+    const { store, world } = openedStore({ memtableBytes: 32 * 1024, tableBytes: 16 * 1024 })
+    let [stepsMax, runsMax] = [0, 0]
+    for (let i = 1; i <= 60_000; i++) {
+      store.put(key(i), Buffer.alloc(100, i))
+      store.endEntry(i, 1)
+      if (!store.shouldSeal(0)) continue
+      const { compactions } = store.status()
+      world.runUntil(() => !store.stalled, 'a flush')
+      stepsMax = Math.max(stepsMax, store.status().compactions - compactions)
+      runsMax = Math.max(runsMax, store.status().sortedRuns)
+      store.seal(Buffer.alloc(0))
+    }
+    assert.ok(stepsMax <= 3, `a flush waited for ${stepsMax} compaction steps`)
+    assert.ok(runsMax <= 44, `${runsMax} runs`)
+  })
+}
+
 test('blocks that a compaction copies whole keep no deleted, dropped or overwritten record', () => {
   const fixture = openedStore({ memtableBytes: 2 ** 20, tableBytes: 32 * 1024 })
   const { store } = fixture
