@@ -111,6 +111,13 @@ const KEEPERS: Readonly<Record<string, Keeper>> = {
   'the rows of point reads in cursors': {
     send: () => each(4, (n) => cursor('SELECT v FROM t WHERE id BETWEEN 2 AND 100', `c${n}`)),
   },
+  'the last row of a query that looks for the next one': {
+    send: ({ letter }) =>
+      `BEGIN; DECLARE c CURSOR FOR SELECT upper(repeat('${letter}', 300000 + id)) FROM t WHERE id = 2
+      UNION ALL SELECT v FROM t WHERE ${SLEEP} IS NULL; MOVE ALL IN c`,
+    waits: true,
+    clients: 20,
+  },
   'small plans in cursors': {
     send: ({ at }) => each(8, (n) => cursor(`SELECT * FROM wide w${at}_${n}`, `c${n}`)),
   },

@@ -99,7 +99,10 @@ export class CompiledPlan {
     const rows: CompiledNode['run'] = (operator) =>
       eachRow(operator, operator.open(this.#root), null, (row) => {
         for (let i = 0; i < row.columns.length; i++) values[i] = row.at(i)
-        return output.add(computed)
+        const goesOn = output.add(computed)
+        // Long values are counted only until their batch ends, and the query may pause after that.
+        if (row.index + 1 === row.count) values.fill(null)
+        return goesOn
       })
     const run: CompiledNode['run'] =
       writer === undefined ? rows : (operator) => oneAfterAnother(rows(operator), writer.finish(execution))
