@@ -4,8 +4,9 @@
  * the oldest, everything is merged into it. A compaction proceeds through the key space in steps of bounded size. Runs
  * with `mergeInto` set are partly compacted, and are finished before they join another compaction.
  *
- * Bounds (docs/internals/lsm.md): at most FAN_OUT - 1 settled runs per size class; space at most about twice the live
- * data; each record is rewritten about once per size class between its flush and the oldest run.
+ * Bounds while compaction keeps up (docs/internals/lsm.md): at most FAN_OUT - 1 settled runs per size class; space at
+ * most about twice the live data; each record is rewritten about once per size class between its flush and the oldest
+ * run.
  */
 import type { RunGroup } from './manifest-edits.ts'
 

@@ -59,23 +59,25 @@ type JobKind = 'flush' | 'compact'
 
 /**
  * The permission to run a compaction step, which the stores of a node get in rotation (M4). Jobs run in order of
- * submission, so without it a flush could wait for a step of every store.
+ * submission, so without it a flush could wait for a step of every store. For the same reason, a store goes first if
+ * its flush waits for that step.
  */
 export class CompactionSlot {
   #holder: CompactionRunner | null = null
-  readonly #waiting = new Set<CompactionRunner>()
+  readonly #waiting = new Map<CompactionRunner, { readonly blocksFlush: boolean }>()
 
   /** If it returns false, the runner is kicked when the slot is free. */
-  take(runner: CompactionRunner): boolean {
+  take(runner: CompactionRunner, blocksFlush: boolean): boolean {
     if (this.#holder === null) this.#holder = runner
-    else this.#waiting.add(runner)
+    else this.#waiting.set(runner, { blocksFlush })
     return this.#holder === runner
   }
 
   release(runner: CompactionRunner): void {
     if (this.#holder !== runner) return
     this.#holder = null
-    for (const next of this.#waiting) {
+    const order = [...this.#waiting].sort(([, a], [, b]) => Number(b.blocksFlush) - Number(a.blocksFlush))
+    for (const [next] of order) {
       this.#waiting.delete(next)
       next.kick()
       if (this.#holder !== null) return
@@ -119,7 +121,7 @@ export class CompactionRunner {
     if (plan === null) this.#isFullCompactionDue = false
     const mustCompact = plan !== null && this.#stepsSinceFlush < stepsPerFlush(version.runs.length)
     if (oldest !== undefined && !mustCompact && this.#retry.flush === null) this.#flush(oldest)
-    else if (plan !== null && this.#options.slot.take(this)) this.#compact(plan)
+    else if (plan !== null && this.#options.slot.take(this, oldest !== undefined)) this.#compact(plan)
   }
 
   /** While on, deleted data is compacted away immediately instead of when it is worthwhile. */

@@ -17,7 +17,7 @@ const MEMTABLE = 64 * KiB
 const NO_META = Buffer.alloc(0)
 
 /** Stores that are driven as replicas drive them. */
-function openStores(count: number) {
+function openStores(count: number, tableBytes?: number) {
   const world = new SimWorld(1)
   const disk = new SimDisk(world, 'disk')
   const process = world.spawn('node')
@@ -28,6 +28,7 @@ function openStores(count: number) {
     clock,
     jobs,
     resources,
+    tableBytes,
     disk: disk.mount(process),
     pendingInstall: null,
     onFatal: assert.ifError,
@@ -127,4 +128,27 @@ test('M4: a flush does not queue behind the compactions of all stores', () => {
   assert.ok(total('compactions') <= 2)
   world.runFor(2_000)
   assert.deepEqual(new Set(each('sortedRuns')), new Set([1]))
+})
+
+test('M4: a flush that waits for its own compaction steps does not wait for those of all stores', () => {
+  const { world, stores, write, each, total } = openStores(16, 4 * KiB)
+  for (let round = 0; round < 2; round++) {
+    for (const [at, store] of stores.entries()) {
+      for (let i = 0; i < 25 - 5 * round; i++) write(at, 2 * KiB)
+      store.seal(NO_META)
+      world.runFor(1_000)
+    }
+  }
+  // Only the first store is written from here on, and the others have compactions of many steps.
+  for (let flush = 0; Math.max(...each('sortedRuns')) < 32; flush++) {
+    assert.ok(flush < 100, 'the first store has no backlog')
+    world.runUntil(() => write(0, MEMTABLE), 'a flush')
+  }
+  for (const store of stores.slice(1)) store.reclaim(true)
+  for (let flush = 0; flush < 4; flush++) {
+    const before = total('compactions')
+    world.runUntil(() => write(0, MEMTABLE), 'a flush')
+    const steps = total('compactions') - before
+    assert.ok(steps <= 4, `a write waited for ${steps} compaction steps`)
+  }
 })

@@ -153,7 +153,7 @@ export function mergeOnFullDisk(names: readonly string[], layerMiB: number): voi
       intercept(
         CompactionSlot.prototype,
         'take',
-        ({ original }, runner) => !isCompactionBusy && original(runner),
+        ({ original }, runner, blocksFlush) => !isCompactionBusy && original(runner, blocksFlush),
       ),
     )
     try {
