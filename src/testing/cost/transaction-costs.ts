@@ -16,12 +16,15 @@ export interface CommandCost {
 
 /** Every run of a case has the same commands in the same order. */
 export async function measureTransactions({ name, messages }: TransactionCase): Promise<CommandCost[]> {
+  const node = new SqlNode().withBackfill()
   const costs: CommandCost[] = []
   let meter = new CostMeter()
   /** A local run starts the meter again after work that has a limit of its own. Null before the first start. */
   let earlierNs: number | null = null
   const measure = <T>(command: string, run: () => T): T => {
     earlierNs = null
+    // This store sorts earlier writes at the next range read, which is no work of the command.
+    node.executor.store.range('', '', 0)
     const since = process.cpuUsage()
     const sinceMs = performance.now()
     const result = run()
@@ -44,7 +47,6 @@ export async function measureTransactions({ name, messages }: TransactionCase): 
       measure(command.spec.name, () => original(command, ...rest)),
     ),
   )
-  const node = new SqlNode().withBackfill()
   const sessions: LocalSession[] = []
   try {
     for (const [at, text] of messages) {
