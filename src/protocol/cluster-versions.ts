@@ -4,7 +4,7 @@
  * changes in what a command does, and new formats of the saved state and of tables. A cluster is at one version, and a
  * committed entry raises it once every member supports the next. engine/level.ts says which this binary supports.
  *
- * This is the whole list, oldest first. A feature has its own constant. The small corrections of a version share one,
+ * This is the whole list, oldest first. Up to version 18, a feature has its own constant. A later release has one,
  * because the code that tests it shows the old and the new behavior side by side.
  */
 
@@ -241,3 +241,6 @@ export const COMPOSITE_COLUMNS_LEVEL = 18
 export const COLLATIONS_LEVEL = 18
 /** The cells and entries of vector indexes (D32). */
 export const TRAINED_INDEXES_LEVEL = 18
+
+/** 19: everything in this release that an older node would execute differently. CHANGELOG.md says what users gain. */
+export const RELEASE_19_LEVEL = 19
