@@ -10,7 +10,7 @@ import { META_GROUP } from '../../protocol/shards.ts'
 import { bindStoredView } from '../../sql/binder/stored-view.ts'
 import { declaredType } from '../../sql/ddl/declared-type.ts'
 import { permanentSchema } from '../../sql/ddl/permanent-schema.ts'
-import type { SqlEnvironment } from '../../sql/environment.ts'
+import { POSTGRES, type SqlEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { type Definitions, isTable, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
@@ -25,7 +25,7 @@ import { callShard, type ShardCall } from '../shards/shard-call.ts'
 import { ROW_COUNTS, ShardFacts } from '../shards/shard-facts.ts'
 import { columnsOf } from '../system/small-answer.ts'
 import { readBarrier } from '../waits.ts'
-import { outdatedInDomain, outdatedInTable } from './padding-check.ts'
+import { type CheckedSchema, outdatedInDomain, outdatedInTable } from './outdated-definitions.ts'
 import { brokenView, type DatabaseProblem, objectName } from './problems.ts'
 import { TableCheck } from './table-check.ts'
 
@@ -72,7 +72,7 @@ function* checkTable(
   const { host, reads } = call
   const { user, owner } = call.actor
   const request = { id: table.id, oid: table.oid, actor: { user, owner }, node: host.status().name }
-  const found = outdatedInTable(table, call.definitions)
+  const found = outdatedInTable(table, aroundOf(call))
   for (let group = META_GROUP; group <= host.group.state.sharding.count; group++) {
     const earlierRows = progress.checkedRows()
     const trackProgress = (rows: () => number): void => {
@@ -86,6 +86,10 @@ function* checkTable(
   return found
 }
 
+function aroundOf({ definitions, environment: { clusterVersion } }: StatementCall): CheckedSchema {
+  return { definitions, environment: { ...POSTGRES, clusterVersion } }
+}
+
 /** Checks a view or a domain, in a time slice of its own. */
 function* checkObject(call: StatementCall, oid: number): Pauses<DatabaseProblem[]> {
   let found: readonly (DatabaseProblem | null)[] = []
@@ -93,7 +97,7 @@ function* checkObject(call: StatementCall, oid: number): Pauses<DatabaseProblem[
     const { definitions } = call.host.group.state.tables
     const object = definitions.objectByOid(oid)
     if (object?.kind === 'view') found = [checkView(object, definitions, call.environment)]
-    if (object?.kind === 'domain') found = outdatedInDomain(object)
+    if (object?.kind === 'domain') found = outdatedInDomain(object, aroundOf({ ...call, definitions }))
     return 'done'
   }
   yield* call.reads.run(call, () => ({ step }))

@@ -110,11 +110,11 @@ export function brokenView(reason: string): DatabaseProblem {
   }
 }
 
-/** `what` names a definition that an earlier release has bound (expression-binder/padding.ts). */
+/** `what` names a definition that an earlier release has stored. */
 export function outdatedExpression(what: string, remedy: string): DatabaseProblem {
   return {
     kind: 'outdated_expression',
-    problem: `LIKE treats a NULL char(n) as an empty string in ${what}, which an earlier release has created`,
+    problem: `An earlier release has created ${what}, which keeps results that this release has corrected`,
     remedy,
   }
 }

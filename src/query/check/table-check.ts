@@ -44,7 +44,7 @@ import type { QueryExecution } from '../scans/query-task.ts'
 import { RangeScan } from '../scans/range-scan.ts'
 import { ScanStepper } from '../scans/scan-stepper.ts'
 import { EntryChecksums } from './entry-checksums.ts'
-import { type RecomputedColumn, recomputedColumns } from './padding-check.ts'
+import { type RecomputedColumn, recomputedColumns } from './outdated-definitions.ts'
 import * as problems from './problems.ts'
 
 /** A batch ends at this many lookups and violations. Their keys have a few KiB at most. */

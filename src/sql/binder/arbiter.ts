@@ -12,10 +12,10 @@ import { forTable } from '../names/qualifiers.ts'
 import type { ConflictSyntax } from '../parser/query-syntax.ts'
 import { coversRows, isStored, testOfInputs } from '../planner/index-matching.ts'
 import { type IndexDefinition, primaryKeyName, type TableDefinition } from '../schema/definition.ts'
-import { isDeferrable, withoutCollatedKeys } from '../schema/index-keys.ts'
+import { isDeferrable } from '../schema/index-keys.ts'
 import { ANY_CONSTRAINT, PRIMARY_KEY } from '../write-format/write-plan.ts'
 import { namedColumns } from './assigned-columns.ts'
-import { boundIndex } from './gateway-expression.ts'
+import { boundIndex } from './outdated-expressions.ts'
 
 /** Until its backfill ends, an index can miss a conflicting row. Conflicts are sought in the newest state. */
 function findsConflicts({ isUnique, timing, state, isAfterSnapshot }: IndexDefinition): boolean {
@@ -76,10 +76,7 @@ export function arbiterOf(
   if (hasKey && hasKeys({ columns: table.primaryKey })) return PRIMARY_KEY
   const matching = unique
     .map((index) => boundIndex(table, index, inputs))
-    .filter(
-      (index) =>
-        !index.isExclusion && hasKeys(withoutCollatedKeys(index)) && coversRows(index, conditions, holds),
-    )
+    .filter((index) => !index.isExclusion && hasKeys(index) && coversRows(index, conditions, holds))
   // An index of all rows finds the conflicts of the others on the same keys, but those of NULLs only if it has
   // NULLS NOT DISTINCT.
   const full = matching.filter(({ predicate }) => predicate === undefined)

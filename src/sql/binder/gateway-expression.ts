@@ -1,6 +1,7 @@
 /** Binding of gateway expressions (F1, F15) from their stored text. Each schema caches the results. */
 
 import { must } from '../../lib/assert.ts'
+import { RELEASE_19_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
 import { isSameEnvironment, POSTGRES, type SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
@@ -11,21 +12,16 @@ import { bind } from '../expression-binder/bind.ts'
 import { coerce } from '../expression-binder/coerce.ts'
 import { hoist, rewriteExpression } from '../expression-binder/hoist.ts'
 import { inputsOf, type StatementInputs } from '../expression-binder/inputs.ts'
-import { withCurrentPadding } from '../expression-binder/padding.ts'
 import { emptyScope } from '../expression-binder/scope.ts'
 import { SEQUENCE } from '../functions/postgres/sequence-numbers.ts'
 import { parseExpressionText } from '../parser/name-text.ts'
 import type { ExpressionSyntax } from '../parser/query-syntax.ts'
 import { withCurrentNames } from '../printer/current-names.ts'
 import { CHARACTER_COST } from '../printer/deparse/bound-text.ts'
-import type { Definitions, IndexDefinition, TableDefinition } from '../schema/definition.ts'
+import { BYTEWISE_DEFAULT } from '../schema/collations.ts'
+import type { Definitions } from '../schema/definition.ts'
 import type { GatewayExpression, StoredExpression } from '../schema/definition-parts.ts'
-import {
-  isGateway,
-  type StoredGatewayExpression,
-  withHiddenExpressions,
-} from '../schema/gateway-expressions.ts'
-import { indexExpressions } from '../schema/index-keys.ts'
+import { isGateway, type StoredGatewayExpression } from '../schema/gateway-expressions.ts'
 import { DEFAULT_NAMESPACE, databaseOf } from '../schema/namespace-names.ts'
 import { ROOT_AUTHOR } from '../schema/objects.ts'
 import { currentType } from '../schema/user-types.ts'
@@ -72,10 +68,16 @@ export function parseStoredText(
   return { syntax: expression, inputs }
 }
 
-type Surroundings = Pick<StatementInputs, 'definitions' | 'environment'> & { readonly meter?: Meter }
+export type BindingSurroundings = Pick<StatementInputs, 'definitions' | 'environment'> & {
+  readonly meter?: Meter
+}
+
+export function writtenVersionOf({ clusterVersion }: StoredExpression): number {
+  return clusterVersion ?? RELEASE_19_LEVEL - 1
+}
 
 /** Accepts frozen expressions too. Throws SqlFailure. */
-export function bindStored(stored: StoredExpression, around: Surroundings): BoundStoredExpression {
+export function bindStored(stored: StoredExpression, around: BindingSurroundings): BoundStoredExpression {
   const { environment } = around
   const definitions = must(around.definitions, 'schema of a stored expression')
   const known = cache.get(definitions) ?? new WeakMap<StoredExpression, BoundStoredExpression>()
@@ -92,7 +94,7 @@ export function bindStored(stored: StoredExpression, around: Surroundings): Boun
 /** With `type`, the result is assigned to that. Throws SqlFailure. */
 export function bindGateway(
   stored: StoredGatewayExpression,
-  around: Surroundings,
+  around: BindingSurroundings,
   type?: SqlType,
 ): StoredExpression {
   return bindText(stored, around, {}, (bound, inputs) =>
@@ -103,7 +105,7 @@ export function bindGateway(
 /** The types of each untyped literal, by its index. It has one for each use, such as two before BETWEEN. */
 export function literalTypes(
   stored: StoredGatewayExpression,
-  around: Surroundings,
+  around: BindingSurroundings,
 ): ReadonlyMap<number, readonly SqlType[]> {
   const types = new Map<number, SqlType[]>()
   const onLiteral: StatementInputs['onLiteral'] = ({ index }, type) => {
@@ -116,7 +118,7 @@ export function literalTypes(
 
 function bindText<Result>(
   stored: StoredGatewayExpression,
-  around: Surroundings,
+  around: BindingSurroundings,
   listeners: Pick<StatementInputs, 'onLiteral'>,
   finish: (bound: Expression, inputs: StatementInputs) => Result,
 ): Result {
@@ -131,12 +133,12 @@ function bindText<Result>(
   const [object] = stored.dependsOn.flatMap(
     ({ oid }) => definitions.objectByOid(oid) ?? definitions.tableByOid(oid) ?? [],
   )
-  const session = isMutable
-    ? around.environment
-    : { ...POSTGRES, clusterVersion: around.environment.clusterVersion }
+  // Rows were checked and indexed by the meaning that the text had when it was written.
+  const clusterVersion = Math.min(around.environment.clusterVersion, writtenVersionOf(stored))
   const environment = storedEnvironment(stored, object?.namespace ?? DEFAULT_NAMESPACE, {
-    ...session,
-    collation,
+    ...(isMutable ? around.environment : POSTGRES),
+    clusterVersion,
+    collation: collation ?? (clusterVersion >= RELEASE_19_LEVEL ? BYTEWISE_DEFAULT : undefined),
   })
   const text = withCurrentNames(stored, { columns }, definitions)
   try {
@@ -183,24 +185,4 @@ function folded(bound: Expression, { values, meter, environment }: StatementInpu
     }
   })
   return { expression, values }
-}
-
-/** The index as it was written, with expressions that those of a statement can be compared with. */
-export function boundIndex(
-  table: TableDefinition,
-  stored: IndexDefinition,
-  around: Surroundings,
-): IndexDefinition {
-  const index = withHiddenExpressions(table, stored)
-  if (indexExpressions(index).length === 0) return index
-  const bound = (each: StoredExpression): StoredExpression =>
-    isGateway(each) ? bindStored(each, around) : withCurrentPadding(each)
-  const keys = index.keys?.map((key) =>
-    key.expression ? { ...key, expression: bound(key.expression) } : key,
-  )
-  return {
-    ...index,
-    ...(keys && { keys }),
-    ...(index.predicate && { predicate: bound(index.predicate) }),
-  }
 }

@@ -253,7 +253,12 @@ function rebound(
         what === 'check'
           ? storedCheck(written, after, { ...ddl, inputs })
           : storedComputation(written, after, { ...ddl, inputs }, what)
-      return { ...stored, expression: bound.expression, values: bound.values }
+      return {
+        ...stored,
+        expression: bound.expression,
+        values: bound.values,
+        clusterVersion: bound.clusterVersion,
+      }
     } catch (error) {
       // Its position would not be one in the statement.
       throw error instanceof SqlFailure ? new SqlFailure(error.code, error.values) : error

@@ -1,7 +1,7 @@
 /** Stored expressions: defaults, checks and computed values as definitions hold them, with constants folded. */
 
 import { must } from '../../lib/assert.ts'
-import { EXTENDED_DDL_LEVEL } from '../../protocol/cluster-versions.ts'
+import { EXTENDED_DDL_LEVEL, RELEASE_19_LEVEL } from '../../protocol/cluster-versions.ts'
 import { columnAt } from '../binder/column-numbers.ts'
 import { bindGateway, bindStored, withoutDraws } from '../binder/gateway-expression.ts'
 import { SqlFailure } from '../errors/failure.ts'
@@ -271,6 +271,7 @@ function keepText(
     expression: { kind: 'call', type: withoutDomain(bound.type), function: FUNCTION.gatewayExpression, args },
     values: [],
     gateway: { author, isMutable, ...(collation && { collation }) },
+    ...versionOf(ddl.inputs),
   }
   // An expression that needs this session must fail now, rather than in every write.
   bindStored(stored, ddl.inputs)
@@ -423,7 +424,12 @@ function keep(
     ...(source !== undefined && { source }),
     ...(references && { references }),
     ...(dependsOn.length > 0 && { dependsOn }),
+    ...versionOf(inputs),
   }
+}
+
+function versionOf({ environment: { clusterVersion } }: StatementInputs): { clusterVersion?: number } {
+  return clusterVersion >= RELEASE_19_LEVEL ? { clusterVersion } : {}
 }
 
 function hasComposite(part: Expression): boolean {

@@ -25,6 +25,13 @@ export type CollationEntry = Pick<
 >
 
 export const COLLATION_OIDS = { default: 100, C: 950, POSIX: 951 } as const
+/** The default collation of a database without a locale. */
+export const BYTEWISE_DEFAULT: Collation = {
+  oid: COLLATION_OIDS.default,
+  name: 'default',
+  order: '',
+  isAscii: false,
+}
 export const C_LOCALE: LocaleSettings = { provider: 'libc', locale: 'C' }
 
 /** Stored OIDs follow from the positions in this list, so it may only grow at its end, and to 250 regions. */
@@ -152,7 +159,7 @@ export function defaultCollation({ definitions, environment }: CollationScope): 
   if (locale === undefined) return undefined
   let found = defaults.get(locale)
   if (found === undefined) {
-    found = { oid: COLLATION_OIDS.default, name: 'default', order: orderName(locale) ?? '', isAscii: false }
+    found = { ...BYTEWISE_DEFAULT, order: orderName(locale) ?? '' }
     defaults.set(locale, found)
   }
   return found.order === '' ? undefined : found

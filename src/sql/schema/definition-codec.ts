@@ -113,6 +113,7 @@ const STORED_FIELDS: TaggedFields<StoredExpression> = {
       collation: [4, COLLATION],
     }),
   ],
+  clusterVersion: [5, U32, 'note'],
 }
 export const STORED: FieldCodec<StoredExpression> = {
   write: (writer, stored) => {

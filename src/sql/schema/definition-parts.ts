@@ -26,6 +26,8 @@ export interface StoredExpression {
    * arguments are the columns that the text uses or, in a default, its calls of nextval(). From cluster version 17 on.
    */
   readonly gateway?: GatewayTraits
+  /** The cluster version whose meaning its text has. It is absent if it was written before version 19. */
+  readonly clusterVersion?: number | undefined
 }
 
 export interface GatewayTraits {

@@ -2,12 +2,13 @@
 
 import type { CallExpression } from '../expression/expression.ts'
 import type { ColumnDefinition, Definitions, IndexDefinition, TableDefinition } from './definition.ts'
-import type { StoredExpression } from './definition-parts.ts'
+import type { GatewayExpression, GatewayTraits, StoredExpression } from './definition-parts.ts'
 import { withoutCollatedKeys } from './index-keys.ts'
 import { dependenciesOf } from './object-kinds.ts'
 import type { RoutineDefinition } from './objects.ts'
 
-export type StoredGatewayExpression = Required<StoredExpression> & { readonly expression: CallExpression }
+export type StoredGatewayExpression = StoredExpression &
+  GatewayExpression & { readonly expression: CallExpression; readonly gateway: GatewayTraits }
 
 export function isGateway(stored: StoredExpression | null | undefined): stored is StoredGatewayExpression {
   return stored?.gateway !== undefined

@@ -1,10 +1,12 @@
 /**
- * The check for what releases up to cluster version 17 have stored when a pattern took a NULL char(n) for an empty
- * string (expression-binder/padding.ts). A frozen expression still has that error. A gateway expression is bound from
- * its text, so only the values that it has computed can be wrong.
+ * The check for definitions that keep the wrong results of an earlier release (binder/outdated-expressions.ts).
+ *
+ * Releases up to cluster version 17 also took a NULL char(n) for an empty string in a pattern
+ * (expression-binder/padding.ts). A gateway expression no longer has that error, but its stored values may.
  */
 
 import { bindStored } from '../../sql/binder/gateway-expression.ts'
+import { correctedExpression } from '../../sql/binder/outdated-expressions.ts'
 import type { SqlEnvironment } from '../../sql/environment.ts'
 import type { Expression, StatementContext } from '../../sql/expression/expression.ts'
 import { hasCall, maySuspend } from '../../sql/expression-binder/hoist.ts'
@@ -22,8 +24,8 @@ import {
   storedColumns,
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
-import { hiddenColumnsOf, isGateway } from '../../sql/schema/gateway-expressions.ts'
-import { indexExpressions } from '../../sql/schema/index-keys.ts'
+import { declaredIndex, hiddenColumnsOf, isGateway } from '../../sql/schema/gateway-expressions.ts'
+import { indexExpressions, isCompanion } from '../../sql/schema/index-keys.ts'
 import type { DomainDefinition } from '../../sql/schema/objects.ts'
 import { compareValues } from '../../sql/types/compare.ts'
 import type { Tuple } from '../../sql/types/value.ts'
@@ -31,11 +33,18 @@ import { type DatabaseProblem, outdatedExpression, outdatedIndex } from './probl
 
 const ADD_AGAIN = 'Drop the constraint, and add it again.'
 
-export function outdatedInTable(table: TableDefinition, definitions: Definitions): DatabaseProblem[] {
+export interface CheckedSchema {
+  readonly definitions: Definitions
+  readonly environment: SqlEnvironment
+}
+
+export function outdatedInTable(table: TableDefinition, around: CheckedSchema): DatabaseProblem[] {
   const mayBeNull = (operand: Expression): boolean =>
     operand.kind !== 'column' || columnOf(table, operand.column).isNullable
+  const isCorrected = (stored: StoredExpression): boolean =>
+    correctedExpression(stored, table.namespace, around) !== null
   const isWrong = (stored?: StoredExpression): boolean =>
-    stored !== undefined && operandsWithoutNull(stored).some(mayBeNull)
+    stored !== undefined && (operandsWithoutNull(stored).some(mayBeNull) || isCorrected(stored))
   const checks = ownChecks(table)
     .filter(({ condition }) => isWrong(condition))
     .map(({ name }) => outdatedExpression(`the check constraint ${printName(name)}`, ADD_AGAIN))
@@ -44,12 +53,21 @@ export function outdatedInTable(table: TableDefinition, definitions: Definitions
     .map(({ name }) =>
       outdatedExpression(`the generated column ${printName(name)}`, 'Drop the column, and add it again.'),
     )
+  const defaults = liveColumns(table)
+    .filter((column) => column.default !== null && isCorrected(column.default))
+    .map(({ name }) =>
+      outdatedExpression(`the default of the column ${printName(name)}`, 'Repeat its SET DEFAULT.'),
+    )
   // Even without NULLs, no query matches such an index any more.
   const indexes = table.indexes
-    .filter((index) => index.state === 'ready')
-    .filter((index) => indexExpressions(index).some((stored) => operandsWithoutNull(stored).length > 0))
+    .filter((index) => index.state === 'ready' && !isCompanion(index))
+    .filter((index) =>
+      indexExpressions(declaredIndex(table, index)).some(
+        (stored) => operandsWithoutNull(stored).length > 0 || isCorrected(stored),
+      ),
+    )
     .map((index) => outdatedIndex(table, index))
-  const filters = definitions.objects
+  const filters = around.definitions.objects
     .filter((object) => object.kind === 'topic')
     .flatMap(({ name, sources }) =>
       sources
@@ -61,12 +79,18 @@ export function outdatedInTable(table: TableDefinition, definitions: Definitions
           ),
         ),
     )
-  return [...checks, ...columns, ...indexes, ...filters]
+  return [...checks, ...columns, ...defaults, ...indexes, ...filters]
 }
 
-export function outdatedInDomain({ checks }: DomainDefinition): DatabaseProblem[] {
+export function outdatedInDomain(
+  { checks, namespace }: DomainDefinition,
+  around: CheckedSchema,
+): DatabaseProblem[] {
   return checks
-    .filter(({ condition }) => operandsWithoutNull(condition).length > 0)
+    .filter(
+      ({ condition }) =>
+        operandsWithoutNull(condition).length > 0 || correctedExpression(condition, namespace, around),
+    )
     .map(({ name }) => outdatedExpression(`the constraint ${printName(name)} of the domain`, ADD_AGAIN))
 }
 
@@ -77,10 +101,7 @@ export interface RecomputedColumn {
 }
 
 /** The generated and hidden columns whose values the error may have affected, unless they call a routine. */
-export function recomputedColumns(
-  table: TableDefinition,
-  around: { readonly definitions: Definitions; readonly environment: SqlEnvironment },
-): RecomputedColumn[] {
+export function recomputedColumns(table: TableDefinition, around: CheckedSchema): RecomputedColumn[] {
   return storedColumns(table).flatMap((column) => {
     if (!isGateway(column.generated) || column.generated.gateway.isMutable) return []
     const index = table.indexes.find((each) => hiddenColumnsOf(table, each).includes(column))
