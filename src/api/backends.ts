@@ -89,6 +89,12 @@ export interface BackendListing {
   readonly statements: readonly StatementEntry[]
 }
 
+export interface DatabaseSessions {
+  readonly sessions: readonly ListedBackend[]
+  /** False if a node that is connected has not answered in time. */
+  readonly isComplete: boolean
+}
+
 export interface Backends {
   /** Those of this node. */
   readonly statements: StatementStatistics
@@ -107,6 +113,14 @@ export interface Backends {
   confirmSignals(processIds: Iterable<number>, done: () => void): void
   /** Lists the connections that `by` may signal, and their accounts' statements. A node has a second to answer. */
   list(by: Principal, withStatements: boolean, done: (listing: BackendListing) => void): void
+  /**
+   * Lists the connections and requests of all users in a database that is about to be dropped. Each node that answers
+   * holds new connections to it back, until reopenDatabase() or for a few seconds.
+   */
+  closeDatabase(database: string, done: (found: DatabaseSessions) => void): void
+  reopenDatabase(database: string): void
+  /** `reopened`: it was closed a moment ago, so this node may not have applied its drop yet. */
+  databaseState(database: string): 'open' | 'closed' | 'reopened'
   /** Discards statement statistics on all nodes that are connected. */
   resetStatements(filter: StatementFilter): void
 }

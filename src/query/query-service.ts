@@ -150,7 +150,8 @@ export class QueryService implements SqlExecutor {
   }
 
   *#connect(client: SqlConnectionOptions): Pauses<ConnectionSession> {
-    const { state } = this.#host.group
+    const { backends, clock, group } = this.#host
+    const { state } = group
     const { database, principal, settings, isReplication } = client
     const hasItsDatabase = (): boolean => hasDatabase(state.tables.definitions, database)
     // A denial is final only after a read barrier, and so is an unknown role in the startup packet.
@@ -159,6 +160,14 @@ export class QueryService implements SqlExecutor {
       settings.has('role')
     if (state.engineLevel < POSTGRES_LEVEL || !hasItsDatabase() || needsGrants || isReplication)
       yield* this.#catchUp(isReplication ? REPLICATION_LEVEL : POSTGRES_LEVEL, executeOptionsOf(client))
+    // A DROP DATABASE that has counted the sessions must not miss this one, which waits for its outcome instead.
+    for (let isKnown = backends.databaseState(database) === 'open'; !isKnown && !client.session.closed;) {
+      if (backends.databaseState(database) === 'closed') yield* wait((done) => clock.setTimer(POLL_MS, done))
+      else {
+        yield* readBarrier(group, executeOptionsOf(client))
+        isKnown = backends.databaseState(database) !== 'closed'
+      }
+    }
     if (!hasItsDatabase()) throw new SqlFailure('UNKNOWN_DATABASE', [database])
     const { definitions } = state.tables
     const account = actorOf(principal)

@@ -4,7 +4,14 @@
  * may share those bits, and then each of them gets it.
  */
 
-import type { Backend, BackendKey, BackendListing, BackendSignal, Backends } from '../api/backends.ts'
+import type {
+  Backend,
+  BackendKey,
+  BackendListing,
+  BackendSignal,
+  Backends,
+  DatabaseSessions,
+} from '../api/backends.ts'
 import type { Principal } from '../api/execute.ts'
 import { mergeStatements, type StatementFilter, StatementStatistics } from '../api/statement-statistics.ts'
 import { isAtLeast, ownerOf } from '../engine/accounts/account.ts'
@@ -21,6 +28,10 @@ const CONNECTION_BITS = 21
 const DELIVERY_MS = 1_000
 /** Only the oldest requests of a list have their full texts, because tens of thousands would not fit into a frame. */
 const FULL_TEXTS = 1_000
+/** A database reopens by itself after this time, because the node that is dropping it may die. */
+const CLOSED_MS = 3_000
+/** For how long a database then counts as reopened. */
+const REOPENED_MS = 10_000
 
 /** A node of an earlier release sends no statements. */
 type NodeAnswer = Partial<BackendListing>
@@ -32,7 +43,10 @@ type BackendMessage =
       readonly id: number
       readonly owner: string | null
       readonly withStatements?: boolean
+      /** The database to close. A node of an earlier release ignores it, and lists the sessions of all databases. */
+      readonly database?: string
     }
+  | { readonly kind: 'reopen'; readonly database: string }
   | ({ readonly kind: 'delivered'; readonly id: number } & NodeAnswer)
   | { readonly kind: 'reset statements'; readonly filter: StatementFilter }
   | SignalMessage
@@ -64,6 +78,7 @@ export class BackendRegistry implements Backends {
   readonly #waiting = new Map<number, (answer: NodeAnswer) => void>()
   /** A generator of its own, so that requests do not shift the node's other draws. */
   readonly #requestIds: Random
+  readonly #closedUntilMs = new Map<string, number>()
   #lastId = 0
 
   constructor(options: BackendRegistryOptions) {
@@ -130,10 +145,7 @@ export class BackendRegistry implements Backends {
     const owner = reachOf(by)
     if (owner === undefined) return done({ backends: [], statements: [] })
     const id = ++this.#lastId
-    const asked = this.#options
-      .peers()
-      .filter((peer) => this.#send(peer, { kind: 'list', id, owner, withStatements }))
-    this.#collect(id, asked.length, (others) => {
+    this.#collect(id, this.#broadcast({ kind: 'list', id, owner, withStatements }), (others) => {
       const all = [this.#listHere(owner, withStatements), ...others]
       done({
         backends: all.flatMap(({ backends = [] }) => backends),
@@ -142,9 +154,40 @@ export class BackendRegistry implements Backends {
     })
   }
 
+  closeDatabase(database: string, done: (found: DatabaseSessions) => void): void {
+    const id = ++this.#lastId
+    this.#closeFor(database, CLOSED_MS)
+    const asked = this.#broadcast({ kind: 'list', id, owner: null, database })
+    this.#collect(id, asked, (others) => {
+      const all = [this.#listHere(null, false, database), ...others].flatMap(({ backends = [] }) => backends)
+      done({
+        sessions: all.filter((each) => each.database === database),
+        isComplete: others.length === asked,
+      })
+    })
+  }
+
+  reopenDatabase(database: string): void {
+    this.#closeFor(database, 0)
+    this.#broadcast({ kind: 'reopen', database })
+  }
+
+  databaseState(database: string): ReturnType<Backends['databaseState']> {
+    const untilMs = this.#closedUntilMs.get(database)
+    if (untilMs === undefined) return 'open'
+    const sinceMs = this.#options.clock.monotonicMs() - untilMs
+    return sinceMs < 0 ? 'closed' : sinceMs < REOPENED_MS ? 'reopened' : 'open'
+  }
+
+  #closeFor(database: string, ms: number): void {
+    for (const name of this.#closedUntilMs.keys())
+      if (this.databaseState(name) === 'open') this.#closedUntilMs.delete(name)
+    this.#closedUntilMs.set(database, this.#options.clock.monotonicMs() + ms)
+  }
+
   resetStatements(filter: StatementFilter): void {
     this.statements.reset(filter)
-    for (const peer of this.#options.peers()) this.#send(peer, { kind: 'reset statements', filter })
+    this.#broadcast({ kind: 'reset statements', filter })
   }
 
   receive(from: PeerId, payload: Buffer): void {
@@ -163,13 +206,19 @@ export class BackendRegistry implements Backends {
         this.#cancelHere(message)
         this.#send(from, { kind: 'delivered', id: message.id })
         break
-      case 'list':
+      case 'reopen':
+        this.#closeFor(message.database, 0)
+        break
+      case 'list': {
+        const { id, owner, withStatements, database } = message
+        if (database !== undefined) this.#closeFor(database, CLOSED_MS)
         // A long list must not delay heartbeats.
         this.#send(
           from,
-          { kind: 'delivered', id: message.id, ...this.#listHere(message.owner, message.withStatements) },
+          { kind: 'delivered', id, ...this.#listHere(owner, withStatements, database) },
           'bulk',
         )
+      }
     }
   }
 
@@ -188,14 +237,15 @@ export class BackendRegistry implements Backends {
     })
   }
 
-  #listHere(owner: string | null, withStatements = false): BackendListing {
+  #listHere(owner: string | null, withStatements = false, database?: string): BackendListing {
     const node = this.#options.nodeName
     let requests = 0
     const backends = [...this.#backends].flatMap(([processId, { backend, secret }]) => {
       if (!belongsTo(backend, owner)) return []
       const activity = backend.activity(secret === null && ++requests > FULL_TEXTS)
       const user = backend.principal.account?.name ?? 'root'
-      return activity === null ? [] : [{ ...activity, processId, user, node }]
+      if (activity === null || (database !== undefined && activity.database !== database)) return []
+      return [{ ...activity, processId, user, node }]
     })
     return { backends, statements: withStatements ? this.statements.list(owner) : [] }
   }
@@ -216,6 +266,11 @@ export class BackendRegistry implements Backends {
   #forward(message: BackendMessage & { readonly processId: number }): number {
     const tag = message.processId >>> CONNECTION_BITS
     return this.#options.peers().filter((peer) => tagOf(peer) === tag && this.#send(peer, message)).length
+  }
+
+  /** Returns the number of nodes that it was sent to. */
+  #broadcast(message: BackendMessage): number {
+    return this.#options.peers().filter((peer) => this.#send(peer, message)).length
   }
 
   #send(to: PeerId, message: BackendMessage, lane: Lane = 'control'): boolean {

@@ -1,6 +1,7 @@
 /** ConnectionState: what the runs of one PostgreSQL connection share. */
 
 import { actorOf } from '../../api/actor.ts'
+import { StatementFailure } from '../../api/command-error.ts'
 import type { ExecuteOptions } from '../../api/execute.ts'
 import { effectOfError, type SqlRequest } from '../../api/sql.ts'
 import type { RunOutput, SqlConnectionOptions } from '../../api/sql-connection.ts'
@@ -114,6 +115,7 @@ export class ConnectionState {
       processId: client.processId,
       socket: client.socket,
       terminate: client.terminate,
+      confirmDatabase: databaseGuard(host, client),
       onLockWait: client.onLockWait,
       deallocate: (name) => this.statements.remove(name),
       discard: () => this.#discard(),
@@ -243,6 +245,21 @@ export class ConnectionState {
     this.block.portals.closeSince(0)
     this.listener.unlisten(null)
     this.session.temporaryRoutines = undefined
+  }
+}
+
+/** Only a node that was cut off during a DROP DATABASE still has sessions there. Built-in databases need no guard. */
+function databaseGuard(
+  host: QueryHost,
+  { database, terminate }: SqlConnectionOptions,
+): (() => void) | undefined {
+  const currentOid = (): number | undefined => host.hosts.tables.definitions.database(database)?.oid
+  const oid = currentOid()
+  if (oid === undefined) return undefined
+  return () => {
+    if (currentOid() === oid) return
+    host.clock.defer(() => terminate('because its database has been dropped'))
+    throw new StatementFailure(new SqlFailure('UNKNOWN_DATABASE', [database]))
   }
 }
 

@@ -111,9 +111,9 @@ test('D1: each database has its own publications, and its owner can drop them wi
     await roles.run(who, `CREATE TABLE "${who}" (n int); CREATE PUBLICATION p FOR ALL TABLES`)
   assert.equal(await roles.ask('root@shop', 'SELECT tablename FROM pg_publication_tables'), 'root@shop')
   await roles.run('app', 'DROP DATABASE shop')
-  await roles.run('root', 'CREATE DATABASE shop')
+  await roles.run('root', 'CREATE DATABASE shop OWNER app')
   const count = 'SELECT count(*) FROM pg_publication'
-  assert.deepEqual([await roles.ask('root', count), await roles.ask('root@shop', count)], ['1', '0'])
+  assert.deepEqual([await roles.ask('root', count), await roles.ask('app@shop', count)], ['1', '0'])
 })
 
 test('D5: a database is dropped with its slots, unless one is active', async () => {

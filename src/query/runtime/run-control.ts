@@ -19,8 +19,6 @@ export class RunControl {
   isDropped = false
   /** Called when it does so. The statement ends later, when the next one may already be running. */
   onDrop: (() => void) | null = null
-  /** The first reason to stop was that drop, and not a cancellation or a timeout. */
-  isStoppedByDrop = false
   /** Set while the statement waits for a lock. */
   onCancel: (() => void) | null = null
   /** Resumes the task that is paused, if there is one. */
@@ -70,7 +68,6 @@ export class RunControl {
   }
 
   cancel(failure: SqlFailure): void {
-    if (this.#failure === null) this.isStoppedByDrop = this.isDropped
     this.#failure ??= failure
     this.#nested?.cancel(failure)
     this.onCancel?.()

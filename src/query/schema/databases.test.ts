@@ -47,7 +47,8 @@ test('P3: databases have the same names side by side, and classic reaches them a
   assert.equal(await run(shop, 'CREATE SCHEMA app'), '3D000')
   assert.equal(await run(sessions[2] as LocalSession, 'TABLE t'), '2')
   assert.equal(await run(main, 'CREATE DATABASE shop'), '')
-  assert.equal(await run(shop, 'TABLE v'), '42P01')
+  assert.equal(await run(shop, 'TABLE v'), '3D000')
+  assert.equal(await run(new LocalSession(node, { database: 'shop' }), 'TABLE v'), '42P01')
 })
 
 test('P3: the search path decides what a name means, to the statement and to its authorization', async () => {

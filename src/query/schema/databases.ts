@@ -1,8 +1,11 @@
 /** CREATE and DROP DATABASE (P3). A database is a name and the namespaces that record it. */
 
+import type { DatabaseSessions } from '../../api/backends.ts'
+import { StatementFailure } from '../../api/command-error.ts'
 import type { StatementResult } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
-import { COLLATIONS_LEVEL, EXTENDED_DDL_LEVEL, REPLICATION_LEVEL } from '../../protocol/cluster-versions.ts'
+import { type Backoff, backoffMs } from '../../lib/backoff.ts'
+import { COLLATIONS_LEVEL, EXTENDED_DDL_LEVEL } from '../../protocol/cluster-versions.ts'
 import { orderName } from '../../sql/collation/orders.ts'
 import { localeOfDatabase } from '../../sql/ddl/locales.ts'
 import { namespaceOptions } from '../../sql/ddl/options.ts'
@@ -28,15 +31,18 @@ import { authorizedChange } from '../authorize-change.ts'
 import type { RunnerOf, StatementCall, SyntaxOf } from '../call.ts'
 import { isAdministrator } from '../privileges/holders.ts'
 import { userOfSlot } from '../replication/slots.ts'
+import { wait } from '../runtime/driver.ts'
 import { message, refusal } from '../runtime/outcome.ts'
 import { warning } from '../runtime/reports.ts'
-import { readBarrier } from '../waits.ts'
-import { changeSchema, confirmSchema, newNamespace } from './change-schema.ts'
+import { changeSchema, confirmNewest, confirmSchema, newNamespace } from './change-schema.ts'
 import { copyDatabase } from './copy-database.ts'
 import { namespaceDrops } from './namespaces.ts'
 import { inSchemaTransaction } from './own-transaction.ts'
 
 const EMPTY_TEMPLATES = ['template0', 'template1']
+/** How long a drop waits for sessions to leave, as in PostgreSQL. Clients do not wait for the end of theirs. */
+const LEAVE_MS = 5_000
+const LEAVE_BACKOFF: Backoff = { initialMs: 5, maxMs: 200 }
 const COMPATIBLE = namespaceOptions({ compatibility: 'postgresql' }, [])
 
 /** `access` has the owner that the statement names. */
@@ -128,10 +134,9 @@ export const setDatabaseLocale: RunnerOf<'database locale'> = function* (call, {
   )
 }
 
-/** Connections of other sessions stay open, and find no schemas from then on. */
 export const dropDatabase: RunnerOf<'drop database'> = function* (
   call,
-  { name: { text: name, at }, ifExists },
+  { name: { text: name, at }, ifExists, isForced },
 ) {
   const { definitions, environment } = call
   if (canonicalDatabase(name) === canonicalDatabase(environment.database))
@@ -152,20 +157,49 @@ export const dropDatabase: RunnerOf<'drop database'> = function* (
   const namespaces = definitions.namespaces.filter((namespace) => databaseOf(namespace.name) === name)
   const dropped = message(`Database '${name}' dropped successfully`)
   const change = namespaceDrops(call, namespaces, [database, ...publicationsOf(definitions, name)])
-  const slot = yield* activeSlotOf(call, database)
-  if (slot === undefined) return yield* changeSchema(call, change, dropped)
-  // Only a role that could drop the database is told of its slots.
+  // Only a role that could drop the database may learn of its slots and sessions, or disturb them.
   authorizedChange(call, change, null)
-  throw new SqlFailure('DATABASE_HAS_ACTIVE_SLOT', [name, slot], at)
+  // A lagging node must not end the sessions of a newer database that has the same name.
+  yield* confirmNewest(call, ({ definitions }) => definitions.database(name))
+  const slot = activeSlotOf(call, database)
+  if (slot !== undefined) throw new SqlFailure('DATABASE_HAS_ACTIVE_SLOT', [name, slot], at)
+  try {
+    yield* vacate(call, name, isForced)
+    return yield* changeSchema(call, change, dropped)
+  } finally {
+    call.host.backends.reopenDatabase(name)
+  }
+}
+
+/**
+ * Waits until no node has a session in the database, which then stays closed to new ones. A node that does not answer
+ * in all that time is taken for dead, and ends its sessions if it ever learns of the drop.
+ */
+function* vacate({ host, actor, options, control }: StatementCall, name: string, isForced: boolean): Pauses {
+  const { backends, clock } = host
+  const untilMs = Math.min(clock.monotonicMs() + LEAVE_MS, options.deadlineMs)
+  for (let retries = 0; ; retries++) {
+    const { sessions, isComplete } = yield* wait<DatabaseSessions>((done) =>
+      backends.closeDatabase(name, done),
+    )
+    if (control.failure !== null) throw new StatementFailure(control.failure)
+    const isLate = clock.monotonicMs() >= untilMs
+    if (sessions.length === 0 && (isComplete || isLate)) return
+    if (isLate) {
+      const count = sessions.length === 1 ? 'is 1 other session' : `are ${sessions.length} other sessions`
+      throw new StatementFailure(new SqlFailure('DATABASE_HAS_SESSIONS', [name, count]))
+    }
+    if (isForced) {
+      if (!isAdministrator(actor.role) && sessions.some(({ user }) => user !== actor.user))
+        throw new StatementFailure(new SqlFailure('SIGNAL_DENIED'))
+      for (const { processId } of sessions) backends.signal(processId, 'terminate', options.principal)
+    }
+    yield* wait((done) => clock.setTimer(backoffMs(LEAVE_BACKOFF, retries), done))
+  }
 }
 
 /** D5: the other slots are dropped with their database. */
-function* activeSlotOf(
-  { host, options, environment }: StatementCall,
-  { oid }: DatabaseDefinition,
-): Pauses<string | undefined> {
-  if (environment.clusterVersion < REPLICATION_LEVEL) return undefined
-  yield* readBarrier(host.group, options)
+function activeSlotOf({ host }: StatementCall, { oid }: DatabaseDefinition): string | undefined {
   const { replication, locks } = host.group.state
   return replication.slots.find(({ name, database }) => database === oid && userOfSlot(locks, name))?.name
 }

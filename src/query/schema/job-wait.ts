@@ -7,6 +7,8 @@ import type { ExecuteResult } from '../../api/execute.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { isUnfinished, jobNumber, type TableJob } from '../../engine/tables/maintenance/definitions.ts'
 import { encodeStep } from '../../engine/tables/maintenance/job-steps.ts'
+import { type Backoff, backoffMs } from '../../lib/backoff.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { isUnvalidated } from '../../sql/schema/pending-change.ts'
 import { showIndexProgress } from '../backfill/index-progress.ts'
@@ -18,7 +20,14 @@ import { poll, type WaitingCaller } from '../waits.ts'
 import { stillValidating } from './change-schema.ts'
 import { failureOfJob } from './job-failure.ts'
 
-/** For the statement that has started the job. A timeout or the end of the connection leaves the job running. */
+/** How long a statement tries to end its job, which is enough for several elections. */
+const CANCEL_MS = 30_000
+const CANCEL_BACKOFF: Backoff = { initialMs: 20, maxMs: 1_000 }
+
+/**
+ * For the statement that has started the job. On a connection, whatever stops the statement also ends the job. A
+ * request ends it only if it is canceled, so that a change can outlast the timeouts of HTTP.
+ */
 export function* awaitOwnJob(call: StatementCall, id: string): Pauses {
   const { host, control, session, options } = call
   const { group } = host
@@ -32,13 +41,10 @@ export function* awaitOwnJob(call: StatementCall, id: string): Pauses {
   }
   try {
     yield* poll(host.clock, call, hasEnded)
-    const { failure } = control
-    if (failure?.code === 'CANCELED' && !control.isStoppedByDrop && !hasEnded()) {
-      const message = `Canceled by ${call.actor.user}`
-      const step = encodeStep({ kind: 'end', job: jobNumber(id), file: -1, state: 'cancelled', message })
-      const command = { code: internalCommands.stepJob.code, args: [step] }
-      yield* wait<ExecuteResult>((done) => group.submit(command, done))
-      // The job may have ended first, or the command may have been lost.
+    const failure = control.failure ?? new SqlFailure('QUERY_TIMEOUT')
+    if ((!call.isRequest || failure.code === 'CANCELED') && !hasEnded()) {
+      yield* cancelJob(call, id)
+      // The job may have ended first.
       if (jobOf(host, id)?.state === 'cancelled') {
         yield* wait<unknown>((done) => awaitShards(group, host.clock, options, done))
         throw new StatementFailure(failure)
@@ -48,6 +54,21 @@ export function* awaitOwnJob(call: StatementCall, id: string): Pauses {
     session.indexProgress = undefined
   }
   yield* awaitJob(host, call, id)
+}
+
+/** Returns once the job has ended in any way, or the cluster has been unavailable for too long. */
+function* cancelJob({ host, actor }: StatementCall, id: string): Pauses {
+  const { clock, group, holders } = host
+  const message = `Canceled by ${actor.user}`
+  const step = encodeStep({ kind: 'end', job: jobNumber(id), file: -1, state: 'cancelled', message })
+  const untilMs = clock.monotonicMs() + CANCEL_MS
+  for (let retries = 0; ; retries++) {
+    yield* wait<ExecuteResult>((done) =>
+      group.submit({ code: internalCommands.stepJob.code, args: [step] }, done),
+    )
+    if (jobOf(host, id)?.state !== 'running' || holders.isLeaving || clock.monotonicMs() >= untilMs) return
+    yield* wait((done) => clock.setTimer(backoffMs(CANCEL_BACKOFF, retries), done))
+  }
 }
 
 /** Waits until the deadline at most. Throws StatementFailure unless the change commits. */

@@ -9,6 +9,8 @@ export interface SessionConnection {
   readonly processId: number
   readonly socket?: SessionSocket | undefined
   readonly terminate: (reason: string) => void
+  /** Ends the connection and throws StatementFailure if its database was dropped, even if another has the name now. */
+  readonly confirmDatabase?: (() => void) | undefined
   readonly onLockWait: () => void
   /** Null stands for all statements. Returns false if there is no such statement. */
   readonly deallocate: (name: string | null) => boolean

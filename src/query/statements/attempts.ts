@@ -118,6 +118,7 @@ function beginAttempt(executor: AttemptingExecutor, plans: number): Actor {
   const { transaction, session, options, record } = executor
   const obstacle = executor.restartRoutines()
   if (obstacle !== null) throw new StatementFailure(obstacle)
+  session.connection.confirmDatabase?.()
   if (executor.step.some(({ isOutdated }) => isOutdated?.(executor.resolution)))
     throw new StatementFailure(new SqlFailure('OUTDATED_DESCRIPTION'))
   if (record !== null) {

@@ -3,7 +3,7 @@
 import { parseExtensionStatement } from './extensions.ts'
 import { TEXT } from './lexer.ts'
 import type { NameStatementSyntax, ObjectName } from './name-syntax.ts'
-import { parseOptions, parseValue } from './options.ts'
+import { parseValue } from './options.ts'
 import { parsePolicyName } from './policies.ts'
 import type { Name } from './query-syntax.ts'
 import type { RoleName } from './role-syntax.ts'
@@ -47,8 +47,14 @@ export function parseDatabaseStatement(reader: TokenReader): StatementSyntax | n
   if (reader.takeAll('drop database')) {
     const ifExists = reader.takeAll('if exists')
     const name = reader.name('a database name')
-    if (reader.take('with') || reader.is('(')) parseOptions(reader)
-    return { kind: 'drop database', name, ifExists, at }
+    const isForced = reader.take('with') || reader.is('(')
+    if (isForced) {
+      reader.expect('(')
+      do reader.expect('force')
+      while (reader.take(','))
+      reader.expect(')')
+    }
+    return { kind: 'drop database', name, ifExists, isForced, at }
   }
   if (reader.is('alter') && reader.peek() === 'schema' && reader.peek(3) === 'rename') {
     reader.moveTo(at + 2)

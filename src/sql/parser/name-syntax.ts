@@ -78,7 +78,12 @@ export type NameStatementSyntax = Positioned &
         readonly name: Name
         readonly locale: Readonly<Record<string, string>>
       }
-    | { readonly kind: 'drop database'; readonly name: Name; readonly ifExists: boolean }
+    | {
+        readonly kind: 'drop database'
+        readonly name: Name
+        readonly ifExists: boolean
+        readonly isForced: boolean
+      }
     | { readonly kind: 'alter schema'; readonly name: Name; readonly to: Name }
     /** An empty text removes the comment. */
     | { readonly kind: 'comment'; readonly target: ObjectName; readonly text: string }

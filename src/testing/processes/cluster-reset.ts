@@ -104,7 +104,7 @@ async function dropSqlObjects(node: NodeProcess): Promise<void> {
   const roles = 'SELECT rolname FROM pg_roles WHERE oid >= 16384'
   await forEach(
     "SELECT datname FROM pg_database WHERE datname <> 'kvorum'",
-    (name) => `DROP DATABASE ${name}`,
+    (name) => `DROP DATABASE ${name} WITH (FORCE)`,
   )
   await forEach(
     "SELECT name FROM system.namespaces WHERE name <> 'default'",

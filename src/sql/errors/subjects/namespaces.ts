@@ -25,6 +25,13 @@ export const namespaceErrors = {
   UNKNOWN_DATABASE: { number: 957, state: '3D000', text: 'database "{0}" does not exist' },
   DATABASE_EXISTS: { number: 958, state: '42P04', text: 'database "{0}" already exists' },
   DATABASE_IN_USE: { number: 959, state: '55006', text: 'cannot drop {0}' },
+  DATABASE_HAS_SESSIONS: {
+    number: 7150,
+    state: '55006',
+    text: 'database "{0}" is being accessed by other users',
+    hint: 'close its sessions, or let DROP DATABASE … WITH (FORCE) end them',
+    fields: { detail: 'There {1} using the database.' },
+  },
   BUILT_IN_TEMPLATE: {
     number: 2461,
     state: '0A000',
