@@ -81,6 +81,8 @@ export interface SqlRequest extends ParameterizedSql {
   readonly idempotency: KvIdempotency | null
   /** F7: its rows come from a backup, and have already fired their triggers. Only administrators may ask for this. */
   readonly skipsInsertTriggers?: boolean
+  /** F27: the stored settings that must not apply, in lower case. */
+  readonly ignoredSettings?: readonly string[] | undefined
   /** The client's address without the port, if known. */
   readonly address?: string
   /** The same with the port, for pg_stat_activity. */

@@ -26,6 +26,8 @@ import type { NodeIds } from './runtime/node-ids.ts'
 import { refusal } from './runtime/outcome.ts'
 import { idSnapshotOf } from './scans/id-snapshot.ts'
 import type { ReadDeps } from './scans/reads.ts'
+import type { SettingValues } from './session/setting-map.ts'
+import { hasSamePath } from './session/withheld-settings.ts'
 import { ShardFacts } from './shards/shard-facts.ts'
 import { StoredSizes } from './system/stored-sizes.ts'
 
@@ -46,6 +48,8 @@ export class GatewayContext implements StatementContext {
   exportedSnapshot: string | undefined
 
   #call: StatementCall | undefined
+  /** Those of the session when the environment of #call was last current. */
+  #settings: SettingValues | undefined
   #host: QueryHost
   #ids: NodeIds | null
   #catalogs: CatalogLookup | undefined
@@ -72,7 +76,19 @@ export class GatewayContext implements StatementContext {
 
   get gateway(): StatementCall | undefined {
     this.#call &&= withOwnSettings(this.#call)
+    if (this.#call !== undefined && this.#call.session.version !== this.#settings)
+      this.#followPath(this.#call)
     return this.#call
+  }
+
+  /** The statement's own calls can change the search path, which the functions that take names must follow. */
+  #followPath(call: StatementCall): void {
+    const before = this.#settings
+    this.#settings = call.session.version
+    if (before === undefined || hasSamePath(before, this.#settings)) return
+    const { searchPath, withheldPath } = call.executor.resolution.environment
+    this.#call = { ...call, environment: { ...call.environment, searchPath, withheldPath } }
+    this.#catalogs = undefined
   }
 
   /** M14: a statement uses the clock and the ids of its home. Nothing may have been evaluated yet. */
@@ -136,12 +152,13 @@ export class GatewayContext implements StatementContext {
   }
 
   get catalogs(): CatalogLookup | undefined {
+    const { gateway } = this
     this.#catalogs ??=
-      this.gateway &&
+      gateway &&
       new SchemaLookup(
         new CatalogObjects(
           {
-            ...this.gateway,
+            ...gateway,
             sizes: new StoredSizes(this.#host, () => this.shards ?? new ShardFacts(this.#host)),
           },
           this.meter,

@@ -6,7 +6,6 @@
 import { actorOf, roleOf } from '../api/actor.ts'
 import { errorOf } from '../api/command-error.ts'
 import type { ExecuteOptions } from '../api/execute.ts'
-import type { LiveRequest } from '../api/live.ts'
 import { failedRequest, type SqlExecutor, type SqlRequest, type SqlRunResult } from '../api/sql.ts'
 import type { ConnectDone, SqlConnectionOptions } from '../api/sql-connection.ts'
 import {
@@ -33,6 +32,7 @@ import { RemoteTransactions } from './forwarding/remote-transactions.ts'
 import type { ReplyStream } from './forwarding/reply-stream.ts'
 import type { QueryHost } from './host.ts'
 import { DEFAULT_NAMESPACE } from './live/live-plan.ts'
+import type { PlannedRequest } from './live/policy-view.ts'
 import { LiveFilters } from './policies/live-filters.ts'
 import { withGrants } from './privileges/holders.ts'
 import { roleMayEnter } from './privileges/object-access.ts'
@@ -141,9 +141,10 @@ export class QueryService implements SqlExecutor {
     drive(host.scheduler, this.#connect(client), (connection) => done(connection, null), refuse)
   }
 
-  #executorOf(request: LiveRequest, options: ExecuteOptions): StatementExecutor {
+  #executorOf(request: PlannedRequest, options: ExecuteOptions): StatementExecutor {
     const { sessionDefaults, tables } = this.#host.hosts
     const session = new SessionState(options.principal, sessionDefaults, tables)
+    session.changeDefaults(request.settings)
     const client = { ...request, namespace: request.namespace || DEFAULT_NAMESPACE }
     const scope = { services: this.#services, session, client, options, isRequest: true }
     return new StatementExecutor(scope, new RunControl(), () => ({ add: () => 0 }))
@@ -193,6 +194,8 @@ export class QueryService implements SqlExecutor {
     const { transaction } = request
     try {
       if (host.group.state.engineLevel < levelOf(request)) yield* this.#catchUp(levelOf(request), options)
+      // F27: a transaction keeps the stored settings that it begins with, and this node may lag.
+      else if (transaction?.isNew && request.dialect === 'postgres') yield* readBarrier(host.group, options)
     } catch (thrown) {
       return refused(request, outcomeOfThrown(host, thrown))
     }

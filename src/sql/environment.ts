@@ -20,6 +20,8 @@ export interface SqlEnvironment {
   readonly database: string
   /** The schemas for unqualified names in `postgres`, with `$user` replaced. They need not exist. */
   readonly searchPath: readonly string[]
+  /** F26: the path that PostgreSQL would use instead. A name must mean the same on both, unless `dependsOn` is set. */
+  readonly withheldPath?: readonly string[] | undefined
   /** The session's TimeZone setting. */
   readonly timeZone: string
   readonly intervalStyle: IntervalStyle
@@ -98,9 +100,13 @@ export function isSameEnvironment(a: SqlEnvironment, b: SqlEnvironment): boolean
       a.hasIfExists === b.hasIfExists &&
       a.timeZone === b.timeZone &&
       a.intervalStyle === b.intervalStyle &&
-      a.searchPath.length === b.searchPath.length &&
-      a.searchPath.every((schema, at) => schema === b.searchPath[at]))
+      isSamePath(a.searchPath, b.searchPath) &&
+      isSamePath(a.withheldPath, b.withheldPath))
   )
+}
+
+function isSamePath(a: readonly string[] | undefined, b: readonly string[] | undefined): boolean {
+  return a === b || (a?.length === b?.length && (a ?? []).every((schema, at) => schema === b?.[at]))
 }
 
 /** How an HTTP request or a live query selects its environment. The defaults are `classic` and `kvorum`. */

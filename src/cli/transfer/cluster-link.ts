@@ -43,6 +43,18 @@ const TOO_LARGE: TransferResponse = {
   isRepeated: false,
 }
 
+/**
+ * F27: like pg_dump and its scripts, the tools must not depend on stored settings that change what their statements
+ * mean or how long they may run. A role that is read-only stays so.
+ */
+const BUILT_IN_SETTINGS = {
+  'x-kvorum-ignore-settings': [
+    'search_path,timezone,intervalstyle,default_text_search_config,postgres_version,row_security',
+    'statement_timeout,lock_timeout,idle_in_transaction_session_timeout,default_transaction_isolation',
+    'read_consistency,wide_statements,session_replication_role',
+  ].join(),
+}
+
 /** What reading and writing keys needs. */
 export interface KeyspaceLink extends Pick<ClusterLink, 'get' | 'post'> {
   /** Present if the link addresses a shard's keys instead of database 0. */
@@ -69,7 +81,7 @@ export class ClusterLink {
   constructor(target: TargetOptions, retries: RetryPolicy, headers: Readonly<Record<string, string>> = {}) {
     this.#target = target
     this.#retries = retries
-    this.#headers = headers
+    this.#headers = { ...BUILT_IN_SETTINGS, ...headers }
   }
 
   get(path: string): Promise<TransferResponse> {

@@ -8,7 +8,7 @@ import type { RunOutput, SqlConnectionOptions } from '../../api/sql-connection.t
 import { must } from '../../lib/assert.ts'
 import { TRANSACTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
 import { DEFAULT_POSTGRES_VERSION } from '../../protocol/postgres-versions.ts'
-import type { SqlEnvironment } from '../../sql/environment.ts'
+import type { Dialect, SqlEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { SettingChange } from '../../sql/parser/session-syntax.ts'
@@ -20,13 +20,13 @@ import type { QueryHost } from '../host.ts'
 import { parseMessage } from '../parse-message.ts'
 import { sessionActor } from '../privileges/holders.ts'
 import { deniedIfPrivileged } from '../privileges/superuser-features.ts'
-import { applyStoredSettings } from '../roles/settings.ts'
 import { bytesOfReport } from '../routines/routine-run.ts'
 import { outcomeOfThrown, settle } from '../runtime/outcome.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import { reportOf, reportOfWrite, warning } from '../runtime/reports.ts'
 import type { RunControl } from '../runtime/run-control.ts'
 import { ChannelListener } from '../session/channel-listener.ts'
+import { applyStoredSettings } from '../session/initial-settings.ts'
 import type { NotificationHub } from '../session/notification-hub.ts'
 import type { OpenTransactions } from '../session/open-transactions.ts'
 import { SessionState } from '../session/session-state.ts'
@@ -96,14 +96,11 @@ export class ConnectionState {
   #memory: QueryMemory | null = null
   readonly #lengths = { settings: 0, functions: 0 }
 
-  /**
-   * Throws SqlFailure if a setting is invalid. Over HTTP, the settings of the cluster do not apply, so that a
-   * statement means the same inside and outside an interactive transaction.
-   */
+  /** Throws SqlFailure if a setting is invalid. The settings of the cluster do not apply in `classic`. */
   constructor(
     { host, services, describer, unnamed, prepared, open, hub }: ConnectionDeps,
     client: SqlConnectionOptions,
-    protocol: 'postgres' | 'http',
+    dialect: Dialect,
   ) {
     this.host = host
     this.services = services
@@ -127,7 +124,7 @@ export class ConnectionState {
     })
     if (client.postgresVersion !== undefined && client.postgresVersion !== `${DEFAULT_POSTGRES_VERSION}`)
       session.set(POSTGRES_VERSION, client.postgresVersion, false)
-    applyStoredSettings(session, host.hosts.tables.definitions, client.database, protocol === 'postgres')
+    applyStoredSettings(session, host.hosts.tables.definitions, client.database, dialect === 'postgres')
     for (const [name, value] of client.settings) session.set(name, value, false)
     session.keepAsDefaults()
     this.session = session

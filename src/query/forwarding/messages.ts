@@ -133,6 +133,7 @@ export function encodeForwarded(request: ForwardedRequest): Buffer {
     )
   })
   writer.u32(request.processId ?? 0)
+  if (request.ignoredSettings !== undefined) writeJsonField(writer, request.ignoredSettings)
   return writer.finish()
 }
 
@@ -166,6 +167,7 @@ export function decodeForwarded(payload: Buffer, rows: SqlRequest['rows']): Forw
     isSecure: reader.u8() === 1,
     step: readOptional(reader, () => readStepContext(reader)) ?? undefined,
     processId: reader.isAtEnd ? 0 : reader.u32(),
+    ignoredSettings: reader.isAtEnd ? undefined : readJsonField(reader),
   }
 }
 

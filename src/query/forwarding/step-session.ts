@@ -5,15 +5,17 @@ import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import type { QueryHost } from '../host.ts'
 import { NO_CONNECTION } from '../session/session-connection.ts'
 import { SessionState } from '../session/session-state.ts'
-import { changesBetween } from '../session/setting-map.ts'
+import { changesBetween, type SettingValues } from '../session/setting-map.ts'
 import type { SessionValues, StepContext } from './messages.ts'
 import type { ReplyStream } from './reply-stream.ts'
 
+/** `defaults` are what RESET returns to. */
 export function openStepSession(
   host: QueryHost,
   principal: Principal,
   step: StepContext,
   reply: ReplyStream,
+  defaults: SettingValues,
 ): SessionState {
   const sendNotice = (report: ErrorReport): void => reply.notice(report)
   const notice = (report: ErrorReport): void => {
@@ -27,6 +29,7 @@ export function openStepSession(
     notice,
     sendNotice,
   })
+  session.changeDefaults(defaults)
   const values = new Map(step.session.settings as [string, string][])
   session.restoreSettings({ values, afterCommit: values, afterRollback: values })
   session.endTransaction(true)

@@ -1,6 +1,7 @@
 /** Live query planning: SELECT … FROM table [WHERE …], bound by the ordinary planner (Q19). */
 
 import type { Actor } from '../../api/actor.ts'
+import type { Principal } from '../../api/execute.ts'
 import type { LiveError, LiveRequest, LiveShape } from '../../api/live.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import { POSTGRES_LEVEL } from '../../protocol/cluster-versions.ts'
@@ -8,7 +9,7 @@ import { limits } from '../../protocol/limits.ts'
 import type { OutputColumn } from '../../sql/binder/bound-query.ts'
 import { tableColumns, type VisibleColumn } from '../../sql/binder/table-columns.ts'
 import type { StatementUses } from '../../sql/binder/uses.ts'
-import { requestEnvironment } from '../../sql/environment.ts'
+import { requestEnvironment, type SqlEnvironment } from '../../sql/environment.ts'
 import { type SqlErrorName, SqlFailure } from '../../sql/errors/failure.ts'
 import { compile, compileOutput } from '../../sql/expression/compile.ts'
 import {
@@ -39,6 +40,10 @@ import { authorizeStatement, redactFailure } from '../authorization.ts'
 import type { QueryHost } from '../host.ts'
 import { PlanCache, type PlannedCall } from '../plan-cache.ts'
 import { isUnderPolicies } from '../privileges/row-security.ts'
+import { requestSettings } from '../session/initial-settings.ts'
+import { commonSettings, type SettingValues } from '../session/setting-map.ts'
+import { schemasIn } from '../session/setting-table.ts'
+import { SEARCH_PATH } from '../session/withheld-settings.ts'
 import { LiveFailure } from './live-failure.ts'
 import { type PolicyFilter, policyFilterOf } from './policy-filter.ts'
 
@@ -73,6 +78,9 @@ export interface LivePlan {
   /** D26: the rows that its policies allow, which are none before withFilter(). Null if no policy applies. */
   readonly filter: PolicyFilter | null
   readonly access: AccessPath
+  /** F27: the stored settings that it was made with, and the resulting path. */
+  readonly settings: SettingValues
+  readonly searchPath: readonly string[]
   /** Equal for queries that have the same results. */
   readonly identity: string
 }
@@ -95,6 +103,20 @@ type LiveText = Pick<LiveRequest, 'sql' | 'namespace' | 'parameters' | 'dialect'
 
 export function textBytesOf({ sql, namespace = '', database = '', parameters }: LiveText): number {
   return Buffer.byteLength(sql) + Buffer.byteLength(namespace + database) + (parameters?.bytes ?? 0)
+}
+
+/** F27: the stored settings that a live query starts with. */
+export function liveSettings({ hosts }: QueryHost, request: LiveText, principal: Principal): SettingValues {
+  const namespace = request.namespace || DEFAULT_NAMESPACE
+  return requestSettings(hosts.tables.definitions, principal, { ...request, namespace })
+}
+
+function withSettings(environment: SqlEnvironment, settings: SettingValues, { user }: Actor): SqlEnvironment {
+  if (settings.size === 0 || environment.dialect !== 'postgres') return environment
+  const { timeZone, intervalStyle, postgresVersion } = commonSettings(settings, settings)
+  const path = settings.get(SEARCH_PATH)
+  const schemas = path === undefined ? environment.searchPath : schemasIn(path, user)
+  return { ...environment, searchPath: schemas, timeZone, intervalStyle, postgresVersion }
 }
 
 export function planningFailure(actor: Actor | null, failure: SqlFailure): LiveFailure {
@@ -123,9 +145,9 @@ export class LivePlans {
   }
 
   /** Plans with the current schema and privileges, in the subscription's context. Throws LiveFailure. */
-  get(requested: LiveText, context: StatementContext, actor: Actor): LivePlan {
+  get(requested: LiveText, context: StatementContext, actor: Actor, settings: SettingValues): LivePlan {
     try {
-      return this.#get(requested, context, actor)
+      return this.#get(requested, context, actor, settings)
     } catch (error) {
       throw error instanceof SqlFailure ? planningFailure(actor, error) : error
     }
@@ -147,7 +169,7 @@ export class LivePlans {
     }
   }
 
-  #get(requested: LiveText, context: StatementContext, actor: Actor): LivePlan {
+  #get(requested: LiveText, context: StatementContext, actor: Actor, settings: SettingValues): LivePlan {
     const { sql, parameters: { values: parameters = [] } = {} } = requested
     if (textBytesOf(requested) > limits.liveTextBytes)
       throw new LiveFailure('INVALID_SQL', `a live query must be at most ${limits.liveTextBytes} bytes long`)
@@ -159,7 +181,7 @@ export class LivePlans {
     if (parsed.parameters > parameters.length)
       throw new SqlFailure('MISSING_PARAMETER', [`${parsed.parameters}`, `${parameters.length}`])
     const namespace = requested.namespace || DEFAULT_NAMESPACE
-    const environment = requestEnvironment(requested, namespace, engineLevel)
+    const environment = withSettings(requestEnvironment(requested, namespace, engineLevel), settings, actor)
     const resolution = { definitions: tables.definitions, namespace, environment }
     authorizeStatement(actor, parsed.statement, resolution)
     const { plan: form, inputs } = this.#templates.get({ parsed, parameters, actor, ...resolution })
@@ -182,7 +204,17 @@ export class LivePlans {
     const filter = isUnderPolicies(actor, tables.definitions, form.table)
       ? policyFilterOf(NO_ROWS, frame)
       : null
-    return { form, owner, keyspace, frame, filter, access: form.select.access, identity }
+    return {
+      form,
+      owner,
+      keyspace,
+      frame,
+      filter,
+      access: form.select.access,
+      settings,
+      searchPath: environment.searchPath,
+      identity,
+    }
   }
 
   #bind(

@@ -19,6 +19,7 @@ import { decodeHandover, LIVE_SERVICE } from './live-codec.ts'
 import { LiveFailure, tooMany } from './live-failure.ts'
 import { LiveHub } from './live-hub.ts'
 import { LiveMemory } from './live-memory.ts'
+import { liveSettings } from './live-plan.ts'
 import type { PolicyResolver } from './policy-view.ts'
 import { Subscription, type SubscriptionOwner } from './subscription.ts'
 import { TunnelSink } from './tunnel-sink.ts'
@@ -96,7 +97,12 @@ export class LiveService implements EffectsListener, LiveQueries, SubscriptionOw
     const actor = hosts.hasShards ? actorOf(principal) : null
     if (actor === null) return null
     try {
-      const { table } = this.meta.plans.get(request, context, actor).form
+      const { table } = this.meta.plans.get(
+        request,
+        context,
+        actor,
+        liveSettings(this.host, request, principal),
+      ).form
       return { table, group: hosts.idOfTable(table, actor.owner) }
     } catch (error) {
       if (error instanceof LiveFailure) return null

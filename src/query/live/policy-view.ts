@@ -30,8 +30,8 @@ import { type LivePlan, planningFailure } from './live-plan.ts'
 import type { LiveQuery } from './live-query.ts'
 import type { SetLease } from './set-watches.ts'
 
-/** A request, and the table that its plan reads. */
-export interface PlannedRequest extends LiveRequest {
+/** A request, the table that its plan reads, and what that was found with. */
+export interface PlannedRequest extends LiveRequest, Pick<LivePlan, 'settings' | 'searchPath'> {
   readonly table: TableDefinition
 }
 
@@ -104,7 +104,8 @@ export class PolicyView {
     const lease = hub.sets.lease(onOutdated)
     this.#lease = lease
     try {
-      const request = { ...this.#request, table: this.#plan.form.table }
+      const { form, settings, searchPath } = this.#plan
+      const request = { ...this.#request, table: form.table, settings, searchPath }
       const condition = yield* this.#resolver.resolve(request, options, lease)
       return lease.isCurrent ? hub.plans.withFilter(this.#plan, condition) : null
     } catch (thrown) {

@@ -56,7 +56,7 @@ import {
 } from './live-failure.ts'
 import type { LiveHub } from './live-hub.ts'
 import type { LiveMemory } from './live-memory.ts'
-import { textBytesOf } from './live-plan.ts'
+import { liveSettings, textBytesOf } from './live-plan.ts'
 import { type LiveMember, LiveQuery } from './live-query.ts'
 import { type PolicyResolver, PolicyView } from './policy-view.ts'
 import { type FeedReceiver, RemoteFeed } from './remote-feed.ts'
@@ -430,7 +430,9 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     if (actor === null) throw userGone()
     this.#account = principal.account?.now ?? null
     this.#actor = withGrants(actor, definitions)
-    const plan = this.#hub.plans.get(this.#request, this.#context, this.#actor)
+    // Like a connection, it keeps the settings that it has begun with.
+    const settings = before?.plan.settings ?? liveSettings(this.host, this.#request, principal)
+    const plan = this.#hub.plans.get(this.#request, this.#context, this.#actor, settings)
     // A table of the other group has taken the name.
     if (this.host.hosts.idOfTable(plan.form.table, plan.owner) !== this.host.group.id) throw tooOld()
     if (!this.#owner.memory.holdPlan(this, plan)) throw tooMany()

@@ -1,9 +1,7 @@
 /** LiveFilters (D26): binds the policies of a live query in its subscriber's session, and has them evaluated. */
 
 import type { ExecuteOptions } from '../../api/execute.ts'
-import type { LiveRequest } from '../../api/live.ts'
 import { assert, must } from '../../lib/assert.ts'
-import { requestEnvironment } from '../../sql/environment.ts'
 import type { Expression } from '../../sql/expression/expression.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { parse } from '../../sql/parser/parse.ts'
@@ -16,7 +14,7 @@ import { boundCodeCache } from './bound-code.ts'
 import { PolicyFolder } from './policy-folder.ts'
 
 /** An executor in a new session of the subscriber, with the role and the settings that its requests have. */
-export type OpenExecutor = (request: LiveRequest, options: ExecuteOptions) => SessionExecutor
+export type OpenExecutor = (request: PlannedRequest, options: ExecuteOptions) => SessionExecutor
 
 export class LiveFilters implements PolicyResolver {
   readonly #openExecutor: OpenExecutor
@@ -31,8 +29,8 @@ export class LiveFilters implements PolicyResolver {
     const parsed = must(parse(request.sql, request.dialect)[0], 'statement of a live query')
     const values = request.parameters?.values ?? []
     const call = this.#openExecutor(request, options).callOf({ ...parsed, values })
-    // The session's search path starts with "$user", so it could find another table than the plan has found.
-    const { searchPath } = requestEnvironment(request, call.namespace, call.environment.clusterVersion)
+    // The session's default path starts with "$user", so it could find another table than the plan has found.
+    const { searchPath } = request
     const bound = this.#tables.get({ ...call, environment: { ...call.environment, searchPath } })
     const { from } = bound.plan.query
     const id = from.kind === 'table' || from.kind === 'secured table' ? from.table.id : null

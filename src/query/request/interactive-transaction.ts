@@ -30,6 +30,8 @@ import { runRoutine } from '../routines/routine-run.ts'
 import { drive, rethrow, wait } from '../runtime/driver.ts'
 import { message, outcomeOfThrown, resultsOf, settle } from '../runtime/outcome.ts'
 import { RunControl } from '../runtime/run-control.ts'
+import { inNamespace, requestSettings } from '../session/initial-settings.ts'
+import type { SettingValues } from '../session/setting-map.ts'
 import { StatementExecutor } from '../statements/executor.ts'
 import { checkUndoable, commandOf, endsTransaction, isRefusedIn, specOf } from '../statements/table.ts'
 import { SHOWN_LENGTH } from './request-backend.ts'
@@ -56,6 +58,8 @@ export class InteractiveTransaction {
   readonly #releaseAccount: () => void
   readonly #onClosed: () => void
   readonly #beganMs: number
+  /** F27: the stored settings that it has begun with. */
+  readonly #defaults: SettingValues
   #running: RunningRequest | null = null
   /** It ends as soon as no request runs. */
   #isDoomed = false
@@ -66,11 +70,12 @@ export class InteractiveTransaction {
 
   constructor(
     deps: ConnectionDeps,
-    { dialect, database, address = '', isRootOpen = false, isSecure = false, transaction }: SqlRequest,
+    request: SqlRequest,
     { principal }: ExecuteOptions,
     onClosed: () => void,
   ) {
-    const { backends, clock } = deps.host
+    const { dialect, database, address = '', isRootOpen = false, isSecure = false, transaction } = request
+    const { backends, clock, hosts } = deps.host
     this.#client = must(transaction, 'client of a transaction')
     this.language = { dialect, database }
     this.#onClosed = onClosed
@@ -101,8 +106,12 @@ export class InteractiveTransaction {
         onLockWait: NOTHING,
         onNotification: NOTHING,
       },
-      'http',
+      dialect ?? 'classic',
     )
+    this.#defaults = requestSettings(hosts.tables.definitions, principal, {
+      ...request,
+      namespace: 'default',
+    })
   }
 
   /** For responses. */
@@ -185,6 +194,8 @@ export class InteractiveTransaction {
       // Its locks belong to the transaction's session, which outlasts that of the request.
       options: { ...shared.options, deadlineMs: options.deadlineMs },
     }
+    if (this.language.dialect === 'postgres')
+      this.#state.session.changeDefaults(inNamespace(this.#defaults, request.namespace))
     const results: StatementResult[] = []
     let error: StatementError | null = null
     let effect: RequestEffect = 'none'

@@ -23,6 +23,7 @@ import { EMIT_MESSAGE } from '../../sql/functions/postgres/replication.ts'
 import { quoteName } from '../../sql/functions/quotes.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
 import { callsFunction } from '../../sql/parser/walk.ts'
+import type { Definitions } from '../../sql/schema/definition.ts'
 import type { ExecutableStatement } from '../call.ts'
 import { effectiveSyntax, hasUncountedWrites, writeOf } from '../effect.ts'
 import { impersonatedName, isImpersonation } from '../execute-as.ts'
@@ -36,8 +37,10 @@ import { type AttemptScope, runAttempts } from '../runtime/attempt-loop.ts'
 import { wait } from '../runtime/driver.ts'
 import type { StepOutcome } from '../runtime/outcome.ts'
 import { type FailedStep, failed, outcomeOfThrown, Restart, settle } from '../runtime/outcome.ts'
+import { requestSettings } from '../session/initial-settings.ts'
 import { NO_CONNECTION } from '../session/session-connection.ts'
 import { SessionState } from '../session/session-state.ts'
+import { changesBetween, NO_VALUES, type SettingValues } from '../session/setting-map.ts'
 import { namespaceNamed } from '../session-statements/use-namespace.ts'
 import {
   changesSequences,
@@ -52,8 +55,9 @@ import { isPlainQuery, needsTransaction, needsWriteSet } from '../statements/gro
 import { Lookahead } from '../statements/lookahead.ts'
 import type { StatementServices } from '../statements/services.ts'
 import { endsTransaction, isRefusedIn, specOf } from '../statements/table.ts'
+import { readBarrier } from '../waits.ts'
 import type { RequestBackend } from './request-backend.ts'
-import { RequestTransaction } from './request-transaction.ts'
+import { hasOutdatedSettings, RequestTransaction } from './request-transaction.ts'
 import { SessionChanges } from './session-changes.ts'
 import { StepRecord } from './step-record.ts'
 
@@ -83,6 +87,9 @@ export class RequestRun {
   #hasHiddenChanges = false
   /** The first statement whose answer a repeat could not get; -1: none. */
   #lostAt = -1
+  /** F27: the stored settings that the session has, and the schema in which they were last found unchanged. */
+  #defaults = NO_VALUES
+  #defaultsOf: Definitions | null = null
 
   constructor(
     services: StatementServices,
@@ -95,7 +102,13 @@ export class RequestRun {
     const { control, processId } = caller
     const reply = caller instanceof ReplyStream ? caller : undefined
     const session = reply?.step
-      ? openStepSession(services.host, options.principal, reply.step, reply)
+      ? openStepSession(
+          services.host,
+          options.principal,
+          reply.step,
+          reply,
+          requestSettings(tables.definitions, options.principal, request),
+        )
       : new SessionState(options.principal, sessionDefaults, tables, { ...NO_CONNECTION, processId })
     if (!(caller instanceof ReplyStream)) caller.session = session
     session.skipsInsertTriggers = request.skipsInsertTriggers === true
@@ -110,7 +123,40 @@ export class RequestRun {
       request.idempotency !== null && (reply?.step?.usesKey ?? statements.some(usesKey))
         ? request.idempotency
         : null
+    this.#followDefaults()
     session.isRepeatable = reply?.step?.isRepeatable ?? isRepeatable(request, statements)
+  }
+
+  /**
+   * F27: this node may lag, and a statement learns that only when it is confirmed against a newer schema. Until the
+   * request has changed anything, it therefore follows the stored settings. A forwarded step brings its own.
+   */
+  #newerDefaults(): SettingValues | null {
+    const { definitions } = this.#host.hosts.tables
+    if (definitions === this.#defaultsOf || this.#hasChanged || this.#reply?.step !== undefined) return null
+    const defaults = requestSettings(definitions, this.#executor.options.principal, this.#request)
+    if (defaults !== this.#defaults && changesBetween(this.#defaults, defaults).length > 0) return defaults
+    this.#defaultsOf = definitions
+    return null
+  }
+
+  #followDefaults(): void {
+    const defaults = this.#newerDefaults()
+    if (defaults === null) return
+    this.#defaults = defaults
+    this.#executor.session.changeDefaults(defaults)
+  }
+
+  readonly #isOutdated = (): boolean => this.#newerDefaults() !== null
+
+  /** Schema changes, the statements of DO and CALL, and forwarded steps would not notice newer stored settings. */
+  get #needsBarrier(): boolean {
+    const statements = this.#statements
+    if (this.#request.dialect !== 'postgres' || this.#reply?.step !== undefined) return false
+    return (
+      statements.some((parsed) => isDdl(parsed) || specOf(parsed.statement).changes === 'nested') ||
+      (statements.length > 1 && this.#host.hosts.hasShards)
+    )
   }
 
   /** Answers all failures itself. `beganMs` is when parsing began. */
@@ -151,6 +197,7 @@ export class RequestRun {
         yield* executor.run(statements[refused] as ExecutableStatement)
         assert(false, 'A rejected request must not have results')
       }
+      if (this.#needsBarrier) yield* readBarrier(this.#host.group, executor.options)
       if (statements.some(isImpersonation)) yield* executor.findImpersonated(statements)
       if (statements.length !== 1) yield* executor.authorizeAll(statements)
       return null
@@ -191,7 +238,7 @@ export class RequestRun {
     return new StepRecord(this.#host, options, key, step, this.#request, new SessionChanges(session, isLast))
   }
 
-  /** A step starts again if it turns out to need the request's key. */
+  /** A step starts again if it turns out to need the request's key, or newer stored settings. */
   readonly #stepScope: AttemptScope<StepOutcome> = {
     attempt: () => this.#runStep(),
     restore: () => {
@@ -204,11 +251,13 @@ export class RequestRun {
   #runStep(): Pauses<StepOutcome> {
     const executor = this.#executor
     const { control, session } = executor
+    this.#followDefaults()
     const step = this.#stepAt(this.#at)
     const record = this.#recordOf(step)
     this.#record = record
     session.setvalKey = this.#keyOfStep(this.#request.idempotency)
     executor.beginStep(step, record)
+    executor.isOutdated = this.#isOutdated
     if (this.#reply !== undefined) {
       const isStreamed = step.every((one) => isPlainQuery({ ...one, statement: effectiveSyntax(one) }))
       control.output = isStreamed ? this.#reply : null
@@ -290,6 +339,7 @@ export class RequestRun {
       const outcome = yield* settle(this.#host, executor.runStep())
       if (outcome.kind !== 'error') return outcome
       const { error, needsTransaction: needsOne } = outcome
+      if (hasOutdatedSettings(error)) throw new Restart('route')
       // The function may have been dropped since an earlier copy of the request called it.
       const isMissing =
         dialect === 'postgres' && error.kind === 'sql' && error.failure.form.state === UNDEFINED_FUNCTION
@@ -311,6 +361,7 @@ export class RequestRun {
     this.#executor.control.output = null
     const transaction = new RequestTransaction(this.#executor, record)
     const outcome = yield* settle(this.#host, transaction.run())
+    if (outcome.kind === 'error' && hasOutdatedSettings(outcome.error)) throw new Restart('route')
     // An answer of an earlier release does not say whether its step has made such changes.
     this.#hasHiddenChanges = record?.isReplay
       ? (record.changes.hasHiddenChanges ?? this.#mayHideChanges())

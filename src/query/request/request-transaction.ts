@@ -185,9 +185,14 @@ export class RequestTransaction {
   }
 }
 
+/** F27: the step has found newer stored settings, and has had no effect. */
+export function hasOutdatedSettings(error: StatementError): boolean {
+  return error.kind === 'sql' && error.failure.code === 'OUTDATED_DESCRIPTION'
+}
+
 /** Whether another attempt may succeed. */
 function mayPass(error: StatementError): boolean {
-  if (effectOfError(error) !== 'none') return false
+  if (effectOfError(error) !== 'none' || hasOutdatedSettings(error)) return false
   return error.kind === 'cluster' ? error.code === 'ACCOUNT_CHANGED' : isConflict(error.failure)
 }
 

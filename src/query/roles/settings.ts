@@ -1,4 +1,4 @@
-/** ALTER ROLE and ALTER DATABASE with SET or RESET, and the settings that a connection starts with (F27). */
+/** ALTER ROLE and ALTER DATABASE with SET or RESET (F27). */
 
 import { actorOf } from '../../api/actor.ts'
 import type { StatementResult } from '../../api/sql.ts'
@@ -11,16 +11,14 @@ import type { Name } from '../../sql/parser/query-syntax.ts'
 import type { SettingClause } from '../../sql/parser/routine-syntax.ts'
 import { OWNERSHIP, roleByOid } from '../../sql/privileges/role-privileges.ts'
 import { clusterSettingsOf, liveSettings, settingsIn } from '../../sql/privileges/stored-settings.ts'
-import type { Definitions } from '../../sql/schema/definition.ts'
 import { databaseOid } from '../../sql/schema/namespace-names.ts'
 import type { DatabaseDefinition, RoleDefinition, RoutineSetting } from '../../sql/schema/objects.ts'
 import { schemaLimit } from '../../sql/schema/schema-change.ts'
 import { checkRank } from '../accounts/users.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
-import { accountRoleOid, isAdministrator } from '../privileges/holders.ts'
+import { isAdministrator } from '../privileges/holders.ts'
 import { routineSettings } from '../routines/routine-ddl.ts'
-import { message, refusal, unlessFailed } from '../runtime/outcome.ts'
-import type { SessionState } from '../session/session-state.ts'
+import { message, refusal } from '../runtime/outcome.ts'
 import { lengthOfSettings } from '../session/setting-map.ts'
 import { LOG_MIN_DURATION } from '../session/setting-table.ts'
 import { AccessChange } from './access-change.ts'
@@ -106,22 +104,4 @@ function changedSettings(
   if (clause.values !== null && NOT_STORED.test(clause.name ?? ''))
     throw notSupported(`a stored value of "${clause.name}"`, 'use SET in the session')
   return routineSettings(session, old, [clause])
-}
-
-/** As in PostgreSQL, a stored setting that cannot be applied must not prevent the login that could remove it. */
-export function applyStoredSettings(
-  session: SessionState,
-  definitions: Definitions,
-  database: string,
-  hasClusterSettings: boolean,
-): void {
-  const account = actorOf(session.principal)
-  const role = account && roleByOid(definitions, accountRoleOid(account, definitions))
-  const settings = [
-    ...(hasClusterSettings ? clusterSettingsOf(definitions) : []),
-    ...(definitions.database(database)?.settings ?? []),
-    ...settingsIn(role, 0),
-    ...settingsIn(role, databaseOid(definitions, database)),
-  ]
-  for (const { name, value } of settings) unlessFailed(() => session.set(name, value, false))
 }

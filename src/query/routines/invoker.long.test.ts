@@ -118,7 +118,7 @@ test('F26: code never has more privileges than its author or its caller', async 
     `SELECT lure($x$${runner(name)}$x$); SELECT ${name}('TABLE secret')`
   assert.equal(await ask(root, planted('planted')), '42501')
   assert.equal(await ask(root, planted('pg_temp.planted')), '0A000')
-  assert.equal(await ask(root, "SELECT lure('SET search_path = x'); SHOW search_path"), '"$user", public')
+  assert.equal(await ask(root, "SELECT lure('SET search_path = x'); SHOW search_path"), '42501')
   assert.equal(
     await ask(service, "SELECT lure('TABLE own'), as_service('TABLE t')"),
     'a_service kvorum_service',
@@ -201,7 +201,8 @@ test('F26: the caller of a SECURITY DEFINER trigger neither chooses its tables n
   )
   await root.query('CREATE TRIGGER g AFTER INSERT ON own FOR EACH ROW EXECUTE FUNCTION f()')
   await user.query("CREATE TABLE other.log (a text PRIMARY KEY) WITH (TYPE = 'USER')")
-  assert.equal(await ask(user, 'SET search_path = other, public; INSERT INTO own VALUES (1); TABLE log'), '')
+  assert.equal(await ask(user, 'SET search_path = other, public; INSERT INTO own VALUES (1)'), '42501')
+  assert.equal(await ask(user, 'INSERT INTO own VALUES (1); TABLE other.log'), '')
   assert.equal(await ask(root, 'TABLE log'), 'hidden')
   const failing = 'INSERT INTO own VALUES (2)'
   assert.match(JSON.stringify(await root.query(failing)), /hidden/)
@@ -278,19 +279,23 @@ test("F26: a service's function captures neither a field nor an administrator's 
 
 test("F26: a service's code leaves no setting in an administrator's session", async (t) => {
   const { root, service } = await startWithSecrets(t)
-  const change = "RESET ALL; SET app.a = 'service'; SET LOCAL read_consistency = stale;"
-  const shown = "SELECT current_setting('app.a'), current_setting('read_consistency')"
+  const change = "RESET ALL; SET app.a = 'service'; SET LOCAL lock_timeout = 5;"
+  const shown = "SELECT current_setting('app.a'), current_setting('lock_timeout')"
   const code = `${plpgsql('FUNCTION f() RETURNS text', `${change} RETURN current_setting('app.a');`)}
+    ${plpgsql('FUNCTION g() RETURNS void', 'SET LOCAL read_consistency = stale;')}
     ${plpgsql('PROCEDURE p(n int)', `${change} COMMIT; PERFORM 1 / n;`)}`
-  assert.equal(await ask(service, `${code} SELECT f(); ${shown}`), 'service stale')
-  assert.equal(await ask(root, "SET app.a = 'root'; SELECT f()"), 'service')
-  assert.equal(await ask(root, `SELECT f(); ${shown}`), 'root linearizable')
+  assert.equal(await ask(service, `${code} SELECT f(); ${shown}`), 'service 5ms')
+  assert.equal(await ask(root, "SET app.a = 'root'; SELECT f(); SHOW lock_timeout"), '0')
+  assert.equal(await ask(root, shown), '42501')
+  assert.equal(await ask(root, 'SELECT g()'), '42501')
+  assert.equal(await ask(root, 'SHOW read_consistency'), 'linearizable')
   for (const n of [0, 1]) {
     assert.equal(
       await ask(root, `DO $$ BEGIN SET app.a = ${n}; CALL p(${n}); END $$`),
       n === 0 ? '22012' : '',
     )
-    assert.equal(await ask(root, shown), `${n} linearizable`)
+    assert.equal(await ask(root, shown), '42501')
+    assert.equal(await ask(root, `SET app.a = ${n}; ${shown}`), `${n} 0`)
   }
 })
 

@@ -8,19 +8,19 @@ import { limits } from '../../protocol/limits.ts'
 import type { SqlEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ResolvedRoutine, RoutineAccess, TriggerData } from '../../sql/expression/routine-access.ts'
-import { canonicalDatabase, databaseOf, PUBLIC_SCHEMA } from '../../sql/schema/namespace-names.ts'
+import { canonicalDatabase, databaseOf } from '../../sql/schema/namespace-names.ts'
 import type { RoutineDefinition } from '../../sql/schema/objects.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { RoutineFrame, StatementCall } from '../call.ts'
 import { currentDriver } from '../runtime/driver.ts'
 import { SharedSnapshot } from '../scans/shared-snapshot.ts'
 import type { SessionState } from '../session/session-state.ts'
-import { DEFAULT_PATH } from '../session/setting-table.ts'
 import type { Transaction } from '../transactions/transaction.ts'
 import { runAggregate } from './aggregate-function.ts'
 import { runPlpgsql } from './plpgsql/language.ts'
 import { actorInRoutine, exceedsCaller, isTemporary, redactedError } from './routine-actor.ts'
 import { type Routine, type RoutineError, type RoutineRun, runRoutine } from './routine-run.ts'
+import { RoutineSettings } from './routine-settings.ts'
 import { runSqlFunction } from './sql-function.ts'
 
 /** Runs the body for one call. RoutineAccess describes the arguments and the result. */
@@ -133,34 +133,25 @@ export class RoutineInvoker implements RoutineAccess {
     trigger: TriggerData | undefined,
     end: () => void,
   ): Routine<Value> {
-    const { environment, control } = this.#call
+    const { control } = this.#call
     if (control.statement.hasLargePlan || currentDriver().nesting > MAX_ON_STACK) yield 'again'
-    const { session } = run
     const { definition } = routine
-    const saved = session.saveSettings()
-    const { isConfined, isInRoutine } = session
-    session.isInRoutine = true
-    const frame = run.executor.routine as RoutineFrame
-    session.isConfined = frame.actor.isConfined === true
-    const keepsCallerSettings = routine.isRefresh === true || (session.isConfined && !isConfined)
-    if (keepsCallerSettings) session.pushSettings()
+    const settings = new RoutineSettings(
+      this.#call,
+      run.session,
+      run.executor.routine as RoutineFrame,
+      routine,
+    )
+    let hasReturned = false
     try {
-      // Such a caller could otherwise put its own tables and functions first.
-      if (exceedsCaller(frame, this.#call.actor)) session.set('search_path', PUBLIC_SCHEMA, true)
-      else if (environment.dialect === 'postgres' && environment.database !== frame.database)
-        session.set('search_path', DEFAULT_PATH, true)
-      for (const { name, value } of definition.settings) session.set(name, value, true)
+      settings.begin()
       const language = definition.aggregate ? runAggregate : LANGUAGES[definition.language]
-      return yield* (this.#language ?? language)(run, routine, args, trigger)
+      const result = yield* (this.#language ?? language)(run, routine, args, trigger)
+      hasReturned = true
+      return result
     } finally {
-      session.isConfined = isConfined
-      session.isInRoutine = isInRoutine
-      if (keepsCallerSettings) session.popSettings()
-      else {
-        for (const { name } of definition.settings) session.restoreSetting(name, saved)
-        if (!isTemporary(definition)) session.restoreSearchPath(saved)
-      }
       end()
+      settings.end(hasReturned)
     }
   }
 }

@@ -11,7 +11,8 @@ import type { RunControl } from '../runtime/run-control.ts'
 import type { RoutineMemory } from '../runtime/running-statement.ts'
 import type { SqlReads } from '../scans/reads.ts'
 import type { Portals } from '../session/portals.ts'
-import type { SavedSettings, SessionState } from '../session/session-state.ts'
+import type { SessionState } from '../session/session-state.ts'
+import type { SavedSettings } from '../session/setting-map.ts'
 import { openRoutineMemory, portalsOf } from './routine-run.ts'
 
 const NO_LOCKS: ReadonlyMap<string, number> = new Map()

@@ -12,7 +12,6 @@ import type { ResolvedRoutine } from '../../sql/expression/routine-access.ts'
 import { resultTypeOf } from '../../sql/expression-binder/bind-routine-call.ts'
 import { inputsOf, type StatementInputs } from '../../sql/expression-binder/inputs.ts'
 import { QueryMeter } from '../../sql/expression-binder/query-meter.ts'
-import { readNameList } from '../../sql/names/object-name.ts'
 import type { ExpressionSyntax } from '../../sql/parser/query-syntax.ts'
 import { queryOf, walkSyntax } from '../../sql/parser/walk.ts'
 import { DATA_STATEMENTS } from '../../sql/plpgsql/embedded-sql.ts'
@@ -24,6 +23,7 @@ import { isAnyRecord } from '../../sql/types/postgres/cast-rules.ts'
 import type { RowType, SqlType } from '../../sql/types/sql-type.ts'
 import { contentBytesOf, type Value } from '../../sql/types/value.ts'
 import type { StatementCall } from '../call.ts'
+import { schemasIn } from '../session/setting-table.ts'
 import { checkRowStructure } from './plpgsql/conversions.ts'
 import { Evaluator, rowTypeOf } from './plpgsql/evaluator.ts'
 import type { Routine, RoutineRun } from './routine-run.ts'
@@ -141,8 +141,9 @@ export function* checkSqlBody(
   if (types.length < signature.inputs.length) return
   const path =
     routine.bodyForm === 'string' ? routine.settings.find(({ name }) => name === 'search_path') : undefined
-  const searchPath = path && readNameList(path.value)?.map((name) => (name === '$user' ? actor.user : name))
-  const environment = searchPath ? { ...call.environment, searchPath } : call.environment
+  const environment = path
+    ? { ...call.environment, searchPath: schemasIn(path.value, actor.user), withheldPath: undefined }
+    : call.environment
   // The statements share one limit, because the caller may not pause between them.
   const meter = new QueryMeter()
   let columns: RowType['fields'] | null = null

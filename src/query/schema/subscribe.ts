@@ -10,7 +10,7 @@ import { lookUpNamespace, lookUpRelation, type NameResolution } from '../../sql/
 import type { RunnerOf } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { LiveFailure } from '../live/live-failure.ts'
-import { LivePlans } from '../live/live-plan.ts'
+import { LivePlans, liveSettings } from '../live/live-plan.ts'
 import { answerOf, type ColumnSpec } from '../system/small-answer.ts'
 import { readBarrier } from '../waits.ts'
 
@@ -44,6 +44,7 @@ export const subscribe: RunnerOf<'subscribe'> = function* (call, { sql: text, op
       { sql, namespace, ...choice },
       new GatewayContext(host, call.actor.user),
       call.actor,
+      liveSettings(host, { sql, namespace, ...choice }, call.options.principal),
     )
   } catch (error) {
     if (error instanceof LiveFailure || error instanceof SqlFailure)

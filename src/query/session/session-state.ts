@@ -21,8 +21,6 @@ import {
 import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { GatewaySession, ListedSetting } from '../../sql/expression/gateway-state.ts'
 import { detachedText } from '../../sql/functions/characters.ts'
-import { quoteName } from '../../sql/functions/quotes.ts'
-import { readNameList } from '../../sql/names/object-name.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import { C_LOCALE, databaseLocale } from '../../sql/schema/collations.ts'
 import type { RoutineDefinition } from '../../sql/schema/objects.ts'
@@ -39,15 +37,20 @@ import {
   checkLateMode,
   checkLength,
   commonSettings,
+  isCustomName,
   isTransactionMode,
   lengthOfSettings,
+  NO_VALUES,
+  type SavedSettings,
   type SettingValues,
   transactionMode,
+  WITHHELD,
   withCustomNames,
+  withDefaults,
   withValue,
 } from './setting-map.ts'
 import {
-  DEFAULT_PATH,
+  defaultPathIn,
   IDLE_IN_TRANSACTION_MS,
   isCustomSetting,
   LOG_MIN_DURATION,
@@ -56,10 +59,12 @@ import {
   readSetting,
   SENDER_TIMEOUT_MS,
   SETTINGS,
+  schemasIn,
 } from './setting-table.ts'
 import { quantityText } from './setting-values.ts'
 import type { TemporarySchema } from './temporary-schema.ts'
 import { isTokenSetting, tokenSetting } from './token-settings.ts'
+import { SEARCH_PATH, WITHHELD_PATH, withheldValue } from './withheld-settings.ts'
 
 /** The values that the operator has chosen. */
 interface NodeDefaults {
@@ -68,14 +73,6 @@ interface NodeDefaults {
   readonly slotKeepBytes?: number
 }
 
-/** The settings at a savepoint. */
-export interface SavedSettings {
-  readonly values: SettingValues
-  readonly afterCommit: SettingValues
-  readonly afterRollback: SettingValues
-}
-
-const NO_VALUES: SettingValues = new Map()
 const DEFAULT_COMMON = commonSettings(NO_VALUES, NO_VALUES)
 /** What a fork reads and changes in the session that it was made from. */
 const SHARED_WITH_FORKS = [
@@ -216,7 +213,7 @@ export class SessionState implements GatewaySession {
   }
 
   /** Changes whenever a setting does. */
-  get version(): object {
+  get version(): SettingValues {
     return this.#values
   }
 
@@ -241,6 +238,10 @@ export class SessionState implements GatewaySession {
   /** F7: session_replication_role is `replica`. */
   get isReplica(): boolean {
     return this.#values.get(REPLICATION_ROLE) === 'replica'
+  }
+
+  get defaultPath(): string {
+    return defaultPathIn(this.#cached?.namespace ?? 'default')
   }
 
   get timeZone(): string {
@@ -332,14 +333,13 @@ export class SessionState implements GatewaySession {
       return cached.environment
     let environment = requestEnvironment({ dialect, database }, namespace, clusterVersion)
     if (dialect === 'postgres') {
-      const path =
-        values.get('search_path') ?? (namespace === 'default' ? DEFAULT_PATH : quoteName(namespace))
+      const withheld = values.get(WITHHELD_PATH)
       const user = currentUser ?? actorOf(this.principal)?.user ?? ''
-      const searchPath = (readNameList(path) ?? []).map((name) => (name === '$user' ? user : name))
       const { timeZone, intervalStyle, postgresVersion } = this.#common()
       environment = {
         ...environment,
-        searchPath,
+        searchPath: schemasIn(values.get(SEARCH_PATH) ?? defaultPathIn(namespace), user),
+        withheldPath: withheld === undefined ? undefined : schemasIn(withheld, user),
         timeZone,
         intervalStyle,
         postgresVersion,
@@ -365,8 +365,13 @@ export class SessionState implements GatewaySession {
     this.#temporaryRoutines = routines
   }
 
+  /** Throws SqlFailure if the setting is withheld. */
   setting(name: string): string | null {
     const key = name.toLowerCase()
+    return withheldValue(this.#values, key, this.isConfined) ?? this.#settingInEffect(key, name)
+  }
+
+  #settingInEffect(key: string, name = key): string | null {
     const spec = SETTINGS.get(key)
     const token = this.principal.account?.token
     if (token !== undefined && isTokenSetting(key)) return tokenSetting(token, name)
@@ -383,10 +388,10 @@ export class SessionState implements GatewaySession {
   }
 
   listSettings(): ListedSetting[] {
-    const present = [...SETTINGS].filter(([key]) => this.setting(key) !== null)
+    const present = [...SETTINGS].filter(([key]) => this.#settingInEffect(key) !== null)
     return present.map(([key, spec]) => ({
       name: spec.name,
-      shown: this.setting(key) ?? '',
+      shown: this.#settingInEffect(key) ?? '',
       value: this.#valueOf(key, spec),
       resetValue: this.#afterReset.get(key) ?? this.#defaultOf(key, spec),
       bootValue: this.#defaultOf(key, spec),
@@ -426,9 +431,11 @@ export class SessionState implements GatewaySession {
       this.#checkMode(key, canonical ?? this.#afterRollback.get(`default_${key}`) ?? spec.initial)
     // A substring would keep its whole message in memory. The maps share one copy, because it is counted once.
     canonical &&= detachedText(canonical)
-    const values = withValue(this.#values, key, canonical)
+    const changed = (old: SettingValues): SettingValues =>
+      withValue(withValue(old, WITHHELD + key, undefined), key, canonical)
+    const values = changed(this.#values)
     this.connection.holdSettings(lengthOfSettings(values))
-    if (!isLocal && !isTransactionMode(key)) this.#afterCommit = withValue(this.#afterCommit, key, canonical)
+    if (!isLocal && !isTransactionMode(key)) this.#afterCommit = changed(this.#afterCommit)
     // As in PostgreSQL, a custom setting exists from its first use on, and is empty when it has no value.
     else if (spec === undefined && !this.#afterCommit.has(key))
       this.#afterCommit = withValue(this.#afterCommit, key, '')
@@ -452,8 +459,16 @@ export class SessionState implements GatewaySession {
     this.#isLoggedIn = true
   }
 
+  /** Changes what RESET returns to, and the settings that the session has left alone. */
+  changeDefaults(defaults: SettingValues): void {
+    this.#values = withDefaults(this.#values, this.#afterReset, defaults)
+    this.#afterCommit = withDefaults(this.#afterCommit, this.#afterReset, defaults)
+    this.#afterRollback = withDefaults(this.#afterRollback, this.#afterReset, defaults)
+    this.#afterReset = defaults
+  }
+
   resetAll(): void {
-    const custom = [...this.#afterCommit.keys()].filter((key) => !SETTINGS.has(key))
+    const custom = [...this.#afterCommit.keys()].filter(isCustomName)
     const reset = new Map([...custom.map((key) => [key, ''] as const), ...this.#afterReset])
     // As in PostgreSQL, the role stays.
     const role = this.#values.get('role')
@@ -480,33 +495,17 @@ export class SessionState implements GatewaySession {
     this.#values = withCustomNames(values, this.#values)
   }
 
-  /** Ends the SET clause of a routine. As in PostgreSQL, a SET without LOCAL in its body outlasts it. */
-  restoreSetting(name: string, saved: SavedSettings): void {
-    const key = name.toLowerCase()
-    const blank = SETTINGS.has(key) ? undefined : ''
-    const lasting = this.#afterCommit.get(key) ?? blank
-    const isSet = lasting !== (saved.afterCommit.get(key) ?? blank)
-    this.#values = withValue(this.#values, key, isSet ? lasting : (saved.values.get(key) ?? blank))
-  }
-
-  /** F26: stored code cannot change what the names of its caller mean. */
-  restoreSearchPath({ values, afterCommit, afterRollback }: SavedSettings): void {
-    // A procedure may have committed its own path.
-    this.#afterRollback = withValue(this.#afterRollback, 'search_path', afterRollback.get('search_path'))
-    this.#values = withValue(this.#values, 'search_path', values.get('search_path'))
-    this.#afterCommit = withValue(this.#afterCommit, 'search_path', afterCommit.get('search_path'))
-  }
-
-  /** F26: popSettings() undoes all later changes, even those that a procedure has committed. */
+  /** F26: popSettings() decides what remains of all later changes, even of those that a procedure has committed. */
   pushSettings(): void {
     this.#pushed.push(this.saveSettings())
   }
 
-  popSettings(): void {
+  popSettings(merge: (before: SettingValues, after: SettingValues) => SettingValues): void {
     const { isolation } = this
     const saved = must(this.#pushed.pop(), 'pushed settings')
-    this.restoreSettings(saved)
-    this.#afterRollback = saved.afterRollback
+    this.#values = merge(saved.values, this.#values)
+    this.#afterCommit = merge(saved.afterCommit, this.#afterCommit)
+    this.#afterRollback = merge(saved.afterRollback, this.#afterRollback)
     // A transaction that a procedure has begun keeps its level.
     if (this.isolation !== isolation)
       this.#values = new Map(this.#values).set('transaction_isolation', isolation)
@@ -590,7 +589,6 @@ export class SessionState implements GatewaySession {
       return (key === 'lc_ctype' ? settings.ctype : settings.collate) ?? settings.locale
     }
     if (key === 'is_superuser') return this.isSuperuser ? 'on' : 'off'
-    const namespace = this.#cached?.namespace ?? 'default'
-    return key === 'search_path' && namespace !== 'default' ? quoteName(namespace) : initial
+    return key === SEARCH_PATH ? this.defaultPath : initial
   }
 }

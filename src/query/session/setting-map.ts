@@ -12,6 +12,18 @@ import { LOG_MIN_DURATION, POSTGRES_VERSION, SETTINGS } from './setting-table.ts
 /** The settings that differ from their defaults, by name in lower case. */
 export type SettingValues = ReadonlyMap<string, string>
 
+export const NO_VALUES: SettingValues = new Map()
+
+/** The prefix of the entries of withheld-settings.ts. No setting has it, because it is not in lower case. */
+export const WITHHELD = 'Withheld '
+
+/** The settings at a savepoint. */
+export interface SavedSettings {
+  readonly values: SettingValues
+  readonly afterCommit: SettingValues
+  readonly afterRollback: SettingValues
+}
+
 /** The settings that every statement asks for, and the maps that they were read from. */
 export interface CommonSettings {
   readonly values: SettingValues
@@ -95,10 +107,46 @@ export function withValue(values: SettingValues, key: string, value: string | un
   return changed
 }
 
+export function isCustomName(key: string): boolean {
+  return !SETTINGS.has(key) && !key.startsWith(WITHHELD)
+}
+
+/** `values` with the defaults `after`, for those settings that still have their defaults from `before`. */
+export function withDefaults(
+  values: SettingValues,
+  before: SettingValues,
+  after: SettingValues,
+): SettingValues {
+  if (values === before) return after
+  return changesBetween(before, after)
+    .filter(([key]) => values.get(key) === before.get(key))
+    .reduce((all, [key, value]) => withValue(all, key, value ?? undefined), values)
+}
+
+/** Ends the SET clause of a routine. As in PostgreSQL, a SET without LOCAL in its body outlasts it. */
+export function withSavedValue(
+  values: SettingValues,
+  name: string,
+  saved: SavedSettings,
+  { afterCommit }: SavedSettings,
+): SettingValues {
+  const key = name.toLowerCase()
+  const blank = SETTINGS.has(key) ? undefined : ''
+  const isSet =
+    (afterCommit.get(key) ?? blank) !== (saved.afterCommit.get(key) ?? blank) ||
+    afterCommit.get(WITHHELD + key) !== saved.afterCommit.get(WITHHELD + key)
+  const source = isSet ? afterCommit : saved.values
+  return withValue(
+    withValue(values, key, source.get(key) ?? blank),
+    WITHHELD + key,
+    source.get(WITHHELD + key),
+  )
+}
+
 /** As in PostgreSQL, a rollback leaves the custom settings that `undone` has added, with empty values. */
 export function withCustomNames(values: SettingValues, undone: SettingValues): SettingValues {
   if (values === undone) return values
-  const added = [...undone.keys()].filter((key) => !values.has(key) && !SETTINGS.has(key))
+  const added = [...undone.keys()].filter((key) => !values.has(key) && isCustomName(key))
   if (added.length === 0) return values
   const all = new Map([...values, ...added.map((key) => [key, ''] as const)])
   return lengthOfSettings(all) > limits.sqlSettingsLength ? values : all

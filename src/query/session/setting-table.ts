@@ -9,6 +9,7 @@ import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import { THRESHOLDS } from '../../sql/functions/postgres/similarity.ts'
 import { CONFIG_SETTING, DEFAULT_CONFIG } from '../../sql/functions/postgres/text-search/configurations.ts'
 import { findSearchObject } from '../../sql/functions/postgres/text-search/search-objects.ts'
+import { quoteName } from '../../sql/functions/quotes.ts'
 import { parseObjectName, readNameList } from '../../sql/names/object-name.ts'
 import { canonicalTimeZone } from '../../sql/types/postgres/time-zone.ts'
 import { IGNORED_SETTINGS } from './ignored-settings.ts'
@@ -212,6 +213,16 @@ export const SETTINGS: ReadonlyMap<string, SettingSpec> = new Map(
     .map(([name, kind, description]) => [name.toLowerCase(), { name, description, ...kind }] as const)
     .sort(([a], [b]) => (a < b ? -1 : 1)),
 )
+
+/** The namespace of an HTTP request replaces the default search path. */
+export function defaultPathIn(namespace: string): string {
+  return namespace === 'default' ? DEFAULT_PATH : quoteName(namespace)
+}
+
+/** The schemas that a value of search_path names. */
+export function schemasIn(path: string, user: string): readonly string[] {
+  return (readNameList(path) ?? []).map((name) => (name === '$user' ? user : name))
+}
 
 /** Applications may define settings of their own, whose names have a dot. */
 export function isCustomSetting(name: string): boolean {

@@ -19,7 +19,8 @@ import { changeSettings } from './change-settings.ts'
 import type { ChannelListener } from './channel-listener.ts'
 import type { OpenTransactions } from './open-transactions.ts'
 import { Portals } from './portals.ts'
-import type { SavedSettings, SessionState } from './session-state.ts'
+import type { SessionState } from './session-state.ts'
+import type { SavedSettings } from './setting-map.ts'
 
 export interface BlockDeps {
   readonly host: QueryHost

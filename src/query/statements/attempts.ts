@@ -40,6 +40,8 @@ interface AttemptingExecutor extends SessionExecutor {
   readonly services: { readonly host: QueryHost }
   readonly record: WriteRecord | null
   readonly isNested: boolean
+  /** Whether the step must start again with another session state. */
+  readonly isOutdated: (() => boolean) | null
   workMs: number
   findImpersonated(statements: readonly ParsedStatement[]): Pauses
   endAttempts(): MayPause<void>
@@ -119,7 +121,7 @@ function beginAttempt(executor: AttemptingExecutor, plans: number): Actor {
   const obstacle = executor.restartRoutines()
   if (obstacle !== null) throw new StatementFailure(obstacle)
   session.connection.confirmDatabase?.()
-  if (executor.step.some(({ isOutdated }) => isOutdated?.(executor.resolution)))
+  if (executor.isOutdated?.() || executor.step.some(({ isOutdated }) => isOutdated?.(executor.resolution)))
     throw new StatementFailure(new SqlFailure('OUTDATED_DESCRIPTION'))
   if (record !== null) {
     record.isChecked = false

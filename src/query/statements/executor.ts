@@ -67,7 +67,8 @@ import {
 import type { RunControl } from '../runtime/run-control.ts'
 import type { SharedSnapshot } from '../scans/shared-snapshot.ts'
 import { changeSettings } from '../session/change-settings.ts'
-import type { SavedSettings, SessionState } from '../session/session-state.ts'
+import type { SessionState } from '../session/session-state.ts'
+import type { SavedSettings } from '../session/setting-map.ts'
 import { isInShard, type Transaction } from '../transactions/transaction.ts'
 import { succeed } from '../waits.ts'
 import { catchUp, needsCatchUp } from '../write-sets/index-catch-up.ts'
@@ -114,6 +115,7 @@ export class StatementExecutor implements SessionExecutor {
   ownTransaction: Transaction | null = null
   snapshot: SharedSnapshot | null = null
   endTransaction: EndTransaction | null = null
+  isOutdated: (() => boolean) | null = null
   readonly #host: QueryHost
   readonly #scope: ExecutionScope
   readonly #rows: SqlRequest['rows']

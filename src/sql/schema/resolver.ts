@@ -104,6 +104,45 @@ export function searchedFor(resolution: NameResolution, name: QualifiedName): re
     const named = lookUpQualifier(resolution, schema)
     return named === null ? [] : [named]
   }
+  const searched = searchedPath(resolution)
+  if (environment.withheldPath !== undefined && name.oid === undefined)
+    checkWithheldPath(resolution, `the name "${name.name}"`, (each) => meaningsOf(each, name.name), name.at)
+  return searched
+}
+
+/** F26: throws SqlFailure if `find` gives other results on a search path that is withheld. */
+export function checkWithheldPath(
+  resolution: NameResolution,
+  what: string,
+  find: (resolution: NameResolution) => readonly unknown[],
+  at = -1,
+): void {
+  const { definitions, environment } = resolution
+  const { withheldPath, dependsOn } = environment
+  if (withheldPath === undefined || dependsOn !== undefined) return
+  const on = (searchPath: readonly string[]): readonly unknown[] =>
+    find({ definitions, environment: { ...environment, searchPath, withheldPath: undefined } })
+  const [own, other] = [on(environment.searchPath), on(withheldPath)]
+  if (own.length !== other.length || own.some((each, index) => each !== other[index]))
+    throw new SqlFailure('PATH_WITHHELD', [what], at)
+}
+
+/** The namespaces in which an unqualified name finds an object of each kind. */
+function meaningsOf(resolution: NameResolution, name: string): readonly unknown[] {
+  const { definitions } = resolution
+  const searched = searchedPath(resolution).map((each) => each.name)
+  const others = definitions.objects.filter(
+    (each) => each.name === name && (each.kind === 'collation' || each.kind === 'search config'),
+  )
+  return [
+    searched.find((each) => definitions.member(each, name, 'postgres') !== null),
+    searched.find((each) => definitions.indexNamed(each, name, 'postgres') !== null),
+    searched.find((each) => others.some(({ namespace }) => namespace === each)),
+    ...searched.filter((each) => definitions.routines(each, name).length > 0),
+  ]
+}
+
+function searchedPath(resolution: NameResolution): readonly NamespaceDefinition[] {
   const path = pathNamespaces(resolution)
   const implicit = [ownTemporary(resolution), lookUpNamespace(resolution, PG_CATALOG)]
   return [...implicit.flatMap((each) => (each === null || path.includes(each) ? [] : each)), ...path]
@@ -196,8 +235,11 @@ export function targetNamespace(
   resolution: NameResolution,
   name: QualifiedName,
 ): NamespaceDefinition | undefined {
-  const usesPath = name.namespace === '' && resolution.environment.dialect === 'postgres'
-  return (usesPath ? pathNamespaces(resolution) : searchedFor(resolution, name))[0]
+  if (name.namespace !== '' || resolution.environment.dialect !== 'postgres')
+    return searchedFor(resolution, name)[0]
+  const first = (each: NameResolution): readonly NamespaceDefinition[] => pathNamespaces(each).slice(0, 1)
+  checkWithheldPath(resolution, `the schema of the new object "${name.name}"`, first, name.at)
+  return first(resolution)[0]
 }
 
 /** F11: whether CREATE would put `name` into the session's temporary schema, which need not exist yet. */

@@ -164,6 +164,11 @@ export const sqlOperations: readonly RouteDoc[] = [
         'header',
         'If it is true, inserts fire no triggers. It requires the role dba.',
       ),
+      parameter(
+        'X-Kvorum-Ignore-Settings',
+        'header',
+        'The stored settings of the role and the database that must not apply, separated by commas.',
+      ),
     ],
     body: {
       description: 'The statements, or a form with one statement and its files.',

@@ -33,6 +33,7 @@ import { transactionClientOf } from './transaction-client.ts'
 const PATH = '/v1/api/sql'
 const PARAMETERS = new Set(['consistency'])
 const FORM_BYTES = formBytes(limits.requestFiles)
+const IGNORED_SETTINGS = 32
 /** Only request ids of this form are echoed. */
 const REQUEST_ID = /^[\x21-\x7e]{1,128}$/
 
@@ -112,10 +113,11 @@ async function query(
   const skipsInsertTriggers = call.header('x-kvorum-skip-insert-triggers') === 'true'
   if (transaction !== undefined && skipsInsertTriggers)
     throw new ProblemError('BAD_REQUEST', 'an interactive transaction cannot skip triggers')
+  const ignoredSettings = ignoredSettingsOf(call)
   const answered = beginWait?.()
   const answer = await call
     .runSql(
-      { ...body, idempotency, transaction, rows, files: form?.files, skipsInsertTriggers },
+      { ...body, idempotency, transaction, rows, files: form?.files, skipsInsertTriggers, ignoredSettings },
       readConsistencyOf(call),
     )
     .finally(answered)
@@ -136,6 +138,21 @@ async function query(
   }
   reply.code(200).header('content-type', 'application/json')
   sendChunks(frontend.responseBudget, reply, coalesce(successChunks(answer, tookMs(), batch !== undefined)))
+}
+
+/** The consistency that a request names takes precedence over a stored one. */
+function ignoredSettingsOf(call: ApiCall): readonly string[] | undefined {
+  const names =
+    call
+      .header('x-kvorum-ignore-settings')
+      ?.toLowerCase()
+      .match(/[^\s,]+/g) ?? undefined
+  if (names !== undefined && names.length > IGNORED_SETTINGS)
+    throw new ProblemError(
+      'BAD_REQUEST',
+      `X-Kvorum-Ignore-Settings can name at most ${IGNORED_SETTINGS} settings`,
+    )
+  return call.query.has('consistency') ? [...(names ?? []), 'read_consistency'] : names
 }
 
 export function failureIn(

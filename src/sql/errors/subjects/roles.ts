@@ -40,6 +40,18 @@ export const roleErrors = {
     text: 'must have admin option on role "{0}"',
     hint: 'an administrator can run GRANT "{0}" TO "{1}" WITH ADMIN OPTION',
   },
+  SETTING_WITHHELD: {
+    number: 3831,
+    state: '42501',
+    text: 'a function of a role or service cannot set parameter "{0}" for an administrator',
+    hint: 'use SET or SET ROLE in the session, or make an administrator the owner of the function',
+  },
+  PATH_WITHHELD: {
+    number: 3832,
+    state: '42501',
+    text: '{0} depends on a search path that was chosen with fewer privileges',
+    hint: 'qualify the name, give a SECURITY DEFINER function a SET search_path clause, or use SET search_path in the session',
+  },
   VIEW_OF_ROLE: {
     number: 3839,
     state: '42501',

@@ -6,7 +6,12 @@ import { SqlFailure } from '../../errors/failure.ts'
 import type { StatementContext } from '../../expression/expression.ts'
 import { type GatewayState, gatewayOf } from '../../expression/gateway-state.ts'
 import { PG_CATALOG, schemaName } from '../../schema/namespace-names.ts'
-import { isTemporaryTarget, pathNamespaces } from '../../schema/resolver.ts'
+import {
+  checkWithheldPath,
+  isTemporaryTarget,
+  type NameResolution,
+  pathNamespaces,
+} from '../../schema/resolver.ts'
 import { ownTemporary, PG_TEMP } from '../../schema/temporary.ts'
 import type { Value } from '../../types/value.ts'
 import {
@@ -43,7 +48,15 @@ export function onGateway(
   )
 }
 
-function schemasOnPath(gateway: GatewayState, withImplicit: boolean): string[] {
+/** Throws SqlFailure. */
+function currentSchemas(gateway: GatewayState, withImplicit: boolean, count?: number): string[] {
+  const find = (resolution: NameResolution): string[] =>
+    schemasOnPath(resolution, withImplicit).slice(0, count)
+  checkWithheldPath(gateway, 'the current schema', find)
+  return find(gateway)
+}
+
+function schemasOnPath(gateway: NameResolution, withImplicit: boolean): string[] {
   const { definitions, environment } = gateway
   const names = pathNamespaces(gateway).map(({ name }) => schemaName(definitions, name))
   const isImplicit = !environment.searchPath.includes(PG_CATALOG)
@@ -123,10 +136,10 @@ export const sessionSet: FunctionSet = {
       'current_schema',
       '-> name',
       'statement',
-      (gateway) => schemasOnPath(gateway, false)[0] ?? null,
+      (gateway) => currentSchemas(gateway, false, 1)[0] ?? null,
     ),
     onGateway(1903, 'current_schemas', 'boolean -> name[]', 'statement', (gateway, [all]) =>
-      all === null ? null : schemasOnPath(gateway, all === true),
+      all === null ? null : currentSchemas(gateway, all === true),
     ),
     define(
       1904,
