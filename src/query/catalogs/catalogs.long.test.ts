@@ -83,6 +83,8 @@ test('Q12: a foreign key and a row count reveal nothing about hidden tables and 
   assert.deepEqual(await rowsOf(ann, "SELECT relname FROM pg_class WHERE relname = 'secret'"), [])
   const counts = "SELECT n_live_tup, pg_table_size(relid) FROM pg_stat_user_tables WHERE relname = 'shown'"
   assert.deepEqual([await rowsOf(root, counts), await rowsOf(ann, counts)], [[['1', '8192']], [[null, null]]])
+  const tuples = "SELECT reltuples FROM pg_class WHERE relname = 'shown'"
+  assert.deepEqual([await rowsOf(root, tuples), await rowsOf(ann, tuples)], [[['1']], [['-1']]])
   const privileges = `SELECT has_table_privilege('child', 'SELECT'), has_table_privilege('child', 'INSERT'),
     has_table_privilege('shown', 'INSERT'), has_table_privilege('shown', 'TRUNCATE')`
   assert.deepEqual(await rowsOf(ann, privileges), [['t', 'f', 't', 'f']])

@@ -214,7 +214,6 @@ export const pgCatalogRows: Readonly<
         relam: hasRows ? ACCESS_METHODS.heap : index ? ACCESS_METHODS[declaredMethodOf(index)] : 0,
         relfilenode: table?.kind === 'shared' ? table.id : 0,
         reloptions: optionsOf(relation),
-        reltuples: -1,
         relhasindex: table !== null && indexesOf(table).length > 0,
         relpersistence:
           kind !== 'c' && isTemporaryObject(member)

@@ -23,7 +23,7 @@ import { SchemaLookup } from './lookup.ts'
 import { type CatalogCandidates, CatalogObjects, type CatalogReader } from './objects.ts'
 import { type CatalogRows, pgCatalogRows, type RowParts } from './pg-catalog.ts'
 import { CatalogCache } from './row-cache.ts'
-import { estimatedSize } from './sizes.ts'
+import { estimatedSize, rowCountOf } from './sizes.ts'
 
 /** One for the process, like the caches of parsed statements. */
 const cache = new CatalogCache(32 * 1024 * 1024)
@@ -48,7 +48,7 @@ export function readCatalog(
   const tuple = new CatalogTuple(table, [])
   const shown =
     table.name === 'pg_class'
-      ? withPages(table, tuple, new CatalogObjects(reader, request.frame.context.meter))
+      ? withSizes(table, tuple, new CatalogObjects(reader, request.frame.context.meter))
       : tuple
   return new InMemoryRows(rowsOf(table, reader, request), (values) => {
     if (values === null) return
@@ -108,12 +108,13 @@ class CatalogTuple implements Tuple {
   }
 }
 
-/** `relpages` of pg_class changes without the schema, so it is not cached, and computed only when it is read. */
-function withPages(pgClass: TableDefinition, row: Tuple, objects: CatalogObjects): Tuple {
+/** `relpages` and `reltuples` change without the schema, so they are not cached, and computed only when read. */
+function withSizes(pgClass: TableDefinition, row: Tuple, objects: CatalogObjects): Tuple {
   const idOf = (name: string): number => must(layoutOf(pgClass).positions.get(name), 'column of pg_class') + 1
-  const [oidId, pagesId] = [idOf('oid'), idOf('relpages')]
+  const [oidId, pagesId, tuplesId] = [idOf('oid'), idOf('relpages'), idOf('reltuples')]
   const pages = (): number => (estimatedSize(objects, row.at(oidId) as number, 'own') ?? 0) / PAGE_BYTES
-  return { at: (id) => (id === pagesId ? pages() : row.at(id)) }
+  const tuples = (): number => Math.fround(rowCountOf(objects, row.at(oidId) as number) ?? -1)
+  return { at: (id) => (id === pagesId ? pages() : id === tuplesId ? tuples() : row.at(id)) }
 }
 
 /** The positions of a catalog's columns, and the values of those that a row omits. */

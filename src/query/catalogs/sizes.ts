@@ -4,6 +4,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { SizePart } from '../../sql/expression/catalog-lookup.ts'
 import { isTable } from '../../sql/schema/definition.ts'
 import { canonicalDatabase, databaseOf, hasDatabase } from '../../sql/schema/namespace-names.ts'
+import { withPartitions } from '../../sql/schema/partitions.ts'
 import { topicsOf } from '../../sql/schema/topics.ts'
 import { isAdministrator } from '../privileges/holders.ts'
 import { PAGE_BYTES, ROWS_PART } from '../system/stored-sizes.ts'
@@ -28,6 +29,17 @@ export function estimatedSize(objects: CatalogObjects, oid: number, part: SizePa
     bytes += size
   }
   return bytes
+}
+
+/** For `reltuples`. Null if the user may not know it, and for a partial index, whose entries are not counted. */
+export function rowCountOf(objects: CatalogObjects, oid: number): number | null {
+  const relation = objects.relation(oid)
+  if (relation === undefined) return null
+  const { member, kind, index } = relation
+  if (!isTable(member) || member.kind === 'system') return kind === 'S' ? 1 : null
+  if (index?.predicate !== undefined) return null
+  const counts = withPartitions(objects.reader.definitions, member).map((table) => objects.rowCount(table))
+  return counts.includes(null) ? null : counts.reduce((sum: number, count) => sum + (count ?? 0), 0)
 }
 
 /**
