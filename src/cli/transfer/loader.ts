@@ -10,6 +10,8 @@ import { interruptedError, unlessStopped } from './task.ts'
 export interface RecordRejection {
   readonly message: string
   readonly remedy?: string
+  /** The SQLSTATE. */
+  readonly state?: string
 }
 
 /** `done` records were processed, then one may have been rejected: the `'next'`, or `'any'` if unknown. */
@@ -26,6 +28,10 @@ export interface ImportSink<T> {
   send(records: readonly T[]): Promise<SendResult>
   /** The position of a partly written item, which counts as not written. */
   readonly unfinishedAt?: number | null
+  /** Writes what it has held back, after the last record. */
+  finish?(): Promise<void>
+  /** Follows a load, also one that has failed. */
+  close?(): Promise<void>
 }
 
 export interface LoaderOptions {
@@ -61,9 +67,12 @@ export class Loader {
         await this.#batch(batch, sink, stop)
         this.#options.onProgress()
       }
+      await sink.finish?.()
     } catch (error) {
       this.next = sink.unfinishedAt ?? this.next
       throw error
+    } finally {
+      await sink.close?.()
     }
   }
 
@@ -84,7 +93,7 @@ export class Loader {
       if (record instanceof BadInput) {
         await this.#write(good, sink, stop)
         good = []
-        this.#count(record)
+        this.skip(record)
       } else good.push(record)
     }
     await this.#write(good, sink, stop)
@@ -107,7 +116,7 @@ export class Loader {
       if (sent.done > 0) this.next = (records[at - 1] as T).position + 1
       if (sent.refusal === null) limit = Math.min(sink.recordsMax, 2 * limit)
       else if (sent.of === 'any' && part.length > 1) limit = part.length >> 1
-      else this.#count(new BadInput(sent.refusal.message, sent.refusal.remedy, (records[at++] as T).position))
+      else this.skip(new BadInput(sent.refusal.message, sent.refusal.remedy, (records[at++] as T).position))
     }
   }
 
@@ -115,12 +124,13 @@ export class Loader {
     try {
       return await sink.send(part)
     } catch (error) {
-      if (error instanceof UnknownOutcome) this.unknownTo = (part.at(-1) as T).position
+      if (error instanceof UnknownOutcome) this.unknownTo ??= (part.at(-1) as T).position
       throw error
     }
   }
 
-  #count(error: BadInput): void {
+  /** Reports a bad record, and throws if there are too many. */
+  skip(error: BadInput): void {
     const { errorsMax } = this.#options
     this.reportError(error)
     this.next = error.position

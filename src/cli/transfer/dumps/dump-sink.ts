@@ -13,6 +13,7 @@ import type { RecordBatches } from '../bad-input.ts'
 import { countValues, type TrialGuard, trialGuard } from '../dry-run/triable-rows.ts'
 import type { ImportSink, RecordRejection, SendResult } from '../loader.ts'
 import { type CopyableRecords, copyField } from '../tables/bulk-load.ts'
+import type { StageableRecords } from '../tables/forward-references.ts'
 import { plainFormOf } from '../tables/plain-forms.ts'
 import {
   rowCountIn,
@@ -120,6 +121,19 @@ export class DumpSink implements ImportSink<DumpRecord> {
     }
   }
 
+  stageable(): StageableRecords<DumpRecord> {
+    return {
+      groupOf: (record) => ('target' in record ? record.target : null),
+      tableOf: (record) => {
+        const { table, columns, context, skipsConflicts } = (record as DumpRow).target
+        const conflictText = (): string => (skipsConflicts ? 'ON CONFLICT DO NOTHING' : '')
+        return { table, columns, context: requestContext(context), conflictText }
+      },
+      valuesOf: (record) => (record as DumpRow).values,
+      onCommit: (written, count, record) => this.#count(written, count, (record as DumpRow).target),
+    }
+  }
+
   async #run(statement: DumpStatement): Promise<SendResult> {
     const outcome = await this.#restorer.run(statement)
     if (outcome === 'done') this.#task.tally.written++
@@ -176,18 +190,30 @@ export class DumpSink implements ImportSink<DumpRecord> {
   }
 
   async #insert(rows: readonly DumpRow[]): Promise<SendResult> {
-    const { link, tally } = this.#task
-    const { table, skipsConflicts, context } = (rows[0] as DumpRow).target
+    const { link } = this.#task
+    const { target } = rows[0] as DumpRow
     const params: SqlText[] = []
     const sql = insertText(rows, (value) => `$${params.push(value)}`)
-    const { results, refusal } = await runSql(link, { sql, params, ...requestContext(context) }, 'once')
+    const { results, refusal } = await runSql(
+      link,
+      { sql, params, ...requestContext(target.context) },
+      'once',
+    )
     if (refusal !== null)
-      return { done: 0, refusal: { message: refusal.message, remedy: refusal.hint }, of: 'any' }
-    const written = rowCountIn(results[0]) ?? rows.length
-    tally.dump.rows += written
-    if (skipsConflicts) tally.skipped += rows.length - written
-    else if (written < rows.length) tally.warn(`${SKIPPED_BY_TRIGGER} ${table}`)
+      return {
+        done: 0,
+        refusal: { message: refusal.message, remedy: refusal.hint, state: refusal.state },
+        of: 'any',
+      }
+    this.#count(rowCountIn(results[0]) ?? rows.length, rows.length, target)
     return { done: rows.length, refusal: null }
+  }
+
+  #count(written: number, rows: number, { table, skipsConflicts }: RowTarget): void {
+    const { tally } = this.#task
+    tally.dump.rows += written
+    if (skipsConflicts) tally.skipped += rows - written
+    else if (written < rows) tally.warn(`${SKIPPED_BY_TRIGGER} ${table}`)
   }
 }
 

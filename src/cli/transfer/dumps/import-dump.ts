@@ -12,6 +12,7 @@ import { Loader } from '../loader.ts'
 import type { ImportOptions } from '../options.ts'
 import { amount } from '../summary.ts'
 import { withBulkLoads } from '../tables/bulk-load.ts'
+import { ForwardReferenceSink } from '../tables/forward-references.ts'
 import { importStatements } from '../tables/import-statements.ts'
 import { TransferStats, type TransferTask, unlessStopped } from '../task.ts'
 import { DumpLexer, type DumpSystem } from './dump-lexer.ts'
@@ -179,8 +180,13 @@ async function restore(
     }
   }
   const sink = new DumpSink(task, null, leaveOut, await omittedBefore(task))
-  const rows = sink.copyable(() => read(format.reader()))
-  await loader.load(read(format.reader()), sink, stop, (all) => withBulkLoads(task, loader, all, rows))
+  const outer = new ForwardReferenceSink(task, loader, sink, sink.stageable())
+  const copyable = sink.copyable(() => read(format.reader()))
+  // A bulk load must not overtake the rows of an earlier table that are still held back.
+  const tableOf: typeof copyable.tableOf = (record) =>
+    outer.unfinishedAt === null ? copyable.tableOf(record) : null
+  const rows = { ...copyable, tableOf }
+  await loader.load(read(format.reader()), outer, stop, (all) => withBulkLoads(task, loader, all, rows))
 }
 
 /** Finds what an earlier run has left out, by rehearsing its definitions. Those that it has made fail as duplicates. */

@@ -29,6 +29,7 @@ import { inPostgresForm } from './cell-reader.ts'
 import { indexOfName, isImported } from './column-names.ts'
 import { copyableRows } from './copied-rows.ts'
 import { createTable } from './create-table.ts'
+import { ForwardReferenceSink, type StageableRecords } from './forward-references.ts'
 import { rejectRepeatedKeys } from './repeated-keys.ts'
 import { RowMapper, type TableRow } from './row-reader.ts'
 import { inferSchema, localeOf } from './schema-inference.ts'
@@ -128,7 +129,8 @@ async function loadRows(
       }
     }
     const mayCopy = !task.isDryRun && rule === 'error' && input.size > 0
-    await loader.load(checksKeys ? rejectRepeatedKeys(mapped, table) : mapped, sink, stop, (all) =>
+    const outer = task.isDryRun ? sink : new ForwardReferenceSink(task, loader, sink, sink.stageable())
+    await loader.load(checksKeys ? rejectRepeatedKeys(mapped, table) : mapped, outer, stop, (all) =>
       mayCopy ? withBulkLoads(task, loader, all, copyableRows(table, tally, readAgain)) : all,
     )
   } finally {
@@ -221,7 +223,7 @@ class InsertSink implements ImportSink<TableRow> {
   }
 
   async send(rows: readonly TableRow[]): Promise<SendResult> {
-    const { tally, isDryRun } = this.#task
+    const { isDryRun } = this.#task
     const outcome = await (isDryRun ? this.#try(rows) : this.#write(rows))
     if (outcome?.refusal != null) {
       if (this.#rule === 'skip') {
@@ -232,16 +234,52 @@ class InsertSink implements ImportSink<TableRow> {
       const isDuplicate = state === SqlState.duplicate && this.#rule === 'error'
       return {
         done: 0,
-        refusal: { message, remedy: isDuplicate ? 'use --on-conflict skip or --on-conflict replace' : hint },
+        refusal: {
+          message,
+          state,
+          remedy: isDuplicate ? 'use --on-conflict skip or --on-conflict replace' : hint,
+        },
         of: 'any',
       }
     }
     const maySkip = this.#rule === 'skip' || this.#table.hasTriggers === true
     const written = (maySkip ? rowCountIn(outcome?.results.at(isDryRun ? -2 : 0)) : undefined) ?? rows.length
-    tally.written += written
-    if (this.#rule === 'skip') tally.skipped += rows.length - written
-    else if (written < rows.length) tally.warn(`${SKIPPED_BY_TRIGGER} ${tableText(this.#table)}`)
+    this.#count(written, rows.length)
     return { done: rows.length, refusal: null }
+  }
+
+  #count(written: number, rows: number): void {
+    const { tally } = this.#task
+    // An upsert that has no other columns to set leaves an existing row as it is.
+    const isKept = this.#rule === 'replace' && this.#table.hasTriggers !== true
+    tally.written += isKept ? rows : written
+    if (this.#rule === 'skip') tally.skipped += rows - written
+    else if (written < rows && !isKept) tally.warn(`${SKIPPED_BY_TRIGGER} ${tableText(this.#table)}`)
+  }
+
+  stageable(): StageableRecords<TableRow> {
+    const { columns } = this.#table
+    const target = targetIn('postgres', this.#table)
+    const names = new Map(columns.map(({ name }) => [printName(name), name]))
+    return {
+      groupOf: () => this,
+      tableOf: () => ({
+        table: target.table,
+        columns: [...names.keys()],
+        context: dialectOf(target),
+        timeZone: 'UTC',
+        conflictText: (given) =>
+          this.#conflictText(
+            given.map((name) => names.get(name) ?? ''),
+            target,
+          ),
+      }),
+      valuesOf: ({ values }) =>
+        columns.map(({ type }, at) =>
+          values[at] === undefined ? undefined : inPostgresForm(values[at], type),
+        ),
+      onCommit: (written, count) => this.#count(written, count),
+    }
   }
 
   /**
