@@ -6,6 +6,7 @@
 
 import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
+import { callsSameRoutine } from '../expression/routine-access.ts'
 import { withCurrentPadding } from '../expression-binder/padding.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { BYTEWISE_DEFAULT, defaultCollation } from '../schema/collations.ts'
@@ -78,6 +79,7 @@ function isSameBinding(a: Expression, b: Expression): boolean {
   if (a.kind !== 'call' || b.kind !== 'call') return a.kind === b.kind
   return (
     a.function === b.function &&
+    callsSameRoutine(a, b) &&
     a.args.length === b.args.length &&
     a.args.every((arg, at) => isSameBinding(arg, b.args[at] as Expression))
   )

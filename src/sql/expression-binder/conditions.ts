@@ -1,6 +1,7 @@
 /** Predicate analysis for the planner: conjuncts, comparisons and equality of bound expressions. */
 
 import type { Expression } from '../expression/expression.ts'
+import { callsSameRoutine } from '../expression/routine-access.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { isIdentical } from '../types/compare.ts'
 import { isSameType } from '../types/compatibility.ts'
@@ -85,7 +86,7 @@ export function isSameExpression(
       return (
         b.kind === 'call' &&
         a.function === b.function &&
-        a.routine?.oid === b.routine?.oid &&
+        callsSameRoutine(a, b) &&
         a.author === b.author &&
         a.isImplied === b.isImplied &&
         (a.subquery === b.subquery || isSameSyntax(a.syntax, b.syntax, inputs)) &&

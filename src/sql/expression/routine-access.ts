@@ -4,9 +4,9 @@ import type { TransitionScope } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { TableDefinition } from '../schema/definition.ts'
 import type { RoutineDefinition } from '../schema/objects.ts'
-import type { RowType, SqlType } from '../types/sql-type.ts'
+import type { Collation, RowType, SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
-import type { StatementContext } from './expression.ts'
+import type { CallExpression, StatementContext } from './expression.ts'
 
 /** The type of a result column that holds the text of untyped records. Only its identity tells it from `text`. */
 export const RECORD_TEXT: SqlType = { kind: 'text' }
@@ -21,12 +21,20 @@ export interface ResolvedRoutine {
    * procedure, and the row type of the table for a trigger.
    */
   readonly resultType: SqlType
+  /** That of the arguments, unless it is the default. The parameters and variables of the routine have it too. */
+  readonly collation?: Collation | undefined
   /** F42: for an aggregate. */
   readonly stateType?: SqlType | undefined
   /** F26: the authors of the views and parameter defaults that contain the call, if there are any. */
   readonly callerAuthors?: readonly number[] | undefined
   /** F12: it is the query of a materialized view. The statement's own privileges cover the call. */
   readonly isRefresh?: true
+}
+
+/** Whether two calls of one function number mean the same routine under the same collation, if they mean any. */
+export function callsSameRoutine({ routine: a }: CallExpression, { routine: b }: CallExpression): boolean {
+  const [first, second] = [a?.resolved, b?.resolved] as (ResolvedRoutine | undefined)[]
+  return a?.oid === b?.oid && first?.collation?.oid === second?.collation?.oid
 }
 
 /** Why a trigger function is called. The rows have the fields of `rowType`. */

@@ -8,6 +8,7 @@ import type { Meter } from '../../protocol/cost-meter.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { evaluateOnce } from '../expression/compile.ts'
 import { type CallExpression, type Expression, nodesOf } from '../expression/expression.ts'
+import { callsSameRoutine } from '../expression/routine-access.ts'
 import { immutableContext } from '../expression/row-context.ts'
 import { type ComparisonOperator, comparisonOf, conjunctsOf, isOr } from '../expression-binder/conditions.ts'
 import { rewriteExpression, usesStatementContext } from '../expression-binder/hoist.ts'
@@ -87,14 +88,14 @@ function probeOf(
 }
 
 /** The column ids of the keys, with a stand-in for each expression. */
-export function keyColumns({ columns }: IndexDefinition): readonly number[] {
+export function keyColumns({ columns }: Pick<IndexDefinition, 'columns'>): readonly number[] {
   return columns.includes(0) ? columns.map((id, at) => id || FIRST_KEY_COLUMN + at) : columns
 }
 
 /** Replaces each key expression of the index by its stand-in. */
 export function withKeyColumns(
   expression: Expression,
-  { keys = [] }: IndexDefinition,
+  { keys = [] }: Pick<IndexDefinition, 'keys'>,
   holds: ValueTest,
 ): Expression {
   return rewriteExpression(expression, (part) => {
@@ -167,7 +168,7 @@ class Matcher {
     return (
       query.kind === 'call' &&
       query.function === stored.function &&
-      query.routine?.oid === stored.routine?.oid &&
+      callsSameRoutine(query, stored) &&
       query.args.length === stored.args.length &&
       query.args.every((arg, at) => this.isSame(arg, this.#argumentOf(stored, at, arg)))
     )
