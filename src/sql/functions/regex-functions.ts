@@ -1,5 +1,6 @@
 /** Regular expression operators and functions. They run only at the gateway node (P5). */
 
+import { RELEASE_19_LEVEL } from '../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { checkElements } from '../types/postgres/array-text.ts'
 import type { SqlType } from '../types/sql-type.ts'
@@ -8,27 +9,73 @@ import { characterCount, checkLength, sliceOf } from './characters.ts'
 import {
   type CompileCall,
   define,
+  type FunctionChoice,
   type FunctionSignature,
   type SqlFunction,
   signature,
   specialForm,
 } from './function.ts'
 import { type RegexMatch, regexOf } from './regex.ts'
+import { mayDifferInRe2 } from './regex-captures.ts'
 import { similarToRegex } from './regex-syntax.ts'
 import { defineSet, type SetCall, type SetFunction, type SetRows, type Spend } from './set-function.ts'
 
+/** The successor of each function that can show groups or the end of a match. The first keeps the choices of RE2. */
+const SUCCESSORS: ReadonlyMap<number, number> = new Map([
+  [1765, 1775],
+  [1766, 1776],
+  [1767, 1777],
+  [1768, 1778],
+  [1769, 1779],
+  [1771, 1781],
+  [1772, 1782],
+  [1773, 1783],
+  [1774, 1784],
+  [4700, 4720],
+  [4701, 4721],
+  [4702, 4722],
+])
+const OF_SIMILAR_PATTERN = 1772
+
+/** Adds the successors. A call keeps the first function if both must agree, so that its index still matches. */
+export function withSuccessors(functions: readonly SqlFunction[]): SqlFunction[] {
+  return functions.flatMap((released) => {
+    const number = SUCCESSORS.get(released.number)
+    if (number === undefined) return released
+    const mayDiffer = (pattern: string | null): boolean =>
+      pattern === null || released.number === OF_SIMILAR_PATTERN || mayDifferInRe2(pattern)
+    const bindsAs: FunctionChoice = (pattern, clusterVersion) =>
+      clusterVersion >= RELEASE_19_LEVEL && mayDiffer(pattern) ? number : released.number
+    return [
+      { ...released, bindsAs },
+      { ...released, number, names: [] },
+    ]
+  })
+}
+
+interface RegexCall {
+  readonly spend: Spend
+  readonly keepsRe2Groups: boolean
+}
+
 /** Compiles a strict function that is charged for its matching. */
-function matching(evaluate: (spend: Spend, ...args: never[]) => Value): CompileCall {
-  return (_call, args) => (row, frame) => {
-    const values = args.map((arg) => arg(row, frame))
-    if (values.includes(null)) return null
-    return evaluate((steps) => frame.context.spend?.(steps), ...(values as never[]))
+function matching(evaluate: (call: RegexCall, ...args: never[]) => Value): CompileCall {
+  return (call, args) => {
+    const keepsRe2Groups = SUCCESSORS.has(call.function)
+    return (row, frame) => {
+      const values = args.map((arg) => arg(row, frame))
+      if (values.includes(null)) return null
+      return evaluate(
+        { spend: (steps) => frame.context.spend?.(steps), keepsRe2Groups },
+        ...(values as never[]),
+      )
+    }
   }
 }
 
 function operator(flags: string, isNegated: boolean, isAscii = false): CompileCall {
   return matching(
-    (spend, text: string, pattern: string) =>
+    ({ spend }, text: string, pattern: string) =>
       regexOf(pattern, flags, spend, isAscii).test(text, spend) !== isNegated,
   )
 }
@@ -45,16 +92,16 @@ function atLeast(least: number, value: number, parameter: string): number {
 
 /** `start` counts characters from 1. */
 function matchesFrom(
-  spend: Spend,
+  { spend, keepsRe2Groups }: RegexCall,
   text: string,
   pattern: string,
   flags: string,
   start = 1,
 ): Iterable<RegexMatch> {
   const regex = regexOf(pattern, flags, spend)
-  if (atLeast(1, start, 'start') === 1) return regex.matches(text, 0, spend)
+  if (atLeast(1, start, 'start') === 1) return regex.matches(text, spend, { keepsRe2Groups })
   if (start > characterCount(text) + 1) return []
-  return regex.matches(text, sliceOf(text, 0, start - 1).length, spend)
+  return regex.matches(text, spend, { from: sliceOf(text, 0, start - 1).length, keepsRe2Groups })
 }
 
 function nthOf(matches: Iterable<RegexMatch>, n = 1): RegexMatch | null {
@@ -74,14 +121,14 @@ function captured(text: string, match: RegexMatch): (string | null)[] {
   return spans.map((span) => textOf(text, span))
 }
 
-function substring(spend: Spend, text: string, pattern: string): string | null {
-  const match = nthOf(matchesFrom(spend, text, pattern, ''))
+function substring(call: RegexCall, text: string, pattern: string): string | null {
+  const match = nthOf(matchesFrom(call, text, pattern, ''))
   return match === null ? null : textOf(text, match[1] ?? match[0])
 }
 
 /** Replaces match `n`, or all matches if it is 0. Without `n`, the flag `g` decides. */
 function replace(
-  spend: Spend,
+  call: RegexCall,
   [text, pattern, replacement]: Texts,
   flags: string,
   start = 1,
@@ -91,10 +138,10 @@ function replace(
   // Escapes are at the odd positions.
   const template = replacement.split(/\\([1-9&\\])/)
   let [result, copied, count] = ['', 0, 0]
-  for (const match of matchesFrom(spend, text, pattern, flags.replaceAll('g', ''), start)) {
+  for (const match of matchesFrom(call, text, pattern, flags.replaceAll('g', ''), start)) {
     if (++count < wanted) continue
     const [from, to] = match[0] as RegexMatch[number]
-    spend(TEMPLATE_STEPS * template.length)
+    call.spend(TEMPLATE_STEPS * template.length)
     const parts = template.map((part, at) =>
       at % 2 === 0 || part === '\\' ? part : (textOf(text, match[part === '&' ? 0 : Number(part)]) ?? ''),
     )
@@ -121,19 +168,19 @@ function* fieldsBetween(text: string, matches: Iterable<RegexMatch>): Generator<
   yield text.slice(from)
 }
 
-const replaceByFlags = matching((spend, text: string, pattern: string, by: string, flags = '') =>
-  replace(spend, [text, pattern, by], flags),
+const replaceByFlags = matching((call, text: string, pattern: string, by: string, flags = '') =>
+  replace(call, [text, pattern, by], flags),
 )
 const replaceFrom = matching(
-  (spend, text: string, pattern: string, by: string, start: number, n?: number, flags = '') =>
-    replace(spend, [text, pattern, by], flags, start, n),
+  (call, text: string, pattern: string, by: string, start: number, n?: number, flags = '') =>
+    replace(call, [text, pattern, by], flags, start, n),
 )
-const like = matching((spend, text: string, pattern: string, flags = '') =>
+const like = matching(({ spend }, text: string, pattern: string, flags = '') =>
   regexOf(pattern, withoutGlobal(flags, 'regexp_like'), spend).test(text, spend),
 )
-const count = matching((spend, text: string, pattern: string, start = 1, flags = '') => {
+const count = matching((call, text: string, pattern: string, start = 1, flags = '') => {
   let found = 0
-  for (const _match of matchesFrom(spend, text, pattern, withoutGlobal(flags, 'regexp_count'), start)) found++
+  for (const _match of matchesFrom(call, text, pattern, withoutGlobal(flags, 'regexp_count'), start)) found++
   return found
 })
 
@@ -142,30 +189,30 @@ function spanOf(match: RegexMatch | null, group: number): RegexMatch[number] | u
   return match?.[atLeast(0, group, 'subexpr') === 1 && match.length === 1 ? 0 : group]
 }
 
-const substr = matching((spend, text: string, pattern: string, start = 1, n = 1, flags = '', group = 0) => {
-  const matches = matchesFrom(spend, text, pattern, withoutGlobal(flags, 'regexp_substr'), start)
+const substr = matching((call, text: string, pattern: string, start = 1, n = 1, flags = '', group = 0) => {
+  const matches = matchesFrom(call, text, pattern, withoutGlobal(flags, 'regexp_substr'), start)
   return textOf(text, spanOf(nthOf(matches, n), group))
 })
 const instr = matching(
-  (spend, text: string, pattern: string, start = 1, n = 1, end = 0, flags = '', group = 0) => {
+  (call, text: string, pattern: string, start = 1, n = 1, end = 0, flags = '', group = 0) => {
     if (end !== 0 && end !== 1) atLeast(Number.POSITIVE_INFINITY, end, 'endoption')
-    const matches = matchesFrom(spend, text, pattern, withoutGlobal(flags, 'regexp_instr'), start)
+    const matches = matchesFrom(call, text, pattern, withoutGlobal(flags, 'regexp_instr'), start)
     const at = spanOf(nthOf(matches, n), group)?.[end] ?? -1
     return at < 0 ? 0 : characterCount(text.slice(0, at)) + 1
   },
 )
-const substringSimilar = matching((spend, text: string, pattern: string, escapeChar: string) =>
-  substring(spend, text, similarToRegex(pattern, escapeChar)),
+const substringSimilar = matching((call, text: string, pattern: string, escapeChar: string) =>
+  substring(call, text, similarToRegex(pattern, escapeChar)),
 )
-const similarEscape = matching((_spend, pattern: string, escapeChar?: string) =>
+const similarEscape = matching((_call, pattern: string, escapeChar?: string) =>
   similarToRegex(pattern, escapeChar),
 )
-const firstMatch = matching((spend, text: string, pattern: string, flags = '') => {
-  const match = nthOf(matchesFrom(spend, text, pattern, withoutGlobal(flags, 'regexp_match')))
+const firstMatch = matching((call, text: string, pattern: string, flags = '') => {
+  const match = nthOf(matchesFrom(call, text, pattern, withoutGlobal(flags, 'regexp_match')))
   return match === null ? null : captured(text, match)
 })
-const splitToArray = matching((spend, text: string, pattern: string, flags = '') => {
-  const matches = matchesFrom(spend, text, pattern, withoutGlobal(flags, 'regexp_split_to_array'))
+const splitToArray = matching((call, text: string, pattern: string, flags = '') => {
+  const matches = matchesFrom(call, text, pattern, withoutGlobal(flags, 'regexp_split_to_array'))
   const fields = [...fieldsBetween(text, matches)]
   checkElements(fields.length)
   return fields
@@ -175,7 +222,7 @@ const GATEWAY = { isFrozen: false, steps: { call: 1000, character: 10 } } as con
 const TEST = 'text text -> boolean'
 
 /** The functions of both dialects. */
-export const regexFunctions: readonly SqlFunction[] = [
+export const regexFunctions: readonly SqlFunction[] = withSuccessors([
   define(1760, '~', TEST, operator('', false), GATEWAY),
   define(1761, '~*', TEST, operator('i', false), GATEWAY),
   define(1762, '!~', TEST, operator('', true), GATEWAY),
@@ -190,7 +237,7 @@ export const regexFunctions: readonly SqlFunction[] = [
     ...GATEWAY,
     steps: { character: 100 },
   }),
-]
+])
 
 const ASCII_GATEWAY = { ...GATEWAY, ...specialForm }
 
@@ -204,17 +251,19 @@ const TEXT_ARRAY: SqlType = { kind: 'array', element: { kind: 'text' } }
 const TO_ARRAY: readonly FunctionSignature[] = [signature('text text [text] -> text[]', () => TEXT_ARRAY)]
 
 /** `classic` has no arrays, and takes a string as the second argument of SUBSTRING for a position. */
-export const postgresRegexFunctions: readonly SqlFunction[] = [
+export const postgresRegexFunctions: readonly SqlFunction[] = withSuccessors([
   define(1771, 'substring', 'text text -> text', matching(substring), GATEWAY),
   define(1772, 'substring', 'text text text -> text', substringSimilar, GATEWAY),
   define(1773, 'regexp_match', TO_ARRAY, firstMatch, GATEWAY),
   define(1774, 'regexp_split_to_array', TO_ARRAY, splitToArray, GATEWAY),
-]
+])
 
 type SetArguments = readonly [text: string, pattern: string, flags?: string]
 
 function* allMatches([text, pattern, flags = '']: SetArguments, _call: SetCall, spend: Spend): SetRows {
-  for (const match of regexOf(pattern, flags.replaceAll('g', ''), spend).matches(text, 0, spend, true)) {
+  for (const match of regexOf(pattern, flags.replaceAll('g', ''), spend).matches(text, spend, {
+    isLazy: true,
+  })) {
     yield [captured(text, match)]
     if (!flags.includes('g')) return
   }
@@ -222,7 +271,7 @@ function* allMatches([text, pattern, flags = '']: SetArguments, _call: SetCall, 
 
 function* splitToTable([text, pattern, flags = '']: SetArguments, _call: SetCall, spend: Spend): SetRows {
   const regex = regexOf(pattern, withoutGlobal(flags, 'regexp_split_to_table'), spend)
-  for (const field of fieldsBetween(text, regex.matches(text, 0, spend, true))) yield [field]
+  for (const field of fieldsBetween(text, regex.matches(text, spend, { isLazy: true }))) yield [field]
 }
 
 export const regexSetFunctions: readonly SetFunction[] = [

@@ -2,7 +2,29 @@
 
 import { SqlFailure } from '../errors/failure.ts'
 
+/** Which match a part prefers. Null if all its matches at one position have the same length. */
+export type RegexPreference = 'longest' | 'shortest' | null
+
+export type RegexNode =
+  /** One character of a class, in RE2's syntax. */
+  | { readonly kind: 'character'; readonly source: string }
+  /** `^`, `$`, or the letter of an escape. */
+  | { readonly kind: 'constraint'; readonly name: string }
+  | { readonly kind: 'lookbehind'; readonly inner: RegexNode; readonly isNegated: boolean }
+  /** Its number is 0 unless it captures. */
+  | { readonly kind: 'group'; readonly number: number; readonly branches: readonly (readonly RegexNode[])[] }
+  | {
+      readonly kind: 'repeat'
+      readonly inner: RegexNode
+      readonly least: number
+      readonly most: number
+      readonly preference: RegexPreference
+    }
+
 export interface TranslatedRegex {
+  readonly tree: RegexNode
+  /** The flags in RE2's syntax. */
+  readonly options: string
   /** The same expression in RE2's syntax, with its flags. */
   readonly source: string
   /** The first quantifier is non-greedy, so the whole expression prefers the shortest match. */
@@ -101,6 +123,7 @@ class RegexTranslator {
   #anchorsAtNewline = false
   #needsContext = false
   #hasAlternatives = false
+  #groups = 0
   /** Case folding takes time for each character of a range. */
   #foldedCharacters = 0
 
@@ -133,11 +156,13 @@ class RegexTranslator {
   }
 
   translate(): TranslatedRegex {
-    this.#out = `(?s${this.#ignoresCase && !this.#isAscii ? 'i' : ''}${this.#anchorsAtNewline ? 'm' : ''})`
-    while (this.#isLiteral && this.#at < this.#pattern.length) this.#out += this.#literal(this.#character())
-    const { preference } = this.#alternatives(0)
+    const options = `(?s${this.#ignoresCase && !this.#isAscii ? 'i' : ''}${this.#anchorsAtNewline ? 'm' : ''})`
+    this.#out = options
+    const { preference, node } = this.#isLiteral ? this.#literals() : this.#alternatives(0)
     if (this.#at < this.#pattern.length) throw invalidRegex('parentheses () not balanced')
     return {
+      tree: node,
+      options,
       source: this.#out.replaceAll(GREEDY, ''),
       prefersShortest: preference === 'shortest',
       lazySource: this.#out.replaceAll(GREEDY, '?'),
@@ -146,44 +171,59 @@ class RegexTranslator {
     }
   }
 
+  #literals(): Measure {
+    const items: RegexNode[] = []
+    while (this.#at < this.#pattern.length) {
+      const source = this.#literal(this.#character())
+      this.#out += source
+      items.push({ kind: 'character', source })
+    }
+    return single({ kind: 'group', number: 0, branches: [items] })
+  }
+
   /** A sequence has the preference of its first part that has one. Alternatives always prefer the longest match. */
-  #alternatives(depth: number): Measure {
+  #alternatives(depth: number, number = 0): Measure {
+    const branches: RegexNode[][] = [[]]
     let size = 1
-    let preference: Measure['preference'] = null
+    let preference: RegexPreference = null
     for (this.#skipIgnored(); this.#at < this.#pattern.length && this.#next !== ')'; this.#skipIgnored()) {
       if (this.#take('|')) {
         this.#out += '|'
         this.#hasAlternatives = true
         preference = 'longest'
+        branches.push([])
         continue
       }
       const start = this.#out.length
-      const part = this.#constraint() ? SINGLE : this.#quantified(this.#atom(depth), start)
+      const part = this.#constraint() ?? this.#quantified(this.#atom(depth), start)
+      branches.at(-1)?.push(part.node)
       size += part.size
       preference ??= part.preference
       if (size > MAX_REGEX_SIZE) throw invalidRegex('regular expression is too complex')
     }
-    return { size, preference }
+    return { size, preference, node: { kind: 'group', number, branches } }
   }
 
-  #constraint(): boolean {
+  #constraint(): Measure | null {
     const [found, letter, side] = this.#match(/[$^]|\\([AZyYmM])|\[\[:([<>]):\]\]/y) ?? []
-    if (found === undefined) return false
-    this.#out += CONSTRAINTS[letter ?? (side === '<' ? 'm' : side === '>' ? 'M' : '')] ?? found
+    if (found === undefined) return null
+    const name = letter ?? (side === '<' ? 'm' : side === '>' ? 'M' : found)
+    this.#out += CONSTRAINTS[name] ?? found
     this.#needsContext ||= found !== '^'
-    return true
+    return single({ kind: 'constraint', name })
   }
 
   #atom(depth: number): Measure {
     if (/[*+?]/.test(this.#next) || this.#match(/\{\d/y)) throw invalidRegex('quantifier operand invalid')
     if (this.#take('(')) return this.#group(depth)
+    const start = this.#out.length
     if (this.#take('[')) this.#bracket()
     else if (this.#take('.')) this.#out += this.#stopsAtNewline ? '[^\\n]' : '.'
     else {
       const item = this.#item()
       this.#out += typeof item === 'number' ? this.#literal(item) : `[${item}]`
     }
-    return SINGLE
+    return single({ kind: 'character', source: this.#out.slice(start) })
   }
 
   #group(depth: number): Measure {
@@ -191,12 +231,18 @@ class RegexTranslator {
     if (this.#match(/\?[=!]/y)) refuse('lookahead')
     const [kind = ''] = this.#match(/\?(?::|<[=!])/y) ?? []
     this.#out += `(${kind}`
-    const inner = this.#alternatives(depth + 1)
+    const inner = this.#alternatives(depth + 1, kind === '' ? ++this.#groups : 0)
     if (!this.#take(')')) throw invalidRegex('parentheses () not balanced')
     this.#out += ')'
     const isLookbehind = kind.startsWith('?<')
     this.#needsContext ||= isLookbehind
-    return { size: inner.size + 1, preference: isLookbehind ? null : inner.preference }
+    const size = inner.size + 1
+    if (!isLookbehind) return { ...inner, size }
+    return {
+      size,
+      preference: null,
+      node: { kind: 'lookbehind', inner: inner.node, isNegated: kind === '?<!' },
+    }
   }
 
   /** `start` is where the atom begins in the output. */
@@ -215,7 +261,18 @@ class RegexTranslator {
     this.#out += found.replace(/\b0+\B/g, '') + (lazy === '' ? GREEDY : '')
     const own = lazy === '' ? 'longest' : 'shortest'
     const isExact = least !== undefined && most === undefined
-    return { size: (atom.size + 1) * Math.max(count, 1), preference: isExact ? atom.preference : own }
+    const isEndless = most === '' || /^[*+]/.test(found)
+    return {
+      size: (atom.size + 1) * Math.max(count, 1),
+      preference: isExact ? atom.preference : own,
+      node: {
+        kind: 'repeat',
+        inner: atom.node,
+        least: Number(least ?? found.startsWith('+')),
+        most: isEndless ? Number.POSITIVE_INFINITY : count,
+        preference: isExact ? null : own,
+      },
+    }
   }
 
   #bracket(): void {
@@ -304,10 +361,13 @@ class RegexTranslator {
 /** What a part of an expression contributes: its approximate number of instructions, and the match that it prefers. */
 interface Measure {
   readonly size: number
-  readonly preference: 'longest' | 'shortest' | null
+  readonly preference: RegexPreference
+  readonly node: RegexNode
 }
 
-const SINGLE: Measure = { size: 1, preference: null }
+function single(node: RegexNode): Measure {
+  return { size: 1, preference: null, node }
+}
 
 const SIMILAR_FORMS: Readonly<Record<string, string>> = { '%': '.*', _: '.', '(': '(?:' }
 /** What the first and the second escaped double quote become. They enclose the part that SUBSTRING returns. */

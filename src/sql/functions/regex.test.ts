@@ -11,7 +11,7 @@ function stepsOfAllMatches(pattern: string, text: string): number {
   const spend = (more: number): void => {
     steps += more
   }
-  Array.from(regexOf(pattern, '', free).matches(text, 0, spend))
+  Array.from(regexOf(pattern, '', free).matches(text, spend))
   return steps
 }
 
@@ -27,6 +27,20 @@ test('P5: finding all matches is charged for the characters that it reads', () =
   // Each search reads to the end of the text before it settles for one character.
   assert.ok(stepsOfAllMatches('a*b|a', 'a'.repeat(200)) < limits.sqlCallSteps)
   assert.throws(() => stepsOfAllMatches('a*b|a', 'a'.repeat(20_000)), { code: 'REGEX_TOO_SLOW' })
+})
+
+test('P5: dividing a match into its groups is charged, and ends at the limit', () => {
+  for (const pattern of ['^(a|ab|b)*$', '(a|ab)(.*?)(b+)$', '((((a|b)+)+)+)+']) {
+    const [short, long] = [1000, 1000, 2000]
+      .map((count) => stepsOfAllMatches(pattern, 'ab'.repeat(count)))
+      .slice(1)
+    assert.ok(Number(long) < 2.2 * Number(short), pattern)
+  }
+  // Each repetition reads to the end of the text, and each lookbehind to its start.
+  for (const pattern of ['^(a|a*b)*$', '^(?:(?<!b.*)(a)|c)*$'])
+    assert.throws(() => stepsOfAllMatches(pattern, 'a'.repeat(20_000)), { code: 'REGEX_TOO_SLOW' })
+  const nested = `${'('.repeat(99)}${'a'.repeat(2000)}${')+'.repeat(99)}`
+  assert.throws(() => stepsOfAllMatches(nested, 'a'), /too complex/)
 })
 
 test('P5: an expression that is too large, or too large for its text, is refused', () => {

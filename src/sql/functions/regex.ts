@@ -7,6 +7,7 @@ import { type Matcher, RE2JS, RE2JSSyntaxException } from 're2js'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { detachedText, isSurrogatePair } from './characters.ts'
+import { mayDifferInRe2, RegexCaptures, type RegexSpan } from './regex-captures.ts'
 import { invalidRegex, type TranslatedRegex, translateRegex } from './regex-syntax.ts'
 import type { Spend } from './set-function.ts'
 
@@ -18,9 +19,20 @@ const COMPILE_STEPS = 6000
 const CACHED_EXPRESSIONS = 64
 const CACHED_INSTRUCTIONS = 50_000
 const AUTOMATON_BYTES = 256 * 1024
+/** RegexCaptures that have more edges than this for each instruction are not cached. */
+const CACHED_EDGES = 6
 
 /** The start and end of the match and of each group, in code units. A group that took no part has -1 for both. */
-export type RegexMatch = readonly (readonly [start: number, end: number])[]
+export type RegexMatch = readonly RegexSpan[]
+
+export interface RegexSearch {
+  /** The code unit at which it starts. */
+  readonly from?: number
+  /** The caller may pause between two matches, so each has the limit. */
+  readonly isLazy?: boolean
+  /** The groups are those that RE2 chooses, which the stored expressions of cluster version 18 rely on. */
+  readonly keepsRe2Groups?: boolean
+}
 
 /** RE2's engine reads a text only through these methods. */
 type ReadText = Pick<string, 'charCodeAt' | 'indexOf'>
@@ -93,8 +105,12 @@ export class Regex {
   readonly #steps: number
   /** That of the search that is running. Null if it has been charged in advance. */
   #budget: RegexBudget | null = null
+  readonly #mayDiffer: boolean
+  #captures: RegexCaptures | null = null
 
-  constructor(syntax: TranslatedRegex) {
+  constructor(pattern: string, flags: string, isAscii: boolean) {
+    const syntax = translateRegex(pattern, flags, isAscii)
+    this.#mayDiffer = mayDifferInRe2(pattern)
     this.#syntax = syntax
     const read = (text: string): ReadText =>
       this.#budget === null ? text : meteredText(text, this.#budget, this.#steps)
@@ -113,18 +129,23 @@ export class Regex {
     return this.#longest.test(text)
   }
 
-  /** The matches from code unit `from` on. With `isLazy`, the caller may pause between them, so each has the limit. */
-  *matches(text: string, from: number, spend: Spend, isLazy = false): Generator<RegexMatch> {
+  *matches(text: string, spend: Spend, search: RegexSearch = {}): Generator<RegexMatch> {
+    const { from = 0, isLazy = false, keepsRe2Groups = false } = search
     const budget = new RegexBudget()
-    const matcher = (this.#shortest ?? this.#longest).matcher(text)
+    const subject = { text, charge: (steps: number) => budget.charge(steps) }
     try {
+      const captures = this.#mayDiffer && !keepsRe2Groups ? this.#capturesFor(budget) : null
+      const shortest = captures?.prefersShortest === false ? null : this.#shortest
+      const matcher = (shortest ?? this.#longest).matcher(text)
       for (let at = from, next = -1; at <= text.length;) {
         // Other calls may use this expression between two matches.
         this.#budget = budget
         budget.charge(SEARCH_STEPS + this.#steps)
         // A search that continues where RE2 stopped keeps what it knows about lookbehinds.
         if (!matcher.find(at === next ? null : at)) return
-        const match = this.#shortest === null ? this.#groupsOf(matcher, 0) : this.#shortened(matcher, text)
+        const match =
+          captures?.match([matcher.start(), matcher.end()], this.groups, subject) ??
+          (shortest === null ? this.#groupsOf(matcher, 0) : this.#shortened(matcher, text))
         if (isLazy) budget.settle(spend)
         yield match
         const [start, end] = match[0] as RegexMatch[number]
@@ -134,6 +155,12 @@ export class Regex {
     } finally {
       budget.settle(spend)
     }
+  }
+
+  #capturesFor(budget: RegexBudget): RegexCaptures {
+    const captures = this.#captures ?? new RegexCaptures(this.#syntax, (steps) => budget.charge(steps))
+    if (captures.size <= CACHED_EDGES * this.size) this.#captures = captures
+    return captures
   }
 
   /**
@@ -170,7 +197,7 @@ export function regexOf(pattern: string, flags: string, spend: Spend, isAscii = 
   const key = `${flags.length}${isAscii ? 'C' : ' '}${flags}${pattern}`
   const known = cache.get(key)
   if (known !== undefined) return known
-  const regex = new Regex(translateRegex(detachedText(pattern), flags, isAscii))
+  const regex = new Regex(detachedText(pattern), flags, isAscii)
   const size = regex.size + key.length
   if (cache.size >= CACHED_EXPRESSIONS || cachedInstructions + size > CACHED_INSTRUCTIONS) {
     cache.clear()

@@ -6,7 +6,12 @@ import { compareTexts } from '../../types/compare.ts'
 import type { Value } from '../../types/value.ts'
 import { lowerCase, upperCase } from '../case-mapping.ts'
 import { define, ofExtension, type SqlFunction, signature } from '../function.ts'
-import { postgresRegexFunctions, regexFunctions, regexSetFunctions } from '../regex-functions.ts'
+import {
+  postgresRegexFunctions,
+  regexFunctions,
+  regexSetFunctions,
+  withSuccessors,
+} from '../regex-functions.ts'
 import type { SetFunction } from '../set-function.ts'
 import { textFunctions } from '../strings.ts'
 import type { FunctionSet } from './function-set.ts'
@@ -82,34 +87,40 @@ const TO_ARRAY = 'citext citext [text] -> text[]'
 export const citextSet: FunctionSet = {
   title: 'Case-insensitive text (citext)',
   hides: [],
-  functions: ofExtension('citext', [
-    caseless(4700, 'regexp_match', TO_ARRAY, (call, text, pattern, flags) =>
-      call('regexp_match', text, pattern, ignoringCase(flags)),
-    ),
-    caseless(4701, 'regexp_split_to_array', TO_ARRAY, (call, text, pattern, flags) =>
-      call('regexp_split_to_array', text, pattern, ignoringCase(flags)),
-    ),
-    caseless(4702, 'regexp_replace', 'citext citext text [text] -> text', (call, text, pattern, by, flags) =>
-      call('regexp_replace', text, pattern, by, ignoringCase(flags)),
-    ),
-    caseless(4703, 'strpos', 'citext citext -> int', (call, text, part) =>
-      call('strpos', lowerCase(text), lowerCase(part)),
-    ),
-    caseless(4704, 'replace', 'citext citext citext -> text', (call, text, part, by) =>
-      call('regexp_replace', text, literal(part), by, 'gi'),
-    ),
-    caseless(4705, 'split_part', 'citext citext int -> text', (call, text, separator, number) => {
-      const parts = call('regexp_split_to_array', text, literal(separator), 'i') as readonly Value[]
-      return parts[Number(number) - 1] ?? null
-    }),
-    caseless(4706, 'translate', 'citext citext text -> text', (call, text, from, to) =>
-      call('translate', call('translate', text, lowerCase(from), to), upperCase(from), to),
-    ),
-    ...Object.entries(PATTERN_ORDERS).map(([name, test], at) =>
-      caseless(4707 + at, name, 'citext citext -> boolean', (_call, a, b) =>
-        test(compareTexts(lowerCase(a), lowerCase(b))),
+  functions: ofExtension(
+    'citext',
+    withSuccessors([
+      caseless(4700, 'regexp_match', TO_ARRAY, (call, text, pattern, flags) =>
+        call('regexp_match', text, pattern, ignoringCase(flags)),
       ),
-    ),
-  ]),
+      caseless(4701, 'regexp_split_to_array', TO_ARRAY, (call, text, pattern, flags) =>
+        call('regexp_split_to_array', text, pattern, ignoringCase(flags)),
+      ),
+      caseless(
+        4702,
+        'regexp_replace',
+        'citext citext text [text] -> text',
+        (call, text, pattern, by, flags) => call('regexp_replace', text, pattern, by, ignoringCase(flags)),
+      ),
+      caseless(4703, 'strpos', 'citext citext -> int', (call, text, part) =>
+        call('strpos', lowerCase(text), lowerCase(part)),
+      ),
+      caseless(4704, 'replace', 'citext citext citext -> text', (call, text, part, by) =>
+        call('regexp_replace', text, literal(part), by, 'gi'),
+      ),
+      caseless(4705, 'split_part', 'citext citext int -> text', (call, text, separator, number) => {
+        const parts = call('regexp_split_to_array', text, literal(separator), 'i') as readonly Value[]
+        return parts[Number(number) - 1] ?? null
+      }),
+      caseless(4706, 'translate', 'citext citext text -> text', (call, text, from, to) =>
+        call('translate', call('translate', text, lowerCase(from), to), upperCase(from), to),
+      ),
+      ...Object.entries(PATTERN_ORDERS).map(([name, test], at) =>
+        caseless(4707 + at, name, 'citext citext -> boolean', (_call, a, b) =>
+          test(compareTexts(lowerCase(a), lowerCase(b))),
+        ),
+      ),
+    ]),
+  ),
   setFunctions: regexSetFunctions.map(caselessSet),
 }
