@@ -99,7 +99,7 @@ const QUERY_LAYERS: readonly (readonly string[])[] = [
   ['scans'],
   ['transactions', 'shards'],
   ['session'],
-  ['call.ts'],
+  ['call.ts', 'gateway-times.ts'],
   ['authorization.ts', 'execute-as.ts', 'file-placeholders.ts'],
   ['authorize-change.ts', 'code-actor.ts', 'newest-grants.ts'],
   ['plan-cache.ts', 'system'],

@@ -23,6 +23,7 @@ import {
   FUNCTIONS_LEVEL,
   LAYERS_LEVEL,
   POSTGRES_LEVEL,
+  RELEASE_19_LEVEL,
   SQL_LEVEL,
   TRANSACTIONS_LEVEL,
   WALL_TIME_LEVEL,
@@ -36,10 +37,10 @@ import { tooNew } from './too-new.ts'
 /**
  * Version 1 had no idempotency keys or settings, 2 tracked flushes only for all databases together, 3 had no creations,
  * 4 no wall time, 5 no collections, 6 no tables, 7 no origin of `_seq` after a restore, 8 no schema objects,
- * 9 no lock table, 10 no function libraries, 11 no busy period or rules epoch, and 12 no layers,
- * transaction ids, replication log or usage.
+ * 9 no lock table, 10 no function libraries, 11 no busy period or rules epoch, 12 no layers,
+ * transaction ids, replication log or usage, and 13 no last clock_timestamp().
  */
-const STATE_VERSION = 13
+const STATE_VERSION = 14
 const WITHOUT_CREATIONS = 3
 const WITHOUT_WALL_TIME = 4
 const WITHOUT_COLLECTIONS = 5
@@ -50,6 +51,7 @@ const WITHOUT_LOCKS = 9
 const WITHOUT_LIBRARIES = 10
 const WITHOUT_BUSY_PERIOD = 11
 const WITHOUT_LAYERS = 12
+const WITHOUT_CLOCK_TICK = 13
 /** Added to the version in a sharded cluster, whose state a binary without shards therefore refuses as too new. */
 const SHARDED = 0x1_0000
 
@@ -139,12 +141,14 @@ function tablesFormat(version: number): TablesFormat {
     hasObjects: version > WITHOUT_OBJECTS,
     hasRulesEpoch: version > WITHOUT_BUSY_PERIOD,
     hasTransactionIds: version > WITHOUT_LAYERS,
+    hasClockTick: version > WITHOUT_CLOCK_TICK,
   }
 }
 
 /** The newest format that every binary of a cluster at `level` can read. */
 function stateVersionOf(level: number): number {
-  if (level >= LAYERS_LEVEL) return STATE_VERSION
+  if (level >= RELEASE_19_LEVEL) return STATE_VERSION
+  if (level >= LAYERS_LEVEL) return WITHOUT_CLOCK_TICK
   if (level >= BUSY_PERIOD_LEVEL) return WITHOUT_LAYERS
   if (level >= FUNCTIONS_LEVEL) return WITHOUT_BUSY_PERIOD
   if (level >= TRANSACTIONS_LEVEL) return WITHOUT_LIBRARIES

@@ -21,6 +21,7 @@ import type { AccountDirectory } from './catalogs/account-directory.ts'
 import { SchemaLookup } from './catalogs/lookup.ts'
 import { CatalogObjects } from './catalogs/objects.ts'
 import { actorOfCode } from './code-actor.ts'
+import { statementMicrosOf, takeTick } from './gateway-times.ts'
 import type { QueryHost } from './host.ts'
 import type { NodeIds } from './runtime/node-ids.ts'
 import { refusal } from './runtime/outcome.ts'
@@ -122,16 +123,17 @@ export class GatewayContext implements StatementContext {
 
   get statementMicros(): number {
     this.hasShownTime = true
-    const { statementMs = null, transactionMs = null } = this.gateway?.session ?? {}
-    if (statementMs === null || transactionMs === null) return this.nowMicros
-    return this.#host.hosts.meta.group.state.wallTime.toWall(Math.floor(statementMs)) * 1000
+    return statementMicrosOf(this.#host, this.gateway?.session) ?? this.nowMicros
   }
 
   /** pg_sleep() pauses only after its row, so the pause that is due counts as past. */
-  get clockMicros(): number {
+  takeClockMicros(): number {
     const { group } = this.#host
     const logTimeMs = group.logTimeMs() + (this.gateway?.control.sleepMs ?? 0)
-    return Math.max(this.nowMs, group.state.wallTime.toWall(Math.floor(logTimeMs))) * 1000
+    return takeTick(
+      this.#host,
+      Math.max(this.nowMs, group.state.wallTime.toWall(Math.floor(logTimeMs))) * 1000,
+    )
   }
 
   get clock(): SessionClock | undefined {

@@ -108,6 +108,8 @@ export class GroupHosts {
   readonly sessionDefaults: { readonly logFromMs: number; readonly slotKeepBytes: number }
   /** When this node started, by its wall clock. */
   readonly startedMs: number
+  /** The last clock_timestamp() that this node has issued, or 0 if the clock has long passed it. */
+  lastTick = 0
   readonly #all: QueryHost[]
   /** A statement asks for the shard of its owner several times. */
   #last: { readonly owner: string; readonly id: number } | null = null

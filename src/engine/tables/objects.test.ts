@@ -102,7 +102,13 @@ test('a change is refused if an object that it could not know of may matter to i
   assert.equal(apply({ epoch: planned.epoch, objects: [{ oid: view.oid, after: view }] }), 'done')
   assert.equal(apply({ epoch: planned.epoch, tables: [replacing(named('a'), null)] }), 'again')
 
-  const format = { hasSeqOrigin: true, hasObjects: true, hasRulesEpoch: true, hasTransactionIds: true }
+  const format = {
+    hasSeqOrigin: true,
+    hasObjects: true,
+    hasRulesEpoch: true,
+    hasTransactionIds: true,
+    hasClockTick: true,
+  }
   const writer = new ByteWriter()
   tables.save(writer, format)
   const loaded = new Tables()

@@ -1,11 +1,12 @@
 /**
- * In-memory state of SQL tables: the schema, row counts, and the last `_seq`, row id and transaction id issued. It is
- * replicated state. Changes since commit() can be rolled back (R2).
+ * In-memory state of SQL tables: the schema, row counts, and the last `_seq`, row id, transaction id and
+ * clock_timestamp() issued. It is replicated state. Changes since commit() can be rolled back (R2).
  */
 
 import { assert } from '../../lib/assert.ts'
 import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
+import { nextTick } from '../../lib/clock-ticks.ts'
 import {
   DROP_SEQ_LEVEL,
   FIRST_LEVEL,
@@ -70,6 +71,7 @@ export interface TablesFormat {
   readonly hasObjects: boolean
   readonly hasRulesEpoch: boolean
   readonly hasTransactionIds: boolean
+  readonly hasClockTick: boolean
 }
 
 /** The read-only part of Tables, for code outside the engine. */
@@ -78,6 +80,7 @@ export interface TablesView
     Tables,
     | 'definitions'
     | 'lastSeq'
+    | 'lastTick'
     | 'nextTransactionId'
     | 'rowsOf'
     | 'changesOf'
@@ -130,6 +133,8 @@ export class Tables {
   #committedId = 0
   #lastTransactionId = 0
   #committedTransactionId = 0
+  #lastTick = 0
+  #committedTick = 0
   #seqOrigin = NO_SEQ_ORIGIN
   #committedSeqOrigin = NO_SEQ_ORIGIN
   hasTime = true
@@ -250,6 +255,21 @@ export class Tables {
     return first
   }
 
+  /** The last clock_timestamp() that a committed write has used. */
+  get lastTick(): number {
+    return this.#lastTick
+  }
+
+  takeTick(clockMicros: number): number {
+    this.#lastTick = nextTick(this.#lastTick, clockMicros)
+    return this.#lastTick
+  }
+
+  /** Later ticks follow one that a gateway node has issued. */
+  continueTicksAfter(tick: number): void {
+    this.#lastTick = Math.max(this.#lastTick, tick)
+  }
+
   /** D21: PostgreSQL gives a special meaning to the ids whose low 32 bits are 0, 1 or 2. */
   get nextTransactionId(): number {
     const next = this.#lastTransactionId + 1
@@ -329,6 +349,7 @@ export class Tables {
     if (this.#undo.length > 0) this.#undo = []
     this.#committedSeq = this.#lastSeq
     this.#committedId = this.#lastId
+    this.#committedTick = this.#lastTick
     this.#committedTransactionId = this.#lastTransactionId
     this.#committedSeqOrigin = this.#seqOrigin
     this.sequences.commit()
@@ -344,6 +365,7 @@ export class Tables {
     this.#undo = []
     this.#lastSeq = this.#committedSeq
     this.#lastId = this.#committedId
+    this.#lastTick = this.#committedTick
     this.#lastTransactionId = this.#committedTransactionId
     this.#seqOrigin = this.#committedSeqOrigin
     this.#schema = this.#committedSchema
@@ -356,11 +378,12 @@ export class Tables {
 
   save(
     writer: ByteWriter,
-    { hasSeqOrigin, hasObjects, hasRulesEpoch, hasTransactionIds }: TablesFormat,
+    { hasSeqOrigin, hasObjects, hasRulesEpoch, hasTransactionIds, hasClockTick }: TablesFormat,
   ): void {
     writer.u64(this.#lastSeq)
     writer.u64(this.#lastId)
     if (hasTransactionIds) writer.u64(this.#lastTransactionId)
+    if (hasClockTick) writer.u64(this.#lastTick)
     writer.u64(this.#schema.epoch)
     const { namespaces } = this.#schema
     writer.u32(namespaces.length)
@@ -386,11 +409,12 @@ export class Tables {
   /** `reader` is null if the saved state predates tables. */
   load(
     reader: ByteReader | null,
-    { hasSeqOrigin, hasObjects, hasRulesEpoch, hasTransactionIds }: TablesFormat,
+    { hasSeqOrigin, hasObjects, hasRulesEpoch, hasTransactionIds, hasClockTick }: TablesFormat,
   ): void {
     this.#lastSeq = reader?.u64() ?? 0
     this.#lastId = reader?.u64() ?? 0
     this.#lastTransactionId = hasTransactionIds ? (reader?.u64() ?? 0) : 0
+    this.#lastTick = hasClockTick ? (reader?.u64() ?? 0) : 0
     const epoch = reader?.u64() ?? 0
     this.#counters.clear()
     const namespaces = [DEFAULT_NAMESPACE]

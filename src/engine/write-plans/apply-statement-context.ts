@@ -1,6 +1,7 @@
 /** The StatementContext of a write plan at apply time (Q7): one NOW() for the whole plan, and ids in log order. */
 
 import { uniqueBytes } from '../../lib/unique-bytes.ts'
+import { RELEASE_19_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { CostMeter } from '../../protocol/cost-meter.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
 import { STEP_COST } from '../../sql/functions/costs.ts'
@@ -16,17 +17,20 @@ export class ApplyStatementContext implements StatementContext {
   readonly #budget: WriteBudget
   readonly meter: CostMeter
   readonly nowMicros: number
+  readonly statementMicros: number
   readonly user: string
   readonly sequences: WritePlanSequences
   /** Evaluated during planning, so write plans never read it. */
   readonly version = ''
   readonly isReplicated = true
 
-  constructor(context: CommandContext, { nowMs, user }: WritePlanHeader, budget: WriteBudget) {
+  constructor(context: CommandContext, { nowMs, user, times }: WritePlanHeader, budget: WriteBudget) {
     this.#context = context
     this.#budget = budget
     this.meter = context.meter
     this.nowMicros = (nowMs === 0 ? context.wallTime.toWall(context.stampMs) : nowMs) * 1000
+    this.statementMicros = times?.statementMicros || this.nowMicros
+    if (times !== undefined) context.tables.continueTicksAfter(times.lastTick)
     this.user = user
     this.sequences = new WritePlanSequences(context)
   }
@@ -35,9 +39,10 @@ export class ApplyStatementContext implements StatementContext {
     return this.#context.engineLevel
   }
 
-  get clockMicros(): number {
-    const { wallTime, stampMs } = this.#context
-    return Math.max(this.nowMicros, wallTime.toWall(stampMs) * 1000)
+  takeClockMicros(): number {
+    const { wallTime, stampMs, tables, engineLevel } = this.#context
+    const micros = Math.max(this.nowMicros, wallTime.toWall(stampMs) * 1000)
+    return engineLevel >= RELEASE_19_LEVEL ? tables.takeTick(micros) : micros
   }
 
   transactionId(): number {

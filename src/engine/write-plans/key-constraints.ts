@@ -10,6 +10,7 @@
  */
 
 import type { ByteString } from '../../lib/bytes.ts'
+import { RELEASE_19_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
@@ -18,6 +19,7 @@ import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { ForeignKeyDefinition, TableDefinition } from '../../sql/schema/definition.ts'
 import type { DeferrableConstraint, KeyAction } from '../../sql/schema/definition-parts.ts'
 import { checkReplicaIdentity } from '../../sql/schema/publications.ts'
+import { isIdentical } from '../../sql/types/compare.ts'
 import { postgresCast } from '../../sql/types/postgres/cast-value.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
@@ -150,7 +152,7 @@ export class KeyConstraints {
       losses.byIndex.set(index, lost)
       for (const [at, { before: stored, after }] of changes.entries()) {
         const before = befores[at]
-        if (stored && before && (after === null || !this.#isSame(before, after, columns)))
+        if (stored && before && (after === null || !this.#keepsKey(before, after, columns)))
           lost.push({ stored, before, after })
       }
     }
@@ -176,6 +178,13 @@ export class KeyConstraints {
     })
     meter.hold(OBJECT_BYTES * entered.length)
     for (const { key } of entered) keys.add(key)
+  }
+
+  /** As in PostgreSQL, an equal value of another form, such as 2.10 for 2.1, is a new key to the actions. */
+  #keepsKey(before: Tuple, after: Tuple, columns: readonly number[]): boolean {
+    if (!this.#isSame(before, after, columns)) return false
+    if (this.#context.engineLevel < RELEASE_19_LEVEL) return true
+    return columns.every((id) => typeof after.at(id) !== 'object' || isIdentical(before.at(id), after.at(id)))
   }
 
   #isSame(before: Tuple, after: Tuple, columns: readonly number[]): boolean {

@@ -74,6 +74,7 @@ export class PrivateContext implements WriteContext {
   /** The committed rows, without the write set. */
   readonly committed: Pick<Rows, 'get' | 'need'>
   readonly stampMs: number
+  readonly engineLevel: number
   readonly isMetered = true
   readonly replicated = null
   readonly entries: WrittenEntries[] = []
@@ -87,7 +88,6 @@ export class PrivateContext implements WriteContext {
   readonly #writeSet: WriteSet
   readonly #hasChangedSchema: boolean
   readonly #isOuterTarget: PrivateState['isOuterTarget']
-  readonly #engineLevel: number
   readonly #committedDefinitions: Definitions
   #tokens: Map<ByteString, ChangedTokens> | null = null
   /** The run has used a row count or the expiry of rows. */
@@ -116,7 +116,7 @@ export class PrivateContext implements WriteContext {
     this.#writeSet = writeSet
     this.#hasChangedSchema = hasChangedSchema
     this.#isOuterTarget = isOuterTarget
-    this.#engineLevel = base.engineLevel
+    this.engineLevel = base.engineLevel
     this.#committedDefinitions = base.tables.definitions
     this.meter = base.meter
     this.work = base.work
@@ -177,7 +177,7 @@ export class PrivateContext implements WriteContext {
   /** O15: whether the run would read the same from the applied state again. It can miss. */
   hasCurrentReads({ rows, tables, layers, engineLevel }: CommandContext): boolean {
     if (this.#isVolatile || this.#store.hasReadRange) return false
-    if (tables.definitions !== this.#committedDefinitions || engineLevel !== this.#engineLevel) return false
+    if (tables.definitions !== this.#committedDefinitions || engineLevel !== this.engineLevel) return false
     for (const [key, before] of this.#store.stored) {
       if (layers.merging.length > 0 && layers.overlapping(key, `${key}\0`) !== undefined) return false
       const now = rows.get(key)
@@ -240,7 +240,7 @@ export class PrivateContext implements WriteContext {
   }
 
   checkFiles(table: TableDefinition, row: Tuple): void {
-    if (this.#engineLevel >= FILES_LEVEL && this.#writeSet.isPrivate(table.id))
+    if (this.engineLevel >= FILES_LEVEL && this.#writeSet.isPrivate(table.id))
       checkWithoutStoredFiles(table, row)
   }
 

@@ -19,7 +19,14 @@ import type { WrittenEntries } from './write-set.ts'
 export interface WriteContext
   extends Pick<
     CommandContext,
-    'rows' | 'meter' | 'work' | 'stampMs' | 'isMetered' | 'hasTransactionIds' | 'transactionId'
+    | 'rows'
+    | 'meter'
+    | 'work'
+    | 'stampMs'
+    | 'engineLevel'
+    | 'isMetered'
+    | 'hasTransactionIds'
+    | 'transactionId'
   > {
   readonly tables: Pick<
     Tables,

@@ -562,9 +562,7 @@ function withoutClock(context: GatewayContext, refuse: () => never): StatementCo
     get nowMicros() {
       return refuse()
     },
-    get clockMicros() {
-      return refuse()
-    },
+    takeClockMicros: refuse,
     get statementMicros() {
       return refuse()
     },

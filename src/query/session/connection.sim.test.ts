@@ -169,6 +169,40 @@ test('clock_timestamp() advances from write to write, also as a default', () => 
   assert.equal(atFollower.run('SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef'), 'clock_timestamp()')
 })
 
+test('clock_timestamp() never repeats, whichever node or replica evaluates it', () => {
+  const { atLeader, atFollower } = setUp()
+  atLeader.run('CREATE TABLE times (at timestamptz PRIMARY KEY DEFAULT clock_timestamp(), n serial)')
+  // So many rows take the clock further ahead than the time between two statements.
+  const many = `INSERT INTO times VALUES ${Array(900).fill('(DEFAULT)')}`
+  for (const client of [atFollower, atLeader, atFollower]) {
+    assert.equal(client.run(many), 'INSERT 0 900')
+    assert.equal(
+      client
+        .run(`BEGIN; ${Array(5).fill(many).join('; ')}`)
+        .split(',')
+        .at(-1),
+      'INSERT 0 900',
+    )
+    assert.equal(client.run('COMMIT'), 'COMMIT')
+  }
+  const inOrder = 'SELECT count(*), array_agg(n ORDER BY at) = array_agg(n ORDER BY n) FROM times'
+  assert.equal(atLeader.run(inOrder), '16200,t')
+})
+
+test('a default of statement_timestamp() is the time of its message', () => {
+  const { atFollower, cluster } = setUp()
+  atFollower.run(
+    'CREATE TABLE times (at timestamptz DEFAULT statement_timestamp(), given timestamptz, began timestamptz)',
+  )
+  const insert = 'INSERT INTO times VALUES (DEFAULT, statement_timestamp(), now())'
+  for (const messages of [[insert, insert, 'COMMIT'], [`${insert}; COMMIT`]])
+    for (const text of ['BEGIN', 'SELECT 1', ...messages]) {
+      atFollower.run(text)
+      cluster.pass(10)
+    }
+  assert.equal(atFollower.run('SELECT count(DISTINCT at) FROM times WHERE at = given AND at > began'), '3')
+})
+
 test('NOW() is the same in all steps of a transaction', () => {
   const { atFollower } = setUp()
   const first = "SELECT set_config('app.began', now()::text, true), pg_sleep(1)"

@@ -27,6 +27,7 @@ import { afterDraw, noteDrawn } from '../../sql/schema/sequence-counter.ts'
 import type { SequenceDraw } from '../../sql/write-format/draw-request.ts'
 import type { TransactionCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
+import { statementMicrosOf } from '../gateway-times.ts'
 import type { QueryHost } from '../host.ts'
 import type { Holder } from '../locks/holder.ts'
 import { refuseRestart } from '../runtime/attempt-loop.ts'
@@ -118,8 +119,7 @@ export class LocalRun<T> {
   readonly options: LocalRunOptions<T>
   readonly #holder: Holder
   readonly #commandBefore: number
-  readonly #nowMicros: number
-  readonly #clockMicros: number
+  readonly #times: GatewayContext
   #isFresh: boolean
   #taken: readonly LockRequest[] = []
   #reserved: ReadonlyMap<number, Reservation> = NOT_RESERVED
@@ -131,15 +131,14 @@ export class LocalRun<T> {
   /** Each attempt gets the same generated values, because keys that it has locked may consist of them. */
   readonly #ids: number[] = []
   readonly #uniqueBytes: Buffer[] = []
+  readonly #ticks: number[] = []
 
   constructor(options: LocalRunOptions<T>) {
     const { host, call } = options
     this.options = options
     this.#holder = holderOf(host, call.session)
     this.#commandBefore = this.#holder.lastCommand
-    const context = new GatewayContext(host, call)
-    this.#nowMicros = context.nowMicros
-    this.#clockMicros = context.clockMicros
+    this.#times = new GatewayContext(host, call)
     this.#isFresh =
       options.isFresh || (call.control.statement.outer?.isFresh === true && host === host.hosts.meta)
   }
@@ -244,11 +243,12 @@ export class LocalRun<T> {
   }
 
   #statementContext(context: WriteContext, sequences: TentativeSequences): StatementContext {
-    const { reads, call } = this.options
+    const { host, reads, call } = this.options
     const { meter } = context
     return {
-      nowMicros: this.#nowMicros,
-      clockMicros: this.#clockMicros,
+      nowMicros: this.#times.nowMicros,
+      statementMicros: statementMicrosOf(host, call.session),
+      takeClockMicros: replaying(this.#ticks, () => this.#times.takeClockMicros()),
       user: call.actor.user,
       version: '',
       isReplicated: true,

@@ -28,6 +28,7 @@ import {
 } from '../../sql/write-format/commit-request.ts'
 import { encodeNotifications } from '../../sql/write-format/committed-notifications.ts'
 import { withoutNote } from '../call.ts'
+import { gatewayTimesOf } from '../gateway-times.ts'
 import type { QueryHost } from '../host.ts'
 import { changeQuotaFailure } from '../privileges/schema-quota.ts'
 import { errorOfReply } from '../runtime/write-errors.ts'
@@ -58,13 +59,13 @@ function* sendNow(
   const { actor, control } = caller
   let command = null as Command | null
   if (content.state.writeSet.total('changedRows', false) <= limits.sqlChangedRows)
-    command = commitCommand(caller, content, stored)
+    command = commitCommand(host, caller, content, stored)
   else {
     // O16: in a read, the encoding lets heartbeats leave. The read also extends the lease (P18), which no renewal can
     // while the commit is on its way, or while the leader applies it before this node has it.
     const encoding = localRead(LOCAL_RUN, ({ meter }) => {
       meter.requireFullLimit()
-      command = commitCommand(caller, content, stored, meter)
+      command = commitCommand(host, caller, content, stored, meter)
     })
     yield* execute(host.group, encoding, { ...withoutNote(caller).options, consistency: 'stale' })
   }
@@ -84,6 +85,7 @@ function* sendNow(
 
 /** Null if there is nothing to commit. */
 export function commitCommand(
+  host: QueryHost,
   caller: HolderCaller,
   content: CommitContent,
   stored: CommittedAnswer | null,
@@ -110,7 +112,15 @@ export function commitCommand(
   if (changes.length + answer.length === 0) return null
   const isPostgres = environment.dialect === 'postgres'
   const { user, owner } = actor
-  const header = encodeHeader({ rowsFor: 0, nowMs: 0, isKept: true, isPostgres, user, owner })
+  const header = encodeHeader({
+    rowsFor: 0,
+    nowMs: 0,
+    isKept: true,
+    isPostgres,
+    user,
+    owner,
+    times: gatewayTimesOf(host),
+  })
   const args = [header, ...answer, ...reads, ...changes]
   return { spec: writePlanCommands.commit, database: 0, args }
 }

@@ -21,6 +21,7 @@ import { decodeResultsReply } from '../../sql/write-format/results-reply.ts'
 import { tooExpensive } from '../../sql/write-format/row-limit.ts'
 import type { WritePlan, WriteTemplate } from '../../sql/write-format/write-plan.ts'
 import type { StatementCall } from '../call.ts'
+import { gatewayTimesOf } from '../gateway-times.ts'
 import type { QueryHost } from '../host.ts'
 import { mayLeaveApply } from '../routing/expensive-writes.ts'
 import { Restart, refusal, type StepOutcome } from '../runtime/outcome.ts'
@@ -172,7 +173,7 @@ function commandOf(header: Buffer, plans: readonly WritePlan[]): Command {
 
 function headerOf(
   host: QueryHost,
-  { actor, definitions, environment }: StatementCall,
+  { actor, definitions, environment, session }: StatementCall,
   { plans, results, nowMs, isKept, checksSchema, isBounded = false }: WritePlanBatch,
   rowsFor: number,
 ): Buffer {
@@ -196,6 +197,7 @@ function headerOf(
     usesGrants,
     schemaEpoch,
     isBounded,
+    times: gatewayTimesOf(host, session),
   })
 }
 

@@ -202,9 +202,11 @@ function insertedValues(
   const defaults = zonedDefaults(target.table, inputs, at)
   target.depend(columns.slice(0, row.length))
   if (!row.some(isExpanded))
-    return withDefaults<BoundAssignment>(
-      bindListedRows(insert, [row], columns, scope, false).rows[0]?.cells ?? [],
-      defaults,
+    return target.ordered(
+      withDefaults<BoundAssignment>(
+        bindListedRows(insert, [row], columns, scope, false).rows[0]?.cells ?? [],
+        defaults,
+      ),
     )
   const values = row.flatMap((cell): readonly (readonly [ExpressionSyntax, Expression | null])[] =>
     cell.kind === 'default'
@@ -223,7 +225,7 @@ function insertedValues(
     refuseGenerated(column, cell.at, action.isOverriding)
     return { column: column.id, value: coerce(value, column.type, 'assignment', cell.at, inputs) }
   })
-  return withDefaults<BoundAssignment>(cells, defaults)
+  return target.ordered(withDefaults<BoundAssignment>(cells, defaults))
 }
 
 /** Those that can refer to a row of the target. */

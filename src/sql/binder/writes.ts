@@ -36,6 +36,7 @@ import type {
 } from './bound-write.ts'
 import type { ColumnNeeds } from './column-needs.ts'
 import { columnAt, columnNumber, indexOf, relationOf, renumbered } from './column-numbers.ts'
+import { orderedAssignments, withOrderedDraws } from './draw-order.ts'
 import { bindFrom } from './from-clause.ts'
 import { bindListedRows, checkValueCount } from './inserted-values.ts'
 import { secureWrite } from './policies.ts'
@@ -84,6 +85,8 @@ export interface MergeTarget extends TableRow {
   readonly table: TableDefinition
   assignments(list: readonly Assignment[], scope: NameScope): readonly BoundAssignment[]
   insertedColumns(names: InsertSyntax['columns']): readonly ColumnDefinition[]
+  /** Orders the cells of an INSERT by their draws from sequences. */
+  ordered(cells: readonly BoundAssignment[]): readonly BoundAssignment[]
   depend(columns: readonly ColumnDefinition[]): void
   /** Records the columns that have been assigned, and those that the expressions read. */
   noteColumns(needs: ColumnNeeds, expressions: readonly Expression[]): void
@@ -158,6 +161,7 @@ class WriteBinder {
       table: this.#current,
       assignments: (list, scope) => this.#assignments(list, row, scope),
       insertedColumns: (names) => this.#insertedColumns(names),
+      ordered: (cells) => (this.#ordersDraws ? orderedAssignments(cells, this.#current, true) : cells),
       depend: (columns) => this.#depend(columns),
       noteColumns: (needs, expressions) => this.#noteColumns(needs, expressions, []),
       returning: (relation, namesWith) => this.#returning(relation, namesWith),
@@ -220,6 +224,11 @@ class WriteBinder {
     const proposed = clauses.verb === 'insert' ? clauses.conflict?.update?.excluded : undefined
     const isStored = (relation: number): boolean => this.#rows.has(relation) && relation !== proposed
     return expressions.some((one) => readsColumn(one, (column) => isStored(relationOf(column))))
+  }
+
+  get #ordersDraws(): boolean {
+    const { inputs, isNeverRun } = this.#environment.statement.context
+    return inputs.uses.sequences === true && !isNeverRun
   }
 
   get #queryExpressions(): number {
@@ -341,7 +350,7 @@ class WriteBinder {
     this.#depend([...assigned.keys()], 'update')
     const subqueries = new Map<ExpressionSyntax, Expression>()
     const lists = new Map<ExpressionSyntax, readonly Expression[]>()
-    return [...assigned].map(([column, { value, field }]): BoundAssignment => {
+    const bound = [...assigned].map(([column, { value, field }]): BoundAssignment => {
       const { id, type } = column
       if (value.kind === 'default')
         return { column: id, value: this.#view?.assignedDefault(column) ?? zonedDefault(column, inputs) }
@@ -363,6 +372,7 @@ class WriteBinder {
       subqueries.set(value, row)
       return { column: id, value: row, field }
     })
+    return this.#ordersDraws ? orderedAssignments(bound, this.#table) : bound
   }
 
   /** The subquery of SET (a, b) = (SELECT …). */
@@ -397,7 +407,8 @@ class WriteBinder {
       defaults: zonedDefaults(this.#current, context.inputs, syntax.at),
       conflict: syntax.conflict && this.#conflict(syntax.conflict),
     }
-    return this.#view?.withDefaults(insert, syntax.isOverriding) ?? insert
+    const complete = this.#view?.withDefaults(insert, syntax.isOverriding) ?? insert
+    return this.#ordersDraws ? withOrderedDraws(complete, this.#current) : complete
   }
 
   #source(insert: InsertSyntax, columns: readonly ColumnDefinition[]): InsertClauses['source'] {

@@ -11,6 +11,7 @@ import { withSessionTimes } from '../expression-binder/json-operands.ts'
 import { inSessionZone, usesSessionZone } from '../expression-binder/session-zone.ts'
 import { functionOf } from '../functions/function-table.ts'
 import { type ColumnDefinition, liveColumns, type TableDefinition } from '../schema/definition.ts'
+import type { Value } from '../types/value.ts'
 import type { InsertedCell } from './bound-write.ts'
 
 /** Null if the stored default is right for the session. */
@@ -22,12 +23,14 @@ export function zonedDefault(
   if ((timeZone === 'UTC' && intervalStyle === 'postgres') || stored === null || stored.gateway) return null
   const printing = inIntervalStyle(withPrintedTimes(stored.expression, inputs), intervalStyle)
   if (isFrozen(printing) && (timeZone === 'UTC' || !usesSessionZone(printing))) return null
-  const complete = rewriteExpression(printing, (part) =>
-    part.kind === 'value'
-      ? { kind: 'constant', type: part.type, value: stored.values[part.index] ?? null }
-      : null,
+  return inSessionZone(withStoredValues(printing, stored.values), timeZone)
+}
+
+/** A stored expression as a part of a statement, which has other values. */
+export function withStoredValues(expression: Expression, values: readonly Value[]): Expression {
+  return rewriteExpression(expression, (part) =>
+    part.kind === 'value' ? { kind: 'constant', type: part.type, value: values[part.index] ?? null } : null,
   )
-  return inSessionZone(complete, timeZone)
 }
 
 /** Adds the conversions that the arguments of JSON functions do not need in UTC. */

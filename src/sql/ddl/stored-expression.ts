@@ -39,7 +39,7 @@ import {
 import { inSessionZone, usesSessionZone } from '../expression-binder/session-zone.ts'
 import { CASTS, FUNCTION } from '../functions/function-numbers.ts'
 import { functionOf } from '../functions/function-table.ts'
-import { STATEMENT_TIMESTAMP } from '../functions/postgres/connection.ts'
+import { STATEMENT_TIMESTAMP, STORED_STATEMENT_TIMESTAMP } from '../functions/postgres/connection.ts'
 import { CONTAINER } from '../functions/postgres/container-numbers.ts'
 import { SEQUENCE } from '../functions/postgres/sequence-numbers.ts'
 import { TRANSACTION_TIMESTAMP } from '../functions/postgres/times.ts'
@@ -395,7 +395,7 @@ function keep(
   const taken: Expression[] = []
   // A session with other settings converts a default when it plans its write.
   const kept = inSessionZone(
-    hoist(inIntervalStyle(withTransactionTime(expression), 'postgres'), taken),
+    hoist(inIntervalStyle(withStoredTime(expression, inputs), 'postgres'), taken),
     'UTC',
   )
   // Domains that test each other could recurse without end.
@@ -455,12 +455,12 @@ function refuseLateClock(constant: Expression, frame: EvalFrame): void {
     )
 }
 
-/** Replicas know only the time of the transaction. */
-function withTransactionTime(expression: Expression): Expression {
+/** Before cluster version 19, replicas know only the time of the transaction. */
+function withStoredTime(expression: Expression, { environment }: StatementInputs): Expression {
+  const time =
+    environment.clusterVersion < RELEASE_19_LEVEL ? TRANSACTION_TIMESTAMP : STORED_STATEMENT_TIMESTAMP
   return rewriteExpression(expression, (part) =>
-    part.kind === 'call' && part.function === STATEMENT_TIMESTAMP
-      ? { ...part, function: TRANSACTION_TIMESTAMP }
-      : null,
+    part.kind === 'call' && part.function === STATEMENT_TIMESTAMP ? { ...part, function: time } : null,
   )
 }
 

@@ -1,7 +1,7 @@
 /** Binding of calls by name: functions, and aggregates where the scope allows them. */
 
 import { must } from '../../lib/assert.ts'
-import { FIXES_18_LEVEL, POSTGRES_LEVEL } from '../../protocol/cluster-versions.ts'
+import { FIXES_18_LEVEL, POSTGRES_LEVEL, RELEASE_19_LEVEL } from '../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
 import { uncollated } from '../expression/expression.ts'
@@ -16,7 +16,7 @@ import { ADVISORY_FUNCTIONS, BACKEND_FUNCTIONS, RESET_STATEMENTS } from '../func
 import { CURRENT_POSITIONS } from '../functions/postgres/log-positions.ts'
 import { CHANGED_SETTING, SESSION_USER } from '../functions/postgres/session.ts'
 import { variadicForms } from '../functions/postgres/strings.ts'
-import { WRITE_TIMESTAMP } from '../functions/postgres/times.ts'
+import { WRITE_CLOCK, WRITE_TIMESTAMP } from '../functions/postgres/times.ts'
 import {
   EXPORTS_SNAPSHOT,
   SHOWS_ID,
@@ -144,8 +144,9 @@ function fieldByName(name: string, [row, other]: readonly Expression[]): Express
 }
 
 function asWriteTimestamp(now: Expression, { scope }: Binder): Expression {
-  const isKnown = scope.inputs.environment.clusterVersion >= FIXES_18_LEVEL
-  return isKnown && now.kind === 'call' ? { ...now, function: WRITE_TIMESTAMP } : now
+  const { clusterVersion } = scope.inputs.environment
+  if (clusterVersion < FIXES_18_LEVEL || now.kind !== 'call') return now
+  return { ...now, function: clusterVersion < RELEASE_19_LEVEL ? WRITE_TIMESTAMP : WRITE_CLOCK }
 }
 
 /** `known` are the arguments, if they have been bound already. */

@@ -12,6 +12,7 @@ import { type SqlType, TEXT } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import { callNumber, refuseCall } from './call.ts'
 import { coerce } from './coerce.ts'
+import { hasCall } from './hoist.ts'
 import { assume } from './inputs.ts'
 import type { Binder, CallSyntax } from './scope.ts'
 
@@ -39,6 +40,17 @@ export function sequencesIn(expression: Expression, values: readonly Value[]): (
   return expression.function === SEQUENCE.next
     ? [sequenceOid(expression.args[0] as Expression, values), ...inner]
     : inner
+}
+
+/** Whether the expression may draw from that sequence, set it, or read the value that was drawn last. */
+export function usesSequence(expression: Expression, oid: number | null): boolean {
+  const named: readonly number[] = [SEQUENCE.next, SEQUENCE.current, SEQUENCE.set]
+  return hasCall(
+    expression,
+    ({ function: number, args }) =>
+      number === SEQUENCE.last ||
+      (named.includes(number) && (sequenceOid(args[0] as Expression) ?? oid) === oid),
+  )
 }
 
 /** Null unless the sequence is a constant or one of `values`. */

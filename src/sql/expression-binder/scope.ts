@@ -43,7 +43,7 @@ export interface NameScope {
    * their values are equal.
    */
   readonly hasGroupingSets?: boolean
-  /** Time passes while a query runs. Elsewhere, as in a write plan, clock_timestamp() is the same for all rows. */
+  /** Time passes while a query runs. In a write plan, clock_timestamp() counts on from the time of the write. */
   readonly hasClock?: boolean
   /** Absent where subqueries are not allowed. */
   subquery?(binder: Binder, syntax: SubquerySyntax): Expression

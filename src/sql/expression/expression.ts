@@ -88,11 +88,11 @@ export interface CalledRoutine {
 export interface StatementContext {
   /** Microseconds since 1970. */
   readonly nowMicros: number
-  /** The time of the call or the write, rather than of the transaction. */
-  readonly clockMicros?: number
-  /** The time of the client's message. Present only on the gateway node. */
-  readonly statementMicros?: number
-  /** When the node started, likewise. */
+  /** The time of the call or the write, rather than of the transaction. Each result is later than the one before. */
+  takeClockMicros?(): number
+  /** The time of the client's message, if it can differ from `nowMicros`. */
+  readonly statementMicros?: number | undefined
+  /** When the node started. Present only on the gateway node. */
   readonly startedMicros?: number
   /** For 'now' and 'today' as input. Present only on the gateway node. */
   readonly clock?: SessionClock | undefined

@@ -6,7 +6,7 @@
  *               Format 2, for tables whose rows have owners: then the owner of the rows that it accesses
  *               Format 3, from cluster version 10 on: the owner or '', then the results section: the memo, and for
  *               each statement an optional result query
- *               Last, each if its flag is set: u64 rules epoch, u64 schema epoch
+ *               Last, each if its flag is set: u64 rules epoch, u64 schema epoch, the gateway's times as two u64
  *   1, 3, 5 …   the template of a statement; from cluster version 18 on, it may end with the checks of policies
  *   2, 4, 6 …   its inputs
  *
@@ -40,6 +40,7 @@ const RULES_EPOCH = 4
 const USES_GRANTS = 8
 const SCHEMA_EPOCH = 16
 const BOUNDED = 32
+const TIMES = 64
 const KINDS = ['insert', 'update', 'delete', 'select'] as const
 
 export interface WritePlanHeader {
@@ -64,6 +65,16 @@ export interface WritePlanHeader {
   readonly schemaEpoch?: number | undefined
   /** L4: the lower row limit applies, because the gateway has another route. From cluster version 18 on. */
   readonly isBounded?: boolean
+  /** From cluster version 19 on. */
+  readonly times?: GatewayTimes | undefined
+}
+
+/** What the replicas cannot tell from the time of the entry, in microseconds. Either can be 0. */
+export interface GatewayTimes {
+  /** The last clock_timestamp() of the gateway node, which later ones must follow. */
+  readonly lastTick: number
+  /** statement_timestamp(), unless it equals NOW(). */
+  readonly statementMicros: number
 }
 
 export interface ResultsSection {
@@ -78,7 +89,7 @@ const SCRATCH = Buffer.allocUnsafeSlow(4096)
 
 export function encodeHeader(header: WritePlanHeader): Buffer {
   const writer = new ByteWriter(SCRATCH)
-  const { owner, results, rulesEpoch = 0, schemaEpoch } = header
+  const { owner, results, rulesEpoch = 0, schemaEpoch, times } = header
   const format = results !== undefined ? RESULTS_FORMAT : owner === '' ? FORMAT : OWNED_FORMAT
   writer.u8(format)
   writer.u8(
@@ -87,7 +98,8 @@ export function encodeHeader(header: WritePlanHeader): Buffer {
       (rulesEpoch > 0 ? RULES_EPOCH : 0) |
       (header.usesGrants === true ? USES_GRANTS : 0) |
       (schemaEpoch === undefined ? 0 : SCHEMA_EPOCH) |
-      (header.isBounded === true ? BOUNDED : 0),
+      (header.isBounded === true ? BOUNDED : 0) |
+      (times === undefined ? 0 : TIMES),
   )
   writer.u32(header.rowsFor)
   writer.u64(header.nowMs)
@@ -99,6 +111,10 @@ export function encodeHeader(header: WritePlanHeader): Buffer {
   }
   if (rulesEpoch > 0) writer.u64(rulesEpoch)
   if (schemaEpoch !== undefined) writer.u64(schemaEpoch)
+  if (times !== undefined) {
+    writer.u64(times.lastTick)
+    writer.u64(times.statementMicros)
+  }
   return writer.copy()
 }
 
@@ -124,6 +140,7 @@ export function decodeHeader(bytes: Buffer): WritePlanHeader {
     usesGrants: (flags & USES_GRANTS) !== 0,
     schemaEpoch: (flags & SCHEMA_EPOCH) === 0 ? undefined : reader.u64(),
     isBounded: (flags & BOUNDED) !== 0,
+    times: (flags & TIMES) === 0 ? undefined : { lastTick: reader.u64(), statementMicros: reader.u64() },
   }
 }
 

@@ -15,19 +15,13 @@ import {
   type TableEvent,
 } from '../binder/fired-triggers.ts'
 import type { PlanContext } from '../binder/statement.ts'
+import { withStoredValues } from '../binder/zoned-defaults.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
 import { immutableContext } from '../expression/row-context.ts'
 import { bind } from '../expression-binder/bind.ts'
 import { coerce } from '../expression-binder/coerce.ts'
-import {
-  evaluateHoisted,
-  hoist,
-  isFrozen,
-  isLiteral,
-  isVolatile,
-  rewriteExpression,
-} from '../expression-binder/hoist.ts'
+import { evaluateHoisted, hoist, isFrozen, isLiteral, isVolatile } from '../expression-binder/hoist.ts'
 import { inputsOf } from '../expression-binder/inputs.ts'
 import { emptyScope } from '../expression-binder/scope.ts'
 import { functionOf } from '../functions/function-table.ts'
@@ -162,8 +156,5 @@ function bindBody(
   const taken: Expression[] = []
   const hoisted = hoist(coerce(bound, target.type, 'assignment', -1, inputs), taken)
   const values = evaluateHoisted(taken, { values: inputs.values, context: immutableContext(meter) })
-  const value = rewriteExpression(hoisted, (part) =>
-    part.kind === 'value' ? { kind: 'constant', type: part.type, value: values[part.index] ?? null } : null,
-  )
-  return { column: target.id, value }
+  return { column: target.id, value: withStoredValues(hoisted, values) }
 }

@@ -16,6 +16,7 @@ import { encodeFinalInsert } from '../../../sql/write-format/commit-request.ts'
 import { readOutcome } from '../../../sql/write-format/outcome.ts'
 import type { WritePlan } from '../../../sql/write-format/write-plan.ts'
 import type { TransactionCall } from '../../call.ts'
+import { gatewayTimesOf } from '../../gateway-times.ts'
 import { wait } from '../../runtime/driver.ts'
 import type { RunningStatement } from '../../runtime/running-statement.ts'
 import { holderOf } from '../../session/session-holder.ts'
@@ -95,12 +96,22 @@ export function* commitWithInsert(
     if (error instanceof SqlFailure) return false
     throw error
   }
-  const commit = commitCommand(call, { state, tables, reads: [], schema: null }, null)
+  const commit = commitCommand(host, call, { state, tables, reads: [], schema: null }, null)
   if (commit === null || call.control.failure !== null) return false
   const rowsFor = returnedRows.nextNumber()
   const { user, owner } = actor
   const { rulesEpoch } = definitions
-  const header = encodeHeader({ rowsFor, nowMs, isKept: true, isPostgres: true, user, owner, rulesEpoch })
+  const times = gatewayTimesOf(host, session)
+  const header = encodeHeader({
+    rowsFor,
+    nowMs,
+    isKept: true,
+    isPostgres: true,
+    user,
+    owner,
+    rulesEpoch,
+    times,
+  })
   const command = { ...commit, args: [...commit.args, encodeFinalInsert([header, ...encoded])] }
   call.control.isWriting = true
   const result = yield* wait<ExecuteResult | StatementError>((done) =>

@@ -2,11 +2,18 @@
 
 import type { StatementContext } from '../../expression/expression.ts'
 import { gatewayOf, notify } from '../../expression/gateway-state.ts'
-import { define } from '../function.ts'
+import { type CompileCall, define } from '../function.ts'
 import { defineSet } from '../set-function.ts'
 import type { FunctionSet } from './function-set.ts'
 
 export const STATEMENT_TIMESTAMP = 2171
+/** The same in a default, which replicas evaluate. */
+export const STORED_STATEMENT_TIMESTAMP = 2172
+
+const statementTime: CompileCall =
+  () =>
+  (_row, { context }) =>
+    context.statementMicros ?? context.nowMicros
 
 export const connectionSet: FunctionSet = {
   title: 'Connection',
@@ -22,15 +29,14 @@ export const connectionSet: FunctionSet = {
       },
       { isFrozen: false, stability: 'never', steps: { call: 5_000, character: 10 } },
     ),
-    define(
-      STATEMENT_TIMESTAMP,
-      'statement_timestamp',
-      '-> datetime',
-      () =>
-        (_row, { context }) =>
-          context.statementMicros ?? context.nowMicros,
-      { isFrozen: false, stability: 'statement' },
-    ),
+    define(STATEMENT_TIMESTAMP, 'statement_timestamp', '-> datetime', statementTime, {
+      isFrozen: false,
+      stability: 'statement',
+    }),
+    define(STORED_STATEMENT_TIMESTAMP, 'statement_timestamp', '-> datetime', statementTime, {
+      isSpecialForm: true,
+      stability: 'statement',
+    }),
   ],
   hides: [],
   setFunctions: [

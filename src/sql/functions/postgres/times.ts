@@ -152,7 +152,9 @@ const SLOW = { steps: { call: 2500, character: 30 } } as const
 const STABLE = { ...SLOW, stability: 'statement' } as const
 const FIELDS = 'int int int int int double'
 export const TRANSACTION_TIMESTAMP = 1550
-/** clock_timestamp() in a write plan or a default: the time at which the statement writes, for all of its rows. */
+/** clock_timestamp() in a write plan or a default. */
+export const WRITE_CLOCK = 1548
+/** The same in cluster version 18, where planning may evaluate it once for all rows. */
 export const WRITE_TIMESTAMP = 1549
 const NOW = 'now,transaction_timestamp'
 const ZONE_FIRST = { ...SLOW, argument: 0 } as const
@@ -162,7 +164,7 @@ const now: CompileCall = () => (_row, frame) => frame.context.nowMicros
 const clock: CompileCall =
   () =>
   (_row, { context }) =>
-    context.clockMicros ?? context.nowMicros
+    context.takeClockMicros?.() ?? context.nowMicros
 const DATE = { kind: 'date' } as const
 const dateIn = strict((instant: Integer, zone: string) =>
   castTemporal(instant, 'datetime', DATE, sessionZone(zone)),
@@ -179,6 +181,7 @@ const isFiniteInterval = strict((interval: Interval) => infinityOf(interval) ===
 const functions: readonly SqlFunction[] = [
   define(TRANSACTION_TIMESTAMP, NOW, '-> datetime', now, { stability: 'statement' }),
   define(1574, 'clock_timestamp', '-> datetime', clock, { stability: 'never', isFrozen: false }),
+  define(WRITE_CLOCK, 'clock_timestamp', '-> datetime', clock, { stability: 'never', isSpecialForm: true }),
   define(WRITE_TIMESTAMP, 'clock_timestamp', '-> datetime', clock, {
     stability: 'statement',
     isSpecialForm: true,
