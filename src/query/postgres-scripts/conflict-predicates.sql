@@ -72,3 +72,31 @@ EXECUTE flagged (true);
 --> INSERT 0 0
 EXECUTE flagged (false);
 --> error 42P10
+-- The condition need not be written like the predicate, as long as it implies that.
+CREATE TABLE ticket (code int, state text, level int, is_open boolean);
+CREATE UNIQUE INDEX ON ticket (code) WHERE state = 'open';
+CREATE UNIQUE INDEX ON ticket (level) WHERE 5 < level AND state NOT IN ('done', 'lost');
+CREATE UNIQUE INDEX ON ticket (state) WHERE is_open OR level IS NOT NULL;
+INSERT INTO ticket VALUES (1, 'open', 6, true);
+--> INSERT 0 1
+INSERT INTO ticket TABLE ticket ON CONFLICT (code) WHERE 'open' = state DO NOTHING;
+--> INSERT 0 0
+INSERT INTO ticket TABLE ticket ON CONFLICT (code) WHERE NOT (state <> 'open') DO NOTHING;
+--> INSERT 0 0
+INSERT INTO ticket TABLE ticket ON CONFLICT (code) WHERE state = ANY ('{open}') DO NOTHING;
+--> INSERT 0 0
+INSERT INTO ticket TABLE ticket ON CONFLICT (code) WHERE 'open' = state OR level = 1 DO NOTHING;
+--> error 42P10
+INSERT INTO ticket TABLE ticket ON CONFLICT (level) WHERE level >= 6 AND state <> 'lost' AND 'done' <> state DO NOTHING;
+--> INSERT 0 0
+INSERT INTO ticket TABLE ticket ON CONFLICT (level) WHERE (level = 7 OR level = 8) AND state = 'open' DO NOTHING;
+--> INSERT 0 0
+INSERT INTO ticket TABLE ticket ON CONFLICT (level) WHERE 5 > level AND state = 'open' DO NOTHING;
+--> error 42P10
+INSERT INTO ticket TABLE ticket ON CONFLICT (state) WHERE true = is_open OR code < level DO NOTHING;
+--> INSERT 0 0
+PREPARE mirrored AS INSERT INTO ticket VALUES (1, 'open') ON CONFLICT (code) WHERE $1 = state DO NOTHING;
+EXECUTE mirrored ('open');
+--> INSERT 0 0
+EXECUTE mirrored ('done');
+--> error 42P10

@@ -10,27 +10,23 @@ import { evaluateOnce } from '../expression/compile.ts'
 import { type CallExpression, type Expression, nodesOf } from '../expression/expression.ts'
 import { callsSameRoutine } from '../expression/routine-access.ts'
 import { immutableContext } from '../expression/row-context.ts'
-import { type ComparisonOperator, comparisonOf, conjunctsOf, isOr } from '../expression-binder/conditions.ts'
+import { conjunctsOf } from '../expression-binder/conditions.ts'
 import { rewriteExpression, usesStatementContext } from '../expression-binder/hoist.ts'
 import { assume, type StatementInputs } from '../expression-binder/inputs.ts'
 import { QueryMeter } from '../expression-binder/query-meter.ts'
-import { isIntegerType } from '../functions/function.ts'
-import { FUNCTION } from '../functions/function-numbers.ts'
 import { functionOf } from '../functions/function-table.ts'
 import type { IndexDefinition, StoredExpression } from '../schema/definition.ts'
-import { compareValues } from '../types/compare.ts'
 import { isSameType } from '../types/compatibility.ts'
 import { tryJsonPath } from '../types/postgres/jsonpath/canonical.ts'
-import { isJsonPath, type SqlType } from '../types/sql-type.ts'
+import { isJsonPath } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import { writeValue } from '../types/value-codec.ts'
 import { OperandMeter } from './estimate-basis.ts'
+import { implies, isEquivalent, PAIRS_MAX, type PredicateMatcher } from './implication.ts'
 
 /** Whether a part of the query that uses no column passes `test` in every execution of the plan. */
 export type ValueTest = (part: Expression, test: (value: Value) => boolean) => boolean
 
-/** Conditions times conjuncts of a predicate. Planning cannot pause. */
-const PAIRS_MAX = 1_000
 /** The key at position n of an index stands in the rewritten query as the column with this number plus n. */
 const FIRST_KEY_COLUMN = 60_000
 /** Probes run whenever the plan is used. */
@@ -120,7 +116,7 @@ export function coversRows(
   holds: ValueTest,
 ): boolean {
   return (
-    predicate === undefined || new Matcher(predicate.values, holds).implies(conditions, predicate.expression)
+    predicate === undefined || implies(conditions, predicate.expression, new Matcher(predicate.values, holds))
   )
 }
 
@@ -134,36 +130,25 @@ export function isInPredicate(
   let pairs = 0
   return (condition) =>
     pairs < PAIRS_MAX &&
-    conjuncts.some((stored) => ++pairs <= PAIRS_MAX && matcher.isEquivalent(condition, stored))
-}
-
-const SATISFIES: Readonly<Partial<Record<ComparisonOperator, (order: number) => boolean>>> = {
-  '=': (order) => order === 0,
-  in: (order) => order === 0,
-  '<>': (order) => order !== 0,
-  '<': (order) => order < 0,
-  '<=': (order) => order <= 0,
-  '>': (order) => order > 0,
-  '>=': (order) => order >= 0,
+    conjuncts.some((stored) => ++pairs <= PAIRS_MAX && isEquivalent(condition, stored, matcher))
 }
 
 /** Compares parts of a query with parts of one stored expression. */
-class Matcher {
+class Matcher implements PredicateMatcher {
   readonly #values: readonly Value[]
-  readonly #holds: ValueTest
-  #pairs = 0
+  readonly holds: ValueTest
 
   constructor(values: readonly Value[], holds: ValueTest) {
     this.#values = values
-    this.#holds = holds
+    this.holds = holds
   }
 
   isSame(query: Expression, stored: Expression): boolean {
     if (stored.kind === 'column') return query.kind === 'column' && query.column === stored.column
     if (!isSameType(query.type, stored.type)) return false
     if (stored.kind !== 'call') {
-      const wanted = this.#valueOf(stored) as Value
-      return this.#holds(query, (value) => isIndistinguishable(value, wanted))
+      const wanted = this.constantOf(stored) as Value
+      return this.holds(query, (value) => isIndistinguishable(value, wanted))
     }
     return (
       query.kind === 'call' &&
@@ -178,92 +163,15 @@ class Matcher {
   #argumentOf(stored: CallExpression, at: number, { type }: Expression): Expression {
     const arg = stored.args[at] as Expression
     const isPath = isJsonPath(type) && functionOf(stored.function).name.startsWith('jsonb_path_')
-    const value = isPath ? tryJsonPath(this.#valueOf(arg)) : null
+    const value = isPath ? tryJsonPath(this.constantOf(arg)) : null
     return value === null ? arg : { kind: 'constant', type, value }
   }
 
-  /** Whether two conditions select the same rows. */
-  isEquivalent(query: Expression, stored: Expression): boolean {
-    const [given, wanted] = [truthOf(query), truthOf(stored)]
-    return this.isSame(given.operand, wanted.operand) && this.isSame(given.truth, wanted.truth)
-  }
-
-  implies(conditions: readonly Expression[], predicate: Expression): boolean {
-    return conjunctsOf(predicate).every(
-      (wanted) =>
-        conditions.some((given) => ++this.#pairs <= PAIRS_MAX && this.#follows(wanted, given)) ||
-        (wanted.kind === 'call' &&
-          isOr(wanted) &&
-          wanted.args.some((branch) => this.implies(conditions, branch))),
-    )
-  }
-
-  #follows(wanted: Expression, given: Expression): boolean {
-    if (this.isEquivalent(given, wanted)) return true
-    const known = comparisonOf(given)
-    if (known === null || known.operator === 'is null') return false
-    const isNegated = wanted.kind === 'call' && wanted.function === FUNCTION.not
-    const needed = comparisonOf(isNegated ? (wanted.args[0] as Expression) : wanted)
-    if (
-      needed === null ||
-      isNegated !== (needed.operator === 'is null') ||
-      !this.isSame(known.left, needed.left)
-    )
-      return false
-    // No comparison is true for NULL.
-    if (isNegated) return true
-    const limits = needed.right.map((limit) => this.#valueOf(limit))
-    const satisfies =
-      SATISFIES[
-        known.operator === '=' || known.operator === 'in'
-          ? needed.operator
-          : boundFor(known.operator, needed.operator)
-      ]
-    if (satisfies === undefined || limits.some((limit) => limit === undefined || limit === null)) return false
-    return known.right.every(
-      (part) =>
-        needed.right.every(({ type }) => isComparedAlike(type, part.type)) &&
-        ++this.#pairs <= PAIRS_MAX &&
-        this.#holds(
-          part,
-          (value) =>
-            value !== null &&
-            limits.some((limit) => satisfies(compareValues(value, limit as NonNullable<Value>))),
-        ),
-    )
-  }
-
-  #valueOf(stored: Expression): Value | undefined {
+  /** Undefined unless it is a constant. */
+  constantOf(stored: Expression): Value | undefined {
     if (stored.kind === 'constant') return stored.value
     return stored.kind === 'value' ? this.#values[stored.index] : undefined
   }
-}
-
-/** Drivers declare a parameter as varchar, or by the size of its value, where the predicate has text or an int. */
-function isComparedAlike(a: SqlType, b: SqlType): boolean {
-  const isPlainText = (type: SqlType): boolean =>
-    type.kind === 'text' && (type.variant ?? 'varchar') === 'varchar'
-  return isSameType(a, b) || [a, b].every(isIntegerType) || [a, b].every(isPlainText)
-}
-
-/** How a must compare with b, so that x `known` a implies x `needed` b. 'is null' means that it never does. */
-function boundFor(known: ComparisonOperator, needed: ComparisonOperator): ComparisonOperator {
-  if (known === '<>' || needed === '<>' || known[0] !== needed[0]) return 'is null'
-  const isStrict = known.length === 1
-  return isStrict ? (`${known}=` as ComparisonOperator) : needed
-}
-
-/** Reads a condition as operand = truth, so that NOT x, x IS FALSE and x = false are alike. */
-function truthOf(condition: Expression): { readonly operand: Expression; readonly truth: Expression } {
-  const constant = (value: boolean): Expression => ({ kind: 'constant', type: condition.type, value })
-  const [operand, truth] = condition.kind === 'call' ? condition.args : []
-  if (condition.kind === 'call' && operand !== undefined) {
-    const number = condition.function
-    if (number === FUNCTION.equal && truth?.type.kind === 'boolean') return { operand, truth }
-    if (number === FUNCTION.isTrue) return { operand, truth: constant(true) }
-    if (number === FUNCTION.isFalse || number === FUNCTION.not) return { operand, truth: constant(false) }
-  }
-  return { operand: condition, truth: constant(true) }
 }
 
 /** Equal values, such as 1 month and 30 days, can still give different results. */
