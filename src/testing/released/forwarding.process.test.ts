@@ -1,4 +1,4 @@
-/** Tests of SQL that a node forwards to its shard (M26) while the cluster is upgraded from the latest release. */
+/** Tests of SQL that a node forwards to its shard (M26) while the cluster is upgraded from version 17. */
 import assert from 'node:assert/strict'
 import { must } from '../../lib/assert.ts'
 import { askSql, runSql } from '../clients/sql-request.ts'
@@ -6,10 +6,10 @@ import { extendedTest as test } from '../extended.ts'
 import { withCluster } from '../processes/cluster.ts'
 import { runKvorumOrThrow, urlOf } from '../processes/kvorum.ts'
 import { ENTRY } from '../processes/node-process.ts'
-import { LATEST_RELEASE, releasedEntry } from './released-build.ts'
+import { RELEASE_17, releasedEntry } from './released-build.ts'
 
 test('R13: a released node gets no step of a retry whose settings were too long to be stored', async (t) => {
-  const entry = await releasedEntry(LATEST_RELEASE)
+  const entry = await releasedEntry(RELEASE_17)
   if (entry === null) return t.skip('the released commit is not in the history')
   await withCluster({ entry, flags: { shards: 1, replicas: 1 } }, async (cluster) => {
     await runKvorumOrThrow('shards', 'wait', '--url', urlOf(cluster.node(0)))

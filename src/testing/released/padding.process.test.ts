@@ -4,10 +4,8 @@ import { askSql, rowsOf, runSql } from '../clients/sql-request.ts'
 import { extendedTest as test } from '../extended.ts'
 import { withCluster } from '../processes/cluster.ts'
 import { withTemporaryFolder } from '../processes/temporary-folder.ts'
-import { releasedEntry } from './released-build.ts'
+import { RELEASE_17, releasedEntry } from './released-build.ts'
 
-/** The last release with that error. */
-const RELEASE = { commit: '2e5199d49', engineLevel: 17 }
 const POSTGRES = { dialect: 'postgres' } as const
 
 const WRITTEN = `
@@ -70,7 +68,7 @@ const REMEDIES: readonly (readonly [problem: RegExp, statements: string])[] = [
 ]
 
 test('the check names what a release has stored with a NULL char(n) as empty, and its remedies work', async (t) => {
-  const entry = await releasedEntry(RELEASE)
+  const entry = await releasedEntry(RELEASE_17)
   if (entry === null) return t.skip('the released commit is not in the history')
   await withTemporaryFolder('padding', async (data) => {
     await withCluster({ size: 1, entry, dataFolders: [data] }, async (cluster) => {

@@ -18,8 +18,10 @@ export interface Release {
 /** It predates the cost meter, the PostgreSQL port and the client's current protocol. */
 export const EARLY_RELEASE: Release = { commit: 'a04a0808', engineLevel: 9 }
 /** It predates shards, roles and triggers. */
-export const PREVIOUS_RELEASE: Release = { commit: 'ea56e8ac', engineLevel: 16 }
-export const LATEST_RELEASE: Release = { commit: '2e5199d49', engineLevel: 17 }
+export const RELEASE_16: Release = { commit: 'ea56e8ac', engineLevel: 16 }
+/** It predates layers and collations. */
+export const RELEASE_17: Release = { commit: '2e5199d49', engineLevel: 17 }
+export const LATEST_RELEASE: Release = { commit: '983c82fd2', engineLevel: 18 }
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 /** What its build needs. Its linter configuration is left out, because it must not be nested below ours. */

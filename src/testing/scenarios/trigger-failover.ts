@@ -8,7 +8,7 @@ import * as current from '../../client/web.ts'
 import { NO_REFUSALS, type TestCluster, withCluster } from '../processes/cluster.ts'
 import { pace, throttled } from '../processes/throttle.ts'
 import { until } from '../processes/wait.ts'
-import { PREVIOUS_RELEASE, releasedEntry } from '../released/released-build.ts'
+import { RELEASE_16, releasedEntry } from '../released/released-build.ts'
 
 type Client = Awaited<ReturnType<typeof current.connect>>
 
@@ -73,7 +73,7 @@ class Writer {
 }
 
 export async function triggerFailover({ kills, rounds, shards }: TriggerFailoverOptions): Promise<object> {
-  const entry = await releasedEntry(PREVIOUS_RELEASE)
+  const entry = await releasedEntry(RELEASE_16)
   const released: typeof current | null =
     entry && (await import(new URL('../../client/web.js', pathToFileURL(entry)).href))
   return withCluster({ flags: { ...NO_REFUSALS, ...(shards > 0 && { shards }) } }, async (cluster) => {

@@ -37,7 +37,7 @@ export interface UpgradeOptions {
   readonly commands: number
   /** Two nodes are first upgraded and rolled back. */
   readonly rollsBack: boolean
-  /** Requires a release with cluster version 17. */
+  /** Requires a release with cluster version 17 or later. */
   readonly large?: LargeUpgradeOptions
 }
 

@@ -9,7 +9,7 @@ import { withCluster } from '../processes/cluster.ts'
 import { hasNamespaces } from '../processes/network-namespaces.ts'
 import { machineInfo } from '../processes/statistics.ts'
 import { findRedisServer } from '../redis-server.ts'
-import { EARLY_RELEASE, LATEST_RELEASE, PREVIOUS_RELEASE } from '../released/released-build.ts'
+import { EARLY_RELEASE, LATEST_RELEASE, RELEASE_16, RELEASE_17 } from '../released/released-build.ts'
 import { backupDrill } from '../scenarios/backup.ts'
 import { basics, hasRedisTools } from '../scenarios/basics.ts'
 import { catchUp } from '../scenarios/catch-up.ts'
@@ -119,14 +119,14 @@ const scenarios: Readonly<Record<string, (size: Size) => Promise<Outcome>>> = {
     const reports = []
     // At cluster version 17, a table of this size is copied only after LOCK TABLE.
     const large = { rows: 102_000, triesEveryMix: true }
-    for (const release of [LATEST_RELEASE, PREVIOUS_RELEASE, EARLY_RELEASE])
+    for (const release of [LATEST_RELEASE, RELEASE_17, RELEASE_16, EARLY_RELEASE])
       reports.push(
         (await upgrade(release, {
           clients,
           writes: 10_000,
           commands: 500,
           rollsBack: true,
-          ...(release === LATEST_RELEASE && { large }),
+          ...(release.engineLevel >= RELEASE_17.engineLevel && { large }),
         })) ?? `the released program is built from the history, which does not have ${release.commit} here`,
       )
     return reports
