@@ -81,7 +81,7 @@ export class QueryService implements SqlExecutor {
     this.builds = new BackgroundBuilds(host)
     host.hosts.requestCompanion = (id, index) =>
       this.builds.request(id, `companion of ${index}`, (table) =>
-        missingCompanions(host.hosts.tables.definitions, table).find(
+        missingCompanions(host.hosts.tables.definitions, table, host.group.state.engineLevel).find(
           ({ companionOf }) => companionOf === index,
         ),
       )

@@ -214,3 +214,31 @@ test('D33: a build fails no transaction whose snapshot is older', () => {
   db.run('COMMIT', old)
   assert.match(db.run('CHECK DATABASE'), HEALTHY)
 })
+
+test('D19: citext, arrays and jsonb get companions too, and a caseless array is found by its GIN index', () => {
+  const fixture = new Fixture(1_200)
+  fixture.run(`CREATE EXTENSION citext;
+    CREATE COLLATION caseless (provider = icu, locale = 'und-u-ks-level2', deterministic = false);
+    ALTER TABLE t ADD mail citext, ADD path text[], ADD data jsonb, ADD tags text[] COLLATE caseless`)
+  fixture.run(
+    "UPDATE t SET mail = name, path = ARRAY[team, name], data = jsonb_build_object('n', name), tags = ARRAY[name]",
+  )
+  fixture.run("CREATE INDEX ON t (mail); CREATE INDEX ON t (path DESC); CREATE INDEX ON t ((data -> 'n'))")
+  fixture.run('CREATE INDEX by_tag ON t USING gin (tags); REINDEX TABLE t')
+  fixture.built(4)
+  fixture.run("UPDATE t SET mail = 'Éa', path = '{x1,Éa}', data = '{\"n\": \"Éa\"}' WHERE id % 100 = 0")
+  for (const [key, low, high] of [
+    ['mail', 'e9', 'F'],
+    ['path', '{x1,e9}', '{x1,F}'],
+    ["data -> 'n'", '"e9"', '"F"'],
+  ]) {
+    fixture.compare(
+      `SELECT id FROM t WHERE ${key} > '${low}' AND ${key} <= '${high}' ORDER BY ${key}, id LIMIT 20`,
+    )
+    fixture.compare(`SELECT lower((${key})::text) FROM t ORDER BY ${key} DESC LIMIT 20`)
+  }
+  const tagged = "SELECT count(*) FROM t WHERE tags && '{b919,z676}'"
+  assert.match(fixture.run(`EXPLAIN ${tagged}`), /by_tag/)
+  assert.equal(fixture.run(tagged), fixture.run("SELECT count(*) FROM t WHERE name IN ('B919', 'Z676')"))
+  fixture.verify()
+})

@@ -109,7 +109,7 @@ export function keyCollateClause(
   const own =
     stored === undefined
       ? collationOf(columnOf(table, columns[at] ?? 0).type)
-      : (derivedCollation(stored.expression, objects.reader).collation?.oid ?? COLLATION_OIDS.default)
+      : (derivedCollation(stored.expression).collation?.oid ?? COLLATION_OIDS.default)
   return collation === undefined || collation.oid === own
     ? ''
     : ` COLLATE ${collationName(objects, collation.oid)}`

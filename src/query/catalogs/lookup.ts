@@ -5,6 +5,7 @@ import { bindQuery } from '../../sql/binder/bind-query.ts'
 import { refuseMissingCatalog } from '../../sql/binder/missing-catalogs.ts'
 import { possibleWrites, WRITE_BITS } from '../../sql/binder/updatable-views.ts'
 import { valueTable } from '../../sql/ddl/domains.ts'
+import { withoutOrders } from '../../sql/ddl/partition-bounds.ts'
 import type { SqlEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type {
@@ -324,7 +325,9 @@ export class SchemaLookup implements CatalogLookup {
     const table = this.#objects.owner(oid)
     if (table?.oid !== oid || !isTable(table)) return null
     if (part === 'key')
-      return table.partitioning ? partitionKeyText(table, table.partitioning, quoteIdentifier) : null
+      return table.partitioning
+        ? partitionKeyText(table, table.partitioning, this.#objects.reader.definitions, quoteIdentifier)
+        : null
     const check = table.partitionOf && table.checks.find(({ isBound }) => isBound)
     const keys = check ? [...columnsUsedBy(check.condition.expression)] : []
     if (!check || keys.length === 0) return null
@@ -335,7 +338,11 @@ export class SchemaLookup implements CatalogLookup {
     // A bound expression has no IS NOT NULL. These tests precede all constants.
     return names.reduce(
       (text, name) => text.replace(`(NOT (${name} IS NULL))`, () => `(${name} IS NOT NULL)`),
-      this.storedText(check.condition, table, false),
+      this.storedText(
+        { ...check.condition, expression: withoutOrders(check.condition.expression) },
+        table,
+        false,
+      ),
     )
   }
 

@@ -5,7 +5,7 @@ import { must } from '../../lib/assert.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
 import type { ViewInput } from '../../sql/binder/view-inputs.ts'
 import { keyName, numbered } from '../../sql/ddl/constraints.ts'
-import { DEFAULT_DATABASE, isSameEnvironment, POSTGRES } from '../../sql/environment.ts'
+import { DEFAULT_DATABASE, isSameEnvironment } from '../../sql/environment.ts'
 import { columnsOf as columnsUsedBy } from '../../sql/expression/expression.ts'
 import { derivedCollation } from '../../sql/expression-binder/collation.ts'
 import { parseExpressionText } from '../../sql/parser/name-text.ts'
@@ -529,7 +529,7 @@ export function columnsOf({
     const { expression } = computed
     return {
       name,
-      type: withCollation(expression.type, derivedCollation(expression, { environment: POSTGRES }).collation),
+      type: withCollation(expression.type, derivedCollation(expression).collation),
     }
   })
   const names = numbered(columns.map(({ name }) => name))

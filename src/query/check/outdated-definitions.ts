@@ -7,8 +7,11 @@
 
 import { bindStored } from '../../sql/binder/gateway-expression.ts'
 import { correctedExpression } from '../../sql/binder/outdated-expressions.ts'
+import { columnOrder } from '../../sql/binder/partition-map.ts'
+import { ignoresCollation } from '../../sql/ddl/collated-keys.ts'
 import type { SqlEnvironment } from '../../sql/environment.ts'
 import type { Expression, StatementContext } from '../../sql/expression/expression.ts'
+import { hasNondeterministicCollation } from '../../sql/expression-binder/collated-operands.ts'
 import { hasCall, maySuspend } from '../../sql/expression-binder/hoist.ts'
 import { operandsWithoutNull } from '../../sql/expression-binder/padding.ts'
 import { functionOf } from '../../sql/functions/function-table.ts'
@@ -61,10 +64,12 @@ export function outdatedInTable(table: TableDefinition, around: CheckedSchema): 
   // Even without NULLs, no query matches such an index any more.
   const indexes = table.indexes
     .filter((index) => index.state === 'ready' && !isCompanion(index))
-    .filter((index) =>
-      indexExpressions(declaredIndex(table, index)).some(
-        (stored) => operandsWithoutNull(stored).length > 0 || isCorrected(stored),
-      ),
+    .filter(
+      (index) =>
+        ignoresCollation(table, index, around.environment) ||
+        indexExpressions(declaredIndex(table, index)).some(
+          (stored) => operandsWithoutNull(stored).length > 0 || isCorrected(stored),
+        ),
     )
     .map((index) => outdatedIndex(table, index))
   const filters = around.definitions.objects
@@ -79,7 +84,24 @@ export function outdatedInTable(table: TableDefinition, around: CheckedSchema): 
           ),
         ),
     )
-  return [...checks, ...columns, ...defaults, ...indexes, ...filters]
+  return [...checks, ...columns, ...defaults, ...indexes, ...filters, ...outdatedKeys(table, around)]
+}
+
+/** Earlier releases compare these keys by their bytes, whatever collations they have. */
+function outdatedKeys(table: TableDefinition, { definitions }: CheckedSchema): DatabaseProblem[] {
+  const { partitioning, primaryKey } = table
+  const problems: DatabaseProblem[] = []
+  if (primaryKey.some((id) => hasNondeterministicCollation(columnOf(table, id).type)))
+    problems.push(outdatedExpression('the primary key', 'Replace it with a unique constraint.'))
+  const isBytewise = partitioning?.strategy === 'range' && partitioning.orders === undefined
+  if (isBytewise && partitioning.columns.some((id) => columnOrder(table, id, definitions) !== ''))
+    problems.push(
+      outdatedExpression(
+        'the partition key',
+        'Its bounds are in the order of bytes. Create the table and its partitions again, and copy the rows with INSERT … SELECT.',
+      ),
+    )
+  return problems
 }
 
 export function outdatedInDomain(

@@ -298,7 +298,11 @@ export const reindex: RunnerOf<'reindex'> = (given, { target, name, at }) =>
     authorizeAccess(call.actor, call.definitions, table, { use: 'alter' }, name.at)
     if (isBeingChanged(table)) return waitForTable(call, table)
     const indexes = table.indexes.filter((index) => target === 'table' || index === found.index)
-    for (const { companionOf = 0 } of missingCompanions(call.definitions, table))
+    for (const { companionOf = 0 } of missingCompanions(
+      call.definitions,
+      table,
+      call.environment.clusterVersion,
+    ))
       if (target === 'table' || companionOf === (found.index?.id ?? 0))
         call.host.hosts.requestCompanion(table.id, companionOf)
     const outdated = withOutdatedCells(table, indexes)

@@ -127,19 +127,18 @@ test('D18: collations wait for their cluster version, and what was ignored befor
   assert.match(withCurrentNames({ source, references: [] }, { columns: [] }, definitions), /^upper\('é' *\)$/)
 })
 
-test('D16: without a locale, COLLATE "C" in an expression or a variable maps all letters as before', async () => {
+test('D16: COLLATE "C" in an expression or a variable maps only ASCII letters from version 19 on', async () => {
   const { node, run } = await shop()
-  const plain = connect(node)
   const create = `CREATE FUNCTION f(x text) RETURNS text LANGUAGE plpgsql IMMUTABLE AS
     $$ DECLARE v text COLLATE "C" = x; BEGIN RETURN lower(v) || lower(x COLLATE "C"); END $$`
   const mapped = `SELECT f('É'), 'É' COLLATE "C" ILIKE 'é', 'É' COLLATE "C" ~* 'é'`
-  assert.equal(await plain(`${create}; ${mapped}`), 'éé,t,t')
+  assert.equal(await connect(node)(`${create}; ${mapped}`), 'ÉÉ,f,f')
   assert.equal(await run(`${create}; ${mapped}`), 'ÉÉ,f,f')
-  await plain(`CREATE TABLE u (a text, c text COLLATE "C"); CREATE UNIQUE INDEX ON u (lower(a))`)
+  const earlier = connect(new SqlNode({ engineLevel: 18 }))
+  assert.equal(await earlier(`${create}; ${mapped}`), 'éé,t,t')
+  await earlier(`CREATE TABLE u (a text, c text COLLATE "C"); CREATE UNIQUE INDEX ON u (lower(a))`)
   const insert = `INSERT INTO u VALUES ('É', 'É'), ('é', 'é') ON CONFLICT (lower(a COLLATE "C")) DO NOTHING`
-  assert.equal(await plain(`${insert} RETURNING lower(c COLLATE "C")`), 'É')
-  assert.equal(await plain("ALTER DATABASE kvorum LOCALE 'C'"), '')
-  assert.equal(await plain(mapped), 'éé,t,t')
+  assert.equal(await earlier(`${insert} RETURNING lower(c COLLATE "C")`), 'É')
 })
 
 test('D16: COLLATE "C" is accepted where earlier releases ignored it', async () => {
@@ -149,7 +148,8 @@ test('D16: COLLATE "C" is accepted where earlier releases ignored it', async () 
     await run('SELECT name AS n FROM t GROUP BY n COLLATE "C" ORDER BY name COLLATE "C"'),
     BYTEWISE,
   )
-  assert.equal(await run('SELECT name FROM t GROUP BY 1 COLLATE "C" ORDER BY 1 COLLATE "C"'), COLLATED)
+  // After a position it would have no effect.
+  assert.match(await run('SELECT name FROM t ORDER BY 1 COLLATE "C"'), /^42804/)
   assert.equal(await run(`SELECT 'a' COLLATE "C" = 'a' COLLATE "default"`), 't')
   for (const text of [
     'CREATE TABLE p (a text) PARTITION BY RANGE (a COLLATE "C")',

@@ -4,7 +4,7 @@
  */
 
 import { SqlFailure } from '../errors/failure.ts'
-import { hasNondeterministicCollation } from '../expression-binder/collation.ts'
+import { hasNondeterministicCollation } from '../expression-binder/collated-operands.ts'
 import { requireNewerSql } from '../expression-binder/sql-json.ts'
 import { localName } from '../names/name-match.ts'
 import type { CommonTableSyntax, QuerySyntax, WithClause } from '../parser/query-syntax.ts'

@@ -11,6 +11,7 @@ import { comparable, withText } from '../expression-binder/json-operands.ts'
 import type { Aggregate } from '../functions/aggregate.ts'
 import { groupingFunction } from '../functions/aggregates.ts'
 import type { GroupingSetsSyntax } from '../parser/query-syntax.ts'
+import { hasKind } from '../types/sql-type.ts'
 import {
   aggregateArguments,
   type Grouping,
@@ -174,7 +175,7 @@ export function groupedBy(block: QueryBlock, clauses: GroupClauses, statement: S
     const key = keys.indexOf(part)
     if (key !== undefined) {
       const { column, expression } = compared[key] ?? (keys.all[key] as NamedExpression)
-      const isConverted = part.type.kind === 'json' || expression.type.kind === 'collated'
+      const isConverted = part.type.kind === 'json' || hasKind(expression.type, 'collated')
       return withText(columnAt(isConverted ? expression.type : part.type, column), part.type)
     }
     if (part.kind !== 'column') return null

@@ -6,14 +6,20 @@
  * partitions, each slot is one partition, and the last has the values that none takes.
  */
 
+import { RELEASE_19_LEVEL } from '../../protocol/cluster-versions.ts'
+import { POSTGRES } from '../environment.ts'
+import { comparisonOrder } from '../expression-binder/collated-operands.ts'
 import { keyHashOf, withKeyColumn } from '../functions/postgres/partition-hash.ts'
 import { columnOf } from '../rows/layout.ts'
 import type { Definitions, TableDefinition } from '../schema/definition.ts'
 import type { PartitionBound, RangeLimit } from '../schema/definition-parts.ts'
+import { databaseOf } from '../schema/namespace-names.ts'
 import { partitionsOf } from '../schema/partitions.ts'
+import { type CollatedConverter, converterOf } from '../types/collated-parts.ts'
 import { compareValues } from '../types/compare.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
+import { columnAt } from './column-numbers.ts'
 
 export const NULL_SLOT = -1
 
@@ -34,6 +40,18 @@ export function compareLimits(a: readonly RangeLimit[], b: readonly RangeLimit[]
 
 export function boundOfPartition({ partitionOf }: TableDefinition): PartitionBound {
   return (partitionOf as NonNullable<typeof partitionOf>).bound
+}
+
+/** The order that the bounds of a new range key on this column would have. */
+export function columnOrder(table: TableDefinition, id: number, definitions: Definitions): string {
+  const environment = { ...POSTGRES, clusterVersion: RELEASE_19_LEVEL, database: databaseOf(table.namespace) }
+  return comparisonOrder([columnAt(columnOf(table, id).type, id)], 'order', { definitions, environment })
+}
+
+/** Converts a value of a key column for comparisons with the bounds. */
+export function keyConverterOf(parent: TableDefinition, at: number): CollatedConverter {
+  const { columns = [], orders } = parent.partitioning ?? {}
+  return converterOf(columnOf(parent, columns[at] ?? 0).type, orders?.[at] ?? '')
 }
 
 export interface PartitionMap {
@@ -61,7 +79,7 @@ export function partitionMapOf(definitions: Definitions, parent: TableDefinition
           partitions,
           parent.partitioning.columns.map((id) => columnOf(parent, id).type),
         )
-      : new OrderedMap(partitions))
+      : new OrderedMap(partitions, parent))
   maps.set(partitions, map)
   return map
 }
@@ -134,8 +152,10 @@ class OrderedMap implements PartitionMap {
   /** The partitions of each slot, in the order of their bounds. */
   readonly #slots: TableDefinition[][]
   readonly #ofNull: TableDefinition | null
+  readonly #converters: readonly CollatedConverter[]
 
-  constructor(partitions: readonly TableDefinition[]) {
+  constructor(partitions: readonly TableDefinition[], parent: TableDefinition) {
+    this.#converters = parent.partitioning?.columns.map((_id, at) => keyConverterOf(parent, at)) ?? []
     const all = partitions.map((table) => ({ table, ...boundOfPartition(table) }))
     const fallback = all.find(({ kind }) => kind === 'default')?.table ?? null
     this.defaultPartition = fallback
@@ -168,8 +188,9 @@ class OrderedMap implements PartitionMap {
     return true
   }
 
-  slotOf(value: Value): number {
-    if (value === null) return NULL_SLOT
+  slotOf(given: Value): number {
+    if (given === null) return NULL_SLOT
+    const value = this.#collated(given, 0)
     let [low, high] = [0, this.#values.length]
     while (low < high) {
       const middle = (low + high) >> 1
@@ -181,6 +202,10 @@ class OrderedMap implements PartitionMap {
     return 2 * low
   }
 
+  #collated(value: Value, at: number): Value {
+    return (this.#converters[at] as CollatedConverter)(value)
+  }
+
   #slotOfLimit([first]: readonly RangeLimit[]): number {
     return first?.kind === 'value' ? this.slotOf(first.value) : first?.kind === 'minvalue' ? 0 : this.lastSlot
   }
@@ -189,7 +214,7 @@ class OrderedMap implements PartitionMap {
     if (key.includes(null)) return this.#ofNull
     const candidates = this.#slots[this.slotOf(key[0] as Value)] ?? []
     if (key.length === 1) return candidates[0] ?? null
-    const point = key.map((value): RangeLimit => ({ kind: 'value', value }))
+    const point = key.map((value, at): RangeLimit => ({ kind: 'value', value: this.#collated(value, at) }))
     const holds = ({ kind, from, to }: PartitionBound): boolean =>
       kind === 'default' || (compareLimits(from, point) <= 0 && compareLimits(point, to) < 0)
     return candidates.find((table) => holds(boundOfPartition(table))) ?? null

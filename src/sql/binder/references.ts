@@ -125,7 +125,13 @@ export function bindOutputReference(
   scope: NameScope,
   clause: string,
 ): Expression {
-  if (syntax.kind === 'ordinal') return itemAt(syntax.number, items, scope, clause, syntax.at)
+  if (syntax.kind === 'ordinal') {
+    const { dialect, dependsOn } = scope.inputs.environment
+    // The clause would be ignored, as it is in the stored views that have it.
+    if (syntax.hasCollate && dialect === 'postgres' && dependsOn === undefined)
+      throw new SqlFailure('NOT_COLLATABLE', ['integer'], syntax.at)
+    return itemAt(syntax.number, items, scope, clause, syntax.at)
+  }
   const name = bareName(syntax)
   const named = name === null ? null : itemNamed(name, items, scope, clause, syntax.at)
   return named ?? collatedItem(syntax, items, scope, clause) ?? resolveUnknown(bind(syntax, scope))

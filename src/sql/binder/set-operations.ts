@@ -10,7 +10,7 @@ import { typeWithCollation } from '../expression-binder/collation.ts'
 import { comparable, withText } from '../expression-binder/json-operands.ts'
 import type { ExpressionSyntax, QueryBody, QuerySyntax } from '../parser/query-syntax.ts'
 import type { SqlType } from '../types/sql-type.ts'
-import { declaredCollation, withCollation } from '../types/sql-type.ts'
+import { declaredCollation, elementOf, withCollation } from '../types/sql-type.ts'
 import { blockScope } from './block-scope.ts'
 import type { BoundQuery } from './bound-query.ts'
 import { columnAt, columnNumber } from './column-numbers.ts'
@@ -63,11 +63,12 @@ export function combine(
   const { operator, isAll } = syntax
   const { inputs } = statement.context
   const unified = unifyOperands(syntax, bound, statement)
-  const keysOf = ({ items, columns }: BoundQuery): Expression[] =>
-    columns.map(({ type }, i) => {
+  // All operands must be compared alike, and only the first says how the fields of a record are.
+  const keysOf = ({ items }: BoundQuery): Expression[] =>
+    (unified[0] as BoundQuery).columns.map(({ type }, i) => {
       const derived = { collation: declaredCollation(type), isExplicit: false }
       const item = items[i] as Expression
-      const marked = type.kind === 'text' ? { ...item, derived } : item
+      const marked = elementOf(type).kind === 'record' ? { ...item, type } : { ...item, derived }
       const key = comparable(marked, inputs)
       return key === marked ? item : key
     })

@@ -13,7 +13,8 @@ import {
   unifyColumn,
 } from '../expression-binder/call.ts'
 import { coerce, dialectFor, resolveUnknown } from '../expression-binder/coerce.ts'
-import { collatedAggregate, withCollationOf } from '../expression-binder/collation.ts'
+import { collatedAggregate } from '../expression-binder/collated-operands.ts'
+import { withCollationOf } from '../expression-binder/collation.ts'
 import { matchByValue } from '../expression-binder/conditions.ts'
 import { ExpressionIndex } from '../expression-binder/expression-index.ts'
 import { comparable, withText } from '../expression-binder/json-operands.ts'

@@ -25,7 +25,12 @@ export interface TextOrder {
   readonly collator: ReturnType<typeof collatorOf>
   /** Ties are broken by bytes. */
   readonly isDeterministic: boolean
+  /** The type whose values it compares. */
+  readonly kind: CollatedKind
 }
+
+/** citext is compared in lower case, and jsonb by its strings. The name of their order starts with `kind/`. */
+export type CollatedKind = 'text' | 'citext' | 'jsonb'
 
 const BYTEWISE = /^(?:c|posix|c\.utf-?8|pg_unicode_fast)$/i
 const NONDETERMINISTIC = '~'
@@ -45,16 +50,18 @@ export function isNondeterministic(name: string | undefined): boolean {
   return name?.startsWith(NONDETERMINISTIC) === true
 }
 
+const ORDER_NAME = /^(?:(\w+)\/)?(~?)(\w+):(.*)$/s
 const CACHED_ORDERS = 256
 const orders = new Map<string, TextOrder>()
 
-/** `name` must come from orderName(), and not be ''. */
+/** `name` must come from orderName(), and not be ''. It may have the prefix of a kind. */
 export function textOrder(name: string): TextOrder {
   let order = orders.get(name)
   if (order !== undefined) return order
-  const end = name.indexOf(':')
-  const options = optionsOfLocale(name.slice(end + 1), name.slice(0, end).endsWith('icu') ? 'icu' : 'libc')
-  order = { name, collator: collatorOf(must(options, 'locale')), isDeterministic: !isNondeterministic(name) }
+  const [, kind = 'text', mark, provider, locale = ''] = must(ORDER_NAME.exec(name), 'name of an order')
+  const options = optionsOfLocale(locale, provider === 'icu' ? 'icu' : 'libc')
+  const collator = collatorOf(must(options, 'locale'))
+  order = { name, collator, isDeterministic: !isNondeterministic(mark), kind: kind as CollatedKind }
   if (orders.size === CACHED_ORDERS) orders.clear()
   orders.set(name, order)
   return order

@@ -143,7 +143,12 @@ export function withIndexAsConstraint(
   const without = replacedBy(droppedIndex(index))
   const names = (ids: readonly number[] = []): Name[] =>
     ids.map((id) => ({ text: columnOf(table, id).name, at }))
-  const key = { name, columns: names(index.columns), included: names(index.included), at }
+  const key = {
+    name,
+    columns: names(declaredIndex(table, index).columns),
+    included: names(index.included),
+    at,
+  }
   // F14: the entries of a deferrable constraint have another form, so it needs a new index.
   if (kind === 'unique' && constraint.timing !== undefined) {
     const { comment, isNullUnique } = index
@@ -189,15 +194,16 @@ function indexForConstraint(
   }
   if (index.state !== 'ready') throw new SqlFailure('INDEX_STATE', [text, 'is not valid'], at)
   if (!index.isUnique) refuse('a unique index')
-  if (!isPlainIndex(declaredIndex(table, index))) refuse('an index without expressions and WHERE')
+  const declared = declaredIndex(table, index)
+  if (!isPlainIndex(declared)) refuse('an index without expressions and WHERE')
   // D16: earlier releases ignored COLLATE "C", which does not change what is equal.
-  const isSpecial = index.keys?.some(
+  const isSpecial = declared.keys?.some(
     ({ isDescending, isNullsFirst, expression, collation }) =>
       isDescending || isNullsFirst || expression !== undefined || collation?.order,
   )
   if (isSpecial || index.operatorClasses !== undefined) refuse('an index with the default sort order')
   // No dump could declare such a constraint.
-  if (new Set(index.columns).size < index.columns.length)
+  if (new Set(declared.columns).size < declared.columns.length)
     throw new SqlFailure('NOT_SUPPORTED', ['a constraint that lists a column twice', ''], at)
   return index
 }

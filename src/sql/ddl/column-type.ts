@@ -6,7 +6,7 @@ import { SqlFailure } from '../errors/failure.ts'
 import { columnsOf, type Expression } from '../expression/expression.ts'
 import { bind } from '../expression-binder/bind.ts'
 import { coerce } from '../expression-binder/coerce.ts'
-import { hasNondeterministicCollation } from '../expression-binder/collation.ts'
+import { hasNondeterministicCollation } from '../expression-binder/collated-operands.ts'
 import { hasCall, rewriteExpression } from '../expression-binder/hoist.ts'
 import { inputsOf } from '../expression-binder/inputs.ts'
 import { emptyScope } from '../expression-binder/scope.ts'
@@ -34,7 +34,7 @@ import { canCast, isPostgresOnly, withoutModifiers } from '../types/postgres/cas
 import type { SqlType } from '../types/sql-type.ts'
 import { declaredCollation } from '../types/sql-type.ts'
 import { isWidening } from '../types/widening.ts'
-import { refuseNondeterministic, withCollatedKeys } from './collated-keys.ts'
+import { ignoresCollation, refuseNondeterministic, withCollatedKeys } from './collated-keys.ts'
 import { checkOrdered, withColumn } from './columns.ts'
 import type { TableDdlContext } from './constraints.ts'
 import { alterIdentitySequence } from './generated-columns.ts'
@@ -78,11 +78,21 @@ export function withPostgresType(
 ): TableDefinition {
   if (table.primaryKey.includes(column.id)) refuseNondeterministic(declared.type, 'primary keys', change.at)
   const isAffected = (index: IndexDefinition): boolean => indexedColumns(index).has(column.id)
+  const { environment } = ddl.inputs
+  if (
+    table.indexes.some(
+      (index) =>
+        isAffected(index) && index.state !== 'dropped' && ignoresCollation(table, index, environment),
+    )
+  )
+    ddl.effects.rewrite('changing a column whose index ignores its collation', change.at)
   const indexes = table.indexes.map((index) => (isAffected(index) ? withoutCollatedKeys(index) : index))
   const typed = withNewType({ ...table, indexes }, column, declared, change, ddl)
   return {
     ...typed,
-    indexes: typed.indexes.map((index) => (isAffected(index) ? withCollatedKeys(typed, index) : index)),
+    indexes: typed.indexes.map((index) =>
+      isAffected(index) ? withCollatedKeys(typed, index, environment) : index,
+    ),
   }
 }
 

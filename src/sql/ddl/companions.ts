@@ -3,12 +3,9 @@
  * them that has a collated key gets a companion once a plan needs it.
  */
 
-import { columnAt } from '../binder/column-numbers.ts'
-import { isNondeterministic, orderName } from '../collation/orders.ts'
+import { isNondeterministic } from '../collation/orders.ts'
 import { POSTGRES } from '../environment.ts'
-import { derivedCollation } from '../expression-binder/collation.ts'
 import { columnOf } from '../rows/layout.ts'
-import { C_LOCALE, COLLATION_OIDS, databaseLocale } from '../schema/collations.ts'
 import type {
   Definitions,
   IndexDefinition,
@@ -19,8 +16,10 @@ import { hiddenColumnsOf } from '../schema/gateway-expressions.ts'
 import { droppedIndex, indexedColumns, indexTypes, isCompanion, isGinIndex } from '../schema/index-keys.ts'
 import { databaseOf } from '../schema/namespace-names.ts'
 import { isTemporaryNamespace } from '../schema/temporary.ts'
+import { partOrders } from '../types/collated-parts.ts'
 import { isSameType } from '../types/compatibility.ts'
-import { declaredCollation, isCollatable } from '../types/sql-type.ts'
+import { declaredCollation, hasKind } from '../types/sql-type.ts'
+import { keyOrder } from './collated-keys.ts'
 
 /** What `companionOf` holds for the primary key. */
 const OF_PRIMARY_KEY = 0
@@ -31,9 +30,13 @@ const ASCENDING: IndexKeyDefinition = { isDescending: false, isNullsFirst: false
 export function missingCompanions(
   definitions: Definitions,
   table: TableDefinition,
+  clusterVersion: number,
 ): readonly IndexDefinition[] {
   if (table.kind !== 'shared' || table.partitioning || isTemporaryNamespace(table.namespace)) return []
-  const defaultOrder = orderName(databaseLocale(definitions, databaseOf(table.namespace)) ?? C_LOCALE) ?? ''
+  const scope = {
+    definitions,
+    environment: { ...POSTGRES, clusterVersion, database: databaseOf(table.namespace) },
+  }
   const common = { name: '', isUnique: false, state: 'ready', problem: '' } as const
   const sources = [{ ...common, id: OF_PRIMARY_KEY, columns: table.primaryKey }, ...table.indexes]
   let id = Math.max(0, ...table.indexes.map((index) => index.id))
@@ -44,11 +47,9 @@ export function missingCompanions(
     const keys = indexTypes(table, source).map((type, at): IndexKeyDefinition => {
       const key = source.keys?.[at] ?? ASCENDING
       const isBytewise = source.operatorClasses?.[at]?.endsWith('_pattern_ops') === true
-      if (type.kind !== 'text' || !isCollatable(type) || isBytewise) return key
-      const { expression = columnAt(type, 0) } = key.expression ?? {}
-      const collation = key.collation ?? derivedCollation(expression, { environment: POSTGRES }).collation
-      const order = collation && collation.oid !== COLLATION_OIDS.default ? collation.order : defaultOrder
-      return order === '' || isNondeterministic(order) ? key : { ...key, order }
+      if (isBytewise || hasKind(type, 'collated')) return key
+      const order = keyOrder(table, source, at, 'order', scope)
+      return order === '' || partOrders(order).some(isNondeterministic) ? key : { ...key, order }
     })
     if (keys.every(({ order }) => order === undefined)) return []
     const { columns, predicate } = source

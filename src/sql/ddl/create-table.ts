@@ -91,7 +91,7 @@ export function newTable(
   const complete = withNewSequences(ddl)
   if (defersDefaults) for (const column of columns) definition = withDefault(definition, column, complete)
   if (statement.partitionBy?.strategy === 'hash') checkClusterVersion('HASH', ddl, HASH_PARTITIONS_LEVEL)
-  if (statement.partitionBy) definition = withPartitionKey(definition, statement.partitionBy)
+  if (statement.partitionBy) definition = withPartitionKey(definition, statement.partitionBy, ddl.inputs)
   definition = withTuningOptions(definition, statement.options, false, ddl.inputs.environment)
   for (const constraint of all)
     if (constraint !== key && !isForeignKey(constraint))

@@ -12,15 +12,16 @@ import { indexExpressions } from '../schema/index-keys.ts'
 import { withCollatedKeys } from './collated-keys.ts'
 import { checkColumnSlots, withoutField } from './columns.ts'
 import type { DdlSideEffects } from './side-effects.ts'
+import type { DdlContext } from './stored-expression.ts'
 
 /** Adds the index, and a hidden column for each of its gateway expressions. Throws SqlFailure. */
 export function withStoredIndex(
   table: TableDefinition,
   declared: IndexDefinition,
-  { hasRows, effects }: { readonly hasRows: boolean; readonly effects: DdlSideEffects },
+  { hasRows, effects, inputs }: DdlContext & { readonly hasRows: boolean; readonly effects: DdlSideEffects },
   at: number,
 ): TableDefinition {
-  const index = withCollatedKeys(table, declared)
+  const index = withCollatedKeys(table, declared, inputs.environment)
   const columns = [...table.columns]
   const needed = indexExpressions(index).filter(isGateway).length
   // A rewrite can use the slots of dropped hidden columns.

@@ -16,6 +16,7 @@ import {
   indexTypes,
   isGinIndex,
   isVectorMethod,
+  withoutCollatedKeys,
 } from '../schema/index-keys.ts'
 import { databaseOf, PG_CATALOG } from '../schema/namespace-names.ts'
 import { postgresTypeText } from '../types/postgres/builtin-types.ts'
@@ -105,7 +106,7 @@ export function withOperatorClasses(
   const isInstalled = ({ extension }: OperatorClass): boolean =>
     extension === undefined ||
     (definitions !== null && installedExtension(definitions, databaseOf(table.namespace), extension) !== null)
-  const types = indexTypes(table, index)
+  const types = indexTypes(table, withoutCollatedKeys(index))
   const classes = types.map((type, at) => {
     const name = operatorClasses?.[at] ?? ''
     const found = operatorClassFor(method, name, type)
@@ -150,7 +151,7 @@ function classOfKey(
 
 /** Whether a B-tree can have all values of the index's keys. */
 export function fitsBtree(table: TableDefinition, index: IndexDefinition): boolean {
-  return indexTypes(table, index).every((type, at) => {
+  return indexTypes(table, withoutCollatedKeys(index)).every((type, at) => {
     const found = classOfKey(index, at, type)
     return found === null || (found.extractor === 'scalar' && !UNBOUNDED_INPUTS.includes(found.input))
   })
@@ -158,7 +159,7 @@ export function fitsBtree(table: TableDefinition, index: IndexDefinition): boole
 
 /** F36. Throws SqlFailure unless the class of each key has its operator. */
 export function checkExclusionOperators(table: TableDefinition, index: IndexDefinition): void {
-  for (const [at, type] of indexTypes(table, index).entries()) {
+  for (const [at, type] of indexTypes(table, withoutCollatedKeys(index)).entries()) {
     const operator = index.exclusionOperators?.[at] ?? '='
     const found = classOfKey(index, at, type)
     const name = postgresTypeText(type)

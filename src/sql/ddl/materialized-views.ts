@@ -12,6 +12,7 @@ import {
   type TableDefinition,
   withRestartedVersions,
 } from '../schema/definition.ts'
+import { withoutCollatedKeys } from '../schema/index-keys.ts'
 import { isMaterialized, queryView } from '../schema/materialized-views.ts'
 import { lookUpRelation, type NameResolution } from '../schema/resolver.ts'
 
@@ -82,9 +83,11 @@ export function unpopulated(view: MaterializedView): MaterializedView {
 /** PostgreSQL compares rows by a unique index. Nothing here needs one, but migrations must stay valid there. */
 export function checkConcurrentRefresh({ name, materialized, indexes }: MaterializedView): void {
   if (!materialized.isPopulated) throw new SqlFailure('CONCURRENT_FIRST_REFRESH')
-  const hasKey = indexes.some(
-    ({ isUnique, state, predicate, columns }) =>
-      isUnique && state === 'ready' && predicate === undefined && !columns.includes(0),
-  )
+  const hasKey = indexes
+    .map(withoutCollatedKeys)
+    .some(
+      ({ isUnique, state, predicate, columns }) =>
+        isUnique && state === 'ready' && predicate === undefined && !columns.includes(0),
+    )
   if (!hasKey) throw new SqlFailure('CONCURRENT_REFRESH_KEY', [name])
 }

@@ -1,19 +1,25 @@
 /** Partition keys and bounds (F23): how DDL evaluates them, and the hidden checks by which replicas enforce them. */
 
 import { must } from '../../lib/assert.ts'
+import { RELEASE_19_LEVEL } from '../../protocol/cluster-versions.ts'
 import { columnAt } from '../binder/column-numbers.ts'
-import { boundOfPartition, compareLimits } from '../binder/partition-map.ts'
+import { boundOfPartition, compareLimits, keyConverterOf } from '../binder/partition-map.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import type { Expression } from '../expression/expression.ts'
+import { type Expression, uncollated } from '../expression/expression.ts'
 import { condition } from '../expression-binder/coerce.ts'
+import { comparisonOrder, inOrder } from '../expression-binder/collated-operands.ts'
+import { withWrittenCollation } from '../expression-binder/collation.ts'
+import { rewriteExpression } from '../expression-binder/hoist.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { keyHashOf, PARTITION_HASH } from '../functions/postgres/partition-hash.ts'
 import { IN_PARTITION_KEY } from '../names/qualifiers.ts'
 import type { BoundSyntax, PartitionKeySyntax, WrittenExpression } from '../parser/syntax.ts'
 import { columnOf } from '../rows/layout.ts'
 import { checkTextLength } from '../rows/text-length.ts'
+import type { CollationScope } from '../schema/collations.ts'
 import type { CheckDefinition, ColumnDefinition, TableDefinition } from '../schema/definition.ts'
 import type { PartitionBound, RangeLimit } from '../schema/definition-parts.ts'
+import { uncollatedValue } from '../types/collated-parts.ts'
 import { compareValues } from '../types/compare.ts'
 import { postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { BOOLEAN } from '../types/sql-type.ts'
@@ -41,6 +47,7 @@ export function invalidChange(message: string, at = -1, hint = ''): SqlFailure {
 export function withPartitionKey(
   table: TableDefinition,
   { strategy, columns: names, at }: PartitionKeySyntax,
+  scope: CollationScope,
 ): TableDefinition {
   if (table.kind !== 'shared')
     throw new SqlFailure('NOT_SUPPORTED', [`a partitioned ${table.kind.toUpperCase()} table`, ''], at)
@@ -63,7 +70,18 @@ export function withPartitionKey(
     const what = type.kind === 'array' ? 'an array' : 'a composite type'
     throw new SqlFailure('NOT_SUPPORTED', [`${what} in a partition key`, ''], name.at)
   })
-  return withBoundCheck({ ...table, partitioning: { strategy, columns, revision: 0 } }, FALSE, false)
+  const hasOrders = strategy === 'range' && scope.environment.clusterVersion >= RELEASE_19_LEVEL
+  const orders =
+    hasOrders &&
+    columns.map((id, i) => {
+      const [key, written] = [columnAt(columnOf(table, id).type, id), names[i]?.collation]
+      return comparisonOrder([written ? withWrittenCollation(key, written, scope) : key], 'order', scope)
+    })
+  return withBoundCheck(
+    { ...table, partitioning: { strategy, columns, revision: 0, ...(orders && { orders }) } },
+    FALSE,
+    false,
+  )
 }
 
 export function keyColumnsOf(parent: TableDefinition): readonly ColumnDefinition[] {
@@ -102,7 +120,10 @@ export function evaluateBound(syntax: BoundSyntax, parent: TableDefinition, ddl:
   const limitsOf = (list: readonly WrittenExpression[], word: string): readonly RangeLimit[] => {
     if (list.length !== columns.length)
       throw invalidChange(`${word} must specify exactly one value per partitioning column`, syntax.at)
-    const limits = list.map((written, at) => evaluateLimit(written, columns[at] as ColumnDefinition, ddl))
+    const limits = list.map((written, at) => {
+      const { kind, value } = evaluateLimit(written, columns[at] as ColumnDefinition, ddl)
+      return { kind, value: keyConverterOf(parent, at)(value) }
+    })
     const open = limits.findIndex(({ kind }) => kind !== 'value')
     const kind = limits[open]?.kind.toUpperCase()
     if (open === -1 || limits.slice(open).every((limit) => limit.kind === limits[open]?.kind)) return limits
@@ -185,15 +206,25 @@ export function withBound(
   siblings: readonly TableDefinition[],
   hasRows: boolean,
 ): TableDefinition {
-  const keys = keyColumnsOf(parent).map(({ name }) => {
+  const keys = keyColumnsOf(parent).map(({ name }, at) => {
     const own = partition.columns.find((column) => column.name === name && column.droppedIn === 0)
-    return columnAt(must(own, 'key column of a partition').type, own?.id ?? 0)
+    const key = columnAt(must(own, 'key column of a partition').type, own?.id ?? 0)
+    return inOrder(key, parent.partitioning?.orders?.[at] ?? '')
   })
   const bound = boundOfPartition(partition)
   if (bound.kind === 'hash') return withBoundCheck(partition, hasRemainder(keys, bound), hasRows)
   if (bound.kind !== 'default') return withBoundCheck(partition, inBounds(keys, [bound]), hasRows)
   const others = siblings.map(boundOfPartition).filter(({ kind }) => kind !== 'default')
   return withBoundCheck(partition, not(inBounds(keys, others)), hasRows)
+}
+
+/** The check of a bound as it would be written, without the conversions for its collations. */
+export function withoutOrders(check: Expression): Expression {
+  return rewriteExpression(check, (part) => {
+    const [key, limit] = part.kind === 'call' ? part.args : []
+    if (key?.type.kind !== 'collated' || limit?.kind !== 'constant') return null
+    return { ...part, args: [uncollated(key), constantOf(uncollated(key), uncollatedValue(limit.value))] }
+  })
 }
 
 export function withoutBound(table: TableDefinition): TableDefinition {
@@ -229,7 +260,7 @@ function hasRemainder(
 /** The result is never NULL, which would pass a check. */
 function inBounds(keys: readonly Expression[], bounds: readonly PartitionBound[]): Expression {
   const [key] = keys as [Expression]
-  const isNull = (column: Expression): Expression => condition(FUNCTION.isNull, [column])
+  const isNull = (column: Expression): Expression => condition(FUNCTION.isNull, [uncollated(column)])
   const listed = bounds.flatMap(({ values }) => values)
   const constants = listed.filter((value) => value !== null).map((value) => constantOf(key, value))
   const inList = condition(constants.length === 1 ? FUNCTION.equal : FUNCTION.in, [key, ...constants])

@@ -36,7 +36,7 @@ export function bindAny(binder: Binder, syntax: Quantified, list: Expression): E
     kind: 'column',
     type: list.type.kind === 'array' ? list.type.element : UNKNOWN,
     column: -1,
-    derived: derivedCollation(list, inputs),
+    derived: derivedCollation(list),
   }
   const { test, isNegated } = bindOperator(binder, syntax, value, element)
   const [left, right] = test.args as [Expression, Expression]

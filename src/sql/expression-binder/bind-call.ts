@@ -31,7 +31,7 @@ import { PG_CATALOG } from '../schema/namespace-names.ts'
 import { postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { canCast, isAnyRecord, returnedType } from '../types/postgres/cast-rules.ts'
 import { builtinNamed } from '../types/postgres/type-names.ts'
-import { isCollatable, RECORD_JSON, type SqlType, withoutDomain } from '../types/sql-type.ts'
+import { RECORD_JSON, type SqlType, withoutDomain } from '../types/sql-type.ts'
 import { checkSubarray, fieldAt } from './bind-containers.ts'
 import {
   bindRoutineCall,
@@ -53,11 +53,12 @@ import {
 } from './call.ts'
 import { bindAsPath, withOneJsonType } from './classic-json.ts'
 import { coerce, condition } from './coerce.ts'
-import { collatedAggregate, collatedKey, collationFor, withCollationOf } from './collation.ts'
+import { collatedAggregate, collatedKey } from './collated-operands.ts'
+import { collationFor, withCollationOf } from './collation.ts'
 import { visibleFunctions } from './extension-calls.ts'
 import type { ExpressionUses, StatementInputs } from './inputs.ts'
 import { unstyled } from './interval-style.ts'
-import { comparable, withSessionTimes, withText } from './json-operands.ts'
+import { checkComparable, comparable, withJsonKeys, withSessionTimes, withText } from './json-operands.ts'
 import { checkTypeVersion, lookUpType } from './named-type.ts'
 import { resolve } from './overloads.ts'
 import { nullIfType } from './postgres-comparison.ts'
@@ -106,7 +107,7 @@ function bindCollationFor(
   if (name !== 'pg_collation_for' || args.length !== 1 || inputs.environment.dialect !== 'postgres')
     return null
   requireNewerSql('COLLATION FOR', inputs, at)
-  return collationFor(known?.[0] ?? binder.bind(args[0] as ExpressionSyntax), inputs, at)
+  return collationFor(known?.[0] ?? binder.bind(args[0] as ExpressionSyntax), at)
 }
 
 /** The built-in functions and aggregates that can follow a table's name. Rails writes ORDER BY posts.count. */
@@ -476,11 +477,11 @@ function bindAggregate(binder: Binder, named: readonly AggregateFunction[], synt
   checkFunctionVersion(found.callee, scope.inputs.environment.clusterVersion, at)
   if (name === 'array_agg') checkSubarray(must(bound[0], 'argument'), scope.inputs, at)
   const typed = castArguments(found.signature, bound, name, at, scope.inputs)
-  const cast = typed.map((arg, i) =>
-    i === 0 && (isDistinct || COMPARING.has(name)) && !isCollatable(arg.type)
-      ? comparable(arg, scope.inputs)
-      : arg,
-  )
+  const cast = typed.map((arg, i) => {
+    if (i > 0 || !(isDistinct || COMPARING.has(name))) return arg
+    checkComparable(arg, scope.inputs)
+    return withJsonKeys(arg, scope.inputs)
+  })
   // PostgreSQL finds distinct values by sorting them, and applications rely on that order.
   const isSorted = isDistinct && syntax.order.length === 0 && dialectOf(bound, scope.inputs) === 'postgres'
   const fraction = checkedFraction(syntax, found.callee, bound, scope.inputs)

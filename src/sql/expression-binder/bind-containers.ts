@@ -29,6 +29,7 @@ import type { TypeSyntax } from '../types/type-syntax.ts'
 import { checkWeight, weightOf } from '../types/type-weight.ts'
 import { unifyTypes } from './call.ts'
 import { asField, coerce, condition, nullableRows } from './coerce.ts'
+import { typeWithCollation } from './collation.ts'
 import type { StatementInputs } from './inputs.ts'
 import { lookUpType, visibleBuiltin } from './named-type.ts'
 import { chargeNodes } from './plan-size.ts'
@@ -193,11 +194,15 @@ export function recordOfRow({ fields, marker, type: own }: WholeRow, at: number)
   return nullable
 }
 
+/** Its type has the collation of each field, which no later use of the record could derive. */
 export function recordOf(fields: Fields, at: number, named?: TypeIdentity): Expression {
   const type: RowType = {
     kind: 'record',
     ...(named && { named }),
-    fields: fields.map(({ name, expression }) => ({ name, type: expression.type })),
+    fields: fields.map(({ name, expression }) => ({
+      name,
+      type: typeWithCollation(expression.type, [expression]),
+    })),
   }
   checkWeight(type, at)
   return { kind: 'call', type, function: CONTAINER.row, args: fields.map(({ expression }) => expression), at }

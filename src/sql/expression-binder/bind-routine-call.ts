@@ -1,6 +1,6 @@
 /** Binding of calls of routines (F1): their arguments in the order of the parameters, and their result types. */
 
-import { EXTENDED_TYPES_LEVEL } from '../../protocol/cluster-versions.ts'
+import { EXTENDED_TYPES_LEVEL, RELEASE_19_LEVEL } from '../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
 import { type ResolvedRoutine, routinesOf } from '../expression/routine-access.ts'
@@ -24,9 +24,10 @@ import {
   type TypedParameter,
 } from '../schema/routine-signature.ts'
 import { isAnyRecord, returnedType } from '../types/postgres/cast-rules.ts'
-import { elementOf, type SqlType, UNKNOWN } from '../types/sql-type.ts'
+import { type Collation, elementOf, type SqlType, UNKNOWN } from '../types/sql-type.ts'
 import { contentBytesOf, type Value } from '../types/value.ts'
 import { coerce } from './coerce.ts'
+import { mergedCollation, underCallCollation } from './collation.ts'
 import { collectedRows } from './collect-rows.ts'
 import { refuseCipher, visibleExtensionOverloads } from './extension-calls.ts'
 import { usesStatementContext } from './hoist.ts'
@@ -195,14 +196,27 @@ function passArguments(
       ? (resolvedTypes([...parameters, overloadParameter(type)], [...wanted, UNKNOWN], at).at(-1) as SqlType)
       : type
   const resultType = resultTypeOf(definition, declared, resolve)
+  const collation = passedCollation(args, inputs, at)
   const routine = {
     definition,
-    stateType: declared.state && resolve(declared.state),
-    argumentTypes: argumentTypes.map((type) => knownToCluster(type, inputs)),
+    collation,
+    stateType: declared.state && underCallCollation(resolve(declared.state), collation),
+    argumentTypes: argumentTypes.map((type) => underCallCollation(knownToCluster(type, inputs), collation)),
     resultType: knownToCluster(resultType, inputs),
     callerAuthors: inputs.authors,
   }
   return { routine, args, at }
+}
+
+/** As in PostgreSQL, a routine whose arguments have conflicting collations uses the default. */
+function passedCollation(
+  args: readonly Expression[],
+  inputs: StatementInputs,
+  at: number,
+): Collation | undefined {
+  if (inputs.environment.clusterVersion < RELEASE_19_LEVEL) return undefined
+  const { collation } = mergedCollation(args, at)
+  return collation?.oid === 0 ? undefined : collation
 }
 
 /** A temporary routine can put its rows into write plans, so they are anonymous until all nodes know row types. */
@@ -312,7 +326,7 @@ export function routineRows(call: BoundRoutineCall): SetCall {
       return asRows(set)
     },
   }
-  const columns = [{ name, type: routine.resultType, length: 0 }]
+  const columns = [{ name, type: underCallCollation(routine.resultType, routine.collation), length: 0 }]
   return {
     name,
     callee,

@@ -42,7 +42,7 @@ import {
   resolveUnknown,
   withObjectNames,
 } from './coerce.ts'
-import { collatedOperands, underCollation } from './collation.ts'
+import { collatedOperands, underCollation } from './collated-operands.ts'
 import { refuseUnseenFunction, visibleFunctions } from './extension-calls.ts'
 import { numberFor } from './function-choice.ts'
 import { assume, type StatementInputs, typeOfDecimal } from './inputs.ts'

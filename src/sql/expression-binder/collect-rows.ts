@@ -6,6 +6,7 @@ import type { AggregateFunction } from '../functions/aggregate.ts'
 import { Elements } from '../functions/postgres/arrays.ts'
 import type { ArrayType } from '../types/sql-type.ts'
 import { recordOf } from './bind-containers.ts'
+import { collatedAggregate, collatedKey } from './collated-operands.ts'
 import { comparable } from './json-operands.ts'
 import type { Binder, CallSyntax } from './scope.ts'
 
@@ -48,12 +49,18 @@ export function collectedRows(
   // PostgreSQL finds distinct values by sorting them.
   const order =
     isDistinct && written.length === 0
-      ? [{ expression: row, isDescending: false, nullsFirst: false }]
+      ? [{ expression: collatedKey(row, 'order', scope.inputs), isDescending: false, nullsFirst: false }]
       : written
   const filter =
     syntax.filter && binder.inner({ ...scope, window: undefined }).condition(syntax.filter, 'FILTER')
   return scope.aggregate(
-    { aggregate: COLLECT_ROWS, type, args: [row], isDistinct, filter, order },
+    {
+      aggregate: COLLECT_ROWS,
+      ...collatedAggregate('', { type, args: [row] }, isDistinct, scope.inputs),
+      isDistinct,
+      filter,
+      order,
+    },
     scope.outerNames?.() !== outerNames,
   )
 }

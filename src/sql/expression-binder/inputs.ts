@@ -9,13 +9,13 @@ import type { ExpressionSyntax, Literal } from '../parser/query-syntax.ts'
 import type { Definitions, TableDefinition } from '../schema/definition.ts'
 import type { RoutineDefinition, RoutineParameter, ViewDefinition } from '../schema/objects.ts'
 import type { PolicyDefinition } from '../schema/policies.ts'
-import { isIdenticalType } from '../types/compatibility.ts'
+import { bindsAlike } from '../types/compatibility.ts'
 import { readDecimal } from '../types/decimal.ts'
 import { readDouble } from '../types/double.ts'
 import { integerOf, smallNatural } from '../types/integer.ts'
 import { readNumeric } from '../types/numeric.ts'
 import { checkNoNul } from '../types/postgres/bytes-input.ts'
-import { BOOLEAN, declaredCollation, type SqlType, UNKNOWN } from '../types/sql-type.ts'
+import { BOOLEAN, type SqlType, UNKNOWN } from '../types/sql-type.ts'
 import type { Decimal, Value } from '../types/value.ts'
 import { type CoercionInputs, type DecimalType, STRUCTURED } from './coerce.ts'
 import { QueryMeter } from './query-meter.ts'
@@ -271,8 +271,7 @@ export function fitsInputs(
     types.length === inputs.types.length &&
     types.every(
       (type, at) =>
-        isIdenticalType(type, inputs.types[at] as SqlType) &&
-        declaredCollation(type)?.oid === declaredCollation(inputs.types[at] as SqlType)?.oid &&
+        bindsAlike(type, inputs.types[at] as SqlType) &&
         (type === STRUCTURED) === (inputs.types[at] === STRUCTURED),
     ) &&
     assumptions.every(({ index, probe, found }) => probe(values[index] as Value, values) === found)

@@ -7,13 +7,14 @@ import { hashKeyOf } from '../executor/pipeline/hash-key.ts'
 import { retainValue } from '../executor/pipeline/retained-values.ts'
 import { type CompareRows, rowOrder } from '../executor/pipeline/row-order.ts'
 import type { Accumulator, Aggregate, Collector } from '../functions/aggregate.ts'
+import { uncollatedValue } from '../types/collated-parts.ts'
 import { isPostgresOnly } from '../types/postgres/cast-rules.ts'
 import { printValue } from '../types/print.ts'
-import { elementOf, type SqlType } from '../types/sql-type.ts'
+import { hasKind, type SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import { sizeOfItems, sizeOfValue } from '../types/value-codec.ts'
 import { compileOutput } from './compile.ts'
-import type { Evaluate, Expression } from './expression.ts'
+import { type Evaluate, type Expression, uncollated } from './expression.ts'
 
 /** The memory of one entry in a set or array. */
 const ENTRY_BYTES = 48
@@ -30,9 +31,12 @@ export function compileAccumulator(
   const filter = aggregate.filter === null ? null : compile(aggregate.filter)
   // COUNT(*) has no argument that could be NULL.
   const takesNulls = argument === undefined || aggregate.aggregate.takesNulls
-  const collectors = aggregate.aggregate.collectors(aggregate)
   // D20: an aggregate that does not compare text itself gets it back from DISTINCT.
-  const passesText = argument?.type.kind === 'collated' && elementOf(aggregate.type).kind !== 'collated'
+  const passesText =
+    argument !== undefined && hasKind(argument.type, 'collated') && !hasKind(aggregate.type, 'collated')
+  const collectors = aggregate.aggregate.collectors(
+    passesText ? { ...aggregate, args: args.with(0, uncollated(argument)) } : aggregate,
+  )
   const start =
     isDistinct && argument !== undefined
       ? () => new Distinct(collectors(), argument.type, passesText)
@@ -92,7 +96,7 @@ class Distinct implements Collector {
     if (this.#seen.get(key) === true) return
     this.#seen.add(key, true)
     this.#seenBytes += ENTRY_BYTES + sizeOfValue(key)
-    this.#collector.add(this.#passesText && value !== null ? String(value) : value, second)
+    this.#collector.add(this.#passesText ? uncollatedValue(value) : value, second)
   }
 
   result(): Value {

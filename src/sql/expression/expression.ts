@@ -209,7 +209,7 @@ export function readsColumn(expression: Expression, test: (column: number) => bo
   return expression.kind === 'call' && expression.args.some((arg) => readsColumn(arg, test))
 }
 
-/** D18: the text that an expression converts to `collated`, and any other expression itself. */
+/** D18: the value that an expression converts to `collated`, and any other expression itself. */
 export function uncollated(expression: Expression): Expression {
   const isCollated = expression.kind === 'call' && expression.function === FUNCTION.collated
   return isCollated ? (expression.args[0] as Expression) : expression

@@ -218,6 +218,6 @@ export const comparisonFunctions: readonly SqlFunction[] = [
   define(FUNCTION.greaterOrEqual, '>=', PAIR, comparison('>=')),
   define(FUNCTION.isDistinct, 'is distinct from', PAIR, isDistinct, specialForm),
   define(FUNCTION.in, 'in', 'same same* -> boolean', isIn, specialForm),
-  define(FUNCTION.greatest, 'greatest', 'same* -> first', extreme(1)),
-  define(FUNCTION.least, 'least', 'same* -> first', extreme(-1)),
+  define(FUNCTION.greatest, 'greatest', 'same* -> first', extreme(1), { compares: 'order' }),
+  define(FUNCTION.least, 'least', 'same* -> first', extreme(-1), { compares: 'order' }),
 ]

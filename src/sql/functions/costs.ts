@@ -214,7 +214,7 @@ function evaluatesPath(number: number): boolean {
 function parsesJson({ function: number, type, args }: CallExpression, at: number): boolean {
   const from = must(args[at], 'argument').type
   if (JSON_PARSERS.has(number) || evaluatesPath(number)) return true
-  if (hasKind(from, 'jsonb')) return COMPARISONS.has(number)
+  if (hasKind(from, 'jsonb')) return COMPARISONS.has(number) || number === FUNCTION.collated
   return hasKind(type, 'jsonb') && (hasKind(from, 'json') || CASTS.has(number))
 }
 

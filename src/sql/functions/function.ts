@@ -51,6 +51,9 @@ export type ConstantArgument = (argument: number) => Value | undefined
  */
 export type Stability = 'always' | 'statement' | 'never' | 'subquery'
 
+/** Only a nondeterministic collation changes what is equal. */
+export type CollationUse = 'equality' | 'order'
+
 /** Compiles a call into a closure. `args` are the closures of its arguments, and `compile` makes further ones. */
 export type CompileCall = (
   call: CallExpression,
@@ -74,6 +77,8 @@ export interface SqlFunction extends NamedFunction {
   readonly isLong: boolean
   /** Equal integers of different widths can give different results. Only frozen functions must declare it. */
   readonly dependsOnWidth: boolean
+  /** It compares the values of its polymorphic arguments, so the binder applies their collations. */
+  readonly compares?: CollationUse | undefined
   readonly compile: CompileCall
   /** Its cost in steps, if it is slower than most functions (costs.ts). */
   readonly steps?: FunctionSteps | undefined
@@ -181,6 +186,7 @@ interface Traits {
   readonly waits?: boolean
   readonly isLong?: boolean
   readonly dependsOnWidth?: boolean
+  readonly compares?: CollationUse
   readonly steps?: FunctionSteps
 }
 
@@ -197,6 +203,7 @@ export function define(
     waits = false,
     isLong = false,
     dependsOnWidth = false,
+    compares,
     steps,
   }: Traits = {},
 ): SqlFunction {
@@ -213,6 +220,7 @@ export function define(
     waits,
     isLong,
     dependsOnWidth,
+    compares,
     compile,
     steps,
   }

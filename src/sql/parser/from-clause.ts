@@ -7,7 +7,7 @@ import { skipInformationSchema } from './operands.ts'
 import type { ExpressionSyntax, Name, SourceCallSyntax, SourceSyntax } from './query-syntax.ts'
 import { parseTableTarget } from './table-target.ts'
 import type { TokenReader } from './token-reader.ts'
-import { parseType } from './types.ts'
+import { parseType, withCollateClause } from './types.ts'
 
 type Join = Extract<SourceSyntax, { readonly kind: 'join' }>['join']
 
@@ -147,7 +147,11 @@ function parseFunctionAlias(
 function parseDefinitions(reader: TokenReader): SourceCallSyntax['definitions'] {
   const definitions = []
   reader.expect('(')
-  do definitions.push({ name: reader.name('a column name'), type: parseType(reader) })
+  do
+    definitions.push({
+      name: reader.name('a column name'),
+      type: withCollateClause(reader, parseType(reader)),
+    })
   while (reader.take(','))
   reader.expect(')')
   return definitions

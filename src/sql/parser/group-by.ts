@@ -62,5 +62,10 @@ export function ordinalOf(reader: TokenReader, expression: ExpressionSyntax): Ex
     // Later literals keep their indexes, so this one stays as an unused constant.
     reader.literalTokens[index] = -1
   }
-  return { kind: 'ordinal', number: Number(literal.text), at }
+  return {
+    kind: 'ordinal',
+    number: Number(literal.text),
+    ...(bare !== expression && { hasCollate: true }),
+    at,
+  }
 }

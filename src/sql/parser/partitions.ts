@@ -2,7 +2,6 @@
 
 import { isConstraintNext, parseColumnParts, parseConstraint } from './columns.ts'
 import { parseWritten } from './indexes.ts'
-import type { Name } from './query-syntax.ts'
 import type {
   BoundSyntax,
   ColumnSyntax,
@@ -20,13 +19,18 @@ export function parsePartitionKey(reader: TokenReader): PartitionKeySyntax | nul
   const { at } = reader
   if (reader.dialect !== 'postgres' || !reader.takeAll('partition by')) return null
   const strategy = reader.expectOne(['list', 'range', 'hash']) as PartitionKeySyntax['strategy']
-  const columns: Name[] = []
+  const columns: PartitionKeySyntax['columns'][number][] = []
   reader.expect('(')
   do {
-    const key = withoutByteCollation(reader.expression())
+    const written = reader.expression()
+    const key = withoutByteCollation(written)
     if (key.kind !== 'column' || key.table !== '' || !(reader.is(',') || reader.is(')')))
       return reader.unsupported('a partition key other than plain columns', '', key.at)
-    columns.push({ text: key.name, at: key.at })
+    columns.push({
+      text: key.name,
+      at: key.at,
+      ...(written.kind === 'collate' && { collation: written.collation }),
+    })
   } while (reader.take(','))
   reader.expect(')')
   return { strategy, columns, at }

@@ -55,7 +55,7 @@ export type ExpressionSyntax = Positioned &
         readonly rowParameter?: ExpressionSyntax
       })
     /** ORDER BY 2, GROUP BY 2: a one-based position in the select list. */
-    | { readonly kind: 'ordinal'; readonly number: number }
+    | { readonly kind: 'ordinal'; readonly number: number; readonly hasCollate?: boolean }
     /** A lower-case word that is part of the statement's shape, such as the field of EXTRACT. */
     | { readonly kind: 'symbol'; readonly text: string }
     /** The * of a select list or of COUNT(*). */

@@ -527,7 +527,7 @@ export interface ExplainOptions {
 
 export interface PartitionKeySyntax {
   readonly strategy: 'list' | 'range' | 'hash'
-  readonly columns: readonly Name[]
+  readonly columns: readonly (Name & { readonly collation?: QualifiedName })[]
   readonly at: number
 }
 

@@ -5,6 +5,7 @@ import { hasCall, rewriteExpression } from '../expression-binder/hoist.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { CONTAINER } from '../functions/postgres/container-numbers.ts'
 import type { IndexDefinition } from '../schema/definition.ts'
+import { hasKind } from '../types/sql-type.ts'
 import { keyColumns, type ValueTest, withKeyColumns } from './index-matching.ts'
 
 /** No index has a column with this number. */
@@ -22,7 +23,7 @@ export function usesCollation(expression: Expression): boolean {
  */
 export function withCollatedColumns(
   expression: Expression,
-  index: IndexDefinition,
+  index: Pick<IndexDefinition, 'columns' | 'keys'>,
   holds: ValueTest,
 ): Expression {
   const columns = keyColumns(index)
@@ -43,5 +44,5 @@ export function withCollatedColumns(
 export function hasCollatedColumn(part: Expression): boolean {
   return part.kind === 'call'
     ? part.args.some(hasCollatedColumn)
-    : part.kind === 'column' && part.type.kind === 'collated'
+    : part.kind === 'column' && hasKind(part.type, 'collated')
 }

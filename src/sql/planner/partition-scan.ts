@@ -13,8 +13,9 @@ import { rewriteExpression } from '../expression-binder/hoist.ts'
 import { chargeCopies } from '../expression-binder/plan-size.ts'
 import type { TableDefinition } from '../schema/definition.ts'
 import type { AccessRequest } from './access-path.ts'
+import { withCollatedColumns } from './companion-matching.ts'
 import { constraintsOf } from './constraints.ts'
-import { testOfInputs } from './index-matching.ts'
+import { testOfInputs, type ValueTest } from './index-matching.ts'
 import type { OrderedPlan, OrderGoal } from './order-goal.ts'
 import { orderedScan, type PlannedScan } from './ordered-sources.ts'
 import { leading } from './ordering.ts'
@@ -41,14 +42,13 @@ export function planPartitions(
   const { relation, table } = source
   const { definitions, inputs } = planning.statement.context
   const map = partitionMapOf(definitions, table)
+  const holds = testOfInputs(inputs, planning.taken)
   const { stated, withImplied } = constraintsOf(
-    conjuncts.map((one) => renumbered(one, indexOf)),
+    conjuncts.map((one) => inOrderOfBounds(renumbered(one, indexOf), table, holds)),
     { allows: () => true, extremeOf: () => null },
   )
   const constraint = (withImplied ?? stated).get(table.partitioning?.columns[0] ?? 0)
-  const partitions = source.isOnly
-    ? []
-    : map.select(plannedSlots(map, constraint, testOfInputs(inputs, planning.taken)))
+  const partitions = source.isOnly ? [] : map.select(plannedSlots(map, constraint, holds))
   chargeCopies(inputs, Math.max(0, partitions.length - 1) * sum(conjuncts, nodesOf))
   const planned = partitions.map((partition): PartitionScan => {
     planning.charge(PATH_COST * (1 + partition.indexes.length))
@@ -79,6 +79,18 @@ export function planPartitions(
   }
   planning.reorders.set(node, (goal) => orderedPartitions(node, planned, goal, planning))
   return node
+}
+
+/** D18: only an inequality in the order of the bounds can exclude partitions, just as it limits a companion. */
+function inOrderOfBounds(
+  condition: Expression,
+  { partitioning }: TableDefinition,
+  holds: ValueTest,
+): Expression {
+  const order = partitioning?.orders?.[0]
+  if (!order) return condition
+  const keys = [{ isDescending: false, isNullsFirst: false, order }]
+  return withCollatedColumns(condition, { columns: partitioning.columns.slice(0, 1), keys }, holds)
 }
 
 function sum<Item>(items: readonly Item[], amountOf: (item: Item) => number): number {
@@ -140,6 +152,7 @@ function followsBounds({ relation, table, map, inputs }: AppendNode, { expressio
   const [column = 0, other] = table.partitioning?.strategy === 'range' ? table.partitioning.columns : []
   return (
     other === undefined &&
+    !table.partitioning?.orders?.[0] &&
     expression.kind === 'column' &&
     expression.column === columnNumber(relation, column) &&
     inputs.every((scan) => scan.table !== map.defaultPartition)

@@ -93,7 +93,7 @@ function requestCompanion(table: TableDefinition, request: AccessRequest, planni
   const { tableRows, where, order } = request
   const parts = [where, ...(order ?? []).map(({ expression }) => expression)]
   if (tableRows < MIN_COMPANION_ROWS || !parts.some((part) => part && usesCollation(part))) return
-  const missing = missingCompanions(context.definitions, table)
+  const missing = missingCompanions(context.definitions, table, context.inputs.environment.clusterVersion)
   if (missing.length === 0) return
   const { index } = chooseAccessPath({ ...table, indexes: [...table.indexes, ...missing] }, request)
   if (index?.companionOf !== undefined && missing.includes(index))

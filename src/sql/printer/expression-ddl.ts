@@ -13,6 +13,7 @@ import { printName } from '../names/print-name.ts'
 import { SqlTokens } from '../parser/lexer.ts'
 import { collationByOid } from '../schema/collations.ts'
 import type { Definitions, StoredExpression, TableDefinition } from '../schema/definition.ts'
+import type { Partitioning } from '../schema/definition-parts.ts'
 import { type ExtensionName, extensionOfType, installedExtension } from '../schema/extensions.ts'
 import { isGateway } from '../schema/gateway-expressions.ts'
 import { PG_CATALOG } from '../schema/namespace-names.ts'
@@ -29,6 +30,7 @@ import { qualifyCalls } from './built-in-calls.ts'
 import { withAuthorMark, withCurrentNames } from './current-names.ts'
 import { columnTypeText, storedText } from './describe.ts'
 import { printCall, printLiteral, printText } from './expression.ts'
+import { partitionKeyText } from './partition-text.ts'
 
 const KEYWORDS = /^(?:current_(?:date|time|timestamp|user|role|catalog)|session_user|localtime(?:stamp)?)$/
 const ASSIGNMENTS: readonly number[] = [FUNCTION.assignmentCast, FUNCTION.zonedAssignmentCast]
@@ -46,6 +48,10 @@ export class DdlPrinter {
     this.#database = database
     this.#definitions = definitions
     this.dialect = dialect
+  }
+
+  partitionKey(table: TableDefinition, partitioning: Partitioning): string {
+    return partitionKeyText(table, partitioning, this.#definitions, printName)
   }
 
   /** The schema of an extension and a dot; empty if there is none. */

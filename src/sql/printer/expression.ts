@@ -8,7 +8,7 @@ import { writtenArguments } from '../expression-binder/session-zone.ts'
 import type { Aggregate } from '../functions/aggregate.ts'
 import { CASTS, FUNCTION } from '../functions/function-numbers.ts'
 import { functionOf } from '../functions/function-table.ts'
-import { ASCII_FORMS } from '../functions/postgres/collations.ts'
+import { caseForms } from '../functions/postgres/case-forms.ts'
 import { takesVariadicArray } from '../functions/postgres/strings.ts'
 import { printName } from '../names/print-name.ts'
 import { printValue, typeText } from '../types/print.ts'
@@ -130,7 +130,9 @@ const forms: ReadonlyMap<number, (args: readonly string[], call: CallExpression)
   [FUNCTION.in, ([operand, ...items]: readonly string[]) => `(${operand} IN (${items.join(', ')}))`],
   [FUNCTION.like, (args: readonly string[]) => printLike('LIKE', args)],
   [FUNCTION.ilike, (args: readonly string[]) => printLike('ILIKE', args)],
-  [ASCII_FORMS.get(FUNCTION.ilike)?.number ?? 0, (args: readonly string[]) => printLike('ILIKE', args)],
+  ...caseForms
+    .filter(({ name }) => name === 'ilike')
+    .map(({ number }) => [number, (args: readonly string[]) => printLike('ILIKE', args)] as const),
   [FUNCTION.collatedText, ([text]: readonly string[]) => `${text}`],
   [FUNCTION.array, (items: readonly string[]) => `ARRAY[${items.join(', ')}]`],
   ...[...CASTS].map((number) => [number, printCast] as const),

@@ -1,19 +1,30 @@
 /** The text of partition keys and bounds (F23), as PostgreSQL prints it. */
 
+import { columnOrder } from '../binder/partition-map.ts'
 import { columnOf } from '../rows/layout.ts'
-import type { TableDefinition } from '../schema/definition.ts'
+import type { Definitions, TableDefinition } from '../schema/definition.ts'
 import type { PartitionBound, Partitioning, RangeLimit } from '../schema/definition-parts.ts'
+import { uncollatedValue } from '../types/collated-parts.ts'
 import { postgresText } from '../types/postgres/text-form.ts'
-import type { SqlType } from '../types/sql-type.ts'
+import { isCollatable, type SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import { printText } from './expression.ts'
 
+/** A range key whose bounds do not follow the collation of its column says so, or a restore would move them. */
 export function partitionKeyText(
   table: TableDefinition,
-  { strategy, columns }: Partitioning,
+  { strategy, columns, orders }: Partitioning,
+  definitions: Definitions,
   quote: (name: string) => string,
 ): string {
-  return `${strategy.toUpperCase()} (${columns.map((id) => quote(columnOf(table, id).name)).join(', ')})`
+  const keys = columns.map((id, at) => {
+    const { name, type } = columnOf(table, id)
+    const order = orders?.[at] ?? ''
+    if (strategy !== 'range' || !isCollatable(type) || order === columnOrder(table, id, definitions))
+      return quote(name)
+    return `${quote(name)} COLLATE "${order === '' ? 'C' : 'default'}"`
+  })
+  return `${strategy.toUpperCase()} (${keys.join(', ')})`
 }
 
 export function boundText(
@@ -28,7 +39,9 @@ export function boundText(
   if (kind === 'list') return `FOR VALUES IN (${values.map((value) => literal(value, 0)).join(', ')})`
   const limitsText = (limits: readonly RangeLimit[]): string =>
     limits
-      .map((limit, at) => (limit.kind === 'value' ? literal(limit.value, at) : limit.kind.toUpperCase()))
+      .map((limit, at) =>
+        limit.kind === 'value' ? literal(uncollatedValue(limit.value), at) : limit.kind.toUpperCase(),
+      )
       .join(', ')
   return `FOR VALUES FROM (${limitsText(from)}) TO (${limitsText(to)})`
 }

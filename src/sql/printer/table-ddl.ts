@@ -24,7 +24,6 @@ import { printText } from './expression.ts'
 import type { DdlPrinter } from './expression-ddl.ts'
 import { TIMINGS } from './foreign-key-text.ts'
 import { nullsClause, operatorClassClause, storageClause } from './index-clauses.ts'
-import { partitionKeyText } from './partition-text.ts'
 import { tuningStatements } from './tuning-ddl.ts'
 
 export function commentOn(target: string, comment: string | undefined): string[] {
@@ -181,7 +180,7 @@ export class TableDdl {
     const options = Object.entries(JSON.parse(optionsText(table)) as Record<string, string | number>)
     const settings = options.map(([option, value]) => `${option} = ${printText(String(value))}`)
     const key = table.partitioning
-      ? ` PARTITION BY ${partitionKeyText(table, table.partitioning, printName)}`
+      ? ` PARTITION BY ${this.#printer.partitionKey(table, table.partitioning)}`
       : ''
     return `CREATE TABLE ${this.#name} (\n  ${parts.join(',\n  ')}\n)${key} WITH (${settings.join(', ')})`
   }

@@ -4,10 +4,9 @@
  */
 
 import type { ByteString } from '../../lib/bytes.ts'
-import { textOrder } from '../collation/orders.ts'
 import type { IndexDefinition, IndexKeyDefinition } from '../schema/definition.ts'
 import { isCompanion } from '../schema/index-keys.ts'
-import { CollatedText } from '../types/kinds/collated.ts'
+import { collatedType, converterOf } from '../types/collated-parts.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import { checkKeySize, decodeIndexColumns, encodeNullableColumns } from './key-codec.ts'
@@ -36,8 +35,7 @@ export function encodeDirected(
 /** The bounds of a range in a collated key are collated already. */
 function encodeColumn(type: SqlType, order: string | undefined, value: Value): ByteString {
   if (order === undefined) return encodeNullableColumns([type], [value])
-  const collated = typeof value === 'string' ? new CollatedText(value, textOrder(order)) : value
-  return encodeNullableColumns([{ kind: 'collated' }], [collated])
+  return encodeNullableColumns([collatedType(type, order)], [converterOf(type, order)(value)])
 }
 
 /** The columns of an entry. Throws SqlFailure if they are too long, except that those of a companion are cut. */

@@ -110,9 +110,11 @@ export interface Partitioning {
   readonly revision: number
   /** Its primary key was added with ONLY, and some partition has not attached its own yet. */
   readonly isKeyInvalid?: boolean
+  /** D18: the order of the bounds in each column of a range key. Before cluster version 19 they were bytewise. */
+  readonly orders?: readonly string[]
 }
 
-/** One column of a range bound. `value` is NULL for MINVALUE and MAXVALUE. */
+/** One column of a range bound. `value` is NULL for MINVALUE and MAXVALUE, and collated if its column has an order. */
 export interface RangeLimit {
   readonly kind: 'minvalue' | 'value' | 'maxvalue'
   readonly value: Value

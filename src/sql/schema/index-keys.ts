@@ -3,7 +3,7 @@
 import { columnsOf, uncollated } from '../expression/expression.ts'
 import { columnOf } from '../rows/layout.ts'
 import type { SqlType } from '../types/sql-type.ts'
-import type { IndexDefinition, StoredExpression, TableDefinition } from './definition.ts'
+import type { IndexDefinition, IndexKeyDefinition, StoredExpression, TableDefinition } from './definition.ts'
 import type { DeferrableConstraint } from './definition-parts.ts'
 
 export const INDEX_METHODS = ['btree', 'hash', 'gin', 'gist', 'spgist', 'brin', 'hnsw', 'ivfflat'] as const
@@ -108,15 +108,20 @@ export function droppedIndex(index: IndexDefinition): IndexDefinition {
   return { ...rest, name: '', state: 'dropped', problem: '' }
 }
 
+export function isCollatedKey(key: IndexKeyDefinition | undefined): boolean {
+  const expression = key?.expression?.expression
+  return expression !== undefined && uncollated(expression) !== expression
+}
+
 /** D20: the index with the columns and expressions that were written, in place of their sort keys. */
 export function withoutCollatedKeys<Index extends Pick<IndexDefinition, 'columns' | 'keys'>>(
   index: Index,
 ): Index {
-  if (!index.keys?.some((key) => key.expression?.expression.type.kind === 'collated')) return index
+  if (!index.keys?.some(isCollatedKey)) return index
   const columns = [...index.columns]
   const keys = index.keys.map((key, at) => {
     const { expression: stored, ...plain } = key
-    if (stored?.expression.type.kind !== 'collated') return key
+    if (stored === undefined || !isCollatedKey(key)) return key
     const expression = uncollated(stored.expression)
     if (expression.kind !== 'column' || stored.source !== undefined)
       return { ...key, expression: { ...stored, expression } }

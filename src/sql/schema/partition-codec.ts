@@ -3,7 +3,7 @@
 import type { Value } from '../types/value.ts'
 import { readValue, writeValue } from '../types/value-codec.ts'
 import type { PartitionBound, Partitioning, PartitionLink, RangeLimit } from './definition-parts.ts'
-import { BOOLEAN, type FieldCodec, listOf, oneOf, recordOf, U32 } from './field-codec.ts'
+import { BOOLEAN, type FieldCodec, listOf, oneOf, recordOf, STRING, U32 } from './field-codec.ts'
 
 const VALUE: FieldCodec<Value> = { write: writeValue, read: readValue }
 const KIND = oneOf(['minvalue', 'value', 'maxvalue'])
@@ -28,6 +28,7 @@ export const PARTITIONING = recordOf<Partitioning>({
   columns: [2, listOf(U32)],
   revision: [3, U32],
   isKeyInvalid: [4, BOOLEAN],
+  orders: [5, listOf(STRING)],
 })
 
 export const PARTITION_LINK = recordOf<PartitionLink>({

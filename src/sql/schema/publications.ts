@@ -2,6 +2,7 @@
 
 import { SqlFailure } from '../errors/failure.ts'
 import type { Definitions, IndexDefinition, TableDefinition } from './definition.ts'
+import { withoutCollatedKeys } from './index-keys.ts'
 import { databaseOf, databaseOid, schemaName } from './namespace-names.ts'
 import type { PublicationDefinition } from './objects.ts'
 import { parentOf } from './partitions.ts'
@@ -79,7 +80,9 @@ export function identityIndexOf({
   indexes,
 }: TableDefinition): Pick<IndexDefinition, 'id' | 'columns'> | undefined {
   if (tuning?.replicaIdentity !== undefined && !tuning.primaryKey?.isReplicaIdentity)
-    return indexes.find(({ isReplicaIdentity, state }) => isReplicaIdentity && state === 'ready')
+    return indexes
+      .map(withoutCollatedKeys)
+      .find(({ isReplicaIdentity, state }) => isReplicaIdentity && state === 'ready')
   return primaryKey.length === 0 ? undefined : { id: 0, columns: primaryKey }
 }
 

@@ -1,7 +1,14 @@
 /** Type compatibility: whether two types are the same, and whether a cast between them leaves the values unchanged. */
 
 import { isPostgresOnly } from './postgres/cast-rules.ts'
-import { elementOf, isPgvectorKind, type SqlType, type TypeKind, UNKNOWN } from './sql-type.ts'
+import {
+  declaredCollation,
+  elementOf,
+  isPgvectorKind,
+  type SqlType,
+  type TypeKind,
+  UNKNOWN,
+} from './sql-type.ts'
 import { isSameRepresentation } from './widening.ts'
 
 /** From narrow to wide. */
@@ -37,6 +44,18 @@ export function isSameType(a: SqlType, b: SqlType): boolean {
 /** Like isSameType(), but domains and the names of fields must match too. */
 export function isIdenticalType(a: SqlType, b: SqlType): boolean {
   return a === b || (isSameType(a, b) && hasSameNames(a, b))
+}
+
+/** Whether what was bound for one type also serves the other. Their collations must match too. */
+export function bindsAlike(a: SqlType, b: SqlType): boolean {
+  return a === b || (isIdenticalType(a, b) && hasSameCollations(a, b))
+}
+
+function hasSameCollations(a: SqlType, b: SqlType): boolean {
+  const [first, second] = [elementOf(a), elementOf(b)]
+  if (first.kind !== 'record' || second.kind !== 'record')
+    return declaredCollation(a)?.oid === declaredCollation(b)?.oid
+  return first.fields.every(({ type }, at) => hasSameCollations(type, second.fields[at]?.type ?? UNKNOWN))
 }
 
 function hasSameNames(a: SqlType, b: SqlType): boolean {

@@ -124,10 +124,13 @@ export function jsonbOfTree(tree: JsonTree): Jsonb {
   return new Jsonb(flat(treeText(tree), 'utf8'))
 }
 
+/** Returns bytes, one in each character, that sort as the string should. */
+type StringKey = (text: string) => string
+
 /** The key of any valid JSON text. As in PostgreSQL, an empty array at the top level sorts before the scalars. */
-function jsonKey(json: string): string {
+export function jsonKey(json: string, stringKey?: StringKey): string {
   const tree = parseTree(json)
-  return Array.isArray(tree) && tree.length === 0 ? '\x00' : flat(treeKey(tree), 'latin1')
+  return Array.isArray(tree) && tree.length === 0 ? '\x00' : flat(treeKey(tree, stringKey), 'latin1')
 }
 
 /** A concatenated string keeps all its parts, which take many times the memory that is counted for it. */
@@ -136,21 +139,23 @@ function flat(text: string, encoding: BufferEncoding): string {
 }
 
 /** The first byte orders null, strings, negative numbers, zero, positive numbers, false, true, arrays and objects. */
-function treeKey(tree: JsonTree): string {
-  if (typeof tree === 'string') return scalarKey(tree)
+function treeKey(tree: JsonTree, stringKey?: StringKey): string {
+  if (typeof tree === 'string') return scalarKey(tree, stringKey)
   if (Array.isArray(tree)) {
     let key = `\x08${u32(tree.length)}`
-    for (const element of tree) key += treeKey(element)
+    for (const element of tree) key += treeKey(element, stringKey)
     return key
   }
   let key = `\x09${u32(tree.size)}`
-  for (const { bytes, value } of sortedMembers(tree)) key += terminated(bytes) + treeKey(value)
+  for (const { bytes, value } of sortedMembers(tree))
+    key +=
+      terminated(stringKey?.(Buffer.from(bytes, 'latin1').toString()) ?? bytes) + treeKey(value, stringKey)
   return key
 }
 
 /** The key of a scalar, which is given as JSON text. */
-export function scalarKey(scalar: string): string {
-  if (scalar.startsWith('"')) return `\x02${terminated(utf8Of(unquote(scalar)))}`
+export function scalarKey(scalar: string, stringKey: StringKey = utf8Of): string {
+  if (scalar.startsWith('"')) return `\x02${terminated(stringKey(unquote(scalar)))}`
   if (scalar === 'null') return '\x01'
   if (scalar === 'false' || scalar === 'true') return scalar === 'false' ? '\x06' : '\x07'
   const { isNegative, digits, point } = numberParts(scalar)

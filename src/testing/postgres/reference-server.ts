@@ -10,7 +10,7 @@ export interface ReferenceServer {
   /** Runs `use` with a connection to a new database. Like ours, it is named `kvorum` and is owned by `root`. */
   withDatabase<T>(
     use: (client: WireClient, connect: (user?: string) => Promise<WireClient>) => Promise<T>,
-    ctype?: string,
+    localeOptions?: string,
   ): Promise<T>
   /** Fails the test with a difference, unless it is null or empty. The message names another version of the server. */
   assertNoDifference(difference: string | null): void
@@ -35,9 +35,9 @@ export async function startReferenceServer(major?: PostgresVersion): Promise<Ref
   return {
     assertNoDifference: (difference) =>
       assert.ok(!difference, difference + versionNoteOf(version, serverVersion(major))),
-    withDatabase: async (use, ctype) => {
+    withDatabase: async (use, localeOptions) => {
       await admin.query('DROP DATABASE IF EXISTS kvorum WITH (FORCE)')
-      const locale = ctype === undefined ? '' : `TEMPLATE template0 LC_CTYPE '${ctype}'`
+      const locale = localeOptions === undefined ? '' : `TEMPLATE template0 ${localeOptions}`
       await admin.query(`CREATE DATABASE kvorum OWNER root ${locale}`)
       const connect = (user = 'root'): Promise<WireClient> =>
         WireClient.open(to, { user, database: 'kvorum' })

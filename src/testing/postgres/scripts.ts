@@ -46,9 +46,10 @@ export function scriptNames(version?: PostgresVersion): string[] {
   )
 }
 
-/** A script's first line can name the locale in which PostgreSQL must classify its characters. */
+/** A script's first line can name the locale in which PostgreSQL must classify its characters. Returns its clause. */
 export function ctypeOf(name: string): string | undefined {
-  return /^-- LC_CTYPE (\S+)/.exec(readFileSync(SCRIPTS + name, 'utf8'))?.[1]
+  const ctype = /^-- LC_CTYPE (\S+)/.exec(readFileSync(SCRIPTS + name, 'utf8'))?.[1]
+  return ctype && `LC_CTYPE '${ctype}'`
 }
 
 /** The scripts that a real server can run. Those of vectors need pgvector. */

@@ -117,7 +117,7 @@ async function compareAll(client: WireClient): Promise<void> {
 
 const server = must(await startReferenceServer(), 'installation of PostgreSQL')
 try {
-  await server.withDatabase(compareAll, 'C.UTF-8')
+  await server.withDatabase(compareAll, "LC_CTYPE 'C.UTF-8'")
 } finally {
   server.stop()
 }

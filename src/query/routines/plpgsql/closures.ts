@@ -14,7 +14,7 @@ import { cheapOperationOf } from '../../../sql/functions/arithmetic.ts'
 import { FUNCTION } from '../../../sql/functions/function-numbers.ts'
 import type { ExpressionSyntax } from '../../../sql/parser/query-syntax.ts'
 import type { ParsedStatement } from '../../../sql/parser/syntax.ts'
-import { isBinaryCoercible, isIdenticalType } from '../../../sql/types/compatibility.ts'
+import { bindsAlike, isBinaryCoercible } from '../../../sql/types/compatibility.ts'
 import type { SqlType } from '../../../sql/types/sql-type.ts'
 import type { Value } from '../../../sql/types/value.ts'
 import type { StatementCall } from '../../call.ts'
@@ -52,7 +52,7 @@ export function findClosure(closures: readonly Closure[], types: readonly SqlTyp
     for (; at < slots.length; at++) {
       const type = types[slots[at] as number] as SqlType
       if (type === own[at]) continue
-      if (!isIdenticalType(type, own[at] as SqlType)) break
+      if (!bindsAlike(type, own[at] as SqlType)) break
       own[at] = type
     }
     if (at === slots.length) return closure

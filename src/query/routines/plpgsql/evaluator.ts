@@ -8,7 +8,14 @@ import type { TypedValue } from '../../../sql/expression-binder/inputs.ts'
 import type { ExpressionSyntax } from '../../../sql/parser/query-syntax.ts'
 import type { ParsedStatement } from '../../../sql/parser/syntax.ts'
 import { type EmbeddedSql, type PlProgram, type PlQuery, SYNTAX_BYTES } from '../../../sql/plpgsql/syntax.ts'
-import { BOOLEAN, type RowType, type SqlType, TEXT, UNKNOWN } from '../../../sql/types/sql-type.ts'
+import {
+  BOOLEAN,
+  type Collation,
+  type RowType,
+  type SqlType,
+  TEXT,
+  UNKNOWN,
+} from '../../../sql/types/sql-type.ts'
 import { contentBytesOf, shortened, type Value } from '../../../sql/types/value.ts'
 import { parseMessage } from '../../parse-message.ts'
 import { cached } from '../../runtime/cached.ts'
@@ -36,6 +43,8 @@ export class Evaluator<Program extends Pick<PlProgram, 'slots' | 'found'> = PlPr
   readonly variables: Variables
   /** The type of the value that was evaluated last. */
   type: SqlType = UNKNOWN
+  /** That of the arguments, which variables have unless they declare one. */
+  collation: Collation | undefined
   rowCount = 0
   /** The text of the SQL statement that is running or has failed; otherwise ''. */
   statementText = ''

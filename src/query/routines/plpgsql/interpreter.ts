@@ -7,6 +7,7 @@ import { roleOf } from '../../../api/actor.ts'
 import { isAtLeast, type SqlRole } from '../../../engine/accounts/account.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { Suspension } from '../../../sql/expression/suspension.ts'
+import { underCallCollation } from '../../../sql/expression-binder/collation.ts'
 import { isCaught, STACKED_ITEMS } from '../../../sql/plpgsql/conditions.ts'
 import type { PlAction, PlFor, PlLabel, PlStatement, PlTry, PlType } from '../../../sql/plpgsql/syntax.ts'
 import { type SqlType, TEXT, UNKNOWN } from '../../../sql/types/sql-type.ts'
@@ -321,11 +322,13 @@ export class Interpreter implements RunningCall {
   }
 
   #typeOf(type: PlType): SqlType {
-    const { variables, around } = this.#evaluator
+    const { variables, around, collation } = this.#evaluator
     if (type.kind === 'record') return ANY_RECORD
-    return type.kind === 'variable'
-      ? variables.declaredType(type.source)
-      : resolveDeclaredType(type, around.bindings)
+    if (type.kind === 'variable') return variables.declaredType(type.source)
+    const declared = resolveDeclaredType(type, around.bindings)
+    return type.kind === 'named' && !type.syntax.collation
+      ? underCallCollation(declared, collation)
+      : declared
   }
 
   /** If the statements fail, their changes are undone and their locks released. Variables keep their values. */

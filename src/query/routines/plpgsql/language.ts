@@ -3,6 +3,7 @@
 import { routineLabel } from '../../../sql/ddl/routine-names.ts'
 import { notSupported } from '../../../sql/errors/failure.ts'
 import type { ResolvedRoutine, TriggerData } from '../../../sql/expression/routine-access.ts'
+import { underCallCollation } from '../../../sql/expression-binder/collation.ts'
 import { parseProgram } from '../../../sql/plpgsql/parse-program.ts'
 import { cachedProgramOf, headerOf, INLINE_HEADER, parsedBodyOf } from '../../../sql/plpgsql/programs.ts'
 import type { PlHeader, PlProgram, PlVariable, TRIGGER_VARIABLES } from '../../../sql/plpgsql/syntax.ts'
@@ -18,7 +19,7 @@ import { MEMORY_OWNER } from './variables.ts'
 
 export function* runPlpgsql(
   run: RoutineRun,
-  { definition, argumentTypes, resultType }: ResolvedRoutine,
+  { definition, argumentTypes, resultType, collation }: ResolvedRoutine,
   args: readonly Value[],
   trigger?: TriggerData,
 ): Routine<Value> {
@@ -31,6 +32,7 @@ export function* runPlpgsql(
     run.memory.take(program.bytes, MEMORY_OWNER)
   const evaluator = new Evaluator(run, program)
   const { variables } = evaluator
+  evaluator.collation = collation
   const types = outputTypes(resultType, parameters.filter(isOutput).length, isProcedure)
   const outputs: PlVariable[] = []
   let input = 0
@@ -38,7 +40,7 @@ export function* runPlpgsql(
     const variable = program.parameters[at] as PlVariable
     if (isInput(parameter))
       variables.declare(variable, argumentTypes[input] as SqlType, args[input++] as Value)
-    else variables.declare(variable, types[outputs.length] as SqlType, null)
+    else variables.declare(variable, underCallCollation(types[outputs.length] as SqlType, collation), null)
     if (isOutput(parameter)) outputs.push(variable)
   }
   if (program.result !== null) variables.declare(program.result, resultType, null)

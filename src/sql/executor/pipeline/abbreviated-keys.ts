@@ -48,8 +48,8 @@ export class AbbreviatedKeys {
   }
 
   /** The two numbers are the first bytes of its sort key. */
-  #addCollated({ text, order }: CollatedText): void {
-    const key = order.collator.sortKey(text, 2 * KEY_BYTES)
+  #addCollated(text: CollatedText): void {
+    const key = text.keyPrefix(2 * KEY_BYTES)
     const sign = this.#directions[0]?.isDescending ? -1 : 1
     for (const from of [0, KEY_BYTES]) {
       let number = 0

@@ -178,8 +178,8 @@ const concatenate = nonStrict(([a = null, b = null]) =>
 
 const PAIR = 'anyarray anyarray -> boolean'
 const SEARCH = 'anycompatiblearray anycompatible'
-const hashing = { steps: { call: 500, ...HASHING } }
-const comparing = { steps: { call: 300, character: 6 } }
+const hashing = { compares: 'equality', steps: { call: 500, ...HASHING } } as const
+const comparing = { compares: 'equality', steps: { call: 300, character: 6 } } as const
 
 const functions: readonly SqlFunction[] = [
   define(1220, '@>', PAIR, strict(contains), hashing),

@@ -92,6 +92,7 @@ const others: readonly SqlFunction[] = [
     nonStrict((values) => values.filter((value) => value !== null).length),
   ),
   define(1118, 'width_bucket', 'anycompatible anycompatiblearray -> int', strict(bucketAmong), {
+    compares: 'order',
     steps: { call: 5_000, character: 40 },
   }),
   define(
