@@ -108,7 +108,7 @@ const EXAMPLES: Readonly<Record<Exclude<StatementSyntax['kind'], 'unsupported' |
   subscribe: 'SUBSCRIBE TO t',
   'create user': "CREATE USER ann WITH PASSWORD 'p'",
   'alter user': 'ALTER USER ann RESTORE',
-  'drop user': 'DROP USER ann',
+  'drop user': 'DROP USER ann PURGE',
   'create view': 'CREATE VIEW v AS select 1',
   'alter view': 'ALTER VIEW v RENAME TO w',
   'drop view': 'DROP VIEW v',

@@ -20,7 +20,7 @@ import {
   withoutGrants,
 } from './privileges/holders.ts'
 import { withFirstAccess } from './privileges/new-objects.ts'
-import { authorizeChangeByRole } from './privileges/schema-changes.ts'
+import { authorizeChangeByRole, authorizeOwnedTables } from './privileges/schema-changes.ts'
 import { changeQuotaFailure } from './privileges/schema-quota.ts'
 import { removedNames } from './privileges/temporary-access.ts'
 
@@ -64,6 +64,7 @@ export function authorizedChange<Change extends Partial<ProposedChange>>(
   if (overQuota !== null) throw overQuota
   if (change.isAuthorized) return change
   if (isAllowedByRole(call, change, committed)) {
+    authorizeOwnedTables(actor, change, definitions, at)
     // F11: a temporary object belongs to its creator.
     const owner =
       !isAdministrator(actor.role) && isTemporaryChange(change, definitions) ? SERVICE_AUTHOR : ROOT_AUTHOR

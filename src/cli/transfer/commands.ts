@@ -67,6 +67,10 @@ function addImportCommand(program: Command): void {
       '--skip-unsupported',
       'Restore a dump of PostgreSQL or SQLite without the features that Kvorum lacks.',
     )
+    .option(
+      '--missing-owner <role>',
+      'Give this role the objects of a PostgreSQL dump whose owners do not exist.',
+    )
     .option('--key-column <name>', 'Column that contains the keys. Default: key.')
     .option('--value-column <name>', 'Column that contains the values. Default: value.')
     .option('--key-prefix <text>', 'Add this prefix to every key.')

@@ -50,7 +50,8 @@ export async function runImport(
     await input?.close()
     throw error
   })
-  const task = { ...context, link, tally: new TransferStats(), isDryRun: given.dryRun === true }
+  const { dryRun, missingOwner } = given
+  const task = { ...context, link, tally: new TransferStats(), isDryRun: dryRun === true, missingOwner }
   try {
     return await summarized(task, { name, work, input }, options, (loader) => {
       if (input === null) return (isRedis ? importRedis : importPostgres)(task, loader, source, options)

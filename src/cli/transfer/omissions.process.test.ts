@@ -190,13 +190,38 @@ test('the dry run of a dump advances no sequence, and passes a check that needs 
 })
 
 test('an object that gets another owner or database than in the dump is reported', async () => {
-  const { warnings } = await restore(`CREATE TABLE public.mine (n integer);
+  const dump = `CREATE TABLE public.mine (n integer);
     ALTER TABLE public.mine OWNER TO postgres;
     ALTER TABLE public.mine OWNER TO stranger;
     SET SESSION AUTHORIZATION 'author';
     \\connect template1
-    CREATE TABLE public.everywhere (n integer);`)
-  assert.match(`${warnings}`, /AUTHORIZATION.*: line 5,.*template1.*: line 7,.*: stranger$/)
+    CREATE TABLE public.everywhere (n integer);`
+  const { warnings } = await restore(dump, { missingOwner: 'root' })
+  assert.match(`${warnings}`, /AUTHORIZATION.*: line 5,.*template1.*: line 7,.*to root.*: stranger$/)
+})
+
+test('a missing owner stops the import before anything changes, unless another role gets its objects', async () => {
+  await sql('CREATE ROLE heir')
+  const dump = `CREATE ROLE chief; ALTER ROLE chief WITH SUPERUSER LOGIN;
+    CREATE ROLE clerk LOGIN;
+    CREATE TABLE public.estate (n integer); ALTER TABLE public.estate OWNER TO chief;
+    CREATE TABLE public.ledger (n integer); ALTER TABLE public.ledger OWNER TO clerk;
+    CREATE VIEW public.share AS SELECT n FROM public.estate; ALTER TABLE public.share OWNER TO "Gone";
+    CREATE TABLE public.will (n integer); ALTER TABLE public.will OWNER TO "Gone";
+    CREATE DATABASE manor; ALTER DATABASE manor OWNER TO lord;`
+  const owners = `SELECT relowner::regrole::text FROM pg_class
+    WHERE relname IN ('estate', 'ledger', 'share', 'will') ORDER BY relname`
+  for (const [options, errors] of [
+    [{ skipUnsupported: true }, /^6: role "Gone" does not exist[^,]*,8: role "lord" does not exist[^,]*$/],
+    [{ missingOwner: 'typo' }, /^6: role "typo" does not exist[^,]*$/],
+  ] as const) {
+    assert.match(`${errorsOf(await restore(dump, options))}`, errors)
+    assert.equal(await sql(owners), '')
+  }
+  assert.deepEqual(errorsOf(await restore(dump, { missingOwner: 'heir' })), [])
+  assert.equal(await sql(owners), 'root,clerk,heir,heir')
+  const authorized = await restore("SET SESSION AUTHORIZATION 'heir';\nCREATE VIEW public.other AS SELECT 1;")
+  assert.match(`${errorsOf(authorized)}`, /^3: the object would not belong to heir/)
 })
 
 test('a value that its type cannot hold stops the import before anything changes', async () => {

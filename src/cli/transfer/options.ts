@@ -43,6 +43,7 @@ export interface ImportOptions extends SharedOptions {
   readonly encoding?: string
   readonly dialect?: Dialect
   readonly skipUnsupported?: boolean
+  readonly missingOwner?: string
   readonly decimal?: 'point' | 'comma'
   readonly dateOrder?: (typeof DATE_ORDERS)[number]
   /** Years with two digits are among the 100 years that start with this one. */
@@ -131,7 +132,7 @@ const FLAG_SCOPES: readonly (readonly [readonly Flag[], RegExp, string])[] = [
   [['null'], /csv rows/, 'CSV with --table'],
   [['encoding'], /csv|jsonl|sql/, 'text files'],
   [['dialect'], /sql/, 'SQL files'],
-  [['skipUnsupported'], /sql|postgres/, 'SQL files and PostgreSQL servers'],
+  [['skipUnsupported', 'missingOwner'], /sql|postgres/, 'SQL files and PostgreSQL servers'],
   [['onConflict'], /^(?!sql|postgres)/, 'formats other than SQL; in a SQL file, use ON CONFLICT'],
   [['resumeAt', 'format'], /^(?!redis|postgres)/, 'files'],
   [['follow'], /redis|postgres/, 'imports from a running Redis or PostgreSQL server'],

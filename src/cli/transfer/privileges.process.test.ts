@@ -95,7 +95,6 @@ test('an import skips the grants of missing roles, but never adopts the code of 
     'CREATE ROLE app;',
     'ALTER ROLE app WITH NOCREATEDB;',
     'CREATE TABLE public.kept (id integer);',
-    'ALTER TABLE public.kept OWNER TO nobody;',
     'GRANT SELECT ON TABLE public.kept TO nobody;',
     'GRANT SELECT ON TABLE public.kept TO app;',
   )

@@ -33,6 +33,8 @@ export interface TransferTask extends TransferContext {
   readonly isDryRun: boolean
   /** Set in a dry run whose `link` leads to a scratch copy, which is written like a real target. */
   readonly isScratch?: true
+  /** The role that gets the objects of a dump whose own owners do not exist. */
+  readonly missingOwner?: string | undefined
 }
 
 /** A task that reads or writes the keys of the 16 databases, or those of one shard. */

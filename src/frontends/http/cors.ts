@@ -7,7 +7,7 @@ import type { FastifyReply, FastifyRequest } from 'fastify'
 const METHODS = 'GET, HEAD, PUT, PATCH, POST, DELETE'
 const REQUEST_HEADERS =
   'authorization, content-type, idempotency-key, if-match, if-modified-since, if-none-match, if-range, ' +
-  'if-unmodified-since, last-event-id, range, x-kvorum-min-revision'
+  'if-unmodified-since, last-event-id, range, x-kvorum-ignore-settings, x-kvorum-min-revision'
 const REPLY_HEADERS =
   'etag, link, retry-after, idempotency-replayed, x-kvorum-revision, x-kvorum-node, x-kvorum-leader, x-kvorum-term, ' +
   'x-kvorum-ttl-ms, x-kvorum-consistency, content-disposition, content-range'

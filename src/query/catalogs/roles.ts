@@ -13,13 +13,16 @@ import {
   ownerOf,
 } from '../../engine/accounts/account.ts'
 import { isServedAs } from '../../protocol/postgres-versions.ts'
-import { roleName } from '../../sql/privileges/role-names.ts'
+import { droppedName, roleName } from '../../sql/privileges/role-names.ts'
 import { roleByOid } from '../../sql/privileges/role-privileges.ts'
 import { DATABASE_OWNER_ROLE, securableDatabase } from '../../sql/privileges/securable.ts'
 import { clusterSettingsOf, liveSettings, settingsIn } from '../../sql/privileges/stored-settings.ts'
+import { rolesNamedIn } from '../../sql/schema/access-changes.ts'
+import type { Definitions } from '../../sql/schema/definition.ts'
 import { canonicalDatabase } from '../../sql/schema/namespace-names.ts'
 import { ROOT_AUTHOR, type RoutineSetting } from '../../sql/schema/objects.ts'
 import { allows, hasPrivilegesOf, isAdministrator, sharesDatabase } from '../privileges/holders.ts'
+import { cached } from '../runtime/cached.ts'
 import type { StoredSystemTable, SystemRow } from '../system/system-row.ts'
 import { type CatalogObjects, type CatalogReader, FIRST_DEFAULT_OID } from './objects.ts'
 import { accountOid, RoleDirectory } from './role-directory.ts'
@@ -71,6 +74,8 @@ export function rolesTable(reader: CatalogReader, table: string): StoredSystemTa
       rolconfig: config,
     }
   }
+  /** The accounts that have not been dropped, as far as a role object has their name. */
+  const owners = new Map<string, string>()
   const own = actor.role === 'none' ? accountOf(actor.owner).name : actor.user
   return {
     ranges: () => [ACCOUNTS_RANGE],
@@ -78,19 +83,40 @@ export function rolesTable(reader: CatalogReader, table: string): StoredSystemTa
     rowOf: (_host, { key, value }) => {
       const account = decodeAccount(nameAt(key), value)
       const { name, role, isOn, droppedMs } = account
+      if (droppedMs === 0 && definitions.role(name) !== null) owners.set(name, ownerOf(account))
       if (droppedMs !== 0 || !(isAdministrator(actor.role) || name === own)) return null
       return rowOf(accountOid(definitions, name, ownerOf(account)), name, role, isOn)
     },
     *last() {
       const others = isOfLogins ? [] : new RoleDirectory(reader).list().filter((oid) => !listed.has(oid))
       for (const oid of others) {
-        yield* [rowOf(oid, roleName(definitions, oid), 'user', false) ?? []].flat()
+        const role = roleByOid(definitions, oid)
+        const isDropped = role?.account !== undefined && role.account !== owners.get(role.name)
+        if (isDropped && !rolesInUse(definitions).has(oid)) continue
+        const name = isDropped && owners.has(role.name) ? droppedName(role) : roleName(definitions, oid)
+        yield* [rowOf(oid, name, 'user', false) ?? []].flat()
         // The next scan of this statement must list it again.
         listed.delete(oid)
       }
     },
   }
 }
+
+/** The roles that the rows of other catalogs name. The role of a dropped account stays listed while it is one. */
+const rolesInUse = cached((definitions: Definitions): ReadonlySet<number> => {
+  const { objects, namespaces, tables } = definitions
+  return new Set(
+    [...objects, ...namespaces, ...tables].flatMap((each) => {
+      if (!('kind' in each) || each.kind !== 'role') return rolesNamedIn(each, definitions)
+      const { oid, memberships, defaults, settings = [] } = each
+      return [
+        ...(memberships.length + defaults.length + settings.length > 0 ? [oid] : []),
+        ...memberships.flatMap(({ role, grantor }) => [role, grantor]),
+        ...defaults.flatMap(({ grants }) => grants.map(({ grantee }) => grantee)),
+      ]
+    }),
+  )
+})
 
 /** F29: the value of a setting can be a secret. */
 function maySeeSettings(actor: Actor, role: number): boolean {

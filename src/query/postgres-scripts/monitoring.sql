@@ -117,8 +117,6 @@ CREATE USER clerk WITH SUPERUSER PASSWORD 'a-long-password';
 --> refused
 ALTER USER root SET search_path TO public;
 --> refused
-DROP USER IF EXISTS clerk, buyer;
---> refused
 ALTER INDEX ALL IN TABLESPACE pg_default SET TABLESPACE pg_default;
 --> refused
 SET work_mem FROM CURRENT;

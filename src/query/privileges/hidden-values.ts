@@ -22,6 +22,13 @@ export function withoutValues({ code, values, at, row }: SqlFailure): SqlFailure
   )
 }
 
+/** A data error does not name its table, which withoutHiddenValues() needs if policies may hide the row. */
+export function asErrorOfTable(failure: SqlFailure, { oid, rowSecurity }: TableDefinition): SqlFailure {
+  const { form, values, at, row } = failure
+  if (rowSecurity === undefined || !form.state.startsWith('22')) return failure
+  return new SqlFailure('CASCADE_DATA_ERROR', [`${oid}`, `${form.number}`, ...values], at, row)
+}
+
 /** Replicas know no privileges, so the gateway node removes the values from their error. */
 export function withoutHiddenValues(
   failure: SqlFailure,
@@ -61,6 +68,12 @@ export function withoutHiddenValues(
     case 'ROW_FAILS_CHECK':
     case 'ROW_OUTSIDE_PARTITION':
       return unlessReadable(named(), values.slice(0, 3))
+    case 'ROW_BREAKS_INDEX':
+    case 'ROW_BREAKS_CHECK':
+    case 'ROW_NOT_EVALUATED': {
+      const table = definitions.tableById(Number(values[1]))
+      return table?.rowSecurity === undefined ? failure : unlessReadable([table], [HIDDEN])
+    }
     case 'NO_PARTITION_FOR_ROW':
       return unlessReadable(named(), values.slice(0, 2))
     case 'ORPHAN_ROW':

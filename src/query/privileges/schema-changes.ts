@@ -4,6 +4,8 @@ import type { Actor } from '../../api/actor.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { columnsOf } from '../../sql/expression/expression.ts'
 import { sequencesIn } from '../../sql/expression-binder/bind-sequence-call.ts'
+import { quoteName } from '../../sql/functions/quotes.ts'
+import { DATABASE_OWNER_ROLE } from '../../sql/privileges/securable.ts'
 import {
   changedTriggers,
   type Definitions,
@@ -13,11 +15,12 @@ import {
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
 import { gatewayExpressionsOf, routinesUsedBy } from '../../sql/schema/gateway-expressions.ts'
+import { schemaName } from '../../sql/schema/namespace-names.ts'
 import { ROOT_AUTHOR, type RoutineDefinition, SERVICE_AUTHOR } from '../../sql/schema/objects.ts'
 import { routineOf } from '../../sql/schema/routines.ts'
 import type { SchemaChange } from '../../sql/schema/schema-change.ts'
 import { tableOfView } from '../../sql/schema/view-table.ts'
-import { isAdministrator, isService, withoutGrants } from './holders.ts'
+import { allows, isAdministrator, isService, withoutGrants } from './holders.ts'
 import { authorizeAccess, mayDrawFrom, mayExecute, mayWrite } from './object-access.ts'
 import { authorizeTemporaryRename } from './temporary-access.ts'
 
@@ -63,6 +66,30 @@ export function authorizeChangeByRole(
         [`alter table '${table.namespace}.${table.name}' inside a transaction`],
         at,
       )
+  }
+}
+
+/**
+ * F27: a new USER or STREAM table could hide another table on a search path, so it needs CREATE in a schema that a
+ * role owns, or that was created in `postgres` and has grants. Throws SqlFailure.
+ */
+export function authorizeOwnedTables(
+  actor: Actor,
+  { tables = [] }: Partial<SchemaChange>,
+  definitions: Definitions,
+  at: number,
+): void {
+  for (const { id, after } of tables) {
+    const schema =
+      id === 0 && after && isOwned(after) ? definitions.namespace(after.namespace, 'postgres') : null
+    if (schema === null) continue
+    const { owner = ROOT_AUTHOR, grants } = schema.access ?? {}
+    const isOfRole = ![ROOT_AUTHOR, SERVICE_AUTHOR, DATABASE_OWNER_ROLE].includes(owner)
+    const needsGrant = isOfRole || (schema.dialect === 'postgres' && grants !== undefined)
+    if (!needsGrant || allows(actor, isService, (privileges) => privileges.mayCreateIn(schema.name))) continue
+    const name = schemaName(definitions, schema.name)
+    const grant = `CREATE ON SCHEMA ${quoteName(name)} TO ${quoteName(actor.user)}`
+    throw new SqlFailure('PERMISSION_DENIED', [`schema ${name}`, grant], at)
   }
 }
 

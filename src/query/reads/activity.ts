@@ -1,12 +1,13 @@
 /**
  * The rows of pg_locks, pg_stat_activity and the other views of what is running, and the functions that go with them.
- * All cover the whole cluster. An account that is not an administrator sees only what is its own, and no row
+ * All cover the whole cluster. Only administrators and members of pg_monitor see more than their own, and no row
  * shows a key (P13). The locks of shards are shown as a replica has applied them, so that they need no quorum there.
  */
 
 import type { Actor } from '../../api/actor.ts'
 import type { BackendListing, IndexProgress, ListedBackend } from '../../api/backends.ts'
 import { StatementFailure } from '../../api/command-error.ts'
+import { ROOT } from '../../api/execute.ts'
 import type { Group } from '../../api/group.ts'
 import { bytesOfStatements, type StatementEntry } from '../../api/statement-statistics.ts'
 import { accountOf, isAtLeast } from '../../engine/accounts/account.ts'
@@ -16,6 +17,7 @@ import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import { InMemoryRows, type RowSource } from '../../sql/executor/operators/row-source.ts'
 import type { BackendAccess } from '../../sql/expression/lock-access.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
+import { MONITOR_ROLE } from '../../sql/privileges/role-names.ts'
 import { PG_CATALOG_COLUMNS } from '../../sql/schema/catalog-columns.ts'
 import { CATALOG_CHANGES } from '../../sql/schema/catalog-versions.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
@@ -29,6 +31,7 @@ import { accountOid } from '../catalogs/role-directory.ts'
 import { catalogTuple } from '../catalogs/rows.ts'
 import { advisoryColumns } from '../locks/advisory-names.ts'
 import { lockedObject } from '../locks/lock-failures.ts'
+import { allows, isAdministrator } from '../privileges/holders.ts'
 import { slotRows } from '../replication/slot-rows.ts'
 import { wait } from '../runtime/driver.ts'
 import type { FailedOutcome } from '../runtime/outcome.ts'
@@ -89,8 +92,12 @@ function actsAsAccount(actor: Actor): boolean {
   return seesSession(actor) && (actor.role !== 'none' || actor.user === accountOf(actor.owner).name)
 }
 
+function seesAll(actor: Actor): boolean {
+  return allows(actor, isAdministrator, (privileges) => privileges.hasPrivilegesOf(MONITOR_ROLE, ''))
+}
+
 function maySeeClient({ actor, session }: Reader, account: string, processId: number): boolean {
-  if (isAtLeast(actor.role, 'dba')) return true
+  if (seesAll(actor)) return true
   if (actsAsAccount(actor)) return account === actor.user
   return processId !== 0 && processId === session.processId && seesSession(actor)
 }
@@ -191,7 +198,7 @@ export class ClusterActivity implements BackendAccess {
       if (withStatements && (control.failure !== null || host.clock.monotonicMs() >= options.deadlineMs))
         throw control.failure ?? new SqlFailure('QUERY_TIMEOUT')
       listing = yield* wait<BackendListing>((done) =>
-        host.backends.list(options.principal, withStatements, done),
+        host.backends.list(seesAll(reader.actor) ? ROOT : options.principal, withStatements, done),
       )
       yield* readBarrier(host.group, options)
     } finally {
@@ -203,8 +210,7 @@ export class ClusterActivity implements BackendAccess {
   private constructor(reader: Reader, { backends, statements }: BackendListing, shards: ShardFacts) {
     const { host, actor } = reader
     this.#statements = statements.filter(
-      ({ identity }) =>
-        isAtLeast(actor.role, 'dba') || (identity.owner === actor.owner && actsAsAccount(actor)),
+      ({ identity }) => seesAll(actor) || (identity.owner === actor.owner && actsAsAccount(actor)),
     )
     this.#reader = reader
     this.#backends = new Map(backends.map((backend) => [backend.processId, backend]))
@@ -230,9 +236,12 @@ export class ClusterActivity implements BackendAccess {
   signal(processId: number, action: 'cancel' | 'terminate'): boolean {
     const { actor, options } = this.#reader
     // F26: the signal is sent in the name of the session's account.
-    const outcome = !actsAsAccount(actor)
-      ? 'denied'
-      : this.#reader.host.backends.signal(processId, action, options.principal)
+    const isOfOther =
+      !isAdministrator(actor.role) && (this.#backends.get(processId)?.user ?? actor.user) !== actor.user
+    const outcome =
+      !actsAsAccount(actor) || (isOfOther && seesAll(actor))
+        ? 'denied'
+        : this.#reader.host.backends.signal(processId, action, options.principal)
     if (outcome === 'denied') throw new SqlFailure('SIGNAL_DENIED')
     const isSent = outcome === 'sent' && this.#backends.has(processId)
     if (isSent) this.#signaled.add(processId)
@@ -321,7 +330,7 @@ export class ClusterActivity implements BackendAccess {
       counts.set(oid, (counts.get(oid) ?? 0) + 1)
     }
     for (const { oid, name } of databases) {
-      const numbackends = isAtLeast(actor.role, 'dba') ? (counts.get(oid) ?? 0) : null
+      const numbackends = seesAll(actor) ? (counts.get(oid) ?? 0) : null
       yield { datid: oid, datname: name, numbackends, conflicts: 0 }
     }
   }

@@ -41,6 +41,29 @@ test('P24: only its account and administrators see and signal a request, which s
   }
 })
 
+test('P24: a member of pg_monitor sees the sessions and statements of all, but signals only its own', async () => {
+  const { node, start, ask } = setUp()
+  const run = async (text: string): Promise<void> =>
+    assert.equal((await node.answer(text, [], {}, { dialect: 'postgres' })).error, null)
+  await run(
+    "CREATE USER ann PASSWORD 'tea-for-two'; CREATE ROLE watcher LOGIN; CREATE ROLE staff IN ROLE pg_monitor",
+  )
+  const [ann, watcher] = [await node.principalOf('ann'), await node.principalOf('watcher')]
+  await ask(ann, 'SELECT 1 AS marker')
+  const running = start(ann, 'SELECT pg_advisory_lock(7), pg_sleep(100)')
+  const seen = `SELECT (SELECT usename ${OTHERS}), (SELECT count(*) FROM pg_locks WHERE locktype = 'advisory'),
+    (SELECT count(*) FROM pg_stat_statements WHERE query LIKE '%AS marker'),
+    (SELECT max(numbackends) FROM pg_stat_database)`
+  assert.equal(await ask(watcher, seen), ',0,0,')
+  await run('GRANT staff TO watcher')
+  assert.equal(await ask(watcher, seen), 'ann,1,1,2')
+  assert.equal(await ask(watcher, `SELECT pg_terminate_backend(pid) ${OTHERS}`), 'SIGNAL_DENIED')
+  await run('ALTER ROLE watcher NOINHERIT')
+  assert.equal(await ask(watcher, seen), ',0,0,')
+  await ask(ROOT, `SELECT pg_cancel_backend(pid) ${OTHERS}`)
+  await running
+})
+
 test('P24: a long list has every request, but the full texts of only the oldest', async () => {
   const { start, ask } = setUp()
   const running = Array.from({ length: 1_002 }, () =>

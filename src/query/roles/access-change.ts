@@ -35,6 +35,10 @@ export class AccessChange {
     this.#call = call
   }
 
+  get isEmpty(): boolean {
+    return this.#namespaces.size + this.#members.size === 0
+  }
+
   /** With the changes so far. */
   current<Member extends TableDefinition | SchemaObject>(member: Member): Member {
     return (this.#members.get(member.oid ?? 0) as Member | undefined) ?? member

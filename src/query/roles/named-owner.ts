@@ -2,77 +2,58 @@
 
 import type { StatementResult } from '../../api/sql.ts'
 import { ROLES_LEVEL } from '../../protocol/cluster-versions.ts'
+import { notSupported } from '../../sql/errors/failure.ts'
 import type { MayPause, Pauses } from '../../sql/expression/pauses.ts'
 import type { RoleName } from '../../sql/parser/role-syntax.ts'
-import { securableOf } from '../../sql/privileges/securable.ts'
 import type { Access } from '../../sql/schema/access.ts'
-import { isOwned, isTable, type NamespaceMember } from '../../sql/schema/definition.ts'
 import { ROOT_AUTHOR } from '../../sql/schema/objects.ts'
 import { lookUpRelation } from '../../sql/schema/resolver.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
-import { isAdministrator } from '../privileges/holders.ts'
 import { resultOf } from '../runtime/driver.ts'
 import { message } from '../runtime/outcome.ts'
 import { warning } from '../runtime/reports.ts'
-import { alterTable } from '../schema/alter-table.ts'
+import { inSchemaTransaction } from '../schema/own-transaction.ts'
+import { runSteps } from '../schema/table-steps.ts'
 import { checkMember, ownRole } from './own-privileges.ts'
-import { findAccounts, findRoles, RESERVED_ROLES, roleText } from './role-lookup.ts'
+import { changeOwner, NO_OWNERS_YET, ownerChange } from './owners.ts'
+import { findOwner, RESERVED_ROLES } from './role-lookup.ts'
 
-/** `create` gets what the new definition must have. As in released versions, an unknown role is no error. */
+/** `create` gets what the new definition must have. */
 export function* withNamedOwner(
   call: StatementCall,
   owner: RoleName | undefined,
   create: (own: { readonly access?: Access }) => MayPause<StatementResult>,
 ): Pauses<StatementResult> {
   if (owner === undefined) return yield* resultOf(create({}))
-  const oid = yield* newOwner(call, owner)
-  const result = yield* resultOf(
-    create(oid === null || oid === ROOT_AUTHOR ? {} : { access: { owner: oid } }),
-  )
-  return oid === null ? withIgnoredOwner(result, missingRole(call, owner)) : result
-}
-
-/** Null if no such role can own a database or a schema. */
-function* newOwner(call: StatementCall, owner: RoleName): Pauses<number | null> {
-  if (call.environment.clusterVersion < ROLES_LEVEL) return null
+  if (call.environment.clusterVersion < ROLES_LEVEL)
+    return withIgnoredOwner(yield* resultOf(create({})), NO_OWNERS_YET)
   const own = ownRole(call)
-  const role = (yield* findRoles(call, [owner], true)).find(owner)
-  if (role === null || (role.oid !== ROOT_AUTHOR && RESERVED_ROLES.get(role.name) === role.oid)) return null
-  checkMember(own, role)
-  return role.oid
+  const role = yield* findOwner(call, owner)
+  if (role !== null) checkMember(own, role)
+  if (role === null || role.oid === ROOT_AUTHOR) return yield* resultOf(create({}))
+  if (RESERVED_ROLES.get(role.name) === role.oid)
+    throw notSupported(`${role.name} as the first owner of a schema or database`, '', owner.at)
+  return yield* resultOf(create({ access: { owner: role.oid } }))
 }
 
-/** ALTER TABLE cannot change the owner together with other actions, so it warns of an OWNER TO that would have to. */
-export const alterTableKeepingOwner: RunnerOf<'alter table'> = function* (call, statement) {
-  const owner = statement.changes
-    .flatMap((change) => (change.kind === 'no effect' && change.owner) || [])
-    .at(-1)
-  const found = owner && lookUpRelation(call, statement.table)
-  const reason = owner && found ? yield* whyIgnored(call, found, owner) : null
-  const result = yield* resultOf(alterTable(call, statement))
-  return reason === null ? result : withIgnoredOwner(result, reason)
-}
-
-/** Null if the OWNER TO would change nothing anyway. */
-function* whyIgnored(call: StatementCall, member: NamespaceMember, owner: RoleName): Pauses<string | null> {
-  const current = securableOf(member).owner
-  // The OWNER TO of a service has no effect on what belongs to root, and USER and STREAM tables have no owner.
-  const isFixed =
-    (call.actor.role === 'service' && current === ROOT_AUTHOR) || (isTable(member) && isOwned(member))
-  if (isFixed || call.environment.clusterVersion < ROLES_LEVEL) return null
-  const name = roleText(call, owner)
-  const account = (yield* findAccounts(call, [owner])).get(name)
-  const oid =
-    name === 'root' || isAdministrator(account?.role ?? 'none')
-      ? ROOT_AUTHOR
-      : call.definitions.role(name)?.oid
-  if (oid === current) return null
-  if (oid === undefined && account === undefined) return missingRole(call, owner)
-  return 'OWNER TO takes effect only in an ALTER TABLE of its own'
-}
-
-function missingRole(call: StatementCall, owner: RoleName): string {
-  return `role "${roleText(call, owner)}" does not exist`
+/** As in PostgreSQL, an OWNER TO among other actions takes effect after them, in the same transaction. */
+export function withOwnerAction(run: RunnerOf<'alter table'>): RunnerOf<'alter table'> {
+  return function* (call, statement) {
+    const to = statement.changes
+      .flatMap((change) => (change.kind === 'no effect' && change.owner) || [])
+      .at(-1)
+    const found = to && lookUpRelation(call, statement.table)
+    const alter = (own: StatementCall): Pauses<StatementResult> => resultOf(run(own, statement))
+    if (!to || !found) return yield* alter(call)
+    const change = yield* ownerChange(call, found, to)
+    if (typeof change === 'string') return withIgnoredOwner(yield* alter(call), change)
+    if (change.isEmpty) return yield* alter(call)
+    // One of the other actions may rename it.
+    const target = { kind: 'table', name: { ...statement.table, oid: found.oid ?? 0 } } as const
+    const transfer = (own: StatementCall): Pauses<StatementResult> =>
+      resultOf(changeOwner(own, { kind: 'owner', target, ifExists: false, to, at: statement.at }))
+    return yield* inSchemaTransaction(call, (own) => runSteps(own, [alter, transfer]))
+  }
 }
 
 function withIgnoredOwner(result: StatementResult, reason: string): StatementResult {

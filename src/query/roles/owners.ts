@@ -1,6 +1,5 @@
 /** OWNER TO, REASSIGN OWNED and DROP OWNED (F25). */
 
-import type { StatementResult } from '../../api/sql.ts'
 import { ROLES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { findRelation } from '../../sql/binder/find-table.ts'
 import { schemaNamed } from '../../sql/ddl/comments.ts'
@@ -11,7 +10,7 @@ import { findRoutine } from '../../sql/ddl/routine-names.ts'
 import { searchConfigNamed } from '../../sql/ddl/search-configs.ts'
 import { userTypeNamed } from '../../sql/ddl/type-names.ts'
 import { DEFAULT_DATABASE } from '../../sql/environment.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
+import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { ObjectName } from '../../sql/parser/name-syntax.ts'
 import type { RoleName } from '../../sql/parser/role-syntax.ts'
@@ -39,9 +38,10 @@ import { contentsOf, removal } from '../schema/namespaces.ts'
 import { AccessChange, type OwnedObject } from './access-change.ts'
 import { ownedDatabase } from './grants.ts'
 import { checkConnected, checkMember, denialOn, ownRole, privilegesOn } from './own-privileges.ts'
-import { type FoundRole, findRoles, liveDefaults, RESERVED_ROLES, roleText } from './role-lookup.ts'
+import { type FoundRole, findOwner, findRoles, liveDefaults, RESERVED_ROLES } from './role-lookup.ts'
 
 const CREATE = maskOf('create')
+const ROOT_ROLE: FoundRole = { name: 'root', oid: ROOT_AUTHOR, accountRole: 'system' }
 /** These hold SQL values and expressions. */
 const WITHOUT_AUTHORS: ReadonlySet<string> = new Set(['expression', 'values', 'initial'])
 
@@ -137,25 +137,30 @@ function ownerOid({ oid, accountRole }: FoundRole, target: OwnedObject): number 
       : oid
 }
 
-function ownerUnchanged(reason: string): StatementResult {
-  const text = `the owner is unchanged: ${reason}`
-  return message(text, warning('01000', text))
-}
+export const NO_OWNERS_YET = 'the upgrade of the cluster is not finished'
 
-export const changeOwner: RunnerOf<'owner'> = function* (call, { target: name, ifExists, to }) {
-  const { actor, environment } = call
-  if (!isService(actor.role) && name.kind !== 'database') checkConnected(call)
-  const target = ownedObject(call, name, ifExists)
-  if (target === null) return message('OWNER TO has no effect')
-  if (environment.clusterVersion < ROLES_LEVEL)
-    return ownerUnchanged('the upgrade of the cluster is not finished')
-  if (!allows(actor, isAdministrator, (privileges) => (privilegesOn(privileges, target) & OWNERSHIP) !== 0)) {
-    if (isService(actor.role)) return ownerUnchanged('only an administrator or the owner can change it')
-    throw denialOn(ownRole(call) as DeniedRole, target)
+/**
+ * The change that gives `target` to a role. A text says why the owner stays, which it does only if the role has at
+ * least the privileges of the account, so that no view or function gains any. Throws SqlFailure.
+ */
+export function* ownerChange(
+  call: StatementCall,
+  target: OwnedObject,
+  to: RoleName,
+): Pauses<AccessChange | string> {
+  const { actor, environment, definitions } = call
+  if (environment.clusterVersion < ROLES_LEVEL) return NO_OWNERS_YET
+  const isOwner = allows(actor, isAdministrator, (held) => (privilegesOn(held, target) & OWNERSHIP) !== 0)
+  if (!isOwner && !isService(actor.role)) throw denialOn(ownRole(call) as DeniedRole, target)
+  const found = yield* findOwner(call, to)
+  if (found === null && !isAdministrator(actor.role)) return `role "${to.text}" does not exist`
+  const role = found ?? ROOT_ROLE
+  const bypassesGrants = isService(role.accountRole) || [ROOT_AUTHOR, SERVICE_AUTHOR].includes(role.oid)
+  if (!isOwner) {
+    if (bypassesGrants) return 'only an administrator or the owner can change it'
+    throw new SqlFailure('ADMIN_ONLY', [`giving this object to the role "${role.name}"`], to.at)
   }
   const own = ownRole(call)
-  const role = (yield* findRoles(call, [to], true)).find(to)
-  if (role === null) return ownerUnchanged(`role "${roleText(call, to)}" does not exist`)
   const change = new AccessChange(call)
   const member = typeof target !== 'string' && 'kind' in target ? target : null
   const owner = ownerOid(role, target)
@@ -163,13 +168,24 @@ export const changeOwner: RunnerOf<'owner'> = function* (call, { target: name, i
   // F26: a dump names kvorum_service as the owner of a view that a service has written.
   if (member?.kind === 'view' && role.oid === SERVICE_AUTHOR) {
     if (member.author !== undefined) change.put({ ...member, author: SERVICE_AUTHOR })
-  } else if (owner === null || (own !== null && owner !== role.oid))
-    return ownerUnchanged(`role "${role.name}" cannot own this object`)
-  else if (member?.kind === 'sequence' && member.owner !== undefined) {
+  } else if (owner === null || (own !== null && owner !== role.oid)) {
+    if (bypassesGrants) return `role "${role.name}" cannot own this object`
+    throw notSupported(`giving this object to the role "${role.name}"`, '', to.at)
+  } else if (member?.kind === 'sequence' && member.owner !== undefined) {
     if (change.securable(member).owner !== owner)
-      return ownerUnchanged('the sequence of a column belongs to the owner of its table')
-  } else transfer(call.definitions, change, target, owner)
-  return yield* change.propose(message('Owner changed'))
+      throw notSupported("another owner for a column's sequence", 'change the owner of its table', to.at)
+  } else transfer(definitions, change, target, owner)
+  return change
+}
+
+export const changeOwner: RunnerOf<'owner'> = function* (call, { target: name, ifExists, to }) {
+  if (!isService(call.actor.role) && name.kind !== 'database') checkConnected(call)
+  const target = ownedObject(call, name, ifExists)
+  if (target === null) return message('OWNER TO has no effect')
+  const change = yield* ownerChange(call, target, to)
+  if (typeof change !== 'string') return yield* change.propose(message('Owner changed'))
+  const text = `the owner is unchanged: ${change}`
+  return message(text, warning('01000', text))
 }
 
 /** The objects of the session's database that have an owner, and all databases. */

@@ -8,7 +8,7 @@ import { actorOf } from '../../api/actor.ts'
 import { errorOf, StatementFailure } from '../../api/command-error.ts'
 import type { StatementResult } from '../../api/sql.ts'
 import { type Account, newAccount, ownerOf } from '../../engine/accounts/account.ts'
-import { REPLICATION_LEVEL } from '../../protocol/cluster-versions.ts'
+import { REPLICATION_LEVEL, ROLES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { DEFAULT_DATABASE } from '../../sql/environment.ts'
 import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
@@ -17,11 +17,12 @@ import { isTable } from '../../sql/schema/definition.ts'
 import { databaseOf } from '../../sql/schema/namespace-names.ts'
 import { objectKindOf } from '../../sql/schema/object-kinds.ts'
 import { ROOT_AUTHOR, type RoleDefinition } from '../../sql/schema/objects.ts'
-import { applyChanges, changeAccount, checkRank, createdResult } from '../accounts/users.ts'
+import { applyChanges, changeAccount, checkRank, createdResult, dropUser } from '../accounts/users.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { isAdministrator } from '../privileges/holders.ts'
 import { runAttempts } from '../runtime/attempt-loop.ts'
+import { resultOf } from '../runtime/driver.ts'
 import { message, Restart, refusal } from '../runtime/outcome.ts'
 import { readAccount } from '../waits.ts'
 import { AccessChange } from './access-change.ts'
@@ -237,6 +238,34 @@ function* dropFirstAccount(call: StatementCall, accounts: readonly Account[]): P
     const account = before ?? (accounts[0] as Account)
     checkRank(account, call.actor.role, -1)
     return { account: { ...account, droppedMs: 1 } }
+  })
+}
+
+/**
+ * The forms of DROP USER that keep the role, so that the account can be restored with it. As in PostgreSQL, `postgres`
+ * refuses an owner or a grantee. PURGE also removes a role that nothing names.
+ */
+export const dropAccount: RunnerOf<'drop user'> = function* (call, statement) {
+  const { environment, definitions } = call
+  const { name, isPurged } = statement
+  const isChecked = environment.dialect === 'postgres' && environment.clusterVersion >= ROLES_LEVEL
+  const account = isChecked ? (yield* findAccounts(call, [name])).get(name.text) : undefined
+  const role = definitions.role(name.text)
+  if (account !== undefined && role?.account === ownerOf(account)) checkUnused(call, role)
+  const result = yield* resultOf(dropUser(call, statement))
+  if (!isPurged || role?.account === undefined) return result
+  return yield* runAttempts({
+    attempt: () => {
+      const newest = { ...withoutRecord(call), definitions: call.tables.definitions }
+      const objects = vacatedName(newest.definitions, name.text).filter(
+        ({ oid, after }) => oid === role.oid && !after,
+      )
+      return objects.length === 0 ? result : new AccessChange(newest).propose(result, { objects })
+    },
+    restore: () => true,
+    recover: (thrown) => {
+      throw halfDone(call.host, thrown)
+    },
   })
 }
 

@@ -10,7 +10,7 @@ import { COLUMN_GRANTS_LEVEL, ROLES_LEVEL } from '../../protocol/cluster-version
 import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { RoleName } from '../../sql/parser/role-syntax.ts'
-import { BUILT_IN_ROLES } from '../../sql/privileges/role-names.ts'
+import { BUILT_IN_ROLES, droppedName } from '../../sql/privileges/role-names.ts'
 import { READ_ALL_ROLE, WRITE_ALL_ROLE } from '../../sql/privileges/securable.ts'
 import { type DefaultPrivileges, PUBLIC_ROLE } from '../../sql/schema/access.ts'
 import { type AnyDefinition, rolesNamedIn } from '../../sql/schema/access-changes.ts'
@@ -76,7 +76,7 @@ export function vacatedName(definitions: Definitions, name: string): readonly Ob
     (other) => other.kind === 'role' && other.memberships.some((one) => one.role === role.oid),
   )
   const isNeeded = hasMembers || dependentOf(definitions, role.oid) !== null
-  return [{ oid: role.oid, after: isNeeded ? { ...role, name: `${name} (dropped ${role.oid})` } : null }]
+  return [{ oid: role.oid, after: isNeeded ? { ...role, name: droppedName(role) } : null }]
 }
 
 /** Afterward `call` has the newest schema, and any error of the statement is final. */
@@ -141,6 +141,15 @@ export function* findRoles(
       throw new SqlFailure('ROLE_NOT_FOUND', [roleText(call, name)], name.at)
     },
   }
+}
+
+/**
+ * The new owner of an object. Null for a missing `postgres`: scripts and dumps name PostgreSQL's usual superuser,
+ * whose place root takes. Throws SqlFailure for any other role that is missing.
+ */
+export function* findOwner(call: StatementCall, name: RoleName): Pauses<FoundRole | null> {
+  const roles = yield* findRoles(call, [name], true)
+  return roleText(call, name) === 'postgres' ? roles.find(name) : roles.get(name)
 }
 
 /** For a step that is not the statement's own change: it is not audited, and does not answer a retry. */

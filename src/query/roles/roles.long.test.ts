@@ -101,7 +101,7 @@ test("F24: the grants of PostgreSQL 16 and later work where they mean what a rol
 
 test('F24: a new account does not get the privileges of a dropped one with its name', async () => {
   const roles = await withShop()
-  await roles.run('root', 'DROP USER app', "CREATE USER app PASSWORD 'tea-for-two'")
+  await roles.node.rows("DROP USER app; CREATE USER app PASSWORD 'tea-for-two'")
   const heir = await roles.node.principalOf('app')
   assert.match(await roles.node.message('SELECT * FROM "shop.public".t', heir), /not available/)
   assert.equal(await roles.ask('root@shop', 'SELECT * FROM t'), '1|one')
@@ -203,25 +203,6 @@ test('F25: DROP OWNED revokes the grants on a table that its CASCADE changes', a
     'DROP ROLE app',
   )
   assert.equal(await roles.ask('root@shop', 'INSERT INTO u VALUES (9)'), 'INSERT 0 1')
-})
-
-test('F25: OWNER TO among other actions warns if it would change the owner', async () => {
-  const roles = await new RoleNode().run('root', 'CREATE ROLE app', "CREATE USER ann PASSWORD 'tea-for-two'")
-  await roles.run('root', 'CREATE TABLE t (id int PRIMARY KEY)')
-  const warningsOf = async (actions: string) =>
-    (await roles.run('root', `ALTER TABLE t ${actions}`)).noticesOf('root').join()
-  for (const text of ['ADD x int, OWNER TO app', 'OWNER TO ann, ADD y int', 'OWNER TO app, SET LOGGED'])
-    assert.match(await warningsOf(text), /of its own/, text)
-  await roles.run(
-    'root',
-    'ALTER TABLE t ADD a int, OWNER TO nobody',
-    'ALTER TABLE t ADD b int, OWNER TO CURRENT_USER',
-    'ALTER TABLE t OWNER TO app',
-    'ALTER TABLE t ADD c int, OWNER TO app',
-    'SELECT a, b, c, x, y FROM t',
-  )
-  assert.equal(await warningsOf('ADD e int, OWNER TO app'), '')
-  assert.match(await warningsOf('ADD d int, OWNER TO root'), /of its own/)
 })
 
 test("F24: an administrator's privilege inquiry counts the account role of another account", async () => {

@@ -37,6 +37,7 @@ import { buildInBulk, type IndexWork, suitsBulkBuild } from '../backfill/bulk-bu
 import { readRange } from '../backfill/changed-rows.ts'
 import { scanForeignKey } from '../backfill/constraint-scans.ts'
 import { showIndexProgress } from '../backfill/index-progress.ts'
+import { asErrorOfTable } from '../privileges/hidden-values.ts'
 import { thrownError } from '../runtime/outcome.ts'
 import { inHalves } from './halves.ts'
 import { hasTooManyTokens } from './size-errors.ts'
@@ -69,7 +70,10 @@ export function* blamingRows(table: TableDefinition, work: Pauses, index = ''): 
     if (code === 'EXCLUSION_VIOLATION') return new SqlFailure('EXCLUSION_HAS_CONFLICTS', values)
     if (code === 'DUPLICATE_VALUE')
       return new SqlFailure('INDEX_HAS_DUPLICATES', [schemaOf(table.namespace), table.name, index, ...values])
-    return new SqlFailure(code === 'ROW_FAILS_CHECK' ? 'SOME_ROW_FAILS_CHECK' : code, values)
+    return asErrorOfTable(
+      new SqlFailure(code === 'ROW_FAILS_CHECK' ? 'SOME_ROW_FAILS_CHECK' : code, values),
+      table,
+    )
   }
   try {
     yield* work

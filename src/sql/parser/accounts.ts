@@ -45,8 +45,6 @@ export function parseDropUser(reader: TokenReader, at: number): StatementSyntax 
   reader.expect('user')
   const ifExists = reader.takeAll('if exists')
   const name = parseUserName(reader)
-  if (reader.dialect === 'postgres' && reader.is(','))
-    reader.unsupported('DROP USER with several names', 'drop each user separately')
   return { kind: 'drop user', name, ifExists, isPurged: reader.take('purge'), at }
 }
 

@@ -2,6 +2,7 @@
 
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
+import { TEXT } from './lexer.ts'
 import { parseValue } from './options.ts'
 import type { Name } from './query-syntax.ts'
 import type { RoleName, RoleOptions } from './role-syntax.ts'
@@ -54,7 +55,8 @@ export function parseRoleNames(reader: TokenReader): RoleName[] {
 export function parseRoleStatement(reader: TokenReader): StatementSyntax | null {
   const { at, word } = reader
   const noun = reader.peek()
-  const isUser = noun === 'user' && word !== 'drop' && (hasRoleOption(reader) || hasSetting(reader))
+  const isUser =
+    noun === 'user' && (word === 'drop' ? dropsRole(reader) : hasRoleOption(reader) || hasSetting(reader))
   if (!['create', 'alter', 'drop'].includes(word) || (noun !== 'role' && !isUser)) return null
   reader.moveTo(at + 2)
   if (word === 'drop')
@@ -88,6 +90,17 @@ function parseRoleSetting(reader: TokenReader): { database: Name | null; setting
   const database = reader.takeAll('in database') ? reader.namespace() : null
   if (!reader.is('reset') && !reader.is('set')) reader.expect('set')
   return { database, setting: parseSetting(reader) }
+}
+
+/** In `postgres`, DROP USER is DROP ROLE, unless it has PURGE or a name in single quotes, which PostgreSQL lacks. */
+function dropsRole(reader: TokenReader): boolean {
+  const { at } = reader
+  reader.moveTo(at + 2)
+  reader.takeAll('if exists')
+  const isRole =
+    reader.kind !== TEXT && !['table', 'mapping'].includes(reader.word) && reader.peek() !== 'purge'
+  reader.moveTo(at)
+  return isRole && reader.dialect === 'postgres'
 }
 
 /** It looks past CREATE USER name. ROLE and EMAIL make the statement one about an account alone. */

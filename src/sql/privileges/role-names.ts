@@ -1,11 +1,11 @@
 /** Role names (F24): those of role objects, and those of the built-in roles, which need no object. */
 
 import type { Definitions } from '../schema/definition.ts'
-import { ROOT_AUTHOR, SERVICE_AUTHOR, SERVICE_ROLE } from '../schema/objects.ts'
+import { ROOT_AUTHOR, type RoleDefinition, SERVICE_AUTHOR, SERVICE_ROLE } from '../schema/objects.ts'
 
 import { DATABASE_OWNER_ROLE, READ_ALL_ROLE, WRITE_ALL_ROLE } from './securable.ts'
 
-const MONITOR_ROLE = 3373
+export const MONITOR_ROLE = 3373
 
 /** The built-in roles that can have members. */
 export const PREDEFINED_ROLES: readonly number[] = [MONITOR_ROLE, READ_ALL_ROLE, WRITE_ALL_ROLE]
@@ -22,6 +22,11 @@ export const BUILT_IN_ROLES: ReadonlyMap<number, string> = new Map([
 /** As in PostgreSQL, an unknown role appears as its number. */
 export function roleName(definitions: Definitions, oid: number): string {
   return BUILT_IN_ROLES.get(oid) ?? definitions.objectByOid(oid)?.name ?? `${oid}`
+}
+
+/** The name of a dropped account's role once a new account has taken its own. */
+export function droppedName({ name, oid }: RoleDefinition): string {
+  return `${name} (dropped ${oid})`
 }
 
 export function roleNamed(definitions: Definitions, name: string): number | undefined {

@@ -73,7 +73,7 @@ export class DumpSink implements ImportSink<DumpRecord> {
     this.#omit = omit
     const run = (text: string, context: FileContext): Promise<TransferSqlResult> =>
       runToEnd(task, text, context)
-    this.#restorer = new SchemaRestorer(rehearsal ?? { run, query: run }, task.tally, omit, omitted)
+    this.#restorer = new SchemaRestorer(rehearsal ?? { run, query: run }, task, omit, omitted)
   }
 
   fitting(records: readonly DumpRecord[]): number {

@@ -197,7 +197,7 @@ async function recallOmitted(
 ): Promise<OmittedObjects> {
   const omitted = new OmittedObjects()
   const rehearsal = new Rehearsal(task)
-  const restorer = new SchemaRestorer(rehearsal, new TransferStats(), () => true, omitted)
+  const restorer = new SchemaRestorer(rehearsal, { tally: new TransferStats() }, () => true, omitted)
   try {
     for await (const batch of records) {
       for (const record of batch) {

@@ -2,7 +2,7 @@
 import { type CopyFormat, END_MARKER, fieldText, TEXT_FORMAT } from '../../../sql/copy/copy-format.ts'
 import { DEFAULT_DATABASE } from '../../../sql/environment.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
-import { alwaysQuoted } from '../../../sql/functions/quotes.ts'
+import { alwaysQuoted, quoteName } from '../../../sql/functions/quotes.ts'
 import { unquote, unquoteName } from '../../../sql/parser/literals.ts'
 import { parse } from '../../../sql/parser/parse.ts'
 import { builtinTypes } from '../../../sql/types/postgres/builtin-types.ts'
@@ -60,7 +60,7 @@ const CAVEATS: readonly (readonly [statement: RegExp, warning: string])[] = [
   ],
   [
     /^SET SESSION AUTHORIZATION (?!DEFAULT$|['"]?postgres['"]?$)/,
-    'Ignored SET SESSION AUTHORIZATION, so root runs the statements after it, and owns what they create',
+    'Ignored SET SESSION AUTHORIZATION, so root runs the statements after it',
   ],
 ]
 
@@ -104,6 +104,8 @@ class PostgresDumpReader implements DumpReader {
   #openDumps = 0
   #hasEmptyPath = false
   #hidesType = false
+  /** The role of SET SESSION AUTHORIZATION; '' for the default. */
+  #authorization = ''
   /** pg_dumpall visits template1, which cannot be changed here. The default database stands in for it. */
   #isInTemplate = false
 
@@ -147,6 +149,7 @@ class PostgresDumpReader implements DumpReader {
       )
     if (name === 'connect' || name === 'c') {
       this.#hasEmptyPath = false
+      this.#authorization = ''
       const named = this.#destination?.database ?? connectedDatabase(argument)
       this.#isInTemplate = named === 'template1'
       const database = this.#isInTemplate ? DEFAULT_DATABASE : named
@@ -162,6 +165,7 @@ class PostgresDumpReader implements DumpReader {
     const { line, text, tokens } = statement
     const context = this.#context
     const record = { position: line, line, text, context }
+    if (this.#tally === null) this.#checkCreator(statement)
     if (text.startsWith('\\')) this.#command(text, line)
     else if (isCopyFromStdin(statement)) this.#beginCopy(statement, records)
     else if (this.#tally !== null) this.#note(statement, this.#tally)
@@ -188,6 +192,24 @@ class PostgresDumpReader implements DumpReader {
           isCleanup: CLEANUP.test(text),
           needsEmptyPath: this.#needsEmptyPath(text),
         })
+  }
+
+  /** The import runs as one account, so a view that another role should own would get that account's privileges. */
+  #checkCreator({ text, line, tokens }: LexedStatement): void {
+    if (/^(?:RE)?SET SESSION AUTHORIZATION\b/.test(text))
+      this.#authorization = /^SET SESSION AUTHORIZATION (?!DEFAULT$)['"]?(.*?)['"]?$/.exec(text)?.[1] ?? ''
+    const role = this.#authorization
+    if (
+      tokens[0]?.word !== 'create' ||
+      ['', 'postgres', 'root'].includes(role) ||
+      this.#survey.isSuperuser(quoteName(role))
+    )
+      return
+    throw new BadInput(
+      `the object would not belong to ${role}, because SET SESSION AUTHORIZATION is not supported`,
+      'create the dump without --use-set-session-authorization',
+      line,
+    )
   }
 
   #needsEmptyPath(text: string): boolean {

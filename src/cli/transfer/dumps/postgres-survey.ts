@@ -50,6 +50,8 @@ const CREATE_ROLE = new RegExp(`^CREATE ROLE (${DUMPED_NAME})$`)
 export const MEMBERSHIP = new RegExp(
   `^GRANT (${DUMPED_NAME}) TO (${DUMPED_NAME})(?: WITH ((?:,? ?(?:ADMIN|INHERIT|SET) [A-Z]+)+))?`,
 )
+/** Captures what precedes the new owner, and the owner. */
+export const OWNER = new RegExp(`^(ALTER .* OWNER TO )(${DUMPED_NAME})$`, 's')
 export const SUPERUSER = new RegExp(`^ALTER ROLE (${DUMPED_NAME}) WITH SUPERUSER `)
 
 interface SurveyedTable {
@@ -103,6 +105,11 @@ export class PostgresSurvey {
     if (index !== undefined) this.#attached.add(objectKey(index, context))
   }
 
+  /** Root takes the place of these, as it does for a missing `postgres`. */
+  isSuperuser(role: string): boolean {
+    return this.#superusers.has(role)
+  }
+
   /** Returns the statements to run for one of the dump. */
   adapted(statement: LexedStatement, context: FileContext): DumpStatement[] {
     const { line, text, tokens } = statement
@@ -113,6 +120,8 @@ export class PostgresSurvey {
     })
     // As an ordinary role it could not run its own code. Without it, its objects belong to root.
     if (this.#superusers.has(CREATE_ROLE.exec(text)?.[1] ?? '') || SUPERUSER.test(text)) return []
+    const [, head, owner = ''] = OWNER.exec(text) ?? []
+    if (this.isSuperuser(owner)) return [{ ...record, text: `${head}postgres` }]
     if (POLICY_ROLES.test(text))
       return [
         {

@@ -30,6 +30,7 @@ const EXHAUSTED = /^(?:53|54000|55P03|57|40|72)/
 const BAD_ROW = /^(?:22|23(?!503)|54)/
 
 export class Rehearsal implements DumpSession {
+  readonly isRehearsal = true
   readonly #task: TransferTask
   readonly #timer = setInterval(() => this.#send('SELECT 1').catch(() => {}), TRANSACTION_LEASE_MS / 3)
   /** The tables that it has created. */
@@ -55,7 +56,11 @@ export class Rehearsal implements DumpSession {
     const { kind } = statement
     if (kind === 'drop database') this.#newDatabases.add(statement.name.text)
     if (kind === 'create database') return this.#createDatabase(statement.name.text)
-    if (kind === 'comment' || kind === 'owner' || kind === 'grant' || kind === 'revoke')
+    if (kind === 'owner' && statement.target.kind === 'database')
+      return this.#findOwner(statement.to.text, context)
+    if (kind === 'create login' || kind === 'create user')
+      return this.#createLogin(statement.name.text, context)
+    if (kind === 'comment' || kind === 'grant' || kind === 'revoke')
       if (statement.target.kind === 'database') return ACCEPTED
     if (kind === 'set default' && this.#newDatabases.has(statement.database?.text ?? '')) return ACCEPTED
     if (kind === 'alter role') return this.#alterRole(statement.name.text, statement.options, context)
@@ -149,6 +154,22 @@ export class Rehearsal implements DumpSession {
   async close(): Promise<void> {
     clearInterval(this.#timer)
     await this.#rollBack().catch(() => {})
+  }
+
+  /** A transaction cannot create a login, so a role stands in for it as an owner. */
+  async #createLogin(name: string, context: FileContext): Promise<TransferSqlResult> {
+    await this.run(`CREATE ROLE ${alwaysQuoted(name)}`, context)
+    return ACCEPTED
+  }
+
+  /** The database may not exist yet, but its owner must. */
+  async #findOwner(name: string, context: FileContext): Promise<TransferSqlResult> {
+    const { results } = await this.query(
+      `SELECT count(*)::text FROM pg_roles WHERE rolname = ${quoteLiteral(name)}`,
+      context,
+    )
+    if (results[0]?.rows?.[0]?.[0] !== '0' || name === 'postgres') return ACCEPTED
+    return { ...ACCEPTED, refusal: refusalOf(new SqlFailure('ROLE_NOT_FOUND', [name]), '') }
   }
 
   /** A transaction cannot change a login. It needs only the role's inheritance, which memberships must agree with. */

@@ -3,17 +3,18 @@
  * each statement, so an unknown type, function or syntax is an unsupported feature, and no mistake of the user.
  */
 
-import { quoteLiteral } from '../../../sql/functions/quotes.ts'
+import { quoteLiteral, quoteName } from '../../../sql/functions/quotes.ts'
 import { DUPLICATE_STATES, MISSING_STATES } from '../../sql/error-cause.ts'
 import type { SqlRefusal, TransferSqlResult } from '../tables/sql-requests.ts'
 import type { FileContext } from '../tables/statement-file.ts'
-import type { TransferStats } from '../task.ts'
+import type { TransferStats, TransferTask } from '../task.ts'
 import type { DumpStatement } from './dump-records.ts'
-import { MEMBERSHIP, DUMPED_NAME as NAME, objectKey } from './postgres-survey.ts'
+import { MEMBERSHIP, DUMPED_NAME as NAME, OWNER, objectKey } from './postgres-survey.ts'
 import { baseTypeOf, reduced } from './reduced-statement.ts'
 
 /** The cluster itself, or a rehearsal. */
 export interface DumpSession {
+  readonly isRehearsal?: true
   run(text: string, context: FileContext): Promise<TransferSqlResult>
   query(text: string, context: FileContext): Promise<TransferSqlResult>
 }
@@ -41,8 +42,6 @@ const ATTRIBUTE = new RegExp(
 /** Such a name can also be that of an extension or publication which was left out. */
 const UNQUALIFIED = /^\w+ (?:ON )?(?:ROLE|DATABASE|SCHEMA|DEFAULT PRIVILEGES) /
 const PRIVILEGE = /^(?:GRANT|REVOKE|ALTER DEFAULT PRIVILEGES) /
-/** The usual superuser of PostgreSQL, whose place root takes. */
-const POSTGRES_ROLE = 'postgres'
 /** These can refer to tables that are not part of the dump. */
 const REFERRING = /^CREATE (?:OR REPLACE )?(?:VIEW|TRIGGER|POLICY) |^ALTER TABLE .* FOREIGN KEY /s
 const CONSTRAINT = new RegExp(`^ALTER TABLE .*\\sADD CONSTRAINT (${NAME})`, 's')
@@ -70,6 +69,9 @@ export function definesObject({ text }: DumpStatement): boolean {
 export class SchemaRestorer {
   readonly #session: DumpSession
   readonly #tally: TransferStats
+  readonly #missingOwner: string | undefined
+  /** The owners that a rehearsal has reported as missing. */
+  readonly #reportedOwners = new Set<string>()
   readonly #omit: (omission: Omission) => boolean
   readonly #omitted: OmittedObjects
   /** The roles that existed before. A dump must not change their passwords or attributes. */
@@ -80,13 +82,14 @@ export class SchemaRestorer {
   /** `omit` returns whether the import continues without it. */
   constructor(
     session: DumpSession,
-    tally: TransferStats,
+    { tally, missingOwner }: Pick<TransferTask, 'tally' | 'missingOwner'>,
     omit: (omission: Omission) => boolean,
     omitted: OmittedObjects,
   ) {
     this.#omitted = omitted
     this.#session = session
     this.#tally = tally
+    this.#missingOwner = missingOwner
     this.#omit = omit
   }
 
@@ -124,6 +127,8 @@ export class SchemaRestorer {
       if (refusal === null && noInherit !== undefined) this.#mayInherit.delete(noInherit)
       if (refusal === null) return 'done'
       if (this.#isHarmless(statement, refusal)) return 'left out'
+      if (refusal.cause?.name === 'ROLE_NOT_FOUND' && OWNER.test(text))
+        return this.#giveAway(statement, refusal)
       if (refusal.state === DUPLICATE_DATABASE) await this.#checkLocale(subject, statement)
       if (refusal.state === '23503' && statement.unvalidated !== undefined) {
         this.#tally.warn(
@@ -150,6 +155,21 @@ export class SchemaRestorer {
         return unsupported(refusal)
       text = smaller.text
     }
+  }
+
+  /** A view or function that stayed with the importing account would run with its privileges, and bypass policies. */
+  async #giveAway(statement: DumpStatement, refusal: SqlRefusal): Promise<SqlRefusal | 'done' | 'left out'> {
+    const [, head, owner = ''] = OWNER.exec(statement.text) ?? []
+    const heir = this.#missingOwner
+    if (heir !== undefined) {
+      this.#tally.warn(`Gave the objects of owners that do not exist to ${heir}`, owner)
+      const failure = await this.#execute(`${head}${quoteName(heir)}`, statement)
+      if (failure === null) return 'done'
+      refusal = failure
+    }
+    if (this.#reportedOwners.has(refusal.message)) return 'left out'
+    if (this.#session.isRehearsal) this.#reportedOwners.add(refusal.message)
+    return { ...refusal, hint: 'create the role, or name an existing one with --missing-owner' }
   }
 
   /** If the import continues after CREATE DATABASE has failed, its rows go into a database that keeps its locale. */
@@ -182,13 +202,6 @@ export class SchemaRestorer {
     const { results, refusal } = await this.#session.run(sql, context)
     if (/; the locale ".*" is not supported/.test(results[0]?.message ?? ''))
       this.#tally.warn(`Line ${line}: the locale is not supported, so text is sorted by its bytes`)
-    const message = results[needsEmptyPath ? 1 : 0]?.message ?? ''
-    const owner = /^the owner is unchanged: role "(.*)" does not exist$/s.exec(message)?.[1]
-    if (owner !== undefined && owner !== POSTGRES_ROLE)
-      this.#tally.warn(
-        'Skipped owners that do not exist, so their objects and code have the privileges of root',
-        owner,
-      )
     if (refusal === null || !ROUTINE.test(text) || !/^(?:42(?!601|723)|3F|22)/.test(refusal.state))
       return refusal
     const unchecked = `SET check_function_bodies = off; ${sql}\n; RESET check_function_bodies`

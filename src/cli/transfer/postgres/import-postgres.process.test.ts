@@ -59,7 +59,7 @@ test('D8: each problem of the source comes with a statement that fixes it', { sk
   assert.equal(await move.psql(admin, 'SELECT * FROM pg_publication'), '')
   const fixes = [...output.matchAll(/try: (.*?;)/g)].map(([, fix = '']) => fix.replace('…', 'id'))
   await move.psql(admin, ...fixes)
-  const follower = await move.follow(url, ['--skip-unsupported'])
+  const follower = await move.follow(url, ['--skip-unsupported', '--missing-owner', 'root'])
   await move.psql(
     admin,
     'INSERT INTO derived VALUES (1); UPDATE derived SET id = 2; INSERT INTO late VALUES (1)',

@@ -91,11 +91,11 @@ test('P18: a transaction ends with its account', async () => {
   await assertRolledBack()
 })
 
-test('F27: the settings of ALTER ROLE ALL apply neither to a request nor to a transaction', async () => {
+test('F27: the settings of ALTER ROLE ALL apply to a request and to a transaction', async () => {
   assert.equal((await post("ALTER ROLE ALL SET timezone = 'Asia/Tokyo'")).error, null)
   const id = await begin('BEGIN')
   for (const transaction of [undefined, id])
-    assert.deepEqual((await post('SHOW timezone', transaction)).results[0]?.rows, [['UTC']])
+    assert.deepEqual((await post('SHOW timezone', transaction)).results[0]?.rows, [['Asia/Tokyo']])
   await post('ROLLBACK', id)
   await post('ALTER ROLE ALL RESET ALL')
 })

@@ -1,6 +1,6 @@
 /** The rows of the statement table for users, storages, jobs, the cluster and consumer groups. */
 
-import { alterUser, createUser, dropUser } from '../../accounts/users.ts'
+import { alterUser, createUser } from '../../accounts/users.ts'
 import { CHECK_COLUMNS, check } from '../../check/database-check.ts'
 import { flushOrCompact, killJob } from '../../export-statements/flush.ts'
 import { alterStorage, checkStorage, createStorage, dropStorage } from '../../export-statements/storages.ts'
@@ -8,6 +8,7 @@ import { exportUserData, showExport } from '../../export-statements/user-exports
 import { killLive } from '../../live/live-service.ts'
 import { backupDatabase } from '../../maintenance/backup-database.ts'
 import { cluster, clusterColumns } from '../../maintenance/cluster.ts'
+import { dropAccount } from '../../roles/role-ddl.ts'
 import {
   acknowledge,
   consume,
@@ -32,7 +33,7 @@ export const ADMINISTRATION_ROWS = {
     role: ['dba', 'user operations'],
     tag: 'DROP ROLE',
     audit: { ...BY_NAME, of: 'user', details: ({ isPurged }) => (isPurged ? 'purge' : '') },
-    run: dropUser,
+    run: dropAccount,
   },
   'export user data': {
     ...METADATA,

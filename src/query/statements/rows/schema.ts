@@ -7,11 +7,11 @@ import { maskOf } from '../../../sql/privileges/securable.ts'
 import type { NamedUse } from '../../authorization.ts'
 import type { SyntaxOf } from '../../call.ts'
 import { alterPolicy, createPolicy, dropPolicy } from '../../policies/policy-ddl.ts'
-import { alterTableKeepingOwner, withNamedOwner } from '../../roles/named-owner.ts'
+import { withNamedOwner, withOwnerAction } from '../../roles/named-owner.ts'
 import { createMaterializedView, refreshMaterializedView } from '../../routines/materialized-views.ts'
 import { alterRoutine, createRoutine, dropRoutine } from '../../routines/routine-ddl.ts'
 import { truncateWithTriggers } from '../../routines/truncate-triggers.ts'
-import { alterIndex, createIndex, dropIndex, reindex } from '../../schema/alter-table.ts'
+import { alterIndex, alterTable, createIndex, dropIndex, reindex } from '../../schema/alter-table.ts'
 import { createCollation, dropCollation } from '../../schema/collations.ts'
 import { comment } from '../../schema/comments.ts'
 import { createDatabase, dropDatabase, setDatabaseLocale } from '../../schema/databases.ts'
@@ -141,11 +141,14 @@ export const SCHEMA_ROWS = {
       targets: ({ table }) => [table],
       details: ({ changes }) =>
         changes
-          .flatMap((it) => (it.kind === 'row security' ? `${it.action} row level security` : []))
+          .flatMap((it) => {
+            if (it.kind === 'no effect' && it.owner) return `owner to ${it.owner.text}`
+            return it.kind === 'row security' ? `${it.action} row level security` : []
+          })
           .join(', '),
     },
     uses: alterTableUses,
-    run: withNotNullNames(repeatedOnPartitions<'alter table'>(alterTableKeepingOwner)),
+    run: withOwnerAction(withNotNullNames(repeatedOnPartitions<'alter table'>(alterTable))),
   },
   'attach partition': { ...PARTITION, run: attachPartition },
   'detach partition': { ...PARTITION, run: detachPartition },
