@@ -3,8 +3,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { COLLATIONS_LEVEL } from '../../protocol/cluster-versions.ts'
+import { textOrder } from '../../sql/collation/orders.ts'
 import { withCurrentNames } from '../../sql/printer/current-names.ts'
 import { SchemaDdl } from '../../sql/printer/object-ddl.ts'
+import { CollatedText } from '../../sql/types/kinds/collated.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 
@@ -159,6 +161,17 @@ test('D16: COLLATE "C" is accepted where earlier releases ignored it', async () 
     assert.equal(await run(text), '', text)
   assert.equal(await run('SELECT * FROM v'), BYTEWISE)
   assert.match(await run("SELECT pg_get_viewdef('v')"), /ORDER BY .*name\) COLLATE "C"/)
+})
+
+test('D18: a long value that is compared with many short ones is read once', (t) => {
+  const { collator } = textOrder('icu:und')
+  const compare = t.mock.method(collator, 'compare')
+  const sortKey = t.mock.method(collator, 'sortKey')
+  const long = new CollatedText(`a${'\u0301'.repeat(1_000)}`, textOrder('icu:und'))
+  for (const text of ['a', 'A', 'á']) assert.equal(long.compare(new CollatedText(text, long.order)), 1)
+  assert.equal(long.compare(new CollatedText('b', long.order)), -1)
+  const calls = [...compare.mock.calls, ...sortKey.mock.calls]
+  assert.equal(calls.filter((call) => call.arguments[0] === long.text).length, 1)
 })
 
 test('D20: keys that are stored by their bytes refuse a nondeterministic collation', async () => {

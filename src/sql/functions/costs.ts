@@ -196,6 +196,7 @@ const COMPARISONS: ReadonlySet<number> = new Set([
   7, 9, 10, 17, 20, 21, 22, 23, 24, 25, 26, 27, 1206, 1220, 1221, 1222, 1232, 1233, 1234, 1235,
 ])
 const PARSED_JSON: LengthSurcharge = { cost: 300, bytes: 80 }
+const COLLATED_JSON: LengthSurcharge = { cost: 700, bytes: 80 }
 const PARSED_PATH: LengthSurcharge = { cost: 2_000, bytes: 200 }
 
 /** The surcharge of a type, or the highest among those of its elements and fields. */
@@ -214,7 +215,7 @@ function evaluatesPath(number: number): boolean {
 function parsesJson({ function: number, type, args }: CallExpression, at: number): boolean {
   const from = must(args[at], 'argument').type
   if (JSON_PARSERS.has(number) || evaluatesPath(number)) return true
-  if (hasKind(from, 'jsonb')) return COMPARISONS.has(number) || number === FUNCTION.collated
+  if (hasKind(from, 'jsonb')) return COMPARISONS.has(number)
   return hasKind(type, 'jsonb') && (hasKind(from, 'json') || CASTS.has(number))
 }
 
@@ -224,6 +225,7 @@ export function lengthSurcharge(call: CallExpression, at: number): LengthSurchar
   if (CASTS.has(number) ? isJsonPath(call.type) : at === 1 && evaluatesPath(number)) return PARSED_PATH
   if (parsesJson(call, at)) return PARSED_JSON
   const { type } = must(args[at], 'argument')
+  if (number === FUNCTION.collated && hasKind(type, 'jsonb')) return COLLATED_JSON
   const ofType =
     (number === FUNCTION.collated && at === 0 && surchargeOf(call.type, 'compare')) ||
     (CASTS.has(number) && surchargeOf(call.type, 'read')) ||

@@ -15,6 +15,7 @@ import { jsonKey } from '../jsonb.ts'
 import type { ObjectValue } from '../object-value.ts'
 
 const TAG = 70
+const UNEVEN_LENGTH = 256
 
 export class CollatedText implements ObjectValue {
   readonly text: string
@@ -60,7 +61,9 @@ export class CollatedText implements ObjectValue {
     const [a, b] = [this.#compared, other.#compared]
     if (a === b) return 0
     const { collator, isDeterministic, kind } = this.order
-    if (kind === 'jsonb') return Number(this.key > other.key) - Number(this.key < other.key)
+    // The collator may read both texts to their ends, but one long value can be compared with many short ones.
+    if (kind === 'jsonb' || Math.abs(a.length - b.length) > UNEVEN_LENGTH)
+      return Number(this.key > other.key) - Number(this.key < other.key)
     return collator.compare(a, b) || (isDeterministic ? compareTexts(a, b) : 0)
   }
 
