@@ -83,3 +83,34 @@ TABLE doc;
 --> body text
 --> south
 RESET search_path;
+-- The rest of a statement follows a new search path, except for the names that it has bound already.
+SET search_path = north;
+SELECT set_config('search_path', 'south', false), current_schema(), current_schemas(false), (SELECT body FROM doc);
+--> set_config text | current_schema name | current_schemas name[] | body text
+--> south | south | {south} | north
+SELECT current_schema(), public.choose('north', false), current_schema();
+--> current_schema name | choose text | current_schema name
+--> south | north | north
+SELECT set_config('search_path', 'south', true), to_regclass('doc')::oid = 'south.doc'::regclass AS found, pg_table_is_visible('north.doc'::regclass) AS visible;
+--> set_config text | found boolean | visible boolean
+--> south | t | f
+SELECT t, set_config('search_path', t, true), current_schema() FROM unnest(ARRAY['south', 'north']) t;
+--> t text | set_config text | current_schema name
+--> north | north | north
+--> south | south | south
+RESET search_path;
+-- A plan has the time zone and the interval style built in.
+SELECT set_config('TimeZone', 'Asia/Tokyo', true), timestamptz '2030-01-01 00:00Z'::text;
+--> refused
+SELECT set_config('TimeZone', 'Asia/Tokyo', true), extract(hour FROM now()) < 0;
+--> refused
+WITH own AS (SELECT set_config('timezone', 'Asia/Tokyo', true)) SELECT current_date FROM own;
+--> refused
+SELECT set_config('IntervalStyle', 'iso_8601', true), interval '1 day'::text;
+--> refused
+SELECT set_config('TimeZone', 'UTC', true), set_config('app.x', 'y', true), timestamptz '2030-01-01 00:00Z'::text;
+--> set_config text | set_config text | text text
+--> UTC | y | 2030-01-01 00:00:00+00
+SELECT set_config('TimeZone', 'Asia/Tokyo', true), set_config('search_path', 'south', true), 1 + 1 AS two;
+--> set_config text | set_config text | two integer
+--> Asia/Tokyo | south | 2

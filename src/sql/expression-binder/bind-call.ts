@@ -14,7 +14,7 @@ import { aggregatesNamed, functionsNamed, windowFunctionsNamed } from '../functi
 import { catalogSet } from '../functions/postgres/catalog.ts'
 import { ADVISORY_FUNCTIONS, BACKEND_FUNCTIONS, RESET_STATEMENTS } from '../functions/postgres/locks.ts'
 import { CURRENT_POSITIONS } from '../functions/postgres/log-positions.ts'
-import { CHANGED_SETTING, SESSION_USER } from '../functions/postgres/session.ts'
+import { SESSION_USER } from '../functions/postgres/session.ts'
 import { variadicForms } from '../functions/postgres/strings.ts'
 import { WRITE_CLOCK, WRITE_TIMESTAMP } from '../functions/postgres/times.ts'
 import {
@@ -51,6 +51,7 @@ import {
   refuseCall,
   resultOf,
 } from './call.ts'
+import { noteSetConfig, withCurrentSettings } from './changed-settings.ts'
 import { bindAsPath, withOneJsonType } from './classic-json.ts'
 import { coerce, condition } from './coerce.ts'
 import { collatedAggregate, collatedKey } from './collated-operands.ts'
@@ -244,13 +245,13 @@ function bindSqlJson(binder: Binder, syntax: CallSyntax, known?: readonly Expres
 
 /** Some calls depend on the statement or view that contains them. */
 function adaptedToContext(name: string, call: CallExpression, inputs: StatementInputs): Expression {
-  const { authors, environment, uses } = inputs
+  const { authors, environment } = inputs
   const author = authors?.at(-1)
   if (author && ADVISORY_FUNCTIONS.has(name)) return { ...call, author }
   if (name === 'session_user' && environment.hasOtherUser) return { ...call, function: SESSION_USER }
-  if (name === 'current_setting' && (uses.changesSettings ?? uses.volatileRoutines))
-    return { ...call, function: CHANGED_SETTING }
-  if (call.function !== FUNCTION.currentSchema || inputs.namespace === undefined) return call
+  if (name === 'set_config') noteSetConfig(call, inputs)
+  if (call.function !== FUNCTION.currentSchema || inputs.namespace === undefined)
+    return withCurrentSettings(name, call, readsCatalogs, inputs)
   return { kind: 'constant', type: call.type, value: inputs.namespace }
 }
 

@@ -43,6 +43,7 @@ import {
 } from './bind-containers.ts'
 import { bindLike, matchedText, REGEX_OPERATOR } from './bind-pattern.ts'
 import { callNumber, callOperator, coerceForComparison, dialectOf, unifyTypes } from './call.ts'
+import { checkSettingsUnused } from './changed-settings.ts'
 import { bindAsJson, bindOperands } from './classic-json.ts'
 import { castTo, coerce, condition } from './coerce.ts'
 import { withWrittenCollation } from './collation.ts'
@@ -105,6 +106,7 @@ class ExpressionBinder implements Binder {
     if (!LEAVES.has(syntax.kind)) inputs.bound.calls++
     const expression = this.#node(syntax)
     chargeFields(inputs, expression.type)
+    if (inputs.uses.changesSettings) checkSettingsUnused(expression, inputs)
     inputs.onBound?.(syntax, expression)
     return expression
   }

@@ -225,7 +225,7 @@ export function resultOf(
 }
 
 /** Returns the value of an argument if it is known at bind time. */
-function constantOf(arg: Expression | undefined, inputs: StatementInputs): Value | undefined {
+export function constantOf(arg: Expression | undefined, inputs: StatementInputs): Value | undefined {
   if (arg?.kind === 'constant') return arg.value
   if (arg?.kind === 'value') return assume(inputs, arg.index)
   if (arg?.kind !== 'call' || arg.function !== FUNCTION.negate) return undefined

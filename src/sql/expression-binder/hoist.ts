@@ -117,7 +117,10 @@ class Hoist {
     const { stability } = functionOf(expression.function)
     const isStable = stability === 'always' || (stability === 'statement' && this.#withStable)
     const isFixed =
-      isStable && !expression.readsAccounts && expression.args.every((arg) => this.#isFixed(arg))
+      isStable &&
+      !expression.readsAccounts &&
+      !expression.readsChangedPath &&
+      expression.args.every((arg) => this.#isFixed(arg))
     this.#fixed.set(expression, isFixed)
     return isFixed
   }

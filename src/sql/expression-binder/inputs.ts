@@ -113,6 +113,8 @@ export interface ExpressionUses {
   /** It also reads or resets pg_stat_statements. */
   statementStatistics?: true
   changesSettings?: true
+  changesTimeZone?: true
+  changesIntervalStyle?: true
   /** It names a type that the schema defines. */
   userTypes?: true
   /** F26: the view of a service calls a function that shows more to an administrator. */

@@ -72,6 +72,8 @@ export interface CallExpression {
   readonly isImplied?: boolean
   /** It needs the accounts, which a query reads only after its constants are computed, so it is never hoisted. */
   readonly readsAccounts?: boolean
+  /** An earlier call of its statement may change the search path that it reads, so it is never hoisted. */
+  readonly readsChangedPath?: boolean
 }
 
 /** The routine of a call. It is cached with its plan, so it must reach the statement through the waiter's frame. */
