@@ -36,11 +36,21 @@ test('P3: a live query follows public.notes', async () => {
 })
 
 test('P3: a script that cleans up its own namespace public leaves default alone', async () => {
-  const node = await withNotes()
-  await node.rows('CREATE VIEW v AS SELECT id FROM notes; CREATE TOPIC events')
-  await node.rows(`DROP VIEW IF EXISTS public.v; DROP TOPIC IF EXISTS public.events;
-    ALTER TABLE IF EXISTS public.notes RENAME TO other; DROP TABLE IF EXISTS public.notes;
-    DROP NAMESPACE IF EXISTS public CASCADE; USE public; DROP TABLE IF EXISTS notes`)
+  const node = await withNotes(new SqlNode().withBackfill())
+  await node.rows('CREATE VIEW v AS SELECT id FROM notes; CREATE TOPIC events; CREATE INDEX i ON notes (id)')
+  await node.rows('CREATE NAMESPACE app; CREATE TABLE app.own (id INT PRIMARY KEY)')
+  for (const text of [
+    'DROP TABLE IF EXISTS public.notes',
+    'DROP TABLE IF EXISTS app.own, public.notes',
+    'DROP VIEW IF EXISTS public.v',
+    'DROP INDEX IF EXISTS public.i',
+    'DROP TOPIC IF EXISTS public.events',
+    'ALTER TABLE IF EXISTS public.notes RENAME TO other',
+    'USE public; DROP TABLE IF EXISTS notes',
+  ])
+    await assert.rejects(node.rows(text), { code: 'ALIASED_IF_EXISTS', message: /'default\.\w+'/ }, text)
+  await node.rows(`DROP TABLE IF EXISTS public.missing; DROP TOPIC IF EXISTS public.notes; DROP TABLE app.own;
+    DROP NAMESPACE IF EXISTS public CASCADE; DROP INDEX IF EXISTS default.i`)
   for (const text of ['DROP NAMESPACE public CASCADE', "ALTER NAMESPACE public SET OPTIONS (a = 'b')"])
     await assert.rejects(node.rows(text), { code: 'NAMESPACE_NOT_FOUND' })
   assert.deepEqual(await node.rows('SELECT v.id FROM v, notes'), [[1]])

@@ -77,7 +77,7 @@ import { StatementAttempts } from './attempts.ts'
 import { statementNote } from './audit-notes.ts'
 import { isSchemaChange, mayRunCatalogStatement } from './changes.ts'
 import { startTiming } from './measure.ts'
-import { afterReadBarrier, mayNamePublic, withIfExists } from './public-alias.ts'
+import { afterReadBarrier, mayNamePublic, refuseAliased, withIfExists } from './public-alias.ts'
 import type { ExecutionScope, StatementServices } from './services.ts'
 import { checkNestable, checkSession } from './session-check.ts'
 import { propertyOf } from './spec.ts'
@@ -509,6 +509,7 @@ export class StatementExecutor implements SessionExecutor {
     checkDatabase(effective.actor, statement, resolution, this.routine !== null)
     if (effective.note !== null) checkOwned(statement, resolution)
     this.authorizeCall(effective, resolution, isEarly)
+    if (resolution.environment.hasIfExists) refuseAliased(statement, resolution)
     return effective
   }
 

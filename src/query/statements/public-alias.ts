@@ -2,12 +2,25 @@
 
 import type { ExecuteOptions } from '../../api/execute.ts'
 import type { SqlEnvironment } from '../../sql/environment.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
+import type { QualifiedName } from '../../sql/names/object-name.ts'
+import { printName } from '../../sql/names/print-name.ts'
 import type { ParsedStatement, StatementSyntax } from '../../sql/parser/syntax.ts'
+import { lookUpIndex, lookUpRelation, type NameResolution, searchedFor } from '../../sql/schema/resolver.ts'
+import { lookUpTopic } from '../../sql/schema/topics.ts'
 import type { QueryHost } from '../host.ts'
 import { readBarrier } from '../waits.ts'
 
 const PUBLIC_WORD = /\bpublic\b(?!')/i
+
+type LookUp = (resolution: NameResolution, name: QualifiedName) => object | null
+
+/** For the statements that name other objects than relations. */
+const LOOK_UPS: Partial<Record<StatementSyntax['kind'], readonly LookUp[]>> = {
+  'drop topic': [lookUpTopic],
+  'drop consumer group': [lookUpTopic],
+}
 
 /** A node that lags may not know of a new namespace `public`. A false match costs only a check of the schema. */
 export function mayNamePublic(step: readonly ParsedStatement[], namespace: string): boolean {
@@ -22,6 +35,24 @@ export function* afterReadBarrier<Result>(
 ): Pauses<Result> {
   yield* readBarrier(group, options)
   return yield* run()
+}
+
+/**
+ * A statement with IF EXISTS must not change an object of `default` that it names as one of `public`, because it may
+ * come from a script that cleans up its own `public`. Nor may it claim that the object is missing. Throws SqlFailure.
+ */
+export function refuseAliased(statement: StatementSyntax, resolution: NameResolution): void {
+  const { hasIfExists: _ifExists, ...environment } = resolution.environment
+  const lookUps = LOOK_UPS[statement.kind] ?? [lookUpRelation, lookUpIndex]
+  for (const name of Object.values(statement).flat().filter(isQualifiedName)) {
+    if (searchedFor(resolution, name).length > 0) continue
+    if (lookUps.some((lookUp) => lookUp({ ...resolution, environment }, name) !== null))
+      throw new SqlFailure('ALIASED_IF_EXISTS', [name.name, printName(name.name)], name.at)
+  }
+}
+
+function isQualifiedName(part: unknown): part is QualifiedName {
+  return typeof part === 'object' && part !== null && 'namespace' in part && 'name' in part
 }
 
 /** Authorization and execution must both use this environment, so that they find the same objects. */

@@ -32,6 +32,12 @@ export const namespaceErrors = {
     hint: 'close its sessions, or let DROP DATABASE … WITH (FORCE) end them',
     fields: { detail: 'There {1} using the database.' },
   },
+  ALIASED_IF_EXISTS: {
+    number: 7151,
+    state: '42P09',
+    text: "'public.{0}' stands for 'default.{0}', which a statement with IF EXISTS does not change under that name",
+    hint: 'write default.{1}, or run CREATE NAMESPACE public to declare the alias',
+  },
   BUILT_IN_TEMPLATE: {
     number: 2461,
     state: '0A000',
