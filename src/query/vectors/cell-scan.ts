@@ -2,6 +2,7 @@
  * CellScan (D34): visits the rows near a vector in the order of their distances. It reads the entries of the nearest
  * cells, and then fetches rows in the order of their bounds until no other entry is likely to be nearer. Each further
  * round goes for several times as many rows, and leaves out those that it finds too late for their place in the order.
+ * The rounds never depend on how many rows the consumer wants, so that all pages of a query come from one sequence.
  */
 
 import { entryValuesOf } from '../../engine/write-plans/index-entries.ts'
@@ -12,10 +13,12 @@ import type { Slice } from '../../lib/slice.ts'
 import { type CellSearch, SearchAbandoned } from '../../sql/executor/operators/row-source.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import { QueryMeter } from '../../sql/expression-binder/query-meter.ts'
-import { probesFor } from '../../sql/planner/vector-matching.ts'
+import { MEASURED_NEIGHBORS, maxFetchesOf, probesFor } from '../../sql/planner/vector-matching.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { CELL_ENTRY, rotated } from '../../sql/rows/vector-cells.ts'
+import { ROW_KEY_COLUMN } from '../../sql/schema/definition.ts'
 import type { TrainedCells } from '../../sql/schema/trained-cells.ts'
+import type { Tuple } from '../../sql/types/value.ts'
 import type { BorrowedRow, ScanRange, SlicedRead, VisitBorrowedRow } from '../../storage/lsm/types.ts'
 import { KEY_BYTES, lookUp } from '../scans/key-lookups.ts'
 import { RangeScan } from '../scans/range-scan.ts'
@@ -27,8 +30,8 @@ import { SearchVector } from './search-vector.ts'
 const MARGIN = 2
 /** The fewest rows that are fetched together. */
 const BATCH = 32
-/** A round keeps this many candidates, and this many more for each row. If they run out, it is repeated. */
-const KEPT = { first: 700, perRow: 8 }
+/** A search keeps this many candidates. If they run out, it reads its cells again for more. */
+const KEPT = 1_200
 /** A round visits its rows in this many steps, and the next round goes this many times as far. */
 const [STEPS, GROWTH] = [4, 3]
 
@@ -37,6 +40,15 @@ interface Ranked {
   readonly key: ByteString
   readonly rank: number
 }
+
+/** The entries of the nearest `probes` cells whose bounds are below `cutoff`, in ascending order. */
+interface Candidates {
+  readonly best: readonly Ranked[]
+  readonly cutoff: number
+  readonly probes: number
+}
+
+const NO_CANDIDATES: Candidates = { best: [], cutoff: Number.POSITIVE_INFINITY, probes: 0 }
 
 const ascending = (a: Ranked, b: Ranked): number => (a.rank < b.rank ? -1 : a.rank > b.rank ? 1 : 0)
 
@@ -53,7 +65,7 @@ export class CellScan implements SlicedRead {
   readonly #fetched = new Set<ByteString>()
   /** The rows that have been fetched but not visited, in ascending order between batches. */
   readonly #found: Ranked[] = []
-  #visited = 0
+  readonly #visited = new Set<ByteString>()
   #lastDistance = Number.NEGATIVE_INFINITY
 
   constructor(read: AccessRead, reader: TableReader, search: CellSearch) {
@@ -79,42 +91,59 @@ export class CellScan implements SlicedRead {
     if (values === null) throw new SearchAbandoned()
     const vector = new SearchVector(this.#cells, values, MARGIN + Math.log10(effort))
     const { order, misfit } = vector
-    const { wanted = Number.POSITIVE_INFINITY } = this.#read
-    const least = wanted <= path.maxFetches ? wanted : 1
-    let goal = Math.ceil(Math.max(least, path.neighbors))
-    let [probes, kept] = [Math.ceil(leastShare * order.length), 0]
+    const vectors = this.#cells.training.vectors || path.vectors
+    const maxFetches = maxFetchesOf(vectors)
+    let goal = MEASURED_NEIGHBORS
+    let [probes, kept] = [Math.ceil(leastShare * order.length), KEPT]
+    let candidates = NO_CANDIDATES
     for (;;) {
-      probes = Math.max(probes, Math.ceil(effort * misfit * probesFor(this.#cells, goal, path.vectors)))
-      kept = Math.min(path.maxFetches, Math.max(kept, KEPT.first + KEPT.perRow * goal))
-      const candidates = yield* this.#candidatesIn(order.slice(0, probes).sort(), vector, kept)
-      // The filters may pass more rows than expected, so only a part of the goal is settled at a time.
-      const step = Math.max(least, Math.ceil(goal / STEPS))
-      while (this.#visited < goal) {
-        const isSettled = yield* this.#fetchNearest(candidates, vector, step)
-        if (!isSettled && (candidates.length === kept || this.#found.length < step)) break
+      probes = Math.max(probes, Math.ceil(effort * misfit * probesFor(this.#cells, goal, vectors)))
+      candidates = yield* this.#candidatesIn(probes, vector, Math.min(kept, maxFetches), candidates)
+      const isCut = candidates.cutoff < Number.POSITIVE_INFINITY
+      // The consumer may need few of the goal's rows, so only a part of them is settled at a time.
+      const step = Math.max(MEASURED_NEIGHBORS, Math.ceil(goal / STEPS))
+      while (this.#visited.size < goal) {
+        const isSettled = yield* this.#fetchNearest(candidates.best, vector, step)
+        if (!isSettled && (isCut || this.#found.length < step)) break
         yield* this.#visit(this.#found.splice(0, step))
         if (this.#reader.isStopped) return
       }
-      if (this.#visited >= goal) goal *= GROWTH
-      else if (candidates.length === kept && kept < path.maxFetches) kept *= GROWTH
-      else if (candidates.length < kept && probes < order.length) probes *= GROWTH
-      else throw new SearchAbandoned()
+      if (this.#visited.size >= goal) goal *= GROWTH
+      else if (isCut && kept < maxFetches) [kept, candidates] = [kept * GROWTH, NO_CANDIDATES]
+      else if (!isCut && probes < order.length) probes *= GROWTH
+      else throw new SearchAbandoned({ relation: path.relation, has: (row) => this.#hasMissed(row) })
     }
   }
 
+  #hasMissed(row: Tuple): boolean {
+    const key = (row.at(ROW_KEY_COLUMN) as ByteString).slice(this.#read.keyspace.row('').length)
+    return !this.#visited.has(key) && this.#distanceOf(row) < this.#lastDistance
+  }
+
   *#visit(rows: readonly Ranked[]): Pauses {
-    this.#visited += rows.length
+    for (const { key } of rows) this.#visited.add(key)
     this.#lastDistance = (rows.at(-1) as Ranked).rank
     yield* this.#stepper.run(this.#reader.rowsAt(rows.map(({ key }) => key)))
   }
 
-  /** The `count` entries of these cells that have the lowest bounds, in ascending order. */
-  *#candidatesIn(cells: Uint16Array, vector: SearchVector, count: number): Pauses<readonly Ranked[]> {
+  /** At most `count` entries of the nearest `probes` cells. It reads only the cells that `earlier` does not cover. */
+  *#candidatesIn(
+    probes: number,
+    vector: SearchVector,
+    count: number,
+    earlier: Candidates,
+  ): Pauses<Candidates> {
+    const cells = vector.order.slice(earlier.probes, probes).sort()
+    if (cells.length === 0) return earlier
     const { state, ready } = this.#reader
     const prefix = this.#read.keyspace.index(this.#index.definition.id)
     const keyStart = prefix.length + CELL_ENTRY.code + (this.#cells.width >> 3)
-    const best: Ranked[] = []
-    let [entries, longest, cutoff] = [0, 0, Number.POSITIVE_INFINITY]
+    const best = [...earlier.best]
+    let [entries, longest, cutoff] = [0, 0, earlier.cutoff]
+    const cut = (): void => {
+      best.sort(ascending).length = count
+      cutoff = (best.at(-1) as Ranked).rank
+    }
     const add = (bytes: Buffer, from: number, to: number): void => {
       const rank = vector.boundOf(bytes, from + prefix.length)
       entries++
@@ -122,9 +151,7 @@ export class CellScan implements SlicedRead {
       const key = byteStringAt(bytes, from + keyStart, to)
       if (sizeOf(key) > longest) this.#hold(2 * count * (sizeOf(key) - longest))
       longest = Math.max(longest, sizeOf(key))
-      if (best.push({ key, rank }) < 2 * count) return
-      best.sort(ascending).length = count
-      cutoff = (best.at(-1) as Ranked).rank
+      if (best.push({ key, rank }) >= 2 * count) cut()
     }
     const visit: VisitBorrowedRow = (entry) => {
       const { keyStart: from = -1, keyEnd = 0 } = entry
@@ -138,9 +165,10 @@ export class CellScan implements SlicedRead {
       return size
     }
     yield* this.#stepper.run(new RangeScan(state, rangesOf(prefix, cells), visit, ready))
-    this.#search.onRead({ cells: cells.length, entries, rows: 0 })
+    this.#search.onRead({ cells: earlier.probes + cells.length, entries, rows: 0 })
     this.#hold(-2 * count * longest)
-    return best.sort(ascending).slice(0, count)
+    if (best.length > count) cut()
+    return { best: best.sort(ascending), cutoff, probes }
   }
 
   /** Returns true once no further candidate is likely to be among the next `count` rows, and false if they run out. */
@@ -163,7 +191,9 @@ export class CellScan implements SlicedRead {
     const { keyspace } = this.#read
     const start = keyspace.row('').length
     const visit = (record: BorrowedRow): boolean => {
-      const distance = this.#distanceOf(record)
+      const distance = this.#distanceOf(this.#row.read(this.#read.table, record))
+      // Single precision can overflow, and the order of such distances is left to the exact plan.
+      if (!Number.isFinite(distance)) throw new SearchAbandoned()
       if (distance >= this.#lastDistance) this.#found.push({ key: record.key.slice(start), rank: distance })
       return true
     }
@@ -174,13 +204,11 @@ export class CellScan implements SlicedRead {
     this.#search.onRead({ cells: 0, entries: 0, rows: keys.length })
   }
 
-  /** Single precision can overflow, and the order of such distances is left to the exact plan. */
-  #distanceOf(record: BorrowedRow): number {
+  /** NaN for a row that has no vector in the index. */
+  #distanceOf(row: Tuple): number {
     this.#meter.begin()
-    const [vector] = entryValuesOf(this.#index, this.#row.read(this.#read.table, record), this.#meter) ?? []
-    const distance = this.#search.distanceTo(must(vector, 'indexed vector') as Float32Array)
-    if (!Number.isFinite(distance)) throw new SearchAbandoned()
-    return distance
+    const [vector] = entryValuesOf(this.#index, row, this.#meter) ?? []
+    return vector instanceof Float32Array ? this.#search.distanceTo(vector) : Number.NaN
   }
 
   #hold(bytes: number): void {

@@ -197,6 +197,36 @@ test('D34: a search returns its full limit in order, under filters, joins and po
   assert.ok(db.recall((each) => `SELECT id FROM t ORDER BY v <-> ${each} LIMIT 3`, 10) >= 0.9)
 })
 
+test('D34: the pages of a search are parts of one sequence, also where it becomes exact', (context) => {
+  const db = new Fixture(context)
+  // Without distinct clusters, a search misses some rows.
+  db.embeddings = new Embeddings(1, 2)
+  db.write(0, 2 * ROWS).train()
+  db.run('ANALYZE')
+  let missed = 0
+  for (const [filter, size, count] of [
+    ['true', 20, 8],
+    ['tag < 50', 7, 8],
+    ['true', 100, 12],
+    ['tag * tag * tag < 27000', 20, 14],
+  ] as const) {
+    const query = `SELECT id FROM t WHERE ${filter} ORDER BY v <-> ${db.embeddings.next()}`
+    const pagesOf = (rows: number, pages: number): string[] =>
+      Array.from({ length: pages }, (_, at) => db.ids(`${query} LIMIT ${rows} OFFSET ${at * rows}`)).flat()
+    const paged = pagesOf(size, count)
+    assert.equal(new Set(paged).size, size * count, query)
+    assert.deepEqual(pagesOf(size - 2, 3), paged.slice(0, 3 * (size - 2)), query)
+    const exact = db.ids(query)
+    assert.deepEqual(
+      paged,
+      exact.filter((id) => paged.includes(id)),
+      query,
+    )
+    missed += exact.indexOf(must(paged.at(-1), 'last row')) + 1 - paged.length
+  }
+  assert.ok(missed > 0)
+})
+
 for (const [key, distance] of [
   ['v vector_cosine_ops', 'v <=>'],
   ['v vector_ip_ops', 'v <#>'],

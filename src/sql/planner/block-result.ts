@@ -48,21 +48,23 @@ export function planResult(query: BoundQuery, relation: number, scope: PlanScope
   const sorted = (input: OrderedPlan): PlanNode =>
     planSorted(query, outputs, planWindows(query, order, input, planning), planning)
   const whole = sorted({ node: rows, sorted: 0 })
-  const planFor = (take: number): PlanNode => {
+  const pageFor = (take: number, isSearch: boolean): PlanNode => {
     const isLimited = mayStop && take < Number.POSITIVE_INFINITY
     const share = isLimited ? Math.min(1, take / whole.rows) : 1
     const top = isPlainPage(query) ? outputs.top : null
-    const isSearch = isLimited && query.limit !== null && maySearch(whole, isVolatile, planning)
     const goal = { keys, share, isLimited, top, isSearch }
     const found = keys.length > 0 || share < 1 ? inOrder(rows, goal, planning) : null
     const early = found && planLimit(query, outputs, sorted(found))
-    const page = cheaperPlan(
-      planLimit(query, outputs, whole),
-      early,
-      { share, isLimited },
-      isVolatile,
-      planning,
-    )
+    return cheaperPlan(planLimit(query, outputs, whole), early, { share, isLimited }, isVolatile, planning)
+  }
+  const planFor = (take: number): PlanNode => {
+    const hasLimit = mayStop && take < Number.POSITIVE_INFINITY && query.limit !== null
+    // D34: a search and an exact plan have different rows, so the OFFSET must not decide between them.
+    const search =
+      hasLimit && maySearch(whole, isVolatile, planning)
+        ? pageFor(Math.max(1, take - (query.skip ?? 0)), true)
+        : null
+    const page = search?.kind === 'restart' && search.isSearch === true ? search : pageFor(take, false)
     return projected(withLateJoins(projected(page, subqueries), joins, outputs.keys, scope), outputs.late)
   }
   const node = planFor(query.take)

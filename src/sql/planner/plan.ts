@@ -169,8 +169,8 @@ export interface VectorPath {
   /** The estimated vectors in the index, and those that must be visited for enough rows to pass the filters. */
   readonly vectors: number
   readonly neighbors: number
-  /** Beyond this many rows, the exact plan is faster. */
-  readonly maxFetches: number
+  /** That of the scan. */
+  readonly relation: number
 }
 
 /** F23: reads the partitions of a table, and returns their rows with the columns of that table. */

@@ -22,7 +22,7 @@ export const MEASURED_NEIGHBORS = 10
 /** The sample of a large table has no close neighbors, and says little about a share that is this much smaller. */
 const LEAST_SHARE = 0.1
 /** A search fetches about this many rows, and this many more for each neighbor. */
-const FETCHES = { first: 50, perNeighbor: 4, most: 50_000 }
+const FETCHES = { first: 50, perNeighbor: 4, least: 500, most: 50_000 }
 
 export function isDistanceKey(key: Expression): key is CallExpression {
   return key.kind === 'call' && Object.hasOwn(METRICS, functionOf(key.function).name) && !isVolatile(key)
@@ -42,6 +42,11 @@ export function probesFor(cells: TrainedCells, neighbors: number, vectors: numbe
   const { share, probes, widerProbes } = cells.training
   const factor = Math.max(LEAST_SHARE, Math.max(MEASURED_NEIGHBORS, neighbors) / vectors / share)
   return Math.min(cellCount(cells), Math.ceil(probes * factor ** Math.log10(widerProbes / probes)))
+}
+
+/** Beyond this many rows, a table scan is faster than a search. */
+export function maxFetchesOf(vectors: number): number {
+  return Math.ceil(Math.min(FETCHES.most, FETCHES.least + (vectors * (ROW_COST + SORT_COST)) / LOOKUP_COST))
 }
 
 /** An operator takes its argument through a cast that only drops the number of dimensions. */
@@ -79,7 +84,6 @@ export function nearestScan(
   const probes = probesFor(cells, neighbors, vectors)
   const fetches = FETCHES.first + FETCHES.perNeighbor * neighbors
   if (fetches > FETCHES.most) return null
-  const exactCost = scan.cost + SORT_COST * scan.rows
   const lists = declared.storageParameters?.find((pair) => pair.startsWith('lists='))?.slice('lists='.length)
   return {
     ...scan,
@@ -94,7 +98,7 @@ export function nearestScan(
       lists: Number(lists ?? 100),
       vectors,
       neighbors,
-      maxFetches: Math.ceil(Math.min(FETCHES.most, Math.max(4 * fetches, exactCost / LOOKUP_COST))),
+      relation: scan.relation,
     },
   }
 }

@@ -202,12 +202,17 @@ export class OperatorRun implements IterableIterator<Batch | PauseReason>, RunCo
     this.#inputBytes = bytes
   }
 
-  open(input: CompiledNode, wanted = Number.POSITIVE_INFINITY, options?: InputOptions): OperatorRun {
+  open(
+    input: CompiledNode,
+    wanted = Number.POSITIVE_INFINITY,
+    options?: InputOptions,
+    execution = this.execution,
+  ): OperatorRun {
     const budget = this.scanned?.budget
     const scanned = budget ? { budget, ...options } : options
-    if (this.filters.length === 0) return new OperatorRun(this.execution, input, wanted, scanned)
+    if (this.filters.length === 0) return new OperatorRun(execution, input, wanted, scanned)
     const filters = [...(scanned?.filters ?? []), ...filtersBelow(this.#node, input.node, this.filters)]
-    return new OperatorRun(this.execution, input, wanted, { ...scanned, filters })
+    return new OperatorRun(execution, input, wanted, { ...scanned, filters })
   }
 
   [Symbol.iterator](): this {

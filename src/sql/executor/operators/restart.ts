@@ -8,8 +8,8 @@ import type { NodeOf } from '../../planner/plan.ts'
 import { type Batch, pickColumns } from './batch.ts'
 import { sizeOfBatch } from './common-tables.ts'
 import { type CompileNode, Layout, type Needed } from './layout.ts'
-import type { CompiledNode, OperatorRun, ScanBudget, Steps } from './operator-run.ts'
-import { SearchAbandoned } from './row-source.ts'
+import type { CompiledNode, Execution, OperatorRun, ScanBudget, Steps } from './operator-run.ts'
+import { type MissedRows, type RowSources, SearchAbandoned } from './row-source.ts'
 import { picked } from './streaming.ts'
 
 const OPERATOR = 'LIMIT'
@@ -66,9 +66,31 @@ function* search(operator: OperatorRun, approximate: Alternative, exact: Alterna
     if (!(error instanceof SearchAbandoned) && !isTooLarge(error)) throw error
     held.length = 0
     operator.take(-bytes, OPERATOR)
-    yield* picked(operator.open(exact.input, operator.wanted), exact.positions)
+    const missed = error instanceof SearchAbandoned && error.continuesPages ? error.missed : null
+    const execution = missed === null ? operator.execution : without(operator.execution, missed)
+    yield* picked(operator.open(exact.input, operator.wanted, undefined, execution), exact.positions)
   }
   yield* held
+}
+
+/** The OFFSET must count the rows that earlier pages have had, or this page would repeat some of them. */
+function without(execution: Execution, missed: MissedRows): Execution {
+  const sources: RowSources = (table, relation) => {
+    const source = execution.sources(table, relation)
+    if (relation !== missed.relation) return source
+    return {
+      rowCount: source.rowCount,
+      read: ({ visitSpan: _spans, entries: _entries, ...request }, visit) =>
+        source.read(request, (row) => (missed.has(row) ? undefined : visit(row))),
+    }
+  }
+  return {
+    ...execution,
+    sources,
+    get slice() {
+      return execution.slice
+    },
+  }
 }
 
 function isTooLarge(error: unknown): boolean {

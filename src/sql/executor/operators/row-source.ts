@@ -31,7 +31,22 @@ export interface ReadRequest {
 }
 
 /** D34: a vector index cannot supply the next row fast enough. The restart above it runs the exact plan instead. */
-export class SearchAbandoned extends Error {}
+export class SearchAbandoned extends Error {
+  /** The rows that the search has passed without finding them; null if it has not begun. */
+  readonly missed: MissedRows | null
+  /** The query is a later page, and the search has supplied the first one. */
+  continuesPages = false
+
+  constructor(missed: MissedRows | null = null) {
+    super()
+    this.missed = missed
+  }
+}
+
+export interface MissedRows {
+  readonly relation: number
+  has(row: Tuple): boolean
+}
 
 export interface SearchCounts {
   readonly cells: number

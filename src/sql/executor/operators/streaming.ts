@@ -22,6 +22,7 @@ import {
   type Pauses,
   type Steps,
 } from './operator-run.ts'
+import { SearchAbandoned } from './row-source.ts'
 
 const NO_COLUMNS = new Layout([])
 
@@ -174,15 +175,20 @@ export function compileLimit(node: LimitNode, needed: Needed, compile: CompileNo
 
 function* limited(input: Input, start: number, end: number): Steps {
   let seen = 0
-  for (const batch of input) {
-    if (typeof batch === 'string') {
-      yield batch
-      continue
+  try {
+    for (const batch of input) {
+      if (typeof batch === 'string') {
+        yield batch
+        continue
+      }
+      const [from, to] = [Math.max(0, start - seen), Math.min(batch.count, end - seen)]
+      if (from < to) yield rowsBetween(batch, from, to)
+      seen += batch.count
+      if (seen >= end) return
     }
-    const [from, to] = [Math.max(0, start - seen), Math.min(batch.count, end - seen)]
-    if (from < to) yield rowsBetween(batch, from, to)
-    seen += batch.count
-    if (seen >= end) return
+  } catch (error) {
+    if (error instanceof SearchAbandoned) error.continuesPages = seen >= end - start
+    throw error
   }
 }
 
