@@ -46,6 +46,8 @@ const DEFAULT_NAMESPACE: NamespaceDefinition = {
 interface Counter {
   rows: number
   changes: number
+  /** See keyChangeSeqOf(). It is not saved, because only the statements that are running on this node need it. */
+  keyChangeSeq: number
 }
 
 /** How far `_seq` may be ahead of the time before it gets a new origin. */
@@ -59,10 +61,8 @@ interface SeqOrigin {
 
 const NO_SEQ_ORIGIN: SeqOrigin = { ms: Number.POSITIVE_INFINITY, seq: 0 }
 
-interface Undo {
+interface Undo extends Readonly<Counter> {
   readonly counter: Counter
-  readonly rows: number
-  readonly changes: number
 }
 
 /** What the format of the saved state includes. */
@@ -84,6 +84,7 @@ export interface TablesView
     | 'nextTransactionId'
     | 'rowsOf'
     | 'changesOf'
+    | 'keyChangeSeqOf'
     | 'seqAt'
     | 'timeOf'
     | 'expiredSeq'
@@ -191,12 +192,31 @@ export class Tables {
     return this.#counters.get(id)?.changes ?? 0
   }
 
+  /** P15: no row of the table has got another primary key after this `_seq`. */
+  keyChangeSeqOf(id: number): number {
+    return this.#counters.get(id)?.keyChangeSeq ?? 0
+  }
+
+  /** Must follow the change. A table that no longer exists is ignored. */
+  noteKeyChange(id: number): void {
+    const counter = this.#counters.get(id)
+    if (counter === undefined) return
+    this.#undo.push({ ...counter, counter })
+    counter.keyChangeSeq = this.#lastSeq
+  }
+
   /** Counts a row change. `rowsChange` is 1 for an insert, -1 for a delete, and otherwise 0. */
   count(id: number, rowsChange: number, changes = 1): void {
     const counter = this.#counters.get(id)
     assert(counter !== undefined, () => `There is no table ${id}`)
     const last = this.#undo.at(-1)
-    if (last?.counter !== counter) this.#undo.push({ counter, rows: counter.rows, changes: counter.changes })
+    if (last?.counter !== counter)
+      this.#undo.push({
+        counter,
+        rows: counter.rows,
+        changes: counter.changes,
+        keyChangeSeq: counter.keyChangeSeq,
+      })
     counter.rows += rowsChange
     counter.changes += changes
     assert(counter.rows >= 0, () => `Table ${id} has ${counter.rows} rows`)
@@ -333,7 +353,7 @@ export class Tables {
       this.#seqOrigin = { ms: nowMs, seq: this.#lastSeq }
     }
     this.#schema = changed.schema
-    for (const id of changed.made) this.#counters.set(id, { rows: 0, changes: 0 })
+    for (const id of changed.made) this.#counters.set(id, { rows: 0, changes: 0, keyChangeSeq: 0 })
     this.#created = [...this.#created, ...changed.made]
     this.#dropped = [...this.#dropped, ...changed.left]
     return changed.left
@@ -358,9 +378,10 @@ export class Tables {
   }
 
   rollBack(): void {
-    for (const { counter, rows, changes } of this.#undo.reverse()) {
+    for (const { counter, rows, changes, keyChangeSeq } of this.#undo.reverse()) {
       counter.rows = rows
       counter.changes = changes
+      counter.keyChangeSeq = keyChangeSeq
     }
     this.#undo = []
     this.#lastSeq = this.#committedSeq
@@ -422,7 +443,7 @@ export class Tables {
     if (reader !== null) {
       namespaces.splice(0, 1, ...Array.from({ length: reader.u32() }, () => decodeNamespace(reader.bytes())))
       for (let left = reader.u32(); left > 0; left--) {
-        const counter = { rows: reader.u64(), changes: reader.u64() }
+        const counter = { rows: reader.u64(), changes: reader.u64(), keyChangeSeq: this.#lastSeq }
         const versions = Array.from({ length: reader.u32() }, () => decodeTable(reader.bytes()))
         tables.push(versions)
         this.#counters.set(versions.at(-1)?.id ?? 0, counter)

@@ -16,6 +16,7 @@ import {
   readAnswer,
   readCommittedTable,
   readFinalInsert,
+  readKeyChanges,
   readLayer,
   readMessages,
   readPrivateTable,
@@ -82,13 +83,12 @@ export function commitTransaction(context: CommandContext, [header, ...sections]
           commitLayer(context, tables, readLayer(reader))
           hasLayer = true
           break
-        case SECTIONS.notifications: {
-          const notified = readNotifications(reader)
-          context.meter.charge(COST.key * notified.messages.length)
-          if (context.sharding.isShard) addToOutbox(context, OutboxKind.notifications, section)
-          else context.effects.notified(notified)
+        case SECTIONS.keyChanges:
+          for (const id of readKeyChanges(reader)) context.tables.noteKeyChange(id)
           break
-        }
+        case SECTIONS.notifications:
+          notify(context, section)
+          break
         case SECTIONS.messages:
           for (const message of readMessages(reader)) logMessage(context, message, true)
           break
@@ -115,6 +115,13 @@ export function commitTransaction(context: CommandContext, [header, ...sections]
   }
   if (finalInsert !== null) runWritePlans(context, finalInsert)
   return OK_REPLY
+}
+
+function notify(context: CommandContext, section: Buffer): void {
+  const notified = readNotifications(sectionReader(section))
+  context.meter.charge(COST.key * notified.messages.length)
+  if (context.sharding.isShard) addToOutbox(context, OutboxKind.notifications, section)
+  else context.effects.notified(notified)
 }
 
 /** Any version of the table is accepted, because its lock lets only a backfill change it (P21). */

@@ -59,6 +59,8 @@ export interface PrivateState extends Pick<WriteContext, 'snapshot' | 'isDeferre
   readonly isOuterTarget?: ((table: TableDefinition) => boolean) | undefined
   /** Returns the next provisional number. */
   readonly takeNumber: () => number
+  /** P15: is told the id of each table in which a row gets another primary key. */
+  readonly noteKeyChange?: (table: number) => void
 }
 
 export class PrivateContext implements WriteContext {
@@ -104,6 +106,7 @@ export class PrivateContext implements WriteContext {
       hasChangedSchema,
       isOuterTarget,
       takeNumber,
+      noteKeyChange = () => {},
       transactionId,
     }: PrivateState,
     locks: LockCheck,
@@ -139,6 +142,7 @@ export class PrivateContext implements WriteContext {
       },
       changesOf: (id) => base.tables.changesOf(id),
       count: () => {},
+      noteKeyChange,
       expiredSeq: (table, ms) => {
         this.#isVolatile ||= table.kind === 'stream'
         return base.tables.expiredSeq(table, ms)

@@ -293,6 +293,7 @@ export class TableRows {
     this.onChange = this.log = null
     const removed = this.change(changes.map(({ before }) => ({ before, after: null })))
     Object.assign(this, { onChange, log })
+    this.#context.tables.noteKeyChange(this.#id)
     return mapRows(changes, ({ before, after }, at) => {
       const { seq } = removed[at] as ChangedRow
       const row = must(after, 'updated row')
@@ -488,6 +489,7 @@ export class TableRows {
     replicated?.rows.putIndex(this.keyspace.change(seq), encodeChange(true, before.key))
     this.#emitRowEvent(before.key, before.bytes, null, seq)
     tables.count(this.#id, -1)
+    if (after !== null) tables.noteKeyChange(this.#id)
     return { ...before, seq }
   }
 

@@ -30,7 +30,7 @@ export interface WriteContext
   > {
   readonly tables: Pick<
     Tables,
-    'definitions' | 'rowsOf' | 'changesOf' | 'count' | 'expiredSeq' | 'takeSeq' | 'takeIds'
+    'definitions' | 'rowsOf' | 'changesOf' | 'count' | 'noteKeyChange' | 'expiredSeq' | 'takeSeq' | 'takeIds'
   >
   readonly locks: LockCheck
   readonly replication: Pick<ReplicationView, 'logged'>

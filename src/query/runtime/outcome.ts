@@ -9,7 +9,8 @@ import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import { notice } from './reports.ts'
 
 /** What has changed since the statement was planned. A nested attempt loop may handle only some of these. */
-type RestartReason = 'schema' | 'snapshot' | 'privileges' | 'locks' | 'sequence' | 'route' | 'transaction'
+type RestartReason =
+  'schema' | 'snapshot' | 'privileges' | 'locks' | 'sequence' | 'keys' | 'route' | 'transaction'
 
 /** Thrown to have a statement planned and run again. The scopes that it leaves must undo all effects of the attempt. */
 export class Restart {

@@ -127,6 +127,8 @@ export class Transaction implements ReadingTransaction {
   readonly #session: TransactionOwner
   readonly #memory: QueryMemory
   readonly #savepoints = new Savepoints<TransactionState>()
+  /** The ids of the tables in which it has changed a primary key, even if that was undone. */
+  #keyChanges: Set<number> | undefined
   #state = INITIAL
   #snapshot: TransactionSnapshot | null = null
   #file: TransactionFile | null = null
@@ -370,6 +372,9 @@ export class Transaction implements ReadingTransaction {
       skipsActions: isReplica,
       isOuterTarget,
       takeNumber: () => ++this.#lastNumber,
+      noteKeyChange: (table) => {
+        this.#keyChanges = (this.#keyChanges ?? new Set()).add(table)
+      },
     }
   }
 
@@ -479,7 +484,7 @@ export class Transaction implements ReadingTransaction {
     const drafted = this.schema.toCommit()
     const schema = drafted && withRewrites(drafted, (table) => this.rewriteOf(table))
     this.schema.end(this.#state.draft)
-    return { state: this.#state, reads, schema, tables: this.tables, layer }
+    return { state: this.#state, reads, schema, tables: this.tables, layer, keyChanges: this.#keyChanges }
   }
 
   rollBack(done: () => void): void {
@@ -531,4 +536,5 @@ export interface CommitContent {
   readonly tables: CatalogView
   readonly schema: SchemaCommit | null
   readonly layer?: StagedLayer | null
+  readonly keyChanges?: ReadonlySet<number> | undefined
 }

@@ -99,7 +99,8 @@ function* inOwnTransaction<Result>(
 
 /**
  * O16: a statement whose escalation has met a deadlock, or would invite one, gives up its own locks and starts again
- * with the table lock. A deadlock remains only if earlier statements are part of it.
+ * with the table lock. A deadlock remains only if earlier statements are part of it. P15: one whose rows may have got
+ * other keys starts again with its locks, so that no row can escape it twice.
  */
 function runYieldingLocks<Result>(
   call: TransactionCall,
@@ -117,6 +118,7 @@ function runYieldingLocks<Result>(
   control.statement.mayYieldLocks = () => mark.hasNewLocks() && mayRestart()
   return runAttempts({
     attempt: () => run(call),
+    restore: ({ reason }) => reason === 'keys' && mark.restore({ keepsLocks: true }),
     recover: (thrown) => {
       if (!isDeadlock(thrownError(thrown) ?? null) || !mayRestart()) throw thrown
       isFirst = false

@@ -7,6 +7,7 @@ import { localRead } from '../../engine/commands/local-read.ts'
 import { discardedKey, discardedRange } from '../../engine/replication/table-log.ts'
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
 import { LOCAL_RUN, lostRows } from '../../engine/write-plans/private-context.ts'
+import { RELEASE_19_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { Command } from '../../protocol/commands.ts'
 import { type Meter, RECORD_TOKENS } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
@@ -21,6 +22,7 @@ import {
   type CommittedTable,
   encodeAnswer,
   encodeCommittedTable,
+  encodeKeyChanges,
   encodeLayer,
   encodeMessages,
   encodePrivateTable,
@@ -105,6 +107,8 @@ export function commitCommand(
   // L14: the positions that a layer reserves must be the last of their transaction.
   if (content.state.messages) changes.push(encodeMessages(listMessages(content.state.messages)))
   if (content.layer) changes.push(encodeLayer(content.layer))
+  if (content.keyChanges && changes.length > 0 && environment.clusterVersion >= RELEASE_19_LEVEL)
+    changes.push(encodeKeyChanges([...content.keyChanges]))
   if (content.schema !== null) changes.unshift(encodeSchemaCommit(content.schema))
   // A transaction that only reads is serializable at its snapshot.
   const reads = changes.length === 0 ? [] : content.reads.map(encodeTableReads)

@@ -23,6 +23,7 @@ import { KEPT_BYTES, runLocally } from '../write-sets/local-run.ts'
 import { planTables } from '../write-sets/work.ts'
 import { withinRunCost } from './batch-size.ts'
 import { estimateCost, noteCost, rowCountOf } from './cost-estimate.ts'
+import { hasKeyChanges, isCommittedAfter } from './key-changes.ts'
 import { localPlan } from './local-plan.ts'
 import { keptBatchBytes, needsBatches, type RunPlanWork, runPlanInBatches } from './plan-batches.ts'
 import { isFinder, type RoutedWrite } from './statement-part.ts'
@@ -44,7 +45,11 @@ export function runWritePlanLocally(
   isBounded: boolean,
   nowMs?: number,
 ): Pauses<StatementEffect> {
-  const plan = localPlan(compiledTemplate(template), inputs.found)
+  const { found } = inputs
+  let hasNewerRow = false
+  const plan = localPlan(compiledTemplate(template), found, (seq) => {
+    hasNewerRow ||= found !== null && isCommittedAfter(seq, found.seq)
+  })
   const rowLimit = isBounded ? 'sqlChangedRows' : rowLimitOf(call.environment)
   const count = rowCountOf({ template, inputs })
   // Source rows are not locked, so they must all be read from one state.
@@ -76,11 +81,27 @@ export function runWritePlanLocally(
     )
     return unlessOutdated(call, attempt)
   }
-  const local = inputs.found === null ? inputs : { ...inputs, found: null }
+  const local = found === null ? inputs : { ...inputs, found: null }
   const work = isBatched
     ? runPlanInBatches(call, plan, local, run)
     : run((tables, frame) => runStatement(tables, plan, local, frame))
-  return call.control.statement.holding(sizeOfInputs(inputs), work)
+  const held = call.control.statement.holding(sizeOfInputs(inputs), work)
+  if (found === null || plan.kind === 'insert') return held
+  return restartingIf(
+    held,
+    ({ changed }) =>
+      (hasNewerRow || changed.length < inputs.keys.length) &&
+      hasKeyChanges(call, plan.target.table, found.seq),
+  )
+}
+
+function* restartingIf(
+  work: Pauses<StatementEffect>,
+  mayHaveLostRow: (effect: StatementEffect) => boolean,
+): Pauses<StatementEffect> {
+  const effect = yield* work
+  if (mayHaveLostRow(effect)) throw new Restart('keys')
+  return effect
 }
 
 /** F2: unlike a changed table, outdated rules do not fail a snapshot's transaction, because a query write can go on. */

@@ -242,6 +242,7 @@ function* execute(
     store.returnsRows =
       write === null || hasCheckOption || prepared.plan.columns.length > 0 || writtenRelations(uses) > 1
     if (store.mayBatch) store.noteSnapshot(locked)
+    store.runs.snapshotSeq = call.transaction.host.group.state.tables.lastSeq
     if (mode !== 'normal' && mode !== 'late locks')
       store.beginLarge(mode === 'escalated' ? operationsOf(must(write, 'write')) : [])
     writer = new TriggerWriter(call, store, uses)

@@ -7,10 +7,13 @@ import type { WriteSet } from '../../engine/write-plans/write-set.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import type { RowMark } from '../../sql/binder/bound-query.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
+import { seqOf } from '../../sql/rows/row-codec.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { Tuple } from '../../sql/types/value.ts'
+import { Restart } from '../runtime/outcome.ts'
 import { holderOf } from '../session/session-holder.ts'
 import { lock } from '../waits.ts'
+import { hasKeyChanges, isCommittedAfter } from './key-changes.ts'
 import { WRITTEN_ROWS } from './pending-changes.ts'
 import type { StatementRuns } from './statement-runs.ts'
 
@@ -60,7 +63,7 @@ export class RowLocker {
   }
 
   *#lockAndRead(
-    { table, strength }: LockTarget,
+    { table, strength, wait }: LockTarget,
     wanted: readonly ByteString[],
   ): Pauses<LockedRows['newest']> {
     const runs = this.#runs
@@ -89,6 +92,12 @@ export class RowLocker {
       }
       return { found, earlier }
     })
+    const { snapshotSeq } = runs
+    // SKIP LOCKED would also have skipped such a row a moment earlier.
+    if (snapshotSeq !== null && wait !== 'skip locked' && hasKeyChanges(runs.call, table.id, snapshotSeq)) {
+      const same = found.filter(({ bytes }) => !isCommittedAfter(seqOf(bytes), snapshotSeq))
+      if (same.length + earlier.length < own.length) throw new Restart('keys')
+    }
     for (const key of earlier) written.keys.add(key)
     memory.take(-this.heldBytes, WRITTEN_ROWS)
     const before = memory.bytes

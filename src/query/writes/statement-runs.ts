@@ -45,6 +45,8 @@ export function runOnTables<T>(
 export class StatementRuns {
   /** The table locks that the statement has yet to take. They go with its first request. */
   tableLocks: LateTableLocks | null = null
+  /** P15: the last `_seq` in the snapshot in which it finds its rows; null if it cannot search again. */
+  snapshotSeq: number | null = null
   readonly call: TransactionCall
   readonly written: WrittenRows
   /** That of the rows which it has handed out. */

@@ -22,6 +22,7 @@ export const SECTIONS = {
   finalInsert: 7,
   layer: 8,
   messages: 9,
+  keyChanges: 10,
 } as const
 
 export interface CommittedRow {
@@ -223,6 +224,15 @@ export function encodeMessages(messages: readonly LogicalMessage[]): Buffer {
 
 export function readMessages(reader: ByteReader): readonly LogicalMessage[] {
   return reader.list(() => ({ database: reader.u32(), prefix: reader.text(), content: reader.bytes() }))
+}
+
+/** P15: the tables in which a primary key was changed. The rows alone show that only as a delete and an insert. */
+export function encodeKeyChanges(tables: readonly number[]): Buffer {
+  return encodeSection('keyChanges', (writer) => writer.list(tables, (id) => writer.u32(id)))
+}
+
+export function readKeyChanges(reader: ByteReader): readonly number[] {
+  return reader.list(() => reader.u32())
 }
 
 export function encodeTableReads({ table, seq, ranges }: TableReads): Buffer {
