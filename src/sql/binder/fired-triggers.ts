@@ -177,6 +177,24 @@ export function tablesLockedByKeys(
   return [...oids]
 }
 
+/** PostgreSQL runs the actions of foreign keys as triggers with this prefix, and all triggers in the order of names. */
+const ACTION_TRIGGERS = 'RI_ConstraintTrigger_a'
+
+/** Whether an AFTER row trigger must fire while the rows that reference the changed one are still untouched. */
+export function precedesActions(
+  definitions: Definitions,
+  change: TableEvent,
+  trigger: TriggerDefinition,
+): boolean {
+  const { name, timing, level } = trigger
+  if (name >= ACTION_TRIGGERS || timing !== 'after' || level !== 'row' || change.event === 'insert')
+    return false
+  const { oid = 0 } = change.table
+  const acts = (table: TableDefinition): boolean =>
+    foreignKeysOf(table).some((key) => key.parent === oid && actionOf(change, table, key) !== null)
+  return definitions.tablesReferencing(oid).some(acts)
+}
+
 function actionOf(parent: TableEvent, table: TableDefinition, key: ForeignKeyDefinition): TableEvent | null {
   const isDelete = parent.event === 'delete'
   const action = isDelete ? key.onDelete : key.onUpdate

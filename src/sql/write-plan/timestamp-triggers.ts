@@ -12,6 +12,7 @@ import {
   eventsOfWrite,
   firedTriggers,
   isBeforeRow,
+  precedesActions,
   type TableEvent,
 } from '../binder/fired-triggers.ts'
 import type { PlanContext } from '../binder/statement.ts'
@@ -59,6 +60,8 @@ export function withoutTriggers(write: BoundWrite, context: PlanContext): WriteW
   if (extended.some((change) => dueExpressions(change).size > 0)) return null
   if (actionsRunCode(context.definitions, extended)) return null
   if (all.length === before.length) return result
+  if (extended.some((change) => all.some((trigger) => precedesActions(context.definitions, change, trigger))))
+    return null
   // An upsert does not report which rows it has updated. A batched write finds its triggers from the plan.
   const isSame = events.length === 1 && extended.flatMap(firedTriggers).length === all.length
   return isSame ? { ...result, afterEvent: events[0] } : null

@@ -4,7 +4,9 @@ import {
   checkTriggerAuthors,
   firedTriggers,
   isBeforeRow,
+  precedesActions,
   type TableEvent,
+  withTriggerAssignments,
 } from '../../../sql/binder/fired-triggers.ts'
 import { type BoundTriggerCondition, bindTriggerCondition } from '../../../sql/binder/trigger-condition.ts'
 import type { WrittenCell } from '../../../sql/binder/write-operation.ts'
@@ -67,6 +69,8 @@ export interface EventTriggers extends Omit<TableTriggers, 'bound'>, Pick<Trigge
   readonly beforeStatement: readonly BoundTrigger[]
   readonly beforeRow: readonly BoundTrigger[]
   readonly afterRow: readonly BoundTrigger[]
+  /** Those of `afterRow` that fire before the actions of foreign keys. */
+  readonly beforeActions: readonly BoundTrigger[]
   readonly afterStatement: readonly BoundTrigger[]
   /** F40: whether a trigger has a transition table with the old rows, and one with the new. */
   readonly keepsOld: boolean
@@ -115,6 +119,9 @@ export function eventTriggers(call: TransactionCall, change: TableEvent, isQueue
     beforeStatement: select('before', 'statement'),
     beforeRow: select(isViewTable(table) ? 'instead' : 'before', 'row'),
     afterRow,
+    beforeActions: afterRow.filter(({ definition }) =>
+      precedesActions(definitions, withTriggerAssignments(change), definition),
+    ),
     afterStatement: select('after', 'statement'),
   }
 }

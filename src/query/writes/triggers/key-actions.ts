@@ -31,14 +31,20 @@ import { cascadesToTriggers, type TransactionWriter } from '../transaction-write
 
 const ALL_STEPS = Number.POSITIVE_INFINITY
 
+interface ActionWriter extends RowWriter {
+  /** Fires the AFTER triggers whose names place them before the actions. */
+  fireBeforeActions(): Pauses
+}
+
 export function* enforceKeys(
   store: TransactionWriter,
-  writer: RowWriter,
+  writer: ActionWriter,
   waiter: Waiter,
   { statement: { triggers } }: RunControl,
 ): Pauses {
   const { unchecked, runs } = store
   if (unchecked.length === 0) return
+  yield* writer.fireBeforeActions()
   if (!(yield* enforceAtOnce(store))) {
     // In PostgreSQL an action is itself a trigger, which pg_trigger_depth() counts. AFTER triggers fire outside it.
     const depth = triggers.depth++
@@ -97,13 +103,13 @@ interface OpenAction {
 
 class KeyActions {
   readonly #store: TransactionWriter
-  readonly #writer: RowWriter
+  readonly #writer: ActionWriter
   readonly #waiter: Waiter
   readonly #isAdministrator: boolean
   readonly #pageSize: number | null
   #open: OpenAction | null = null
 
-  constructor(store: TransactionWriter, writer: RowWriter, waiter: Waiter) {
+  constructor(store: TransactionWriter, writer: ActionWriter, waiter: Waiter) {
     this.#store = store
     this.#writer = writer
     this.#waiter = waiter
@@ -121,6 +127,7 @@ class KeyActions {
           yield* this.#actOn(pending.write, yield* runs.changes.read(chunk), first, last)
         yield* this.#endAction()
       }
+      yield* this.#writer.fireBeforeActions()
       if (this.#needsChecks(pending.write)) unverified.push(pending)
       else runs.changes.free(pending)
     }

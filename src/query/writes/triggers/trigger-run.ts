@@ -22,6 +22,8 @@ export class TriggerRun {
   readonly #call: TransactionCall
   readonly #waiter: Waiter
   readonly #queue: TriggerQueue
+  /** The events that precede the actions of foreign keys. */
+  #early: TriggerQueue | null = null
   #hasReservations = false
   /** Statement triggers fire once for each table and operation, however many writes and actions have both. */
   readonly #statements = new Map<string, QueuedEvent | null>()
@@ -83,7 +85,14 @@ export class TriggerRun {
     const kept = this.#transitions.get(event.key)
     if (kept?.old && oldRow) yield* kept.old.add(oldRow)
     if (kept?.new && newRow) yield* kept.new.add(newRow)
-    const triggers = yield* this.#matching(event.afterRow, oldRow, newRow)
+    let triggers = yield* this.#matching(event.afterRow, oldRow, newRow)
+    if (event.beforeActions.length > 0) {
+      const early = triggers.filter((trigger) => event.beforeActions.includes(trigger))
+      this.#early ??= new TriggerQueue(this.#call)
+      this.#early.fill(this.#early.add(event), early, oldRow, newRow)
+      yield* this.#early.spillIfDue()
+      triggers = triggers.slice(early.length)
+    }
     if (triggers.length === 0) return
     this.#queue.fill(reserved ?? this.#queue.add(event), triggers, oldRow, newRow)
     if (!this.#hasReservations) yield* this.#queue.spillIfDue()
@@ -99,13 +108,25 @@ export class TriggerRun {
     this.#statements.set(event.key, queued)
   }
 
-  /** F40: the events of deferred triggers pass to the transaction, in their order among those of nested statements. */
+  *fireBeforeActions(): Pauses {
+    if (this.#early === null) return
+    yield* this.#fireAll(this.#early)
+    this.#early.close()
+  }
+
   *fireQueued(): Pauses {
+    if (this.#early !== null) yield* this.fireBeforeActions()
+    yield* this.#fireAll(this.#queue)
+    this.close()
+  }
+
+  /** F40: the events of deferred triggers pass to the transaction, in their order among those of nested statements. */
+  *#fireAll(queue: TriggerQueue): Pauses {
     const { transaction, actor } = this.#call
     const deferred = new EventDeferral(transaction)
     let authors: readonly number[] | undefined
-    while (!this.#queue.isEmpty)
-      for (const { event, triggers, oldRow, newRow } of yield* this.#queue.take())
+    while (!queue.isEmpty)
+      for (const { event, triggers, oldRow, newRow } of yield* queue.take())
         for (const trigger of triggers) {
           const { oid = 0, constraintTiming: timing } = trigger.definition
           if (timing && isDeferredIn(transaction.state.constraints, { oid, timing })) {
@@ -118,11 +139,11 @@ export class TriggerRun {
           yield* this.fire(event, trigger, oldRow, newRow)
         }
     if (!deferred.isEmpty) yield* deferred.flush()
-    this.close()
   }
 
   close(): void {
     this.#queue.close()
+    this.#early?.close()
     for (const kept of this.#transitions.values()) for (const table of [kept.old, kept.new]) table?.close()
     this.#transitions.clear()
   }

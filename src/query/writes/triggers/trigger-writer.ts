@@ -25,6 +25,7 @@ import {
   type RowWriter,
   type TargetRow,
 } from '../../../sql/executor/operators/row-writer.ts'
+import { NO_PAUSE } from '../../../sql/expression/pauses.ts'
 import type { Pauses, Waiter } from '../../../sql/expression/suspension.ts'
 import type { ExpressionUses } from '../../../sql/expression-binder/inputs.ts'
 import { mayUseTables } from '../../../sql/plpgsql/table-use.ts'
@@ -301,6 +302,10 @@ export class TriggerWriter implements RowWriter {
     if (write.table.partitioning) return this.#partitions.change(write, rows, check)
     const event = this.#events.get(write)?.at(-1)
     return event === undefined ? this.store.change(write, rows) : this.#change(write, rows, event, check)
+  }
+
+  fireBeforeActions(): Pauses {
+    return this.#triggers?.fireBeforeActions() ?? NO_PAUSE
   }
 
   *endBatch(waiter: Waiter): Pauses {
