@@ -1,6 +1,6 @@
 /**
- * Extensions. The functions of uuid-ossp are built in, so CREATE EXTENSION stores nothing. PostgreSQL needs the
- * extension before it can restore a definition that calls one, so it is listed while there is such a definition.
+ * Extensions. The functions of uuid-ossp work without CREATE EXTENSION. PostgreSQL needs the extension before it can
+ * restore a definition that calls one, so it is also listed while there is such a definition.
  */
 
 import { UUID_FUNCTIONS } from '../../sql/functions/postgres/uuids.ts'
@@ -22,8 +22,12 @@ const PLPGSQL_OID = 13_559
 const UUID_OSSP_OID = LAST_OID
 
 /** The namespace in which uuid-ossp appears. */
-export function extensionNamespace({ reader }: CatalogObjects): string {
-  return lookUpNamespace(reader, PUBLIC_SCHEMA)?.name ?? PG_CATALOG
+export function extensionNamespace(objects: CatalogObjects): string {
+  return (
+    objects.extension('uuid-ossp')?.namespace ??
+    lookUpNamespace(objects.reader, PUBLIC_SCHEMA)?.name ??
+    PG_CATALOG
+  )
 }
 
 export function* extensionRows(objects: CatalogObjects): Generator<SystemRow> {
@@ -42,7 +46,7 @@ export function* extensionRows(objects: CatalogObjects): Generator<SystemRow> {
     if (found !== null && objects.maySee(found))
       yield { ...row(found.oid, name, found.namespace), extowner: shownOwner(found), extrelocatable: true }
   }
-  if (usesUuidFunctions(objects))
+  if (objects.extension('uuid-ossp') === null && usesUuidFunctions(objects))
     yield { ...row(UUID_OSSP_OID, 'uuid-ossp', extensionNamespace(objects)), extrelocatable: true }
 }
 

@@ -177,7 +177,7 @@ export const pgCatalogRows: Readonly<
           attstattarget: (droppedIn === 0 ? tuning.statistics : undefined) ?? noTarget,
           attlen: length,
           attnum: id,
-          attndims: type.kind === 'array' && !type.domain ? 1 : 0,
+          attndims: type.kind === 'array' && !type.domain ? (column.dimensions ?? 1) : 0,
           attcacheoff: -1,
           atttypmod: declaredModifier(type),
           attbyval: isByValue,

@@ -5,10 +5,13 @@ import { checkExtensionNamesFree } from '../../sql/ddl/extension-names.ts'
 import { checkTypeNameFree } from '../../sql/ddl/type-names.ts'
 import { notSupported, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Name } from '../../sql/parser/query-syntax.ts'
+import { maskOf } from '../../sql/privileges/securable.ts'
 import {
   EXTENSIONS,
+  type ExtensionName,
   installedExtension,
   isLaterExtensionType,
+  isOptionalExtension,
   isStoredExtension,
   typeOfExtension,
   typesOfExtension,
@@ -16,14 +19,16 @@ import {
 import type { ExtensionDefinition } from '../../sql/schema/objects.ts'
 import { creationNamespace, type NameResolution } from '../../sql/schema/resolver.ts'
 import { usesGrantsIn } from '../authorization.ts'
-import type { RunnerOf } from '../call.ts'
+import type { RunnerOf, StatementCall } from '../call.ts'
+import { allows, isService } from '../privileges/holders.ts'
 import { message, refusal } from '../runtime/outcome.ts'
 import { changeObjects, confirmUnchanged } from './objects.ts'
 
 export const createExtension: RunnerOf<'create extension'> = (call, statement) => {
   const { name, ifNotExists } = statement
   const { definitions, environment } = call
-  if (!isStoredExtension(name.name)) return message('The extension is built in')
+  if (!isStoredExtension(name.name) || (isOptionalExtension(name.name) && !mayInstall(call, name.name)))
+    return message('The extension is built in')
   if (extensionNamed(call, name.name) !== null) {
     if (!ifNotExists) throw new SqlFailure('OBJECT_EXISTS', ['extension', name.name], name.at)
     return confirmUnchanged(call, `Extension ${name.name} already exists (skipped)`)
@@ -39,7 +44,11 @@ export const createExtension: RunnerOf<'create extension'> = (call, statement) =
 }
 
 export const alterExtension: RunnerOf<'alter extension'> = (call, { name, schema }) => {
-  const found = extensionNamed(call, name.text) ?? refuseMissing(name)
+  const found = extensionNamed(call, name.text)
+  if (found === null)
+    return isOptionalExtension(name.text)
+      ? confirmUnchanged(call, 'The extension is built in')
+      : refuseMissing(name)
   const namespace =
     schema && creationNamespace(call, { namespace: schema.text, name: name.text, at: schema.at }).name
   if (namespace === null || namespace === found.namespace)
@@ -54,7 +63,11 @@ export const alterExtension: RunnerOf<'alter extension'> = (call, { name, schema
 export const dropExtension: RunnerOf<'drop extension'> = (call, statement) => {
   const { names, ifExists, isCascade } = statement
   const found = new Set(
-    names.flatMap((name) => extensionNamed(call, name.text) ?? (ifExists ? [] : refuseMissing(name))),
+    names.flatMap(
+      (name) =>
+        extensionNamed(call, name.text) ??
+        (ifExists || isOptionalExtension(name.text) ? [] : refuseMissing(name)),
+    ),
   )
   const shown = names.map(({ text }) => text).join(', ')
   if (found.size === 0) return confirmUnchanged(call, `Extension ${shown} does not exist (skipped)`)
@@ -62,6 +75,17 @@ export const dropExtension: RunnerOf<'drop extension'> = (call, statement) => {
     throw new SqlFailure('NOT_PERMITTED', ['drop extensions'], statement.at)
   const objects = Array.from(found, ({ oid }) => ({ oid, after: null }))
   return changeObjects(call, { objects }, `Extension ${shown} dropped`, isCascade)
+}
+
+function mayInstall({ actor, environment }: StatementCall, name: ExtensionName): boolean {
+  return (
+    environment.clusterVersion >= EXTENSIONS[name].level &&
+    allows(
+      actor,
+      isService,
+      (privileges) => (privileges.onDatabase(environment.database) & maskOf('create')) !== 0,
+    )
+  )
 }
 
 function extensionNamed(

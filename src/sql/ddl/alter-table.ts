@@ -372,7 +372,9 @@ function changeType(given: TableDefinition, change: Of<'column type'>, ddl: Tabl
   const declared = declaredType(change.column, change.type, ddl.inputs)
   const said = `MODIFY COLUMN ${column.name} ${columnTypeText(declared)}`
   const isClassic = dialect === 'classic' && isClassicColumn(table, column)
-  const typed = (isClassic ? withClassicType : withPostgresType)(table, column, declared, change, ddl)
+  const changed = (isClassic ? withClassicType : withPostgresType)(table, column, declared, change, ddl)
+  const { dimensions } = declared
+  const typed = dimensions === column.dimensions ? changed : withColumn(changed, column.id, { dimensions })
   const widensRows =
     ddl.hasRows && declared.type.kind !== column.type.kind && !ddl.effects.newValues.has(column.id)
   const retyped = widensRows ? withRevalidatedChecks(typed, column.id) : typed

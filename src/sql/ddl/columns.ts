@@ -1,6 +1,10 @@
 /** Column definitions: lookup by name, and construction of a new column. */
 
-import { COMPOSITE_COLUMNS_LEVEL, STORAGE_SETTINGS_LEVEL } from '../../protocol/cluster-versions.ts'
+import {
+  COMPOSITE_COLUMNS_LEVEL,
+  RELEASE_19_LEVEL,
+  STORAGE_SETTINGS_LEVEL,
+} from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
@@ -113,7 +117,7 @@ export function checkColumnSlots(others: readonly ColumnDefinition[], at: number
   throw new SqlFailure('SCHEMA_LIMIT', [what, `${limits.sqlColumnSlots}`, 'sqlColumnSlots'], at)
 }
 
-export type ColumnDeclaration = Pick<ColumnDefinition, 'type' | 'maxLength' | 'domain'>
+export type ColumnDeclaration = Pick<ColumnDefinition, 'type' | 'maxLength' | 'domain' | 'dimensions'>
 
 /** DEFAULT NULL is stored only where it overrides the default of a domain. */
 export function columnDefault(
@@ -219,7 +223,9 @@ export function declaredType(name: Name, syntax: ColumnSyntax['type'], scope: Ty
   if (type.domain !== undefined && scope.definitions !== null) {
     return { type: withoutDomain(type), maxLength: 0, domain: type.domain }
   }
-  if (scope.environment.dialect === 'postgres') return { type, maxLength: 0 }
+  const dimensions = scope.environment.clusterVersion >= RELEASE_19_LEVEL ? syntax.dimensions : undefined
+  if (scope.environment.dialect === 'postgres')
+    return { type, maxLength: 0, ...(dimensions && { dimensions }) }
   if (type.kind === 'interval') refuse('store durations in a BIGINT column')
   return { type, maxLength: textLength(syntax) }
 }

@@ -1,6 +1,6 @@
 /** Grammar of CREATE, ALTER and DROP EXTENSION. */
 
-import { AVAILABLE_EXTENSIONS, isStoredExtension } from '../schema/extensions.ts'
+import { AVAILABLE_EXTENSIONS, isOptionalExtension, isStoredExtension } from '../schema/extensions.ts'
 import { parseValue } from './options.ts'
 import type { Name } from './query-syntax.ts'
 import { withoutEffect } from './schema-objects.ts'
@@ -53,8 +53,9 @@ function parseDrop(reader: TokenReader, at: number): StatementSyntax {
   do written.push(ifExists ? reader.name('an extension name') : parseAvailableName(reader))
   while (reader.take(','))
   const isCascade = parseCascade(reader)
-  if (isCascade && written.some(({ text }) => AVAILABLE_EXTENSIONS.has(text) && !isStoredExtension(text)))
-    reader.unsupported('DROP EXTENSION … CASCADE')
+  const isBuiltIn = ({ text }: Name): boolean =>
+    isOptionalExtension(text) || (AVAILABLE_EXTENSIONS.has(text) && !isStoredExtension(text))
+  if (isCascade && written.some(isBuiltIn)) reader.unsupported('DROP EXTENSION … CASCADE')
   const names = written.filter(({ text }) => isStoredExtension(text))
   if (names.length === 0) return withoutEffect('DROP EXTENSION', at)
   return { kind: 'drop extension', names, ifExists, isCascade, at }

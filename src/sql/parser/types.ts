@@ -28,7 +28,7 @@ export function parseType(reader: TokenReader): TypeSyntax {
   if (isPostgres && unit !== '') {
     if (!FIELD_BITS.has(unit) || exact.isExact) reader.fail()
     const parameters = parsePrecision(reader, unit)
-    return { name, fields: unit, parameters, isArray: parseArray(reader), at }
+    return { name, fields: unit, parameters, ...parseArray(reader), at }
   }
   parsePrecision(reader, unit)
   const parameters: number[] = []
@@ -42,7 +42,7 @@ export function parseType(reader: TokenReader): TypeSyntax {
   }
   // TIMESTAMP(3) WITH TIME ZONE
   if (name === 'timestamp' || name === 'time') name += parseZone(reader)
-  return { name, ...(isPostgres ? exact : {}), parameters, isArray: parseArray(reader), at }
+  return { name, ...(isPostgres ? exact : {}), parameters, ...parseArray(reader), at }
 }
 
 /** Parses the rest of a multi-word type name. */
@@ -66,21 +66,21 @@ function parseZone(reader: TokenReader): string {
 }
 
 /** [], [3], ARRAY. */
-function parseArray(reader: TokenReader): boolean {
+function parseArray(reader: TokenReader): Pick<TypeSyntax, 'isArray' | 'dimensions'> {
   if (reader.take('array')) {
     if (reader.take('[')) {
       reader.integer()
       reader.expect(']')
     }
-    return true
+    return { isArray: true }
   }
-  let isArray = false
+  let dimensions = 0
   while (reader.take('[')) {
     if (reader.word !== ']') reader.integer()
     reader.expect(']')
-    isArray = true
+    dimensions++
   }
-  return isArray
+  return dimensions > 1 ? { isArray: true, dimensions } : { isArray: dimensions > 0 }
 }
 
 const UNITS = ['year', 'month', 'day', 'hour', 'minute', 'second']

@@ -245,6 +245,7 @@ const COLUMN_FIELDS: TaggedFields<ColumnDefinition> = {
   isHidden: [13, BOOLEAN],
   trailerId: [14, U32],
   isVirtual: [15, BOOLEAN],
+  dimensions: [16, U32, 'note'],
   tuning: [20, COLUMN_TUNING],
 }
 const INDEX_FIELDS: TaggedFields<IndexDefinition> = {

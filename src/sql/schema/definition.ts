@@ -98,6 +98,8 @@ export interface ColumnDefinition extends Described {
   readonly generated?: StoredExpression
   /** P30: it was declared VIRTUAL, which only the catalogs show. From cluster version 18 on. */
   readonly isVirtual?: boolean
+  /** Those of an array that was declared with several, which only the catalogs show. From cluster version 19 on. */
+  readonly dimensions?: number | undefined
   readonly identity?: 'always' | 'by default'
   /** How vector_search() scores this embedding; the default is the cosine. From cluster version 16 on. */
   readonly metric?: VectorMetric

@@ -1,6 +1,11 @@
 /** The table of extensions (F22). A database installs an extension in one of its schemas, which then has its names. */
 
-import { EXTENDED_TYPES_LEVEL, HSTORE_LEVEL, VECTORS_LEVEL } from '../../protocol/cluster-versions.ts'
+import {
+  EXTENDED_TYPES_LEVEL,
+  HSTORE_LEVEL,
+  RELEASE_19_LEVEL,
+  VECTORS_LEVEL,
+} from '../../protocol/cluster-versions.ts'
 import { descriptors } from '../types/descriptors.ts'
 import { type BuiltinType, extensionTypes, typeOfOid } from '../types/postgres/builtin-types.ts'
 import { elementOf, type SqlType } from '../types/sql-type.ts'
@@ -41,6 +46,7 @@ export const EXTENSIONS = {
   unaccent: stored(8012, '1.1', 'text search dictionary that removes accents'),
   hstore: stored(8014, '1.8', 'data type for storing sets of (key, value) pairs', HSTORE_LEVEL),
   ltree: stored(8016, '1.2', 'data type for hierarchical tree-like structures', HSTORE_LEVEL),
+  'uuid-ossp': stored(8018, '1.1', 'generate universally unique identifiers (UUIDs)', RELEASE_19_LEVEL),
 } satisfies Record<string, StoredExtension>
 
 export type ExtensionName = keyof typeof EXTENSIONS
@@ -52,7 +58,6 @@ export const BUILT_IN_EXTENSIONS = {
     comment: 'track planning and execution statistics of all SQL statements executed',
   },
   plpgsql: { version: '1.0', comment: 'PL/pgSQL procedural language' },
-  'uuid-ossp': { version: '1.1', comment: 'generate universally unique identifiers (UUIDs)' },
 } satisfies Record<string, AvailableExtension>
 
 /** Sorted by name. */
@@ -61,6 +66,11 @@ export const AVAILABLE_EXTENSIONS: ReadonlyMap<string, AvailableExtension> = new
 )
 
 export const EXTENSION_NAMES = Object.keys(EXTENSIONS) as readonly ExtensionName[]
+
+/** Its functions work whether or not it is installed, and earlier releases did not record that it was. */
+export function isOptionalExtension(name: string): boolean {
+  return name === 'uuid-ossp'
+}
 
 export function isStoredExtension(name: string): name is ExtensionName {
   return Object.hasOwn(EXTENSIONS, name)

@@ -15,6 +15,8 @@ export interface TypeSyntax {
   /** Of an interval, such as `day to second`. */
   readonly fields?: string
   readonly isArray: boolean
+  /** How many pairs of brackets are written, if there are several. */
+  readonly dimensions?: number
   /** Set if the type was not written, but is that of a result column: CREATE TABLE AS. */
   readonly resolved?: SqlType
   /** In stored text: the definition of the type that it means, whatever its name is now. */
