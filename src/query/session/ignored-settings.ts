@@ -125,5 +125,5 @@ export const IGNORED_SETTINGS: Readonly<Record<string, SettingKind>> = {
   transform_null_equals: only(flag('off')),
   work_mem: integer(65_536, 64, INT_MAX, 'kB'),
   xmlbinary: oneOf('base64', 'hex'),
-  xmloption: oneOf('content', 'document'),
+  xmloption: only(oneOf('content', 'document')),
 }

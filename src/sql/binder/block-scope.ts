@@ -105,6 +105,7 @@ function wholeRow(table: SourceNames, { markers, rowTypes, context }: StatementB
     type,
     fields: columns.map(({ shown, expression, declaredName = shown.name }) => ({
       name: relations.size === 1 ? declaredName : shown.name,
+      alias: shown.name,
       expression,
     })),
     marker:

@@ -100,7 +100,7 @@ export function storedDefault(
   if (
     !isFrozen(stored.expression) ||
     (!isOfColumn && hasPart(type, isComposite)) ||
-    (mayKeepText(written, ddl) && hasZonedConstant(bindWith, ddl.inputs))
+    (mayKeepText(written, ddl) && (hasZonedConstant(bindWith, ddl.inputs) || hasStyledConstant(bound)))
   )
     return keepText({ written, bound, own, bindWith, table: null, what: 'DEFAULT', isMutable: true }, ddl)
   return stored.expression.kind === 'value' && stored.values[0] === null ? null : stored
@@ -139,7 +139,7 @@ export function storedCheck(
   const isMutable =
     isMutableCall(bound, own) ||
     dependsOnZone(bindWith, ddl.inputs) ||
-    (mayKeepText(written, ddl) && hasZonedConstant(bindWith, ddl.inputs))
+    (mayKeepText(written, ddl) && (hasZonedConstant(bindWith, ddl.inputs) || printsInterval(bound)))
   if (!isMutable || mayKeepText(written, ddl)) {
     const stored = keep({ written, bound, own, bindWith, table, what: 'CHECK' }, ddl)
     // F10: only text can follow the fields of a domain's base type.
@@ -290,6 +290,21 @@ function hasZonedConstant(
   const constants: Expression[] = []
   hoist(bindWith(inOtherZone(inputs)), constants)
   return constants.some(convertsInZone)
+}
+
+/** Whether its result depends on IntervalStyle. */
+function printsInterval(expression: Expression): boolean {
+  return hasCall(
+    inIntervalStyle(expression, 'iso_8601'),
+    (call) => call.function === CONTAINER.styledIntervals,
+  )
+}
+
+/** Whether folding would fix the text of an interval. */
+function hasStyledConstant(bound: Expression): boolean {
+  const constants: Expression[] = []
+  hoist(inIntervalStyle(bound, 'postgres'), constants)
+  return constants.some(printsInterval)
 }
 
 /** Like usesSessionZone(), but ignores NULLs, and untyped literals, which are read in their author's zone. */

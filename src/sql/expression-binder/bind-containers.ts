@@ -31,6 +31,7 @@ import { unifyTypes } from './call.ts'
 import { asField, coerce, condition, nullableRows } from './coerce.ts'
 import { typeWithCollation } from './collation.ts'
 import type { StatementInputs } from './inputs.ts'
+import { withoutKeptPadding } from './kept-padding.ts'
 import { lookUpType, visibleBuiltin } from './named-type.ts'
 import { chargeNodes } from './plan-size.ts'
 import { qualifierOf } from './qualifier.ts'
@@ -224,17 +225,15 @@ export function bindField(
 ): Expression {
   const { operand, name, selected, at } = syntax
   // (t).a is t.a, and does not use the rest of the row.
-  const column =
-    name === null || selected
-      ? undefined
-      : rowOfName(binder, operand)?.fields.find((field) => field.name === name)
+  const fields = name === null || selected ? [] : (rowOfName(binder, operand)?.fields ?? [])
+  const column = fields.find(({ alias }) => alias === name) ?? fields.find((field) => field.name === name)
   if (column !== undefined) return column.expression
   const record = binder.bind(operand)
   if (name === null) return record
   const [field] = selectedFields(record, syntax, binder.scope.inputs)
   const found = field === undefined ? otherwise(name, record) : fieldAt(record, field.index)
   if (found === null) throw new SqlFailure('UNKNOWN_FIELD', [name], at)
-  return found
+  return withoutKeptPadding(found)
 }
 
 function rowOfName(binder: Binder, syntax: ExpressionSyntax): WholeRow | null {

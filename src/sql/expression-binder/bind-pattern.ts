@@ -7,6 +7,7 @@ import type { ExpressionSyntax } from '../parser/query-syntax.ts'
 import { negativeForm } from './bind-comparison.ts'
 import { callNumber, callOperator } from './call.ts'
 import { isArrayParameter, type StatementInputs } from './inputs.ts'
+import { asPrinted } from './kept-padding.ts'
 import { withPadding } from './padding.ts'
 import type { Binder } from './scope.ts'
 
@@ -38,7 +39,7 @@ export const REGEX_OPERATOR = /^!?~\*?$/
 
 /** The left operand of a pattern operator. */
 export function matchedText(text: Expression, inputs: StatementInputs): Expression {
-  return inputs.environment.dialect === 'postgres' ? withPadding(text) : text
+  return inputs.environment.dialect === 'postgres' ? withPadding(asPrinted(text, inputs.environment)) : text
 }
 
 /** Throws SqlFailure for the operand of LIKE or ILIKE that only PostgreSQL accepts. */

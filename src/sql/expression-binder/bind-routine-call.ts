@@ -2,12 +2,13 @@
 
 import { EXTENDED_TYPES_LEVEL, RELEASE_19_LEVEL } from '../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import type { Expression } from '../expression/expression.ts'
+import type { CalledRoutine, Expression } from '../expression/expression.ts'
 import { type ResolvedRoutine, routinesOf } from '../expression/routine-access.ts'
 import type { WaitingCall } from '../expression/suspension.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { aggregatesNamed, windowFunctionsNamed } from '../functions/function-table.ts'
 import { arrayOf } from '../functions/postgres/arrays.ts'
+import { lowerBoundOf } from '../functions/postgres/container-forms.ts'
 import { CONTAINER } from '../functions/postgres/container-numbers.ts'
 import { PUBLICATION_TABLES } from '../functions/postgres/publication-sets.ts'
 import { type OverloadParameter, targetTypes } from '../functions/postgres/resolve.ts'
@@ -32,6 +33,7 @@ import { collectedRows } from './collect-rows.ts'
 import { refuseCipher, visibleExtensionOverloads } from './extension-calls.ts'
 import { usesStatementContext } from './hoist.ts'
 import type { StatementInputs } from './inputs.ts'
+import { keepsPadding, withKeptPadding } from './kept-padding.ts'
 import { checkTypeVersion } from './named-type.ts'
 import {
   builtInOverloads,
@@ -174,15 +176,19 @@ function passArguments(
   const types = given.map(({ type }) => type)
   const wanted = resolvedTypes(parameters, types, at)
   const cast = given.map((arg, i) => coerce(arg, wanted[i] as SqlType, 'implicit', at, inputs))
+  const passed = definition.aggregate ? cast : cast.map((arg) => withKeptPadding(arg, inputs.environment))
   inputs.onRoutine?.(syntax, { definition, types: wanted.slice(0, written.length), parameters: targets })
   const order = [...targets, ...omitted]
   const argumentTypes = declared.inputs.map((parameter) => {
-    const type = wanted[order.indexOf(parameter)] as SqlType
-    return parameter === collector ? arrayOf(type) : type
+    const position = order.indexOf(parameter)
+    const type = wanted[position] as SqlType
+    if (parameter === collector) return arrayOf(type)
+    const own = (passed[position] as Expression).type
+    return keepsPadding(own) ? own : parameterType(type, given[position] as Expression, definition)
   })
   const args = declared.inputs.map((parameter, i): Expression => {
     const first = order.indexOf(parameter)
-    if (parameter !== collector) return cast[first] as Expression
+    if (parameter !== collector) return passed[first] as Expression
     return {
       kind: 'call',
       type: argumentTypes[i] as SqlType,
@@ -196,7 +202,7 @@ function passArguments(
       ? (resolvedTypes([...parameters, overloadParameter(type)], [...wanted, UNKNOWN], at).at(-1) as SqlType)
       : type
   const resultType = resultTypeOf(definition, declared, resolve)
-  const collation = passedCollation(args, inputs, at)
+  const collation = passedCollation(cast, inputs, at)
   const routine = {
     definition,
     collation,
@@ -217,6 +223,12 @@ function passedCollation(
   if (inputs.environment.clusterVersion < RELEASE_19_LEVEL) return undefined
   const { collation } = mergedCollation(args, at)
   return collation?.oid === 0 ? undefined : collation
+}
+
+/** The lower bound of TG_ARGV belongs to the value, but only a type can carry it. */
+function parameterType(type: SqlType, given: Expression, { aggregate }: RoutineDefinition): SqlType {
+  const isArguments = type.kind === 'array' && type.element.kind === 'text' && lowerBoundOf(given) === 0
+  return isArguments && aggregate === undefined ? { ...type, variant: 'zero-based' } : type
 }
 
 /** A temporary routine can put its rows into write plans, so they are anonymous until all nodes know row types. */
@@ -297,20 +309,25 @@ function checkFieldsKnown({ routine, at }: BoundRoutineCall): void {
 /** The call of a routine that returns one value. */
 export function routineValue(call: BoundRoutineCall): Expression {
   const { routine, args, at } = call
-  const { oid, name, isStrict, volatility } = routine.definition
   checkFieldsKnown(call)
-  const run: WaitingCall = function* ({ frame }, values) {
-    return isStrict && values.includes(null) ? null : yield* routinesOf(frame.context).invoke(routine, values)
-  }
-  const number = volatility === 'volatile' ? FUNCTION.volatileRoutine : FUNCTION.routine
+  const number = routine.definition.volatility === 'volatile' ? FUNCTION.volatileRoutine : FUNCTION.routine
   return {
     kind: 'call',
     type: routine.resultType,
     function: number,
     args,
-    routine: { oid, name, resolved: routine, run },
+    routine: calledRoutine(routine),
     at,
   }
+}
+
+function calledRoutine(routine: ResolvedRoutine): CalledRoutine {
+  const { oid, name, isStrict, aggregate } = routine.definition
+  const run: WaitingCall = function* ({ frame }, values) {
+    return isStrict && values.includes(null) ? null : yield* routinesOf(frame.context).invoke(routine, values)
+  }
+  const withResult = (resultType: SqlType): CalledRoutine => calledRoutine({ ...routine, resultType })
+  return { oid, name, resolved: routine, run, withResult: aggregate ? undefined : withResult }
 }
 
 /** The call of a routine that returns a set. It has one column, even if that is a record. */

@@ -49,6 +49,7 @@ import { castTo, coerce, condition } from './coerce.ts'
 import { withWrittenCollation } from './collation.ts'
 import { leastInteger, NO_FIELD } from './inputs.ts'
 import { literalStyle } from './interval-style.ts'
+import { withoutKeptPadding } from './kept-padding.ts'
 import { namedType } from './named-type.ts'
 import { chargeCopies, chargeNodes } from './plan-size.ts'
 import { isSourceName, qualifierOf } from './qualifier.ts'
@@ -116,7 +117,7 @@ class ExpressionBinder implements Binder {
       case 'literal':
         return this.#input(syntax.index, syntax.at)
       case 'parameter':
-        return this.#parameter(syntax)
+        return withoutKeptPadding(this.#parameter(syntax))
       case 'symbol':
         return { kind: 'constant', type: TEXT, value: syntax.text }
       case 'column':

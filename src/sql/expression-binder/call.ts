@@ -48,6 +48,7 @@ import { numberFor } from './function-choice.ts'
 import { assume, type StatementInputs, typeOfDecimal } from './inputs.ts'
 import { PRINTING, styledArguments } from './interval-style.ts'
 import { comparable } from './json-operands.ts'
+import { asPrinted } from './kept-padding.ts'
 import { isMissingOverload } from './missing-functions.ts'
 import { checkTypeVersion } from './named-type.ts'
 import { isExactly, resolve } from './overloads.ts'
@@ -263,8 +264,13 @@ export function castArguments(
     if (isSame[i]) return same[next++] as Expression
     const parameter = parameterAt(signature, i)
     const target = targets?.[i]
-    const named = withObjectNames(arg, at)
+    const named = withObjectNames(arg, at, inputs)
     if (named !== arg && (parameter === 'anynonarray' || PRINTING.test(name))) return named
+    // An aggregate may have DISTINCT, which compares its arguments.
+    const isPrinted = name === 'octet_length' || (PRINTING.test(name) && !name.includes('agg'))
+    const padded = isPrinted ? asPrinted(arg, inputs.environment) : arg
+    if (padded !== arg && (parameter === 'any' || parameter === 'bpchar' || parameter === 'anyelement'))
+      return padded
     if (target === undefined || parameter === 'any') return castArgument(arg, parameter, at, inputs)
     if (target.kind === 'unknown') throw new SqlFailure('UNKNOWN_POLYMORPHIC_TYPE', [], at)
     return coerce(arg, target, parameter === 'shown' ? 'explicit' : 'implicit', at, inputs)

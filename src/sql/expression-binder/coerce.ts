@@ -23,7 +23,6 @@ import {
   namedVariant,
   postgresTypeText,
   regVariant,
-  withNamesForOids,
 } from '../types/postgres/builtin-types.ts'
 import {
   canCast,
@@ -51,9 +50,17 @@ import {
   withoutDomain,
 } from '../types/sql-type.ts'
 import { INTEGER_DIGITS } from '../types/widening.ts'
-import { needsConfigLookup, storedConfigIn } from './config-names.ts'
+import { needsConfigLookup, printedType, storedConfigIn } from './config-names.ts'
 import { domainRoutines } from './domain-check.ts'
 import { literalStyle, styledCast } from './interval-style.ts'
+import {
+  asPadded,
+  BARE_CHARACTER,
+  isBareCharacter,
+  keepsPadding,
+  madeFrom,
+  withoutKeptPadding,
+} from './kept-padding.ts'
 import { OpenType } from './open-type.ts'
 
 /** The type of an array or object parameter. It is `unknown`, but a plan for strings is not reused for it. */
@@ -94,6 +101,8 @@ export function coerce(
 ): Expression {
   const from = expression.type
   if (from === type) return expression
+  if (keepsPadding(from)) return coerce(withoutKeptPadding(expression), type, how, at, inputs)
+  if (keepsPadding(type)) return asPadded(coerce(expression, BARE_CHARACTER, how, at, inputs))
   // `classic` knows only the base types of domains.
   if (type.domain !== undefined && inputs?.environment.dialect !== 'postgres')
     return coerce(expression, withoutDomain(type), how, at, inputs)
@@ -108,8 +117,10 @@ export function coerce(
     return (from.domain ?? elementOf(from).domain) === undefined
       ? expression
       : relabeled(expression, type, at)
-  if (dialectFor([from, type], inputs) === 'postgres')
-    return coerceInPostgres(expression, type, how, at, inputs)
+  if (dialectFor([from, type], inputs) === 'postgres') {
+    const cast = coerceInPostgres(expression, type, how, at, inputs)
+    return isBareCharacter(type) ? madeFrom(expression, cast) : cast
+  }
   if (isDeclared(type))
     return coerceInPostgres(coerce(expression, withoutDeclaration(type), how, at), type, how, at)
   if (from instanceof OpenType) from.determine(type)
@@ -319,7 +330,7 @@ function castOfName(
 ): Expression | null {
   const from = expression.type
   if (elementOf(from).kind === 'record' && elementOf(type).kind === 'text') {
-    const named = withObjectNames(expression, at)
+    const named = withObjectNames(expression, at, inputs)
     if (named !== expression) return coerceInPostgres(named, type, how, at, inputs)
   }
   const config = storedConfigIn(expression, type, inputs)
@@ -341,8 +352,8 @@ function castOfName(
 }
 
 /** Prepares a value for being printed. The text form of a reg type is a name, which only its cast knows. */
-export function withObjectNames(expression: Expression, at: number): Expression {
-  const type = withNamesForOids(expression.type)
+export function withObjectNames(expression: Expression, at: number, inputs?: CoercionInputs): Expression {
+  const type = printedType(expression.type, inputs)
   return type === expression.type ? expression : castTo(expression, type, at, FUNCTION.oidToName)
 }
 

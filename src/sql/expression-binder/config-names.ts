@@ -3,12 +3,13 @@
  * the built-in ones. A database that has no others is not affected by this file.
  */
 
+import { RELEASE_19_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { SqlEnvironment } from '../environment.ts'
 import type { Expression } from '../expression/expression.ts'
 import { storedConfigNamed } from '../functions/postgres/text-search/find-config.ts'
 import type { Definitions } from '../schema/definition.ts'
 import { searchConfigsOf } from '../schema/search-configs.ts'
-import { namedVariant } from '../types/postgres/builtin-types.ts'
+import { namedVariant, withNamesForOids } from '../types/postgres/builtin-types.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 
@@ -69,6 +70,14 @@ export function storedConfigIn(
   const constant: Expression = { kind: 'constant', type, value: found.oid }
   positions.set(constant, expression.at ?? -1)
   return constant
+}
+
+/** The type in which a value is printed: each part that only the catalogs can name is text. */
+export function printedType(type: SqlType, inputs: Inputs | undefined): SqlType {
+  const named = withNamesForOids(type, namedVariant)
+  if (named === type) return type
+  const hasNames = inputs && inputs.environment.clusterVersion >= RELEASE_19_LEVEL && hasStoredConfigs(inputs)
+  return hasNames ? named : withNamesForOids(type)
 }
 
 /** Whether a cast from or to regconfig must ask the catalogs. */

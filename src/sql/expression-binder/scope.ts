@@ -65,7 +65,12 @@ export interface NameScope {
 export const MERGE_ACTION = '\0merge action'
 
 export interface WholeRow {
-  readonly fields: readonly { readonly name: string; readonly expression: Expression }[]
+  /** `alias` is the name by which the query knows the column. */
+  readonly fields: readonly {
+    readonly name: string
+    readonly alias?: string
+    readonly expression: Expression
+  }[]
   /** It is NULL where an outer join has no row for this side. Null if there always is a row. */
   readonly marker: Expression | null
   /** The name is that of a function in FROM with one value for each row, and stands for that value. */

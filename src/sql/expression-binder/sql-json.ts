@@ -186,7 +186,7 @@ export function jsonArrayAggregate(
 ): Pick<Aggregate, 'aggregate' | 'type' | 'args'> {
   const kind = given ?? builtKind(item.type)
   const name = jsonAggregateName({ kind, isObject: false, isStrict: true, isUnique: false })
-  const zoned = withObjectNames(withSessionTimes('to_json', item, inputs), at)
+  const zoned = withObjectNames(withSessionTimes('to_json', item, inputs), at, inputs)
   return {
     aggregate: must(aggregatesNamed(name, 'postgres')[0], name),
     type: { kind },

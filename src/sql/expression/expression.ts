@@ -84,6 +84,8 @@ export interface CalledRoutine {
   readonly resolved: object
   /** It is also called with NULL arguments. */
   readonly run: WaitingCall
+  /** The same call, with its result converted to another type. An aggregate lacks it. */
+  readonly withResult?: ((type: SqlType) => CalledRoutine) | undefined
 }
 
 /** The context that NOW(), SNOWFLAKE_ID() and similar functions read. A statement or transaction has one. */

@@ -444,6 +444,8 @@ export interface QuerySyntax extends Positioned, WithClause {
   readonly withTies: boolean
   /** `*` leaves out _seq and _deleted. The planner of INSERT … SELECT sets it. */
   readonly omitsSystemColumns?: boolean
+  /** It is a whole statement, so no other query or write reads its rows. */
+  readonly isStatement?: boolean
   readonly offset: ExpressionSyntax | null
 }
 

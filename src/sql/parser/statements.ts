@@ -168,7 +168,7 @@ function parseSelect(reader: TokenReader): StatementSyntax {
   const tables = parseWith(reader)
   if (isWriteNext(reader)) return parseWrite(reader, tables)
   const query = parseQueryAfter(reader, tables, at)
-  return selectInto(query) ?? { kind: 'select', query, at }
+  return selectInto(query) ?? { kind: 'select', query: { ...query, isStatement: true }, at }
 }
 
 /** CREATE USER TABLE creates a table, not a user. */

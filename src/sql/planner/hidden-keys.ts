@@ -2,8 +2,8 @@
  * Hidden keys (F15): an expression that an index stores in a hidden column is replaced by that column. The rest of the
  * planner then sees an index on plain columns, and no row computes the expression again.
  *
- * A routine can be replaced, which leaves its stored results outdated (F16). As in PostgreSQL, those may therefore only
- * find and order the rows of a scan of their index.
+ * A routine can be replaced and a text search configuration altered, which leaves the stored results outdated (F16). As
+ * in PostgreSQL, those may therefore only find and order the rows of a scan of their index.
  */
 
 import { must } from '../../lib/assert.ts'
@@ -23,7 +23,7 @@ interface HiddenIndex {
   readonly relation: number
   /** It has the predicate as it was written, over the columns of `relation`. */
   readonly index: IndexDefinition
-  readonly hasRoutines: boolean
+  readonly mayBeOutdated: boolean
   readonly keys: readonly { readonly source: StoredExpression; readonly column: Expression }[]
   /** The column that stores the predicate, unless that is frozen. */
   readonly selector: Expression | null
@@ -42,11 +42,11 @@ export function withHiddenKeys(
   // A live query outlasts DROP INDEX.
   const all = isLive ? [] : leavesOf(block.from).flatMap((leaf) => hiddenIndexesOf(leaf, inputs, definitions))
   const indexes = all.filter(
-    ({ relation, index, hasRoutines }) => !hasRoutines || routineIndexes.allows(relation, index),
+    ({ relation, index, mayBeOutdated }) => !mayBeOutdated || routineIndexes.allows(relation, index),
   )
   if (indexes.length === 0) return block
-  const use = ({ relation, index, hasRoutines }: HiddenIndex, column: Expression): Expression => {
-    if (hasRoutines) routineIndexes.use(relation, index)
+  const use = ({ relation, index, mayBeOutdated }: HiddenIndex, column: Expression): Expression => {
+    if (mayBeOutdated) routineIndexes.use(relation, index)
     return column
   }
   const holds = testOfInputs(inputs, null)
@@ -89,7 +89,7 @@ export function withHiddenKeys(
   const found = usable([block.from], block.where)
   const filtered = { ...block, from: inJoins(block.from), where: replaceIn(block.where, found) }
   if (block.grouping !== null || block.write !== null) return filtered
-  const builtIn = found.filter(({ hasRoutines }) => !hasRoutines)
+  const builtIn = found.filter(({ mayBeOutdated }) => !mayBeOutdated)
   const tested = new Set(filters.flatMap((filter) => [...columnsOf(filter)].map(indexOf)))
   const items = block.items.map((item, at) => replaceKeys(item, tested.has(at) ? found : builtIn))
   if (builtIn.length === found.length || block.distinct !== null) return { ...filtered, items }
@@ -132,13 +132,16 @@ function hiddenIndexesOf(source: Source, inputs: StatementInputs, definitions: D
     const selector = all.find(({ isKey }) => !isKey)
     const predicate = selector?.source ?? (stored.predicate && inRelation(stored.predicate))
     const index = { ...stored, ...(predicate && { predicate }) }
-    const hasRoutines = hidden.some(
-      ({ generated }) => generated && routinesUsedBy(generated, definitions).length > 0,
+    const mayBeOutdated = hidden.some(
+      ({ generated }) =>
+        generated &&
+        (routinesUsedBy(generated, definitions).length > 0 ||
+          generated.dependsOn?.some(({ oid }) => definitions.objectByOid(oid)?.kind === 'search config')),
     )
     return {
       relation,
       index,
-      hasRoutines,
+      mayBeOutdated,
       keys: all.filter(({ isKey }) => isKey),
       selector: selector?.column ?? null,
     }

@@ -3,11 +3,13 @@
 import { type BoundStatement, bindStatement } from '../binder/bind-query.ts'
 import type { BoundQuery, Subquery } from '../binder/bound-query.ts'
 import { COSTLY_REWRITES, type Rewrite } from '../binder/rewrites.ts'
+import { withItems } from '../binder/select-list.ts'
 import type { PlanContext } from '../binder/statement.ts'
 import { locksRows, tablesIn, viewsIn } from '../binder/uses.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
-import { isLazyCall } from '../expression-binder/hoist.ts'
+import { isLazyCall, isVolatile } from '../expression-binder/hoist.ts'
+import { withKeptPadding } from '../expression-binder/kept-padding.ts'
 import type { QuerySyntax, WriteSyntax } from '../parser/query-syntax.ts'
 import type { TableDefinition } from '../schema/definition.ts'
 import { hasExactEquality } from '../types/descriptors.ts'
@@ -35,7 +37,9 @@ export function planStatement(syntax: QuerySyntax | WriteSyntax, context: PlanCo
     }
     const routineIndexes = new RoutineIndexes()
     for (;;) {
-      const planned = planBound(bindStatement(syntax, { ...context, allows }), routineIndexes)
+      const bound = bindStatement(syntax, { ...context, allows })
+      const isShown = syntax.kind === 'query' && syntax.isStatement === true
+      const planned = planBound(isShown ? withPaddedResults(bound) : bound, routineIndexes)
       if (routineIndexes.accepts(planned)) return planned
       meter.release(meter.heldBytes - heldBytes)
     }
@@ -47,6 +51,25 @@ export function planStatement(syntax: QuerySyntax | WriteSyntax, context: PlanCo
     meter.release(meter.heldBytes - heldBytes)
     return plan(false)
   }
+}
+
+function withPaddedResults(bound: BoundStatement): BoundStatement {
+  const { query } = bound
+  const { inputs } = bound.statement.context
+  // An item that is also compared is then evaluated twice.
+  const isCompared = (at: number): boolean =>
+    query.distinct !== null || query.order.some(({ item }) => item === at)
+  const items = query.items
+    .slice(0, query.columns.length)
+    .map((item, at) =>
+      isCompared(at) && isVolatile(item) ? item : withKeptPadding(item, inputs.environment),
+    )
+  if (items.every((item, at) => item === query.items[at])) return bound
+  const padded = withItems(query, items, inputs)
+  const columns = padded.columns.map(
+    (column, at) => (items[at] === query.items[at] && query.columns[at]) || column,
+  )
+  return { ...bound, query: { ...padded, columns } }
 }
 
 export function planBound(

@@ -8,6 +8,7 @@ import { resolveUnknown } from '../../../sql/expression-binder/coerce.ts'
 import { domainRoutines } from '../../../sql/expression-binder/domain-check.ts'
 import { hasLongCall, isVolatile } from '../../../sql/expression-binder/hoist.ts'
 import { inputsOf } from '../../../sql/expression-binder/inputs.ts'
+import { withKeptPadding } from '../../../sql/expression-binder/kept-padding.ts'
 import { bytesOfBound } from '../../../sql/expression-binder/plan-size.ts'
 import { emptyScope } from '../../../sql/expression-binder/scope.ts'
 import { cheapOperationOf } from '../../../sql/functions/arithmetic.ts'
@@ -74,7 +75,8 @@ export function compileExpression(
   try {
     const { environment, definitions } = authorize()
     const inputs = inputsOf(literals, [], undefined, environment, definitions)
-    const expression = resolveUnknown(bind(syntax, { ...emptyScope(inputs), variables, hasClock: true }))
+    const bound = bind(syntax, { ...emptyScope(inputs), variables, hasClock: true })
+    const expression = withKeptPadding(resolveUnknown(bound), environment)
     const { routines, volatileRoutines: _volatile, ...otherUses } = inputs.uses
     if (Object.keys(otherUses).length > 0) return null
     if (routines !== undefined && inputs.bound.calls > CALLER_NODES_MAX) return null

@@ -8,6 +8,7 @@ import { RECORD_TEXT } from '../../../sql/expression/routine-access.ts'
 import { type Pauses, RowCalls, Suspension } from '../../../sql/expression/suspension.ts'
 import { callOf } from '../../../sql/expression-binder/call.ts'
 import { coerce, withObjectNames } from '../../../sql/expression-binder/coerce.ts'
+import { printedType } from '../../../sql/expression-binder/config-names.ts'
 import { domainRoutines } from '../../../sql/expression-binder/domain-check.ts'
 import { inputsOf } from '../../../sql/expression-binder/inputs.ts'
 import { withSessionTimes } from '../../../sql/expression-binder/json-operands.ts'
@@ -17,7 +18,7 @@ import { outputCost } from '../../../sql/functions/costs.ts'
 import { functionsNamed } from '../../../sql/functions/function-table.ts'
 import { checkDomains } from '../../../sql/functions/postgres/domains.ts'
 import { isIdenticalType } from '../../../sql/types/compatibility.ts'
-import { oidOfType, postgresTypeText, withNamesForOids } from '../../../sql/types/postgres/builtin-types.ts'
+import { oidOfType, postgresTypeText } from '../../../sql/types/postgres/builtin-types.ts'
 import { canCast } from '../../../sql/types/postgres/cast-rules.ts'
 import { postgresText } from '../../../sql/types/postgres/text-form.ts'
 import { canGrow, growthOf } from '../../../sql/types/postgres/text-growth.ts'
@@ -97,11 +98,14 @@ export class Conversions {
   /** `value` must not be NULL. */
   print(value: Value, type: SqlType): string {
     const { timeZone, intervalStyle } = this.#around.bindings.environment
-    const named = withNamesForOids(type)
+    const named = printedType(type, this.#around.bindings)
     const shown =
       named === type
         ? value
-        : this.#apply(compile(withObjectNames({ kind: 'column', type, column: 0 }, -1)), value)
+        : this.#apply(
+            compile(withObjectNames({ kind: 'column', type, column: 0 }, -1, this.#around.bindings)),
+            value,
+          )
     const { context } = this.#around
     const length = lengthOf(shown) + (canGrow(named) ? growthOf(shown, named) : 0)
     checkLength(length)

@@ -129,7 +129,7 @@ export function modifierOf(given: SqlType): number {
   const type = asPostgresType(given)
   if (type.kind === 'array') return modifierOf(type.element)
   const [first, second = 0] = 'modifiers' in type ? (type.modifiers ?? []) : []
-  if (first === undefined) return -1
+  if (first === undefined || (first === 0 && type.kind === 'text')) return -1
   if (type.kind === 'numeric') return ((first << 16) | (second & 0x7ff)) + HEADER
   if (type.kind === 'interval') return ((second || ALL_FIELDS) << 16) | first
   return type.kind === 'text' ? first + HEADER : first
