@@ -40,7 +40,7 @@ import { type FailedStep, failed, outcomeOfThrown, Restart, settle } from '../ru
 import { requestSettings } from '../session/initial-settings.ts'
 import { NO_CONNECTION } from '../session/session-connection.ts'
 import { SessionState } from '../session/session-state.ts'
-import { changesBetween, NO_VALUES, type SettingValues } from '../session/setting-map.ts'
+import { isSameValues, NO_VALUES, type SettingValues } from '../session/setting-map.ts'
 import { namespaceNamed } from '../session-statements/use-namespace.ts'
 import {
   changesSequences,
@@ -135,7 +135,7 @@ export class RequestRun {
     const { definitions } = this.#host.hosts.tables
     if (definitions === this.#defaultsOf || this.#hasChanged || this.#reply?.step !== undefined) return null
     const defaults = requestSettings(definitions, this.#executor.options.principal, this.#request)
-    if (defaults !== this.#defaults && changesBetween(this.#defaults, defaults).length > 0) return defaults
+    if (!isSameValues(this.#defaults, defaults)) return defaults
     this.#defaultsOf = definitions
     return null
   }

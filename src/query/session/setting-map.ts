@@ -152,6 +152,10 @@ export function withCustomNames(values: SettingValues, undone: SettingValues): S
   return lengthOfSettings(all) > limits.sqlSettingsLength ? values : all
 }
 
+export function isSameValues(a: SettingValues, b: SettingValues): boolean {
+  return a === b || (a.size === b.size && a.entries().every(([key, value]) => b.get(key) === value))
+}
+
 /** A null value means that the setting has been reset. */
 export function changesBetween(
   before: SettingValues,

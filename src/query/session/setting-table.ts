@@ -219,9 +219,13 @@ export function defaultPathIn(namespace: string): string {
   return namespace === 'default' ? DEFAULT_PATH : quoteName(namespace)
 }
 
+/** Every HTTP request starts a session, and most have the path of the one before. */
+let lastPath: { readonly text: string; readonly names: readonly string[] } = { text: '', names: [] }
+
 /** The schemas that a value of search_path names. */
 export function schemasIn(path: string, user: string): readonly string[] {
-  return (readNameList(path) ?? []).map((name) => (name === '$user' ? user : name))
+  if (lastPath.text !== path) lastPath = { text: path, names: readNameList(path) ?? [] }
+  return lastPath.names.map((name) => (name === '$user' ? user : name))
 }
 
 /** Applications may define settings of their own, whose names have a dot. */
