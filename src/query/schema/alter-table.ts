@@ -29,6 +29,7 @@ import {
 } from '../../sql/schema/definition.ts'
 import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
 import { hiddenColumnsOf } from '../../sql/schema/gateway-expressions.ts'
+import { partitionsOf } from '../../sql/schema/partitions.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import {
   lookUpIndex,
@@ -59,6 +60,7 @@ import { confirmUnchanged, skipRelation } from './objects.ts'
 import { inSchemaTransaction, type SchemaStep } from './own-transaction.ts'
 import { alterSequence } from './sequences.ts'
 import { checkUnlockedInShards, mayHaveShardedRows } from './sharded-rows.ts'
+import { runSteps } from './table-steps.ts'
 import { replaceTable } from './validation.ts'
 import { alterView, applyViewActions, viewsLosingKey } from './views.ts'
 
@@ -288,32 +290,58 @@ export const alterIndex: RunnerOf<'alter index'> = function* (call, { name, ifEx
   return yield* changeSchema(call, { tables }, answer)
 }
 
-/** Only hidden columns (F16) and cells (D35) can be outdated. For other indexes, it requests their companions (D19). */
-export const reindex: RunnerOf<'reindex'> = (given, { target, name, at }) =>
+/** F23: the rows of a partitioned table are in its partitions, whose indexes stand for those of the parent. */
+export const reindex: RunnerOf<'reindex'> = (given, statement) =>
   inSchemaTransaction(given, (call) => {
+    const { target, name } = statement
     const found =
       target === 'table' ? { table: storedRelationOf(call, name), index: null } : findIndex(call, name)
     if (found === null) throw new SqlFailure('NO_SUCH_RELATION', [name.name], name.at)
     const { table } = found
-    authorizeAccess(call.actor, call.definitions, table, { use: 'alter' }, name.at)
-    if (isBeingChanged(table)) return waitForTable(call, table)
-    const indexes = table.indexes.filter((index) => target === 'table' || index === found.index)
-    for (const { companionOf = 0 } of missingCompanions(
-      call.definitions,
-      table,
-      call.environment.clusterVersion,
-    ))
-      if (target === 'table' || companionOf === (found.index?.id ?? 0))
-        call.host.hosts.requestCompanion(table.id, companionOf)
-    const outdated = withOutdatedCells(table, indexes)
-    const isRewritten = indexes.some((index) => hiddenColumnsOf(table, index).length > 0)
-    if (outdated === null && !isRewritten) return confirmUnchanged(call, `${name.name} is up to date`)
-    const ddl = ddlContext(call, table)
-    if (isRewritten) ddl.effects.rewrite('REINDEX', at)
-    return replaceTable(call, { ...ddl, table, after: nextVersion(outdated ?? table) }, () =>
-      message(`${name.name} reindexed`, rewriteWarning(call, ddl)),
+    // The primary key has no definition, and its id is 0.
+    const id = found.index?.id ?? 0
+    const own: SchemaStep = (step) => rebuildIndexes(step, statement, table, (each) => each === id)
+    if (table.partitioning === undefined) return own(call)
+    const steps = partitionsOf(call.definitions, table).map(
+      ({ oid = 0 }): SchemaStep =>
+        (step) => {
+          const partition = step.definitions.tableByOid(oid)
+          if (partition === null) return resultOf(message(''))
+          const attached = partition.indexes.find(({ parentIndex }) => parentIndex === id)
+          return rebuildIndexes(step, statement, partition, (each) => each === (id === 0 ? 0 : attached?.id))
+        },
     )
+    return runSteps(call, [own, ...steps])
   })
+
+/**
+ * Only hidden columns (F16) and cells (D35) can be outdated. For other indexes, it requests their companions (D19).
+ * `isNamed` selects the index of REINDEX INDEX by its id.
+ */
+function rebuildIndexes(
+  call: StatementCall,
+  { target, name, at }: SyntaxOf<'reindex'>,
+  table: TableDefinition,
+  isNamed: (id: number) => boolean,
+): Pauses<StatementResult> {
+  authorizeAccess(call.actor, call.definitions, table, { use: 'alter' }, name.at)
+  if (isBeingChanged(table)) return waitForTable(call, table)
+  const indexes = table.indexes.filter((index) => target === 'table' || isNamed(index.id))
+  for (const { companionOf = 0 } of missingCompanions(
+    call.definitions,
+    table,
+    call.environment.clusterVersion,
+  ))
+    if (target === 'table' || isNamed(companionOf)) call.host.hosts.requestCompanion(table.id, companionOf)
+  const outdated = withOutdatedCells(table, indexes)
+  const isRewritten = indexes.some((index) => hiddenColumnsOf(table, index).length > 0)
+  if (outdated === null && !isRewritten) return confirmUnchanged(call, `${name.name} is up to date`)
+  const ddl = ddlContext(call, table)
+  if (isRewritten) ddl.effects.rewrite('REINDEX', at)
+  return replaceTable(call, { ...ddl, table, after: nextVersion(outdated ?? table) }, () =>
+    message(`${name.name} reindexed`, rewriteWarning(call, ddl)),
+  )
+}
 
 function rewriteWarning({ parsed }: StatementCall, { effects }: TableDdlContext): ErrorReport | undefined {
   if (!effects.isRewritten || !('isConcurrent' in parsed.statement)) return undefined
