@@ -49,6 +49,9 @@ test('P3: a script that cleans up its own namespace public leaves default alone'
     'USE public; DROP TABLE IF EXISTS notes',
   ])
     await assert.rejects(node.rows(text), { code: 'ALIASED_IF_EXISTS', message: /'default\.\w+'/ }, text)
+  await node.rows("CREATE USER ann WITH PASSWORD 'long-enough'")
+  // She may not see the table, and so learns nothing about its index.
+  await node.rowsAs(await node.principalOf('ann'), 'DROP INDEX IF EXISTS public.i')
   await node.rows(`DROP TABLE IF EXISTS public.missing; DROP TOPIC IF EXISTS public.notes; DROP TABLE app.own;
     DROP NAMESPACE IF EXISTS public CASCADE; DROP INDEX IF EXISTS default.i`)
   for (const text of ['DROP NAMESPACE public CASCADE', "ALTER NAMESPACE public SET OPTIONS (a = 'b')"])

@@ -509,7 +509,7 @@ export class StatementExecutor implements SessionExecutor {
     checkDatabase(effective.actor, statement, resolution, this.routine !== null)
     if (effective.note !== null) checkOwned(statement, resolution)
     this.authorizeCall(effective, resolution, isEarly)
-    if (resolution.environment.hasIfExists) refuseAliased(statement, resolution)
+    if (resolution.environment.hasIfExists) refuseAliased(effective.actor, statement, resolution)
     return effective
   }
 
