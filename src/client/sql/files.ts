@@ -31,15 +31,16 @@ const BYTES_PER_MS = 64
 export function uploadOf(
   query: Query,
   options: StatementOptions,
-): { form: FormData; sendMs: number } | undefined {
+): { form: FormData; sendMs: number; hasMilliseconds: boolean } | undefined {
   if (typeof query === 'string' || !query.params?.some(isBlob)) return undefined
   const values = query.params.filter((value) => !isBlob(value))
   let count = 0
   const placeholders = query.params.map((value, at) => (isBlob(value) ? `FILE('${at + 1}')` : `$${++count}`))
-  const { text, params } = partsOf(
-    { text: replaceParameters(query.text, placeholders), params: values },
-    options.dialect,
-  )
+  const {
+    text,
+    params,
+    hasMilliseconds = false,
+  } = partsOf({ text: replaceParameters(query.text, placeholders), params: values }, options.dialect)
   const form = new FormData()
   // FormData would change the line breaks of a string.
   for (const [name, value] of Object.entries({ sql: text, params, ...contextOf(options) }))
@@ -50,7 +51,7 @@ export function uploadOf(
     form.append(`file:${at + 1}`, value)
     bytes += value.size
   }
-  return { form, sendMs: Math.ceil(bytes / BYTES_PER_MS) }
+  return { form, sendMs: Math.ceil(bytes / BYTES_PER_MS), hasMilliseconds }
 }
 
 function isBlob(value: unknown): value is Blob {

@@ -2,13 +2,14 @@
  * Live query: its rows, then every change to them. A copy maintained from its events equals the result of the SELECT
  * (Q13).
  */
+import { REFUSE_MILLISECONDS } from '../../protocol/milliseconds.ts'
 import { queryOf } from '../link/bytes.ts'
 import { endingWith, Scope } from '../link/scope.ts'
 import type { SubscriptionRequest } from '../link/subscription.ts'
 import type { Subscriptions } from '../link/subscriptions.ts'
 import { type Column, type ColumnJson, columnsOf, parseRows, rowOf } from './cells.ts'
 import { contextOf, type StatementOptions, unsupported } from './options.ts'
-import { partsOf, type Query } from './statement.ts'
+import { partsOf, type Query, type QueryParts } from './statement.ts'
 
 /** Options for a live query. */
 export interface LiveOptions extends StatementOptions {
@@ -57,8 +58,6 @@ interface MessageJson {
   readonly rows?: readonly RowJson[]
   readonly old_values?: readonly RowJson[]
 }
-
-type QueryParts = ReturnType<typeof partsOf>
 
 export function live<Row>(
   subscriptions: Subscriptions,
@@ -131,18 +130,19 @@ class LiveReader {
   }
 
   resume(): SubscriptionRequest {
-    const { text, params } = this.#query
+    const { text, params, hasMilliseconds } = this.#query
     const context = contextOf(this.#options)
     // A node that is asked to resume from 0 starts with all rows.
     this.#first = this.#from ? null : []
     const position = this.#from === undefined ? { last_rows: this.#options.lastRows } : { from: this.#from }
     // Under a policy, only a restart can tell a client which rows it has lost while it was disconnected.
-    const options = { ...position, restart: true }
+    const newer = { restart: true, ...(hasMilliseconds && { [REFUSE_MILLISECONDS]: true }) }
+    const options = { ...position, ...newer }
     const members = `"params":${params},${JSON.stringify({ sql: text, ...context, options }).slice(1, -1)}`
     const given = params === '[]' ? undefined : params
     const path = `/v1/live?${queryOf({ sql: text, ...context, params: given, ...position })}`
     return {
-      path: `${path}&restart=true`,
+      path: `${path}&${queryOf(newer)}`,
       olderPath: path,
       message: (id) => `{"type":"subscribe","subscription":{"id":${id},${members}}}`,
       parse: parseRows,

@@ -1,4 +1,5 @@
 /** SQL queries (F3): one request, which takes effect once however often it is retried. */
+import { REFUSE_MILLISECONDS } from '../../protocol/milliseconds.ts'
 import { queryOf } from '../link/bytes.ts'
 import { KvorumError } from '../link/error.ts'
 import type { RequestKind } from '../link/failover.ts'
@@ -67,15 +68,16 @@ export async function query<Row>(link: Link, given: Query, options: QueryOptions
       timeoutMs: TIMEOUT_MS + upload.sendMs,
     }
     return rowsOf(
-      (await link.ask<{ results: readonly ResultJson[] }>(request, options)).results,
+      (await askSql<{ results: readonly ResultJson[] }>(link, request, options, upload.hasMilliseconds))
+        .results,
       options.bigint,
     )
   }
-  const { text, params } = partsOf(given, options.dialect)
+  const { text, params, hasMilliseconds } = partsOf(given, options.dialect)
   const kind = onlyReads(text) ? 'read' : IN_STEPS.test(text) ? 'risky' : 'once'
   const lists = arrayLists(given)
   if (lists.length > 0 && options.dialect !== 'postgres') await checkArrayLists(link, lists, params, options)
-  return rowsOf(await send(link, membersOf(text, params), kind, options), options.bigint)
+  return rowsOf(await send(link, membersOf(text, params), kind, options, hasMilliseconds), options.bigint)
 }
 
 /**
@@ -117,7 +119,13 @@ export async function batch(
   if (items.length === 0) return []
   const statements = items.map(({ text, params }) => `{${membersOf(text, params)}}`)
   const kind = items.every(({ text }) => onlyReads(text)) ? 'read' : 'once'
-  const results = await send(link, `"statements":[${statements.join(',')}]`, kind, options)
+  const results = await send(
+    link,
+    `"statements":[${statements.join(',')}]`,
+    kind,
+    options,
+    items.some(({ hasMilliseconds }) => hasMilliseconds),
+  )
   return results.map((result) => rowsOf([result], options.bigint))
 }
 
@@ -147,14 +155,35 @@ async function send(
   members: string,
   kind: RequestKind,
   options: QueryOptions,
+  hasMilliseconds = false,
 ): Promise<readonly ResultJson[]> {
   const request = requestOf(members, kind, options)
   try {
-    return (await link.ask<{ results: readonly ResultJson[] }>(request, options)).results
+    return (await askSql<{ results: readonly ResultJson[] }>(link, request, options, hasMilliseconds)).results
   } catch (error) {
     const isWrite = kind === 'read' && error instanceof KvorumError && needsKey(error.details)
-    return isWrite ? send(link, members, 'once', options) : explainOlderNode(error)
+    return isWrite ? send(link, members, 'once', options, hasMilliseconds) : explainOlderNode(error)
   }
+}
+
+/** With `hasMilliseconds`, the node refuses such a number as a timestamp. An older node is asked again. */
+export function askSql<Answer>(
+  link: Link,
+  request: LinkRequest,
+  options: QueryOptions,
+  hasMilliseconds = false,
+): Promise<Answer> {
+  if (!hasMilliseconds) return link.ask(request, options)
+  const path = `${request.path}&${REFUSE_MILLISECONDS}=true`
+  return link.ask<Answer>({ ...request, path }, options).catch((error: unknown) => {
+    if (
+      !(error instanceof KvorumError) ||
+      !error.message.includes(REFUSE_MILLISECONDS) ||
+      error.details?.sqlstate
+    )
+      throw error
+    return link.ask(request, options)
+  })
 }
 
 /** `members` are the JSON members of the body that hold the statements. */

@@ -1,4 +1,5 @@
 /** SQL templates: values are sent as parameters and never become part of the text. */
+import { mayBeMilliseconds } from '../../protocol/milliseconds.ts'
 import { bytesIn, losslessJson } from '../keys/entry.ts'
 import { toHex } from '../link/bytes.ts'
 
@@ -113,12 +114,21 @@ sql.list = (values: readonly unknown[]): Statement =>
 /** A statement, or SQL text with optional parameters. */
 export type Query = string | { readonly text: string; readonly params?: readonly unknown[] }
 
-/** Returns the query's text, and its parameters as a JSON array. */
-export function partsOf(query: Query, dialect?: string): { readonly text: string; readonly params: string } {
+export interface QueryParts {
+  readonly text: string
+  /** A JSON array. */
+  readonly params: string
+  /** One of the parameters may be a time in milliseconds. */
+  readonly hasMilliseconds?: boolean
+}
+
+export function partsOf(query: Query, dialect?: string): QueryParts {
   const { text, params = [] } = typeof query === 'string' ? { text: query } : query
   return {
     text,
     params: `[${Array.from(params, dialect === 'postgres' ? postgresJson : paramJson).join(',')}]`,
+    // In `postgres`, no number is a timestamp.
+    hasMilliseconds: dialect !== 'postgres' && params.some(mayBeMilliseconds),
   }
 }
 

@@ -11,6 +11,7 @@ import { Scope, sleep } from '../link/scope.ts'
 import type { CallOptions } from '../link/settings.ts'
 import type { StatementOptions } from './options.ts'
 import {
+  askSql,
   type BatchRows,
   explainOlderNode,
   itemsOf,
@@ -258,7 +259,7 @@ class OpenTransaction {
       isUrgent: true,
       isCleanup: kind === 'harmless',
     }
-    return this.#link.ask(request, options)
+    return askSql(this.#link, request, options, text.hasMilliseconds)
   }
 
   #requestOf(

@@ -188,3 +188,41 @@ test('BIGINT is a number where that is exact, or a string, for a client or one c
   assert.deepEqual(await client.query('SELECT COUNT(*) AS n FROM t', { bigint: 'bigint' }), [{ n: 2n }])
   await client.close()
 })
+
+test('Date.now() is refused as a timestamp, and stays an ordinary number elsewhere', async () => {
+  await db.query('CREATE TABLE events (id BIGINT PRIMARY KEY, at TIMESTAMP, seen DATETIME, doc FILE)')
+  const ms = 1_700_000_000_000
+  const insert = (id: number, at: unknown): Query => sql`INSERT INTO events (id, at) VALUES (${id}, ${at})`
+  // These fill the plan cache with plans for other integers.
+  for (const id of [1, 2, 3]) await db.query(insert(id, 1_000 * ms))
+  const refused = { message: /milliseconds.*new Date/ }
+  for (const query of [
+    insert(4, ms),
+    sql`INSERT INTO events (id, seen) VALUES (4, ${new Date(ms)}), (5, ${ms})`,
+    sql`INSERT INTO events (id, at) SELECT 4, ${ms}`,
+    sql`INSERT INTO events (id, at, doc) VALUES (4, ${ms}, ${new Blob(['a'])})`,
+    sql`INSERT INTO events (id) VALUES (1) ON CONFLICT (id) DO UPDATE SET at = ${ms}`,
+    sql`UPDATE events SET at = ${ms}`,
+    sql`DELETE FROM events WHERE at > ${ms}`,
+    sql`SELECT id FROM events WHERE at BETWEEN ${ms} AND ${ms + 1}`,
+    sql`SELECT id FROM events WHERE at > ${ms} - 60000`,
+    sql`SELECT CAST(${ms} AS TIMESTAMP)`,
+  ])
+    await assert.rejects(db.query(query), refused, JSON.stringify(query))
+  await assert.rejects(db.batch([insert(4, new Date(ms)), insert(5, ms)]), refused)
+  await assert.rejects(
+    db.sqlTransaction((tx) => tx.query(insert(4, ms))),
+    refused,
+  )
+  await assert.rejects(db.live(sql`SELECT id FROM events WHERE at > ${ms}`).next(), refused)
+  await db.query(insert(ms, new Date(ms)))
+  await db.sql`INSERT INTO events (id, at) VALUES (6, ${ms} * 1000)`
+  await db.query(insert(7, BigInt(ms)))
+  const body = JSON.stringify({ sql: 'INSERT INTO events (id, at) VALUES (8, $1)', params: [ms] })
+  await fetch(`${url}/v1/api/sql`, { method: 'POST', headers: { 'content-type': 'application/json' }, body })
+  const rows = await db.sql<{ at: Date }>`SELECT at FROM events WHERE id > 3 ORDER BY id`
+  assert.deepEqual(
+    rows.map(({ at }) => at.getTime()),
+    [ms, ms / 1_000, ms / 1_000, ms],
+  )
+})

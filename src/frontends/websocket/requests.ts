@@ -1,7 +1,9 @@
 /** Parser of /v1/ws client messages: KalamDB's protocol, plus watches. Unknown members are ignored. */
+
 import type { IncomingHttpHeaders } from 'node:http'
 import type { LiveRequest } from '../../api/live.ts'
 import { type Json, readJson } from '../../lib/exact-json.ts'
+import { REFUSE_MILLISECONDS } from '../../protocol/milliseconds.ts'
 import type { DialectChoice } from '../../sql/environment.ts'
 import { liveParameters } from '../http/live/parameters.ts'
 import { ProblemError } from '../http/problem.ts'
@@ -108,10 +110,10 @@ function idOf(id: string): string {
 }
 
 /** The message is read once more, so that numbers keep their digits. */
-function parametersIn(id: string, message: string): LiveRequest['parameters'] {
+function parametersIn(id: string, message: string, refusesMilliseconds: boolean): LiveRequest['parameters'] {
   try {
     const { subscription } = readJson(message) as unknown as { subscription: { params: Json } }
-    const parameters = liveParameters(subscription.params)
+    const parameters = liveParameters(subscription.params, refusesMilliseconds)
     if (parameters !== null) return parameters
   } catch {
     // Nested too deep.
@@ -145,7 +147,10 @@ function subscriptionOf(members: Members, message: string): SubscribeRequest {
     sql: textOf(sql, 'subscription.sql'),
     namespace: textOf(namespace_id ?? '', 'subscription.namespace_id'),
     ...dialectIn(id, members),
-    parameters: params === undefined || params === null ? undefined : parametersIn(id, message),
+    parameters:
+      params === undefined || params === null
+        ? undefined
+        : parametersIn(id, message, said[REFUSE_MILLISECONDS] === true),
     from: number('from', 0) ?? number('from_seq_id', 0),
     lastRows: number('last_rows', 0),
     batchRows: Math.min(number('batch_size', 1) ?? BATCH_ROWS, BATCH_ROWS_MAX),

@@ -5,6 +5,7 @@ import { CLASSIC, type Dialect, type SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
+import { functionOf } from '../functions/function-table.ts'
 import { CONTAINER } from '../functions/postgres/container-numbers.ts'
 import type { Definitions } from '../schema/definition.ts'
 import type { RoutineDefinition } from '../schema/objects.ts'
@@ -65,6 +66,8 @@ import { OpenType } from './open-type.ts'
 
 /** The type of an array or object parameter. It is `unknown`, but a plan for strings is not reused for it. */
 export const STRUCTURED: SqlType = { kind: 'unknown' }
+/** The type of a parameter that may be a time in milliseconds. It is a `bigint` that cannot become a timestamp. */
+export const MILLISECONDS: SqlType = { kind: 'bigint' }
 
 /** What coercion needs of a statement's inputs. */
 export interface CoercionInputs {
@@ -124,6 +127,8 @@ export function coerce(
   if (isDeclared(type))
     return coerceInPostgres(coerce(expression, withoutDeclaration(type), how, at), type, how, at)
   if (from instanceof OpenType) from.determine(type)
+  if ((type.kind === 'timestamp' || type.kind === 'datetime') && isMilliseconds(expression))
+    throw new SqlFailure('MILLISECONDS_AS_TIMESTAMP', [], at)
   if (isBinaryCoercible(from, type) || isText(from, type)) return relabeled(expression, type, at)
   if (from.kind !== 'unknown' && !isCastable(from, type, how)) {
     throw new SqlFailure('CANNOT_CAST', [typeText(from), typeText(type)], at)
@@ -131,6 +136,12 @@ export function coerce(
   const isStrict = how === 'assignment' && INTEGER_DIGITS[type.kind] !== undefined
   const isWhole = isStrict && FRACTIONAL.includes(from.kind)
   return castTo(expression, type, at, isWhole ? FUNCTION.castWhole : FUNCTION.cast)
+}
+
+/** A sum or difference is still in milliseconds, whereas a product has probably converted them. */
+function isMilliseconds(expression: Expression): boolean {
+  if (expression.kind !== 'call') return expression.type === MILLISECONDS
+  return ['+', '-'].includes(functionOf(expression.function).name) && expression.args.some(isMilliseconds)
 }
 
 /** Returns the function that checks the domains of a type, and records the routines that it calls. */

@@ -2,6 +2,7 @@
 
 import { JsonNumber } from '../../lib/exact-json.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
+import { mayBeMilliseconds } from '../../protocol/milliseconds.ts'
 import { CLASSIC, type Dialect, type SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
@@ -17,7 +18,7 @@ import { readNumeric } from '../types/numeric.ts'
 import { checkNoNul } from '../types/postgres/bytes-input.ts'
 import { BOOLEAN, type SqlType, UNKNOWN } from '../types/sql-type.ts'
 import type { Decimal, Value } from '../types/value.ts'
-import { type CoercionInputs, type DecimalType, STRUCTURED } from './coerce.ts'
+import { type CoercionInputs, type DecimalType, MILLISECONDS, STRUCTURED } from './coerce.ts'
 import { QueryMeter } from './query-meter.ts'
 
 export interface StatementInputs extends CoercionInputs {
@@ -153,7 +154,10 @@ export interface InputsKey extends Pick<StatementInputs, 'types' | 'assumptions'
   readonly isCacheable: boolean
 }
 
-/** A parameter as a frontend receives it. A JsonNumber is a number that no double can represent. */
+/**
+ * A parameter as a frontend receives it. A JsonNumber is a number that no double can represent, or else one that may be
+ * a time in milliseconds, and must not become a timestamp.
+ */
 export type ParameterInput =
   null | boolean | number | string | JsonNumber | { readonly json: string } | TypedValue
 
@@ -274,7 +278,8 @@ export function fitsInputs(
     types.every(
       (type, at) =>
         bindsAlike(type, inputs.types[at] as SqlType) &&
-        (type === STRUCTURED) === (inputs.types[at] === STRUCTURED),
+        (type === STRUCTURED) === (inputs.types[at] === STRUCTURED) &&
+        (type === MILLISECONDS) === (inputs.types[at] === MILLISECONDS),
     ) &&
     assumptions.every(({ index, probe, found }) => probe(values[index] as Value, values) === found)
   )
@@ -300,7 +305,10 @@ function parameterInput(value: ParameterInput, dialect: Dialect): TypedValue {
   if (typeof value === 'object' && value !== null && 'type' in value) return value
   if (typeof value === 'boolean') return { type: BOOLEAN, value }
   if (typeof value === 'number') return numberInput(String(value), dialect)
-  if (value instanceof JsonNumber) return numberInput(value.text, dialect)
+  if (value instanceof JsonNumber) {
+    const input = numberInput(value.text, dialect)
+    return input.type === BIGINT && mayBeMilliseconds(input.value) ? { ...input, type: MILLISECONDS } : input
+  }
   if (typeof value === 'string' && dialect === 'postgres') checkNoNul(value)
   if (typeof value === 'string' && !value.isWellFormed()) {
     throw new SqlFailure('MALFORMED', ['unpaired UTF-16 surrogate in a parameter', '', ''])

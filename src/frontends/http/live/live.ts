@@ -2,9 +2,11 @@
  * GET /v1/live: a live query over server-sent events or NDJSON, with the same messages as over a WebSocket. An event's
  * id is its resume position, which browsers use automatically.
  */
+
 import type { LiveError, LiveRequest, LiveSubscription } from '../../../api/live.ts'
 import { readJson } from '../../../lib/exact-json.ts'
 import type { ErrorCode } from '../../../protocol/errors.ts'
+import { REFUSE_MILLISECONDS } from '../../../protocol/milliseconds.ts'
 import { peerOf } from '../../connection/addresses.ts'
 import { watchIdentity } from '../../security/identity.ts'
 import type { HttpCall } from '../call.ts'
@@ -73,7 +75,7 @@ function parametersOf({ query }: HttpCall): LiveRequest['parameters'] {
   const text = query.text('params')
   if (text === null) return undefined
   try {
-    const parameters = liveParameters(readJson(text))
+    const parameters = liveParameters(readJson(text), query.flag(REFUSE_MILLISECONDS))
     if (parameters !== null) return parameters
   } catch {
     // Invalid JSON gets the same error as a value that is not an array.

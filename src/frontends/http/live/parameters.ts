@@ -4,7 +4,10 @@ import { type Json, writeJson } from '../../../lib/exact-json.ts'
 import { parameterOf } from '../sql/request-body.ts'
 
 /** Returns null if `json` is not an array. */
-export function liveParameters(json: Json): LiveRequest['parameters'] | null {
+export function liveParameters(json: Json, refusesMilliseconds: boolean): LiveRequest['parameters'] | null {
   if (!Array.isArray(json)) return null
-  return { values: json.map(parameterOf), bytes: Buffer.byteLength(writeJson(json)) }
+  return {
+    values: json.map((value) => parameterOf(value, refusesMilliseconds)),
+    bytes: Buffer.byteLength(writeJson(json)),
+  }
 }

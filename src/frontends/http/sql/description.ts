@@ -1,7 +1,7 @@
 /** OpenAPI description of /v1/api/sql, /v1/files and /v1/exports, for /openapi.json and /docs. */
 import { DIALECTS } from '../../../sql/environment.ts'
 import { type ApiContent, type ApiParameter, type JsonSchema, json, type RouteDoc } from '../v1/api.ts'
-import { consistency, idempotencyKey, minRevision } from '../v1/parameters.ts'
+import { consistency, idempotencyKey, minRevision, refuseMilliseconds } from '../v1/parameters.ts'
 
 const text: JsonSchema = { type: 'string' }
 const count: JsonSchema = { type: 'integer', minimum: 0 }
@@ -159,6 +159,7 @@ export const sqlOperations: readonly RouteDoc[] = [
       consistency,
       minRevision,
       idempotencyKey,
+      refuseMilliseconds,
       parameter(
         'X-Kvorum-Skip-Insert-Triggers',
         'header',

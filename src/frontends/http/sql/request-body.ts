@@ -3,6 +3,7 @@
 import type { ParameterizedSql, ParameterValue, SqlRequest } from '../../../api/sql.ts'
 import { type Json, JsonNumber, writeJson } from '../../../lib/exact-json.ts'
 import { limits } from '../../../protocol/limits.ts'
+import { mayBeMilliseconds } from '../../../protocol/milliseconds.ts'
 import { ProblemError } from '../problem.ts'
 import { JsonFields } from '../v1/fields.ts'
 import { dialectChoiceOf } from './dialect.ts'
@@ -20,7 +21,7 @@ export type SqlBody = Pick<
 }
 
 /** Throws ProblemError. */
-export function sqlBodyOf(body: Json): SqlBody {
+export function sqlBodyOf(body: Json, refusesMilliseconds = false): SqlBody {
   const fields = new JsonFields('the body', body, MEMBERS)
   const isGiven = (name: string): boolean => ((body as Record<string, unknown>)[name] ?? null) !== null
   const namespace = fields.text('namespace_id') || DEFAULT_NAMESPACE
@@ -28,29 +29,31 @@ export function sqlBodyOf(body: Json): SqlBody {
     ...dialectChoiceOf((name) => fields.text(name)),
     transactionId: fields.text('transaction'),
   }
-  if (!isGiven('statements')) return { namespace, ...choice, ...textOf('the body', fields) }
+  if (!isGiven('statements'))
+    return { namespace, ...choice, ...textOf('the body', fields, refusesMilliseconds) }
   if (isGiven('sql') || isGiven('params'))
     throw new ProblemError('BAD_REQUEST', 'the body cannot contain sql or params together with statements')
   if (choice.transactionId !== null)
     throw new ProblemError('BAD_REQUEST', 'the body cannot contain transaction together with statements')
   const batch = fields.list('statements', limits.sqlStatements).map((item, index) => {
     const path = `statements[${index}]`
-    return textOf(path, new JsonFields(path, item, STATEMENT_MEMBERS))
+    return textOf(path, new JsonFields(path, item, STATEMENT_MEMBERS), refusesMilliseconds)
   })
   // The line break ends a trailing comment.
   const text = `BEGIN; ${batch.map((item) => `${item.text}\n; `).join('')}COMMIT`
   return { text, parameters: [], batch, namespace, ...choice }
 }
 
-function textOf(path: string, fields: JsonFields): ParameterizedSql {
+function textOf(path: string, fields: JsonFields, refusesMilliseconds: boolean): ParameterizedSql {
   const text = fields.text('sql')
   if (text === null) throw new ProblemError('BAD_REQUEST', `${path} must contain the string field sql`)
   const parameters = fields.list('params', Number.POSITIVE_INFINITY) as readonly Json[]
-  return { text, parameters: parameters.map(parameterOf) }
+  return { text, parameters: parameters.map((value) => parameterOf(value, refusesMilliseconds)) }
 }
 
 /** Numbers keep their digits. Arrays and objects become JSON text. */
-export function parameterOf(value: Json): ParameterValue {
+export function parameterOf(value: Json, refusesMilliseconds: boolean): ParameterValue {
+  if (refusesMilliseconds && mayBeMilliseconds(value)) return new JsonNumber(`${value}`)
   if (typeof value !== 'object' || value === null || value instanceof JsonNumber) return value
   return { json: writeJson(value) }
 }

@@ -1,7 +1,9 @@
 /** POST /v1/api/sql: the route for all SQL statements, in KalamDB's protocol. */
+
 import type { FastifyInstance } from 'fastify'
 import type { ResultColumn, SqlRunResult } from '../../../api/sql.ts'
 import { limits } from '../../../protocol/limits.ts'
+import { REFUSE_MILLISECONDS } from '../../../protocol/milliseconds.ts'
 import { peerOf } from '../../connection/addresses.ts'
 import type { FrontendContext } from '../../context.ts'
 import type { MultiplexedRoutes } from '../../multiplex/routes.ts'
@@ -31,7 +33,7 @@ import { ResultBudget } from './result-budget.ts'
 import { transactionClientOf } from './transaction-client.ts'
 
 const PATH = '/v1/api/sql'
-const PARAMETERS = new Set(['consistency'])
+const PARAMETERS = new Set(['consistency', REFUSE_MILLISECONDS])
 const FORM_BYTES = formBytes(limits.requestFiles)
 const IGNORED_SETTINGS = 32
 /** Only request ids of this form are echoed. */
@@ -95,7 +97,7 @@ async function query(
   keepRequestId(call)
   call.query = parseQuery(call.request.originalUrl, PARAMETERS)
   const form = readForm === undefined ? undefined : await readForm()
-  const body = sqlBodyOf(form?.members ?? jsonBody(call))
+  const body = sqlBodyOf(form?.members ?? jsonBody(call), call.query.flag(REFUSE_MILLISECONDS))
   const { text, batch, dialect } = body
   const budget = new ResultBudget(frontend.responseBudget, reply.raw, text)
   let last: JsonRows | null = null

@@ -1,6 +1,7 @@
 /** Parameters that several routes of the native API take. */
 
 import { limits } from '../../../protocol/limits.ts'
+import { REFUSE_MILLISECONDS } from '../../../protocol/milliseconds.ts'
 import { DEFAULT_DATABASE, DIALECTS } from '../../../sql/environment.ts'
 import type { ApiParameter, JsonSchema } from './api.ts'
 import { IDEMPOTENCY_KEY_BYTES } from './request.ts'
@@ -44,6 +45,11 @@ export const minRevision = header(
   'X-Kvorum-Min-Revision',
   'Makes a stale read wait until the node has reached this revision.',
   revision,
+)
+export const refuseMilliseconds = query(
+  REFUSE_MILLISECONDS,
+  'Fails if a parameter from 10^11 to below 10^13 would become a timestamp, which counts microseconds.',
+  { type: 'boolean', default: false },
 )
 export const idempotencyKey = header(
   'Idempotency-Key',
@@ -159,6 +165,7 @@ export const live: readonly ApiParameter[] = [
     type: 'boolean',
     default: false,
   }),
+  refuseMilliseconds,
   query('batch_size', 'The number of rows per message.', {
     type: 'integer',
     minimum: 1,

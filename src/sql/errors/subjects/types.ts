@@ -5,6 +5,11 @@ import type { SqlErrorSpecs } from '../error-spec.ts'
 export const typeErrors = {
   INVALID_TEXT: { number: 100, state: '22P02', text: 'invalid input syntax for type {0}: "{1}"' },
   CANNOT_CAST: { number: 105, state: '42846', text: 'cannot cast type {0} to {1}' },
+  MILLISECONDS_AS_TIMESTAMP: {
+    number: 7152,
+    state: '22008',
+    text: 'a number that looks like milliseconds would be a timestamp in 1970, which counts microseconds: pass new Date(number)',
+  },
   TYPES_DIFFER: { number: 203, state: '42804', text: '{0} types {1} cannot be matched' },
   TYPE_NOT_FOUND: { number: 302, state: '42704', text: 'type "{0}" does not exist' },
   CANNOT_CAST_RECORD: {
