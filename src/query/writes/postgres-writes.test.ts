@@ -46,7 +46,7 @@ test('P6: a write plan that fails draws nothing, but a rollback does not return 
   assert.equal(await answerOf(session, 'BEGIN; INSERT INTO t (n) VALUES (1); ROLLBACK'), '')
   assert.equal(await answerOf(session, 'INSERT INTO t (n) VALUES (1) RETURNING id'), '2')
   await session.query('INSERT INTO t (n) VALUES (1); INSERT INTO t (n) VALUES (lastval())')
-  assert.equal(await answerOf(session, 'SELECT n FROM t WHERE id = 4'), '3')
+  assert.equal(await answerOf(session, 'SELECT n FROM t WHERE id = 4'), '4')
   assert.equal(await answerOf(session, 'INSERT INTO t (n) VALUES (1); SELECT lastval()'), '5')
   assert.equal(await answerOf(new LocalSession(session.node), 'SELECT lastval()'), '55000')
   assert.equal(

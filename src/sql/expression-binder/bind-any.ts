@@ -17,6 +17,7 @@ import { callNumber, callOperator, coerceForComparison } from './call.ts'
 import { coerce, condition } from './coerce.ts'
 import { derivedCollation } from './collation.ts'
 import { assume, type StatementInputs } from './inputs.ts'
+import { unmarked } from './locale-patterns.ts'
 import type { Binder } from './scope.ts'
 
 type Quantified = Extract<ExpressionSyntax, { readonly kind: 'quantified' }>
@@ -40,7 +41,7 @@ export function bindAny(binder: Binder, syntax: Quantified, list: Expression): E
   }
   const { test, isNegated } = bindOperator(binder, syntax, value, element)
   const [left, right] = test.args as [Expression, Expression]
-  const plain = uncollated(right)
+  const plain = uncollated(unmarked(right))
   const cast = coerce(list, arrayOf(elementType(plain, list)), 'implicit', at, inputs)
   const items = plain === right ? cast : withOperand(right as CallExpression, cast)
   if (isMembership) {
@@ -91,7 +92,9 @@ function bindOperator(
     )
   if (test.type.kind !== 'boolean') throw new SqlFailure('NOT_AN_ARRAY', ['operator to yield boolean'], at)
   const right =
-    test.kind === 'call' && test.args.length === 2 ? uncollated(test.args[1] as Expression) : undefined
+    test.kind === 'call' && test.args.length === 2
+      ? uncollated(unmarked(test.args[1] as Expression))
+      : undefined
   if (right?.kind === 'column' || (right?.kind === 'call' && CASTS.has(right.function)))
     return { test: test as CallExpression, isNegated: not !== undefined }
   throw new SqlFailure('NOT_SUPPORTED', [`${operator} ${quantifier.toUpperCase()} on these types`, ''], at)

@@ -15,6 +15,7 @@ import { typeWithCollation } from './collation.ts'
 import { withDomainChecks } from './domain-check.ts'
 import { seesExtension } from './extension-calls.ts'
 import { assume, type StatementInputs } from './inputs.ts'
+import { withLocalePattern } from './locale-patterns.ts'
 import { checkTypeVersion, namedType } from './named-type.ts'
 import { resolve } from './overloads.ts'
 import { noteReplicationCall } from './replication-calls.ts'
@@ -71,7 +72,7 @@ export function bindSetCall(
   return {
     name,
     callee: name.includes('_record') ? withDomainChecks(callee) : callee,
-    args: cast,
+    args: withLocalePattern(name, cast, inputs),
     columns,
     rows: estimatedRows(name, bound, inputs),
     timeZone,

@@ -49,6 +49,7 @@ import { assume, type StatementInputs, typeOfDecimal } from './inputs.ts'
 import { PRINTING, styledArguments } from './interval-style.ts'
 import { comparable } from './json-operands.ts'
 import { asPrinted } from './kept-padding.ts'
+import { withLocalePattern } from './locale-patterns.ts'
 import { isMissingOverload } from './missing-functions.ts'
 import { checkTypeVersion } from './named-type.ts'
 import { isExactly, resolve } from './overloads.ts'
@@ -193,7 +194,13 @@ export function callOf(
   const cast = castArguments(signature, args, callee.name, at, inputs)
   const type = resultOf(signature, cast, inputs)
   checkFunctionVersion(callee, inputs.environment.clusterVersion, at)
-  const call = { kind: 'call', type, function: numberFor(callee, cast, inputs), args: cast, at } as const
+  const call = {
+    kind: 'call',
+    type,
+    function: numberFor(callee, cast, inputs),
+    args: withLocalePattern(callee.name, cast, inputs),
+    at,
+  } as const
   const collated = underCollation(call, inputs)
   if (collated !== call) return collated
   return (

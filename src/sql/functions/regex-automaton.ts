@@ -14,6 +14,8 @@ const BUILD_STEPS = 300
 const EDGE_STEPS = 8
 const CLASS_STEPS = 20_000
 const LOOKUP_STEPS = 500
+/** A class of a locale has hundreds of ranges. */
+const PROPERTY_STEPS = 600_000
 const MAX_EDGES = 100_000
 const ASCII_SIZE = 128
 const NEWLINE = 10
@@ -134,7 +136,9 @@ export class RegexAutomaton {
     const only = Number.parseInt(literal?.[1] ?? '', 16)
     if (literal !== null) return (code) => code === only
     if (source === '.') return () => true
-    this.#chargeBuild(CLASS_STEPS + BUILD_STEPS * source.length)
+    this.#chargeBuild(
+      CLASS_STEPS + BUILD_STEPS * source.length + (source.includes('\\p') ? PROPERTY_STEPS : 0),
+    )
     const program = RE2JS.compile(options + source)
     const known: (boolean | undefined)[] = new Array(ASCII_SIZE)
     let [lastCode, hasLast] = [-1, false]
@@ -155,10 +159,16 @@ export class RegexAutomaton {
       return (at, { text }) => at === 0 || (isMultiline && text.charCodeAt(at - 1) === NEWLINE)
     if ('$Z'.includes(name))
       return (at, { text }) => at === text.length || (isMultiline && text.charCodeAt(at) === NEWLINE)
-    const isBoundary: Constraint = (at, { text }) =>
-      /\w/.test(text.charAt(at - 1)) !== /\w/.test(text.charAt(at))
+    const { word, hasLocaleWords } = this.#syntax
+    const isWord: CharacterTest = hasLocaleWords
+      ? this.#classOf(word)
+      : (code) => /\w/.test(String.fromCodePoint(code))
+    const hasWordAt = (at: number, subject: RegexSubject): boolean =>
+      at >= 0 && at < subject.text.length && isWord(subject.text.codePointAt(at) as number, subject)
+    const isBoundary: Constraint = (at, subject) =>
+      hasWordAt(at - (isSurrogatePair(subject.text, at - 2) ? 2 : 1), subject) !== hasWordAt(at, subject)
     if ('yY'.includes(name)) return (at, subject) => isBoundary(at, subject) === (name === 'y')
-    const side = this.#lookbehind({ kind: 'character', source: '\\w' }, name === 'm')
+    const side = this.#lookbehind({ kind: 'character', source: word }, name === 'm')
     return (at, subject) => isBoundary(at, subject) && side(at, subject)
   }
 

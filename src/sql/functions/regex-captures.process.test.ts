@@ -7,7 +7,7 @@ import { startReferenceServer } from '../../testing/postgres/reference-server.ts
 import { answerLines } from '../../testing/postgres/scripts.ts'
 
 const PATTERNS = Number(process.env.REGEX_PATTERNS ?? 3000)
-const CHARACTERS = ['a', 'a', 'b', 'b', 'c', '.', '[ab]', '[^a]', '\\w', ' ', 'A', '😀']
+const CHARACTERS = ['a', 'a', 'b', 'b', 'c', '.', '[ab]', '[^a]', '\\w', ' ', 'A', '😀', 'é', '[\\W]']
 const CONSTRAINTS = ['^', '$', '\\y', '\\m', '\\M', '\\Y', '(?<=a)', '(?<!b)']
 const QUANTIFIERS = ['*', '+', '?', '*', '+', '?', '{2}', '{1,2}', '{0,2}', '{2,}', '{1,1}', '{0}']
 
@@ -38,11 +38,13 @@ function patternOf(random: Random, depth: number, mayBeLazy: boolean): string {
 
 function statementOf(random: Random): string {
   const pattern = patternOf(random, 1 + random.below(3), random.below(2) === 0)
-  const text = (): string => several(random.below(9), () => pick(random, [...'aaaabbbc A\n😀']))
+  const text = (): string => several(random.below(9), () => pick(random, [...'aaaabbbc A\n😀é']))
   const flags = pick(random, ['', '', '', 'i', 'n'])
+  const collation = pick(random, ['C', 'C', 'en-x-icu'])
   return `SELECT t, regexp_match(t, '${pattern}', '${flags}'),
     regexp_replace(t, '${pattern}', '<\\&:\\1:\\2>', 'g${flags}')
-    FROM (VALUES ${several(8, () => `('${text()}')`, ', ')}) v (t)`
+    FROM (VALUES ${several(8, () => `('${text()}')`, ', ')}) v (s),
+      LATERAL (SELECT s COLLATE "${collation}") c (t)`
 }
 
 test('P5: generated patterns match and capture as in PostgreSQL', async (t) => {

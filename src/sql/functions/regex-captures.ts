@@ -95,10 +95,16 @@ interface Part extends Fragment {
 export class RegexCaptures {
   readonly #automaton: RegexAutomaton
   readonly #root: Part
+  /** The expression, followed by any text. */
+  readonly #prefix: Fragment
 
   constructor(syntax: TranslatedRegex, charge: RegexSubject['charge']) {
     this.#automaton = new RegexAutomaton(syntax, charge)
     this.#root = this.#partOf(syntax.tree, newFragment())
+    const exit = new AutomatonState()
+    this.#automaton.link(this.#root.exit, exit)
+    this.#automaton.link(exit, exit, () => true)
+    this.#prefix = { entry: this.#root.entry, exit }
   }
 
   get size(): number {
@@ -107,6 +113,19 @@ export class RegexCaptures {
 
   get prefersShortest(): boolean {
     return this.#root.isShortest
+  }
+
+  /** Searches without RE2. Returns a function that finds the first match from a position on, or else null. */
+  finder(from: number, subject: RegexSubject): (from: number) => RegexSpan | null {
+    const { length } = subject.text
+    const { entry, exit } = this.#prefix
+    const beginsAt = this.#finishing([entry], exit, from, length, subject)
+    return (at) => {
+      for (let start = at; start <= length; start++)
+        if (beginsAt(0, start))
+          return [start, must(this.#endOf(this.#root, start, length, subject), 'end of a match')]
+      return null
+    }
   }
 
   /** `found` must be the longest of the leftmost matches, or any of them if the shortest is preferred. */

@@ -17,6 +17,7 @@ import {
 } from './function.ts'
 import { type RegexMatch, regexOf } from './regex.ts'
 import { mayDifferInRe2 } from './regex-captures.ts'
+import { markedPattern } from './regex-classes.ts'
 import { similarToRegex } from './regex-syntax.ts'
 import { defineSet, type SetCall, type SetFunction, type SetRows, type Spend } from './set-function.ts'
 
@@ -256,6 +257,7 @@ export const postgresRegexFunctions: readonly SqlFunction[] = withSuccessors([
   define(1772, 'substring', 'text text text -> text', substringSimilar, GATEWAY),
   define(1773, 'regexp_match', TO_ARRAY, firstMatch, GATEWAY),
   define(1774, 'regexp_split_to_array', TO_ARRAY, splitToArray, GATEWAY),
+  markedPattern,
 ])
 
 type SetArguments = readonly [text: string, pattern: string, flags?: string]

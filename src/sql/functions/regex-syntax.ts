@@ -1,6 +1,7 @@
 /** Regular expression syntax: translates PostgreSQL's advanced regular expressions and SIMILAR TO patterns for RE2. */
 
 import { SqlFailure } from '../errors/failure.ts'
+import { type ClassProvider, complementOf, localeClass, splitMark, withMark } from './regex-classes.ts'
 
 /** Which match a part prefers. Null if all its matches at one position have the same length. */
 export type RegexPreference = 'longest' | 'shortest' | null
@@ -34,6 +35,12 @@ export interface TranslatedRegex {
   /** It has a constraint that depends on the text after or before the match, apart from `^`. */
   readonly needsContext: boolean
   readonly hasAlternatives: boolean
+  /** The class of the characters in words. */
+  readonly word: string
+  /** It looks for the ends of words that have other letters than RE2 knows. */
+  readonly hasLocaleWords: boolean
+  /** The size of its classes, in instructions that take as long to compile. */
+  readonly classSize: number
 }
 
 /** The limit on the size of the compiled expression, in instructions. */
@@ -41,18 +48,12 @@ const MAX_REGEX_SIZE = 5000
 const MAX_DEPTH = 100
 const MAX_COUNT = 255
 
-/** Classes contain only ASCII characters, as in the locale C. */
 const CLASSES = 'alnum alpha ascii blank cntrl digit graph lower print punct space upper word xdigit'.split(
   ' ',
 )
-const CLASS_ESCAPES: Readonly<Record<string, string>> = {
-  d: '[:digit:]',
-  s: '[:space:]',
-  w: '[:word:]',
-  D: '[:^digit:]',
-  S: '[:^space:]',
-  W: '[:^word:]',
-}
+const CLASS_ESCAPES: Readonly<Record<string, string>> = { d: 'digit', s: 'space', w: 'word' }
+/** What a small class of a locale counts toward MAX_REGEX_SIZE, because it takes that long to compile. */
+const LOCALE_CLASS_SIZE = 10
 const CONSTRAINTS: Readonly<Record<string, string>> = {
   A: '\\A',
   Z: '\\z',
@@ -124,11 +125,16 @@ class RegexTranslator {
   #needsContext = false
   #hasAlternatives = false
   #groups = 0
+  #hasWordEnds = false
+  #classSize = 0
+  readonly #provider: ClassProvider | null
   /** Case folding takes time for each character of a range. */
   #foldedCharacters = 0
 
   constructor(pattern: string, flags: string, isAscii: boolean) {
-    this.#pattern = pattern
+    const [provider, unmarked] = splitMark(pattern)
+    this.#provider = provider
+    this.#pattern = unmarked
     this.#isAscii = isAscii
     for (const flag of flags) {
       if (!this.#setOption(flag))
@@ -168,6 +174,9 @@ class RegexTranslator {
       lazySource: this.#out.replaceAll(GREEDY, '?'),
       needsContext: this.#needsContext,
       hasAlternatives: this.#hasAlternatives,
+      word: `[${localeClass('word', this.#provider) ?? '[:word:]'}]`,
+      hasLocaleWords: this.#hasWordEnds && this.#provider !== null,
+      classSize: this.#classSize,
     }
   }
 
@@ -210,6 +219,7 @@ class RegexTranslator {
     const name = letter ?? (side === '<' ? 'm' : side === '>' ? 'M' : found)
     this.#out += CONSTRAINTS[name] ?? found
     this.#needsContext ||= found !== '^'
+    this.#hasWordEnds ||= 'yYmM'.includes(name)
     return single({ kind: 'constraint', name })
   }
 
@@ -219,6 +229,7 @@ class RegexTranslator {
     const start = this.#out.length
     if (this.#take('[')) this.#bracket()
     else if (this.#take('.')) this.#out += this.#stopsAtNewline ? '[^\\n]' : '.'
+    else if (this.#provider !== null && this.#take('\\W')) this.#out += `[^${this.#class('word')}]`
     else {
       const item = this.#item()
       this.#out += typeof item === 'number' ? this.#literal(item) : `[${item}]`
@@ -309,7 +320,19 @@ class RegexTranslator {
     if (!this.#take('[:')) return this.#item()
     const [, name = ''] = this.#match(/(\w*):\]/y) ?? []
     if (!CLASSES.includes(name)) throw invalidRegex('invalid character class')
-    return this.#ignoresCase && this.#isAscii && /^(?:lower|upper)$/.test(name) ? '[:alpha:]' : `[:${name}:]`
+    return this.#ignoresCase && this.#isAscii && /^(?:lower|upper)$/.test(name)
+      ? '[:alpha:]'
+      : this.#class(name)
+  }
+
+  #class(name: string, isNegated = false): string {
+    const isCaseless = this.#ignoresCase && /^(?:lower|upper)$/.test(name)
+    const items = localeClass(isCaseless ? 'alpha' : name, this.#provider)
+    if (items === undefined) return `[:${isNegated ? '^' : ''}${name}:]`
+    const isSmall = name === 'space' || name === 'digit'
+    this.#classSize += LOCALE_CLASS_SIZE * (isSmall ? 1 : 10) * (isNegated ? 5 : 1)
+    if (this.#classSize > MAX_REGEX_SIZE) throw invalidRegex('regular expression is too complex')
+    return isNegated ? complementOf(items) : items
   }
 
   /** A character's code, or a class. */
@@ -322,7 +345,8 @@ class RegexTranslator {
     if (code <= 0x10ffff) return code
     const letter = this.#next
     if (/[1-9]/.test(letter)) refuse('a back reference')
-    const known = CLASS_ESCAPES[letter] ?? CHARACTERS[letter]
+    const name = CLASS_ESCAPES[letter.toLowerCase()]
+    const known = name === undefined ? CHARACTERS[letter] : this.#class(name, letter < 'a')
     if (!Number.isNaN(code) || (known === undefined && /^[a-zA-Z]?$/.test(letter)))
       throw invalidRegex('invalid escape \\ sequence')
     const itself = this.#character()
@@ -374,7 +398,8 @@ const SIMILAR_FORMS: Readonly<Record<string, string>> = { '%': '.*', _: '.', '('
 const SEPARATORS = ['){1,1}?(', '){1,1}(?:']
 
 /** The regular expression for a pattern of SIMILAR TO. */
-export function similarToRegex(pattern: string, escapeChar = '\\'): string {
+export function similarToRegex(written: string, escapeChar = '\\'): string {
+  const [provider, pattern] = splitMark(written)
   if ([...escapeChar].length > 1) throw new SqlFailure('INVALID_ESCAPE_STRING')
   const separators = [...SEPARATORS]
   let regex = ''
@@ -395,5 +420,5 @@ export function similarToRegex(pattern: string, escapeChar = '\\'): string {
       isInBracket = character === '['
     }
   }
-  return `^(?:${regex})$`
+  return withMark(provider, `^(?:${regex})$`)
 }

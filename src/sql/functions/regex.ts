@@ -98,6 +98,8 @@ function meteredText(text: string, budget: RegexBudget, steps: number): ReadText
 export class Regex {
   readonly size: number
   readonly groups: number
+  /** Like `size`, for what it takes to compile and to keep. */
+  readonly weight: number
   readonly #syntax: TranslatedRegex
   readonly #longest: RE2JS
   readonly #shortest: RE2JS | null
@@ -117,11 +119,13 @@ export class Regex {
     this.#longest = compiled(syntax.source, RE2JS.LONGEST_MATCH, read)
     this.#shortest = syntax.prefersShortest ? compiled(syntax.lazySource, 0, read) : null
     this.size = this.#longest.programSize()
+    this.weight = this.size + syntax.classSize
     this.groups = this.#longest.groupCount()
     this.#steps = this.size * (READ_STEPS + (this.groups >> 1))
   }
 
   test(text: string, spend: Spend): boolean {
+    if (this.#syntax.hasLocaleWords) return this.matches(text, spend).some(() => true)
     const budget = new RegexBudget()
     budget.charge(this.size * READ_STEPS * text.length)
     budget.settle(spend)
@@ -134,7 +138,10 @@ export class Regex {
     const budget = new RegexBudget()
     const subject = { text, charge: (steps: number) => budget.charge(steps) }
     try {
-      const captures = this.#mayDiffer && !keepsRe2Groups ? this.#capturesFor(budget) : null
+      const { hasLocaleWords } = this.#syntax
+      const captures =
+        hasLocaleWords || (this.#mayDiffer && !keepsRe2Groups) ? this.#capturesFor(budget) : null
+      const find = hasLocaleWords ? captures?.finder(from, subject) : undefined
       const shortest = captures?.prefersShortest === false ? null : this.#shortest
       const matcher = (shortest ?? this.#longest).matcher(text)
       for (let at = from, next = -1; at <= text.length;) {
@@ -142,15 +149,21 @@ export class Regex {
         this.#budget = budget
         budget.charge(SEARCH_STEPS + this.#steps)
         // A search that continues where RE2 stopped keeps what it knows about lookbehinds.
-        if (!matcher.find(at === next ? null : at)) return
+        const found: RegexSpan | null =
+          find === undefined
+            ? matcher.find(at === next ? null : at)
+              ? [matcher.start(), matcher.end()]
+              : null
+            : find(at)
+        if (found === null) return
         const match =
-          captures?.match([matcher.start(), matcher.end()], this.groups, subject) ??
+          captures?.match(found, this.groups, subject) ??
           (shortest === null ? this.#groupsOf(matcher, 0) : this.#shortened(matcher, text))
         if (isLazy) budget.settle(spend)
         yield match
         const [start, end] = match[0] as RegexMatch[number]
         at = end > start ? end : end + (isSurrogatePair(text, end) ? 2 : 1)
-        next = end === matcher.end() ? at : -1
+        next = end === found[1] ? at : -1
       }
     } finally {
       budget.settle(spend)
@@ -198,7 +211,7 @@ export function regexOf(pattern: string, flags: string, spend: Spend, isAscii = 
   const known = cache.get(key)
   if (known !== undefined) return known
   const regex = new Regex(detachedText(pattern), flags, isAscii)
-  const size = regex.size + key.length
+  const size = regex.weight + key.length
   if (cache.size >= CACHED_EXPRESSIONS || cachedInstructions + size > CACHED_INSTRUCTIONS) {
     cache.clear()
     cachedInstructions = 0
