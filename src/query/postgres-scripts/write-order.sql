@@ -114,3 +114,22 @@ TABLE note;
 --> id integer | root integer
 --> 1 | 1
 --> 2 | 2
+-- A default needs no privilege on its sequence, even if it is computed among the values.
+CREATE TABLE reply (id int GENERATED ALWAYS AS IDENTITY, post bigint, body text);
+CREATE TABLE letter (code text DEFAULT regexp_replace(nextval('note_id_seq')::text, '^', '#'), post bigint);
+CREATE ROLE order_writer;
+GRANT CONNECT ON DATABASE kvorum TO order_writer;
+GRANT ALL ON reply, letter, post TO order_writer;
+GRANT USAGE ON SEQUENCE post_id_seq, note_id_seq TO order_writer;
+SET ROLE order_writer;
+INSERT INTO reply (post, body) VALUES (currval(pg_get_serial_sequence('post', 'id')), (SELECT 'a')) RETURNING *;
+--> id integer | post bigint | body text
+--> 1 | 19 | a
+INSERT INTO letter (post) VALUES (currval(pg_get_serial_sequence('post', 'id'))) RETURNING *;
+--> code text | post bigint
+--> #3 | 19
+RESET ROLE;
+DROP OWNED BY order_writer;
+DROP ROLE order_writer;
+INSERT INTO letter (post) VALUES (currval('note_id_seq'));
+--> refused

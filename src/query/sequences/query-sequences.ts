@@ -68,6 +68,8 @@ export class QuerySequences implements WaitingSequences {
   readonly #blocks = new Map<number, Block>()
   /** How many values an attempt has tried to reserve with setval(). The next one draws them at once. */
   readonly #ranges = new Map<number, number>()
+  /** The sequences whose blocks a default may have drawn, which does not show that a call may use them. */
+  readonly #unauthorized = new Set<number>()
   #draws = 0
   #isFresh = false
 
@@ -78,14 +80,18 @@ export class QuerySequences implements WaitingSequences {
     this.#isStreamed = call.control.output !== null && !hasOneRow(plan.root)
   }
 
-  *next(oid: number): Pauses<Integer> {
+  *next(oid: number, isDefault = false): Pauses<Integer> {
     let block = this.#blocks.get(oid)
+    if (isDefault) this.#unauthorized.add(oid)
+    else if (this.#unauthorized.has(oid)) yield* this.#sequenceOf(oid, SEQUENCE_USES.nextval)
     if (block === undefined || block.left === 0) {
       const avoidsGap = block?.generation === undefined && this.#draws++ < SINGLE_DRAWS
       // A counter of the transaction's own needs no command, and a savepoint may set it back at any time.
       const most = avoidsGap || this.#call.transaction?.schema.countsHere(oid) ? 1 : BLOCK_MAX
       const count = this.#ranges.get(oid) ?? Math.min(most, 2 * (block?.size ?? 0) || 1)
-      block = yield* this.#draw(yield* this.#sequenceOf(oid, SEQUENCE_USES.nextval), { count })
+      block = yield* this.#draw(yield* this.#sequenceOf(oid, isDefault ? null : SEQUENCE_USES.nextval), {
+        count,
+      })
     }
     const counter = advanced(block.sequence, block.counter)
     if (counter === null) throw exhausted(block.sequence)
@@ -139,7 +145,7 @@ export class QuerySequences implements WaitingSequences {
   };
 
   /** Authorization sees neither the views that a statement reads nor the names that it computes. */
-  *#sequenceOf(oid: number, needed: number): Pauses<SequenceDefinition> {
+  *#sequenceOf(oid: number, needed: number | null): Pauses<SequenceDefinition> {
     const { host, definitions, options, control, executor } = this.#call
     const isFresh = this.#isFresh || control.statement.outer?.isFresh === true
     const { dialect, database } = this.#call.environment
@@ -157,7 +163,8 @@ export class QuerySequences implements WaitingSequences {
     if (isOtherTemporary(this.#call.environment, sequence.namespace)) throw new SqlFailure('OTHER_TEMPORARY')
     // F27: an author needs no CONNECT, so an OID must not take its code into another database.
     const isForeign = dialect === 'postgres' && databaseOf(sequence.namespace) !== canonicalDatabase(database)
-    authorizeSequenceUse(isForeign ? withoutGrants(actor) : actor, definitions, sequence, needed)
+    if (needed !== null)
+      authorizeSequenceUse(isForeign ? withoutGrants(actor) : actor, definitions, sequence, needed)
     return sequence
   }
 

@@ -7,7 +7,10 @@
 import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
 import { sequencesIn, usesSequence } from '../expression-binder/bind-sequence-call.ts'
+import { rewriteExpression } from '../expression-binder/hoist.ts'
+import { SEQUENCE } from '../functions/postgres/sequence-numbers.ts'
 import { type ColumnDefinition, liveColumns, type TableDefinition } from '../schema/definition.ts'
+import { BOOLEAN } from '../types/sql-type.ts'
 import { type BoundAssignment, type InsertClauses, withDefaults } from './bound-write.ts'
 import { withStoredValues } from './zoned-defaults.ts'
 
@@ -53,14 +56,21 @@ export function withOrderedDraws(insert: InsertClauses, table: TableDefinition):
 /** Whether the value of another column uses a sequence that this column's default draws from. */
 function isShared({ id, default: stored }: ColumnDefinition, cells: readonly BoundAssignment[]): boolean {
   const drawn = stored === null ? [] : sequencesIn(stored.expression, stored.values)
+  // A sequence that is found by its name at run time is usually another table's, which is no reason to refuse.
+  const mayGuess = stored?.gateway === undefined
   return drawn.some((oid) =>
-    cells.some(({ column, value }) => column !== id && value !== null && usesSequence(value, oid)),
+    cells.some(({ column, value }) => column !== id && value !== null && usesSequence(value, oid, mayGuess)),
   )
+}
+
+function asDrawOfDefault(part: Expression): Expression | null {
+  if (part.kind !== 'call' || part.function !== SEQUENCE.next) return null
+  return { ...part, args: [...part.args, { kind: 'constant', type: BOOLEAN, value: true }] }
 }
 
 function defaultOf({ default: stored, name }: ColumnDefinition): Expression {
   if (stored !== null && stored.gateway === undefined)
-    return withStoredValues(stored.expression, stored.values)
+    return rewriteExpression(withStoredValues(stored.expression, stored.values), asDrawOfDefault)
   throw new SqlFailure('NOT_SUPPORTED', [
     `using a sequence from which the default of "${name}" draws in the same write`,
     'give that column a value',

@@ -42,14 +42,14 @@ export function sequencesIn(expression: Expression, values: readonly Value[]): (
     : inner
 }
 
-/** Whether the expression may draw from that sequence, set it, or read the value that was drawn last. */
-export function usesSequence(expression: Expression, oid: number | null): boolean {
+/** Whether the expression draws from, sets or reads that sequence. With `mayGuess`, any that is not constant counts. */
+export function usesSequence(expression: Expression, oid: number | null, mayGuess: boolean): boolean {
   const named: readonly number[] = [SEQUENCE.next, SEQUENCE.current, SEQUENCE.set]
   return hasCall(
     expression,
     ({ function: number, args }) =>
       number === SEQUENCE.last ||
-      (named.includes(number) && (sequenceOid(args[0] as Expression) ?? oid) === oid),
+      (named.includes(number) && (sequenceOid(args[0] as Expression) ?? (mayGuess && oid)) === oid),
   )
 }
 

@@ -20,7 +20,8 @@ export interface SequenceAccess {
 
 /** What queries can do with them (F4). */
 export interface WaitingSequences {
-  next(oid: number): Pauses<Integer>
+  /** A default needs no privilege on its sequence. */
+  next(oid: number, isDefault?: boolean): Pauses<Integer>
   set(oid: number, counter: SequenceCounter): Pauses
   read(oid: number): Pauses<SequenceCounter>
 }

@@ -101,7 +101,7 @@ export const sequenceSet: FunctionSet = {
       'oid -> bigint',
       inQuery(
         'nextval',
-        (sequences, oid: number) => sequences.next(oid),
+        (sequences, oid: number, isDefault?: boolean) => sequences.next(oid, isDefault),
         withContext(1, (context, oid: number) => accessOf(context).next(oid)),
       ),
       { ...AT_APPLY, waits: true },
