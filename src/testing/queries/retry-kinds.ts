@@ -162,6 +162,7 @@ const ADMINISTRATION: readonly KindStep[] = [
   {
     text: "CREATE USER bob WITH PASSWORD 'long enough'; ALTER USER bob SET EMAIL 'bob@example.com'; DROP USER bob",
   },
+  { text: "CREATE ROLE a LOGIN PASSWORD 'long enough'; DROP USER a PURGE" },
   { text: 'EXPORT USER DATA; SHOW EXPORT' },
   { text: "CREATE STORAGE s PATH 's'; ALTER STORAGE s SET NAME 'other'; STORAGE CHECK s; DROP STORAGE s" },
   { setUp: TABLE, text: 'FLUSH TABLE t; STORAGE COMPACT TABLE t' },
