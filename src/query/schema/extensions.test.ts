@@ -3,7 +3,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SeededRandom } from '../../lib/random.ts'
-import { EXTENDED_TYPES_LEVEL, UUID_FUNCTIONS_LEVEL } from '../../protocol/cluster-versions.ts'
+import {
+  EXTENDED_TYPES_LEVEL,
+  RELEASE_19_LEVEL,
+  UUID_FUNCTIONS_LEVEL,
+} from '../../protocol/cluster-versions.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { TestAccount } from '../../testing/queries/accounts.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
@@ -43,6 +47,18 @@ test("F22: uuid-ossp is listed while a definition uses it, but not for an applic
   assert.equal(await run(listed), '0')
   await run('CREATE TABLE t (id uuid CHECK (id <> uuid_ns_url()))')
   assert.equal(await run(listed), '1')
+})
+
+test('F22: CREATE EXTENSION succeeds without a record where uuid-ossp cannot be recorded', async () => {
+  const node = new SqlNode({ engineLevel: UUID_FUNCTIONS_LEVEL })
+  const [root, user] = [connect(node), connect(node, { principal: new TestAccount('ann', 'user').principal })]
+  const create = 'CREATE EXTENSION "uuid-ossp"'
+  const listed = "SELECT count(*) FROM pg_extension WHERE extname = 'uuid-ossp'"
+  assert.equal(await root(create), '')
+  node.executor.engine.raiseLevel(RELEASE_19_LEVEL)
+  assert.equal(await user(create), '')
+  assert.equal(await root(`${create} SCHEMA pg_catalog; DROP EXTENSION "uuid-ossp"; ${listed}`), '0')
+  assert.equal(await root(`${create}; ${listed}`), '1')
 })
 
 test('F22: a service creates an extension, but can neither drop it nor overload its functions', async () => {

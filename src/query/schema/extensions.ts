@@ -16,6 +16,7 @@ import {
   typeOfExtension,
   typesOfExtension,
 } from '../../sql/schema/extensions.ts'
+import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
 import type { ExtensionDefinition } from '../../sql/schema/objects.ts'
 import { creationNamespace, type NameResolution } from '../../sql/schema/resolver.ts'
 import { usesGrantsIn } from '../authorization.ts'
@@ -27,7 +28,10 @@ import { changeObjects, confirmUnchanged } from './objects.ts'
 export const createExtension: RunnerOf<'create extension'> = (call, statement) => {
   const { name, ifNotExists } = statement
   const { definitions, environment } = call
-  if (!isStoredExtension(name.name) || (isOptionalExtension(name.name) && !mayInstall(call, name.name)))
+  if (
+    !isStoredExtension(name.name) ||
+    (isOptionalExtension(name.name) && !mayInstall(call, name.name, name.namespace))
+  )
     return message('The extension is built in')
   if (extensionNamed(call, name.name) !== null) {
     if (!ifNotExists) throw new SqlFailure('OBJECT_EXISTS', ['extension', name.name], name.at)
@@ -77,8 +81,9 @@ export const dropExtension: RunnerOf<'drop extension'> = (call, statement) => {
   return changeObjects(call, { objects }, `Extension ${shown} dropped`, isCascade)
 }
 
-function mayInstall({ actor, environment }: StatementCall, name: ExtensionName): boolean {
+function mayInstall({ actor, environment }: StatementCall, name: ExtensionName, schema: string): boolean {
   return (
+    schema !== PG_CATALOG &&
     environment.clusterVersion >= EXTENSIONS[name].level &&
     allows(
       actor,

@@ -23,7 +23,7 @@ const NAMES = ['i1', 'i2', 'i3', 'n1', 'n2', 't1', 'd1', 'b1', 'i1_1', 'r1', 'r2
 
 /** The answers of these depend on the session, the time or the OIDs. */
 const UNREPEATABLE = new RegExp(
-  String.raw`\bpg_(?!typeof|catalog\.")|information_schema|current_|localtime|clock_timestamp|::oid|` +
+  String.raw`\bpg_(?!typeof|catalog\.")|information_schema|current_|localtime|(clock|statement)_timestamp|::oid|` +
     String.raw`\b(now|random|(next|set|curr|last)val)\b`,
   'i',
 )
