@@ -8,6 +8,7 @@ import {
   RELEASE_19_LEVEL,
   UUID_FUNCTIONS_LEVEL,
 } from '../../protocol/cluster-versions.ts'
+import { SchemaDdl } from '../../sql/printer/object-ddl.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { TestAccount } from '../../testing/queries/accounts.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
@@ -59,6 +60,9 @@ test('F22: CREATE EXTENSION succeeds without a record where uuid-ossp cannot be 
   assert.equal(await user(create), '')
   assert.equal(await root(`${create} SCHEMA pg_catalog; DROP EXTENSION "uuid-ossp"; ${listed}`), '0')
   assert.equal(await root(`${create}; ${listed}`), '1')
+  const exported = [...new SchemaDdl(node.executor.engine.tables.definitions).objects()]
+  const statements = exported.flatMap((object) => object.statements).join('; ')
+  assert.equal(await connect()(`${statements}; ${listed}`), '1')
 })
 
 test('F22: a service creates an extension, but can neither drop it nor overload its functions', async () => {

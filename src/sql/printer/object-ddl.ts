@@ -465,7 +465,9 @@ export class SchemaDdl {
 
   #extension(extension: ExtensionDefinition): ObjectDdl {
     const schema = printName(schemaName(this.#definitions, extension.namespace))
-    return this.#member(extension, [`CREATE EXTENSION IF NOT EXISTS ${extension.name} SCHEMA ${schema}`])
+    return this.#member(extension, [
+      `CREATE EXTENSION IF NOT EXISTS ${printName(extension.name)} SCHEMA ${schema}`,
+    ])
   }
 
   #enum(type: EnumDefinition): ObjectDdl {
