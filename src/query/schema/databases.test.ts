@@ -150,7 +150,7 @@ test('P3: CREATE NAMESPACE public hides nothing from postgres', async () => {
     const { node } = session
     const listing = "SELECT tablename FROM pg_tables WHERE schemaname = 'public' ORDER BY 1"
     await run(session, 'CREATE TABLE a AS SELECT 1 AS n')
-    await node.rows('DROP TABLE IF EXISTS public.a')
+    await assert.rejects(node.rows('DROP TABLE IF EXISTS public.a'), /'default\.a'/)
     await node.rows(`CREATE ${create}; CREATE TABLE public.b (n INT ${key}); INSERT INTO public.b VALUES (2)`)
     assert.equal(await run(session, 'TABLE a UNION ALL TABLE public.b'), '1 2')
     assert.deepEqual(await node.rows('USE public; SELECT n FROM b'), [[2]])
