@@ -79,3 +79,8 @@ SELECT rolname, pg_has_role(oid, 'keeper', 'MEMBER') FROM pg_roles WHERE rolname
 --> rolname name | pg_has_role boolean
 --> visitor | f
 DROP USER visitor, keeper;
+-- Tools create the schema public again with its usual owner.
+CREATE SCHEMA of_database AUTHORIZATION pg_database_owner;
+SELECT nspowner::regrole::text FROM pg_namespace WHERE nspname = 'of_database';
+--> nspowner text
+--> pg_database_owner

@@ -5,6 +5,7 @@ import { ROLES_LEVEL } from '../../protocol/cluster-versions.ts'
 import { notSupported } from '../../sql/errors/failure.ts'
 import type { MayPause, Pauses } from '../../sql/expression/pauses.ts'
 import type { RoleName } from '../../sql/parser/role-syntax.ts'
+import { DATABASE_OWNER_ROLE } from '../../sql/privileges/securable.ts'
 import type { Access } from '../../sql/schema/access.ts'
 import { ROOT_AUTHOR } from '../../sql/schema/objects.ts'
 import { lookUpRelation } from '../../sql/schema/resolver.ts'
@@ -31,8 +32,9 @@ export function* withNamedOwner(
   const role = yield* findOwner(call, owner)
   if (role !== null) checkMember(own, role)
   if (role === null || role.oid === ROOT_AUTHOR) return yield* resultOf(create({}))
-  if (RESERVED_ROLES.get(role.name) === role.oid)
-    throw notSupported(`${role.name} as the first owner of a schema or database`, '', owner.at)
+  const followsDatabase = role.oid === DATABASE_OWNER_ROLE && call.parsed.statement.kind !== 'create database'
+  if (RESERVED_ROLES.get(role.name) === role.oid && !followsDatabase)
+    throw notSupported(`${role.name} as the owner of this object`, '', owner.at)
   return yield* resultOf(create({ access: { owner: role.oid } }))
 }
 
