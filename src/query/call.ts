@@ -153,6 +153,8 @@ export interface RoutineFrame {
   readonly nowMs: number
   /** The number of calls up to this one. */
   readonly depth: number
+  /** The earlier cluster version whose meaning its statements keep, and those of the routines that it calls. */
+  readonly clusterVersion: number | undefined
   /** F40: the routines that it calls do not see them. */
   readonly transitions: TransitionTables | undefined
 }

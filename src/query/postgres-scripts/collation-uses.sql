@@ -171,3 +171,10 @@ CREATE UNIQUE INDEX ON rooms (room);
 REFRESH MATERIALIZED VIEW CONCURRENTLY rooms;
 CREATE TABLE keyed (tags text[] COLLATE caseless PRIMARY KEY);
 --> refused
+-- The collation of an argument reaches neither a body that is not a string nor a parameter of EXECUTE.
+CREATE FUNCTION is_bound_early(a text, b text) RETURNS boolean RETURN a = b;
+CREATE FUNCTION is_dynamic(a text, b text) RETURNS boolean LANGUAGE plpgsql
+  AS $$DECLARE r boolean; BEGIN EXECUTE 'SELECT $1 = $2' INTO r USING a, b; RETURN r; END$$;
+SELECT is_bound_early('a' COLLATE caseless, 'A'), is_dynamic('a' COLLATE caseless, 'A');
+--> is_bound_early boolean | is_dynamic boolean
+--> f | f

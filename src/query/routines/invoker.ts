@@ -122,6 +122,7 @@ export class RoutineInvoker implements RoutineAccess {
       snapshot,
       nowMs: this.#nowMs,
       depth,
+      clusterVersion: routine.clusterVersion ?? executor.routine?.clusterVersion,
       transitions: trigger?.transitions,
     }
   }
@@ -158,12 +159,18 @@ export class RoutineInvoker implements RoutineAccess {
 
 /** The environment of the statements in a routine, whatever the dialect and database of its caller. */
 export function routineEnvironment(
-  { database, actor, definition, transitions }: RoutineFrame,
+  { database, actor, definition, transitions, clusterVersion }: RoutineFrame,
   session: SessionState,
   namespace: string,
   engineLevel: number,
 ): SqlEnvironment {
-  const environment = session.environment('postgres', database, namespace, engineLevel, actor)
+  const environment = session.environment(
+    'postgres',
+    database,
+    namespace,
+    clusterVersion ?? engineLevel,
+    actor,
+  )
   if (transitions !== undefined) return { ...environment, transitionTables: transitions.scope }
   const { bodyForm, dependsOn } = definition
   return bodyForm === 'string' ? environment : { ...environment, dependsOn }

@@ -30,6 +30,7 @@ import { contentBytesOf, type Value } from '../types/value.ts'
 import { coerce } from './coerce.ts'
 import { mergedCollation, underCallCollation } from './collation.ts'
 import { collectedRows } from './collect-rows.ts'
+import { mayBeCorrected } from './corrected-routines.ts'
 import { refuseCipher, visibleExtensionOverloads } from './extension-calls.ts'
 import { usesStatementContext } from './hoist.ts'
 import type { StatementInputs } from './inputs.ts'
@@ -203,15 +204,31 @@ function passArguments(
       : type
   const resultType = resultTypeOf(definition, declared, resolve)
   const collation = passedCollation(cast, inputs, at)
+  // As in PostgreSQL, a body that is not a string has had its collations since it was created.
+  const ofParameters = definition.bodyForm === 'string' ? collation : undefined
   const routine = {
     definition,
     collation,
+    clusterVersion: keptVersion(definition, inputs),
     stateType: declared.state && underCallCollation(resolve(declared.state), collation),
-    argumentTypes: argumentTypes.map((type) => underCallCollation(knownToCluster(type, inputs), collation)),
+    argumentTypes: argumentTypes.map((type) =>
+      underCallCollation(knownToCluster(type, inputs), ofParameters),
+    ),
     resultType: knownToCluster(resultType, inputs),
     callerAuthors: inputs.authors,
   }
   return { routine, args, at }
+}
+
+/** A stored expression of an earlier version needs the results that its rows were indexed and checked by. */
+function keptVersion(
+  routine: RoutineDefinition,
+  { definitions, environment }: StatementInputs,
+): number | undefined {
+  const { clusterVersion } = environment
+  return clusterVersion < RELEASE_19_LEVEL && definitions && mayBeCorrected(routine, definitions)
+    ? clusterVersion
+    : undefined
 }
 
 /** As in PostgreSQL, a routine whose arguments have conflicting collations uses the default. */

@@ -23,6 +23,8 @@ export interface ResolvedRoutine {
   readonly resultType: SqlType
   /** That of the arguments, unless it is the default. The parameters and variables of the routine have it too. */
   readonly collation?: Collation | undefined
+  /** Set if the body must keep the meaning that it had in this earlier cluster version. */
+  readonly clusterVersion?: number | undefined
   /** F42: for an aggregate. */
   readonly stateType?: SqlType | undefined
   /** F26: the authors of the views and parameter defaults that contain the call, if there are any. */
@@ -31,10 +33,14 @@ export interface ResolvedRoutine {
   readonly isRefresh?: true
 }
 
-/** Whether two calls of one function number mean the same routine under the same collation, if they mean any. */
+/** Whether two calls of one function number mean the same routine, collation and version, if they mean any. */
 export function callsSameRoutine({ routine: a }: CallExpression, { routine: b }: CallExpression): boolean {
   const [first, second] = [a?.resolved, b?.resolved] as (ResolvedRoutine | undefined)[]
-  return a?.oid === b?.oid && first?.collation?.oid === second?.collation?.oid
+  return (
+    a?.oid === b?.oid &&
+    first?.collation?.oid === second?.collation?.oid &&
+    first?.clusterVersion === second?.clusterVersion
+  )
 }
 
 /** Why a trigger function is called. The rows have the fields of `rowType`. */

@@ -30,7 +30,7 @@ function marked(pattern: Value, provider: ClassProvider): Value {
 }
 
 export const MARKED_PATTERN = 1785
-const USES_CLASSES = /\\[wWsSdDyYmM]|\[:/
+export const USES_CLASSES = /\\[wWsSdDyYmM]|\[:/
 
 /** Its choice is 0 for a pattern that needs no mark. */
 export const markedPattern: SqlFunction = {

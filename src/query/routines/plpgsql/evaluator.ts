@@ -15,6 +15,7 @@ import {
   type SqlType,
   TEXT,
   UNKNOWN,
+  withCollation,
 } from '../../../sql/types/sql-type.ts'
 import { contentBytesOf, shortened, type Value } from '../../../sql/types/value.ts'
 import { parseMessage } from '../../parse-message.ts'
@@ -193,7 +194,8 @@ export class Evaluator<Program extends Pick<PlProgram, 'slots' | 'found'> = PlPr
       for (const expression of query.using) {
         const value = yield* this.value(expression)
         hold(VALUE_BYTES + contentBytesOf(value))
-        parameters.push({ type: this.type, value })
+        // As in PostgreSQL, a parameter has only the collation of its type.
+        parameters.push({ type: this.type.domain ? this.type : withCollation(this.type, undefined), value })
       }
       let result = { ...NOTHING, parameters } as PlResult
       for (const parsed of statements) result = yield* this.#execute(parsed, parameters, limit, true)
