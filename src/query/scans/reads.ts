@@ -88,7 +88,8 @@ export class SqlReads {
 
   constructor(host: QueryHost, sibling?: SqlReads) {
     this.#host = host
-    this.#ofGroups = (sibling === undefined ? new WeakMap() : sibling.#ofGroups).set(host, this)
+    this.#ofGroups = sibling === undefined ? new WeakMap() : sibling.#ofGroups
+    this.#ofGroups.set(host, this)
     this.paused = sibling?.paused ?? new PausedQueries(host.clock)
     this.exported = sibling?.exported ?? new ExportedSnapshots(host)
     this.memory = sibling?.memory ?? queryMemoryPool(host.clientBytes, this.paused)

@@ -52,8 +52,14 @@ export function bindingsOf(scope: BindingScope): Bindings {
       return known
   // The scope may be a whole call, which must not stay in memory.
   const { definitions, environment, actor } = scope
-  const caches = { closures: new WeakMap(), types: new WeakMap(), casts: new WeakMap() }
-  const bindings = { definitions, environment, actor, ...caches }
+  const bindings: Bindings = {
+    definitions,
+    environment,
+    actor,
+    closures: new WeakMap(),
+    types: new WeakMap(),
+    casts: new WeakMap(),
+  }
   countBinding()
   cache.set(version, [bindings, ...variants.slice(0, VARIANTS_MAX - 1)])
   return bindings
