@@ -124,11 +124,11 @@ export class Transaction implements ReadingTransaction {
   batchedTable: TableDefinition | null = null
   /** F16, F23: these tables have only some of their rows, or other columns than their parent or partitions. */
   readonly rewrittenTables: TableDefinition[] = []
+  /** The ids of the tables in which it has changed a primary key, even if that was undone. */
+  keyChanges: Set<number> | undefined
   readonly #session: TransactionOwner
   readonly #memory: QueryMemory
   readonly #savepoints = new Savepoints<TransactionState>()
-  /** The ids of the tables in which it has changed a primary key, even if that was undone. */
-  #keyChanges: Set<number> | undefined
   #state = INITIAL
   #snapshot: TransactionSnapshot | null = null
   #file: TransactionFile | null = null
@@ -373,7 +373,7 @@ export class Transaction implements ReadingTransaction {
       isOuterTarget,
       takeNumber: () => ++this.#lastNumber,
       noteKeyChange: (table) => {
-        this.#keyChanges = (this.#keyChanges ?? new Set()).add(table)
+        this.keyChanges = (this.keyChanges ?? new Set()).add(table)
       },
     }
   }
@@ -484,7 +484,7 @@ export class Transaction implements ReadingTransaction {
     const drafted = this.schema.toCommit()
     const schema = drafted && withRewrites(drafted, (table) => this.rewriteOf(table))
     this.schema.end(this.#state.draft)
-    return { state: this.#state, reads, schema, tables: this.tables, layer, keyChanges: this.#keyChanges }
+    return { state: this.#state, reads, schema, tables: this.tables, layer, keyChanges: this.keyChanges }
   }
 
   rollBack(done: () => void): void {
@@ -536,5 +536,5 @@ export interface CommitContent {
   readonly tables: CatalogView
   readonly schema: SchemaCommit | null
   readonly layer?: StagedLayer | null
-  readonly keyChanges?: ReadonlySet<number> | undefined
+  readonly keyChanges: ReadonlySet<number> | undefined
 }

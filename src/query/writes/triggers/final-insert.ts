@@ -86,7 +86,7 @@ export function* commitWithInsert(
   plan: WritePlan,
   nowMs: number,
 ): Pauses<boolean> {
-  const { host, state, tables } = transaction
+  const { host, state, tables, keyChanges } = transaction
   const { returnedRows } = host.group
   const { call } = last
   let encoded: readonly Buffer[]
@@ -96,7 +96,7 @@ export function* commitWithInsert(
     if (error instanceof SqlFailure) return false
     throw error
   }
-  const commit = commitCommand(host, call, { state, tables, reads: [], schema: null }, null)
+  const commit = commitCommand(host, call, { state, tables, reads: [], schema: null, keyChanges }, null)
   if (commit === null || call.control.failure !== null) return false
   const rowsFor = returnedRows.nextNumber()
   const { user, owner } = actor
