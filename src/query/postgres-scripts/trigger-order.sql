@@ -59,3 +59,12 @@ SELECT what FROM seen ORDER BY n;
 SELECT first_of('{x,y}') AS a, array_lower('{x}'::text[], 1) AS b;
 --> a text | b integer
 --> NULL | 1
+-- A parameter that is assigned another array takes that array's bounds.
+CREATE FUNCTION shifted(a text[]) RETURNS text LANGUAGE plpgsql AS $$ DECLARE given text[] := a; s text; BEGIN a := a[1:]; s := a[1]; a := ARRAY['p', 'q']; s := s || a[1]; a := given; RETURN s || a[0]; END $$;
+CREATE OR REPLACE FUNCTION pass() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN INSERT INTO seen (what) VALUES (shifted(TG_ARGV)); RETURN NULL; END $$;
+TRUNCATE seen;
+INSERT INTO toy VALUES (5);
+--> INSERT 0 1
+SELECT what FROM seen;
+--> what text
+--> ypx

@@ -144,7 +144,9 @@ export class Variables implements UpdatableVariables {
 
   /** Gives a variable its type, and a value that has that type already. */
   declare({ slot }: PlVariable, type: SqlType, value: Value): void {
-    this.#declared[slot] = type
+    // The lower bound of TG_ARGV is that of the value, and does not apply to one that is assigned later.
+    const isZeroBased = type.kind === 'array' && type.variant === 'zero-based'
+    this.#declared[slot] = isZeroBased ? { kind: 'array', element: type.element } : type
     this.#accepted[slot] = type
     this.#put(slot, type, value, contentBytesOf(value))
   }
