@@ -46,6 +46,9 @@ SELECT n, shown FROM styled;
 INSERT INTO styled (n, shown) VALUES (4, N'ab  ') RETURNING length(shown), shown = n'ab ' AS same;
 --> length integer | same boolean
 --> 2 | t
+SELECT concat('x', N' ', 'y'), 'x' || N'a ' || 'y' AS joined, format('%s|', n'é  '), N'a '::text = 'a' AS same;
+--> concat text | joined text | format text | same boolean
+--> x y | xay | 'é  |' | t
 -- A query computes a document with today's mapping, even if an index has it.
 CREATE TEXT SEARCH CONFIGURATION mine (COPY = simple);
 CREATE TABLE doc (id int PRIMARY KEY, body text, config regconfig);

@@ -68,3 +68,14 @@ INSERT INTO toy VALUES (5);
 SELECT what FROM seen;
 --> what text
 --> ypx
+-- Arrays with different lower bounds are never equal in PostgreSQL.
+CREATE OR REPLACE FUNCTION shifted(a text[]) RETURNS text LANGUAGE sql AS $$ SELECT (a[0:] = ARRAY['x', 'y'])::text $$;
+INSERT INTO toy VALUES (5);
+--> INSERT 0 1
+SELECT what FROM seen;
+--> what text
+--> true
+--> ypx
+CREATE OR REPLACE FUNCTION shifted(a text[]) RETURNS text LANGUAGE sql AS $$ SELECT (a = ARRAY['x', 'y'])::text $$;
+INSERT INTO toy VALUES (5);
+--> refused

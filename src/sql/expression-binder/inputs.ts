@@ -1,11 +1,13 @@
 /** Statement inputs: the literals of a statement, followed by its parameters. */
 
 import { JsonNumber } from '../../lib/exact-json.ts'
+import { RELEASE_19_LEVEL } from '../../protocol/cluster-versions.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
 import { mayBeMilliseconds } from '../../protocol/milliseconds.ts'
 import { CLASSIC, type Dialect, type SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
+import { characterCount } from '../functions/characters.ts'
 import type { ExpressionSyntax, Literal } from '../parser/query-syntax.ts'
 import type { Definitions, TableDefinition } from '../schema/definition.ts'
 import type { RoutineDefinition, RoutineParameter, ViewDefinition } from '../schema/objects.ts'
@@ -16,6 +18,7 @@ import { readDouble } from '../types/double.ts'
 import { integerOf, smallNatural } from '../types/integer.ts'
 import { readNumeric } from '../types/numeric.ts'
 import { checkNoNul } from '../types/postgres/bytes-input.ts'
+import { withoutPadding } from '../types/postgres/scalar-text.ts'
 import { BOOLEAN, type SqlType, UNKNOWN } from '../types/sql-type.ts'
 import type { Decimal, Value } from '../types/value.ts'
 import { type CoercionInputs, type DecimalType, MILLISECONDS, STRUCTURED } from './coerce.ts'
@@ -188,7 +191,7 @@ export function inputsOf(
   for (let at = 0; at < count; at++) {
     const { type, value } =
       at < literals.length
-        ? literalInput(literals[at] as Literal, dialect)
+        ? literalInput(literals[at] as Literal, environment)
         : parameterInput(parameters[at - literals.length] as ParameterInput, dialect)
     types[at] = type
     values[at] = value
@@ -285,14 +288,19 @@ export function fitsInputs(
   )
 }
 
-function literalInput(literal: Literal, dialect: Dialect): TypedValue {
+function literalInput(literal: Literal, { dialect, clusterVersion }: SqlEnvironment): TypedValue {
   switch (literal.kind) {
     case 'null':
       return { type: UNKNOWN, value: null }
     case 'boolean':
       return { type: BOOLEAN, value: literal.value }
     case 'text':
-      return { type: UNKNOWN, value: literal.text }
+      if (!literal.isPadded || dialect !== 'postgres' || clusterVersion < RELEASE_19_LEVEL)
+        return { type: UNKNOWN, value: literal.text }
+      return {
+        type: { kind: 'text', variant: 'bpchar', modifiers: [characterCount(literal.text)] },
+        value: withoutPadding(literal.text),
+      }
     case 'bytes':
       return { type: { kind: 'bytes' }, value: literal.value }
     default:

@@ -1,5 +1,6 @@
 /** Operand types of comparisons in the `postgres` dialect, as PostgreSQL's operators would take them. */
 
+import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { isSameType } from '../types/compatibility.ts'
@@ -27,6 +28,12 @@ export function comparedOperands(
   if (args[0]?.type.kind === 'xid' && args.slice(1).every(({ type }) => XID_OPERANDS.includes(type.kind)))
     return args.map((arg, i) => (i === 0 ? arg : castTo(arg, { kind: 'xid' }, at, FUNCTION.explicitCast)))
   const type = operandType(args.map((arg) => arg.type))
+  if (type === null && args.some((arg) => arg.type.kind === 'array' && arg.type.variant === 'zero-based'))
+    throw new SqlFailure(
+      'NOT_SUPPORTED',
+      ['comparing TG_ARGV with an array that starts at 1', 'compare a slice, such as TG_ARGV[0:]'],
+      at,
+    )
   if (type === null) return null
   const fixed = args.find((arg) => arg.kind === 'column' && arg.type.kind === 'decimal')?.type as
     | DecimalType

@@ -3,7 +3,6 @@
 import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { checkNoNul, textOfUtf8 } from '../types/postgres/bytes-input.ts'
-import { withoutPadding } from '../types/postgres/scalar-text.ts'
 import { BYTES, INTEGER, NUMBER, type SqlTokens } from './lexer.ts'
 import type { Literal } from './query-syntax.ts'
 
@@ -20,7 +19,9 @@ export function literalOf(tokens: SqlTokens, token: number): Literal {
   if (kind === BYTES && tokens.dialect === 'postgres')
     return { kind: 'text', text: text.charAt(0) + piecesOf(text, 1) }
   if (kind === BYTES) return { kind: 'bytes', value: bytesOf(text, token) }
-  return { kind: 'text', text: unquote(text, token, tokens.dialect) }
+  const string = unquote(text, token, tokens.dialect)
+  const isPadded = string.endsWith(' ') && /^n/i.test(text)
+  return isPadded ? { kind: 'text', text: string, isPadded } : { kind: 'text', text: string }
 }
 
 /** Decodes a string literal in any quoting style. */
@@ -34,9 +35,7 @@ function stringOf(text: string, token: number, dialect: Dialect): string {
   if (first === "'") return piecesOf(text, 0)
   if (first === '$') return text.slice(text.indexOf('$', 1) + 1, text.lastIndexOf('$', text.length - 2))
   if (text[1] === '&') return withoutUnicodeEscapes(text, (quoted) => piecesOf(quoted, 2), token)
-  if (first === 'e' || first === 'E') return withoutEscapes(text, token, dialect)
-  // In PostgreSQL, N'…' is a `character`, whose trailing spaces do not count.
-  return dialect === 'postgres' ? withoutPadding(piecesOf(text, 1)) : piecesOf(text, 1)
+  return first === 'e' || first === 'E' ? withoutEscapes(text, token, dialect) : piecesOf(text, 1)
 }
 
 /** Decodes "a""b" or U&"a\0062". */

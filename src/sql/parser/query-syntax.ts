@@ -20,7 +20,8 @@ export type Literal =
   | { readonly kind: 'boolean'; readonly value: boolean }
   /** Digits as written, without a sign: an integer, or with a point or exponent. */
   | { readonly kind: 'integer' | 'number'; readonly text: string }
-  | { readonly kind: 'text'; readonly text: string }
+  /** `isPadded` is set for N'…' with trailing spaces. In PostgreSQL it is a `character`, so those are padding. */
+  | { readonly kind: 'text'; readonly text: string; readonly isPadded?: boolean }
   | { readonly kind: 'bytes'; readonly value: Buffer }
 
 export interface Positioned {
