@@ -129,11 +129,13 @@ export class GatewayContext implements StatementContext {
   /** pg_sleep() pauses only after its row, so the pause that is due counts as past. */
   takeClockMicros(): number {
     const { group } = this.#host
-    const logTimeMs = group.logTimeMs() + (this.gateway?.control.sleepMs ?? 0)
-    return takeTick(
-      this.#host,
-      Math.max(this.nowMs, group.state.wallTime.toWall(Math.floor(logTimeMs))) * 1000,
-    )
+    const control = this.gateway?.control
+    const logTimeMs = group.logTimeMs()
+    const clockMs = group.state.wallTime.toWall(Math.floor(logTimeMs + (control?.sleepMs ?? 0)))
+    const readMicros = control?.statement.onlyReads
+      ? group.state.wallTime.toWall(Math.floor(logTimeMs)) * 1000
+      : undefined
+    return takeTick(this.#host, Math.max(this.nowMs, clockMs) * 1000, readMicros)
   }
 
   get clock(): SessionClock | undefined {

@@ -6,6 +6,9 @@ import type { GatewayTimes } from '../sql/write-format/codec.ts'
 import type { QueryHost } from './host.ts'
 import type { SessionState } from './session/session-state.ts'
 
+/** How far reads may take the node's ticks ahead of its clock. The rest of the lead is left for writes. */
+const READ_LEAD_MICROS = 10_000
+
 type SessionTimes = Pick<SessionState, 'statementMs' | 'transactionMs'>
 
 /** Undefined outside a transaction, where it equals NOW(). */
@@ -18,11 +21,14 @@ export function statementMicrosOf(
   return hosts.meta.group.state.wallTime.toWall(Math.floor(session.statementMs)) * 1000
 }
 
-/** A clock_timestamp() that follows those of this node, and those of the writes that it has applied. */
-export function takeTick({ hosts, group }: QueryHost, clockMicros: number): number {
+/**
+ * A clock_timestamp() that follows those of this node, and those of the writes that it has applied. `readMicros` is the
+ * time of the call if its statement can store nothing.
+ */
+export function takeTick({ hosts, group }: QueryHost, clockMicros: number, readMicros?: number): number {
   let tick = nextTick(hosts.lastTick, clockMicros)
   tick = Math.max(tick, nextTick(group.state.tables.lastTick, clockMicros))
-  hosts.lastTick = tick
+  if (readMicros === undefined || tick <= readMicros + READ_LEAD_MICROS) hosts.lastTick = tick
   return tick
 }
 

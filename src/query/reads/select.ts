@@ -134,6 +134,7 @@ function executeSelect(reads: SqlReads, run: SelectRun): Pauses {
   const { uses, isVolatile } = run.plan
   if (environment.dialect === 'postgres' || uses.routines || hints.checksSchema) run.schema = tables
   control.statement.relations = uses.relations
+  control.statement.usedAfterDefault = uses.usedAfterDefault
   control.statement.hasLargePlan = run.hasLargePlan
   run.holdPlan()
   const mayFetch = isVolatile || host.hosts.hasShards || uses.backends || uses.otherAccounts

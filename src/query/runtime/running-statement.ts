@@ -2,7 +2,7 @@
 
 import type { SqlRole } from '../../engine/accounts/account.ts'
 import { limits } from '../../protocol/limits.ts'
-import { locksRows, type RelationUse, reachesTable } from '../../sql/binder/uses.ts'
+import { type DrawUses, locksRows, type RelationUse, reachesTable } from '../../sql/binder/uses.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
@@ -48,6 +48,9 @@ export class RunningStatement {
 
   /** What its running query uses. */
   relations = NO_RELATIONS
+  usedAfterDefault: DrawUses['usedAfterDefault']
+  /** It is a query that can store nothing, or runs inside one. */
+  onlyReads: boolean
   /** The plan of that query may have used much of the JavaScript stack when it calls a routine. */
   hasLargePlan = false
   /** Set while that query has a snapshot that it can give up. */
@@ -76,6 +79,7 @@ export class RunningStatement {
     this.clientText = outer?.clientText ?? null
     this.routines = outer?.routines ?? null
     this.isFresh = outer?.isFresh ?? false
+    this.onlyReads = outer?.onlyReads ?? false
     if (this.depth > limits.sqlStatementDepth)
       throw new SqlFailure('STATEMENTS_TOO_DEEP', [`${limits.sqlStatementDepth}`])
   }
@@ -118,6 +122,8 @@ export class RunningStatement {
     this.mayYieldLocks = null
     this.restarted = null
     this.relations = NO_RELATIONS
+    this.usedAfterDefault = undefined
+    this.onlyReads = this.outer?.onlyReads ?? false
     this.isFresh = false
     this.wasEvicted = false
     this.hasCalledRoutine = false

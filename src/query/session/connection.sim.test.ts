@@ -189,6 +189,31 @@ test('clock_timestamp() never repeats, whichever node or replica evaluates it', 
   assert.equal(atLeader.run(inOrder), '16200,t')
 })
 
+test('no read makes clock_timestamp() repeat in a write', () => {
+  const { cluster, atLeader } = setUp()
+  const reader = new Client(cluster, cluster.leader)
+  atLeader.run('CREATE TABLE times (at timestamptz PRIMARY KEY DEFAULT clock_timestamp())')
+  const many = `SELECT max(greatest(${Array(50).fill('clock_timestamp()')})) FROM generate_series(1, 30000)`
+  atLeader.run(`CREATE FUNCTION many() RETURNS timestamptz STABLE LANGUAGE plpgsql
+    AS $$ BEGIN RETURN (${many}); END $$`)
+  const [rows, insert] = ['FROM generate_series(1, 9000)', 'INSERT INTO times SELECT clock_timestamp()']
+  for (const read of [
+    many,
+    'SELECT many()',
+    `EXPLAIN ANALYZE ${many}`,
+    `COPY (${many}) TO STDOUT`,
+    `BEGIN; DECLARE c CURSOR FOR ${many}; FETCH c; COMMIT`,
+  ]) {
+    assert.doesNotMatch(reader.run(read), /^ERROR/)
+    assert.equal(atLeader.run(`${insert} ${rows} ON CONFLICT DO NOTHING`), 'INSERT 0 9000', read)
+  }
+  const copy = `CREATE TABLE copy AS SELECT clock_timestamp() AS at ${rows}`
+  assert.equal(
+    atLeader.run(`${many}; ${copy}; SELECT count(DISTINCT at) FROM copy`).split(';').at(-1),
+    '9000',
+  )
+})
+
 test('a default of statement_timestamp() is the time of its message', () => {
   const { atFollower, cluster } = setUp()
   atFollower.run(

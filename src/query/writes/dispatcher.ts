@@ -378,6 +378,8 @@ function runQuery(
   const { prepared, frame } = query
   call.resultType?.check(prepared.plan.columns)
   checkRowSecurity(call.session, prepared.plan.tables.keys())
+  if (!prepared.plan.uses.volatileRoutines && call.executor.routine === null)
+    call.control.statement.onlyReads = true
   if (!prepared.plan.uses.volatileRoutines || call.transaction === null || call.executor.routine?.snapshot)
     return runSelect(deps.host, deps.reads, call, prepared, frame)
   // F3: like any write, it must be over before the next statement begins, so its rows wait in memory.

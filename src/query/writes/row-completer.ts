@@ -11,6 +11,7 @@ import {
   shapeOf,
   type TableShape,
 } from '../../engine/write-plans/table-shape.ts'
+import { drawnTooLate } from '../../sql/binder/draw-order.ts'
 import { bindStored } from '../../sql/binder/gateway-expression.ts'
 import type { WrittenCell } from '../../sql/binder/write-operation.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -97,12 +98,23 @@ export class RowCompleter {
   /** `proposed` must have been made with proposalShape(). */
   *withDefaults(proposed: Tuple, isDefault: (column: number) => boolean): Pauses<Value[]> {
     const values = new Array<Value>(this.#shape.size).fill(null)
-    for (const { id, default: stored } of this.#shape.stored) {
-      const value = proposed.at(id)
-      values[id] =
-        isGateway(stored) && isDefault(id) ? yield* this.#evaluate(stored, rowTuple(value as Value[])) : value
+    for (const column of this.#shape.stored) {
+      const { id, default: stored } = column
+      values[id] = proposed.at(id)
+      if (!isGateway(stored) || !isDefault(id)) continue
+      const seen = this.#seenAfter(stored)
+      values[id] = yield* this.#evaluate(stored, rowTuple(values[id] as Value[]))
+      if (this.#seenAfter(stored) !== seen) throw drawnTooLate(column)
     }
     return values
+  }
+
+  /** P6: the session's values of the sequences that the columns after this default have already used. */
+  #seenAfter(stored: StoredExpression): string {
+    const { control, session } = this.#call
+    const used = control.statement.usedAfterDefault?.get(stored)
+    if (used === undefined) return ''
+    return [...session.sequenceValues].filter(([oid]) => used.has(oid) || used.has(0)).join()
   }
 
   /** As in PostgreSQL, a row that violates a constraint never reaches the expressions of an index. */

@@ -30,7 +30,7 @@ import type { Rewrite } from './rewrites.ts'
 import type { PlannedItem } from './select-list.ts'
 import type { NamedColumn, SourceNames } from './source-names.ts'
 import { underPolicies } from './under-policies.ts'
-import type { EnclosingPolicy, RelationUse, StatementUses } from './uses.ts'
+import type { DrawUses, EnclosingPolicy, RelationUse, StatementUses } from './uses.ts'
 import type { ViewInput } from './view-inputs.ts'
 
 export interface PlanContext extends EstimateSource {
@@ -135,6 +135,7 @@ export class StatementBinding {
   /** Binds a nested query. It is passed in because the clauses and the query refer to each other. */
   readonly bindQuery: (syntax: QuerySyntax | WriteSyntax, environment: Environment) => BoundSelect
   readonly used: RelationUse[] = []
+  readonly draws: DrawUses = {}
   readonly subqueries: Subquery[] = []
   readonly labels = new Map<number, RelationLabel>()
   /** For each relation that an outer join can fill with NULLs, a column that is NULL only then. */
@@ -185,7 +186,7 @@ export class StatementBinding {
 
   /** It is complete once the statement has been bound. */
   get uses(): StatementUses {
-    return { ...this.#context.inputs.uses, relations: this.used }
+    return { ...this.#context.inputs.uses, ...this.draws, relations: this.used }
   }
 
   /** Returns where to record the columns that it needs, if grants on columns can allow it. */

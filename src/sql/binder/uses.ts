@@ -2,6 +2,7 @@
 
 import type { ExpressionUses } from '../expression-binder/inputs.ts'
 import { isTable, type NamespaceMember, type TableDefinition } from '../schema/definition.ts'
+import type { StoredExpression } from '../schema/definition-parts.ts'
 import type { ViewDefinition } from '../schema/objects.ts'
 import type { ColumnNeeds } from './column-needs.ts'
 
@@ -27,8 +28,16 @@ export interface EnclosingPolicy {
   readonly depth: number
 }
 
+/** P6: what a write needs because it uses a sequence that one of its defaults may draw from. */
+export interface DrawUses {
+  /** Each row must get its defaults before the next one is computed. */
+  needsRowOrder?: true
+  /** For each gateway default, the OIDs of the sequences that later values of its row use. 0 stands for any. */
+  usedAfterDefault?: Map<StoredExpression, ReadonlySet<number | null>>
+}
+
 /** They include those of its views. */
-export interface StatementUses extends Readonly<ExpressionUses> {
+export interface StatementUses extends Readonly<ExpressionUses & DrawUses> {
   readonly relations: readonly RelationUse[]
 }
 

@@ -161,7 +161,10 @@ class WriteBinder {
       table: this.#current,
       assignments: (list, scope) => this.#assignments(list, row, scope),
       insertedColumns: (names) => this.#insertedColumns(names),
-      ordered: (cells) => (this.#ordersDraws ? orderedAssignments(cells, this.#current, true) : cells),
+      ordered: (cells) =>
+        this.#ordersDraws
+          ? orderedAssignments(cells, this.#current, this.#environment.statement, true)
+          : cells,
       depend: (columns) => this.#depend(columns),
       noteColumns: (needs, expressions) => this.#noteColumns(needs, expressions, []),
       returning: (relation, namesWith) => this.#returning(relation, namesWith),
@@ -372,7 +375,7 @@ class WriteBinder {
       subqueries.set(value, row)
       return { column: id, value: row, field }
     })
-    return this.#ordersDraws ? orderedAssignments(bound, this.#table) : bound
+    return this.#ordersDraws ? orderedAssignments(bound, this.#table, this.#environment.statement) : bound
   }
 
   /** The subquery of SET (a, b) = (SELECT …). */
@@ -408,7 +411,9 @@ class WriteBinder {
       conflict: syntax.conflict && this.#conflict(syntax.conflict),
     }
     const complete = this.#view?.withDefaults(insert, syntax.isOverriding) ?? insert
-    return this.#ordersDraws ? withOrderedDraws(complete, this.#current) : complete
+    return this.#ordersDraws
+      ? withOrderedDraws(complete, this.#current, this.#environment.statement)
+      : complete
   }
 
   #source(insert: InsertSyntax, columns: readonly ColumnDefinition[]): InsertClauses['source'] {

@@ -12,7 +12,6 @@ import { type SqlType, TEXT } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import { callNumber, refuseCall } from './call.ts'
 import { coerce } from './coerce.ts'
-import { hasCall } from './hoist.ts'
 import { assume } from './inputs.ts'
 import type { Binder, CallSyntax } from './scope.ts'
 
@@ -42,19 +41,8 @@ export function sequencesIn(expression: Expression, values: readonly Value[]): (
     : inner
 }
 
-/** Whether the expression draws from, sets or reads that sequence. With `mayGuess`, any that is not constant counts. */
-export function usesSequence(expression: Expression, oid: number | null, mayGuess: boolean): boolean {
-  const named: readonly number[] = [SEQUENCE.next, SEQUENCE.current, SEQUENCE.set]
-  return hasCall(
-    expression,
-    ({ function: number, args }) =>
-      number === SEQUENCE.last ||
-      (named.includes(number) && (sequenceOid(args[0] as Expression) ?? (mayGuess && oid)) === oid),
-  )
-}
-
 /** Null unless the sequence is a constant or one of `values`. */
-function sequenceOid(sequence: Expression, values: readonly Value[] = []): number | null {
+export function sequenceOid(sequence: Expression, values: readonly Value[] = []): number | null {
   if (sequence.kind === 'value') return (values[sequence.index] ?? null) as number | null
   return sequence.kind === 'constant' ? (sequence.value as number) : null
 }

@@ -82,7 +82,7 @@ function writePlanOf(
   if (write.hasQueryExpressions) return 'query expressions'
   const { inputs } = statement.context
   const { routines, transactionIds, systemColumns } = inputs.uses
-  if (routines ?? transactionIds ?? systemColumns) return 'gateway functions'
+  if (routines ?? transactionIds ?? systemColumns ?? statement.draws.needsRowOrder) return 'gateway functions'
   const taken: Expression[] = []
   const parts =
     write.verb === 'insert' ? planInsert(write, statement, taken) : planChange(write, statement, taken)

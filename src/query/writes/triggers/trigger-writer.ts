@@ -16,6 +16,7 @@ import {
   withTriggerAssignments,
 } from '../../../sql/binder/fired-triggers.ts'
 import { columnMapping, PartitionRow } from '../../../sql/binder/partition-columns.ts'
+import type { StatementUses } from '../../../sql/binder/uses.ts'
 import type { RowOperation } from '../../../sql/binder/write-operation.ts'
 import {
   isConflict,
@@ -27,10 +28,9 @@ import {
 } from '../../../sql/executor/operators/row-writer.ts'
 import { NO_PAUSE } from '../../../sql/expression/pauses.ts'
 import type { Pauses, Waiter } from '../../../sql/expression/suspension.ts'
-import type { ExpressionUses } from '../../../sql/expression-binder/inputs.ts'
 import { mayUseTables } from '../../../sql/plpgsql/table-use.ts'
 import { ROW_KEY_COLUMN, type TableDefinition } from '../../../sql/schema/definition.ts'
-import { gatewayExpressionsOf } from '../../../sql/schema/gateway-expressions.ts'
+import { gatewayExpressionsOf, routinesUsedBy } from '../../../sql/schema/gateway-expressions.ts'
 import { isViewTable } from '../../../sql/schema/view-table.ts'
 import type { Tuple, Value } from '../../../sql/types/value.ts'
 import { rowLimitOf, tooManyRows } from '../../../sql/write-format/row-limit.ts'
@@ -76,12 +76,13 @@ export class TriggerWriter implements RowWriter {
   constructor(
     call: TransactionCall,
     store: TransactionWriter,
-    { routines, sequences }: Readonly<ExpressionUses> = {},
+    { routines, sequences, needsRowOrder }: Partial<StatementUses> = {},
   ) {
     this.#call = call
     this.store = store
     this.#partitions = new PartitionWriter(call, this)
-    this.isRowByRow = routines !== undefined && mayUseTables(call.transaction.schema.newest, routines)
+    this.isRowByRow =
+      needsRowOrder ?? (routines !== undefined && mayUseTables(call.transaction.schema.newest, routines))
     store.isObserved = this.isRowByRow
     this.#drawsValues = sequences === true
   }
@@ -145,7 +146,11 @@ export class TriggerWriter implements RowWriter {
     const parent = write.table.partitioning ? write.table : write.parent
     if (parent?.triggers?.some(({ level }) => level === 'statement'))
       yield* this.#beginParent(write, parent, waiter)
-    if (write.table.partitioning) return this.#partitions.beginWrite(write, waiter)
+    if (write.table.partitioning) {
+      if (this.#drawsValues && write.verb === 'insert')
+        this.isRowByRow ||= this.#mayDrawInRoutine(write.table)
+      return this.#partitions.beginWrite(write, waiter)
+    }
     const { triggers = [] } = write.table
     const hasChecks =
       (write.checks !== undefined && write.verb !== 'delete') || this.#partitions.mayMoveRows(write)
@@ -178,6 +183,15 @@ export class TriggerWriter implements RowWriter {
     this.isRowByRow ||= usesTables && this.#drawsValues
     this.store.isObserved ||= usesTables
     return alternates || usesTables
+  }
+
+  /** The defaults of a partitioned table are computed before its partitions' writes begin. */
+  #mayDrawInRoutine(table: TableDefinition): boolean {
+    const definitions = this.#call.transaction.schema.newest
+    return mayUseTables(
+      definitions,
+      gatewayExpressionsOf(table).flatMap((stored) => routinesUsedBy(stored, definitions)),
+    )
   }
 
   *#beginView(write: RowOperation, waiter: Waiter): Pauses<boolean> {

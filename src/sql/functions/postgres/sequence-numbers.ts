@@ -8,5 +8,6 @@ export const SEQUENCE = {
   ofSession: 1854,
   named: 1855,
   lastValue: 1856,
+  ofColumn: 1859,
   counter: 1857,
 } as const

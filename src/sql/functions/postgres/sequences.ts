@@ -154,7 +154,7 @@ export const sequenceSet: FunctionSet = {
       AT_GATEWAY,
     ),
     define(
-      1859,
+      SEQUENCE.ofColumn,
       'pg_get_serial_sequence',
       'text text -> text',
       withContext(2, (context, table: string, column: string) => {
