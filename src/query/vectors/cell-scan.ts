@@ -111,8 +111,12 @@ export class CellScan implements SlicedRead {
       if (this.#visited.size >= goal) goal *= GROWTH
       else if (isCut && kept < maxFetches) [kept, candidates] = [kept * GROWTH, NO_CANDIDATES]
       else if (!isCut && probes < order.length) probes *= GROWTH
-      else throw new SearchAbandoned({ relation: path.relation, has: (row) => this.#hasMissed(row) })
+      else throw this.#abandoned()
     }
+  }
+
+  #abandoned(): SearchAbandoned {
+    return new SearchAbandoned({ relation: this.#search.path.relation, has: (row) => this.#hasMissed(row) })
   }
 
   #hasMissed(row: Tuple): boolean {
@@ -193,7 +197,7 @@ export class CellScan implements SlicedRead {
     const visit = (record: BorrowedRow): boolean => {
       const distance = this.#distanceOf(this.#row.read(this.#read.table, record))
       // Single precision can overflow, and the order of such distances is left to the exact plan.
-      if (!Number.isFinite(distance)) throw new SearchAbandoned()
+      if (!Number.isFinite(distance)) throw this.#abandoned()
       if (distance >= this.#lastDistance) this.#found.push({ key: record.key.slice(start), rank: distance })
       return true
     }

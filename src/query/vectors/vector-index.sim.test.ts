@@ -227,6 +227,34 @@ test('D34: the pages of a search are parts of one sequence, also where it become
   assert.ok(missed > 0)
 })
 
+test('D34: pages of different sizes neither repeat nor skip a row', (context) => {
+  const db = new Fixture(context)
+  db.embeddings = new Embeddings(1, 2)
+  db.write(0, 2 * ROWS).train()
+  db.run(
+    'CREATE TABLE tags AS SELECT generate_series(0, 99) tag; ALTER TABLE tags ADD PRIMARY KEY (tag); ANALYZE',
+  )
+  const limits = [5, 50, 10, 200, 20, 500, 20]
+  let missed = 0
+  for (const rest of [
+    '',
+    'WHERE tag < 50',
+    'WHERE tag * tag * tag < 8000',
+    'JOIN tags USING (tag) WHERE id % 2 = 0 OR tag < 90',
+  ]) {
+    const query = `SELECT id FROM t ${rest} ORDER BY v <-> ${db.embeddings.next()}`
+    assert.match(db.run(`EXPLAIN ${query} LIMIT 10`), /Search/, query)
+    const paged: string[] = []
+    for (const limit of limits) paged.push(...db.ids(`${query} LIMIT ${limit} OFFSET ${paged.length}`))
+    assert.equal(new Set(paged).size, 805, query)
+    assert.deepEqual(db.ids(`${query} LIMIT 805`), paged, query)
+    const exact = db.ids(query)
+    assert.deepEqual(db.ids(`${query} LIMIT ${exact.length}`).sort(), exact.toSorted(), query)
+    missed += exact.indexOf(must(paged.at(-1), 'last row')) + 1 - paged.length
+  }
+  assert.ok(missed > 0)
+})
+
 for (const [key, distance] of [
   ['v vector_cosine_ops', 'v <=>'],
   ['v vector_ip_ops', 'v <#>'],

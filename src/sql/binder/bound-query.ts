@@ -50,8 +50,6 @@ export interface QueryBlock {
   readonly withTies: boolean
   /** LIMIT plus OFFSET, each rounded up to a power of two, or Infinity. */
   readonly take: number
-  /** The part of `take` that is the OFFSET. */
-  readonly skip?: number
 }
 
 export interface BoundQuery extends QueryBlock {

@@ -132,7 +132,7 @@ function bindLimit({
   syntax,
   environment,
   first,
-}: BlockContext): Pick<QueryBlock, 'limit' | 'offset' | 'withTies' | 'take' | 'skip'> {
+}: BlockContext): Pick<QueryBlock, 'limit' | 'offset' | 'withTies' | 'take'> {
   const scope = blockScope(environment, { names: NO_NAMES, first, aggregate: null })
   const count = (count: ExpressionSyntax | null): Expression | null =>
     count && coerce(bind(count, scope), { kind: 'bigint' }, 'assignment', count.at, scope.inputs)
@@ -140,7 +140,7 @@ function bindLimit({
     limit: count(syntax.limit),
     offset: count(syntax.offset),
     withTies: syntax.withTies,
-    ...estimatedLimit(syntax, scope.inputs),
+    take: estimatedLimit(syntax, scope.inputs),
   }
 }
 
@@ -262,18 +262,15 @@ function withComparableKeys(
   }
 }
 
-/** The orders of magnitude of LIMIT and OFFSET. The plan is valid only for those. */
-function estimatedLimit(
-  { limit, offset }: QuerySyntax,
-  inputs: StatementInputs,
-): Pick<QueryBlock, 'take' | 'skip'> {
-  if (limit === null) return { take: Number.POSITIVE_INFINITY }
+/** The order of magnitude of LIMIT plus OFFSET. The plan is valid only for that magnitude. */
+function estimatedLimit({ limit, offset }: QuerySyntax, inputs: StatementInputs): number {
+  if (limit === null) return Number.POSITIVE_INFINITY
   const [taken = 0, skipped = 0] = [limit, offset].map((syntax) => {
     if (syntax?.kind !== 'literal' && syntax?.kind !== 'parameter') return 0
     const index = syntax.kind === 'literal' ? syntax.index : inputs.literals + syntax.number - 1
     return Number(assume(inputs, index, syntax === limit ? roundedLimit : roundedCount))
   })
-  return { take: Math.max(1, taken + skipped), skip: skipped }
+  return Math.max(1, taken + skipped)
 }
 
 function roundedCount(value: unknown): number {

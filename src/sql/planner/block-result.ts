@@ -18,6 +18,9 @@ import { cheaperPlan, maySearch } from './restarts.ts'
 import { ANY_ORDER } from './sources.ts'
 import { orderBelowWindows, planWindows } from './windows.ts'
 
+/** A vector search is chosen if it is faster for this many rows, which is how LIMIT 10 is estimated. */
+const SEARCHED_PAGE = 16
+
 /** The select list of a block, as columns of its result. */
 interface Outputs {
   /** The items that are computed before the sort, and after the limit. */
@@ -45,8 +48,8 @@ export function planResult(query: BoundQuery, relation: number, scope: PlanScope
       ? planFrom(from, query.where, { ...ANY_ORDER, order: keys }, scope)
       : planGroups(query, grouping, scope)
   const { rows, subqueries } = splitLateSubqueries(query, outputs, planned, planning)
-  const sorted = (input: OrderedPlan): PlanNode =>
-    planSorted(query, outputs, planWindows(query, order, input, planning), planning)
+  const sorted = (input: OrderedPlan, take = query.take): PlanNode =>
+    planSorted(query, outputs, planWindows(query, order, input, planning), take, planning)
   const whole = sorted({ node: rows, sorted: 0 })
   const pageFor = (take: number, isSearch: boolean): PlanNode => {
     const isLimited = mayStop && take < Number.POSITIVE_INFINITY
@@ -55,15 +58,14 @@ export function planResult(query: BoundQuery, relation: number, scope: PlanScope
     const goal = { keys, share, isLimited, top, isSearch }
     const found = keys.length > 0 || share < 1 ? inOrder(rows, goal, planning) : null
     const early = found && planLimit(query, outputs, sorted(found))
-    return cheaperPlan(planLimit(query, outputs, whole), early, { share, isLimited }, isVolatile, planning)
+    // The cost of a sort depends on how many rows it keeps.
+    const all = isSearch ? sorted({ node: rows, sorted: 0 }, take) : whole
+    return cheaperPlan(planLimit(query, outputs, all), early, { share, isLimited }, isVolatile, planning)
   }
   const planFor = (take: number): PlanNode => {
     const hasLimit = mayStop && take < Number.POSITIVE_INFINITY && query.limit !== null
-    // D34: a search and an exact plan have different rows, so the OFFSET must not decide between them.
-    const search =
-      hasLimit && maySearch(whole, isVolatile, planning)
-        ? pageFor(Math.max(1, take - (query.skip ?? 0)), true)
-        : null
+    // D34: a search and an exact plan have different rows, so neither LIMIT nor OFFSET may decide between them.
+    const search = hasLimit && maySearch(whole, isVolatile, planning) ? pageFor(SEARCHED_PAGE, true) : null
     const page = search?.kind === 'restart' && search.isSearch === true ? search : pageFor(take, false)
     return projected(withLateJoins(projected(page, subqueries), joins, outputs.keys, scope), outputs.late)
   }
@@ -130,7 +132,13 @@ function splitLateSubqueries(
 }
 
 /** Everything up to the locks and the limit. Expansions and DISTINCT keep the order of their rows. */
-function planSorted(query: BoundQuery, outputs: Outputs, rows: OrderedPlan, planning: Planning): PlanNode {
+function planSorted(
+  query: BoundQuery,
+  outputs: Outputs,
+  rows: OrderedPlan,
+  take: number,
+  planning: Planning,
+): PlanNode {
   const { items, distinct, expansions, expandsLast } = query
   const compared = distinct?.items.map((item) => items[item] as Expression) ?? []
   const unique = (input: PlanNode): PlanNode => ({
@@ -143,7 +151,7 @@ function planSorted(query: BoundQuery, outputs: Outputs, rows: OrderedPlan, plan
     { node, sorted: rows.sorted },
     outputs.keys,
     outputs.top,
-    outputs.top === null ? node.rows : query.take,
+    outputs.top === null ? node.rows : take,
   )
   if (distinct?.isOn === true) node = unique(node)
   return expandsLast ? expanded(node, expansions) : node

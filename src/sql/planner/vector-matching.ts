@@ -10,7 +10,7 @@ import { cellCount } from '../rows/vector-cells.ts'
 import { dimensionsOf, indexTypes } from '../schema/index-keys.ts'
 import type { CellMetric, TrainedCells } from '../schema/trained-cells.ts'
 import type { SqlType } from '../types/sql-type.ts'
-import { LOOKUP_COST, ROW_COST, SEEK_COST, SORT_COST } from './costs.ts'
+import { JOIN_LOOKUP_COST, LOOKUP_COST, ROW_COST, SEEK_COST, SORT_COST } from './costs.ts'
 import { coversRows, keyColumns, testOfInputs, withKeyColumns } from './index-matching.ts'
 import type { ScanNode } from './plan.ts'
 import type { Planning } from './planning.ts'
@@ -44,9 +44,11 @@ export function probesFor(cells: TrainedCells, neighbors: number, vectors: numbe
   return Math.min(cellCount(cells), Math.ceil(probes * factor ** Math.log10(widerProbes / probes)))
 }
 
-/** Beyond this many rows, a table scan is faster than a search. */
+/** Beyond this many rows, a table scan is faster than a search, whose rows are scattered like those of a join. */
 export function maxFetchesOf(vectors: number): number {
-  return Math.ceil(Math.min(FETCHES.most, FETCHES.least + (vectors * (ROW_COST + SORT_COST)) / LOOKUP_COST))
+  return Math.ceil(
+    Math.min(FETCHES.most, FETCHES.least + (vectors * (ROW_COST + SORT_COST)) / JOIN_LOOKUP_COST),
+  )
 }
 
 /** An operator takes its argument through a cast that only drops the number of dimensions. */

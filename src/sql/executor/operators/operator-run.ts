@@ -29,7 +29,7 @@ import type { SpillSpace } from '../spill/spill-space.ts'
 import { type Batch, type BatchBuilder, type Column, emptyBatch, ROW_BY_ROW } from './batch.ts'
 import type { DistanceFilter } from './distance-filter.ts'
 import { filtersBelow, type KeyFilter } from './key-filter.ts'
-import type { RowSources, SearchCounts } from './row-source.ts'
+import type { MissedRows, RowSources, SearchCounts } from './row-source.ts'
 import type { RowWriter } from './row-writer.ts'
 
 export type { PauseReason, Pauses }
@@ -105,6 +105,8 @@ export interface Execution extends Waiter {
   readonly writer?: RowWriter | undefined
   /** P15: it evaluates changed rows again, so some of its tables have other rows than in the statement's execution. */
   readonly isRecheck?: boolean
+  /** D34: the exact plan of an abandoned search leaves out these rows. */
+  readonly missed?: MissedRows
   readonly subqueries: ReadonlyMap<number, RunSubquery>
   /** What outlives one run of an operator, by the part of the plan that it belongs to. */
   readonly state: Map<unknown, unknown>

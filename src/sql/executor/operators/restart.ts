@@ -9,8 +9,8 @@ import { type Batch, pickColumns } from './batch.ts'
 import { sizeOfBatch } from './common-tables.ts'
 import { type CompileNode, Layout, type Needed } from './layout.ts'
 import type { CompiledNode, Execution, OperatorRun, ScanBudget, Steps } from './operator-run.ts'
-import { type MissedRows, type RowSources, SearchAbandoned } from './row-source.ts'
-import { picked } from './streaming.ts'
+import { type MissedRows, SearchAbandoned } from './row-source.ts'
+import { compileCounts, picked } from './streaming.ts'
 
 const OPERATOR = 'LIMIT'
 /** A plan that has returned this much runs to its end. */
@@ -32,10 +32,10 @@ export function compileRestart(node: NodeOf<'restart'>, needed: Needed, compile:
       positions: columns.map(new Layout(input.columns).positionOf),
     }),
   ) as [Alternative, Alternative]
+  if (node.isSearch === true) return { node, columns, run: compileSearch(first, second) }
   function* run(operator: OperatorRun): Steps {
     const { state } = operator.execution
     const { budgets, cost } = node
-    if (node.isSearch === true) return yield* search(operator, first, second)
     // A subquery must not spend a large budget in vain for each outer row.
     const isDoubted = state.has(node) && budgets[0] > GROWTH * cost
     for (let factor = isDoubted ? (GROWTH * Math.max(1, cost)) / budgets[0] : 1; ; factor *= GROWTH) {
@@ -47,12 +47,44 @@ export function compileRestart(node: NodeOf<'restart'>, needed: Needed, compile:
   return { node, columns, run }
 }
 
-/** D34: a search that is abandoned may have missed rows, so it holds all of its rows back. */
-function* search(operator: OperatorRun, approximate: Alternative, exact: Alternative): Steps {
+/**
+ * D34: the exact plan of an abandoned search leaves out the rows that the search has missed. Other pages may have come
+ * from the search, and every OFFSET must count the same rows.
+ */
+function compileSearch(approximate: Alternative, exact: Alternative): (operator: OperatorRun) => Steps {
+  const countsOf = compileCounts(exact.input.node as NodeOf<'limit'>)
+  return function* (operator) {
+    const rowsOf = ({ input, positions }: Alternative, execution = operator.execution): Steps =>
+      picked(operator.open(input, operator.wanted, undefined, execution), positions)
+    const failure = yield* allOrNone(operator, rowsOf(approximate), () => true)
+    if (failure === null) return
+    const missed = failure instanceof SearchAbandoned ? failure.missed : null
+    if (missed === null) return yield* rowsOf(exact)
+    let isAnyLeftOut = false
+    const has: MissedRows['has'] = (row) => {
+      const isMissed = missed.has(row)
+      isAnyLeftOut ||= isMissed
+      return isMissed
+    }
+    const { limit, offset } = yield* countsOf(operator)
+    const rest = rowsOf(exact, without(operator.execution, { ...missed, has }))
+    if (offset > 0) return yield* rest
+    // A first page that is not full passes for the whole result, so it must lack no row.
+    const isPage = (rows: number): boolean => rows >= limit || !isAnyLeftOut
+    if ((yield* allOrNone(operator, rest, isPage)) !== null) yield* rowsOf(exact)
+  }
+}
+
+/** Holds the rows back until all have come and their number is accepted. Returns why it yields none, or null. */
+function* allOrNone(
+  operator: OperatorRun,
+  batches: Steps,
+  accepts: (rows: number) => boolean,
+): Steps<unknown> {
   const held: Batch[] = []
-  let bytes = 0
+  let [bytes, rows] = [0, 0]
   try {
-    for (const batch of operator.open(approximate.input, operator.wanted)) {
+    for (const batch of batches) {
       if (typeof batch === 'string') {
         yield batch
         continue
@@ -60,33 +92,23 @@ function* search(operator: OperatorRun, approximate: Alternative, exact: Alterna
       const size = sizeOfBatch(batch)
       operator.take(size, OPERATOR)
       bytes += size
-      held.push(pickColumns(batch, approximate.positions))
+      rows += batch.count
+      held.push(batch)
     }
+    if (!accepts(rows)) throw new SearchAbandoned()
   } catch (error) {
     if (!(error instanceof SearchAbandoned) && !isTooLarge(error)) throw error
-    held.length = 0
     operator.take(-bytes, OPERATOR)
-    const missed = error instanceof SearchAbandoned && error.continuesPages ? error.missed : null
-    const execution = missed === null ? operator.execution : without(operator.execution, missed)
-    yield* picked(operator.open(exact.input, operator.wanted, undefined, execution), exact.positions)
+    return error
   }
   yield* held
+  return null
 }
 
-/** The OFFSET must count the rows that earlier pages have had, or this page would repeat some of them. */
 function without(execution: Execution, missed: MissedRows): Execution {
-  const sources: RowSources = (table, relation) => {
-    const source = execution.sources(table, relation)
-    if (relation !== missed.relation) return source
-    return {
-      rowCount: source.rowCount,
-      read: ({ visitSpan: _spans, entries: _entries, ...request }, visit) =>
-        source.read(request, (row) => (missed.has(row) ? undefined : visit(row))),
-    }
-  }
   return {
     ...execution,
-    sources,
+    missed,
     get slice() {
       return execution.slice
     },

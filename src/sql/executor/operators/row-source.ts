@@ -34,8 +34,6 @@ export interface ReadRequest {
 export class SearchAbandoned extends Error {
   /** The rows that the search has passed without finding them; null if it has not begun. */
   readonly missed: MissedRows | null
-  /** The query is a later page, and the search has supplied the first one. */
-  continuesPages = false
 
   constructor(missed: MissedRows | null = null) {
     super()

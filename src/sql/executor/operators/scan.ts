@@ -27,7 +27,7 @@ import { type KeyFilter, narrowedAccess } from './key-filter.ts'
 import { Layout, type Needed, withColumnsOf } from './layout.ts'
 import type { CompiledNode, OperatorRun, ScanBudget, Steps } from './operator-run.ts'
 import { compileRowList } from './row-lists.ts'
-import type { CellSearch, ReadRequest, RowReader } from './row-source.ts'
+import type { CellSearch, MissedRows, ReadRequest, RowReader } from './row-source.ts'
 import { type SpanFilter, spanFilterOf } from './span-filters.ts'
 import { rowsWhere } from './streaming.ts'
 
@@ -101,6 +101,7 @@ function compileReader(
     const { frame, memory, scanned, execution, counts } = operator
     const filters = operator.filters.filter(({ column }) => relationOf(column) === node.relation)
     const scan = new Scan(operator, table, ids, conjuncts, filters, jsonColumns)
+    if (execution.missed?.relation === node.relation) scan.missed = execution.missed
     if (node.isRepeatable && conjuncts.some(({ expression }) => isNeverTrue(expression, frame.values)))
       return batchesOf(operator, scan.out, { step: () => 'done' })
     const planned = scanned?.access ?? access
@@ -163,6 +164,7 @@ class Scan {
   readonly out: BatchBuilder
   /** What a row outside a span takes from the budget of a restart. */
   rowCost = 1
+  missed: MissedRows | null = null
   readonly #operator: OperatorRun
   readonly #table: TableDefinition
   readonly #ids: readonly number[]
@@ -230,7 +232,9 @@ class Scan {
     const whole = this.#json?.extend(row) ?? row
     for (let i = 0; i < conjuncts.length; i++)
       if ((conjuncts[i] as ScanConjunct).holds(whole, frame) !== true) return false
-    return this.#nearest === undefined || !(row instanceof StoredRow) || this.#nearest.mayPass(row)
+    if (this.#nearest !== undefined && row instanceof StoredRow && !this.#nearest.mayPass(row)) return false
+    // This test decodes the vector, so it comes last.
+    return this.missed === null || !this.missed.has(row)
   }
 
   /**
@@ -240,7 +244,7 @@ class Scan {
   #select(rows: SpanReader, conjuncts: readonly ScanConjunct[], stored: StoredRow): number | null {
     const { selected, count } = rows
     const { room } = this.out
-    if (conjuncts.length === 0 && this.#nearest === undefined) {
+    if (conjuncts.length === 0 && this.#nearest === undefined && this.missed === null) {
       rows.count = Math.min(count, room)
       return count < room ? null : (selected[room - 1] as number) + 1
     }

@@ -22,7 +22,6 @@ import {
   type Pauses,
   type Steps,
 } from './operator-run.ts'
-import { SearchAbandoned } from './row-source.ts'
 
 const NO_COLUMNS = new Layout([])
 
@@ -175,20 +174,15 @@ export function compileLimit(node: LimitNode, needed: Needed, compile: CompileNo
 
 function* limited(input: Input, start: number, end: number): Steps {
   let seen = 0
-  try {
-    for (const batch of input) {
-      if (typeof batch === 'string') {
-        yield batch
-        continue
-      }
-      const [from, to] = [Math.max(0, start - seen), Math.min(batch.count, end - seen)]
-      if (from < to) yield rowsBetween(batch, from, to)
-      seen += batch.count
-      if (seen >= end) return
+  for (const batch of input) {
+    if (typeof batch === 'string') {
+      yield batch
+      continue
     }
-  } catch (error) {
-    if (error instanceof SearchAbandoned) error.continuesPages = seen >= end - start
-    throw error
+    const [from, to] = [Math.max(0, start - seen), Math.min(batch.count, end - seen)]
+    if (from < to) yield rowsBetween(batch, from, to)
+    seen += batch.count
+    if (seen >= end) return
   }
 }
 
