@@ -21,9 +21,10 @@ export async function withOpenTransactions<Report extends object>(
   const transfers = await transfersDuring(cluster, clients, async (load) => {
     report = await run(async (node, restart) => {
       const others = cluster.nodes.others(node)
-      const open = await throttled(() =>
-        Promise.all(others.map((other) => beginMigration(cluster, other, ++migrations))),
-      )
+      // One at a time, because another schema change can restart an INSERT, which then skips an id.
+      const open = []
+      for (const other of others)
+        open.push(await throttled(() => beginMigration(cluster, other, ++migrations)))
       await load.through(node, restart)
       for (const finish of open) await throttled(() => finish(node))
     })
