@@ -12,11 +12,11 @@ INSERT INTO t (seen) SELECT lastval() FROM t WHERE id < 4 RETURNING id, seen;
 --> 7 | 6
 --> 8 | 7
 --> 9 | 8
-INSERT INTO t (seen, n) SELECT currval(pg_get_serial_sequence('t', 'id')), -id FROM t WHERE id < 4 RETURNING id, seen, n;
+INSERT INTO t (seen, n) SELECT currval(pg_get_serial_sequence('t', 'id')), -id FROM t WHERE id < 4 ORDER BY 2 RETURNING id, seen, n;
 --> id integer | seen bigint | n integer
---> 10 | 9 | -1
+--> 10 | 9 | -3
 --> 11 | 10 | -2
---> 12 | 11 | -3
+--> 12 | 11 | -1
 INSERT INTO t (seen) SELECT currval('t_id' || '_seq') FROM generate_series(1, 2) RETURNING id, seen;
 --> id integer | seen bigint
 --> 13 | 12
@@ -95,6 +95,17 @@ INSERT INTO child (parent) SELECT currval(pg_get_serial_sequence('t', 'id')) FRO
 INSERT INTO child (parent) VALUES ((SELECT currval('t_id_seq'))) RETURNING *;
 --> id integer | parent bigint
 --> 5 | 60
+-- Draws follow the order of the result, unless they are a part of it.
+SELECT i, nextval('child_id_seq') FROM generate_series(1, 3) i ORDER BY i DESC;
+--> i integer | nextval bigint
+--> 3 | 6
+--> 2 | 7
+--> 1 | 8
+SELECT i, nextval('child_id_seq') FROM generate_series(1, 3) i ORDER BY 2 DESC;
+--> i integer | nextval bigint
+--> 3 | 11
+--> 2 | 10
+--> 1 | 9
 -- These defaults are computed after the values of their row, which matters only to a later column.
 CREATE SEQUENCE s;
 CREATE FUNCTION draw(name text) RETURNS bigint LANGUAGE plpgsql AS $$ BEGIN RETURN nextval(name); END $$;

@@ -91,8 +91,9 @@ function outputsOf(query: BoundQuery, relation: number, planning: Planning): Out
   const columnOf = (item: number): ColumnExpression =>
     columnAt((items[item] as Expression).type, columnNumber(relation, item))
   // With a limit, locks or a write, the other items are computed only for the rows that are returned.
-  // A volatile routine is called in the order of the result.
-  const needsOrder = query.isVolatile && order.length > 0 && items.some(callsVolatileRoutine)
+  // Volatile routines and the functions of sequences are called in the order of the result.
+  const isOrdered = planning.statement.context.inputs.uses.sequences ? isVolatile : callsVolatileRoutine
+  const needsOrder = query.isVolatile && order.length > 0 && items.some(isOrdered)
   const isAllEarly = !needsOrder && limit === null && marks.length === 0 && write === null && !expandsLast
   const compared = new Set([...order.map(({ item }) => item), ...(distinct?.items ?? [])])
   const named = items.map((expression, item) => ({ column: columnNumber(relation, item), expression }))
