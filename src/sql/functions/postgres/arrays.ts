@@ -18,6 +18,7 @@ import {
   withShape,
 } from '../../types/array-shape.ts'
 import { compareValues } from '../../types/compare.ts'
+import { CollatedText } from '../../types/kinds/collated.ts'
 import {
   arrayOfArrays,
   checkElements,
@@ -54,14 +55,23 @@ function isSame(a: Value, b: Value): boolean {
   return a === null || b === null ? a === b : compareValues(a, b) === 0
 }
 
+/** Returns the test of whether `items` has an element, for about `count` elements. */
+function searchOf(items: ValueList, count: number): (item: Value) => boolean {
+  // The key of a collated text takes many times as long as a comparison.
+  if (Math.min(items.length, count) <= FEW_ELEMENTS && items[0] instanceof CollatedText)
+    return (item) => item !== null && items.some((other) => isSame(item, other))
+  const keys = keysOf(items)
+  return (item) => item !== null && keys.has(setKeyOf(item))
+}
+
+const FEW_ELEMENTS = 2
+
 function contains(whole: ValueList, part: ValueList): boolean {
-  const keys = keysOf(whole)
-  return part.every((item) => item !== null && keys.has(setKeyOf(item)))
+  return part.every(searchOf(whole, part.length))
 }
 
 function overlaps(a: ValueList, b: ValueList): boolean {
-  const keys = keysOf(b)
-  return a.some((item) => item !== null && keys.has(setKeyOf(item)))
+  return a.some(searchOf(b, a.length))
 }
 
 /** Compiles a function of one dimension of an array. An empty array has none. */
