@@ -396,6 +396,7 @@ describe('files', () => {
 describe('documents', () => {
   const documents = [
     'README.md',
+    'CHANGELOG.md',
     'CONTRIBUTING.md',
     ...filesBelow(root, 'docs').filter((path) => path.endsWith('.md')),
   ]
