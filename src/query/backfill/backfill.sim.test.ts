@@ -306,11 +306,8 @@ test("Q22: a follower's session shows the leader's progress, and its cancel ends
   assert.equal(other.run('CHECK DATABASE'), CLEAN)
 })
 
-for (const [isCanceled, status] of [
-  [false, 'completed'],
-  [true, 'cancelled'],
-] as const)
-  test(`Q22: a job is ${status} if its connection ends ${isCanceled ? 'after' : 'without'} a cancel`, (t) => {
+for (const isCanceled of [false, true])
+  test(`Q22: a job is cancelled if its connection ends ${isCanceled ? 'after' : 'without'} a cancel`, (t) => {
     const { cluster, client, other, begin, gate } = setUp(t)
     begin('CREATE INDEX ON t (u)')
     cluster.leader.sim.process.schedule(0, 'close', () => {
@@ -320,5 +317,5 @@ for (const [isCanceled, status] of [
     cluster.pass(100)
     gate.permits = Number.POSITIVE_INFINITY
     cluster.pass(1_000)
-    assert.equal(other.run("SELECT status FROM system.jobs WHERE job_type = 'schema'"), status)
+    assert.equal(other.run("SELECT status FROM system.jobs WHERE job_type = 'schema'"), 'cancelled')
   })

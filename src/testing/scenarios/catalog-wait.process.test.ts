@@ -43,6 +43,8 @@ test('M9: a client that revokes its own account gets the answer, and then loses 
     { user: 'bob', database: 'kvorum' },
   )
   t.after(() => postgres.close())
-  assert.match(answerText(await postgres.query('DROP USER bob')), /DROP ROLE/)
+  // As in PostgreSQL, it cannot drop itself.
+  assert.equal(answerText(await postgres.query('DROP USER bob')), 'ERROR 55006')
+  assert.match(answerText(await postgres.query('ALTER ROLE bob NOLOGIN')), /ALTER ROLE/)
   assert.equal(fieldsOf((await postgres.next())?.body ?? Buffer.alloc(0)).C, '57P01')
 })
