@@ -14,6 +14,7 @@ import {
   liveColumns,
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
+import { encodeTable } from '../../sql/schema/definition-codec.ts'
 import { extensionOfType, installedExtension } from '../../sql/schema/extensions.ts'
 import { databaseOid, schemaName } from '../../sql/schema/namespace-names.ts'
 import { hasGeneratedIdentity, identityIndexOf, type PublishedTable } from '../../sql/schema/publications.ts'
@@ -53,7 +54,7 @@ export class PgOutput {
   readonly #call: StatementCall
   readonly #columns = new WeakMap<PublishedTable, readonly SentColumn[]>()
   readonly #asFull = new WeakMap<PublishedTable, PublishedTable>()
-  /** By OID: the Type and Relation messages that the client has got last. */
+  /** By OID: the Type and Relation messages that the client has got last, and the definition that they were about. */
   readonly #announced = new Map<number, Buffer>()
   #checkedEpoch = -1
 
@@ -158,7 +159,10 @@ export class PgOutput {
     return postgresText(objectNames(catalogs, type, value), printedType, timeZone, intervalStyle)
   }
 
-  /** Adds the Type and Relation messages to `messages`, unless the client has the same already. */
+  /**
+   * Adds the Type and Relation messages to `messages` if they or the definition have changed. They do not show NOT NULL
+   * or defaults, but clients such as Debezium take them as the signal to read those from the catalogs again.
+   */
   #describe(relation: PublishedTable, messages: Buffer[]): readonly SentColumn[] {
     const known = this.#columns.get(relation)
     if (known !== undefined) return known
@@ -176,7 +180,7 @@ export class PgOutput {
       added.push(new ProtocolWriter('Y').int32(typeOid).string(schema).string(typeName).finish())
     }
     added.push(out.finish())
-    const all = Buffer.concat(added)
+    const all = Buffer.concat([...added, encodeTable(relation.table)])
     if (this.#announced.get(oid)?.equals(all) !== true) messages.push(...added)
     this.#announced.set(oid, all)
     this.#columns.set(relation, columns)

@@ -51,6 +51,24 @@ test('D7: changes of a table that has lost its replica identity by the commit ar
   ])
 })
 
+test('D7: a Relation message follows every change of its table, even one that it does not show', async (t) => {
+  const { run, ask } = await setUp(t)
+  const changesOfTable = [
+    'ALTER TABLE t ALTER note SET NOT NULL',
+    'ALTER TABLE t ALTER note DROP NOT NULL',
+    "ALTER TABLE t ALTER note SET DEFAULT 'x'",
+    'ALTER TABLE t ALTER note DROP DEFAULT',
+    'ALTER TABLE t ADD twice int GENERATED ALWAYS AS (id * 2) STORED',
+    'ALTER TABLE t ADD CHECK (id > 0)',
+    'CREATE UNIQUE INDEX ON t (id, note)',
+    "COMMENT ON COLUMN t.note IS 'x'",
+  ]
+  const change = "UPDATE t SET note = note || 'x'"
+  await run("INSERT INTO t VALUES (1, '')", 'CREATE TABLE other (id int)', change)
+  for (const text of changesOfTable) await run(text, change)
+  assert.equal(await ask(letters('get')), `BRICBUC${'BRUC'.repeat(changesOfTable.length)}`)
+})
+
 test('D5: a slot is created, listed, advanced and dropped', async (t) => {
   const { run, ask, stateOf } = await setUp(t)
   const lag = `SELECT slot_name, plugin, slot_type, database, temporary, active, wal_status, safe_wal_size,
