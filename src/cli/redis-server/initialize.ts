@@ -28,6 +28,7 @@ import { ClusterLink } from '../transfer/cluster-link.ts'
 import { ScratchNode } from '../transfer/dry-run/scratch-node.ts'
 import { ImportInput } from '../transfer/files/input.ts'
 import { KeyCommands } from '../transfer/keys/key-commands.ts'
+import { checkKeysFit } from './check-limit.ts'
 import { dropRoot } from './drop-root.ts'
 import { importRedisFiles, type OpenRedisData } from './import-files.ts'
 import { findRedisData, type RedisFileNames, redisFilesIn } from './redis-files.ts'
@@ -137,6 +138,7 @@ export class RedisInitializer implements NodeInitializer {
       if ((await commands.sizes()).size > 0) throw new Error(`${data} already has keys`)
       await allowDiscarding(data)
       await importRedisFiles(source, link, node.exited, logger)
+      await checkKeysFit(commands, this.#config, logger)
       const keys = [...(await commands.sizes()).values()].reduce((sum, size) => sum + size, 0)
       await writeFile(join(data, IMPORTED), listing, { flush: true })
       // The child still holds the directory's lock, so no other container can have begun again.

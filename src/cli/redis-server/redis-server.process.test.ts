@@ -228,21 +228,24 @@ describe("in place of Redis' server", { concurrency: 2, skip }, () => {
     }),
   )
 
-  extendedTest(
-    'a password is required and opens the HTTP port, and maxmemory does not limit the import',
-    () =>
-      withVolume(async (volume) => {
-        await volume.fill('--appendonly no', ['SETRANGE large 100000 x', 'SET small v', 'SAVE'])
-        volume.env = { KVORUM_HTTP_PORT: '0' }
-        const client = await volume.serve('--requirepass', 'tea', '--maxmemory', '1kb')
-        assert.match(await client.text('PING'), /^-NOAUTH/)
-        await client.text('AUTH', 'tea')
-        assert.equal(await client.text('DBSIZE'), ':2\r\n')
-        assert.match(await client.text('CONFIG', 'GET', 'maxmemory'), /\b1024\b/)
-        const others = listeningPorts(volume.pid).filter((port) => port !== volume.port)
-        assert.equal(others.length, 1)
-        assert.match(await volume.kill(), new RegExp(`Web console: http://127.0.0.1:${others[0]}/console`))
-      }),
+  extendedTest('a password is required and opens the HTTP port, and maxmemory evicts no imported key', () =>
+    withVolume(async (volume) => {
+      await volume.fill('--appendonly no', ['SETRANGE large 100000 x', 'SET small v', 'SAVE'])
+      const refusal = await volume.refusal('--maxmemory', '1kb', '--maxmemory-policy', 'allkeys-lru')
+      assert.match(
+        refusal,
+        /The keys count 100140 bytes in Kvorum, and maxmemory is 1024, so allkeys-lru would/,
+      )
+      volume.env = { KVORUM_HTTP_PORT: '0' }
+      const client = await volume.serve('--requirepass', 'tea', '--maxmemory', '1kb')
+      assert.match(await client.text('PING'), /^-NOAUTH/)
+      await client.text('AUTH', 'tea')
+      assert.equal(await client.text('DBSIZE'), ':2\r\n')
+      assert.match(await client.text('CONFIG', 'GET', 'maxmemory'), /\b1024\b/)
+      const others = listeningPorts(volume.pid).filter((port) => port !== volume.port)
+      assert.equal(others.length, 1)
+      assert.match(await volume.kill(), new RegExp(`Web console: http://127.0.0.1:${others[0]}/console`))
+    }),
   )
 
   test('every directive of Redis is known, and its default is accepted', async () => {

@@ -48,6 +48,17 @@ test("a password opens the HTTP port, and the node's own settings take precedenc
   assert.deepEqual(own.warnings, ['KVORUM_PASSWORD overrides requirepass (the command)'])
 })
 
+test('the settings of Redis 8.12 and Valkey 9.2 are ignored, unless they choose data or protection', () => {
+  const names = `backupdirname backup-sealed-ttl off-cpu-tracking hash-min-template-entries stream-stats
+    hash-rdb-load-template-disassembly-threshold io-threads-client-types forkless-policy hotkeys-top-k`.split(
+    /\s+/,
+  )
+  assert.deepEqual(command(names.flatMap((name) => [`--${name}`, '0'])).ignored, names)
+  const tls = '--port 0 --tls-port 6380'
+  for (const name of ['preload-file', 'tls-groups', 'tls-alt-cert-file'])
+    assert.throws(() => command(`${tls} --${name} x`), new RegExp(`Cannot honor ${name}`))
+})
+
 test('options are read as Redis reads them', () => {
   const words = ['--save', '--LogLevel', 'WARNING', '--save', '60', '1', '--timeout 30', '--maxclients', '50']
   const { config } = resolved([...words, '--notify-keyspace-events', 'Ex', '--slowlog-max-len', '99999'])

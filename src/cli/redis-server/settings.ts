@@ -70,8 +70,11 @@ const GUARDED: readonly (readonly [names: RegExp, harmless: RegExp, remedy: stri
   [oneOf('databases'), /^(?:[1-9]|1[0-6])$/, 'There are always 16 databases'],
   [oneOf('locale-collate'), /^(?:C|POSIX|C\.UTF-?8|)$/i, 'Strings are compared by their bytes'],
   [oneOf('import-mode'), NO, 'Use kvorum import --follow'],
+  [oneOf('preload-file'), /^$/, 'Put the files into dir before the first start, or use kvorum import'],
   [oneOf('tls-protocols'), /^(?:TLSv1\.2 TLSv1\.3|)$/i, 'TLS 1.2 and 1.3 are always accepted'],
   [oneOf('tls-(ciphers|ciphersuites)'), /^(?:DEFAULT|)$/, 'The ciphers cannot be chosen'],
+  [oneOf('tls-groups'), /^$/, 'The groups of the key exchange cannot be chosen'],
+  [oneOf('tls-alt-(cert-file|key-file|key-file-pass)'), /^$/, 'There is one certificate'],
   [oneOf('tls-ca-cert-dir'), /^$/, 'Use tls-ca-cert-file'],
   [oneOf('tls-auth-clients-user'), /^off$/i, 'Clients must authenticate with a password'],
 ]
@@ -79,24 +82,26 @@ const GUARDED: readonly (readonly [names: RegExp, harmless: RegExp, remedy: stri
 const IGNORED = oneOf(
   // Persistence: every write is durable.
   `save appendfsync no-appendfsync-on-rewrite stop-writes-on-bgsave-error rdbchecksum rdbcompression rdb-.+ aof[-_].+
-  auto-aof-rewrite-.+ sanitize-dump-payload shutdown-.+`,
+  auto-aof-rewrite-.+ sanitize-dump-payload shutdown-.+ backupdirname backup-sealed-ttl forkless-.+`,
   // Replication and Redis Cluster, which are refused where they are turned on.
   `(repl|replica|slave|cluster|slot-migration)-.+ (master|primary)(auth|user) min-(replicas|slaves)-max-lag
-  dual-channel-replication-enabled propagation-error-behavior availability-zone bind-source-addr`,
+  dual-channel-replication-enabled propagation-error-behavior availability-zone bind-source-addr
+  tls-expected-peer-name`,
   // Memory management and encodings.
   `(hash|list|set|zset)-max-.+ list-compress-depth hll-sparse-max-bytes stream-(node|idmp)-.+ array-.+ lazyfree-.+
   activerehashing activedefrag active-(defrag|expire)-.+ jemalloc-bg-thread disable-thp oom-score-adj(-values)?
-  maxmemory-(clients|eviction-tenacity) lfu-(log-factor|decay-time) hash-seed key-memory-histograms`,
+  maxmemory-(clients|eviction-tenacity) lfu-(log-factor|decay-time) hash-seed key-memory-histograms
+  hash-(min|rdb-load)-.+ bitmap-default-roaring maxmemory-scripts`,
   // Threads, timers and buffers.
-  `io-threads(-do-reads)? (server|bio|bgsave)[-_]cpulist hz dynamic-hz lookahead prefetch-batch-max-size mptcp
+  `io-threads(-.+)? (server|bio|bgsave)[-_]cpulist hz dynamic-hz lookahead prefetch-batch-max-size mptcp
   tcp-(backlog|keepalive) max-new-(tls-)?connections-per-cycle socket-mark-id unixsocket(perm|group) rdma-.+ vset-.+
   client-query-buffer-limit proto-max-bulk-len tracking-table-max-keys lua-time-limit lua-replicate-commands
   busy-reply-threshold tls-(session-.+|client-.+|cluster|replication|dh-params-file|prefer-server-ciphers)
-  tls-auto-reload-interval`,
+  tls-auto-reload-interval maxclients-reserved priority-.+`,
   // The process and its diagnostics.
   `pidfile supervised logfile log-(timestamp-)?format syslog-.+ always-show-logo set-proc-title proc-title-template
   crash-.+ ignore-warnings hide-user-data-from-log acllog-max-len latency-tracking(-info-percentiles)? commandlog-.+
-  slowlog-entry-.+ extended-redis-compatibility`,
+  slowlog-entry-.+ extended-redis-compatibility off-cpu-tracking stream-stats hotkeys-.+ config-rewrite-source-aware`,
 )
 
 export interface RedisServerCommand extends RedisCommandSettings {

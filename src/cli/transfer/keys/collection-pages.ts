@@ -37,6 +37,8 @@ export interface PagedSource {
 
 export const WITHOUT_GROUPS = 'Consumer groups are not copied until every node of the cluster is upgraded'
 export const WITHOUT_PRODUCERS = 'The idempotency state of streams (XADD IDMP) is not copied'
+export const WITHOUT_BLESSING = 'The protection of keys from eviction (BLESS) is not copied'
+export const MEMBER_TTLS = 'TTLs of set members are not supported'
 /** By default the first page is small, because the size of the entries is not known yet. */
 const FIRST_PAGE_ENTRIES = 8
 const PAGE_BYTES = 2 * 1024 * 1024
@@ -95,7 +97,7 @@ export function limitFieldTime(
 }
 
 /** Other errors mean that there is nothing to read, but a permission error hides existing data. */
-function requirePermission(key: Buffer, reply: Reply): Reply {
+export function requirePermission(key: Buffer, reply: Reply): Reply {
   if (reply.kind !== 'error' || !/NOPERM|ACL failure/.test(reply.text)) return reply
   throw new CliError(exitCodes.forbidden, `Cannot read key ${quoteValue(key)}: ${reply.text}`)
 }

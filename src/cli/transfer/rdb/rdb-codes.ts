@@ -15,14 +15,24 @@ export const RdbType = {
   streamFrom72: 21,
   /** Valkey's types are those of Redis only up to 21. */
   valkeyHashExpiring: 22,
+  valkeyPathHash: 23,
   hashExpiring: 24,
   hashListpackExpiring: 25,
   streamFrom86: 26,
   streamFrom88: 27,
   array: 28,
+  /** These two have only the values of a hash, and the ID of the template that has the names of its fields. */
+  hashListpackOfTemplate: 30,
+  hashOfTemplate: 32,
+  bitmap: 33,
+  setListpackExpiring: 34,
+  setExpiring: 35,
 } as const
 
 export const Opcode = {
+  noEviction: 0xf1,
+  /** Valkey uses this value for a command within a snapshot instead. */
+  hashTemplate: 0xf2,
   /** Valkey uses this value for a slot import instead. */
   keyMetadata: 0xf3,
   slot: 0xf4,

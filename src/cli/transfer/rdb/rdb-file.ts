@@ -1,7 +1,8 @@
-/** The RDB file reader, for the format that Redis up to 8.8 and Valkey 9 save and send to replicas. */
-import { NEWEST_REDIS_RDB, VALKEY_RDB } from '../../../engine/values/any/rdb/dump-format.ts'
+/** The RDB file reader, for the format that Redis up to 8.12 and Valkey up to 9.2 save and send to replicas. */
+import { NEWEST_REDIS_RDB, VALKEY_RDBS } from '../../../engine/values/any/rdb/dump-format.ts'
 import { BadInput, quoteValue, type RecordBatches, withInputPosition } from '../bad-input.ts'
 import type { ImportInput } from '../files/input.ts'
+import { WITHOUT_BLESSING } from '../keys/collection-pages.ts'
 import { approximateSize, limitKeyTime, type TransferKey } from '../keys/key-record.ts'
 import { interruptedError, TransferStats, type TransferTask } from '../task.ts'
 import { ByteSource } from './byte-source.ts'
@@ -12,6 +13,9 @@ import { isKnownType, RdbValue } from './rdb-value.ts'
 
 const HEADER_BYTES = 9
 const HEADER = /^(?:REDIS(\d{4})|VALKEY(\d{3}))$/
+const COMPRESSED_FILE = 'VCS'
+const SAVE_AGAIN =
+  'set rdbcompression to yes in Valkey, and run SAVE, or BGREWRITEAOF for an append-only file'
 const FIRST_WITH_CHECKSUM = 5
 /** The name, version and flags of a class of key metadata. */
 const METADATA_CLASS_BYTES = 4
@@ -53,8 +57,9 @@ async function* wholeFile(
 /** Explains why the RDB version at the start of `source` cannot be read, or returns null. Consumes nothing. */
 export async function versionProblem(source: ByteSource): Promise<string | null> {
   const [, redis, valkey] = HEADER.exec((await source.peek(HEADER_BYTES)).toString('latin1')) ?? []
-  if (Number(redis ?? 0) <= NEWEST_REDIS_RDB && Number(valkey ?? VALKEY_RDB) === VALKEY_RDB) return null
-  const supported = `up to ${NEWEST_REDIS_RDB} (Redis 8.8), and ${VALKEY_RDB} (Valkey 9)`
+  if (valkey === undefined ? Number(redis ?? 0) <= NEWEST_REDIS_RDB : VALKEY_RDBS.includes(Number(valkey)))
+    return null
+  const supported = `up to ${NEWEST_REDIS_RDB} (Redis 8.12), and ${VALKEY_RDBS.join(' and ')} (Valkey 9.2)`
   return `RDB version ${Number(redis ?? valkey)} is not supported; the supported versions are those ${supported}`
 }
 
@@ -98,6 +103,7 @@ class FileReader {
   readonly #primitives: RdbPrimitives
   readonly #tally: TransferStats
   readonly #hooks: RdbHooks
+  readonly #templates = new Map<number, readonly Buffer[]>()
   #version = 0
   #database = 0
   /** The offset at which the current key began. */
@@ -112,7 +118,10 @@ class FileReader {
 
   async begin(): Promise<void> {
     this.#source.beginChecksum()
-    const head = HEADER.exec((await this.#source.peek(HEADER_BYTES)).toString('latin1'))
+    const start = (await this.#source.peek(HEADER_BYTES)).toString('latin1')
+    if (start.startsWith(COMPRESSED_FILE))
+      throw new BadInput('Valkey has compressed the whole file with LZ4 or Zstandard', SAVE_AGAIN)
+    const head = HEADER.exec(start)
     if (head === null) throw new BadInput('not an RDB file: it does not start with REDIS or VALKEY')
     const problem = await versionProblem(this.#source)
     if (problem !== null) {
@@ -125,9 +134,9 @@ class FileReader {
   /** Returns null after the last key. */
   async nextKey(): Promise<{ readonly code: number; readonly value: RdbValue } | null> {
     const source = this.#source
-    const isValkey = this.#version === VALKEY_RDB
+    const isValkey = VALKEY_RDBS.includes(this.#version)
     let expiresAt = 0
-    let hasMetadata = false
+    let warnings: Set<string> | undefined
     for (;;) {
       if (expiresAt === 0) this.position = source.offset
       const code = await source.byte()
@@ -139,18 +148,22 @@ class FileReader {
           key: await this.#primitives.string(),
           expiresAt,
         }
-        if (hasMetadata)
-          this.#tally.warn('Key metadata of modules is not imported', `key ${quoteValue(head.key)}`)
-        return { code, value: new RdbValue(this.#primitives, code, head) }
+        for (const warning of warnings ?? []) this.#tally.warn(warning, `key ${quoteValue(head.key)}`)
+        return { code, value: new RdbValue(this.#primitives, code, head, this.#templates) }
       }
       if (code === Opcode.expiryMs) expiresAt = limitKeyTime(Number((await source.take(8)).readBigInt64LE()))
       else if (code === Opcode.expirySeconds)
         expiresAt = limitKeyTime((await source.take(4)).readInt32LE() * 1000)
-      else if (code !== Opcode.keyMetadata) await this.#other(code)
+      else if (code === Opcode.noEviction && !isValkey) warnings = new Set(warnings).add(WITHOUT_BLESSING)
+      else if (code === Opcode.hashTemplate) {
+        if (isValkey)
+          throw new BadInput('the snapshot of a forkless replication has commands among its keys', SAVE_AGAIN)
+        await this.#readTemplate()
+      } else if (code !== Opcode.keyMetadata) await this.#other(code)
       else if (isValkey) await this.#skipSlotImport()
       else {
         await this.#skipKeyMetadata()
-        hasMetadata = true
+        warnings = new Set(warnings).add('Key metadata of modules is not imported')
       }
     }
   }
@@ -193,6 +206,16 @@ class FileReader {
       default:
         throw damaged(`unknown value type ${code}`)
     }
+  }
+
+  async #readTemplate(): Promise<void> {
+    const words = this.#primitives
+    const id = await words.length()
+    const names: Buffer[] = []
+    for (let left = await words.length(); left > 0; left--) names.push(Buffer.from(await words.string()))
+    if (words.tooLong > 0)
+      throw new BadInput(`the name of a hash field has ${words.tooLong} bytes`, 'delete its hashes')
+    this.#templates.set(id, names)
   }
 
   async #skipKeyMetadata(): Promise<void> {

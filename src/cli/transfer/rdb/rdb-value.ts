@@ -9,7 +9,7 @@ import { writeLength } from '../../../engine/values/any/rdb/rdb-string.ts'
 import { ByteWriter } from '../../../lib/byte-writer.ts'
 import type { CollectionEntry } from '../../restore-missing/collection-copiers.ts'
 import { BadInput, quoteValue } from '../bad-input.ts'
-import { limitFieldTime, WITHOUT_PRODUCERS } from '../keys/collection-pages.ts'
+import { limitFieldTime, MEMBER_TTLS, WITHOUT_PRODUCERS } from '../keys/collection-pages.ts'
 import { entriesOf, fieldEntry, idOf, scoredEntry } from '../keys/dump-values.ts'
 import {
   type KeyHead,
@@ -28,7 +28,7 @@ const CODES: Readonly<
   Record<TransferCollectionType, { counted: readonly number[]; packed: readonly number[] }>
 > = {
   list: { counted: [RdbType.list, RdbType.listOfZiplists, RdbType.listOfListpacks], packed: [10] },
-  set: { counted: [RdbType.set], packed: [11, 20] },
+  set: { counted: [RdbType.set], packed: [11, 20, RdbType.setListpackExpiring] },
   zset: { counted: [RdbType.zsetOfTexts, RdbType.zset], packed: [12, 17] },
   hash: {
     counted: [RdbType.hash, RdbType.valkeyHashExpiring, RdbType.hashExpiring],
@@ -56,6 +56,12 @@ const FORMS = new Map<number, { readonly type: TransferCollectionType; readonly 
 /** Special values of the length byte of a textual score. */
 const SCORE_WORDS: Readonly<Record<number, string>> = { 254: 'inf', 255: '-inf' }
 const TIME_BYTES = 8
+/** The types that begin with their earliest expiry time. */
+const WITH_FIRST_TIME = new Set<number>([
+  RdbType.hashExpiring,
+  RdbType.hashListpackExpiring,
+  RdbType.setListpackExpiring,
+])
 /** How an element of an array is stored. Numbers take eight bytes. */
 const ArrayTag = { string: 0, integer: 1, double: 2, shortString: 3 } as const
 /** The highest possible stream ID, encoded as two lengths. */
@@ -63,19 +69,26 @@ const HIGHEST_ID = Buffer.alloc(2 * 9, 0xff)
   .fill(LENGTH_64, 0, 1)
   .fill(LENGTH_64, 9, 10)
 
+/** The names of the fields of each hash template, by its ID. */
+export type HashTemplates = ReadonlyMap<number, readonly Buffer[]>
+
 export function isKnownType(code: number, isValkey: boolean): boolean {
-  if (isValkey ? code > RdbType.valkeyHashExpiring : code === RdbType.valkeyHashExpiring) return false
-  return code === RdbType.string || code === RdbType.module || code === RdbType.array || FORMS.has(code)
+  if (code === RdbType.string) return true
+  if (code === RdbType.valkeyHashExpiring || code === RdbType.valkeyPathHash) return isValkey
+  if (isValkey && code > RdbType.valkeyPathHash) return false
+  return FORMS.has(code) || Object.values<number>(RdbType).includes(code)
 }
 
 export class RdbValue {
   readonly #primitives: RdbPrimitives
   readonly #code: number
   readonly #head: KeyHead
+  readonly #templates: HashTemplates
   /** The reason why the key cannot be imported. Its value is still read to the end. */
   #refusal = ''
 
-  constructor(primitives: RdbPrimitives, code: number, head: KeyHead) {
+  constructor(primitives: RdbPrimitives, code: number, head: KeyHead, templates: HashTemplates) {
+    this.#templates = templates
     this.#primitives = primitives
     this.#code = code
     this.#head = head
@@ -89,18 +102,18 @@ export class RdbValue {
 
   /** Reads a value of any type other than string. */
   async *parts(tally: TransferStats): AsyncGenerator<TransferKey | BadInput> {
+    if (this.#code === RdbType.hashListpackOfTemplate || this.#code === RdbType.hashOfTemplate)
+      return yield* this.#hashOfTemplate()
     const form = FORMS.get(this.#code)
     if (form === undefined) {
-      if (this.#code === RdbType.array) {
-        await this.#skipArray()
-        this.#refusal = 'it has the type array, which is not supported'
-      } else
-        this.#refusal = `it has the module type ${await this.#primitives.module()}, and modules are not supported`
+      this.#refusal = await this.#skipUnsupported()
+      this.#primitives.tooLong = 0
       return yield this.#problem() as BadInput
     }
     const parts = new PartSplitter(this.#head, form.type)
-    const hasTimes = this.#code === RdbType.hashExpiring || this.#code === RdbType.hashListpackExpiring
-    const firstTime = hasTimes ? await this.#primitives.source.take(TIME_BYTES) : Buffer.alloc(0)
+    const firstTime = WITH_FIRST_TIME.has(this.#code)
+      ? await this.#primitives.source.take(TIME_BYTES)
+      : Buffer.alloc(0)
     let first: CollectionEntry | undefined
     for (let left = form.isPacked ? 1 : await this.#primitives.length(); left > 0; left--) {
       const entries = form.isPacked
@@ -113,6 +126,52 @@ export class RdbValue {
     const facts = form.type === 'stream' ? yield* this.#streamEnd(parts, first, tally) : null
     const problem = this.#problem()
     yield* problem === null ? parts.end(facts) : [problem]
+  }
+
+  async *#hashOfTemplate(): AsyncGenerator<TransferKey | BadInput> {
+    const primitives = this.#primitives
+    const packed = this.#code === RdbType.hashOfTemplate ? null : await primitives.string()
+    if (packed !== null && this.#isRefused) return yield this.#problem() as BadInput
+    const [id, ...values] = packed === null ? [await primitives.length()] : elementsIn(packed)
+    const names = this.#templates.get(Number(`${id}`))
+    if (names === undefined || (packed !== null && values.length !== names.length))
+      throw damaged('a hash does not match any template')
+    const parts = new PartSplitter(this.#head, 'hash')
+    for (const [at, name] of names.entries()) {
+      const value = (values[at] as Buffer | undefined) ?? (await primitives.string())
+      if (!this.#isRefused) yield* parts.add([[name, value]])
+    }
+    const problem = this.#problem()
+    yield* problem === null ? parts.end(null) : [problem]
+  }
+
+  /** Skips a value of a type that Kvorum lacks, and returns the reason why its key is refused. */
+  async #skipUnsupported(): Promise<string> {
+    const primitives = this.#primitives
+    switch (this.#code) {
+      case RdbType.array:
+        await this.#skipArray()
+        return 'it has the type array, which is not supported'
+      case RdbType.bitmap:
+        await primitives.length()
+        await primitives.string()
+        return 'it is a Roaring bitmap, which is not supported'
+      case RdbType.setExpiring:
+        await primitives.source.skip(TIME_BYTES)
+        for (let members = await primitives.length(); members > 0; members--) {
+          await primitives.length()
+          await primitives.string()
+        }
+        return MEMBER_TTLS
+      case RdbType.valkeyPathHash:
+        for (let paths = await primitives.length(); paths > 0; paths--) {
+          await primitives.string()
+          for (let left = 2 * (await primitives.length()); left > 0; left--) await primitives.string()
+        }
+        return 'it is a path hash, which is not supported'
+      default:
+        return `it has the module type ${await primitives.module()}, and modules are not supported`
+    }
   }
 
   get #isRefused(): boolean {
@@ -187,7 +246,7 @@ export class RdbValue {
     if (!Buffer.isBuffer(whole)) return whole.type === 'string' ? [] : entriesOf(whole)
     this.#refusal ||= whole
       .toString()
-      .replace(/^-ERR /, '')
+      .replace(/^-ERR |: this dump has .*/g, '')
       .trim()
     return []
   }
@@ -245,7 +304,14 @@ export class RdbValue {
       else if (tag === ArrayTag.string || tag === ArrayTag.shortString) await primitives.string()
       else throw damaged(`an array element has the unknown tag ${tag}`)
     }
-    primitives.tooLong = 0
+  }
+}
+
+function elementsIn(listpack: Buffer): Buffer[] {
+  try {
+    return readListpack(listpack)
+  } catch {
+    throw damaged('a listpack cannot be decoded')
   }
 }
 

@@ -5,7 +5,7 @@
  */
 import { optionWord } from '../../../protocol/arguments.ts'
 import { BadInput, quoteValue } from '../bad-input.ts'
-import { WITHOUT_GROUPS, WITHOUT_PRODUCERS } from '../keys/collection-pages.ts'
+import { WITHOUT_BLESSING, WITHOUT_GROUPS, WITHOUT_PRODUCERS } from '../keys/collection-pages.ts'
 import { dumpOfGroups } from '../keys/dump-values.ts'
 import type { CommandArgs } from '../keys/key-commands.ts'
 import type { TextOrBytes } from '../keys/key-record.ts'
@@ -111,6 +111,9 @@ export class ChangeTranslator {
         return this.#hasPolicies ? [[name, ...args]] : this.#xdelex(args)
       case 'XNACK':
         return this.#xnack(args)
+      case 'BLESS':
+        this.#tally.warn(WITHOUT_BLESSING, `key ${quoteValue(second)}`)
+        return []
       case 'XCFGSET':
       case 'XIDMPRECORD':
         this.#tally.warn(WITHOUT_PRODUCERS)

@@ -394,7 +394,4 @@ test('opcode 243 is key metadata in a file of Redis, and a slot import in one of
   assert.match(valkey.warnings.join(), /still receiving hash slots.*: slots 0-5 and 1 more$/)
   assert.match(errorsOf(await importBytes('VALKEY080', '18')).join(), /unknown value type 24/)
   assert.match(errorsOf(await importBytes('REDIS0014', '16')).join(), /unknown value type 22/)
-  for (const header of ['REDIS0015', 'REDIS0080', 'VALKEY081']) {
-    assert.match(errorsOf(await importBytes(header, '')).join(), /RDB version \d\d is not supported/)
-  }
 })

@@ -8,8 +8,8 @@ import type { TransferStats } from '../task.ts'
 import type { RedisSource } from './redis-source.ts'
 
 const ACKNOWLEDGE_MS = 1_000
-/** Valkey sends the newest RDB version that a replica of this version reads. Older ones have no field TTLs. */
-const VALKEY_VERSION = '9.0.0'
+/** Valkey sends the newest RDB version that a replica of this version reads, or none if a key needs a newer one. */
+const VALKEY_VERSION = '9.2.0'
 const BATCH_CHANGES = 2_000
 const BATCH_BYTES = 512 * 1024
 /** A transaction is buffered in memory until its EXEC. */

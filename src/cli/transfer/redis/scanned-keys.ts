@@ -7,11 +7,13 @@ import { limits } from '../../../protocol/limits.ts'
 import { CliError, exitCodes } from '../../exit.ts'
 import { bulkBytes, itemsOf } from '../../restore-missing/collection-copiers.ts'
 import { BadInput, quoteValue, type RecordBatches } from '../bad-input.ts'
-import { pagedCollection } from '../keys/collection-pages.ts'
+import { MEMBER_TTLS, pagedCollection, requirePermission } from '../keys/collection-pages.ts'
 import {
+  bytesOf,
   type KeyHead,
   limitKeyTime,
   PART_ENTRIES,
+  type PartRecord,
   type TransferCollectionType,
   type TransferKey,
 } from '../keys/key-record.ts'
@@ -115,16 +117,21 @@ async function* recordsOf(
   tally: TransferStats,
   nowMs: () => number,
 ): RecordBatches<TransferKey> {
-  const pagesOf = ({ head, type }: ScannedKey, firstPageEntries?: number): AsyncGenerator<TransferKey[]> =>
-    pagedCollection(
+  async function* pagesOf({ head, type }: ScannedKey, firstPageEntries?: number): RecordBatches<TransferKey> {
+    const pages = pagedCollection(
       { ask: (words) => source.ask(words), nowMs },
       head,
       type as TransferCollectionType,
       tally,
       firstPageEntries,
     )
-  const readWhole = async (one: ScannedKey): Promise<TransferKey[]> => {
-    const parts: TransferKey[] = []
+    for await (const parts of pages) {
+      if (type === 'set' && (await hasMemberTtls(source, parts))) return yield [leftOut(head, MEMBER_TTLS)]
+      yield parts
+    }
+  }
+  const readWhole = async (one: ScannedKey): Promise<(TransferKey | BadInput)[]> => {
+    const parts: (TransferKey | BadInput)[] = []
     for await (const page of pagesOf(one, one.size + 1)) parts.push(...page)
     return parts
   }
@@ -149,6 +156,15 @@ async function* recordsOf(
   }
   yield (await Promise.all(small.map(readWhole))).flat()
   yield* stringsOf(source, strings)
+}
+
+/** Redis before 8.12 rejects the command, and has no such TTLs. */
+async function hasMemberTtls(source: RedisSource, parts: readonly PartRecord[]): Promise<boolean> {
+  for (const { key, entries } of parts) {
+    const reply = await source.ask(['SPEXPIRETIME', key, 'MEMBERS', `${entries.length}`, ...entries.flat()])
+    if (itemsOf(requirePermission(bytesOf(key), reply)).some((time) => numberIn(time) > 0)) return true
+  }
+  return false
 }
 
 /** Replies are read one at a time, because each may be large. */

@@ -3,7 +3,12 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { crc64 } from '../../../../lib/crc64.ts'
 import { SeededRandom } from '../../../../lib/random.ts'
-import { COLLECTIONS_LEVEL, REDIS_7_LEVEL, REDIS_8_LEVEL } from '../../../../protocol/cluster-versions.ts'
+import {
+  COLLECTIONS_LEVEL,
+  REDIS_7_LEVEL,
+  REDIS_8_LEVEL,
+  RELEASE_19_LEVEL,
+} from '../../../../protocol/cluster-versions.ts'
 import { limits } from '../../../../protocol/limits.ts'
 import { EngineClient } from '../../../../testing/engine/engine-client.ts'
 import { script } from '../../../../testing/engine/engine-script.ts'
@@ -257,11 +262,39 @@ test('R7: before the level of collections their dumps are none, and strings are 
   }
 })
 
-test('R7: dumps of Redis 8.8 and Valkey 9 are read from cluster version 14 on', () => {
-  const withVersion = (version: number, hex: string): Buffer => {
-    const body = Buffer.concat([Buffer.from(hex.replaceAll(' ', ''), 'hex'), Buffer.of(version, 0)])
-    return Buffer.concat([body, crc64(body)])
+function withVersion(version: number, hex: string): Buffer {
+  const body = Buffer.concat([Buffer.from(hex.replaceAll(' ', ''), 'hex'), Buffer.of(version, 0)])
+  return Buffer.concat([body, crc64(body)])
+}
+
+test('R7: dumps of Redis 8.12 and Valkey 9.2 are read from cluster version 19 on', () => {
+  const values = '0f 0f000000 0300 0701 817802 817902 ff'
+  // The element of 16,383 bytes is followed by its length as Redis 8.8 to 8.10 write it, or as all others do.
+  const set = (size: string, length: string): string =>
+    `14 800000${size}0000 0200 f0fa3f0000${'61'.repeat(16_378)}${length} 816202 ff`
+  for (const [version, hex] of [
+    [17, '00 0161'],
+    [81, '00 0161'],
+    [15, `1d 01 02 0161 0162 ${values}`],
+  ] as const) {
+    assert.equal(restoreAt(RELEASE_19_LEVEL, withVersion(version, hex)), '+OK\r\n')
+    assert.match(restoreAt(RELEASE_19_LEVEL - 1, withVersion(version, hex)), /^-ERR/)
   }
+  const short = withVersion(14, set('400b0b40', '7fff'))
+  for (const dump of [short, withVersion(17, set('400c0c40', '00ffff'))]) assert.match(shown(dump), /a b$/)
+  assert.notDeepEqual(decodeDump(short, RELEASE_19_LEVEL - 1), decodeDump(short))
+  for (const hex of [`1d 01 02 0161 0162 ${values}`, '1f 00 0d 0d000000 0200 816102 816202 ff 0178 0179'])
+    assert.equal(shown(withVersion(15, hex)), 'a=x b=y')
+  assert.equal(shown(withVersion(15, `1d 01 01 0161 ${values}`)), 'refused')
+  for (const [version, hex, reason] of [
+    [17, '21', /Roaring bitmaps/],
+    [17, '23', /TTLs of set members/],
+    [81, '17', /path hashes/],
+  ] as const)
+    assert.match(restoreAt(RELEASE_19_LEVEL, withVersion(version, hex)), reason)
+})
+
+test('R7: dumps of Redis 8.8 and Valkey 9 are read from cluster version 14 on', () => {
   const wrongVersion = '-ERR DUMP payload version or checksum are wrong\r\n'
   const valkeyHash = '16 02 0161 0162 00409452a3030000 0163 0164 ffffffffffffffff'
   const emptyStream = '1b 00 00 0505 0000 0000 01 00 4064 4064 00 00 00'

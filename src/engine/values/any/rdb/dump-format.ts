@@ -1,7 +1,7 @@
 /**
  * The RDB payload format of DUMP and RESTORE: a type byte, the value, a u16 LE version, and a CRC-64 of all preceding
  * bytes. The encoder writes only the plain encodings, which any Redis that knows the type can read. The decoder also
- * reads the compact encodings that Redis up to 8.8 and Valkey 9 write.
+ * reads the compact encodings that Redis up to 8.12 and Valkey up to 9.2 write.
  */
 import { ByteWriter } from '../../../../lib/byte-writer.ts'
 import { toByteString } from '../../../../lib/bytes.ts'
@@ -11,6 +11,7 @@ import {
   ORDERS_LEVEL,
   REDIS_7_LEVEL,
   REDIS_8_LEVEL,
+  RELEASE_19_LEVEL,
 } from '../../../../protocol/cluster-versions.ts'
 import { errorReply } from '../../../../protocol/reply.ts'
 import { ENGINE_LEVEL } from '../../../level.ts'
@@ -36,10 +37,12 @@ import { readStream, writeStream } from './stream-format.ts'
 
 /** RDB versions. Redis 7.2 writes 11, which 7.0 rejects. Streams need 10, their consumers 11, and field TTLs 12. */
 export const DumpVersion = { plain: 9, streams: 10, strings: 11, consumers: 11, expiringFields: 12 } as const
-/** The newest RDB version of Redis that can be read, which Redis 8.8 writes. */
-export const NEWEST_REDIS_RDB = 14
-/** The RDB version of Valkey 9. Its types are those of Redis only up to 21. */
-export const VALKEY_RDB = 80
+/** The newest RDB version of Redis that can be read, which Redis 8.12 writes. */
+export const NEWEST_REDIS_RDB = 17
+/** The RDB versions of Valkey 9.0 and 9.2. Their types are those of Redis only up to 21. */
+export const VALKEY_RDBS: readonly number[] = [80, 81]
+/** Redis 8.8 and Valkey 9.0. */
+const RDBS_OF_REDIS_8_LEVEL = { newestRedis: 14, valkey: 80 } as const
 
 export const FOOTER_SIZE = 10
 /** Redis stores field expiry times in 48 bits. */
@@ -66,11 +69,17 @@ const RdbType = {
   setListpack: 20,
   streamFrom72: 21,
   valkeyHashExpiring: 22,
+  valkeyPathHash: 23,
   hashExpiring: 24,
   hashListpackExpiring: 25,
   streamFrom86: 26,
   streamFrom88: 27,
   array: 28,
+  hashTemplateListpack: 29,
+  hashTemplate: 31,
+  bitmap: 33,
+  setListpackExpiring: 34,
+  setExpiring: 35,
   keyMetadata: 243,
 } as const
 const UNSUPPORTED: ReadonlyMap<number, Buffer> = new Map([
@@ -78,6 +87,9 @@ const UNSUPPORTED: ReadonlyMap<number, Buffer> = new Map([
   [RdbType.array, errorReply('ERR arrays are not supported: this dump has one')],
   [RdbType.keyMetadata, errorReply('ERR modules are not supported: this dump has key metadata of a module')],
 ])
+const BITMAP = errorReply('ERR Roaring bitmaps are not supported: this dump has one')
+const PATH_HASH = errorReply('ERR path hashes are not supported: this dump has one')
+const EXPIRING_MEMBERS = errorReply('ERR TTLs of set members are not supported: this dump has some')
 const TIME_TOO_LATE = errorReply('ERR a hash field in this dump expires too far in the future')
 
 /** Field expiry times must be wall-clock times here. `stringVersion` applies only to strings. */
@@ -140,7 +152,9 @@ export function isDump(bytes: Buffer, level: number = ENGINE_LEVEL): boolean {
 }
 
 function isReadable(version: number, level: number): boolean {
-  if (level >= REDIS_8_LEVEL) return version <= NEWEST_REDIS_RDB || version === VALKEY_RDB
+  if (level >= RELEASE_19_LEVEL) return version <= NEWEST_REDIS_RDB || VALKEY_RDBS.includes(version)
+  if (level >= REDIS_8_LEVEL)
+    return version <= RDBS_OF_REDIS_8_LEVEL.newestRedis || version === RDBS_OF_REDIS_8_LEVEL.valkey
   return version <= (level >= REDIS_7_LEVEL ? DumpVersion.expiringFields : DumpVersion.strings)
 }
 
@@ -154,9 +168,9 @@ export function decodeDump(
   work: Work | null = null,
 ): FullValue | Buffer {
   try {
-    const reader = new RdbReader(bytes.subarray(0, bytes.length - FOOTER_SIZE), work)
+    const reader = new RdbReader(bytes.subarray(0, bytes.length - FOOTER_SIZE), work, level)
     if (level < COLLECTIONS_LEVEL && reader.peek() !== RdbType.string) throw new DumpError()
-    const isValkey = bytes.readUInt16LE(bytes.length - FOOTER_SIZE) === VALKEY_RDB
+    const isValkey = VALKEY_RDBS.includes(bytes.readUInt16LE(bytes.length - FOOTER_SIZE))
     return isValkey ? readValkeyValue(reader, level) : readValue(reader, level)
   } catch (error) {
     if (error instanceof DumpError) return error.reply
@@ -166,6 +180,7 @@ export function decodeDump(
 
 function readValkeyValue(reader: RdbReader, level: number): FullValue {
   if (reader.peek() < RdbType.valkeyHashExpiring) return readValue(reader, level)
+  if (level >= RELEASE_19_LEVEL && reader.peek() === RdbType.valkeyPathHash) throw new DumpError(PATH_HASH)
   if (reader.u8() !== RdbType.valkeyHashExpiring) throw new DumpError()
   const count = readLength(reader)
   checkCount(count)
@@ -195,7 +210,7 @@ function readValue(reader: RdbReader, level: number): FullValue {
     case RdbType.setIntset:
       return setOf(readIntset(readString(reader)))
     case RdbType.setListpack:
-      return setOf(readListpack(readString(reader)))
+      return setOf(readListpack(readString(reader), reader.level))
     case RdbType.hash:
       return hashOf(readStrings(reader, 2), 2)
     case RdbType.hashZipmap:
@@ -203,11 +218,11 @@ function readValue(reader: RdbReader, level: number): FullValue {
     case RdbType.hashZiplist:
       return hashOf(readZiplist(readString(reader)), 2)
     case RdbType.hashListpack:
-      return hashOf(readListpack(readString(reader)), 2)
+      return hashOf(readListpack(readString(reader), reader.level), 2)
     case RdbType.hashListpackExpiring:
       // Skip the earliest expiry time: each field carries its own.
       reader.raw(8)
-      return hashOf(readListpack(readString(reader)), 3)
+      return hashOf(readListpack(readString(reader), reader.level), 3)
     case RdbType.hashExpiring:
       return { type: 'hash', fields: readExpiringFields(reader) }
     case RdbType.list:
@@ -232,7 +247,42 @@ function readValue(reader: RdbReader, level: number): FullValue {
       if (level < REDIS_8_LEVEL) throw new DumpError()
       return readStream(reader, type, level)
     default:
+      if (level >= RELEASE_19_LEVEL) return readNewerValue(reader, type)
       throw new DumpError(level < REDIS_8_LEVEL ? undefined : UNSUPPORTED.get(type))
+  }
+}
+
+/** The types that Redis has added after 8.8. */
+function readNewerValue(reader: RdbReader, type: number): FullValue {
+  switch (type) {
+    case RdbType.hashTemplateListpack:
+    case RdbType.hashTemplate: {
+      const names = readLength(reader) === 0 ? readListpack(readString(reader)) : readStrings(reader, 1)
+      checkCount(names.length)
+      // The values in a listpack follow the ID of their template.
+      const values =
+        type === RdbType.hashTemplate
+          ? names.map(() => readString(reader))
+          : readListpack(readString(reader)).slice(1)
+      if (values.length !== names.length) throw new DumpError()
+      return hashOf(
+        names.flatMap((name, at) => [name, values[at] as Buffer]),
+        2,
+      )
+    }
+    case RdbType.setListpackExpiring: {
+      // A set keeps this encoding after it has lost its last TTL. Each member is followed by its expiry time, or by 0.
+      reader.raw(8)
+      const texts = readListpack(readString(reader))
+      if (texts.length % 2 !== 0) throw new DumpError()
+      if (texts.every((text, at) => at % 2 === 0 || toByteString(text) === '0'))
+        return setOf(texts.filter((_, at) => at % 2 === 0))
+      throw new DumpError(EXPIRING_MEMBERS)
+    }
+    case RdbType.setExpiring:
+      throw new DumpError(EXPIRING_MEMBERS)
+    default:
+      throw new DumpError(type === RdbType.bitmap ? BITMAP : UNSUPPORTED.get(type))
   }
 }
 
@@ -244,7 +294,7 @@ function readList(reader: RdbReader, type: number): Buffer[] {
 
 function readSortedSet(reader: RdbReader, type: number): readonly ScoredMember[] {
   if (type === RdbType.sortedSetZiplist) return pairsOf(readZiplist(readString(reader)))
-  if (type === RdbType.sortedSetListpack) return pairsOf(readListpack(readString(reader)))
+  if (type === RdbType.sortedSetListpack) return pairsOf(readListpack(readString(reader), reader.level))
   return readScored(reader, type === RdbType.sortedSetBefore5)
 }
 

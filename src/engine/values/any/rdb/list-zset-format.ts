@@ -40,7 +40,9 @@ export function readQuicklist(reader: RdbReader, hasSingles: boolean): Buffer[] 
     if (kind !== SINGLE && kind !== PACKED) throw new DumpError()
     const bytes = readString(reader)
     if (kind === SINGLE) elements.push(bytes)
-    else for (const element of hasSingles ? readListpack(bytes) : readZiplist(bytes)) elements.push(element)
+    else
+      for (const element of hasSingles ? readListpack(bytes, reader.level) : readZiplist(bytes))
+        elements.push(element)
     checkCount(elements.length)
   }
   return elementsOf(elements)

@@ -2,8 +2,10 @@
  * Decoders for listpacks and the older ziplists, Redis' compact encodings of small collections. Integers are returned
  * as text. The element lengths that Redis stores for backward traversal are skipped.
  */
+import { RELEASE_19_LEVEL } from '../../../../protocol/cluster-versions.ts'
 import { limits } from '../../../../protocol/limits.ts'
 import { sizeOfLength } from '../../../keyspace/collections/listpack-size.ts'
+import { ENGINE_LEVEL } from '../../../level.ts'
 import { DumpError, RdbReader } from './rdb-reader.ts'
 
 const END = 0xff
@@ -15,11 +17,15 @@ const ZIPLIST_HEAD = 10
 const LONG_PREVLEN = 0xfe
 
 /** u32 bytes, u16 elements, the elements, 0xff. */
-export function readListpack(bytes: Buffer): Buffer[] {
+export function readListpack(bytes: Buffer, level: number = ENGINE_LEVEL): Buffer[] {
   return readElements(bytes, LISTPACK_HEAD, (reader) => {
     const { left } = reader
     const element = readPacked(reader)
-    reader.raw(sizeOfLength(left - reader.left))
+    const length = left - reader.left
+    const size = sizeOfLength(length)
+    // Lengths such as 16,383 begin with a needless zero byte, which Redis 8.8 to 8.10 leave out.
+    const isShort = level >= RELEASE_19_LEVEL && length === 128 ** (size - 1) - 1 && reader.peek() !== 0
+    reader.raw(isShort ? size - 1 : size)
     return element
   })
 }

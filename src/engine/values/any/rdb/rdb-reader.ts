@@ -2,6 +2,7 @@
 import { mapKey } from '../../../../lib/string-map.ts'
 import { limits } from '../../../../protocol/limits.ts'
 import { errorCodeReply, errorReply } from '../../../../protocol/reply.ts'
+import { ENGINE_LEVEL } from '../../../level.ts'
 import type { Work } from '../../../state/work.ts'
 
 /** Parsing or checksumming a byte of a dump. */
@@ -26,12 +27,15 @@ export class DumpError extends Error {
 
 /** A forward-only cursor. The buffers that it returns are views of the input. */
 export class RdbReader {
+  /** The cluster version, which determines the forms that are accepted. */
+  readonly level: number
   readonly #bytes: Buffer
   readonly #work: Work | null
   #at = 0
   #unpackedBytes = 0
 
-  constructor(bytes: Buffer, work: Work | null = null) {
+  constructor(bytes: Buffer, work: Work | null = null, level: number = ENGINE_LEVEL) {
+    this.level = level
     this.#work = work
     this.#bytes = bytes
   }

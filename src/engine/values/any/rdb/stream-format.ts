@@ -149,7 +149,7 @@ function namesOf(words: readonly Buffer[]): Buffer[] {
 
 /** Appends the entries of the next listpack to `found`. Its elements are decoded as text. */
 function readNode(reader: RdbReader, found: StreamEntry[], first: Buffer): void {
-  const elements = readListpack(readString(reader))
+  const elements = readListpack(readString(reader), reader.level)
   // No other limit counts fields or deleted entries.
   reader.chargeDecompressed(ELEMENT_BYTES * elements.length)
   let at = 0
