@@ -1,5 +1,5 @@
 /** OIDC provider for tests: the certified library `oidc-provider` on loopback, with keys that a test can rotate. */
-import { generateKeyPairSync, type webcrypto } from 'node:crypto'
+import { generateKeyPairSync, sign, type webcrypto } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer, type RequestListener, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -59,6 +59,14 @@ export class TestOidcProvider {
     })
     this.#claims.set(token, claims)
     return token.save()
+  }
+
+  /** The claims of `token`, signed as a token of another type. Undefined leaves the type out. */
+  withType(token: string, typ: unknown): string {
+    const key = this.#keys[0] as webcrypto.JsonWebKey & { kid: string }
+    const header = Buffer.from(JSON.stringify({ alg: 'RS256', kid: key.kid, typ })).toString('base64url')
+    const signed = `${header}.${token.split('.')[1]}`
+    return `${signed}.${sign('sha256', Buffer.from(signed), { key, format: 'jwk' }).toString('base64url')}`
   }
 
   /** Signs with a new key from now on. The earlier ones stay published, unless they are retired. */

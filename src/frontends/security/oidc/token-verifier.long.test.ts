@@ -86,6 +86,23 @@ test('D29: only a current token of a configured issuer, for this audience, is ac
   assert.match(await answer(short), /has expired/)
 })
 
+test('D29: a token that was issued for another purpose, or is bound to a key, is refused', async (t) => {
+  const provider = await openProvider(t)
+  const { answer } = verifierOf(provider)
+  const good = await provider.token('ann')
+  for (const typ of [undefined, 'JWT', 'jwt', 'JOSE', 'at+jwt', 'application/AT+JWT', 'id_token+jwt'])
+    assert.equal(await answer(provider.withType(good, typ)), 'ann everyone', typ)
+  for (const typ of ['logout+jwt', 'application/Logout+JWT', 'secevent+jwt', 'dpop+jwt', ['JWT']])
+    assert.match(await answer(provider.withType(good, typ)), /not an access token or ID token/, `${typ}`)
+  for (const typ of ['Bearer', 'ID'])
+    assert.equal(await answer(await provider.token('ann', { typ })), 'ann everyone')
+  const events = { 'http://schemas.openid.net/event/backchannel-logout': {} }
+  for (const claims of [{ events }, { typ: 'Logout' }, { typ: 'Refresh' }, { typ: 'Offline' }])
+    assert.match(await answer(await provider.token('ann', claims)), /not an access token or ID token/)
+  for (const cnf of [{ jkt: 'abc' }, { 'x5t#S256': 'abc' }])
+    assert.match(await answer(await provider.token('ann', { cnf })), /bound to a key/)
+})
+
 test('a new key works at once, and a retired one ends even the tokens that were accepted', async (t) => {
   const provider = await openProvider(t)
   const { answer, clock, verifier } = verifierOf(provider)

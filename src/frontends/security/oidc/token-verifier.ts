@@ -20,6 +20,10 @@ const ALGORITHMS = [
   'EdDSA',
   'Ed25519',
 ]
+/** The `typ` headers of access and ID tokens. A provider signs other things with the same keys (RFC 8725, 3.11). */
+const LOGIN_TYPE = /^(?:application\/)?(?:jwt|jws|jose|(?:at|id_token)\+jwt)$/i
+/** Keycloak states the purpose in a claim `typ`, which has other meanings at other providers. */
+const OTHER_PURPOSES: readonly unknown[] = ['Logout', 'Refresh', 'Offline']
 /** For `nbf` only: a new token must work even if the provider's clock is ahead. */
 const CLOCK_TOLERANCE_SECONDS = 60
 const UNAVAILABLE: RequestRejection = {
@@ -73,7 +77,7 @@ export class ProviderTokenVerifier {
       return authRefusal('INVALID_CREDENTIALS', `the token is longer than ${limits.oidcTokenBytes} bytes`)
     const issuer = this.#issuers.get(claimsOf(text).iss)
     if (issuer === undefined) return authRefusal('UNTRUSTED_ISSUER')
-    const { alg, kid } = headerOf(text)
+    const { alg, kid, typ } = headerOf(text)
     if (!ALGORITHMS.includes(alg as string))
       return authRefusal(
         'INVALID_SIGNATURE',
@@ -95,6 +99,8 @@ export class ProviderTokenVerifier {
       if (refusal.auth === 'INVALID_SIGNATURE') void issuer.cache.refresh()
       return refusal
     }
+    const unfit = purposeProblem(typ, claims)
+    if (unfit !== null) return authRefusal('INVALID_CREDENTIALS', unfit)
     const user = { issuer: issuer.url, subject: claims.sub as string }
     const problem = providerUserProblem(user)
     if (problem !== null) return authRefusal('MISSING_CLAIM', problem)
@@ -142,6 +148,17 @@ export class ProviderTokenVerifier {
       this.#verifiedBytes -= oldest.length
     }
   }
+}
+
+/** Why a genuine token is no proof that its bearer is its subject, or null. */
+function purposeProblem(type: unknown = 'JWT', { typ, events, cnf }: JWTPayload): string | null {
+  // Logout tokens and other security events need no type, but name their events by URI (RFC 8417).
+  const isEvent = Object.keys(events ?? {}).some((name) => URL.canParse(name))
+  if (typeof type !== 'string' || !LOGIN_TYPE.test(type) || isEvent || OTHER_PURPOSES.includes(typ))
+    return 'the token is not an access token or ID token'
+  return cnf === undefined
+    ? null
+    : "the token is bound to a key ('cnf'), which this server cannot check; ask the provider for a bearer token"
 }
 
 /** Claims are checked after the signature, so only the holder of a real token learns which one is wrong. */
