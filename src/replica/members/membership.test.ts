@@ -9,6 +9,7 @@ import { learningIn } from '../../protocol/membership-answers.ts'
 import type { RaftCore } from '../../raft/core.ts'
 import type { ConfState } from '../../raft/types.ts'
 import type { PeerInfo, Transport } from '../../transport/types.ts'
+import { DEFAULT_TIMING } from '../timing.ts'
 import { Configuration } from './configuration.ts'
 import { Membership } from './membership.ts'
 
@@ -29,6 +30,8 @@ function fixture(learners: readonly number[] = []) {
   const copies = new Map<number, { done: number; total: number }>()
   /** The peers that are connected and always responsive. */
   const connected: Partial<PeerInfo>[] = []
+  /** When each member that no longer responds was last heard. */
+  const silent = new Map<number, number>()
   const steps: string[] = []
   const progress = [2, 3, ...learners].map((peer) => ({ peer, match: peer, space: 0, recentActive: true }))
   const core = {
@@ -50,6 +53,7 @@ function fixture(learners: readonly number[] = []) {
     configuration,
     transport: {
       peers: () => connected.map((info) => ({ info, lastHeardMs: state.nowMs })),
+      lastHeardMs: (peer: number) => silent.get(peer) ?? state.nowMs,
     } as unknown as Transport,
     clock: {
       monotonicMs: () => state.nowMs,
@@ -59,6 +63,7 @@ function fixture(learners: readonly number[] = []) {
       defer() {},
     },
     logger: silentLogger,
+    timing: DEFAULT_TIMING,
     self: members[0] as Member,
     clusterId: 'cluster',
     leads: () => state.leads,
@@ -79,7 +84,19 @@ function fixture(learners: readonly number[] = []) {
   const results: (string | null)[] = []
   const perform = (request: Exclude<AdminRequest, { kind: 'rebalance' }>): void =>
     membership.request(request, (error) => results.push(error))
-  return { membership, configuration, state, steps, progress, copies, connected, run, perform, results }
+  return {
+    membership,
+    configuration,
+    state,
+    steps,
+    progress,
+    copies,
+    connected,
+    silent,
+    run,
+    perform,
+    results,
+  }
 }
 
 /** node4 has joined as a learner, and a client waits for it. */
@@ -129,6 +146,42 @@ test('a removal whose leader was deposed before it was applied is reported as no
   state.leads = false
   membership.tick(50)
   assert.match(results[0] ?? '', /leadership changed/)
+})
+
+test('a removal is refused unless a majority of the other voters has responded since its request', () => {
+  for (const [name, lastHeardMs] of [
+    ['node2', 0],
+    ['node1', 0],
+    ['node2', 4_999],
+  ] as const) {
+    const { steps, silent, run, perform, results } = fixture()
+    run(5_000)
+    silent.set(3, lastHeardMs)
+    perform({ kind: 'removeNode', name, force: true })
+    run(7_000)
+    assert.deepEqual(results, [
+      `without ${name}, the cluster would have no quorum, because node3 does not respond; start, replace or remove it first`,
+    ])
+    assert.deepEqual(steps, [])
+    perform({ kind: 'removeNode', name: 'node3' })
+    run(7_500)
+    assert.match(steps.join(), /"remove","peer":3/)
+  }
+})
+
+test('no other change leaves the voters without a responding majority either', () => {
+  const { membership, configuration, steps, silent, connected, run, perform, results } = fixture([4])
+  silent.set(3, -5_000).set(4, -5_000)
+  assert.equal(membership.propose([{ kind: 'addLearner', peer: 2 }], []), false)
+  assert.equal(membership.propose([{ kind: 'addVoter', peer: 4 }], []), false)
+  // The replacement already votes, so only the removal of node2 is left.
+  configuration.applied({ steps: [], members: [] }, confState(1, 2, 3, 4, 5))
+  silent.set(5, -5_000).delete(4)
+  connected.push({ name: 'node4', peerId: 4, clusterId: 'cluster', engineLevel: 1 })
+  perform({ kind: 'replaceNode', old: 'node2', name: 'node4', peerAddress: 'node4:9090' })
+  run(2_000)
+  assert.match(results[0] ?? '', /^without node2, the cluster would have no quorum/)
+  assert.deepEqual(steps, [])
 })
 
 test('leadership is not handed to a member that does not answer, and writes do not stand still for it', () => {

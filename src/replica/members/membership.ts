@@ -1,7 +1,8 @@
 /**
  * Membership changes on the leader: a node joins as a learner, is promoted when it has caught up, and replaces an older
  * incarnation of its name (or a named member) in one joint consensus change (section 6 of the Raft paper). Each stage
- * is derived from the committed configuration, so that a new leader continues where the old one stopped.
+ * is derived from the committed configuration, so that a new leader continues where the old one stopped. No change is
+ * proposed unless a majority of the resulting voters responds, because a group without a quorum could not undo it.
  *
  * With shards (M5, M24), the meta group promotes or removes a node only when no shard waits for it, and may keep it as
  * a permanent learner. In a shard, this class promotes learners and transfers leadership, and the placement
@@ -18,7 +19,7 @@ import { isConnectable } from '../../transport/address.ts'
 import { olderBinaryError } from '../leader/cluster-version.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
 import type { Placer } from '../shards/placer.ts'
-import type { Configuration } from './configuration.ts'
+import { type Configuration, majority } from './configuration.ts'
 import { MembershipOperation } from './operation.ts'
 import { isBegun, isDone, type MemberChange, memberThere, type NamedPeer } from './repeated-change.ts'
 
@@ -34,7 +35,10 @@ const CAUGHT_UP_ENTRIES = 200
 const RECENT_MS = 500
 
 export interface MembershipOptions
-  extends Pick<ReplicaOptions, 'transport' | 'clock' | 'logger' | 'self' | 'clusterId' | 'invite'> {
+  extends Pick<
+    ReplicaOptions,
+    'transport' | 'clock' | 'logger' | 'self' | 'clusterId' | 'invite' | 'timing'
+  > {
   readonly core: RaftCore
   readonly configuration: Configuration
   /** Only the meta group of a sharded cluster has one. */
@@ -259,7 +263,7 @@ export class Membership {
       case 'replaceNode':
         return this.#advanceJoin(operation, request, nowMs)
       case 'removeNode':
-        return this.#remove(operation, request.name, request.force === true)
+        return this.#remove(operation, request.name, request.force === true, nowMs)
       case 'transferLeader':
         return this.#transfer(operation, request.to)
     }
@@ -308,7 +312,8 @@ export class Membership {
     if (this.#joined.includes(peerId)) {
       const old = this.#replaced(request, peerId)
       if (settled && old === null) this.#finish(operation, null)
-      else if (settled && old !== null) this.#proposeRemoval(old.peerId)
+      else if (settled && old !== null && this.#mayRemove(operation, old, nowMs))
+        this.#proposeRemoval(old.peerId)
       return
     }
     if (this.#options.placer?.isUnfit(peerId))
@@ -352,7 +357,7 @@ export class Membership {
     return members.find((member) => member.name === request.old && member.peerId !== newPeer) ?? null
   }
 
-  #remove(operation: MembershipOperation, name: string, isForced: boolean): void {
+  #remove(operation: MembershipOperation, name: string, isForced: boolean, nowMs: number): void {
     const { configuration, placer } = this.#options
     const member = configuration.named(name)
     if (member === undefined) return this.#finish(operation, null)
@@ -361,9 +366,41 @@ export class Membership {
     const refusal = isSecond ? this.#check(operation.request) : null
     if (refusal !== null)
       return this.#finish(operation, `one member named ${name} was removed, and the other stays: ${refusal}`)
+    if (!this.#mayRemove(operation, member, nowMs)) return
     operation.removing = member.peerId
     operation.timeoutReason = placer?.whyWaiting(member) ?? operation.timeoutReason
     this.#proposeRemoval(member.peerId, isForced)
+  }
+
+  /**
+   * Whether the remaining voters have shown a quorum. They must have responded since the request, because one that has
+   * just failed still looks healthy. If they do not, the request is refused. A drain cannot be undone, so it waits.
+   */
+  #mayRemove(operation: MembershipOperation, { name, peerId }: Member, nowMs: number): boolean {
+    const { configuration, placer, timing } = this.#options
+    if (operation.removing === peerId || placer?.leaving.includes(peerId)) return true
+    const silent = this.#missingForQuorum([{ kind: 'remove', peer: peerId }], operation.sinceMs)
+    if (silent.length === 0) return true
+    if (nowMs - operation.sinceMs < timing.silenceMs) return false
+    const names = silent.map((peer) => configuration.member(peer)?.name).join(', ')
+    const [verb, them] = silent.length === 1 ? ['does', 'it'] : ['do', 'them']
+    this.#finish(
+      operation,
+      `without ${name}, the cluster would have no quorum, because ${names} ${verb} not respond; ` +
+        `start, replace or remove ${them} first`,
+    )
+    return false
+  }
+
+  /** If the steps change the voters and leave no majority that was heard since `sinceMs`: the silent ones. */
+  #missingForQuorum(steps: readonly ConfChangeStep[], sinceMs: number): PeerId[] {
+    const { configuration, transport, self } = this.#options
+    const before = new Set(configuration.confState.voters)
+    const after = new Set(before)
+    for (const { kind, peer } of steps) after[kind === 'addVoter' ? 'add' : 'delete'](peer)
+    const isHeard = (peer: PeerId): boolean => peer === self.peerId || transport.lastHeardMs(peer) >= sinceMs
+    if (after.symmetricDifference(before).size === 0 || majority([...after], isHeard)) return []
+    return [...after].filter((peer) => !isHeard(peer))
   }
 
   #transfer(operation: MembershipOperation, to: string | null): void {
@@ -450,6 +487,8 @@ export class Membership {
     const known = [...members, ...this.#options.configuration.members]
     const unnamed = steps.find(({ peer }) => !known.some(({ peerId }) => peerId === peer))
     assert(unnamed === undefined, () => `Peer ${unnamed?.peer} has no name and address`)
+    const { clock, timing } = this.#options
+    if (this.#missingForQuorum(steps, clock.monotonicMs() - timing.silenceMs).length > 0) return false
     const outcome = this.#options.core.proposeConfChange({ steps, members })
     if (outcome === 'ok')
       this.#options.logger.info('Membership change proposed', {

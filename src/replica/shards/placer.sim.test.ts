@@ -131,6 +131,17 @@ test('M5: a forced removal skips the wait, unless a shard would lose its quorum 
   untilMembers(cluster, n1, 'n1 n2')
 })
 
+test('M5: a running node does not begin to leave while the others need its vote', () => {
+  const cluster = new SmallCluster({ params })
+  const [n1, , n3] = cluster.machines as [Machine, Machine, Machine]
+  administer(cluster, n1, { kind: 'transferLeader', to: 'n1' })
+  n3.kill()
+  assert.match(administer(cluster, n1, { kind: 'removeNode', name: 'n2' }) ?? '', /would have no quorum/)
+  assert.deepEqual(groupOn(n1, 0).state.sharding.placement.leaving, [])
+  assert.equal(administer(cluster, n1, { kind: 'removeNode', name: 'n3' }), null)
+  untilMembers(cluster, n1, 'n1 n2')
+})
+
 test('M5: a forced removal does not count on a node that is leaving', () => {
   const cluster = new SmallCluster({ params })
   const n1 = must(cluster.machines[0], 'n1')
