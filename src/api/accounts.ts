@@ -1,6 +1,11 @@
 /** The account API for frontends: user lookup, password authentication and the keys that sign tokens. */
 
-import type { Account, ProviderUser, ScramVerifier } from '../engine/accounts/account.ts'
+import {
+  type Account,
+  hasLockout,
+  type ProviderUser,
+  type ScramVerifier,
+} from '../engine/accounts/account.ts'
 import type { AuditNote } from '../engine/accounts/audit.ts'
 import type { TokenKey } from '../engine/accounts/token-keys.ts'
 import type { ErrorCode } from '../protocol/errors.ts'
@@ -60,7 +65,7 @@ export interface Accounts {
   /**
    * Looks up an account; null means that it exists on no node. Hold the result during the callback or do not keep it.
    * Here and in logIn(), `stale` accepts the local copy of a known account, for callers that go on to send the cluster
-   * a request with it anyway.
+   * a request with it anyway. Any other login counts as a connection (see throughVerifier()).
    */
   find(
     name: string,
@@ -124,14 +129,17 @@ export interface Accounts {
   ): void
 }
 
-/** The account as seen by a client that logged in with this verifier. It looks dropped once that is revoked. */
-export function throughVerifier(account: LiveAccount, verifier: number): LiveAccount {
-  return new VerifiedAccount(account, verifier, undefined)
+/**
+ * The account as seen by a client that logged in with this verifier. It looks dropped once that is revoked, except to a
+ * connection of an account without a lockout. Tokens and requests that carry the password are no connections.
+ */
+export function throughVerifier(account: LiveAccount, verifier: number, isConnection = false): LiveAccount {
+  return new VerifiedAccount(account, verifier, undefined, isConnection)
 }
 
 /** The account as seen by a client that logged in with a provider's token. It looks dropped while it is disabled. */
 export function throughToken(account: LiveAccount, token: ProviderToken): LiveAccount {
-  return new VerifiedAccount(account, undefined, token)
+  return new VerifiedAccount(account, undefined, token, false)
 }
 
 /** Every request reads `now` several times, and V8 is slow to call the getters of an object literal. */
@@ -140,20 +148,33 @@ class VerifiedAccount implements LiveAccount {
   readonly #account: LiveAccount
   readonly verifier: number | undefined
   readonly token: ProviderToken | undefined
+  readonly isConnection: boolean
+  readonly #timesDisabled: number | undefined
   /** The newest state of the account that is enabled and accepts the credential. */
   #verified: Account | null = null
 
-  constructor(account: LiveAccount, verifier: number | undefined, token: ProviderToken | undefined) {
+  constructor(
+    account: LiveAccount,
+    verifier: number | undefined,
+    token: ProviderToken | undefined,
+    isConnection: boolean,
+  ) {
     this.name = account.name
     this.#account = account
     this.verifier = verifier
     this.token = token
+    this.isConnection = isConnection
+    this.#timesDisabled = account.timesDisabled
   }
 
   get now(): Account | null {
     const { now } = this.#account
-    if (now !== this.#verified) this.#verified = isStillAuthenticated(now, this.verifier) ? now : null
+    if (now !== this.#verified) this.#verified = this.#isStillAuthenticated(now) ? now : null
     return this.#verified
+  }
+
+  get privilegesRevision(): number | undefined {
+    return this.#account.privilegesRevision
   }
 
   get isForgotten(): boolean {
@@ -163,12 +184,15 @@ class VerifiedAccount implements LiveAccount {
   hold(changed: () => void): () => void {
     return this.#account.hold(changed)
   }
-}
 
-function isStillAuthenticated(account: Account | null, verifier: number | undefined): boolean {
-  if (account?.isOn !== true) return false
-  if (verifier === undefined) return account.provider !== undefined
-  return verifier === 0 ? account.needsNoPassword : account.verifiers.some(({ id }) => id === verifier)
+  #isStillAuthenticated(account: Account | null): boolean {
+    const { verifier } = this
+    if (account?.isOn !== true) return false
+    if (verifier === undefined) return account.provider !== undefined
+    // Disabling the account is how such connections are ended, even if a lagging node applies its enabling right after.
+    if (this.isConnection && !hasLockout(account)) return this.#account.timesDisabled === this.#timesDisabled
+    return verifier === 0 ? account.needsNoPassword : account.verifiers.some(({ id }) => id === verifier)
+  }
 }
 
 const RESERVED: readonly string[] = ['root', 'default']

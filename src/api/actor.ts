@@ -12,7 +12,7 @@ export interface Actor {
   readonly owner: string
   /** The lowest role among its holders. What this role allows needs no grant. */
   readonly role: SqlRole
-  /** The account's revision, which changes when its privileges do. */
+  /** A revision of the account, which changes when its privileges do. */
   readonly revision: number
   /** D29: the roles that a provider's token grants to the session. Absent for any other login. */
   readonly tokenRoles?: readonly string[] | undefined
@@ -43,7 +43,8 @@ export function actorOf({ account }: Principal): Actor | null {
   if (account === null) return ROOT
   const { now } = account
   if (now?.isOn !== true) return null
-  const actor = { user: now.name, owner: ownerOf(now), role: sqlRoleOf(now), revision: now.revision }
+  const revision = account.privilegesRevision ?? now.revision
+  const actor = { user: now.name, owner: ownerOf(now), role: sqlRoleOf(now), revision }
   if (account.token === undefined) return actor
   return { ...actor, tokenRoles: account.token.roles, isEndUser: actor.role === 'none' }
 }
@@ -63,5 +64,5 @@ export function missingActorCode({ account }: Principal): ErrorCode {
 export function isUnchanged({ revision }: Actor, { account }: Principal): boolean {
   if (account === null) return true
   const { now } = account
-  return now?.isOn === true && now.revision === revision
+  return now?.isOn === true && (account.privilegesRevision ?? now.revision) === revision
 }

@@ -37,6 +37,12 @@ export interface LiveAccount {
   readonly isForgotten?: boolean
   /** Set by throughVerifier(). */
   readonly verifier?: number | undefined
+  /** Set by throughVerifier(): the login may outlast its password. */
+  readonly isConnection?: boolean
+  /** An earlier revision than that of `now`, if only passwords have changed since. */
+  readonly privilegesRevision?: number | undefined
+  /** How often this node has seen the account being disabled. */
+  readonly timesDisabled?: number
   /** Set by throughToken(). */
   readonly token?: ProviderToken | undefined
   /** `changed` is called asynchronously, once for several changes. The returned function releases the hold. */

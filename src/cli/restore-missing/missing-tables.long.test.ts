@@ -237,7 +237,7 @@ test('an index whose name another table has now is left out and named', async ()
 })
 
 test('who is absent is made again with all but a password, and has his rows', async () => {
-  await backup.rows(`CREATE USER dan PASSWORD 'x' ROLE service EMAIL 'dan@x';
+  await backup.rows(`CREATE USER dan PASSWORD 'x' ROLE service EMAIL 'dan@x' LOCKOUT OFF;
     CREATE USER TABLE shop.own (id INT PRIMARY KEY);
     EXECUTE AS USER 'dan' (INSERT INTO shop.own VALUES (7)); INSERT INTO shop.own VALUES (8)`)
   await new Promise((resolve) => {
@@ -247,8 +247,8 @@ test('who is absent is made again with all but a password, and has his rows', as
   const { made, notes, counts } = await bring()
   assert.deepEqual([made, counts.brought, counts.failed], [['user dan', 'table shop.own'], 2, 0])
   assert.match(notes.join(), /^These users were restored without a password and cannot log in: dan\./)
-  const users = "SELECT role, email, deleted_at FROM system.users WHERE user_id = 'dan'"
-  assert.deepEqual(await running.rows(users), [['service', 'dan@x', null]])
+  const users = "SELECT role, email, deleted_at, lockout FROM system.users WHERE user_id = 'dan'"
+  assert.deepEqual(await running.rows(users), [['service', 'dan@x', null, false]])
   const row = running.executor.store.get(accountKey('dan')) ?? Buffer.alloc(0)
   assert.match(decodeAccount('dan', row).acl, /~cart:\* .*\+get$/)
   assert.deepEqual(await running.rows("EXECUTE AS USER 'dan' (SELECT id FROM shop.own)"), [[7]])

@@ -4,7 +4,7 @@
  * belong to someone else by now.
  */
 
-import { type Account, accountOf } from '../../engine/accounts/account.ts'
+import { type Account, accountOf, hasLockout } from '../../engine/accounts/account.ts'
 import { must } from '../../lib/assert.ts'
 import type { DialectChoice } from '../../sql/environment.ts'
 import { quoteIdentifier } from '../../sql/functions/postgres/strings.ts'
@@ -159,6 +159,9 @@ export class MissingUsers {
       if (!hasOnlyGrants || role !== 'user')
         refusal ??= await run(`ALTER USER ${printText(name)} SET ROLE ${printText(role)}${address}`)
       else if (address !== '') refusal ??= await run(`ALTER USER ${printText(name)}${address}`)
+      // So far it has the lockout of its kind of account. A cluster before version 19 needs and accepts no other.
+      if (hasLockout(account) === Boolean(hasOnlyGrants))
+        refusal ??= await run(`ALTER USER ${printText(name)} SET LOCKOUT ${hasOnlyGrants ? 'ON' : 'OFF'}`)
       const rules = acl === '' ? [] : acl.split(' ')
       const state = [...(needsNoPassword ? ['nopass'] : []), isOn ? 'on' : 'off']
       refusal ??= await set('resetkeys', 'resetchannels', '-@all', ...rules, ...state)

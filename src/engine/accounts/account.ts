@@ -29,7 +29,7 @@ const DROPPED_AT = 31
 const TEXTS_AT = 39
 /** Rows store a role as its index in this list. */
 export const ROLES = ['user', 'service', 'dba', 'system'] as const
-const Flag = { on: 1, nopass: 2, erased: 4, onlyGrants: 8 } as const
+const Flag = { on: 1, nopass: 2, erased: 4, onlyGrants: 8, lockout: 16, noLockout: 32 } as const
 const SALT_SIZE = 16
 const KEY_SIZE = 32
 
@@ -43,6 +43,14 @@ const RANKS: Readonly<Record<SqlRole, number>> = { none: 0, user: 1, service: 2,
 
 export function sqlRoleOf({ role, hasOnlyGrants }: Account): SqlRole {
   return role === 'user' && hasOnlyGrants ? 'none' : role
+}
+
+/**
+ * Whether wrong passwords lock the account, and a new password closes its connections, as in KalamDB. Where that is not
+ * recorded, only an account of CREATE ROLE is known to expect PostgreSQL's behavior.
+ */
+export function hasLockout({ lockout, hasOnlyGrants }: Account): boolean {
+  return lockout ?? !hasOnlyGrants
 }
 
 export function isAtLeast(role: SqlRole, required: SqlRole): boolean {
@@ -78,6 +86,8 @@ export interface Account {
   readonly role: AccountRole
   /** F27: CREATE ROLE made it, so the role `user` gives it no SQL privileges. From cluster version 17 on. */
   readonly hasOnlyGrants?: true
+  /** See hasLockout(). From cluster version 19 on. */
+  readonly lockout?: boolean | undefined
   /** Only this user's tokens log in to it. It never changes, and excludes passwords. */
   readonly provider?: ProviderUser
   readonly isOn: boolean
@@ -147,13 +157,14 @@ export function accountOf(owner: string): Pick<Account, 'name' | 'incarnation'> 
 export function encodeAccount(account: Account): Buffer {
   const writer = new ByteWriter()
   const hasHashes = account.verifiers.some(({ isOfHash }) => isOfHash)
-  const { isOn, needsNoPassword, isErased, provider } = account
+  const { isOn, needsNoPassword, isErased, provider, lockout } = account
   writer.u8(hasHashes ? Format.withHashes : provider ? Format.withProvider : Format.first)
   writer.u8(
     (isOn ? Flag.on : 0) |
       (needsNoPassword ? Flag.nopass : 0) |
       (isErased ? Flag.erased : 0) |
-      (account.hasOnlyGrants ? Flag.onlyGrants : 0),
+      (account.hasOnlyGrants ? Flag.onlyGrants : 0) |
+      (lockout === undefined ? 0 : lockout ? Flag.lockout : Flag.noLockout),
   )
   writer.u8(ROLES.indexOf(account.role))
   writer.u32(account.incarnation)
@@ -191,6 +202,7 @@ export function decodeAccount(name: string, row: Buffer): Account {
     needsNoPassword: (flags & Flag.nopass) !== 0,
     isErased: (flags & Flag.erased) !== 0,
     ...((flags & Flag.onlyGrants) !== 0 && { hasOnlyGrants: true as const }),
+    ...((flags & (Flag.lockout | Flag.noLockout)) !== 0 && { lockout: (flags & Flag.lockout) !== 0 }),
     incarnation: reader.u32(),
     revision: reader.u64(),
     createdMs: reader.u64(),

@@ -1,4 +1,4 @@
-/** An authenticated identity: the principal and the password that it used. Its connections end with that password. */
+/** An authenticated identity: the principal and the password that it used. */
 import { type Principal, ROOT } from '../../api/execute.ts'
 import { UNAUTHENTICATED } from './unauthenticated.ts'
 

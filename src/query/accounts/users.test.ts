@@ -3,10 +3,12 @@
 import assert from 'node:assert/strict'
 import { pbkdf2Sync } from 'node:crypto'
 import { test } from 'node:test'
-import type { EditAccount } from '../../api/accounts.ts'
+import type { EditAccount, LoginResult } from '../../api/accounts.ts'
+import type { Consistency, LiveAccount } from '../../api/execute.ts'
 import { scramKeys } from '../../api/scram.ts'
 import type { Account } from '../../engine/accounts/account.ts'
-import { OIDC_LEVEL } from '../../protocol/cluster-versions.ts'
+import { FAILURES_MAX } from '../../engine/accounts/commands.ts'
+import { OIDC_LEVEL, RELEASE_19_LEVEL } from '../../protocol/cluster-versions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 
@@ -194,4 +196,75 @@ test('in postgres, a SCRAM verifier is stored as the verifier of its password', 
 test("D29: a provider's user gets no account before all nodes can read it", async () => {
   const create = `CREATE USER ann WITH OIDC '{"issuer": "https://a.example", "subject": "1"}'`
   assert.match(await new SqlNode({ engineLevel: OIDC_LEVEL - 1 }).message(create), /UPGRADING|upgrad/)
+})
+
+async function run(sql: SqlNode, dialect: 'classic' | 'postgres', text: string): Promise<void> {
+  assert.equal((await sql.answer(text, [], {}, { dialect })).error, null, text)
+}
+
+async function connect(sql: SqlNode, password: string, consistency: Consistency): Promise<LiveAccount> {
+  const login = await new Promise<LoginResult>((resolve) =>
+    sql.executor.accounts.logIn('app', Buffer.from(password), sql.options({ consistency }), resolve),
+  )
+  assert.ok(login.kind === 'right')
+  return login.account
+}
+
+async function isLockedByGuesses(sql: SqlNode): Promise<boolean> {
+  for (let i = 0; i < FAILURES_MAX; i++) await logIn(sql, 'app', 'guess')
+  return (await logIn(sql, 'app', 'one')) === 'locked'
+}
+
+test("PostgreSQL's accounts have no lockout, and KalamDB's keep theirs until it is turned off", async () => {
+  const cases: ['classic' | 'postgres', string, boolean][] = [
+    ['postgres', "CREATE USER app PASSWORD 'one'", false],
+    ['postgres', "CREATE USER app PASSWORD 'one' ROLE dba", false],
+    ['postgres', "CREATE USER app CREATEDB PASSWORD 'one'", false],
+    ['postgres', "CREATE ROLE app; ALTER ROLE app LOGIN PASSWORD 'one'", false],
+    ['postgres', "CREATE ROLE app LOGIN PASSWORD 'one'; ALTER USER app SET ROLE service", false],
+    ['postgres', "CREATE USER app PASSWORD 'one' LOCKOUT ON", true],
+    ['postgres', "CREATE ROLE app LOGIN PASSWORD 'one'; ALTER USER app SET LOCKOUT ON", true],
+    ['classic', "CREATE USER app PASSWORD 'one'", true],
+    ['classic', "CREATE USER app PASSWORD 'one'; ALTER USER app SET LOCKOUT OFF", false],
+  ]
+  for (const [dialect, texts, isLocked] of cases) {
+    const sql = new SqlNode()
+    for (const text of texts.split('; ')) await run(sql, dialect, text)
+    assert.equal(await isLockedByGuesses(sql), isLocked, texts)
+    assert.deepEqual(await sql.rows("SELECT lockout FROM system.users WHERE user_id = 'app'"), [[isLocked]])
+    const own = await sql.message('ALTER USER app SET LOCKOUT OFF', await sql.principalOf('app'))
+    assert.equal(/updated/.test(own), texts.includes('dba'), own)
+  }
+})
+
+test('without a lockout, a connection outlasts its password, but not a pause of its account', async () => {
+  const sql = new SqlNode()
+  await run(sql, 'postgres', "CREATE USER app PASSWORD 'one'")
+  const [connection, request] = [
+    await connect(sql, 'one', 'linearizable'),
+    await connect(sql, 'one', 'stale'),
+  ]
+  await run(sql, 'postgres', "ALTER USER app PASSWORD 'two'")
+  assert.deepEqual([connection.now?.name, request.now], ['app', null])
+  assert.equal(await logIn(sql, 'app', 'one'), 'wrong')
+  // A follower can apply both before it looks at its connections.
+  await run(sql, 'postgres', 'ALTER ROLE app NOLOGIN')
+  await run(sql, 'postgres', 'ALTER ROLE app LOGIN')
+  assert.equal(connection.now, null)
+  const next = await connect(sql, 'two', 'linearizable')
+  await run(sql, 'postgres', "ALTER USER app SET PASSWORD 'three' SET LOCKOUT ON")
+  assert.equal(next.now, null)
+})
+
+test('before cluster version 19 no lockout is recorded, and only accounts of CREATE ROLE go without', async () => {
+  for (const [text, isLocked] of [
+    ["CREATE USER app PASSWORD 'one'", true],
+    ["CREATE ROLE app LOGIN PASSWORD 'one'", false],
+  ] as const) {
+    const sql = new SqlNode({ engineLevel: RELEASE_19_LEVEL - 1 })
+    await run(sql, 'postgres', text)
+    assert.equal((await sql.principalOf('app')).account?.now?.lockout, undefined)
+    assert.equal(await isLockedByGuesses(sql), isLocked, text)
+    assert.match(await sql.message('ALTER USER app SET LOCKOUT OFF'), /UPGRADING|upgrad/)
+  }
 })

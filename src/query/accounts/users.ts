@@ -12,6 +12,7 @@ import type { StatementResult } from '../../api/sql.ts'
 import {
   type Account,
   type AccountRole,
+  hasLockout,
   isAtLeast,
   newAccount,
   type ProviderUser,
@@ -19,6 +20,7 @@ import {
 } from '../../engine/accounts/account.ts'
 import { ALL_PRIVILEGES } from '../../engine/accounts/acl/rules.ts'
 import { must } from '../../lib/assert.ts'
+import { RELEASE_19_LEVEL } from '../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { Name } from '../../sql/parser/query-syntax.ts'
@@ -58,10 +60,11 @@ export const createUser: RunnerOf<'create user'> = function* (call, { name, ifNo
   }
   // Without a ROLE, it is like an account that is created at its first login.
   const login = provider && { provider: providerUserIn(provider, name), hasOnlyGrants: true as const }
+  const lockout = call.environment.dialect === 'postgres' ? false : undefined
   try {
     yield* changeAccount(call, name, (before) => {
       if (before !== null && before.droppedMs === 0) throw exists
-      return applyChanges({ ...newAccount(name.text, before), ...login }, changes, call)
+      return applyChanges({ ...newAccount(name.text, before), ...login, lockout }, changes, call)
     })
   } catch (thrown) {
     if (ifNotExists && thrown === exists) return message(exists.message)
@@ -186,6 +189,9 @@ export function applyChanges(
         )
       }
       account = { ...account, email: value }
+    } else if (kind === 'lockout') {
+      if (environment.clusterVersion < RELEASE_19_LEVEL) throw refusal('UPGRADING')
+      account = { ...account, lockout: value === 'on' }
     } else if (kind === 'role') account = withRole(account, value, actor.role, at)
   }
   return { account, passwords }
@@ -200,7 +206,7 @@ function withRole(account: Account, name: string, actor: SqlRole, at: number): A
   // Admin privileges come and go with the role: a demoted admin keeps none of them.
   const isSameClass = isAtLeast(account.role, 'dba') === isAtLeast(role, 'dba')
   const { hasOnlyGrants: _, ...rest } = account
-  return { ...rest, role, acl: isSameClass ? account.acl : privilegesOf(role) }
+  return { ...rest, role, lockout: hasLockout(account), acl: isSameClass ? account.acl : privilegesOf(role) }
 }
 
 /** An admin has all privileges on keys and channels. Others have none until ACL SETUSER grants them. */

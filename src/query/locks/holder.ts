@@ -35,6 +35,7 @@ import { absentShard } from '../runtime/outcome.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import type { RunControl } from '../runtime/run-control.ts'
 import { StepLoop } from '../runtime/step-loop.ts'
+import { executeAsActor } from './actor-write.ts'
 import { LockEscalation, type Locking, mayOverdraw } from './escalation.ts'
 import type { HolderRegistry, RegisteredHolder } from './holder-registry.ts'
 import { failureOfResult, isDeadlock, sqlError, tooManyHolders } from './lock-failures.ts'
@@ -511,11 +512,8 @@ export class Holder implements RegisteredHolder {
       const sent = this.#number === 0 ? command : heldCommand(order, command)
       const options = { awaitsOutcome: this.#number !== 0, ...call.options }
       this.#isLastWrite = after === 'end'
-      // The authorization stamp has the account as it is at this attempt, and not as it was when the write was planned.
       const result = yield* this.#send(call, (onResult) =>
-        isUnchanged(call.actor, options.principal)
-          ? this.group.execute(sent, options, onResult)
-          : onResult(ACCOUNT_CHANGED),
+        executeAsActor(this.group, call.actor, sent, options, onResult),
       )
       this.#isLastWrite = false
       conflicts = readConflicts(result.reply)
@@ -595,5 +593,4 @@ type WriteMode = 'release' | 'keep' | 'try'
 type Writing = Pauses<ExecuteResult | StatementError>
 type OnResult = (result: ExecuteResult) => void
 
-const ACCOUNT_CHANGED: ExecuteResult = { reply: errorCodeReply('ACCOUNT_CHANGED'), error: 'ACCOUNT_CHANGED' }
 const UNKNOWN: ExecuteResult = { reply: errorCodeReply('UNKNOWN_OUTCOME'), error: 'UNKNOWN_OUTCOME' }

@@ -140,8 +140,8 @@ export const createLogin: RunnerOf<'create login'> = function* (call, { name, op
   roleChange(call, newRole(call.definitions.nextOid, name.text, null), roles, options)
   const account = yield* changeAccount(call, name, (before) => {
     if (before?.droppedMs === 0) throw exists
-    const added = { ...newAccount(name.text, before), ...(!isUser && { hasOnlyGrants: true as const }) }
-    return withLogin(added, options, call)
+    const kind = isUser ? { lockout: false } : { hasOnlyGrants: true as const }
+    return withLogin({ ...newAccount(name.text, before), ...kind }, options, call)
   })
   // The statement as a whole cannot start again, because it would find its own account.
   yield* runAttempts({

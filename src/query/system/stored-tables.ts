@@ -1,6 +1,6 @@
 /** System tables whose rows are read from the store and can be many: users, the audit log and consumer groups. */
 
-import { ACCOUNTS_RANGE, decodeAccount, nameAt } from '../../engine/accounts/account.ts'
+import { ACCOUNTS_RANGE, decodeAccount, hasLockout, nameAt } from '../../engine/accounts/account.ts'
 import { AUDIT_RANGE, decodeRecord } from '../../engine/accounts/audit.ts'
 import type { Row } from '../../engine/state/store.ts'
 import { GroupCursor } from '../../engine/topics/group-cursor.ts'
@@ -31,6 +31,7 @@ function root(host: QueryHost): SystemRow {
     updated_at: since,
     failed_login_attempts: 0,
     incarnation: 0,
+    lockout: false,
   })
 }
 
@@ -48,6 +49,7 @@ function user(host: QueryHost, { key, value }: Row): SystemRow {
     failed_login_attempts: account.failures,
     locked_until: time(account.lockedUntilMs),
     incarnation: account.incarnation,
+    lockout: hasLockout(account),
     ...(account.provider && { auth_type: 'oidc', auth_data: JSON.stringify(account.provider) }),
   })
 }

@@ -3,16 +3,30 @@
  * the log is applied. Other accounts take no memory here, however many there are.
  */
 
+import { isDeepStrictEqual } from 'node:util'
 import type { LiveAccount } from '../../api/execute.ts'
 import { type Account, decodeAccount } from '../../engine/accounts/account.ts'
 import type { AccountEvent } from '../../engine/effects/effects.ts'
+import { must } from '../../lib/assert.ts'
 import type { Scheduler, Task } from '../../lib/scheduler.ts'
 import { limits } from '../../protocol/limits.ts'
+
+/** Blanks the fields that do not affect what a client may do once it has logged in. */
+const NO_PRIVILEGES: Partial<Account> = {
+  verifiers: [],
+  revision: 0,
+  updatedMs: 0,
+  failures: 0,
+  lockedUntilMs: 0,
+  lastLoginMs: 0,
+}
 
 class CachedAccount implements LiveAccount {
   readonly name: string
   now: Account | null
   isForgotten = false
+  timesDisabled = 0
+  privilegesRevision: number | undefined
   readonly holders = new Set<{ readonly changed: () => void }>()
   readonly #cache: AccountCache
 
@@ -71,6 +85,11 @@ export class AccountCache {
     const known = this.#held.get(name) ?? this.#unheld.get(name)
     if (known === undefined) return
     const account = decodeAccount(name, row)
+    const before = must(known.now, 'state of a cached account')
+    if (!account.isOn && before.isOn) known.timesDisabled++
+    // A new password must not abort the transactions of the connections that outlast it.
+    const isSame = isDeepStrictEqual({ ...before, ...NO_PRIVILEGES }, { ...account, ...NO_PRIVILEGES })
+    known.privilegesRevision = isSame ? (known.privilegesRevision ?? before.revision) : undefined
     this.#set(known, account.droppedMs === 0 ? account : null)
   }
 

@@ -30,6 +30,7 @@ import {
   type Account,
   accountKey,
   decodeAccount,
+  hasLockout,
   nameAt,
   type ProviderUser,
   type ScramVerifier,
@@ -44,7 +45,12 @@ import { RowRead } from '../../engine/tables/read-rows.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { errorCode } from '../../lib/coded-error.ts'
 import type { Scheduler } from '../../lib/scheduler.ts'
-import { OIDC_LEVEL, PASSWORD_HASHES_LEVEL, POSTGRES_LEVEL } from '../../protocol/cluster-versions.ts'
+import {
+  OIDC_LEVEL,
+  PASSWORD_HASHES_LEVEL,
+  POSTGRES_LEVEL,
+  RELEASE_19_LEVEL,
+} from '../../protocol/cluster-versions.ts'
 import type { CommandSpec } from '../../protocol/commands.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import { errorCodeOf } from '../../protocol/kv-reply.ts'
@@ -205,7 +211,10 @@ export class AccountService implements Accounts, EffectsListener {
         if (broken !== null) return done({ text: broken })
         this.#withPasswords(draft, (account, failure) => {
           if (account === null) return done(failure)
-          const args = accountChange(before?.revision ?? 0, account)
+          // An older node would not store it, so the replicas would differ.
+          const lockout =
+            this.#options.group.state.engineLevel < RELEASE_19_LEVEL ? undefined : account.lockout
+          const args = accountChange(before?.revision ?? 0, { ...account, lockout })
           this.#write(changeAccount, args, options, (reply, refusal) => {
             if (refusal !== null) done({ code: refusal })
             else if (reply.toString() === CHANGED) done(null)
@@ -348,19 +357,20 @@ export class AccountService implements Accounts, EffectsListener {
     if (account === null || now?.isOn !== true || now.provider !== undefined) return { kind: 'wrong' }
     if (this.#isLocked(now)) return { kind: 'locked' }
     if (verifier === 0 && !now.needsNoPassword) {
-      this.#recordLogin(account.name, '0', options)
+      if (hasLockout(now)) this.#recordLogin(account.name, '0', options)
       const hasUnchecked = isScram && now.verifiers.some(({ isOfHash }) => isOfHash)
       return hasUnchecked ? { kind: 'wrong', hint: NO_SCRAM } : { kind: 'wrong' }
     }
-    const seen = throughVerifier(account, verifier)
-    if (seen.now === null) return { kind: 'wrong' }
+    if (throughVerifier(account, verifier).now === null) return { kind: 'wrong' }
+    // A stale login may have used a password that is already replaced, so it must end when this node learns that.
+    const seen = throughVerifier(account, verifier, options.consistency !== 'stale')
     const isOld = now.lastLoginMs + LOGIN_MS < this.#options.group.logTimeMs()
     if (now.failures > 0 || isOld) this.#recordLogin(account.name, '1', options)
     return { kind: 'right', account: seen, verifier }
   }
 
   #isLocked(account: Account | null): boolean {
-    return account !== null && account.lockedUntilMs > this.#options.group.logTimeMs()
+    return account !== null && hasLockout(account) && account.lockedUntilMs > this.#options.group.logTimeMs()
   }
 
   /** Not awaited, so that an attacker learns nothing from the response time. */

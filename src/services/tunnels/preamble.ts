@@ -17,6 +17,8 @@ export interface TunnelPreamble {
   readonly incarnation: number
   /** The id of the password with which the client has logged in; null if the account did not log in itself. */
   readonly verifier: number | null
+  /** See throughVerifier(). A node before cluster version 19 ignores it, and requires the password to be current. */
+  readonly isConnection: boolean
   /** D30: the token with which the client has logged in. From cluster version 18 on. */
   readonly token?: ProviderToken | undefined
   readonly consistency: Consistency
@@ -25,14 +27,16 @@ export interface TunnelPreamble {
   readonly leftMs: number
 }
 
-const Flag = { continued: 1, token: 2 } as const
+const Flag = { continued: 1, token: 2, connection: 4 } as const
 
 export function encodePreamble(preamble: TunnelPreamble): Buffer {
   const writer = new ByteWriter()
   writer.text(preamble.service)
   writer.u8(preamble.shard)
-  const { token } = preamble
-  writer.u8((preamble.isContinued ? Flag.continued : 0) | (token ? Flag.token : 0))
+  const { token, isContinued, isConnection } = preamble
+  writer.u8(
+    (isContinued ? Flag.continued : 0) | (token ? Flag.token : 0) | (isConnection ? Flag.connection : 0),
+  )
   writer.u64(preamble.catalogVersion)
   writer.text(preamble.account)
   writer.u64(preamble.incarnation)
@@ -55,6 +59,7 @@ export function decodePreamble(message: Buffer): TunnelPreamble & { readonly pay
     service,
     shard,
     isContinued: (flags & Flag.continued) !== 0,
+    isConnection: (flags & Flag.connection) !== 0,
     catalogVersion: reader.u64(),
     account: reader.text(),
     incarnation: reader.u64(),

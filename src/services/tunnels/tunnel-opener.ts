@@ -107,6 +107,7 @@ export class TunnelOpener {
       account: account?.name ?? '',
       incarnation: account?.now?.incarnation ?? 0,
       verifier: account?.verifier ?? null,
+      isConnection: account?.isConnection === true,
       token: account?.token,
       consistency,
       minRevision,

@@ -131,7 +131,7 @@ export class TunnelService implements ShardTunnels {
 
   /** This node's accounts are at least as new as the sender's, because every change to one is a catalog record. */
   #identify(
-    { account: name, incarnation, verifier, token }: TunnelPreamble,
+    { account: name, incarnation, verifier, isConnection, token }: TunnelPreamble,
     done: (principal: Principal | ErrorCode) => void,
   ): void {
     const { accounts, meta } = this.#options
@@ -140,7 +140,7 @@ export class TunnelService implements ShardTunnels {
       if (error !== null) return done('NOT_READY')
       let account = found
       if (found !== null && token !== undefined) account = throughToken(found, token)
-      else if (found !== null && verifier !== null) account = throughVerifier(found, verifier)
+      else if (found !== null && verifier !== null) account = throughVerifier(found, verifier, isConnection)
       done(account?.now?.incarnation === incarnation ? { name, account } : 'UNAUTHENTICATED')
     })
   }

@@ -23,7 +23,7 @@ export function parseAlterUser(reader: TokenReader, at: number): StatementSyntax
   reader.expect('user')
   const name = parseUserName(reader)
   reader.take('with')
-  if (reader.isEnd()) reader.fail('SET PASSWORD, SET ROLE, SET EMAIL or RESTORE is expected')
+  if (reader.isEnd()) reader.fail('SET PASSWORD, SET ROLE, SET EMAIL, SET LOCKOUT or RESTORE is expected')
   return { kind: 'alter user', name, changes: parseChanges(reader), at }
 }
 
@@ -70,7 +70,16 @@ function parseChanges(reader: TokenReader): UserChange[] {
         `the user option ${reader.word.toUpperCase()}`,
         'a user has a PASSWORD, a ROLE and an EMAIL',
       )
-    const option = reader.expectOne(['password', 'role', 'email', 'restore', 'oauth', 'oidc', 'internal'])
+    const option = reader.expectOne([
+      'password',
+      'role',
+      'email',
+      'lockout',
+      'restore',
+      'oauth',
+      'oidc',
+      'internal',
+    ])
     switch (option) {
       case 'password':
         changes.push({ kind: 'password', value: reader.quoted('a password in single quotes'), at })
@@ -80,6 +89,9 @@ function parseChanges(reader: TokenReader): UserChange[] {
         break
       case 'email':
         changes.push({ kind: 'email', value: reader.quoted('an email address in single quotes'), at })
+        break
+      case 'lockout':
+        changes.push({ kind: 'lockout', value: reader.expectOne(['on', 'off']), at })
         break
       case 'restore':
         changes.push({ kind: 'restore', value: '', at })

@@ -296,8 +296,8 @@ export type TableChange = Positioned &
   )
 
 export interface UserChange extends Positioned {
-  readonly kind: 'password' | 'role' | 'email' | 'restore' | 'provider'
-  /** '' for RESTORE, and JSON for a provider. */
+  readonly kind: 'password' | 'role' | 'email' | 'restore' | 'provider' | 'lockout'
+  /** '' for RESTORE, `on` or `off` for LOCKOUT, and JSON for a provider. */
   readonly value: string
 }
 

@@ -67,7 +67,7 @@ const COLUMNS = {
     users: `user_id, username, password_hash, role, email?, auth_type, auth_data?, storage_mode, storage_id?,
       created_at TIMESTAMP, updated_at TIMESTAMP, last_seen TIMESTAMP?, deleted_at TIMESTAMP?,
       failed_login_attempts INT, locked_until TIMESTAMP?, last_login_at TIMESTAMP?,
-      incarnation INT`,
+      incarnation INT, lockout BOOLEAN`,
     audit_log: `audit_id, timestamp TIMESTAMP, actor_user_id, actor_username, action, target, details?, ip_address?,
       subject_user_id?, times INT, last_timestamp TIMESTAMP`,
     cluster: `cluster_id, node_id, role, status, rpc_addr, api_addr, is_self BOOLEAN, is_leader BOOLEAN,
