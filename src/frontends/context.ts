@@ -8,6 +8,7 @@ import type { Session } from '../api/execute.ts'
 import type { Executor } from '../api/executor.ts'
 import { must } from '../lib/assert.ts'
 import type { Clock, Timer } from '../lib/clock.ts'
+import { SerialQueue } from '../lib/serial-queue.ts'
 import { RefusalReporter } from '../transport/refusal-reporter.ts'
 import { ClusterTopology } from './cluster/topology.ts'
 import { CommandIndex, type LocalCommandOf } from './command-index.ts'
@@ -97,6 +98,8 @@ export class FrontendContext {
   readonly closeHooks: (() => void)[] = []
   /** Called when the last connection is gone, or the listeners could not be opened. */
   readonly stopHooks: (() => void)[] = []
+  /** The long JSON texts that wait to be parsed. */
+  readonly longJson = new SerialQueue((run) => this.executor.scheduler.enqueue(run))
 
   constructor(options: FrontendOptions, local: readonly LocalCommandOf<FrontendContext>[]) {
     this.executor = options.executor

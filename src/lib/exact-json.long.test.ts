@@ -1,8 +1,18 @@
 /** Property tests of exact JSON: it preserves the digits of numbers and otherwise behaves like JSON.parse(). */
+
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import * as fc from 'fast-check'
-import { exactNumber, type Json, JsonNumber, readJson, writeJson } from './exact-json.ts'
+import {
+  exactNumber,
+  type Json,
+  JsonNumber,
+  readJson as readAtOnce,
+  readJsonInSteps,
+  writeJson,
+  writeJsonInSteps,
+} from './exact-json.ts'
+import { atOnce } from './long-work.ts'
 
 const SEED = 20_261_223
 /** Realistic number literals, most of which a double would print differently. */
@@ -41,11 +51,16 @@ function asDoubles(value: Json): unknown {
   return Object.fromEntries(Object.entries(value).map(([name, member]) => [name, asDoubles(member)]))
 }
 
+const BOUNDS = { depth: 1_000, values: 1_000_000, names: 1_000_000 }
+const readJson = (text: string): Json => atOnce(readJsonInSteps(text, BOUNDS))
+
 describe('any document', () => {
   test('is read as JSON.parse() reads it, but for the digits', async () => {
     await fc.assert(
       fc.property(documentText, (text) => {
         assert.deepEqual(asDoubles(readJson(text)), JSON.parse(text))
+        assert.deepEqual(readAtOnce(text), readJson(text))
+        assert.deepEqual(readJson(atOnce(writeJsonInSteps(readJson(text)))), readJson(text))
       }),
       { seed: SEED, numRuns: 2_000 },
     )
@@ -84,10 +99,17 @@ test('members named __proto__ are members, and of two with one name the last one
   assert.equal(({} as { polluted?: number }).polluted, undefined)
 })
 
+test('a long document is read and written in many steps', () => {
+  const text = `{"rows":[${Array.from({ length: 20_000 }, (_, at) => `{"id":${at},"price":1.50}`).join(',')}]}`
+  assert.ok([...readJsonInSteps(text, BOUNDS)].length > 10)
+  assert.ok([...writeJsonInSteps(readJson(text))].length > 10)
+  assert.equal(writeJson(readJson(text)), text)
+})
+
 test('depth is bounded', () => {
   const deep = (levels: number): string => `${'['.repeat(levels)}1.0${']'.repeat(levels)}`
   assert.equal(writeJson(readJson(deep(1_000))), deep(1_000))
-  assert.throws(() => readJson(deep(100_000)), /nested more than/)
+  assert.throws(() => readAtOnce(deep(100_000)), /nested more than/)
 })
 
 test('a double is given where it says exactly the same number', () => {

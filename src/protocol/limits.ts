@@ -57,6 +57,12 @@ export const limits = {
   uploadedFileBytes: 25 * MiB,
   /** Size of a JSON request body for /v1/batch, /v1/txn and /v1/command. */
   jsonBodyBytes: 32 * MiB,
+  /** Values in a JSON body or a patched value. An array, an object and a number such as `1.10` count as four. */
+  jsonValues: 3_000_000,
+  /** Different member names in it. */
+  jsonNames: 250_000,
+  /** Its nesting depth. */
+  jsonDepth: 1_024,
   /** Retention time of an idempotency key, measured by the timestamps in the log. */
   idempotencyMs: 24 * 60 * 60 * 1000,
 

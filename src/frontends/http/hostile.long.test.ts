@@ -463,7 +463,25 @@ const bodies: readonly Case[] = [
   {
     name: 'a tower of brackets',
     bytes: post('/v1/batch', '['.repeat(500_000)),
-    expected: is(400, 'BAD_REQUEST'),
+    expected: says('TOO_LARGE', 'jsonDepth'),
+  },
+  {
+    name: 'too many objects',
+    bytes: post('/v1/batch', `[${'{},'.repeat(limits.jsonValues / 4)}0]`),
+    expected: says('TOO_LARGE', 'jsonValues'),
+  },
+  {
+    name: 'too many numbers',
+    bytes: post('/v1/command', `[${'0,'.repeat(limits.jsonValues)}0]`),
+    expected: says('TOO_LARGE', 'jsonValues'),
+  },
+  {
+    name: 'too many names',
+    bytes: post(
+      '/v1/txn',
+      `{${Array.from({ length: limits.jsonNames }, (_, at) => `"k${at}":0,`).join('')}"":0}`,
+    ),
+    expected: says('TOO_LARGE', 'jsonNames'),
   },
   {
     name: 'a prototype',

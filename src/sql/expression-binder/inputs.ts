@@ -346,8 +346,10 @@ function numberInput(text: string, dialect: Dialect): TypedValue {
   }
   if (dialect === 'postgres') return { type: { kind: 'numeric' }, value: readNumeric(text) }
   const decimal = size !== 0 && (size >= DECIMAL_MAX || size < DECIMAL_MIN) ? null : readDecimal(text)
-  if (decimal === null) return { type: { kind: 'double' }, value: readDouble(text) }
-  return { type: typeOfDecimal(decimal), value: decimal }
+  if (decimal !== null) return { type: typeOfDecimal(decimal), value: decimal }
+  const value = readDouble(text)
+  if (value === null) throw new SqlFailure('OUT_OF_RANGE', ['double precision'])
+  return { type: { kind: 'double' }, value }
 }
 
 /** The narrowest type that holds `value`. */

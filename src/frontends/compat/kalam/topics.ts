@@ -15,6 +15,7 @@ import { limits } from '../../../protocol/limits.ts'
 import type { FrontendContext } from '../../context.ts'
 import { type HttpCall, type HttpCalls, takeRawBodies } from '../../http/call.ts'
 import type { CallReply } from '../../http/exchange.ts'
+import { jsonBody } from '../../http/json-body.ts'
 import { beginLongRequest } from '../../http/long-request.ts'
 import { badRequest, ProblemError } from '../../http/problem.ts'
 import { onResponseEnd } from '../../http/responses/response-end.ts'
@@ -27,7 +28,6 @@ import {
   statementFailure,
 } from '../../http/sql/failures.ts'
 import { JsonFields, shown } from '../../http/v1/fields.ts'
-import { jsonBody } from '../../http/v1/txn.ts'
 import type { RequestRejection } from '../../security/auth-failures.ts'
 
 const BODY_BYTES = 64 * 1024

@@ -1,11 +1,16 @@
 /** Request bodies of the Django store's API, with the validation and messages of its serializers. */
+import { isJsonObject, type Json, JsonNumber } from '../../../lib/exact-json.ts'
 import { limits } from '../../../protocol/limits.ts'
 import type { HttpCall } from '../../http/call.ts'
+import { clientJson } from '../../http/json-body.ts'
+import { ProblemError } from '../../http/problem.ts'
 import { detail, KvStoreError } from './replies.ts'
 
 /** The limit of the store's tables, in characters. */
 export const KEY_LENGTH_MAX = 255
 export const BATCH_ITEMS_MAX = 10_000
+/** Django's limit. */
+const FORM_FIELDS_MAX = 1_000
 
 const REQUIRED = 'This field is required.'
 const BLANK = 'This field may not be blank.'
@@ -21,16 +26,16 @@ export interface BatchItem {
 type Fields = Readonly<Record<string, unknown>>
 
 /** The value of PUT's body. */
-export function putValue(call: HttpCall): string {
-  const { value } = fieldsOf(call)
+export async function putValue(call: HttpCall): Promise<string> {
+  const { value } = await fieldsOf(call)
   const problem = problemOf(value)
   if (problem !== null) throw new KvStoreError(400, { value: [problem] })
   return value as string
 }
 
 /** The items of a batch: at least one, each key once. */
-export function batchItems(call: HttpCall): readonly BatchItem[] {
-  const { items } = fieldsOf(call)
+export async function batchItems(call: HttpCall): Promise<readonly BatchItem[]> {
+  const { items } = await fieldsOf(call)
   if (items === undefined) throw itemsRefusal(REQUIRED)
   if (items === null) throw itemsRefusal(NULL)
   if (!Array.isArray(items)) throw itemsRefusal(`Expected a list of items but got type "${typeName(items)}".`)
@@ -54,10 +59,10 @@ function itemsRefusal(text: string): KvStoreError {
 }
 
 function itemProblems(item: unknown): Record<string, unknown> {
-  if (typeof item !== 'object' || item === null || Array.isArray(item)) {
+  if (!isJsonObject(item)) {
     return { non_field_errors: [`Invalid data. Expected a dictionary, but got ${typeName(item)}.`] }
   }
-  const { key, value } = item as Fields
+  const { key, value } = item
   const ofKey = problemOf(key) ?? (key === '' ? BLANK : keyProblem(key as string))
   const ofValue = problemOf(value)
   return { ...(ofKey === null ? {} : { key: [ofKey] }), ...(ofValue === null ? {} : { value: [ofValue] }) }
@@ -73,24 +78,32 @@ function problemOf(value: unknown): string | null {
 }
 
 /** Parses a JSON object or a form. `curl -d` without a content type labels JSON as a form. */
-function fieldsOf(call: HttpCall): Fields {
+async function fieldsOf(call: HttpCall): Promise<Fields> {
   const { body } = call
   const type = (call.header('content-type') ?? '').split(';', 1)[0]?.trim().toLowerCase() ?? ''
   const isForm = type === 'application/x-www-form-urlencoded' && body[0] !== 0x7b
-  if (isForm || body.length === 0) return Object.fromEntries(new URLSearchParams(body.toString()))
+  if (isForm || body.length === 0) return formFields(body)
   if (!['', 'application/json', 'application/x-www-form-urlencoded'].includes(type)) {
     throw detail(415, `Unsupported media type "${type}" in request.`)
   }
-  const value = parse(body)
-  if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Fields
+  const value = await parse(call)
+  if (isJsonObject(value)) return value
   const text = `Invalid data. Expected a dictionary, but got ${typeName(value)}.`
   throw new KvStoreError(400, { non_field_errors: [text] })
 }
 
-function parse(body: Buffer): unknown {
+function formFields(body: Buffer): Fields {
+  const text = body.toString()
+  if (text.split('&', FORM_FIELDS_MAX + 1).length > FORM_FIELDS_MAX)
+    throw detail(400, `A form may have at most ${FORM_FIELDS_MAX} fields.`)
+  return Object.fromEntries(new URLSearchParams(text))
+}
+
+async function parse({ frontend, body }: HttpCall): Promise<Json> {
   try {
-    return JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(body))
+    return await clientJson(frontend, new TextDecoder('utf-8', { fatal: true }).decode(body))
   } catch (error) {
+    if (error instanceof ProblemError) throw detail(413, error.message)
     throw detail(400, `JSON parse error - ${(error as Error).message}`)
   }
 }
@@ -99,6 +112,7 @@ function parse(body: Buffer): unknown {
 function typeName(value: unknown): string {
   if (Array.isArray(value)) return 'list'
   if (value === null) return 'NoneType'
+  if (value instanceof JsonNumber) return /^-?\d+$/.test(value.text) ? 'int' : 'float'
   if (typeof value === 'number') return Number.isInteger(value) ? 'int' : 'float'
   const names: Readonly<Record<string, string>> = { string: 'str', boolean: 'bool', object: 'dict' }
   return names[typeof value] ?? typeof value

@@ -109,7 +109,7 @@ async function putKey(call: HttpCall): Promise<void> {
   const key = keyOf(call)
   const problem = keyProblem(key)
   if (problem !== null) throw new KvStoreError(400, { key: [problem] })
-  const value = putValue(call)
+  const value = await putValue(call)
   const [result] = (await write(call, 'to quorum', [putOf(key, value)])).results
   if (result === undefined || result.item === null) throw detail(500, 'Internal server error')
   send(call.reply, result.found ? 200 : 201, entryJson(key, value, result.item))
@@ -124,7 +124,7 @@ async function deleteKey(call: HttpCall): Promise<void> {
 
 /** The batch is one command, so it is atomic. */
 async function putBatch(call: HttpCall): Promise<void> {
-  const items = batchItems(call)
+  const items = await batchItems(call)
   const operations = items.map(({ key, value }) => putOf(key, value))
   const { results } = await write(call, 'batch to quorum', operations)
   const entries = items.map(({ key, value }, at) => {

@@ -2,15 +2,18 @@
  * VikDB's HTTP API: /kv/{key}, /kv/batch and /kv/range, with its bodies, statuses and redirects
  * (docs/migration/vikdb.md). Keys and values are bytes, sent in base64.
  */
+
 import type { Readable } from 'node:stream'
 import type { FastifyInstance, FastifyReply } from 'fastify'
 import type { ExecuteResult } from '../../../api/execute.ts'
+import { isJsonObject, type Json } from '../../../lib/exact-json.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { errorCodeOf } from '../../../protocol/kv-reply.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { isErrorReply } from '../../../protocol/reply.ts'
 import type { FrontendContext } from '../../context.ts'
 import { errorText, type HttpCall, type HttpCalls, takeRawBodies } from '../../http/call.ts'
+import { clientJson } from '../../http/json-body.ts'
 import { logFailure, ProblemError } from '../../http/problem.ts'
 import { jsonText } from '../../http/responses/json-chunks.ts'
 import { decodePercent } from '../../http/v1/percent.ts'
@@ -79,8 +82,9 @@ async function dispatch(call: HttpCall, streams: Set<Readable>): Promise<void> {
   const { method, originalUrl } = call.request
   const path = pathOf(originalUrl)
   if (path === PREFIX) return failed(call.reply, 400, 'key is required')
-  if (path === RANGE && (method === 'GET' || method === 'POST'))
-    return sendRange(call, boundsOf(call), streams)
+  if (path === RANGE && method === 'GET') return sendRange(call, boundsOf(originalUrl), streams)
+  if (path === RANGE && method === 'POST')
+    return sendRange(call, rangeFields(await decodeBody(call)), streams)
   if (path === BATCH && method === 'POST') return putBatch(call)
   const isKey = path !== RANGE && path !== BATCH
   if (isKey && method === 'GET') return getKey(call, keyIn(path))
@@ -102,7 +106,7 @@ async function getKey(call: HttpCall, key: Buffer): Promise<void> {
 }
 
 async function putKey(call: HttpCall, key: Buffer): Promise<void> {
-  const value = decodeStandard(textField(decodeBody(call.body), 'value'))
+  const value = decodeStandard(textField(await decodeBody(call), 'value'))
   if (typeof value === 'number') throw new FormError(400, `invalid base64 value: ${illegalAt(value)}`)
   checkSizes([key], [value])
   return write(call, 'set', [key, value], { message: 'key stored successfully' })
@@ -110,15 +114,14 @@ async function putKey(call: HttpCall, key: Buffer): Promise<void> {
 
 /** The batch is one command, so it is atomic. For a duplicate key, the last value wins. */
 async function putBatch(call: HttpCall): Promise<void> {
-  const { keys, values } = decodeBatch(call.body)
+  const { keys, values } = decodeBatch(await decodeBody(call))
   if (keys.length === 0) return succeeded(call)
   checkSizes(keys, values)
   const args = keys.flatMap((key, at) => [key, values[at] as Buffer])
   return write(call, 'mset', args, { count: keys.length })
 }
 
-function boundsOf({ request: { method, originalUrl }, body }: HttpCall): Bounds {
-  if (method === 'POST') return rangeFields(body)
+function boundsOf(originalUrl: string): Bounds {
   const query = originalUrl.split('?').slice(1).join('?')
   const start = parameter(query, 'start')
   const end = parameter(query, 'end')
@@ -215,17 +218,18 @@ const MAX_ITEMS = limits.requestArguments / 2
  * Request bodies are parsed as VikDB's JSON decoder did: field names ignore case, the last duplicate wins, unknown
  * fields are skipped and missing ones are empty.
  */
-function decodeBody(body: Buffer): Fields {
+async function decodeBody({ frontend, body }: HttpCall): Promise<Fields> {
   if (body.length === 0) throw invalid('EOF')
-  let value: unknown
+  let value: Json
   try {
-    value = JSON.parse(body.toString())
+    value = await clientJson(frontend, body)
   } catch (error) {
+    if (error instanceof ProblemError) throw new FormError(413, error.message)
     throw invalid((error as Error).message)
   }
   if (value === null) return {}
-  if (typeof value !== 'object' || Array.isArray(value)) throw invalid('expected an object')
-  return value as Fields
+  if (!isJsonObject(value)) throw invalid('expected an object')
+  return value
 }
 
 function textField(fields: Fields, name: string): string {
@@ -235,8 +239,7 @@ function textField(fields: Fields, name: string): string {
 }
 
 /** Decodes equally many keys and values. */
-function decodeBatch(body: Buffer): { readonly keys: Buffer[]; readonly values: Buffer[] } {
-  const fields = decodeBody(body)
+function decodeBatch(fields: Fields): { readonly keys: Buffer[]; readonly values: Buffer[] } {
   const keys = listField(fields, 'keys')
   const values = listField(fields, 'values')
   if (keys.length !== values.length) {
@@ -248,8 +251,7 @@ function decodeBatch(body: Buffer): { readonly keys: Buffer[]; readonly values: 
 }
 
 /** The bounds of POST /kv/range. */
-function rangeFields(body: Buffer): Bounds {
-  const fields = decodeBody(body)
+function rangeFields(fields: Fields): Bounds {
   const start = textField(fields, 'start_key')
   const end = textField(fields, 'end_key')
   if (start === '') throw new FormError(400, 'start_key is required')

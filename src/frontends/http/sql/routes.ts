@@ -2,6 +2,7 @@
 
 import type { FastifyInstance } from 'fastify'
 import type { ResultColumn, SqlRunResult } from '../../../api/sql.ts'
+import { atOnce } from '../../../lib/long-work.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { REFUSE_MILLISECONDS } from '../../../protocol/milliseconds.ts'
 import { peerOf } from '../../connection/addresses.ts'
@@ -10,13 +11,13 @@ import type { MultiplexedRoutes } from '../../multiplex/routes.ts'
 import { type ApiCall, type HttpCall, type HttpCalls, takeRawBodies } from '../call.ts'
 import { FORM_TYPE } from '../files/multipart.ts'
 import { formBytes, readSqlForm, type SqlForm } from '../files/upload.ts'
+import { hasLongBody, inSlices, jsonBody, longJsonBody } from '../json-body.ts'
 import { beginLongRequest } from '../long-request.ts'
 import { ProblemError } from '../problem.ts'
 import { coalesce } from '../responses/json-chunks.ts'
 import { sendChunks } from '../responses/send-chunks.ts'
 import { parseQuery } from '../v1/query.ts'
 import { idempotencyOf, readConsistencyOf } from '../v1/request.ts'
-import { jsonBody } from '../v1/txn.ts'
 import { successChunks } from './envelope.ts'
 import {
   batchFailure,
@@ -97,7 +98,10 @@ async function query(
   keepRequestId(call)
   call.query = parseQuery(call.request.originalUrl, PARAMETERS)
   const form = readForm === undefined ? undefined : await readForm()
-  const body = sqlBodyOf(form?.members ?? jsonBody(call), call.query.flag(REFUSE_MILLISECONDS))
+  const isLong = form === undefined && hasLongBody(call)
+  const members = isLong ? await longJsonBody(call) : (form?.members ?? jsonBody(call))
+  const reading = sqlBodyOf(members, call.query.flag(REFUSE_MILLISECONDS))
+  const body = isLong ? await inSlices(frontend, reading) : atOnce(reading)
   const { text, batch, dialect } = body
   const budget = new ResultBudget(frontend.responseBudget, reply.raw, text)
   let last: JsonRows | null = null

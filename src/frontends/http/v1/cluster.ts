@@ -4,12 +4,12 @@ import type { AdminRequest, NodeStatus, PeerStatus } from '../../../api/execute.
 import { explainAnswer } from '../../../protocol/membership-answers.ts'
 import { asSeenFrom } from '../../replication.ts'
 import type { HttpCall } from '../call.ts'
+import { jsonBody } from '../json-body.ts'
 import { ProblemError } from '../problem.ts'
 import { type ApiRoute, json } from './api.ts'
 import { JsonFields } from './fields.ts'
 import { reference } from './openapi.ts'
 import { sendEmpty, sendJson } from './response.ts'
-import { jsonBody } from './txn.ts'
 
 /** The largest body here: two names. */
 const BODY_BYTES = 16 * 1024

@@ -14,12 +14,12 @@ import type { FrontendContext } from '../../context.ts'
 import type { LocalCommand } from '../../local-command.ts'
 import type { CommandEntry } from '../../registry/commands.ts'
 import { type ApiCall, errorText } from '../call.ts'
+import { hasLongBody, jsonBody, longJsonBody } from '../json-body.ts'
 import { badRequest, type Problem, ProblemError } from '../problem.ts'
 import { JsonFields, shown } from './fields.ts'
 import { replyJson } from './reply-json.ts'
 import { databaseOf, executeOnce, idempotencyOf, readConsistencyOf } from './request.ts'
 import { sendJson } from './response.ts'
-import { jsonBody } from './txn.ts'
 
 /** The local commands that need no connection. No executor command needs one either. */
 const CONNECTIONLESS: ReadonlySet<string> = new Set([
@@ -68,7 +68,7 @@ interface Outcome {
 }
 
 export async function command(call: ApiCall): Promise<void> {
-  const { given, plain } = wordsOf(call)
+  const { given, plain } = wordsOf(hasLongBody(call) ? await longJsonBody(call) : jsonBody(call))
   const isOnce = given === plain || ONCE.test(given[0]?.toString('latin1') ?? '')
   let outcome = await run(call, isOnce ? plain : given)
   // A command that rejected its arguments had no effect (except ONCE). Retry with integers as plain digits.
@@ -82,8 +82,7 @@ export async function command(call: ApiCall): Promise<void> {
 }
 
 /** The words as given, and with integers as plain digits. If nothing differs, both are the same array. */
-function wordsOf(call: ApiCall): { readonly given: readonly Buffer[]; readonly plain: readonly Buffer[] } {
-  const body = jsonBody(call)
+function wordsOf(body: Json): { readonly given: readonly Buffer[]; readonly plain: readonly Buffer[] } {
   const given = words(body, (number) => number.text)
   const isPlain = !Array.isArray(body) || body.every((word) => wholeText(word) === null)
   return { given, plain: isPlain ? given : words(body, (number) => wholeText(number) ?? number.text) }

@@ -8,6 +8,7 @@ import { errorCodeOf } from '../../../protocol/kv-reply.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { isErrorReply } from '../../../protocol/reply.ts'
 import { type ApiCall, errorText } from '../call.ts'
+import { jsonBody } from '../json-body.ts'
 import { badRequest, ProblemError } from '../problem.ts'
 import { type ApiRoute, json } from './api.ts'
 import { JsonFields } from './fields.ts'
@@ -17,7 +18,6 @@ import { parseInteger } from './query.ts'
 import { replyParts } from './reply-json.ts'
 import { leaseOwnerOf, readConsistencyOf } from './request.ts'
 import { sendEmpty, sendJson } from './response.ts'
-import { jsonBody } from './txn.ts'
 
 const BODY_BYTES = 1024
 const { grantLease, renewLease, revokeLease, readLease } = leaseCommands

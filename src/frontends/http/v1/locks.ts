@@ -5,6 +5,7 @@ import type { Command } from '../../../protocol/commands.ts'
 import { checkKvOperation } from '../../../protocol/kv.ts'
 import { limits } from '../../../protocol/limits.ts'
 import type { ApiCall } from '../call.ts'
+import { hasLongBody, jsonBody, longJsonBody } from '../json-body.ts'
 import { badRequest, ProblemError } from '../problem.ts'
 import { type ApiRoute, json } from './api.ts'
 import { JsonFields } from './fields.ts'
@@ -13,7 +14,6 @@ import { reference } from './openapi.ts'
 import { db, idempotencyKey } from './parameters.ts'
 import { databaseOf, executeOnce, idempotencyOf, leaseOwnerOf } from './request.ts'
 import { sendJson } from './response.ts'
-import { jsonBody } from './txn.ts'
 
 const FIELDS = ['key', 'key_base64', 'value', 'value_base64', 'type', 'ttl']
 
@@ -41,7 +41,8 @@ export const lockRoute: ApiRoute = {
 }
 
 async function join(call: ApiCall): Promise<void> {
-  const fields = new JsonFields('the body', jsonBody(call), FIELDS)
+  const body = hasLongBody(call) ? await longJsonBody(call) : jsonBody(call)
+  const fields = new JsonFields('the body', body, FIELDS)
   const [key, value, contentType] = [fields.bytes('key'), fields.bytes('value'), fields.text('type')]
   const ttlMs = leaseTtlOf(fields)
   const problem = checkKvOperation({

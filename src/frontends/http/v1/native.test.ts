@@ -532,7 +532,7 @@ describe('/v1/command', () => {
       problem(await http('POST', '/v1/command', { headers, body: '["INCRBY","whole",5.5]' })).detail,
       /not an integer/,
     )
-    const nested = `["GET",${'['.repeat(100_000)}${']'.repeat(100_000)}]`
+    const nested = `["GET",${'['.repeat(1_000)}${']'.repeat(1_000)}]`
     assert.match(problem(await http('POST', '/v1/command', { headers, body: nested })).detail, /argument 1/)
   })
 

@@ -2,12 +2,14 @@
  * PATCH /v1/kv/{key…}: applies a JSON merge patch (RFC 7396) to the stored value or, without a body, sets a new TTL.
  * Patches use compare-and-set, so concurrent ones all take effect.
  */
+
 import { isUtf8 } from 'node:buffer'
-import { isJsonObject, type Json, JsonNumber, readJson, writeJson } from '../../../lib/exact-json.ts'
+import { isJsonObject, type Json, JsonNumber, writeJsonInSteps } from '../../../lib/exact-json.ts'
 import type { KvExpiry, KvIdempotency, KvRequest } from '../../../protocol/kv.ts'
 import type { KvCollection, KvItem } from '../../../protocol/kv-reply.ts'
 import { limits } from '../../../protocol/limits.ts'
 import type { HttpCall } from '../call.ts'
+import { clientJson, inSlices } from '../json-body.ts'
 import { ProblemError } from '../problem.ts'
 import { conditionsOf, etagOf, isMatch, isNoneMatchHit, type Preconditions } from './conditions.ts'
 import { change, expiryOf, failedCondition, keyOf, neverHolds, noBytes, noSuchKey } from './key.ts'
@@ -47,14 +49,14 @@ function newExpiryOf(call: HttpCall): KvExpiry {
  * or, if there is none, stores the failure.
  */
 async function mergeInto(call: HttpCall, key: Buffer): Promise<number> {
-  const patch = patchOf(call)
+  const patch = await patchOf(call)
   const conditions = conditionsOf(call.request.headers)
   const idempotency = idempotencyOf(call)
   for (let attempt = 1; attempt <= ATTEMPTS; attempt++) {
     const read = await kv(call, { then: [{ kind: 'get', key, metadataOnly: false }] })
     const item = read.results[0]?.item ?? null
     const revision = item?.modRevision ?? 0
-    const value = item !== null && holds(call, conditions, revision) ? patched(item, patch) : null
+    const value = item !== null && holds(call, conditions, revision) ? await patched(call, item, patch) : null
     const collection = item?.collection ?? null
     if (value === null && idempotency === null) throw refusalAt(call, conditions, revision, collection)
     const write = item === null || value === null ? refusalOf(key) : writeOf(call, key, item, value)
@@ -69,13 +71,13 @@ async function mergeInto(call: HttpCall, key: Buffer): Promise<number> {
   throw new ProblemError('CONTENDED', '')
 }
 
-function patchOf(call: HttpCall): Json {
+async function patchOf(call: HttpCall): Promise<Json> {
   const type = (call.header('content-type') ?? '').split(';')[0]?.trim().toLowerCase()
   if (!PATCH_TYPES.some((known) => known === type)) {
     call.reply.header('accept-patch', PATCH_TYPES.join(', '))
     throw new ProblemError('UNSUPPORTED_TYPE', `expected ${PATCH_TYPES.join(' or ')}`)
   }
-  const patch = parseJson(call.body)
+  const patch = await parseJson(call, call.body)
   if (patch === undefined) throw new ProblemError('BAD_REQUEST', 'the body is not JSON')
   if (isTooDeep(patch))
     throw new ProblemError('BAD_REQUEST', `the patch is nested more than ${PATCH_DEPTH} levels deep`)
@@ -83,12 +85,13 @@ function patchOf(call: HttpCall): Json {
 }
 
 /** Undefined when the bytes are not JSON. */
-function parseJson(bytes: Buffer): Json | undefined {
+async function parseJson(call: HttpCall, bytes: Buffer): Promise<Json | undefined> {
   if (!isUtf8(bytes)) return undefined
   try {
-    return readJson(bytes.toString())
-  } catch {
-    return undefined
+    return await clientJson(call.frontend, bytes)
+  } catch (error) {
+    if (error instanceof SyntaxError) return undefined
+    throw error
   }
 }
 
@@ -112,10 +115,10 @@ function refusalAt(
 }
 
 /** The new value, or null when there can be none. */
-function patched(item: KvItem, patch: Json): Buffer | null {
-  const document = parseJson(item.value ?? Buffer.alloc(0))
+async function patched(call: HttpCall, item: KvItem, patch: Json): Promise<Buffer | null> {
+  const document = await parseJson(call, item.value ?? Buffer.alloc(0))
   if (document === undefined || isTooDeep(document)) return null
-  const value = Buffer.from(writeJson(mergePatch(document, patch)))
+  const value = Buffer.from(await inSlices(call.frontend, writeJsonInSteps(mergePatch(document, patch))))
   return value.length > limits.valueBytes ? null : value
 }
 

@@ -1,10 +1,11 @@
 /** POST /v1/batch and /v1/txn: atomic lists of operations, the latter with conditions. */
-import { isUtf8 } from 'node:buffer'
-import { type Json, readJson } from '../../../lib/exact-json.ts'
+
+import type { Json } from '../../../lib/exact-json.ts'
 import type { KvCompare, KvExpiry, KvNumber, KvOperation, KvRequest } from '../../../protocol/kv.ts'
 import type { KvReply, KvResult } from '../../../protocol/kv-reply.ts'
 import { limits } from '../../../protocol/limits.ts'
 import type { ApiCall } from '../call.ts'
+import { hasLongBody, jsonBody, longJsonBody } from '../json-body.ts'
 import { ProblemError } from '../problem.ts'
 import { JsonList } from '../responses/json-chunks.ts'
 import { JsonFields } from './fields.ts'
@@ -31,31 +32,16 @@ const NUMBERS: Readonly<Record<string, KvNumber>> = {
 
 const TARGETS = ['exists', ...Object.keys(NUMBERS), 'value', 'value_base64'] as const
 const COMPARE = [...KEY, ...TARGETS, 'operator']
-const JSON_TYPE = /^\s*application\/json\s*(;|$)/i
-
-/** Parses the body as JSON, preserving all digits of numbers. */
-export function jsonBody(call: ApiCall): Json {
-  if (!JSON_TYPE.test(call.header('content-type') ?? ''))
-    throw new ProblemError('UNSUPPORTED_TYPE', 'expected application/json')
-  const { body } = call.request
-  if (typeof body !== 'string' && !isUtf8(call.body))
-    throw new ProblemError('BAD_REQUEST', 'the body is not UTF-8')
-  try {
-    return readJson(typeof body === 'string' ? body : call.body.toString())
-  } catch (error) {
-    throw new ProblemError('BAD_REQUEST', `the body is not JSON: ${(error as Error).message}`)
-  }
-}
 
 /** Applies all operations at one revision, or none if one fails. */
 export async function batch(call: ApiCall): Promise<void> {
-  const then = operationsOf(call)
+  const then = operationsOf(call, hasLongBody(call) ? await longJsonBody(call) : jsonBody(call))
   const reply = await kv(call, { then, idempotency: idempotencyOf(call) })
   sendJson(call, { revision: reply.revision, results: resultsJson(then, reply) })
 }
 
-function operationsOf(call: ApiCall): KvOperation[] {
-  const fields = new JsonFields('the body', jsonBody(call), ['ops'])
+function operationsOf(call: ApiCall, body: Json): KvOperation[] {
+  const fields = new JsonFields('the body', body, ['ops'])
   const then = fields
     .list('ops', limits.kvOperations)
     .map((value, i) => parseOperation(call, `ops[${i}]`, value))
@@ -64,7 +50,10 @@ function operationsOf(call: ApiCall): KvOperation[] {
 }
 
 export async function transact(call: ApiCall): Promise<void> {
-  const { compares, then, otherwise } = transactionOf(call)
+  const { compares, then, otherwise } = transactionOf(
+    call,
+    hasLongBody(call) ? await longJsonBody(call) : jsonBody(call),
+  )
   const reply = await kv(call, { compares, then, otherwise, idempotency: idempotencyOf(call) })
   sendJson(call, {
     succeeded: reply.succeeded,
@@ -74,8 +63,8 @@ export async function transact(call: ApiCall): Promise<void> {
   })
 }
 
-function transactionOf(call: ApiCall): Omit<KvRequest, 'idempotency'> {
-  const fields = new JsonFields('the body', jsonBody(call), ['compare', 'then', 'else'])
+function transactionOf(call: ApiCall, body: Json): Omit<KvRequest, 'idempotency'> {
+  const fields = new JsonFields('the body', body, ['compare', 'then', 'else'])
   const parse = <T>(name: string, one: (path: string, value: unknown) => T): T[] =>
     fields.list(name, limits.kvOperations).map((value, i) => one(`${name}[${i}]`, value))
   const compares = parse('compare', parseCompare)

@@ -1,0 +1,98 @@
+/** JSON from clients, parsed within limits and without stalling the node. */
+import { isUtf8 } from 'node:buffer'
+import {
+  type Json,
+  JsonBoundExceeded,
+  type JsonBounds,
+  readJson,
+  readJsonInSteps,
+} from '../../lib/exact-json.ts'
+import { atOnce, type LongWork } from '../../lib/long-work.ts'
+import { limits } from '../../protocol/limits.ts'
+import type { FrontendContext } from '../context.ts'
+import type { ApiCall } from './call.ts'
+import { ProblemError } from './problem.ts'
+
+const JSON_TYPE = /^\s*application\/json\s*(;|$)/i
+const BOUNDS: JsonBounds = { depth: limits.jsonDepth, values: limits.jsonValues, names: limits.jsonNames }
+const LIMIT_NAMES = { depth: 'jsonDepth', values: 'jsonValues', names: 'jsonNames' } as const
+/** Any text of this length is read in a few milliseconds. */
+const SHORT_LENGTH = 64 * 1024
+
+/** Whether the body needs longJsonBody(). Any other call must start its command at once, so that calls keep their order. */
+export function hasLongBody(call: ApiCall): boolean {
+  const { body } = call.request
+  return (typeof body === 'string' ? body : call.body).length > SHORT_LENGTH
+}
+
+/** Parses the body, preserving all digits of numbers. */
+export function jsonBody(call: ApiCall): Json {
+  const text = sourceOf(call).toString()
+  try {
+    // The native parser has no bounds, but a text this short cannot exceed any.
+    return text.length <= 2 * BOUNDS.depth ? readJson(text) : atOnce(bounded(text))
+  } catch (error) {
+    return refuseSyntax(error)
+  }
+}
+
+/** Like jsonBody(), in time slices. */
+export async function longJsonBody(call: ApiCall): Promise<Json> {
+  const body = await clientJson(call.frontend, sourceOf(call)).catch(refuseSyntax)
+  if (call.isGone) throw new ProblemError('OVERLOADED', 'the request ended while its body was being read')
+  return body
+}
+
+/** Rejects with SyntaxError if `source` is not JSON, and with ProblemError if it exceeds a limit. */
+export async function clientJson(frontend: FrontendContext, source: Buffer | string): Promise<Json> {
+  return source.length <= SHORT_LENGTH ? atOnce(bounded(source)) : inTurn(frontend, bounded(source))
+}
+
+function sourceOf(call: ApiCall): Buffer | string {
+  if (!JSON_TYPE.test(call.header('content-type') ?? ''))
+    throw new ProblemError('UNSUPPORTED_TYPE', 'expected application/json')
+  const { body } = call.request
+  if (typeof body === 'string') return body
+  if (!isUtf8(call.body)) throw new ProblemError('BAD_REQUEST', 'the body is not UTF-8')
+  return call.body
+}
+
+function refuseSyntax(error: unknown): never {
+  if (!(error instanceof SyntaxError)) throw error
+  throw new ProblemError('BAD_REQUEST', `the body is not JSON: ${error.message}`)
+}
+
+function* bounded(source: Buffer | string): LongWork<Json> {
+  try {
+    return yield* readJsonInSteps(source.toString(), BOUNDS)
+  } catch (error) {
+    if (!(error instanceof JsonBoundExceeded)) throw error
+    throw new ProblemError('TOO_LARGE', `${error.message} (limit ${LIMIT_NAMES[error.bound]})`)
+  }
+}
+
+/** Parsed JSON can take twenty times the memory of its text, so long texts are read one at a time. */
+function inTurn(frontend: FrontendContext, work: LongWork<Json>): Promise<Json> {
+  return new Promise((resolve, reject) =>
+    frontend.longJson.add((finished) => void inSlices(frontend, work).then(resolve, reject).then(finished)),
+  )
+}
+
+/** Work that never pauses does not wait for the scheduler. */
+export function inSlices<Result>({ executor }: FrontendContext, work: LongWork<Result>): Promise<Result> {
+  return new Promise((resolve, reject) => {
+    const advance = (hasTime: () => boolean): 'again' | 'done' => {
+      try {
+        let step = work.next()
+        while (step.done !== true && hasTime()) step = work.next()
+        if (step.done !== true) return 'again'
+        resolve(step.value)
+      } catch (error) {
+        reject(error)
+      }
+      return 'done'
+    }
+    if (advance(() => false) === 'again')
+      executor.scheduler.wake({ step: (slice) => advance(() => slice.hasTime()) })
+  })
+}
