@@ -2,11 +2,12 @@
 import type { EventEmitter } from 'node:events'
 import { createRequire } from 'node:module'
 import type { Socket } from 'node:net'
+import type { ConnectionOptions } from 'node:tls'
 import { CliError, exitCodes } from '../../exit.ts'
 import { RetryableError } from '../../retry-policy.ts'
 import type { SqlText } from '../tables/sql-requests.ts'
 import { interruptedError } from '../task.ts'
-import { resolveTlsOptions } from './source-tls.ts'
+import { authenticationCheck, type ServerMessage, tlsAttempts } from './source-parameters.ts'
 import type { PostgresUrl } from './source-url.ts'
 
 export type SqlTextRows = readonly (readonly SqlText[])[]
@@ -19,11 +20,12 @@ interface PgClient extends EventEmitter {
   end(): Promise<void>
 }
 
+const SESSION_PARAMETERS = ['host', 'port', 'user', 'options', 'application_name']
 const CONNECT_MS = 10_000
 /** A lost connection, a server that is restarting or full, and a slot that an ended process still holds. */
 const TRANSIENT_STATES = /^(?:08(?!P01)|57P0[123]|53300|55006)/
 /** The codes with which Node.js rejects a certificate. */
-const CERTIFICATE_ERRORS = /CERT|^UNABLE_TO_VERIFY/
+const CERTIFICATE_ERRORS = /CERT|CRL|^UNABLE_TO_VERIFY/
 /**
  * Values get the text forms of pg_dump, whatever the role's settings are. The keepalives release the lock and the slot
  * of an importer whose machine has died.
@@ -61,21 +63,14 @@ export class SourceConnection {
   readonly #name: string
   readonly #stop: AbortSignal
   readonly #onStop = (): void => this.close()
+  /** Why the connection was ended during the authentication. */
+  #refusal: string | null = null
 
   /** `stop` closes it. A replication connection takes no parameters in its queries. */
   static async open(url: PostgresUrl, stop: AbortSignal, isReplication = false): Promise<SourceConnection> {
-    const full = new URL(url.text)
-    const query = full.searchParams
-    resolveTlsOptions(query)
-    query.set('uselibpqcompat', 'true')
-    if (url.password !== '') query.set('password', url.password)
-    if (isReplication) query.set('replication', 'database')
-    const mode = query.get('sslmode') ?? 'prefer'
-    const modes = mode === 'prefer' || mode === 'allow' ? ['prefer', 'disable'] : [mode]
-    for (;;) {
+    for (const attempts = tlsAttempts(url.parameters); ;) {
       if (stop.aborted) throw interruptedError()
-      query.set('sslmode', modes.shift() as string)
-      const connection = new SourceConnection(full.href, url.name, stop)
+      const connection = new SourceConnection(url, attempts.shift() ?? false, isReplication, stop)
       try {
         await connection.#client.connect()
         await connection.#client.query({ text: APPLY_SETTINGS })
@@ -84,15 +79,26 @@ export class SourceConnection {
         connection.close()
         // Unlike libpq, `pg` does not continue without TLS by itself.
         const refusesTls = /does not support SSL|pg_hba\.conf/.test((error as Error).message)
-        if (modes.length === 0 || !refusesTls) throw connection.#failureOf(error)
+        if (attempts.length === 0 || !refusesTls) throw connection.#failureOf(error)
       }
     }
   }
 
-  private constructor(connectionString: string, name: string, stop: AbortSignal) {
+  private constructor(
+    { name, parameters, password }: PostgresUrl,
+    ssl: ConnectionOptions | false,
+    isReplication: boolean,
+    stop: AbortSignal,
+  ) {
     const { Client } = createRequire(import.meta.url)('pg') as { Client: new (config: object) => PgClient }
     this.#client = new Client({
-      connectionString,
+      ...Object.fromEntries(SESSION_PARAMETERS.map((key) => [key, parameters.get(key)])),
+      database: parameters.get('dbname'),
+      password,
+      ssl,
+      sslnegotiation: parameters.get('sslnegotiation') ?? 'postgres',
+      enableChannelBinding: ssl !== false && parameters.get('channel_binding') !== 'disable',
+      ...(isReplication && { replication: 'database' }),
       fallback_application_name: 'kvorum import',
       connectionTimeoutMillis: CONNECT_MS,
       keepAlive: true,
@@ -101,6 +107,15 @@ export class SourceConnection {
     })
     // The current or the next query fails too.
     this.#client.on('error', () => {})
+    const { connection } = this.#client
+    const check = authenticationCheck(parameters, ssl !== false)
+    const onMessage = (message: ServerMessage): void => {
+      this.#refusal ??= check(message)
+      // `pg` handles the message next, and can then send nothing.
+      if (this.#refusal !== null) connection.stream.destroy()
+      if (message.name === 'readyForQuery') connection.off('message', onMessage)
+    }
+    connection.on('message', onMessage)
     this.#name = name
     this.#stop = stop
     stop.addEventListener('abort', this.#onStop)
@@ -150,6 +165,10 @@ export class SourceConnection {
 
   #failureOf(error: unknown): Error {
     if (this.#stop.aborted) return interruptedError()
+    if (this.#refusal !== null) {
+      const remedy = 'check that the URL leads to the right server, and how its pg_hba.conf admits this user'
+      return new CliError(exitCodes.forbidden, `${this.#name}: ${this.#refusal}`, remedy)
+    }
     const { message, code = '', severity, hint = '' } = error as Record<string, string | undefined>
     const text = `${this.#name}: ${message || code}`
     if (code === '28P01' || /password must be a/.test(text)) {
