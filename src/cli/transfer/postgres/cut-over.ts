@@ -1,7 +1,9 @@
 /** `kvorum import postgres://… --cut-over` (D10). Each step can be repeated, so running it again completes it. */
 import { quoteLiteral } from '../../../sql/functions/quotes.ts'
-import { readPosition } from '../../../sql/types/kinds/lsn.ts'
+import { positionText, readPosition } from '../../../sql/types/kinds/lsn.ts'
 import { CliError, exitCodes } from '../../exit.ts'
+import { bytesText } from '../../progress.ts'
+import { amount } from '../summary.ts'
 import { interruptedError } from '../task.ts'
 import { textArray } from './batch-statements.ts'
 import { ChangeApplier } from './change-applier.ts'
@@ -10,8 +12,9 @@ import type { ImportPlan } from './import-target.ts'
 import { checkSameSchema, type PostgresMigration, requirePlan, startOver } from './migration.ts'
 import { mayBeRewritten, tableVersions } from './rewritten-tables.ts'
 import type { SourceConnection } from './source-connection.ts'
-import { dropSlot, lock, slotWarning } from './source-slot.ts'
+import { dropSlot, lock, tryLock } from './source-slot.ts'
 import { IS_DUMPED } from './source-tables.ts'
+import { withStatus } from './status-line.ts'
 
 const SEQUENCES_PER_QUERY = 500
 /** Its commit flushes the log, including commits that did not wait for that. */
@@ -44,11 +47,19 @@ export async function cutOver(
   let plan: ImportPlan
   let readyMs: number
   let refreshes: string[]
+  // An import that is paused for the cut-over continues if this is refused.
+  let isFollowed = !(await tryLock(source, slot))
   try {
-    await lock(source, slot)
+    await withStatus(
+      task.listener,
+      'Waiting',
+      () => 'for the import or the comparison to pause',
+      lock(source, slot),
+    )
     const state = await requirePlan(migration, source)
     plan = state.plan
     if (!state.isCutOver) await applyLastWrites(migration, source, plan)
+    isFollowed = false
     refreshes = await viewRefreshes(migration, source)
     await runAll(migration, 'Adding triggers and constraints', plan.activation)
     readyMs = performance.now() - sinceMs
@@ -57,7 +68,10 @@ export async function cutOver(
     )
     await dropSlot(migration, slot)
   } catch (error) {
-    task.tally.warn(slotWarning(slot))
+    if (!isFollowed)
+      task.tally.warn(
+        `The replication slot ${slot} remains until the cut-over is complete, and fills the disk of the source while no import follows it`,
+      )
     throw error
   }
   await runAll(migration, 'Validating foreign keys and refreshing views', [...plan.validation, ...refreshes])
@@ -74,7 +88,10 @@ async function applyLastWrites(
   const { task, target } = migration
   const applier = await ChangeApplier.open(migration, source, plan)
   const catchUp = async (): Promise<number> => {
-    await applier.applyBefore(readPosition(await source.value(EMIT_MESSAGE)) as bigint)
+    const end = await endOfLog(source)
+    const status = (): string =>
+      `${amount(task.tally.changes, 'change')}, ${bytesText(Number(end - applier.lsn))} of WAL to go until ${positionText(end)}`
+    await withStatus(task.listener, 'Catching up:', status, applier.applyBefore(end))
     return task.tally.changes
   }
   try {
@@ -99,6 +116,15 @@ async function applyLastWrites(
   } finally {
     applier.close()
   }
+}
+
+/** A position after all commits so far. On Aurora, the one that EMIT_MESSAGE returns can belong to another log. */
+async function endOfLog(source: SourceConnection): Promise<bigint> {
+  await source.rows(EMIT_MESSAGE)
+  const position = await source.value('SELECT pg_current_wal_lsn()')
+  // The position can be inside a record of another session, and the stream gets there only after a flush.
+  await source.rows(EMIT_MESSAGE)
+  return readPosition(position) as bigint
 }
 
 /** The tables that may have been rewritten since the copy, and whose rows differ. */

@@ -14,10 +14,9 @@ import type { ImportPlan } from './import-target.ts'
 import { checkSameSource, type PostgresMigration } from './migration.ts'
 import { SourceConnection } from './source-connection.ts'
 import { isLockWanted, tryLock, unlock } from './source-slot.ts'
+import { withStatus } from './status-line.ts'
 
 const POLL_MS = 250
-/** Without a terminal, the status is a line in this interval. */
-const LINE_MS = 10_000
 const RECONNECT = { initialMs: 250, maxMs: 5_000 }
 const SOURCE_NOW = "SELECT pg_current_wal_lsn(), extract(epoch FROM now() - '2000-01-01 00:00+00')"
 
@@ -75,18 +74,17 @@ async function applyUntilWanted(
 ): Promise<void> {
   const { listener, tally } = migration.task
   const applier = await ChangeApplier.open(migration, source, plan)
-  let [polledMs, lineMs] = [0, performance.now()]
-  try {
-    for (; ; await applier.step()) {
+  let status = ''
+  const apply = async (): Promise<void> => {
+    for (let polledMs = 0; ; await applier.step()) {
       if (performance.now() - polledMs < POLL_MS) continue
       polledMs = performance.now()
       if (await isLockWanted(source, plan.slot)) return
-      const status = `${amount(tally.changes, 'change')}, ${await lagText(source, applier)}`
-      listener.progress('Following:', 0, 0, () => status)
-      if (process.stderr.isTTY || polledMs - lineMs < LINE_MS) continue
-      lineMs = polledMs
-      listener.note(`Following: ${status}`)
+      status = `${amount(tally.changes, 'change')}, ${await lagText(source, applier)}`
     }
+  }
+  try {
+    await withStatus(listener, 'Following:', () => status, apply())
   } finally {
     applier.close()
   }

@@ -8,6 +8,7 @@ import { postgresPrograms } from '../../../testing/bench/postgres.ts'
 import { extendedTest as test } from '../../../testing/extended.ts'
 import { lacksPostgres, PostgresMove } from '../../../testing/postgres/postgres-move.ts'
 import { until } from '../../../testing/processes/wait.ts'
+import { TestCa } from '../../testing/certificates.ts'
 
 const skip = lacksPostgres(18) || lacksPostgres(15)
 const LONG = "(SELECT string_agg(md5(k::text), '') FROM generate_series(1, 200) k)"
@@ -34,7 +35,10 @@ test('D8: a plain copy keeps the settings and grants of a database under another
     "ALTER DATABASE plain SET work_mem = '9MB'; COMMENT ON DATABASE plain IS 'a'; REVOKE ALL ON DATABASE plain FROM PUBLIC",
   )
   assert.match(await move.import(url, ['--dry-run']).exits(0), /nothing written: .* and 1 row/)
-  assert.match(await move.import(url, ['--into', 'New "name']).exits(0), /^Imported .* and 1 row/)
+  assert.match(
+    await move.import(url, ['--into', 'New "name']).exits(0),
+    /^warning: The source is PostgreSQL 18.* "New ""name" SET postgres_version = 18\nImported .* and 1 row/,
+  )
   const into = encodeURIComponent('New "name')
   await move.assertEqual('plain', into)
   assert.equal(await move.psql(move.targetUrl(into), 'SHOW work_mem'), '9MB')
@@ -50,12 +54,13 @@ test('D8: each problem of the source comes with a statement that fixes it', { sk
     'CREATE UNLOGGED TABLE scratch (id int PRIMARY KEY); CREATE TABLE log (line text)',
     'CREATE TABLE late (id int PRIMARY KEY DEFERRABLE); ALTER TABLE late ENABLE ROW LEVEL SECURITY',
     'CREATE TABLE derived (id int, twice int GENERATED ALWAYS AS (id * 2) VIRTUAL)',
+    'REVOKE EXECUTE ON FUNCTION pg_logical_emit_message(boolean, text, text, boolean) FROM PUBLIC',
   )
   const url = move.sourceUrl('checked', 'mover')
   const old = await move.import(url, [], { PATH: postgresPrograms(15) }).exits(1)
   assert.match(old, /pg_dump 15 cannot read PostgreSQL 18/)
   const output = await move.import(url, ['--follow']).exits(1)
-  assert.match(output, /Stopped before changing anything, because of 12 problems/)
+  assert.match(output, /Stopped before changing anything, because of 13 problems/)
   assert.equal(await move.psql(admin, 'SELECT * FROM pg_publication'), '')
   const fixes = [...output.matchAll(/try: (.*?;)/g)].map(([, fix = '']) => fix.replace('…', 'id'))
   await move.psql(admin, ...fixes)
@@ -240,12 +245,38 @@ test('D10: the cut-over refuses a changed schema and an open write, and the impo
   const writer = move.start('psql', ['-X', url])
   writer.child.stdin?.write('BEGIN; INSERT INTO t VALUES (1);\n')
   await writer.printed(/INSERT/)
-  assert.match(await move.import(url, ['--cut-over']).exits(1), /still being written to, by process/)
+  const refusal = await move.import(url, ['--cut-over']).exits(1)
+  assert.match(refusal, /still being written to, by process/)
+  assert.doesNotMatch(refusal, /pg_drop_replication_slot/)
   writer.child.stdin?.end('SET LOCAL synchronous_commit = off; COMMIT;\n')
   await writer.exits(0)
   await move.import(url, ['--cut-over']).exits(0)
   await follower.exits(0)
   await move.assertEqual('refused')
+})
+
+test('D10: the cut-over does not trust the position of its message, and shows what it waits for', {
+  skip,
+}, async () => {
+  const url = await created(
+    'aurora',
+    'CREATE TABLE t (id int PRIMARY KEY)',
+    // As on Aurora, the function writes its message, and returns a position that the stream never reaches.
+    `SET allow_system_table_mods = on;
+    ALTER FUNCTION pg_logical_emit_message(boolean, text, text, boolean) RENAME TO emit;
+    CREATE FUNCTION pg_catalog.pg_logical_emit_message(boolean, text, text) RETURNS pg_lsn
+      RETURN pg_catalog.emit($1, $2, $3) + 1e15`,
+  )
+  await (await move.follow(url)).kill()
+  await move.psql(url, 'INSERT INTO t VALUES (1)')
+  const holder = move.start('psql', ['-X', move.targetUrl('aurora')])
+  holder.child.stdin?.write('BEGIN; LOCK TABLE t;\n')
+  await holder.printed(/LOCK TABLE/)
+  const cutOver = move.import(url, ['--cut-over'])
+  await until('the status', () => /Catching up: 0 changes, .* of WAL to go until 0\//.test(cutOver.output))
+  holder.child.stdin?.end('COMMIT;\n')
+  await cutOver.exits(0)
+  await move.assertEqual('aurora')
 })
 
 test('D10: a comparison names a row of each table that differs', { skip }, async () => {
@@ -437,7 +468,7 @@ test('D10: the cut-over refuses values that were rewritten without a change of t
   await move.assertEqual('rewrites')
 })
 
-test('D8: both the import and pg_dump use TLS as libpq does', { skip }, async () => {
+test('D8: both the import and pg_dump use TLS as libpq does', { skip }, async (t) => {
   const admin = await created(
     'encrypted',
     'CREATE ROLE careful SUPERUSER LOGIN',
@@ -475,4 +506,34 @@ test('D8: both the import and pg_dump use TLS as libpq does', { skip }, async ()
   assert.match(await run(`${verified}.missing`, 2), /server.crt.missing/)
   writeFileSync(join(home, '.postgresql', 'root.crt'), readFileSync(certificate))
   await run(`${url}?sslmode=verify-full`, 0)
+
+  await move.psql(admin, "CREATE ROLE bound SUPERUSER LOGIN PASSWORD 'tea'")
+  writeFileSync(rules, `hostssl all bound 127.0.0.1/32 scram-sha-256\n${readFileSync(rules)}`)
+  await move.psql(admin, 'SELECT pg_reload_conf()')
+  const strict =
+    '?ssl=true&channel_binding=require&require_auth=scram-sha-256&ssl_min_protocol_version=TLSv1.3'
+  await run(`${move.sourceUrl('encrypted', 'bound')}${strict}`, 0, { PGPASSWORD: 'tea' })
+  assert.match(
+    await run(url, 5, { PGCHANNELBINDING: 'require' }),
+    /no authentication without channel binding/,
+  )
+
+  const ca = new TestCa()
+  t.after(() => ca.remove())
+  const issued = ca.make('node', 'source')
+  writeFileSync(key, readFileSync(issued.key))
+  writeFileSync(certificate, readFileSync(issued.cert))
+  await move.psql(admin, 'SELECT pg_reload_conf()')
+  ca.write('index', '')
+  const settings = `[ca]\ndefault_ca=own\n[own]\ndatabase=index\ndefault_md=sha256\ndefault_crl_days=1`
+  const authority = ['ca', '-config', ca.write('ca.cnf', settings), '-keyfile', 'ca.key', '-cert', ca.caFile]
+  for (const step of [
+    ['-revoke', issued.cert],
+    ['-gencrl', '-out', join(home, '.postgresql', 'root.crl')],
+  ])
+    execFileSync('openssl', [...authority, ...step], { cwd: ca.folder, stdio: 'ignore' })
+  assert.match(
+    await run(`${url}?sslmode=require&sslrootcert=${ca.caFile}`, 1),
+    /encrypted: certificate revoked/,
+  )
 })

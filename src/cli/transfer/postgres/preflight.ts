@@ -8,6 +8,10 @@ const OLDEST_FOLLOWED = 14
 /** One slot and one sender for the import, and one of each for the snapshot of a comparison. */
 const NEEDED_SLOTS = 2
 const RESTART = 'and restart the server'
+/** The cut-over calls these when the application has already stopped. Their arguments differ between versions. */
+const DENIED_FUNCTIONS = `SELECT oid::regprocedure::text FROM pg_proc
+  WHERE pronamespace = 'pg_catalog'::regnamespace AND NOT has_function_privilege(oid, 'EXECUTE')
+    AND (proname = 'pg_current_wal_lsn' OR proname = 'pg_logical_emit_message' AND proargtypes[2] = 'text'::regtype)`
 
 export async function majorVersionOf(source: SourceConnection): Promise<number> {
   return Math.floor(Number(await source.value('SHOW server_version_num')) / 10_000)
@@ -47,6 +51,13 @@ export async function followProblems(source: SourceConnection, slot: string): Pr
   const tables = await sourceTables(source)
   return [
     ...(await serverProblems(source, slot, user)),
+    ...(await source.rows(DENIED_FUNCTIONS)).map(
+      ([name]) =>
+        new BadInput(
+          `${user} may not call ${name}, which the cut-over needs`,
+          `GRANT EXECUTE ON FUNCTION ${name} TO ${user};`,
+        ),
+    ),
     ...tables.flatMap((table) => tableProblems(table, version, user)),
   ]
 }
