@@ -104,6 +104,8 @@ CMD ["start"]
 # default image cannot, because root needs capabilities to become another user, and containers may drop them all.
 FROM runtime AS postgres
 USER root
+# PG_MAJOR tells the node that a new cluster sorts by en_US.utf8.
+ENV PG_MAJOR=15
 # Initialization scripts call PostgreSQL's clients, and may source docker-entrypoint.sh for functions that they inherit
 # here. The base image's file of that name would replace the script with Node.js.
 RUN apt-get update \
@@ -126,7 +128,7 @@ RUN chmod 755 /usr/local/bin/postgres-entrypoint.sh \
 ENTRYPOINT ["postgres-entrypoint.sh"]
 CMD ["start"]
 
-# These report their version, and a new cluster sorts by en_US.utf8, which PG_MAJOR tells the node.
+# These report their version.
 FROM postgres AS postgres-15
 ENV PG_MAJOR=15 KVORUM_POSTGRES_VERSION=15
 

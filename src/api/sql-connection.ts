@@ -28,6 +28,8 @@ export interface SqlConnectionOptions {
   readonly isReplication?: boolean | undefined
   /** The node's default for postgres_version, which stored settings and `settings` override. */
   readonly postgresVersion?: string
+  /** Its defaults for other settings, which they override too. */
+  readonly defaults?: Readonly<Record<string, string>>
   /** The client's address without the port. */
   readonly address: string
   readonly socket?: SessionSocket

@@ -69,12 +69,14 @@ export async function startNode(
   // Such a node would not open the PostgreSQL port, or create the account and the database.
   if (postgres !== null && image === undefined)
     throw usageError('Remove the command postgres, or remove KVORUM_PASSWORD and KVORUM_INSECURE')
-  if (postgres !== null && postgres.ignored.length > 0)
-    note(`warning: These settings of PostgreSQL have no effect: ${postgres.ignored.join(', ')}`)
+  const { defaults = {}, ignored = [] } =
+    postgres === null ? {} : (await import('./initdb/session-defaults.ts')).sessionDefaults(postgres.settings)
+  if (ignored.length > 0) note(`warning: These settings of PostgreSQL have no effect: ${ignored.join(', ')}`)
   if (hasClientTlsFlag && config.tlsCert === '')
     note('warning: TLS is OFF. --tls is a client option; a node requires --tls-cert, --tls-key and --tls-ca')
   const { runNode } = await import('../server/main.ts')
-  const initializer = image && new (await import('./initdb/initialize.ts')).Initializer(config, image)
+  const initializer =
+    image && new (await import('./initdb/initialize.ts')).Initializer(config, image, defaults)
   const node = runNode(
     config,
     () => resolveSources(sourcesOf(flags)),

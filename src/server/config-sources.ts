@@ -81,6 +81,7 @@ const OTHER_VARIABLES = [
   'KVORUM_CACERT',
   'KVORUM_CERT',
   'KVORUM_KEY',
+  'KVORUM_SOURCE_PASSWORD',
 ]
 
 /** Matches the variables that Kubernetes sets in every container for a service named 'kvorum…'. */

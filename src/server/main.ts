@@ -72,6 +72,7 @@ export interface Embedding {
 /** Hooks for a container that replaces PostgreSQL's or Redis'. If one rejects, the node does not start. */
 export interface NodeInitializer {
   readonly trustsPostgresClients: boolean
+  readonly postgresDefaults?: Readonly<Record<string, string>>
   readonly ports: ImagePorts
   /** Called before the data directory is opened. */
   prepare(logger: Logger): Promise<void>
@@ -254,6 +255,7 @@ class NodeProcess {
           previousPassword,
           memoryCeiling: this.#memoryCeiling,
           trustsPostgresClients: this.#initializer?.trustsPostgresClients ?? false,
+          postgresDefaults: this.#initializer?.postgresDefaults ?? {},
           hasHttpPort: !this.#isClosed('httpPort'),
           parameters: frontendParameters(this.#config),
           configFile: this.#configFile,

@@ -110,7 +110,7 @@ export function withPostgresImage(
   const user = read('POSTGRES_USER', true)?.text ?? 'postgres'
   const database = read('POSTGRES_DB', true)?.text ?? user
   const { TZ: timeZone = '', POSTGRES_INITDB_ARGS: initArguments = '' } = env
-  // Only the images with a version in their tag set PG_MAJOR.
+  // Only the images that replace PostgreSQL's set PG_MAJOR.
   const locale = env.PG_MAJOR ? env.LC_ALL || env.LC_COLLATE || env.LANG || 'en_US.utf8' : ''
   const isDefault = (...names: NodeSettingName[]): boolean => !names.some((name) => own.has(name))
   const ports: ImagePorts = {

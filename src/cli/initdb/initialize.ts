@@ -57,12 +57,14 @@ interface Progress {
 }
 
 export class Initializer implements NodeInitializer {
+  readonly postgresDefaults: Readonly<Record<string, string>>
   readonly #config: NodeConfig
   readonly #image: PostgresImage
   /** Null if there is nothing to do. */
   #scripts: readonly string[] | null = null
 
-  constructor(config: NodeConfig, image: PostgresImage) {
+  constructor(config: NodeConfig, image: PostgresImage, postgresDefaults: Readonly<Record<string, string>>) {
+    this.postgresDefaults = postgresDefaults
     this.#config = config
     this.#image = image
   }

@@ -2,17 +2,25 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { readPostgresCommand } from './postgres-command.ts'
+import { sessionDefaults } from './session-defaults.ts'
 
 const read = (line: string) => readPostgresCommand(line.split(' '), { KVORUM_INITDB: '/init' })
 
-test('every spelling of a setting is read, and only the port has an effect', () => {
-  assert.deepEqual(read('postgres'), { flags: {}, ignored: [] })
+test('every spelling of a setting is read', () => {
+  assert.deepEqual(read('postgres'), { flags: {}, settings: {} })
   assert.deepEqual(read('postgres -c fsync=off -cWork_Mem=1MB --log-statement=all -N 9 -p 5433'), {
     flags: { 'postgres-port': '5433' },
-    ignored: ['fsync', 'work_mem', 'log_statement', 'max_connections'],
+    settings: { fsync: 'off', work_mem: '1MB', log_statement: 'all', max_connections: '9' },
   })
   for (const line of ['-c ssl=off', '--max_connections=9', "-c listen_addresses='*' -c TimeZone=UTC"])
     assert.notEqual(read(line), null)
+})
+
+test('the settings that a session honors become its defaults, and an invalid one stops the start', () => {
+  const defaults = { statement_timeout: '5s', lock_timeout: '100', intervalstyle: 'iso_8601', 'app.key': 'k' }
+  const ignored = { work_mem: '1MB', fsync: 'off', shared_preload_libraries: 'pg_cron', 'cron.host': 'h' }
+  assert.deepEqual(sessionDefaults({ ...ignored, ...defaults }), { defaults, ignored: Object.keys(ignored) })
+  assert.throws(() => sessionDefaults({ statement_timeout: 'soon' }), /Invalid value .* statement_timeout/)
 })
 
 test("Kvorum's own commands are left alone", () => {
@@ -26,6 +34,7 @@ test('a setting that protects or changes data is refused, without showing its va
     ...guarded,
     '-c ssl=off -c ssl=on',
     '-c timezone=secret',
+    '-c transaction_timeout=5s',
     '-c default_text_search_config=secret',
     '-c primary_conninfo=secret',
   ])

@@ -1,6 +1,6 @@
 /**
- * The command of PostgreSQL's image, `postgres -c name=value …`. Most settings only tune or log, and are ignored.
- * Those that protect the server or its data, or that change what a statement stores, stop the start instead.
+ * The command of PostgreSQL's image, `postgres -c name=value …`. The settings that protect the server or its data, or
+ * that change what a statement stores, stop the start. The others are for session-defaults.ts.
  */
 import { INITDB_VARIABLE } from '../../server/config-sources.ts'
 import { usageError } from '../exit.ts'
@@ -38,14 +38,19 @@ const GUARDED: readonly (readonly [names: RegExp, harmless: RegExp, remedy: stri
   [/^timezone$/, /^(?:Etc\/)?(?:UTC|GMT)$/i, PER_SESSION],
   [/^datestyle$/, /^ISO(?:, *MDY)?$/i, PER_SESSION],
   [/^search_path$/, /^(?:"\$user", *)?public$/, PER_SESSION],
+  [
+    /^transaction_timeout$/,
+    /^0\D*$/,
+    'Set statement_timeout and idle_in_transaction_session_timeout instead',
+  ],
   [/^standard_conforming_strings$/, /^(?:on|true|yes|1)$/i, "Write backslash escapes as E'…'"],
 ]
 
 export interface PostgresCommand {
   /** The flags of `kvorum start` that it implies. */
   readonly flags: Readonly<Record<string, string>>
-  /** The names of the settings that have no effect. Their values may be secret. */
-  readonly ignored: readonly string[]
+  /** The other settings. Their values may be secret. */
+  readonly settings: Readonly<Record<string, string>>
 }
 
 /** Returns null unless this is the image and the words are for `postgres`, whose own image lets them omit its name. */
@@ -61,7 +66,7 @@ export function readPostgresCommand(
     if (remedy !== undefined)
       throw usageError(`Cannot ignore PostgreSQL's setting ${name}: remove it from the command. ${remedy}`)
   }
-  return { flags: port === undefined ? {} : { 'postgres-port': port }, ignored: Object.keys(others) }
+  return { flags: port === undefined ? {} : { 'postgres-port': port }, settings: others }
 }
 
 /** Returns what to do instead, unless the setting may be ignored. */

@@ -32,4 +32,5 @@ test('settings are checked like those of the command', () => {
   const harmless = "max_connections = 200\nlisten_addresses='*' # all\n#ssl = on"
   assert.equal(change('postgresql.conf', harmless, 'a'), 'The changes to postgresql.conf have no effect')
   assert.throws(() => change('postgresql.conf', 'SSL on', 'a'), /a\.sh sets ssl .*KVORUM_TLS_CERT/)
+  assert.throws(() => change('postgresql.conf', 'lock_timeout = 5s', 'a'), /postgres -c lock_timeout=/)
 })

@@ -10,6 +10,8 @@ import { remedyForSetting } from './postgres-command.ts'
 const DEFAULTS = { 'postgresql.conf': '', 'pg_hba.conf': 'host all all all scram-sha-256\n' }
 /** The first rule that matches a client applies, so no rule after this one can keep a client out. */
 const ADMITS_ALL = /^host\s+all\s+all\s+(?:all|0\.0\.0\.0\/0)\s+(?:trust|password|md5|scram-sha-256)\b/
+/** The command can set these, and clients rely on them. */
+const TIMEOUTS = /^(?:statement|lock|idle_session|idle_in_transaction_session)_timeout$/
 
 export function createServerFiles(directory: string): void {
   mkdirSync(directory, { recursive: true })
@@ -42,7 +44,9 @@ function problemOfSettings(lines: readonly string[]): string | undefined {
     if (name !== undefined) settings.set(name.toLowerCase(), value)
   }
   for (const [name, value] of settings) {
-    const remedy = remedyForSetting(name, value)
+    const isTimeout = TIMEOUTS.test(name) && !/^'?0\D*$/.test(value)
+    const remedy =
+      remedyForSetting(name, value) ?? (isTimeout ? `Use the command postgres -c ${name}=…` : undefined)
     if (remedy !== undefined) return `sets ${name} in postgresql.conf, which cannot be ignored. ${remedy}`
   }
   return undefined

@@ -168,6 +168,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
       settings,
       isReplication,
       postgresVersion: this.#frontend.config.postgresVersion,
+      defaults: this.#frontend.config.postgresDefaults,
       address: hostOf(this.peer),
       socket: {
         client: this.peer,

@@ -89,6 +89,8 @@ export interface FrontendConfig extends OidcSettings {
   readonly postgresLoginMs: number
   /** PostgreSQL clients log in to any account without its password, like `trust` in pg_hba.conf. */
   readonly trustsPostgresClients: boolean
+  /** The settings that a container's command `postgres` gives to the sessions on the PostgreSQL port. */
+  readonly postgresDefaults: Readonly<Record<string, string>>
 }
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error'
@@ -168,4 +170,5 @@ export const defaultFrontendConfig: FrontendConfig = {
   tlsHandshakeMs: 10_000,
   postgresLoginMs: 20_000,
   trustsPostgresClients: false,
+  postgresDefaults: {},
 }

@@ -21,7 +21,7 @@ import { parseMessage } from '../parse-message.ts'
 import { sessionActor } from '../privileges/holders.ts'
 import { deniedIfPrivileged } from '../privileges/superuser-features.ts'
 import { bytesOfReport } from '../routines/routine-run.ts'
-import { outcomeOfThrown, settle } from '../runtime/outcome.ts'
+import { outcomeOfThrown, settle, unlessFailed } from '../runtime/outcome.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import { reportOf, reportOfWrite, warning } from '../runtime/reports.ts'
 import type { RunControl } from '../runtime/run-control.ts'
@@ -124,6 +124,8 @@ export class ConnectionState {
     })
     if (client.postgresVersion !== undefined && client.postgresVersion !== `${DEFAULT_POSTGRES_VERSION}`)
       session.set(POSTGRES_VERSION, client.postgresVersion, false)
+    for (const [name, value] of Object.entries(client.defaults ?? {}))
+      unlessFailed(() => session.set(name, value, false))
     applyStoredSettings(session, host.hosts.tables.definitions, client.database, dialect === 'postgres')
     for (const [name, value] of client.settings) session.set(name, value, false)
     session.keepAsDefaults()

@@ -71,12 +71,12 @@ export function postgresImage(): Promise<ScenarioMetrics> {
   })
 }
 
-/** The images with a version in their tag report it, and sort text as PostgreSQL's image does. */
+/** The images report the version in their tag, or else 15, and sort text as PostgreSQL's image does. */
 export async function postgresVersions(): Promise<ScenarioMetrics> {
   const query = `SELECT current_setting('server_version_num')::int / 10000, string_agg(name, ' ' ORDER BY name)
     FROM unnest('{Zoe,apple,Émile}'::text[]) name`
-  for (const version of [15, 16, 17, 18]) {
-    const target = `postgres-${version}`
+  for (const tag of ['', '-15', '-16', '-17', '-18']) {
+    const [target, version] = [`postgres${tag}`, tag.slice(1) || '15']
     await docker('build', '-f', 'deploy/docker/Dockerfile', '-t', `kvorum:${target}`, '--target', target, '.')
     const flags = ['--network=none', '-e', 'POSTGRES_PASSWORD=tea', '-e', 'PGPASSWORD=tea']
     const id = (await docker('run', '-d', ...flags, `kvorum:${target}`)).trim()

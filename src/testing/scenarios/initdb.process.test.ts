@@ -1,6 +1,7 @@
 /** Tests of nodes that start with the environment of the container image and the variables of PostgreSQL's. */
 import assert from 'node:assert/strict'
-import { existsSync } from 'node:fs'
+import { spawn } from 'node:child_process'
+import { existsSync, readFileSync } from 'node:fs'
 import { chmod, mkdir, readdir, rm, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { describe, test } from 'node:test'
@@ -10,6 +11,7 @@ import { open } from '../../embedded/index.ts'
 import { must } from '../../lib/assert.ts'
 import { extendedTest } from '../extended.ts'
 import { freePorts } from '../free-ports.ts'
+import { WatchedProcess } from '../postgres/postgres-move.ts'
 import { lacksExecutables, type RunResult, runExecutable } from '../processes/executables.ts'
 import { ENTRY, NodeProcess } from '../processes/node-process.ts'
 import { withTemporaryFolder } from '../processes/temporary-folder.ts'
@@ -94,6 +96,14 @@ function stalled(nodes: readonly NodeProcess[]): Promise<NodeProcess> {
   return until('a file is half done', () => nodes.find(({ output }) => output.includes('halfway')) ?? null)
 }
 
+function variablesOfStage(name: string): Variables {
+  const text = readFileSync(new URL('../../../deploy/docker/Dockerfile', import.meta.url), 'utf8')
+  const stage = text.split(/^FROM /m).find((one) => one.split('\n', 1)[0]?.endsWith(` AS ${name}`)) ?? ''
+  return Object.fromEntries(
+    Array.from(stage.matchAll(/^ENV (\w+)=(\S+)$/gm), ([, key, value]) => [key, value]),
+  )
+}
+
 const options = { concurrency: 3, skip: lacksExecutables('psql', 'pg_dump', 'pg_isready') ?? false }
 
 describe("in place of PostgreSQL's image", options, () => {
@@ -167,10 +177,10 @@ describe("in place of PostgreSQL's image", options, () => {
     ),
   )
 
-  test('an image with a version in its tag sorts by en_US in every database', () =>
+  test('the image kvorum:postgres sorts by en_US in every database', () =>
     withContainers(
       1,
-      { ...SHOP, PG_MAJOR: '17', KVORUM_POSTGRES_VERSION: '17', LANG: '' },
+      { ...SHOP, ...variablesOfStage('postgres'), KVORUM_POSTGRES_VERSION: '17', LANG: '' },
       async ({ first, write }) => {
         await write({ 'init.sql': 'CREATE DATABASE later;' })
         await first.restart()
@@ -180,6 +190,21 @@ describe("in place of PostgreSQL's image", options, () => {
           assert.equal(await sql(first, query, { PGDATABASE }), 't|en_US.utf8|17')
       },
     ))
+
+  test('the command sets the defaults of sessions, and the variables of an import do not stop it', () =>
+    withContainers(1, { ...SHOP, KVORUM_SOURCE_PASSWORD: 'of another server' }, async ({ first }) => {
+      const words = [ENTRY, 'postgres', '-c', 'statement_timeout=2s', '-c', 'lock_timeout=1s']
+      const node = new WatchedProcess(spawn(process.execPath, words, { env: first.options.env }))
+      try {
+        await node.printed(/initdb_finished/)
+        await until('the port', async () => (await sql(first, 'SHOW lock_timeout')) === '1s')
+        assert.match(await sql(first, 'RESET ALL; SELECT pg_sleep(60)'), /statement timeout/)
+        await sql(first, `ALTER DATABASE "my shop" SET statement_timeout = '1min'`)
+        assert.equal(await sql(first, 'SHOW statement_timeout'), '1min')
+      } finally {
+        await node.kill()
+      }
+    }))
 
   test('a file can change template1, and no other database gets its objects unasked', () =>
     withContainers(1, SHOP, async ({ first, write }) => {
