@@ -15,6 +15,7 @@ import { withBulkLoads } from '../tables/bulk-load.ts'
 import { ForwardReferenceSink } from '../tables/forward-references.ts'
 import { importStatements } from '../tables/import-statements.ts'
 import { TransferStats, type TransferTask, unlessStopped } from '../task.ts'
+import type { DumpCaveats } from './dump-caveats.ts'
 import { DumpLexer, type DumpSystem } from './dump-lexer.ts'
 import { type DumpFormat, type DumpReader, type DumpRecord, recordsOf } from './dump-records.ts'
 import { DumpSink } from './dump-sink.ts'
@@ -68,7 +69,7 @@ export async function importSql(
     system === null
       ? importStatements(task, loader, chunks, options)
       : restore(task, loader, input, formatOf(system), chunks, { ...encodingIn(start), ...options })
-  if (input.size > 0 || (system === null && !task.isDryRun)) {
+  if (input.size > 0 || (system === null && !task.isDryRun && options.dialect !== undefined)) {
     // The first pass continues the stream that has been opened, because a pipe can be read only once.
     const opened = [prepend(head, stream)]
     return load(() => opened.pop() ?? input.chunks())
@@ -120,7 +121,7 @@ async function restore(
   task: TransferTask,
   loader: Loader,
   input: ImportInput,
-  format: DumpFormat,
+  format: DumpFormat & { readonly caveats?: DumpCaveats },
   chunks: Chunks,
   { encoding, skipUnsupported = false, maxErrors, resumeAt }: ImportOptions,
 ): Promise<void> {
@@ -132,6 +133,7 @@ async function restore(
     listener.progress('Reading', input.position, input.size)
     await unlessStopped(Promise.resolve(), stop)
   }
+  if (resumeAt === undefined) await format.caveats?.announce(task)
   const leaveOut = ({ line, message, consequence }: Omission): boolean => {
     if (skipUnsupported) tally.dump.left_out.push({ line, message: `${message}; ${consequence}` })
     return skipUnsupported
@@ -154,6 +156,7 @@ async function restore(
     await ownLoader
       .load(read(format.reader()), new DumpSink(own, rehearsal, listOmission, omitted), stop)
       .finally(() => rehearsal?.close())
+    if (own.isScratch) await format.caveats?.checkRoutines(own)
   }
   if (isDryRun) {
     const statements = (): AsyncIterable<PlannedStatement> => plannedStatements(read(format.reader()))
@@ -187,6 +190,7 @@ async function restore(
     outer.unfinishedAt === null ? copyable.tableOf(record) : null
   const rows = { ...copyable, tableOf }
   await loader.load(read(format.reader()), outer, stop, (all) => withBulkLoads(task, loader, all, rows))
+  await format.caveats?.checkRoutines(task)
 }
 
 /** Finds what an earlier run has left out, by rehearsing its definitions. Those that it has made fail as duplicates. */

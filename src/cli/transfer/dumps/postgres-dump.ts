@@ -12,6 +12,7 @@ import type { InputLine } from '../files/text.ts'
 import type { SqlText } from '../tables/sql-requests.ts'
 import { BYPASSED_POLICIES, type FileContext, ROW_SECURITY } from '../tables/statement-file.ts'
 import type { TransferStats } from '../task.ts'
+import { DumpCaveats } from './dump-caveats.ts'
 import { DumpLexer, type DumpToken, type LexedStatement, listAt, spanText, tokensOf } from './dump-lexer.ts'
 import type {
   DumpFormat,
@@ -71,10 +72,15 @@ export interface DumpDestination {
   readonly firstStatements: readonly string[]
 }
 
-export function postgresDump(tally: TransferStats, destination?: DumpDestination): DumpFormat {
+export function postgresDump(
+  tally: TransferStats,
+  destination?: DumpDestination,
+): DumpFormat & Pick<Findings, 'caveats'> {
+  const caveats = new DumpCaveats(destination?.database)
   const survey = new PostgresSurvey()
   return {
-    survey: new PostgresDumpReader(survey, tally, destination),
+    survey: new PostgresDumpReader(survey, { tally, caveats }, destination),
+    caveats,
     reader: () => new PostgresDumpReader(survey, null, destination),
   }
 }
@@ -86,11 +92,16 @@ export function isCopyFromStdin({ tokens }: LexedStatement): boolean {
   )
 }
 
+interface Findings {
+  readonly tally: TransferStats
+  readonly caveats: DumpCaveats
+}
+
 class PostgresDumpReader implements DumpReader {
   readonly #lexer = new DumpLexer('PostgreSQL')
   readonly #survey: PostgresSurvey
   /** Only the first pass has it. */
-  readonly #tally: TransferStats | null
+  readonly #findings: Findings | null
   readonly #destination: DumpDestination | undefined
   #context: FileContext = { namespace: 'default', dialect: 'postgres', database: DEFAULT_DATABASE }
   /** The open COPY block. Without a target, its lines are skipped. */
@@ -109,10 +120,10 @@ class PostgresDumpReader implements DumpReader {
   /** pg_dumpall visits template1, which cannot be changed here. The default database stands in for it. */
   #isInTemplate = false
 
-  constructor(survey: PostgresSurvey, tally: TransferStats | null, destination: DumpDestination | undefined) {
+  constructor(survey: PostgresSurvey, findings: Findings | null, destination: DumpDestination | undefined) {
     this.#destination = destination
     this.#survey = survey
-    this.#tally = tally
+    this.#findings = findings
   }
 
   add({ text, position }: InputLine, records: DumpRecords): void {
@@ -123,8 +134,10 @@ class PostgresDumpReader implements DumpReader {
         records.push(copiedRow(text, position, copy.target, copy.format as CopyFormat))
       return
     }
-    if (this.#lexer.pendingLine === null)
+    if (this.#lexer.pendingLine === null && text.startsWith('--')) {
       this.#openDumps += Number(DUMP_HEADER.test(text)) - Number(DUMP_TRAILER.test(text))
+      this.#findings?.caveats.noteComment(text)
+    }
     for (const statement of this.#lexer.add(text, position)) this.#statement(statement, records)
   }
 
@@ -165,10 +178,10 @@ class PostgresDumpReader implements DumpReader {
     const { line, text, tokens } = statement
     const context = this.#context
     const record = { position: line, line, text, context }
-    if (this.#tally === null) this.#checkCreator(statement)
+    if (this.#findings === null) this.#checkCreator(statement)
     if (text.startsWith('\\')) this.#command(text, line)
     else if (isCopyFromStdin(statement)) this.#beginCopy(statement, records)
-    else if (this.#tally !== null) this.#note(statement, this.#tally)
+    else if (this.#findings !== null) this.#note(statement, this.#findings)
     else if (this.#destination !== undefined && ABOUT_DATABASE.test(text))
       records.push(...redirected(record, this.#destination))
     else if (tokens[0]?.word === 'insert')
@@ -218,8 +231,9 @@ class PostgresDumpReader implements DumpReader {
     return this.#hasEmptyPath && (namesHidden || STORES_CALLS.test(text))
   }
 
-  #note(statement: LexedStatement, tally: TransferStats): void {
+  #note(statement: LexedStatement, { tally, caveats }: Findings): void {
     const { line, text } = statement
+    caveats.note({ position: line, line, text, context: this.#context })
     this.#survey.note(statement, this.#context)
     for (const [pattern, warning] of CAVEATS) {
       const found = pattern.exec(text)
@@ -231,7 +245,7 @@ class PostgresDumpReader implements DumpReader {
 
   #beginCopy({ line, text }: LexedStatement, records: DumpRecords): void {
     this.#copy = { line, target: null, format: null }
-    if (this.#tally !== null) return
+    if (this.#findings !== null) return
     try {
       const statement = parse(text, 'postgres')[0]?.statement
       if (statement?.kind !== 'copy from') throw new SqlFailure('SYNTAX', [text, ''])
