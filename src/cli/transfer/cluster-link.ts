@@ -64,7 +64,7 @@ export interface KeyspaceLink extends Pick<ClusterLink, 'get' | 'post'> {
 export class ClusterLink {
   readonly #target: TargetOptions
   readonly #retries: RetryPolicy
-  readonly #headers: Readonly<Record<string, string>>
+  #headers: Readonly<Record<string, string>>
   #servers: Promise<readonly SqlServer[]> | null = null
   #pool: ServerPool | null = null
   /** Until some node has answered, a failure at every address means that the addresses are wrong. */
@@ -82,6 +82,12 @@ export class ClusterLink {
     this.#target = target
     this.#retries = retries
     this.#headers = { ...BUILT_IN_SETTINGS, ...headers }
+  }
+
+  /** A file that a person has written means its times as that person's sessions do. */
+  honorTimeZone(): void {
+    const ignored = BUILT_IN_SETTINGS['x-kvorum-ignore-settings'].replace('timezone,', '')
+    this.#headers = { ...this.#headers, 'x-kvorum-ignore-settings': ignored }
   }
 
   get(path: string): Promise<TransferResponse> {

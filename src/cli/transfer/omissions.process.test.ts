@@ -7,7 +7,7 @@ import type { TestCluster } from '../../testing/processes/cluster.ts'
 import { openSharedCluster } from '../../testing/processes/shared-cluster.ts'
 import type { ImportOptions } from './options.ts'
 import type { ImportSummary } from './summary.ts'
-import { errorsOf, Workbench } from './testing/workbench.ts'
+import { errorsOf, testContext, Workbench } from './testing/workbench.ts'
 
 const PLAIN = 'NOSUPERUSER INHERIT NOCREATEROLE NOCREATEDB NOLOGIN NOREPLICATION NOBYPASSRLS'
 
@@ -315,7 +315,9 @@ test('a cell may have any form that COPY reads, and gets the same value', async 
   }
   for (const [type, cells] of Object.entries(forms)) {
     await sql(`DROP TABLE IF EXISTS form; CREATE TABLE form (n int, v ${type})`)
-    const summary = await load('form', `n;v\n${cells.map((cell, n) => `${n};"${cell}"\n`).join('')}`)
+    const summary = await load('form', `n;v\n${cells.map((cell, n) => `${n};"${cell}"\n`).join('')}`, {
+      dateOrder: 'mdy',
+    })
     assert.deepEqual(errorsOf(summary), [])
     const casts = cells.map((cell) => `'${cell}'::${type}::text`)
     assert.equal(
@@ -333,21 +335,130 @@ test('today and now are the time at which the import began', async () => {
   assert.equal(await sql(query), '0|true,1|true')
 })
 
-test('a column with ambiguous values gets one warning, unless a flag says how to read them', async () => {
-  await sql('CREATE TABLE trip (a date, b date, c date, km float8)')
-  const content = 'a;b;c;km\n01/02/2024;1.2.24;05/05/2024;1.234\n03/04/2024;;2024-01-02;\n'
-  const { warnings } = await load('trip', content)
-  assert.equal(warnings.length, 3)
-  assert.match(
-    `${warnings[0]}`,
-    /^Column a .*month first.*--date-order dmy.*"01\/02\/2024" as 2024-01-02 and 1 more$/,
+test('a column with ambiguous numbers gets one warning, unless a flag says how to read them', async () => {
+  await sql('CREATE TABLE trip (n int, km float8)')
+  const content = 'n;km\n1;1.234\n2;5.678\n'
+  assert.match(`${(await load('trip', content)).warnings}`, /^Column km .*--decimal comma.* and 1 more$/)
+  assert.deepEqual((await load('trip', content, { decimal: 'comma' })).warnings, [])
+  assert.equal(await sql('SELECT km FROM trip ORDER BY km'), '1.234,5.678,1234,5678')
+})
+
+test('the whole file decides the order of day and month before the first row is written', async () => {
+  await sql('CREATE TABLE stay (a date, b timestamp, c daterange, pad text)')
+  const start = `a;b;c;pad\n${`2023-01-02;;;${'x'.repeat(999)}\n`.repeat(600)}05.11.2023;1.2.24 10:00;[1/2/2024,);\n`
+  const refusals = [
+    [start, /^602: column a: "05.11.2023" could have the day or the month first$/],
+    [`${start}13.11.2023;;;\n11.14.2023;;;\n`, /^604: column a: "13.11.2023" has the day first, and "11.14/],
+    [`${start}13.11.2023;;[1/13/2024,);\n`, /^602: column b: /],
+    [`${start}24-01-05;;;\n`, /^602: column a: /],
+  ] as const
+  for (const [content, error] of refusals) assert.match(`${errorsOf(await load('stay', content))}`, error)
+  assert.equal(await sql('SELECT count(*)::int FROM stay'), '0')
+  assert.deepEqual(errorsOf(await load('stay', `${start}13.11.2023;;;\n`)), [])
+  const read = 'SELECT a::text, b::text, c::text FROM stay WHERE pad IS NULL ORDER BY a'
+  assert.equal(await sql(read), '2023-11-05|2024-02-01 10:00:00|[2024-02-01,),2023-11-13||')
+  const typed = await load('fresh_stay', 'a\n05.11.2023\n', { create: true, columnType: ['a=DATE'] })
+  assert.match(`${typed.errors[0]?.remedy}`, /--date-order/)
+  assert.equal(await sql("SELECT to_regclass('fresh_stay')"), '')
+})
+
+test('times are read as COPY reads them in the stored time zone, and classic still converts to UTC', async (t) => {
+  await sql("ALTER ROLE ALL SET timezone = 'Asia/Tokyo'")
+  t.after(() => sql('ALTER ROLE ALL RESET timezone'))
+  await sql(`CREATE TABLE visit_time (n int, at timestamptz, local timestamp, "ü" timestamp, span tstzrange,
+    times timestamptz[], zone text DEFAULT current_setting('timezone'))`)
+  const cells = [
+    '2024-01-31 10:00:00',
+    '2024-01-31 10:00+02',
+    'Jan 31 2024 10:00 EST',
+    '[2024-01-31 10:00,)',
+    '{2024-01-31 10:00}',
+  ]
+  const line = `;${cells.join(';')}\n`
+  // The first file is long enough for a bulk load.
+  for (const rows of [6_000, 1]) {
+    const summary = await load('visit_time', `n;at;local;ü;span;times\n${`${rows}${line}`.repeat(rows)}`)
+    assert.deepEqual(errorsOf(summary), [])
+    assert.match(`${summary.warnings}`, /^Column local is TIMESTAMP, which dropped the time zone/)
+  }
+  const script = `INSERT INTO visit_time VALUES (2, ${cells.map((cell) => `'${cell}'`)});`
+  assert.deepEqual(
+    errorsOf(await files.import(files.write('times.sql', script), { dialect: 'postgres' })),
+    [],
   )
-  assert.match(`${warnings.slice(1)}`, /^Column b .*,Column km .*--decimal comma/)
-  await sql('TRUNCATE trip')
-  assert.deepEqual((await load('trip', content, { dateOrder: 'dmy', decimal: 'comma' })).warnings, [])
-  assert.equal(await sql('SELECT a::text, b::text, km FROM trip WHERE km > 0'), '2024-02-01|2024-02-01|1234')
-  const { errors } = await load('trip', 'a\n31/01/2024\n')
-  assert.match(`${errors[0]?.remedy}`, /--date-order dmy/)
+  assert.equal(
+    await sql(
+      'SELECT DISTINCT at::text, local::text, "ü"::text, lower(span) = at, times[1] = at, zone FROM visit_time',
+    ),
+    '2024-01-31 10:00:00+09|2024-01-31 10:00:00|2024-01-31 10:00:00|true|true|Asia/Tokyo',
+  )
+  await files.sql('CREATE TABLE classic_time (id INT PRIMARY KEY, at TIMESTAMP)')
+  await load('classic_time', 'id,at\n1,2024-01-31 10:00+02\n2,2024-01-31 10:00\n')
+  assert.equal(
+    await sql('SELECT at::text FROM classic_time ORDER BY id'),
+    '2024-01-31 08:00:00,2024-01-31 10:00:00',
+  )
+})
+
+test('a SQL file that leaves its dialect open writes nothing, and an export needs no flag', async () => {
+  const schema =
+    'CREATE TABLE first (id int PRIMARY KEY);\nCREATE TABLE rate (id int PRIMARY KEY, v NUMERIC);\nINSERT INTO rate VALUES (1, 0.000000000001);\n'
+  const { errors } = await files.import(files.write('schema.sql', schema))
+  assert.match(
+    `${errors[0]?.line} ${errors[0]?.message} ${errors[0]?.remedy}`,
+    /^2 the type NUMERIC .*--dialect/,
+  )
+  assert.equal(await sql("SELECT to_regclass('first')"), '')
+  const shown = await files.import(
+    files.write('schema.sql', `${schema}CREATE TABLE rate_tags (list text[]);`),
+  )
+  assert.deepEqual(errorsOf(shown), [])
+  assert.equal(await sql('SELECT v::text FROM rate'), '0.000000000001')
+  await files.sql('CREATE TABLE Measure (id SERIAL PRIMARY KEY, v FLOAT)')
+  await files.export('measure.sql', { table: 'Measure' })
+  await files.sql('DROP TABLE Measure')
+  assert.deepEqual(errorsOf(await files.import(files.path('measure.sql'))), [])
+})
+
+test('a dump says before its first statement that its version and its sort order will change', async () => {
+  const notes: string[] = []
+  const run = async (statements: string): Promise<string> => {
+    const text = `-- PostgreSQL database dump\n${statements}\n-- PostgreSQL database dump complete\n`
+    await files.import(files.write('dump.sql', text), {}, testContext({ note: (note) => notes.push(note) }))
+    return notes.splice(0).join('\n')
+  }
+  const table = 'CREATE TABLE public.person (\n    name text\n);'
+  assert.match(
+    await run(`-- Dumped from database version 18.1\n${table}`),
+    /PostgreSQL 18.*ALTER ROLE ALL SET postgres_version = 18\n.*locale.*pg_dump --create.*LOCALE/,
+  )
+  assert.equal(
+    await run(
+      `-- Dumped from database version 15.4\nCREATE DATABASE people LOCALE 'C';\n\\connect people\n${table}`,
+    ),
+    '',
+  )
+})
+
+test('a routine that needs what was left out is named, in a dry run too', async () => {
+  const dump = `CREATE EXTENSION IF NOT EXISTS cube WITH SCHEMA public;
+    CREATE FUNCTION public.near(a text) RETURNS float8 LANGUAGE sql AS $$ SELECT cube_distance(a::cube, cube(1)) $$;
+    CREATE FUNCTION public.touch() RETURNS trigger LANGUAGE plpgsql
+      AS $$ BEGIN NEW.n := public.cube_dim(NEW.c); RETURN NEW; END $$;
+    CREATE FUNCTION public.sound(OUT n integer) LANGUAGE plpgsql AS $$ DECLARE t timestamp with time zone := now();
+      BEGIN SELECT coalesce(max(later(g)), 0)::double precision INTO n
+      FROM generate_series(1, 2) g, unnest(ARRAY[date(t)]); END $$;
+    CREATE FUNCTION public.later(integer) RETURNS integer LANGUAGE sql AS 'SELECT $1';`
+  for (const dryRun of [true, false]) {
+    const { warnings } = await restore(dump, { skipUnsupported: true, dryRun })
+    assert.deepEqual(
+      warnings.map((text) => text.replace(/, which .*/, '')),
+      [
+        'Line 3: the routine near will fail where it uses cube, cube_distance',
+        'Line 4: the routine touch will fail where it uses cube_dim',
+      ],
+    )
+  }
 })
 
 test('--create needs no key, and makes no table of the comments above a header', async () => {

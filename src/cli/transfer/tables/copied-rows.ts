@@ -30,7 +30,6 @@ export function copyableRows(
       table: target.table,
       columns: given.map((index) => printName(table.columns[index]?.name ?? '')),
       context: dialectOf(target),
-      timeZone: 'UTC',
     }),
     lineOf: ({ values, given }) =>
       given.map((index) => printers[index]?.(values[index] as SqlText)).join('\t'),

@@ -1,5 +1,5 @@
 /**
- * The further forms of a cell that COPY reads, such as 01/02/2024 and `today`. They are accepted for a column whose
+ * The further forms of a cell that COPY reads, such as 1/31/24 and `today`. They are accepted for a column whose
  * type is known, but no type is inferred from them.
  */
 import { SqlFailure } from '../../../sql/errors/failure.ts'
@@ -12,37 +12,34 @@ import { BadInput, quoteValue } from '../bad-input.ts'
 import { jsonText } from '../files/json-lines.ts'
 import { type CellLocale, type FileCell, isJsonCell } from '../files/rows.ts'
 import type { TransferStats } from '../task.ts'
-import {
-  DATE_KINDS,
-  fullYear,
-  lostDetail,
-  MONTHS,
-  NUMBER_KINDS,
-  POINT_OR_THOUSANDS,
-  readCell,
-  valueOfText,
-} from './cell-reader.ts'
+import { lostDetail, NUMBER_KINDS, POINT_OR_THOUSANDS, readCell, valueOfText } from './cell-reader.ts'
+import { hasDates, monthFirst } from './date-order.ts'
 import type { SqlText } from './sql-requests.ts'
 import type { TransferColumn } from './table.ts'
 
-/** Three numbers of which the year is the last. They are no part of a time, an offset or a longer date. */
-const YEAR_LAST = /(?<![\d:./+-])(\d\d?)(?:[-/.]|[ ,]+)(\d\d?)(?:[-/.]|[ ,]+)(\d+)(?![\d:])/g
-const MONTH_NAME = new RegExp(`(?<![a-z/])(?:${MONTHS.map((name) => name.slice(0, 3)).join('|')})`, 'i')
-const WHOLE = /.+/gs
-const ELEMENT = /"[^"]*"|[^{},"]+/g
-const MONTH_FIRST =
-  'has dates whose day and month could be swapped. They were read month first, as COPY reads them (use --date-order dmy for day first, or --date-order mdy to confirm)'
 const AS_FRACTION =
   'has numbers whose point could separate thousands. They were read as fractions, as COPY reads them (use --decimal comma for thousands, or --decimal point to confirm)'
 
+export interface TimeSettings {
+  /** The zone of a time that names none. */
+  readonly timeZone: string
+  /** The timestamp columns that ignore the zone of a value, as COPY does. The others convert it to UTC. */
+  readonly localColumns: ReadonlySet<TransferColumn>
+}
+
+export const IN_UTC: TimeSettings = { timeZone: 'UTC', localColumns: new Set() }
+
 export class CopyCellReader {
   readonly #tally: TransferStats
-  /** As in one COPY, `now` and `today` have the same value in all rows. */
-  readonly #now = { micros: Date.now() * 1000, timeZone: 'UTC' }
-  readonly #clock: SessionClock = { readClock: () => this.#now }
+  readonly #times: TimeSettings
+  readonly #clock: SessionClock
 
-  constructor(tally: TransferStats) {
+  constructor(tally: TransferStats, times: TimeSettings) {
     this.#tally = tally
+    this.#times = times
+    // As in one COPY, `now` and `today` have the same value in all rows.
+    const now = { micros: Date.now() * 1000, timeZone: times.timeZone }
+    this.#clock = { readClock: () => now }
   }
 
   /** Throws the BadInput of readCell() if COPY would refuse the cell too. */
@@ -52,10 +49,13 @@ export class CopyCellReader {
     let refusal: BadInput | null = null
     try {
       text = readCell(cell, column, locale)
-      // readCell() does not apply the locale to the elements of an array.
-      if (text === null || type.kind !== 'array' || !DATE_KINDS.has(type.element.kind)) return text
+      if (text === null || !hasDates(column)) return text
+      // readCell() does not apply the locale to the bounds of a range or the elements of an array.
+      if (column.isDateRange) return monthFirst(text, column, locale)
+      if (type.kind !== 'array') return this.#inZone(text, column)
     } catch (error) {
-      if (!(error instanceof BadInput) || typeof text !== 'string') throw error
+      if (error instanceof SqlFailure) throw new BadInput(`column ${name}: ${error.message}`, error.hint)
+      if (!(error instanceof BadInput) || typeof text !== 'string' || column.isDateRange) throw error
       refusal = error
     }
     try {
@@ -68,8 +68,33 @@ export class CopyCellReader {
     throw refusal ?? new BadInput(message, 'write its dates as 2024-01-31')
   }
 
+  /** `text` is valid in `classic`, which reads it in UTC, and a whole number as microseconds. Throws SqlFailure. */
+  #inZone(text: string, column: TransferColumn): string {
+    const { timeZone, localColumns } = this.#times
+    const isRead = column.type.kind === 'datetime' ? timeZone !== 'UTC' : localColumns.has(column)
+    if (!isRead || /^[+-]?\d+$/.test(text)) return text
+    const value = this.#valueOf(text, column)
+    return value === valueOfText(text, column.type) ? text : printValue(value, column.type)
+  }
+
+  /** Throws SqlFailure. */
+  #valueOf(text: string, column: TransferColumn): NonNullable<Value> {
+    const { name, type } = column
+    const { timeZone, localColumns } = this.#times
+    const isConverted = type.kind === 'timestamp' && !localColumns.has(column)
+    const readAs = (as: SqlType, zone: string): NonNullable<Value> =>
+      readPostgresText(text, as, zone, { clock: this.#clock }) as NonNullable<Value>
+    const inUtc = type.kind === 'timestamp' ? readAs({ kind: 'datetime' }, 'UTC') : null
+    if (isConverted) return inUtc as NonNullable<Value>
+    const value = readAs(type, timeZone)
+    if (inUtc !== null && value !== inUtc && /\d/.test(text))
+      this.#tally.warn(`Column ${name} is TIMESTAMP, which dropped the time zone`, quoteValue(text))
+    return value
+  }
+
   /** Returns null, or throws SqlFailure, if the text is no value of the column. */
-  #readAsCopy(text: string, { name, type, maxLength }: TransferColumn, locale: CellLocale): SqlText {
+  #readAsCopy(text: string, column: TransferColumn, locale: CellLocale): SqlText {
+    const { name, type, maxLength } = column
     if (type.kind === 'text') {
       const characters = [...text]
       const isPadded = characters.every((character, at) => at < maxLength || character === ' ')
@@ -77,42 +102,16 @@ export class CopyCellReader {
     }
     // --decimal comma says that a point is no decimal separator.
     if (NUMBER_KINDS.has(type.kind) && locale.decimal === 'comma' && text.includes('.')) return null
-    const hasDates = DATE_KINDS.has((type.kind === 'array' ? type.element : type).kind)
-    const { ordered, isAmbiguous } = hasDates
-      ? monthFirst(text, type.kind === 'array' ? ELEMENT : WHOLE, locale)
-      : { ordered: text, isAmbiguous: false }
-    // An import converts a TIMESTAMP with a time zone to UTC.
-    const readAs: SqlType = type.kind === 'timestamp' ? { kind: 'datetime' } : type
-    const read = readPostgresText(ordered, readAs, 'UTC', { clock: this.#clock })
-    const value = printValue(read as NonNullable<Value>, type)
+    const ordered = hasDates(column) ? monthFirst(text, column, locale) : text
+    const value = printValue(this.#valueOf(ordered, column), type)
     valueOfText(value, type)
-    if (hasDates && hasOtherCentury(ordered, value, locale)) return null
-    const example = `${quoteValue(text)} as ${value}`
-    if (isAmbiguous) this.#tally.warn(`Column ${name} ${MONTH_FIRST}`, example)
+    if (hasDates(column) && hasOtherCentury(ordered, value, locale)) return null
     if (NUMBER_KINDS.has(type.kind) && POINT_OR_THOUSANDS.test(text.trim()))
-      this.#tally.warn(`Column ${name} ${AS_FRACTION}`, example)
+      this.#tally.warn(`Column ${name} ${AS_FRACTION}`, `${quoteValue(text)} as ${value}`)
     if (type.kind === 'date' && lostDetail(text, type) !== null)
       this.#tally.warn(`Column ${name} is DATE, which dropped the time of day`, quoteValue(text))
     return value
   }
-}
-
-/** Applies --date-order and --first-year to each match of `dates`, so that COPY reads what they mean. */
-function monthFirst(
-  text: string,
-  dates: RegExp,
-  { dateOrder, firstYear }: CellLocale,
-): { ordered: string; isAmbiguous: boolean } {
-  let isAmbiguous = false
-  const reorder = (_: string, first: string, second: string, year: string): string => {
-    isAmbiguous ||= dateOrder === undefined && Number(second) <= 12 && Number(first) !== Number(second)
-    const full = firstYear !== undefined && year.length === 2 ? fullYear(year, firstYear) : year
-    return dateOrder === 'dmy' ? `${second}/${first}/${full}` : `${first}/${second}/${full}`
-  }
-  const ordered = text.replace(dates, (date) =>
-    MONTH_NAME.test(date) ? date : date.replace(YEAR_LAST, reorder),
-  )
-  return { ordered, isAmbiguous }
 }
 
 /** Whether COPY has completed a year of two digits against --first-year, in a form that monthFirst() leaves alone. */

@@ -16,8 +16,6 @@ export interface CopiedTable {
   /** Empty means all. */
   readonly columns: readonly string[]
   readonly context: Omit<TransferSqlRequest, 'sql'>
-  /** It replaces the time zone of the user's settings. */
-  readonly timeZone?: string
 }
 
 const BEGIN = 'BEGIN ISOLATION LEVEL READ COMMITTED'
@@ -47,7 +45,7 @@ export class CopyTransaction {
    * server does not allow that. Keys to the table itself and deferrable ones would scan it after each COPY.
    */
   async begin(lines: string): Promise<boolean> {
-    const { table, timeZone } = this.#target
+    const { table } = this.#target
     const isEligible = `relfilenode <> 0 AND NOT relrowsecurity
       AND NOT EXISTS (SELECT FROM ${table}) AND NOT EXISTS (${hasTriggersQuery(table)})
       AND NOT EXISTS (SELECT FROM pg_constraint
@@ -57,8 +55,7 @@ export class CopyTransaction {
     // A BEGIN whose response is lost cannot be rolled back, so it takes no lock.
     this.#open = (await this.#send(BEGIN, { transaction: 'new' }))?.transaction
     if (this.#open === undefined) return false
-    const zone = timeZone === undefined ? '' : `SET LOCAL timezone = ${quoteLiteral(timeZone)};`
-    this.#oldId = firstValue(await this.#send(`${zone} LOCK TABLE ${table} NOWAIT; ${query}`))
+    this.#oldId = firstValue(await this.#send(`LOCK TABLE ${table} NOWAIT; ${query}`))
     if (this.#oldId === undefined || !(await this.copy(lines))) return false
     this.#newId = firstValue(await this.#send(this.#idQuery))
     return this.#newId !== undefined && this.#newId !== this.#oldId

@@ -5,6 +5,7 @@ import { limits } from '../../../protocol/limits.ts'
 import { printName } from '../../../sql/names/print-name.ts'
 import { printText } from '../../../sql/printer/expression.ts'
 import { dialectOf } from '../../../sql/printer/object-ddl.ts'
+import { databaseOf } from '../../../sql/schema/namespace-names.ts'
 import { usageError } from '../../exit.ts'
 import { type RowsTarget, targetFor, targetIn } from '../../sql/infinity.ts'
 import { BadInput, mapRecords, quoteValue, type RecordBatches, withInputPosition } from '../bad-input.ts'
@@ -19,7 +20,7 @@ import {
 import { NULL_MARK, openCsv } from '../files/csv.ts'
 import type { ImportInput } from '../files/input.ts'
 import { openJsonLines } from '../files/json-lines.ts'
-import { type RowFile, spelledName } from '../files/rows.ts'
+import { type FileRow, type RowFile, spelledName } from '../files/rows.ts'
 import { textOf } from '../files/text.ts'
 import type { ImportSink, Loader, SendResult } from '../loader.ts'
 import type { ConflictRule, ImportOptions, TransferKind } from '../options.ts'
@@ -32,7 +33,7 @@ import { createTable } from './create-table.ts'
 import { ForwardReferenceSink, type StageableRecords } from './forward-references.ts'
 import { rejectRepeatedKeys } from './repeated-keys.ts'
 import { RowMapper, type TableRow } from './row-reader.ts'
-import { inferSchema, localeOf } from './schema-inference.ts'
+import { readSchema } from './schema-inference.ts'
 import {
   rowCountIn,
   runSql,
@@ -54,6 +55,7 @@ import {
   tableNamed,
   tableText,
 } from './table.ts'
+import { localTimeColumns, useStoredTimeZone } from './time-settings.ts'
 
 /** Statements are bounded, because a node does nothing else while it applies one. */
 const STATEMENT_ROWS = 1_000
@@ -84,8 +86,9 @@ export async function importRows(
     throw usageError('--column-type requires --create')
   const text = `${options.onConflict === 'replace' ? 'UPDATE' : ''} ${name.name}`
   const statements = (): PlannedStatement[] => [{ position: 0, text, kinds: [] }]
+  const timeZone = await useStoredTimeZone(task.link, databaseOf(name.namespace))
   await onScratchCopy(task, { statements, unchecked: UNCHECKED }, (own) =>
-    loadRows(own, loader, input, work, options, name),
+    loadRows(own, loader, input, work, options, name, timeZone),
   )
 }
 
@@ -96,6 +99,7 @@ async function loadRows(
   work: TransferKind,
   options: ImportOptions,
   name: TransferTableName,
+  timeZone: string,
 ): Promise<void> {
   const { link, tally, stop } = task
   const found = await (options.create === true
@@ -104,30 +108,41 @@ async function loadRows(
   const existing = found && { ...found, hasTriggers: await hasTriggers(task, found) }
   const file = await unlessStopped(openRows(task, input, work, options, existing), stop)
   try {
-    const locale = localeOf(file, options)
-    const { table, rows, locales } =
-      existing === null || options.create === true
-        ? await unlessStopped(inferSchema({ task, input, file, options }, existing ?? name), stop)
-        : { table: existing, rows: file.rows, locales: () => locale }
-    const reader = new RowMapper(table, options.columns, locales, tally)
-    checkNames(file, reader, options)
-    const rule = options.onConflict ?? 'error'
-    if (rule === 'replace' && table.primaryKey.length === 0)
-      throw usageError('--on-conflict replace requires a table with a primary key')
-    const sink = new InsertSink(task, table, rule, existing === null ? await createTable(task, table) : '')
-    const mapped = mapRecords(rows, (row) => reader.read(row))
-    // A trigger could give a row another key.
-    const checksKeys = task.isDryRun && rule === 'error' && table.hasTriggers !== true
-    const readAgain = async function* (): RecordBatches<TableRow> {
-      const silent = { ...task, tally: new TransferStats() }
+    const silent = { ...task, tally: new TransferStats() }
+    const rowsAgain = async function* (): RecordBatches<FileRow> {
       const again = await openRows(silent, input, work, options, existing)
-      const mapper = new RowMapper(table, options.columns, locales, silent.tally)
       try {
-        yield* mapRecords(again.rows, (row) => mapper.read(row))
+        yield* again.rows
       } finally {
         again.close?.()
       }
     }
+    const surveyed = async function* (): RecordBatches<FileRow> {
+      for await (const batch of rowsAgain()) {
+        if (stop.aborted) return
+        task.listener.progress('Reading', input.position, input.size)
+        yield batch
+      }
+    }
+    const { table, rows, locales } = await unlessStopped(
+      readSchema({ task, input, file, options }, existing ?? name, input.size > 0 ? surveyed : null),
+      stop,
+    )
+    checkNames(file, new RowMapper(table, options.columns, locales, silent.tally), options)
+    const rule = options.onConflict ?? 'error'
+    if (rule === 'replace' && table.primaryKey.length === 0)
+      throw usageError('--on-conflict replace requires a table with a primary key')
+    const creation = existing === null ? await createTable(task, table) : ''
+    const sink = new InsertSink(task, table, rule, creation, timeZone)
+    const times = { timeZone, localColumns: await localTimeColumns(link, table) }
+    const mapRows = (all: RecordBatches<FileRow>, stats: TransferStats): RecordBatches<TableRow> => {
+      const mapper = new RowMapper(table, options.columns, locales, stats, times)
+      return mapRecords(all, (row) => mapper.read(row))
+    }
+    const mapped = mapRows(rows, tally)
+    // A trigger could give a row another key.
+    const checksKeys = task.isDryRun && rule === 'error' && table.hasTriggers !== true
+    const readAgain = (): RecordBatches<TableRow> => mapRows(rowsAgain(), silent.tally)
     const mayCopy = !task.isDryRun && rule === 'error' && input.size > 0
     const outer = task.isDryRun ? sink : new ForwardReferenceSink(task, loader, sink, sink.stageable())
     await loader.load(checksKeys ? rejectRepeatedKeys(mapped, table) : mapped, outer, stop, (all) =>
@@ -195,9 +210,18 @@ class InsertSink implements ImportSink<TableRow> {
   readonly #creation: string | null
   /** F14: the result of UNCOVERED_KEYS. It is read when a deferrable constraint may have refused a row. */
   #uncovered: readonly string[] | null = null
+  /** Otherwise rows go through `postgres`, whose ranges, defaults and triggers use the stored time zone. */
+  readonly #isInUtc: boolean
   #isTried: TrialGuard | null = null
 
-  constructor(task: TransferTask, table: TransferTable, rule: ConflictRule, creation: string | null) {
+  constructor(
+    task: TransferTask,
+    table: TransferTable,
+    rule: ConflictRule,
+    creation: string | null,
+    timeZone: string,
+  ) {
+    this.#isInUtc = timeZone === 'UTC'
     this.recordsMax = Math.min(STATEMENT_ROWS, Math.floor(STATEMENT_VALUES / table.columns.length))
     this.#task = task
     this.#table = table
@@ -267,7 +291,6 @@ class InsertSink implements ImportSink<TableRow> {
         table: target.table,
         columns: [...names.keys()],
         context: dialectOf(target),
-        timeZone: 'UTC',
         conflictText: (given) =>
           this.#conflictText(
             given.map((name) => names.get(name) ?? ''),
@@ -344,11 +367,13 @@ class InsertSink implements ImportSink<TableRow> {
 
   #insert(rows: readonly TableRow[], textOf: (value: SqlText) => string): TransferSqlRequest {
     const table = this.#table
-    const target = targetFor(
-      table,
-      table.columns.map(declaredTypeOf),
-      rows.map(({ values }) => values),
-    )
+    const target = this.#isInUtc
+      ? targetFor(
+          table,
+          table.columns.map(declaredTypeOf),
+          rows.map(({ values }) => values),
+        )
+      : targetIn('postgres', table)
     const indexes = [...new Set([...new Set(rows.map(({ given }) => given))].flat())]
     const names = indexes.map((index) => table.columns[index]?.name ?? '')
     const tuples = rows.map(({ values }) => {

@@ -1,14 +1,16 @@
 /** The import of a SQL file. Each statement is applied once, and consecutive INSERTs share a commit. */
 
 import { limits } from '../../../protocol/limits.ts'
+import { DEFAULT_DATABASE } from '../../../sql/environment.ts'
 import { BadInput, type RecordBatches } from '../bad-input.ts'
 import { onScratchCopy, type PlannedStatement } from '../dry-run/scratch-copy.ts'
-import { linesOf, textOf } from '../files/text.ts'
+import { type InputLine, linesOf, textOf } from '../files/text.ts'
 import type { ImportSink, Loader, SendResult } from '../loader.ts'
 import type { ImportOptions } from '../options.ts'
 import { amount } from '../summary.ts'
 import type { TransferTask } from '../task.ts'
 import { HAS_NUL } from './cell-reader.ts'
+import { dialectOfFile } from './file-dialect.ts'
 import { runSql, type SqlRefusal } from './sql-requests.ts'
 import { StatementDryRun, valueRows } from './statement-dry-run.ts'
 import {
@@ -19,20 +21,25 @@ import {
   statementsIn,
   withLine,
 } from './statement-file.ts'
+import { useStoredTimeZone } from './time-settings.ts'
 
 const SHARED_STATEMENTS = 200
 const SHARED_ROWS = 1_000
 const SHARED_LENGTH = 128 * 1024
 
-/** A dry run calls `chunks` twice. */
-export function importStatements(
+/** It calls `chunks` once more for a dry run, and once more if no flag names the dialect. */
+export async function importStatements(
   task: TransferTask,
   loader: Loader,
   chunks: () => AsyncGenerator<Buffer>,
   options: ImportOptions,
 ): Promise<void> {
-  const read = (): RecordBatches<FileStatement> =>
-    statementsIn(linesOf(textOf(chunks(), options.encoding)), options.dialect)
+  const lines = (): RecordBatches<InputLine> => linesOf(textOf(chunks(), options.encoding))
+  const timeZone = await useStoredTimeZone(task.link, DEFAULT_DATABASE)
+  const dialect = options.dialect ?? (await dialectOfFile(lines(), timeZone, task.stop))
+  if (options.dialect === undefined && dialect === 'postgres')
+    task.listener.note('Reading the file as with --dialect postgres')
+  const read = (): RecordBatches<FileStatement> => statementsIn(lines(), dialect)
   async function* statements(): AsyncGenerator<PlannedStatement> {
     for await (const batch of read())
       for (const one of batch)

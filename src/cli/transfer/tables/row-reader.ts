@@ -14,7 +14,7 @@ import {
 import type { TransferStats } from '../task.ts'
 import { HAS_NUL, hasNul, INTEGER_KINDS, lostDetail, NUMBER_KINDS } from './cell-reader.ts'
 import { DELETED, indexOfName, isImported, isSystemColumn, plainName } from './column-names.ts'
-import { CopyCellReader } from './copy-forms.ts'
+import { CopyCellReader, IN_UTC } from './copy-forms.ts'
 import { plainFormOf } from './plain-forms.ts'
 import type { SqlText } from './sql-requests.ts'
 import { isGenerated, type TransferColumn, type TransferTable } from './table.ts'
@@ -59,13 +59,16 @@ export class RowMapper {
     only: readonly string[] | undefined,
     localeOf: ColumnLocales,
     tally: TransferStats,
+    times = IN_UTC,
   ) {
     this.#table = table
     this.#only = only
     this.#localeOf = localeOf
     this.#tally = tally
-    this.#cells = new CopyCellReader(tally)
-    this.#plainForms = table.columns.map(({ type }) => plainFormOf(type))
+    this.#cells = new CopyCellReader(tally, times)
+    this.#plainForms = table.columns.map(({ type }) =>
+      type.kind === 'datetime' && times.timeZone !== 'UTC' ? null : plainFormOf(type),
+    )
   }
 
   /** Throws BadInput if rows with these names do not fit the table. */

@@ -75,7 +75,9 @@ test('--first-year gives years with two digits their century', async () => {
     ['2049-01-31', '2000-02-01 13:45:00'],
     ['1950-02-01', '1900-02-01 00:00:00'],
   ])
-  const { messages } = await readAsRows({ content }, tableOf({ a: { kind: 'date' }, b: { kind: 'text' } }))
+  const table = tableOf({ a: { kind: 'date' }, b: { kind: 'text' } })
+  assert.match(`${(await readAsRows({ content }, table)).messages}`, /^3: .*--date-order dmy/)
+  const { messages } = await readAsRows({ content: 'a,b\n31/01/49,\n' }, table)
   assert.match(`${messages[0]}`, /^2: .*--first-year 1970 .*--date-order dmy/)
 })
 
@@ -236,7 +238,7 @@ test('no form of a date escapes --date-order or --first-year', async () => {
   }
   const dates = { kind: 'array', element: date } as const
   assert.equal(await read(dates, '{01/02/2024,2024-01-02}', { dateOrder: 'dmy' }), '{2024-02-01,2024-01-02}')
-  assert.match(await read(dates, '{01/02/2024}', {}), /^{2024-01-02}Column v .*month first/)
+  assert.match(await read(dates, '{01/02/2024}', {}), /^2: column v: .*day or the month first/)
   assert.match(
     await read(dates, '{1-Feb-2024,01/02/2024}', { dateOrder: 'dmy' }),
     /^{2024-02-01,2024-02-01}$/,

@@ -18,6 +18,7 @@ import {
 import type { ImportOptions } from '../options.ts'
 import type { TransferStats, TransferTask } from '../task.ts'
 import { indexOfName, isImported, newColumnNames, plainName } from './column-names.ts'
+import { dateOrdersIn, hasDates } from './date-order.ts'
 import type { ColumnLocales } from './row-reader.ts'
 import {
   plainColumn,
@@ -68,7 +69,7 @@ interface SampledColumn {
   isJson: boolean
 }
 
-export function localeOf({ delimiter }: RowFile, options: ImportOptions): CellLocale {
+function localeOf({ delimiter }: RowFile, options: ImportOptions): CellLocale {
   const { decimal, dateOrder, firstYear, null: nullText } = options
   return {
     ...(delimiter && { delimiter }),
@@ -77,6 +78,37 @@ export function localeOf({ delimiter }: RowFile, options: ImportOptions): CellLo
     ...(firstYear && { firstYear }),
     ...(nullText && { null: nullText }),
   }
+}
+
+/**
+ * The table, and how the file writes its values. `again` reads the file once more for the order of its dates. The first
+ * rows must show that in a pipe, and in a Parquet file, whose dates are rarely text.
+ */
+export async function readSchema(
+  source: InferenceSource,
+  target: TransferTableName | TransferTable,
+  again: (() => RecordBatches<FileRow>) | null,
+): Promise<InferredSchema> {
+  const { file, options } = source
+  const schema =
+    'columns' in target && options.create !== true
+      ? { table: target, rows: file.rows, locales: () => localeOf(file, options) }
+      : await inferSchema(source, target)
+  const isTyped = file.types?.every(({ kind }) => kind !== 'text') === true
+  if (options.dateOrder !== undefined || isTyped || !schema.table.columns.some(hasDates)) return schema
+  const { columns } = schema.table
+  const { sample, rows } =
+    again === null || file.types ? await sampleOf(schema.rows) : { sample: null, rows: schema.rows }
+  const orders = await dateOrdersIn(sample ? [sample] : (again?.() ?? []), columns, options)
+  for (const [name, order] of orders)
+    if (schema.locales(name).dateOrder === undefined)
+      source.task.listener.note(`Reading column ${quoteValue(name)} as with --date-order ${order}`)
+  const known = columns.map(({ name }) => name)
+  const locales: ColumnLocales = (name) => {
+    const dateOrder = orders.size > 0 && orders.get(known[indexOfName(known, name)] ?? '')
+    return dateOrder ? { ...schema.locales(name), dateOrder } : schema.locales(name)
+  }
+  return { table: schema.table, rows, locales }
 }
 
 /** For a table that exists, only the locales are inferred, so that a resumed import reads as the first one did. */

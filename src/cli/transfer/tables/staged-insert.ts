@@ -81,16 +81,14 @@ export class StagedInsert {
 
   /** Returns the reason if the user or the server does not allow it. It must be closed in any case. */
   async begin(): Promise<SqlRefusal | null> {
-    const { table, timeZone } = this.#target
+    const { table } = this.#target
     this.#transaction = 'new'
     const begun = await this.#send('BEGIN ISOLATION LEVEL READ COMMITTED')
     this.#transaction = begun.transaction
     if (begun.refusal !== null) return begun.refusal
     // The input may pause for longer than the transaction's lease.
     this.#renewal = setInterval(() => this.#send('').catch(() => {}), TRANSACTION_RENEW_MS)
-    const { results, refusal } =
-      await this.#send(`${timeZone ? `SET LOCAL timezone = ${quoteLiteral(timeZone)};` : ''}
-      SET CONSTRAINTS ALL IMMEDIATE;
+    const { results, refusal } = await this.#send(`SET CONSTRAINTS ALL IMMEDIATE;
       CREATE TEMPORARY TABLE ${STAGED} ON COMMIT DROP AS
         SELECT 0::int8 AS ${POSITION}, 0 AS ${SHAPE}, * FROM ${table} WITH NO DATA;
       SAVEPOINT staged; SELECT * FROM ${table} LIMIT 0`).catch(unlessForbidden)

@@ -51,9 +51,11 @@ export interface FileStatement {
   readonly context: FileContext
 }
 
+/** `onText` sees each statement before it is parsed, and each directive. */
 export async function* statementsIn(
   lines: RecordBatches<InputLine>,
   dialect: Dialect = 'classic',
+  onText?: (text: string, position: number) => void,
 ): RecordBatches<FileStatement> {
   const reader = new StatementReader()
   let context: FileContext = { namespace: 'default', dialect, database: DEFAULT_DATABASE }
@@ -72,6 +74,7 @@ export async function* statementsIn(
       )
     }
     if (text === '' || SKIPPED_STATEMENTS.some((pattern) => pattern.test(text))) return
+    onText?.(text, position)
     if (context.dialect === 'classic' && SETVAL.test(text)) return
     const statement = read(text, position, context)
     const first = statement instanceof BadInput ? undefined : statement.parsed[0]?.statement
@@ -85,6 +88,7 @@ export async function* statementsIn(
         if (reader.isEmpty) open = { position, length: 0 }
         if (open.length > limits.sqlDefinitionBytes) throw tooLong(open.position)
         const next = reader.isEmpty ? afterDirective(context, text, position) : null
+        if (next !== null) onText?.(text, position)
         context = next ?? context
         const pieces = reader.add(next === null ? `${text}\n` : '\n')
         open = pieces.length > 0 ? { position, length: 0 } : { ...open, length: open.length + text.length }

@@ -25,6 +25,8 @@ export interface TransferColumn {
   readonly maxLength: number
   /** Responses give an interval the type TEXT. */
   readonly isInterval?: boolean
+  /** It holds ranges of dates or timestamps, to which responses give the type TEXT too. */
+  readonly isDateRange?: boolean
 }
 
 export interface TransferTable extends TransferTableName {
@@ -117,6 +119,7 @@ export async function findTable(link: ClusterLink, wanted: TransferTableName): P
     default: value,
     maxLength: Number(length ?? 0),
     ...(declared === 'interval' && { isInterval: true }),
+    ...(/^(?:date|ts|tstz)(?:multi)?range\b/.test(schema[at]?.sql_type ?? '') && { isDateRange: true }),
   }))
   return { namespace, name, columns, primaryKey: keys.map(([column]) => column ?? '') }
 }

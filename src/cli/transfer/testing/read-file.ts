@@ -11,7 +11,7 @@ import type { TransferKey } from '../keys/key-record.ts'
 import type { ImportOptions } from '../options.ts'
 import { valueOfText } from '../tables/cell-reader.ts'
 import { RowMapper } from '../tables/row-reader.ts'
-import { type InferenceSource, inferSchema, localeOf } from '../tables/schema-inference.ts'
+import { type InferenceSource, readSchema } from '../tables/schema-inference.ts'
 import type { TransferTable } from '../tables/table.ts'
 import { TransferStats } from '../task.ts'
 import { testContext } from './workbench.ts'
@@ -36,11 +36,8 @@ export async function readAsRows(
 ): Promise<FileReading<(string | null)[]> & { readonly columns: string }> {
   let columns = ''
   const reading = await read(given, async (source) => {
-    const { file, options, task } = source
-    const { table, rows, locales } =
-      existing === undefined || options.create === true
-        ? await inferSchema(source, existing ?? { namespace: 't', name: 't' })
-        : { table: existing, rows: file.rows, locales: () => localeOf(file, options) }
+    const { options, task } = source
+    const { table, rows, locales } = await readSchema(source, existing ?? { namespace: 't', name: 't' }, null)
     columns = table.columns.map(({ name, type }) => `${name} ${typeText(type)}`).join(', ')
     const mapper = new RowMapper(table, options.columns, locales, task.tally)
     return mapRecords(rows, (row) => {
