@@ -235,6 +235,10 @@ export const limits = {
   sqlExpressionCopies: 10_000,
   /** Characters in a string that a SQL expression produces. */
   sqlTextLength: 16 * 1024 * 1024,
+  /** Length of a row's arrays, composite values and padded strings in COPY. An element counts as 32 more. */
+  sqlRowTextLength: 80 * 1024 * 1024,
+  /** Size of a row in a result or in COPY, and of a value in a replication stream. Any row that can be written fits. */
+  sqlOutputRowBytes: 192 * MiB,
   /** Nesting depth of a JSON value in SQL. */
   sqlJsonDepth: 1_000,
   /** JSON elements that one @> or <@ operator compares. */

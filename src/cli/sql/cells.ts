@@ -2,7 +2,7 @@
 import { exactInteger, isSubarrayCell } from '../../client/sql/cells.ts'
 import { isJsonObject, type Json, writeJson } from '../../lib/exact-json.ts'
 import { integerOf } from '../../sql/types/integer.ts'
-import { postgresText } from '../../sql/types/postgres/text-form.ts'
+import { outputText } from '../../sql/types/postgres/text-form.ts'
 import { printValue } from '../../sql/types/print.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { SqlApiColumn } from './response.ts'
@@ -41,7 +41,7 @@ export function listText(
   hasBytes: boolean | null,
 ): string {
   if (hasBytes === null || !items.some((item) => isSubarrayCell(item, hasBytes)))
-    return postgresText(items.map(textOf), TEXTS, 'UTC')
+    return outputText(items.map(textOf), TEXTS, 'UTC')
   return `{${items.map((item) => (Array.isArray(item) ? listText(item, textOf, hasBytes) : 'NULL')).join(',')}}`
 }
 

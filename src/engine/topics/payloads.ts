@@ -79,7 +79,7 @@ function cellOf(
   const expected = CELL_BYTES * extentOf(value)
   meter.charge(CELL_COST + ELEMENT_COST * elementsOf(value))
   meter.hold(expected)
-  const cell = jsonCell(value, type, table.dialect)
+  const cell = jsonCell(value, type, table.dialect, 'value')
   meter.release(expected)
   meter.hold(2 * cell.length)
   meter.charge(BYTE_COST * cell.length)

@@ -3,9 +3,12 @@
  * and are enforced where rows are stored.
  */
 
+import { RELEASE_19_LEVEL } from '../../protocol/cluster-versions.ts'
+import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { EvalFrame, StatementContext } from '../../sql/expression/expression.ts'
 import { checkTextLength } from '../../sql/rows/text-length.ts'
+import { growthOf } from '../../sql/types/postgres/text-growth.ts'
 import { extentOf, type Tuple } from '../../sql/types/value.ts'
 import { COST } from './budget.ts'
 import type { CompiledCheck } from './compiled.ts'
@@ -42,9 +45,21 @@ export function checkRow(
     if (extentOf(value) > column.maxLength) context.meter?.charge(COST.encodedByte * extentOf(value))
     checkTextLength(value, column)
   }
+  if (shape.swelling.length > 0 && (context.clusterVersion ?? 0) >= RELEASE_19_LEVEL) checkRowText(row, shape)
   context.meter?.charge(COST.column * shape.checks.length)
   for (const check of shape.checks)
     if (!passesCheck(row, check, context)) throw checkViolation(row, check, shape, isPostgres)
+}
+
+/** A row that could not be printed would stop dumps and replication slots. COPY doubles backslashes once more. */
+function checkRowText(row: Tuple, { swelling }: TableShape): void {
+  let length = 0
+  for (const { id, type } of swelling) {
+    const value = row.at(id)
+    length += extentOf(value) + growthOf(value, type, 2)
+    if (length > limits.sqlRowTextLength)
+      throw new SqlFailure('ROW_TEXT_TOO_LONG', [`${limits.sqlRowTextLength}`])
+  }
 }
 
 export function checkViolation(

@@ -18,6 +18,7 @@ import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
 import { isGateway } from '../../sql/schema/gateway-expressions.ts'
 import { indexTypes, isGinIndex } from '../../sql/schema/index-keys.ts'
 import { isUnvalidated, pendingView } from '../../sql/schema/pending-change.ts'
+import { canSwell } from '../../sql/types/postgres/text-growth.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
 import { COST } from './budget.ts'
@@ -57,6 +58,8 @@ export interface TableShape {
   readonly required: readonly ColumnDefinition[]
   /** The columns with a maximum text length. */
   readonly bounded: readonly ColumnDefinition[]
+  /** The columns whose text can be far longer than their stored form. */
+  readonly swelling: readonly ColumnDefinition[]
   readonly hasFiles: boolean
   /** The length of an array that is indexed by column id. */
   readonly size: number
@@ -125,6 +128,7 @@ function makeShape(table: TableDefinition): TableShape {
     stored: storedColumns(table),
     required: columns.filter(({ isNullable }) => !isNullable),
     bounded: columns.filter(({ maxLength }) => maxLength > 0),
+    swelling: columns.filter(({ type }) => canSwell(type)),
     hasFiles: fileColumnsOf(table).length > 0,
     size,
     hasKey: table.primaryKey.length > 0,

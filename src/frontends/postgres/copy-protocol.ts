@@ -11,10 +11,10 @@ import type {
   DescribedColumn,
   StreamReceiver,
 } from '../../api/sql-connection.ts'
-import { limits } from '../../protocol/limits.ts'
 import { BINARY_SIGNATURE, type CopyFormat, fieldPrinter, forcedColumns } from '../../sql/copy/copy-format.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { postgresText } from '../../sql/types/postgres/text-form.ts'
+import { checkOutputSize } from '../../sql/types/postgres/array-text.ts'
+import { outputText } from '../../sql/types/postgres/text-form.ts'
 import type { TextSettings } from '../../sql/types/postgres/text-settings.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { ClientMessage, type MessageReader, protocolViolation } from './message-reader.ts'
@@ -255,12 +255,11 @@ class LineWriter implements RowEncoder {
         else
           out.text(
             this.#print(
-              postgresText(value, type, settings.timeZone, settings.intervalStyle),
+              outputText(value, type, settings.timeZone, settings.intervalStyle),
               this.#isQuoted[at] === true,
             ),
           )
-        if (out.length - start > limits.queryBytes)
-          throw new SqlFailure('DATA_ROW_TOO_LARGE', [`${limits.queryBytes}`])
+        checkOutputSize(out.length - start)
       }
       out.byte(NEWLINE)
       out.end(message)

@@ -1,12 +1,11 @@
 /** RowFormat: the RowDescription and DataRow messages of one result, with the text or binary form of each column. */
 
 import type { DescribedColumn } from '../../api/sql-connection.ts'
-import { limits } from '../../protocol/limits.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
 import { descriptors } from '../../sql/types/descriptors.ts'
+import { checkOutputSize } from '../../sql/types/postgres/array-text.ts'
 import { postgresBinary } from '../../sql/types/postgres/binary-form.ts'
 import { builtinOf, modifierOf, oidOfType } from '../../sql/types/postgres/builtin-types.ts'
-import { postgresText } from '../../sql/types/postgres/text-form.ts'
+import { outputText } from '../../sql/types/postgres/text-form.ts'
 import type { TextSettings } from '../../sql/types/postgres/text-settings.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { Value } from '../../sql/types/value.ts'
@@ -94,8 +93,7 @@ export class RowFormat implements RowEncoder {
         if (value === null) out.int32(-1)
         else (this.#writers[index] as WriteValue)(out, value, type, settings)
         // Many columns can show one large value, so a row can be far larger than its query's memory.
-        if (out.length - start > limits.queryBytes)
-          throw new SqlFailure('DATA_ROW_TOO_LARGE', [String(limits.queryBytes)])
+        checkOutputSize(out.length - start)
       }
       out.end(at)
       return out.length - start
@@ -121,7 +119,7 @@ function writerOf({ kind }: SqlType, binary: boolean): WriteValue {
 
 const writeInteger: WriteValue = (out, value) => out.sizedInteger(value as number | bigint)
 const writeText: WriteValue = (out, value, type, settings) =>
-  out.sizedText(postgresText(value, type, settings.timeZone, settings.intervalStyle))
+  out.sizedText(outputText(value, type, settings.timeZone, settings.intervalStyle))
 
 const writeBinaryInt: WriteValue = (out, value) => {
   out.int32(4)

@@ -16,7 +16,7 @@ import { MAX_PRECISION, powerOfTen } from '../../sql/types/decimal.ts'
 import { descriptors } from '../../sql/types/descriptors.ts'
 import { isNonFinite } from '../../sql/types/non-finite.ts'
 import { asPostgresType } from '../../sql/types/postgres/builtin-types.ts'
-import { postgresText } from '../../sql/types/postgres/text-form.ts'
+import { outputText } from '../../sql/types/postgres/text-form.ts'
 import { isPgvectorKind, type PlainType, type SqlType } from '../../sql/types/sql-type.ts'
 import {
   DATE_INFINITY,
@@ -194,7 +194,7 @@ function physicalTypeOf(type: SqlType, isKey = false): PhysicalType {
 
 /** For a type that Parquet cannot hold exactly. */
 function printedType(type: SqlType): PhysicalType {
-  return { ...TEXT, physical: (value) => postgresText(value, type, 'UTC') }
+  return { ...TEXT, physical: (value) => outputText(value, type, 'UTC') }
 }
 
 function listType({ elements: [element], physical }: PhysicalType): PhysicalType {

@@ -73,7 +73,7 @@ export class CopyInput implements CopyReceiver, PausedQuery {
   constructor(run: RoutineRun, channel: CopySource, format: CopyFormat, target: CopyTarget) {
     const { columns, oid } = target
     this.#run = run
-    this.#memory = run.reads.memory.open(run.session.principal)
+    this.#memory = run.reads.memory.open(run.session.principal, limits.sqlOutputRowBytes)
     this.#target = target
     this.#decoder = new CopyDecoder(format, columns, new SessionTextSettings(run), this.#namesReader())
     this.#batchRows = Math.min(BATCH_ROWS, limits.sqlChangedRows, Math.ceil(BATCH_VALUES / columns.length))

@@ -25,7 +25,7 @@ import {
   namedVariant,
   withNamesForOids,
 } from '../../sql/types/postgres/builtin-types.ts'
-import { postgresText } from '../../sql/types/postgres/text-form.ts'
+import { outputText } from '../../sql/types/postgres/text-form.ts'
 import { elementOf, identityOf, type SqlType } from '../../sql/types/sql-type.ts'
 import type { Tuple } from '../../sql/types/value.ts'
 import type { StatementCall } from '../call.ts'
@@ -153,10 +153,10 @@ export class PgOutput {
     const value = row.at(id)
     if (value === null) return null
     const { timeZone, intervalStyle } = this.#call.session
-    if (printedType === type) return postgresText(value, type, timeZone, intervalStyle)
+    if (printedType === type) return outputText(value, type, timeZone, intervalStyle)
     const call = { ...this.#call, definitions: this.#definitions }
     const catalogs = must(new GatewayContext(call.host, call).catalogs, 'catalogs of a stream')
-    return postgresText(objectNames(catalogs, type, value), printedType, timeZone, intervalStyle)
+    return outputText(objectNames(catalogs, type, value), printedType, timeZone, intervalStyle)
   }
 
   /**

@@ -1,5 +1,6 @@
 /** The formats of COPY, and how text and CSV write and read the fields of one line. */
 
+import { anyOf, escaper } from '../../lib/escapes.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { textOfUtf8 } from '../types/postgres/bytes-input.ts'
 
@@ -34,8 +35,7 @@ export const END_MARKER = '\\.'
 
 const LETTERS = 'bfnrtv'
 const CONTROLS = '\b\f\n\r\t\v'
-/** Several escaped bytes can form one character. */
-const ESCAPES = /((?:\\(?:[0-7]{1,3}|x[\da-fA-F]{1,2})){1,4096})|\\([\s\S]?)/g
+const BACKSLASH = 0x5c
 
 export function badFormat(message: string, hint = ''): SqlFailure {
   return new SqlFailure('COPY_FORMAT', [message, hint])
@@ -59,54 +59,73 @@ export function forcedColumns(
 export function fieldPrinter(format: CopyFormat, width: number): (text: string, isForced: boolean) => string {
   const { kind, delimiter, nullText, quote } = format
   if (kind === 'text') {
-    const special = anyOf(`\\${CONTROLS}${delimiter}`)
-    const escaped = (found: string): string => `\\${LETTERS[CONTROLS.indexOf(found)] ?? found}`
-    return (text) => (text.search(special) < 0 ? text : text.replace(special, escaped))
+    const controls = [...CONTROLS].map((control, at) => [control, `\\${LETTERS[at]}`])
+    return escaper({ [delimiter]: `\\${delimiter}`, '\\': '\\\\', ...Object.fromEntries(controls) })
   }
   const special = anyOf(`\r\n${delimiter}${quote}`)
-  const escaped = anyOf(quote + format.escape)
+  const escaped = escaper({ [quote]: format.escape + quote, [format.escape]: format.escape + format.escape })
   return (text, isForced) =>
-    isForced || text === nullText || text.search(special) >= 0 || (width === 1 && text === END_MARKER)
-      ? quote + text.replace(escaped, (found) => format.escape + found) + quote
+    isForced || text === nullText || special.test(text) || (width === 1 && text === END_MARKER)
+      ? quote + escaped(text) + quote
       : text
-}
-
-function anyOf(characters: string): RegExp {
-  const codes = [...characters].map((one) => `\\x${one.charCodeAt(0).toString(16).padStart(2, '0')}`)
-  return new RegExp(`[${codes.join('')}]`, 'g')
 }
 
 /** The text of a field that may have escapes or quotes. Throws SqlFailure. */
 export function fieldText(raw: string, format: CopyFormat): string {
-  if (format.kind === 'csv') return raw.includes(format.quote) ? unquoted(raw, format) : raw
-  return raw.includes('\\') ? raw.replace(ESCAPES, unescaped) : raw
+  if (format.kind === 'csv') return raw.includes(format.quote) ? unquoted(Buffer.from(raw), format) : raw
+  return raw.includes('\\') ? unescaped(Buffer.from(raw)) : raw
 }
 
-function unescaped(_all: string, bytes: string | undefined, letter: string): string {
-  if (bytes === undefined) return (letter && CONTROLS[LETTERS.indexOf(letter)]) ?? letter
-  const codes = bytes.split('\\').slice(1)
-  return textOfUtf8(
-    Buffer.from(codes.map((digits) => Number(digits[0] === 'x' ? `0${digits}` : `0o${digits}`))),
-  )
+/** The byte that each byte stands for after a backslash. */
+const UNESCAPED = Uint8Array.from({ length: 256 }, (_none, byte) => {
+  const at = LETTERS.indexOf(String.fromCharCode(byte))
+  return at < 0 ? byte : CONTROLS.charCodeAt(at)
+})
+
+/** Overwrites `bytes`. Several escaped bytes can form one character. */
+function unescaped(bytes: Buffer): string {
+  let length = 0
+  let hasCodes = false
+  for (let at = 0; at < bytes.length; at++) {
+    let byte = bytes[at] as number
+    if (byte === BACKSLASH) {
+      if (++at === bytes.length) break
+      byte = UNESCAPED[bytes[at] as number] as number
+      const radix = byte === 0x78 ? 16 : 8
+      const first = radix === 16 ? at + 1 : at
+      let code = 0
+      let end = first
+      for (; end < first + (radix === 16 ? 2 : 3) && digitOf(bytes[end] ?? 0) < radix; end++)
+        code = code * radix + digitOf(bytes[end] as number)
+      if (end > first) {
+        byte = code
+        at = end - 1
+        hasCodes = true
+      }
+    }
+    bytes[length++] = byte
+  }
+  return hasCodes ? textOfUtf8(bytes.subarray(0, length)) : bytes.toString('utf8', 0, length)
 }
 
-/** As in PostgreSQL, quotes may begin and end anywhere in a field. */
-function unquoted(raw: string, format: CopyFormat): string {
+/** Returns 16 for a byte that is not a hexadecimal digit. */
+function digitOf(byte: number): number {
+  if (byte >= 0x30 && byte <= 0x39) return byte - 0x30
+  const letter = byte | 0x20
+  return letter >= 0x61 && letter <= 0x66 ? letter - 0x57 : 16
+}
+
+/** Overwrites `bytes`. As in PostgreSQL, quotes may begin and end anywhere in a field. */
+function unquoted(bytes: Buffer, format: CopyFormat): string {
   const quote = format.quote.charCodeAt(0)
   const escaping = format.escape.charCodeAt(0)
-  let text = ''
-  let from = 0
+  let length = 0
   let isQuoted = false
-  for (let at = 0; at < raw.length; at++) {
-    const unit = raw.charCodeAt(at)
-    if (unit !== quote && unit !== escaping) continue
-    const next = raw[at + 1]
-    const isEscape = isQuoted && unit === escaping && (next === format.quote || next === format.escape)
-    if (!isEscape && unit !== quote) continue
-    text += raw.slice(from, at)
-    from = at + 1
-    if (isEscape) at++
-    else isQuoted = !isQuoted
+  for (let at = 0; at < bytes.length; at++) {
+    const isEscape =
+      isQuoted && bytes[at] === escaping && (bytes[at + 1] === quote || bytes[at + 1] === escaping)
+    if (!isEscape && bytes[at] === quote) isQuoted = !isQuoted
+    else bytes[length++] = bytes[isEscape ? ++at : at] as number
   }
-  return text + raw.slice(from)
+  return bytes.toString('utf8', 0, length)
 }

@@ -74,7 +74,13 @@ export class FieldReader {
   /** The parser of a value cannot pause. */
   #checkLength(length: number): void {
     const limit = limits.postgresParsedLength
-    if (length > limit && this.#base.kind !== 'text' && this.#base.kind !== 'bytes')
+    if (length > limit && !isParsedQuickly(this.#base))
       throw new SqlFailure('VALUE_TOO_LONG_TO_PARSE', [`${limit}`])
   }
+}
+
+function isParsedQuickly(type: SqlType): boolean {
+  if (type.kind === 'array') return isParsedQuickly(type.element)
+  if (type.kind === 'record') return type.fields.every((field) => isParsedQuickly(field.type))
+  return type.kind === 'text' || type.kind === 'bytes' || type.kind === 'citext'
 }

@@ -1,10 +1,11 @@
 /** Result sink: the last operator of a pipeline. It emits the result rows and accounts for their memory. */
 
-import { escapeBytes } from '../types/kalam-json.ts'
+import { checkOutputSize } from '../types/postgres/array-text.ts'
 import { extentOf, type Value } from '../types/value.ts'
 import type { ComputedRow, MemoryAccount, Operator } from './pipeline/operator.ts'
 
-const LONG_ROW_BYTES = 4 * 1024 * 1024
+/** The first row counts as this at most, so that any stored row can be read. Its encoding can be many times as long. */
+const FIRST_ROW_BYTES = 4 * 1024 * 1024
 
 /** add() consumes a row and returns the bytes that it retains. The caller reuses the array. */
 export interface RowConsumer {
@@ -26,20 +27,13 @@ export class ResultSink implements Operator<ComputedRow> {
 
   add({ values }: ComputedRow): boolean {
     const shown = values.length === this.#columns ? values : values.slice(0, this.#columns)
-    this.#checkSize(shown)
-    this.#memory.take(this.#rows.add(shown), 'The result')
-    this.count++
+    let extent = 0
+    for (const value of shown) extent += extentOf(value)
+    checkOutputSize(extent)
+    const bytes = this.#rows.add(shown)
+    const isCapped = this.count++ === 0 && Number.isFinite(bytes)
+    this.#memory.take(isCapped ? Math.min(bytes, FIRST_ROW_BYTES) : bytes, 'The result')
     return true
-  }
-
-  /** Refuses a row that is too large before it is encoded, which can take six times its length. */
-  #checkSize(values: readonly Value[]): void {
-    let bytes = 0
-    for (const value of values) bytes += extentOf(value)
-    if (bytes < LONG_ROW_BYTES) return
-    for (const value of values) if (typeof value === 'string') bytes += escapeBytes(value)
-    this.#memory.take(bytes, 'The result')
-    this.#memory.take(-bytes, 'The result')
   }
 
   finish(): boolean {

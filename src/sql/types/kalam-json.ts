@@ -5,6 +5,7 @@ import { nestedText, shapeOfList } from './array-shape.ts'
 import { descriptors } from './descriptors.ts'
 import { integerText } from './integer.ts'
 import { jsonString, stringText } from './kinds/strings.ts'
+import type { TextUse } from './postgres/array-text.ts'
 import { postgresTypeText } from './postgres/builtin-types.ts'
 import { postgresText } from './postgres/text-form.ts'
 import type { SqlType } from './sql-type.ts'
@@ -34,7 +35,7 @@ export function kalamType(type: SqlType): string {
  * P4: an array is a JSON array of its elements' cells, and the other types of PostgreSQL are text. Replicas store these
  * texts in the messages of topics (Q20), so they can change only with a new cluster version.
  */
-export function jsonCell(value: Value, type: SqlType, dialect?: Dialect): string {
+export function jsonCell(value: Value, type: SqlType, dialect?: Dialect, use: TextUse = 'output'): string {
   if (value === null) return 'null'
   switch (type.kind) {
     // The most common types skip the lookup of their descriptor.
@@ -44,13 +45,13 @@ export function jsonCell(value: Value, type: SqlType, dialect?: Dialect): string
       return integerText(value as Integer)
     case 'array': {
       const items = value as readonly Value[]
-      const cells = items.map((item) => jsonCell(item, type.element, 'postgres'))
+      const cells = items.map((item) => jsonCell(item, type.element, 'postgres', use))
       return nestedText(cells, shapeOfList(items), (parts) => `[${parts.join(',')}]`)
     }
     default:
       return (
         descriptors[type.kind].json?.(value, type, dialect) ??
-        JSON.stringify(postgresText(value, type, 'UTC'))
+        JSON.stringify(postgresText(value, type, 'UTC', undefined, use))
       )
   }
 }

@@ -73,15 +73,26 @@ export class WireClient {
 
   /** Null once the server has closed the connection. */
   async next(): Promise<WireMessage | null> {
-    while (this.#unread.length < 5 || this.#unread.length <= this.#unread.readUInt32BE(1)) {
-      const chunk = await this.#chunks.next().catch(() => null)
-      if (chunk === null || chunk.done === true) return null
-      this.#unread = Buffer.concat([this.#unread, chunk.value])
-    }
+    if (!(await this.#receive(5))) return null
     const end = 1 + this.#unread.readUInt32BE(1)
+    if (!(await this.#receive(end))) return null
     const message = { type: this.#unread.toString('latin1', 0, 1), body: this.#unread.subarray(5, end) }
     this.#unread = this.#unread.subarray(end)
     return message
+  }
+
+  /** Returns false if the connection ends before this many bytes are unread. */
+  async #receive(bytes: number): Promise<boolean> {
+    const parts = [this.#unread]
+    let { length } = this.#unread
+    while (length < bytes) {
+      const chunk = await this.#chunks.next().catch(() => null)
+      if (chunk === null || chunk.done === true) return false
+      parts.push(chunk.value)
+      length += chunk.value.length
+    }
+    if (parts.length > 1) this.#unread = Buffer.concat(parts)
+    return true
   }
 
   /** The messages up to and including ReadyForQuery, or up to the end of the connection. */

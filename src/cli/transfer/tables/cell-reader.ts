@@ -6,7 +6,7 @@ import { castValue } from '../../../sql/types/cast.ts'
 import { readDecimal } from '../../../sql/types/decimal.ts'
 import { checkJsonb } from '../../../sql/types/jsonb.ts'
 import { isPostgresOnly } from '../../../sql/types/postgres/cast-rules.ts'
-import { postgresText, readPostgresText } from '../../../sql/types/postgres/text-form.ts'
+import { outputText, readPostgresText } from '../../../sql/types/postgres/text-form.ts'
 import { typeText } from '../../../sql/types/print.ts'
 import { isPgvectorKind, type SqlType, type TypeKind } from '../../../sql/types/sql-type.ts'
 import type { Decimal, Value } from '../../../sql/types/value.ts'
@@ -106,7 +106,7 @@ function hasOneForm(type: SqlType): boolean {
 /** The text of a valid cell for `postgres`, which would for example ignore the time zone of a TIMESTAMP. */
 export function inPostgresForm(text: SqlText, type: SqlType | undefined): SqlText {
   if (text === null || type === undefined || hasOneForm(type)) return text
-  return postgresText(valueOfText(text, type), type, 'UTC')
+  return outputText(valueOfText(text, type), type, 'UTC')
 }
 
 function givenText(

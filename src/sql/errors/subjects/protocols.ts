@@ -34,7 +34,11 @@ export const protocolErrors = {
     text: 'terminating connection {0}; the write in progress may or may not be applied',
   },
   MESSAGE_TOO_LARGE: { number: 1108, state: '54000', text: 'the message has {0} bytes; the limit is {1}' },
-  DATA_ROW_TOO_LARGE: { number: 1109, state: '54000', text: 'a result row exceeds {0} bytes' },
+  DATA_ROW_TOO_LARGE: {
+    number: 1109,
+    state: '54000',
+    text: 'a result row exceeds {0} bytes (limit sqlOutputRowBytes)',
+  },
   PORTALS_TOO_LARGE: {
     number: 1110,
     state: '54000',

@@ -27,6 +27,12 @@ export const writeErrors = {
     hint: WIDE,
     isStatementLevel: true,
   },
+  ROW_TEXT_TOO_LONG: {
+    number: 8450,
+    state: '54000',
+    text: 'the text form of the row would be longer than {0} characters (limit sqlRowTextLength), so it could not be dumped',
+    hint: 'store large arrays and composite values in several rows',
+  },
   TOO_MANY_BYTES: {
     number: 406,
     state: '54000',

@@ -3,6 +3,7 @@
 import { bigEndian32 } from '../../../lib/big-endian.ts'
 import type { ByteWriter } from '../../../lib/byte-writer.ts'
 import { type ByteString, fromByteString, toByteString, utf8Of } from '../../../lib/bytes.ts'
+import { withBackslashes, withoutBackslashes } from '../../../lib/escapes.ts'
 import { HSTORE_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import { dimensionsOf, subscriptFailure } from '../array-shape.ts'
@@ -104,7 +105,7 @@ export class Hstore implements ObjectValue {
 
   toString(): string {
     const quoted = (item: ByteString | null): string =>
-      item === null ? 'NULL' : `"${item.replace(/["\\]/g, '\\$&')}"`
+      item === null ? 'NULL' : `"${withBackslashes(item)}"`
     return decoded(
       this.pairs()
         .map(([key, value]) => `${quoted(key)}=>${quoted(value)}`)
@@ -172,7 +173,7 @@ function readHstore(given: string): Hstore {
     const start = isQuoted ? ++at : at
     for (; at < text.length && ((at === start && !isQuoted) || !ends.includes(text.charAt(at))); at++)
       if (text[at] === '\\' && ++at === text.length) fail()
-    const found = text.slice(start, at).replace(/\\(.)/gs, '$1')
+    const found = withoutBackslashes(text.slice(start, at))
     if (isQuoted) expect('"')
     else skipSpaces()
     return found

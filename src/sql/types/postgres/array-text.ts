@@ -1,5 +1,6 @@
 /** PostgreSQL's text forms of arrays and records, such as {1,NULL,"a b"} and (1,,"a b"). */
 
+import { escaper, withBackslashes, withoutBackslashes } from '../../../lib/escapes.ts'
 import { atOnce, type LongWork } from '../../../lib/long-work.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { SqlFailure } from '../../errors/failure.ts'
@@ -29,6 +30,12 @@ export function checkElements(count: number): void {
 
 function checkExtent(extent: number): void {
   if (extent > limits.sqlTextLength) throw new SqlFailure('TEXT_TOO_LONG', [`${limits.sqlTextLength}`])
+}
+
+/** For the size of a row, or of a part of it, on its way out. */
+export function checkOutputSize(size: number): void {
+  if (size > limits.sqlOutputRowBytes)
+    throw new SqlFailure('DATA_ROW_TOO_LARGE', [`${limits.sqlOutputRowBytes}`])
 }
 
 /** For elements that may become much longer. It stops as soon as the array is too long. */
@@ -78,13 +85,21 @@ export function otherLowerBound(): SqlFailure {
   return new SqlFailure('NOT_SUPPORTED', ['an array whose lower bound is not 1', ''])
 }
 
+/** Whether a text is a value of an expression, or is on its way out of the node, where it may be longer. */
+export type TextUse = 'value' | 'output'
+
 /** Each level of nesting can double the length of a text, so it is checked as it grows. */
-function printItems(items: readonly Value[], print: (item: Value, at: number) => string): string[] {
+function printItems(
+  items: readonly Value[],
+  use: TextUse,
+  print: (item: Value, at: number) => string,
+): string[] {
   let length = 0
   return items.map((item, at) => {
     const text = print(item, at)
     length += text.length
-    checkExtent(length)
+    if (use === 'value') checkExtent(length)
+    else checkOutputSize(length)
     return text
   })
 }
@@ -95,39 +110,34 @@ const QUOTED_FIELD = /^$|[(),"\\ \t\n\r\v\f]/
 const QUOTE = 0x22
 const BACKSLASH = 0x5c
 
-/** Doubles each backslash, and puts `beforeQuote` before each quote. replace() needs far more time and memory. */
-function quoted(text: string, beforeQuote: number): string {
-  if (!text.includes('"') && !text.includes('\\')) return `"${text}"`
-  const bytes = Buffer.from(text)
-  const escaped = Buffer.allocUnsafe(2 * bytes.length)
-  let length = 0
-  for (const byte of bytes) {
-    if (byte === QUOTE || byte === BACKSLASH) escaped[length++] = byte === QUOTE ? beforeQuote : BACKSLASH
-    escaped[length++] = byte
-  }
-  return `"${escaped.toString('utf8', 0, length)}"`
-}
+const withDoubledQuotes = escaper({ '"': '""', '\\': '\\\\' })
 
 export function arrayText(
   items: readonly Value[],
   { element, variant }: ArrayType,
   print: PrintItem,
+  use: TextUse = 'value',
 ): string {
   if (variant !== undefined && variant !== 'zero-based') return items.join(' ')
-  const texts = printItems(items, (item) => {
+  const texts = printItems(items, use, (item) => {
     if (item === null) return 'NULL'
     const text = print(item, element)
-    return QUOTED_ELEMENT.test(text) ? quoted(text, BACKSLASH) : text
+    return QUOTED_ELEMENT.test(text) ? `"${withBackslashes(text)}"` : text
   })
   const text = nestedText(texts, shapeOfList(items), (parts) => `{${parts.join(',')}}`)
   return variant === undefined ? text : `[0:${items.length - 1}]=${text}`
 }
 
-export function recordText(items: readonly Value[], { fields }: RowType, print: PrintItem): string {
-  const texts = printItems(items, (item, at) => {
+export function recordText(
+  items: readonly Value[],
+  { fields }: RowType,
+  print: PrintItem,
+  use: TextUse = 'value',
+): string {
+  const texts = printItems(items, use, (item, at) => {
     if (item === null) return ''
     const text = print(item, (fields[at] as RowType['fields'][number]).type)
-    return QUOTED_FIELD.test(text) ? quoted(text, QUOTE) : text
+    return QUOTED_FIELD.test(text) ? `"${withDoubledQuotes(text)}"` : text
   })
   return `(${texts.join(',')})`
 }
@@ -290,7 +300,7 @@ class ArrayReader {
       if (this.#at >= text.length) throw this.malformed()
       this.#at += text[this.#at] === '\\' ? 2 : 1
     }
-    return unescaped(text.slice(start, this.#at++))
+    return withoutBackslashes(text.slice(start, this.#at++))
   }
 
   /** Whitespace at the end is not part of the element, unless it is escaped. */
@@ -305,15 +315,6 @@ class ArrayReader {
     }
     if (end === start) throw this.malformed()
     const written = text.slice(start, end)
-    return /^null$/i.test(written) ? null : unescaped(written)
+    return /^null$/i.test(written) ? null : withoutBackslashes(written)
   }
-}
-
-function unescaped(text: string): string {
-  if (!text.includes('\\')) return text
-  const bytes = Buffer.from(text)
-  let length = 0
-  for (let at = 0; at < bytes.length; at++)
-    bytes[length++] = bytes[bytes[at] === BACKSLASH ? ++at : at] as number
-  return bytes.toString('utf8', 0, length)
 }

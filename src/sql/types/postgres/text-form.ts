@@ -6,12 +6,18 @@ import { integerText } from '../integer.ts'
 import { stringText } from '../kinds/strings.ts'
 import type { SqlType } from '../sql-type.ts'
 import type { Integer, Value } from '../value.ts'
-import { arrayText, readArray, readRecord, recordText } from './array-text.ts'
+import { arrayText, readArray, readRecord, recordText, type TextUse } from './array-text.ts'
 import { asPostgresType } from './builtin-types.ts'
 import type { InputSettings } from './text-settings.ts'
 
 /** `value` must not be NULL. */
-export function postgresText(value: Value, type: SqlType, timeZone: string, style?: IntervalStyle): string {
+export function postgresText(
+  value: Value,
+  type: SqlType,
+  timeZone: string,
+  style?: IntervalStyle,
+  use: TextUse = 'value',
+): string {
   switch (type.kind) {
     // The most common types skip the lookup of their descriptor.
     case 'text':
@@ -20,14 +26,27 @@ export function postgresText(value: Value, type: SqlType, timeZone: string, styl
     case 'bigint':
       return integerText(value as Integer)
     case 'array':
-      return arrayText(value as readonly Value[], type, (item, of) => postgresText(item, of, timeZone, style))
+      return arrayText(
+        value as readonly Value[],
+        type,
+        (item, of) => postgresText(item, of, timeZone, style, use),
+        use,
+      )
     case 'record':
-      return recordText(value as readonly Value[], type, (item, of) =>
-        postgresText(item, of, timeZone, style),
+      return recordText(
+        value as readonly Value[],
+        type,
+        (item, of) => postgresText(item, of, timeZone, style, use),
+        use,
       )
     default:
       return descriptors[type.kind].text(value as NonNullable<Value>, type, timeZone, style)
   }
+}
+
+/** Like postgresText(), for a value on its way out. The text of a stored value can be longer than any value. */
+export function outputText(value: Value, type: SqlType, timeZone: string, style?: IntervalStyle): string {
+  return postgresText(value, type, timeZone, style, 'output')
 }
 
 /**

@@ -15,6 +15,13 @@ export function canGrow(type: SqlType, isNested = false): boolean {
   return isPgvectorKind(type.kind) ? isNested : paddedLength(type) > 0
 }
 
+/** Shorter padding cannot add much to a row, even in all its columns. */
+const LONG_PADDING = 1_024
+
+export function canSwell(type: SqlType): boolean {
+  return type.kind === 'array' || type.kind === 'record' || paddedLength(type) > LONG_PADDING
+}
+
 export function paddedLength(type: SqlType): number {
   return type.kind === 'text' && type.variant === 'bpchar' ? (type.modifiers?.[0] ?? 0) : 0
 }
