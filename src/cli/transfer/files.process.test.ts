@@ -46,6 +46,9 @@ test('P2: a table with any names is created, updated and exported', async () => 
   }
   const { warnings } = await bench.export('safe.csv', { table: 'n.keyless', escapeFormulas: true })
   assert.deepEqual([warnings, bench.read('safe.csv').match(/'=\w/g)], [[], ["'=x", "'=1"]])
+  const query = "SELECT '00501' AS zip, '1/2' AS part, 501 AS n, true AS yes"
+  await bench.export('text.csv', { query, escapeFormulas: true })
+  assert.equal(bench.read('text.csv'), "\ufeffzip,part,n,yes\n'00501,'1/2,501,true\n")
 })
 
 test('P2: names that differ in case, contain delimiters or are those of system columns round-trip', async () => {

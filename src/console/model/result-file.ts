@@ -1,15 +1,24 @@
 /** A SQL result as the text of a CSV or JSON file, one part for each row. No value is rounded. */
 import type { Column } from '../../client/sql/cells.ts'
-import { escapeFormula, isFormula } from '../../lib/spreadsheet-formula.ts'
+import { csvField } from '../../lib/csv-field.ts'
+import {
+  isFormula,
+  SPREADSHEET_DELIMITERS,
+  spreadsheetHeader,
+  spreadsheetLine,
+} from '../../lib/spreadsheet-csv.ts'
 import { isNumberType } from './catalog.ts'
 import { cellText } from './cell-text.ts'
+
+/** The types besides numbers that a spreadsheet has too. */
+const OTHER_VALUES: ReadonlySet<string> = new Set(['Boolean', 'Date', 'Time', 'Timestamp', 'DateTime'])
 
 export interface ResultSet {
   readonly columns: readonly Column[]
   readonly rows: readonly (readonly unknown[])[]
 }
 
-/** `spreadsheet` is CSV with a byte order mark, in which no text can run as a formula. */
+/** `spreadsheet` is CSV in which text stays text. */
 export type ResultFormat = 'csv' | 'spreadsheet' | 'json'
 
 export interface ResultFile {
@@ -23,23 +32,32 @@ export function typeNameOf({ type, sqlType }: Column): string {
 }
 
 export function resultFile(result: ResultSet, format: ResultFormat): ResultFile {
-  return format === 'json' ? jsonFile(result) : csvFile(result, format === 'spreadsheet')
+  return { csv: csvFile, spreadsheet: spreadsheetFile, json: jsonFile }[format](result)
 }
 
-/** As in PostgreSQL, NULL is an empty field and empty text is `""`. */
-function csvFile({ columns, rows }: ResultSet, isForSpreadsheet: boolean): ResultFile {
-  let formulas = 0
-  const field = (value: string | null): string => {
-    if (value === null) return ''
-    const text = isForSpreadsheet ? escapeFormula(value) : value
-    if (isFormula(text)) formulas++
-    // A spreadsheet may also split at a semicolon or a tab, and run what follows.
-    return /^$|^\\\.$|^\s|\s$|[",;\t\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text
+function textsOf({ columns, rows }: ResultSet): (string | null)[][] {
+  return rows.map((row) => columns.map((column, at) => cellText(column, row[at])))
+}
+
+function csvFile(result: ResultSet): ResultFile {
+  const lines = [result.columns.map(({ name }) => name), ...textsOf(result)]
+  return {
+    parts: lines.map((cells) => `${cells.map((cell) => csvField(cell, SPREADSHEET_DELIMITERS)).join(',')}\n`),
+    formulas: lines.flat().filter((cell) => cell !== null && isFormula(cell)).length,
   }
-  const line = (values: readonly (string | null)[]): string => `${values.map(field).join(',')}\n`
-  const header = (isForSpreadsheet ? '\ufeff' : '') + line(columns.map(({ name }) => name))
-  const lines = rows.map((row) => line(columns.map((column, at) => cellText(column, row[at]))))
-  return { parts: [header, ...lines], formulas }
+}
+
+function spreadsheetFile(result: ResultSet): ResultFile {
+  const { columns } = result
+  const isValue = columns.map((column) => isNumberType(typeNameOf(column)) || OTHER_VALUES.has(column.type))
+  const header = spreadsheetHeader(
+    columns.map(({ name }) => name),
+    ',',
+  )
+  return {
+    parts: [header, ...textsOf(result).map((cells) => spreadsheetLine(cells, isValue, ','))],
+    formulas: 0,
+  }
 }
 
 function jsonFile({ columns, rows }: ResultSet): ResultFile {

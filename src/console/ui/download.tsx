@@ -8,7 +8,11 @@ import { Button, type Parent, Problem } from './parts.tsx'
 
 const FORMATS: readonly (readonly [ResultFormat, title: string, note: string])[] = [
   ['csv', 'CSV', 'Exact values. NULL is an empty field, and empty text is "".'],
-  ['spreadsheet', 'CSV for spreadsheets', 'Text that would run as a formula gets a leading apostrophe.'],
+  [
+    'spreadsheet',
+    'CSV for spreadsheets',
+    'An apostrophe keeps text such as 00501 or =A1 from being converted.',
+  ],
   ['json', 'JSON', 'An array with one object for each row.'],
 ]
 

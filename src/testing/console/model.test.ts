@@ -242,7 +242,9 @@ test('files keep values exact, and formulas are counted or escaped', () => {
   const text = (format: 'csv' | 'spreadsheet' | 'json') =>
     resultFile({ columns, rows }, format).parts.join('')
   assert.equal(text('csv'), 'n,n,j\n-9223372036854775808,"=1,""",[1.10]\n,"",\n')
-  assert.equal(text('spreadsheet'), `\ufeff${text('csv').replace('=', "'=")}`)
+  assert.equal(text('spreadsheet'), `\ufeffn,n,j\n'-9223372036854775808,"'=1,""",'[1.10]\n,"",\n`)
+  const [, line] = resultFile({ columns, rows: [['501', '00501', null]] }, 'spreadsheet').parts
+  assert.equal(line, "501,'00501,\n")
   assert.equal(resultFile({ columns, rows }, 'csv').formulas, 1)
   assert(text('json').includes('{"n": -9223372036854775808, "n_2": "=1,\\"", "j": [1.10]}'))
   assert.deepEqual(JSON.parse(text('json'))[1], { n: null, n_2: '', j: null })

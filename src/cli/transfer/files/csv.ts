@@ -1,5 +1,6 @@
 /** The CSV reader and writer, with detection of the dialect and the column names. */
-import { escapeFormula, isFormula } from '../../../lib/spreadsheet-formula.ts'
+import { csvField } from '../../../lib/csv-field.ts'
+import { isFormula, spreadsheetHeader, spreadsheetLine } from '../../../lib/spreadsheet-csv.ts'
 import { BadInput, mapRecords, quoteValue, withInputPosition } from '../bad-input.ts'
 import type { ExportOptions, ImportOptions } from '../options.ts'
 import type { TransferStats } from '../task.ts'
@@ -188,28 +189,29 @@ function rowOf({ position, cells, lines }: CsvRecord, names: readonly string[]):
   return { position, names, cells }
 }
 
-export type CsvWriter = (cells: readonly (string | null)[]) => string
+/** `isValue` is as in spreadsheetLine(). */
+export type CsvWriter = (cells: readonly (string | null)[], isValue?: readonly boolean[]) => string
 
 /** Returns a formatter for the lines of one file, from its header on. It escapes formulas or warns about them. */
 export function csvWriter(
   { delimiter = ',', escapeFormulas }: ExportOptions,
   tally: TransferStats,
 ): CsvWriter {
-  const checked = (cell: string | null): string | null => {
-    if (cell === null || !isFormula(cell)) return cell
-    if (escapeFormulas === true) return escapeFormula(cell)
-    tally.warn(FORMULA_WARNING, quoteValue(cell))
-    return cell
-  }
   let lines = 0
-  // The delimiter is detected in the header, so any other one must be quoted there.
-  return (cells) => csvLine(cells.map(checked), delimiter, lines++ === 0 ? DELIMITERS : [])
+  return (cells, isValue = []) => {
+    const isHeader = lines++ === 0
+    if (escapeFormulas === true)
+      return isHeader ? spreadsheetHeader(cells, delimiter) : spreadsheetLine(cells, isValue, delimiter)
+    for (const cell of cells)
+      if (cell !== null && isFormula(cell)) tally.warn(FORMULA_WARNING, quoteValue(cell))
+    // The delimiter is detected in the header, so any other one must be quoted there.
+    return csvLine(cells, delimiter, isHeader ? DELIMITERS : [])
+  }
 }
 
 const FORMULA_WARNING = 'A spreadsheet would run some cells as formulas (--escape-formulas keeps them text)'
-const UNUSUAL = /["\r\n]|^\s|\s$|^$|^\\N$/
 
-/** Formats a row with its line feed. NULL is an empty cell, and the empty string is quoted. */
+/** Formats a row with its line feed. */
 export function csvLine(
   cells: readonly (string | null)[],
   delimiter: string,
@@ -217,11 +219,6 @@ export function csvLine(
 ): string {
   // An empty row would be skipped on import.
   if (cells.every((cell) => cell === null)) return `${NULL_MARK}${delimiter.repeat(cells.length - 1)}\n`
-  const texts = cells.map((cell) => {
-    if (cell === null) return ''
-    const isQuoted =
-      UNUSUAL.test(cell) || cell.includes(delimiter) || alsoQuoted.some((one) => cell.includes(one))
-    return isQuoted ? `"${cell.replaceAll('"', '""')}"` : cell
-  })
-  return `${texts.join(delimiter)}\n`
+  const delimiters = [delimiter, ...alsoQuoted]
+  return `${cells.map((cell) => csvField(cell, delimiters)).join(delimiter)}\n`
 }

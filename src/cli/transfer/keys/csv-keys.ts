@@ -13,6 +13,7 @@ import type { TextOrBytes, TransferKey } from './key-record.ts'
 /** The columns of a file without a header. */
 export const POSITIONAL_NAMES = ['key', 'value', 'ttl']
 const WRITTEN_NAMES = ['key', 'value', 'expires_at', 'db', 'media_type']
+const IS_VALUE = WRITTEN_NAMES.map((name) => name === 'expires_at' || name === 'db')
 
 export async function* keysInCsv(
   { names, namesAt, rows }: RowFile,
@@ -38,7 +39,7 @@ export async function* keysAsCsv(
   lineOf: CsvWriter,
 ): ExportContent {
   yield lineOf(WRITTEN_NAMES)
-  for await (const batch of keys) yield batch.map((record) => lineOf(cellsOf(record))).join('')
+  for await (const batch of keys) yield batch.map((record) => lineOf(cellsOf(record), IS_VALUE)).join('')
 }
 
 function cellsOf(record: TransferKey): (string | null)[] {

@@ -9,10 +9,13 @@ import type { ExportRows } from './table-rows.ts'
 
 /** JSON text that would not round-trip if it were embedded in the line. */
 const NOT_EMBEDDED = /[\r\n]|^\s|\s$|^null$/
+/** The kinds besides numbers that a spreadsheet has too. */
+const OTHER_VALUES: ReadonlySet<string> = new Set(['boolean', 'date', 'time', 'timestamp', 'datetime'])
 
 export async function* rowsAsCsv({ columns, pages }: ExportRows, lineOf: CsvWriter): ExportContent {
   yield lineOf(columns.map(({ name }) => name))
-  for await (const rows of pages) yield rows.map(lineOf).join('')
+  const isValue = columns.map(({ type: { kind } }) => NUMBER_KINDS.has(kind) || OTHER_VALUES.has(kind))
+  for await (const rows of pages) yield rows.map((row) => lineOf(row, isValue)).join('')
 }
 
 export async function* rowsAsJson({ columns, pages }: ExportRows): ExportContent {
