@@ -46,6 +46,7 @@ export async function openFrontends(options: FrontendOptions): Promise<Frontends
     const change = findParameter(name)?.change
     if (change?.kind === 'here') change.apply(frontend, value)
   }
+  frontend.pushes.census.serve()
   const sockets = new Set<Socket>()
   frontend.sockets = sockets
   await frontend.clientLimit.refresh(sockets)

@@ -1,14 +1,20 @@
-/** PUBLISH, SPUBLISH and PUBSUB. Subscriber counts are those of this node, or in PUBSUB those of a shard's port. */
+/** PUBLISH, SPUBLISH and PUBSUB. The first two count the subscribers of this node, and PUBSUB those of the cluster. */
 import { commandTable } from '../../engine/commands/command-table.ts'
 import { must } from '../../lib/assert.ts'
-import { toByteString } from '../../lib/bytes.ts'
-import { globMatches } from '../../protocol/glob.ts'
+import { mapKey } from '../../lib/string-map.ts'
 import { limits } from '../../protocol/limits.ts'
 import { arrayReply, bulkReply, integerReply, isErrorReply, simpleReply } from '../../protocol/reply.ts'
-import { type LocalCommand, localCommand, type RedisClient, type RemotePart } from '../local-command.ts'
-import { type Audiences, subscribersAt } from '../push/pubsub/subscriptions.ts'
+import { arrayElements, integerOf } from '../../protocol/reply-elements.ts'
+import type { FrontendContext } from '../context.ts'
+import {
+  blockUntilReply,
+  type LocalCommand,
+  localCommand,
+  type RedisClient,
+  type RemotePart,
+} from '../local-command.ts'
+import type { CensusQuestion } from '../push/pubsub/census.ts'
 import { wrongSubcommand } from '../resp/errors.ts'
-import { metered } from './metered.ts'
 
 const HELP = [
   'PUBSUB <subcommand> [<arg> [value] [opt] ...]. Subcommands are:',
@@ -26,7 +32,6 @@ const HELP = [
   'HELP',
   '    Prints this help.',
 ]
-const EVERYTHING = Buffer.from('*')
 
 /**
  * The executor's reply is the same on every node, so it is replaced by the number of local subscribers that got the
@@ -78,7 +83,7 @@ function listing(name: string, kind: 'channel' | 'shard', since: string, summary
     summary,
     run: (client, args, frontend) => {
       if (args.length > 1) return wrongSubcommand('pubsub', name)
-      return channelsLike(client, frontend.pushes.pubsub.subscriptions[kind], args[0] ?? EVERYTHING)
+      return survey(client, frontend, { action: 'list', kind, args }, (lists) => arrayReply(distinct(lists)))
     },
   })
 }
@@ -90,10 +95,12 @@ function counting(name: string, kind: 'channel' | 'shard', since: string, summar
     since,
     summary,
     run: (client, args, frontend) => {
-      const audiences = frontend.pushes.pubsub.subscriptions[kind]
-      const count = (channel: Buffer): number =>
-        subscribersAt(audiences.get(toByteString(channel)), client.session.shard)
-      return arrayReply(args.flatMap((channel) => [bulkReply(channel), integerReply(count(channel))]))
+      const channels = args.map(bulkReply)
+      return survey(client, frontend, { action: 'count', kind, args }, (counts) => {
+        const total = (at: number): number =>
+          counts.reduce((sum, own) => sum + integerOf(own[at] as Buffer), 0)
+        return arrayReply(channels.flatMap((channel, at) => [channel, integerReply(total(at))]))
+      })
     },
   })
 }
@@ -105,27 +112,19 @@ export const pubsub = localCommand('pubsub', {
   categories: ['@slow'],
   summary: 'A container for Pub/Sub commands.',
   subcommands: [
-    listing('channels', 'channel', '2.8.0', 'Lists the channels that have subscribers on this node.'),
-    counting('numsub', 'channel', '2.8.0', 'Returns the number of subscribers to each channel on this node.'),
+    listing('channels', 'channel', '2.8.0', 'Lists the channels that have subscribers.'),
+    counting('numsub', 'channel', '2.8.0', 'Returns the number of subscribers to each channel.'),
     localCommand('pubsub|numpat', {
       ...row,
       since: '2.8.0',
-      summary: 'Returns the number of patterns that have subscribers on this node.',
+      summary: 'Returns the number of patterns that have subscribers.',
       run: (client, _args, frontend) =>
-        integerReply(namesAt(client, frontend.pushes.pubsub.subscriptions.pattern).length),
+        survey(client, frontend, { action: 'list', kind: 'pattern', args: [] }, (lists) =>
+          integerReply(distinct(lists).length),
+        ),
     }),
-    listing(
-      'shardchannels',
-      'shard',
-      '7.0.0',
-      'Lists the shard channels that have subscribers on this node.',
-    ),
-    counting(
-      'shardnumsub',
-      'shard',
-      '7.0.0',
-      'Returns the number of subscribers to each shard channel on this node.',
-    ),
+    listing('shardchannels', 'shard', '7.0.0', 'Lists the shard channels that have subscribers.'),
+    counting('shardnumsub', 'shard', '7.0.0', 'Returns the number of subscribers to each shard channel.'),
     localCommand('pubsub|help', {
       ...row,
       since: '6.2.0',
@@ -137,15 +136,23 @@ export const pubsub = localCommand('pubsub', {
   ],
 })
 
-function namesAt({ session }: RedisClient, audiences: Audiences): Buffer[] {
-  return [...audiences.values()]
-    .filter((audience) => subscribersAt(audience, session.shard) > 0)
-    .map(({ name }) => name)
+/** Clients add up the replies of the shards' ports, so those report only their own subscribers (M17). */
+function survey(
+  client: RedisClient,
+  { pushes: { census } }: FrontendContext,
+  question: CensusQuestion,
+  merge: (answers: readonly (readonly Buffer[])[]) => Buffer,
+): Buffer | null {
+  const replyOf = (answers: readonly Buffer[]): Buffer =>
+    answers.find(isErrorReply) ?? merge(answers.map((answer) => must(arrayElements(answer), 'census')))
+  const { shard } = client.session
+  const nodes = shard === undefined ? census.otherNodes : []
+  if (nodes.length === 0) return replyOf([census.answerHere(question, shard)])
+  const answer = blockUntilReply(client)
+  census.ask(question, nodes, (answers) => answer(replyOf(answers)))
+  return null
 }
 
-function channelsLike(client: RedisClient, audiences: Audiences, pattern: Buffer): Buffer {
-  const names = namesAt(client, audiences)
-  return metered((meter) =>
-    arrayReply(names.filter((name) => globMatches(pattern, name, meter)).map(bulkReply)),
-  )
+function distinct(lists: readonly (readonly Buffer[])[]): readonly Buffer[] {
+  return [...new Map(lists.flat().map((name) => [mapKey(name), name])).values()]
 }

@@ -8,6 +8,7 @@ import type { RedisClient } from '../connection/client.ts'
 import type { FrontendConfig, LogFunction } from '../settings/config.ts'
 import { Monitors } from './monitors.ts'
 import { Broker } from './pubsub/broker.ts'
+import { Census } from './pubsub/census.ts'
 import { PubSub } from './pubsub/pubsub.ts'
 import type { ClientSubscriptions } from './pubsub/subscriptions.ts'
 import { Tracking } from './tracking/tracking.ts'
@@ -21,6 +22,7 @@ export interface PushOptions {
 
 export class PushServices {
   readonly pubsub: PubSub
+  readonly census: Census
   readonly tracking: Tracking
   readonly monitors: Monitors
   /** The channels of the Sentinel port. They are separate, so that no PUBLISH reaches them or forges an event. */
@@ -34,6 +36,7 @@ export class PushServices {
       memoryCeiling: config.memoryCeiling,
       notices: config.notifyKeyspaceEvents,
     })
+    this.census = new Census(executor, clock, this.pubsub.subscriptions)
     this.tracking = new Tracking(executor, clients, this.pubsub.subscriptions, config.clientBytes)
     this.monitors = new Monitors(executor, clock)
     this.sentinel = new Broker(log)

@@ -1,7 +1,9 @@
-/** Test of pub/sub through leader failures, with real clients. */
+/** Tests of pub/sub across a cluster and through leader failures, with real clients. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { RespTestClient } from '../clients/resp-client.ts'
 import { sized } from '../extended.ts'
+import { withCluster } from '../processes/cluster.ts'
 import { pubSubThroughKills } from './pubsub.ts'
 
 test('subscribers of the survivors of a killed leader get every acknowledged message, once, in one order', async () => {
@@ -10,3 +12,42 @@ test('subscribers of the survivors of a killed leader get every acknowledged mes
   assert.ok(report.acknowledged > 300 * rounds)
   assert.ok(report.delivered > report.acknowledged)
 })
+
+test('PUBSUB reports the subscribers of all nodes that are reachable', () =>
+  withCluster({}, async (cluster) => {
+    const subscribers = await Promise.all(
+      cluster.nodes.map((node) => RespTestClient.connect(node.options.redisPort)),
+    )
+    const client = await RespTestClient.connect(cluster.node(0).options.redisPort)
+    const ask = async (line: string): Promise<string> =>
+      (await client.text(...line.split(' ')))
+        .replace(/[$*]\d+\r\n/g, '')
+        .split('\r\n')
+        .join(' ')
+        .trim()
+    try {
+      for (const [at, subscriber] of subscribers.entries()) {
+        for (const line of [
+          'SUBSCRIBE all',
+          `SUBSCRIBE own${at}`,
+          'PSUBSCRIBE a*',
+          `PSUBSCRIBE ${at}*`,
+          'SSUBSCRIBE s',
+        ])
+          await subscriber.text(...line.split(' '))
+      }
+      assert.equal(await ask('PUBSUB NUMSUB all own2 none'), 'all :3 own2 :1 none :0')
+      assert.deepEqual((await ask('PUBSUB CHANNELS')).split(' ').sort(), ['all', 'own0', 'own1', 'own2'])
+      assert.equal(await ask('PUBSUB CHANNELS *2'), 'own2')
+      assert.equal(await ask('PUBSUB SHARDCHANNELS'), 's')
+      for (const line of ['MULTI', 'PUBSUB NUMPAT', 'PUBSUB SHARDNUMSUB s', 'PING']) await ask(line)
+      assert.equal(await ask('EXEC'), ':4 s :3 +PONG')
+      cluster.node(2).signal('SIGSTOP')
+      assert.equal(await ask('PUBSUB NUMSUB all'), 'all :2')
+      await cluster.node(2).kill()
+      await cluster.node(1).kill()
+      assert.equal(await ask('PUBSUB NUMSUB all'), 'all :1')
+    } finally {
+      for (const one of [client, ...subscribers]) one.close()
+    }
+  }))
