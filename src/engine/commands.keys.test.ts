@@ -1,6 +1,7 @@
 /** Tests that the replies of further key and database commands match those of Redis byte for byte. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { RELEASE_19_LEVEL } from '../protocol/cluster-versions.ts'
 import { EngineClient } from '../testing/engine/engine-client.ts'
 import { script } from '../testing/engine/engine-script.ts'
 
@@ -207,10 +208,13 @@ describe('OBJECT', () => {
       ['OBJECT ENCODING r', '$3\r\nraw'],
       ['OBJECT ENCODING none', '$-1'],
       ['OBJECT REFCOUNT i', ':1'],
-      ['OBJECT IDLETIME i', ':0'],
+      ['OBJECT IDLETIME none', '$-1'],
     ])
-    client.nowMs += 2500
-    assert.equal(client.run('OBJECT', 'IDLETIME', 'i'), ':2\r\n')
+    assert.match(client.run('OBJECT', 'IDLETIME', 'i'), /^-ERR OBJECT IDLETIME is not supported/)
+    const old = new EngineClient(undefined, undefined, RELEASE_19_LEVEL - 1)
+    old.run('SET', 'i', '1')
+    old.nowMs += 2500
+    assert.equal(old.run('OBJECT', 'IDLETIME', 'i'), ':2\r\n')
     assert.match(client.run('OBJECT', 'FREQ', 'i'), /^-ERR An LFU maxmemory policy is not selected/)
     assert.match(client.run('OBJECT', 'HELP'), /^\*11\r\n\+OBJECT <subcommand>/)
   })

@@ -4,7 +4,7 @@
  *
  * - BITCOUNT and BITPOS of an absent key: Kvorum and Redis 7.2 reject invalid ranges; 7.0 does not check them.
  * - OBJECT is tested separately. ENCODING depends only on the value here, so a short string that was changed in place
- *   is 'embstr' instead of 'raw'. REFCOUNT is always 1, and IDLETIME counts from the last change.
+ *   is 'embstr' instead of 'raw'. REFCOUNT is always 1, and IDLETIME is refused.
  * - LCS of strings whose table is too large: our limit is smaller (R20).
  */
 import assert from 'node:assert/strict'

@@ -2,6 +2,7 @@
  * The OBJECT subcommands. They report the representation that Redis would use for the same value, as far as the value
  * determines it. Values are never shared, and the replicated state has no record of reads (D12).
  */
+import { RELEASE_19_LEVEL } from '../../../protocol/cluster-versions.ts'
 import { parseInteger } from '../../../protocol/integers.ts'
 import {
   arrayReply,
@@ -27,14 +28,19 @@ const NOT_TRACKED = errorReply(
 const NOT_REPLICATED = errorReply(
   'ERR OBJECT FREQ is not supported: each node tracks access frequency by itself',
 )
-const HELP = [
+const NO_IDLE_TIME = errorReply(
+  'ERR OBJECT IDLETIME is not supported: reads are not replicated, so no node knows the last one',
+)
+const OLD_IDLETIME_HELP = '    Seconds since the key was changed: reads do not count.'
+const IDLETIME_HELP = '    Seconds since the key was used: not tracked, always an error.'
+const helpLines = (idleTime: string): string[] => [
   'OBJECT <subcommand> [<arg> [value] [opt] ...]. Subcommands are:',
   'ENCODING <key>',
   '    The representation that Redis would choose for the value of the key.',
   'FREQ <key>',
   '    How often the key is used: not tracked, always an error.',
   'IDLETIME <key>',
-  '    Seconds since the key was changed: reads do not count.',
+  idleTime,
   'REFCOUNT <key>',
   '    References to the value of the key: always 1.',
   'HELP',
@@ -56,10 +62,11 @@ export function objectRefcount(context: CommandContext, args: readonly Buffer[])
   return context.read(args[0] as Buffer) === null ? NULL_REPLY : integerReply(1)
 }
 
-/** OBJECT IDLETIME key: seconds. */
+/** OBJECT IDLETIME key. The time since the last write would make a key that is only read look abandoned. */
 export function objectIdletime(context: CommandContext, args: readonly Buffer[]): Buffer {
   const record = context.read(args[0] as Buffer)
   if (record === null) return NULL_REPLY
+  if (context.engineLevel >= RELEASE_19_LEVEL) return NO_IDLE_TIME
   return integerReply(Math.max(0, Math.floor((context.nowMs - record.updatedAt) / 1000)))
 }
 
@@ -70,8 +77,9 @@ export function objectFreq(context: CommandContext, args: readonly Buffer[]): Bu
 }
 
 /** OBJECT HELP. */
-export function objectHelp(): Buffer {
-  return arrayReply(HELP.map(simpleReply))
+export function objectHelp({ engineLevel }: CommandContext): Buffer {
+  const idleTime = engineLevel < RELEASE_19_LEVEL ? OLD_IDLETIME_HELP : IDLETIME_HELP
+  return arrayReply(helpLines(idleTime).map(simpleReply))
 }
 
 const row = { syntax: 'key:key', group: 'generic', does: 'read', uses: 'RO' } as const
@@ -92,8 +100,8 @@ export const objectCommands: readonly CommandRow[] = [
   command(121, 'object|idletime', {
     ...row,
     since: '2.2.3',
-    summary: 'Returns the number of seconds since a key was last modified.',
-    note: 'Returns the seconds since the last write. Reads do not reset it.',
+    summary: 'Returns an error, because reads are not replicated.',
+    note: 'Returns an error for a key that exists, because reads are not replicated.',
     execute: objectIdletime,
   }),
   command(122, 'object|freq', {
