@@ -5,7 +5,7 @@
 
 import type { SettingName } from '../engine/cluster/settings.ts'
 import type { Scheduler } from '../lib/scheduler.ts'
-import type { Command, CommandSpec } from '../protocol/commands.ts'
+import type { Command, CommandSpec, DecodedCommand } from '../protocol/commands.ts'
 import type { Accounts } from './accounts.ts'
 import type { Backends } from './backends.ts'
 import type { BlockingApi } from './blocking.ts'
@@ -81,6 +81,8 @@ export interface Executor {
   admin(request: AdminRequest, done: (error: string | null) => void): void
   /** Milliseconds that the engine worked on the command whose `done` runs; once, then 0. */
   takeExecutedMs(shard?: number): number
+  /** The commands that the scripts of that command have run; null if that is not known. */
+  takeScriptCommands(shard?: number): readonly DecodedCommand[] | null
   /** WAIT: how many other members hold everything this session wrote (every acknowledged write is on a majority). */
   replicasHolding(session: Session): number
   /** SHUTDOWN and SIGTERM: R17. `now` skips the transfer of leadership. */

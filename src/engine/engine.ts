@@ -277,6 +277,11 @@ export class KvEngine implements Engine {
     return ms
   }
 
+  /** What the scripts of the last command have run, if a client of this node sent it; null if that is not known. */
+  takeScriptCommands(): readonly DecodedCommand[] | null {
+    return this.#context.scripts.takeCommands()
+  }
+
   /** Log time never goes back, so an earlier stamp is ignored (R12). */
   beginEntry(stampMs: number): void {
     if (stampMs > this.#stampMs) this.#stampMs = Math.floor(stampMs)
@@ -405,6 +410,8 @@ export class KvEngine implements Engine {
   storedReply(session: number, sequence: number): Buffer | null {
     const found = this.#sessions.get(session)
     if (found === null) return null
+    // What is recorded belongs to another command than this reply.
+    this.takeScriptCommands()
     this.#missedKeys = found.keysOf(sequence)
     this.missedPlan = { prefixes: 0, needed: this.#missedKeys.length, wantsPrefixes: false }
     return found.storedReply(sequence)

@@ -389,6 +389,8 @@ export class Node implements Executor {
     return this.engines[shard]?.takeExecutedMs() ?? 0
   }
 
+  readonly takeScriptCommands = (shard = META_GROUP) => this.engines[shard]?.takeScriptCommands() ?? null
+
   admin(request: AdminRequest, done: (error: string | null) => void): void {
     this.group.admin(request, done)
   }

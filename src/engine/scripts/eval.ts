@@ -78,7 +78,7 @@ export const evalScript = command(1000, 'eval', {
   does: 'write',
   since: '2.6.0',
   summary: 'Runs a Lua script.',
-  note: 'A script that exceeds the cost limit is rolled back. Keys that a script reads are not tracked for client-side caching.',
+  note: 'A script that exceeds the cost limit is rolled back.',
   flags: RUN_FLAGS,
   execute: (context, args) => {
     const source = must(args[0], 'a script')

@@ -58,6 +58,7 @@ export class ScriptRun {
       rows.unpool(copy)
       context.effects.unpool(copy)
     }
+    if (context.isOwn) context.scripts.ran(command)
     context.effects.isScripted = true
     try {
       return context.runInner(command)

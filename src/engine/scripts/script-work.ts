@@ -1,5 +1,6 @@
-/** State shared by the scripts of the executing command, and the calls that they report to MONITOR. */
+/** State shared by the scripts of the executing command, and the calls that they report to MONITOR and for tracking. */
 import { type ByteString, copyToKeep, fromByteString } from '../../lib/bytes.ts'
+import type { DecodedCommand } from '../../protocol/commands.ts'
 import { channelKey, missingChannelsReply, type ReceiverCounts } from '../../protocol/receivers.ts'
 import { CommandAborted } from '../state/abort.ts'
 import type { CompiledScript } from './compiled.ts'
@@ -15,6 +16,8 @@ const MISSING_BYTES = 64 * 1024
  */
 const CALLS_BYTES = 32 * 1024 * 1024
 const WORD_BYTES = 128
+/** The same for takeCommands(), which every script pays for. */
+const COMMANDS_BYTES = 4 * 1024 * 1024
 
 export class ScriptWork {
   /** What the scripts of this command have used of the limits in legacy-limits.ts. */
@@ -33,6 +36,9 @@ export class ScriptWork {
   #missingBytes = 0
   #calls: { readonly database: number; readonly words: readonly Buffer[] }[] = []
   #callsBytes = 0
+  /** Null if they are not known. */
+  #ran: DecodedCommand[] | null = null
+  #ranBytes = 0
 
   /** Without a listener, no calls are recorded. */
   listen(listener: ScriptCallListener | null): void {
@@ -47,6 +53,8 @@ export class ScriptWork {
     if (this.compiled.size > 0) this.compiled.clear()
     this.#isMonitored = isOwn && this.#listener !== null
     this.forgetCalls()
+    if (this.#ran?.length !== 0) this.#ran = []
+    this.#ranBytes = 0
     this.receivers = null
     if (this.#missingBytes === 0) return
     this.#missingBytes = 0
@@ -87,6 +95,20 @@ export class ScriptWork {
       database,
       words: words.map((word) => copyToKeep(fromByteString(word), 0, word.length)),
     })
+  }
+
+  ran(command: DecodedCommand): void {
+    this.#ranBytes += WORD_BYTES
+    for (const { length } of command.args) this.#ranBytes += WORD_BYTES + length
+    if (this.#ranBytes > COMMANDS_BYTES) this.#ran = null
+    else this.#ran?.push(command)
+  }
+
+  /** The commands that the scripts have run. Null if they were too many, or were taken already. */
+  takeCommands(): readonly DecodedCommand[] | null {
+    const commands = this.#ran
+    this.#ran = null
+    return commands
   }
 
   /** Passes the recorded calls to the listener, once the command has taken effect. */

@@ -133,6 +133,40 @@ describe('a tracking connection', () => {
   })
 })
 
+describe('a script', () => {
+  const get = "redis.call('SET','written',1);return(redis.call('GET','a'))"
+
+  test('has the keys tracked that it reads, whether or not it declares them', async () => {
+    const [reader, writer] = [await open3(), await fixture.client()]
+    await run(reader, 'CLIENT TRACKING on')
+    await run(writer, "EVAL return(redis.call('GET','other')) 0")
+    for (const commands of [
+      [`EVAL ${get} 1 unread`],
+      ["EVAL_RO return(redis.call('GET','a')) 1 unread"],
+      ['MULTI', `EVAL ${get} 0`, 'EXEC'],
+    ]) {
+      await run(writer, 'DEL a')
+      await run(reader, ...commands)
+      await run(writer, 'MSET unread 1 other 1 written 2', 'SET a 1')
+      await reader.expect(invalidate('a'))
+      await hearsNothing(reader)
+    }
+  })
+
+  test('invalidates after its reply what it has read and changed, and everything if it read too much', async () => {
+    const reader = await open3()
+    await run(reader, 'CLIENT TRACKING on')
+    reader.command('EVAL', "redis.call('GET', 'a') return redis.call('INCR', 'a')", '0')
+    await reader.expect(':1\r\n', invalidate('a'))
+    reader.command(
+      'EVAL',
+      "for i = 1, 100 do redis.call('GET', string.rep('k', 50000) .. i) end return 1",
+      '0',
+    )
+    await reader.expect(':1\r\n', INVALIDATE_ALL)
+  })
+})
+
 describe('OPTIN and OPTOUT', () => {
   test('OPTIN tracks only what is read behind CLIENT CACHING YES', async () => {
     const client = await open3()

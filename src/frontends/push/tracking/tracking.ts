@@ -10,9 +10,9 @@ import type { Effects, RecordChange } from '../../../engine/effects/effects.ts'
 import { type ByteString, fromByteString, toByteString } from '../../../lib/bytes.ts'
 import { lowerBound } from '../../../lib/lower-bound.ts'
 import { commandKeys } from '../../../protocol/command-keys.ts'
-import type { Command } from '../../../protocol/commands.ts'
+import type { Command, DecodedCommand } from '../../../protocol/commands.ts'
 import { limits } from '../../../protocol/limits.ts'
-import { arrayReply, bulkReply, integerReply } from '../../../protocol/reply.ts'
+import { arrayReply, bulkReply, integerReply, isErrorReply } from '../../../protocol/reply.ts'
 import { decodeInner } from '../../../protocol/transaction.ts'
 import type { RedisClient } from '../../connection/client.ts'
 import { mayBeNotifiedOf } from '../../gate/authorization.ts'
@@ -25,12 +25,11 @@ import { TrackingTable } from './table.ts'
 interface KeysRead {
   /** The keys to track. */
   readonly keys: readonly Buffer[]
-  /** The keys that the same transaction changed, to be invalidated at once. */
+  /** The keys that the same transaction or script changed, to be invalidated at once. */
   readonly outdated: readonly Buffer[]
 }
 
 const NULL = 0x2d
-const NOTHING: readonly Buffer[] = []
 const INVALIDATE = bulkReply(Buffer.from('invalidate'))
 const REDIRECT_BROKEN = bulkReply(Buffer.from('tracking-redir-broken'))
 /** RESP2 connections get invalidations as messages on this channel. */
@@ -42,6 +41,7 @@ const RESP2_NULL = Buffer.from('$-1\r\n')
 const DELIVERY_BYTES = 8
 
 export class Tracking {
+  readonly #executor: Executor
   readonly #listeners: KeyspaceListeners
   readonly #clients: ReadonlyMap<number, RedisClient>
   readonly #subscriptions: SubscriptionRegistry
@@ -60,6 +60,7 @@ export class Tracking {
     subscriptions: SubscriptionRegistry,
     clientBytes: number,
   ) {
+    this.#executor = executor
     this.#table = new TrackingTable(clientBytes)
     this.#listeners = new KeyspaceListeners(executor, (shard) => ({
       effects: (effects, author) => this.#applied(effects, author, shard),
@@ -131,17 +132,29 @@ export class Tracking {
   /** Wraps a command's `done` so that the keys it read are recorded when it has executed. */
   trackReads(client: RedisClient, command: Command, done: ExecuteDone): ExecuteDone {
     if (this.of(client)?.isTracked !== true) return done
-    const read = keysRead(command)
-    if (read === null) return done
+    const { spec, database, args } = command
+    const sent = isTransaction(spec.code) ? decodeInner(args) : [{ code: spec.code, database, args }]
+    // A script may read other keys than those that it declares, so they are known only after it has run.
+    const known = sent.some(runsScript) ? null : keysRead(sent)
+    if (known?.keys.length === 0 && known.outdated.length === 0) return done
     return (result) => {
-      const isTracked =
-        this.#tracking.has(client) && result.error === null && wasExecuted(command, result.reply)
-      if (isTracked) this.#remember(client, read.keys)
+      if (!this.#tracking.has(client) || result.error !== null || !wasExecuted(command, result.reply))
+        return done(result)
+      const read = known ?? this.#readWithScripts(client, sent, result.reply)
+      if (read !== null) this.#remember(client, read.keys)
       done(result)
-      if (!isTracked || read.outdated.length === 0) return
+      if (read === null) return this.#invalidate(client, null)
+      if (read.outdated.length === 0) return
       if (this.of(client)?.options.noLoop === true) this.#remember(client, read.outdated)
       else this.#invalidate(client, read.outdated)
     }
+  }
+
+  /** Null if the keys are not known. A client caches no error, and one may be from before the engine ran anything. */
+  #readWithScripts(client: RedisClient, sent: readonly DecodedCommand[], reply: Buffer): KeysRead | null {
+    if (isErrorReply(reply)) return keysRead([])
+    const called = this.#executor.takeScriptCommands(client.session.shard)
+    return called && keysRead([...sent.filter((command) => !runsScript(command)), ...called])
   }
 
   /** As in Redis, a read key is known only by name, so its namesake in any database or shard invalidates it too. */
@@ -250,17 +263,6 @@ function remove<K>(lists: Map<K, Set<RedisClient>>, key: K, client: RedisClient)
   if (clients?.size === 0) lists.delete(key)
 }
 
-/**
- * The keys that a command or transaction reads, or null if none can be tracked. A key that a transaction both reads and
- * changes is already stale when the reply is sent.
- */
-function keysRead({ spec, args }: Command): KeysRead | null {
-  if (isTransaction(spec.code)) return keysOfTransaction(args)
-  if (!spec.flags.includes('readonly')) return null
-  const keys = commandKeys(spec, args)
-  return keys.length === 0 ? null : { keys: keys.map((key) => Buffer.from(key)), outdated: NOTHING }
-}
-
 /** False for a transaction that did not happen, because a watched key had changed. */
 function wasExecuted({ spec }: Command, reply: Buffer): boolean {
   return !isTransaction(spec.code) || reply[1] !== NULL
@@ -270,19 +272,24 @@ function isTransaction(code: number): boolean {
   return code === internalCommands.exec.code || code === internalCommands.execRead.code
 }
 
-function keysOfTransaction(args: readonly Buffer[]): KeysRead | null {
+function runsScript({ code }: DecodedCommand): boolean {
+  const row = commandRow(code)
+  return row.group === 'scripting' && row.runsCommands
+}
+
+/** A key that the commands both read and change is already stale when the reply is sent. */
+function keysRead(commands: readonly DecodedCommand[]): KeysRead {
   const read = new Map<string, Buffer>()
   const changed = new Set<string>()
   let isAllChanged = false
-  for (const command of decodeInner(args)) {
+  for (const command of commands) {
     const row = commandRow(command.code)
     const keys = commandKeys(row, command.args)
     if (row.flags.includes('readonly')) for (const key of keys) read.set(toByteString(key), Buffer.from(key))
-    else if (!row.flags.includes('write') && row.group !== 'scripting') continue
+    else if (!row.flags.includes('write')) continue
     else if (keys.length === 0) isAllChanged = true
     else for (const key of keys) changed.add(toByteString(key))
   }
-  if (read.size === 0) return null
   const isOutdated = (id: string): boolean => isAllChanged || changed.has(id)
   const found = [...read]
   return {
