@@ -212,6 +212,8 @@ export interface NodePosition {
   readonly term: number
   /** How long ago this node led, in milliseconds: 0 while it leads, Infinity when it never did. */
   readonly sinceLedMs: number
+  /** It has applied all writes that were acknowledged before this process started. */
+  readonly hasCaughtUp: boolean
   /** Name of this node, and of the leader ('' while none is known). */
   readonly node: string
   readonly leader: string

@@ -84,6 +84,8 @@ export function positionOf(node: string, engine: Engine, replica: Replica | null
     term: replica?.core.term ?? 0,
     node,
     leader: replica === null ? '' : (replica.configuration.member(replica.core.leader)?.name ?? ''),
+    // The entry that opens this process's session follows all writes that were acknowledged before its start.
+    hasCaughtUp: replica !== null && replica.clients.forwarder.session !== 0,
     sinceLedMs: replica?.elections.sinceLedMs ?? Infinity,
   }
 }

@@ -81,6 +81,12 @@ describe('errors of the cluster', () => {
         assert.deepEqual([answer.status, answer.headers['x-kvorum-consistency']], [200, 'stale'], path)
       }
     }
+    executor.hasCaughtUp = false
+    executor.overrides = { leader: '', quorumLost: true }
+    for (const path of ['/kv-store/v1/kv/none/', '/kv/none'])
+      assert.ok((await http(path)).status >= 500, path)
+    executor.hasCaughtUp = true
+    executor.overrides = {}
     executor.refusal = 'CORRUPT'
     assert.equal((await http('/kv-store/v1/kv/k/')).status, 500)
     assert.equal((await http('/kv/k')).status, 500)

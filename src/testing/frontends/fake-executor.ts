@@ -114,6 +114,7 @@ export class FakeExecutor implements Executor {
   overrides: Partial<NodeStatus> = {}
   /** What position() reports while this node is not the leader. */
   sinceLedMs = Infinity
+  hasCaughtUp = true
   shutdowns: boolean[] = []
   /** A store in memory has no files. */
   backups: BackupApi = {
@@ -350,7 +351,16 @@ export class FakeExecutor implements Executor {
   position(): NodePosition {
     const { name, leader, term, appliedIndex, revision, engineLevel } = this.status()
     const sinceLedMs = leader === name ? 0 : this.sinceLedMs
-    return { node: name, leader, term, appliedIndex, revision, engineLevel, sinceLedMs }
+    return {
+      node: name,
+      leader,
+      term,
+      appliedIndex,
+      revision,
+      engineLevel,
+      sinceLedMs,
+      hasCaughtUp: this.hasCaughtUp,
+    }
   }
 
   openListing(options: ListingOptions, done: ListingDone): void {
@@ -384,6 +394,8 @@ export class FakeExecutor implements Executor {
     this.executedMs = 0
     return ms
   }
+
+  readonly takeScriptCommands = () => this.engine.takeScriptCommands()
 
   admin(_request: AdminRequest, done: (error: string | null) => void): void {
     done('a fake executor has no cluster')

@@ -294,7 +294,7 @@ describe('kv-cli.sh', () => {
 })
 
 extendedTest(
-  'one of three down: writes go on; two down: refused, and reads answer; healed: all agree',
+  'one of three down: writes go on; two down: refused, and reads answer until a restart; healed: all agree',
   async () => {
     const leader = await cluster.leader()
     const [one, two] = cluster.others(leader) as [NodeProcess, NodeProcess]
@@ -308,7 +308,13 @@ extendedTest(
     assert.match(await ask(indexOf(leader), 'SET down two'), /^Error: no majority/)
     assert.equal(await ask(indexOf(leader), 'GET down'), 'one')
     assert.match(await exchangeLines(leader.options.httpPort, 'SYNC\n'), /^SNAPSHOT:\n\{.*"down"/)
+    await leader.kill()
+    leader.start()
+    await until('the port to open', () => ask(indexOf(leader), 'SET').catch(() => null))
+    for (const line of ['GET down', 'STATS', 'SYNC'])
+      assert.match(await ask(indexOf(leader), line), /^Error: /, line)
     await Promise.all([one.restart(), two.restart()])
+    await leader.ready()
     for (const index of [0, 1, 2]) assert.equal(await ask(index, 'GET down'), 'one')
   },
 )

@@ -1,15 +1,16 @@
 /**
  * The line protocol of simple-kv (docs/migration/simple-kv.md): OK, the value, DELETED, 'Key not found'. Any node
- * accepts any command. Reads are linearizable while a majority is reachable, and otherwise served locally at once.
+ * accepts any command. Reads are linearizable while a majority is reachable, and otherwise local (../freshness.ts).
  */
 import type { Consistency, ExecuteResult } from '../../../api/execute.ts'
+import type { Executor } from '../../../api/executor.ts'
 import type { Listing, ListingEntry, ListingPage } from '../../../api/listing.ts'
 import type { Command } from '../../../protocol/commands.ts'
 import { type ErrorCode, errorMeaning } from '../../../protocol/errors.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { isErrorReply } from '../../../protocol/reply.ts'
 import { UNAUTHENTICATED } from '../../security/unauthenticated.ts'
-import { bestConsistency, isUnconfirmed } from '../freshness.ts'
+import { bestConsistency, mayFallBack } from '../freshness.ts'
 import { authenticate } from './authentication.ts'
 import { commandOf } from './commands.ts'
 import type { TextStream } from './protocol.ts'
@@ -76,7 +77,7 @@ function get(client: TextClient, words: readonly Buffer[]): void {
   const [, key] = words
   if (key === undefined || words.length > 2) return client.reply('Usage: GET key')
   const command = commandOf(client.frontend, 'get', [key])
-  client.run(readRequest(command, bestConsistency(client.frontend.executor), valueReply))
+  client.run(readRequest(client.frontend.executor, command, valueReply))
 }
 
 /** A reply is one line. A multi-line value stored through another frontend would look like several replies. */
@@ -90,15 +91,17 @@ function valueReply(reply: Buffer): string | Buffer {
 
 /** A linearizable read that cannot be confirmed is retried as a stale read. */
 function readRequest(
+  executor: Executor,
   command: Command,
-  consistency: Consistency,
   show: (reply: Buffer) => string | Buffer,
+  consistency = bestConsistency(executor),
 ): TextRequest {
   return {
     command,
     consistency,
     answer: (result) => {
-      if (consistency !== 'stale' && isUnconfirmed(result.error)) return readRequest(command, 'stale', show)
+      if (consistency !== 'stale' && mayFallBack(executor, result.error))
+        return readRequest(executor, command, show, 'stale')
       return refusal(result) ?? show(result.reply)
     },
   }
@@ -108,7 +111,7 @@ function readRequest(
 function stats(client: TextClient): void {
   const { frontend } = client
   client.run(
-    readRequest(commandOf(frontend, 'dbsize', []), bestConsistency(frontend.executor), (reply) => {
+    readRequest(frontend.executor, commandOf(frontend, 'dbsize', []), (reply) => {
       const keys = Number(reply.toString('latin1', 1, reply.length - 2))
       return JSON.stringify({ processed_messages: frontend.executor.position().revision, total_keys: keys })
     }),
@@ -162,7 +165,7 @@ function openSnapshot(out: TextStream, consistency: Consistency): void {
       if (snapshot !== null) {
         out.whenGone(() => snapshot.release())
         out.write('SNAPSHOT:\n{"data":{', () => sendPage(out, { snapshot, from: FIRST_KEY, isFirst: true }))
-      } else if (consistency !== 'stale' && isUnconfirmed(error)) openSnapshot(out, 'stale')
+      } else if (consistency !== 'stale' && mayFallBack(frontend.executor, error)) openSnapshot(out, 'stale')
       else out.fail(error ?? 'NOT_READY')
     },
   )
