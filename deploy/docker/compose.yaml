@@ -7,7 +7,7 @@
 #
 # KVORUM_PUBLISH          address to publish ports on (default: 127.0.0.1)
 # KVORUM_POSTGRES         set it to any value to publish the PostgreSQL ports 5432 to 5434 (default: not published)
-# KVORUM_PASSWORD         client password (default: none; in that case, publish ports only on 127.0.0.1)
+# KVORUM_PASSWORD         client password (default: none; required with any other KVORUM_PUBLISH)
 # KVORUM_SHARDS           number of shards of a new cluster (default: none)
 # KVORUM_CLUSTER_SECRET   file with the cluster secret, readable by user 1000 (default: a development secret)
 
@@ -46,8 +46,8 @@ x-environment: &environment
   KVORUM_CLUSTER_SECRET_FILE: /run/secrets/cluster-secret
   KVORUM_PASSWORD: ${KVORUM_PASSWORD:-}
   KVORUM_SHARDS: ${KVORUM_SHARDS:-}
-  # Without a password, anyone who can reach a published port can read and change all data.
-  KVORUM_INSECURE: "true"
+  # The nodes refuse to start without a password, unless this is a loopback address.
+  KVORUM_PUBLISHED_ON: "${KVORUM_PUBLISH:-127.0.0.1}"
   # Answer inline (non-RESP) commands in the plain line protocol: OK, the value, or DELETED.
   KVORUM_INLINE: plain
   KVORUM_POSTGRES_PORT: "5432"

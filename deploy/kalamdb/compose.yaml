@@ -5,8 +5,9 @@
 # Nodes communicate only over the kalamdb-cluster network, by container name. Each node also has its own network for its
 # published ports, so the host can still reach a container that is disconnected from kalamdb-cluster.
 #
-# KVORUM_PUBLISH    address to publish ports on (default: 127.0.0.1)
-# KVORUM_PASSWORD   client password (default: none; in that case, publish ports only on 127.0.0.1)
+# KVORUM_PUBLISH    address to publish the client ports on (default: 127.0.0.1). The peer ports stay on 127.0.0.1,
+#                   because anyone who knows the secret in server1.toml could act as a node.
+# KVORUM_PASSWORD   client password (default: none; required with any other KVORUM_PUBLISH)
 # KVORUM_SHARDS     number of shards of a new cluster (default: none; see docs/operations/shards.md)
 # RUST_LOG          log level, e.g. info,kalamdb_raft=debug
 
@@ -30,8 +31,8 @@ x-node: &node
     KVORUM_DATA: /data/rocksdb
     KVORUM_PASSWORD: ${KVORUM_PASSWORD:-}
     KVORUM_SHARDS: ${KVORUM_SHARDS:-}
-    # Without a password, anyone who can reach a published port can read and change all data.
-    KVORUM_INSECURE: "true"
+    # The nodes refuse to start without a password, unless this is a loopback address.
+    KVORUM_PUBLISHED_ON: "${KVORUM_PUBLISH:-127.0.0.1}"
     RUST_LOG: ${RUST_LOG:-info}
   # By default, Docker keeps a container's whole log.
   logging:
@@ -52,7 +53,7 @@ services:
     container_name: kalamdb-node1
     ports:
       - "${KVORUM_PUBLISH:-127.0.0.1}:8081:8080"
-      - "${KVORUM_PUBLISH:-127.0.0.1}:9091:9090"
+      - "127.0.0.1:9091:9090"
     networks:
       host1:
         priority: 100
@@ -67,7 +68,7 @@ services:
     container_name: kalamdb-node2
     ports:
       - "${KVORUM_PUBLISH:-127.0.0.1}:8082:8080"
-      - "${KVORUM_PUBLISH:-127.0.0.1}:9092:9090"
+      - "127.0.0.1:9092:9090"
     networks:
       host2:
         priority: 100
@@ -82,7 +83,7 @@ services:
     container_name: kalamdb-node3
     ports:
       - "${KVORUM_PUBLISH:-127.0.0.1}:8083:8080"
-      - "${KVORUM_PUBLISH:-127.0.0.1}:9093:9090"
+      - "127.0.0.1:9093:9090"
     networks:
       host3:
         priority: 100

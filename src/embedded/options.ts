@@ -89,6 +89,7 @@ export interface StartSettings {
   tlsPeer: TlsMode
   tlsClients: 'none' | 'optional' | 'required'
   insecure: boolean
+  publishedOn: string
   metricsOpen: boolean
   notifyKeyspaceEvents: string
   maxClients: number

@@ -306,7 +306,13 @@ export const settings = {
     'insecure',
     values.flag,
     false,
-    'Allow listening on a non-loopback address without a password or a cluster secret.',
+    'Allow a non-loopback address without a password or a cluster secret, and no password where there was one.',
+  ),
+  publishedOn: visible(
+    'published-on',
+    values.optionalHostName,
+    '',
+    "Host address on which a container's ports are published. It replaces --host in deciding if secrets are required.",
   ),
   metricsOpen: visible(
     'metrics-open',
@@ -567,6 +573,8 @@ export interface NodeConfig extends WholeValues {
   readonly onePort: boolean
   /** If false, peers connect through httpPort, and peerPort is not opened. */
   readonly hasPeerPort: boolean
+  /** The operator has set --insecure. An image or --published-on only implies it. */
+  readonly mayDropPassword?: boolean
 }
 
 /** KVORUM_REDIS_PORT for 'redis-port'. */

@@ -147,6 +147,11 @@ export function cacheSetting(name: CacheSetting, placeholder: string, wanted: st
   }
 }
 
+export const optionalHostName: ValueKind<string> = {
+  ...hostName,
+  parse: (text) => (text === '' ? text : hostName.parse(text)),
+}
+
 /** 'host:port', or '' for none. */
 export const address: ValueKind<string> = {
   placeholder: 'HOST:PORT',

@@ -1,7 +1,6 @@
 /**
  * Resolves a node's configuration from four sources: flag > environment > file > default. All problems are reported at
- * once. Checks that involve several values are here too, including R19: to listen beyond loopback, a node requires both
- * secrets or an explicit --insecure.
+ * once. Checks that involve several values are here too.
  */
 
 import { isAbsolute, relative, resolve, sep } from 'node:path'
@@ -26,6 +25,7 @@ import {
   readSources,
 } from './config-sources.ts'
 import { dnsNameIn, formatBytes } from './config-values.ts'
+import { checkExposure } from './exposure.ts'
 import { leastMemory, planMemory } from './memory-plan.ts'
 import { type ImagePorts, type PostgresImage, withPostgresImage } from './postgres-image.ts'
 import { withRedisImage } from './redis-image.ts'
@@ -93,7 +93,8 @@ export function examineConfig(sources: ConfigSources): ExaminedConfig {
   const problems: string[] = []
   const warnings: string[] = []
   const diagnostics = { problems, warnings }
-  const { given: own, image } = withPostgresImage(readSources(sources, diagnostics), sources, diagnostics)
+  const stated = readSources(sources, diagnostics)
+  const { given: own, image } = withPostgresImage(stated, sources, diagnostics)
   const { given, redisImagePorts } = withRedisImage(own, sources, diagnostics)
   const values: Record<string, unknown> = {}
   for (const [name, setting] of settingRows()) {
@@ -112,7 +113,12 @@ export function examineConfig(sources: ConfigSources): ExaminedConfig {
     },
     problems,
   )
-  const { config } = forms
+  const config = {
+    ...forms.config,
+    // Clients of a published port come from the container's gateway, even if only its host can reach that port.
+    insecure: read.insecure || isLoopbackHost(read.publishedOn),
+    mayDropPassword: read.insecure && stated.has('insecure'),
+  }
   checkTogether(config, problems)
   if (image !== null && !config.hasPeerPort && config.cluster.length > 0)
     problems.push(
@@ -266,23 +272,6 @@ function checkTls(config: NodeConfig, problems: string[]): void {
   if (config.tlsClients !== 'none') problems.push(`--tls-clients ${config.tlsClients} requires --tls-ca`)
   if (config.tlsCrl !== '')
     problems.push('--tls-crl requires --tls-ca, the CA that issued the revocation list')
-}
-
-/** R19. */
-function checkExposure(config: NodeConfig, problems: string[]): void {
-  if (config.insecure || isLoopbackHost(config.host)) return
-  const missing = [
-    config.password === '' ? '--password (KVORUM_PASSWORD or KVORUM_PASSWORD_FILE)' : '',
-    config.clusterSecret === ''
-      ? '--cluster-secret (KVORUM_CLUSTER_SECRET or KVORUM_CLUSTER_SECRET_FILE)'
-      : '',
-  ].filter((text) => text !== '')
-  if (missing.length === 0) return
-  problems.push(
-    `Refusing to listen on ${config.host} without ${missing.join(' and ')}: anyone who can reach this machine ` +
-      'could read and change the data. Set the missing values, listen on 127.0.0.1, or pass --insecure if the ' +
-      'network is trusted',
-  )
 }
 
 /** Every user of the machine can see a process's arguments, at least until the process hides them. */

@@ -9,6 +9,7 @@ import { CACHE_FIELDS } from './cache-fields.ts'
 import type { NodeConfig, ResolvedConfig } from './config.ts'
 import { type NodeSettingName, settingRows } from './config-settings.ts'
 import type { NodeLogLevel } from './logging.ts'
+import { lostPasswordProblem, recordPassword } from './password-marker.ts'
 import type { NodeTls } from './tls/node-tls.ts'
 
 const SECRETS = ['password', 'previousPassword', 'clusterSecret', 'previousClusterSecret'] as const
@@ -89,10 +90,13 @@ export class LiveConfig {
     if ((before.clusterSecret === '') !== (next.clusterSecret === '')) {
       throw new Error('Adding or removing the cluster secret requires a restart')
     }
+    const problem = lostPasswordProblem({ ...before, password: next.password })
+    if (problem !== null) throw new Error(problem)
     // Do the step that can fail first.
     const isRenewed = canRenew && tls.renew(next)
     this.#config = { ...before, ...Object.fromEntries(names.map((name) => [name, next[name]])) }
     credentials()?.change(next.password, next.previousPassword)
+    if (before.password !== next.password) recordPassword(this.#config, logger)
     if (before.password !== '' && next.password === '') {
       logger.warn('The password was removed: anyone who can reach this node can read and change the data', {
         event: 'password_removed',

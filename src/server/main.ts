@@ -37,6 +37,7 @@ import { fileJobCatalogModule, jobCatalogModule } from './job-catalog.ts'
 import { LiveConfig, type LiveParts } from './live-config.ts'
 import { type NodeLog, type NodeLogLevel, openLog } from './logging.ts'
 import { buildDate, packageFile, packageVersion } from './package-file.ts'
+import { lostPasswordProblem, recordPassword } from './password-marker.ts'
 import { warnOfPasswordlessRoot } from './passwordless-root.ts'
 import type { ImagePorts } from './postgres-image.ts'
 import { forbidDiscarding } from './postgres-volume.ts'
@@ -179,13 +180,15 @@ class NodeProcess {
     }
   }
 
-  /** Throws if the certificate or the S3 settings cannot be used. */
+  /** Throws if the password is lost, or if the certificate or the S3 settings cannot be used. */
   #open(): void {
     const { logger } = this.#log
     const setLogLevel = (level: NodeLogLevel): void => {
       this.#log.level = level
     }
     const config = this.#config
+    const problem = lostPasswordProblem(config)
+    if (problem !== null) throw new Error(problem)
     const tls = config.tlsCert === '' ? null : new NodeTls(config, this.#clock, logger)
     const credentials = (): Credentials | null => this.#frontends?.frontend.credentials ?? null
     const live = new LiveConfig(config, { logger, setLogLevel, tls, credentials, read: this.#read })
@@ -243,6 +246,7 @@ class NodeProcess {
     const { logger } = this.#log
     try {
       await (this.#initializer?.run(node, this.#clock, logger) ?? forbidDiscarding(this.#config.data))
+      recordPassword(live.config, logger)
       await this.#applyCacheFlags(node, live, disk)
       if (this.#isShuttingDown) return
       const frontends = await openFrontends({

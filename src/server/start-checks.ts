@@ -4,6 +4,7 @@ import { dirname, resolve } from 'node:path'
 import { errorCode } from '../lib/coded-error.ts'
 import { type LogFields, silentLogger } from '../lib/logger.ts'
 import type { NodeConfig } from './config.ts'
+import { lostPasswordProblem } from './password-marker.ts'
 import { isS3Url, s3Settings } from './s3/s3-settings.ts'
 import { RealClock } from './seams/real-clock.ts'
 import { directoryFailure } from './start-failure.ts'
@@ -32,8 +33,8 @@ export function startProblems(config: NodeConfig): StartProblems {
     problems.push((error as Error).message)
   }
   warnings.push(...backupWarnings(config))
-  const folder = folderProblem(config.data)
-  return { problems: folder === null ? problems : [...problems, folder], warnings }
+  const ofFolder = [folderProblem(config.data), lostPasswordProblem(config)]
+  return { problems: [...problems, ...ofFolder.filter((problem) => problem !== null)], warnings }
 }
 
 /** These are only warnings: the node still runs, and keeps retrying its backups. */

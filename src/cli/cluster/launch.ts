@@ -29,7 +29,7 @@ import {
 } from './layout.ts'
 import { portHolder } from './ports.ts'
 import { notePostgresUrls, withFreePostgresPorts } from './postgres-ports.ts'
-import { nodeRole, readiness, requiresPassword, viewCluster } from './probe.ts'
+import { nodeRole, readiness, viewCluster } from './probe.ts'
 import { findProcess, lastLogLines, startNode } from './processes.ts'
 import { StartLines } from './start-lines.ts'
 
@@ -68,7 +68,6 @@ export async function launchCluster(
   const given = [...compatArguments(layout), ...shards, ...cache, ...nodeArguments]
   const children = down.map((node) => ({ node, child: startNode(layout, node, given) }))
   await waitUntilReady(layout, children, (node) => lines.tick(node.name))
-  await checkPassword(layout, nodeArguments.includes('--insecure'))
   if (isFullStart) await ensureLeader(layout, first, passwordIn(nodeArguments) ?? clientPassword())
   const elected = await requireLeader(layout, leader)
   const console = consoleUrl(`${HOST}:${first.httpPort}`, first.caFile !== undefined)
@@ -83,19 +82,6 @@ export async function launchCluster(
     down.length > 0 ? 'Cluster started successfully!' : 'Cluster is already running.',
   )
   return layout
-}
-
-/** A start has only the password that it is given. The nodes are asked, because it can come from many sources. */
-async function checkPassword(layout: ClusterLayout, isOpenOnPurpose: boolean): Promise<void> {
-  const answers = await Promise.all(layout.nodes.map(requiresPassword))
-  const hadPassword = answers.includes(true) || (layout.hadPassword === true && !isOpenOnPurpose)
-  saveLayout({ ...layout, hadPassword: hadPassword || undefined })
-  const open = layout.nodes.filter((_, at) => answers[at] === false).map(({ name }) => name)
-  if (hadPassword && open.length > 0)
-    note(
-      `warning: This cluster had a password, but anyone on this machine can now use ${open.join(', ')} without one. ` +
-        'Set KVORUM_PASSWORD and run kvorum cluster restart, or add -- --insecure to that command to do without',
-    )
 }
 
 export function noteOptionalPorts({ nodes }: ClusterLayout): void {

@@ -59,8 +59,6 @@ export interface ClusterLayout {
   readonly cacheFlags?: CacheFlagValues | undefined
   /** The user did not choose the PostgreSQL ports, so a start replaces those that are in use. */
   readonly canMovePostgres?: boolean
-  /** A node has required a password. The password itself is not saved. */
-  readonly hadPassword?: boolean | undefined
 }
 
 /** The user's flags. An absent one means the saved value, or the default. */
@@ -121,7 +119,6 @@ export function loadLayout(folder: string): ClusterLayout | null {
     shards: saved.shards,
     compat,
     canMovePostgres: saved.canMovePostgres === true,
-    hadPassword: saved.hadPassword,
     cacheFlags: saved.cacheFlags,
   }
 }
@@ -132,7 +129,6 @@ interface SavedLayout {
   readonly compat: string | null
   readonly shards?: number
   readonly canMovePostgres?: boolean
-  readonly hadPassword?: boolean
   readonly cacheFlags?: CacheFlagValues
 }
 
@@ -154,8 +150,8 @@ export function requireLayout(folder: string): ClusterLayout {
 export function saveLayout(layout: ClusterLayout): void {
   mkdirSync(layout.folder, { recursive: true })
   const path = layoutFile(layout)
-  const { compat, canMovePostgres, hadPassword, shards, cacheFlags, nodes } = layout
-  const saved = { version: LAYOUT_VERSION, compat, canMovePostgres, hadPassword, shards, cacheFlags, nodes }
+  const { compat, canMovePostgres, shards, cacheFlags, nodes } = layout
+  const saved = { version: LAYOUT_VERSION, compat, canMovePostgres, shards, cacheFlags, nodes }
   writeFileSync(`${path}.new`, `${JSON.stringify(saved, null, 2)}\n`)
   renameSync(`${path}.new`, path)
 }

@@ -5,20 +5,20 @@ import { freePorts } from '../../testing/free-ports.ts'
 import { withTemporaryFolder } from '../../testing/processes/temporary-folder.ts'
 import { runCli } from '../testing/run-cli.ts'
 
-test('every start without the earlier password warns, until that is confirmed', () =>
+test('R19: a node that had a password does not start without one, until that is confirmed', () =>
   withTemporaryFolder('cluster-password', async (cwd) => {
     const port = await freePorts(3)
     const ports = ['redis', 'http', 'peer'].map((name, at) => `--${name}-port=${port + at}`)
-    const warns = async (env: NodeJS.ProcessEnv, ...flags: string[]): Promise<boolean> => {
+    const isRefused = async (env: NodeJS.ProcessEnv, ...flags: string[]): Promise<boolean> => {
       const words = ['cluster', 'start', '--nodes=1', '--postgres-port=off', ...ports, ...flags]
       const { status, stderr } = await runCli(words, { cwd, env })
       await runCli(['cluster', 'kill', '1'], { cwd })
-      assert.equal(status, 0, stderr)
-      return /had a password.* node1 /.test(stderr)
+      if (status !== 0) assert.match(stderr, /had a password.* --insecure/s)
+      return status !== 0
     }
-    assert.equal(await warns({ KVORUM_PASSWORD: 'tea-for-two' }), false)
-    assert.equal(await warns({}), true)
-    assert.equal(await warns({}), true)
-    assert.equal(await warns({}, '--', '--insecure'), false)
-    assert.equal(await warns({}), false)
+    assert.equal(await isRefused({ KVORUM_PASSWORD: 'tea-for-two' }), false)
+    assert.equal(await isRefused({}), true)
+    assert.equal(await isRefused({ KVORUM_PUBLISHED_ON: '127.0.0.1' }), true)
+    assert.equal(await isRefused({}, '--', '--insecure'), false)
+    assert.equal(await isRefused({}), false)
   }))

@@ -39,14 +39,6 @@ export async function readiness(node: LocalNode): Promise<string> {
   }
 }
 
-/** Null if the node does not say. The request names no key, so it reads no data. */
-export async function requiresPassword(node: LocalNode): Promise<boolean | null> {
-  return httpGet(node, '/v1/kv/').then(
-    ({ status }) => status === 401,
-    () => null,
-  )
-}
-
 function httpGet({ httpPort, caFile }: LocalNode, path: string): Promise<TextResponse> {
   const url = new URL(`${caFile === undefined ? 'http' : 'https'}://${HOST}:${httpPort}${path}`)
   const tls = caFile === undefined ? {} : { ca: readFileSync(caFile) }

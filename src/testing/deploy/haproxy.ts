@@ -103,9 +103,13 @@ export function withLongCheckTimeout(config: string): string {
 }
 
 function configFor(shipped: string, ports: HaproxyPorts, nodes: readonly BackendNode[]): string {
-  let config = shipped.replaceAll('127.0.0.1:8404', ':8404')
+  let config = shipped
   for (const [name, port] of Object.entries(SHIPPED)) {
-    config = replaced(config, `bind :${port}`, `bind 127.0.0.1:${ports[name as keyof typeof SHIPPED]}`)
+    config = replaced(
+      config,
+      `bind 127.0.0.1:${port}`,
+      `bind 127.0.0.1:${ports[name as keyof typeof SHIPPED]}`,
+    )
   }
   for (const [i, { options }] of nodes.entries()) {
     // A node without a PostgreSQL port still passes the checks of that section.
