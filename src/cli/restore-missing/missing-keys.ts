@@ -37,13 +37,17 @@ export class MissingKeys {
   async run(): Promise<void> {
     const { node, redis } = this.#task
     await redis.select(this.#database)
+    const isLeased = await node.leased(this.#database)
+    // A leased key, such as a lock, is missing because its lease has ended. Nothing would delete it again.
+    const hasEnded = ({ key, item }: FoundKey): boolean =>
+      this.#isExpired(item) || isLeased(key, item.modRevision)
     const snapshot = await node.keys(this.#database)
     try {
       let from: Buffer | null = Buffer.alloc(0)
       while (from !== null) {
         const page: ListingPage = await pageOf(snapshot, from)
         from = page.next
-        await this.#page(page)
+        await this.#page(page, hasEnded)
         this.#task.onProgress()
       }
     } finally {
@@ -51,12 +55,12 @@ export class MissingKeys {
     }
   }
 
-  async #page({ entries }: ListingPage): Promise<void> {
+  async #page({ entries }: ListingPage, hasEnded: (found: FoundKey) => boolean): Promise<void> {
     const { pattern, isInShard, pace, counts, isDryRun } = this.#task
     const matching = entries.filter(
       ({ key }) => (isInShard?.(key) ?? true) && (pattern === null || globMatches(pattern, key)),
     )
-    const unexpired = matching.filter(({ item }) => !this.#isExpired(item))
+    const unexpired = matching.filter((found) => !hasEnded(found))
     counts.expired += matching.length - unexpired.length
     const groups: (readonly FoundKey[])[] = []
     // M18: a command cannot name keys of different slots.

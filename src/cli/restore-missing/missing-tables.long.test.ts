@@ -80,7 +80,7 @@ function nodeOf({ executor }: SqlNode): OfflineNode {
   const { tables, wallTime } = executor.engine
   const node: Omit<
     OfflineNode,
-    'shards' | 'shard' | 'clusterKeys' | 'lost' | 'keyspace' | 'command' | 'keys' | 'close'
+    'shards' | 'shard' | 'clusterKeys' | 'lost' | 'keyspace' | 'command' | 'keys' | 'leased' | 'close'
   > = {
     definitions: tables.definitions,
     storages: tables.maintenance.storages,

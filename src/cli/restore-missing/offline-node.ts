@@ -8,6 +8,8 @@ import type { Listing } from '../../api/listing.ts'
 import { type Reply, ReplyParser } from '../../client/reply.ts'
 import type { Account } from '../../engine/accounts/account.ts'
 import { chunksOfFile } from '../../engine/files/file-records.ts'
+import { recordKey, recordPrefix } from '../../engine/keyspace/keys.ts'
+import { LEASED_KEY_ROWS, parseLeasedKeyRow } from '../../engine/leases/leased-keys.ts'
 import type { StorageDefinition } from '../../engine/tables/maintenance/definitions.ts'
 import { OwnerRecords, ownerOfRecord, readCounts } from '../../engine/tables/maintenance/owner-records.ts'
 import { must } from '../../lib/assert.ts'
@@ -75,7 +77,11 @@ export interface RowPage {
 export interface OfflineKeys {
   command(database: number, name: string, ...args: readonly (string | Buffer)[]): Promise<Reply>
   keys(database: number): Promise<Listing>
+  /** Returns a test of whether a key, at the revision of its last change, belongs to a lease. */
+  leased(database: number): Promise<IsLeased>
 }
+
+type IsLeased = (key: Buffer, modRevision: number) => boolean
 
 export class OfflineNode implements OfflineKeys {
   readonly #node: Node
@@ -174,6 +180,7 @@ export class OfflineNode implements OfflineKeys {
     return {
       command: (database, name, ...args) => this.#command(session, database, name, args),
       keys: (database) => this.#keys(session, database),
+      leased: (database) => this.leased(database, shard),
     }
   }
 
@@ -224,6 +231,17 @@ export class OfflineNode implements OfflineKeys {
         else reject(codedError(error ?? 'INTERNAL', 'the keys cannot be read'))
       }),
     )
+  }
+
+  async leased(database: number, group = META_GROUP): Promise<IsLeased> {
+    const prefix = recordPrefix(must(this.#node.engines[group], 'engine').physicalDatabase(database))
+    const found = new Set<string>()
+    await this.#scan(group, LEASED_KEY_ROWS, (row) => {
+      const { physicalKey, modRevision } = parseLeasedKeyRow(row)
+      if (physicalKey.startsWith(prefix)) found.add(`${modRevision} ${physicalKey}`)
+      return true
+    })
+    return (key, modRevision) => found.size > 0 && found.has(`${modRevision} ${recordKey(prefix, key)}`)
   }
 
   /** The owners of rows in a user table, with their row counts. */

@@ -344,3 +344,20 @@ test('only what is asked for; Ctrl-C leaves no files; a leader that is killed me
   const states = await statesOf(survivor)
   for (let database = 0; database < 16; database++) assert.equal(states.get(database), expected.get(database))
 })
+
+test('a key of a lease that has ended does not come back, unless it had left that lease', async () => {
+  const { host, httpPort } = (await cluster.leader()).options
+  const ask = (method: string, path: string, body = '{}'): Promise<Response> =>
+    fetch(`http://${host}:${httpPort}/v1/${path}`, {
+      method,
+      headers: { 'content-type': 'application/json' },
+      body,
+    })
+  const { id } = (await (await ask('POST', 'leases', '{"ttl":"10m"}')).json()) as { id: number }
+  for (const path of [`lock:held?lease=${id}&`, `lock:left?lease=${id}&`, 'lock:left?'])
+    await ask('PUT', `kv/${path}db=3`)
+  assert.equal((await runKvorum(words('backup', '--to', place))).status, 0)
+  for (const path of [`leases/${id}`, 'kv/lock:left?db=3']) assert.ok((await ask('DELETE', path, '')).ok)
+  assert.equal((await bring('--match', 'lock:*'))[0], 'Keys: 1 restored, 0 already present, 1 expired')
+  assert.equal((await fetch(`http://${host}:${httpPort}/v1/kv/lock:held?db=3`)).status, 404)
+})
