@@ -13,6 +13,7 @@ import { SEQUENCE } from '../../sql/functions/postgres/sequence-numbers.ts'
 import { printName } from '../../sql/names/print-name.ts'
 import { SqlTokens } from '../../sql/parser/lexer.ts'
 import type { StoredExpression } from '../../sql/schema/definition.ts'
+import { storedFileIn } from '../../sql/types/file-ref.ts'
 import type { SessionState } from '../session/session-state.ts'
 import type { CatalogReader } from './objects.ts'
 
@@ -60,7 +61,7 @@ export function checkSchemaName(session: SessionState, name: string): void {
   if (name.startsWith('pg_') && isDump(session)) throw new SqlFailure('SCHEMA_NOT_DUMPED', [name])
 }
 
-/** Wraps the sink of a query, so that pg_dump fails on the rows of a table that PostgreSQL could not store. */
+/** Wraps the sink of a query, so that pg_dump fails on the rows of a table that PostgreSQL could not store whole. */
 export function withDumpChecks(
   sink: Pick<RowSink, 'add'>,
   columns: readonly OutputColumn[],
@@ -77,8 +78,17 @@ export function withDumpChecks(
       definitions.tableByOid(column.origin?.tableOid ?? 0) !== null
     )
       refuse(column, 'it has the name of a system column', 'rename the column')
+  const files = [...columns.entries()].filter(([, { type }]) => type.kind === 'file')
   return {
     add: (row) => {
+      // A warning would not do, because pg_dump shows none without --verbose.
+      for (const [at, column] of files)
+        if (row[at] !== null && storedFileIn(row[at] as string) !== null)
+          refuse(
+            column,
+            'the dump would lack the contents of its files',
+            "use kvorum backup, or pass --exclude-table-data and copy the rows with psql's \\copy",
+          )
       const at = row.findIndex((value) => typeof value === 'string' && value.includes('\0'))
       const column = columns[at]
       if (column !== undefined)

@@ -38,7 +38,7 @@ function* queryOf(
 ): Routine<[query: ConnectionStatement, tableOid: number]> {
   if (action.query === null) {
     const { name, columns, oid } = yield* targetOf(run, action, parsed)
-    // pg_dump takes a FILE column for json, so its dump would be restored without an error.
+    // Clients take a FILE column for json, so a copy would be loaded without an error.
     if (columns.some(({ type }) => type.kind === 'file'))
       run.notice({
         severity: 'WARNING',
