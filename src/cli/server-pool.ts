@@ -26,7 +26,7 @@ export class ServerPool {
       ...(url.protocol === 'https:' ? { ...tls, agent: this.#secure } : { agent: this.#plain }),
       method: hasBody ? 'POST' : 'GET',
       headers: {
-        ...(hasBody && { 'content-type': 'application/json' }),
+        ...(hasBody && { 'content-type': 'application/json', 'x-kvorum-non-finite': 'strings' }),
         ...(authorization !== '' && { authorization }),
         ...options.headers,
       },

@@ -96,10 +96,10 @@ export class MissingObjects {
           await this.#create(`namespace ${name}`, { ...object, statements })
         }
         if (isWanted && name === DEFAULT_NAMESPACE) await this.#revivePublic()
-      } else if (kind === 'membership') {
-        // One between two roles that still exist was revoked on purpose.
+      } else if (kind === 'membership' || kind === 'dropped schema') {
+        // Between roles or in a database that still exist, it was undone on purpose.
         const isNew = object.dependsOn.some((oid) => this.#created.has(oid))
-        if (isNew && !isNamed) await this.#create(`membership ${name}`, object)
+        if (isNew && !isNamed) await this.#create(`${kind} ${name}`, object)
       } else if (kind !== 'table' && !this.#late.has(object) && !isAddedAfterRows(object)) {
         // The sequence of a column belongs to its table, which may exist under another name.
         const sequence = this.#sequence(object.oid)
@@ -173,7 +173,8 @@ export class MissingObjects {
     const oids = new Set([...this.#created, ...recreated.map(({ oid = -1 }) => oid)])
     for (const object of this.#all) {
       const { kind, oid, dependsOn } = object
-      if (['table', 'namespace', 'membership'].includes(kind) || isAddedAfterRows(object)) continue
+      if (['table', 'namespace', 'membership', 'dropped schema'].includes(kind) || isAddedAfterRows(object))
+        continue
       const isDropped = this.#runningOids.get(keyOf(object)) !== oid
       if (isDropped && (!isNamed || dependsOn.some((needed) => oids.has(needed)))) oids.add(oid)
     }

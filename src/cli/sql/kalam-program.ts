@@ -180,6 +180,7 @@ async function runKalam(options: KalamOptions): Promise<void> {
     {
       timeouts: timeoutsOf(options, config),
       isDetailed: true,
+      isKalam: true,
       log: isVerbose ? note : () => {},
       ...(options.subscribe === undefined
         ? {}

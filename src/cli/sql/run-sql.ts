@@ -41,6 +41,8 @@ interface RunSqlSettings {
   readonly timeouts: SqlTimeouts
   /** Print the user and the elapsed time with each result. */
   readonly isDetailed: boolean
+  /** The program is `kalam-cli`. */
+  readonly isKalam?: boolean
   /** Receives a trace line for each request. */
   readonly log: (text: string) => void
   /** The delay before the progress indicator appears. */
@@ -54,7 +56,7 @@ interface RunSqlSettings {
 export async function runSql(
   options: SqlOptions,
   target: TargetOptions,
-  { timeouts, isDetailed, log, progressAfterMs, subscription, consume }: RunSqlSettings,
+  { timeouts, isDetailed, isKalam, log, progressAfterMs, subscription, consume }: RunSqlSettings,
 ): Promise<void> {
   if (options.command !== undefined && options.file !== undefined) {
     throw usageError('Specify either a statement or --file, not both')
@@ -70,6 +72,7 @@ export async function runSql(
   session.dialect = options.dialect ?? session.dialect
   session.database = options.database ?? session.database
   const output = new ResultPrinter(formatOf(options), isDetailed || isShell)
+  if (isKalam) session.printsKalamJson = () => output.format === 'json'
   const console = new SqlConsole(
     session,
     output,

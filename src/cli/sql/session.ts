@@ -47,6 +47,8 @@ export class SqlSession {
   authorization = ''
   /** The transaction that the next statement belongs to. */
   transaction: ShellTransaction | null = null
+  /** KalamDB's JSON has null for NaN and the infinities. */
+  printsKalamJson = (): boolean => false
   #hasTransactions = false
 
   /** `trace` receives the server and the result of each attempt. */
@@ -257,7 +259,10 @@ export class SqlSession {
   }
 
   #start(server: SqlServer, path: string, body?: string, key?: string): HttpExchange {
-    const headers = key === undefined ? {} : { 'idempotency-key': key }
+    const headers = {
+      ...(key !== undefined && { 'idempotency-key': key }),
+      ...(this.printsKalamJson() && { 'x-kvorum-non-finite': 'null' }),
+    }
     const authorization = this.authorization || server.authorization
     const exchange = this.#pool.start({ ...server, authorization }, path, { body, headers })
     this.#running = exchange

@@ -20,10 +20,14 @@ import {
 import { keysAsRdb } from './rdb/rdb-writer.ts'
 import type { ExportSummary } from './summary.ts'
 import { rowsAsCsv, rowsAsJson } from './tables/row-text.ts'
+import { SnapshotLink } from './tables/snapshot-link.ts'
 import { tablesAsSql } from './tables/sql-dump.ts'
 import { describeTable, tableNamed } from './tables/table.ts'
 import { queryRows, tableRows } from './tables/table-rows.ts'
 import { type TransferContext, TransferStats, type TransferTask } from './task.ts'
+
+/** An export of tables starts again if it loses its snapshot. */
+const ATTEMPTS_MAX = 3
 
 /** If it throws, no file was created or changed. */
 export async function runExport(
@@ -31,6 +35,7 @@ export async function runExport(
   options: ExportOptions,
   target: TargetOptions,
   context: TransferContext,
+  attempt = 1,
 ): Promise<ExportSummary> {
   const { table, query } = options
   const work = transferKindOf(formatOf(path, options), table !== undefined || query !== undefined)
@@ -42,7 +47,13 @@ export async function runExport(
   await checkOutput(file)
   const sinceMs = performance.now()
   const link = await ClusterLink.open(target, context)
-  const task = { ...context, link, tally: new TransferStats(), isDryRun: file.isDryRun }
+  const snapshot = new SnapshotLink(link)
+  // A query is one request, and a listing of keys has its own snapshot. Tables are read with post() alone.
+  const source =
+    query !== undefined || work.endsWith('keys')
+      ? link
+      : (snapshot as Pick<ClusterLink, 'post'> as ClusterLink)
+  const task = { ...context, link: source, tally: new TransferStats(), isDryRun: file.isDryRun }
   try {
     const database = databaseIn(target)
     const defaults = {
@@ -62,9 +73,14 @@ export async function runExport(
       per_second: Math.round(written / seconds),
       warnings,
     }
+  } catch (error) {
+    if (!snapshot.isLost || path === '-' || attempt === ATTEMPTS_MAX) throw error
+    context.listener.note(`${(error as Error).message}. Starting again`)
   } finally {
+    await snapshot.end()
     link.close()
   }
+  return runExport(path, options, target, context, attempt + 1)
 }
 
 async function contentOf(

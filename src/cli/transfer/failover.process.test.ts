@@ -156,3 +156,14 @@ test('an export goes on behind its last key, and says that this is a later momen
   assert.match(warnings.join(), /read from a newer one/)
   assert.ok(bench.read('keys.jsonl') === keys.map((key) => `{"key":"${key}","value":"v"}\n`).join(''))
 })
+
+test('an export of a table starts again from a new snapshot', async () => {
+  await bench.import(bench.write('rows.csv', `id\n${numbers(500).join('\n')}\n`), {
+    table: 'exported',
+    create: true,
+  })
+  const { written } = await withLostLeader(/CAST\(id AS TEXT/, (target) =>
+    runExport(bench.path('out.csv'), { table: 'exported' }, target, testContext()),
+  )
+  assert.deepEqual([written, bench.read('out.csv')], [500, bench.read('rows.csv')])
+})

@@ -13,10 +13,17 @@ const AFTER_ROWS = [
   'trigger',
   'default privileges',
   'refresh',
+  'settings',
 ] as const
 
 export interface ObjectDdl {
-  readonly kind: SchemaObject['kind'] | 'namespace' | 'table' | 'membership' | (typeof AFTER_ROWS)[number]
+  readonly kind:
+    | SchemaObject['kind']
+    | 'namespace'
+    | 'table'
+    | 'membership'
+    | 'dropped schema'
+    | (typeof AFTER_ROWS)[number]
   /** 0 in a schema from before cluster version 12. */
   readonly oid: number
   /** '' for a database or a namespace. A publication has the name of its database here. */

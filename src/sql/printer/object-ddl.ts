@@ -46,6 +46,7 @@ import { type PolicyDefinition, withRowSecurity } from '../schema/policies.ts'
 import { isPostgresOnly } from '../types/postgres/cast-rules.ts'
 import { declaredCollation, hasPart, isComposite } from '../types/sql-type.ts'
 import { type AccessDdl, defaultPrivilegesDdl, roleStatements, roleText } from './access-ddl.ts'
+import { clusterDdl } from './cluster-ddl.ts'
 import { atomically, routineDdl, triggerDdl, triggersToCreate } from './code-ddl.ts'
 import { collationDdl, localeClauses } from './collation-ddl.ts'
 import type { DdlScript, ObjectDdl } from './ddl-objects.ts'
@@ -114,6 +115,7 @@ export class SchemaDdl {
   *objects(): Generator<ObjectDdl> {
     yield* this.#roles()
     yield* this.#databases()
+    yield* clusterDdl(this.#definitions)
     for (const namespace of this.#definitions.namespaces)
       yield this.#with(this.#namespace(namespace), this.#access.ofSchema(namespace))
     for (const extension of this.#all('extension')) yield this.#extension(extension)

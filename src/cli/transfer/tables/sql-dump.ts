@@ -113,7 +113,7 @@ export async function* tablesAsSql(
     yield `\n${script.text(object)}`
   }
   yield* countersOf(link, newer, script)
-  // They come last, because a foreign key fails if its parent is missing, or if the tables changed during the export.
+  // They come last, because a foreign key fails if its parent is missing, and a stored setting may forbid writes.
   for (const object of newer) if (isAddedAfterRows(object)) yield `\n${script.text(object)}`
 }
 

@@ -3,14 +3,13 @@ import { exactInteger } from '../../../client/sql/cells.ts'
 import { type Json, writeJson } from '../../../lib/exact-json.ts'
 import { printName } from '../../../sql/names/print-name.ts'
 import { parse } from '../../../sql/parser/parse.ts'
-import { dialectOf } from '../../../sql/printer/object-ddl.ts'
 import { storedFileIn } from '../../../sql/types/file-ref.ts'
 import { integerOf } from '../../../sql/types/integer.ts'
 import { printValue } from '../../../sql/types/print.ts'
 import type { SqlType } from '../../../sql/types/sql-type.ts'
 import { CliError, exitCodes, usageError } from '../../exit.ts'
 import { listText } from '../../sql/cells.ts'
-import { targetFor } from '../../sql/infinity.ts'
+import { isInfinite } from '../../sql/infinity.ts'
 import { amount } from '../summary.ts'
 import type { TransferTask } from '../task.ts'
 import { resultOf, runSql, type SqlText, textsOf, typeIn } from './sql-requests.ts'
@@ -54,15 +53,18 @@ async function* pagesOf({ link, tally, listener }: TransferTask, table: Transfer
   let last: readonly SqlText[] = []
   let seen = 0
   for (let limit = FIRST_PAGE_ROWS; ;) {
-    const conditions = last.map((_, at) => `${keys[at]} ${at === last.length - 1 ? '>' : '='} $${at + 1}`)
+    const params: SqlText[] = []
+    const conditions = last.map((value, at) => {
+      // `classic` cannot read an infinite time, but can look it up: it is the first or last value of its column.
+      const order = value?.startsWith('-') ? 'ASC' : 'DESC'
+      const operand = isInfinite(value, keyTypes[at])
+        ? `(SELECT ${keys[at]} FROM ${tableText(table)} ORDER BY 1 ${order} LIMIT 1)`
+        : `$${params.push(value)}`
+      return `${keys[at]} ${at === last.length - 1 ? '>' : '='} ${operand}`
+    })
     const where = last.length === 0 ? '' : `WHERE ${conditions.join(' AND ')}`
-    const target = targetFor(table, keyTypes, [last])
-    const sql = `${select} FROM ${target.table} ${where} ORDER BY ${keys.join(', ')} LIMIT ${limit}`
-    const { results, refusal, bytes } = await runSql(
-      link,
-      { sql, params: last, ...dialectOf(target) },
-      'read',
-    )
+    const sql = `${select} FROM ${tableText(table)} ${where} ORDER BY ${keys.join(', ')} LIMIT ${limit}`
+    const { results, refusal, bytes } = await runSql(link, { sql, params }, 'read')
     if (refusal !== null) {
       if (limit === 1)
         throw new CliError(exitCodes.failed, `Cannot read ${tableText(table)}: ${refusal.message}`)

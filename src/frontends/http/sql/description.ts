@@ -166,6 +166,11 @@ export const sqlOperations: readonly RouteDoc[] = [
         'If it is true, inserts fire no triggers. It requires the role dba.',
       ),
       parameter(
+        'X-Kvorum-Non-Finite',
+        'header',
+        'If it is strings, NaN and the infinities are strings in the classic dialect too, instead of null.',
+      ),
+      parameter(
         'X-Kvorum-Ignore-Settings',
         'header',
         'The stored settings of the role and the database that must not apply, separated by commas.',

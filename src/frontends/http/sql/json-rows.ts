@@ -18,14 +18,22 @@ export class JsonRows implements RowSink {
   readonly #grow: (bytes: number) => boolean
   readonly #writers: readonly ((value: Value) => string)[]
   readonly #dialect: Dialect | undefined
+  /** The cells of the dialects differ only in NaN and the infinities. */
+  readonly #cellDialect: Dialect | undefined
   #chunks: Buffer[] = []
   #text = ''
   #chunkBytes = 0
   /** The response did not fit, so nothing more is kept. */
   #isOver = false
 
-  constructor(columns: readonly ResultColumn[], grow: (bytes: number) => boolean, dialect?: Dialect) {
-    this.#writers = columns.map(({ type }) => jsonCellWriter(type, dialect))
+  constructor(
+    columns: readonly ResultColumn[],
+    grow: (bytes: number) => boolean,
+    dialect?: Dialect,
+    cellDialect = dialect,
+  ) {
+    this.#writers = columns.map(({ type }) => jsonCellWriter(type, cellDialect))
+    this.#cellDialect = cellDialect
     this.#dialect = dialect
     this.#columns = columns
     this.#grow = grow
@@ -61,7 +69,7 @@ export class JsonRows implements RowSink {
   next(columns: readonly ResultColumn[]): JsonRows {
     if (this.#text !== '') this.#seal()
     if (!this.#grow(COLUMN_BYTES * this.#columns.length)) this.#isOver = true
-    const rows = new JsonRows(columns, this.#grow, this.#dialect)
+    const rows = new JsonRows(columns, this.#grow, this.#dialect, this.#cellDialect)
     rows.#isOver = this.#isOver
     return rows
   }

@@ -104,9 +104,10 @@ async function query(
   const body = isLong ? await inSlices(frontend, reading) : atOnce(reading)
   const { text, batch, dialect } = body
   const budget = new ResultBudget(frontend.responseBudget, reply.raw, text)
+  const cellDialect = call.header('x-kvorum-non-finite') === 'strings' ? 'postgres' : dialect
   let last: JsonRows | null = null
   const rows = (columns: readonly ResultColumn[]): JsonRows => {
-    last = last?.next(columns) ?? new JsonRows(columns, (bytes) => budget.grow(bytes), dialect)
+    last = last?.next(columns) ?? new JsonRows(columns, (bytes) => budget.grow(bytes), dialect, cellDialect)
     return last
   }
   const idempotency = idempotencyOf(call, form?.fingerprint)
