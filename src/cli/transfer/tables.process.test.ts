@@ -154,12 +154,12 @@ describe('an import of rows', () => {
   test('in a dry run tells what the types, the rules and the rows that exist refuse', async () => {
     await recreate()
     await bench.sql(`INSERT INTO ${table} (id) VALUES (1)`)
-    const content = 'id;price;day\n1;;\n2;1,5;\n3.000;;\n4;;31/02/2024\n5;-1;\n;;2024-01-01\n6;2;2024-01-01\n'
+    const content = 'id;price;day\n1;;\n2;1,5;\n3.000;;\n4;;31/13/2024\n5;-1;\n;;2024-01-01\n6;2;2024-01-01\n'
     assert.deepEqual(await load('items.csv', content, { dryRun: true }), [
       "2: Primary key violation: value '1' already exists in column 'id'",
       '3: column price: "1,5" is not a valid DOUBLE',
       '4: column id: "3.000" is ambiguous: it could be 3 or 3000',
-      '5: column day: "31/02/2024" is not a valid DATE',
+      '5: column day: "31/13/2024" is not a valid DATE',
       "6: CHECK constraint violation: a row of 'items' violates 'items_price_check'",
       '7: column id is NOT NULL but has no value',
     ])

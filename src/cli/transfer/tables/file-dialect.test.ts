@@ -23,6 +23,7 @@ test('a file whose meaning depends on the dialect must name it', async () => {
   for (const text of [
     ...columns.split('|').map(table),
     `BEGIN; ALTER TABLE t ADD v decimal; COMMIT;`,
+    `-- A line may end in a carriage return.\r${OPEN}`,
     'CREATE VIEW v AS SELECT avg(id) FROM t;',
     'INSERT INTO t VALUES (1, ARRAY[1, 2]);',
     "INSERT INTO t VALUES (1, '2024-01-31 10:00+02');",
@@ -41,7 +42,7 @@ test('a file needs no flag if it shows its dialect, or means the same in both', 
     `CREATE NAMESPACE IF NOT EXISTS shop;\n${OPEN}`,
     'CREATE TABLE "default".t (\n  v FLOAT\n);',
     `${OPEN}${table('v DATETIME')}`,
-    "INSERT INTO shop.t (a, b) VALUES\n('2024-01-31 10:00:00', '2024-01-31 10:00:00+00');",
+    "INSERT INTO shop.t (a, b) VALUES\n('2024-01-31 10:00:00', '2024-01-31 10:00+02');",
   ])
     assert.equal(await choice(text, 'Asia/Tokyo'), 'classic', text)
   for (const text of [

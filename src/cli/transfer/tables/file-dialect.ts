@@ -18,7 +18,7 @@ import { statementsIn } from './statement-file.ts'
 
 /** An export creates its namespaces first, and qualifies all names. No schema of PostgreSQL is called `default`. */
 const OF_CLASSIC = /^(?:\\dialect|(?:CREATE|ALTER) NAMESPACE|USE)\b|^[a-z ]+ "?default"?\./i
-/** The export of a query has only these. It writes every instant in UTC, with the offset. */
+/** The export of a query has only these. It writes instants in UTC, so any other time in them is text or local. */
 const EXPORTED_ROWS = /^INSERT INTO \S+\.\S+ \(.*\) VALUES\n\(/
 const OTHER_TYPES = /^(?:(?:small|big)?serial\d?|jsonb|float4?|real|char|character|bpchar|name)$/
 const OTHER_RESULTS = /^(?:avg|sum|array_agg|concat|generate_series|(?:\w+_)?jsonb?(?:_\w+)?)$/
@@ -89,8 +89,8 @@ function differenceIn(
 ): string | undefined {
   const type = typesNamedIn(postgres).find(hasTwoMeanings)
   if (type !== undefined) return `the type ${type.name.toUpperCase()}`
-  const isZoned = timeZone !== 'UTC' && !EXPORTED_ROWS.test(text)
-  for (const [literal, offset] of text.matchAll(TIMESTAMP))
+  const isZoned = timeZone !== 'UTC'
+  for (const [literal, offset] of EXPORTED_ROWS.test(text) ? [] : text.matchAll(TIMESTAMP))
     if (offset === undefined ? isZoned : /[1-9]/.test(offset)) return `the time ${literal}`
   let found: string | undefined
   walkSyntax(postgres, null, (node) => {

@@ -18,7 +18,7 @@ import type { TransferSqlRequest } from './sql-requests.ts'
 const LIFTED_LENGTH = 100
 const SMALLER = 'use fewer rows per statement or transaction, and check for an unclosed quote'
 /** Comments, and pg_dump's commands for psql. */
-const SKIPPED_LINES = /^(?:\s*(?:--|\\(?:un)?restrict )[^\n]*(?:\n|$))+/
+const SKIPPED_LINES = /^(?:\s*(?:--|\\(?:un)?restrict )[^\r\n]*(?:[\r\n]|$))+/
 /** pg_dump's PostgreSQL-only statements. It qualifies all table names. */
 const SKIPPED_STATEMENTS = [
   /^SELECT pg_catalog\.set_config\('search_path', '',/,
