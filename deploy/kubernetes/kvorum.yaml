@@ -140,7 +140,7 @@ spec:
             # Also archive the log between backups, for point-in-time recovery.
             - name: KVORUM_BACKUP_LOG
               value: "true"
-            # Size the caches and buffers to fit the memory request below. The limit leaves room for the pools outside it.
+            # Size the caches and buffers to fit the memory request below. The limit also fits all pools outside it.
             - name: KVORUM_MEMORY
               valueFrom:
                 resourceFieldRef:
@@ -199,7 +199,7 @@ spec:
               cpu: 500m
               memory: 1Gi
             limits:
-              memory: 2Gi
+              memory: 4Gi
           volumeMounts:
             - name: data
               mountPath: /data

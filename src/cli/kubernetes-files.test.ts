@@ -2,6 +2,7 @@
  * Static checks of deploy/kubernetes: its settings exist, and the manifests, docs/operations/kubernetes.md and the
  * binary agree. `npm run test:deploy` validates and runs the manifests on real servers.
  */
+
 import assert from 'node:assert/strict'
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -11,6 +12,7 @@ import { parseAllDocuments } from 'yaml'
 import type { FrontendContext } from '../frontends/context.ts'
 import { healthRoutes } from '../frontends/http/health/health.ts'
 import { resolveConfig } from '../server/config.ts'
+import { LEAST_HEAP_BYTES } from '../server/memory-plan.ts'
 import { blocksOfPage } from '../testing/docs/code-blocks.ts'
 import { environmentOf } from '../testing/kubernetes/environment.ts'
 import type { DisruptionBudget, PodContainer, Service, StatefulSet } from '../testing/kubernetes/objects.ts'
@@ -67,6 +69,14 @@ test('every KVORUM_ variable of a pod is a setting with a value that it takes, a
   assert.equal(config.backupTo, mountOf('backup'))
   const [name] = services.filter(({ spec }) => spec.clusterIP !== 'None').map(({ metadata }) => metadata.name)
   assert.deepEqual(config.allowedHosts.slice(0, 2), [name, `${name}.default`])
+})
+
+test('the memory limit fits the budget, all pools outside it and one large request', () => {
+  const sizing = readFileSync(join(ROOT, 'docs/operations/sizing.md'), 'utf8')
+  const [, forOneGiB = ''] = /^\| Total outside the budget \| [\d,]+ \| ([\d,]+) /m.exec(sizing) ?? []
+  assert.equal(config.memory, 2 ** 30)
+  const worst = config.memory + Number.parseInt(forOneGiB.replace(',', ''), 10) * 2 ** 20 + LEAST_HEAP_BYTES
+  assert.ok(worst <= Number.parseInt(container.resources.limits.memory, 10) * 2 ** 30, `${worst}`)
 })
 
 test('ports of services, pods and the program are the same, and probes ask what answers', () => {

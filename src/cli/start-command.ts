@@ -5,6 +5,7 @@ import { type Command, Option } from 'commander'
 import { ConfigError, type ConfigSources, type ResolvedConfig, resolveConfig } from '../server/config.ts'
 import { envName, type Setting, settingRows } from '../server/config-settings.ts'
 import { IGNORED_FLAGS } from '../server/config-sources.ts'
+import { machineMemory } from '../server/machine-memory.ts'
 import { directoryState } from '../server/postgres-volume.ts'
 import { withStoredNodeId } from '../server/stored-node-id.ts'
 import { note, usageError } from './exit.ts'
@@ -99,7 +100,13 @@ export function flagsOf(options: Readonly<Record<string, string | boolean>>): Re
 }
 
 export function sourcesOf(flags: Readonly<Record<string, string>>): ConfigSources {
-  return { flags, env: process.env, readFile: (path) => readFileSync(path), directoryState }
+  return {
+    flags,
+    env: process.env,
+    readFile: (path) => readFileSync(path),
+    directoryState,
+    machine: machineMemory(),
+  }
 }
 
 /** Resolves the configuration from all current sources and the data directory. Throws ConfigError. */

@@ -123,6 +123,7 @@ export class FrontendContext {
       timeoutMs: this.config.commandTimeoutMs,
       clientBytes: this.config.clientBytes,
       memoryCeiling: this.config.memoryCeiling,
+      hasHeapRoom: this.config.hasHeapRoom,
       loopClock: this.loopClock,
       flushes: this.flushes,
       statsOf: (name) => this.commands.find(name)?.stats ?? null,

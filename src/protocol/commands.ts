@@ -91,6 +91,16 @@ export function argumentBytes({ args }: Command): number {
   return bytes
 }
 
+/** The memory of a buffer, apart from its contents. */
+export const BUFFER_BYTES = 96
+/** The limit on the number of commands bounds the buffers of shorter ones. */
+const FEW_ARGUMENTS = 16
+
+/** The memory that a command takes while it is in flight. A million empty arguments take 100 MB. */
+export function commandBytes(command: Command): number {
+  return argumentBytes(command) + BUFFER_BYTES * Math.max(0, command.args.length - FEW_ARGUMENTS)
+}
+
 /** The number of words in the name (two for a subcommand). Arity and key positions include them. */
 export function nameWords(name: string): number {
   return name.includes('|') ? 2 : 1

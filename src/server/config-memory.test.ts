@@ -11,10 +11,13 @@ interface Given {
   readonly env?: Record<string, string>
   /** The contents of k.toml. */
   readonly file?: string
+  /** The limit of the container and that of the heap, in MiB. */
+  readonly mib?: readonly [number, number]
 }
 
-function resolve({ flags = {}, env = {}, file = '#' }: Given): ResolvedConfig {
-  return resolveConfig({ flags: { config: 'k.toml', ...flags }, env, readFile: () => file })
+function resolve({ flags = {}, env = {}, file = '#', mib = [65_536, 4_096] }: Given): ResolvedConfig {
+  const machine = { limitBytes: mib[0] * MiB, heapBytes: mib[1] * MiB }
+  return resolveConfig({ flags: { config: 'k.toml', ...flags }, env, readFile: () => file, machine })
 }
 
 function problem(given: Given): string {
@@ -91,4 +94,24 @@ test('too little is refused with what would be enough', () => {
   )
   assert.match(problem({ flags: { memory: 'much' } }), /'much' for --memory: expected a size from 0 to 1tb/)
   resolve({ flags: { memory: '471mb' } })
+})
+
+test('without --memory, the budget is three quarters of a small container, and enlarges no cache', () => {
+  const small = resolve({ mib: [1_024, 560] })
+  assert.deepEqual(small.config, resolve({ flags: { memory: '768mb' } }).config)
+  assert.match(small.origins.blockCacheBytes, /container/)
+  const { config } = resolve({})
+  assert.equal(config.memory, 0)
+  assert.deepEqual(resolve({ mib: [4_096, 2_096] }).config, { ...config, memory: 3_072 * MiB })
+  assert.deepEqual(resolve({ mib: [1_024, 560], flags: { memory: '0' } }).config, config)
+  assert.match(resolve({ mib: [1_024, 560], flags: { memory: '2gb' } }).warnings.join(), /--memory exceeds/)
+})
+
+test('a heap or a container that cannot replay the largest writes stops the start', () => {
+  for (const flags of [{}, { memory: '512mb' }, { memory: '0' }])
+    assert.match(
+      problem({ mib: [512, 280], flags }),
+      /^The JavaScript heap is limited to 280 MiB.*1 GiB of memory[^\n]*$/,
+    )
+  assert.match(problem({ mib: [512, 608] }), /has 512 MiB of memory.*at least 471mb/)
 })

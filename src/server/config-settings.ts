@@ -484,8 +484,8 @@ export const settings = {
     'memory',
     values.bytes(0, TiB),
     0,
-    'Memory budget for the runtime, caches and buffers. Set it to at most 75% of the memory of the machine or ' +
-      'container. Caches and buffers without an explicit size are sized to fit. With 0, each has its default size.',
+    'Memory budget for the runtime, caches and buffers, which are sized to fit unless they have an explicit size. ' +
+      'If the container or machine has less than 7 GiB, the default is 75% of that. With 0, each has its default size.',
   ),
   watchHistoryBytes: visible(
     'watch-history-bytes',

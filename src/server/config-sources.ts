@@ -31,6 +31,12 @@ interface FileEntry {
   readonly position: KeyPosition
 }
 
+export interface MachineMemory {
+  /** The limit of the container, or the memory of the machine if that is less. */
+  readonly limitBytes: number
+  readonly heapBytes: number
+}
+
 export interface ConfigSources {
   /** By flag name without dashes; 'config' names the file. A flag without a value is 'true'. */
   readonly flags: Readonly<Record<string, string>>
@@ -41,6 +47,8 @@ export interface ConfigSources {
   readonly readFile: (path: string) => Uint8Array | string
   /** Without it, the image does not choose among data directories by their contents. */
   readonly directoryState?: (path: string) => DirectoryState
+  /** Without it, memory counts as unlimited. */
+  readonly machine?: MachineMemory
   /** Present if the node was started as `redis-server`. */
   readonly redisCommand?: RedisCommandSettings
 }

@@ -6,8 +6,8 @@
 import { isAbsolute, relative, resolve, sep } from 'node:path'
 import { issuerProblems } from '../frontends/security/oidc/issuers.ts'
 import { isLoopbackHost } from '../lib/host-port.ts'
-import { limits } from '../protocol/limits.ts'
 import { applyCompatSettings, type CompatOutput, isRemote } from './config-compat.ts'
+import { fitMemory } from './config-memory.ts'
 import {
   envName,
   type NodeConfig,
@@ -15,7 +15,6 @@ import {
   type Setting,
   settingRows,
   type TableValues,
-  type WholeValues,
 } from './config-settings.ts'
 import {
   type ConfigDiagnostics,
@@ -24,9 +23,8 @@ import {
   type GivenTexts,
   readSources,
 } from './config-sources.ts'
-import { dnsNameIn, formatBytes } from './config-values.ts'
+import { dnsNameIn } from './config-values.ts'
 import { checkExposure } from './exposure.ts'
-import { leastMemory, planMemory } from './memory-plan.ts'
 import { type ImagePorts, type PostgresImage, withPostgresImage } from './postgres-image.ts'
 import { withRedisImage } from './redis-image.ts'
 import { isS3Url, prefixesOverlap, withoutUser } from './s3/s3-settings.ts'
@@ -41,15 +39,6 @@ export type { ConfigSources } from './config-sources.ts'
 const INVISIBLE = /\p{Cc}|\p{Cf}|(?! )\p{Z}/u
 
 const BACKUP_OPTIONS = ['backupEvery', 'backupKeep', 'backupLog', 'backupKeyFile'] as const
-
-/** The sizes that are also settings. The others are derived only from --memory. */
-const SIZE_SETTINGS = ['memtableBytes', 'blockCacheBytes', 'watchHistoryBytes', 'entryCacheBytes'] as const
-
-interface FittedValues {
-  readonly values: WholeValues
-  /** The source to report for each size that --memory changed. */
-  readonly derived: Readonly<Partial<Record<NodeSettingName, string>>>
-}
 
 /** An invalid configuration, with one problem per line, worded for the operator. */
 export class ConfigError extends Error {
@@ -104,7 +93,7 @@ export function examineConfig(sources: ConfigSources): ExaminedConfig {
   if (problems.length > 0) return { resolved: null, problems }
   const read = values as unknown as TableValues
   const readings = alternateDecodings(read, given)
-  const fitted = fitMemory(read, given, problems)
+  const fitted = fitMemory(read, given, sources.machine, diagnostics)
   const forms = applyCompatSettings(
     {
       values: { ...fitted.values, ...readings },
@@ -354,29 +343,4 @@ function unusedBackupSettings(
   return unused.length === 0
     ? []
     : [`Scheduled backups are off because --backup-to is not set. Ignoring ${unused.join(', ')}`]
-}
-
-/**
- * Applies --memory to the cache and buffer sizes that are not set explicitly. Adds to `problems` if the memory is not
- * enough for all parts.
- */
-function fitMemory(values: TableValues, given: GivenTexts, problems: string[]): FittedValues {
-  const { snapshotMemoryBytes, clientBytes } = limits
-  const unfitted = { values: { ...values, snapshotMemoryBytes, clientBytes }, derived: {} }
-  const memory = given.get('memory')
-  if (memory === undefined || values.memory === 0) return unfitted
-  const own: Partial<Record<(typeof SIZE_SETTINGS)[number], number>> = {}
-  const derived: Partial<Record<NodeSettingName, string>> = {}
-  for (const name of SIZE_SETTINGS) {
-    if (given.has(name)) own[name] = values[name]
-    else derived[name] = memory.from
-  }
-  const sizes = planMemory(values.memory, own)
-  if (sizes !== null) return { values: { ...values, ...sizes }, derived }
-  const explicit = SIZE_SETTINGS.flatMap((name) => given.get(name)?.name ?? [])
-  problems.push(
-    `Invalid value '${memory.text}' for ${memory.name}: expected at least ${formatBytes(leastMemory(own))}` +
-      (explicit.length === 0 ? '' : `, because it must also cover ${explicit.join(', ')}`),
-  )
-  return unfitted
 }

@@ -3,6 +3,7 @@
  * down when the host is gone. The only argument is the host's temporary directory, if it has one, which this process
  * then removes.
  */
+
 import { readFileSync, rmSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { createInterface } from 'node:readline'
@@ -14,6 +15,7 @@ import { type NodeSettingName, settingRows } from './config-settings.ts'
 import type { ConfigSources } from './config-sources.ts'
 import type { ChildReport, HostRequest, ListeningReport, StartRequest } from './embedded-protocol.ts'
 import { BUFFERED_BYTES_MAX } from './logging.ts'
+import { machineMemory } from './machine-memory.ts'
 import { type RunningNode, runNode } from './main.ts'
 import { withStoredNodeId } from './stored-node-id.ts'
 
@@ -127,6 +129,7 @@ function sourcesOf(settings: StartRequest['settings']): ConfigSources {
     flags: Object.fromEntries(flags),
     areFlagsPrivate: true,
     env: {},
+    machine: machineMemory(),
     readFile: (path) => readFileSync(path),
   }
 }

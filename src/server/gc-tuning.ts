@@ -36,6 +36,8 @@ const POLL_MS_MIN = 10
 const POLL_MS_MAX = 1_000
 /** A process whose heap is full crashes, however large its budget is. */
 const FULL_HEAP_SHARE = 2 / 3
+/** The part of the heap's limit that is for the young generation, and for the garbage of a command. */
+const HEAP_RESERVE_BYTES = 128 * MiB
 /** A check of the budget holds for this multiple of its duration. Refused clients may retry without end. */
 const CHECK_HOLDS = { over: 30, within: 2 }
 
@@ -101,14 +103,12 @@ export function collectWithin(memory: number): void {
     limitYoungGeneration()
   }
   const need = new GcTrigger(memory)
-  let collect: (() => void) | null = null
   let nextCheckMs = 0
   /** Returns the delay until the next poll. */
   const check = (): number => {
     const { rss, external } = process.memoryUsage()
     let tookMs = 0
     if (need.isDue(rss, external + largeObjectBytes())) {
-      collect ??= exposeGc()
       const beganMs = performance.now()
       collect()
       tookMs = performance.now() - beganMs
@@ -135,7 +135,6 @@ export function budgetCheck(memory: number): () => boolean {
     const { rss, heapUsed, external } = process.memoryUsage()
     return heapUsed > fullHeap || (rss > memory && RESTING_BYTES + heapUsed + external > memory)
   }
-  let collect: NodeJS.GCFunction | null = null
   let isOver = false
   let validUntilMs = 0
   return () => {
@@ -143,7 +142,6 @@ export function budgetCheck(memory: number): () => boolean {
     if (beganMs < validUntilMs) return isOver
     isOver = unlessFailing(exceeds, isOver)
     if (isOver) {
-      collect ??= exposeGc()
       collect()
       // Another thread frees dead buffers, and they count until the next GC has waited for it.
       collect({ type: 'minor' })
@@ -156,9 +154,28 @@ export function budgetCheck(memory: number): () => boolean {
   }
 }
 
+/** Whether the heap can take `bytes` more. It collects garbage before it says no. */
+export function hasHeapRoom(bytes: number): boolean {
+  const fits = (): boolean => {
+    const { heap_size_limit: limit, used_heap_size: used } = getHeapStatistics()
+    return used + bytes <= limit - HEAP_RESERVE_BYTES
+  }
+  if (fits()) return true
+  collect()
+  return fits()
+}
+
 /** The delay until the next poll, given the headroom and the duration of the GC just run (0 if none). */
 export function waitMs(headroom: number, tookMs: number): number {
   return Math.max(Math.min(Math.max(headroom / GROWTH_PER_MS, POLL_MS_MIN), POLL_MS_MAX), tookMs)
+}
+
+let gc: NodeJS.GCFunction | null = null
+
+function collect(options?: NodeJS.GCOptions): void {
+  gc ??= exposeGc()
+  if (options === undefined) gc()
+  else gc(options)
 }
 
 /** Returns a function that runs a full GC of the calling thread. */

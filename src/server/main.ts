@@ -31,7 +31,14 @@ import { ConfigFile, type FileValues } from './config-rewrite.ts'
 import { fileKey, settings } from './config-settings.ts'
 import { dnsNameIn } from './config-values.ts'
 import { writeContainerPorts } from './container-ports.ts'
-import { allocateYoung, budgetCheck, collectWithin, letHeapGrow, useSmallSlabs } from './gc-tuning.ts'
+import {
+  allocateYoung,
+  budgetCheck,
+  collectWithin,
+  hasHeapRoom,
+  letHeapGrow,
+  useSmallSlabs,
+} from './gc-tuning.ts'
 import { keepCodeThroughPauses, optimizeSmallFunctions } from './jit-tuning.ts'
 import { fileJobCatalogModule, jobCatalogModule } from './job-catalog.ts'
 import { LiveConfig, type LiveParts } from './live-config.ts'
@@ -242,7 +249,6 @@ class NodeProcess {
     disk: RealDisk,
   ): Promise<void> {
     const { host, advertiseRedis, advertiseHttp } = this.#config
-    const { password, previousPassword } = live.config
     const { logger } = this.#log
     try {
       await (this.#initializer?.run(node, this.#clock, logger) ?? forbidDiscarding(this.#config.data))
@@ -255,9 +261,10 @@ class NodeProcess {
         config: {
           ...defaultFrontendConfig,
           ...this.#config,
-          password,
-          previousPassword,
+          password: live.config.password,
+          previousPassword: live.config.previousPassword,
           memoryCeiling: this.#memoryCeiling,
+          hasHeapRoom,
           trustsPostgresClients: this.#initializer?.trustsPostgresClients ?? false,
           postgresDefaults: this.#initializer?.postgresDefaults ?? {},
           hasHttpPort: !this.#isClosed('httpPort'),

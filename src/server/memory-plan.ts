@@ -11,6 +11,12 @@ export const RESTING_BYTES = 110 * MiB
 /** Under load the runtime also accumulates up to 200 MiB of garbage from commands, whatever the cache sizes are. */
 export const BASELINE_BYTES = 352 * MiB
 
+/**
+ * V8's heap limit, which includes the young generation, that a node needs to apply any one command. A node cannot
+ * refuse what is in the log. Node.js gives the heap a little more than half of a small container's memory.
+ */
+export const LEAST_HEAP_BYTES = 480 * MiB
+
 export type SizeName =
   | 'memtableBytes'
   | 'blockCacheBytes'

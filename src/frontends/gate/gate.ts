@@ -17,9 +17,10 @@ import type { Denial } from '../../engine/accounts/acl/denial.ts'
 import { commandRow, internalCommands } from '../../engine/commands/command-table.ts'
 import type { Clock } from '../../lib/clock.ts'
 import type { Histogram } from '../../lib/histogram.ts'
-import { argumentBytes, type Command, type CommandSpec } from '../../protocol/commands.ts'
+import { type Command, type CommandSpec, commandBytes } from '../../protocol/commands.ts'
 import { limits } from '../../protocol/limits.ts'
 import { decodeOnce } from '../../protocol/once.ts'
+import { errorCodeReply } from '../../protocol/reply.ts'
 import type { BackupSource } from '../../storage/backup/types.ts'
 import type { Callback } from '../../storage/disk.ts'
 import type { ConnectedClient, RedisClient } from '../connection/client.ts'
@@ -61,6 +62,8 @@ export interface GateOptions {
   readonly clientBytes: number
   /** Absent without --memory. */
   readonly memoryCeiling?: MemoryCeiling | undefined
+  /** Absent in tests. */
+  readonly hasHeapRoom?: ((bytes: number) => boolean) | undefined
   readonly loopClock: LoopClock
   readonly flushes: FlushList
   readonly statsOf: (name: string) => CommandStats | null
@@ -68,6 +71,10 @@ export interface GateOptions {
   /** CLIENT PAUSE began or ended. */
   readonly onPause: () => void
 }
+
+const MANY_ARGUMENTS = 20_000
+/** The heap that applying a command takes for each argument, at most. */
+const APPLIED_BYTES = 400
 
 export class Gate {
   readonly budget: ByteBudget
@@ -135,7 +142,7 @@ export class Gate {
 
   /** Submits for a RESP connection, which authorizes, times and pauses commands itself. Allocates nothing. */
   submit(command: Command, options: ExecuteOptions, ticket: InFlightTicket, done: ExecuteDone): void {
-    this.inFlight.enter(ticket, argumentBytes(command))
+    this.inFlight.enter(ticket, commandBytes(command))
     this.#send(command, options, reauthorizeRead(command, options, done))
   }
 
@@ -300,13 +307,26 @@ export class Gate {
   }
 
   #send(command: Command, options: ExecuteOptions, done: ExecuteDone): void {
-    if (!needsBatches(command)) return this.#executor.execute(command, options, done)
-    deleteInBatches(command, (batch, batchDone) => this.#executor.execute(batch, options, batchDone), done)
+    if (needsBatches(command))
+      return deleteInBatches(
+        command,
+        (batch, batchDone) => this.#executor.execute(batch, options, batchDone),
+        done,
+      )
+    const { length } = command.args
+    // What is in the log must be applied, even if that crashes the node.
+    if (
+      length < MANY_ARGUMENTS ||
+      this.#options.hasHeapRoom?.(Math.min(length * APPLIED_BYTES, limits.commandMemoryBytes)) !== false
+    )
+      return this.#executor.execute(command, options, done)
+    const reply = errorCodeReply('OVERLOADED', `the node has too little free memory for ${length} arguments`)
+    done({ reply, error: 'OVERLOADED' })
   }
 
   /** Counts the command as in flight until the returned callback is called. */
   #counted(command: Command, done: ExecuteDone): ExecuteDone {
-    const bytes = argumentBytes(command)
+    const bytes = commandBytes(command)
     this.inFlight.add(bytes)
     return (result) => {
       this.inFlight.remove(bytes)

@@ -5,7 +5,7 @@
 
 import type { Socket } from 'node:net'
 import type { ExecuteDone, ExecuteOptions, Principal } from '../../api/execute.ts'
-import { argumentBytes, type Command } from '../../protocol/commands.ts'
+import { type Command, commandBytes } from '../../protocol/commands.ts'
 import type { Flushable } from '../connection/flush-list.ts'
 import type { FrontendContext } from '../context.ts'
 import { WaitQueue } from './wait-queue.ts'
@@ -48,7 +48,7 @@ export class AdmissionQueue implements Flushable {
 
   /** Calls Gate.execute() for an admitted command. */
   execute(command: Command, options: ExecuteOptions, peer: string, done: ExecuteDone): void {
-    const bytes = argumentBytes(command)
+    const bytes = commandBytes(command)
     this.#bytes += bytes
     this.#frontend.gate.execute(command, options, peer, (result) => {
       this.#bytes -= bytes

@@ -4,7 +4,9 @@
  * unless the chunk was lent, a boundary splits them, or a small one would retain a large chunk. An error is fatal: the
  * caller replies with `error` and closes the connection.
  */
+
 import { copyToKeep } from '../../lib/bytes.ts'
+import { BUFFER_BYTES } from '../../protocol/commands.ts'
 import { limits } from '../../protocol/limits.ts'
 import { HTTP_AMONG_COMMANDS, passLines } from '../connection/http-line.ts'
 import { splitInline } from './inline.ts'
@@ -26,8 +28,6 @@ const CARRY_BYTES = 16 * 1024
 /** An argument up to this size is copied if a view would retain more than RETAIN_BYTES of other bytes. */
 const COPY_BYTES = 1024
 const RETAIN_BYTES = 16 * 1024
-/** The memory of a buffer, apart from its contents. */
-export const BUFFER_BYTES = 96
 /** Redis' limits for a client that has not authenticated. */
 const UNAUTHENTICATED_ARGUMENTS = 10
 const UNAUTHENTICATED_BULK_BYTES = 16_384

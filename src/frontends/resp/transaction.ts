@@ -4,10 +4,10 @@
  */
 import { checkCommand } from '../../protocol/check-command.ts'
 import type { CommandSpec } from '../../protocol/commands.ts'
+import { BUFFER_BYTES } from '../../protocol/commands.ts'
 import { limits } from '../../protocol/limits.ts'
 import { errorCodeReply, errorReply } from '../../protocol/reply.ts'
 import type { CommandEntry } from '../registry/commands.ts'
-import { BUFFER_BYTES } from './parser.ts'
 
 /** Redis' error, for the commands that it forbids too. */
 const NOT_ALLOWED = errorReply('ERR Command not allowed inside a transaction')

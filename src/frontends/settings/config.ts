@@ -62,6 +62,8 @@ export interface FrontendConfig extends OidcSettings {
   readonly clientBytes: number
   /** Absent without --memory. */
   readonly memoryCeiling?: MemoryCeiling | undefined
+  /** Whether V8's heap can take this many bytes more. */
+  readonly hasHeapRoom?: (bytes: number) => boolean
   /** The initial values of CONFIG parameters by name, in the format of CONFIG SET. */
   readonly parameters: Readonly<Record<string, string>>
   /** The configuration file that the node was started with; '' = none. */

@@ -38,7 +38,7 @@ export interface PodContainer {
       readonly resourceFieldRef?: { readonly resource: string }
     }
   }[]
-  readonly resources: { readonly requests: { readonly memory: string } }
+  readonly resources: Readonly<Record<'requests' | 'limits', { readonly memory: string }>>
   readonly volumeMounts: readonly {
     readonly name: string
     readonly mountPath: string
