@@ -307,7 +307,7 @@ class NodeProcess {
         })
       if (!this.#isClosed('httpPort')) this.#onHttpPort(frontends.httpPort)
       this.#embedding?.onListening(node, frontends)
-      if (password === '')
+      if (live.config.password === '')
         warnOfPasswordlessRoot(node, this.#clock, (message) =>
           logger.warn(message, { event: 'root_password_missing' }),
         )
