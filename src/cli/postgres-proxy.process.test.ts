@@ -129,6 +129,8 @@ test('M26: proxied connections', (t) =>
       await scramLogin(ann, 'ann', 'tea-for-two')
       assert.equal(await ask(ann, 'SELECT current_user, count(*) FROM notes'), 'ann,0')
       await ask(admin, "ALTER USER ann SET PASSWORD 'tea-for-three'")
+      assert.equal(await ask(ann, 'SELECT count(*) FROM notes'), '0')
+      await ask(admin, 'ALTER USER ann SET LOCKOUT ON')
       assert.equal(await next(ann), 'FATAL 57P01')
     })
 

@@ -258,9 +258,11 @@ test("M24: a drained node stays while the meta group's quorum needs it", () => {
   const holder = cluster.named(`${cluster.layout}`)
   const [drained, dead] = cluster.machines.filter((machine) => machine !== holder) as [Machine, Machine]
   cluster.request({ kind: 'transferLeader', to: holder.name })
-  dead.kill()
   const answers: (string | null)[] = []
   holder.ask({ kind: 'removeNode', name: drained.name }, (error) => answers.push(error))
+  // A voter that is dead before the drain begins would have it refused.
+  cluster.nodes.until('the drain', () => groupOn(holder, 0).state.sharding.placement.leaving.length > 0)
+  dead.kill()
   cluster.await('the answer', () => answers.length > 0)
   assert.match(`${answers}`, new RegExp(`start or remove ${dead.name} first`))
   cluster.remove(dead.name)
