@@ -152,7 +152,7 @@ function addExportCommand(program: Command): void {
     .addOption(new Option('--type <type>', 'Export only keys of this type.').choices(KEY_TYPES))
     .option(
       '--escape-formulas',
-      'CSV: put an apostrophe before cells that a spreadsheet would run as formulas.',
+      'CSV: put an apostrophe before text that a spreadsheet would run or convert.',
     )
     .option('--force', 'Overwrite the file if it exists.')
     .option('--dry-run', 'Read the data without writing a file.')
