@@ -51,7 +51,7 @@ const OPEN_BOUNDS: JsonBounds = {
 const STEP_CHARACTERS = 16 * 1024
 const STEP_PARTS = 4 * 1024
 
-export class JsonBoundExceeded extends SyntaxError {
+export class JsonBoundExceeded extends Error {
   readonly bound: keyof JsonBounds
 
   constructor(bound: keyof JsonBounds, most: number) {
@@ -64,7 +64,7 @@ export class JsonBoundExceeded extends SyntaxError {
   }
 }
 
-/** Throws a SyntaxError as JSON.parse() does. */
+/** Throws a SyntaxError as JSON.parse() does, or JsonBoundExceeded. */
 export function readJson(text: string): Json {
   return isPlain(text) ? (JSON.parse(text) as Json) : atOnce(readJsonInSteps(text, OPEN_BOUNDS))
 }

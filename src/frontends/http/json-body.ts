@@ -19,7 +19,7 @@ const LIMIT_NAMES = { depth: 'jsonDepth', values: 'jsonValues', names: 'jsonName
 /** Any text of this length is read in a few milliseconds. */
 const SHORT_LENGTH = 64 * 1024
 
-/** Whether the body needs longJsonBody(). Any other call must start its command at once, so that calls keep their order. */
+/** Whether the body needs longJsonBody(). Other calls must start their commands at once, to keep their order. */
 export function hasLongBody(call: ApiCall): boolean {
   const { body } = call.request
   return (typeof body === 'string' ? body : call.body).length > SHORT_LENGTH

@@ -3,7 +3,6 @@ import { isJsonObject, type Json, JsonNumber } from '../../../lib/exact-json.ts'
 import { limits } from '../../../protocol/limits.ts'
 import type { HttpCall } from '../../http/call.ts'
 import { clientJson } from '../../http/json-body.ts'
-import { ProblemError } from '../../http/problem.ts'
 import { detail, KvStoreError } from './replies.ts'
 
 /** The limit of the store's tables, in characters. */
@@ -103,7 +102,6 @@ async function parse({ frontend, body }: HttpCall): Promise<Json> {
   try {
     return await clientJson(frontend, new TextDecoder('utf-8', { fatal: true }).decode(body))
   } catch (error) {
-    if (error instanceof ProblemError) throw detail(413, error.message)
     throw detail(400, `JSON parse error - ${(error as Error).message}`)
   }
 }

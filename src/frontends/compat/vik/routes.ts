@@ -224,7 +224,6 @@ async function decodeBody({ frontend, body }: HttpCall): Promise<Fields> {
   try {
     value = await clientJson(frontend, body)
   } catch (error) {
-    if (error instanceof ProblemError) throw new FormError(413, error.message)
     throw invalid((error as Error).message)
   }
   if (value === null) return {}
