@@ -7,11 +7,11 @@ import { join } from 'node:path'
 import type { Logger } from '../lib/logger.ts'
 import type { NodeConfig } from './config-settings.ts'
 
-const MARKER = 'had-password'
+export const PASSWORD_MARKER = 'had-password'
 
 /** Why the node must not run with this configuration, or null. */
 export function lostPasswordProblem({ data, password, mayDropPassword }: NodeConfig): string | null {
-  const path = join(data, MARKER)
+  const path = join(data, PASSWORD_MARKER)
   if (password !== '' || mayDropPassword || !existsSync(path)) return null
   return (
     `The data in ${data} had a password, and without one anyone who can connect would be root. ` +
@@ -21,7 +21,7 @@ export function lostPasswordProblem({ data, password, mayDropPassword }: NodeCon
 
 /** Call it while the directory is locked, with a configuration that has no such problem. A full disk stops no node. */
 export function recordPassword({ data, password }: NodeConfig, logger: Logger): void {
-  const path = join(data, MARKER)
+  const path = join(data, PASSWORD_MARKER)
   try {
     if (password === '') rmSync(path, { force: true })
     else if (!existsSync(path)) writeFileSync(path, '', { flush: true })

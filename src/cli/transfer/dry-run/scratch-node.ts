@@ -15,6 +15,7 @@ import { parseJsonObject } from '../../../lib/json.ts'
 import type { NodeConfig } from '../../../server/config.ts'
 import type { ChildReport, StartRequest } from '../../../server/embedded-protocol.ts'
 import { packageFile } from '../../../server/package-file.ts'
+import { PASSWORD_MARKER } from '../../../server/password-marker.ts'
 
 /** The data directory, and the settings with which another node will open it. */
 type LastingSettings = Pick<NodeConfig, 'data' | 'nodeId' | 'replicas' | 'memory' | 'lowSpaceBytes'>
@@ -24,8 +25,8 @@ export function randomPassword(): string {
 }
 
 export class ScratchNode {
-  /** Null if the data stays. */
-  readonly #temporary: string | null
+  /** The temporary directory or, if the data stays, the record of a password that nobody will know. */
+  readonly #leftover: string
   readonly #process: ChildProcessByStdio<Writable, Readable, null>
   readonly #exit = new AbortController()
   /** The HTTP address with root's password. Rejects if the node cannot start. */
@@ -33,7 +34,7 @@ export class ScratchNode {
 
   constructor(shards: number, lasting?: LastingSettings) {
     const data = lasting?.data ?? mkdtempSync(join(resolve(tmpdir()), 'kvorum-'))
-    this.#temporary = lasting === undefined ? data : null
+    this.#leftover = lasting === undefined ? data : join(data, PASSWORD_MARKER)
     const program = packageFile('dist/program/embedded-main.js')
     this.#process = spawn(process.execPath, lasting === undefined ? [program, data] : [program], {
       stdio: ['pipe', 'pipe', 'ignore'],
@@ -86,6 +87,6 @@ export class ScratchNode {
   async close(): Promise<void> {
     this.#process.kill('SIGKILL')
     if (!this.exited.aborted) await new Promise((done) => this.exited.addEventListener('abort', done))
-    if (this.#temporary !== null) await rm(this.#temporary, { recursive: true, force: true })
+    await rm(this.#leftover, { recursive: true, force: true })
   }
 }
