@@ -90,3 +90,19 @@ test('pg_dump refuses to leave out the contents of files, however it reads the r
     await rowsOf(node, 'UPDATE docs SET doc = NULL')
     assert.equal((await runWithInput('pg_dump', [url])).status, 0)
   }))
+
+test('values that are too long for CAST are exported, and so are the rows after them', () =>
+  withNode(async (sql, files) => {
+    await sql(`CREATE TABLE t (day date PRIMARY KEY, b bytea, list int[], at timestamptz[], n float8, j json);
+      INSERT INTO t SELECT date '2020-01-01' + g, convert_to(repeat('a', 1200000 * (g % 2)), 'utf8'),
+        array_fill(g, ARRAY[40000 * (g / 2)]), '{infinity,2020-01-01 10:00+02}', 'NaN', '{"a":  1.10}'
+        FROM generate_series(0, 2) g`)
+    const contents = (): Promise<string> =>
+      sql('SELECT day, md5(b), cardinality(list), list[1], at::text, n, j FROM t ORDER BY day')
+    const before = await contents()
+    await files.export('long.sql')
+    await sql('DROP TABLE t')
+    assert.deepEqual(errorsOf(await files.import(files.path('long.sql'))), [])
+    assert.equal(await contents(), before)
+    await sql('DROP TABLE t')
+  }))

@@ -48,7 +48,9 @@ async function* pagesOf({ link, tally, listener }: TransferTask, table: Transfer
   const size = primaryKey.length > 0 ? PAGES.keyed : PAGES.keyless
   const items = [...new Set([...columns.map(({ name }) => printName(name)), ...keys])]
   const keyTypes = primaryKey.flatMap((key) => columns.filter(({ name }) => name === key)).map(declaredTypeOf)
-  const select = `SELECT ${items.map((item, at) => `CAST(${item} AS TEXT) AS "${at}"`).join(', ')}`
+  /** CAST has limits that a stored value can exceed. From the first such row on, this process prints the cells. */
+  let castsAll = true
+  const isCast = (item: string): boolean => castsAll || keys.includes(item)
   const total = Number((await textsOf(link, `SELECT COUNT(*) FROM ${tableText(table)}`))[0]?.[0])
   let last: readonly SqlText[] = []
   let seen = 0
@@ -63,15 +65,21 @@ async function* pagesOf({ link, tally, listener }: TransferTask, table: Transfer
       return `${keys[at]} ${at === last.length - 1 ? '>' : '='} ${operand}`
     })
     const where = last.length === 0 ? '' : `WHERE ${conditions.join(' AND ')}`
-    const sql = `${select} FROM ${tableText(table)} ${where} ORDER BY ${keys.join(', ')} LIMIT ${limit}`
+    const list = items.map((item, at) => `${isCast(item) ? `CAST(${item} AS TEXT)` : item} AS "${at}"`)
+    const sql = `SELECT ${list} FROM ${tableText(table)} ${where} ORDER BY ${keys.join(', ')} LIMIT ${limit}`
     const { results, refusal, bytes } = await runSql(link, { sql, params }, 'read')
     if (refusal !== null) {
-      if (limit === 1)
+      if (limit === 1 && !castsAll)
         throw new CliError(exitCodes.failed, `Cannot read ${tableText(table)}: ${refusal.message}`)
+      castsAll &&= limit > 1
       limit = Math.ceil(limit / 16)
       continue
     }
-    const rows = (results[0]?.rows ?? []) as readonly (readonly SqlText[])[]
+    const { schema = [], rows: cells = [] } = results[0] ?? {}
+    const types = schema.map(typeIn)
+    const rows = castsAll
+      ? (cells as readonly (readonly SqlText[])[])
+      : cells.map((row) => types.map((type, at) => textIn(row[at] ?? null, type)))
     tally.written += rows.length
     seen += rows.length
     if (hasUploadedFiles(columns, rows)) tally.warn(`${FILES_WARNING}: ${tableText(table)}`)
@@ -122,7 +130,8 @@ function checkQuery(sql: string): void {
     throw usageError('--query requires a single SELECT statement')
 }
 
-function textIn(cell: Json, type: SqlType): SqlText {
+/** The text form of a cell in a response. */
+export function textIn(cell: Json, type: SqlType): SqlText {
   if (cell === null || typeof cell === 'string') return cell
   if (type.kind === 'array')
     return listText(
