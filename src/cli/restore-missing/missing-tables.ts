@@ -6,7 +6,6 @@
 import { createHash, randomBytes } from 'node:crypto'
 import type { ByteString } from '../../lib/bytes.ts'
 import { DEFAULT_DATABASE } from '../../sql/environment.ts'
-import { printName } from '../../sql/names/print-name.ts'
 import type { DdlScript } from '../../sql/printer/ddl-objects.ts'
 import { dialectOf, SchemaDdl } from '../../sql/printer/object-ddl.ts'
 import type { StoredRow } from '../../sql/rows/row-codec.ts'
@@ -253,8 +252,7 @@ export class MissingTables {
     const { node, counts } = this.#task
     const hasKey = table.primaryKey.length > 0
     const equal = hasKey ? null : new RowMultiset()
-    const names = columns.map(({ name }) => printName(name))
-    await equal?.read(sql, tableName(present), names)
+    await equal?.read(sql, tableName(present), columns)
     const writing = new MissingRows(
       { ...this.#task, sql },
       present,
@@ -311,7 +309,7 @@ async function runningTables(sql: SqlLink, withOids: boolean): Promise<readonly 
 function textsOf(row: StoredRow, columns: readonly MatchedColumn[]): RowTexts {
   return columns.map(({ column: { id, type } }) => {
     const value = row.at(id)
-    return value === null ? null : printValue(value, type)
+    return value === null ? null : printValue(value, type, 'output')
   })
 }
 

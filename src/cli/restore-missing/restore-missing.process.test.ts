@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { after, before } from 'node:test'
 import type { Argument, Connection } from '../../client/connection.ts'
 import type { Reply } from '../../client/reply.ts'
+import { rowsOf } from '../../testing/clients/sql-request.ts'
 import { libraryCode } from '../../testing/engine/function-cases.ts'
 import { extendedTest as test } from '../../testing/extended.ts'
 import { openCluster, type TestCluster } from '../../testing/processes/cluster.ts'
@@ -360,4 +361,16 @@ test('a key of a lease that has ended does not come back, unless it had left tha
   for (const path of [`leases/${id}`, 'kv/lock:left?db=3']) assert.ok((await ask('DELETE', path, '')).ok)
   assert.equal((await bring('--match', 'lock:*'))[0], 'Keys: 1 restored, 0 already present, 1 expired')
   assert.equal((await fetch(`http://${host}:${httpPort}/v1/kv/lock:held?db=3`)).status, 404)
+})
+
+test('long values stop neither the comparison nor the restore of other rows', async () => {
+  const node = await cluster.leader()
+  const run = async (text: string): Promise<string> => `${await rowsOf(node, text, { dialect: 'postgres' })}`
+  await run(`CREATE TABLE long_log (n int, b bytea, at timestamptz[], c char(3)[], v text[]);
+    INSERT INTO long_log VALUES (1, convert_to(repeat('a', 2000000), 'utf8'), '{2020-01-01}', '{a}', NULL),
+      (2, NULL, NULL, NULL, ARRAY[repeat('"', 9000000)]), (3, 'a', '{infinity}', '{}', '{a}')`)
+  assert.equal((await runKvorum(words('backup', '--to', place))).status, 0)
+  await run('DELETE FROM long_log WHERE n = 3')
+  await bring('--table', 'default.long_log')
+  assert.equal(await run('SELECT n FROM long_log ORDER BY n'), '1,2,3')
 })

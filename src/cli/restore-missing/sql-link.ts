@@ -1,4 +1,5 @@
 /** The SQL client of `restore --missing`. */
+import { readJson } from '../../lib/exact-json.ts'
 import type { DialectChoice } from '../../sql/environment.ts'
 import { CliError, exitCodes } from '../exit.ts'
 import { causeOf, type ErrorCause } from '../sql/error-cause.ts'
@@ -42,7 +43,7 @@ export class SqlLink {
       idempotencyKey === '' ? 'harmless' : 'once, slowly',
       idempotencyKey,
     )
-    const { results, error } = JSON.parse(text) as SqlApiResponse
+    const { results, error } = readJson(text) as unknown as SqlApiResponse
     if (error == null) return { kind: 'done', results }
     const { code = '', sqlstate: state = '', message: reason } = error
     return { kind: 'refused', code, state, cause: causeOf(error), reason, isRepeated }

@@ -1,6 +1,7 @@
 /** Text output of types and values, as in PostgreSQL. */
 
 import { descriptors } from './descriptors.ts'
+import type { TextUse } from './postgres/array-text.ts'
 import { postgresText } from './postgres/text-form.ts'
 import type { SqlType } from './sql-type.ts'
 import type { Value } from './value.ts'
@@ -15,6 +16,9 @@ export function typeText(type: SqlType): string {
 }
 
 /** The result of a cast to TEXT. `value` must not be NULL. */
-export function printValue(value: Value, type: SqlType): string {
-  return descriptors[type.kind].classicText?.(value as NonNullable<Value>) ?? postgresText(value, type, 'UTC')
+export function printValue(value: Value, type: SqlType, use?: TextUse): string {
+  return (
+    descriptors[type.kind].classicText?.(value as NonNullable<Value>) ??
+    postgresText(value, type, 'UTC', undefined, use)
+  )
 }
