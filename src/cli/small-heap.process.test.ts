@@ -38,6 +38,22 @@ async function send({ options }: NodeProcess, request: Buffer): Promise<string> 
   return `${reply}`
 }
 
+async function statusOf(
+  { options }: NodeProcess,
+  method: string,
+  path: string,
+  body: string,
+): Promise<number> {
+  const headers = { 'content-type': 'application/json' }
+  const response = await fetch(`http://${options.host}:${options.httpPort}/v1/${path}`, {
+    method,
+    headers,
+    body,
+  })
+  await response.arrayBuffer()
+  return response.status
+}
+
 test('a heap of 256 MiB is refused with a message', () => {
   const program = [join(projectRoot(), 'bin/kvorum.js'), 'config', 'check']
   const { status, stdout, stderr } = spawnSync(process.execPath, ['--max-old-space-size=256', ...program])
@@ -51,8 +67,25 @@ test('a command that the rest of the heap cannot hold is refused before the log'
   return withSmallestHeap(`--import=data:text/javascript,${encodeURIComponent(ballast)}`, async (node) => {
     assert.match(await send(node, mset(200_000)), /^-.*too little free memory for 400000 arguments/)
     assert.equal(await send(node, mset(10_000)), '+OK\r\n')
+    assert.equal(await statusOf(node, 'POST', 'batch', `[${Array(1_000_000).fill('"ab"')}]`), 429)
   })
 })
+
+test('JSON objects whose names are numbers do not fill the heap', () =>
+  withSmallestHeap('', async (node) => {
+    const members = Array.from({ length: 50_000 }, (_none, at) => `"a${at}":{"1000":0}`)
+    assert.equal(await statusOf(node, 'PUT', 'kv/k', '{}'), 201)
+    assert.equal(await statusOf(node, 'PATCH', 'kv/k', `{${members}}`), 204)
+    assert.ok(replyText(await node.command('GET', 'k')) === `{${members}}`)
+  }))
+
+extendedTest('the smallest heap survives many JSON bodies at once', () =>
+  withSmallestHeap('', async (node) => {
+    const body = `{"sql":"SELECT 1","params":[${Array(740_000).fill('{}')}]}`
+    const posts = Array.from({ length: 8 }, () => statusOf(node, 'POST', 'api/sql', body))
+    for (const status of await Promise.all(posts)) assert.ok(status === 400 || status === 429)
+  }),
+)
 
 extendedTest('the smallest heap applies and replays the largest commands of several clients', () =>
   withSmallestHeap('', async (node) => {

@@ -31,6 +31,8 @@ const LITERALS: ReadonlyMap<string | undefined, boolean | null> = new Map([
 ])
 /** No double needs more characters. */
 const DOUBLE_CHARACTERS = 400
+const INDEX = /^\d+$/
+const HUGE_INDEX = 2 ** 30 - 1
 const DECIMAL = /^(-?)(\d+)(?:\.(\d+))?(?:[eE]([+-]?\d+))?$/
 
 export interface JsonBounds {
@@ -193,7 +195,8 @@ class Reader {
         value = begun.value
       } else value = this.#scalar(first)
       for (; inner !== undefined; inner = open.at(-1)) {
-        addTo(inner, value)
+        if (Array.isArray(inner.value)) inner.value.push(value)
+        else setMember(inner.value, inner.name, value)
         if (this.#take(',')) break
         if (!this.#take(inner.end)) throw this.#unexpected()
         // A growing array reserves room for at least 16 more elements.
@@ -298,8 +301,12 @@ class Reader {
 }
 
 /** The last of two members with one name wins, and __proto__ is an ordinary member. */
-function addTo({ value: outer, name }: OpenJson, value: Json): void {
-  if (Array.isArray(outer)) outer.push(value)
-  else if (name !== '__proto__') outer[name] = value
+export function setMember(outer: Record<string, Json>, name: string, value: Json): void {
+  // For the name "1000", V8 would allocate an array of that length, unless the object has had a huge index.
+  if (INDEX.test(name) && !(HUGE_INDEX in outer)) {
+    outer[HUGE_INDEX] = null
+    delete outer[HUGE_INDEX]
+  }
+  if (name !== '__proto__') outer[name] = value
   else Object.defineProperty(outer, name, { value, enumerable: true, writable: true, configurable: true })
 }

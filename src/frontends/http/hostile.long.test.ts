@@ -13,6 +13,7 @@ import {
   openFixture,
   type RawClient,
 } from '../../testing/frontends/frontend-fixture.ts'
+import { realClock } from '../../testing/frontends/real-clock.ts'
 
 const executor = new FakeExecutor()
 
@@ -639,4 +640,24 @@ describe('R20: clients that are slow, or leave', () => {
     await impatient.close()
     await assertWitness()
   })
+})
+
+test('the words of a long command are read without stalling the node', async (t) => {
+  const own = await fixtureFor(t, {}, new FakeExecutor({ clock: realClock }))
+  const body = `["NOSUCH"${',1.0'.repeat(700_000)}]`
+  let [since, longestMs] = [process.threadCpuUsage(), 0]
+  const measure = (): void => {
+    longestMs = Math.max(longestMs, process.threadCpuUsage(since).user / 1000)
+    since = process.threadCpuUsage()
+  }
+  const timer = setInterval(measure, 1)
+  t.after(() => clearInterval(timer))
+  const response = await fetch(`http://127.0.0.1:${own.frontends.httpPort}/v1/command`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body,
+  })
+  assert.match(await response.text(), /the command is \\"nosuch/)
+  measure()
+  assert.ok(longestMs < 400, `${longestMs} ms`)
 })

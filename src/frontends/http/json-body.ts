@@ -18,6 +18,9 @@ const BOUNDS: JsonBounds = { depth: limits.jsonDepth, values: limits.jsonValues,
 const LIMIT_NAMES = { depth: 'jsonDepth', values: 'jsonValues', names: 'jsonNames' } as const
 /** Any text of this length is read in a few milliseconds. */
 const SHORT_LENGTH = 64 * 1024
+/** The heap that parsing takes for each byte of a text, and for any text within the bounds. */
+const PARSED_BYTES = 32
+const PARSED_BYTES_MAX = 160 * 1024 * 1024
 
 /** Whether the body needs longJsonBody(). Other calls must start their commands at once, to keep their order. */
 export function hasLongBody(call: ApiCall): boolean {
@@ -37,15 +40,31 @@ export function jsonBody(call: ApiCall): Json {
 }
 
 /** Like jsonBody(), in time slices. */
-export async function longJsonBody(call: ApiCall): Promise<Json> {
-  const body = await clientJson(call.frontend, sourceOf(call)).catch(refuseSyntax)
-  if (call.isGone) throw new ProblemError('OVERLOADED', 'the request ended while its body was being read')
-  return body
+export function longJsonBody(call: ApiCall): Promise<Json> {
+  return bodyInTurn(call, (parsing) => parsing)
 }
 
-/** Rejects with SyntaxError if `source` is not JSON, and with ProblemError if it exceeds a limit. */
+/** Like longJsonBody(), followed by `read`, so that the parsed body is garbage before the next one is parsed. */
+export function readLongBody<Result>(call: ApiCall, read: (body: Json) => LongWork<Result>): Promise<Result> {
+  return bodyInTurn(call, function* (parsing) {
+    return yield* read(yield* parsing)
+  })
+}
+
+async function bodyInTurn<Result>(
+  call: ApiCall,
+  workOf: (parsing: LongWork<Json>) => LongWork<Result>,
+): Promise<Result> {
+  const source = sourceOf(call)
+  const result = await inTurn(call.frontend, source.length, workOf(bounded(source))).catch(refuseSyntax)
+  if (call.isGone) throw new ProblemError('OVERLOADED', 'the request ended while its body was being read')
+  return result
+}
+
+/** Rejects with SyntaxError if `source` is not JSON, and with ProblemError at a limit or with a full heap. */
 export async function clientJson(frontend: FrontendContext, source: Buffer | string): Promise<Json> {
-  return source.length <= SHORT_LENGTH ? atOnce(bounded(source)) : inTurn(frontend, bounded(source))
+  const { length } = source
+  return length <= SHORT_LENGTH ? atOnce(bounded(source)) : inTurn(frontend, length, bounded(source))
 }
 
 function sourceOf(call: ApiCall): Buffer | string {
@@ -71,10 +90,15 @@ function* bounded(source: Buffer | string): LongWork<Json> {
   }
 }
 
-/** Parsed JSON can take twenty times the memory of its text, so long texts are read one at a time. */
-function inTurn(frontend: FrontendContext, work: LongWork<Json>): Promise<Json> {
+/** Long texts are read one at a time, and only if the heap has room besides what earlier requests still hold. */
+function inTurn<Result>(frontend: FrontendContext, length: number, work: LongWork<Result>): Promise<Result> {
+  const run = async (): Promise<Result> => {
+    if (frontend.config.hasHeapRoom?.(Math.min(length * PARSED_BYTES, PARSED_BYTES_MAX)) === false)
+      throw new ProblemError('OVERLOADED', `the node has too little free memory for ${length} bytes of JSON`)
+    return inSlices(frontend, work)
+  }
   return new Promise((resolve, reject) =>
-    frontend.longJson.add((finished) => void inSlices(frontend, work).then(resolve, reject).then(finished)),
+    frontend.longJson.add((finished) => void run().then(resolve, reject).then(finished)),
   )
 }
 

@@ -3,6 +3,7 @@ import { isJsonObject, type Json, JsonNumber } from '../../../lib/exact-json.ts'
 import { limits } from '../../../protocol/limits.ts'
 import type { HttpCall } from '../../http/call.ts'
 import { clientJson } from '../../http/json-body.ts'
+import { ProblemError } from '../../http/problem.ts'
 import { detail, KvStoreError } from './replies.ts'
 
 /** The limit of the store's tables, in characters. */
@@ -102,6 +103,7 @@ async function parse({ frontend, body }: HttpCall): Promise<Json> {
   try {
     return await clientJson(frontend, new TextDecoder('utf-8', { fatal: true }).decode(body))
   } catch (error) {
+    if (error instanceof ProblemError && error.code === 'OVERLOADED') throw error
     throw detail(400, `JSON parse error - ${(error as Error).message}`)
   }
 }

@@ -224,6 +224,7 @@ async function decodeBody({ frontend, body }: HttpCall): Promise<Fields> {
   try {
     value = await clientJson(frontend, body)
   } catch (error) {
+    if (error instanceof ProblemError && error.code === 'OVERLOADED') throw error
     throw invalid((error as Error).message)
   }
   if (value === null) return {}

@@ -11,7 +11,7 @@ import type { MultiplexedRoutes } from '../../multiplex/routes.ts'
 import { type ApiCall, type HttpCall, type HttpCalls, takeRawBodies } from '../call.ts'
 import { FORM_TYPE } from '../files/multipart.ts'
 import { formBytes, readSqlForm, type SqlForm } from '../files/upload.ts'
-import { hasLongBody, inSlices, jsonBody, longJsonBody } from '../json-body.ts'
+import { hasLongBody, jsonBody, readLongBody } from '../json-body.ts'
 import { beginLongRequest } from '../long-request.ts'
 import { ProblemError } from '../problem.ts'
 import { coalesce } from '../responses/json-chunks.ts'
@@ -98,10 +98,11 @@ async function query(
   keepRequestId(call)
   call.query = parseQuery(call.request.originalUrl, PARAMETERS)
   const form = readForm === undefined ? undefined : await readForm()
-  const isLong = form === undefined && hasLongBody(call)
-  const members = isLong ? await longJsonBody(call) : (form?.members ?? jsonBody(call))
-  const reading = sqlBodyOf(members, call.query.flag(REFUSE_MILLISECONDS))
-  const body = isLong ? await inSlices(frontend, reading) : atOnce(reading)
+  const refusesMilliseconds = call.query.flag(REFUSE_MILLISECONDS)
+  const body =
+    form === undefined && hasLongBody(call)
+      ? await readLongBody(call, (members) => sqlBodyOf(members, refusesMilliseconds))
+      : atOnce(sqlBodyOf(form?.members ?? jsonBody(call), refusesMilliseconds))
   const { text, batch, dialect } = body
   const budget = new ResultBudget(frontend.responseBudget, reply.raw, text)
   const cellDialect = call.header('x-kvorum-non-finite') === 'strings' ? 'postgres' : dialect

@@ -1,6 +1,7 @@
 /** POST /v1/command: one Redis command as a JSON array, its reply as JSON. */
 import type { Consistency, ExecuteOptions, Principal, Session } from '../../../api/execute.ts'
 import { exactNumber, type Json, JsonNumber } from '../../../lib/exact-json.ts'
+import { atOnce, type LongWork } from '../../../lib/long-work.ts'
 import { checkCommand } from '../../../protocol/check-command.ts'
 import { RESULTS_LEVEL } from '../../../protocol/cluster-versions.ts'
 import type { Command } from '../../../protocol/commands.ts'
@@ -14,7 +15,7 @@ import type { FrontendContext } from '../../context.ts'
 import type { LocalCommand } from '../../local-command.ts'
 import type { CommandEntry } from '../../registry/commands.ts'
 import { type ApiCall, errorText } from '../call.ts'
-import { hasLongBody, jsonBody, longJsonBody } from '../json-body.ts'
+import { hasLongBody, jsonBody, readLongBody } from '../json-body.ts'
 import { badRequest, type Problem, ProblemError } from '../problem.ts'
 import { JsonFields, shown } from './fields.ts'
 import { replyJson } from './reply-json.ts'
@@ -61,6 +62,8 @@ const ONCE = /^(?:(?:eval|evalsha|fcall)(?:_ro)?|kvorum)$/i
 const SCRIPT = /^(?:eval|evalsha|fcall)$/
 const NO_KEY = { key: Buffer.alloc(0), fingerprint: Buffer.alloc(0) }
 
+const STEP_WORDS = 1_024
+
 interface Outcome {
   readonly reply: Buffer
   /** For an error reply: the command's effect, if the error code does not imply it. */
@@ -68,7 +71,9 @@ interface Outcome {
 }
 
 export async function command(call: ApiCall): Promise<void> {
-  const { given, plain } = wordsOf(hasLongBody(call) ? await longJsonBody(call) : jsonBody(call))
+  const { given, plain } = hasLongBody(call)
+    ? await readLongBody(call, wordsOf)
+    : atOnce(wordsOf(jsonBody(call)))
   const isOnce = given === plain || ONCE.test(given[0]?.toString('latin1') ?? '')
   let outcome = await run(call, isOnce ? plain : given)
   // A command that rejected its arguments had no effect (except ONCE). Retry with integers as plain digits.
@@ -82,10 +87,23 @@ export async function command(call: ApiCall): Promise<void> {
 }
 
 /** The words as given, and with integers as plain digits. If nothing differs, both are the same array. */
-function wordsOf(body: Json): { readonly given: readonly Buffer[]; readonly plain: readonly Buffer[] } {
-  const given = words(body, (number) => number.text)
-  const isPlain = !Array.isArray(body) || body.every((word) => wholeText(word) === null)
-  return { given, plain: isPlain ? given : words(body, (number) => wholeText(number) ?? number.text) }
+function* wordsOf(
+  body: Json,
+): LongWork<{ readonly given: readonly Buffer[]; readonly plain: readonly Buffer[] }> {
+  if (!Array.isArray(body) || body.length === 0)
+    throw badRequest('the body', shown(body), 'an array such as ["SET", "key", "value"]')
+  if (body.length > limits.requestArguments)
+    throw new ProblemError('TOO_LARGE', `the command has more than ${limits.requestArguments} arguments`)
+  const given: Buffer[] = []
+  let plain = given
+  for (const word of body as readonly Json[]) {
+    const bytes = bytesOf(word, given.length)
+    const digits = wholeText(word)
+    if (digits !== null && plain === given) plain = given.slice()
+    if (plain !== given) plain.push(digits === null ? bytes : Buffer.from(digits))
+    if (given.push(bytes) % STEP_WORDS === 0) yield
+  }
+  return { given, plain }
 }
 
 /** Many JSON encoders write integers as 5.0 or 1e3, which Redis rejects. Returns the digits, or null otherwise. */
@@ -172,21 +190,13 @@ async function runHere(
   return reply
 }
 
-/** The command's name and arguments as bytes. `textOf` formats the numbers that a double would alter. */
-function words(body: Json, textOf: (number: JsonNumber) => string): Buffer[] {
-  if (!Array.isArray(body) || body.length === 0) {
-    throw badRequest('the body', shown(body), 'an array such as ["SET", "key", "value"]')
-  }
-  if (body.length > limits.requestArguments)
-    throw new ProblemError('TOO_LARGE', `the command has more than ${limits.requestArguments} arguments`)
-  return body.map((word: unknown, index) => {
-    if (typeof word === 'string') return Buffer.from(word)
-    if (typeof word === 'number') return Buffer.from(String(word))
-    if (word instanceof JsonNumber) return Buffer.from(textOf(word))
-    return new JsonFields(`argument ${index}`, { word_base64: base64Of(index, word) }, ['word_base64']).bytes(
-      'word',
-    )
-  })
+function bytesOf(word: Json, index: number): Buffer {
+  if (typeof word === 'string') return Buffer.from(word)
+  if (typeof word === 'number') return Buffer.from(String(word))
+  if (word instanceof JsonNumber) return Buffer.from(word.text)
+  return new JsonFields(`argument ${index}`, { word_base64: base64Of(index, word) }, ['word_base64']).bytes(
+    'word',
+  )
 }
 
 function base64Of(index: number, word: unknown): string {

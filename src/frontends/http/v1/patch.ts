@@ -4,7 +4,7 @@
  */
 
 import { isUtf8 } from 'node:buffer'
-import { isJsonObject, type Json, JsonNumber, writeJsonInSteps } from '../../../lib/exact-json.ts'
+import { isJsonObject, type Json, JsonNumber, setMember, writeJsonInSteps } from '../../../lib/exact-json.ts'
 import type { KvExpiry, KvIdempotency, KvRequest } from '../../../protocol/kv.ts'
 import type { KvCollection, KvItem } from '../../../protocol/kv-reply.ts'
 import { limits } from '../../../protocol/limits.ts'
@@ -151,8 +151,9 @@ export function mergePatch(target: Json, patch: Json): Json {
     if (value === null) merged.delete(name)
     else merged.set(name, mergePatch(merged.get(name) ?? null, value))
   }
-  // fromEntries defines members: one named __proto__ stays a member.
-  return Object.fromEntries(merged)
+  const result: Record<string, Json> = {}
+  for (const [name, value] of merged) setMember(result, name, value)
+  return result
 }
 
 /** Is `value` nested deeper than `levels`? */
