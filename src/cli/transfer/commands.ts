@@ -60,7 +60,7 @@ function addImportCommand(program: Command): void {
     .addOption(
       new Option(
         '--dialect <dialect>',
-        'Dialect of a SQL file. Default: classic, unless it is a dump.',
+        'Dialect of a SQL file. Default: the one that the file shows.',
       ).choices(DIALECTS),
     )
     .option(
