@@ -50,6 +50,9 @@ export interface Group {
   ownReadOptions(consistency: Consistency): ExecuteOptions
   hasPendingWrite(session: Session): boolean
 
+  /** For work that blocks the event loop, so that the followers do not elect another leader meanwhile. */
+  readonly sendHeartbeats: () => void
+
   /** Waits until `state` is as recent as a read with these options requires; a linearizable one uses ReadIndex (R3). */
   readBarrier(options: ExecuteOptions, done: (error: ErrorCode | null) => void): void
   /**

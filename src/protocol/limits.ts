@@ -215,6 +215,14 @@ export const limits = {
   sqlTokens: 250_000,
   /** Values in such a list. It is an array, so each value also counts as 32 characters toward `sqlTextLength`. */
   sqlListValues: 500_000,
+  /** Tokens in one statement that has no query, such as CREATE TABLE. */
+  sqlDefinitionTokens: 30_000,
+  /** Items of a select list, RETURNING, ORDER BY, GROUP BY, DISTINCT ON, PARTITION BY or WINDOW, as in PostgreSQL. */
+  sqlTargetEntries: 1_664,
+  /** Objects that one statement such as DROP, TRUNCATE or GRANT names, and parameters that PREPARE declares. */
+  sqlListedObjects: 5_000,
+  /** Operations in a statement: `a = 1` is 1.25, `a + 1` 2.5, an item of IN 0.3. In DDL, six times that. */
+  sqlOperations: 20_000,
   /** Characters in a literal of `tsvector`, a vector, `FILE`, or a composite type with these, JSON or arrays. */
   sqlSlowLiteralLength: 1_048_576,
   /** Quotes and backslashes in the strings of one SQL request, and characters in its long names and numbers. */

@@ -65,7 +65,7 @@ export class GatewayContext implements StatementContext {
     host: QueryHost,
     caller: StatementCall | string,
     ids: NodeIds | null = null,
-    meter = new QueryMeter(),
+    meter = new QueryMeter(host.group.sendHeartbeats),
   ) {
     this.meter = meter
     this.#host = host

@@ -108,6 +108,6 @@ test('Q8: the work, the result and the depth of a JSON path are limited', async 
 test('Q8: the literals of the keys are not recorded again for each constant in GROUPING', async () => {
   const outcome = await sessionWith(...TABLE)
   const calls = list(300, () => `GROUPING(${list(30, () => '7')})`)
-  const keys = `7::int, ARRAY[${list(8_000, (at) => `id + ${at}`)}]`
+  const keys = `7::int, ARRAY[${list(4_000, (at) => `id + ${at}`)}]`
   assert.equal(await outcome(`SELECT ${calls} FROM t GROUP BY ${keys}`), 'SELECT 1')
 })

@@ -247,6 +247,8 @@ export class RaftGroup implements Group {
     )
   }
 
+  readonly sendHeartbeats = (): void => this.replica?.sendHeartbeats()
+
   readBarrier(options: ExecuteOptions, done: (error: ErrorCode | null) => void): void {
     this.execute(stateCommand(0), options, ({ error }) => done(error))
   }

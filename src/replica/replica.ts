@@ -460,7 +460,7 @@ export class Replica {
         this.#options.loop.afterOverrun(ms)
       },
     })
-    engine.onProgress(() => this.#options.loop.sendHeartbeats())
+    engine.onProgress(() => this.sendHeartbeats())
     applier.reset(store.manifestIndex)
     return applier
   }
@@ -471,6 +471,10 @@ export class Replica {
     this.core.expectSilence(blockedFollowerTicks(appliedMs))
     this.core.heartbeatNow()
     this.schedule()
+  }
+
+  sendHeartbeats(): void {
+    this.#options.loop.sendHeartbeats()
   }
 
   /** It takes no Ready, so it is safe in the middle of a command. */

@@ -14,11 +14,13 @@ import { DdlPrinter } from '../../sql/printer/expression-ddl.ts'
 import { TableDdl } from '../../sql/printer/table-ddl.ts'
 import { isTable } from '../../sql/schema/definition.ts'
 import { ownedSequences } from '../../sql/schema/object-users.ts'
+import { schemaLimit } from '../../sql/schema/schema-change.ts'
 import { usesGrantsIn } from '../authorization.ts'
 import type { StatementCall } from '../call.ts'
 import { createTable } from './tables.ts'
 
 export function* createTableLike(call: StatementCall, likes: readonly LikeSyntax[]): Pauses<StatementResult> {
+  if (likes.length > limits.sqlJoinedTables) throw schemaLimit('LIKE clauses', 'sqlJoinedTables')
   let { text } = call.parsed
   const keyTexts: string[] = []
   const indexTexts: string[] = []

@@ -84,7 +84,7 @@ import { propertyOf } from './spec.ts'
 import { checkDatabase, checkRole, endsTransaction, specOf } from './table.ts'
 
 const NOBODY: ImpersonatedUsers = new Map()
-const LONG_TEXT = 256 * 1024
+const LONG_TEXT = 32 * 1024
 const NO_STEP: readonly ExecutableStatement[] = []
 
 export class StatementExecutor implements SessionExecutor {

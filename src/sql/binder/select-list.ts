@@ -1,5 +1,6 @@
 /** Binding of select lists and RETURNING lists: their expressions and output names. */
 
+import { limits } from '../../protocol/limits.ts'
 import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { type Expression, nodesOf } from '../expression/expression.ts'
@@ -21,6 +22,9 @@ import type { BoundQuery } from './bound-query.ts'
 import { columnAt, columnNumber } from './column-numbers.ts'
 import { type NamedColumn, NO_NAMES, type SourceNames, sourceNamed } from './source-names.ts'
 import { COMPUTED } from './table-columns.ts'
+
+/** Stars may exceed PostgreSQL's limit somewhat, because they count system columns too. */
+const EXPANDED_MAX = 4 * limits.sqlTargetEntries
 
 const UNNAMED = '?column?'
 
@@ -46,6 +50,7 @@ export function planItems(
   scope: NameScope,
 ): readonly PlannedItem[] {
   const { names, omitsSystemColumns } = source
+  let expanded = 0
   const planned = items.flatMap((item) => {
     const { expression: syntax } = item
     if (syntax.kind === 'field' && syntax.name === null)
@@ -59,6 +64,9 @@ export function planItems(
       return expandedFields(binderOf(scope), syntax).map(fieldItem)
     if (columns === undefined) throw new SqlFailure('UNKNOWN_SOURCE', [syntax.table], syntax.at)
     if (names === NO_NAMES) throw new SqlFailure('STAR_WITHOUT_TABLE', [], syntax.at)
+    expanded += columns.length
+    if (items.length > 1 && expanded > EXPANDED_MAX)
+      throw new SqlFailure('TOO_MANY_TARGETS', [`${limits.sqlTargetEntries}`], syntax.at)
     for (const { expression } of columns) chargeNodes(scope.inputs, nodesOf(expression))
     return columns
       .filter(({ isSystem }) => !(isSystem && omitsSystemColumns))

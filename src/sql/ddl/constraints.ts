@@ -93,7 +93,7 @@ export function withConstraint(
       return withExclusion(table, constraint, ddl)
     case 'check':
       if (name !== '') checkName({ text: name, at }, dialect)
-      if (isConstraintName(table, name, dialect))
+      if (name !== '' && isConstraintName(table, name, dialect))
         throw new SqlFailure('CONSTRAINT_EXISTS', [name, forRelation(table)], at)
       if (ownChecks(table).length >= limits.sqlChecks) {
         throw new SqlFailure(
@@ -376,6 +376,9 @@ interface CheckSyntax {
   readonly isNotValid?: boolean
 }
 
+/** For a list of checks that one statement is adding to: by the stem of a default name, the last number that it got. */
+const checkNumbers = new WeakMap<readonly CheckDefinition[], Map<string, number>>()
+
 export function withCheck(
   table: TableDefinition,
   { name, condition, text, isNotValid = false }: CheckSyntax,
@@ -386,23 +389,35 @@ export function withCheck(
   // CREATE TABLE ignores NOT VALID.
   const isSkipped = isNotValid && table.version > 1
   if (isSkipped) checkClusterVersion('CHECK … NOT VALID', ddl)
+  const numbers = checkNumbers.get(table.checks) ?? new Map<string, number>()
+  checkNumbers.delete(table.checks)
   const check: CheckDefinition = {
-    name: name === '' ? checkNameFor(table, stored.expression, ddl) : name,
+    name: name === '' ? checkNameFor(table, stored.expression, ddl, numbers) : name,
     ...namedIn(dialect),
     condition: stored,
     state: isSkipped ? 'not valid' : ddl.hasRows ? 'checking' : 'ready',
     problem: '',
   }
-  return { ...table, checks: [...table.checks, check] }
+  const checks = [...table.checks, check]
+  checkNumbers.set(checks, numbers)
+  return { ...table, checks }
 }
 
-function checkNameFor(table: TableDefinition, condition: Expression, ddl: TableDdlContext): string {
+function checkNameFor(
+  table: TableDefinition,
+  condition: Expression,
+  ddl: TableDdlContext,
+  numbers: Map<string, number>,
+): string {
   const { dialect } = ddl.inputs.environment
   const ids = columnsOf(condition)
   const names = ids.size === 1 ? table.columns.filter(({ id }) => ids.has(id)).map(({ name }) => name) : []
   // The partitions inherit the check with its name.
   const tables = withPartitions(ddl.definitions, table)
-  return defaultName(table.name, names, 'check', dialect, (name) =>
-    tables.some((each) => isConstraintName(each, name, dialect)),
-  )
+  const stem = [table.name, ...names].join('_')
+  const isTaken = (name: string, number: number): boolean => {
+    numbers.set(stem, number)
+    return tables.some((each) => isConstraintName(each, name, dialect))
+  }
+  return defaultName(table.name, names, 'check', dialect, isTaken, numbers.get(stem))
 }

@@ -18,15 +18,16 @@ export function defaultName(
   columns: readonly string[],
   ending: string,
   dialect: Dialect,
-  isTaken: (name: string) => boolean,
+  isTaken: (name: string, number: number) => boolean,
+  first = 0,
 ): string {
-  for (let number = 0; ; number++) {
+  for (let number = first; ; number++) {
     const end = `_${ending}${number === 0 ? '' : number}`
     const start =
       dialect === 'classic'
         ? [table, ...columns].join('_').slice(0, limits.sqlNameLength - end.length)
         : joined(table, columns.join('_'), NAME_BYTES - end.length)
-    if (!isTaken(start + end)) return start + end
+    if (!isTaken(start + end, number)) return start + end
   }
 }
 

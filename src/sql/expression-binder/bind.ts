@@ -104,6 +104,7 @@ class ExpressionBinder implements Binder {
   bind(syntax: ExpressionSyntax): Expression {
     const { inputs } = this.scope
     inputs.bound.nodes++
+    inputs.meter.progress?.(2)
     if (!LEAVES.has(syntax.kind)) inputs.bound.calls++
     const expression = this.#node(syntax)
     chargeFields(inputs, expression.type)

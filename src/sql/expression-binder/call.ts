@@ -88,15 +88,14 @@ export function callOperator(
   const callees = visibleFunctions(inputs, name, schema, dialect)
   const known = args.find(({ type }) => type.kind !== 'unknown')
   // An operator with an overload for `character` must not take its operands for text.
-  const isPadded = callees.some(({ signatures }) =>
-    signatures.some(({ parameters }) => parameters[1] === 'bpchar'),
-  )
+  const isPadded = (): boolean =>
+    callees.some(({ signatures }) => signatures.some(({ parameters }) => parameters[1] === 'bpchar'))
   if (
     known !== undefined &&
-    !isPadded &&
     !isJsonPath(known.type) &&
     args.length === 2 &&
-    args.some(({ type }) => type.kind === 'unknown')
+    args.some(({ type }) => type.kind === 'unknown') &&
+    !isPadded()
   ) {
     const declared = dialect === 'postgres' ? withoutModifiers(asPostgresType(known.type)) : known.type
     const type = declared.kind === 'text' ? TEXT : declared

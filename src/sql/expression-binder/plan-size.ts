@@ -46,6 +46,7 @@ export function withPlanningLimit({ meter, bound }: StatementInputs, isSimple: (
     },
     hold: (bytes) => meter.hold(bytes),
     release: (bytes) => meter.release(bytes),
+    progress: (tokens) => meter.progress?.(tokens),
     charge: (units) => {
       cost += units
       if (cost + boundCost() > limits.sqlPlanningCost && !isSimple()) throw new SqlFailure('PLAN_TOO_COMPLEX')

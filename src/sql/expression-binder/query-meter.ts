@@ -17,7 +17,9 @@ export class QueryMeter implements Meter {
   /** The time slice is charged for all work, so that it checks the clock after an expensive row. */
   slice: Slice | null = null
 
-  constructor() {
+  /** `onProgress` is called during long work that cannot pause, such as binding a long statement. */
+  constructor(onProgress: (() => void) | null = null) {
+    this.#meter.onProgress = onProgress
     this.begin()
   }
 
@@ -33,6 +35,10 @@ export class QueryMeter implements Meter {
 
   get heldBytes(): number {
     return this.#meter.heldBytes
+  }
+
+  progress(tokens: number): void {
+    this.#meter.progress(tokens)
   }
 
   release(bytes: number): void {

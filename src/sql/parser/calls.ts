@@ -308,7 +308,7 @@ export function parseWindow(reader: TokenReader): WindowSyntax {
   reader.expect('(')
   const isNamed = reader.isName() && !['partition', ...FRAME_UNITS].includes(reader.word)
   const name = isNamed ? reader.name().text : ''
-  const partition = reader.takeAll('partition by') ? reader.expressions() : []
+  const partition = reader.takeAll('partition by') ? reader.targets(reader.expressions()) : []
   const order = reader.word === 'order' ? reader.grammar.order(reader) : []
   const frame = reader.word === ')' ? null : parseFrame(reader)
   reader.expect(')')

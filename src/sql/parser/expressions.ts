@@ -11,6 +11,7 @@ import { arrayOfList } from './long-lists.ts'
 import { parseGroup, parseOperand } from './operands.ts'
 import type { ExpressionSyntax } from './query-syntax.ts'
 import { parseJsonPredicate } from './sql-json.ts'
+import { checkOperations } from './statement-size.ts'
 import type { TokenReader } from './token-reader.ts'
 import { parseCollation } from './types.ts'
 
@@ -273,7 +274,7 @@ function parseChain(reader: TokenReader, first: ExpressionSyntax, level: number)
   while (reader.word === operator) {
     positions.push(reader.at)
     reader.advance()
-    operands.push(parseExpression(reader, level + 1))
+    checkOperations(operands.push(parseExpression(reader, level + 1)))
   }
   const join = (from: number, to: number): ExpressionSyntax => {
     if (to - from === 1) return operands[from] ?? first

@@ -145,10 +145,10 @@ function parseFunctionAlias(
 }
 
 function parseDefinitions(reader: TokenReader): SourceCallSyntax['definitions'] {
-  const definitions = []
+  const definitions: SourceCallSyntax['definitions'][number][] = []
   reader.expect('(')
   do
-    definitions.push({
+    reader.targets(definitions).push({
       name: reader.name('a column name'),
       type: withCollateClause(reader, parseType(reader)),
     })

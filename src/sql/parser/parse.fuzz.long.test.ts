@@ -48,7 +48,8 @@ const EXTREMES: readonly [text: string, code: SqlErrorName | null][] = [
   [`CREATE ${'x'.repeat(900_000)}`, 'SYNTAX'],
   [`SELECT * FROM t ${'x'.repeat(450_000)} ${'y'.repeat(450_000)}`, 'SYNTAX'],
   [`SELECT ${"'a'\n".repeat(200_000)}`, null],
-  [`SELECT ${'a OR '.repeat(50_000)}b`, null],
+  [`SELECT ${'a OR '.repeat(19_000)}b`, null],
+  [`SELECT ${'a OR '.repeat(50_000)}b`, 'STATEMENT_TOO_COMPLEX'],
   [`SELECT a IN (${'1,'.repeat(50_000)}1)`, null],
 ]
 

@@ -22,6 +22,7 @@ import {
   type WindowSyntax,
   type WithClause,
 } from './query-syntax.ts'
+import { checkOperations } from './statement-size.ts'
 import { parseTableTarget } from './table-target.ts'
 import { takeTemporary, temporaryName } from './temporary.ts'
 import type { TokenReader } from './token-reader.ts'
@@ -95,7 +96,7 @@ export function parseWith(reader: TokenReader): WithClause {
     const { at } = reader
     const own = parseWith(reader)
     const query = isWriteNext(reader) ? reader.grammar.write(reader, own) : parseQueryAfter(reader, own, at)
-    tables.push({ name, columns, query, isMaterialized })
+    checkOperations(5 * tables.push({ name, columns, query, isMaterialized }))
     reader.expect(')')
     if (reader.word === 'search' || reader.word === 'cycle')
       reader.unsupported(`${reader.word.toUpperCase()} in WITH`, 'keep the depth or the path in a column')
@@ -210,7 +211,7 @@ function parseValues(reader: TokenReader): QueryBody {
   do {
     if (reader.word !== '(') reader.fail('each row of VALUES must be in parentheses')
     reader.advance()
-    rows.push(reader.expressions())
+    rows.push(reader.targets(reader.expressions()))
     reader.expect(')')
   } while (reader.take(','))
   return { kind: 'values', rows, at }
@@ -238,7 +239,18 @@ function parseSelect(reader: TokenReader): SelectSyntax {
       windows.push({ name: text, window: parseWindow(reader) })
     } while (reader.take(','))
   }
-  return { kind: 'select', distinct, items, into, from, where, ...group, having, windows, at }
+  return {
+    kind: 'select',
+    distinct,
+    items,
+    into,
+    from,
+    where,
+    ...group,
+    having,
+    windows: reader.targets(windows),
+    at,
+  }
 }
 
 function parseInto(reader: TokenReader): QualifiedName {
@@ -258,7 +270,7 @@ function parseDistinct(reader: TokenReader): SelectSyntax['distinct'] {
   }
   if (!reader.take('on')) return 'distinct'
   reader.expect('(')
-  const found = reader.expressions().map((key) => ordinalOf(reader, key))
+  const found = reader.targets(reader.expressions()).map((key) => ordinalOf(reader, key))
   reader.expect(')')
   return found
 }
@@ -273,7 +285,7 @@ export function parseItems(reader: TokenReader): SelectItem[] {
     if (reader.take('*')) items.push({ expression: { kind: 'star', table: '', at }, alias: '' })
     else items.push({ expression: reader.expression(), alias: parseAlias(reader) })
   } while (reader.take(','))
-  return items
+  return reader.targets(items)
 }
 
 function parseAlias(reader: TokenReader): string {
@@ -295,7 +307,7 @@ export function parseOrder(reader: TokenReader, hasPositions = true): OrderSynta
     const key = hasPositions ? ordinalOf(reader, reader.expression()) : reader.expression()
     found.push(reader.is('using') ? parseOrderUsing(reader, key) : parseOrderItem(reader, key))
   } while (reader.take(','))
-  return found
+  return reader.targets(found)
 }
 
 /** [ASC | DESC] [NULLS FIRST | LAST] */

@@ -1,5 +1,6 @@
 /** Source positions: maps the token number in the `at` of an error or syntax node to a line and column. */
 
+import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { characterCount } from '../functions/characters.ts'
 import { SqlTokens } from './lexer.ts'
@@ -16,10 +17,10 @@ export interface SourcePosition {
 }
 
 /** `text` must be the text of the whole request. */
-export function sourcePositionOf(text: string, at: number): SourcePosition {
+export function sourcePositionOf(text: string, at: number, dialect?: Dialect): SourcePosition {
   const tokens = new SqlTokens()
   try {
-    tokens.read(text)
+    tokens.read(text, dialect)
   } catch (error) {
     if (!(error instanceof SqlFailure)) throw error
   }

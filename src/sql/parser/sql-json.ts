@@ -53,7 +53,7 @@ const passing: Clause = (reader, clauses, args) => {
     args.push(reader.expression())
     argumentFormat(reader, clauses, args)
     reader.expect('as')
-    names.push(reader.anyName('a variable name').text)
+    reader.targets(names).push(reader.anyName('a variable name').text)
   } while (reader.take(','))
   clauses.passing = names
 }
@@ -118,7 +118,7 @@ function parseColumns(reader: TokenReader): readonly JsonTableColumn[] {
   reader.enter()
   reader.expect('columns')
   reader.expect('(')
-  do columns.push(parseColumn(reader))
+  do reader.targets(columns).push(parseColumn(reader))
   while (reader.take(','))
   reader.expect(')')
   reader.leave()

@@ -28,6 +28,7 @@ import { inSessionIfTemporary } from './routines.ts'
 import { parseObjectStatement } from './schema-objects.ts'
 import { parseSearchConfigStatement } from './search-configs.ts'
 import { parseActor, parseDescribe, parseSet, parseShow, parseTransaction, parseUse } from './sessions.ts'
+import { checkDefinitionAhead, checkStatementSize } from './statement-size.ts'
 import {
   parseDropStorage,
   parseExport,
@@ -101,6 +102,8 @@ const TABLE_WORDS = ['table', 'user', 'shared', 'stream']
 export function parseStatement(reader: TokenReader): StatementSyntax {
   const isActing = reader.word === 'execute' && reader.peek() === 'as'
   const isKnown = isActing || EXPLAINED.has(reader.word)
+  const first = reader.at
+  checkDefinitionAhead(reader)
   reader.links = 0
   if (
     reader.dialect === 'postgres' &&
@@ -137,6 +140,7 @@ export function parseStatement(reader: TokenReader): StatementSyntax {
         parseUnsupported(reader))) ??
     parseKnown(reader)
   if (!reader.isEnd()) reader.fail()
+  checkStatementSize(reader, statement, first)
   // In (a + b + …) + c + …, the second chain makes the first one deeper after its nesting has been checked.
   if (reader.links > limits.sqlNesting && depthOfSyntax(statement) > TREE_DEPTH)
     throw new SqlFailure('TOO_DEEP', [`${limits.sqlNesting}`], statement.at)

@@ -50,7 +50,8 @@ function foldedWord(raw: string): string {
   const known = foldedWords.get(raw)
   if (known !== undefined) return known
   const form = lowerOf(raw)
-  if (raw.length > FORM_LENGTH_MAX) return form
+  // A long list of numbered names would replace the cache again and again.
+  if (raw.length > FORM_LENGTH_MAX || /\d\d$/.test(raw)) return form
   if (foldedWords.size >= FORMS_MAX) foldedWords.clear()
   foldedWords.set(raw, form)
   return form
@@ -243,11 +244,17 @@ export class TokenReader {
     return found
   }
 
+  /** Returns `list`, which becomes a part of the target list, unless it is too long for that. */
+  targets<List extends readonly unknown[]>(list: List): List {
+    if (list.length <= limits.sqlTargetEntries) return list
+    throw new SqlFailure('TOO_MANY_TARGETS', [`${limits.sqlTargetEntries}`])
+  }
+
   /** (name, …) */
   names(what = 'a column name'): Name[] {
     this.expect('(')
     const found = [this.name(what)]
-    while (this.take(',')) found.push(this.name(what))
+    while (this.take(',')) this.targets(found).push(this.name(what))
     this.expect(')')
     return found
   }

@@ -30,7 +30,7 @@ export function reportOfFailure(failure: SqlFailure, text = ''): ErrorReport {
   const { code, at, values } = failure
   const form = { ...failure.form, ...postgresWording(failure) }
   const fields = Object.entries(fillFields(form, values))
-  const offset = at < 0 || text === '' ? -1 : sourcePositionOf(text, at).offset
+  const offset = at < 0 || text === '' ? -1 : sourcePositionOf(text, at, 'postgres').offset
   return {
     severity: 'ERROR',
     code: form.state,

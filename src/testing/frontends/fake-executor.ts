@@ -201,6 +201,7 @@ export class FakeExecutor implements Executor {
         return { session, consistency, deadlineMs: Number.POSITIVE_INFINITY, principal: ROOT }
       },
       hasPendingWrite: () => false,
+      sendHeartbeats: () => {},
       readBarrier: (options, done) => this.execute(stateCommand(0), options, ({ error }) => done(error)),
       snapshot: (options, done) =>
         this.execute(options.barrier ?? stateCommand(0), options, ({ error }) =>

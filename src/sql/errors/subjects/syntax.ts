@@ -14,6 +14,13 @@ export const syntaxErrors = {
     hint: 'it starts here and is never closed',
   },
   MALFORMED: { number: 5, state: '42601', text: '{0}: "{1}"', hint: '{2}' },
+  TOO_MANY_TARGETS: { number: 8451, state: '54011', text: 'target lists can have at most {0} entries' },
+  STATEMENT_TOO_COMPLEX: {
+    number: 8452,
+    state: '54001',
+    text: 'the statement has more than {0} {1} (limit {2})',
+    hint: 'split it into several statements, or pass a long list of values as an array',
+  },
   TOO_MANY_TOKENS: {
     number: 6,
     state: '54001',

@@ -17,7 +17,7 @@ import {
   withoutModifiers,
 } from '../../types/postgres/cast-rules.ts'
 import { subtypeOf } from '../../types/ranges/subtypes.ts'
-import { boundTypeOf, isPgvectorKind, type SqlType } from '../../types/sql-type.ts'
+import { boundTypeOf, hasKind, isPgvectorKind, type SqlType } from '../../types/sql-type.ts'
 import {
   declaredType,
   type FunctionSignature,
@@ -277,14 +277,51 @@ export function isLaterKind(kind: ParameterType | undefined): boolean {
   return LATER_KINDS.has(kind)
 }
 
+/** By the first callee. Ranking the overloads of + takes ten times as long as the rest of binding it. */
+const resolutions = new WeakMap<Callable, Map<string, Resolution>>()
+const RESOLUTIONS_MAX = 64
+const MEMO_ARGUMENTS = 4
+
+interface Resolution {
+  readonly callees: readonly Callable[]
+  readonly found: ResolvedCall<Callable> | null
+}
+
 export function resolveInPostgres<Kind extends Callable>(
+  callees: readonly Kind[],
+  types: readonly SqlType[],
+  inputs?: CallSite,
+): ResolvedCall<Kind> | null {
+  const [first] = callees
+  // The text of an enum or a composite type can be long.
+  if (
+    first === undefined ||
+    types.length > MEMO_ARGUMENTS ||
+    types.some((type) => hasKind(type, 'enum') || hasKind(type, 'record'))
+  )
+    return rank(callees, types, inputs)
+  const known = resolutions.getOrInsertComputed(first, () => new Map())
+  const key = `${hasVectors(inputs)}${JSON.stringify(types)}`
+  const earlier = known.get(key)
+  if (
+    earlier?.callees.length === callees.length &&
+    callees.every((callee, at) => callee === earlier.callees[at])
+  )
+    return earlier.found as ResolvedCall<Kind> | null
+  const found = rank(callees, types, inputs)
+  if (known.size >= RESOLUTIONS_MAX) known.clear()
+  known.set(key, { callees, found })
+  return found
+}
+
+function rank<Kind extends Callable>(
   callees: readonly Kind[],
   types: readonly SqlType[],
   inputs?: CallSite,
 ): ResolvedCall<Kind> | null {
   const earlier = callees.filter(({ signatures }) => !isLaterKind(signatures[0]?.parameters[0]))
   if (earlier.length < callees.length && !types.some(({ kind }) => isLaterKind(kind))) {
-    const found = resolveInPostgres(earlier, types, inputs)
+    const found = rank(earlier, types, inputs)
     if (found !== null) return found
   }
   const listed = callees.flatMap((callee) => callee.signatures.map((signature) => ({ callee, signature })))

@@ -1,0 +1,78 @@
+/** No list of the SQL grammar stalls a node for long, whether it is refused or has the largest accepted size. */
+import assert from 'node:assert/strict'
+import { before, test } from 'node:test'
+import { extendedTest } from '../testing/extended.ts'
+import { LocalSession } from '../testing/postgres/local-session.ts'
+import {
+  formsOf,
+  LIST_SCHEMA,
+  mostItems,
+  mostParsedItems,
+  POSTGRES_LISTS,
+  QUERY_LISTS,
+  withItems,
+} from '../testing/sql/grammar-lists.ts'
+
+const STALL_MS = 250
+/**
+ * ORMs fill the rows of VALUES up to the limit on tokens, so they have no lower limit. They are bound in one step,
+ * during which the leader sends heartbeats. Here the same process also applies them.
+ */
+const ROWS_STALL_MS = 2_000
+/** A collection of earlier garbage, or code that is not compiled yet, can slow down one attempt. */
+const ATTEMPTS = 3
+const IN_GATE = [
+  'SELECT id FROM t ORDER BY «a + #»',
+  'SELECT count(*) FROM t GROUP BY «a + #»',
+  'SELECT id FROM t WHERE «a = #¦ OR »',
+  'DROP TABLE IF EXISTS «n#»',
+]
+
+const session = new LocalSession()
+before(async () => assert.ok('rows' in (await session.query(LIST_SCHEMA))))
+
+function cpuMs(): number {
+  const { user, system } = process.threadCpuUsage()
+  return (user + system) / 1000
+}
+
+/** Returns the most CPU time of one event-loop iteration, and the SQLSTATE of a failure. */
+async function run(text: string): Promise<{ stallMs: number; state: string }> {
+  await session.query('BEGIN')
+  let [lastMs, stallMs] = [cpuMs(), 0]
+  const sample = (): void => {
+    const nowMs = cpuMs()
+    stallMs = Math.max(stallMs, nowMs - lastMs)
+    lastMs = nowMs
+  }
+  const timer = setInterval(sample, 1)
+  const answer = await session.query(text)
+  clearInterval(timer)
+  sample()
+  await session.query('ROLLBACK; DEALLOCATE ALL')
+  return { stallMs, state: 'error' in answer ? `${answer.error.C}` : '' }
+}
+
+async function check(form: string): Promise<void> {
+  const mostMs = /VALUES «/.test(form) ? ROWS_STALL_MS : STALL_MS
+  const usual = await run(withItems(form, 2))
+  assert.doesNotMatch(usual.state, /^(XX|54)/)
+  const stateAt = async (count: number): Promise<string> => {
+    const text = withItems(form, count)
+    let best = await run(text)
+    for (let attempt = 1; attempt < ATTEMPTS && best.stallMs > mostMs; attempt++) best = await run(text)
+    assert.ok(
+      best.stallMs <= mostMs,
+      `${count} items stall for ${Math.round(best.stallMs)} ms (${best.state})`,
+    )
+    assert.doesNotMatch(best.state, /^XX/)
+    return best.state
+  }
+  const parsed = mostParsedItems(form)
+  if (parsed < mostItems(form)) await stateAt(mostItems(form))
+  for (let count = parsed; /^5[34]/.test(await stateAt(count)) && count > 100;)
+    count = Math.floor(count * 0.7)
+}
+
+for (const form of formsOf(QUERY_LISTS + POSTGRES_LISTS))
+  (IN_GATE.includes(form) ? test : extendedTest)(form, () => check(form))

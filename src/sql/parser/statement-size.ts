@@ -1,0 +1,126 @@
+/**
+ * Statement size (F22): the limits on long lists. Binding, planning and compiling cannot pause, so these limits bound
+ * how long a statement stalls the node. query/long-lists.timing.test.ts measures that for every list of the grammar.
+ */
+
+import { limits } from '../../protocol/limits.ts'
+import { SqlFailure } from '../errors/failure.ts'
+import { LIST, type SqlTokens, SYMBOL } from './lexer.ts'
+import { DATA_KINDS } from './parse-cache.ts'
+import type { ExpressionSyntax } from './query-syntax.ts'
+import type { StatementSyntax } from './syntax.ts'
+import type { TokenReader } from './token-reader.ts'
+import { type SyntaxNode, walkSyntax } from './walk.ts'
+
+/** No shorter statement exceeds a limit. */
+const FEW_TOKENS = 2_000
+const FEW_CHARACTERS = 2 * limits.sqlDefinitionTokens
+/** These hold the text of a statement, which is checked when it is parsed. */
+const KINDS_WITH_TEXT: readonly string[] = ['prepare', 'declare', 'copy to']
+const DEFINITION_WORDS = /^(?:create|alter|drop|grant|revoke|truncate|lock|analyze)$/
+const COMPARISONS: ReadonlySet<string> = new Set(['=', '<>', '!=', '<', '<=', '>', '>='])
+const OTHER_OPERATORS: ReadonlySet<ExpressionSyntax['kind']> = new Set([
+  'between',
+  'like',
+  'is',
+  'distinct',
+  'case',
+  'collate',
+  'interval',
+  'subscript',
+  'field',
+  'quantified',
+])
+/** A list can then have as many values as a statement can have parameters. */
+const ITEM_OPERATIONS = 0.3
+/** A definition's expressions are also checked for their stability, printed and stored. */
+const DEFINITION_FACTOR = 6
+
+type SizeLimit = 'sqlOperations' | 'sqlDefinitionTokens' | 'sqlListedObjects'
+
+/** `reader` is at the end of the statement, whose first token is `first`. Throws SqlFailure. */
+export function checkStatementSize(reader: TokenReader, statement: StatementSyntax, first: number): void {
+  if (reader.at - first < FEW_TOKENS && reader.tokens.text.length < FEW_CHARACTERS) return
+  const { kind } = statement
+  if (kind === 'prepare') check(statement.types.length, 'parameters', 'sqlListedObjects')
+  if (KINDS_WITH_TEXT.includes(kind)) return
+  const isData =
+    DATA_KINDS.includes(kind) ||
+    ['explain', 'execute as', 'execute', 'call'].includes(kind) ||
+    (kind === 'create table' && statement.contents !== undefined)
+  if (!isData) checkDefinition(reader.tokens, first, reader.at)
+  let operations = 0
+  walkSyntax(statement, null, (node) => {
+    operations += (isData ? 1 : DEFINITION_FACTOR) * operationsOf(node)
+    checkOperations(operations)
+    return null
+  })
+}
+
+/** The parser calls it too: to stop a long chain early, and for lists whose items are not expressions. */
+export function checkOperations(count: number): void {
+  check(count, 'operations', 'sqlOperations')
+}
+
+/** The error has no position, which would take another pass over the text. */
+function check(count: number, what: string, limit: SizeLimit): void {
+  if (count > limits[limit]) throw new SqlFailure('STATEMENT_TOO_COMPLEX', [`${limits[limit]}`, what, limit])
+}
+
+/** Refuses the definition at the cursor before it is parsed, if it is too long before anything that may be a query. */
+export function checkDefinitionAhead({ tokens, at: first, word }: TokenReader): void {
+  if (tokens.count - first <= limits.sqlDefinitionTokens || !DEFINITION_WORDS.test(word)) return
+  let end = first
+  for (let depth = 0; end - first <= limits.sqlDefinitionTokens; end++) {
+    const text = tokens.slice(end)
+    if (text === ';' || (depth === 0 && /^as$/i.test(text))) return
+    depth += text === '(' ? 1 : text === ')' ? -1 : 0
+  }
+  checkDefinition(tokens, first, end)
+}
+
+function checkDefinition(tokens: SqlTokens, first: number, end: number): void {
+  let [count, items] = [end - first, 1]
+  for (let at = first, depth = 0; at < end && count <= limits.sqlDefinitionTokens; at++) {
+    if (tokens.kinds[at] === LIST) count += 2 * tokens.slice(at).split(',', limits.sqlDefinitionTokens).length
+    const symbol = tokens.kinds[at] === SYMBOL ? tokens.slice(at) : ''
+    if (symbol === '(') depth++
+    else if (symbol === ')') depth--
+    else if (symbol === ',' && depth === 0) items++
+  }
+  check(count, 'tokens', 'sqlDefinitionTokens')
+  check(items, 'items in its lists', 'sqlListedObjects')
+}
+
+/** The work for a node without its children, where `column = value` is about 1. */
+function operationsOf(given: SyntaxNode): number {
+  const node = given as ExpressionSyntax | { readonly kind: 'check' | 'locking' }
+  switch (node.kind) {
+    case 'binary':
+      if (node.operator === 'and' || node.operator === 'or') return 0
+      return COMPARISONS.has(node.operator) ? 0.75 : 2
+    case 'column':
+      return 0.5
+    case 'row':
+      return node.items.length / 5
+    case 'unary':
+      return node.operand.kind === 'literal' ? 0.75 : 1.5
+    case 'call':
+      // The statement CALL has the same kind.
+      return 'args' in node && node.args.length > 0 ? 1.5 + 0.75 * node.args.length : 0.5
+    case 'cast':
+      // Drivers write a cast after each value of a long list, and those casts share one expression.
+      return node.operand.kind === 'literal' || node.operand.kind === 'parameter' ? 0.1 : 1
+    case 'in':
+      if ('kind' in node.items) return 1
+      // Each field of a row is compared with that of each item. PostgreSQL's stack overflows below 8,000 pairs.
+      return node.items.length * (node.operand.kind === 'row' ? node.operand.items.length : ITEM_OPERATIONS)
+    case 'array':
+      return 1 + ITEM_OPERATIONS * node.items.length
+    case 'locking':
+    case 'check':
+      return 5
+    default:
+      return OTHER_OPERATORS.has(node.kind) ? 2 : 0
+  }
+}
