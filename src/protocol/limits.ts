@@ -58,7 +58,7 @@ export const limits = {
   /** Size of a JSON request body for /v1/batch, /v1/txn and /v1/command. */
   jsonBodyBytes: 32 * MiB,
   /** Values in a JSON body or a patched value. An array, an object and a number such as `1.10` count as four. */
-  jsonValues: 3_000_000,
+  jsonValues: 5_000_000,
   /** Different member names in it. */
   jsonNames: 250_000,
   /** Its nesting depth. */
