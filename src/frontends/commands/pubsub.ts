@@ -1,10 +1,12 @@
 /** PUBLISH, SPUBLISH and PUBSUB. The first two count the subscribers of this node, and PUBSUB those of the cluster. */
 import { commandTable } from '../../engine/commands/command-table.ts'
 import { must } from '../../lib/assert.ts'
+import type { ByteReader } from '../../lib/byte-reader.ts'
+import { ByteWriter } from '../../lib/byte-writer.ts'
+import type { LongWork } from '../../lib/long-work.ts'
 import { mapKey } from '../../lib/string-map.ts'
 import { limits } from '../../protocol/limits.ts'
 import { arrayReply, bulkReply, integerReply, isErrorReply, simpleReply } from '../../protocol/reply.ts'
-import { arrayElements, integerOf } from '../../protocol/reply-elements.ts'
 import type { FrontendContext } from '../context.ts'
 import {
   blockUntilReply,
@@ -13,7 +15,7 @@ import {
   type RedisClient,
   type RemotePart,
 } from '../local-command.ts'
-import type { CensusQuestion } from '../push/pubsub/census.ts'
+import { type CensusMerge, type CensusQuestion, STEP_NAMES } from '../push/pubsub/census.ts'
 import { wrongSubcommand } from '../resp/errors.ts'
 
 const HELP = [
@@ -83,7 +85,7 @@ function listing(name: string, kind: 'channel' | 'shard', since: string, summary
     summary,
     run: (client, args, frontend) => {
       if (args.length > 1) return wrongSubcommand('pubsub', name)
-      return survey(client, frontend, { action: 'list', kind, args }, (lists) => arrayReply(distinct(lists)))
+      return survey(client, frontend, { action: 'list', kind, args }, nameList)
     },
   })
 }
@@ -95,12 +97,10 @@ function counting(name: string, kind: 'channel' | 'shard', since: string, summar
     since,
     summary,
     run: (client, args, frontend) => {
-      const channels = args.map(bulkReply)
-      return survey(client, frontend, { action: 'count', kind, args }, (counts) => {
-        const total = (at: number): number =>
-          counts.reduce((sum, own) => sum + integerOf(own[at] as Buffer), 0)
-        return arrayReply(channels.flatMap((channel, at) => [channel, integerReply(total(at))]))
-      })
+      const { length } = args
+      return survey(client, frontend, { action: 'count', kind, args }, (answers, channels) =>
+        totals(length, answers, channels),
+      )
     },
   })
 }
@@ -119,9 +119,7 @@ export const pubsub = localCommand('pubsub', {
       since: '2.8.0',
       summary: 'Returns the number of patterns that have subscribers.',
       run: (client, _args, frontend) =>
-        survey(client, frontend, { action: 'list', kind: 'pattern', args: [] }, (lists) =>
-          integerReply(distinct(lists).length),
-        ),
+        survey(client, frontend, { action: 'list', kind: 'pattern', args: [] }, nameCount),
     }),
     listing('shardchannels', 'shard', '7.0.0', 'Lists the shard channels that have subscribers.'),
     counting('shardnumsub', 'shard', '7.0.0', 'Returns the number of subscribers to each shard channel.'),
@@ -136,23 +134,46 @@ export const pubsub = localCommand('pubsub', {
   ],
 })
 
-/** Clients add up the replies of the shards' ports, so those report only their own subscribers (M17). */
 function survey(
   client: RedisClient,
   { pushes: { census } }: FrontendContext,
   question: CensusQuestion,
-  merge: (answers: readonly (readonly Buffer[])[]) => Buffer,
-): Buffer | null {
-  const replyOf = (answers: readonly Buffer[]): Buffer =>
-    answers.find(isErrorReply) ?? merge(answers.map((answer) => must(arrayElements(answer), 'census')))
-  const { shard } = client.session
-  const nodes = shard === undefined ? census.otherNodes : []
-  if (nodes.length === 0) return replyOf([census.answerHere(question, shard)])
-  const answer = blockUntilReply(client)
-  census.ask(question, nodes, (answers) => answer(replyOf(answers)))
+  merge: CensusMerge,
+): null {
+  void census.ask(question, client.session.shard, merge).then(blockUntilReply(client))
   return null
 }
 
-function distinct(lists: readonly (readonly Buffer[])[]): readonly Buffer[] {
-  return [...new Map(lists.flat().map((name) => [mapKey(name), name])).values()]
+function* totals(count: number, answers: readonly ByteReader[], channels: ByteReader): LongWork<Buffer> {
+  const reply = new ByteWriter()
+  reply.raw(Buffer.from(`*${2 * count}\r\n`))
+  for (let done = 1; done <= count; done++) {
+    reply.raw(bulkReply(channels.bytes()))
+    reply.raw(integerReply(answers.reduce((sum, answer) => sum + answer.u32(), 0)))
+    if (done % STEP_NAMES === 0) yield
+  }
+  return reply.finish()
+}
+
+/** Returns the number of distinct names, and their bulk strings. */
+function* distinct(answers: readonly ByteReader[]): LongWork<[count: number, names: Buffer]> {
+  const [seen, names] = [new Set<string>(), new ByteWriter()]
+  for (const answer of answers)
+    for (let done = 1; !answer.isAtEnd; done++) {
+      const name = answer.bytes()
+      const { size } = seen
+      if (seen.add(mapKey(name)).size > size) names.raw(bulkReply(name))
+      if (done % STEP_NAMES === 0) yield
+    }
+  return [seen.size, names.finish()]
+}
+
+function* nameList(answers: readonly ByteReader[]): LongWork<Buffer> {
+  const [count, names] = yield* distinct(answers)
+  return Buffer.concat([Buffer.from(`*${count}\r\n`), names])
+}
+
+function* nameCount(answers: readonly ByteReader[]): LongWork<Buffer> {
+  const [count] = yield* distinct(answers)
+  return integerReply(count)
 }

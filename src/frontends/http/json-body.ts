@@ -10,6 +10,7 @@ import {
 import { atOnce, type LongWork } from '../../lib/long-work.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { FrontendContext } from '../context.ts'
+import { inSlices } from '../in-slices.ts'
 import type { ApiCall } from './call.ts'
 import { ProblemError } from './problem.ts'
 
@@ -95,28 +96,9 @@ function inTurn<Result>(frontend: FrontendContext, length: number, work: LongWor
   const run = async (): Promise<Result> => {
     if (frontend.config.hasHeapRoom?.(Math.min(length * PARSED_BYTES, PARSED_BYTES_MAX)) === false)
       throw new ProblemError('OVERLOADED', `the node has too little free memory for ${length} bytes of JSON`)
-    return inSlices(frontend, work)
+    return inSlices(frontend.executor.scheduler, work)
   }
   return new Promise((resolve, reject) =>
     frontend.longJson.add((finished) => void run().then(resolve, reject).then(finished)),
   )
-}
-
-/** Work that never pauses does not wait for the scheduler. */
-export function inSlices<Result>({ executor }: FrontendContext, work: LongWork<Result>): Promise<Result> {
-  return new Promise((resolve, reject) => {
-    const advance = (hasTime: () => boolean): 'again' | 'done' => {
-      try {
-        let step = work.next()
-        while (step.done !== true && hasTime()) step = work.next()
-        if (step.done !== true) return 'again'
-        resolve(step.value)
-      } catch (error) {
-        reject(error)
-      }
-      return 'done'
-    }
-    if (advance(() => false) === 'again')
-      executor.scheduler.wake({ step: (slice) => advance(() => slice.hasTime()) })
-  })
 }

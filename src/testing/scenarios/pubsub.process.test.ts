@@ -1,5 +1,7 @@
 /** Tests of pub/sub across a cluster and through leader failures, with real clients. */
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { createConnection } from 'node:net'
 import { test } from 'node:test'
 import { RespTestClient } from '../clients/resp-client.ts'
 import { sized } from '../extended.ts'
@@ -49,5 +51,34 @@ test('PUBSUB reports the subscribers of all nodes that are reachable', () =>
       assert.equal(await ask('PUBSUB NUMSUB all'), 'all :1')
     } finally {
       for (const one of [client, ...subscribers]) one.close()
+    }
+  }))
+
+test('a PUBSUB with the most channels delays no other client, and leaves out no node', () =>
+  withCluster({}, async (cluster) => {
+    const connect = (node: number): Promise<RespTestClient> =>
+      RespTestClient.connect(cluster.node(node).options.redisPort)
+    const [pinging, subscriber] = await Promise.all([connect(0), connect(1)])
+    const asking = createConnection(cluster.node(0).options.redisPort, '127.0.0.1')
+    try {
+      await subscriber.text('SUBSCRIBE', 'a')
+      const count = 1_000_000
+      const request = `*${count + 2}\r\n$6\r\nPUBSUB\r\n$6\r\nNUMSUB\r\n${'$1\r\na\r\n'.repeat(count)}`
+      const startMs = performance.now()
+      let [isDone, longestMs] = [false, 0]
+      asking.write(request)
+      const reply = once(asking, 'data').finally(() => (isDone = true))
+      while (!isDone) {
+        const sentMs = performance.now()
+        await pinging.text('PING')
+        longestMs = Math.max(longestMs, performance.now() - sentMs)
+      }
+      // The bound is relative, so that it holds on a busy machine.
+      assert.ok(longestMs < (performance.now() - startMs) / 2, `a PING took ${longestMs} ms`)
+      // A node that answers too late is an error.
+      assert.match(`${await reply}`.slice(0, 30), /^\*2000000\r\n\$1\r\na\r\n:1\r|^-LOADING/)
+    } finally {
+      asking.destroy()
+      for (const one of [pinging, subscriber]) one.close()
     }
   }))

@@ -5,8 +5,8 @@ import type { Upload, UploadedFile, UsableParts } from '../../../api/files.ts'
 import type { StatementError } from '../../../api/sql.ts'
 import { type Json, readJson } from '../../../lib/exact-json.ts'
 import { limits } from '../../../protocol/limits.ts'
+import { inSlices } from '../../in-slices.ts'
 import type { HttpCall } from '../call.ts'
-import { inSlices } from '../json-body.ts'
 import { badRequest, ProblemError, quoted } from '../problem.ts'
 import { SqlHttpError, statementFailure } from '../sql/failures.ts'
 import { sqlBodyOf } from '../sql/request-body.ts'
@@ -86,7 +86,10 @@ function membersOf(texts: ReadonlyMap<string, string>): Record<string, Json> {
 /** See FileService.usableParts(). Throws if one of the text parts so far is invalid. */
 async function usableParts(call: HttpCall, texts: ReadonlyMap<string, string>): Promise<UsableParts> {
   // These defaults are valid with any other parts.
-  const body = await inSlices(call.frontend, sqlBodyOf({ sql: '', dialect: 'postgres', ...membersOf(texts) }))
+  const body = await inSlices(
+    call.frontend.executor.scheduler,
+    sqlBodyOf({ sql: '', dialect: 'postgres', ...membersOf(texts) }),
+  )
   const preview = {
     text: texts.get('sql'),
     parameters: texts.has('params') ? body.parameters : undefined,

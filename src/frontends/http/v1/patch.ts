@@ -8,8 +8,9 @@ import { isJsonObject, type Json, JsonNumber, setMember, writeJsonInSteps } from
 import type { KvExpiry, KvIdempotency, KvRequest } from '../../../protocol/kv.ts'
 import type { KvCollection, KvItem } from '../../../protocol/kv-reply.ts'
 import { limits } from '../../../protocol/limits.ts'
+import { inSlices } from '../../in-slices.ts'
 import type { HttpCall } from '../call.ts'
-import { clientJson, inSlices } from '../json-body.ts'
+import { clientJson } from '../json-body.ts'
 import { ProblemError } from '../problem.ts'
 import { conditionsOf, etagOf, isMatch, isNoneMatchHit, type Preconditions } from './conditions.ts'
 import { change, expiryOf, failedCondition, keyOf, neverHolds, noBytes, noSuchKey } from './key.ts'
@@ -118,7 +119,9 @@ function refusalAt(
 async function patched(call: HttpCall, item: KvItem, patch: Json): Promise<Buffer | null> {
   const document = await parseJson(call, item.value ?? Buffer.alloc(0))
   if (document === undefined || isTooDeep(document)) return null
-  const value = Buffer.from(await inSlices(call.frontend, writeJsonInSteps(mergePatch(document, patch))))
+  const value = Buffer.from(
+    await inSlices(call.frontend.executor.scheduler, writeJsonInSteps(mergePatch(document, patch))),
+  )
   return value.length > limits.valueBytes ? null : value
 }
 
