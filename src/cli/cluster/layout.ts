@@ -10,6 +10,7 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { type CacheFlagValues, cacheFlagsOf } from '../../server/cache-fields.ts'
+import { PASSWORD_MARKER } from '../../server/password-marker.ts'
 import { CliError, exitCodes, usageError } from '../exit.ts'
 
 export const DEFAULT_CLUSTER_DIRECTORY = './kvorum-data/cluster'
@@ -59,6 +60,8 @@ export interface ClusterLayout {
   readonly cacheFlags?: CacheFlagValues | undefined
   /** The user did not choose the PostgreSQL ports, so a start replaces those that are in use. */
   readonly canMovePostgres?: boolean
+  /** Only a layout of release 18 has it, and it is not saved again: the nodes' directories record it instead. */
+  readonly hadPassword?: boolean | undefined
 }
 
 /** The user's flags. An absent one means the saved value, or the default. */
@@ -119,6 +122,7 @@ export function loadLayout(folder: string): ClusterLayout | null {
     shards: saved.shards,
     compat,
     canMovePostgres: saved.canMovePostgres === true,
+    hadPassword: saved.hadPassword,
     cacheFlags: saved.cacheFlags,
   }
 }
@@ -129,6 +133,7 @@ interface SavedLayout {
   readonly compat: string | null
   readonly shards?: number
   readonly canMovePostgres?: boolean
+  readonly hadPassword?: boolean
   readonly cacheFlags?: CacheFlagValues
 }
 
@@ -149,6 +154,9 @@ export function requireLayout(folder: string): ClusterLayout {
 /** Writes a temporary file and renames it, so a crash leaves either the old or the new layout. */
 export function saveLayout(layout: ClusterLayout): void {
   mkdirSync(layout.folder, { recursive: true })
+  if (layout.hadPassword)
+    for (const data of layout.nodes.map((node) => dataDirectory(layout, node)).filter(existsSync))
+      writeFileSync(join(data, PASSWORD_MARKER), '', { flush: true })
   const path = layoutFile(layout)
   const { compat, canMovePostgres, shards, cacheFlags, nodes } = layout
   const saved = { version: LAYOUT_VERSION, compat, canMovePostgres, shards, cacheFlags, nodes }

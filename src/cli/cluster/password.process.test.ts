@@ -1,5 +1,7 @@
 /** Tests that a local cluster does not lose its password silently. */
 import assert from 'node:assert/strict'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { test } from 'node:test'
 import { freePorts } from '../../testing/free-ports.ts'
 import { withTemporaryFolder } from '../../testing/processes/temporary-folder.ts'
@@ -19,6 +21,12 @@ test('R19: a node that had a password does not start without one, until that is 
     assert.equal(await isRefused({ KVORUM_PASSWORD: 'tea-for-two' }), false)
     assert.equal(await isRefused({}), true)
     assert.equal(await isRefused({ KVORUM_PUBLISHED_ON: '127.0.0.1' }), true)
+    assert.equal(await isRefused({}, '--', '--insecure'), false)
+    assert.equal(await isRefused({}), false)
+    // Release 18 recorded it in the layout alone.
+    const layout = join(cwd, 'kvorum-data/cluster/cluster.json')
+    writeFileSync(layout, JSON.stringify({ ...JSON.parse(readFileSync(layout, 'utf8')), hadPassword: true }))
+    assert.equal(await isRefused({}), true)
     assert.equal(await isRefused({}, '--', '--insecure'), false)
     assert.equal(await isRefused({}), false)
   }))
