@@ -23,7 +23,9 @@ export function ticketAgeMs(): number {
 
 /** fetch() for all requests to the local node, which accepts the cookie only with this header. */
 export function consoleFetch(url: string, init: RequestInit): Promise<Response> {
-  return fetch(url, { ...init, headers: { ...init.headers, 'x-kvorum-console': '1' } })
+  // Without the second header, `classic` would send NaN and the infinities as null.
+  const headers = { ...init.headers, 'x-kvorum-console': '1', 'x-kvorum-non-finite': 'strings' }
+  return fetch(url, { ...init, headers })
 }
 
 export async function logIn(user: string, password: string): Promise<void> {

@@ -95,6 +95,14 @@ describe('the pages of SQL and accounts', { skip: skipWithoutBrowser }, () => {
     await visit.screenshot('sql')
   })
 
+  test('NaN and the infinities are not shown as NULL', async () => {
+    await press('classic')
+    await give("SELECT CAST('NaN' AS DOUBLE) a, CAST('-inf' AS FLOAT) b")
+    await sees('1 row')
+    assert.deepEqual(await cells(), ['NaN', '-Infinity'])
+    await press('postgres')
+  })
+
   test('several statements have their results, and large ones come part by part', async () => {
     await give(`SELECT repeat('a', 3000) AS plan; SELECT id FROM shop."order"`)
     await sees('200 of 450 shown')
