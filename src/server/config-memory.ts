@@ -58,8 +58,8 @@ export function fitMemory(
     problems.push(`Invalid value '${flag.text}' for ${flag.name}: expected at least ${least}${cover}`)
   else if (heapBytes >= LEAST_HEAP_BYTES)
     problems.push(
-      `The container or machine has ${inMiB(limitBytes)} of memory. Three quarters of it are the default of --memory, ` +
-        `which must be at least ${least}${cover}. Give it more memory, or set --memory`,
+      `The container or machine has ${inMiB(limitBytes)} of memory. Three quarters of it are the default ` +
+        `of --memory, which must be at least ${least}${cover}. Give it more memory, or set --memory`,
     )
   return { values, derived }
 }
