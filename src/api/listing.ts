@@ -24,6 +24,8 @@ export interface PageOptions {
   readonly maxBytes: number
   /** Omits the values. They are read anyway, because a record is stored in one piece. */
   readonly keysOnly: boolean
+  /** Gives each leased key the end of its lease as its expiry time. Every page then scans the keys of all leases. */
+  readonly withLeaseEnds?: boolean | undefined
 }
 
 export interface ListingEntry {

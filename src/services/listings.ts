@@ -13,16 +13,20 @@ import type {
   ListingPage,
   PageOptions,
 } from '../api/listing.ts'
-import { recordRange, userKeyOf } from '../engine/keyspace/keys.ts'
+import { recordKey, recordPrefix, recordRange, userKeyOf } from '../engine/keyspace/keys.ts'
 import { KeyRecord } from '../engine/keyspace/records.ts'
 import type { WallTime } from '../engine/keyspace/wall-time.ts'
 import { itemOf } from '../engine/kv/kv-item.ts'
+import { decodeLease, leaseRow } from '../engine/leases/lease.ts'
+import { LEASED_KEY_ROWS, parseLeasedKeyRow } from '../engine/leases/leased-keys.ts'
+import { must } from '../lib/assert.ts'
 import { fromByteString, toByteString } from '../lib/bytes.ts'
 import { errorCode } from '../lib/coded-error.ts'
 import type { Scheduler } from '../lib/scheduler.ts'
+import { StringMap } from '../lib/string-map.ts'
 import { limits } from '../protocol/limits.ts'
 import { META_GROUP } from '../protocol/shards.ts'
-import type { PinnedState, Row, ScanRange } from '../storage/lsm/types.ts'
+import type { PinnedState, Row, ScanRange, VisitValue } from '../storage/lsm/types.ts'
 
 export class Listings {
   readonly #groupOf: (id: number) => Group | undefined
@@ -102,10 +106,41 @@ class Page {
     physicalDatabase: number,
     done: (page: ListingPage | 'gone' | 'damaged') => void,
   ): void {
-    pinned.scan(this.#range(physicalDatabase), this.#visit, (error) => {
+    const finish = (error: Error | null): void => {
       if (error === null) return done({ entries: this.#entries, next: this.#next })
       const code = errorCode(error)
       done(code === 'GONE' || code === 'CLOSED' ? 'gone' : 'damaged')
+    }
+    pinned.scan(this.#range(physicalDatabase), this.#visit, (error) => {
+      if (error !== null || this.#options.withLeaseEnds !== true) finish(error)
+      else this.#addLeaseEnds(pinned, physicalDatabase, finish)
+    })
+  }
+
+  /** A record does not name its lease, so the keys of all leases are searched for those of this page. */
+  #addLeaseEnds(pinned: PinnedState, physicalDatabase: number, done: (error: Error | null) => void): void {
+    const entries = this.#entries
+    const prefix = recordPrefix(physicalDatabase)
+    const places = new StringMap<number>()
+    for (const [at, { key }] of entries.entries()) places.set(recordKey(prefix, key), at)
+    const leased: { readonly at: number; readonly lease: number }[] = []
+    const find = (row: Row): boolean => {
+      const { lease, physicalKey, modRevision } = parseLeasedKeyRow(row)
+      const at = places.get(physicalKey)
+      if (at !== undefined && entries[at]?.item.modRevision === modRevision) leased.push({ at, lease })
+      return true
+    }
+    pinned.scan({ ...LEASED_KEY_ROWS, reverse: false }, find, (error) => {
+      if (error !== null || leased.length === 0) return done(error)
+      const rows = leased.map(({ lease }) => leaseRow(lease))
+      const setExpiry: VisitValue = (bytes, index) => {
+        const { at, lease } = must(leased[index], 'leased key')
+        const { key, item } = must(entries[at], 'entry')
+        const endsAt = this.#wallTime.toWall(decodeLease(lease, must(bytes, 'lease of a key')).endsAt)
+        entries[at] = { key, item: { ...item, expiresAt: Math.min(item.expiresAt || endsAt, endsAt) } }
+        return true
+      }
+      pinned.lookUp(rows, setExpiry, done)
     })
   }
 

@@ -50,6 +50,31 @@ describe('export, then import', () => {
     assert.deepEqual(await keysIn(node), wanted)
   })
 
+  test('lets a lock and other leased keys expire when their lease would have', async () => {
+    const post = async (path: string, body: object): Promise<{ id: number; lease: number }> => {
+      const headers = { 'content-type': 'application/json' }
+      const response = await fetch(http(`../${path}`), {
+        method: 'POST',
+        headers,
+        body: JSON.stringify(body),
+      })
+      return (await response.json()) as { id: number; lease: number }
+    }
+    const lock = `job#${'a'.repeat(32)}`
+    const { lease } = await post('locks', { key: lock, value: '', ttl: '10m' })
+    const { id } = await post('leases', { ttl: '20m' })
+    for (const path of [`held?lease=${id}`, `left?lease=${id}`, 'left', `held?lease=${id}&db=1`, 'held?db=1'])
+      await fetch(http(path), { method: 'PUT', body: 'v' })
+    await bench.export('leased.jsonl')
+    for (const one of [id, lease]) await fetch(http(`../leases/${one}`), { method: 'DELETE' })
+    await node.command('FLUSHALL')
+    await bench.import(bench.path('leased.jsonl'))
+    const minutesOf = async (path: string): Promise<number> =>
+      Math.ceil(Number((await fetch(http(path))).headers.get('x-kvorum-ttl-ms')) / 60_000)
+    const paths = [encodeURIComponent(lock), 'held', 'left', 'held?db=1']
+    assert.deepEqual(await Promise.all(paths.map(minutesOf)), [10, 20, 0, 0])
+  })
+
   test('keeps function libraries in RDB, and names them where it cannot', async () => {
     await node.command('FUNCTION', 'LOAD', LIBRARY)
     assert.deepEqual((await bench.export('code.rdb')).warnings, [])

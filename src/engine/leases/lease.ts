@@ -40,8 +40,15 @@ export interface StoredLease {
 
 /** The stored lease, expired or not. */
 export function storedLease({ rows }: CommandContext, id: number): StoredLease | null {
-  const bytes = rows.get(LEASE + bigEndian64(id))
-  if (bytes === null) return null
+  const bytes = rows.get(leaseRow(id))
+  return bytes === null ? null : decodeLease(id, bytes)
+}
+
+export function leaseRow(id: number): ByteString {
+  return LEASE + bigEndian64(id)
+}
+
+export function decodeLease(id: number, bytes: Buffer): StoredLease {
   const reader = new ByteReader(bytes)
   return {
     id,
@@ -70,14 +77,14 @@ export function saveLease({ rows }: CommandContext, lease: StoredLease, before: 
   writer.u32(lease.keyBytes)
   writer.text(lease.owner)
   writer.raw(fromByteString(lease.firstKey))
-  rows.put(LEASE + bigEndian64(lease.id), writer.finish())
+  rows.put(leaseRow(lease.id), writer.finish())
   if (before?.endsAt === lease.endsAt) return
   if (before !== null) rows.putIndex(endRow(before), null)
   rows.putIndex(endRow(lease), NOTHING)
 }
 
 export function removeLease({ rows }: CommandContext, lease: StoredLease): void {
-  rows.put(LEASE + bigEndian64(lease.id), null)
+  rows.put(leaseRow(lease.id), null)
   rows.putIndex(endRow(lease), null)
 }
 

@@ -1,5 +1,5 @@
 /** Leased keys: attaching keys to a lease, finding those still attached, and deleting them. lease.ts has the layout. */
-import { bigEndian32, bigEndian64, readBigEndian32 } from '../../lib/big-endian.ts'
+import { bigEndian32, bigEndian64, readBigEndian32, readBigEndian64 } from '../../lib/big-endian.ts'
 import { type ByteString, readU64, writeU64 } from '../../lib/bytes.ts'
 import { limits } from '../../protocol/limits.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
@@ -33,8 +33,13 @@ function prefixOf(id: number): ByteString {
 export const LEASED_KEY_ROWS = { from: KEYS, to: `${bigEndian32(0)}\x0d` } as const
 
 /** The key is leased for as long as it has this revision. */
-export function parseLeasedKeyRow({ key, value }: Row): { physicalKey: ByteString; modRevision: number } {
-  return { physicalKey: key.slice(KEYS.length + 8), modRevision: readU64(value, 0) }
+export function parseLeasedKeyRow({ key, value }: Row): {
+  lease: number
+  physicalKey: ByteString
+  modRevision: number
+} {
+  const lease = readBigEndian64(key, KEYS.length)
+  return { lease, physicalKey: key.slice(KEYS.length + 8), modRevision: readU64(value, 0) }
 }
 
 /** Every key that has a row under the lease, in row order. */

@@ -35,12 +35,12 @@ export function remoteListing(
   return {
     revision,
     timeMs,
-    page({ from, to, reverse, limit, maxBytes, keysOnly }, done) {
+    page({ from, to, reverse, limit, maxBytes, keysOnly, withLeaseEnds }, done) {
       if (isOver) return clock.defer(() => done('gone'))
       const writer = new ByteWriter()
       pending.set(++pages, done)
       writer.u32(pages)
-      writer.text(JSON.stringify({ reverse, limit, maxBytes, keysOnly }))
+      writer.text(JSON.stringify({ reverse, limit, maxBytes, keysOnly, withLeaseEnds }))
       writer.bytes(from)
       writeBound(writer, to)
       tunnel.send([writer.finish()])

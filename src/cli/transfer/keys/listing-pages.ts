@@ -6,7 +6,8 @@ import { bytesOf, type TextOrBytes } from './key-record.ts'
 const PAGE_KEYS = 5_000
 /** The most key bytes put in a URL, where each byte may take three characters. */
 const URL_KEY_BYTES = 4_000
-const GONE = 410
+const [BAD_REQUEST, GONE] = [400, 410]
+const LEASE_TTL = 'lease_ttl'
 
 /** An item of GET /v1/kv. */
 export interface ListedKeyJson {
@@ -37,18 +38,25 @@ export async function* listingPages(
   const prefix = options.prefix.subarray(0, URL_KEY_BYTES)
   const isWithin = (item: ListedKeyJson): boolean =>
     prefix.equals(bytesOf(keyOf(item)).subarray(0, prefix.length))
+  // A copy has no lease, so a lock would be held for good unless it expires with its lease.
+  let flag = isKeysOnly ? '&keys_only' : `&${LEASE_TTL}`
   let last: Buffer | null = null
   let cursor: string | null = null
   for (let isRestarted = false; ;) {
     const start = (last ?? prefix).toString('hex', 0, URL_KEY_BYTES).replace(/../g, '%$&')
     const range = last === null ? `prefix=${start}` : `start=${start}`
-    const first = `db=${database}&${range}${isKeysOnly ? '&keys_only' : ''}`
+    const first = `db=${database}&${range}${flag}`
     const query: string = cursor === null ? first : `cursor=${encodeURIComponent(cursor)}`
     const { status, text } = await link.get(`/v1/kv?${query}&limit=${PAGE_KEYS}`)
     if (status === GONE) {
       onBreak()
       cursor = null
       isRestarted = last !== null
+      continue
+    }
+    // A node before cluster version 19 does not know the parameter.
+    if (status === BAD_REQUEST && flag !== '' && text.includes(LEASE_TTL)) {
+      flag = ''
       continue
     }
     if (status !== 200) throw new CliError(exitCodes.failed, `Cannot list keys: ${refusalIn(text).reason}`)

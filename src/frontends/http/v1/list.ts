@@ -18,7 +18,7 @@ import { itemJson } from './values.ts'
 
 const DEFAULT_LIMIT = 100
 /** The cursor fixes these parameters, so repeating them could only contradict it. */
-const FIXED = ['prefix', 'start', 'end', 'reverse', 'keys_only', 'db', 'consistency'] as const
+const FIXED = ['prefix', 'start', 'end', 'reverse', 'keys_only', 'lease_ttl', 'db', 'consistency'] as const
 
 export async function listKeys(call: ApiCall, native: NativeApiState): Promise<void> {
   const { query } = call
@@ -30,7 +30,8 @@ export async function listKeys(call: ApiCall, native: NativeApiState): Promise<v
   }
   const reverse = query.flag('reverse')
   const keysOnly = query.flag('keys_only')
-  const page = { ...rangeOf(query), reverse, keysOnly, limit, maxBytes: limits.pageBytes }
+  const withLeaseEnds = query.flag('lease_ttl')
+  const page = { ...rangeOf(query), reverse, keysOnly, withLeaseEnds, limit, maxBytes: limits.pageBytes }
   const database = databaseOf(call)
   const reading = readConsistencyOf(call)
   const room = await call.reservePage(page)

@@ -132,6 +132,7 @@ export const cursor = query(
 )
 export const reverse = query('reverse', 'Lists keys in descending order.', flag)
 export const keysOnly = query('keys_only', 'Omits the values.', flag)
+export const leaseTtl = query('lease_ttl', "Shows the end of a key's lease as its expiry time.", flag)
 export const after = query(
   'after',
   'Resumes after this event ID or revision. By default, only new changes are sent.',

@@ -153,6 +153,7 @@ const keyRoutes: readonly ApiRoute[] = [
       parameters.cursor,
       parameters.reverse,
       parameters.keysOnly,
+      parameters.leaseTtl,
       ...reading,
     ],
     body: null,
