@@ -129,7 +129,7 @@ function consume(slot: string): string {
 
 async function useSlot(port: number, part: Part): Promise<void> {
   await run(port, part, 'INSERT INTO news VALUES (3)')
-  assert.equal(await run(port, part, consume(part)), 'B;R;Ifirst;C;B;Usecond;D;C;B;Mthird;C;B;T;C;B;R;I;C')
+  assert.equal(await run(port, part, consume(part)), 'B;R;Ifirst;C;B;Usecond;D;C;B;Mthird;C;B;R;T;C;B;R;I;C')
 }
 
 async function assertSlotLost(port: number, part: Part): Promise<void> {
