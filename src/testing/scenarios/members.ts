@@ -50,7 +50,9 @@ export function members(options: MembersOptions): Promise<MembersReport> {
       askKvorum(cluster.node(1), 'node', 'replace', 'n3', 'n3', peerAddress(three)),
     )
     await three.ready()
-    assert.deepEqual(await voterNames(three), ['n1', 'n2', 'n3'])
+    // The leader has left the joint configuration, but the new node may not have applied that yet.
+    assert.deepEqual(await voterNames(one), ['n1', 'n2', 'n3'])
+    await until('n3 to know the voters', async () => (await voterNames(three)).join() === 'n1,n2,n3')
     await throttled(() => data.verify(three))
     await servesWhile(load, one)
     await askKvorum(three, 'node', 'remove', 'n2')
