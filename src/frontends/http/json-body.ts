@@ -21,7 +21,7 @@ const LIMIT_NAMES = { depth: 'jsonDepth', values: 'jsonValues', names: 'jsonName
 const SHORT_LENGTH = 64 * 1024
 /** The heap that parsing takes for each byte of a text, and for any text within the bounds. */
 const PARSED_BYTES = 32
-const PARSED_BYTES_MAX = 160 * 1024 * 1024
+const PARSED_BYTES_MAX = 240 * 1024 * 1024
 
 /** Whether the body needs longJsonBody(). Other calls must start their commands at once, to keep their order. */
 export function hasLongBody(call: ApiCall): boolean {
