@@ -219,7 +219,7 @@ export const limits = {
   sqlDefinitionTokens: 30_000,
   /** Items of a select list, RETURNING, ORDER BY, GROUP BY, DISTINCT ON, PARTITION BY or WINDOW, as in PostgreSQL. */
   sqlTargetEntries: 1_664,
-  /** Objects that one statement such as DROP, TRUNCATE or GRANT names, and parameters that PREPARE declares. */
+  /** Objects that one DROP, TRUNCATE or GRANT names, actions in one ALTER TABLE, and parameters of PREPARE. */
   sqlListedObjects: 5_000,
   /** Operations in a statement: `a = 1` is 1.25, `a + 1` 2.5, an item of IN 0.3. In DDL, six times that. */
   sqlOperations: 20_000,
@@ -355,8 +355,6 @@ export const limits = {
   sqlForeignKeys: 128,
   /** Foreign keys that reference one table. */
   sqlReferences: 2_000,
-  /** Actions in one ALTER TABLE. */
-  sqlAlterActions: 5_000,
   /** Characters in the query of a view. */
   sqlViewLength: 100_000,
   /** Views in a chain in which each reads the next. */

@@ -77,9 +77,9 @@ test('Q11: a short text cannot make a huge plan', async () => {
   const node = new SqlNode()
   await node.rows(`CREATE TABLE w (id INT PRIMARY KEY, ${list(900, (at) => `c${at} INT`)})`)
   const sum = `GREATEST(${list(2_000, () => 'id')})`
+  await assert.rejects(node.rows(`SELECT ${list(1_000, () => '*')} FROM w`), { code: 'TOO_MANY_TARGETS' })
   for (const text of [
-    `SELECT ${list(100_000, () => '*')} FROM w`,
-    `SELECT ${sum} FROM w ORDER BY ${list(50_000, () => '1')}`,
+    `SELECT ${sum} FROM w ORDER BY ${list(limits.sqlTargetEntries, () => '1')}`,
     `SELECT ${list(100, () => 'id = ANY($1)')} FROM w`,
   ]) {
     await assert.rejects(
@@ -125,8 +125,13 @@ test('Q8: values that would not fit into a log entry are refused before it is bu
   await assert.rejects(node.rows(text, 'x'.repeat(1_000_000)), { code: 'WRITE_TOO_LARGE' })
 })
 
-test('Q11: a row is refused before escapes make it too large for the answer', async () => {
-  await assert.rejects(new SqlNode().rows('SELECT REPEAT(CHR(1), 12000000)'), { code: 'QUERY_TOO_LARGE' })
+test('Q11: a row may exceed the memory of a query, but is refused before it exceeds that of any row', async () => {
+  const node = new SqlNode()
+  await node.rows(
+    "CREATE TABLE t (k INT PRIMARY KEY, a TEXT); INSERT INTO t VALUES (1, REPEAT('x', 12000000))",
+  )
+  assert.equal((await node.rows(`SELECT ${list(6, () => 'a')} FROM t`)).length, 1)
+  await assert.rejects(node.rows(`SELECT ${list(17, () => 'a')} FROM t`), { code: 'MEMORY_LIMIT' })
 })
 
 test('Q13: a live query whose row exceeds the limits ends, and the write and other queries go on', async () => {

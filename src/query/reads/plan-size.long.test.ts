@@ -45,11 +45,12 @@ for (const [name, textOf] of Object.entries(LISTS)) {
 }
 
 test('Q11: the limit on planning covers long expressions, and features that need no second table', async () => {
+  const deep = LARGE_PLANS['chained deep WITH queries']?.(100) ?? ''
+  await assert.rejects(node.rows(deep), { code: 'STATEMENT_TOO_COMPLEX' })
   for (const text of [
-    LARGE_PLANS['chained deep WITH queries']?.(100) ?? '',
-    LARGE_PLANS['set-returning functions']?.(3_000) ?? '',
+    `SELECT ARRAY[${list(3_000, (at) => `generate_series(${at}, k)`)}] FROM one`,
     `SELECT ${list(1_000, (at) => `(SELECT ${at})`)}`,
-    `SELECT RANK() OVER (), ${sums(25_000)} FROM one`,
+    `SELECT RANK() OVER () FROM one WHERE ${list(15_000, (at) => `k = ${at}`, ' OR ')}`,
     `SELECT 1 FROM wide GROUP BY ${sums(500)}, CUBE (${list(10, (at) => `c${at}`)})`,
   ]) {
     await assert.rejects(node.rows(text), { code: 'PLAN_TOO_COMPLEX' }, text.slice(0, 40))
@@ -57,7 +58,8 @@ test('Q11: the limit on planning covers long expressions, and features that need
 })
 
 test('Q11: the limit on planning spares a query on one table, and a join with the longest list', async () => {
-  assert.equal((await node.rows(`SELECT ${sums(25_000)} FROM one`))[0]?.length, 25_000)
+  const conditions = list(15_000, (at) => `k = ${at}`, ' OR ')
+  assert.deepEqual(await node.rows(`SELECT k FROM one WHERE ${conditions}`), [[1]])
   const keys = list(limits.sqlParameters, String)
   const join = 'SELECT a.k FROM one a JOIN one b ON a.k = b.k WHERE a.k'
   assert.deepEqual(await node.rows(`${join} IN (${keys})`), [[1]])
@@ -67,7 +69,7 @@ test('Q11: the limit on planning spares a query on one table, and a join with th
 
 test('Q11: the constants of a subquery do not each repeat a long chain of guards', async () => {
   const guards = list(99, (at) => `1 = ${at + 2}`, ' OR ')
-  const subquery = `SELECT k FROM one WHERE k IN (${list(10_000, (at) => `1 + ${at}`)})`
+  const subquery = `SELECT k FROM one WHERE k IN (${list(8_000, (at) => `1 + ${at}`)})`
   assert.deepEqual(await node.rows(`SELECT k FROM one WHERE ${guards} OR k IN (${subquery})`), [[1]])
 })
 

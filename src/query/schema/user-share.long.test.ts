@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'
+import { lowerLimits } from '../../testing/node-sim/transactions/row-limit.ts'
 import { TestAccount } from '../../testing/queries/accounts.ts'
 import { RoleNode } from '../../testing/queries/role-node.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
@@ -70,11 +71,13 @@ test('one table of a user cannot take the schema beyond half of its bytes', asyn
   await assert.rejects(ann(create('b')), /half of .*sqlSchemaBytes/)
 })
 
-test('R20: the checks of a table and the actions of a statement are limited', async () => {
+test('R20: the checks of a table and the actions of a statement are limited', async (t) => {
+  // One statement cannot have as many checks as a table.
+  t.after(lowerLimits({ sqlChecks: 400 }))
   const { node, ann } = await setUp()
   const checks = Array.from({ length: limits.sqlChecks + 1 }, (_, i) => `CONSTRAINT k${i} CHECK (id > 0)`)
   await assert.rejects(ann(`CREATE USER TABLE u (id INT PRIMARY KEY, ${checks})`), /sqlChecks/)
-  await assert.rejects(node.rows(dropColumns(limits.sqlAlterActions + 1)), /sqlAlterActions/)
+  await assert.rejects(node.rows(dropColumns(limits.sqlListedObjects + 1)), /sqlListedObjects/)
 })
 
 const HALF = limits.sqlSchemaBytes / 2

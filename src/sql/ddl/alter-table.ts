@@ -1,6 +1,5 @@
 /** ALTER TABLE: computes the new table definition, and a summary of the changes. */
 
-import { limits } from '../../protocol/limits.ts'
 import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { columnsOf } from '../expression/expression.ts'
@@ -93,13 +92,6 @@ export function alteredTable(
   changes: readonly TableChange[],
   ddl: TableDdlContext,
 ): AlteredTable {
-  if (changes.length > limits.sqlAlterActions) {
-    throw new SqlFailure('SCHEMA_LIMIT', [
-      'actions in one ALTER TABLE',
-      `${limits.sqlAlterActions}`,
-      'sqlAlterActions',
-    ])
-  }
   let altered = next
   const said = new Map<TableChange, string>()
   for (const change of inExecutionOrder(table, changes, dialectOf(ddl))) {
