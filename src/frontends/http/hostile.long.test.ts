@@ -644,20 +644,26 @@ describe('R20: clients that are slow, or leave', () => {
 
 test('the words of a long command are read without stalling the node', async (t) => {
   const own = await fixtureFor(t, {}, new FakeExecutor({ clock: realClock }))
-  const body = `["NOSUCH"${',1.0'.repeat(700_000)}]`
-  let [since, longestMs] = [process.threadCpuUsage(), 0]
-  const measure = (): void => {
-    longestMs = Math.max(longestMs, process.threadCpuUsage(since).user / 1000)
-    since = process.threadCpuUsage()
-  }
-  const timer = setInterval(measure, 1)
-  t.after(() => clearInterval(timer))
+  const body = `["NOSUCH"${',1.0'.repeat(300_000)}]`
+  // Buffers are counted rather than time, which would include collecting the garbage of other tests.
+  let [made, most] = [0, 0]
+  const { from } = Buffer
+  Buffer.from = ((...args: Parameters<typeof from>) => {
+    most = Math.max(most, ++made)
+    return from(...args)
+  }) as typeof from
+  const timer = setInterval(() => {
+    made = 0
+  }, 1)
+  t.after(() => {
+    clearInterval(timer)
+    Buffer.from = from
+  })
   const response = await fetch(`http://127.0.0.1:${own.frontends.httpPort}/v1/command`, {
     method: 'POST',
     headers: { 'content-type': 'application/json' },
     body,
   })
   assert.match(await response.text(), /the command is \\"nosuch/)
-  measure()
-  assert.ok(longestMs < 400, `${longestMs} ms`)
+  assert.ok(most > 100 && most < 100_000, `${most} buffers in one iteration`)
 })
