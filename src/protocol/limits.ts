@@ -219,7 +219,7 @@ export const limits = {
   sqlDefinitionTokens: 30_000,
   /** Items of a select list, RETURNING, ORDER BY, GROUP BY, DISTINCT ON, PARTITION BY or WINDOW, as in PostgreSQL. */
   sqlTargetEntries: 1_664,
-  /** Objects that one DROP, TRUNCATE or GRANT names, actions in one ALTER TABLE, and parameters of PREPARE. */
+  /** Objects that one DROP or TRUNCATE names, actions in one ALTER TABLE, and parameters of PREPARE. */
   sqlListedObjects: 5_000,
   /** Operations in a statement: `a = 1` is 1.25, `a + 1` 2.5, an item of IN 0.3. In DDL, six times that. */
   sqlOperations: 20_000,

@@ -55,3 +55,16 @@ test('a literal with more jsonb than one value can have is refused before it is 
     assert.match(await ask(`SELECT ${literal} IS NULL`), /^54000 JSONB accepts/)
   assert.equal(await ask(`SELECT TRY_CAST('{"${half}","${half}"}' AS jsonb[]) IS NULL`), 't')
 })
+
+test('a leader sends heartbeats while it binds and plans a long statement, and not for a short one', async (t) => {
+  const session = new LocalSession()
+  await session.query('CREATE TABLE pair (a int PRIMARY KEY, b int)')
+  const { mock } = t.mock.method(session.node.executor.group, 'sendHeartbeats')
+  const heartbeats = async (count: number): Promise<number> => {
+    mock.resetCalls()
+    await session.query(`SELECT 1 FROM pair WHERE (a, b) IN (${listOf((n) => `(${n}, 1)`, count)})`)
+    return mock.callCount()
+  }
+  assert.equal(await heartbeats(100), 0)
+  assert.ok((await heartbeats(8_000)) >= 10)
+})

@@ -23,7 +23,7 @@ import {
   type PolicyReader,
   type StatementInputs,
 } from '../sql/expression-binder/inputs.ts'
-import { bytesOfBound } from '../sql/expression-binder/plan-size.ts'
+import { bytesOfBound, reportPass } from '../sql/expression-binder/plan-size.ts'
 import type { StatementSyntax } from '../sql/parser/syntax.ts'
 import { isMaterialized } from '../sql/schema/materialized-views.ts'
 import { temporaryLength } from '../sql/schema/routines.ts'
@@ -194,6 +194,7 @@ export class PlanCache<Plan> {
       return must(read, 'reader of policies')(table, views)
     }
     const plan = this.#planWith(call, inputs, policyReader)
+    reportPass(inputs)
     // The plan may keep its inputs, which must not keep the call in memory.
     read = null
     const roles = dependsOnRoles ? { key: privilegeKey(call.actor), version: newestVersionOf(call) } : null

@@ -3,7 +3,7 @@
  * multiply nodes.
  */
 
-import type { Meter } from '../../protocol/cost-meter.ts'
+import { type Meter, PROGRESS_TOKENS } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { StatementInputs } from './inputs.ts'
@@ -15,6 +15,7 @@ const NODE_BYTES = 500
 const BOUND_NODE_COST = 1_000
 const BOUND_CALL_COST = 5_500
 const COPY_COST = 600
+const LONG_PASS_NODES = 4_000
 
 /** Charges for nodes that a plan is about to get. Throws SqlFailure. */
 export function chargeNodes({ meter }: StatementInputs, count: number): void {
@@ -26,6 +27,11 @@ export function chargeNodes({ meter }: StatementInputs, count: number): void {
 export function chargeCopies({ meter }: StatementInputs, count: number): void {
   meter.charge(COPY_COST * count)
   meter.hold(NODE_BYTES * count)
+}
+
+/** Call it between two passes over a statement. If they are long, a leader sends heartbeats. */
+export function reportPass({ meter, bound }: StatementInputs): void {
+  if (bound.nodes >= LONG_PASS_NODES) meter.progress?.(PROGRESS_TOKENS)
 }
 
 /** The memory of the nodes that the text itself has, which the meter does not hold. */

@@ -10,6 +10,7 @@ import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
 import { isLazyCall, isVolatile } from '../expression-binder/hoist.ts'
 import { withKeptPadding } from '../expression-binder/kept-padding.ts'
+import { reportPass } from '../expression-binder/plan-size.ts'
 import type { QuerySyntax, WriteSyntax } from '../parser/query-syntax.ts'
 import type { TableDefinition } from '../schema/definition.ts'
 import { hasExactEquality } from '../types/descriptors.ts'
@@ -82,8 +83,10 @@ export function planBound(
   const planning = new Planning(statement, planQuery, locked.length > 0, routineIndexes)
   const scope = { planning, outer: new Map(), runs: 1 }
   const prepared = withoutNeedlessBarrier(prepareBlock(query, scope))
+  reportPass(context.inputs)
   const relation = statement.newRelation()
   const root = planPrepared(prepared, relation, [], scope)
+  reportPass(context.inputs)
   const subqueries = new Map<number, SubqueryPlan>()
   const hasSubqueries = statement.subqueries.length > 0
   if (hasSubqueries) planSubqueries(root, 1, subqueries, planning)
