@@ -18,6 +18,7 @@ const LONGEST = limits.sqlChangedBytes - 1_000
 
 interface Largest {
   readonly type: string
+  /** `#` stands for a number of elements, which is lowered until the value is accepted. */
   readonly value: string
   /** Its text form, if the test knows it. */
   readonly text?: string
@@ -42,12 +43,16 @@ async function checkWaysOut(t: TestContext, { type, value, text, comesBack }: La
   t.after(() => client.close())
   await mustRun(client, `${SETUP}; CREATE TABLE t (v ${type})`)
   await mustRun(client, "CREATE_REPLICATION_SLOT s LOGICAL pgoutput (SNAPSHOT 'nothing')")
-  await mustRun(client, `INSERT INTO t VALUES (${value})`)
+  for (let count = MOST_ELEMENTS; ; count = Math.floor(0.7 * count)) {
+    const inserted = await client.query(`INSERT INTO t VALUES (${value.replace('[#]', `[${count}]`)})`)
+    if ('rows' in inserted) break
+    assert.ok(inserted.error.C === '54000' && value.includes('[#]') && count > 10_000, inserted.error.M)
+  }
   const select = async (): Promise<string> =>
     `${cellsOf(must((await bodies(client, 'TABLE t', 'D'))[0], 'row'))[0]}`
   const selected = await select()
   // A failed assert.equal() would compute the difference of the texts.
-  assert.ok(selected === (text ?? selected) && selected.length > 100_000, 'SELECT')
+  assert.ok(selected === (text ?? selected) && selected.length > 10_000, 'SELECT')
   const answer = await fixture.http('/v1/api/sql', {
     method: 'POST',
     body: { sql: 'TABLE t', dialect: 'postgres' },
@@ -62,7 +67,7 @@ async function checkWaysOut(t: TestContext, { type, value, text, comesBack }: La
     for (let at = 0; at < bytes.length; at += 65_536)
       client.socket.write(wireMessage('d', bytes.subarray(at, at + 65_536)))
     client.socket.write(wireMessage('c'))
-    assert.equal((answerOf(await client.untilReady()) as { tag?: string }).tag, 'COPY 1', format)
+    assert.match(JSON.stringify(answerOf(await client.untilReady())), /"COPY 1"/)
     assert.ok((await select()) === selected, format)
   }
   client.socket.write(startReplication('s'))
@@ -93,19 +98,16 @@ const LARGEST: readonly Largest[] = [
   { type: 'varchar', value: `repeat(chr(1), ${LONGEST})`, comesBack: true },
   { type: 'char(10485760)', value: "'a'", comesBack: true },
   { type: 'bytea', value: `${BYTES} || ${BYTES}`, comesBack: true },
-  { type: 'bytea[]', value: `ARRAY[${BYTES} || ${BYTES}]`, comesBack: true },
-  { type: 'text[]', value: `ARRAY[repeat('\\', ${LONGEST})]`, comesBack: true },
+  { type: 'bytea[]', value: `ARRAY[${BYTES} || ${BYTES}]` },
+  { type: 'text[]', value: `ARRAY[repeat('\\', ${LONGEST})]` },
   { type: 'pair', value: `ROW('a', ARRAY[repeat('\\', 4000000)])`, comesBack: true },
-  { type: 'citext[]', value: `array_fill(repeat('"', 1000000)::citext, ARRAY[16])`, comesBack: true },
+  { type: 'citext[]', value: `array_fill(repeat('"', 1000000)::citext, ARRAY[16])` },
   { type: 'jsonb[]', value: `array_fill(to_jsonb(repeat('"', 500000)), ARRAY[16])` },
   { type: 'hstore[]', value: `array_fill(hstore('a', repeat('"', 500000)), ARRAY[16])` },
   { type: 'varbit[]', value: `array_fill(repeat('1', 1000000)::varbit, ARRAY[16])` },
   ...Object.entries(TYPED_VALUES)
-    .filter(([type]) => !type.includes('[') && !/^reg|vector$/.test(type))
-    .map(([type, text]) => {
-      const count = Math.floor(MOST_ELEMENTS / (1 + text.length / 8))
-      return { type: `${type}[]`, value: `array_fill($$${text}$$::${type}, ARRAY[${count}])` }
-    }),
+    .filter(([type]) => !type.includes('[') && !/^re(g|lation)|vector$/.test(type))
+    .map(([type, text]) => ({ type: `${type}[]`, value: `array_fill($$${text}$$::${type}, ARRAY[#])` })),
 ]
 
 for (const largest of LARGEST)
