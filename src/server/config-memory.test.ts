@@ -96,7 +96,7 @@ test('too little is refused with what would be enough', () => {
   resolve({ flags: { memory: '471mb' } })
 })
 
-test('without --memory, the budget is three quarters of a small container, and enlarges no cache', () => {
+test('the default budget is three quarters of a small container, and keeps the default sizes if they fit', () => {
   const small = resolve({ mib: [1_024, 560] })
   assert.deepEqual(small.config, resolve({ flags: { memory: '768mb' } }).config)
   assert.match(small.origins.blockCacheBytes, /container/)

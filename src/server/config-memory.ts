@@ -42,7 +42,7 @@ export function fitMemory(
   const { snapshotMemoryBytes, clientBytes } = limits
   const values = { ...table, memory, snapshotMemoryBytes, clientBytes }
   const derived: Partial<Record<NodeSettingName, string>> = isDerived ? { memory: LIMIT_SOURCE } : {}
-  // Other processes may share the limit, so a derived budget never enlarges a cache.
+  // Other processes may share the limit, so the default sizes stay if they fit into a derived budget.
   if (memory === 0 || (isDerived && memory >= plannedBytes(values))) return { values, derived }
   const own: Partial<Record<(typeof SIZE_SETTINGS)[number], number>> = {}
   for (const name of SIZE_SETTINGS) {
