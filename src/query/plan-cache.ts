@@ -14,6 +14,7 @@ import type { StatementUses } from '../sql/binder/uses.ts'
 import { isSameEnvironment, type SqlEnvironment } from '../sql/environment.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import { sizeOfValues } from '../sql/executor/pipeline/retained-values.ts'
+import { type MayPause, type Pauses, withoutPauses } from '../sql/expression/pauses.ts'
 import {
   addInputs,
   fitsInputs,
@@ -23,8 +24,8 @@ import {
   type PolicyReader,
   type StatementInputs,
 } from '../sql/expression-binder/inputs.ts'
-import { bytesOfBound, reportPass } from '../sql/expression-binder/plan-size.ts'
-import type { StatementSyntax } from '../sql/parser/syntax.ts'
+import { bytesOfBound, endPass } from '../sql/expression-binder/plan-size.ts'
+import type { ParsedStatement, StatementSyntax } from '../sql/parser/syntax.ts'
 import { isMaterialized } from '../sql/schema/materialized-views.ts'
 import { temporaryLength } from '../sql/schema/routines.ts'
 import { visibleVersion } from '../sql/schema/temporary.ts'
@@ -35,10 +36,13 @@ import { isSerializable } from './host.ts'
 import { privilegeKey } from './privileges/holders.ts'
 import { checkPolicies, newestSchemaOf, policyReaderOf } from './privileges/row-security.ts'
 import { cached } from './runtime/cached.ts'
+import { resultOf } from './runtime/driver.ts'
 
 /** A short text can have a large plan, so the parser's bound on texts is not enough. */
 const CACHE_BYTES = 32 * 1024 * 1024
 const MAX_VARIANTS = 8
+/** A shorter text is planned within a few tens of milliseconds. */
+const LONG_TEXT = 32 * 1024
 
 /** Whether a plan that would give the right answer is also a good one. */
 export interface PlanChecks<Plan> {
@@ -90,12 +94,20 @@ class PlanShelf<Plan> {
   }
 }
 
+export function isLong({ text }: ParsedStatement): boolean {
+  return text.length > LONG_TEXT
+}
+
+function inputsOfCall(call: PlannedCall, meter?: Meter): StatementInputs {
+  return inputsOf(call.parsed.literals, call.parameters, meter, call.environment, call.definitions)
+}
+
 function newestVersionOf(call: PlannedCall): object {
   return visibleVersion({ definitions: newestSchemaOf(call), environment: call.environment })
 }
 
 export class PlanCache<Plan> {
-  readonly #make: (call: PlannedCall, inputs: StatementInputs) => Plan
+  readonly #make: (call: PlannedCall, inputs: StatementInputs) => MayPause<Plan>
   readonly #usesOf: (plan: Plan) => StatementUses | null
   readonly #checks: PlanChecks<Plan>
   readonly #maxBytes: number
@@ -104,10 +116,11 @@ export class PlanCache<Plan> {
   readonly #shared = new PlanShelf<Plan>()
   /** F11: the plans of the sessions that have a temporary schema, which must not displace those of the others. */
   readonly #temporary = new PlanShelf<Plan>()
+  #isPlanningAhead = false
 
   /** `make` throws SqlFailure. `sharers` is the number of caches that divide the memory of one. */
   constructor(
-    make: (call: PlannedCall, inputs: StatementInputs) => Plan,
+    make: (call: PlannedCall, inputs: StatementInputs) => MayPause<Plan>,
     usesOf: (plan: Plan) => StatementUses | null,
     checks: PlanChecks<Plan> = {},
     sharers = 1,
@@ -124,7 +137,8 @@ export class PlanCache<Plan> {
    */
   get(call: PlannedCall, meter?: Meter): BoundPlan<Plan> {
     const { actor, parsed, definitions } = call
-    const bound = this.#find(call, meter)
+    const inputs = inputsOfCall(call, meter)
+    const bound = this.#find(call, inputs) ?? withoutPauses(this.#add(call, inputs))
     const uses = this.#usesOf(bound.plan)
     if (uses === null) return bound
     authorizeUses(actor, uses, definitions, parsed.statement.at)
@@ -134,18 +148,39 @@ export class PlanCache<Plan> {
     return bound
   }
 
-  #find(call: PlannedCall, meter?: Meter): BoundPlan<Plan> {
-    const { parsed, parameters, definitions, namespace, environment } = call
-    const inputs = inputsOf(parsed.literals, parameters, meter, environment, definitions)
+  /**
+   * F22: caches the plan of a long statement, and lets other clients run between the passes. The plan is not
+   * authorized, and the schema may change meanwhile, so only get() may supply the one to run. Throws SqlFailure.
+   */
+  *planAhead(call: PlannedCall, meter: Meter): Pauses<Plan> {
+    // No budget counts an unfinished plan, so there is only one at a time.
+    do yield 'again'
+    while (this.#isPlanningAhead)
+    this.#isPlanningAhead = true
+    try {
+      const inputs = inputsOfCall(call, meter)
+      return (this.#find(call, inputs) ?? (yield* this.#add(call, inputs))).plan
+    } finally {
+      this.#isPlanningAhead = false
+    }
+  }
+
+  #shelfOf({ environment }: PlannedCall): PlanShelf<Plan> {
+    return environment.temporary === undefined ? this.#shared : this.#temporary
+  }
+
+  #variantsOf(call: PlannedCall): CacheEntry<Plan>[] {
+    return this.#shelfOf(call).entriesOf(visibleVersion(call)).get(call.parsed.statement) ?? []
+  }
+
+  #find(call: PlannedCall, inputs: StatementInputs): BoundPlan<Plan> | null {
+    const { definitions } = call
     if (definitions.permanentVersion !== this.#version) {
       this.#version = definitions.permanentVersion
       this.#shared.clear()
       this.#temporary.clear()
     }
-    const shelf = environment.temporary === undefined ? this.#shared : this.#temporary
-    if (shelf.bytes > this.#maxBytes) shelf.clear()
-    const entries = shelf.entriesOf(visibleVersion(call))
-    const variants = entries.get(parsed.statement) ?? []
+    const variants = this.#variantsOf(call)
     for (let at = 0; at < variants.length; at++) {
       const variant = variants[at] as CacheEntry<Plan>
       if (!this.#serves(variant, call, inputs)) continue
@@ -155,10 +190,17 @@ export class PlanCache<Plan> {
       addInputs(inputs, variant.added.types, variant.added.values)
       return { plan: variant.plan, inputs }
     }
+    return null
+  }
+
+  *#add(call: PlannedCall, inputs: StatementInputs): Pauses<BoundPlan<Plan>> {
+    const { parsed, namespace, environment } = call
     const held = inputs.meter.heldBytes
     const given = inputs.values.length
-    const { plan, roles } = this.#plan(call, inputs)
+    const { plan, roles } = yield* this.#plan(call, inputs)
     const bytes = inputs.meter.heldBytes - held
+    const shelf = this.#shelfOf(call)
+    if (shelf.bytes > this.#maxBytes) shelf.clear()
     // Neither the parser nor a prepared statement keeps the tree of a long text, so its plan ends with the request.
     // The closures of a plan may keep the values with which it was made.
     shelf.bytes +=
@@ -170,7 +212,7 @@ export class PlanCache<Plan> {
     const key = keyOfInputs(inputs, given)
     const added = { types: inputs.types.slice(given), values: inputs.values.slice(given) }
     if (key.isCacheable) {
-      const kept = variants.filter((one) => this.#checks.isCurrent?.(one.plan) !== false)
+      const kept = this.#variantsOf(call).filter((one) => this.#checks.isCurrent?.(one.plan) !== false)
       const entry = {
         plan,
         namespace,
@@ -181,29 +223,29 @@ export class PlanCache<Plan> {
         added,
         bytes,
       }
-      entries.set(parsed.statement, [entry, ...kept.slice(0, MAX_VARIANTS - 1)])
+      shelf.entriesOf(visibleVersion(call)).set(parsed.statement, [entry, ...kept.slice(0, MAX_VARIANTS - 1)])
     }
     return { plan, inputs }
   }
 
-  #plan(call: PlannedCall, inputs: StatementInputs): Pick<CacheEntry<Plan>, 'plan' | 'roles'> {
+  *#plan(call: PlannedCall, inputs: StatementInputs): Pauses<Pick<CacheEntry<Plan>, 'plan' | 'roles'>> {
     let read: PolicyReader | null = policyReaderOf(call)
     let dependsOnRoles = false
     const policyReader: PolicyReader = (table, views) => {
       dependsOnRoles = true
       return must(read, 'reader of policies')(table, views)
     }
-    const plan = this.#planWith(call, inputs, policyReader)
-    reportPass(inputs)
+    const plan = yield* this.#planWith(call, inputs, policyReader)
+    yield* endPass(inputs)
     // The plan may keep its inputs, which must not keep the call in memory.
     read = null
     const roles = dependsOnRoles ? { key: privilegeKey(call.actor), version: newestVersionOf(call) } : null
     return { plan, roles }
   }
 
-  #planWith(call: PlannedCall, inputs: StatementInputs, policyReader: PolicyReader): Plan {
+  #planWith(call: PlannedCall, inputs: StatementInputs, policyReader: PolicyReader): Pauses<Plan> {
     return planWithValues(call.parsed.statement, inputs, (typed) =>
-      this.#make(call, { ...typed, policyReader }),
+      resultOf(this.#make(call, { ...typed, policyReader })),
     )
   }
 

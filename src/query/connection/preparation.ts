@@ -11,6 +11,7 @@ import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import { visibleVersion } from '../../sql/schema/temporary.ts'
 import { oidOfType } from '../../sql/types/postgres/builtin-types.ts'
 import { parseMessage } from '../parse-message.ts'
+import { isLong } from '../plan-cache.ts'
 import { RunControl } from '../runtime/run-control.ts'
 import type { Description } from '../statements/describe.ts'
 import { isPlainQuery } from '../statements/grouping.ts'
@@ -143,6 +144,7 @@ function* describe(
   given: ParsedStatement | undefined,
   oids: readonly number[],
 ): Pauses<Description> {
+  if (given !== undefined && isLong(given)) yield 'again'
   const { definitions, environment, describer } = state
   const cursor = given?.statement.kind === 'declare' ? given.statement : null
   const parsed = cursor === null ? given : parseMessage(cursor.query)[0]

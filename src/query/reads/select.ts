@@ -12,7 +12,7 @@ import { evaluateHoisted, isFrozen } from '../../sql/expression-binder/hoist.ts'
 import { queryOf } from '../../sql/parser/walk.ts'
 import { fitsTableSize } from '../../sql/planner/access-path.ts'
 import type { TableQuery } from '../../sql/planner/plan.ts'
-import { planStatement } from '../../sql/planner/plan-statement.ts'
+import { planInPasses } from '../../sql/planner/plan-statement.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { StatementCall } from '../call.ts'
@@ -51,13 +51,13 @@ export function selectPlans(host: QueryHost): SelectPlans {
   const rowsIn = (tables: PlannedCall['tables'], id: number): number =>
     Math.max(estimates.rowsOf(id), tables?.rowsOf(id) ?? 0)
   return new PlanCache(
-    (call, inputs) => {
+    function* (call, inputs) {
       const { parsed, definitions, namespace } = call
       const held = inputs.meter.heldBytes
       let { tables } = call
       const rowsOf = (id: number): number => rowsIn(tables, id)
       const context = { definitions, namespace, inputs, ...estimatesFor(host, call), rowsOf }
-      const plan = planStatement(queryOf(parsed.statement), context)
+      const plan = yield* planInPasses(queryOf(parsed.statement), context)
       // The cached plan keeps rowsOf, which must not keep the transaction in memory.
       tables = undefined
       return new CompiledPlan(plan, inputs, held)

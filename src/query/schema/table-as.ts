@@ -124,7 +124,7 @@ function* fill(deps: WriteDeps, before: TransactionCall, insert: InsertSyntax): 
     definitions: tables.definitions,
     parsed: { ...before.parsed, statement: withHiddenNames(before, insert) },
   }
-  const query = planAsQuery(deps, call)
+  const query = yield* planAsQuery(deps, call)
   const home = deps.host.hosts.hasShards ? yield* enterHome(deps, call, query.prepared.plan.uses) : { call }
   return yield* runQueryWrite(deps, home.call, query)
 }

@@ -44,6 +44,7 @@ import {
 import { checkFileTargets } from '../file-placeholders.ts'
 import { routeStep } from '../forwarding/forward-step.ts'
 import type { CatalogView, QueryHost } from '../host.ts'
+import { isLong } from '../plan-cache.ts'
 import { withoutHiddenValues } from '../privileges/hidden-values.ts'
 import { refreshed, sessionActor } from '../privileges/holders.ts'
 import { RoutineInvoker, routineEnvironment } from '../routines/invoker.ts'
@@ -77,6 +78,7 @@ import { StatementAttempts } from './attempts.ts'
 import { statementNote } from './audit-notes.ts'
 import { isSchemaChange, mayRunCatalogStatement } from './changes.ts'
 import { startTiming } from './measure.ts'
+import { planAhead } from './plan-ahead.ts'
 import { afterReadBarrier, mayNamePublic, refuseAliased, withIfExists } from './public-alias.ts'
 import type { ExecutionScope, StatementServices } from './services.ts'
 import { checkNestable, checkSession } from './session-check.ts'
@@ -84,7 +86,6 @@ import { propertyOf } from './spec.ts'
 import { checkDatabase, checkRole, endsTransaction, specOf } from './table.ts'
 
 const NOBODY: ImpersonatedUsers = new Map()
-const LONG_TEXT = 32 * 1024
 const NO_STEP: readonly ExecutableStatement[] = []
 
 export class StatementExecutor implements SessionExecutor {
@@ -351,13 +352,11 @@ export class StatementExecutor implements SessionExecutor {
 
   /** Runs the current step. A transaction is sent as one command. */
   runStep(): Pauses<ResultList> {
-    const { text } = this.step[0] as ExecutableStatement
-    return this.#outer === null && text.length > LONG_TEXT ? this.#pauseAndRunStep() : this.#runStep()
+    return this.step.some(isLong) ? this.#planAndRunStep() : this.#runStep()
   }
 
-  /** Neither parsing nor planning can pause, so other clients are served between them. */
-  *#pauseAndRunStep(): Pauses<ResultList> {
-    yield 'again'
+  *#planAndRunStep(): Pauses<ResultList> {
+    for (const parsed of this.step.filter(isLong)) yield* planAhead(this, parsed)
     return yield* this.#runStep()
   }
 

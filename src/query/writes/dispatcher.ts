@@ -107,9 +107,9 @@ export class SqlDispatcher {
       if (route === 'batched write') return yield* runBatchedWrite(write, outcome.step)
       obstacle = outcome.error
       if (route === 'query write' && outcome.route === 'write plan' && mayFitCommand(call, plan, obstacle))
-        return yield* orAsCommand(call, runQueryWrite(deps, call, planAsQuery(deps, call), obstacle))
+        return yield* orAsCommand(call, runQueryWrite(deps, call, yield* planAsQuery(deps, call), obstacle))
     }
-    return yield* runQuery(deps, accepted(route), call, planAsQuery(deps, call), obstacle)
+    return yield* runQuery(deps, accepted(route), call, yield* planAsQuery(deps, call), obstacle)
   }
 
   /** SELECT, and a write that has no write plan. */
@@ -173,6 +173,14 @@ export class SqlDispatcher {
 
   explain(call: StatementCall): Pauses<StatementResult> {
     return runExplain(this.#deps, this.#plans, (inner) => this.query(inner), call)
+  }
+
+  /** F22: caches the plan of a long query or write, with pauses. Throws SqlFailure. */
+  *planAhead(call: PlannedCall): Pauses {
+    const { host, selects } = this.#deps
+    const meter = (): Meter => new QueryMeter(host.group.sendHeartbeats)
+    if (writeOf(call.parsed) === null || (yield* this.#plans.planAhead(call, meter())) === null)
+      yield* selects.planAhead(call, meter())
   }
 
   /** Binds a query or write without running it. The plan is cached for its execution. Throws SqlFailure. */

@@ -9,10 +9,12 @@ import { must } from '../../lib/assert.ts'
 import { type BlockWrite, operationsOf } from '../../sql/binder/write-operation.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { type Pauses, withoutPauses } from '../../sql/expression/pauses.ts'
+import { QueryMeter } from '../../sql/expression-binder/query-meter.ts'
 import { isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
 import { isViewTable, tableOfView } from '../../sql/schema/view-table.ts'
 import type { StatementCall, TransactionCall } from '../call.ts'
 import { withNewestGrants } from '../newest-grants.ts'
+import { isLong } from '../plan-cache.ts'
 import { type PreparedQuery, prepare, runSelect } from '../reads/select.ts'
 import type { OpenWriter } from '../reads/select-run.ts'
 import { usesSession } from '../routing/command-fit.ts'
@@ -68,8 +70,12 @@ export function runQueryWrite(
 }
 
 /** Plans the statement as a query. It has already begun, so a failure is final. */
-export function planAsQuery({ host, reads, selects }: WriteDeps, call: StatementCall): PreparedQuery {
+export function* planAsQuery(
+  { host, reads, selects }: WriteDeps,
+  call: StatementCall,
+): Pauses<PreparedQuery> {
   try {
+    if (isLong(call.parsed)) yield* selects.planAhead(call, new QueryMeter(host.group.sendHeartbeats))
     const query = prepare(host, reads, selects, call)
     checkResult(call, query)
     return query
@@ -195,7 +201,7 @@ function* runOnCopy(
   const { tables } = transaction
   // Otherwise any grant during the copy would start the statement again, with another copy.
   const call = withNewestGrants({ ...planned, tables, definitions: tables.definitions })
-  const query = planAsQuery(deps, call)
+  const query = yield* planAsQuery(deps, call)
   // While it waited for the lock, another table may have taken the name, or a new key may have closed a cycle.
   const write = must(query.prepared.plan.write, 'write')
   if (write.table.oid !== table.oid || copiesOf(workOf(call))?.cascadesOf(write) === null)

@@ -2,6 +2,7 @@
 
 import type { Meter } from '../../protocol/cost-meter.ts'
 import type { PlanContext } from '../../sql/binder/statement.ts'
+import type { Pauses } from '../../sql/expression/pauses.ts'
 import type { StatementSyntax } from '../../sql/parser/syntax.ts'
 import { queryOf } from '../../sql/parser/walk.ts'
 import { isOtherTemporary, isTemporaryObject } from '../../sql/schema/temporary.ts'
@@ -24,6 +25,10 @@ export class WritePlans {
         writePlanOrNull(parsed.statement, { definitions, namespace, inputs, rowsOf }, true),
       (plan) => plan?.uses ?? null,
     )
+  }
+
+  planAhead(call: PlannedCall, meter: Meter): Pauses<PreparedWrite | null> {
+    return this.#cache.planAhead(call, meter)
   }
 
   /** Returns null if the statement must run as a query, with a write set. Throws SqlFailure if it is invalid. */

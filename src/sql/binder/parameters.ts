@@ -4,6 +4,7 @@
  */
 
 import { SqlFailure } from '../errors/failure.ts'
+import type { Pauses } from '../expression/pauses.ts'
 import { bind } from '../expression-binder/bind.ts'
 import { inputsOf, type StatementInputs } from '../expression-binder/inputs.ts'
 import { OpenType } from '../expression-binder/open-type.ts'
@@ -60,7 +61,12 @@ export function planGeneric<Plan>(
   if (undeclared.length === 0) return infer(declared)
   const known = withFirstUses(declared, undeclared, open(declared), plan)
   // PostgreSQL refuses a statement that these types do not fit, but those of other uses may make it work.
-  return unlessInvalid(() => infer(known)) ?? infer(declared)
+  try {
+    return infer(known)
+  } catch (error) {
+    ignoreInvalid(error)
+    return infer(declared)
+  }
 }
 
 /** Adds the types that the `repeated` parameters get if only their first uses can determine them. */
@@ -71,10 +77,12 @@ function withFirstUses(
   plan: Planner<unknown>,
 ): DeclaredTypes {
   const laterUses = new Map(repeated.flatMap(([, ...later]) => later.map(({ syntax }) => [syntax, UNKNOWN])))
-  unlessInvalid(() => {
+  try {
     for (const [{ cast }] of repeated) if (cast !== null) bind(cast, emptyScope(inputs))
     plan({ ...inputs, laterUses })
-  })
+  } catch (error) {
+    ignoreInvalid(error)
+  }
   const known = [...declared]
   for (const [{ syntax }] of repeated) {
     const index = inputs.literals + syntax.number - 1
@@ -88,26 +96,28 @@ function withFirstUses(
  * Plans a statement whose parameters have values. A string fits any type at each use, like a quoted literal. In
  * `postgres`, a cast at the first use also gives later operands its type, if the statement is valid that way.
  */
-export function planWithValues<Plan>(statement: object, inputs: StatementInputs, plan: Planner<Plan>): Plan {
+export function* planWithValues<Plan>(
+  statement: object,
+  inputs: StatementInputs,
+  plan: Planner<Pauses<Plan>>,
+): Pauses<Plan> {
   const { environment, types, literals } = inputs
-  if (environment.dialect !== 'postgres' || !types.includes(UNKNOWN, literals)) return plan(inputs)
+  if (environment.dialect !== 'postgres' || !types.includes(UNKNOWN, literals)) return yield* plan(inputs)
   const laterUses = new Map<ExpressionSyntax, SqlType>()
   for (const [{ syntax, cast }, ...later] of repeatedParameters(statement)) {
     if (cast === null || types[literals + syntax.number - 1] !== UNKNOWN) continue
     const { type } = bind(cast, emptyScope(inputs))
     for (const use of later) if (use.isOperand) laterUses.set(use.syntax, withoutModifiers(type))
   }
-  if (laterUses.size === 0) return plan(inputs)
-  const typed = unlessInvalid(() => ({ plan: plan({ ...inputs, laterUses }) }))
-  return typed === null ? plan(inputs) : typed.plan
+  try {
+    if (laterUses.size > 0) return yield* plan({ ...inputs, laterUses })
+  } catch (error) {
+    ignoreInvalid(error)
+  }
+  return yield* plan(inputs)
 }
 
-/** Returns null if the statement is invalid. An exceeded limit must not lead to a second attempt. */
-function unlessInvalid<T>(attempt: () => T): T | null {
-  try {
-    return attempt()
-  } catch (error) {
-    if (error instanceof SqlFailure && !error.form.state.startsWith('5')) return null
-    throw error
-  }
+/** Throws unless the error means that the statement is invalid. An exceeded limit must not lead to a second attempt. */
+function ignoreInvalid(error: unknown): void {
+  if (!(error instanceof SqlFailure) || error.form.state.startsWith('5')) throw error
 }

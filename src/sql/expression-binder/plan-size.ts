@@ -6,6 +6,7 @@
 import { type Meter, PROGRESS_TOKENS } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
+import type { Pauses } from '../expression/pauses.ts'
 import type { StatementInputs } from './inputs.ts'
 
 /** The cost of binding, rewriting and compiling one node. */
@@ -29,9 +30,10 @@ export function chargeCopies({ meter }: StatementInputs, count: number): void {
   meter.hold(NODE_BYTES * count)
 }
 
-/** Call it between two passes over a statement. If they are long, a leader sends heartbeats. */
-export function reportPass({ meter, bound }: StatementInputs): void {
+/** Pauses between two passes over a statement. The caller may be unable to, so a leader also sends heartbeats. */
+export function* endPass({ meter, bound }: StatementInputs): Pauses {
   if (bound.nodes >= LONG_PASS_NODES) meter.progress?.(PROGRESS_TOKENS)
+  yield 'again'
 }
 
 /** The memory of the nodes that the text itself has, which the meter does not hold. */
@@ -40,7 +42,7 @@ export function bytesOfBound({ bound }: StatementInputs): number {
 }
 
 /**
- * Returns a meter with a lower limit for a query that is not simple. Planning cannot pause, and a few lines of joins on
+ * Returns a meter with a lower limit for a query that is not simple. A pass cannot pause, and a few lines of joins on
  * wide tables would otherwise stall the node for as long as the largest command.
  */
 export function withPlanningLimit({ meter, bound }: StatementInputs, isSimple: () => boolean): Meter {

@@ -8,9 +8,10 @@ import type { PlanContext } from '../binder/statement.ts'
 import { locksRows, tablesIn, viewsIn } from '../binder/uses.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
+import { type Pauses, withoutPauses } from '../expression/pauses.ts'
 import { isLazyCall, isVolatile } from '../expression-binder/hoist.ts'
 import { withKeptPadding } from '../expression-binder/kept-padding.ts'
-import { reportPass } from '../expression-binder/plan-size.ts'
+import { endPass } from '../expression-binder/plan-size.ts'
 import type { QuerySyntax, WriteSyntax } from '../parser/query-syntax.ts'
 import type { TableDefinition } from '../schema/definition.ts'
 import { hasExactEquality } from '../types/descriptors.ts'
@@ -28,10 +29,15 @@ const SIZE_ERRORS: readonly SqlFailure['code'][] = ['PLAN_TOO_COMPLEX', 'TOO_MAN
 
 /** Throws SqlFailure. */
 export function planStatement(syntax: QuerySyntax | WriteSyntax, context: PlanContext): QueryPlan {
+  return withoutPauses(planInPasses(syntax, context))
+}
+
+/** Like planStatement(), with a pause after each pass. */
+export function* planInPasses(syntax: QuerySyntax | WriteSyntax, context: PlanContext): Pauses<QueryPlan> {
   const { meter } = context.inputs
   const { heldBytes } = meter
   let isCostly = false
-  const plan = (allowsCostly: boolean): QueryPlan => {
+  function* plan(allowsCostly: boolean): Pauses<QueryPlan> {
     const allows = (rewrite: Rewrite): boolean => {
       isCostly ||= COSTLY_REWRITES.has(rewrite)
       return (allowsCostly || !COSTLY_REWRITES.has(rewrite)) && context.allows?.(rewrite) !== false
@@ -39,18 +45,19 @@ export function planStatement(syntax: QuerySyntax | WriteSyntax, context: PlanCo
     const routineIndexes = new RoutineIndexes()
     for (;;) {
       const bound = bindStatement(syntax, { ...context, allows })
+      yield* endPass(context.inputs)
       const isShown = syntax.kind === 'query' && syntax.isStatement === true
-      const planned = planBound(isShown ? withPaddedResults(bound) : bound, routineIndexes)
+      const planned = yield* planBound(isShown ? withPaddedResults(bound) : bound, routineIndexes)
       if (routineIndexes.accepts(planned)) return planned
       meter.release(meter.heldBytes - heldBytes)
     }
   }
   try {
-    return plan(true)
+    return yield* plan(true)
   } catch (error) {
     if (!isCostly || !(error instanceof SqlFailure) || !SIZE_ERRORS.includes(error.code)) throw error
     meter.release(meter.heldBytes - heldBytes)
-    return plan(false)
+    return yield* plan(false)
   }
 }
 
@@ -73,20 +80,20 @@ function withPaddedResults(bound: BoundStatement): BoundStatement {
   return { ...bound, query: { ...padded, columns } }
 }
 
-export function planBound(
+export function* planBound(
   { query, statement, uses }: BoundStatement,
   routineIndexes = new RoutineIndexes(),
-): QueryPlan {
+): Pauses<QueryPlan> {
   const { context } = statement
   const views = viewsIn(uses.relations)
   const locked = tablesIn(uses.relations.filter(locksRows))
   const planning = new Planning(statement, planQuery, locked.length > 0, routineIndexes)
   const scope = { planning, outer: new Map(), runs: 1 }
   const prepared = withoutNeedlessBarrier(prepareBlock(query, scope))
-  reportPass(context.inputs)
+  yield* endPass(context.inputs)
   const relation = statement.newRelation()
   const root = planPrepared(prepared, relation, [], scope)
-  reportPass(context.inputs)
+  yield* endPass(context.inputs)
   const subqueries = new Map<number, SubqueryPlan>()
   const hasSubqueries = statement.subqueries.length > 0
   if (hasSubqueries) planSubqueries(root, 1, subqueries, planning)

@@ -96,6 +96,9 @@ export function pathNamespaces(resolution: NameResolution): readonly NamespaceDe
   return [...new Set(names.flatMap((name) => lookUpNamespace(resolution, name) ?? []))]
 }
 
+/** Every call of a function is looked for on the path. */
+const searchedPaths = new WeakMap<object, WeakMap<SqlEnvironment, readonly NamespaceDefinition[]>>()
+
 /** The namespaces in which `name` is looked for, in order. Throws SqlFailure if it names another database. */
 export function searchedFor(resolution: NameResolution, name: QualifiedName): readonly NamespaceDefinition[] {
   const { environment, namespace = DEFAULT_NAMESPACE } = resolution
@@ -104,7 +107,9 @@ export function searchedFor(resolution: NameResolution, name: QualifiedName): re
     const named = lookUpQualifier(resolution, schema)
     return named === null ? [] : [named]
   }
-  const searched = searchedPath(resolution)
+  const searched = searchedPaths
+    .getOrInsertComputed(resolution.definitions, () => new WeakMap())
+    .getOrInsertComputed(environment, () => searchedPath(resolution))
   if (environment.withheldPath !== undefined && name.oid === undefined)
     checkWithheldPath(resolution, `the name "${name.name}"`, (each) => meaningsOf(each, name.name), name.at)
   return searched

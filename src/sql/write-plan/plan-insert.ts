@@ -10,6 +10,7 @@ import { SqlFailure } from '../errors/failure.ts'
 import { mapRows } from '../errors/rows.ts'
 import { compile, compileOutput } from '../expression/compile.ts'
 import type { Evaluate, Expression } from '../expression/expression.ts'
+import { withoutPauses } from '../expression/pauses.ts'
 import { coerce } from '../expression-binder/coerce.ts'
 import { isSameExpression } from '../expression-binder/conditions.ts'
 import { isFrozen, noteLongConstants, rewriteExpression } from '../expression-binder/hoist.ts'
@@ -173,7 +174,7 @@ export function planSelectedRows(
   // Apply can verify that one table is unchanged (Q10).
   const table = tables.find(({ kind }) => kind !== 'system') ?? null
   if (relations.some(locksRows) || (table !== null && tables.length > 1)) return null
-  const plan = planBound({ query, statement, uses: { ...statement.uses, relations } })
+  const plan = withoutPauses(planBound({ query, statement, uses: { ...statement.uses, relations } }))
   const copy = plan.tableQuery
   const computed = (): InsertSource => computedRows(source, defaults, table, inputs)
   const needsType = columns.some(
