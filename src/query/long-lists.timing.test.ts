@@ -2,7 +2,9 @@
 import assert from 'node:assert/strict'
 import { before, test } from 'node:test'
 import { extendedTest } from '../testing/extended.ts'
+import { realClock } from '../testing/frontends/real-clock.ts'
 import { LocalSession } from '../testing/postgres/local-session.ts'
+import { SqlNode } from '../testing/queries/sql-node.ts'
 import {
   formsOf,
   LIST_SCHEMA,
@@ -13,13 +15,7 @@ import {
   withItems,
 } from '../testing/sql/grammar-lists.ts'
 
-/** The aim is 250 ms. The longest lists of rows take up to 420 ms, and a machine's speed varies by half. */
-const STALL_MS = 600
-/**
- * ORMs fill the rows of VALUES up to the limit on tokens, so they have no lower limit. They are bound in one step,
- * during which the leader sends heartbeats. Here the same process also applies them.
- */
-const ROWS_STALL_MS = 2_000
+const STALL_MS = 250
 /** A collection of earlier garbage, or code that is not compiled yet, can slow down one attempt. */
 const ATTEMPTS = 3
 const IN_GATE = [
@@ -27,9 +23,11 @@ const IN_GATE = [
   'SELECT count(*) FROM t GROUP BY «a + #»',
   'SELECT id FROM t WHERE «a = #¦ OR »',
   'DROP TABLE IF EXISTS «n#»',
+  "INSERT INTO t (id, a, s) VALUES «(100#, #, 'a')»",
 ]
 
-const session = new LocalSession()
+/** A time slice ends only on a clock that advances. */
+const session = new LocalSession(new SqlNode({ clock: realClock }).withBackfill())
 before(async () => assert.ok('rows' in (await session.query(LIST_SCHEMA))))
 
 function cpuMs(): number {
@@ -55,15 +53,14 @@ async function run(text: string): Promise<{ stallMs: number; state: string }> {
 }
 
 async function check(form: string): Promise<void> {
-  const mostMs = /VALUES «/.test(form) ? ROWS_STALL_MS : STALL_MS
   const usual = await run(withItems(form, 2))
   assert.doesNotMatch(usual.state, /^(XX|54)/)
   const stateAt = async (count: number): Promise<string> => {
     const text = withItems(form, count)
     let best = await run(text)
-    for (let attempt = 1; attempt < ATTEMPTS && best.stallMs > mostMs; attempt++) best = await run(text)
+    for (let attempt = 1; attempt < ATTEMPTS && best.stallMs > STALL_MS; attempt++) best = await run(text)
     assert.ok(
-      best.stallMs <= mostMs,
+      best.stallMs <= STALL_MS,
       `${count} items stall for ${Math.round(best.stallMs)} ms (${best.state})`,
     )
     assert.doesNotMatch(best.state, /^XX/)

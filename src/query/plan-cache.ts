@@ -42,7 +42,7 @@ import { resultOf } from './runtime/driver.ts'
 const CACHE_BYTES = 32 * 1024 * 1024
 const MAX_VARIANTS = 8
 /** A shorter text is planned within a few tens of milliseconds. */
-const LONG_TEXT = 32 * 1024
+const LONG_TEXT = 16 * 1024
 
 /** Whether a plan that would give the right answer is also a good one. */
 export interface PlanChecks<Plan> {

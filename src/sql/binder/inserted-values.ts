@@ -28,6 +28,7 @@ export function bindListedRows(
 ): ListedRows {
   const { inputs } = scope
   const casts: Map<TypeKind, { readonly from: SqlType; readonly value: Expression }>[] = []
+  const calls = new Map<string, Expression>()
   const cellOf = (cell: ExpressionSyntax, position: number): InsertedCell => {
     const column = columns[position] as ColumnDefinition
     const { id, type } = column
@@ -39,7 +40,10 @@ export function bindListedRows(
         cell.kind === 'subscript'
           ? { ...scope, assignedColumn: { kind: 'constant', type, value: null } }
           : scope
-      return { column: id, value: coerce(bind(cell, own), type, 'assignment', at, inputs), at }
+      const bindCell = (): Expression => coerce(bind(cell, own), type, 'assignment', at, inputs)
+      const name = sharedCallOf(cell, inputs)
+      const value = name === null ? bindCell() : calls.getOrInsertComputed(`${id} ${name}`, bindCell)
+      return { column: id, value, at }
     }
     const from = inputs.types[input] as SqlType
     casts[position] ??= new Map()
@@ -60,6 +64,12 @@ export function bindListedRows(
     return { at: row[0]?.at ?? syntax.at, cells }
   })
   return { kind: 'values', columns: columns.slice(0, rows[0]?.length), rows: bound }
+}
+
+/** Identifies a call such as now(), which ORMs repeat in every row. It is null if each call must be observed. */
+function sharedCallOf(cell: ExpressionSyntax, { onBound, onRoutine }: StatementInputs): string | null {
+  if (cell.kind !== 'call' || cell.args.length > 0 || (onBound ?? onRoutine) !== undefined) return null
+  return JSON.stringify({ ...cell, at: 0 })
 }
 
 /** The index of a literal or parameter that can share its cast; otherwise null. */
