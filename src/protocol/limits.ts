@@ -215,7 +215,7 @@ export const limits = {
   sqlTokens: 250_000,
   /** Values in such a list. It is an array, so each value also counts as 32 characters toward `sqlTextLength`. */
   sqlListValues: 500_000,
-  /** Tokens in one statement that has no query, such as CREATE TABLE. */
+  /** Tokens in one statement other than a query, a write or CREATE TABLE AS. */
   sqlDefinitionTokens: 30_000,
   /** Items of a select list, RETURNING, ORDER BY, GROUP BY, DISTINCT ON, PARTITION BY or WINDOW, as in PostgreSQL. */
   sqlTargetEntries: 1_664,

@@ -16,8 +16,10 @@ import { emptyScope } from '../../sql/expression-binder/scope.ts'
 import { parse } from '../../sql/parser/parse.ts'
 import type { QuerySyntax, SelectSyntax } from '../../sql/parser/query-syntax.ts'
 import { invalidRoutine } from '../../sql/parser/routine-statements.ts'
+import { isSizeFailure } from '../../sql/parser/statement-size.ts'
 import { queryOf } from '../../sql/parser/walk.ts'
-import { programOf } from '../../sql/plpgsql/programs.ts'
+import { parseProgram } from '../../sql/plpgsql/parse-program.ts'
+import { headerOf, programOf } from '../../sql/plpgsql/programs.ts'
 import { checkPrintable } from '../../sql/printer/deparse/routine-body.ts'
 import type {
   Dependency,
@@ -56,6 +58,7 @@ export function* checkedRoutine(
     return [withCheckedLiterals(text, recorder, call, context), recorder.names]
   }
   try {
+    checkBodySize(routine)
     const parameters = routine.parameters.map((parameter) => {
       if (parameter.default === undefined) return parameter
       const recorder = new NameRecorder(call)
@@ -80,6 +83,17 @@ export function* checkedRoutine(
   } catch (error) {
     // A position in one of the texts would be taken for one in the statement.
     throw error instanceof SqlFailure && error.at >= 0 ? new SqlFailure(error.code, error.values) : error
+  }
+}
+
+/** Nothing limits the lists of a stored body, so this does not depend on `check_function_bodies`. */
+function checkBodySize(routine: RoutineDefinition): void {
+  const { body, language } = routine
+  try {
+    if (language === 'sql') parse(body, 'postgres')
+    else if (language === 'plpgsql') Array.from(parseProgram(body, { ...headerOf(routine), isStored: false }))
+  } catch (error) {
+    if (isSizeFailure(error) || !(error instanceof SqlFailure)) throw error
   }
 }
 

@@ -75,7 +75,9 @@ function parseBody(
     fields.set(`${slot} ${field}`, { slot, field, exists })
     return exists ? { variable, field } : null
   }
-  const all = bodyNames ? parseStored(body, bodyNames, definitions) : parse(body, 'postgres')
+  const all = bodyNames
+    ? parseStored(body, bodyNames, definitions)
+    : parse(body, 'postgres', { isStored: true })
   const resultKind = typeOfOid(routine.typeOid)?.kind
   // An untyped record takes the names of its fields from the columns, which a bare expression lacks.
   const needsNames = resultKind === 'record' && !routine.parameters.some(isOutput)

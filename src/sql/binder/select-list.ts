@@ -66,7 +66,7 @@ export function planItems(
     if (names === NO_NAMES) throw new SqlFailure('STAR_WITHOUT_TABLE', [], syntax.at)
     expanded += columns.length
     if (items.length > 1 && expanded > EXPANDED_MAX)
-      throw new SqlFailure('TOO_MANY_TARGETS', [`${limits.sqlTargetEntries}`], syntax.at)
+      throw new SqlFailure('TOO_MANY_TARGETS', ['target lists', `${limits.sqlTargetEntries}`], syntax.at)
     for (const { expression } of columns) chargeNodes(scope.inputs, nodesOf(expression))
     return columns
       .filter(({ isSystem }) => !(isSystem && omitsSystemColumns))

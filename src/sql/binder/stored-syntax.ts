@@ -32,7 +32,8 @@ export function parseStored(
 ): readonly ParsedStatement[] {
   const meter = expansionMeter(statementMeter)
   const meanings = new Meanings(names, definitions, meter)
-  return parse(withCurrentConstants(text, names, definitions, meter), dialect).map((parsed) => ({
+  const current = withCurrentConstants(text, names, definitions, meter)
+  return parse(current, dialect, { isStored: true }).map((parsed) => ({
     ...parsed,
     statement: mapSyntax(parsed.statement, (node) => meanings.apply(node as Node)),
   }))

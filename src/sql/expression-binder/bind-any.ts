@@ -8,7 +8,8 @@ import { functionOf } from '../functions/function-table.ts'
 import { arrayOf } from '../functions/postgres/arrays.ts'
 import { CONTAINER } from '../functions/postgres/container-numbers.ts'
 import type { ExpressionSyntax } from '../parser/query-syntax.ts'
-import { withoutModifiers } from '../types/postgres/cast-rules.ts'
+import { isSameType } from '../types/compatibility.ts'
+import { categoryOf, postgresCommonType, withoutModifiers } from '../types/postgres/cast-rules.ts'
 import { BOOLEAN, type SqlType, UNKNOWN } from '../types/sql-type.ts'
 import { isList, type Value } from '../types/value.ts'
 import { compare, comparisonNumbers, negated } from './bind-comparison.ts'
@@ -22,10 +23,11 @@ import type { Binder } from './scope.ts'
 
 type Quantified = Extract<ExpressionSyntax, { readonly kind: 'quantified' }>
 
-export function bindAny(binder: Binder, syntax: Quantified, list: Expression): Expression {
+export function bindAny(binder: Binder, syntax: Quantified, given: Expression): Expression {
   const { operator, quantifier, at } = syntax
   const { inputs } = binder.scope
   const value = binder.bind(syntax.left)
+  const list = syntax.isList ? typedAsList(binder, syntax, value.type, given) : given
   if (list.type.kind !== 'array' && list.type.kind !== 'unknown')
     throw new SqlFailure('NOT_AN_ARRAY', ['array on right side'], at)
   const isMembership = operator === (quantifier === 'any' ? '=' : '<>')
@@ -56,6 +58,27 @@ export function bindAny(binder: Binder, syntax: Quantified, list: Expression): E
   ]
   const number = functionOf(test.function).isFrozen ? CONTAINER.quantified : CONTAINER.quantifiedAtGateway
   return { kind: 'call', type: BOOLEAN, function: number, args: [left, items, ...constants], at }
+}
+
+/** IN gives its values the type that they share with the operand, whereas ANY may convert the operand. */
+function typedAsList(
+  binder: Binder,
+  { right, at }: Quantified,
+  sought: SqlType,
+  list: Expression,
+): Expression {
+  if (right.kind !== 'cast' || list.type.kind !== 'array') return list
+  const common = postgresCommonType([sought, list.type.element], isSameType)
+  // Only numbers and strings can be read as another type without changing their meaning.
+  if (common === null || isSameType(common, list.type.element) || !['N', 'S'].includes(categoryOf(common)))
+    return list
+  return coerce(
+    binder.bind(right.operand),
+    arrayOf(withoutModifiers(common)),
+    'implicit',
+    at,
+    binder.scope.inputs,
+  )
 }
 
 /** Converts all elements of an array as `call` converts one. */

@@ -7,11 +7,11 @@ import { isBareAlias, STANDARD_FUNCTIONS } from '../names/keywords.ts'
 import { checkNoNul } from '../types/postgres/bytes-input.ts'
 import { parseNormalForm, plainCall } from './calls.ts'
 import { LIST, SYMBOL } from './lexer.ts'
-import { arrayOfList } from './long-lists.ts'
+import { arrayOfList, endOfLongList } from './long-lists.ts'
 import { parseGroup, parseOperand } from './operands.ts'
 import type { ExpressionSyntax } from './query-syntax.ts'
 import { parseJsonPredicate } from './sql-json.ts'
-import { checkOperations } from './statement-size.ts'
+import { checkList } from './statement-size.ts'
 import type { TokenReader } from './token-reader.ts'
 import { parseCollation } from './types.ts'
 
@@ -274,7 +274,7 @@ function parseChain(reader: TokenReader, first: ExpressionSyntax, level: number)
   while (reader.word === operator) {
     positions.push(reader.at)
     reader.advance()
-    checkOperations(operands.push(parseExpression(reader, level + 1)))
+    checkList(reader, 'chain', operands.push(parseExpression(reader, level + 1)))
   }
   const join = (from: number, to: number): ExpressionSyntax => {
     if (to - from === 1) return operands[from] ?? first
@@ -362,20 +362,29 @@ function parseIn(
   if (reader.word !== '(') reader.fail('the values after IN must be in parentheses')
   // Applications generate empty lists. Nothing is in an empty list, not even NULL.
   if (reader.takeAll('( )')) return reader.constant({ kind: 'boolean', value: isNegated }, at)
-  if (reader.tokens.kinds[reader.at + 1] === LIST) return parseLongList(reader, operand, isNegated, at)
+  const last = lastOfLongList(reader)
+  if (last >= 0) return parseLongList(reader, last, operand, isNegated, at)
   return { kind: 'in', operand, items: parseGroup(reader), isNegated, at }
+}
+
+/** The last token of the list that opens at the cursor, or -1 if its values are parsed one by one. */
+function lastOfLongList({ tokens, at, joinsLists }: TokenReader): number {
+  if (tokens.kinds[at + 1] === LIST) return at + 1
+  const end = joinsLists ? endOfLongList(tokens.text, tokens.ends[at] as number) : -1
+  return end < 0 ? -1 : tokens.ends.indexOf(end, at)
 }
 
 /** It becomes = ANY ('{…}'), or <> ALL. */
 function parseLongList(
   reader: TokenReader,
+  last: number,
   left: ExpressionSyntax,
   isNegated: boolean,
   at: number,
 ): ExpressionSyntax {
   if (reader.dialect === 'classic') throw new SqlFailure('TOO_MANY_TOKENS', [`${limits.sqlTokens}`], at)
   reader.advance()
-  const { text, type: name } = arrayOfList(checkNoNul(reader.tokens.slice(reader.at)))
+  const { text, type: name } = arrayOfList(checkNoNul(reader.between(reader.at, last)))
   let right = reader.constant({ kind: 'text', text }, reader.at)
   if (name !== undefined)
     right = {
@@ -385,7 +394,7 @@ function parseLongList(
       isTry: false,
       at,
     }
-  reader.advance()
+  reader.moveTo(last + 1)
   reader.expect(')')
   return {
     kind: 'quantified',
@@ -393,6 +402,7 @@ function parseLongList(
     left,
     quantifier: isNegated ? 'all' : 'any',
     right,
+    isList: true,
     at,
   }
 }

@@ -147,12 +147,13 @@ function parseFunctionAlias(
 function parseDefinitions(reader: TokenReader): SourceCallSyntax['definitions'] {
   const definitions: SourceCallSyntax['definitions'][number][] = []
   reader.expect('(')
-  do
-    reader.targets(definitions).push({
+  do {
+    definitions.push({
       name: reader.name('a column name'),
       type: withCollateClause(reader, parseType(reader)),
     })
-  while (reader.take(','))
+    reader.targets(definitions, 'column definition lists')
+  } while (reader.take(','))
   reader.expect(')')
   return definitions
 }

@@ -10,7 +10,7 @@ import type { GrantAction, GrantTarget, RoleName } from './role-syntax.ts'
 import { parseRoleName, parseRoleNames } from './roles.ts'
 import { parseRoutineName } from './routine-signatures.ts'
 import { parseSetting } from './routine-statements.ts'
-import { checkOperations } from './statement-size.ts'
+import { checkList } from './statement-size.ts'
 import type { StatementSyntax } from './syntax.ts'
 import { parseTableTarget } from './table-target.ts'
 import { parseCascade } from './tables.ts'
@@ -42,7 +42,7 @@ export function parsePrivilegeStatement(reader: TokenReader): StatementSyntax | 
 
 function listOf<Item>(reader: TokenReader, parse: () => Item): Item[] {
   const items = [parse()]
-  while (reader.take(',')) checkOperations(8 * items.push(parse()))
+  while (reader.take(',')) checkList(reader, 'grant', items.push(parse()))
   return items
 }
 

@@ -1,7 +1,7 @@
 /** Grammar of GROUP BY: expressions, select list positions, ROLLUP, CUBE and GROUPING SETS. */
 
 import type { ExpressionSyntax, GroupingElement, SelectSyntax } from './query-syntax.ts'
-import { checkOperations } from './statement-size.ts'
+import { checkList } from './statement-size.ts'
 import type { TokenReader } from './token-reader.ts'
 import { withoutByteCollation } from './types.ts'
 
@@ -12,7 +12,7 @@ export function parseGroupBy(reader: TokenReader): Pick<SelectSyntax, 'group' | 
   const isDistinct = !reader.take('all') && reader.take('distinct')
   const group: ExpressionSyntax[] = []
   const elements = parseElements(reader, group)
-  checkOperations(4 * group.length)
+  checkList(reader, 'group by', group.length)
   const isPlain = elements.every((element) => element.kind === 'keys' && element.keys.length > 0)
   return {
     group: isPlain ? reader.targets(group) : group,

@@ -77,9 +77,6 @@ const LONG_TOKEN = 256
 const LOOKALIKES = /[\u00a0\u00ab\u00bb\u2000-\u206f\u3000\ufeff]/
 const ESCAPE_CLAUSE = /\s*uescape\s*'[!-&(-~]'(?!')/iy
 
-/** From this many tokens on, binding each value of a list would stall the node. */
-const JOINED_FROM = 80_000
-
 export class SqlTokens {
   text = ''
   dialect: Dialect = 'classic'
@@ -97,7 +94,6 @@ export class SqlTokens {
     this.dialect = dialect
     try {
       this.#read(false)
-      if (this.count > JOINED_FROM && dialect === 'postgres' && /\bin\s*\(/i.test(text)) this.#read(true)
     } catch (error) {
       if (!(error instanceof SqlFailure && error.code === 'TOO_MANY_TOKENS')) throw error
       this.#read(true)

@@ -1,5 +1,5 @@
 /**
- * Long lists: an IN list of plain literals as one token, for requests that would otherwise have too many. It is read
+ * Long lists: an IN list of plain literals as one value, for statements that would otherwise be too long. It is read
  * by regular expressions and becomes the text of an array, so nothing is allocated for each of its values.
  */
 

@@ -29,6 +29,7 @@ export function parseExpressionText(text: string): {
 } {
   tokens.read(text, 'postgres')
   const reader = new TokenReader(tokens, grammar, 'postgres')
+  reader.isStored = true
   const expression = reader.expression()
   if (reader.at < tokens.count) reader.fail()
   return { expression, literals: reader.startStatement().literals }

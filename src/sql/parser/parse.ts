@@ -12,24 +12,33 @@ import { grammar, parseStatement } from './statements.ts'
 import type { ParsedStatement } from './syntax.ts'
 import { TokenReader } from './token-reader.ts'
 
+/** Begins the cache key of stored text, whose tree must not let a request pass the limits. No valid text begins so. */
+const STORED = '\x07'
+
 const tokens = new SqlTokens()
 const caches: Readonly<Record<Dialect, ParseCache>> = {
   classic: new ParseCache(),
   postgres: new ParseCache(),
 }
 
-/** Parses the statements of `text`, skipping empty ones. Throws SqlFailure. */
-export function parse(text: string, dialect: Dialect = 'classic'): readonly ParsedStatement[] {
+/** Parses the statements of `text`, skipping empty ones. Stored text has no limits on its lists. Throws SqlFailure. */
+export function parse(
+  text: string,
+  dialect: Dialect = 'classic',
+  { isStored = false } = {},
+): readonly ParsedStatement[] {
   if (!text.isWellFormed())
     throw new SqlFailure('MALFORMED', ['unpaired UTF-16 surrogate in the SQL text', '', ''])
   tokens.read(text, dialect)
   const shapes = caches[dialect]
-  const known = CacheAdmission.isCacheable(text) ? shapes.find(tokens) : undefined
+  const known = CacheAdmission.isCacheable(text)
+    ? shapes.find(tokens, (isStored ? STORED : '') + ParseCache.keyOf(tokens))
+    : undefined
   if (typeof known === 'object') return known.map((shape) => statementOf(shape, tokens, false))
   const isAdmitted = known !== undefined && shapes.admission.admits(known, text)
   // The text may be a substring of a long message, which a cached tree and its key must not keep in memory.
   if (isAdmitted) tokens.read(detachedText(text), dialect)
-  const found = read(dialect)
+  const found = read(dialect, isStored)
   if (isAdmitted && !found.some(holdsText)) shapes.add(known, found, tokens)
   return found.map((shape) => statementOf(shape, tokens, true))
 }
@@ -51,7 +60,7 @@ export function parseViewQuery(
   text: string,
   dialect: Dialect,
 ): Pick<ParsedStatement, 'literals'> & { readonly query: QuerySyntax } {
-  const [parsed] = parse(text, dialect)
+  const [parsed] = parse(text, dialect, { isStored: true })
   assert(parsed?.statement.kind === 'select', 'The text of a view must be a query')
   return { query: parsed.statement.query, literals: parsed.literals }
 }
@@ -80,8 +89,9 @@ function checkLength({ kind }: ParsedShape['statement'], first: number, last: nu
     throw new SqlFailure('STATEMENT_TOO_LONG', [`${limits.sqlDefinitionBytes}`, 'sqlDefinitionBytes'], first)
 }
 
-function read(dialect: Dialect): readonly ParsedShape[] {
+function read(dialect: Dialect, isStored: boolean): readonly ParsedShape[] {
   const reader = new TokenReader(tokens, grammar, dialect)
+  reader.isStored = isStored
   const found: ParsedShape[] = []
   while (reader.at < tokens.count) {
     if (reader.take(';')) continue

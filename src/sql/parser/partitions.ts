@@ -2,7 +2,7 @@
 
 import { isConstraintNext, parseColumnParts, parseConstraint } from './columns.ts'
 import { parseWritten } from './indexes.ts'
-import { checkOperations } from './statement-size.ts'
+import { checkList } from './statement-size.ts'
 import type {
   BoundSyntax,
   ColumnSyntax,
@@ -92,7 +92,7 @@ function parseHashBound(reader: TokenReader, at: number): BoundSyntax {
 function parseValues(reader: TokenReader): WrittenExpression[] {
   reader.expect('(')
   const values = [parseWritten(reader)]
-  while (reader.take(',')) checkOperations(3 * values.push(parseWritten(reader)))
+  while (reader.take(',')) checkList(reader, 'partition bound', values.push(parseWritten(reader)))
   reader.expect(')')
   return values
 }

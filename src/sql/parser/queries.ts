@@ -22,7 +22,7 @@ import {
   type WindowSyntax,
   type WithClause,
 } from './query-syntax.ts'
-import { checkOperations } from './statement-size.ts'
+import { checkList } from './statement-size.ts'
 import { parseTableTarget } from './table-target.ts'
 import { takeTemporary, temporaryName } from './temporary.ts'
 import type { TokenReader } from './token-reader.ts'
@@ -96,7 +96,7 @@ export function parseWith(reader: TokenReader): WithClause {
     const { at } = reader
     const own = parseWith(reader)
     const query = isWriteNext(reader) ? reader.grammar.write(reader, own) : parseQueryAfter(reader, own, at)
-    checkOperations(5 * tables.push({ name, columns, query, isMaterialized }))
+    checkList(reader, 'with', tables.push({ name, columns, query, isMaterialized }))
     reader.expect(')')
     if (reader.word === 'search' || reader.word === 'cycle')
       reader.unsupported(`${reader.word.toUpperCase()} in WITH`, 'keep the depth or the path in a column')
@@ -211,7 +211,7 @@ function parseValues(reader: TokenReader): QueryBody {
   do {
     if (reader.word !== '(') reader.fail('each row of VALUES must be in parentheses')
     reader.advance()
-    rows.push(reader.targets(reader.expressions()))
+    rows.push(reader.targets(reader.expressions(), 'rows of VALUES'))
     reader.expect(')')
   } while (reader.take(','))
   return { kind: 'values', rows, at }
@@ -248,7 +248,7 @@ function parseSelect(reader: TokenReader): SelectSyntax {
     where,
     ...group,
     having,
-    windows: reader.targets(windows),
+    windows: reader.targets(windows, 'WINDOW clauses'),
     at,
   }
 }

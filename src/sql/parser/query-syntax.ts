@@ -200,6 +200,8 @@ export type ExpressionSyntax = Positioned &
         readonly left: ExpressionSyntax
         readonly quantifier: 'any' | 'all'
         readonly right: ExpressionSyntax | QuerySyntax
+        /** It was written as a long IN list. */
+        readonly isList?: boolean
       }
     /** DEFAULT in a SET list or in VALUES. */
     | { readonly kind: 'default' }

@@ -29,7 +29,10 @@ export function parseSchemaElements(
 ): StatementSyntax {
   const create = reader.between(at, reader.at - 1)
   const elements: { readonly order: number; readonly texts: readonly string[] }[] = []
-  while (isElementNext(reader)) reader.targets(elements).push(parseElement(reader, schema, owner))
+  while (isElementNext(reader)) {
+    elements.push(parseElement(reader, schema, owner))
+    reader.targets(elements, 'CREATE SCHEMA')
+  }
   const run = (text: string): string => `EXECUTE ${stringOf(text)};`
   const body = [
     "DECLARE path text := pg_catalog.current_setting('search_path'); BEGIN",

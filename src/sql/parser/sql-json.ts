@@ -53,7 +53,8 @@ const passing: Clause = (reader, clauses, args) => {
     args.push(reader.expression())
     argumentFormat(reader, clauses, args)
     reader.expect('as')
-    reader.targets(names).push(reader.anyName('a variable name').text)
+    names.push(reader.anyName('a variable name').text)
+    reader.targets(names, 'PASSING clauses')
   } while (reader.take(','))
   clauses.passing = names
 }
@@ -118,8 +119,10 @@ function parseColumns(reader: TokenReader): readonly JsonTableColumn[] {
   reader.enter()
   reader.expect('columns')
   reader.expect('(')
-  do reader.targets(columns).push(parseColumn(reader))
-  while (reader.take(','))
+  do {
+    columns.push(parseColumn(reader))
+    reader.targets(columns, 'COLUMNS clauses')
+  } while (reader.take(','))
   reader.expect(')')
   reader.leave()
   return columns

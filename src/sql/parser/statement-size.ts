@@ -35,12 +35,17 @@ const OTHER_OPERATORS: ReadonlySet<ExpressionSyntax['kind']> = new Set([
 const ITEM_OPERATIONS = 0.3
 /** A definition's expressions are also checked for their stability, printed and stored. */
 const DEFINITION_FACTOR = 6
+/** For each item of a list that the parser counts: to stop a long chain early, or because it is not an expression. */
+const LIST_OPERATIONS = { chain: 1, 'partition bound': 3, 'group by': 4, with: 5, grant: 8 }
+/** From this many tokens on, binding each value of an IN list would stall the node. */
+const JOINED_FROM = 80_000
 
 type SizeLimit = 'sqlOperations' | 'sqlDefinitionTokens' | 'sqlListedObjects'
 
 /** `reader` is at the end of the statement, whose first token is `first`. Throws SqlFailure. */
 export function checkStatementSize(reader: TokenReader, statement: StatementSyntax, first: number): void {
-  if (reader.at - first < FEW_TOKENS && reader.tokens.text.length < FEW_CHARACTERS) return
+  if (reader.isStored || (reader.at - first < FEW_TOKENS && reader.tokens.text.length < FEW_CHARACTERS))
+    return
   const { kind } = statement
   if (kind === 'prepare') check(statement.types.length, 'parameters', 'sqlListedObjects')
   if (KINDS_WITH_TEXT.includes(kind)) return
@@ -52,14 +57,26 @@ export function checkStatementSize(reader: TokenReader, statement: StatementSynt
   let operations = 0
   walkSyntax(statement, null, (node) => {
     operations += (isData ? 1 : DEFINITION_FACTOR) * operationsOf(node)
-    checkOperations(operations)
+    check(operations, 'operations', 'sqlOperations')
     return null
   })
 }
 
-/** The parser calls it too: to stop a long chain early, and for lists whose items are not expressions. */
-export function checkOperations(count: number): void {
-  check(count, 'operations', 'sqlOperations')
+/** Throws SqlFailure if a list with `count` items is too long by itself. */
+export function checkList(reader: TokenReader, list: keyof typeof LIST_OPERATIONS, count: number): void {
+  if (!reader.isStored) check(LIST_OPERATIONS[list] * count, 'operations', 'sqlOperations')
+}
+
+export function isSizeFailure(error: unknown): boolean {
+  return error instanceof SqlFailure && ['STATEMENT_TOO_COMPLEX', 'TOO_MANY_TARGETS'].includes(error.code)
+}
+
+/** Only the statement at the cursor decides, so that it means the same in a long script as by itself. */
+export function needsJoinedLists({ tokens, at, dialect, isStored }: TokenReader): boolean {
+  if (tokens.count - at <= JOINED_FROM || dialect === 'classic' || isStored) return false
+  for (let end = at; end < at + JOINED_FROM; end++)
+    if (tokens.text[tokens.starts[end] as number] === ';') return false
+  return true
 }
 
 /** The error has no position, which would take another pass over the text. */
@@ -68,8 +85,8 @@ function check(count: number, what: string, limit: SizeLimit): void {
 }
 
 /** Refuses the definition at the cursor before it is parsed, if it is too long before anything that may be a query. */
-export function checkDefinitionAhead({ tokens, at: first, word }: TokenReader): void {
-  if (tokens.count - first <= limits.sqlDefinitionTokens || !DEFINITION_WORDS.test(word)) return
+export function checkDefinitionAhead({ tokens, at: first, word, isStored }: TokenReader): void {
+  if (isStored || tokens.count - first <= limits.sqlDefinitionTokens || !DEFINITION_WORDS.test(word)) return
   let end = first
   for (let depth = 0; end - first <= limits.sqlDefinitionTokens; end++) {
     const text = tokens.slice(end)
@@ -104,13 +121,16 @@ function operationsOf(given: SyntaxNode): number {
     case 'row':
       return node.items.length / 5
     case 'unary':
-      return node.operand.kind === 'literal' ? 0.75 : 1.5
+      // Every value in a long list of rows may be negative.
+      return node.operand.kind === 'literal' ? 0.2 : 1.5
     case 'call':
       // The statement CALL has the same kind.
       return 'args' in node && node.args.length > 0 ? 1.5 + 0.75 * node.args.length : 0.5
     case 'cast':
       // Drivers write a cast after each value of a long list, and those casts share one expression.
-      return node.operand.kind === 'literal' || node.operand.kind === 'parameter' ? 0.1 : 1
+      if (isInput(node.operand)) return 0.1
+      // Prisma writes each value of an enum as CAST($1::text AS kind).
+      return node.operand.kind === 'cast' && isInput(node.operand.operand) ? 0.4 : 1
     case 'in':
       if ('kind' in node.items) return 1
       // Each field of a row is compared with that of each item. PostgreSQL's stack overflows below 8,000 pairs.
@@ -123,4 +143,8 @@ function operationsOf(given: SyntaxNode): number {
     default:
       return OTHER_OPERATORS.has(node.kind) ? 2 : 0
   }
+}
+
+function isInput({ kind }: ExpressionSyntax): boolean {
+  return kind === 'literal' || kind === 'parameter'
 }

@@ -28,7 +28,7 @@ import { inSessionIfTemporary } from './routines.ts'
 import { parseObjectStatement } from './schema-objects.ts'
 import { parseSearchConfigStatement } from './search-configs.ts'
 import { parseActor, parseDescribe, parseSet, parseShow, parseTransaction, parseUse } from './sessions.ts'
-import { checkDefinitionAhead, checkStatementSize } from './statement-size.ts'
+import { checkDefinitionAhead, checkStatementSize, needsJoinedLists } from './statement-size.ts'
 import {
   parseDropStorage,
   parseExport,
@@ -105,6 +105,7 @@ export function parseStatement(reader: TokenReader): StatementSyntax {
   const first = reader.at
   checkDefinitionAhead(reader)
   reader.links = 0
+  reader.joinsLists = needsJoinedLists(reader)
   if (
     reader.dialect === 'postgres' &&
     reader.is('alter') &&

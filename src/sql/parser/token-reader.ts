@@ -97,6 +97,10 @@ export class TokenReader {
   #depth = 0
   /** The total length of the chains, such as a + b + c, in the current statement. */
   links = 0
+  /** The limits on lists do not apply to stored text, which an earlier release may have accepted without them. */
+  isStored = false
+  /** Whether the current statement is so long that its IN lists must become arrays. */
+  joinsLists = false
 
   constructor(tokens: SqlTokens, grammar: Grammar, dialect: Dialect = 'classic') {
     this.dialect = dialect
@@ -244,19 +248,19 @@ export class TokenReader {
     return found
   }
 
-  /** Returns `list`, which becomes a part of the target list, unless it is too long for that. */
-  targets<List extends readonly unknown[]>(list: List): List {
-    if (list.length <= limits.sqlTargetEntries) return list
-    throw new SqlFailure('TOO_MANY_TARGETS', [`${limits.sqlTargetEntries}`])
+  /** Returns `list` unless it is longer than a target list can be. The error calls such lists `what`. */
+  targets<List extends readonly unknown[]>(list: List, what = 'target lists'): List {
+    if (list.length <= limits.sqlTargetEntries || this.isStored) return list
+    throw new SqlFailure('TOO_MANY_TARGETS', [what, `${limits.sqlTargetEntries}`])
   }
 
   /** (name, …) */
   names(what = 'a column name'): Name[] {
     this.expect('(')
     const found = [this.name(what)]
-    while (this.take(',')) this.targets(found).push(this.name(what))
+    while (this.take(',')) found.push(this.name(what))
     this.expect(')')
-    return found
+    return this.targets(found, 'lists of names')
   }
 
   /** Parses a string literal. */

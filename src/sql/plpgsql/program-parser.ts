@@ -7,6 +7,7 @@ import { SqlFailure } from '../errors/failure.ts'
 import { PARAMETER, QUOTED_NAME, SqlTokens, WORD } from '../parser/lexer.ts'
 import { parse } from '../parser/parse.ts'
 import type { ExpressionSyntax, VariableConflict } from '../parser/query-syntax.ts'
+import { isSizeFailure } from '../parser/statement-size.ts'
 import { grammar } from '../parser/statements.ts'
 import type { ParsedStatement } from '../parser/syntax.ts'
 import { TokenReader } from '../parser/token-reader.ts'
@@ -80,6 +81,7 @@ export class ProgramParser {
 
   constructor(body: string, header: PlHeader) {
     this.reader = new TokenReader(tokensOf(body), grammar, 'postgres')
+    this.reader.isStored = header.isStored === true
     this.header = header
   }
 
@@ -240,7 +242,7 @@ export class ProgramParser {
     }
     try {
       const parsed = rewrite(
-        replaceVariables(parse(text, 'postgres')[0] as ParsedStatement, resolve, this.conflict),
+        replaceVariables(parse(text, 'postgres', this.header)[0] as ParsedStatement, resolve, this.conflict),
       )
       const expression = onlyExpressionOf(parsed)
       if (expression === null) this.hasQueries = true
@@ -248,7 +250,7 @@ export class ProgramParser {
       Object.assign(sql, { parsed, references, expression })
     } catch (error) {
       // PostgreSQL finds any other error only when it runs the statement.
-      if (!(error instanceof SqlFailure) || error.form.state === '42601') throw error
+      if (!(error instanceof SqlFailure) || error.form.state === '42601' || isSizeFailure(error)) throw error
       // The stack of a thrown error would keep the parser in memory.
       error.stack = ''
       sql.parsed = error

@@ -72,6 +72,7 @@ export function headerOf({
     returnsSet,
     isProcedure,
     hasPolymorphicResult: isPolymorphic(typeOid),
+    isStored: true,
   }
 }
 

@@ -178,6 +178,8 @@ export interface PlStatement {
 
 /** What the parser must know of a routine besides its body. */
 export interface PlHeader {
+  /** The limits on lists apply when a routine is created, and not when it runs. */
+  readonly isStored?: boolean
   /** It is the label of the parameters. */
   readonly name: string
   readonly parameters: readonly { readonly name: string; readonly mayHaveFields: boolean }[]

@@ -72,7 +72,7 @@ export function qualifyCalls(
 /** A printed text can exceed the limits of the parser, which must not make the whole catalog unreadable. */
 function statementsIn(text: string): readonly ParsedStatement[] {
   try {
-    return parse(text, 'postgres')
+    return parse(text, 'postgres', { isStored: true })
   } catch (error) {
     if (error instanceof SqlFailure) return []
     throw error

@@ -243,7 +243,8 @@ export function statementOf(text: string): StatementSyntax | SqlRefusal {
 }
 
 function refusalOf(error: SqlFailure, text: string): SqlRefusal {
-  const { line, column } = error.at < 0 ? { line: 0, column: 0 } : sourcePositionOf(text, error.at)
+  const { line, column } =
+    error.at < 0 ? { line: 0, column: 0 } : sourcePositionOf(text, error.at, 'postgres')
   const cause = { name: error.code, feature: error.feature }
   return { message: error.message, hint: error.hint, state: error.form.state, cause, line, column }
 }

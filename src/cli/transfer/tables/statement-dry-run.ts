@@ -57,7 +57,10 @@ export class StatementDryRun {
       const { refusal } = await runSql(link, { sql, ...requestContext(whole.context) }, 'read')
       // The row that a foreign key needs may have been rolled back.
       if (refusal === null || refusal.state === SqlState.foreignKey) continue
-      return { ...refusal, line: refusal.line + sourcePositionOf(whole.text, statement.at).line - 1 }
+      return {
+        ...refusal,
+        line: refusal.line + sourcePositionOf(whole.text, statement.at, whole.context.dialect).line - 1,
+      }
     }
     return null
   }

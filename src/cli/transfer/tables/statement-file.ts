@@ -158,7 +158,7 @@ function read(given: string, position: number, context: FileContext): FileStatem
     return { position, text, params, parsed, context }
   } catch (error) {
     if (!(error instanceof SqlFailure)) throw error
-    const line = error.at < 0 ? 1 : sourcePositionOf(text, error.at).line
+    const line = error.at < 0 ? 1 : sourcePositionOf(text, error.at, context.dialect).line
     return new BadInput(withLine(error.message, position, line), error.hint, position)
   }
 }

@@ -4,6 +4,7 @@
  */
 import type { ParameterizedSql, RequestEffect, SqlRunResult, StatementError } from '../../../api/sql.ts'
 import { type ErrorCode, errorMeaning, errors } from '../../../protocol/errors.ts'
+import type { Dialect } from '../../../sql/environment.ts'
 import type { SqlErrorName, SqlFailure } from '../../../sql/errors/failure.ts'
 import { sourcePositionOf } from '../../../sql/parser/source-position.ts'
 import type { FrontendContext } from '../../context.ts'
@@ -99,9 +100,10 @@ export function statementFailure(
   failed: number,
   text: string,
   effect: RequestEffect,
+  dialect?: Dialect,
 ): SqlHttpFailure {
   const prefix = failed < 0 ? '' : `Statement ${failed + 1} failed: `
-  if (error.kind === 'sql') return sqlFailure(error.failure, prefix, text, effect, error.report)
+  if (error.kind === 'sql') return sqlFailure(error.failure, prefix, text, effect, dialect, error.report)
   const { status, isRetryable, error: own } = failureOf(error.code, error.detail)
   return {
     status,
@@ -115,10 +117,11 @@ export function statementFailure(
 export function batchFailure(
   { error, failed, effect }: SqlRunResult,
   batch: readonly ParameterizedSql[],
+  dialect?: Dialect,
 ): SqlHttpFailure | null {
   if (error === null) return null
   const item = batch[failed]
-  const failure = statementFailure(error, failed, item?.text ?? '', effect)
+  const failure = statementFailure(error, failed, item?.text ?? '', effect, dialect)
   const about =
     item === undefined
       ? { details: undefined, line: undefined, column: undefined }
@@ -127,9 +130,9 @@ export function batchFailure(
 }
 
 /** Maps an error from before the first statement started. */
-export function requestFailure(failure: SqlFailure, text: string): SqlHttpFailure {
+export function requestFailure(failure: SqlFailure, text: string, dialect?: Dialect): SqlHttpFailure {
   const isBroken = failure.code === 'UNTERMINATED'
-  return sqlFailure(failure, isBroken ? 'Failed to parse SQL batch: ' : '', text, 'none')
+  return sqlFailure(failure, isBroken ? 'Failed to parse SQL batch: ' : '', text, 'none', dialect)
 }
 
 function sqlFailure(
@@ -137,11 +140,12 @@ function sqlFailure(
   prefix: string,
   text: string,
   effect: RequestEffect,
+  dialect?: Dialect,
   report?: StatementError['report'],
 ): SqlHttpFailure {
   const { message, hint, form, at, cause = failure } = failure
   const isDenied = form.state === DENIED_STATE
-  const position = at < 0 ? null : sourcePositionOf(text, at)
+  const position = at < 0 ? null : sourcePositionOf(text, at, dialect)
   return {
     status: isDenied ? 403 : 400,
     isRetryable: false,

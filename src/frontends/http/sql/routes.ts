@@ -5,6 +5,7 @@ import type { ResultColumn, SqlRunResult } from '../../../api/sql.ts'
 import { atOnce } from '../../../lib/long-work.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { REFUSE_MILLISECONDS } from '../../../protocol/milliseconds.ts'
+import type { Dialect } from '../../../sql/environment.ts'
 import { peerOf } from '../../connection/addresses.ts'
 import type { FrontendContext } from '../../context.ts'
 import type { MultiplexedRoutes } from '../../multiplex/routes.ts'
@@ -137,7 +138,8 @@ async function query(
   reply.header('x-kvorum-revision', Math.max(answer.revision ?? 0, frontend.executor.position().revision))
   if (answer.isReplay) reply.header('idempotency-replayed', 'true')
   const failure =
-    budget.failure(answer) ?? (batch === undefined ? failureIn(answer, text) : batchFailure(answer, batch))
+    budget.failure(answer) ??
+    (batch === undefined ? failureIn(answer, text, dialect) : batchFailure(answer, batch, dialect))
   if (failure !== null) {
     // KalamDB has this code only for uploads.
     const isTableMissing = answer.error?.kind === 'sql' && answer.error.failure.code === 'TABLE_NOT_FOUND'
@@ -166,10 +168,13 @@ function ignoredSettingsOf(call: ApiCall): readonly string[] | undefined {
 export function failureIn(
   { error, effect, failed, statements, transaction }: SqlRunResult,
   text: string,
+  dialect?: Dialect,
 ): SqlHttpFailure | null {
   if (error !== null) {
     const isUnread = error.kind === 'sql' && statements === 0
-    return isUnread ? requestFailure(error.failure, text) : statementFailure(error, failed, text, effect)
+    return isUnread
+      ? requestFailure(error.failure, text, dialect)
+      : statementFailure(error, failed, text, effect, dialect)
   }
   if (statements > 0 || transaction !== undefined) return null
   const message = 'No SQL statements provided'

@@ -14,7 +14,7 @@ export const syntaxErrors = {
     hint: 'it starts here and is never closed',
   },
   MALFORMED: { number: 5, state: '42601', text: '{0}: "{1}"', hint: '{2}' },
-  TOO_MANY_TARGETS: { number: 8451, state: '54011', text: 'target lists can have at most {0} entries' },
+  TOO_MANY_TARGETS: { number: 8451, state: '54011', text: '{0} can have at most {1} entries' },
   STATEMENT_TOO_COMPLEX: {
     number: 8452,
     state: '54001',
