@@ -76,6 +76,8 @@ test('negative numbers and the casts of Prisma fit into long lists', () => {
     ['INSERT INTO t VALUES «(CAST($#::text AS e))»', 20_000],
   ] as const)
     assert.equal(parse(withItems(form, count), 'postgres').length, 1)
+  const decimals = withItems('SELECT id IN («-#.5») FROM t', 30_000)
+  assert.throws(() => parse(decimals, 'postgres'), { code: 'STATEMENT_TOO_COMPLEX' })
 })
 
 test('the error names the list that is too long', () => {

@@ -134,15 +134,22 @@ function operationsOf(given: SyntaxNode): number {
     case 'in':
       if ('kind' in node.items) return 1
       // Each field of a row is compared with that of each item. PostgreSQL's stack overflows below 8,000 pairs.
-      return node.items.length * (node.operand.kind === 'row' ? node.operand.items.length : ITEM_OPERATIONS)
+      return node.operand.kind === 'row'
+        ? node.items.length * node.operand.items.length
+        : operationsOfItems(node.items)
     case 'array':
-      return 1 + ITEM_OPERATIONS * node.items.length
+      return 1 + operationsOfItems(node.items)
     case 'locking':
     case 'check':
       return 5
     default:
       return OTHER_OPERATORS.has(node.kind) ? 2 : 0
   }
+}
+
+/** With its sign, a list of negative integers just reaches the length from which it is joined. */
+function operationsOfItems(items: readonly ExpressionSyntax[]): number {
+  return items.reduce((sum, { kind }) => sum + ITEM_OPERATIONS + (kind === 'unary' ? 0.24 : 0), 0)
 }
 
 function isInput({ kind }: ExpressionSyntax): boolean {
