@@ -221,7 +221,7 @@ export const limits = {
   sqlTargetEntries: 1_664,
   /** Objects that one DROP or TRUNCATE names, actions in one ALTER TABLE, and parameters of PREPARE. */
   sqlListedObjects: 5_000,
-  /** Operations in a statement: `a = 1` is 1.25, `a + 1` 2.5, an item of IN 0.3. In DDL, six times that. */
+  /** Operations in a statement: `a = 1` is 0.6, `a < 1` 1.25, `a + 1` 2.5, an item of IN 0.3. DDL counts more. */
   sqlOperations: 20_000,
   /** Characters in a literal of `tsvector`, a vector, `FILE`, or a composite type with these, JSON or arrays. */
   sqlSlowLiteralLength: 1_048_576,

@@ -11,6 +11,7 @@ import { withItems } from '../testing/sql/grammar-lists.ts'
 const JOINED = 41_000
 const TOO_MANY = limits.sqlTargetEntries + 1
 const QUERY = withItems('SELECT id FROM t ORDER BY «id»', TOO_MANY)
+const BY_ID = '(CASE «WHEN (t.id = #) THEN #¦ » ELSE NULL END)::integer'
 const BODIES = [`sql AS $$${QUERY}$$`, `plpgsql AS $$BEGIN RETURN (${QUERY}); END$$`]
 
 const session = new LocalSession()
@@ -69,11 +70,13 @@ test('a long statement does not change the others of its request', async () => {
   assert.equal(await run(`${partition}; ${withItems('SELECT 1 IN («#»)', JOINED)}`), 't')
 })
 
-test('negative numbers and the casts of Prisma fit into long lists', () => {
+test('negative numbers and the statements of Django and Prisma fit into long lists', () => {
   for (const [form, count] of [
     ['INSERT INTO t VALUES «(-#, -1, -1)»', 20_000],
     ['SELECT id IN («-#») FROM t', 26_000],
     ['INSERT INTO t VALUES «(CAST($#::text AS e))»', 20_000],
+    ['SELECT id FROM t WHERE «(t.a = $# AND t.b = $#)¦ OR »', 13_000],
+    [`UPDATE t SET a = ${BY_ID}, b = ${BY_ID} WHERE t.id IN («#»)`, 11_000],
   ] as const)
     assert.equal(parse(withItems(form, count), 'postgres').length, 1)
   const decimals = withItems('SELECT id IN («-#.5») FROM t', 30_000)

@@ -34,7 +34,7 @@ const MOST_GROWTH = 5
 export function parseTargets(reader: TokenReader): readonly AssignmentTarget[] {
   reader.expect('(')
   const found: AssignmentTarget[] = []
-  do found.push(parseTarget(reader))
+  do reader.targets(found, 'lists of names').push(parseTarget(reader))
   while (reader.take(','))
   reader.expect(')')
   return found
@@ -69,6 +69,7 @@ export function parseAssignments(reader: TokenReader): readonly Assignment[] {
       reader.expect('=')
       found.push({ ...target, value: reader.expression() })
     }
+    reader.targets(found)
   } while (reader.take(','))
   return merged(reader, found)
 }

@@ -86,6 +86,7 @@ export function parseIndexKeys(
       if (method === 'gist' || method === 'brin') parseOptions(reader)
       else reader.unsupported('an operator class with parameters')
     }
+    reader.targets(keys, 'lists of keys')
     keys.push({ ...parseOrderItem(reader, expression), text, ...named, ...(collation && { collation }) })
     afterKey?.(reader)
   } while (reader.take(','))

@@ -12,6 +12,7 @@ import type {
   WithClause,
 } from './query-syntax.ts'
 import { parseReturning } from './returning.ts'
+import { checkList } from './statement-size.ts'
 import { parseTableTarget } from './table-target.ts'
 import type { TokenReader } from './token-reader.ts'
 
@@ -37,7 +38,7 @@ export function parseMerge(reader: TokenReader, tables: WithClause): MergeSyntax
     const rows = `${clause.isMatched} ${clause.lacksSource}`
     if (exhausted.has(rows)) throw new SqlFailure('UNREACHABLE_WHEN', [], clause.at)
     if (clause.condition === null) exhausted.add(rows)
-    clauses.push(clause)
+    checkList(reader, 'merge', clauses.push(clause))
   } while (reader.is('when'))
   return { kind: 'merge', ...tables, table, alias, source, on, clauses, ...parseReturning(reader), at }
 }

@@ -379,7 +379,7 @@ function parseLocking(reader: TokenReader): LockingSyntax {
     reader.fail('UPDATE, NO KEY UPDATE, SHARE or KEY SHARE is expected')
   const tables: Name[] = []
   if (reader.take('of')) {
-    do tables.push(reader.name('a table name'))
+    do reader.targets(tables, 'lists of names').push(reader.name('a table name'))
     while (reader.take(','))
     if (reader.is('.')) reader.fail(`FOR ${strength.toUpperCase()} must specify unqualified relation names`)
   }

@@ -24,7 +24,6 @@ const OTHER_OPERATORS: ReadonlySet<ExpressionSyntax['kind']> = new Set([
   'like',
   'is',
   'distinct',
-  'case',
   'collate',
   'interval',
   'subscript',
@@ -36,7 +35,7 @@ const ITEM_OPERATIONS = 0.3
 /** A definition's expressions are also checked for their stability, printed and stored. */
 const DEFINITION_FACTOR = 6
 /** For each item of a list that the parser counts: to stop a long chain early, or because it is not an expression. */
-const LIST_OPERATIONS = { chain: 1, 'partition bound': 3, 'group by': 4, with: 5, grant: 8 }
+const LIST_OPERATIONS = { chain: 0.6, 'partition bound': 3, 'group by': 4, with: 5, merge: 5, grant: 8 }
 /** From this many tokens on, binding each value of an IN list would stall the node. */
 const JOINED_FROM = 80_000
 
@@ -56,7 +55,8 @@ export function checkStatementSize(reader: TokenReader, statement: StatementSynt
   if (!isData) checkDefinition(reader.tokens, first, reader.at)
   let operations = 0
   walkSyntax(statement, null, (node) => {
-    operations += (isData ? 1 : DEFINITION_FACTOR) * operationsOf(node)
+    if (isData) operations += isKeyMatch(node as ExpressionSyntax) ? 0.1 : operationsOf(node)
+    else operations += DEFINITION_FACTOR * operationsOf(node)
     check(operations, 'operations', 'sqlOperations')
     return null
   })
@@ -109,7 +109,7 @@ function checkDefinition(tokens: SqlTokens, first: number, end: number): void {
   check(items, 'items in its lists', 'sqlListedObjects')
 }
 
-/** The work for a node without its children, where `column = value` is about 1. */
+/** The work for a node without its children, where `column < value` is about 1. */
 function operationsOf(given: SyntaxNode): number {
   const node = given as ExpressionSyntax | { readonly kind: 'check' | 'locking' }
   switch (node.kind) {
@@ -137,6 +137,8 @@ function operationsOf(given: SyntaxNode): number {
       return node.operand.kind === 'row'
         ? node.items.length * node.operand.items.length
         : operationsOfItems(node.items)
+    case 'case':
+      return 2 + (node.operand === null ? 0 : node.branches.length)
     case 'array':
       return 1 + operationsOfItems(node.items)
     case 'locking':
@@ -150,6 +152,11 @@ function operationsOf(given: SyntaxNode): number {
 /** With its sign, a list of negative integers just reaches the length from which it is joined. */
 function operationsOfItems(items: readonly ExpressionSyntax[]): number {
   return items.reduce((sum, { kind }) => sum + ITEM_OPERATIONS + (kind === 'unary' ? 0.24 : 0), 0)
+}
+
+/** Django's bulk_update() and Prisma's composite keys fill a statement with these, up to the limit on tokens. */
+function isKeyMatch(node: ExpressionSyntax): boolean {
+  return node.kind === 'binary' && node.operator === '=' && node.left.kind === 'column' && isInput(node.right)
 }
 
 function isInput({ kind }: ExpressionSyntax): boolean {

@@ -46,6 +46,7 @@ export const QUERY_LISTS = `
   SELECT id FROM t WHERE s NOT IN («'#'»)
   SELECT id FROM t WHERE a IN («b + #»)
   SELECT id FROM t WHERE a IN («#.5»)
+  SELECT id FROM t WHERE a IN («-#.5»)
   SELECT id FROM t WHERE (a, b) IN («(#, #)»)
   SELECT id FROM t WHERE (b, s) NOT IN («(#, 'a')»)
   SELECT id FROM t WHERE («a») = («#»)
