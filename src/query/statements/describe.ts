@@ -7,7 +7,7 @@ import { bindStatement } from '../../sql/binder/bind-query.ts'
 import { planGeneric } from '../../sql/binder/parameters.ts'
 import { isSameEnvironment, type SqlEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { MayPause, Pauses } from '../../sql/expression/pauses.ts'
+import { type MayPause, type Pauses, withoutPauses } from '../../sql/expression/pauses.ts'
 import type { StatementInputs } from '../../sql/expression-binder/inputs.ts'
 import { checkTypeVersion } from '../../sql/expression-binder/named-type.ts'
 import { detachedText } from '../../sql/functions/characters.ts'
@@ -111,7 +111,7 @@ export class Describer {
         return null
       }
       if (statement.kind === 'select') return bindStatement(statement.query, context).query.columns
-      const write = statement.kind === 'call' ? null : writePlanOrNull(statement, context)
+      const write = statement.kind === 'call' ? null : withoutPauses(writePlanOrNull(statement, context))
       const returned =
         write?.returning.map(({ shown }) => shown) ?? bindStatement(queryOf(statement), context).query.columns
       return returned.length === 0 ? null : returned

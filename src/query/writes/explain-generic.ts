@@ -5,6 +5,7 @@ import { type GenericPlan, type InferredParameter, planGeneric } from '../../sql
 import type { PlanContext } from '../../sql/binder/statement.ts'
 import { evaluateOnce } from '../../sql/expression/compile.ts'
 import type { Expression } from '../../sql/expression/expression.ts'
+import { withoutPauses } from '../../sql/expression/pauses.ts'
 import type { StatementInputs } from '../../sql/expression-binder/inputs.ts'
 import { usesParameter } from '../../sql/expression-binder/inputs.ts'
 import type { ExplainOptions } from '../../sql/parser/syntax.ts'
@@ -51,7 +52,7 @@ export function explainGeneric(
   const generic = planGeneric(
     parsed,
     (inputs) =>
-      (options.format === 'text' ? writePlanOrNull(statement, contextOf(inputs)) : null) ??
+      (options.format === 'text' ? withoutPauses(writePlanOrNull(statement, contextOf(inputs))) : null) ??
       planStatement(queryOf(statement), contextOf(inputs)),
   )
   const { plan, inputs } = generic

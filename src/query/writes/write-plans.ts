@@ -62,12 +62,12 @@ function mayBeOfOtherSession({ definitions, environment }: PlannedCall, oid: num
 }
 
 /** Returns null for a SELECT, and for a write that needs something that write plans lack. */
-export function writePlanOrNull(
+export function* writePlanOrNull(
   statement: StatementSyntax,
   context: PlanContext,
   firesTriggers = false,
-): PreparedWrite | null {
+): Pauses<PreparedWrite | null> {
   const syntax = queryOf(statement)
-  const plan = syntax.kind === 'query' ? null : planWrite(syntax, context, firesTriggers)
+  const plan = syntax.kind === 'query' ? null : yield* planWrite(syntax, context, firesTriggers)
   return typeof plan === 'string' ? null : plan
 }

@@ -24,6 +24,8 @@ export function comparedOperands(
   at: number,
   inputs: StatementInputs,
 ): Expression[] | null {
+  // The longest lists compare integers, which need no search for a common type.
+  if (args.every(({ type }) => INTEGERS.includes(type.kind) && !('variant' in type))) return [...args]
   // PostgreSQL can compare an xid with an integer, although it has no cast between them.
   if (args[0]?.type.kind === 'xid' && args.slice(1).every(({ type }) => XID_OPERANDS.includes(type.kind)))
     return args.map((arg, i) => (i === 0 ? arg : castTo(arg, { kind: 'xid' }, at, FUNCTION.explicitCast)))

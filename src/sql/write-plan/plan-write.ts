@@ -11,8 +11,10 @@ import { bindWrite } from '../binder/writes.ts'
 import { hasLargeTransactions } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
+import type { Pauses } from '../expression/pauses.ts'
 import { conjunction } from '../expression-binder/conditions.ts'
 import { isFrozen } from '../expression-binder/hoist.ts'
+import { endPass } from '../expression-binder/plan-size.ts'
 import type { MergeSyntax, WriteSyntax } from '../parser/query-syntax.ts'
 import { valuesOf } from '../parser/walk.ts'
 import {
@@ -42,11 +44,11 @@ export type MissingFeature =
 type PlannedParts = Pick<PreparedWrite, 'template' | 'rows' | 'access' | 'computed'>
 
 /** With `firesTriggers`, the caller will do that if the plan's uses have any. Throws SqlFailure if it is invalid. */
-export function planWrite(
+export function* planWrite(
   syntax: WriteSyntax,
   context: PlanContext,
   firesTriggers = false,
-): PreparedWrite | MissingFeature {
+): Pauses<PreparedWrite | MissingFeature> {
   const { environment } = context.inputs
   // What the syntax already shows is not worth binding the statement for.
   if (syntax.kind === 'merge' || syntax.with.length > 0 || joinsOthers(syntax)) return 'other tables'
@@ -54,6 +56,7 @@ export function planWrite(
   if (listed > limits.sqlChangedRows && hasLargeTransactions(environment)) return 'more rows'
   const around = statementEnvironment(context)
   const write = bindWrite(syntax, around, 0, 'write plan')
+  yield* endPass(context.inputs)
   if (write.viewChecks !== undefined) return 'views'
   const isSecured = context.inputs.uses.securedTables !== undefined
   if (isSecured && !policiesFitReplicas(write, around.statement)) return 'policies'

@@ -17,6 +17,7 @@ import { requestedKind } from '../../sql/ddl/options.ts'
 import { DdlSideEffects } from '../../sql/ddl/side-effects.ts'
 import { compile } from '../../sql/expression/compile.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
+import { withoutPauses } from '../../sql/expression/pauses.ts'
 import { inputsOf, type ParameterInput } from '../../sql/expression-binder/inputs.ts'
 import { parse } from '../../sql/parser/parse.ts'
 import type { Literal } from '../../sql/parser/query-syntax.ts'
@@ -214,7 +215,7 @@ export class SqlEngine {
     const { statement } = parsed
     const write = queryOf(statement)
     assert.ok(write.kind !== 'query', 'cannot run SELECT')
-    const plan = planWrite(write, context)
+    const plan = withoutPauses(planWrite(write, context))
     assert.ok(typeof plan !== 'string', `the write needs ${plan}`)
     const given = { values: inputs.values, context: statementContext }
     const values = evaluateAll(plan.values, given)
