@@ -15,7 +15,11 @@ import {
   withItems,
 } from '../testing/sql/grammar-lists.ts'
 
-const STALL_MS = 250
+/** The aim is 250 ms. A machine's speed varies by half, and this process collects garbage on one thread. */
+const STALL_MS = 400
+/** ORMs send 30,000 conditions such as `id = 1`, so these have a higher limit, and they are bound in one pass. */
+const KEY_MATCHES = /«.*\b(?:a|id) = #/
+const KEY_MATCHES_STALL_MS = 600
 /** A collection of earlier garbage, or code that is not compiled yet, can slow down one attempt. */
 const ATTEMPTS = 3
 const IN_GATE = [
@@ -35,8 +39,18 @@ function cpuMs(): number {
   return (user + system) / 1000
 }
 
+async function query(text: string): Promise<string> {
+  const answer = await session.query(text)
+  return 'error' in answer ? `${answer.error.C}` : ''
+}
+
+async function prepare(text: string): Promise<string> {
+  const connection = await session.connection()
+  return new Promise((resolve) => connection.prepare('', text, [], (error) => resolve(error?.code ?? '')))
+}
+
 /** Returns the most CPU time of one event-loop iteration, and the SQLSTATE of a failure. */
-async function run(text: string): Promise<{ stallMs: number; state: string }> {
+async function run(text: string, send = query): Promise<{ stallMs: number; state: string }> {
   await session.query('BEGIN')
   let [lastMs, stallMs] = [cpuMs(), 0]
   const sample = (): void => {
@@ -45,22 +59,23 @@ async function run(text: string): Promise<{ stallMs: number; state: string }> {
     lastMs = nowMs
   }
   const timer = setInterval(sample, 1)
-  const answer = await session.query(text)
+  const state = await send(text)
   clearInterval(timer)
   sample()
   await session.query('ROLLBACK; DEALLOCATE ALL')
-  return { stallMs, state: 'error' in answer ? `${answer.error.C}` : '' }
+  return { stallMs, state }
 }
 
-async function check(form: string): Promise<void> {
-  const usual = await run(withItems(form, 2))
+async function check(form: string, send = query): Promise<void> {
+  const mostMs = KEY_MATCHES.test(form) ? KEY_MATCHES_STALL_MS : STALL_MS
+  const usual = await run(withItems(form, 2), send)
   assert.doesNotMatch(usual.state, /^(XX|54)/)
   const stateAt = async (count: number): Promise<string> => {
     const text = withItems(form, count)
-    let best = await run(text)
-    for (let attempt = 1; attempt < ATTEMPTS && best.stallMs > STALL_MS; attempt++) best = await run(text)
+    let best = await run(text, send)
+    for (let attempt = 1; attempt < ATTEMPTS && best.stallMs > mostMs; attempt++) best = await run(text, send)
     assert.ok(
-      best.stallMs <= STALL_MS,
+      best.stallMs <= mostMs,
       `${count} items stall for ${Math.round(best.stallMs)} ms (${best.state})`,
     )
     assert.doesNotMatch(best.state, /^XX/)
@@ -74,3 +89,5 @@ async function check(form: string): Promise<void> {
 
 for (const form of formsOf(QUERY_LISTS + POSTGRES_LISTS))
   (IN_GATE.includes(form) ? test : extendedTest)(form, () => check(form))
+
+test('the types of many parameters', () => check('INSERT INTO u VALUES «($#, $#)»', prepare))

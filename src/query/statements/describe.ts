@@ -71,13 +71,12 @@ export class Describer {
     return { ...known, columns: result.kind === 'rows' ? result.columns : null }
   }
 
-  #cached(call: StatementCall, oids: readonly number[]): Description {
+  #cached(call: StatementCall, oids: readonly number[]): MayPause<Description> {
     const { parsed, definitions, environment } = call
-    if (
-      !CacheAdmission.isCacheable(parsed.text) ||
-      (environment.temporaryRoutines ?? environment.temporary) !== undefined
-    )
-      return this.#plan(call, oids)
+    // A text that is too long for the cache is described with pauses.
+    if (!CacheAdmission.isCacheable(parsed.text)) return this.#plan(call, oids)
+    if ((environment.temporaryRoutines ?? environment.temporary) !== undefined)
+      return withoutPauses(this.#plan(call, oids))
     if (
       definitions.permanentVersion !== this.#version ||
       this.#cache.size >= limits.sqlShapes ||
@@ -92,7 +91,7 @@ export class Describer {
     const key = `${oids.join()} ${parsed.text}`
     const known = this.#cache.get(key)
     if (known !== undefined && isSameEnvironment(known.environment, environment)) return known
-    const description = this.#plan(call, oids)
+    const description = withoutPauses(this.#plan(call, oids))
     if (!this.#admission.admits(key, parsed.text)) return description
     this.#cache.set(detachedText(key), description)
     this.#cachedLength += key.length
@@ -100,7 +99,7 @@ export class Describer {
     return description
   }
 
-  #plan(call: StatementCall, oids: readonly number[]): Description {
+  *#plan(call: StatementCall, oids: readonly number[]): Pauses<Description> {
     const { parsed, definitions, namespace, environment } = call
     const statement = parsed.statement.kind === 'explain' ? parsed.statement.statement : parsed.statement
     const rowsOf = (table: number): number => call.tables.rowsOf(table)
@@ -117,7 +116,7 @@ export class Describer {
       return returned.length === 0 ? null : returned
     }
     const declared = declaredTypes(call, oids)
-    const generic = planGeneric({ ...parsed, parameters: declared.length }, resultOf, call, declared)
+    const generic = yield* planGeneric({ ...parsed, parameters: declared.length }, resultOf, call, declared)
     const columns: Description['columns'] =
       parsed.statement.kind === 'explain' ? columnsOf(planColumn(call, parsed.statement)) : generic.plan
     return {

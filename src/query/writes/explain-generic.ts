@@ -49,11 +49,13 @@ export function explainGeneric(
         : evaluateOnce(expression, { values: inputs.values, context }),
     )
   }
-  const generic = planGeneric(
-    parsed,
-    (inputs) =>
-      (options.format === 'text' ? withoutPauses(writePlanOrNull(statement, contextOf(inputs))) : null) ??
-      planStatement(queryOf(statement), contextOf(inputs)),
+  const generic = withoutPauses(
+    planGeneric(
+      parsed,
+      (inputs) =>
+        (options.format === 'text' ? withoutPauses(writePlanOrNull(statement, contextOf(inputs))) : null) ??
+        planStatement(queryOf(statement), contextOf(inputs)),
+    ),
   )
   const { plan, inputs } = generic
   const types = generic.parameters.map(parameterText)

@@ -33,15 +33,15 @@ type DeclaredTypes = readonly (SqlType | null)[]
 type OpenInputs = StatementInputs & { readonly types: SqlType[]; readonly listParameters: Set<number> }
 
 /**
- * `plan` binds or plans the statement, and throws SqlFailure. It runs to determine the types, and then with them.
- * A parameter that is not `declared`, and whose uses imply no type, is text.
+ * `plan` binds or plans the statement, and throws SqlFailure. It runs to determine the types, and then with them,
+ * each time after a pause. A parameter that is not `declared`, and whose uses imply no type, is text.
  */
-export function planGeneric<Plan>(
+export function* planGeneric<Plan>(
   { statement, literals, parameters: count }: Pick<ParsedStatement, 'statement' | 'literals' | 'parameters'>,
   plan: Planner<Plan>,
   { environment, definitions }: Partial<Pick<StatementInputs, 'environment' | 'definitions'>> = {},
   declared: DeclaredTypes = [],
-): GenericPlan<Plan> {
+): Pauses<GenericPlan<Plan>> {
   const open = (known: DeclaredTypes): OpenInputs => {
     const given = inputsOf(literals, new Array<null>(count).fill(null), undefined, environment, definitions)
     const types = [...given.types]
@@ -49,23 +49,26 @@ export function planGeneric<Plan>(
       types[index] = known[index - literals.length] ?? new OpenType(types, index)
     return { ...given, types, listParameters: new Set() }
   }
-  const infer = (known: DeclaredTypes): GenericPlan<Plan> => {
+  function* infer(known: DeclaredTypes): Pauses<GenericPlan<Plan>> {
     const first = open(known)
+    yield 'again'
     plan(first)
+    yield 'again'
     const inputs = { ...first, types: first.types.map((type) => (type instanceof OpenType ? TEXT : type)) }
     const all = inputs.types.map((type, index) => ({ type, isList: first.listParameters.has(index) }))
     return { plan: plan(inputs), inputs, parameters: all.slice(literals.length, literals.length + count) }
   }
   const repeated = count === 0 ? [] : repeatedParameters(statement)
   const undeclared = repeated.filter(([{ syntax }]) => (declared[syntax.number - 1] ?? null) === null)
-  if (undeclared.length === 0) return infer(declared)
+  if (undeclared.length === 0) return yield* infer(declared)
+  yield 'again'
   const known = withFirstUses(declared, undeclared, open(declared), plan)
   // PostgreSQL refuses a statement that these types do not fit, but those of other uses may make it work.
   try {
-    return infer(known)
+    return yield* infer(known)
   } catch (error) {
     ignoreInvalid(error)
-    return infer(declared)
+    return yield* infer(declared)
   }
 }
 

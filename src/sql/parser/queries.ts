@@ -284,8 +284,9 @@ export function parseItems(reader: TokenReader): SelectItem[] {
     const { at } = reader
     if (reader.take('*')) items.push({ expression: { kind: 'star', table: '', at }, alias: '' })
     else items.push({ expression: reader.expression(), alias: parseAlias(reader) })
+    reader.targets(items)
   } while (reader.take(','))
-  return reader.targets(items)
+  return items
 }
 
 function parseAlias(reader: TokenReader): string {
