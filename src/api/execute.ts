@@ -291,6 +291,8 @@ export interface PeerMetrics {
   readonly rttMs: number
   readonly connections: number
   readonly framesDropped: number
+  /** As it last advertised it, also if it is down now. The host may be a wildcard. */
+  readonly httpAddress: string
   readonly bytesIn: number
   readonly bytesOut: number
 }

@@ -3,7 +3,8 @@
 import type { ComponentType } from 'preact'
 import { useEffect, useErrorBoundary, useRef, useState } from 'preact/hooks'
 import { carried, type HandoverState, memberOrigins } from './cluster/boot.ts'
-import { monitor, view } from './cluster/monitor.ts'
+import { reloadForMembers } from './cluster/handover.ts'
+import { barred, monitor, view } from './cluster/monitor.ts'
 import { logOut } from './cluster/session.ts'
 import { healthOf } from './model/cluster-view.ts'
 import { Accounts } from './pages/accounts.tsx'
@@ -41,7 +42,7 @@ const PAGES: readonly (Destination & { readonly Page: ComponentType })[] = [
   { name: 'clients', title: 'Clients', letter: 'c', Page: Clients },
 ]
 
-const REASONS: Readonly<Record<HandoverState['reason'], string>> = {
+const REASONS: Readonly<Record<Exclude<HandoverState['reason'], 'members'>, string>> = {
   silent: 'stopped responding',
   unready: 'is no longer ready',
   chosen: 'is no longer selected',
@@ -85,6 +86,7 @@ export function Frame({ who }: { who: ConsoleSession }) {
         <Problem error={leaving.error} />
         <HandoverNotice />
         <Outage />
+        <BarredNotice />
         <ErrorBoundary key={page} Page={Page} />
       </main>
     </div>
@@ -117,10 +119,14 @@ function HandoverNotice() {
   if (carried === null || !isShown) return null
   const { from, reason, isUnsettled, isCut } = carried
   if (reason === 'chosen' && !isUnsettled && !isCut) return null
+  const text =
+    reason === 'members'
+      ? 'The console has reloaded to reach members that started after it was opened.'
+      : `${from} ${REASONS[reason]}, so the console switched to ${view.value.own}.`
   return (
     <div class="notice warn" role="status">
       <div>
-        <Text of={`${from} ${REASONS[reason]}, so the console switched to ${view.value.own}.`} />
+        <Text of={text} />
         {isUnsettled && (
           <small>
             A change was in progress. It may or may not have been applied, so check before you retry.
@@ -133,10 +139,25 @@ function HandoverNotice() {
   )
 }
 
+function BarredNotice() {
+  const names = useObservable(barred).map(({ name }) => name)
+  if (useObservable(view).state !== 'ready' || names.length === 0) return null
+  return (
+    <div class="notice warn" role="status">
+      <div>
+        <Text of={`The console must reload before it can reach ${names.join(', ')} and fail over.`} />
+        <small>It does so as soon as that interrupts nothing.</small>
+      </div>
+      <Button onClick={reloadForMembers}>Reload now</Button>
+    </div>
+  )
+}
+
 function Outage() {
   const { own, state } = useObservable(view)
   if (state !== 'silent') return null
-  const others = memberOrigins.filter(({ name }) => name !== own)
+  const latest = new Map([...memberOrigins, ...barred.value].map((member) => [member.name, member]))
+  const others = [...latest.values()].filter(({ name }) => name !== own)
   return (
     <div class="notice bad" role="alert">
       <div>

@@ -42,6 +42,8 @@ export interface PollResponse {
   readonly node: string
   readonly clusterId: string
   readonly isReady: boolean
+  /** The members that a page could reach if this node served it now. Older versions omit it. */
+  readonly members?: readonly MemberOrigin[]
   /** null for an account that may not run INFO. */
   readonly figures: ConsoleMetrics | null
 }

@@ -370,8 +370,8 @@ export class Node implements Executor {
         .traffic()
         .toReversed()
         .filter(({ info }) => !names.has(info.name) && names.add(info.name))
-        .map(({ info, rttMs, connections, framesDropped, bytesIn, bytesOut }) => {
-          return { name: info.name, rttMs, connections, framesDropped, bytesIn, bytesOut }
+        .map(({ info: { name, httpAddress }, rttMs, connections, framesDropped, bytesIn, bytesOut }) => {
+          return { name, httpAddress, rttMs, connections, framesDropped, bytesIn, bytesOut }
         }),
       watches: { open: size, historyBytes: history.bytes, oldestRevision: history.oldestRevision },
       slots: slotMetrics(this.group.state),

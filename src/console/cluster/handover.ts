@@ -4,12 +4,17 @@
  */
 import { drafts } from '../ui/drafts.ts'
 import { isUnsettled } from './api.ts'
-import type { HandoverState } from './boot.ts'
+import { boot, type HandoverState } from './boot.ts'
 import { points } from './points.ts'
 import { session } from './session.ts'
 
 /** Stays below the 4 MiB that a node accepts. */
 const CARRIED_CHARACTERS = 4_000_000
+/** How long after the last key or click the page counts as unused. */
+const QUIET_MS = 3_000
+
+let inputAtMs = 0
+for (const type of ['keydown', 'pointerdown']) addEventListener(type, () => (inputAtMs = Date.now()), true)
 
 export function handOverTo(origin: string, from: string, reason: HandoverState['reason']): void {
   const whole: HandoverState = {
@@ -28,6 +33,17 @@ export function handOverTo(origin: string, from: string, reason: HandoverState['
   document.body.append(form)
   form.submit()
   form.remove()
+}
+
+/** Loads the page again from its own node, which then allows the members that it knows now. */
+export function reloadForMembers(): void {
+  handOverTo('', boot.node, 'members')
+}
+
+/** Whether a reload would neither lose nor interrupt anything. Without a ticket, the drafts are not carried. */
+export function mayReload(): boolean {
+  const isInUse = document.querySelector('dialog[open]') !== null || Date.now() - inputAtMs < QUIET_MS
+  return !isInUse && !isUnsettled() && (drafts.size === 0 || Boolean(session.value?.handoverTicket))
 }
 
 function fits(carried: string): boolean {

@@ -1,13 +1,14 @@
 /**
  * Cluster monitor: polls every member once a second for metrics, and fails over when the local node fails and another
  * is ready. Behind a load balancer the page's own address recovers by itself, so no failover happens.
+ * It reloads the page when the node learns of a member that the page may not reach.
  */
 import { sleep } from '../../client/link/scope.ts'
 import type { MemberSample, PolledCluster } from '../model/cluster-view.ts'
 import { Observable } from '../ui/store.ts'
-import type { PollResponse } from '../wire.ts'
-import { boot, memberOrigins } from './boot.ts'
-import { handOverTo } from './handover.ts'
+import type { MemberOrigin, PollResponse } from '../wire.ts'
+import { barredOf, boot, memberOrigins } from './boot.ts'
+import { handOverTo, mayReload, reloadForMembers } from './handover.ts'
 import { addPoint } from './points.ts'
 import { ratesOf } from './rates.ts'
 import { renewSession, session, ticketAgeMs } from './session.ts'
@@ -25,10 +26,13 @@ const ROUNDS_TO_MOVE = { silent: 3, unready: 8 }
 const MOVE_ROUNDS = 10
 
 export const view = new Observable<PolledCluster>({ own: boot.node, state: 'unknown', members: [] })
+/** The members that the page can reach only after a reload. */
+export const barred = new Observable<readonly MemberOrigin[]>([])
 
 export async function monitor(signal: AbortSignal): Promise<void> {
   const members = new Members()
   let strikes = 0
+  let reloadAtMs = 0
   while (!signal.aborted) {
     const roundEnd = sleep(ROUND_MS, signal)
     const now = await members.look(signal)
@@ -42,6 +46,10 @@ export async function monitor(signal: AbortSignal): Promise<void> {
     else if (++strikes >= ROUNDS_TO_MOVE[now.state]) {
       strikes = -MOVE_ROUNDS
       handOverTo(other.origin, now.own, now.state)
+    }
+    if (now.state === 'ready' && barred.value.length > 0 && Date.now() >= reloadAtMs && mayReload()) {
+      reloadAtMs = Date.now() + MOVE_ROUNDS * ROUND_MS
+      reloadForMembers()
     }
     await roundEnd
   }
@@ -82,6 +90,8 @@ class Members {
     const rates = before && look.figures ? ratesOf(before, look.figures) : null
     this.#seen.set(look.node, { ...look, origin, rates, atMs: Date.now() })
     if (origin !== '') return
+    // Behind a load balancer, the nodes may disagree about the members, and the page would reload forever.
+    if (look.node === boot.node) barred.set(barredOf(look.members ?? []))
     this.#own = look.node
     this.#state = look.isReady ? 'ready' : 'unready'
   }

@@ -6,6 +6,7 @@ import type { ConsoleSession } from '../wire.ts'
 import { boot, memberOrigins } from './boot.ts'
 
 const TIMEOUT_MS = 15_000
+const RETRY_MS = 2_000
 const LOGOUT_TIMEOUT_MS = 1_500
 
 /** null if nobody is logged in; undefined if not known yet. */
@@ -32,12 +33,14 @@ export async function logIn(user: string, password: string): Promise<void> {
   setSession(await post('login', { user, password }))
 }
 
-/** Never rejects: the session continues while its node is unreachable. */
+/** Never rejects: the session continues while its node is unreachable. The first one is tried until it is known. */
 export async function renewSession(): Promise<void> {
   try {
     setSession(await post('session'))
   } catch (error) {
-    if (session.value === undefined) sessionError.set(error)
+    if (session.value !== undefined) return
+    sessionError.set(error)
+    setTimeout(renewSession, RETRY_MS)
   }
 }
 

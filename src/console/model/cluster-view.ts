@@ -125,6 +125,17 @@ export function healthOf(view: PolledCluster): HealthSummary {
   return warnings.length > 0 ? say('warn', 'Needs attention', text) : say('good', 'Healthy', text)
 }
 
+/** Why a request to the page's own node has no answer yet; null if nothing is known to be wrong. */
+export function outageOf(view: PolledCluster): string | null {
+  const { own, state } = view
+  if (state === 'silent') return `Waiting for ${own}, which is not responding.`
+  const best = bestMetrics(view)
+  if (best?.quorum === false) return 'Waiting for the cluster, which has no quorum.'
+  if (state === 'unready') return `Waiting for ${own}, which is not ready.`
+  const leaderless = best === null ? [] : leaderlessShards(view, best)
+  return leaderless.length > 0 ? `Waiting for a leader of ${leaderless.join(', ')}.` : null
+}
+
 /** If no member that responds has a shard, only the placement tells of it. */
 function leaderlessShards(view: PolledCluster, { placement }: ConsoleMetrics): string[] {
   const leaders = new Map(placement?.shards.map(({ id, leader }) => [`shard${id}`, leader]))

@@ -1,5 +1,4 @@
 /** Table rows for the members, which combine the leader's view of each with its own metrics. */
-import { memberOrigins } from '../cluster/boot.ts'
 import { sum } from '../cluster/rates.ts'
 import { bestMetrics, type MemberSample, type PolledCluster } from '../model/cluster-view.ts'
 import { count, latency, NONE, size, span } from '../text/format.ts'
@@ -57,15 +56,8 @@ export function Role({ row: { isUp, leads, isVoter, seen } }: { row: MemberRow }
 }
 
 /** The bar shows the size of the node's files relative to that size plus the free space. */
-export function Disk({ row: { name, isUp, seen } }: { row: MemberRow }) {
-  if (!seen?.figures) {
-    const isKnown = memberOrigins.some((member) => member.name === name)
-    return (
-      <small>
-        {!isUp ? NONE : isKnown ? 'Not reachable from this browser' : 'Reload the page to see this member'}
-      </small>
-    )
-  }
+export function Disk({ row: { isUp, seen } }: { row: MemberRow }) {
+  if (!seen?.figures) return <small>{isUp ? 'Not reachable from this browser' : NONE}</small>
   const { tableBytes, logBytes, freeBytes, space } = seen.figures
   const used = tableBytes + logBytes
   return (

@@ -1,6 +1,13 @@
 /** Hooks for loading data and running actions. They track progress and errors, and end with the page. */
 import { useEffect, useRef, useState } from 'preact/hooks'
+import { KvorumError } from '../../client/link/error.ts'
 import { sleep } from '../../client/link/scope.ts'
+import { view } from '../cluster/monitor.ts'
+import { outageOf } from '../model/cluster-view.ts'
+
+const RETRY_MS = 2_000
+/** An election takes less than this, and is not worth a message. */
+const PATIENCE_MS = 2_000
 
 /** Restarts `task` whenever `name` changes. The signal cancels it. */
 export function useTask(name: string, task: (signal: AbortSignal) => unknown): void {
@@ -18,24 +25,48 @@ export interface Loaded<T> {
   readonly reload: () => void
 }
 
-/** `name` identifies what is loaded. With `everyMs`, it polls while the page is visible, until an error. */
+/**
+ * `name` identifies what is loaded. With `everyMs`, it polls while the page is visible, also after an error. Without
+ * it, only an error that may pass is retried.
+ */
 export function useLoad<T>(name: string, load: (signal: AbortSignal) => Promise<T>, everyMs = 0): Loaded<T> {
   const [state, setState] = useState<{ name: string; value?: T; error?: unknown }>({ name })
   const [round, setRound] = useState(0)
   useTask(`${round} ${name}`, async (signal) => {
-    try {
-      do {
-        const value = await load(signal)
-        if (!signal.aborted) setState({ name, value })
-        do await sleep(everyMs, signal)
-        while (everyMs > 0 && document.hidden && !signal.aborted)
-      } while (everyMs > 0 && !signal.aborted)
-    } catch (error) {
-      if (!signal.aborted) setState({ name, error })
+    const show = (result: Omit<typeof state, 'name'>): void => {
+      if (!signal.aborted) setState({ name, ...result })
+    }
+    while (!signal.aborted) {
+      let pauseMs = everyMs
+      // What a poll has shown must not pass for the present while the next one waits.
+      const stop = everyMs > 0 ? watchOutage((outage) => outage !== null && show({ error: outage })) : null
+      try {
+        show({ value: await load(signal) })
+      } catch (error) {
+        show({ error })
+        if (error instanceof KvorumError && error.retryable) pauseMs = RETRY_MS
+      }
+      stop?.()
+      if (pauseMs === 0) return
+      do await sleep(pauseMs, signal)
+      while (document.hidden && !signal.aborted)
     }
   })
   const { value, error = null } = state.name === name ? state : {}
   return { value, error, reload: () => setRound((last) => last + 1) }
+}
+
+/** For a component that is shown while it waits for the node: the reason, once the wait is long and one is known. */
+export function useOutage(): string | null {
+  const [outage, setOutage] = useState<string | null>(null)
+  useEffect(() => watchOutage(setOutage), [])
+  return outage
+}
+
+/** Returns a function that stops it. */
+function watchOutage(report: (outage: string | null) => void): () => void {
+  const fromMs = Date.now() + PATIENCE_MS
+  return view.listen(() => Date.now() >= fromMs && report(outageOf(view.value)))
 }
 
 export interface Action {

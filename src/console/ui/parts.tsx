@@ -3,7 +3,7 @@ import type { ComponentChildren } from 'preact'
 import { KvorumError } from '../../client/link/error.ts'
 import type { Tone } from '../model/cluster-view.ts'
 import { displayText, ESCAPES } from '../text/bytes.ts'
-import type { Loaded } from './hooks.ts'
+import { type Loaded, useOutage } from './hooks.ts'
 
 const SHOWN_CHARACTERS = 2_000
 const OUTCOMES = {
@@ -107,6 +107,8 @@ export function Empty({ title, children }: Parent & { title: string }) {
 }
 
 export function Loading() {
+  const outage = useOutage()
+  if (outage !== null) return <Problem error={outage} isRead />
   return (
     <p class="empty loading" role="status">
       Loading…

@@ -7,13 +7,12 @@ import { extname, join } from 'node:path'
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
 import type { FastifyInstance, FastifyReply } from 'fastify'
-import type { BootData, MemberOrigin } from '../../console/wire.ts'
-import { isWildcardHost, parseHostPort } from '../../lib/host-port.ts'
+import type { BootData } from '../../console/wire.ts'
 import type { FrontendContext } from '../context.ts'
 import { type HttpCall, type HttpCalls, takeRawBodies } from '../http/call.ts'
 import { ProblemError } from '../http/problem.ts'
 import { fail } from '../http/v1/response.ts'
-import { asSeenFrom } from '../replication.ts'
+import { memberOrigins } from './member-origins.ts'
 import { logIn, logOut, renew } from './session.ts'
 import { leave, pollNode, takeOver } from './tickets.ts'
 
@@ -38,8 +37,6 @@ interface Files {
   readonly assets: ReadonlyMap<string, Asset>
 }
 
-/** The hosts that a policy can name: no IPv6 address, and nothing that would end a directive. */
-const POLICY_HOST = /^[a-z\d-]+(\.[a-z\d-]+)*$/i
 const BODY_BYTES = 16 * 1024
 /** A handover carries unsaved edits and the charts. */
 const HANDOVER_BYTES = 4 * 1024 * 1024
@@ -71,7 +68,7 @@ export function consoleRoutes(app: FastifyInstance, frontend: FrontendContext, c
 
 /** `carried` is the state handed over by the page at another member. */
 function sendPage(call: HttpCall, template: string, carried: string | null): void {
-  const members = memberOrigins(call)
+  const members = memberOrigins(call, call.frontend.executor.status())
   const boot: BootData = { node: call.frontend.executor.position().node, members, carried }
   const page = Buffer.from(template.replace('%boot%', () => asAttribute(JSON.stringify(boot))))
   // After escaping, it may be several times as large as the submitted form.
@@ -83,16 +80,6 @@ function sendPage(call: HttpCall, template: string, carried: string | null): voi
     .header('referrer-policy', 'strict-origin')
     .type('text/html; charset=utf-8')
     .send(page)
-}
-
-/** The members' advertised origins. They are assumed to use TLS if this node does. */
-function memberOrigins({ frontend, request }: HttpCall): MemberOrigin[] {
-  const { peers } = asSeenFrom(request.raw.socket.localAddress, frontend.executor.status())
-  return peers.flatMap(({ member, httpAddress }) => {
-    const address = parseHostPort(httpAddress)
-    if (address === null || isWildcardHost(address.host) || !POLICY_HOST.test(address.host)) return []
-    return [{ name: member.name, origin: `${request.protocol}://${httpAddress}` }]
-  })
 }
 
 /** The page's Content Security Policy allows only its own files and cluster members. */

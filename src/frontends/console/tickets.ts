@@ -8,6 +8,7 @@ import { ProblemError } from '../http/problem.ts'
 import { sendEmpty, sendJson } from '../http/v1/response.ts'
 import { asSeenFrom } from '../replication.ts'
 import type { ConsoleIdentity } from '../security/console-session.ts'
+import { memberOrigins } from './member-origins.ts'
 import { consoleMetricsOf } from './metrics.ts'
 import { granted, setCookie } from './session.ts'
 
@@ -27,6 +28,7 @@ export async function pollNode(call: HttpCall): Promise<void> {
     node: status.name,
     clusterId: status.clusterId,
     isReady: readinessReport(frontend).isOk,
+    members: memberOrigins(call, status),
     figures: mayKnow ? consoleMetricsOf(frontend, status) : null,
   }
   sendJson(call, answer)
