@@ -1,14 +1,15 @@
 /** The chat's page. It talks directly to the database, whose policies decide what the user may read and write. */
 import { connect, sql } from 'kvorum'
 import { useLiveQuery } from 'kvorum/react'
-import { StrictMode, useState } from 'react'
+import { StrictMode, useActionState, useState } from 'react'
 import { createRoot } from 'react-dom/client'
-import { logIn } from './login.ts'
+import { logIn, logOut } from './login.ts'
 
 declare const NODES: string[]
 type Message = { id: string; account: string; author: string; body: string }
 
 const db = await connect(NODES, { dialect: 'postgres', token: await logIn() })
+const [me] = await db.sql<{ name: string }>`SELECT current_setting('request.jwt.claim.name') AS name`
 
 function Chat() {
   const [room, setRoom] = useState('general')
@@ -22,6 +23,14 @@ function Chat() {
           </button>
         ))}
         {rooms.error && <p role="alert">{rooms.error.message}</p>}
+        <footer>
+          <p>
+            Logged in as <b>{me?.name}</b>
+          </p>
+          <button type="button" onClick={logOut}>
+            Log out
+          </button>
+        </footer>
       </nav>
       <Room key={room} room={room} />
     </>
@@ -34,15 +43,17 @@ function Room({ room }: { room: string }) {
     lastRows: 200,
   })
   const [failure, setFailure] = useState<Error>()
+  const [draft, setDraft] = useState('')
   const error = membership.error ?? messages.error ?? failure
   const isMember = membership.rows.length > 0
 
   const run = (write: Promise<unknown>) => write.then(() => setFailure(undefined), setFailure)
   const join = () => run(db.sql`INSERT INTO members (room) VALUES (${room}) ON CONFLICT DO NOTHING`)
   const leave = () => run(db.sql`DELETE FROM members WHERE room = ${room}`)
-  const post = (form: FormData) => {
-    run(db.sql`INSERT INTO messages (room, body) VALUES (${room}, ${form.get('body')})`)
-  }
+  // The text stays in its field until the database has stored it.
+  const send = () =>
+    db.sql`INSERT INTO messages (room, body) VALUES (${room}, ${draft})`.then(() => setDraft(''))
+  const [, post, isSending] = useActionState(() => run(send()), undefined)
 
   return (
     <main>
@@ -64,13 +75,18 @@ function Room({ room }: { room: string }) {
       {error && <p role="alert">{error.message}</p>}
       <form action={post}>
         <input
-          name="body"
+          value={draft}
+          onChange={({ target }) => setDraft(target.value)}
+          readOnly={isSending}
           aria-label="Message"
           required
           autoComplete="off"
           disabled={!isMember}
           placeholder={isMember ? 'Write a message' : 'Join this room to read and write'}
         />
+        <button type="submit" disabled={!isMember || isSending}>
+          Send
+        </button>
       </form>
     </main>
   )

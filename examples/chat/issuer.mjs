@@ -25,7 +25,10 @@ export async function startIssuer({ page, audience, tokenSeconds }) {
       response.setHeader('access-control-allow-origin', page)
       return json({ access_token: token, expires_in: tokenSeconds })
     }
-    return response.setHeader('content-type', 'text/html').end(`<!doctype html><title>Log in</title>
+    // Without a charset, the browser would send the name in a legacy encoding, and different names would arrive alike.
+    return response
+      .setHeader('content-type', 'text/html; charset=utf-8')
+      .end(`<!doctype html><title>Log in</title>
       <form action="${page}"><label>Name <input name="user" required autofocus></label> <button>Log in</button></form>`)
   })
   return { url, server }

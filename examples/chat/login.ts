@@ -15,3 +15,7 @@ export async function logIn(): Promise<() => Promise<string>> {
     return token
   }
 }
+
+export function logOut(): void {
+  location.replace(location.pathname)
+}

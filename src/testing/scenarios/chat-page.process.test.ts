@@ -152,6 +152,34 @@ test('three users join, post and leave in Chromium, through expiring tokens and 
     assert.deepEqual([faults, await page.evaluate('alerts')], [[], []])
 })
 
+test('names keep their accents, a refused message keeps its text, and a user can log out', {
+  skip: skipWithoutBrowser,
+}, async (t) => {
+  const chat = await startChat(t, 3_600)
+  const browser = await openBrowser()
+  t.after(() => browser.close())
+  const [first, second] = [
+    await ChatUser.logIn(browser, chat, 'Zoë'),
+    await ChatUser.logIn(browser, chat, 'Zoé'),
+  ]
+  await first.press('Join')
+  await first.post('hello')
+  await first.sees('Zoë hello')
+  await second.page.getByText('Logged in as Zoé').waitFor()
+  await second.press('Join')
+  const [field, tooLong] = [second.page.getByLabel('Message'), 'x'.repeat(2_001)]
+  await field.fill(tooLong)
+  await second.press('Send')
+  await second.page.getByRole('alert').waitFor()
+  assert.equal(await field.inputValue(), tooLong)
+  if (process.env.KVORUM_SCREENSHOTS)
+    await second.page.screenshot({ path: `${process.env.KVORUM_SCREENSHOTS}/chat-refused.png` })
+  await second.post('hi')
+  await until('the field to be empty', async () => (await field.inputValue()) === '')
+  await second.press('Log out')
+  await second.page.getByLabel('Name').waitFor()
+})
+
 test('no SQL lets a user post as another, read without being a member, or enter a closed room', async (t) => {
   const { database, issuer } = await startChat(t, 3_600)
   const logIn = async (name: string) => {
