@@ -2,7 +2,8 @@
 
 import type { CellValue, RunText } from './catalog.ts'
 
-const PRIVILEGES = `WITH me AS (SELECT oid FROM pg_catalog.pg_roles WHERE rolname = $1),
+/** To pg_has_role(), an administrator is a member of every role. */
+const PRIVILEGES = `WITH me AS (SELECT oid, rolsuper FROM pg_catalog.pg_roles WHERE rolname = $1),
   objects (rank, kind, name, owner, acl) AS (
     SELECT 2, 'database', datname::text, datdba, datacl FROM pg_catalog.pg_database
     UNION ALL SELECT 3, 'schema', nspname::text, nspowner, nspacl FROM pg_catalog.pg_namespace
@@ -19,7 +20,8 @@ const PRIVILEGES = `WITH me AS (SELECT oid FROM pg_catalog.pg_roles WHERE rolnam
     UNION SELECT rank, kind, name, grantee, privilege_type FROM objects, aclexplode(acl) WHERE grantee <> owner)
   SELECT kind, name, string_agg(privilege, ', ' ORDER BY privilege),
     CASE WHEN role <> me.oid THEN pg_get_userbyid(role)::text END
-  FROM held, me WHERE pg_has_role(me.oid, role, 'USAGE') GROUP BY rank, kind, name, role, me.oid ORDER BY rank, 2, 4`
+  FROM held, me WHERE role = me.oid OR NOT rolsuper AND pg_has_role(me.oid, role, 'USAGE')
+  GROUP BY rank, kind, name, role, me.oid ORDER BY rank, 2, 4`
 
 const ROLES = `SELECT rolname::text, concat_ws(', ', CASE WHEN rolcreatedb THEN 'CREATEDB' END,
       CASE WHEN rolcreaterole THEN 'CREATEROLE' END, CASE WHEN rolreplication THEN 'REPLICATION' END,

@@ -58,6 +58,8 @@ test('F24: every form of DROP USER refuses an owner in postgres, and classic rem
   assert.equal(await listed(), 'ann|f')
   await roles.node.rows(`CREATE USER ann ${USER}; CREATE USER bob ${USER}`)
   assert.match(await listed(), /^ann\|t, ann \(dropped \d+\)\|f, bob\|t$/)
+  // A dump of its grants must not name the new account either.
+  assert.match(await roles.ask('root', 'SELECT tableowner FROM pg_tables WHERE tablename = $$t$$'), /dropped/)
   await roles.node.rows('DROP USER bob PURGE')
   assert.equal(roles.node.executor.engine.tables.definitions.role('bob'), null)
 })

@@ -17,7 +17,15 @@ import { isTable } from '../../sql/schema/definition.ts'
 import { databaseOf } from '../../sql/schema/namespace-names.ts'
 import { objectKindOf } from '../../sql/schema/object-kinds.ts'
 import { ROOT_AUTHOR, type RoleDefinition } from '../../sql/schema/objects.ts'
-import { applyChanges, changeAccount, checkRank, createdResult, dropUser } from '../accounts/users.ts'
+import type { ObjectReplacement } from '../../sql/schema/schema-change.ts'
+import {
+  applyChanges,
+  changeAccount,
+  checkRank,
+  createdResult,
+  createUser,
+  dropUser,
+} from '../accounts/users.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { isAdministrator } from '../privileges/holders.ts'
@@ -254,11 +262,35 @@ export const dropAccount: RunnerOf<'drop user'> = function* (call, statement) {
   if (account !== undefined && role?.account === ownerOf(account)) checkUnused(call, role)
   const result = yield* resultOf(dropUser(call, statement))
   if (!isPurged || role?.account === undefined) return result
-  return yield* runAttempts({
+  return yield* vacateName(call, role, result, ({ after }) => after === null)
+}
+
+/** CREATE USER. Grants are shown and dumped by name, so the role of a dropped account must give up its own. */
+export const createAccount: RunnerOf<'create user'> = function* (call, statement) {
+  const result = yield* resultOf(createUser(call, statement))
+  const role = call.tables.definitions.role(statement.name.text)
+  if (role?.account === undefined) return result
+  try {
+    const account = yield* readAccount(call.host.accounts, role.name, call.options)
+    if (account === null || ownerOf(account) === role.account) return result
+  } catch (thrown) {
+    throw halfDone(call.host, thrown)
+  }
+  return yield* vacateName(call, role, result)
+}
+
+/** Removes or renames `role`, if it `accepts` that. The account has already changed, and `result` says so. */
+function vacateName(
+  call: StatementCall,
+  role: RoleDefinition,
+  result: StatementResult,
+  accepts: (replacement: ObjectReplacement) => boolean = () => true,
+): Pauses<StatementResult> {
+  return runAttempts({
     attempt: () => {
       const newest = { ...withoutRecord(call), definitions: call.tables.definitions }
-      const objects = vacatedName(newest.definitions, name.text).filter(
-        ({ oid, after }) => oid === role.oid && !after,
+      const objects = vacatedName(newest.definitions, role.name).filter(
+        (one) => one.oid === role.oid && accepts(one),
       )
       return objects.length === 0 ? result : new AccessChange(newest).propose(result, { objects })
     },

@@ -1,6 +1,6 @@
 /** The rows of the statement table for users, storages, jobs, the cluster and consumer groups. */
 
-import { alterUser, createUser } from '../../accounts/users.ts'
+import { alterUser } from '../../accounts/users.ts'
 import { CHECK_COLUMNS, check } from '../../check/database-check.ts'
 import { flushOrCompact, killJob } from '../../export-statements/flush.ts'
 import { alterStorage, checkStorage, createStorage, dropStorage } from '../../export-statements/storages.ts'
@@ -8,7 +8,7 @@ import { exportUserData, showExport } from '../../export-statements/user-exports
 import { killLive } from '../../live/live-service.ts'
 import { backupDatabase } from '../../maintenance/backup-database.ts'
 import { cluster, clusterColumns } from '../../maintenance/cluster.ts'
-import { dropAccount } from '../../roles/role-ddl.ts'
+import { createAccount, dropAccount } from '../../roles/role-ddl.ts'
 import {
   acknowledge,
   consume,
@@ -25,7 +25,7 @@ const USER = { ...CATALOG, audit: { ...BY_NAME, of: 'user', details: userChanges
 const OFFSETS = { changes: 'offsets', transaction: 'unsupported', columns: consumerColumns } as const
 
 export const ADMINISTRATION_ROWS = {
-  'create user': { ...USER, role: ['dba', 'user operations'], tag: 'CREATE ROLE', run: createUser },
+  'create user': { ...USER, role: ['dba', 'user operations'], tag: 'CREATE ROLE', run: createAccount },
   // Users may change their own password and email address.
   'alter user': { ...USER, role: 'none', tag: 'ALTER ROLE', run: alterUser },
   'drop user': {
