@@ -4,6 +4,8 @@ import { type CellValue, MAIN_DATABASE, type RunText } from './catalog.ts'
 
 export const ACTIVITY_ROWS = 200
 
+export type SessionSignal = 'cancel' | 'terminate'
+
 export interface ActiveSession {
   readonly pid: string
   readonly account: string
@@ -15,6 +17,8 @@ export interface ActiveSession {
   /** The time since the statement began, or since the transaction became idle. */
   readonly stateMs: number
   readonly query: string
+  /** The start times, which tell this statement and transaction from later ones of the same connection. */
+  readonly startedAt: Readonly<Record<SessionSignal, string>>
   /** Null if they could not be read, which must not keep anyone from canceling a statement. */
   readonly locks: readonly SessionLock[] | null
 }
@@ -27,7 +31,7 @@ export interface SessionLock {
 
 const SESSIONS = `SELECT pid::text, usename::text, datname::text, node, concat_ws(' at ', nullif(application_name, ''),
     host(client_addr)), state, wait_event_type,
-    (1000 * extract(epoch FROM clock_timestamp() - state_change))::text, query
+    (1000 * extract(epoch FROM clock_timestamp() - state_change))::text, query, query_start::text, xact_start::text
   FROM pg_catalog.pg_stat_activity
   WHERE state <> 'idle' AND backend_type = 'client backend' AND pid <> pg_backend_pid()
   ORDER BY xact_start, pid LIMIT ${ACTIVITY_ROWS}`
@@ -35,10 +39,13 @@ const LOCKS = `SELECT pid::text, locktype, relation::regclass::text, mode, count
     CASE WHEN NOT granted THEN array_to_string(pg_blocking_pids(pid), ', ') END
   FROM pg_catalog.pg_locks WHERE pid = ANY ($1::int[])
   GROUP BY pid, locktype, relation, mode, granted ORDER BY granted, 3, 2, 4`
-/** A connection may have gone on to another statement since it was listed. */
-const CANCEL = `SELECT pg_cancel_backend(pid)::text FROM pg_catalog.pg_stat_activity
-  WHERE pid = $1 AND state = 'active' AND query = $2`
-const TERMINATE = 'SELECT pg_terminate_backend($1::int)::text'
+/** A connection may have gone on to another statement or transaction since it was listed. */
+const SIGNALS = {
+  cancel: `SELECT pg_cancel_backend(pid)::text FROM pg_catalog.pg_stat_activity
+    WHERE pid = $1 AND state = 'active' AND query_start = $2`,
+  terminate: `SELECT pg_terminate_backend(pid)::text FROM pg_catalog.pg_stat_activity
+    WHERE pid = $1 AND xact_start = $2`,
+}
 
 /** The oldest come first. */
 export async function readActivity(runIn: (database: string) => RunText): Promise<ActiveSession[]> {
@@ -50,13 +57,16 @@ export async function readActivity(runIn: (database: string) => RunText): Promis
     return [database, locks] as const
   }
   const locks = new Map(await Promise.all([...new Set(rows.map((row) => row[2] ?? null))].map(readLocks)))
-  return rows.map(([pid, account, database = null, node, client, state, waitType, stateMs, query]) => ({
-    ...{ pid: `${pid}`, account: `${account}`, database: `${database}`, node: `${node}` },
-    ...{ client: `${client}`, state: `${state}`, query: `${query}` },
-    isWaiting: waitType === 'Lock',
-    stateMs: Number(stateMs),
-    locks: locks.get(database)?.flatMap((lock) => (lock[0] === pid ? lockOf(lock) : [])) ?? null,
-  }))
+  return rows.map(
+    ([pid, account, database = null, node, client, state, waitType, stateMs, query, ...starts]) => ({
+      ...{ pid: `${pid}`, account: `${account}`, database: `${database}`, node: `${node}` },
+      ...{ client: `${client}`, state: `${state}`, query: `${query}` },
+      startedAt: { cancel: `${starts[0]}`, terminate: `${starts[1]}` },
+      isWaiting: waitType === 'Lock',
+      stateMs: Number(stateMs),
+      locks: locks.get(database)?.flatMap((lock) => (lock[0] === pid ? lockOf(lock) : [])) ?? null,
+    }),
+  )
 }
 
 function lockOf([, type, table, mode, count, blockers = null]: readonly CellValue[]): SessionLock {
@@ -68,11 +78,10 @@ function lockOf([, type, table, mode, count, blockers = null]: readonly CellValu
 /** Throws if there was nothing left to end. */
 export async function signalSession(
   run: RunText,
-  { pid, query }: ActiveSession,
-  action: 'cancel' | 'terminate',
+  { pid, startedAt }: ActiveSession,
+  action: SessionSignal,
 ): Promise<void> {
-  const [found] = await run(
-    action === 'cancel' ? { sql: CANCEL, params: [pid, query] } : { sql: TERMINATE, params: [pid] },
-  )
-  if (found?.[0] !== 'true') throw new Error('It has already ended')
+  const [found] = await run({ sql: SIGNALS[action], params: [pid, startedAt[action]] })
+  const what = action === 'cancel' ? 'statement' : 'transaction'
+  if (found?.[0] !== 'true') throw new Error(`This ${what} has already ended, so nothing was done`)
 }

@@ -58,6 +58,8 @@ export class InteractiveTransaction {
   readonly #releaseAccount: () => void
   readonly #onClosed: () => void
   readonly #beganMs: number
+  /** It is read once, because clients recognize a transaction by its start time. */
+  #wallOffsetMs: number | undefined
   /** F27: the stored settings that it has begun with. */
   readonly #defaults: SettingValues
   #running: RunningRequest | null = null
@@ -310,7 +312,9 @@ export class InteractiveTransaction {
 
   #activity(): BackendActivity {
     const { host, block, session } = this.#state
-    const wallMs = (ms: number): number => host.clock.wallMs() - (host.clock.monotonicMs() - ms)
+    this.#wallOffsetMs ??= host.clock.wallMs() - host.clock.monotonicMs()
+    const offsetMs = this.#wallOffsetMs
+    const wallMs = (ms: number): number => ms + offsetMs
     const idle = block.status === 'failed' ? 'idle in transaction (aborted)' : 'idle in transaction'
     return {
       database: this.language.database ?? DEFAULT_DATABASE,

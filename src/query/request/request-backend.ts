@@ -27,6 +27,8 @@ export class RequestBackend implements Backend {
   readonly #host: QueryHost
   readonly #request: SqlRequest
   readonly #beganMs: number
+  /** It is read once, because clients recognize a statement by its start time. */
+  #wallOffsetMs: number | undefined
 
   /** The caller must remove it from the registry. */
   constructor(host: QueryHost, request: SqlRequest, principal: Principal, beganMs: number) {
@@ -50,7 +52,8 @@ export class RequestBackend implements Backend {
     const { clock } = this.#host
     const { session } = this
     const { text, database = DEFAULT_DATABASE, peer = '' } = this.#request
-    const beganMs = clock.wallMs() - (clock.monotonicMs() - this.#beganMs)
+    this.#wallOffsetMs ??= clock.wallMs() - clock.monotonicMs()
+    const beganMs = this.#beganMs + this.#wallOffsetMs
     return {
       database: database.slice(0, BRIEF_LENGTH),
       application: session?.setting('application_name') ?? '',
