@@ -5,6 +5,7 @@ import { type ColumnJson, columnsOf, parseRows } from '../../client/sql/cells.ts
 import { contextOf, type StatementOptions } from '../../client/sql/options.ts'
 import { needsKey } from '../../client/sql/query.ts'
 import { type Json, writeJson } from '../../lib/exact-json.ts'
+import { asConsoleQuery } from '../../protocol/console-queries.ts'
 import type { BoundSql, CellValue, RunText } from '../model/catalog.ts'
 import type { ResultSet } from '../model/result-file.ts'
 import { onlyReads, statementsOf } from '../text/statements.ts'
@@ -66,13 +67,16 @@ export async function runSql(
   }
 }
 
-/** Runs one `postgres` statement that the console has written. */
+/** Runs one `postgres` statement that the console has written. Statistics count only those that write. */
 export async function runBound(
   database: string,
   { sql, params }: BoundSql,
   signal?: AbortSignal,
 ): Promise<ResultSet> {
-  const { results } = await runSql(sql, { signal, dialect: 'postgres', database, params }).catch(unpositioned)
+  const marked = onlyReads(sql) ? asConsoleQuery(sql) : sql
+  const { results } = await runSql(marked, { signal, dialect: 'postgres', database, params }).catch(
+    unpositioned,
+  )
   return results[0] as ResultSet
 }
 

@@ -22,12 +22,13 @@ export interface AccountSummary {
   readonly rules: string | null
   /** A problem with the account's login, or ''. */
   readonly warning: string
+  readonly isLocked: boolean
 }
 
 export type AccountTask =
   | { readonly kind: 'create' }
   | { readonly kind: 'role' | 'rules'; readonly account: AccountSummary }
-  | { readonly kind: 'password' | 'privileges' | 'drop'; readonly name: string }
+  | { readonly kind: 'password' | 'privileges' | 'unlock' | 'drop'; readonly name: string }
 
 interface DialogCallbacks {
   readonly onClose: () => void
@@ -46,6 +47,8 @@ export function AccountDialog({ task, ...ends }: DialogCallbacks & { task: Accou
       return <Password name={task.name} {...ends} />
     case 'privileges':
       return <AccountPrivileges name={task.name} onClose={ends.onClose} />
+    case 'unlock':
+      return <Unlock name={task.name} {...ends} />
     case 'drop':
       return <Drop name={task.name} {...ends} />
   }
@@ -98,8 +101,8 @@ function Password({ name, onClose, onDone }: DialogCallbacks & { name: string })
   const [again, setAgain] = useState('')
   const save = () => runSql(`ALTER USER ${literal(name)} SET PASSWORD ${literal(password)}`).then(onDone)
   const cut =
-    'Clients that logged in with the old password are ' +
-    `disconnected${name === session.value?.user ? ', including this console' : ''}.`
+    `This revokes the account's tokens${name === session.value?.user ? ', and ends this console session' : ''}. ` +
+    'Its open connections are closed only if it has a lockout.'
   const hint = password.startsWith(again) ? cut : 'The passwords do not match.'
   return (
     <FormDialog
@@ -111,6 +114,16 @@ function Password({ name, onClose, onDone }: DialogCallbacks & { name: string })
     >
       <Field label="New password" kind="new-password" value={password} onInput={setPassword} isRequired />
       <Field label="Confirm password" kind="new-password" value={again} onInput={setAgain} hint={hint} />
+    </FormDialog>
+  )
+}
+
+function Unlock({ name, onClose, onDone }: DialogCallbacks & { name: string }) {
+  // Any ALTER USER unlocks, and this one changes nothing else.
+  const unlock = () => runSql(`ALTER USER ${literal(name)} SET LOCKOUT ON`).then(onDone)
+  return (
+    <FormDialog title={`Unlock ${name}`} submitLabel="Unlock" onClose={onClose} onSubmit={unlock}>
+      <p>Five wrong passwords in a row have locked this account, and five more will lock it again.</p>
     </FormDialog>
   )
 }

@@ -1,6 +1,7 @@
 /** The Accounts page: accounts with their roles and ACL rules, the roles without login, and the recent audit log. */
 import { useState } from 'preact/hooks'
-import { type Key, sql } from '../../client/web.ts'
+import type { Key } from '../../client/web.ts'
+import { asConsoleQuery } from '../../protocol/console-queries.ts'
 import { clientOf, command } from '../cluster/api.ts'
 import { session } from '../cluster/session.ts'
 import { textRunner } from '../cluster/sql.ts'
@@ -14,8 +15,9 @@ import { Table, type TableColumn } from '../ui/table.tsx'
 import { AccountDialog, type AccountSummary, type AccountTask } from './account-dialogs.tsx'
 
 const ROOT = 'root'
-const USERS = sql`SELECT username, role, locked_until FROM system.users WHERE deleted_at IS NULL ORDER BY username`
-const AUDIT = sql`SELECT last_timestamp, actor_username, action, target, details, ip_address
+const USERS = `SELECT username, role, locked_until FROM system.users
+  WHERE deleted_at IS NULL ORDER BY username`
+const AUDIT = `SELECT last_timestamp, actor_username, action, target, details, ip_address
   FROM system.audit_log ORDER BY last_timestamp DESC LIMIT 50`
 
 type AuditRow = Readonly<Record<string, string | null>> & { readonly last_timestamp: Date }
@@ -34,7 +36,7 @@ const AUDIT_COLUMNS: readonly TableColumn<AuditRow>[] = [
 export function Accounts() {
   const accounts = useLoad('accounts', listAccounts)
   const roles = useLoad('roles', (signal) => readRolesWithoutLogin(textRunner(MAIN_DATABASE, signal)))
-  const audit = useLoad('audit', (signal) => clientOf().query<AuditRow>(AUDIT, { signal }))
+  const audit = useLoad('audit', (signal) => clientOf().query<AuditRow>(asConsoleQuery(AUDIT), { signal }))
   const [task, setTask] = useState<AccountTask | null>(null)
   const { user = ROOT, hasPassword } = session.value ?? {}
   const changed = (): void => {
@@ -108,6 +110,7 @@ function columnsOf(begin: (task: AccountTask) => void): TableColumn<AccountSumma
       <small>Managed in the node configuration</small>
     ) : (
       <>
+        {account.isLocked && button('Unlock', account, { kind: 'unlock', name: account.name })}
         {button('Role', account, { kind: 'role', account })}
         {button('Privileges', account, { kind: 'privileges', name: account.name })}
         {account.rules !== null && button('Rules', account, { kind: 'rules', account })}
@@ -167,7 +170,9 @@ function roleColumnsOf(begin: (task: AccountTask) => void): TableColumn<readonly
 
 async function listAccounts(signal: AbortSignal): Promise<AccountSummary[]> {
   const [users, lines] = await Promise.all([
-    clientOf().query<{ username: string; role: string; locked_until: Date | null }>(USERS, { signal }),
+    clientOf().query<{ username: string; role: string; locked_until: Date | null }>(asConsoleQuery(USERS), {
+      signal,
+    }),
     command<Key[]>('ACL', 'LIST').catch((error: unknown) =>
       isForbidden(error) ? [] : Promise.reject(error),
     ),
@@ -182,6 +187,6 @@ async function listAccounts(signal: AbortSignal): Promise<AccountSummary[]> {
     const isLocked = (lockedUntil?.getTime() ?? 0) > Date.now()
     const isOpen = words?.includes('nopass') === true
     const warning = words?.includes('off') ? 'off' : isLocked ? 'locked' : isOpen ? 'no password' : ''
-    return { name, role, rules, warning }
+    return { name, role, rules, warning, isLocked }
   })
 }

@@ -1,9 +1,11 @@
 /** The Overview page: a health summary, connection strings, rates and latencies, and the members with their disks. */
+
 import type { ChartPoint } from '../cluster/boot.ts'
 import { view } from '../cluster/monitor.ts'
 import { points } from '../cluster/points.ts'
 import { sum } from '../cluster/rates.ts'
 import { bestMetrics, type CacheRow, cacheRows, healthOf } from '../model/cluster-view.ts'
+import { shownDatabase } from '../model/sizes.ts'
 import { compact, count, latency, NONE, size } from '../text/format.ts'
 import { Chart, type ChartSeries } from '../ui/chart.tsx'
 import { Text, Tiles } from '../ui/parts.tsx'
@@ -23,7 +25,7 @@ const WHOLE = Array.from({ length: 10 }, (_, power) => [1, 2, 5].map((step) => s
 const BINARY = Array.from({ length: 45 }, (_, power) => 2 ** power)
 const SLOT_COLUMNS: readonly TableColumn<ConsoleSlotMetrics>[] = [
   { title: 'Replication slot', kind: 'code', cell: ({ name }) => name },
-  { title: 'Database', cell: ({ database }) => <Text of={database} /> },
+  { title: 'Database', cell: ({ database }) => <Text of={shownDatabase(database)} /> },
   {
     title: 'State',
     cell: ({ lagBytes, isActive }) => {

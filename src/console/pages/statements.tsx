@@ -1,25 +1,25 @@
 /** The statements page: pg_stat_statements of the whole cluster, ranked by total time. */
+
 import { useState } from 'preact/hooks'
 import { textRunner } from '../cluster/sql.ts'
+import { MAIN_DATABASE } from '../model/catalog.ts'
 import { count, latency, NONE } from '../text/format.ts'
 import { ConfirmDialog } from '../ui/dialog.tsx'
 import { useLoad } from '../ui/hooks.ts'
 import { Button, Empty, PageHead, Shown, Text } from '../ui/parts.tsx'
 import { Table, type TableColumn } from '../ui/table.tsx'
 
-const DATABASE = 'kvorum'
 /** A longer statement is folded. */
 const SHOWN_CHARACTERS = 240
 
-/** It leaves out the queries of this page. */
 const RANKING = `SELECT query, concat_ws(' in ', rolname, datname), total_exec_time::text,
     (total_exec_time / nullif(sum(total_exec_time) OVER (), 0))::text, calls::text, mean_exec_time::text,
     max_exec_time::text, lock_wait_time::text, rows::text
   FROM pg_stat_statements s LEFT JOIN pg_roles r ON r.oid = userid LEFT JOIN pg_database d ON d.oid = dbid
-  WHERE query NOT LIKE '%pg_stat_statements%' ORDER BY s.total_exec_time DESC LIMIT 100`
+  ORDER BY s.total_exec_time DESC LIMIT 100`
 
 async function loadRanking(signal: AbortSignal) {
-  const found = await textRunner(DATABASE, signal)({ sql: RANKING, params: [] })
+  const found = await textRunner(MAIN_DATABASE, signal)({ sql: RANKING, params: [] })
   return found.map(([query, account, ...numbers]) => {
     const [totalMs, share = 0, calls, meanMs, maxMs, lockMs, rows] = numbers.map(Number)
     return {
@@ -70,7 +70,7 @@ function Statement({ query, account }: Ranked) {
 export function Statements() {
   const ranking = useLoad('ranking', loadRanking)
   const [isAsked, setAsked] = useState(false)
-  const reset = () => textRunner(DATABASE)({ sql: 'SELECT pg_stat_statements_reset()', params: [] })
+  const reset = () => textRunner(MAIN_DATABASE)({ sql: 'SELECT pg_stat_statements_reset()', params: [] })
   return (
     <>
       <PageHead title="Statements" text="The 100 SQL statements that have taken the most time, on all nodes.">

@@ -2,10 +2,12 @@
  * Slow command reporting: execution time goes to the slow log, and the client's total wait to the latency monitor. Two
  * thresholds keep fast commands away from all of this.
  */
+
 import type { StatementEntry } from '../../api/statement-statistics.ts'
 import type { Clock } from '../../lib/clock.ts'
 import type { LogFields } from '../../lib/logger.ts'
 import type { CommandSpec } from '../../protocol/commands.ts'
+import { isUnrecorded } from '../../protocol/console-queries.ts'
 import { redactSql } from '../../sql/parser/redact.ts'
 import { LatencyMonitor } from './latency.ts'
 import { SlowLog } from './slow-log.ts'
@@ -76,7 +78,7 @@ export class SlowCommands {
 
   /** Records a SQL request on which this node spent `workMs` in total, including its waits for locks. */
   noteSql(text: string, { peer, user }: Pick<SlowClient, 'peer' | 'user'>, workMs: number): void {
-    if (workMs < this.workFromMs) return
+    if (workMs < this.workFromMs || isUnrecorded(text, workMs)) return
     const atSeconds = Math.floor(this.#clock.wallMs() / 1000)
     const facts = { atSeconds, micros: Math.round(workMs * 1000), peer, clientName: '', user }
     this.log.addSql(redactSql(text), facts)

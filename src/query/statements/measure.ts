@@ -4,6 +4,7 @@ import type { Actor } from '../../api/actor.ts'
 import { StatementFailure } from '../../api/command-error.ts'
 import type { StatementError } from '../../api/sql.ts'
 import type { StatementIdentity } from '../../api/statement-statistics.ts'
+import { isUnrecorded } from '../../protocol/console-queries.ts'
 import { DEFAULT_DATABASE, type Dialect, type DialectChoice } from '../../sql/environment.ts'
 import { detachedText } from '../../sql/functions/characters.ts'
 import { normalizeSql } from '../../sql/parser/redact.ts'
@@ -50,7 +51,8 @@ export function startTiming(
     const ms = elapsedMs / length
     const { logFromMs } = session
     for (let at = 0; at < length; at++) {
-      const { query, queryId } = normalize(statements[at] as ParsedStatement, dialect)
+      const parsed = statements[at] as ParsedStatement
+      const { query, queryId } = normalize(parsed, dialect)
       // The results of a command begin with that of BEGIN.
       const result = results[results.length > length ? at + 1 : at]
       const execution = {
@@ -67,7 +69,7 @@ export function startTiming(
         },
       }
       if (logFromMs >= 0 && elapsedMs >= logFromMs) backends.statements.onSlow(execution, session.processId)
-      backends.statements.add(execution)
+      if (!isUnrecorded(parsed.text, elapsedMs)) backends.statements.add(execution)
     }
   }
 }

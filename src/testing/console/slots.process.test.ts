@@ -32,7 +32,7 @@ test('the Overview page shows the lag of each slot, and warns of a lost one', SK
       await visit.go('overview')
       await visit.page.getByText('The replication slot forgotten is lost').waitFor()
       const rows = await visit.page.getByLabel('Replication slots').getByRole('row').allInnerTexts()
-      assert.match(rows.join(), /forgotten\s+kvorum\s+lost.*inactive\s+800.*\sactive\s+400/s)
+      assert.match(rows.join(), /forgotten\s+postgres\s+lost.*inactive\s+800.*\sactive\s+400/s)
       await visit.page.setViewportSize({ width: 390, height: 800 })
       await visit.audit()
       assert.deepEqual(visit.faults, [])
