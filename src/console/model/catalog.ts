@@ -34,6 +34,9 @@ export interface RelationColumn {
   readonly comment: string | null
   /** All values of a boolean or an enum. */
   readonly choices: readonly string[] | null
+  readonly mayRead: boolean
+  readonly mayInsert: boolean
+  readonly mayUpdate: boolean
 }
 
 /** A foreign key as seen from one of its tables. `columns` are that table's. */
@@ -54,7 +57,11 @@ export interface Relation extends RelationName {
   readonly kind: 'table' | 'user table' | 'stream table' | 'partitioned table' | 'view' | 'materialized view'
   readonly comment: string | null
   readonly query: string | null
-  readonly mayWrite: boolean
+  /** The account has SELECT on the whole relation, which grants on all of its columns do not amount to. */
+  readonly mayReadAll: boolean
+  readonly mayDelete: boolean
+  /** Policies apply to this account. */
+  readonly isUnderPolicies: boolean
   readonly columns: readonly RelationColumn[]
   /** The primary key, which may be empty. */
   readonly key: readonly string[]
@@ -74,19 +81,36 @@ export interface Relation extends RelationName {
   readonly referrers: readonly RelationLink[]
 }
 
+export type GuardedEvent = keyof typeof TRIGGER_EVENTS
+
+/** What can keep a statement from changing a row without an error. */
+export interface RowGuards {
+  readonly isUnderPolicies: boolean
+  readonly triggers: readonly string[]
+}
+
+/** The bits of `pg_trigger.tgtype`. */
+const TRIGGER_EVENTS = { INSERT: 4, DELETE: 8, UPDATE: 16 } as const
+const BEFORE_EACH_ROW = 3
+
+const HOME_DATABASE = `SELECT datname::text FROM pg_catalog.pg_database WHERE has_database_privilege(oid, 'CONNECT')
+  ORDER BY datname <> $1, 1 LIMIT 1`
 const RELATIONS = `SELECT n.nspname::text, c.relname::text, c.relkind::text
   FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
   WHERE c.relkind IN ('r', 'p', 'v', 'm') AND n.nspname NOT IN ('pg_catalog', 'information_schema') ORDER BY 1, 2`
 const RELATION = `SELECT c.oid::text, c.relkind::text, obj_description(c.oid, 'pg_class'),
-    CASE WHEN c.relkind IN ('v', 'm') THEN pg_get_viewdef(c.oid, true) END, has_table_privilege(c.oid, 'INSERT')::text,
-    pg_table_size(c.oid)::text, has_table_privilege(c.oid, 'TRUNCATE')::text, c.relispartition::text,
+    CASE WHEN c.relkind IN ('v', 'm') THEN pg_get_viewdef(c.oid, true) END, pg_table_size(c.oid)::text,
+    has_table_privilege(c.oid, 'SELECT')::text, has_table_privilege(c.oid, 'DELETE')::text,
+    row_security_active(c.oid)::text, (SELECT rolsuper::text FROM pg_catalog.pg_roles WHERE rolname = current_user),
+    c.relispartition::text,
     CASE WHEN NOT c.relrowsecurity THEN 'off' WHEN c.relforcerowsecurity THEN 'forced' ELSE 'on' END
   FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
   WHERE n.nspname = $1 AND c.relname = $2 AND c.relkind IN ('r', 'p', 'v', 'm')`
 const COLUMNS = `SELECT a.attname::text, format_type(a.atttypid, a.atttypmod), a.attnotnull::text,
     pg_get_expr(d.adbin, d.adrelid), a.attidentity::text, a.attgenerated::text, col_description(a.attrelid, a.attnum),
     (SELECT json_agg(e.enumlabel ORDER BY e.enumsortorder)::text FROM pg_catalog.pg_enum e
-      WHERE e.enumtypid = a.atttypid)
+      WHERE e.enumtypid = a.atttypid),
+    ${['SELECT', 'INSERT', 'UPDATE'].map((name) => `has_column_privilege(a.attrelid, a.attnum, '${name}')::text`)}
   FROM pg_catalog.pg_attribute a LEFT JOIN pg_catalog.pg_attrdef d ON d.adrelid = $1 AND d.adnum = a.attnum
   WHERE a.attrelid = $1 AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum`
 const INDEXES = `SELECT indexname::text, indexdef FROM pg_catalog.pg_indexes
@@ -96,6 +120,13 @@ const CONSTRAINTS = `SELECT conname::text, pg_get_constraintdef(oid, true), cont
   FROM pg_catalog.pg_constraint k WHERE conrelid = $1 ORDER BY strpos('pufc', contype::text), 1`
 const TRIGGERS = `SELECT tgname::text, pg_get_triggerdef(oid, true), (tgenabled IN ('O', 'A'))::text
   FROM pg_catalog.pg_trigger WHERE tgrelid = $1 AND NOT tgisinternal ORDER BY 1`
+/** The triggers of partitions fire for a statement on their parent too. */
+const ROW_GUARDS = `WITH RECURSIVE tree (oid) AS (
+    SELECT format('%I.%I', $1::text, $2::text)::regclass::oid
+    UNION ALL SELECT inhrelid FROM pg_catalog.pg_inherits JOIN tree ON inhparent = tree.oid)
+  SELECT row_security_active(format('%I.%I', $1::text, $2::text))::text,
+    (SELECT json_agg(DISTINCT tgname::text)::text FROM pg_catalog.pg_trigger
+      WHERE tgrelid IN (SELECT oid FROM tree) AND tgenabled IN ('O', 'A') AND tgtype::int & $3::int = $3::int)`
 const POLICIES = `SELECT policyname::text, concat_ws(' ', 'AS', permissive, 'FOR', cmd,
     'TO', array_to_string(roles, ', '),
     'USING (' || qual || ')', 'WITH CHECK (' || with_check || ')')
@@ -162,6 +193,22 @@ export async function readDatabases(run: RunText): Promise<string[]> {
   return rows.map(([name]) => String(name))
 }
 
+/** The database to start in: the main one, unless the account may connect only to others. */
+export async function readHomeDatabase(run: RunText): Promise<string> {
+  const [row] = await run({ sql: HOME_DATABASE, params: [MAIN_DATABASE] })
+  return row?.[0] ?? MAIN_DATABASE
+}
+
+export async function readRowGuards(
+  run: RunText,
+  { schema, table }: RelationName,
+  event: GuardedEvent,
+): Promise<RowGuards> {
+  const params = [schema, table, `${BEFORE_EACH_ROW | TRIGGER_EVENTS[event]}`]
+  const [[isUnderPolicies, triggers] = []] = await run({ sql: ROW_GUARDS, params })
+  return { isUnderPolicies: isUnderPolicies === 'true', triggers: JSON.parse(triggers ?? '[]') }
+}
+
 export async function readRelations(run: RunText): Promise<ListedRelation[]> {
   const rows = await run({ sql: RELATIONS, params: [] })
   return rows.map(([schema, table, kind]) => ({
@@ -171,7 +218,7 @@ export async function readRelations(run: RunText): Promise<ListedRelation[]> {
   }))
 }
 
-/** Returns null if there is no such table or view, or the account may not read it. */
+/** Returns null if there is no such table or view, or the account has no privilege on it. */
 export async function readRelation(
   run: RunText,
   database: string,
@@ -179,8 +226,8 @@ export async function readRelation(
 ): Promise<Relation | null> {
   const [found] = await run({ sql: RELATION, params: [schema, table] })
   if (found === undefined) return null
-  const [oid = null, relkind, comment = null, query = null, mayWrite, size, ...flags] = found
-  const [isAdministrator, isPartition, rowSecurity] = flags
+  const [oid = null, relkind, comment = null, query = null, size, ...flags] = found
+  const [mayReadAll, mayDelete, isUnderPolicies, isAdministrator, isPartition, rowSecurity] = flags
   const about = (sql: string) => run({ sql, params: [oid] })
   const namespace = database === MAIN_DATABASE ? schema : `${database}.${schema}`
   const names = [namespace, table, namespace === 'public' ? 'default' : namespace]
@@ -209,8 +256,8 @@ export async function readRelation(
     relkind === 'p' || isPartition === 'true' ? about(PARTITIONING) : [],
     isAdministrator === 'true' ? run({ sql: TABLE_TYPE, params: names }) : [],
   ])
-  // Other accounts are not told the size of a table that holds the rows of several users.
-  const type = kinds[0]?.[0] ?? (size === null ? 'user' : 'shared')
+  // Other accounts are not told the size of a table that holds the rows of several users, or that has policies.
+  const type = kinds[0]?.[0] ?? (size === null && isUnderPolicies !== 'true' ? 'user' : 'shared')
   const named = ([name, definition]: readonly CellValue[]) => ({
     name: `${name}`,
     definition: `${definition}`,
@@ -218,7 +265,9 @@ export async function readRelation(
   return {
     ...{ schema, table, comment, query },
     kind: KINDS[`${relkind}`] ?? (type === 'user' || type === 'stream' ? `${type} table` : 'table'),
-    mayWrite: mayWrite === 'true',
+    mayReadAll: mayReadAll === 'true',
+    mayDelete: mayDelete === 'true',
+    isUnderPolicies: isUnderPolicies === 'true',
     columns: columns.map(columnOf),
     key: JSON.parse(constraints.find(([, , kind]) => kind === 'p')?.[3] ?? '[]'),
     indexes: indexes.map(named),
@@ -239,7 +288,9 @@ export async function readRelation(
 }
 
 function columnOf(row: readonly CellValue[]): RelationColumn {
-  const [name, type, isNotNull, expression = null, identity, generated, comment = null, labels] = row
+  const [name, type, isNotNull, expression = null, identity, generated, comment = null, labels, ...flags] =
+    row
+  const [mayRead = false, mayInsert = false, mayUpdate = false] = flags.map((flag) => flag === 'true')
   return {
     name: `${name}`,
     type: `${type}`,
@@ -248,6 +299,7 @@ function columnOf(row: readonly CellValue[]): RelationColumn {
     isGenerated: identity === 'a' || Boolean(generated),
     comment,
     choices: type === 'boolean' ? ['true', 'false'] : JSON.parse(labels ?? 'null'),
+    ...{ mayRead, mayInsert, mayUpdate },
   }
 }
 

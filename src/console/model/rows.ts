@@ -1,7 +1,8 @@
 /**
  * The statements that read and change the rows of a grid. Names are always quoted, and values are always parameters in
  * PostgreSQL's text form, so none is rounded. A change names the version (`_seq`) of the row that the user saw, and so
- * matches nothing if the row has changed since. The version also identifies a row that has no primary key.
+ * matches nothing if the row has changed since. The version also identifies a row that has no primary key. If the
+ * account cannot read `_seq`, a digest of the values that it can read serves as the version of a row with a key.
  */
 import {
   type BoundSql,
@@ -12,6 +13,7 @@ import {
   type RunText,
   VERSION_COLUMN,
 } from './catalog.ts'
+import { canIdentifyRows, hasVersions, mayReadKey } from './row-access.ts'
 import { OPERATORS, type RowFilter, type RowQuery } from './row-query.ts'
 
 /** How much of a value the grid shows. */
@@ -20,35 +22,19 @@ export const PREVIEW_CHARACTERS = 200
 export const EXCERPT_CHARACTERS = 10_000
 /** The longest value that can be edited. */
 const EDITED_CHARACTERS = 256 * 1024
+/** md5() refuses much more, so the rest of a value counts only by its length. */
+const DIGESTED_CHARACTERS = 1_000_000
 
 export interface SeenRow {
   /** In the order of the table's columns. */
   readonly cells: readonly CellValue[]
   /** The indexes of the cells that hold only the start of their value. */
   readonly cut: readonly number[]
-  /** null if the relation has no versions. */
+  /** null if nothing identifies the row. */
   readonly version: string | null
 }
 
 export type CellChange = readonly [column: string, value: CellValue]
-
-/** Returns null if rows can be added and deleted. */
-export function whyReadOnly(relation: Relation): string | null {
-  if (relation.kind === 'view') return 'Views are read-only.'
-  if (relation.kind === 'materialized view') return 'Only REFRESH MATERIALIZED VIEW changes these rows.'
-  if (!relation.mayWrite) return 'This account may only read this table.'
-  return hasVersions(relation)
-    ? null
-    : `The column ${VERSION_COLUMN} hides the row versions, so edit this table in SQL.`
-}
-
-export function isEditable(relation: Relation, column: RelationColumn): boolean {
-  return whyReadOnly(relation) === null && relation.kind !== 'stream table' && !column.isGenerated
-}
-
-function hasVersions({ query, columns }: Relation): boolean {
-  return query === null && !columns.some(({ name }) => name === VERSION_COLUMN)
-}
 
 export async function readPage(
   run: RunText,
@@ -56,7 +42,7 @@ export async function readPage(
   query: RowQuery,
 ): Promise<{ readonly rows: readonly SeenRow[]; readonly hasMore: boolean }> {
   const { size, page } = query
-  const characters = canReadAgain(relation) ? PREVIEW_CHARACTERS : EXCERPT_CHARACTERS
+  const characters = canIdentifyRows(relation) ? PREVIEW_CHARACTERS : EXCERPT_CHARACTERS
   const rows = await readRows(run, relation, characters, (bind) => {
     const window = `LIMIT ${bind(`${size + 1}`)} OFFSET ${bind(`${(page - 1) * size}`)}`
     return `${where(relation, query.filters, bind)} ${orderBy(relation, query)} ${window}`
@@ -82,11 +68,6 @@ export function selectAll(relation: Relation, query: RowQuery): BoundSql {
   return bound((bind) => `${from} ${where(relation, query.filters, bind)} ${orderBy(relation, query)}`)
 }
 
-/** Nothing identifies a row of a view, so the rest of its values cannot be loaded later. */
-export function canReadAgain(relation: Relation): boolean {
-  return relation.key.length > 0 || hasVersions(relation)
-}
-
 /** Reads a row as it is now. Returns null if it is gone, or if it has no primary key and has changed. */
 export async function readAgain(
   run: RunText,
@@ -94,29 +75,49 @@ export async function readAgain(
   row: SeenRow,
   characters = EDITED_CHARACTERS,
 ): Promise<SeenRow | null> {
-  const names = relation.key.length > 0 ? relation.key : [VERSION_COLUMN]
-  const rest = (bind: Bind): string => `WHERE ${among(relation, names, [row], bind)}`
+  const terms = relation.key.length > 0 ? keyTerms(relation) : [versionTerm(relation)]
+  const rest = (bind: Bind): string => `WHERE ${among(terms, [row], bind)}`
   return (await readRows(run, relation, characters, rest))[0] ?? null
 }
 
-/** Columns that are left out get their defaults. Returns filters for the primary key of the new row. */
+/** Counts the rows that are still as they were seen. */
+export async function countUnchanged(
+  run: RunText,
+  relation: Relation,
+  rows: readonly SeenRow[],
+): Promise<number> {
+  const [row] = await run(
+    bound(
+      (bind) => `SELECT count(*)::text FROM ${target(relation)} WHERE ${unchanged(relation, rows, bind)}`,
+    ),
+  )
+  return Number(row?.[0])
+}
+
+/**
+ * Columns that are left out get their defaults. Returns filters for the primary key of the new row, or null if a
+ * trigger skipped it.
+ */
 export async function insertRow(
   run: RunText,
   relation: Relation,
   values: readonly CellChange[],
-): Promise<RowFilter[]> {
+): Promise<RowFilter[] | null> {
   const names = values.map(([name]) => quote(name)).join(', ')
   const rest = (bind: Bind): string =>
     values.length === 0
       ? 'DEFAULT VALUES'
       : `(${names}) VALUES (${values.map(([, value]) => bind(value)).join(', ')})`
-  const key = relation.key.map((name) => textOf(columnNamed(relation, name), Number.POSITIVE_INFINITY))
-  const returning = key.length === 0 ? '' : `RETURNING ${key.join(', ')}`
-  const [row = []] = await run(bound((bind) => `INSERT INTO ${target(relation)} ${rest(bind)} ${returning}`))
-  return relation.key.map((name, at) => [name, '=', `${row[at]}`])
+  // Returning a column would fail the statement if the account may add the row but not read it.
+  const key = mayReadKey(relation) && !relation.isUnderPolicies ? relation.key : []
+  const returned = [...key.map((name) => textOf(columnNamed(relation, name), Number.POSITIVE_INFINITY)), "''"]
+  const [row] = await run(
+    bound((bind) => `INSERT INTO ${target(relation)} ${rest(bind)} RETURNING ${returned}`),
+  )
+  return row === undefined ? null : key.map((name, at) => [name, '=', `${row[at]}`])
 }
 
-/** Returns false, and changes nothing, if the row has changed or is gone. */
+/** Returns false if the row has changed or is gone, or if a policy or a trigger skipped it. */
 export async function updateRow(
   run: RunText,
   relation: Relation,
@@ -131,8 +132,8 @@ export async function updateRow(
 }
 
 /**
- * Returns the number of rows deleted, which is 0 if any of them has changed or is gone. Only a row that changes while
- * the statement runs is left out on its own.
+ * Returns the number of rows deleted, which is 0 if any of them has changed or is gone. A row is left out on its own
+ * only by a policy or a trigger, or if it changes while the statement runs.
  */
 export async function deleteRows(
   run: RunText,
@@ -147,9 +148,7 @@ export async function deleteRows(
 }
 
 export function cellOf({ columns }: Relation, row: SeenRow, name: string): CellValue {
-  const at = columns.findIndex((column) => column.name === name)
-  if (at < 0 && name === VERSION_COLUMN) return row.version
-  return row.cells[at] ?? null
+  return row.cells[columns.findIndex((column) => column.name === name)] ?? null
 }
 
 /** Adds a parameter and returns its placeholder. */
@@ -184,7 +183,7 @@ async function readRows(
   const whole = new Set([...key, ...[...references, ...referrers].flatMap((link) => link.columns)])
   const limits = columns.map(({ name }) => (whole.has(name) ? Number.POSITIVE_INFINITY : characters))
   const list = columns.map((column, at) => textOf(column, (limits[at] as number) + 1))
-  list.push(hasVersions(relation) ? `${field(VERSION_COLUMN)}::text` : 'NULL')
+  list.push(canIdentifyRows(relation) ? `${versionTerm(relation).sql}::text` : 'NULL')
   const rows = await run(bound((bind) => `SELECT ${list.join(', ')} FROM ${target(relation)} ${rest(bind)}`))
   return rows.map((row) => ({
     cells: row.slice(0, -1),
@@ -238,15 +237,34 @@ function orderBy(relation: Relation, { sort, isDescending }: RowQuery): string {
   return `ORDER BY ${terms.map((term) => (isDescending ? `${term} DESC` : term)).join(', ')}`
 }
 
-function unchanged(relation: Relation, rows: readonly SeenRow[], bind: Bind): string {
-  return among(relation, [...relation.key, VERSION_COLUMN], rows, bind)
+/** An expression that helps to identify a row, and its value for a row that was read. */
+interface RowTerm {
+  readonly sql: string
+  readonly valueIn: (row: SeenRow) => CellValue
 }
 
-/** Matches the rows by the given columns. The lists of single columns let the planner use the primary key. */
-function among(relation: Relation, names: readonly string[], rows: readonly SeenRow[], bind: Bind): string {
-  const tuples = rows.map((row) => names.map((name) => bind(cellOf(relation, row, name))))
-  const lists = names.map((name, at) => `${field(name)} IN (${tuples.map((tuple) => tuple[at]).join(', ')})`)
-  if (rows.length === 1 || names.length === 1) return lists.join(' AND ')
-  const exact = `(${names.map(field).join(', ')}) IN (${tuples.map((tuple) => `(${tuple.join(', ')})`).join(', ')})`
+function keyTerms(relation: Relation): RowTerm[] {
+  return relation.key.map((name) => ({ sql: field(name), valueIn: (row) => cellOf(relation, row, name) }))
+}
+
+function versionTerm(relation: Relation): RowTerm {
+  const digestOf = (column: RelationColumn): string =>
+    `md5(${textOf(column, DIGESTED_CHARACTERS)}) || length(concat(${field(column.name)}))`
+  const sql = hasVersions(relation)
+    ? field(VERSION_COLUMN)
+    : `md5(concat(ARRAY[${relation.columns.map(digestOf).join(', ')}]))`
+  return { sql, valueIn: ({ version }) => version }
+}
+
+function unchanged(relation: Relation, rows: readonly SeenRow[], bind: Bind): string {
+  return among([...keyTerms(relation), versionTerm(relation)], rows, bind)
+}
+
+/** Matches the rows by the given terms. The lists of single columns let the planner use the primary key. */
+function among(terms: readonly RowTerm[], rows: readonly SeenRow[], bind: Bind): string {
+  const tuples = rows.map((row) => terms.map(({ valueIn }) => bind(valueIn(row))))
+  const lists = terms.map(({ sql }, at) => `${sql} IN (${tuples.map((tuple) => tuple[at]).join(', ')})`)
+  if (rows.length === 1 || terms.length === 1) return lists.join(' AND ')
+  const exact = `(${terms.map(({ sql }) => sql)}) IN (${tuples.map((tuple) => `(${tuple})`)})`
   return [...lists, exact].join(' AND ')
 }

@@ -63,3 +63,8 @@ export function parseTtl(text: string): number | null {
   if (rest.trim() !== '' || ms <= 0) throw new Error('Enter a TTL such as 90s, 15m, 2h or 7d')
   return ms
 }
+
+/** Such as "a, b and c". */
+export function listed(words: readonly string[]): string {
+  return new Intl.ListFormat('en-GB').format(words)
+}

@@ -3,38 +3,24 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { type Principal, ROOT } from '../../api/execute.ts'
-import { type CellValue, type RunText, readRelation, readRelations } from '../../console/model/catalog.ts'
+import { type RunText, readRelation, readRelations } from '../../console/model/catalog.ts'
 import { cellText } from '../../console/model/cell-text.ts'
 import { KeyTree } from '../../console/model/key-tree.ts'
 import { readPrivileges } from '../../console/model/privileges.ts'
 import { resultFile } from '../../console/model/result-file.ts'
+import { accessNote, canDelete } from '../../console/model/row-access.ts'
 import { type RowFilter, rowQueryOf, whereParam } from '../../console/model/row-query.ts'
-import {
-  countRows,
-  deleteRows,
-  insertRow,
-  readAgain,
-  readPage,
-  updateRow,
-  whyReadOnly,
-} from '../../console/model/rows.ts'
+import { countRows, deleteRows, insertRow, readAgain, readPage, updateRow } from '../../console/model/rows.ts'
 import { jsonTokens } from '../../console/text/json.ts'
 import { must } from '../../lib/assert.ts'
 import { FIXTURE_CODE } from '../postgres/fixture-code.ts'
 import { TYPE_SAMPLES } from '../postgres/type-samples.ts'
-import { type RowList, SqlNode } from '../queries/sql-node.ts'
+import { SqlNode } from '../queries/sql-node.ts'
+import { textRunnerOn } from './text-runner.ts'
 
 async function open(setup: string, table = 't') {
   const node = new SqlNode().withBackfill()
-  const runAs =
-    (principal: Principal): RunText =>
-    async ({ sql, params }) => {
-      const { results, error } = await node.answer(sql, params, { principal }, { dialect: 'postgres' })
-      if (error !== null) throw error.kind === 'sql' ? error.failure : new Error(error.code)
-      const [result] = results
-      const output = result?.kind === 'changed' ? result.returned : result
-      return output && 'sink' in output ? ((output.sink as RowList).rows as CellValue[][]) : []
-    }
+  const runAs = (principal: Principal): RunText => textRunnerOn(node, principal)
   const run = runAs(ROOT)
   const sql = (text: string) => run({ sql: text, params: [] })
   await sql(setup)
@@ -91,7 +77,7 @@ test('partitioned tables and materialized views are listed, with their structure
   )
   assert(await updateRow(run, relation, await first(), [['v', 'b']]))
   assert.deepEqual((await cells({ sort: 'k' })).flat(), ['1', 'b', '2', 'a'])
-  assert.match(whyReadOnly(await read('m')) ?? '', /REFRESH/)
+  assert.match(accessNote(await read('m')), /REFRESH/)
   await sql('CREATE ROLE reader; GRANT SELECT ON t, m TO reader')
   assert.deepEqual(
     (await readPrivileges(run, 'reader')).map(([kind, name]) => `${kind} ${name}`),
@@ -216,7 +202,7 @@ describe('the rows of a table', () => {
     const hers = runAs(await node.principalOf('ann'))
     const about = async (runner: RunText, table: string) => {
       const found = await readRelation(runner, 'kvorum', { schema: 'public', table })
-      return found && `${found.kind} ${whyReadOnly(found) === null ? 'rw' : 'ro'}`
+      return found && `${found.kind} ${canDelete(found) ? 'rw' : 'ro'}`
     }
     const ofRoot = await Promise.all(['v', 'hides', 'u', 's'].map((table) => about(run, table)))
     assert.deepEqual(ofRoot, ['view ro', 'table ro', 'user table rw', 'stream table rw'])

@@ -1,7 +1,8 @@
 /** The confirmation before rows are deleted. It names the rows, and the foreign keys that change other rows. */
 import { textRunner } from '../../cluster/sql.ts'
 import type { Relation } from '../../model/catalog.ts'
-import { deleteRows, type SeenRow } from '../../model/rows.ts'
+import { removeRows } from '../../model/row-changes.ts'
+import type { SeenRow } from '../../model/rows.ts'
 import { count, counted } from '../../text/format.ts'
 import { FormDialog } from '../../ui/dialog.tsx'
 import { Text } from '../../ui/parts.tsx'
@@ -19,14 +20,7 @@ interface DeleteProps {
 
 export function DeleteDialog({ database, relation, rows, onClose, onChanged }: DeleteProps) {
   const actions = relation.referrers.filter(({ onDelete }) => /^(CASCADE|SET)/.test(onDelete))
-  const submit = async (): Promise<void> => {
-    const deleted = await deleteRows(textRunner(database), relation, rows).finally(onChanged)
-    if (deleted === rows.length) return
-    const outcome = deleted === 0 ? 'Nothing was deleted' : `Only ${count(deleted)} of the rows were deleted`
-    throw new Error(
-      `${outcome}: a selected row was changed or deleted after it was loaded. Select the rows again.`,
-    )
-  }
+  const submit = () => removeRows(textRunner(database), relation, rows).finally(onChanged)
   return (
     <FormDialog
       title={`Delete ${counted(rows.length, 'row')} from ${relation.table}`}

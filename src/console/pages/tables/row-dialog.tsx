@@ -5,17 +5,10 @@
 import { useState } from 'preact/hooks'
 import { textRunner } from '../../cluster/sql.ts'
 import type { CellValue, Relation, RelationColumn } from '../../model/catalog.ts'
+import { canEdit, canIdentifyRows } from '../../model/row-access.ts'
+import { addRow, type MissedEdit, saveRow } from '../../model/row-changes.ts'
 import type { RowFilter } from '../../model/row-query.ts'
-import {
-  type CellChange,
-  canReadAgain,
-  cellOf,
-  insertRow,
-  isEditable,
-  readAgain,
-  type SeenRow,
-  updateRow,
-} from '../../model/rows.ts'
+import { type CellChange, cellOf, readAgain, type SeenRow } from '../../model/rows.ts'
 import { CellView } from '../../ui/cell.tsx'
 import { Dialog } from '../../ui/dialog.tsx'
 import { saveFile } from '../../ui/download.tsx'
@@ -26,7 +19,7 @@ import { linkedRowsHref } from './address.ts'
 import { inputOf, ValueField, valueOfInput } from './value-field.tsx'
 
 const TITLE_CHARACTERS = 40
-const ROW_GONE = 'The row was changed or deleted after it was loaded. Refresh the table.'
+const ROW_GONE = 'The row can no longer be found as it was loaded. Refresh the table.'
 
 export interface RowEdit {
   /** The definition that `row` was read with. */
@@ -47,7 +40,7 @@ interface RowProps {
   readonly edit: RowEdit
   readonly onEdit: (edit: RowEdit | null) => void
   readonly onChanged: () => void
-  /** `key` matches the new row, and is empty without a primary key. */
+  /** `key` matches the new row, and is empty if the account cannot look for it. */
   readonly onAdded: (key: readonly RowFilter[]) => void
 }
 
@@ -74,7 +67,7 @@ export function RowDialog(props: RowProps) {
       placement={column === null ? 'side' : anchor}
       onClose={() => onEdit(null)}
     >
-      {row && isCut && !isLoaded && canReadAgain(relation) ? (
+      {row && isCut && !isLoaded && canIdentifyRows(relation) ? (
         <RowLoader {...props} row={row} />
       ) : (
         <RowForm {...props} />
@@ -102,7 +95,7 @@ function RowLoader({ database, edit, row, onEdit }: RowProps & { row: SeenRow })
 }
 
 /** What became of a row whose edit was not saved. */
-type Conflict = { readonly before: SeenRow; readonly now: SeenRow | null }
+type Conflict = MissedEdit & { readonly before: SeenRow }
 
 function RowForm({ database, edit, onEdit, onChanged, onAdded }: RowProps) {
   const { relation, row, column, inputs } = edit
@@ -110,7 +103,7 @@ function RowForm({ database, edit, onEdit, onChanged, onAdded }: RowProps) {
   const action = useAction()
   const shown = [...relation.columns.entries()].filter(([at]) => column === null || at === column)
   const mayEdit = (one: RelationColumn): boolean =>
-    row === null ? !one.isGenerated : isEditable(relation, one)
+    row === null ? one.mayInsert && !one.isGenerated : canEdit(relation, one)
   const editable = shown.filter(([, one]) => mayEdit(one))
   const isForm = row === null || editable.length > 0
   // The focus skips a key that has a value or gets one, which a stray keystroke would replace.
@@ -126,11 +119,12 @@ function RowForm({ database, edit, onEdit, onChanged, onAdded }: RowProps) {
         valueOfInput(input, isEscaped),
       ],
     )
-    if (row === null) onAdded(await insertRow(run, relation, changes))
-    else if (!(await updateRow(run, relation, row, changes))) {
-      const now = await readAgain(run, relation, row)
-      if (now !== null) onEdit({ ...edit, row: now, isLoaded: true })
-      return setConflict({ before: row, now })
+    setConflict(null)
+    if (row === null) onAdded(await addRow(run, relation, changes))
+    else {
+      const missed = await saveRow(run, relation, row, changes)
+      if (missed?.now) onEdit({ ...edit, row: missed.now, isLoaded: true })
+      if (missed !== null) return setConflict({ ...missed, before: row })
     }
     onEdit(null)
   }
@@ -165,7 +159,7 @@ function RowForm({ database, edit, onEdit, onChanged, onAdded }: RowProps) {
             isCut={row?.cut.includes(at) ?? false}
             isFirst={at === first}
             onInput={(input, isEscaped) => enter(at, input, isEscaped)}
-            onDownload={canReadAgain(relation) ? () => download(at) : null}
+            onDownload={canIdentifyRows(relation) ? () => download(at) : null}
           />
         ))}
         {row !== null && <Links database={database} edit={edit} row={row} onLeave={() => onEdit(null)} />}
@@ -176,7 +170,7 @@ function RowForm({ database, edit, onEdit, onChanged, onAdded }: RowProps) {
         <Button onClick={() => onEdit(null)}>{isForm ? 'Cancel' : 'Close'}</Button>
         {isForm && (
           <button type="submit" class="primary" disabled={!isReady} aria-busy={action.isBusy}>
-            {row === null ? 'Add' : conflict?.now ? 'Save anyway' : 'Save'}
+            {row === null ? 'Add' : conflict?.now && conflict.isStale ? 'Save anyway' : 'Save'}
           </button>
         )}
       </div>
@@ -213,11 +207,9 @@ function Links({
   )
 }
 
-function ConflictNotice({ relation, conflict: { before, now } }: { relation: Relation; conflict: Conflict }) {
-  if (now === null) {
-    const fate = relation.key.length > 0 ? 'deleted, or its key was changed,' : 'changed or deleted'
-    return <Problem error={`Not saved: the row was ${fate} after it was loaded.`} />
-  }
+function ConflictNotice({ relation, conflict }: { relation: Relation; conflict: Conflict }) {
+  const { before, now, message } = conflict
+  if (now === null) return <Problem error={message} />
   const differs = (at: number): boolean =>
     before.cut.includes(at)
       ? !now.cells[at]?.startsWith(before.cells[at] ?? '')
@@ -226,7 +218,8 @@ function ConflictNotice({ relation, conflict: { before, now } }: { relation: Rel
   return (
     <div class="notice warn conflict" role="alert">
       <div>
-        Not saved: the row was changed after it was loaded.{changed.length > 0 && ' It now has:'}
+        <Text of={message} />
+        {changed.length > 0 && ' It now has:'}
         {changed.map(([at, { name, type }]) => (
           <pre key={name}>
             <Text of={name} /> = <CellView text={now.cells[at] ?? null} type={type} max={200} />

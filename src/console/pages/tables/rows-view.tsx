@@ -4,14 +4,15 @@ import { KvorumError } from '../../../client/link/error.ts'
 import { runBound, textRunner } from '../../cluster/sql.ts'
 import { isTextType, type Relation } from '../../model/catalog.ts'
 import type { ResultSet } from '../../model/result-file.ts'
+import { canAdd, canDelete, readablePart } from '../../model/row-access.ts'
 import { PAGE_SIZES, type RowFilter, type RowQuery, rowQueryOf, whereParam } from '../../model/row-query.ts'
-import { countRows, readPage, type SeenRow, selectAll, whyReadOnly } from '../../model/rows.ts'
+import { countRows, readPage, type SeenRow, selectAll } from '../../model/rows.ts'
 import { count, counted } from '../../text/format.ts'
 import { Download } from '../../ui/download.tsx'
 import { useDraft } from '../../ui/drafts.ts'
 import { useLoad } from '../../ui/hooks.ts'
 import { Icon } from '../../ui/icon.tsx'
-import { Button, Empty, Loading, Problem } from '../../ui/parts.tsx'
+import { Button, Empty, Loading, Problem, Text } from '../../ui/parts.tsx'
 import { hrefWith, route } from '../../ui/route.ts'
 import { useObservable } from '../../ui/store.ts'
 import { tableHref } from './address.ts'
@@ -35,8 +36,9 @@ function show(params: Readonly<Record<string, string | undefined>>): void {
 
 export function RowsView(props: RowsProps) {
   const { params } = useObservable(route)
+  const readable = useMemo(() => readablePart(props.relation), [props.relation])
   try {
-    return <Rows {...props} query={rowQueryOf(params)} />
+    return <Rows {...props} relation={readable} whole={props.relation} query={rowQueryOf(params)} />
   } catch (error) {
     return (
       <Problem error={error} isRead>
@@ -74,8 +76,9 @@ function useRows({ database, relation, round }: RowsProps, query: RowQuery) {
   }
 }
 
-function Rows(props: RowsProps & { query: RowQuery }) {
-  const { database, relation, query, note } = props
+/** `relation` has only the columns that the account may read. A new row can have values for others of `whole`. */
+function Rows(props: RowsProps & { whole: Relation; query: RowQuery }) {
+  const { database, relation, whole, query, note } = props
   const { shown, isBusy, error, total, reload } = useRows(props, query)
   const [edit, setEdit] = useDraft<RowEdit>(`row ${tableHref(database, relation)}`)
   const [selected, setSelected] = useState<readonly SeenRow[]>([])
@@ -88,7 +91,6 @@ function Rows(props: RowsProps & { query: RowQuery }) {
   useEffect(() => setSelected([]), [shown])
   useEffect(() => setAdded(null), [JSON.stringify(query), doomed])
   useEffect(() => scroller.current?.scrollTo({ top: 0 }), [JSON.stringify(shown?.query)])
-  const isWritable = whyReadOnly(relation) === null
   const blank = useMemo((): RowFilter => {
     const [{ name = '', type = '' } = {}] = relation.columns
     return [name, isTextType(type) ? 'contains' : '=', '']
@@ -105,7 +107,7 @@ function Rows(props: RowsProps & { query: RowQuery }) {
     <>
       <div class="toolbar">
         <Button onClick={() => setFilters([...filters, blank])}>Add filter</Button>
-        <small role="status">{added === null ? note : <Added filters={added} />}</small>
+        <small role="status">{added === null ? <Text of={note} /> : <Added filters={added} />}</small>
         <Download name={relation.table} load={(signal) => loadAll(props, query, signal)}>
           The file will have {total === undefined ? 'all rows' : counted(total, 'row')}
           {where !== undefined && ' (those that match the filters)'}, in the order shown.
@@ -115,8 +117,11 @@ function Rows(props: RowsProps & { query: RowQuery }) {
             Delete {counted(selected.length, 'row')}
           </Button>
         )}
-        {isWritable && selected.length === 0 && (
-          <Button kind="primary" onClick={() => setEdit({ relation, row: null, column: null, inputs: [] })}>
+        {canAdd(whole) && selected.length === 0 && (
+          <Button
+            kind="primary"
+            onClick={() => setEdit({ relation: whole, row: null, column: null, inputs: [] })}
+          >
             Add row
           </Button>
         )}
@@ -140,7 +145,7 @@ function Rows(props: RowsProps & { query: RowQuery }) {
           <Grid
             {...shown}
             database={database}
-            selected={isWritable ? selected : null}
+            selected={canDelete(relation) ? selected : null}
             onSelect={setSelected}
             onSort={sortBy}
             onOpen={(row, column, { left, top }) =>

@@ -6,10 +6,11 @@ import {
   MAIN_DATABASE,
   type RelationName,
   readDatabases,
+  readHomeDatabase,
   readRelation,
   readRelations,
 } from '../../model/catalog.ts'
-import { whyReadOnly } from '../../model/rows.ts'
+import { accessNote } from '../../model/row-access.ts'
 import { displayText } from '../../text/bytes.ts'
 import { count } from '../../text/format.ts'
 import { useDraft } from '../../ui/drafts.ts'
@@ -33,10 +34,29 @@ const KIND_NOTES = {
 }
 
 export function Tables() {
-  const { db, schema = 'public', table } = useObservable(route).params
-  const [last, setLast] = useDraft<string>('database')
+  const { db, table } = useObservable(route).params
+  const [last] = useDraft<string>('database')
   // The page resumes the database chosen here or in SQL, but a link to a table always means the same table.
-  const database = db ?? (table === undefined ? last : null) ?? MAIN_DATABASE
+  const database = db ?? (table === undefined ? last : MAIN_DATABASE)
+  return database === null ? <Home /> : <Database database={database} />
+}
+
+function Home() {
+  const home = useLoad('home', async (signal) => {
+    const db = await readHomeDatabase(textRunner(MAIN_DATABASE, signal))
+    if (!signal.aborted) setParams({ db })
+  })
+  return (
+    <>
+      <PageHead title="Tables" />
+      <Shown of={home}>{() => null}</Shown>
+    </>
+  )
+}
+
+function Database({ database }: { database: string }) {
+  const { db, schema = 'public', table } = useObservable(route).params
+  const [, setLast] = useDraft<string>('database')
   const [round, setRound] = useState(0)
   const chosen = table === undefined ? null : { schema, table }
   const databases = useLoad('databases', (signal) => readDatabases(textRunner(MAIN_DATABASE, signal)))
@@ -133,8 +153,8 @@ function RelationList({ database, all, search, chosen }: ListProps) {
   if (all.length === 0) {
     return (
       <Empty title="No tables">
-        Create one in the <a href={hrefOf('sql')}>SQL editor</a>, or load a file with{' '}
-        <code>kvorum import</code>.
+        This database has none that this account may use. Create one in the{' '}
+        <a href={hrefOf('sql')}>SQL editor</a>, or load a file with <code>kvorum import</code>.
       </Empty>
     )
   }
@@ -175,7 +195,7 @@ function Chosen({ database, name, round }: { database: string; name: RelationNam
   const [firstRound] = useState(round)
   useEffect(() => void (round !== firstRound && loaded.reload()), [round])
   const { value: relation } = loaded
-  const notes = relation ? [KIND_NOTES[relation.kind], whyReadOnly(relation)].filter(Boolean).join(' ') : ''
+  const notes = relation ? [KIND_NOTES[relation.kind], accessNote(relation)].filter(Boolean).join(' ') : ''
   return (
     <section class="card relation" aria-label="Selected table">
       <header>
@@ -188,7 +208,7 @@ function Chosen({ database, name, round }: { database: string; name: RelationNam
           </span>
           <Text of={name.table} />
         </h2>
-        {relation && relation.kind !== 'table' && <Badge>{relation.kind}</Badge>}
+        {relation && relation.kind !== 'table' && <Badge>{relation.kind.replace(/^user/, 'per-user')}</Badge>}
         <div class="tabs">
           <a href={hrefWith({ view: undefined })} aria-current={!isStructure}>
             Rows
@@ -201,7 +221,7 @@ function Chosen({ database, name, round }: { database: string; name: RelationNam
       <Shown of={loaded}>
         {(found) =>
           found === null ? (
-            <Empty title="Table not found">It does not exist, or this account may not read it.</Empty>
+            <Empty title="Table not found">It does not exist, or this account has no privilege on it.</Empty>
           ) : isStructure ? (
             <Structure database={database} relation={found} />
           ) : (
